@@ -19,9 +19,9 @@ func TestCollectorRunsOftenWithManyProceduresExceptDuringABurst(t *testing.T) {
 	for _, phase := range []struct {
 		name   string
 		looks  int
-		change int64 // in the number of procedures at each sample
+		change int64 // added to the number of procedures before each sample
 		short  bool
-		want   bool // at each sample
+		want   bool // whether each sample should ask for frequent collections
 	}{
 		{name: "few procedures, short of memory", looks: 19, change: 1000, short: true},
 		{name: "a fleet connects", looks: 40, change: 2000},
@@ -29,18 +29,18 @@ func TestCollectorRunsOftenWithManyProceduresExceptDuringABurst(t *testing.T) {
 		{name: "the burst is over", looks: 5, want: true},
 		{name: "devices come slowly", looks: 10, change: 100, want: true},
 		{name: "a router is lost", looks: 1, change: -33000},
-		{name: "its devices return", looks: 10, change: 3000},
+		{name: "the devices of a lost router return", looks: 10, change: 3000},
 		{name: "a burst, short of memory", looks: 10, change: 3000, short: true, want: true},
 		{name: "most devices leave", looks: 1, change: -112000},
-		{name: "a pause", looks: samplesToEndBurst - 1},
-		{name: "more than half of many procedures", looks: 5, want: true},
-		{name: "fewer", looks: 1, change: -6000},
+		{name: "a pause after most devices have left", looks: samplesToEndBurst - 1},
+		{name: "the count stays above half of manyProcedures", looks: 5, want: true},
+		{name: "the count falls below half of manyProcedures", looks: 1, change: -6000},
 		{name: "few procedures", looks: 2 * samplesToEndBurst},
 	} {
 		for look := range phase.looks {
 			procedures += phase.change
 			if got := pace.sample(procedures, phase.short); got != phase.want {
-				t.Fatalf("%s, look %d at %d procedures: frequent is %v", phase.name, look, procedures, got)
+				t.Fatalf("%s, sample %d at %d procedures: frequent = %v, want %v", phase.name, look, procedures, got, phase.want)
 			}
 		}
 	}
@@ -52,10 +52,10 @@ func readMetric(name string) uint64 {
 	return samples[0].Value.Uint64()
 }
 
-// This test changes settings of the process, so it does not run in parallel.
+// This test changes the process's GC settings, so it must not run in parallel.
 func TestBurstKeepsFrequentCollectionsNearTheMemoryLimit(t *testing.T) {
 	const usual = 150
-	t.Setenv("GOGC", "") // to restore it
+	t.Setenv("GOGC", "") // makes the test restore GOGC when it ends
 	_ = os.Unsetenv("GOGC")
 	defer debug.SetGCPercent(debug.SetGCPercent(usual))
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(1 << 50))
@@ -84,7 +84,7 @@ func TestBurstKeepsFrequentCollectionsNearTheMemoryLimit(t *testing.T) {
 	})
 }
 
-// endsWithFrequentGC is a context that has ended as soon as the GC percentage is lowered.
+// endsWithFrequentGC is a context that is canceled as soon as the GC percentage is lowered.
 type endsWithFrequentGC struct{ context.Context }
 
 func (endsWithFrequentGC) Err() error {
@@ -102,10 +102,10 @@ func (c endsWithFrequentGC) Done() <-chan struct{} {
 	return done
 }
 
-// This test changes settings of the process, so it does not run in parallel.
+// This test changes the process's GC settings, so it must not run in parallel.
 func TestStopRightAfterASampleRestoresTheGCPercentage(t *testing.T) {
 	const usual = 150
-	t.Setenv("GOGC", "") // to restore it
+	t.Setenv("GOGC", "") // makes the test restore GOGC when it ends
 	_ = os.Unsetenv("GOGC")
 	defer debug.SetGCPercent(debug.SetGCPercent(usual))
 	synctest.Test(t, func(t *testing.T) {

@@ -19,7 +19,7 @@ metadata: {name: realm%[1]d}
 spec: {clusterRef: {name: demo}, realm: realm%[1]d, anonymous: {role: guest}, roles: [{name: guest}]}
 `
 
-// A client that reconnects to a restarted router can be quicker than the reading of the documents.
+// A login waits until the router has loaded its documents, because a client can reconnect to a restarted router before that.
 func TestLoginWaitsForTheFirstDocuments(t *testing.T) {
 	var realms []byte
 	for i := range 50 {

@@ -14,7 +14,7 @@ func TestBurstOfClientsIsOverOnce(t *testing.T) {
 		{100, false}, {100, false}, {1200, false}, {1210, true},
 	} {
 		if got := b.observe(step.open); got != step.over {
-			t.Errorf("step %d, %d clients: %v", i, step.open, got)
+			t.Errorf("step %d, %d clients: observe() = %v, want %v", i, step.open, got, step.over)
 		}
 	}
 }

@@ -24,7 +24,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// writeCertificate makes a certificate for 127.0.0.1 with a serial number.
+// writeCertificate writes a self-signed certificate for 127.0.0.1 and its key into dir. The returned pool trusts the certificate.
 func writeCertificate(t *testing.T, dir string, serial int64) (certFile, keyFile string, pool *x509.CertPool) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -89,14 +89,14 @@ func TestTLS(t *testing.T) {
 	}
 	for _, metric := range []string{"wamp_router_certificate_last_reload_ok 1\n", "wamp_router_certificate_expiration_timestamp_seconds 1."} {
 		if !strings.Contains(string(body), metric) {
-			t.Errorf("no %s", metric)
+			t.Errorf("/metrics lacks %s", metric)
 		}
 	}
 	d := transport.Dialer{TLS: &tls.Config{RootCAs: pool}}
 	for _, scheme := range []string{"wss://", "tcps://"} {
 		conn, err := d.Dial(t.Context(), scheme+r.Address(), wamp.JSON)
 		if err != nil {
-			t.Fatalf("%s: %v", scheme, err)
+			t.Fatalf("dialing %s: %v", scheme, err)
 		}
 		conn.Abort()
 		<-conn.Done()
@@ -137,10 +137,10 @@ func TestCertificateIsReadAgain(t *testing.T) {
 	}
 	touch(time.Now().Add(2 * time.Minute))
 	if got := serial(); got != 2 {
-		t.Errorf("serving certificate %d after a broken one was written", got)
+		t.Errorf("serving certificate %d after a broken one was written, want 2", got)
 	}
 	if ends, ok := c.status(); ok || ends.Before(time.Now()) || ends.After(time.Now().Add(2*time.Hour)) {
-		t.Errorf("a certificate that cannot be used: %t; the one in use ends at %s", ok, ends)
+		t.Errorf("status() after an invalid file: ok = %t, expiry %s, want false and the expiry of the certificate in use", ok, ends)
 	}
 	writeCertificate(t, dir, 3)
 	touch(time.Now().Add(3 * time.Minute))
@@ -148,7 +148,7 @@ func TestCertificateIsReadAgain(t *testing.T) {
 		t.Errorf("serving certificate %d after 3 was written", got)
 	}
 	if _, ok := c.status(); !ok {
-		t.Error("a certificate that can be used is said not to be")
+		t.Error("status() reports a failure after a valid certificate was loaded")
 	}
 }
 
@@ -175,7 +175,8 @@ func TestRestoredCertificateCountsAsValid(t *testing.T) {
 	}
 }
 
-// installCertificate moves a new certificate into a folder. All have the same time, like the files of reproducible builds.
+// installCertificate moves a new certificate and its key into dir. The files always get the same modification time, as in
+// reproducible builds.
 func installCertificate(t *testing.T, dir string, serial int64) *x509.CertPool {
 	t.Helper()
 	certFile, keyFile, pool := writeCertificate(t, t.TempDir(), serial)

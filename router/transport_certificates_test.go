@@ -62,7 +62,7 @@ func TestClientCertificatesOfConfiguration(t *testing.T) {
 		}
 		conn, err := d.Dial(t.Context(), "tcps://"+r.Address(), wamp.JSON)
 		if (err == nil) != c.want {
-			t.Errorf("%s, certificate %s: %v", c.auth, c.cert, err)
+			t.Errorf("clientAuth %q, certificate %q: Dial() = %v, want accepted = %v", c.auth, c.cert, err, c.want)
 		}
 		if err == nil {
 			conn.Abort()
@@ -101,7 +101,7 @@ func TestAuthoritiesThatCannotBeUsed(t *testing.T) {
 	}
 	got, err := server.GetConfigForClient(nil)
 	if err != nil || got.ClientAuth != tls.RequireAndVerifyClientCert || got.ClientCAs.Equal(x509.NewCertPool()) {
-		t.Error(got, err)
+		t.Errorf("GetConfigForClient() = %v, %v, want required client certificates and the CA", got, err)
 	}
 }
 

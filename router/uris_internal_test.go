@@ -32,12 +32,12 @@ func enter(t *testing.T, r *Router) *wamptest.Client {
 	return wamptest.Join(t, "tcp://"+r.Address(), "realm1", wamp.MessagePack)
 }
 
-// settled waits until the router's used memory has returned to want.
+// waitForMemoryUse waits until the router's used memory has returned to want.
 func settled(t *testing.T, r *Router, want int64, when string) {
 	t.Helper()
 	for end := time.Now().Add(wamptest.Timeout); r.memory.Used() != want; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("%s %d bytes are taken, and %d were at first", when, r.memory.Used(), want)
+			t.Fatalf("%s, %d bytes are charged, want %d", when, r.memory.Used(), want)
 		}
 	}
 }
@@ -71,7 +71,8 @@ func TestMemoryOfSessionsIsGivenBack(t *testing.T) {
 			options := map[string]any{"match": matches[random.IntN(3)]}
 			switch random.IntN(9) {
 			case 0, 1:
-				options["invoke"] = []string{"single", "roundrobin"}[random.IntN(2)] // many are refused
+				// Mixed policies make many registrations fail, which must not leak memory.
+				options["invoke"] = []string{"single", "roundrobin"}[random.IntN(2)]
 				options["force_reregister"] = random.IntN(4) == 0
 				if id, err := c.Register(uri(), options, nil); err == nil {
 					registrations[id] = true
@@ -98,7 +99,7 @@ func TestMemoryOfSessionsIsGivenBack(t *testing.T) {
 			}
 		}
 		if dev.Routers[0].memory.Used()+dev.Routers[1].memory.Used() == 0 {
-			t.Error("nothing was taken")
+			t.Error("no memory is charged while the sessions are open")
 		}
 		random.Shuffle(len(clients), func(i, j int) { clients[i], clients[j] = clients[j], clients[i] })
 		for i, c := range clients {
@@ -126,7 +127,7 @@ func TestMemoryOfARemovedRealmIsGivenBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r.memory.Used() < 400 {
-		t.Errorf("%d bytes are taken for a registration and an event", r.memory.Used())
+		t.Errorf("%d bytes are taken for a registration and an event, want at least 400", r.memory.Used())
 	}
 	r.apply(&config.Documents{}, nil)
 	settled(t, r, 0, "without the realm")
@@ -153,15 +154,15 @@ func TestUsedUpMemoryRefusesURIs(t *testing.T) {
 	}
 	for name, request := range requests {
 		if err := request(); wamptest.URI(err) != wamp.ErrUnavailable || !strings.Contains(err.Error(), "limits.memory") {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s without memory: %v, want unavailable with limits.memory", name, err)
 		}
 	}
 	lasting.Give(all / 2)
-	r.memory.Force(all) // calls may wait for what is registered now
+	r.memory.Force(all) // memory held by calls must not prevent registrations, because the calls may be waiting for them
 	defer r.memory.Give(all)
 	for name, request := range requests {
 		if err := request(); err != nil {
-			t.Errorf("%s, when there is room again: %v", name, err)
+			t.Errorf("%s, when there is room again: %v, want success", name, err)
 		}
 	}
 }
@@ -187,10 +188,10 @@ func TestBytesOfURIsAreLimited(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := take(uri("a")); err != nil {
-			t.Errorf("%s: the same URI again: %v", limit, err)
+			t.Errorf("%s: the same URI again: %v, want success", limit, err)
 		}
 		if _, err := take(uri("c")); wamptest.URI(err) != wamp.ErrUnavailable || !strings.Contains(err.Error(), limit) {
-			t.Errorf("%s: 4500 bytes: %v", limit, err)
+			t.Errorf("%s: URIs of 4500 bytes in total: %v, want unavailable with the limit's name", limit, err)
 		}
 		if limit == "limits.registrations" {
 			err = c.Unregister(first)
@@ -201,7 +202,7 @@ func TestBytesOfURIsAreLimited(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := take(uri("c")); err != nil {
-			t.Errorf("%s: when there is room again: %v", limit, err)
+			t.Errorf("%s: when there is room again: %v, want success", limit, err)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// loaded is a source whose load is set by the test.
+// loadSource is a source whose load is set by the test.
 type loaded struct {
 	source
 	mu   sync.Mutex
@@ -34,14 +34,14 @@ func (l *loaded) Load() v1alpha1.RouterLoad {
 	return v1alpha1.RouterLoad{Complete: true, Replica: "wamp-0", Procedures: append([]v1alpha1.RouterProcedureLoad(nil), l.load...)}
 }
 
-// writtenLine is a line of a stream and when it was written.
+// writtenLine is a line of a stream, with the time from the start of the stream until the line was written.
 type writtenLine struct {
 	v1alpha1.RouterLoad
 	empty bool
 	after time.Duration
 }
 
-// streamWriter is the connection of a client that reads a stream.
+// streamWriter is an http.ResponseWriter that records the lines of a stream.
 type streamWriter struct {
 	header http.Header
 	began  time.Time
@@ -58,7 +58,7 @@ func (w *streamWriter) Write(text []byte) (int, error) {
 	line := writtenLine{after: time.Since(w.began), empty: string(text) == "\n"}
 	if !line.empty {
 		if err := json.Unmarshal(text, &line.RouterLoad); err != nil {
-			w.t.Errorf("%q: %v", text, err)
+			w.t.Errorf("decoding the line %q: %v", text, err)
 		}
 	}
 	w.mu.Lock()
@@ -75,8 +75,8 @@ func (w *streamWriter) take() []writtenLine {
 	return lines
 }
 
-// The first waiting call is reported at once, other changes once a second, and a removed procedure
-// with zeros.
+// The load stream reports the first waiting call at once, and other changes once a second. A removed procedure is reported with zero
+// load.
 func TestLoadStream(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		src := &loaded{}
@@ -95,7 +95,7 @@ func TestLoadStream(t *testing.T) {
 
 		lines := next(300 * time.Millisecond)
 		if len(lines) != 1 || !lines[0].Complete || lines[0].after != 0 || len(lines[0].Procedures) != 1 || lines[0].Procedures[0] != idle {
-			t.Fatalf("first line: %+v", lines)
+			t.Fatalf("the stream begins with %+v, want one complete line with the idle procedure at once", lines)
 		}
 
 		waiting := idle
@@ -104,7 +104,7 @@ func TestLoadStream(t *testing.T) {
 		s.CallHeld()
 		lines = next(0)
 		if len(lines) != 1 || lines[0].Complete || lines[0].after != 300*time.Millisecond || lines[0].Procedures[0].Waiting != 1 {
-			t.Fatalf("first waiting call: %+v", lines)
+			t.Fatalf("lines after the first waiting call = %+v, want one partial line at 300ms with 1 waiting call", lines)
 		}
 
 		// Further waiting calls do not each cause a line.
@@ -115,17 +115,17 @@ func TestLoadStream(t *testing.T) {
 		}
 		lines = next(time.Second)
 		if len(lines) != 1 || lines[0].after != time.Second || lines[0].Procedures[0].Waiting != 11 {
-			t.Fatalf("further calls: %+v", lines)
+			t.Fatalf("lines after further calls = %+v, want one line at 1s with 11 waiting calls", lines)
 		}
 
 		src.set()
 		lines = next(time.Second)
 		if len(lines) != 1 || len(lines[0].Procedures) != 1 || lines[0].Procedures[0] != idle {
-			t.Fatalf("removed: %+v", lines)
+			t.Fatalf("lines after the procedure was removed = %+v, want one line with zero load", lines)
 		}
 		lines = next(heartbeat + time.Second)
 		if len(lines) != 1 || !lines[0].empty {
-			t.Fatalf("without changes: %+v", lines)
+			t.Fatalf("lines without any change = %+v, want one empty heartbeat", lines)
 		}
 	})
 }

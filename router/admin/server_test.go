@@ -86,13 +86,13 @@ func request(t *testing.T, s *Server, path, authorization string) (code int, bod
 func TestReadyzSaysWhatIsMissing(t *testing.T) {
 	code, body := request(t, server(source{missing: []string{"this", "that"}}, nil), "/readyz", "")
 	if code != http.StatusServiceUnavailable || body != "not ready:\n- this\n- that\n" {
-		t.Errorf("%d %q", code, body)
+		t.Errorf("/readyz = %d %q, want 503 with both reasons", code, body)
 	}
 	if code, body := request(t, server(source{missing: []string{"this"}}, nil), "/servingz", ""); code != http.StatusOK || body != "ok\n" {
-		t.Errorf("it serves: %d %q", code, body)
+		t.Errorf("/servingz of a router that serves but is not ready = %d %q, want 200 ok", code, body)
 	}
 	if code, body := request(t, server(source{notServing: []string{"that"}}, nil), "/servingz", ""); code != http.StatusServiceUnavailable || body != "not serving:\n- that\n" {
-		t.Errorf("it does not serve: %d %q", code, body)
+		t.Errorf("/servingz of a router that does not serve = %d %q, want 503 with the reason", code, body)
 	}
 }
 
@@ -110,10 +110,10 @@ func TestStateAsksForTheToken(t *testing.T) {
 	}
 	broken := server(source{}, func() (string, error) { return "", errors.New("no such file") })
 	if code, _ := request(t, broken, "/v1/state", "Bearer "); code != 401 {
-		t.Errorf("without a readable token: %d", code)
+		t.Errorf("status with an unreadable token file = %d, want 401", code)
 	}
 	if code, body := request(t, server(source{}, nil), "/v1/state", ""); code != 200 || !strings.Contains(body, `"replica":"wamp-0"`) {
-		t.Errorf("open: %d %q", code, body)
+		t.Errorf("/v1/state without a configured token = %d %q, want 200 with the replica's name", code, body)
 	}
 }
 
@@ -132,7 +132,7 @@ func TestCalleesAskForAProcedure(t *testing.T) {
 
 func TestProfilesAreOffUnlessAskedFor(t *testing.T) {
 	if code, _ := request(t, server(source{}, nil), "/debug/pprof/", ""); code != http.StatusNotFound {
-		t.Errorf("/debug/pprof/: %d", code)
+		t.Errorf("status of /debug/pprof/ = %d, want 404", code)
 	}
 }
 
@@ -141,11 +141,11 @@ func TestProfilesAskForTheToken(t *testing.T) {
 	s := New(Config{Source: source{}, Gatherer: prometheus.NewRegistry(), Token: token, Pprof: true, Logger: slog.New(slog.DiscardHandler)})
 	for _, path := range []string{"/debug/pprof/", "/debug/pprof/heap", "/debug/pprof/cmdline", "/debug/pprof/symbol", "/debug/pprof/profile?seconds=1", "/debug/pprof/trace?seconds=1"} {
 		if code, _ := request(t, s, path, ""); code != http.StatusUnauthorized {
-			t.Errorf("%s without the token: %d", path, code)
+			t.Errorf("status of %s without the token = %d, want 401", path, code)
 		}
 	}
 	if code, body := request(t, s, "/debug/pprof/", "Bearer secret"); code != http.StatusOK || !strings.Contains(body, "goroutine") {
-		t.Errorf("with the token: %d %q", code, body)
+		t.Errorf("/debug/pprof/ with the token = %d %q, want 200 with the list of profiles", code, body)
 	}
 }
 
@@ -163,15 +163,15 @@ func TestChangesCoalesce(t *testing.T) {
 		<-one.wake
 		replica, procedures := one.take()
 		if !replica || len(procedures) != 1 || procedures[ProcedureKey{Realm: "realm1", URI: "com.example.a"}].IsZero() {
-			t.Errorf("%v %v", replica, procedures)
+			t.Errorf("take() = %v, %v, want true and only com.example.a", replica, procedures)
 		}
 		select {
 		case <-one.wake:
-			t.Error("woken twice for one line")
+			t.Error("the watcher was woken twice, want once")
 		default:
 		}
 		if replica, procedures := one.take(); replica || len(procedures) > 0 {
-			t.Error("what was taken is there again")
+			t.Error("the second take() returned changes, want none")
 		}
 	})
 }

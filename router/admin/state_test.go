@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// The first change is reported at once, and those soon after it in one line.
+// The state stream reports the first change at once, and merges the changes that follow within coalesceInterval into one line.
 func TestStateStreamReportsTheFirstChangeAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := New(Config{Source: source{}, Logger: slog.New(slog.DiscardHandler)})
@@ -22,7 +22,7 @@ func TestStateStreamReportsTheFirstChangeAtOnce(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		if lines := w.take(); len(lines) != 1 || !lines[0].Complete {
-			t.Fatalf("first line: %+v", lines)
+			t.Fatalf("the stream begins with %+v, want one complete line", lines)
 		}
 		for _, name := range []string{"a", "b", "c"} {
 			s.Changed(ProcedureKey{Realm: "realm1", Match: "exact", URI: "com.example." + name})
@@ -32,7 +32,7 @@ func TestStateStreamReportsTheFirstChangeAtOnce(t *testing.T) {
 		synctest.Wait()
 		lines := w.take()
 		if len(lines) != 2 || lines[0].after != time.Second || len(lines[0].Procedures) != 1 || lines[1].after != time.Second+coalesceInterval || len(lines[1].Procedures) != 2 {
-			t.Errorf("%+v", lines)
+			t.Errorf("lines = %+v, want one procedure at 1s and two more after coalesceInterval", lines)
 		}
 	})
 }
@@ -46,7 +46,7 @@ func TestStateStreamReportsTheEmptyPrefix(t *testing.T) {
 		s.Changed(ProcedureKey{Realm: "realm1", Match: "prefix"})
 		synctest.Wait()
 		if lines := w.take(); len(lines) != 2 || len(lines[1].Procedures) != 1 {
-			t.Errorf("%+v", lines)
+			t.Errorf("lines = %+v, want two, the second with one procedure", lines)
 		}
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// answering is an authenticator that gives every client the same answer.
+// fixedAuthenticator returns the same answer for every client.
 type answering map[string]any
 
 func (a answering) CallInternal(context.Context, string, string, []any, map[string]any) ([]any, map[string]any, error) {
@@ -28,7 +28,7 @@ func TestAnswersOfAuthenticatorsAreChecked(t *testing.T) {
 	for _, test := range []struct {
 		field string
 		value any
-		says  string // empty if the answer is valid
+		says  string // the expected part of the logged cause; empty if the answer is valid
 	}{
 		{"iterations", int64(1), ""},
 		{"iterations", 4096.0, ""},
@@ -61,13 +61,14 @@ func TestAnswersOfAuthenticatorsAreChecked(t *testing.T) {
 		refused, ok := errors.AsType[*Refusal](err)
 		switch {
 		case !ok || asked != (test.says == ""):
-			t.Errorf("%s %v: challenged %v, %v", test.field, test.value, asked, err)
+			t.Errorf("%s %v: challenged = %v, error = %v, want a refusal, with a challenge only if the answer is valid", test.field, test.value, asked, err)
 		case test.says == "" && refused.URI != wamp.ErrAuthenticationDenied:
-			t.Errorf("%s %v: %v", test.field, test.value, refused)
+			t.Errorf("%s %v: refusal = %v, want authentication_denied", test.field, test.value, refused)
 		case test.says != "":
 			said := refused.Cause.Error()
 			if refused.URI != wamp.ErrAuthenticationFailed || !strings.Contains(said, test.says) || !strings.Contains(said, "com.example.authenticate") {
-				t.Errorf("%s %v: %s, the log says %s", test.field, test.value, refused.URI, said)
+				t.Errorf("%s %v: refused with %s and the cause %q, want authentication_failed and a cause with the authenticator and %q",
+					test.field, test.value, refused.URI, said, test.says)
 			}
 		}
 	}

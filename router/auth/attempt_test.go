@@ -126,13 +126,13 @@ func TestClientsOrderDecides(t *testing.T) {
 		var a answers
 		_, _ = r.Admit(t.Context(), a.attempt(c.authID, say(""), strings.Fields(c.methods)...))
 		if a.method != c.want {
-			t.Errorf("%s offers %s: %q is taken, want %q", c.authID, c.methods, a.method, c.want)
+			t.Errorf("%s offers %s: the router chose %q, want %q", c.authID, c.methods, a.method, c.want)
 		}
 	}
 }
 
-// An unknown name, a wrong secret, a method that the principal does not have, and a Secret that is
-// missing cannot be told apart.
+// A client cannot tell these failures apart: an unknown authid, a wrong secret, a method that the principal lacks, and a missing
+// Secret.
 func TestGuessingTellsNothing(t *testing.T) {
 	r := people(t)
 	for _, method := range []string{Ticket, WampCRA, SCRAM, Cryptosign} {
@@ -142,18 +142,19 @@ func TestGuessingTellsNothing(t *testing.T) {
 			_, err := r.Admit(t.Context(), a.attempt(authID, say("d3Jvbmc="), method))
 			var names []string
 			for _, name := range []string{"challenge", "nonce", "salt", "kdf", "channel_binding"} {
-				if _, ok := a.asked[name]; ok && (method != WampCRA || name != "salt") { // alice's is salted, carol's is not
+				// The WAMP-CRA salt is ignored, because alice has one and carol has none.
+				if _, ok := a.asked[name]; ok && (method != WampCRA || name != "salt") {
 					names = append(names, name)
 				}
 			}
 			seen[a.method+fmt.Sprint(names)+" "+uriOf(err)+" "+fmt.Sprint(err)] += authID + " "
 		}
 		if len(seen) != 1 {
-			t.Errorf("%s: %v", method, seen)
+			t.Errorf("%s: challenges and refusals = %v, want the same for all authids", method, seen)
 		}
 		for text := range seen {
 			if !strings.Contains(text, wamp.ErrAuthenticationDenied) {
-				t.Errorf("%s: refused with %s", method, text)
+				t.Errorf("%s: refused with %s, want authentication_denied", method, text)
 			}
 		}
 	}
@@ -173,26 +174,26 @@ func TestDecoysStayTheSame(t *testing.T) {
 		for _, method := range []string{WampCRA, SCRAM} {
 			a, b := ask(one, name, method), ask(other, name, method)
 			if a["salt"] != b["salt"] || a["iterations"] != b["iterations"] || a["kdf"] != b["kdf"] {
-				t.Errorf("%s by %s: %v and %v", name, method, a, b)
+				t.Errorf("%s by %s: two replicas send the challenges %v and %v, want the same parameters", name, method, a, b)
 			}
 			if salt := a["salt"]; salt != nil {
 				if salts[salt] {
-					t.Errorf("the salt %v again", salt)
+					t.Errorf("the decoy salt %v is used twice", salt)
 				}
 				salts[salt] = true
 			}
 		}
 	}
 	if real := ask(one, "alice", SCRAM)["salt"].(string); len(ask(one, "nobody1", SCRAM)["salt"].(string)) != len(real) {
-		t.Error("the salt of a decoy has another length")
+		t.Error("a decoy salt differs in length from a real salt")
 	}
 }
 
 func TestDecoysHaveNameSaltsExactlyIfPrincipalsDo(t *testing.T) {
-	const nameSaltOfAlice = "HTZ7E9ybXwkQkBbxiyQG6g==" // a literal, because stored realms contain such salts
+	const nameSaltOfAlice = "HTZ7E9ybXwkQkBbxiyQG6g==" // hard-coded because stored realms contain such salts, so the derivation must not change
 	for salt, want := range map[string]bool{nameSaltOfAlice: true, "KgfP8z+A8L2gaWqCDw+VMA==": false} {
 		r := people(t, func(realm *v1alpha1.WampRealm) {
-			realm.Spec.Principals = realm.Spec.Principals[:2] // alice, and bob without WAMP-CRA
+			realm.Spec.Principals = realm.Spec.Principals[:2] // keeps alice and bob, of whom only alice has a WAMP-CRA credential
 			realm.Spec.Principals[0].WampCRA.Salted.Salt = salt
 		})
 		for _, name := range []string{"alice", "Alice", "bob", "nobody", "root"} {
@@ -200,7 +201,8 @@ func TestDecoysHaveNameSaltsExactlyIfPrincipalsDo(t *testing.T) {
 			_, err := r.Admit(t.Context(), a.attempt(name, say(""), WampCRA))
 			got := a.asked["salt"] == password.NameSalt(name)
 			if err == nil || got != want {
-				t.Errorf("alice has the salt %s, and %s gets %v: %v", salt, name, a.asked["salt"], err)
+				t.Errorf("alice has the salt %s: %s got the salt %v and the error %v, want a refusal and name salt = %v",
+					salt, name, a.asked["salt"], err, want)
 			}
 		}
 	}
@@ -214,11 +216,11 @@ func TestProblemsNameThePlaceAndNoSecret(t *testing.T) {
 		"principal carol of realm realm1 cannot log in by wamp-scram: the key short of the Secret people is not 32 bytes in base64 or hex",
 	}
 	if len(r.Problems()) != len(want) {
-		t.Fatalf("problems: %v", r.Problems())
+		t.Fatalf("Problems() = %v, want %q", r.Problems(), want)
 	}
 	for i, p := range r.Problems() {
 		if p.String() != want[i] {
-			t.Errorf("%s\nwant %s", p, want[i])
+			t.Errorf("problem = %s\nwant %s", p, want[i])
 		}
 	}
 }
@@ -238,12 +240,12 @@ func TestMissingWordsAreNamed(t *testing.T) {
 	} {
 		_, err := r.Admit(t.Context(), &Attempt{Methods: []string{c.method}, AuthID: c.authID, Extra: c.extra})
 		if uriOf(err) != wamp.ErrAuthenticationRequired || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v", c.method, err)
+			t.Errorf("%s: Admit() = %v, want authentication_required with %q", c.method, err, c.want)
 		}
 	}
 	_, err := r.Admit(t.Context(), &Attempt{Methods: []string{"password", "x"}, AuthID: "alice"})
 	if uriOf(err) != wamp.ErrNoMatchingAuthMethod {
-		t.Errorf("unknown methods: %v", err)
+		t.Errorf("Admit() with unknown methods = %v, want no_matching_auth_method", err)
 	}
 }
 
@@ -267,30 +269,31 @@ func TestIdentitiesStand(t *testing.T) {
 	r := people(t)
 	ticket, key := admit(r, Ticket, aliceSecret), admit(r, Cryptosign, "")
 	if ticket.AuthID != "alice" || ticket.Role.Name != "user" || ticket.Provider != static || ticket.Method != Ticket {
-		t.Errorf("alice is %+v", ticket)
+		t.Errorf("identity = %+v, want alice with the role user, the static provider and the method ticket", ticket)
 	}
 	for _, c := range []struct {
 		name        string
 		change      func(*v1alpha1.WampRealm)
 		ticket, key bool
 	}{
-		{"nothing", func(*v1alpha1.WampRealm) {}, true, true},
-		{"another secret", func(r *v1alpha1.WampRealm) { r.Spec.Principals[0].Ticket.SecretRef.Key = "plain" }, true, true},
-		{"no alice", func(r *v1alpha1.WampRealm) { r.Spec.Principals = r.Spec.Principals[1:] }, false, false},
-		{"another role", func(r *v1alpha1.WampRealm) { r.Spec.Principals[0].Role = "guest" }, false, false},
-		{"no ticket", func(r *v1alpha1.WampRealm) { r.Spec.Principals[0].Ticket = nil }, false, true},
-		{"another key", func(r *v1alpha1.WampRealm) {
+		{"nothing changes", func(*v1alpha1.WampRealm) {}, true, true},
+		{"the ticket changes", func(r *v1alpha1.WampRealm) { r.Spec.Principals[0].Ticket.SecretRef.Key = "plain" }, true, true},
+		{"the principal is removed", func(r *v1alpha1.WampRealm) { r.Spec.Principals = r.Spec.Principals[1:] }, false, false},
+		{"the role changes", func(r *v1alpha1.WampRealm) { r.Spec.Principals[0].Role = "guest" }, false, false},
+		{"the ticket is removed", func(r *v1alpha1.WampRealm) { r.Spec.Principals[0].Ticket = nil }, false, true},
+		{"the public key changes", func(r *v1alpha1.WampRealm) {
 			r.Spec.Principals[0].Cryptosign.PublicKeys[0] = strings.Repeat("ab", 32)
 		}, true, false},
 	} {
 		now := people(t, c.change)
 		if now.StillAdmits(ticket) != c.ticket || now.StillAdmits(key) != c.key {
-			t.Errorf("%s: the ticket stands %v, the key %v", c.name, now.StillAdmits(ticket), now.StillAdmits(key))
+			t.Errorf("%s: StillAdmits() = %v for the ticket and %v for the key, want %v and %v",
+				c.name, now.StillAdmits(ticket), now.StillAdmits(key), c.ticket, c.key)
 		}
 	}
 	var none *Realm
 	if none.StillAdmits(ticket) {
-		t.Error("a session stands in a realm that is gone")
+		t.Error("a removed realm still admits the session")
 	}
 }
 
@@ -318,7 +321,7 @@ func TestChallengesTellNoRole(t *testing.T) {
 		return text["authrole"]
 	}
 	if guest, user, nobody := role("guest"), role("user"), role(""); guest != user || user != nobody {
-		t.Errorf("the challenges have the roles %v, %v and %v", guest, user, nobody)
+		t.Errorf("the challenges have the roles %v, %v and %v, want the same role", guest, user, nobody)
 	}
 }
 
@@ -350,7 +353,7 @@ func TestUndeclaredSaltsAreSpokenOf(t *testing.T) {
 			_, _ = r.Admit(t.Context(), attempt)
 		}
 		if c.want == "" && len(said) != 0 || c.want != "" && (len(said) != 1 || !strings.Contains(said[0], c.want)) {
-			t.Errorf("declared %+v, salt %q: %q", c.declared, c.salt, said)
+			t.Errorf("declared %+v, salt %q: warnings = %q, want one with %q, or none if that is empty", c.declared, c.salt, said, c.want)
 		}
 	}
 }
@@ -362,7 +365,7 @@ func TestDecoysAreNotPredictable(t *testing.T) {
 	predictable.key = mac(newMAC([]byte("wamp-router decoys")).Sum(nil), "decoys of realm realm1")
 	one, other := Compile(realm), Compile(realm)
 	if bytes.Equal(one.key, predictable.key) || !bytes.Equal(one.key, other.key) {
-		t.Error("decoys are made with a key that anybody can work out, or with another one each time")
+		t.Error("the decoy key is predictable, or differs between two compilations of the realm")
 	}
 }
 
@@ -386,20 +389,20 @@ func TestCertificatesFit(t *testing.T) {
 		chains [][]*x509.Certificate
 		want   bool
 	}{
-		{"fingerprint", v1alpha1.CertificateCredential{Fingerprints: []string{colons}}, good, nil, true},
-		{"another fingerprint", v1alpha1.CertificateCredential{Fingerprints: []string{strings.Repeat("ab", 32)}}, good, verified, false},
-		{"subject", v1alpha1.CertificateCredential{Subjects: []string{"CN=sensor-7,O=Example"}}, good, verified, true},
-		{"subject, nobody vouches", v1alpha1.CertificateCredential{Subjects: []string{"CN=sensor-7,O=Example"}}, good, nil, false},
+		{"matching fingerprint", v1alpha1.CertificateCredential{Fingerprints: []string{colons}}, good, nil, true},
+		{"different fingerprint", v1alpha1.CertificateCredential{Fingerprints: []string{strings.Repeat("ab", 32)}}, good, verified, false},
+		{"matching subject", v1alpha1.CertificateCredential{Subjects: []string{"CN=sensor-7,O=Example"}}, good, verified, true},
+		{"matching subject without a verified chain", v1alpha1.CertificateCredential{Subjects: []string{"CN=sensor-7,O=Example"}}, good, nil, false},
 		{"part of a subject", v1alpha1.CertificateCredential{Subjects: []string{"CN=sensor-7"}}, good, verified, false},
-		{"name", v1alpha1.CertificateCredential{Names: []string{"x", "sensor-7.example.com"}}, good, verified, true},
+		{"matching DNS name", v1alpha1.CertificateCredential{Names: []string{"x", "sensor-7.example.com"}}, good, verified, true},
 		{"URI", v1alpha1.CertificateCredential{Names: []string{"spiffe://example.com/sensor-7"}}, good, verified, true},
-		{"name, nobody vouches", v1alpha1.CertificateCredential{Names: []string{"sensor-7.example.com"}}, good, nil, false},
-		{"over", v1alpha1.CertificateCredential{Fingerprints: []string{colons}}, leaf(-2*hour, -hour), verified, false},
-		{"not yet", v1alpha1.CertificateCredential{Fingerprints: []string{colons}}, leaf(hour, 2*hour), verified, false},
+		{"matching DNS name without a verified chain", v1alpha1.CertificateCredential{Names: []string{"sensor-7.example.com"}}, good, nil, false},
+		{"expired certificate", v1alpha1.CertificateCredential{Fingerprints: []string{colons}}, leaf(-2*hour, -hour), verified, false},
+		{"certificate that is not yet valid", v1alpha1.CertificateCredential{Fingerprints: []string{colons}}, leaf(hour, 2*hour), verified, false},
 	} {
 		state := &tls.ConnectionState{PeerCertificates: []*x509.Certificate{c.leaf}, VerifiedChains: c.chains}
 		if got := compileCertificates(&c.is).matches(certificateOf(state)); got != c.want {
-			t.Errorf("%s: %v", c.name, got)
+			t.Errorf("%s: matches() = %v, want %v", c.name, got, c.want)
 		}
 	}
 }
@@ -412,12 +415,12 @@ func TestErrorsOfTheChallengePass(t *testing.T) {
 		attempt := a.attempt("alice", nil, method)
 		attempt.Challenge = func(string, map[string]any) (string, map[string]any, error) { return "", nil, gone }
 		if _, err := r.Admit(t.Context(), attempt); !errors.Is(err, gone) {
-			t.Errorf("%s: %v", method, err)
+			t.Errorf("%s: Admit() = %v, want the error of Challenge", method, err)
 		}
 	}
 }
 
-// A client that asks for a channel binding is not let in without it.
+// A client that requests a channel binding is refused if the router cannot provide the binding.
 func TestChannelBindingIsNotDropped(t *testing.T) {
 	r := people(t)
 	for _, binding := range []any{"tls-unique", "tls-exporter", "tls-server-end-point", "", int64(1)} {
@@ -426,7 +429,7 @@ func TestChannelBindingIsNotDropped(t *testing.T) {
 			attempt := a.attempt("alice", say(""), method)
 			attempt.Extra["channel_binding"] = binding
 			if _, err := r.Admit(t.Context(), attempt); uriOf(err) != wamp.ErrAuthenticationFailed || a.asked != nil {
-				t.Errorf("%s with %v: %v", method, binding, err)
+				t.Errorf("%s with the binding %v: Admit() = %v, want authentication_failed without a challenge", method, binding, err)
 			}
 		}
 	}

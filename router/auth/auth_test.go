@@ -23,7 +23,7 @@ func allow(match v1alpha1.PatternMatch, uri string, actions ...v1alpha1.Action) 
 	return v1alpha1.Permission{URI: uri, Match: match, Allow: actions}
 }
 
-// The most specific permission decides: a wide permission must not leak through a narrow one.
+// The most specific permission that matches a URI decides, even if a broader permission allows more.
 func TestMostSpecificPermissionDecides(t *testing.T) {
 	const exact, pre, wild = v1alpha1.PatternExact, v1alpha1.PatternPrefix, v1alpha1.PatternWildcard
 	role := realm("guest",
@@ -44,14 +44,14 @@ func TestMostSpecificPermissionDecides(t *testing.T) {
 		{Publish, "com.example.sum", false},
 		{Call, "com.secret.sum", false},
 		{Register, "com.secret.sum", true},
-		{Call, "com.example.add", false}, // ..add does not allow it
+		{Call, "com.example.add", false}, // the wildcard "..add" also matches, and does not allow calls
 		{Subscribe, "com.example.add", false},
 		{Call, "com.secret.open", true},
 		{Publish, "com.secret.open", true},   // permissions with the same pattern are combined
 		{Register, "com.secret.open", false}, // an exact permission overrides all patterns
 		{Call, "org.x.add", true},
-		{Call, "org.x.y.add", false},  // as many components as the pattern
-		{Call, "org.math.add", false}, // the longer literal head decides
+		{Call, "org.x.y.add", false},  // a wildcard matches only URIs with the same number of components
+		{Call, "org.math.add", false}, // of two matching wildcards, the one with the longer literal prefix decides
 		{Register, "org.math.add", true},
 		{Subscribe, "net.math.add", true},
 		{Subscribe, "net.math.sub", false},
@@ -79,11 +79,11 @@ func TestNobodyGetsInWhereNothingIsDeclared(t *testing.T) {
 	} {
 		id, err := c.realm.Admit(t.Context(), &Attempt{Methods: c.methods, Guest: "made-up"})
 		if (err == nil) != c.in {
-			t.Errorf("%s: got in %v, want %v", c.name, err == nil, c.in)
+			t.Errorf("%s: admitted = %v, want %v", c.name, err == nil, c.in)
 		}
 		var refusal *Refusal
 		if err != nil && (!errors.As(err, &refusal) || id.Role != nil) {
-			t.Errorf("%s: refused with %v and role %v", c.name, err, id.Role)
+			t.Errorf("%s: refused with %v and role %v, want a *Refusal and no role", c.name, err, id.Role)
 		}
 	}
 	var none *Role
@@ -107,7 +107,7 @@ func TestEmptyAllowTakesAway(t *testing.T) {
 		{URI: "com.example.internal.", Match: v1alpha1.PatternPrefix, Allow: []v1alpha1.Action{}},
 	}})
 	if !role.Allows(Call, "com.example.add") || role.Allows(Call, "com.example.internal.add") {
-		t.Error("the narrow permission does not decide")
+		t.Error("want calls allowed for com.example.add and denied for com.example.internal.add")
 	}
 }
 
@@ -128,18 +128,18 @@ func TestWildcardTakesAwayFromPrefix(t *testing.T) {
 		"com.shop.a.b.private":  Call | Register,
 	} {
 		if got := role.Actions(uri); got != want {
-			t.Errorf("%s: %b, want %b", uri, got, want)
+			t.Errorf("Actions(%q) = %b, want %b", uri, got, want)
 		}
 	}
 	for uri, want := range map[string]bool{"com.shop.": false, "com.shop.hr.": false, "com.shop.hr.public": true, "com.shop.hr.p": false} {
 		if got := role.AllowsPattern(Register, wamp.Prefix, uri); got != want {
-			t.Errorf("registering the prefix %s is allowed: %v", uri, got)
+			t.Errorf("registering the prefix %s is allowed: %v, want %v", uri, got, want)
 		}
 	}
 }
 
-// With disclose: always, the caller or publisher is disclosed only for the URIs that the permission decides and
-// the actions that it allows.
+// A permission with "disclose: always" discloses the caller or publisher only for the actions that it allows, and only for URIs that
+// no more specific permission matches.
 func TestAlwaysDisclose(t *testing.T) {
 	const always = v1alpha1.DiscloseAlways
 	role := compileRole(&v1alpha1.Role{Name: "a", Permissions: []v1alpha1.Permission{
@@ -155,10 +155,10 @@ func TestAlwaysDisclose(t *testing.T) {
 		"org.add":       0,
 	} {
 		if got := role.Actions(uri); got != want {
-			t.Errorf("%s: %b, want %b", uri, got, want)
+			t.Errorf("Actions(%q) = %b, want %b", uri, got, want)
 		}
 	}
 	if (*Role)(nil).Actions("com.add") != 0 {
-		t.Error("a session without a role may do something")
+		t.Error("Actions() of a nil role allows an action, want none")
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// asked is an authenticator procedure implemented by a function.
+// authenticatorFunc is an authenticator procedure implemented by a function.
 type asked func(args []any) ([]any, error)
 
 func (f asked) CallInternal(_ context.Context, realm, procedure string, args []any, _ map[string]any) ([]any, map[string]any, error) {
@@ -64,38 +64,38 @@ func TestAuthenticators(t *testing.T) {
 			return []any{"user"}, nil
 		}), in, "dave"},
 		{"ticket refused", Ticket, "dave", say("hush"), no, denied, ""},
-		{"a role that is not there", Ticket, "dave", say("hush"), yes("king"), failed, ""},
-		{"answer is invalid", Ticket, "dave", say("hush"), yes(int64(1)), failed, ""},
-		{"nobody to ask", Ticket, "dave", say("hush"), nil, failed, ""},
-		{"unreachable", Ticket, "dave", say("hush"), asked(func([]any) ([]any, error) { return nil, ErrUnreachable }), failed, ""},
+		{"authenticator returns an unknown role", Ticket, "dave", say("hush"), yes("king"), failed, ""},
+		{"authenticator returns an invalid answer", Ticket, "dave", say("hush"), yes(int64(1)), failed, ""},
+		{"attempt has no Caller", Ticket, "dave", say("hush"), nil, failed, ""},
+		{"authenticator is unreachable", Ticket, "dave", say("hush"), asked(func([]any) ([]any, error) { return nil, ErrUnreachable }), failed, ""},
 		{"wampcra", WampCRA, "dave", cra("hush"), yes(secretOf), in, "Dave"},
-		{"wampcra wrong", WampCRA, "dave", cra("hash"), yes(secretOf), denied, ""},
+		{"wampcra with a wrong secret", WampCRA, "dave", cra("hash"), yes(secretOf), denied, ""},
 		{"wampcra refused", WampCRA, "dave", cra("hush"), no, denied, ""},
 		{"wampcra without a secret", WampCRA, "dave", cra(""), yes("user"), failed, ""},
 		{"cryptosign", Cryptosign, "", sign, yes("user"), in, public(aliceKey)},
-		{"cryptosign wrong", Cryptosign, "dave", say("00"), yes("user"), denied, ""},
+		{"cryptosign with a wrong signature", Cryptosign, "dave", say("00"), yes("user"), denied, ""},
 		{"cryptosign refused", Cryptosign, "dave", sign, no, denied, ""},
 		{"anonymous", Anonymous, "", nil, yes(map[string]any{"role": "guest"}), in, "guest-1"},
 		{"anonymous refused", Anonymous, "", nil, no, denied, ""},
-		{"declared goes first", Ticket, "bob", say(aliceSecret), no, in, "bob"},
-		{"declared is not asked about", Ticket, "bob", say("hush"), yes("user"), denied, ""},
+		{"declared principal is admitted without the authenticator", Ticket, "bob", say(aliceSecret), no, in, "bob"},
+		{"authenticator cannot admit a declared principal with a wrong ticket", Ticket, "bob", say("hush"), yes("user"), denied, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var a answers
 			attempt := a.attempt(c.authID, c.answer, c.method)
 			attempt.Caller = c.caller
-			if c.name == "cryptosign" { // a key that no principal has
+			if c.name == "cryptosign" { // no principal may have the key, or the authenticator would not be called
 				r.byKey = nil
 			}
 			id, err := r.Admit(t.Context(), attempt)
 			if err != nil && uriOf(err) != c.uri || err == nil && (c.uri != in || id.AuthID != c.is) {
-				t.Errorf("%+v, %v", id, err)
+				t.Errorf("Admit() = %+v, %v, want the authid %q and the error %q", id, err, c.is, c.uri)
 			}
 			if err == nil && id.Provider == dynamic && !r.StillAdmits(id) {
-				t.Error("the session does not stand")
+				t.Error("StillAdmits() = false for the new session, want true")
 			}
 			if c.method != Anonymous && a.asked == nil && c.uri == denied {
-				t.Error("denied without a challenge: the name gave it away")
+				t.Error("the client was denied without a challenge, which reveals that its authid is unknown")
 			}
 		})
 	}
@@ -126,7 +126,7 @@ func TestDecoysLookLikeWhatTheAuthenticatorDeclares(t *testing.T) {
 				return []any{answer}, nil
 			})
 			if _, err := r.Admit(t.Context(), attempt); uriOf(err) != wamp.ErrAuthenticationDenied {
-				t.Errorf("%s: %v", authID, err)
+				t.Errorf("%s: Admit() = %v, want authentication_denied", authID, err)
 			}
 			var asked map[string]any
 			if err := json.Unmarshal([]byte(a.asked["challenge"].(string)), &asked); err != nil {
@@ -142,10 +142,10 @@ func TestDecoysLookLikeWhatTheAuthenticatorDeclares(t *testing.T) {
 		like, _ := known["salt"].(string)
 		if unknown["iterations"] != known["iterations"] || unknown["keylen"] != known["keylen"] || len(salt) != len(like) ||
 			unknown["salt"] != again["salt"] || declared != nil && salt == like {
-			t.Errorf("dave is asked %v, mallory %v and %v", known, unknown, again)
+			t.Errorf("dave's challenge is %v, and mallory's are %v and %v, want the same parameters and a stable decoy salt", known, unknown, again)
 		}
 		if signed["authid"] != "dave" || text["authid"] != "mallory" {
-			t.Errorf("the challenges name %v and %v", signed["authid"], text["authid"])
+			t.Errorf("the challenges name %v and %v, want dave and mallory", signed["authid"], text["authid"])
 		}
 		if _, later := challenge(one, "dave"); later["authrole"] != signed["authrole"] {
 			t.Errorf("the role of a challenge changes: %v and %v", signed["authrole"], later["authrole"])
@@ -153,7 +153,7 @@ func TestDecoysLookLikeWhatTheAuthenticatorDeclares(t *testing.T) {
 	}
 }
 
-// silent is an authenticator that never answers.
+// silentAuthenticator blocks until the context of the call ends.
 type silent struct{}
 
 func (silent) CallInternal(ctx context.Context, _, _ string, _ []any, _ map[string]any) ([]any, map[string]any, error) {
@@ -172,7 +172,7 @@ func TestAuthenticatorHasItsTime(t *testing.T) {
 		began := time.Now()
 		_, err := r.Admit(t.Context(), attempt)
 		if took := time.Since(began); uriOf(err) != wamp.ErrAuthenticationFailed || took != authenticatorTimeout {
-			t.Errorf("%v after %v", err, took)
+			t.Errorf("Admit() = %v after %v, want authentication_failed after authenticatorTimeout", err, took)
 		}
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An authorizer decides only where no permission matches any of the URIs.
+// The authorizer is asked about a URI or pattern only if none of the role's permissions overlaps it.
 func TestPermissionsComeBeforeTheAuthorizer(t *testing.T) {
 	role := compileRole(&v1alpha1.Role{Name: "a", Permissions: []v1alpha1.Permission{
 		allow(v1alpha1.PatternExact, "com.exact", v1alpha1.ActionCall),
@@ -27,18 +27,18 @@ func TestPermissionsComeBeforeTheAuthorizer(t *testing.T) {
 		{wamp.Wildcard, "com..other", false}, {wamp.Wildcard, "net..a", true}, {wamp.Wildcard, "org..tame", true},
 	} {
 		if by := role.Asks(c.match, c.uri); by != nil {
-			t.Fatalf("%s: a role without an authorizer asks one", c.uri)
+			t.Fatalf("%s: Asks() returned an authorizer for a role that has none", c.uri)
 		}
 		role.authorizer = &Authorizer{Realm: "realm1", Procedure: "com.authorize"}
 		if asked := role.Asks(c.match, c.uri) != nil; asked != c.asked {
-			t.Errorf("%v %s: the authorizer is asked: %v", c.match, c.uri, asked)
+			t.Errorf("%v %s: the authorizer is asked: %v, want %v", c.match, c.uri, asked, c.asked)
 		}
 		if keeps := role.Keeps(Publish, c.match, c.uri); keeps != c.asked {
-			t.Errorf("%v %s: the role keeps what it had: %v", c.match, c.uri, keeps)
+			t.Errorf("%v %s: Keeps() = %v, want %v", c.match, c.uri, keeps, c.asked)
 		}
 		role.authorizer = nil
 	}
 	if (*Role)(nil).Asks(wamp.Exact, "com.a") != nil || (*Role)(nil).Keeps(Call, wamp.Exact, "com.a") {
-		t.Error("a role that is gone has permissions")
+		t.Error("a nil role has an authorizer or a permission, want neither")
 	}
 }

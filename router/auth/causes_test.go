@@ -27,10 +27,10 @@ func TestRefusalNamesTheSubjectThatAdmits(t *testing.T) {
 		_, err := r.Admit(t.Context(), &Attempt{Methods: []string{Certificate}, Connection: connection})
 		return err
 	}
-	const quoted = `"CN=till-7,O=Example\\, Inc."` // as YAML reads it
+	const quoted = `"CN=till-7,O=Example\\, Inc."` // the subject, quoted so that it can be pasted into YAML
 	refusal, ok := errors.AsType[*Refusal](admit(`O=Example\, Inc.,CN=till-7`))
 	if !ok || refusal.URI != wamp.ErrAuthenticationDenied || !refusal.Logged || !strings.HasSuffix(refusal.Message, quoted) {
-		t.Errorf("the refusal is %#v", refusal)
+		t.Errorf("the refusal is %#v, want a logged denial that ends with %s", refusal, quoted)
 	}
 	if err := admit(`CN=till-7,O=Example\, Inc.`); err != nil {
 		t.Error(err)

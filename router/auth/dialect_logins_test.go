@@ -30,11 +30,11 @@ func TestKeySelectsTheRealm(t *testing.T) {
 		signer ed25519.PrivateKey
 		want   string
 	}{
-		"one realm has it":   {[]*Realm{other, shop}, aliceKey, "shop"},
-		"a tenant copies it": {[]*Realm{tenant, shop}, aliceKey, "shop"},
-		"wrong signature":    {[]*Realm{shop}, otherKey, ""},
-		"unknown key":        {[]*Realm{other}, aliceKey, ""},
-		"two realms have it": {[]*Realm{shop, in("platform", "second", aliceKey)}, aliceKey, ""},
+		"one realm has the key":   {[]*Realm{other, shop}, aliceKey, "shop"},
+		"a tenant copies the key": {[]*Realm{tenant, shop}, aliceKey, "shop"},
+		"wrong signature":         {[]*Realm{shop}, otherKey, ""},
+		"unknown key":             {[]*Realm{other}, aliceKey, ""},
+		"two realms have the key": {[]*Realm{shop, in("platform", "second", aliceKey)}, aliceKey, ""},
 	} {
 		for _, authID := range []string{"", "alice"} {
 			var a answers
@@ -43,7 +43,8 @@ func TestKeySelectsTheRealm(t *testing.T) {
 				return hex.EncodeToString(append(ed25519.Sign(c.signer, challenge), challenge...)), nil
 			}, Cryptosign))
 			if id.Realm != c.want || a.method != Cryptosign || c.want == "" && uriOf(err) != wamp.ErrAuthenticationDenied {
-				t.Errorf("%s, authid %q: realm %q, challenge %q, %v", name, authID, id.Realm, a.method, err)
+				t.Errorf("%s, authid %q: realm %q, challenge %q, error %v, want the realm %q and a cryptosign challenge",
+					name, authID, id.Realm, a.method, err, c.want)
 			}
 		}
 	}
@@ -64,7 +65,7 @@ func TestCertificateWithAnotherAuthID(t *testing.T) {
 			Methods: []string{Certificate}, AuthID: "bob", Connection: &transport.Info{TLS: &tls.ConnectionState{PeerCertificates: []*x509.Certificate{leaf}}},
 		})
 		if id.AuthID != want {
-			t.Errorf("dialect %q: %q, %v", dialect, id.AuthID, err)
+			t.Errorf("dialect %q: Admit() = %q, %v, want the authid %q", dialect, id.AuthID, err, want)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func FuzzAdmit(f *testing.F) {
 			Challenge: func(_ string, extra map[string]any) (string, map[string]any, error) {
 				asked++
 				if _, err := wamp.NewDict(wamp.CBOR, extra); err != nil {
-					t.Fatalf("a challenge that cannot be sent: %v", err)
+					t.Fatalf("encoding the challenge: %v", err)
 				}
 				return signature, decode(answer), nil
 			},
@@ -41,7 +41,7 @@ func FuzzAdmit(f *testing.F) {
 			return
 		}
 		if err == nil || asked > 1 {
-			t.Fatalf("let in: %v, asked %d times", err == nil, asked)
+			t.Fatalf("admitted = %v after %d challenges, want a refusal after at most one", err == nil, asked)
 		}
 	})
 }

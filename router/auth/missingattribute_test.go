@@ -16,7 +16,8 @@ import (
 
 const tenant = "{attribute:tenant}"
 
-// tenantRoles calls check with generated roles that mix both placeholders with text, in both dialects.
+// tenantRoles calls check with random roles whose URIs mix literal components, {authid} and {attribute:tenant}. Half of the roles
+// give wildcards precedence over prefixes.
 func tenantRoles(check func(declared v1alpha1.Role, compile func(v1alpha1.Role) *Role)) {
 	for seed := range uint64(500) {
 		random := rand.New(rand.NewPCG(seed, 2))
@@ -33,7 +34,7 @@ func tenantRoles(check func(declared v1alpha1.Role, compile func(v1alpha1.Role) 
 	}
 }
 
-// writtenOut returns a role with ann and a value in place of the placeholders.
+// expandPlaceholders returns a copy of role in which {authid} is replaced with "ann", and {attribute:tenant} with value.
 func writtenOut(role v1alpha1.Role, value string) v1alpha1.Role {
 	role.Permissions = slices.Clone(role.Permissions)
 	for i, p := range role.Permissions {
@@ -125,6 +126,6 @@ func TestAttributeOpensNoMetaProcedureAndHidesNoCaller(t *testing.T) {
 		}
 	}
 	if got := role.Actions("acme.order"); got != Call|NameCaller {
-		t.Errorf("a client without the attribute has %b", got)
+		t.Errorf("a client without the attribute has the actions %b, want Call|NameCaller", got)
 	}
 }

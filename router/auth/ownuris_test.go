@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// allURIs returns the texts of up to three of the components.
+// allURIs returns every URI that consists of one to three of the given components.
 func allURIs(components ...string) []string {
 	uris := slices.Clone(components)
 	for _, a := range components {
@@ -87,7 +87,7 @@ func TestOwnPermissionsNeverReachAnotherDevice(t *testing.T) {
 }
 
 func TestAuthIDStandsForItsTextAndOlderRoutersAllowNoMore(t *testing.T) {
-	uris := allURIs("device", "d1", "x") // none has an authid that begins with d1
+	uris := allURIs("device", "d1", "x") // no other component begins with the authid d1
 	for seed := range uint64(1000) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		declared, written := v1alpha1.Role{}, v1alpha1.Role{}
@@ -132,17 +132,17 @@ func TestWhichAuthIDsAnAuthenticatorProves(t *testing.T) {
 		answer          authenticatorResult
 		want            string
 	}{
-		"ticket":                        {Ticket, "d1", authenticatorResult{}, "d1"},
-		"ticket, renamed":               {Ticket, "d1", authenticatorResult{authID: "d2"}, "d2"},
-		"ticket without a name":         {Ticket, "", authenticatorResult{}, ""},
-		"anonymous":                     {Anonymous, "d1", authenticatorResult{}, ""},
-		"anonymous, name returned":      {Anonymous, "d1", authenticatorResult{authID: "d1"}, ""},
-		"anonymous, named by a cookie":  {Anonymous, "", authenticatorResult{authID: "d1"}, "d1"},
-		"cryptosign, only key checked":  {Cryptosign, "d1", authenticatorResult{}, ""},
-		"cryptosign, keys of that name": {Cryptosign, "d1", authenticatorResult{storedCredentials: keys}, "d1"},
+		"ticket":                {Ticket, "d1", authenticatorResult{}, "d1"},
+		"ticket, renamed":       {Ticket, "d1", authenticatorResult{authID: "d2"}, "d2"},
+		"ticket without a name": {Ticket, "", authenticatorResult{}, ""},
+		"anonymous":             {Anonymous, "d1", authenticatorResult{}, ""},
+		"anonymous, authenticator returns the claimed authid":      {Anonymous, "d1", authenticatorResult{authID: "d1"}, ""},
+		"anonymous, named by a cookie":                             {Anonymous, "", authenticatorResult{authID: "d1"}, "d1"},
+		"cryptosign, only key checked":                             {Cryptosign, "d1", authenticatorResult{}, ""},
+		"cryptosign, authenticator returns the keys of the authid": {Cryptosign, "d1", authenticatorResult{storedCredentials: keys}, "d1"},
 	} {
 		if got := x.answer.identity(&Attempt{AuthID: x.claimed, Guest: "guest"}, x.method).ProvenAuthID(); got != x.want {
-			t.Errorf("%s: got %q, want %q", name, got, x.want)
+			t.Errorf("%s: ProvenAuthID() = %q, want %q", name, got, x.want)
 		}
 	}
 }

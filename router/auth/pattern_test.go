@@ -15,7 +15,8 @@ import (
 // to register a URI that is forbidden to it.
 func TestPatternIsAllowedWhenAllItMatchesIs(t *testing.T) {
 	words := []string{"a", "b", "ab"}
-	// all holds URIs of up to four components, one more than any pattern has. Some components only begin with a word of the patterns.
+	// The slice all holds URIs of up to four components, which is one more than any pattern has. Components such as "ax" match a
+	// prefix pattern without being equal to its last component.
 	var all []string
 	for level := []string{""}; len(strings.Split(level[0], ".")) < 5; {
 		var next []string
@@ -72,17 +73,17 @@ func TestPatternIsAllowedWhenAllItMatchesIs(t *testing.T) {
 		}
 		got := role.AllowsPattern(Register, match, uri)
 		if got && !want {
-			t.Fatalf("seed %d: %v %q is allowed although something in it is not: %+v", seed, match, uri, spec.Permissions)
+			t.Fatalf("seed %d: %v %q is allowed although it matches a forbidden URI: %+v", seed, match, uri, spec.Permissions)
 		}
-		// The pattern may also match URIs outside all, which need a permission too. A refusal is therefore known to be wrong only if
-		// the role has a permission that covers every URI.
+		// The pattern also matches URIs that were not generated, which need a permission too. A refusal is therefore known to be
+		// wrong only if the role has a permission that covers every URI.
 		if last := len(spec.Permissions) - 1; !got && want && last >= 0 && spec.Permissions[last].URI == "" {
-			t.Fatalf("seed %d: %v %q is not allowed although all in it is: %+v", seed, match, uri, spec.Permissions)
+			t.Fatalf("seed %d: %v %q is refused although every matching URI is allowed: %+v", seed, match, uri, spec.Permissions)
 		}
 	}
 }
 
-// A pattern with very many components is checked like any other.
+// A pattern with a million components is checked correctly, without overflowing the stack.
 func TestLongPatterns(t *testing.T) {
 	defer debug.SetMaxStack(debug.SetMaxStack(4 << 20)) // exceeding this limit crashes the process
 	register := []v1alpha1.Action{v1alpha1.ActionRegister}
@@ -93,10 +94,10 @@ func TestLongPatterns(t *testing.T) {
 	dots := strings.Repeat(".", 1_000_000)
 	for _, match := range []wamp.Match{wamp.Exact, wamp.Prefix, wamp.Wildcard} {
 		if !role.AllowsPattern(Register, match, "com.example.x"+dots) {
-			t.Errorf("%s: a long pattern below what is allowed is not", match)
+			t.Errorf("%s: a long pattern within the permitted prefix is refused, want it allowed", match)
 		}
 		if role.AllowsPattern(Register, match, "org"+dots) {
-			t.Errorf("%s: a long pattern beside what is allowed is", match)
+			t.Errorf("%s: a long pattern outside the permissions is allowed, want it refused", match)
 		}
 	}
 }

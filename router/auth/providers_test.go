@@ -23,34 +23,34 @@ func TestTokensOfProviders(t *testing.T) {
 		email   = `authidClaim: email`
 	)
 	for name, c := range map[string]struct{ entry, claims, asked, want string }{
-		"Keycloak, roles":          {roles, `aud: [wamp, account], realm_access: {roles: [user, admin]}`, "", "as admin"},
-		"Keycloak, other order":    {roles, `realm_access: {roles: [admin, user]}`, "", "as admin"},
-		"Keycloak, asked role":     {roles, `realm_access: {roles: [admin, user]}`, "user", "as user"},
-		"Keycloak, role not given": {roles, `realm_access: {roles: [user]}`, "admin", "as user"},
-		"Keycloak, dotted client":  {`roleClaim: resource_access.shop.test.roles`, `resource_access: {shop: {}, shop.test: {roles: [admin]}}`, "", "as admin"},
-		"Cognito, ID token":        {cognito, `"cognito:groups": [user]`, "", "as user"},
-		"Cognito, access token":    {cognito, `aud: null, client_id: wamp, "cognito:groups": [user]`, "", "as user"},
-		"Cognito, other client":    {cognito, `aud: null, client_id: other`, "", `has the audience "other"`},
-		"Cognito, other API":       {cognito, `aud: other, client_id: wamp`, "", `has the audience "other"`},
-		"client_id by default":     {roles, `aud: null, client_id: wamp`, "", `has the audience ""`},
-		"Google, no scheme":        {google, `iss: accounts.google.com, hd: example.com`, "", "as example.com"},
-		"Google, private account":  {google, `iss: "https://accounts.google.com"`, "", "no role of the realm"},
-		"Auth0, URL as claim":      {`issuer: "https://a.test/", roleClaim: "https://shop.test/roles"`, `iss: "https://a.test/", "https://shop.test/roles": [admin]`, "", "as admin"},
-		"Auth0, object in a URL":   {`roleClaim: "https://shop.test/app.roles"`, `"https://shop.test/app": {roles: [admin]}`, "", "as admin"},
-		"Entra ID, app roles":      {`roleClaim: roles, authidClaim: oid`, `oid: o1, roles: [user]`, "", "o1 as user"},
-		"Entra ID, scopes":         {`roleClaim: scp`, `scp: Files.Read user`, "", "as user"},
-		"B2C":                      {`discoveryURL: "https://a.test/flow", roleClaim: scp`, `scp: user, tfp: B2C_1_signin`, "", "as user"},
-		"group with a space":       {`roleClaim: groups`, `groups: former admin`, "", "as guest"},
-		"verified email":           {email, `email_verified: true`, "", "alice@example.com as guest"},
-		"verified, as number":      {email, `email_verified: 1`, "", "alice@example.com as guest"},
-		"unverified, as number":    {email, `email_verified: 0`, "", "not verified"},
-		"unverified email":         {email, `email_verified: false`, "", "not verified (email_verified)"},
-		"unverified, as text":      {email, `email_verified: "false"`, "", "not verified"},
-		"unverified, as list":      {email, `email_verified: [false]`, "", "not verified"},
-		"unverified by Entra ID":   {email, `xms_edov: false`, "", "not verified (xms_edov)"},
-		"unverified phone":         {`authidClaim: phone_number`, `phone_number: "+1", phone_number_verified: false`, "", "not verified"},
-		"unverified and unused":    {roles, `email_verified: false`, "", "7f3a as user"},
-		"no expiry":                {roles, `exp: null`, "", "has no expiry"},
+		"Keycloak, roles":                         {roles, `aud: [wamp, account], realm_access: {roles: [user, admin]}`, "", "as admin"},
+		"Keycloak, admin role listed first":       {roles, `realm_access: {roles: [admin, user]}`, "", "as admin"},
+		"Keycloak, requested role":                {roles, `realm_access: {roles: [admin, user]}`, "user", "as user"},
+		"Keycloak, requested role not granted":    {roles, `realm_access: {roles: [user]}`, "admin", "as user"},
+		"Keycloak, dotted client":                 {`roleClaim: resource_access.shop.test.roles`, `resource_access: {shop: {}, shop.test: {roles: [admin]}}`, "", "as admin"},
+		"Cognito, ID token":                       {cognito, `"cognito:groups": [user]`, "", "as user"},
+		"Cognito, access token":                   {cognito, `aud: null, client_id: wamp, "cognito:groups": [user]`, "", "as user"},
+		"Cognito, other client":                   {cognito, `aud: null, client_id: other`, "", `has the audience "other"`},
+		"Cognito, other API":                      {cognito, `aud: other, client_id: wamp`, "", `has the audience "other"`},
+		"client_id is no audience by default":     {roles, `aud: null, client_id: wamp`, "", `has the audience ""`},
+		"Google, no scheme":                       {google, `iss: accounts.google.com, hd: example.com`, "", "as example.com"},
+		"Google, private account":                 {google, `iss: "https://accounts.google.com"`, "", "no role of the realm"},
+		"Auth0, URL as claim":                     {`issuer: "https://a.test/", roleClaim: "https://shop.test/roles"`, `iss: "https://a.test/", "https://shop.test/roles": [admin]`, "", "as admin"},
+		"Auth0, object in a URL":                  {`roleClaim: "https://shop.test/app.roles"`, `"https://shop.test/app": {roles: [admin]}`, "", "as admin"},
+		"Entra ID, app roles":                     {`roleClaim: roles, authidClaim: oid`, `oid: o1, roles: [user]`, "", "o1 as user"},
+		"Entra ID, scopes":                        {`roleClaim: scp`, `scp: Files.Read user`, "", "as user"},
+		"B2C":                                     {`discoveryURL: "https://a.test/flow", roleClaim: scp`, `scp: user, tfp: B2C_1_signin`, "", "as user"},
+		"group with a space":                      {`roleClaim: groups`, `groups: former admin`, "", "as guest"},
+		"verified email":                          {email, `email_verified: true`, "", "alice@example.com as guest"},
+		"email_verified is the number 1":          {email, `email_verified: 1`, "", "alice@example.com as guest"},
+		"email_verified is the number 0":          {email, `email_verified: 0`, "", "not verified"},
+		"unverified email":                        {email, `email_verified: false`, "", "not verified (email_verified)"},
+		"email_verified is the string false":      {email, `email_verified: "false"`, "", "not verified"},
+		"email_verified is a list":                {email, `email_verified: [false]`, "", "not verified"},
+		"unverified by Entra ID":                  {email, `xms_edov: false`, "", "not verified (xms_edov)"},
+		"unverified phone":                        {`authidClaim: phone_number`, `phone_number: "+1", phone_number_verified: false`, "", "not verified"},
+		"unverified email that is not the authid": {roles, `email_verified: false`, "", "7f3a as user"},
+		"no expiry":                               {roles, `exp: null`, "", "has no expiry"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			entry := v1alpha1.TokenIssuer{Issuer: keycloak, Audience: "wamp", Role: "guest"}
@@ -67,7 +67,7 @@ func TestTokensOfProviders(t *testing.T) {
 			a.AuthRole = c.asked
 			id, err := r.Admit(t.Context(), a)
 			if got := admitted(id, err); !strings.Contains(got, c.want) {
-				t.Errorf("%s, want %s", got, c.want)
+				t.Errorf("Admit() = %s, want %s", got, c.want)
 			}
 			if err == nil && !r.StillAdmits(id) {
 				t.Error("the session would end at the next reload")
@@ -84,17 +84,17 @@ func TestUnknownKeyIsTemporary(t *testing.T) {
 		claims    map[string]any
 		temporary bool
 	}{
-		"new key":        {"2", nil, true},
-		"forged":         {"1", nil, false},
-		"expired":        {"2", map[string]any{"exp": 1000}, false},
-		"other audience": {"2", map[string]any{"aud": "other"}, false},
+		"unknown key id":                        {"2", nil, true},
+		"forged token with a known key id":      {"1", nil, false},
+		"expired token with an unknown key id":  {"2", map[string]any{"exp": 1000}, false},
+		"wrong audience with an unknown key id": {"2", map[string]any{"aud": "other"}, false},
 	} {
 		r := withTokens(t)
 		_, err := r.Admit(t.Context(), new(answers).attempt("", say(sign(t, jose.JSONWebKey{Key: next, KeyID: c.keyID}, c.claims)), Ticket))
 		refusal, ok := errors.AsType[*Refusal](err)
 		_, reported := maps.Collect(r.UnknownTokenKeys)[keycloak]
 		if !ok || refusal.Temporary != c.temporary || refusal.Denied == c.temporary || reported != c.temporary {
-			t.Errorf("%s: %#v, reported: %v", name, err, reported)
+			t.Errorf("%s: Admit() = %#v, key reported = %v, want Temporary and reported to be %v", name, err, reported, c.temporary)
 		}
 	}
 }

@@ -28,11 +28,11 @@ func TestTokenOfARequestNeedsNoName(t *testing.T) {
 func TestMissingAccountKeysClaimNoTokenWithoutAnIssuer(t *testing.T) {
 	r := withTokens(t, func(r *v1alpha1.WampRealm) { r.Namespace = "without-keys" })
 	if r.tokens.issuerFor(sign(t, issuerKey, map[string]any{"iss": nil})) != nil {
-		t.Error("an issuer decides on the token, so no authenticator gets it")
+		t.Error("a token without an iss claim is assigned to an issuer, want it left to the authenticators")
 	}
 	pod := sign(t, issuerKey, map[string]any{"iss": kubernetes, "sub": serviceAccountPrefix + "shop:billing-pods"})
 	if got := admitted(r.AdmitTicket(t.Context(), &Attempt{}, pod)); !strings.Contains(got, "no keys") {
-		t.Errorf("the token of a pod gets %q", got)
+		t.Errorf("the token of a pod gets %q, want a refusal that says no keys", got)
 	}
 }
 
@@ -40,7 +40,7 @@ func TestAnonymousClientLearnsThatItSentNoCredentials(t *testing.T) {
 	got := admitted(withTokens(t).Admit(t.Context(), &Attempt{}))
 	for _, want := range []string{"spec.anonymous of its WampRealm is not set", "no usable credentials"} {
 		if !strings.Contains(got, want) {
-			t.Errorf("%q lacks %q", got, want)
+			t.Errorf("the refusal %q lacks %q", got, want)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func TestWebhookWithTheSecretOfWampCRA(t *testing.T) {
 	} {
 		_, err := r.AdmitSigned(SignedRequest{AuthID: "alice", Scheme: c.scheme, Action: Call, URI: c.uri, Proves: func([]byte) bool { return true }})
 		if (err == nil) != c.admitted || warnings != c.warnings {
-			t.Errorf("%+v: %d warnings, %v", c, warnings, err)
+			t.Errorf("case %+v: got %d warnings and the error %v", c, warnings, err)
 		}
 	}
 }

@@ -60,7 +60,7 @@ func sign(t testing.TB, key crypto.PrivateKey, claims map[string]any) string {
 	return token
 }
 
-// withTokens returns the realm of people, extended to accept tokens.
+// withTokens returns a realm that accepts the tokens of two issuers and of one ServiceAccount.
 func withTokens(t testing.TB, change ...func(*v1alpha1.WampRealm)) *Realm {
 	t.Helper()
 	r := &v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{
@@ -127,35 +127,35 @@ func TestTicketIsAToken(t *testing.T) {
 	other := ed25519.NewKeyFromSeed(make([]byte, 32))
 	good := sign(t, issuerKey, nil)
 	for name, c := range map[string]struct{ authID, ticket, want string }{
-		"of a person":                   {"", good, "alice@example.com as user"},
-		"of a person with another name": {"mallory", good, "alice@example.com as user"},
-		"of a pod":                      {"", sign(t, issuerKey, pod), "billing as backend"},
-		"of a pod that names itself":    {"billing", sign(t, issuerKey, pod), "billing as backend"},
-		"a secret of bob":               {"bob", aliceSecret, "bob as user"},
-		"a token for bob's name":        {"bob", good, "alice@example.com as user"},
-		"expired":                       {"", sign(t, issuerKey, map[string]any{"exp": 1000}), "the token expired at 1970-01-01T00:16:40Z"},
-		"of another audience":           {"", sign(t, issuerKey, map[string]any{"aud": "shop"}), `request one with the audience "wamp"`},
-		"for the API server":            {"", sign(t, issuerKey, with(map[string]any{"aud": kubernetes})), `request one with the audience "demo.shop.svc"`},
-		"for the API server too":        {"", sign(t, issuerKey, with(map[string]any{"aud": []string{ownService, kubernetes}})), `the audience "demo.shop.svc" alone`},
-		"of an unknown ServiceAccount":  {"", sign(t, issuerKey, with(map[string]any{"sub": "system:serviceaccount:dev:billing-pods"})), "system:serviceaccount:dev:billing-pods"},
-		"with a foreign signature":      {"", sign(t, other, nil), "the signature of the token is not by a key of its issuer"},
-		"tampered with":                 {"", good[:len(good)-8] + "AAAAAAAA", "the signature of the token is not by a key of its issuer"},
-		"without a role":                {"", sign(t, issuerKey, map[string]any{"realm_access": 7}), "no role of the realm in the claim realm_access.roles"},
-		"without the authid":            {"", sign(t, issuerKey, map[string]any{"email": 7}), "no text in the claim email"},
-		"of an unknown issuer":          {"", sign(t, issuerKey, map[string]any{"iss": "https://evil.example.com"}), `no tokens of the issuer "https://evil.example.com"`},
-		"of an issuer without keys":     {"", sign(t, issuerKey, map[string]any{"iss": "https://silent.example.com"}), wamp.ErrAuthenticationFailed + ": the router has no keys"},
-		"no token":                      {"", "open", "HELLO.Details.authid is missing"},
-		"a wrong secret":                {"bob", "open", wamp.ErrAuthenticationDenied},
-		"a secret of somebody unknown":  {"eve", "open", wamp.ErrAuthenticationDenied},
+		"user token": {"", good, "alice@example.com as user"},
+		"user token with a different authid in HELLO": {"mallory", good, "alice@example.com as user"},
+		"pod token":                                         {"", sign(t, issuerKey, pod), "billing as backend"},
+		"pod token with the authid in HELLO":                {"billing", sign(t, issuerKey, pod), "billing as backend"},
+		"static ticket of a principal":                      {"bob", aliceSecret, "bob as user"},
+		"user token with the authid of a principal":         {"bob", good, "alice@example.com as user"},
+		"expired token":                                     {"", sign(t, issuerKey, map[string]any{"exp": 1000}), "the token expired at 1970-01-01T00:16:40Z"},
+		"token for another audience":                        {"", sign(t, issuerKey, map[string]any{"aud": "shop"}), `request one with the audience "wamp"`},
+		"pod token for the API server":                      {"", sign(t, issuerKey, with(map[string]any{"aud": kubernetes})), `request one with the audience "demo.shop.svc"`},
+		"pod token for both the routers and the API server": {"", sign(t, issuerKey, with(map[string]any{"aud": []string{ownService, kubernetes}})), `the audience "demo.shop.svc" alone`},
+		"token of an unknown ServiceAccount":                {"", sign(t, issuerKey, with(map[string]any{"sub": "system:serviceaccount:dev:billing-pods"})), "system:serviceaccount:dev:billing-pods"},
+		"token signed with an unknown key":                  {"", sign(t, other, nil), "the signature of the token is not by a key of its issuer"},
+		"token with a modified signature":                   {"", good[:len(good)-8] + "AAAAAAAA", "the signature of the token is not by a key of its issuer"},
+		"token without a role":                              {"", sign(t, issuerKey, map[string]any{"realm_access": 7}), "no role of the realm in the claim realm_access.roles"},
+		"token without an authid":                           {"", sign(t, issuerKey, map[string]any{"email": 7}), "no text in the claim email"},
+		"token of an unknown issuer":                        {"", sign(t, issuerKey, map[string]any{"iss": "https://evil.example.com"}), `no tokens of the issuer "https://evil.example.com"`},
+		"token of an issuer without keys":                   {"", sign(t, issuerKey, map[string]any{"iss": "https://silent.example.com"}), wamp.ErrAuthenticationFailed + ": the router has no keys"},
+		"static ticket without an authid":                   {"", "open", "HELLO.Details.authid is missing"},
+		"wrong static ticket":                               {"bob", "open", wamp.ErrAuthenticationDenied},
+		"static ticket with an unknown authid":              {"eve", "open", wamp.ErrAuthenticationDenied},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var a answers
 			got := admitted(r.Admit(t.Context(), a.attempt(c.authID, say(c.ticket), Ticket)))
 			if !strings.Contains(got, c.want) {
-				t.Errorf("%s, want %s", got, c.want)
+				t.Errorf("Admit() = %s, want %s", got, c.want)
 			}
 			if a.method != Ticket {
-				t.Errorf("the client was challenged for %q", a.method)
+				t.Errorf("the client was challenged for %q, want ticket", a.method)
 			}
 		})
 	}
@@ -164,16 +164,16 @@ func TestTicketIsAToken(t *testing.T) {
 		problems = append(problems, p.String())
 	}
 	if len(problems) != 1 || !strings.Contains(problems[0], "tokens of https://silent.example.com cannot be verified") {
-		t.Errorf("problems: %q", problems)
+		t.Errorf("Problems() = %q, want one about the keys of silent.example.com", problems)
 	}
 }
 
-// A principal with another credential is challenged for that, although the realm accepts tokens.
+// A principal that has only a cryptosign key gets a cryptosign challenge, although the realm accepts tokens as tickets.
 func TestTokensLeaveOtherMethodsAlone(t *testing.T) {
 	var a answers
 	_, _ = withTokens(t).Admit(t.Context(), a.attempt("carol", say(""), Ticket, Cryptosign))
 	if a.method != Cryptosign {
-		t.Errorf("carol was challenged for %q", a.method)
+		t.Errorf("carol was challenged for %q, want cryptosign", a.method)
 	}
 }
 
@@ -185,16 +185,16 @@ func TestTokenOfTheRequest(t *testing.T) {
 		anyOrigin bool
 		want      string
 	}{
-		"header":              {http.Header{"Authorization": {"Bearer " + good}}, false, "alice@example.com as user"},
-		"expired header":      {http.Header{"Authorization": {"bearer " + old}}, false, "the token expired"},
-		"header of a proxy":   {http.Header{"Authorization": {"Bearer of something else"}}, false, "guest-1 as guest"},
-		"password":            {http.Header{"Authorization": {"Basic YTpi"}}, false, "guest-1 as guest"},
-		"cookie":              {http.Header{"Cookie": {"a=b; session=" + good}}, false, "alice@example.com as user"},
-		"another cookie":      {http.Header{"Cookie": {"other=" + good}}, false, "guest-1 as guest"},
-		"cookie, own page":    {http.Header{"Cookie": {"session=" + good}, "Origin": {"https://shop.example"}, "Host": {"shop.example:8443"}}, true, "alice@example.com as user"},
-		"cookie, listed page": {http.Header{"Cookie": {"session=" + good}, "Origin": {"https://app.example"}, "Host": {"shop.example"}}, false, "alice@example.com as user"},
-		"cookie, any frame":   {http.Header{"Cookie": {"session=" + good}, "Origin": {"null"}, "Host": {"shop.example"}}, false, "guest-1 as guest"},
-		"cookie, any page":    {http.Header{"Cookie": {"session=" + good}, "Origin": {"https://evil.example"}, "Host": {"shop.example"}}, true, "guest-1 as guest"},
+		"header":                      {http.Header{"Authorization": {"Bearer " + good}}, false, "alice@example.com as user"},
+		"expired header":              {http.Header{"Authorization": {"bearer " + old}}, false, "the token expired"},
+		"header of a proxy":           {http.Header{"Authorization": {"Bearer of something else"}}, false, "guest-1 as guest"},
+		"password":                    {http.Header{"Authorization": {"Basic YTpi"}}, false, "guest-1 as guest"},
+		"cookie":                      {http.Header{"Cookie": {"a=b; session=" + good}}, false, "alice@example.com as user"},
+		"another cookie":              {http.Header{"Cookie": {"other=" + good}}, false, "guest-1 as guest"},
+		"cookie from the same origin": {http.Header{"Cookie": {"session=" + good}, "Origin": {"https://shop.example"}, "Host": {"shop.example:8443"}}, true, "alice@example.com as user"},
+		"cookie from a listed origin": {http.Header{"Cookie": {"session=" + good}, "Origin": {"https://app.example"}, "Host": {"shop.example"}}, false, "alice@example.com as user"},
+		"cookie from the null origin": {http.Header{"Cookie": {"session=" + good}, "Origin": {"null"}, "Host": {"shop.example"}}, false, "guest-1 as guest"},
+		"cookie from a foreign origin when all origins are allowed": {http.Header{"Cookie": {"session=" + good}, "Origin": {"https://evil.example"}, "Host": {"shop.example"}}, true, "guest-1 as guest"},
 	} {
 		a := (&answers{}).attempt("", say(""))
 		a.Connection, a.AnyOrigin = &transport.Info{Request: c.header}, c.anyOrigin
@@ -204,7 +204,8 @@ func TestTokenOfTheRequest(t *testing.T) {
 	}
 }
 
-// A gateway passes on the header Authorization, whose token is from an issuer of the realm but has the gateway's audience.
+// A gateway may forward an Authorization header whose token is from an issuer of the realm but has the gateway's audience. Such a
+// header does not prevent the client from logging in with its own credentials.
 func TestGatewaysTokenLeavesTheOwnLogInAlone(t *testing.T) {
 	r := withTokens(t, func(r *v1alpha1.WampRealm) { r.Spec.Anonymous = &v1alpha1.AnonymousAccess{Role: "guest"} })
 	forGateway := sign(t, issuerKey, map[string]any{"aud": "gateway"})
@@ -215,19 +216,19 @@ func TestGatewaysTokenLeavesTheOwnLogInAlone(t *testing.T) {
 	for name, c := range map[string]struct {
 		header, cookie, methods, ticket, want string
 	}{
-		"the client's ticket counts":              {forGateway, "", "ticket", aliceSecret, "bob as user"},
-		"a token as the ticket counts":            {forGateway, "", "ticket", forRouters, "alice@example.com as user"},
-		"a wrong ticket is refused":               {forGateway, "", "ticket", "wrong", wamp.ErrAuthenticationDenied},
-		"the gateway's token is no ticket":        {forGateway, "", "ticket", forGateway, wrongAudience},
-		"an anonymous client is refused":          {forGateway, "", "anonymous", "", wrongAudience},
-		"a client without methods is refused":     {forGateway, "", "", "", wrongAudience},
-		"a client with a ticket is no guest":      {forGateway, "", "anonymous ticket", aliceSecret, "bob as user"},
-		"an unknown method makes no guest":        {forGateway, "", "unknown anonymous", "", "wamp.error."},
-		"a cookie does not replace the ticket":    {forGateway, forRouters, "ticket", "wrong", wamp.ErrAuthenticationDenied},
-		"a cookie admits no anonymous client":     {forGateway, forRouters, "anonymous", "", wrongAudience},
-		"a token for the routers comes first":     {forRouters, "", "ticket", aliceSecret, "alice@example.com as user"},
-		"a token for both comes first":            {forBoth, "", "ticket", aliceSecret, "alice@example.com as user"},
-		"an expired token for the routers counts": {expired, "", "ticket", aliceSecret, "the token expired"},
+		"the client's ticket is accepted":                           {forGateway, "", "ticket", aliceSecret, "bob as user"},
+		"a token as the ticket is accepted":                         {forGateway, "", "ticket", forRouters, "alice@example.com as user"},
+		"a wrong ticket is refused":                                 {forGateway, "", "ticket", "wrong", wamp.ErrAuthenticationDenied},
+		"the gateway's token is refused as a ticket":                {forGateway, "", "ticket", forGateway, wrongAudience},
+		"an anonymous client is refused":                            {forGateway, "", "anonymous", "", wrongAudience},
+		"a client without methods is refused":                       {forGateway, "", "", "", wrongAudience},
+		"a client that offers anonymous and ticket uses its ticket": {forGateway, "", "anonymous ticket", aliceSecret, "bob as user"},
+		"an unknown method does not enable anonymous access":        {forGateway, "", "unknown anonymous", "", "wamp.error."},
+		"a cookie does not replace the ticket":                      {forGateway, forRouters, "ticket", "wrong", wamp.ErrAuthenticationDenied},
+		"a cookie admits no anonymous client":                       {forGateway, forRouters, "anonymous", "", wrongAudience},
+		"a token for the routers comes first":                       {forRouters, "", "ticket", aliceSecret, "alice@example.com as user"},
+		"a token for the gateway and the routers comes first":       {forBoth, "", "ticket", aliceSecret, "alice@example.com as user"},
+		"an expired token for the routers is refused":               {expired, "", "ticket", aliceSecret, "the token expired"},
 	} {
 		a := (&answers{}).attempt("bob", say(c.ticket), strings.Fields(c.methods)...)
 		a.Connection = &transport.Info{Request: http.Header{"Authorization": {"Bearer " + c.header}, "Cookie": {"session=" + c.cookie}}}
@@ -237,7 +238,7 @@ func TestGatewaysTokenLeavesTheOwnLogInAlone(t *testing.T) {
 	}
 }
 
-// An HTTP request has no other credential than its header, so an authenticator must not be asked about the token instead.
+// An HTTP request whose only credential is a token for a gateway is refused. The token is not passed to an authenticator.
 func TestHTTPRequestWithAGatewaysTokenIsRefused(t *testing.T) {
 	r := withTokens(t, func(r *v1alpha1.WampRealm) {
 		r.Spec.Authenticators = []v1alpha1.Authenticator{{Methods: []v1alpha1.AuthMethod{Ticket}, Procedure: "com.example.authenticate"}}
@@ -253,7 +254,7 @@ func TestHTTPRequestWithAGatewaysTokenIsRefused(t *testing.T) {
 	}
 }
 
-// Browsers add cookies to requests that have another identity in the header Authorization.
+// The ticket of an HTTP request takes precedence over its cookie, because browsers add cookies to every request.
 func TestTicketOfARequestComesBeforeItsCookie(t *testing.T) {
 	r := withTokens(t)
 	cookie := http.Header{"Cookie": {"session=" + sign(t, issuerKey, nil)}}
@@ -261,7 +262,7 @@ func TestTicketOfARequestComesBeforeItsCookie(t *testing.T) {
 		a := (&answers{}).attempt(authID, say(""))
 		a.Connection = &transport.Info{Request: cookie}
 		if got := admitted(r.AdmitTicket(t.Context(), a, aliceSecret)); got != "bob as user" {
-			t.Errorf("with the name %q: %s", authID, got)
+			t.Errorf("AdmitTicket() with the authid %q = %s, want bob as user", authID, got)
 		}
 	}
 }
@@ -277,7 +278,7 @@ func TestFirstAudienceDecides(t *testing.T) {
 	})
 	ticket := sign(t, issuerKey, map[string]any{"aud": []string{"admin", "wamp"}})
 	if got := admitted(r.Admit(t.Context(), (&answers{}).attempt("", say(ticket), Ticket))); got != "7f3a as user" {
-		t.Error(got)
+		t.Errorf("Admit() = %s, want 7f3a as user", got)
 	}
 }
 
@@ -290,10 +291,10 @@ func TestServiceAccountOfTwoPrincipals(t *testing.T) {
 	})
 	ticket := sign(t, issuerKey, map[string]any{"iss": kubernetes, "aud": ownService, "sub": "system:serviceaccount:shop:billing-pods"})
 	if got := admitted(r.Admit(t.Context(), (&answers{}).attempt("", say(ticket), Ticket))); got != "billing as backend" {
-		t.Error(got)
+		t.Errorf("Admit() = %s, want billing as backend", got)
 	}
 	if p := r.Problems(); len(p) != 1 || p[0].AuthID != "copy" || !strings.Contains(p[0].Message, "principal billing has the same ServiceAccount") {
-		t.Errorf("problems: %v", p)
+		t.Errorf("Problems() = %v, want one about the duplicate ServiceAccount of the principal copy", p)
 	}
 }
 
@@ -318,17 +319,18 @@ func TestTokenIsCheckedAgainWithNewRules(t *testing.T) {
 			change      func(*v1alpha1.WampRealm)
 			person, pod bool
 		}{
-			"nothing":              {func(*v1alpha1.WampRealm) {}, true, true},
-			"no issuer":            {func(r *v1alpha1.WampRealm) { r.Spec.Tokens = nil }, false, true},
-			"another audience":     {func(r *v1alpha1.WampRealm) { r.Spec.Tokens[0].Audience = "new" }, false, true},
-			"another claim":        {func(r *v1alpha1.WampRealm) { r.Spec.Tokens[0].RoleClaim = "groups" }, false, true},
-			"another role":         {func(r *v1alpha1.WampRealm) { r.Spec.Principals[0].Role = "user" }, true, false},
-			"no principal":         {func(r *v1alpha1.WampRealm) { r.Spec.Principals = nil }, true, false},
-			"another account name": {func(r *v1alpha1.WampRealm) { r.Spec.Principals[0].ServiceAccount.Namespace = "dev" }, true, false},
+			"nothing changes":                 {func(*v1alpha1.WampRealm) {}, true, true},
+			"the issuer is removed":           {func(r *v1alpha1.WampRealm) { r.Spec.Tokens = nil }, false, true},
+			"the audience changes":            {func(r *v1alpha1.WampRealm) { r.Spec.Tokens[0].Audience = "new" }, false, true},
+			"the role claim changes":          {func(r *v1alpha1.WampRealm) { r.Spec.Tokens[0].RoleClaim = "groups" }, false, true},
+			"the principal's role changes":    {func(r *v1alpha1.WampRealm) { r.Spec.Principals[0].Role = "user" }, true, false},
+			"the principal is removed":        {func(r *v1alpha1.WampRealm) { r.Spec.Principals = nil }, true, false},
+			"the account's namespace changes": {func(r *v1alpha1.WampRealm) { r.Spec.Principals[0].ServiceAccount.Namespace = "dev" }, true, false},
 		} {
 			now := withTokens(t, c.change)
 			if now.StillAdmits(person) != c.person || now.StillAdmits(pod) != c.pod {
-				t.Errorf("%s: person %v, pod %v", name, now.StillAdmits(person), now.StillAdmits(pod))
+				t.Errorf("%s: StillAdmits() = %v for the person and %v for the pod, want %v and %v",
+					name, now.StillAdmits(person), now.StillAdmits(pod), c.person, c.pod)
 			}
 		}
 	})
@@ -349,7 +351,8 @@ func TestWrongKeysOfAnIssuer(t *testing.T) {
 	}
 }
 
-// The keys are in a Secret, which can reach a router later than the realm.
+// A pod's token is refused only temporarily while the verification keys are missing, because their Secret can reach a router later
+// than the realm.
 func TestPodIsRefusedTemporarilyUntilItsKeysArrive(t *testing.T) {
 	r := Compile(&v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{
 		Realm: "realm1", Roles: []v1alpha1.Role{{Name: "backend"}},

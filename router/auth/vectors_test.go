@@ -19,7 +19,7 @@ func unbase64(t *testing.T, text string) []byte {
 	return raw
 }
 
-// The exchange of RFC 7677, section 3.
+// The test vector is the example exchange of RFC 7677, section 3.
 func TestSCRAMVector(t *testing.T) {
 	const salt, client = "W22ZaJ0SNY7soEsUEjb6gQ==", "rOprNGfwEbeRWgbNEkqO"
 	const both = client + "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0"
@@ -31,11 +31,11 @@ func TestSCRAMVector(t *testing.T) {
 	message := scramMessage(SCRAM, "user", client, both, keys, []byte("n,,"))
 	ok, verifier := keys.check(message, "dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=")
 	if !ok || verifier != "6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=" {
-		t.Errorf("%v, verifier %s", ok, verifier)
+		t.Errorf("check() = %v, %s, want true and the verifier of the RFC", ok, verifier)
 	}
 	for _, proof := range []string{"", "dHzb", "!", "dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVU=", base64.StdEncoding.EncodeToString(derived.Stored)} {
 		if ok, _ := keys.check(message, proof); ok {
-			t.Errorf("%q is a proof", proof)
+			t.Errorf("the invalid proof %q is accepted", proof)
 		}
 	}
 }
@@ -44,7 +44,7 @@ func TestArgon2Vector(t *testing.T) {
 	kdf := KDF{Name: v1alpha1.KDFArgon2, Salt: unbase64(t, "W22ZaJ0SNY7soEsUEjb6gQ=="), Iterations: 4096, Memory: 100}
 	salted, err := kdf.SaltedPassword("pencil")
 	if got := base64.StdEncoding.EncodeToString(salted); err != nil || got != "6AIVIE+fg84WuUMIH3cJilV2H1kpnf4SHlOHTqatIFA=" {
-		t.Errorf("%s, %v", got, err)
+		t.Errorf("SaltedPassword() = %s, %v, want the value of the test vector", got, err)
 	}
 }
 
@@ -54,12 +54,12 @@ func TestPasswordsAreNormalized(t *testing.T) {
 		"I\u00adX": "IX", "user": "user", "USER": "USER", "\u00aa": "a", "\u2168": "IX", "a\u00a0b": "a b",
 	} {
 		if got, err := normalize(password); got != want || err != nil {
-			t.Errorf("%q becomes %q, %v", password, got, err)
+			t.Errorf("normalizing %q returned %q, %v, want %q", password, got, err, want)
 		}
 	}
 	for _, password := range []string{"", "\u0007", "\u00ad", "a\u0000"} {
 		if got, err := normalize(password); err == nil {
-			t.Errorf("%q becomes %q", password, got)
+			t.Errorf("normalizing %q returned %q, want an error", password, got)
 		}
 	}
 }
@@ -88,17 +88,17 @@ func TestCryptosignVectors(t *testing.T) {
 		key := ed25519.NewKeyFromSeed(bytes(v.seed)).Public().(ed25519.PublicKey)
 		for _, answer := range []string{v.signature, v.signature[:128]} {
 			if !isValidSignature(key, message, answer) {
-				t.Errorf("%s is no signature", answer)
+				t.Errorf("the valid signature %s is rejected", answer)
 			}
 		}
 		other := "00" + v.signature[2:]
 		for _, answer := range []string{"", other, other[:128], v.signature[:128] + "00" + v.signature[130:], v.signature + "00", v.signature[:190]} {
 			if isValidSignature(key, message, answer) {
-				t.Errorf("%s is a signature", answer)
+				t.Errorf("the invalid signature %s is accepted", answer)
 			}
 		}
 		if isValidSignature(key, bytes("00"+v.challenge[2:]), v.signature) {
-			t.Error("the signature of another message")
+			t.Error("the signature is accepted for a different message")
 		}
 	}
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The URIs have empty components too, since a subscriber's pattern is checked as a URI. "-" sorts before the dot.
+// The indexed lookup finds the same wildcard permission as a linear scan. The generated URIs include empty components, because a
+// subscriber's pattern is checked as a URI, and "-", which sorts before the dot.
 func TestWildcardLookupFindsTheFirstMatchOfAScan(t *testing.T) {
 	t.Parallel()
 	matched := 0

@@ -20,15 +20,15 @@ func TestTenantsDoNotDisableLoginsWithoutRealm(t *testing.T) {
 		return Compile(r)
 	}
 	if lobby := WithoutRealm([]*Realm{in("lab"), in("platform"), in("shop")}); lobby == nil || lobby.authenticators[Ticket].realm != "platform" {
-		t.Errorf("%+v, want the authenticator of the cluster's namespace", lobby)
+		t.Errorf("WithoutRealm() = %+v, want the authenticator of the cluster's namespace", lobby)
 	}
 	if WithoutRealm([]*Realm{in("lab"), in("shop")}) != nil {
 		t.Error("one tenant gets the tickets of another")
 	}
 }
 
-// A client that names no realm joins the realm of the cluster's namespace if that can admit it, even if a tenant has an authenticator
-// for another of the client's methods.
+// A client that names no realm joins the realm in the cluster's namespace whenever that realm can admit the client. This holds even
+// if a tenant has an authenticator for another of the client's methods.
 func TestTenantsTakeNoClientsWithoutRealm(t *testing.T) {
 	t.Parallel()
 	in := func(namespace string, methods ...v1alpha1.AuthMethod) *Realm {
@@ -45,12 +45,12 @@ func TestTenantsTakeNoClientsWithoutRealm(t *testing.T) {
 		methods  []string
 		want     string
 	}{
-		"a static key":                 {in("platform"), aliceKey, []string{Cryptosign}, "platform"},
-		"a static key after a ticket":  {in("platform"), aliceKey, []string{Ticket, Cryptosign}, "platform"},
-		"a key that is not static":     {in("platform"), otherKey, []string{Cryptosign}, "lab"},
-		"a ticket before that key":     {in("platform"), otherKey, []string{Ticket, Cryptosign}, "lab"},
-		"an authenticator of each":     {in("platform", v1alpha1.AuthCryptosign), otherKey, []string{Ticket, Cryptosign}, "platform"},
-		"only the method of the other": {in("platform", v1alpha1.AuthCryptosign), otherKey, []string{Ticket}, "lab"},
+		"a static key":                             {in("platform"), aliceKey, []string{Cryptosign}, "platform"},
+		"a static key after a ticket":              {in("platform"), aliceKey, []string{Ticket, Cryptosign}, "platform"},
+		"a key that is not static":                 {in("platform"), otherKey, []string{Cryptosign}, "lab"},
+		"a ticket before a key that is not static": {in("platform"), otherKey, []string{Ticket, Cryptosign}, "lab"},
+		"both realms have an authenticator":        {in("platform", v1alpha1.AuthCryptosign), otherKey, []string{Ticket, Cryptosign}, "platform"},
+		"only the tenant has the method":           {in("platform", v1alpha1.AuthCryptosign), otherKey, []string{Ticket}, "lab"},
 	} {
 		a := new(answers).attempt("alice", func(extra map[string]any) (string, map[string]any) {
 			text, _ := extra["challenge"].(string)

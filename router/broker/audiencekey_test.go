@@ -10,9 +10,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Every replica keeps the last event of each audience, in whatever order and serialization the events come.
+// A broker retains the last event for each audience, regardless of the order and the serialization in which events arrive.
 func TestRetainedEventReplacesThatOfItsAudience(t *testing.T) {
-	// Each row has the spellings of one audience.
+	// Each row lists publish options that select the same audience.
 	audiences := [][]map[string]any{
 		{{"eligible_tenant": []any{"a"}, verifiedOption: "tenant"}},
 		{{"eligible_tenant": []any{"a"}}, {"eligible_tenant": []any{"a"}, publisherOption: 7}},
@@ -58,7 +58,7 @@ func TestRetainedEventReplacesThatOfItsAudience(t *testing.T) {
 		}
 		b.Forget()
 		if left := len(b.retained.byAudience); left != 0 {
-			t.Errorf("%d audiences are left", left)
+			t.Errorf("%d audiences are left after Forget, want 0", left)
 		}
 		rnd.Shuffle(len(events), func(i, j int) { events[i], events[j] = events[j], events[i] })
 	}

@@ -37,7 +37,7 @@ func bareJoin(b testing.TB, broker *Broker, f wamp.Format) *joined {
 	return joinOver(b, broker, &bareConn{Conn: conn}, conn, wamptest.Hello("realm1", f), role("all"))
 }
 
-// silent is a realm without other replicas. It discards publications.
+// discardingRealm is a realm without other replicas. It discards publications.
 type silent struct{ realm }
 
 func (*silent) Publish(*cluster.Event) {}
@@ -65,7 +65,7 @@ func BenchmarkPublish(b *testing.B) {
 	}
 }
 
-// BenchmarkPublishToPatterns is one PUBLISH that one of many patterns matches.
+// BenchmarkPublishToPatterns measures a PUBLISH that matches one of many subscribed patterns.
 func BenchmarkPublishToPatterns(b *testing.B) {
 	for _, n := range []int{1, 1000} {
 		b.Run(fmt.Sprintf("patterns=%d", n), func(b *testing.B) {
@@ -110,7 +110,7 @@ func fullHistory(b *testing.B, topics int, options map[string]any) (*Broker, fun
 
 var benchAudiences = map[string]map[string]any{"all": {}, "role": {"eligible_authrole": []any{"all"}}}
 
-// BenchmarkEviction is one PUBLISH that displaces an event from a history.
+// BenchmarkEviction measures a PUBLISH that evicts an event from a full history.
 func BenchmarkEviction(b *testing.B) {
 	for audience, options := range benchAudiences {
 		for _, topics := range []int{1, 10_000} {

@@ -17,7 +17,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// observedConn calls a function before each conversion for its client, and before each publication that is sent.
+// observedConn is a connection with two hooks. It calls converting before a payload is converted for the client, and sending before
+// an event with a payload is sent.
 type observedConn struct {
 	*wamptest.Conn
 	converting, sending func()
@@ -49,7 +50,7 @@ func (f *reader) request(uri string, given map[string]any) {
 	f.Subscribe(&wamp.Message{Type: wamp.Subscribe, Request: 1, URI: uri, Dict: wamp.MustDict(wamp.JSON, given)})
 }
 
-// deliveryWouldWait reports whether a lock is held that an event on the topic h.t needs.
+// deliveryWouldWait reports whether the delivery of an event on the topic "h.t" would block on a lock.
 func deliveryWouldWait(b *Broker) bool {
 	type tryLocker interface {
 		sync.Locker
@@ -70,7 +71,7 @@ func deliveryWouldWait(b *Broker) bool {
 	return false
 }
 
-// feed publishes numbered events on h.t.
+// feed is a broker that publishes numbered events on the topic "h.t".
 type feed struct {
 	*Broker
 	start   string // the position before the first event
@@ -90,7 +91,7 @@ func (f *feed) add(events int) {
 	}
 }
 
-// resumeSlowly returns a follower whose replay blocks at its first event until proceed is called.
+// resumeSlowly returns a subscriber that resumes from f.start. Its replay blocks at the first event until proceed is called.
 func (f *feed) resumeSlowly(t *testing.T) (follower *reader, proceed func()) {
 	follower, conn := observedReader(t, f.Broker)
 	gate := make(chan struct{})
@@ -129,7 +130,7 @@ func TestReplaySendsLittleWhileDeliveriesWait(t *testing.T) {
 			follower.request("h.t", map[string]any{cursor.Key: source.start})
 			follower.want(numbers(1, c.events))
 			if max(converted, sent) > 16<<10 {
-				t.Errorf("%+v: %d bytes were converted and %d sent under a lock", c, converted, sent)
+				t.Errorf("%+v: %d bytes were converted and %d sent under a lock, want at most 16 KiB each", c, converted, sent)
 			}
 		})
 	}
@@ -142,11 +143,11 @@ func TestSlowReplayCausesNoGap(t *testing.T) {
 		limit, bytes, more int
 		publisherWaits     bool
 	}{
-		"limit of events":      {limit: missed, bytes: 1000, more: 1000},
-		"limit of bytes":       {limits: Limits{HistoryBytes: 40_000}, limit: 5000, bytes: 1000, more: 1000},
-		"memory of the realm":  {limits: Limits{Cap: budget.New(160_000, nil)}, limit: 5000, bytes: 1000, more: 1000, publisherWaits: true},
-		"memory of the router": {limits: Limits{Store: NewStore(budget.New(160_000, nil))}, limit: 5000, bytes: 1000, more: 1000, publisherWaits: true},
-		"flood":                {limit: missed, bytes: 100_000, more: 120, publisherWaits: true},
+		"limit of events":       {limit: missed, bytes: 1000, more: 1000},
+		"limit of bytes":        {limits: Limits{HistoryBytes: 40_000}, limit: 5000, bytes: 1000, more: 1000},
+		"memory of the realm":   {limits: Limits{Cap: budget.New(160_000, nil)}, limit: 5000, bytes: 1000, more: 1000, publisherWaits: true},
+		"memory of the router":  {limits: Limits{Store: NewStore(budget.New(160_000, nil))}, limit: 5000, bytes: 1000, more: 1000, publisherWaits: true},
+		"flood of large events": {limit: missed, bytes: 100_000, more: 120, publisherWaits: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -156,23 +157,25 @@ func TestSlowReplayCausesNoGap(t *testing.T) {
 				go source.add(c.more)
 				synctest.Wait()
 				if waits := int(source.last.Load()) < missed+c.more; waits != c.publisherWaits {
-					t.Errorf("the publisher waits: %v", waits)
+					t.Errorf("the publisher waits: %v, want %v", waits, c.publisherWaits)
 				}
 				if listed, _ := source.history.Load().matching(wamp.Exact, "h.t"); len(listed) > 2*missed {
-					t.Errorf("other readers see %d events", len(listed))
+					t.Errorf("other readers see %d events, want at most %d", len(listed), 2*missed)
 				}
 				proceed()
 				follower.want(numbers(1, missed+c.more))
 				events, bytes := source.history.Load().size()
 				if events > 2*missed || int64(bytes) != source.memory.Used() {
-					t.Errorf("%d events of %d bytes remain, and %d bytes are counted", events, bytes, source.memory.Used())
+					t.Errorf("%d events of %d bytes remain, and %d bytes are counted, want at most %d events and equal byte counts",
+						events, bytes, source.memory.Used(), 2*missed)
 				}
 			})
 		})
 	}
 }
 
-// The limit of a history applies only to the events that are published while the client does not read.
+// Events published during a replay do not count against the history's limit for the resuming client. Only events published while its
+// connection is full can cause a gap.
 func TestSlowClientKeepsTheRoomThatItsHistoryHad(t *testing.T) {
 	const limit, missed, duringReplay = 50, 20, 100
 	for whileFull, want := range map[int]string{25: numbers(1, 145), 40: "1 gap " + numbers(111, 160)} {
@@ -202,7 +205,7 @@ func TestNoStoredEventFollowsUnsubscribed(t *testing.T) {
 		synctest.Wait()
 		sent := follower.conn.Sent()
 		if last := sent[len(sent)-1]; last.Type != wamp.Unsubscribed || source.Stats().History != 1000 {
-			t.Errorf("the last message is %v, and %d events are stored", last.Type, source.Stats().History)
+			t.Errorf("the last message is %v, and %d events are stored, want UNSUBSCRIBED and 1000", last.Type, source.Stats().History)
 		}
 	})
 }
@@ -227,14 +230,14 @@ func TestLongHistoryIsListedWithoutHolesBesideAPublisher(t *testing.T) {
 	var publisher sync.WaitGroup
 	defer publisher.Wait()
 	if listed, full := source.history.Load().matching(wamp.Exact, "h.t"); len(listed) != limit || full {
-		t.Fatalf("%d events are listed, and full is %v", len(listed), full)
+		t.Fatalf("%d events are listed, and full is %v, want %d and false", len(listed), full, limit)
 	}
 	publisher.Go(func() { source.add(limit) })
 	for range 50 {
 		listed, _ := source.history.Load().matching(wamp.Exact, "h.t")
 		ids := publications(listed)
 		if !slices.IsSorted(ids) || int(ids[len(ids)-1]-ids[0]) != len(ids)-1 {
-			t.Fatalf("%d events from %d to %d are listed", len(ids), ids[0], ids[len(ids)-1])
+			t.Fatalf("%d events from %d to %d are listed, want consecutive events in order", len(ids), ids[0], ids[len(ids)-1])
 		}
 	}
 }

@@ -32,7 +32,8 @@ func TestNamesOfTheBrokerAreReserved(t *testing.T) {
 	}
 }
 
-// An older router passes an event's details to all its subscribers and streams, whatever their size.
+// Custom options are forwarded in an event's options, because an older router would pass details of any size to all its subscribers
+// and streams.
 func TestCustomOptionsAreNotForwardedAsDetails(t *testing.T) {
 	r := &realm{}
 	join(t, newBroker(r), wamp.JSON).publish(topicURI, map[string]any{"_request_id": "r-42"})
@@ -57,7 +58,7 @@ func TestCustomOptionsOfStoredEventsAndTheirLimits(t *testing.T) {
 	for _, row := range []struct {
 		name   string
 		limits Limits
-		// retained and history are true if that store keeps the options.
+		// retained and history say whether the retained event and the event in the history keep their custom options.
 		retained, history bool
 	}{
 		{"enough room", Limits{}, true, true},
@@ -100,8 +101,8 @@ func TestCustomOptionsDisplaceNoEventBeforeSubscribed(t *testing.T) {
 		events      int
 		withOptions bool
 	}{
-		{"more than the queue's bytes", 0, maxEventsBeforeSubscribed, true},
-		{"more than the memory", 4000, 1, false},
+		{"options exceed the queue's byte limit", 0, maxEventsBeforeSubscribed, true},
+		{"options exceed the memory budget", 4000, 1, false},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			r := &realm{hold: true}

@@ -33,22 +33,22 @@ func TestEverySerializationGetsTheSameEvent(t *testing.T) {
 			for _, c := range all {
 				sent := c.conn.Sent()
 				if len(sent) != 3 {
-					t.Fatalf("%v: %d events", from, len(sent))
+					t.Fatalf("%v: the subscriber got %d events, want 3", from, len(sent))
 				}
 				seen := map[wamp.ID]bool{}
 				for _, m := range sent {
 					d := wamptest.Details(m)
 					exact := m.ID == cluster.SubscriptionID("realm1", wamp.Exact, topicURI)
 					if d["publisher"] != int64(publisher.session.ID) || exact != (d["topic"] == nil) || !exact && d["topic"] != topicURI {
-						t.Errorf("%v to %v: details %v", from, c.session.Format(), d)
+						t.Errorf("%v to %v: details %v, want the publisher, and the topic only for a pattern subscription", from, c.session.Format(), d)
 					}
 					if m.Args[0] != "text" || m.Args[1] != int64(7) || string(m.Args[2].([]byte)) != "\x01\xff" || m.Args[3] != 1.5 {
-						t.Errorf("%v to %v: arguments %v", from, c.session.Format(), m.Args)
+						t.Errorf("%v to %v: arguments %v, want the published arguments", from, c.session.Format(), m.Args)
 					}
 					seen[m.ID] = true
 				}
 				if len(seen) != 3 {
-					t.Errorf("subscriptions %v", seen)
+					t.Errorf("the events are for the subscriptions %v, want 3 different subscriptions", seen)
 				}
 			}
 		}
@@ -64,23 +64,23 @@ func TestEventsThatCannotBeDelivered(t *testing.T) {
 	able.listen(topicURI, nil)
 	publisher.publish(topicURI, nil, math.Inf(1))
 	if sent := strict.conn.Sent(); len(sent) != 1 || sent[0].Args[0] != nil {
-		t.Errorf("JSON got %v", types(sent))
+		t.Errorf("the JSON subscriber got %v, want one event with null in place of infinity", types(sent))
 	}
 	if sent := able.conn.Sent(); len(sent) != 1 {
-		t.Errorf("MessagePack got %v", types(sent))
+		t.Errorf("the MessagePack subscriber got %v, want one event", types(sent))
 	}
 	broken := wamp.Payload{Format: wamp.CBOR, Args: []byte{0x81, 0x1c}}
 	for range 50 {
 		b.Event(&cluster.Event{Topic: topicURI, Payload: broken})
 	}
 	if s := b.Stats(); s.Dropped["unrepresentable"] != 100 || s.Delivered != 2 {
-		t.Errorf("counted %+v", s)
+		t.Errorf("Stats() = %+v, want 100 unrepresentable and 2 delivered events", s)
 	}
 	if got := log.String(); !strings.Contains(got, "realm=realm1 topic="+topicURI+" reason=unrepresentable") || strings.Count(got, "\n") > 5*loglimit.PerSecond {
-		t.Errorf("logged %s", got)
+		t.Errorf("the log is %s, want rate-limited lines with the realm, topic and reason", got)
 	}
 	if reasonOf(transport.ErrTooLarge) != TooLarge || reasonOf(errors.New("x")) != Lost {
-		t.Error("reasons are mixed up")
+		t.Error("want reasonOf to return TooLarge for ErrTooLarge, and Lost for an unknown error")
 	}
 }
 
@@ -94,18 +94,18 @@ func TestEventFromAnotherReplica(t *testing.T) {
 	admin.listen(topicURI, nil)
 	publisher.publish(topicURI, map[string]any{"eligible_authrole": []any{"admin"}, "exclude_authid": []any{"nobody"}, "acknowledge": true}, "secret")
 	if len(r.published) != 1 || r.published[0].Everywhere {
-		t.Fatalf("published %v", r.published)
+		t.Fatalf("published %v, want one event without Everywhere", r.published)
 	}
 	here.Event(&r.published[0])
 	if sent := guest.conn.Sent(); len(sent) != 0 {
-		t.Errorf("the guest got %v", types(sent))
+		t.Errorf("the guest got %v, want nothing", types(sent))
 	}
 	if sent := admin.conn.Sent(); len(sent) != 1 || sent[0].Publication != r.published[0].Publication {
-		t.Errorf("the admin got %v", types(sent))
+		t.Errorf("the admin got %v, want the published event", types(sent))
 	}
 	here.Event(&cluster.Event{Topic: topicURI, Options: wamp.MustDict(wamp.JSON, map[string]any{"exclude": "nonsense"})})
 	if sent := admin.conn.Sent(); len(sent) != 0 {
-		t.Errorf("an event whose audience nobody understands went to %v", types(sent))
+		t.Errorf("an event with an invalid audience was sent as %v, want no delivery", types(sent))
 	}
 }
 
@@ -119,6 +119,6 @@ func TestSubscribersCostNoAllocation(t *testing.T) {
 	m := &wamp.Message{Type: wamp.Publish, URI: topicURI, Payload: wamp.MustPayload(wamp.MessagePack, []any{"x"}, nil)}
 	publisher.Publish(m)
 	if n := testing.AllocsPerRun(100, func() { publisher.Publish(m) }); n >= 10 {
-		t.Errorf("%v allocations for an event to 50 subscribers", n)
+		t.Errorf("%v allocations for an event to 50 subscribers, want fewer than 10", n)
 	}
 }

@@ -14,7 +14,7 @@ func TestCrashCausesOneGapNotice(t *testing.T) {
 		a.emit(1)
 		a.accept("h.t", 2)
 		a.setLinks(false, b, c)
-		for range 20 { // other changes do not postpone the notice
+		for range 20 { // further membership changes must not postpone the gap notice
 			pass(time.Second)
 			b.MembersChanged()
 			c.MembersChanged()
@@ -26,7 +26,8 @@ func TestCrashCausesOneGapNotice(t *testing.T) {
 			r.readFrom(f.at).want("")
 		}
 
-		// Replica a may have been cut off first, and have crashed later.
+		// The restart of replica a causes a second gap notice, because a may have accepted more events between its disconnection and
+		// its crash.
 		startReplica(a.t, "a2", 10, b, c)
 		pass(time.Second)
 		f.want("gap")
@@ -59,7 +60,7 @@ func TestLeavingCausesAGapNoticeOnlyIfEventsAreMissing(t *testing.T) {
 		pass(time.Minute)
 		f.want("gap")
 		if b.MembersChanged(); len(b.peerTracker.peers) != 1 {
-			a.t.Errorf("members that have left are remembered: %v", b.peerTracker.peers)
+			a.t.Errorf("tracked peers = %v, want only the one that has not left", b.peerTracker.peers)
 		}
 	})
 }
@@ -78,8 +79,8 @@ func TestShortSplitCausesNoGapNotice(t *testing.T) {
 	})
 }
 
-// A client's position can omit an origin on the other side of a long split, and so appear to include that origin's event. The client
-// must still get the event or a gap notice.
+// During a long partition, a client's position can lose its entry for an unreachable router, and then appears to include that
+// router's event. The client must still get the event or a gap notice.
 func TestLongSplitWithManyOrigins(t *testing.T) {
 	for _, limit := range []int{100, 1} {
 		t.Run(fmt.Sprint("limit ", limit), func(t *testing.T) {
@@ -100,7 +101,7 @@ func TestLongSplitWithManyOrigins(t *testing.T) {
 				a.accept("h.other", 3)
 				a.setLinks(true, b)
 				if moved.read(); len(moved.got) == 0 {
-					a.t.Error("neither the event nor a gap notice")
+					a.t.Error("the client got neither the event nor a gap notice")
 				}
 			})
 		})

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 )
 
-// congested is a cluster whose other replica queues all events.
+// congestedRealm is a fake cluster in which events stay queued at another replica until the test confirms them.
 type congested struct {
 	realm
 	outbox fanout.Outbox
@@ -29,12 +29,12 @@ func TestKillerWaitsForAQueuedEviction(t *testing.T) {
 		}()
 		synctest.Wait()
 		if len(returned) > 0 {
-			t.Error("the killer's next message can overtake the eviction")
+			t.Error("Evict returned before the eviction was delivered, so the caller's next message can overtake it")
 		}
 		link.outbox.Confirm("realm1", (<-link.sent).Position)
 		synctest.Wait()
 		if len(returned) == 0 {
-			t.Error("the killer still waits after the delivery")
+			t.Error("Evict still blocks after the eviction was delivered")
 		}
 	})
 }

@@ -10,17 +10,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A subscription prepared by read-ahead can be confirmed while earlier messages wait. It takes effect at the position of its SUBSCRIBE
-// among the session's messages.
+// PrepareSubscribe lets the cluster confirm a subscription while the session's earlier messages still wait. The client gets nothing
+// for the subscription until its SUBSCRIBE is handled.
 func TestExpectedSubscription(t *testing.T) {
 	for _, c := range []struct {
 		name                string
-		retained, confirmed bool // confirmed before SUBSCRIBE is handled
+		retained, confirmed bool // confirmed means that the cluster confirms before SUBSCRIBE is handled
 		want                []string
 	}{
-		{"confirmed before", false, true, []string{"early", "late"}},
-		{"confirmed after", false, false, []string{"early", "late"}},
-		{"with a retained event, which comes once", true, true, []string{"early", "late"}},
+		{"confirmed before SUBSCRIBE is handled", false, true, []string{"early", "late"}},
+		{"confirmed after SUBSCRIBE is handled", false, false, []string{"early", "late"}},
+		{"a retained event is delivered once", true, true, []string{"early", "late"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := &realm{hold: true}
@@ -30,7 +30,7 @@ func TestExpectedSubscription(t *testing.T) {
 			subscriber.PrepareSubscribe(m)
 			subscriber.PrepareSubscribe(m)
 			if len(r.subscribed) != 1 {
-				t.Fatalf("the cluster was asked for %v", r.subscribed)
+				t.Fatalf("the cluster was asked for %v, want one subscription", r.subscribed)
 			}
 			if c.confirmed {
 				r.confirm()
@@ -38,14 +38,14 @@ func TestExpectedSubscription(t *testing.T) {
 			subscriber.publish(topicURI, map[string]any{"exclude_me": false}, "its own, before SUBSCRIBE")
 			publisher.publish(topicURI, map[string]any{"retain": c.retained}, "early")
 			if sent := subscriber.conn.Sent(); len(sent) > 0 {
-				t.Fatalf("before SUBSCRIBE is handled: %v", types(sent))
+				t.Fatalf("sent %v before SUBSCRIBE was handled, want nothing", types(sent))
 			}
 			subscriber.Subscribe(m)
 			r.confirm()
 			publisher.publish(topicURI, nil, "late")
 			sent := subscriber.conn.Sent()
 			if len(sent) == 0 || sent[0].Type != wamp.Subscribed || sent[0].Request != 9 {
-				t.Fatalf("sent %v", types(sent))
+				t.Fatalf("sent %v, want SUBSCRIBED for request 9 first", types(sent))
 			}
 			if got := firstArguments(sent[1:]); !slices.Equal(got, c.want) {
 				t.Errorf("events %q, want %q", got, c.want)
@@ -73,14 +73,15 @@ func TestExpectedSubscriptionIsRefused(t *testing.T) {
 	}}}))
 	c.Subscribe(m)
 	if sent := c.conn.Sent(); len(sent) != 1 || sent[0].URI != wamp.ErrNotAuthorized {
-		t.Errorf("sent %v", types(sent))
+		t.Errorf("sent %v, want the error not_authorized", types(sent))
 	}
 	if len(r.unsubscribed) != 1 || b.Topics() != 0 {
-		t.Errorf("the cluster was told %v, %v; %d topics are left", r.subscribed, r.unsubscribed, b.Topics())
+		t.Errorf("subscribed %v and unsubscribed %v in the cluster, with %d topics left, want one unsubscription and no topics",
+			r.subscribed, r.unsubscribed, b.Topics())
 	}
 	c.PrepareSubscribe(m)
 	if len(r.subscribed) != 1 {
-		t.Error("a subscription that is not allowed was begun")
+		t.Error("PrepareSubscribe passed a forbidden subscription to the cluster")
 	}
 }
 

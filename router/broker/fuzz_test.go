@@ -37,25 +37,25 @@ func FuzzPublish(f *testing.F) {
 		})
 		var m wamp.Message
 		if wamp.Decode(p.session.Format(), frame, &m) != nil || m.URI != topicURI {
-			return // the session would have ended, or it is another message
+			return // the fuzzed options made the frame invalid or changed its topic
 		}
 		r.published = nil
 		p.Publish(&m)
 		given, err := parseOptions(m.Dict)
 		if (err == nil) != (len(r.published) == 1) {
-			t.Fatalf("%d events, %v", len(r.published), err)
+			t.Fatalf("%d events were published, and parseOptions returned %v, want one event exactly if the options are valid", len(r.published), err)
 		}
 		for i := range r.published {
 			e := &r.published[i]
 			o, err := parseForwarded(e.Options)
 			if err != nil {
-				t.Fatalf("the options that travel: %v", err)
+				t.Fatalf("parsing the forwarded options: %v", err)
 			}
 			if !reflect.DeepEqual(o.audience, given.audience) || o.retain != given.retain {
-				t.Fatalf("%+v travels as %+v", given, o)
+				t.Fatalf("the options %+v are forwarded as %+v, want the same audience and retain flag", given, o)
 			}
 			if _, err := e.Details.Decode(); err != nil {
-				t.Fatalf("the details: %v", err)
+				t.Fatalf("decoding the forwarded details: %v", err)
 			}
 			here.Event(e)
 		}
@@ -65,7 +65,7 @@ func FuzzPublish(f *testing.F) {
 	})
 }
 
-// Testaments come from other replicas, perhaps of another version.
+// No encoded testament causes a panic. Testaments come from other replicas, which may run another version.
 func FuzzTestament(f *testing.F) {
 	f.Add(encodeTestament(&cluster.Event{
 		Topic: topicURI, Publication: 7, Payload: wamp.MustPayload(wamp.JSON, []any{1}, nil), Options: wamp.MustDict(wamp.JSON, retain),

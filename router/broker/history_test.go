@@ -24,8 +24,8 @@ func publications(events []*cluster.Event) (ids []wamp.ID) {
 	return ids
 }
 
-// Events come from several replicas and are handed over again when one joins: each is remembered once,
-// in the order of the stamps.
+// The history stores each event once, ordered by timestamp, even if events arrive out of order or are copied again when a replica
+// joins.
 func TestHistoryIsTheSameInWhateverOrderEventsCome(t *testing.T) {
 	b := remembering(HistoryRule{URI: topicURI, Limit: 3}, HistoryRule{URI: "com.", Match: wamp.Prefix, Limit: 10})
 	c := join(t, b, wamp.JSON)
@@ -41,22 +41,22 @@ func TestHistoryIsTheSameInWhateverOrderEventsCome(t *testing.T) {
 	}{{wamp.Exact, topicURI, 5}, {wamp.Prefix, "com.example", 5}, {wamp.Wildcard, "com..news", 5}, {wamp.Exact, "com.other", 0}, {wamp.Prefix, "org", 0}} {
 		events, _ := b.History(c.session, x.match, x.uri, Filter{})
 		if len(events) != x.want {
-			t.Errorf("%v %s: %v", x.match, x.uri, publications(events))
+			t.Errorf("%v %s: history = %v, want %d events", x.match, x.uri, publications(events), x.want)
 		}
 		for i, e := range events {
 			if e.Publication != wamp.ID(i+1) {
-				t.Errorf("%v %s: %v", x.match, x.uri, publications(events))
+				t.Errorf("%v %s: history = %v, want consecutive publications from 1", x.match, x.uri, publications(events))
 				break
 			}
 		}
 	}
 	b.SetHistory([]HistoryRule{{URI: topicURI, Limit: 2}})
 	if events, full := b.History(c.session, wamp.Exact, topicURI, Filter{}); len(events) != 2 || !full || events[0].Publication != 4 {
-		t.Errorf("after the rules changed: %v", publications(events))
+		t.Errorf("history after the limit was lowered = %v, want [4 5], reported as full", publications(events))
 	}
 	b.SetHistory(nil)
 	if events, _ := b.History(c.session, wamp.Exact, topicURI, Filter{}); len(events) != 0 {
-		t.Errorf("after they are gone: %v", publications(events))
+		t.Errorf("history after the rules were removed = %v, want no events", publications(events))
 	}
 }
 
@@ -67,10 +67,10 @@ func TestHistoryIsBounded(t *testing.T) {
 		publisher.publish(topicURI, nil, i, strings.Repeat("x", 600))
 	}
 	if s := b.Stats(); s.HistoryBytes > 100_000 || s.History < 50 {
-		t.Errorf("remembered %d events, %d bytes", s.History, s.HistoryBytes)
+		t.Errorf("the history has %d events of %d bytes, want at least 50 events and at most 100000 bytes", s.History, s.HistoryBytes)
 	}
 	if events, full := b.History(publisher.session, wamp.Exact, topicURI, Filter{Limit: 500}); len(events) != 50 || !full {
-		t.Errorf("one answer has %d events", len(events))
+		t.Errorf("History() returned %d events, want 50, reported as full", len(events))
 	}
 }
 
@@ -86,12 +86,12 @@ func TestHistoryLeavesOutEventsForSessions(t *testing.T) {
 	publisher.publish(topicURI, nil)
 	for c, want := range map[*joined]int{guest: 2, admin: 2, publisher: 2} {
 		if events, _ := b.History(c.session, wamp.Exact, topicURI, Filter{}); len(events) != want {
-			t.Errorf("%s gets %d events", c.session.Identity.Role.Name, len(events))
+			t.Errorf("%s gets %d events, want %d", c.session.Identity.Role.Name, len(events), want)
 		}
 	}
 }
 
-// curious is a connection that inspects the history whenever it receives an event.
+// eventHookConn is a connection that calls onEvent before it sends an event.
 type curious struct {
 	*wamptest.Conn
 	look func()
@@ -113,7 +113,7 @@ func TestEventIsRememberedBeforeItIsDelivered(t *testing.T) {
 		joinOver(t, b, over, conn, wamptest.Hello("realm1", wamp.JSON), role("all")).listen(topicURI, nil)
 		join(t, b, wamp.JSON).publish(topicURI, options, "x")
 		if found != 1 {
-			t.Errorf("%v: %d events were remembered when one came", options, found)
+			t.Errorf("options %v: the history had %d events at the time of delivery, want 1", options, found)
 		}
 	}
 }
@@ -134,7 +134,7 @@ func TestUnreadParsesEachAudienceOnce(t *testing.T) {
 		events := 0
 		allocations := testing.AllocsPerRun(10, func() { events = b.Unread(reader, wamp.Exact, topicURI, cursor.Position{}).Events })
 		if events != 2*rounds || allocations > 3*rounds {
-			t.Errorf("%v: %d unread events, with %v allocations", format, events, allocations)
+			t.Errorf("%v: %d unread events, with %v allocations, want %d with at most %d", format, events, allocations, 2*rounds, 3*rounds)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Allocated bytes measure the work, since a search of the history copies it.
+// Publishing a testament does not scan the history. The test measures allocated bytes, because a scan would copy the history.
 func TestWorkOfATestamentDoesNotGrowWithTheHistory(t *testing.T) {
 	allocatedBeside := func(stored int) uint64 {
 		b := newBroker(&realm{})
@@ -36,7 +36,7 @@ func TestWorkOfATestamentDoesNotGrowWithTheHistory(t *testing.T) {
 	short := allocatedBeside(50)
 	long := allocatedBeside(5000)
 	if long > 2*short {
-		t.Errorf("testaments allocate %d bytes beside a short history, and %d beside a long one", short, long)
+		t.Errorf("testaments allocate %d bytes beside a short history, and %d beside a long one, want at most twice as many", short, long)
 	}
 }
 
@@ -53,7 +53,7 @@ func TestLookupAgreesWithASearchOfTheHistory(t *testing.T) {
 	}
 	for step := range uint64(5000) {
 		b.addToHistory(draw(step))
-		if random.IntN(5) > 0 { // some pauses are long enough to drop the lookup
+		if random.IntN(5) > 0 { // query only at random steps, so that the unused lookup index is sometimes dropped
 			continue
 		}
 		e := draw(step)
@@ -72,7 +72,7 @@ func TestLookupAgreesWithASearchOfTheHistory(t *testing.T) {
 		}
 		newest, own := h.newest(e)
 		if newest != wantNewest || own != wantOwn || h.hasCopy(e) != wantCopy {
-			t.Fatalf("step %d: got %d, %d, %v; want %d, %d, %v", step, newest, own, h.hasCopy(e), wantNewest, wantOwn, wantCopy)
+			t.Fatalf("step %d: newest stamp, own stamp, hasCopy = %d, %d, %v; want %d, %d, %v", step, newest, own, h.hasCopy(e), wantNewest, wantOwn, wantCopy)
 		}
 	}
 }

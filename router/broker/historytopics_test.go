@@ -37,7 +37,8 @@ func TestResumingSkipsOnlyEventsOfOtherTopics(t *testing.T) {
 	}
 }
 
-// The position of a replayed event includes the earlier events of other topics, also those from another router.
+// The position of a replayed event covers the earlier events of other topics, from any router. Evicting those events therefore
+// causes no gap notice.
 func TestDroppingSkippedEventsCausesNoGapNotice(t *testing.T) {
 	withReplicas(t, 10, func(a, b, c *replica, _ *reader) {
 		const limit = 3 * maxScan
@@ -52,7 +53,7 @@ func TestDroppingSkippedEventsCausesNoGapNotice(t *testing.T) {
 		b.Event(c.accept("h.t", 1))
 		first := b.readFrom(start)
 		first.want("1")
-		publishOthers(maxScan) // displaces as many of the skipped events
+		publishOthers(maxScan) // evicts maxScan of the events that the replay skipped
 		b.readFrom(first.at).want("")
 	})
 }

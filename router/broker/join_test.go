@@ -107,7 +107,7 @@ func allow(match v1alpha1.PatternMatch, uri string, actions ...v1alpha1.Action) 
 	return v1alpha1.Permission{URI: uri, Match: match, Allow: actions}
 }
 
-// lobby admits one session.
+// lobby is a session.Router that admits one session to the broker.
 type lobby struct {
 	broker *Broker
 	conn   *wamptest.Conn
@@ -155,7 +155,7 @@ func joinOver(t testing.TB, b *Broker, over session.Conn, conn *wamptest.Conn, h
 	for !s.Open() {
 		time.Sleep(50 * time.Microsecond)
 	}
-	conn.Sent() // WELCOME
+	conn.Sent() // discard the WELCOME
 	return l.peer
 }
 

@@ -44,9 +44,9 @@ func TestRetainedEventsHoldUpNobodyElse(t *testing.T) {
 		greedy.subscribe(pattern, map[string]any{"match": "wildcard", "get_retained": true})
 	}
 	other.subscribe(topicURI, nil)
-	r.confirm() // would not return if it waited for the gate
+	r.confirm() // would deadlock if it sent the retained events itself, because the gate still blocks them
 	if sent := other.conn.Sent(); len(sent) != 1 || sent[0].Type != wamp.Subscribed {
-		t.Errorf("the other one was sent %v", types(sent))
+		t.Errorf("the other session was sent %v, want SUBSCRIBED", types(sent))
 	}
 	close(gate)
 	answered, got := 0, map[wamp.ID]int{}
@@ -63,16 +63,16 @@ func TestRetainedEventsHoldUpNobodyElse(t *testing.T) {
 				t.Fatalf("an event of %d comes before SUBSCRIBED", m.ID)
 			}
 			if got[m.ID]++; wamptest.Details(m)["retained"] != true {
-				t.Fatalf("%v", wamptest.Details(m))
+				t.Fatalf("details = %v, want retained: true", wamptest.Details(m))
 			}
 		}
 	}
 	if answered != subscriptions {
-		t.Fatalf("%d of %d were answered", answered, subscriptions)
+		t.Fatalf("%d SUBSCRIBE messages were answered, want %d", answered, subscriptions)
 	}
 	publisher.publish("com.new.x", nil)
 	if sent := conn.Sent(); len(sent) == 0 || sent[len(sent)-1].Type != wamp.Event {
-		t.Errorf("sent %v after the retained events", types(sent))
+		t.Errorf("sent %v after the retained events, want the new EVENT last", types(sent))
 	}
 }
 
@@ -88,7 +88,7 @@ func TestLateAnswerToASessionThatLeft(t *testing.T) {
 		time.Sleep(time.Millisecond)
 	}
 	if sent := c.conn.Sent(); len(sent) != 0 || b.Topics() != 0 {
-		t.Errorf("sent %v, %d topics", types(sent), b.Topics())
+		t.Errorf("sent %v, with %d topics left, want no messages and no topics", types(sent), b.Topics())
 	}
 }
 
@@ -105,7 +105,7 @@ func TestRetainedEventNeedsThePermissionOfTheMoment(t *testing.T) {
 		time.Sleep(time.Millisecond)
 	}
 	if sent := c.conn.Sent(); len(sent) != 1 || sent[0].Type != wamp.Subscribed {
-		t.Errorf("sent %v", types(sent))
+		t.Errorf("sent %v, want only SUBSCRIBED", types(sent))
 	}
 }
 
@@ -124,14 +124,14 @@ func TestRetainedEventsStopAtAFullConnection(t *testing.T) {
 	c := join(t, b, wamp.JSON)
 	c.conn.SetFull(true)
 	if sent := c.subscribe("com.", map[string]any{"match": "prefix", "get_retained": true}); len(sent) != 1 {
-		t.Errorf("sent %v", types(sent))
+		t.Errorf("sent %v to a full connection, want only SUBSCRIBED", types(sent))
 	}
 	if lost := b.Stats().Dropped["lost"]; lost != 20 {
-		t.Errorf("counted %d", lost)
+		t.Errorf("%d events are counted as lost, want 20", lost)
 	}
 	c.conn.SetFull(false)
 	sent := c.subscribe("com.", map[string]any{"match": "prefix", "get_retained": true})
 	if len(sent) != 21 || wamptest.Details(sent[1])["topic"] != "com.t19" || wamptest.Details(sent[20])["topic"] != "com.t0" {
-		t.Errorf("not in the order of their stamps: %v", types(sent))
+		t.Errorf("sent %v, want SUBSCRIBED and 20 events in the order of their stamps", types(sent))
 	}
 }

@@ -33,9 +33,9 @@ func TestOnlyTheStateOfAYoungOpenSessionIsNewer(t *testing.T) {
 		age     time.Duration
 		newer   bool
 	}{
-		"young and open": {session: open, newer: true},
-		"ended":          {session: ended},
-		"old":            {session: open, age: testamentSuppressionWindow},
+		"open session that joined recently":              {session: open, newer: true},
+		"ended session":                                  {session: ended},
+		"open session older than the suppression window": {session: open, age: testamentSuppressionWindow},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

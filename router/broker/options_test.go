@@ -12,12 +12,12 @@ func TestNullOptionsAreNotGiven(t *testing.T) {
 	undefined := map[wamp.Format]string{wamp.JSON: `{"match":null}`, wamp.MessagePack: "\x81\xa5match\xd4\x00\x00", wamp.CBOR: "\xa1\x65match\xf7"}
 	for format, options := range undefined {
 		if o, err := parseSubscribe(wamp.Dict{Format: format, Raw: []byte(options)}); err != nil || o != (subscribeOptions{}) {
-			t.Errorf("%v: SUBSCRIBE %+v, %v", format, o, err)
+			t.Errorf("%v: parseSubscribe() = %+v, %v, want the default options", format, o, err)
 		}
 	}
 	none := wamp.MustDict(wamp.CBOR, map[string]any{"exclude_me": nil, "eligible": nil, "retain": nil, "acknowledge": nil})
 	if o, err := parseOptions(none); err != nil || o != (options{hasNullEligible: true}) {
-		t.Errorf("PUBLISH %+v, %v", o, err)
+		t.Errorf("parseOptions() = %+v, %v, want only hasNullEligible set", o, err)
 	}
 }
 
@@ -32,17 +32,17 @@ func TestPassthruOptionsThatMakeNoSense(t *testing.T) {
 	} {
 		c.publish(topicURI, given)
 		if sent := c.conn.Sent(); len(sent) != 0 {
-			t.Errorf("%v: answered %v to a publication without acknowledgement", given, types(sent))
+			t.Errorf("%v: answered %v to a publication without acknowledgement, want no answer", given, types(sent))
 		}
 		given["acknowledge"] = true
 		c.publish(topicURI, given)
 		sent := c.conn.Sent()
 		if len(sent) != 1 || sent[0].Type != wamp.Error || sent[0].URI != wamp.ErrInvalidArgument {
-			t.Errorf("%d: %v: answered %v", i, given, sent)
+			t.Errorf("%d: %v: answered %v, want the error invalid_argument", i, given, sent)
 		}
 	}
 	if len(r.published) != 0 {
-		t.Errorf("published %v", r.published)
+		t.Errorf("published %v, want nothing", r.published)
 	}
 }
 
@@ -62,10 +62,10 @@ func TestAttributesForOlderRouters(t *testing.T) {
 			o.audience.write(&w, d)
 			older, err := parseOptions(w.Dict())
 			if err != nil || older.audience.eligible == nil || len(older.audience.eligible) > 0 {
-				t.Errorf("%s %v: an older router reads %+v, %v", format, given, older.audience, err)
+				t.Errorf("%s %v: an older router reads %+v, %v, want an empty eligible list", format, given, older.audience, err)
 			}
 			if passed, err := parseForwarded(w.Dict()); err != nil || !reflect.DeepEqual(passed.audience, o.audience) {
-				t.Errorf("%s %v: travels as %+v, %v", format, given, passed.audience, err)
+				t.Errorf("%s %v: parseForwarded() = %+v, %v, want the original audience", format, given, passed.audience, err)
 			}
 		}
 	}

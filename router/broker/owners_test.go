@@ -12,26 +12,26 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Each word is a retained event on a topic of that name. Its letter is its owner, where x is none. A word that ends
-// with ! is a large event, and one with + a testament.
+// The table shows which retained events survive a limit of four. Each word is an event on the topic of that name. The first letter
+// is the owner, and x means no owner. The suffix "!" marks a large event, and "+" marks a testament.
 func TestWhichRetainedEventsAreDropped(t *testing.T) {
 	for name, c := range map[string]struct{ published, kept string }{
-		"no owners":                     {"x1 x2 x3 x4 x5", "x2 x3 x4 x5"},
-		"one event each":                {"a1 b1 c1 d1 e1", "b1 c1 d1 e1"},
-		"one owner stores most":         {"a1 b1 c1 c2 c3 c4", "a1 b1 c3 c4"},
-		"another publisher needs room":  {"a1 b1 b2 b3 x1", "a1 b2 b3 x1"},
-		"the oldest event has no owner": {"x1 x2 a1 a2 b1", "x2 a1 a2 b1"},
-		"a flood of one owner":          {"x1 a1 a2 a3 a4 a5", "x1 a3 a4 a5"},
-		"replaced events do not count":  {"a1 a1 a1 b1 b2 c1 d1", "a1 b2 c1 d1"},
-		"a large event weighs more":     {"a1 a2 b1! c1 d1", "a1 a2 c1 d1"},
-		"most are testaments":           {"x1 a1 b1+ c1+ d1+ e1+", "x1 a1 d1+ e1+"},
-		"testaments without owners":     {"x1 x2+ x3+ x4+ x5+ x6", "x1 x4+ x5+ x6"},
-		"few are testaments":            {"a1 b1 c1+ d1+ e1", "b1 c1+ d1+ e1"},
-		"an owner stores a little more": {"a1 a2 b1+ c1+ d1+", "a1 a2 c1+ d1+"},
-		"a flood of testaments":         {"a1+ x1+ b1+ b2+ b3+ b4+", "a1+ x1+ b3+ b4+"},
-		"a flood beside unowned ones":   {"x1+ b1+ b2+ b3+ b4+", "x1+ b2+ b3+ b4+"},
-		"a large event among them":      {"a1+ b1+ c1+ d1! e1+", "a1+ b1+ c1+ e1+"},
-		"departed users of a tenant":    {"a1+ b1 b2+ b3+ b4+", "a1+ b1 b3+ b4+"},
+		"no owners":                                         {"x1 x2 x3 x4 x5", "x2 x3 x4 x5"},
+		"each owner has one event":                          {"a1 b1 c1 d1 e1", "b1 c1 d1 e1"},
+		"one owner stores most":                             {"a1 b1 c1 c2 c3 c4", "a1 b1 c3 c4"},
+		"another publisher needs room":                      {"a1 b1 b2 b3 x1", "a1 b2 b3 x1"},
+		"the oldest event has no owner":                     {"x1 x2 a1 a2 b1", "x2 a1 a2 b1"},
+		"a flood of one owner":                              {"x1 a1 a2 a3 a4 a5", "x1 a3 a4 a5"},
+		"replaced events do not count":                      {"a1 a1 a1 b1 b2 c1 d1", "a1 b2 c1 d1"},
+		"a large event weighs more":                         {"a1 a2 b1! c1 d1", "a1 a2 c1 d1"},
+		"most events are testaments":                        {"x1 a1 b1+ c1+ d1+ e1+", "x1 a1 d1+ e1+"},
+		"testaments without owners":                         {"x1 x2+ x3+ x4+ x5+ x6", "x1 x4+ x5+ x6"},
+		"half of the stored events are testaments":          {"a1 b1 c1+ d1+ e1", "b1 c1+ d1+ e1"},
+		"an owner stores a little more":                     {"a1 a2 b1+ c1+ d1+", "a1 a2 c1+ d1+"},
+		"a flood of testaments":                             {"a1+ x1+ b1+ b2+ b3+ b4+", "a1+ x1+ b3+ b4+"},
+		"a flood of testaments beside an unowned testament": {"x1+ b1+ b2+ b3+ b4+", "x1+ b2+ b3+ b4+"},
+		"a large event among testaments":                    {"a1+ b1+ c1+ d1! e1+", "a1+ b1+ c1+ e1+"},
+		"departed users of a tenant":                        {"a1+ b1 b2+ b3+ b4+", "a1+ b1 b3+ b4+"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBroker(&realm{})
@@ -60,7 +60,7 @@ func TestWhichRetainedEventsAreDropped(t *testing.T) {
 			b.Forget()
 			index := &b.retained.byTenant
 			if left := fmt.Sprint(len(index.byHash), len(index.elements), index.unownedWeight, index.testaments.Len(), len(index.testamentEntries)); left != "0 0 0 0 0" {
-				t.Errorf("owners, places, weight and testaments after Forget: %s", left)
+				t.Errorf("owners, elements, unowned weight, testaments and testament entries after Forget = %s, want all 0", left)
 			}
 		})
 	}
@@ -75,7 +75,7 @@ func TestTestamentOfAnOlderRouterIsRecognized(t *testing.T) {
 	offline.Options = by.addTo(wamp.MustDict(wamp.JSON, retain))
 	restored := &cluster.Event{Topic: topicURI, Options: offline.Options, Payload: wamp.MustPayload(wamp.JSON, []any{"online"}, nil)}
 	if !isTestament(offline) || isTestament(restored) {
-		t.Errorf("the testament counts as one: %t, a restored state: %t", isTestament(offline), isTestament(restored))
+		t.Errorf("isTestament() = %t for the testament and %t for a restored state, want true and false", isTestament(offline), isTestament(restored))
 	}
 }
 
@@ -90,7 +90,7 @@ func TestDeviceWithSeveralTopicsOutlastsDepartedOnes(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		if lost := b.RetainedLosses(); len(lost) != 1 || !lost[0].Testaments {
-			t.Errorf("the losses are %+v", lost)
+			t.Errorf("RetainedLosses() = %+v, want one loss, of testaments", lost)
 		}
 		if strings.Count(log.String(), "retained event dropped") != 2 {
 			t.Errorf("want one line a minute, got\n%s", &log)

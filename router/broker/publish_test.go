@@ -15,7 +15,7 @@ func TestTopicIsValidWhateverWasPublishedBefore(t *testing.T) {
 				publisher.publish(topic, map[string]any{"acknowledge": true})
 				sent := publisher.conn.Sent()
 				if len(sent) != 1 || (sent[0].Type == wamp.Published) != valid[topic] {
-					t.Errorf("%q after %q: the answers are %v", topic, first, sent)
+					t.Errorf("%q after %q: the answers are %v, want one answer, which is PUBLISHED only for a valid topic", topic, first, sent)
 				}
 			}
 		}

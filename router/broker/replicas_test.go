@@ -15,14 +15,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// replica is a broker with a history of the prefix "h.", whose links a test controls.
+// replica is a broker that keeps a history for the prefix "h.". The test controls its links to other replicas.
 type replica struct {
 	*Broker
 	t    *testing.T
 	mesh *mesh
 }
 
-// mesh is the Realm of a replica. The first letter of a member is its replica name.
+// mesh is the fake Realm that links a replica to the others. The first letter of a member's name is the replica's name, so "a2" is
+// "a1" after a restart.
 type mesh struct {
 	realm
 	member string
@@ -67,7 +68,7 @@ func startReplica(t *testing.T, member string, limit int, others ...*replica) *r
 	return r
 }
 
-// setLinks makes or breaks links. New ones exchange their histories.
+// setLinks connects r to the other replicas, or disconnects it from them. Newly connected replicas exchange their histories.
 func (r *replica) setLinks(up bool, others ...*replica) {
 	for _, other := range others {
 		pairs := [][2]*replica{{r, other}, {other, r}}
@@ -90,7 +91,7 @@ func (r *replica) setLinks(up bool, others ...*replica) {
 	}
 }
 
-// accept stores an event without passing it on.
+// accept stores and delivers an event at r without forwarding it. It returns the event as another replica would receive it.
 func (r *replica) accept(topic string, id wamp.ID) *cluster.Event {
 	time.Sleep(time.Millisecond)
 	e := &cluster.Event{Topic: topic, Publication: id, Payload: wamp.Payload{Format: wamp.JSON}}
@@ -104,19 +105,19 @@ func (r *replica) emit(ids ...wamp.ID) {
 	}
 }
 
-// pass lets virtual time pass.
+// advanceTime advances the synctest clock by d, and waits until all goroutines are blocked.
 func pass(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-// reader follows the topic h.t.
+// reader is a resumable subscriber that records its events and their positions.
 type reader struct {
 	*joined
 	t         *testing.T
 	at        string
-	positions []string // all values of at
-	got       []string // publications and "gap"
+	positions []string // every position received, in order
+	got       []string // the publication id of each event, or "gap" for a gap notice
 }
 
 func (r *replica) readFrom(at string) *reader {
@@ -144,17 +145,17 @@ func (f *reader) read() {
 	}
 }
 
-// want checks what has arrived since the last call.
+// want checks the publication ids and gap notices that the reader has received since the last check.
 func (f *reader) want(want string) {
 	f.t.Helper()
 	f.read()
 	if got := strings.Join(f.got, " "); got != want {
-		f.t.Errorf("got %q, want %q", got, want)
+		f.t.Errorf("the reader received %q, want %q", got, want)
 	}
 	f.got = nil
 }
 
-// withReplicas runs a test with three linked replicas and a reader at b.
+// withReplicas runs a test with three linked replicas, and a reader that is subscribed at replica b.
 func withReplicas(t *testing.T, limit int, test func(a, b, c *replica, f *reader)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Followers share the details of an event only if serialization, kind of subscription and position are the same.
+// Resumable subscribers share the encoded details of an event only if they have the same serialization, match policy and position.
 func TestEachFollowerGetsItsOwnDetails(t *testing.T) {
 	const otherOrigin = 2
 	b := newBroker(&realm{})
@@ -38,7 +38,7 @@ func TestEachFollowerGetsItsOwnDetails(t *testing.T) {
 	}
 }
 
-// BenchmarkPublishAfterRestarts is one PUBLISH to subscribers that can resume, in a cluster where a replica has started each hour.
+// BenchmarkPublishAfterRestarts measures a PUBLISH to resumable subscribers, in a cluster where a replica has started each hour.
 func BenchmarkPublishAfterRestarts(b *testing.B) {
 	for _, followers := range []int{1, 100} {
 		for _, starts := range []int{0, 10, 300} {

@@ -47,7 +47,7 @@ func TestTheNewestRetainedEventStays(t *testing.T) {
 		}
 		sent := join(t, b, wamp.JSON).subscribe(topicURI, getRetained)
 		if len(sent) != 2 || sent[1].Publication != 3 {
-			t.Fatalf("retained %v", types(sent))
+			t.Fatalf("the subscriber got %v, want SUBSCRIBED and publication 3", types(sent))
 		}
 	}
 }
@@ -70,11 +70,11 @@ func TestRetainedEventForChosenSubscribers(t *testing.T) {
 		for _, match := range []string{"exact", "prefix"} {
 			sent := join(t, b, wamp.JSON).subscribe(topicURI, map[string]any{"get_retained": true, "match": match})
 			if len(sent) != 2 || sent[1].Publication != 30 {
-				t.Errorf("%s: got %v", match, types(sent))
+				t.Errorf("%s: got %v, want SUBSCRIBED and publication 30", match, types(sent))
 			}
 		}
 		if kept := b.Stats().Retained; kept != 3 {
-			t.Errorf("%d events are kept, want the last for everybody and those after it", kept)
+			t.Errorf("%d events are retained, want 3: the last unrestricted event and the two after it", kept)
 		}
 	}
 	b := newBroker(&realm{})
@@ -83,10 +83,11 @@ func TestRetainedEventForChosenSubscribers(t *testing.T) {
 		b.Keep(event(20+stamp, map[string]any{"eligible": []any{1 + stamp}}))
 	}
 	if kept := b.Stats().Retained; kept != maxPerTopic || b.retained.timestampOf(event(10, nil)) != 10 {
-		t.Errorf("%d events are kept, that for everybody: %v", kept, b.retained.timestampOf(event(10, nil)) == 10)
+		t.Errorf("%d events are retained, and the unrestricted event is among them: %v; want maxPerTopic and true",
+			kept, b.retained.timestampOf(event(10, nil)) == 10)
 	}
 	if lost := b.RetainedLosses(); len(lost) != 1 || lost[0].Events != maxPerTopic+1 || lost[0].Cause != topicFull {
-		t.Errorf("the losses are %+v", lost)
+		t.Errorf("RetainedLosses() = %+v, want one loss of maxPerTopic+1 events with the cause topicFull", lost)
 	}
 }
 
@@ -100,7 +101,7 @@ func TestOwnRetainedEventIsNewer(t *testing.T) {
 	publisher.publish(topicURI, retain, "mine")
 	sent := join(t, b, wamp.CBOR).subscribe(topicURI, getRetained)
 	if len(sent) != 2 || sent[1].Args[0] != "mine" || r.published[0].Stamp <= future || !r.published[0].Everywhere {
-		t.Errorf("retained %v, published %+v", types(sent), r.published)
+		t.Errorf("the subscriber got %v and the cluster %+v, want the local event, sent everywhere with a stamp above the future one", types(sent), r.published)
 	}
 }
 
@@ -117,26 +118,26 @@ func TestRetainedEventsAreBounded(t *testing.T) {
 		publisher.publish(fmt.Sprintf("com.t%d", i), retain)
 	}
 	if got := topics(); !slices.Equal(got, []string{"com.t1", "com.t2", "com.t3"}) {
-		t.Errorf("by number: %v", got)
+		t.Errorf("topics at the count limit = %v, want com.t1 to com.t3", got)
 	}
-	publisher.publish("com.t1", retain, "again") // now the newest
+	publisher.publish("com.t1", retain, "again") // makes com.t1 the newest retained event
 	publisher.publish("com.large", retain, strings.Repeat("x", 4400))
 	if got := topics(); !slices.Equal(got, []string{"com.large"}) {
-		t.Errorf("by bytes: %v", got)
+		t.Errorf("topics at the byte limit = %v, want only com.large", got)
 	}
 	publisher.publish("com.large", retain, strings.Repeat("x", 6000))
 	if got := topics(); got != nil {
-		t.Errorf("an event that is too large left %v", got)
+		t.Errorf("topics after an oversized event = %v, want none", got)
 	}
 	if s := b.Stats(); s.Retained != 0 || s.RetainedBytes != 0 || s.Dropped["forgotten"] == 0 {
-		t.Errorf("counted %+v", s)
+		t.Errorf("Stats() = %+v, want no retained events, and some counted as forgotten", s)
 	}
 	for i := range 3 {
 		publisher.publish(fmt.Sprintf("com.t%d", i), retain)
 	}
 	sent := c.subscribe("com.", map[string]any{"match": "prefix", "get_retained": true})
 	if len(sent) != 3 || wamptest.Details(sent[1])["topic"] != "com.t1" || wamptest.Details(sent[2])["topic"] != "com.t2" {
-		t.Errorf("a pattern got %v", types(sent))
+		t.Errorf("a prefix subscriber got %v, want SUBSCRIBED and the events of com.t1 and com.t2", types(sent))
 	}
 }
 
@@ -170,7 +171,7 @@ func TestRetainedEventsComeOnce(t *testing.T) {
 			next++
 		}
 		if next != events+1 {
-			t.Errorf("the last one was %d", next-1)
+			t.Errorf("the last event was %d, want %d", next-1, events)
 		}
 	}
 }
@@ -185,7 +186,7 @@ func TestClockFollowsRetainedEvents(t *testing.T) {
 	publisher.publish(topicURI, retain)
 	publisher.publish(topicURI, nil)
 	if first, second := r.published[0].Stamp, r.published[1].Stamp; second <= first {
-		t.Errorf("stamps %d and %d", first, second)
+		t.Errorf("the stamps are %d and %d, want them to increase", first, second)
 	}
 }
 
@@ -224,6 +225,6 @@ func TestRepeatedSubscriptionReadsALimitedNumberOfAudiences(t *testing.T) {
 		subscriber.subscribe("com.", map[string]any{"match": "prefix", "get_retained": true})
 	})
 	if allocations >= users {
-		t.Errorf("a subscription made %v allocations beside the events of %d other users", allocations, users)
+		t.Errorf("a subscription made %v allocations beside the events of %d other users, want fewer than one for each user", allocations, users)
 	}
 }

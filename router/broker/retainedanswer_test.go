@@ -39,7 +39,7 @@ func TestRetainedEventsAreConvertedWhileDeliveriesGoOn(t *testing.T) {
 				others.confirm()
 				subscriber.want(numbers(1, c.events))
 				if locked > 0 {
-					t.Errorf("%+v: %d events were converted under a lock", c, locked)
+					t.Errorf("%+v: %d events were converted under a lock, want 0", c, locked)
 				}
 			})
 		}

@@ -71,7 +71,8 @@ func TestIndexFindsTheSameRetainedEventsAsAScan(t *testing.T) {
 			}
 		}
 		if index := memory.Used() - int64(b.Stats().RetainedBytes); index < int64(b.retained.index.entries.Len()*retainedEntrySize) {
-			t.Errorf("seed %d: %d bytes are charged for %d entries of the index", seed, index, b.retained.index.entries.Len())
+			t.Errorf("seed %d: %d bytes are charged for %d entries of the index, want at least retainedEntrySize for each",
+				seed, index, b.retained.index.entries.Len())
 		}
 		b.Forget()
 		if x := &b.retained.index; memory.Used() != 0 || x.entries.Len() != 0 || len(x.attributes) != 0 {

@@ -56,7 +56,7 @@ func TestEventsAreAdmittedOnceAndInOrder(t *testing.T) {
 		resumed.want("1 2 3")
 		ahead.want("")
 		if b.acceptedPosition(); b.sequencer.pendingBytes != 0 {
-			a.t.Errorf("%d bytes are still counted", b.sequencer.pendingBytes)
+			a.t.Errorf("pendingBytes = %d, want 0", b.sequencer.pendingBytes)
 		}
 	})
 }
@@ -107,7 +107,7 @@ func TestSummaryHasWhatWasDropped(t *testing.T) {
 		f.want("gap")
 		b.Event(a.accept("other", 5))
 		if !b.acceptedPosition().Includes(a.acceptedPosition()) {
-			a.t.Error("an event waits for one that the summary has given up")
+			a.t.Error("a new event still waits for an earlier event that the summary reported as dropped")
 		}
 	})
 }
@@ -142,7 +142,8 @@ func TestEventsWithoutAnOrigin(t *testing.T) {
 	})
 }
 
-// Pages end inside the events of each origin, and some have no event of the topic.
+// A client can resume through a history of many pages, although pages end in the middle of a router's events and some contain no
+// event of the client's topic.
 func TestResumeInALongHistory(t *testing.T) {
 	withReplicas(t, 10, func(a, b, c *replica, _ *reader) {
 		b.SetHistory([]HistoryRule{{URI: "h.", Match: wamp.Prefix, Limit: 10 * maxScan}, {URI: "h.t"}})
@@ -159,15 +160,15 @@ func TestResumeInALongHistory(t *testing.T) {
 		for at, more := f.at, true; more; {
 			events, next, gap, err := b.HistoryAfter(f.session, wamp.Exact, "h.t", at, Filter{})
 			if err != nil || gap || len(events) > b.limits.HistoryReply {
-				a.t.Fatal(len(events), gap, err)
+				a.t.Fatalf("HistoryAfter() = %d events, gap %v, error %v, want at most HistoryReply events, no gap and no error", len(events), gap, err)
 			}
 			got, at, more = append(got, publications(events)...), next, len(events) > 0
 		}
 		if !slices.Equal(got, want) {
-			a.t.Errorf("got %v, want %v", got, want)
+			a.t.Errorf("the pages have the publications %v, want %v", got, want)
 		}
 		if events, _, _ := b.history.Load().scan(wamp.Prefix, "h.", cursor.Position{}, b.acceptedPosition()); len(events) > 2*maxScan {
-			a.t.Errorf("one page examines %d events", len(events))
+			a.t.Errorf("one page examines %d events, want at most %d", len(events), 2*maxScan)
 		}
 	})
 }
@@ -194,7 +195,7 @@ func TestResumeAtAReplicaThatHasNoHistoryYet(t *testing.T) {
 		served, unserved := joining.readFrom(f.at), alone.readFrom(f.at)
 		time.AfterFunc(time.Second, func() { joining.setLinks(true, a) })
 		if events, _, gap, err := joining.HistoryAfter(f.session, wamp.Exact, "h.t", f.at, Filter{}); len(events) != 1 || gap || err != nil {
-			a.t.Error(len(events), gap, err)
+			a.t.Errorf("HistoryAfter() = %d events, gap %v, error %v, want 1 event, no gap and no error", len(events), gap, err)
 		}
 		pass(missingEventWait)
 		served.want("1")
@@ -236,7 +237,7 @@ func TestRuleThatIsRemovedWhileAFollowerCatchesUp(t *testing.T) {
 }
 
 func TestResumeSendsTheRetainedEventThatTheHistoryHasDropped(t *testing.T) {
-	// The testament of a lost replica has no origin, and the stamp of the time when it was added.
+	// A preset stamp simulates the testament of a lost replica, which has no origin and keeps the time at which it was added.
 	for name, stamp := range map[string]uint64{"publication": 0, "testament": 1} {
 		t.Run(name, func(t *testing.T) {
 			withReplicas(t, 1, func(_, b, _ *replica, f *reader) {

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// retainedEvent is an event of about a kilobyte that is retained.
+// retainedEvent returns an event of about one kilobyte that has the retain option.
 func retainedEvent(topic string, stamp uint64) *cluster.Event {
 	return &cluster.Event{
 		Topic: topic, Stamp: stamp, Publication: wamp.ID(stamp), Options: wamp.MustDict(wamp.JSON, retain),
@@ -42,7 +42,7 @@ func TestRealmsShareTheMemoryForEvents(t *testing.T) {
 	for i := range 300 {
 		greedy.Keep(retainedEvent(fmt.Sprintf("com.example.%d", i), uint64(i+1)))
 		if memory.Used() > 100_000 {
-			t.Fatalf("%d bytes are kept after %d events", memory.Used(), i+1)
+			t.Fatalf("%d bytes are kept after %d events, want at most 100000", memory.Used(), i+1)
 		}
 	}
 	for i := range 10 {
@@ -50,28 +50,29 @@ func TestRealmsShareTheMemoryForEvents(t *testing.T) {
 	}
 	many, few := greedy.Stats(), modest.Stats()
 	if few.Retained != 10 || many.Retained < 30 || many.History < 30 {
-		t.Errorf("the modest realm keeps %d events, the greedy one %d and %d", few.Retained, many.Retained, many.History)
+		t.Errorf("the modest realm retains %d events, want 10; the greedy realm retains %d and has %d in its history, want at least 30 each",
+			few.Retained, many.Retained, many.History)
 	}
 	if int(memory.Used()) != many.RetainedBytes+many.HistoryBytes+few.RetainedBytes+indexBytes(greedy)+indexBytes(modest) {
-		t.Errorf("%d bytes are taken, and %d, %d and %d are kept", memory.Used(), many.RetainedBytes, many.HistoryBytes, few.RetainedBytes)
+		t.Errorf("%d bytes are charged, want the sum of %d, %d, %d and the indexes", memory.Used(), many.RetainedBytes, many.HistoryBytes, few.RetainedBytes)
 	}
 	if last := retainedEvent("com.example.299", 300); greedy.retained.newest(last.Topic) != 300 || greedy.retained.newest("com.example.0") != 0 {
-		t.Error("it did not forget the oldest ones")
+		t.Error("want the newest retained event kept and the oldest dropped")
 	}
 	if _, full := greedy.History(join(t, greedy, wamp.JSON).session, wamp.Prefix, "com.", Filter{}); !full {
-		t.Error("the history does not tell that events were forgotten")
+		t.Error("History() does not report that events were dropped")
 	}
 
-	memory.Force(390_000) // clients need the rest
+	memory.Force(390_000) // simulate clients that use nearly all of the memory
 	modest.Keep(retainedEvent("com.example.more", 500))
 	if memory.Used() > 400_000 {
-		t.Errorf("events use up the memory of clients: %d bytes", memory.Used())
+		t.Errorf("%d bytes are used, want events dropped to stay within 400000", memory.Used())
 	}
 	memory.Force(100_000)
 	modest.Keep(retainedEvent("com.example.last", 501))
 	memory.Give(490_000)
 	if memory.Used() != 0 {
-		t.Errorf("%d bytes are kept while clients use up all", memory.Used())
+		t.Errorf("events hold %d bytes after clients used all of the memory, want 0", memory.Used())
 	}
 }
 
@@ -115,7 +116,8 @@ func TestRemovedRealmKeepsNothing(t *testing.T) {
 	for _, rules := range [][]HistoryRule{{all}, nil, {all}} {
 		b.SetHistory(rules)
 		if s := b.Stats(); int(memory.Used()) != s.RetainedBytes+s.HistoryBytes+indexBytes(b) || s.Retained != 5 {
-			t.Errorf("%d bytes are taken, and %d and %d are kept", memory.Used(), s.RetainedBytes, s.HistoryBytes)
+			t.Errorf("%d bytes are charged, want the sum of %d for 5 retained events, %d for the history, and the indexes",
+				memory.Used(), s.RetainedBytes, s.HistoryBytes)
 		}
 	}
 	access.Store(nil)
@@ -123,6 +125,6 @@ func TestRemovedRealmKeepsNothing(t *testing.T) {
 	b.Keep(retainedEvent("com.example.late", 100))
 	b.Event(retainedEvent("com.example.later", 101))
 	if memory.Used() != 0 || b.Stats().Retained != 0 {
-		t.Errorf("%d bytes are still taken", memory.Used())
+		t.Errorf("%d bytes are charged after the realm was removed, want 0 and no retained events", memory.Used())
 	}
 }

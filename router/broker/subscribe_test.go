@@ -32,23 +32,24 @@ func TestEventsWaitForSubscribed(t *testing.T) {
 	id := cluster.SubscriptionID("realm1", wamp.Exact, topicURI)
 	c.Unsubscribe(&wamp.Message{Type: wamp.Unsubscribe, Request: 3, ID: id})
 	if sent := c.conn.Sent(); len(sent) != 1 || sent[0].URI != wamp.ErrNoSuchSubscription {
-		t.Fatalf("before the cluster confirmed: %v", types(sent))
+		t.Fatalf("sent %v before the cluster confirmed, want only the error no_such_subscription", types(sent))
 	}
 	r.confirm()
 	publisher.publish(topicURI, nil, "in time")
 	sent := c.conn.Sent()
 	if got := types(sent); !slices.Equal(got, []string{"SUBSCRIBED", "SUBSCRIBED", "EVENT", "EVENT"}) || sent[0].ID != id || sent[1].Request != 2 ||
 		sent[2].Args[0] != "early" || sent[3].Args[0] != "in time" {
-		t.Fatalf("sent %v", got)
+		t.Fatalf("sent %v, want two SUBSCRIBED and then both events in order", got)
 	}
 	c.Subscribe(&wamp.Message{Type: wamp.Subscribe, Request: 4, URI: topicURI})
 	c.Unsubscribe(&wamp.Message{Type: wamp.Unsubscribe, Request: 5, ID: id})
 	publisher.publish(topicURI, nil, "too late")
 	if got := types(c.conn.Sent()); !slices.Equal(got, []string{"SUBSCRIBED", "UNSUBSCRIBED"}) {
-		t.Errorf("sent %v", got)
+		t.Errorf("sent %v, want SUBSCRIBED and UNSUBSCRIBED", got)
 	}
 	if len(r.subscribed) != 1 || len(r.unsubscribed) != 1 || b.Topics() != 0 {
-		t.Errorf("the cluster was told %v, %v; %d topics are left", r.subscribed, r.unsubscribed, b.Topics())
+		t.Errorf("subscribed %v and unsubscribed %v in the cluster, with %d topics left, want one of each and no topics",
+			r.subscribed, r.unsubscribed, b.Topics())
 	}
 }
 
@@ -61,7 +62,7 @@ func TestConfirmationComesTooLate(t *testing.T) {
 	r.confirm()
 	publisher.publish(topicURI, nil)
 	if sent := c.conn.Sent(); len(sent) != 0 || b.Topics() != 0 {
-		t.Errorf("a session that is gone was sent %v; %d topics are left", types(sent), b.Topics())
+		t.Errorf("a session that is gone was sent %v; %d topics are left, want no messages and no topics", types(sent), b.Topics())
 	}
 }
 
@@ -71,12 +72,12 @@ func TestSubscriptionsOfASessionAreBounded(t *testing.T) {
 	for i, want := range []string{"", "", wamp.ErrUnavailable} {
 		c.Subscribe(&wamp.Message{Type: wamp.Subscribe, Request: wamp.ID(i + 1), URI: fmt.Sprintf("com.example.t%d", i)})
 		if sent := c.conn.Sent(); len(sent) != 1 || sent[0].URI != want {
-			t.Errorf("subscription %d: %v %q", i, types(sent), sent[0].URI)
+			t.Errorf("subscription %d got %v with the error %q, want one answer with %q", i, types(sent), sent[0].URI, want)
 		}
 	}
 	c.Subscribe(&wamp.Message{Type: wamp.Subscribe, Request: 4, URI: "com.example.t0"})
 	if sent := c.conn.Sent(); sent[0].Type != wamp.Subscribed {
-		t.Errorf("one that it has: %v", types(sent))
+		t.Errorf("repeating an existing subscription at the limit got %v, want SUBSCRIBED", types(sent))
 	}
 }
 
@@ -108,10 +109,10 @@ func TestManySubscribersComeAndGo(t *testing.T) {
 		c.Client.Leave()
 	}
 	if b.Topics() != 0 || b.HasSubscribers(topicURI) || len(b.byPattern) != 0 {
-		t.Errorf("%d topics are left", b.Topics())
+		t.Errorf("%d topics are left, want no topics, subscribers or patterns", b.Topics())
 	}
 	if s := b.Stats(); s.Delivered != 80 {
-		t.Errorf("counted %d events", s.Delivered)
+		t.Errorf("Delivered = %d, want 80", s.Delivered)
 	}
 }
 
@@ -120,15 +121,15 @@ func TestRevokedSubscriptionIsOver(t *testing.T) {
 	c, publisher := join(t, b, wamp.JSON), join(t, b, wamp.CBOR)
 	id := c.listen(topicURI, nil)
 	if !c.Revoke(id, "") || c.Revoke(id, "") {
-		t.Error("revoked not at all, or twice")
+		t.Error("want Revoke to return true the first time and false the second time")
 	}
 	publisher.publish(topicURI, nil)
 	sent := c.conn.Sent()
 	if len(sent) != 1 || sent[0].Type != wamp.Unsubscribed || sent[0].Request != 0 || wamptest.Details(sent[0])["subscription"] != int64(id) {
-		t.Errorf("sent %v", types(sent))
+		t.Errorf("sent %v, want one UNSUBSCRIBED with request 0 and the subscription id", types(sent))
 	}
 	if !c.session.Has(session.SubscriberRevocation) {
-		t.Error("the test client announces less than it should")
+		t.Error("the test client does not announce subscription revocation")
 	}
 }
 
@@ -146,20 +147,20 @@ func TestSubscriptionIsBoundToTheRulesOfTheMoment(t *testing.T) {
 		c.session.Access.Store(rules)
 		publisher.publish(topicURI, nil)
 		if got, want := len(c.conn.Sent()), rules == all; (got == 1) != want || got > 1 {
-			t.Errorf("with rules %d: %d events", i, got)
+			t.Errorf("with rules %d: got %d events, want one delivery: %v", i, got, want)
 		}
 	}
 	c.Recheck()
 	if sent := c.conn.Sent(); len(sent) != 0 {
-		t.Errorf("sent %v for a subscription that is allowed", types(sent))
+		t.Errorf("sent %v for a subscription that is allowed, want nothing", types(sent))
 	}
 	c.session.Access.Store(none)
 	c.Recheck()
 	sent := c.conn.Sent()
 	if len(sent) != 1 || sent[0].Type != wamp.Unsubscribed {
-		t.Fatalf("sent %v", types(sent))
+		t.Fatalf("sent %v after the permission was removed, want UNSUBSCRIBED", types(sent))
 	}
 	if d := wamptest.Details(sent[0]); d["subscription"] != int64(id) || d["reason"] != wamp.ErrNotAuthorized {
-		t.Errorf("told %v", d)
+		t.Errorf("details of UNSUBSCRIBED = %v, want the subscription id and the reason not_authorized", d)
 	}
 }

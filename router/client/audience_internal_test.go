@@ -23,6 +23,6 @@ func TestDroppedAudienceIsLoggedOnce(t *testing.T) {
 		_ = c.Publish(ctx, "com.dropped", forAcme, Options{"retain": true})
 	}
 	if got := logged.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "topic=com.dropped option=eligible_tenant") {
-		t.Errorf("the log has %q", got)
+		t.Errorf("the log has %q, want one line about eligible_tenant on com.dropped", got)
 	}
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// setEnvironment clears the client's variables and sets the given ones. FILE in a value is a file with a secret.
+// setEnvironment clears the client's environment variables and sets the given ones. The word FILE in a value is replaced with the
+// path of a file that contains a secret.
 func setEnvironment(t *testing.T, settings ...string) {
 	t.Helper()
 	for _, setting := range os.Environ() {
@@ -33,7 +34,7 @@ func TestDefaultsOfTheEnvironment(t *testing.T) {
 	setEnvironment(t)
 	cfg, err := client.ConfigFromEnv()
 	if err != nil || !slices.Equal(cfg.Addresses, []string{"ws://localhost:8080/ws"}) || cfg.Realm != "realm1" || cfg.Instance == "" {
-		t.Errorf("%+v, %v", cfg, err)
+		t.Errorf("ConfigFromEnv() = %+v, %v, want the default address, the default realm and an instance name", cfg, err)
 	}
 	if cfg.Login != nil || cfg.TLS != nil || cfg.SilenceTimeout != 0 || cfg.RedialAfter != 0 || cfg.Spread {
 		t.Errorf("a field is set without a variable: %+v", cfg)
@@ -48,14 +49,14 @@ func TestConfigFromEnv(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !slices.Equal(cfg.Addresses, []string{"ws://a", "ws://b", "ws://c"}) || cfg.Realm != "shop" || cfg.Instance != "one" {
-		t.Errorf("%+v", cfg)
+		t.Errorf("ConfigFromEnv() = %+v, want three addresses, the realm shop and the instance one", cfg)
 	}
 	if cfg.Login == nil || cfg.TLS.ServerName != "router" || cfg.SilenceTimeout != 4*time.Second || cfg.RedialAfter != 250*time.Millisecond {
-		t.Errorf("%+v", cfg)
+		t.Errorf("ConfigFromEnv() = %+v, want a login, the server name router, SilenceTimeout 4s and RedialAfter 250ms", cfg)
 	}
 }
 
-// The error names the first variable of each case.
+// An invalid environment makes Run fail with an error that names the offending variable, which each case lists first.
 func TestInvalidEnvironment(t *testing.T) {
 	for _, settings := range []string{
 		"WAMP_ADDRESS=ftp://router",
@@ -79,7 +80,7 @@ func TestInvalidEnvironment(t *testing.T) {
 		setEnvironment(t, strings.Fields(settings)...)
 		name, _, _ := strings.Cut(settings, "=")
 		if err := client.NewService().Run(t.Context()); err == nil || !strings.Contains(err.Error(), name) {
-			t.Errorf("%s: %v", settings, err)
+			t.Errorf("%s: Run() = %v, want an error that names %s", settings, err, name)
 		}
 	}
 }

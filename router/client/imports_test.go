@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// This package imports no Kubernetes package, and of the router only the packages for messages and connections.
+// The client depends on no Kubernetes package. From the router, it imports only the packages for messages and connections.
 func TestImports(t *testing.T) {
 	const own = "github.com/wamp-operator/wamp-operator/"
 	allowed := []string{
@@ -17,18 +17,18 @@ func TestImports(t *testing.T) {
 	}
 	for _, path := range list(t, "-deps", "-f", "{{if not .Standard}}{{.ImportPath}}{{end}}", ".") {
 		if !slices.ContainsFunc(allowed, func(tree string) bool { return strings.HasPrefix(path+"/", tree+"/") }) {
-			t.Errorf("the client depends on %s", path)
+			t.Errorf("the client depends on %s, which is not in the list of allowed packages", path)
 		}
 	}
 }
 
-// go mod tidy in a module that imports this package downloads the modules of the packages that it links, and those of
-// their tests.
+// In a module that imports the client, "go mod tidy" also downloads the test dependencies of every package that the client links.
+// That set of modules must stay small.
 func TestTidyDownloadsLittle(t *testing.T) {
 	allowed := []string{
 		"github.com/wamp-operator/wamp-operator",
 		"github.com/gobwas/", "github.com/philhofer/fwd", "github.com/tinylib/msgp", "github.com/x448/float16", "golang.org/x/",
-		"github.com/fxamacker/cbor", "go.uber.org/goleak", "pgregory.net/rapid", // of tests
+		"github.com/fxamacker/cbor", "go.uber.org/goleak", "pgregory.net/rapid", // test dependencies
 	}
 	own := list(t, "-deps", "-f", "{{if .Module}}{{if .Module.Main}}{{.ImportPath}}{{end}}{{end}}", ".")
 	modules := list(t, append([]string{"-deps", "-test", "-f", "{{if .Module}}{{.Module.Path}}{{end}}"}, own...)...)
@@ -40,7 +40,7 @@ func TestTidyDownloadsLittle(t *testing.T) {
 	}
 }
 
-// list returns the words that go list prints.
+// list runs "go list" with args, and returns the words of its output.
 func list(t *testing.T, args ...string) []string {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), "go", append([]string{"list"}, args...)...).Output()
@@ -49,7 +49,7 @@ func list(t *testing.T, args ...string) []string {
 	}
 	words := strings.Fields(string(out))
 	if len(words) < 10 {
-		t.Fatalf("go list %v found only %v", args, words)
+		t.Fatalf("go list %v found only %v, want at least 10 entries", args, words)
 	}
 	return words
 }

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// Routers move the job of a pool only if its pause exceeds 1.5 s.
+// The pause after a job fails grows with repeated failures, and shrinks after a long run. It must be able to exceed 1.5 s, because
+// only then do routers move the job to another instance of the pool.
 func TestPauseOfAFailingJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		j := &job{backoff: firstJobBackoff}

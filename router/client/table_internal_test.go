@@ -27,7 +27,7 @@ func TestTable(t *testing.T) {
 				for id := range model {
 					if rapid.Bool().Draw(t, "this") {
 						if v, ok := table.take(id); !ok || v != int(id) {
-							t.Fatalf("%d is gone", id)
+							t.Fatalf("take(%d) did not return the stored value", id)
 						}
 						delete(model, id)
 					}
@@ -35,18 +35,18 @@ func TestTable(t *testing.T) {
 			},
 			"empty": func(*rapid.T) {
 				if all := table.takeAll(); len(all) != len(model) {
-					t.Fatalf("%d of %d were there", len(all), len(model))
+					t.Fatalf("takeAll() returned %d entries, want %d", len(all), len(model))
 				}
 				clear(model)
 			},
 			"": func(t *rapid.T) {
 				if table.n != len(model) {
-					t.Fatalf("%d are counted, %d are there", table.n, len(model))
+					t.Fatalf("table.n = %d, want %d", table.n, len(model))
 				}
 				for id := range last + 2 {
 					v, ok := table.get(id)
 					if want, there := model[id]; ok != there || v != want {
-						t.Fatalf("%d: %d %v", id, v, ok)
+						t.Fatalf("get(%d) = %d, %v, want %d, %v", id, v, ok, want, there)
 					}
 				}
 			},

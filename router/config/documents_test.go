@@ -59,12 +59,12 @@ func TestLoadDocuments(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(docs.Realms) != 1 || docs.Realms[0].Spec.Roles[0].Permissions[0].Allow[3] != v1alpha1.ActionSubscribe {
-		t.Errorf("realms: %+v", docs.Realms)
+		t.Errorf("realms = %+v, want one whose fourth allowed action is subscribe", docs.Realms)
 	}
 	if len(docs.Procedures) != 1 || docs.Procedures[0].Spec.Match != v1alpha1.MatchExact {
-		t.Errorf("procedures without defaults: %+v", docs.Procedures)
+		t.Errorf("procedures = %+v, want one with the default match policy exact", docs.Procedures)
 	}
-	// The operator computes the hash over the keys of the ConfigMap; both must agree.
+	// The router's hash must equal the hash that the operator computes from the ConfigMap's data.
 	if want := v1alpha1.HashDocuments(map[string][]byte{"snapshot.yaml": []byte(all)}); docs.Hash != want {
 		t.Errorf("hash %s, want %s", docs.Hash, want)
 	}
@@ -75,7 +75,7 @@ func TestDocumentProblemsNameLineAndRemedy(t *testing.T) {
 	for _, c := range []struct{ name, content, want string }{
 		{"unknown field", strings.Replace(goodRealm, "anonymous:", "anonymus:", 1), "d.yaml:9: spec.anonymus: unknown field; did you mean anonymous?"},
 		{"wrong case", strings.Replace(goodRealm, "clusterRef:", "clusterref:", 1), "d.yaml:6: spec.clusterref: unknown field; did you mean clusterRef?"},
-		{"far off field", strings.Replace(goodProcedure, "invoke:", "strategy:", 1), "d.yaml:10: spec.strategy: unknown field; known here: clusterRef, concurrency, duringHandover, enforcement, failover, hold, http, idempotent, invoke"},
+		{"unknown field without a similar name", strings.Replace(goodProcedure, "invoke:", "strategy:", 1), "d.yaml:10: spec.strategy: unknown field; known here: clusterRef, concurrency, duringHandover, enforcement, failover, hold, http, idempotent, invoke"},
 		{"not a list", strings.Replace(goodRealm, "[call, register, publish, subscribe]", "call", 1), "d.yaml:16: spec.roles[0].permissions[0].allow: this must be a list"},
 		{"number for text", strings.Replace(goodRealm, "realm: realm1", "realm: 1", 1), `d.yaml:8: spec.realm: "1" is not a text: write it in quotes, "1"`},
 		{"field twice", goodProcedure + "  realm: other\n", "d.yaml:11: spec.realm: this field is already written in line 8"},
@@ -84,9 +84,9 @@ func TestDocumentProblemsNameLineAndRemedy(t *testing.T) {
 		{"unknown kind", strings.Replace(goodRealm, "WampRealm", "WampRelm", 1), "d.yaml:2: kind WampRelm is not served by a router; did you mean WampRealm?"},
 		{"other version", strings.Replace(goodRealm, "v1alpha1", "v2", 1), "d.yaml:1: apiVersion \"wamp-operator.io/v2\" of a WampRealm is not served: write apiVersion: wamp-operator.io/v1alpha1"},
 		{"not yaml", goodRealm + "   bad: [\n", "d.yaml:17: this is not YAML"},
-		{"not closed", strings.Replace(goodProcedure, "name: add", "name: [add", 1) + "---\n" + goodRealm, "d.yaml:5: this is not YAML"},
-		{"tab", strings.Replace(goodProcedure, "  realm", "\trealm", 1), "d.yaml:8: this line is indented with a tab"},
-		{"no space", strings.Replace(goodProcedure, "realm: ", "realm:", 1), "d.yaml:9: this is not YAML, here or in the line above"},
+		{"unclosed bracket", strings.Replace(goodProcedure, "name: add", "name: [add", 1) + "---\n" + goodRealm, "d.yaml:5: this is not YAML"},
+		{"tab as indentation", strings.Replace(goodProcedure, "  realm", "\trealm", 1), "d.yaml:8: this line is indented with a tab"},
+		{"no space after a colon", strings.Replace(goodProcedure, "realm: ", "realm:", 1), "d.yaml:9: this is not YAML, here or in the line above"},
 		{"realm twice", goodRealm + "---\n" + goodRealm, "d.yaml:18: realm realm1 is already declared at "},
 		{"Crossbar.io", `{"version": 2, "workers": [{"type": "router"}]}`, "d.yaml:1: this is a configuration of Crossbar.io: convert it with wamp-router convert"},
 		{"nexus", `{"router": {"realms": [{"uri": "shop"}]}}`, "d.yaml:1: this is a configuration of nexus: convert it with wamp-router convert"},
@@ -106,16 +106,16 @@ func TestAllProblemsAreNamed(t *testing.T) {
 	path := write(t, t.TempDir(), "d.yaml", "kind: A\n---\nkind: B\n")
 	_, err := LoadDocuments([]string{path, filepath.Join(filepath.Dir(path), "none.yaml")})
 	if err == nil || !strings.Contains(err.Error(), "none.yaml: cannot be read: no such file") {
-		t.Errorf("missing file: %v", err)
+		t.Errorf("LoadDocuments() = %v, want an error about the missing file", err)
 	}
 	_, err = LoadDocuments([]string{path})
 	if err == nil || !strings.Contains(err.Error(), "d.yaml:1: kind A") || !strings.Contains(err.Error(), "d.yaml:3: kind B") {
-		t.Errorf("not both problems: %v", err)
+		t.Errorf("LoadDocuments() = %v, want errors about both kind A and kind B", err)
 	}
 }
 
-// A WampCluster may lie among a router's documents. The router uses the fields that concern it, and lists those
-// in a note if the WampCluster has others.
+// A router's documents may include a WampCluster. If it sets fields that only the operator uses, a note lists the fields that the
+// router reads.
 func TestClusterDocument(t *testing.T) {
 	cluster := func(name, spec string) string {
 		return "apiVersion: wamp-operator.io/v1alpha1\nkind: WampCluster\nmetadata: {name: " + name + "}\nspec: " + spec + "\n---\n"
@@ -133,14 +133,14 @@ func TestClusterDocument(t *testing.T) {
 	} {
 		docs, err := ParseDocuments("d.yaml", []byte(cluster("wamp", spec)+goodRealm))
 		if err != nil || len(docs.Realms) != 1 || docs.Cluster == nil || docs.Quorum() != want.quorum || (len(docs.Ignored) > 0) != want.ignored {
-			t.Errorf("%s: %+v, %v", spec, docs, err)
+			t.Errorf("%s: ParseDocuments() = %+v, %v, want one realm and a cluster with %+v", spec, docs, err, want)
 		}
 		if want.ignored && docs.Ignored[0] != "d.yaml:1: routers use only spec.replicas, spec.partitionPolicy, spec.egress and spec.realmLimits of WampCluster wamp; its other fields are for the operator" {
-			t.Errorf("%s", docs.Ignored[0])
+			t.Errorf("note = %q, want the list of fields that routers use", docs.Ignored[0])
 		}
 	}
 	if docs, err := ParseDocuments("d.yaml", []byte(goodRealm)); err != nil || docs.Quorum() != 0 {
-		t.Errorf("without a WampCluster: %+v, %v", docs, err)
+		t.Errorf("ParseDocuments() without a WampCluster = %+v, %v, want quorum 0", docs, err)
 	}
 	for content, want := range map[string]string{
 		cluster("wamp", "{replicas: 65}"):              "d.yaml:4: spec.replicas: \"65\" is not valid: must be between 0 and 64",
@@ -169,11 +169,11 @@ func TestSecretsAreRead(t *testing.T) {
 	for _, namespace := range []string{"apps", "", "other"} {
 		data, ok := docs.Secret(namespace, "people")
 		if !ok || string(data["alice"]) != "open sesame" || string(data["bob"]) != "swordfish\n" {
-			t.Errorf("in the namespace %q: %q, %v", namespace, data, ok)
+			t.Errorf("Secret() in the namespace %q = %q, %v, want the values of alice and bob", namespace, data, ok)
 		}
 	}
 	if _, ok := docs.Secret("apps", "animals"); ok {
-		t.Error("a Secret that is not there was found")
+		t.Error("Secret() found an undeclared Secret")
 	}
 	if docs, err = ParseDocuments("d.yaml", []byte(goodSecret)); err != nil {
 		t.Fatal(err)
@@ -187,17 +187,17 @@ func TestSecretsAreRead(t *testing.T) {
 func TestSecretProblemsTellNoSecrets(t *testing.T) {
 	for _, c := range []struct{ name, old, new, want string }{
 		{"not base64", "eA==", "hush-hush", "d.yaml:5: data.bob: this is not base64"},
-		{"number", "eA==", "4711", "d.yaml:5: data.bob: this must be a text: write it in quotes"},
-		{"map", `"swordfish\n"`, "{hush: hush}", "d.yaml:6: stringData.bob: this must be a text"},
-		{"list", "{alice: b3BlbiBzZXNhbWU=, bob: eA==}", "[hush]", "d.yaml:5: data: this must be a map"},
+		{"number as a value", "eA==", "4711", "d.yaml:5: data.bob: this must be a text: write it in quotes"},
+		{"map as a value", `"swordfish\n"`, "{hush: hush}", "d.yaml:6: stringData.bob: this must be a text"},
+		{"list as data", "{alice: b3BlbiBzZXNhbWU=, bob: eA==}", "[hush]", "d.yaml:5: data: this must be a map"},
 		{"Latin-1", "swordfish", "hush\xe4", "d.yaml:6: this line is not UTF-8"},
-		{"star", `"swordfish\n"`, "*hush", "d.yaml:6: an alias has no anchor"},
-		{"no space", `bob: "swordfish\n"`, "bob:hush", "d.yaml:6: stringData: the entry in column 14 has no value"},
-		{"comma", `"swordfish\n"`, "a,hush", "d.yaml:6: stringData: the entry in column 21 has no value"},
-		{"field", "type:", "tipe:", "d.yaml:4: tipe: unknown field; did you mean type?"},
-		{"name", "name: people, ", "", "d.yaml:1: metadata.name: write a name for the Secret"},
-		{"version", "apiVersion: v1", "apiVersion: v2", "d.yaml:1: apiVersion \"v2\" of a Secret is not served: write apiVersion: v1"},
-		{"twice", "type: Opaque", "type: Opaque\n---\n" + strings.ReplaceAll(goodSecret, "bob", "eve") + "---\nkind: Secret\napiVersion: v1\nmetadata: {name: people, namespace: apps}", "Secret apps/people is already declared at d.yaml:"},
+		{"value that begins with an asterisk", `"swordfish\n"`, "*hush", "d.yaml:6: an alias has no anchor"},
+		{"no space after a colon", `bob: "swordfish\n"`, "bob:hush", "d.yaml:6: stringData: the entry in column 14 has no value"},
+		{"unquoted comma in a value", `"swordfish\n"`, "a,hush", "d.yaml:6: stringData: the entry in column 21 has no value"},
+		{"unknown field", "type:", "tipe:", "d.yaml:4: tipe: unknown field; did you mean type?"},
+		{"missing name", "name: people, ", "", "d.yaml:1: metadata.name: write a name for the Secret"},
+		{"wrong apiVersion", "apiVersion: v1", "apiVersion: v2", "d.yaml:1: apiVersion \"v2\" of a Secret is not served: write apiVersion: v1"},
+		{"duplicate Secret", "type: Opaque", "type: Opaque\n---\n" + strings.ReplaceAll(goodSecret, "bob", "eve") + "---\nkind: Secret\napiVersion: v1\nmetadata: {name: people, namespace: apps}", "Secret apps/people is already declared at d.yaml:"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			content := strings.Replace(goodSecret, c.old, c.new, 1)
@@ -231,10 +231,10 @@ func FuzzDocuments(f *testing.F) {
 func TestAliasWithinItsOwnAnchorIsRefused(t *testing.T) {
 	const secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: a, managedFields: [{fieldsV1: FIELDS}]}\n"
 	if _, err := ParseDocuments("d.yaml", []byte(strings.ReplaceAll(secret, "FIELDS", "{a: &a {}, b: &b {c: *a}, d: *b, e: *b}"))); err != nil {
-		t.Errorf("repeated aliases: %v", err)
+		t.Errorf("parsing repeated aliases: %v", err)
 	}
 	_, err := ParseDocuments("d.yaml", []byte(strings.ReplaceAll(secret, "FIELDS", "&a {b: *a}")))
 	if err == nil || !strings.Contains(err.Error(), "refers to a value that contains it") {
-		t.Errorf("an alias within its anchor: %v", err)
+		t.Errorf("parsing an alias within its anchor = %v, want an error about the cycle", err)
 	}
 }

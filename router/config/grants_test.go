@@ -22,7 +22,7 @@ func TestGrantsInFiles(t *testing.T) {
 			"WampProcedure", c.namespace, "realm: shop, uri: p"))
 		if err != nil || len(docs.Realms) != 2 || len(docs.Realms[1].Spec.Authenticators) != c.authenticators ||
 			len(docs.Procedures) != c.procedures || len(docs.Ignored) != 2-c.authenticators-c.procedures {
-			t.Errorf("%+v: %+v, %v", c, docs, err)
+			t.Errorf("case %+v: ParseDocuments() = %+v, %v", c, docs, err)
 		}
 	}
 }

@@ -13,7 +13,7 @@ func TestEscapesOfJSON(t *testing.T) {
 	} {
 		root, err := ParseYAML("file", []byte(text))
 		if err != nil {
-			t.Errorf("%s: %v", text, err)
+			t.Errorf("ParseYAML(%s) failed: %v", text, err)
 			continue
 		}
 		if got := root.Content[1].Value; got != want {

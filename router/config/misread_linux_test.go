@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Tools that decrypt a configuration pass it through a named pipe, and write it once.
+// Misread must not reopen a named pipe. Tools that decrypt a configuration write to such a pipe only once, so a second read would
+// block forever.
 func TestMisreadDoesNotWaitForANamedPipe(t *testing.T) {
 	pipe := filepath.Join(t.TempDir(), "router.yaml")
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {

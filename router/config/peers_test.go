@@ -16,13 +16,13 @@ const peersHead = "apiVersion: wamp-operator.io/v1alpha1\nkind: RouterPeers\n"
 
 func TestLoadPeers(t *testing.T) {
 	for name, c := range map[string]struct{ content, wrong, unknown string }{
-		"all":       {content: peersHead + "replicas: 3\nnamePrefix: demo-\njoin: ['10.96.0.7:7946', '[fd00::7]:7946']\nfounder: demo-1.0a0b0c0d\n"},
-		"later":     {content: peersHead + "replicas: 3\nzone: a\n", unknown: "zone"},
-		"empty":     {content: "", wrong: "the file is empty"},
-		"no kind":   {content: "replicas: 3\n", wrong: "write kind: RouterPeers"},
-		"no number": {content: peersHead + "replica: 3\n", wrong: "write how many routers", unknown: "replica"},
-		"a name":    {content: peersHead + "replicas: 3\njoin: [routers]\n", wrong: "peers.yaml:4: join[0]: \"routers\" is not valid"},
-		"no port":   {content: peersHead + "replicas: 3\njoin: [10.0.0.1]\n", wrong: "write an IP address and the port"},
+		"all fields":                  {content: peersHead + "replicas: 3\nnamePrefix: demo-\njoin: ['10.96.0.7:7946', '[fd00::7]:7946']\nfounder: demo-1.0a0b0c0d\n"},
+		"field of a later release":    {content: peersHead + "replicas: 3\nzone: a\n", unknown: "zone"},
+		"empty file":                  {content: "", wrong: "the file is empty"},
+		"no kind":                     {content: "replicas: 3\n", wrong: "write kind: RouterPeers"},
+		"misspelled replicas":         {content: peersHead + "replica: 3\n", wrong: "write how many routers", unknown: "replica"},
+		"host name as a join address": {content: peersHead + "replicas: 3\njoin: [routers]\n", wrong: "peers.yaml:4: join[0]: \"routers\" is not valid"},
+		"join address without a port": {content: peersHead + "replicas: 3\njoin: [10.0.0.1]\n", wrong: "write an IP address and the port"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), v1alpha1.RouterPeersFile)
@@ -38,7 +38,7 @@ func TestLoadPeers(t *testing.T) {
 			case c.wrong == "" && err != nil:
 				t.Error(err)
 			case c.wrong == "" && peers.Replicas != 3:
-				t.Errorf("peers %+v", peers)
+				t.Errorf("peers %+v, want 3 replicas", peers)
 			case c.wrong != "" && (err == nil || !strings.Contains(err.Error(), c.wrong)):
 				t.Errorf("error %v, want %q", err, c.wrong)
 			}
@@ -53,7 +53,7 @@ func TestPeersFileOfAnotherKind(t *testing.T) {
 		t.Fatal(err)
 	}
 	if peers, err := LoadPeers(path, nil); err != nil || peers.Replicas != 0 {
-		t.Errorf("peers %+v, error %v", peers, err)
+		t.Errorf("LoadPeers() = %+v, %v, want no replicas and no error", peers, err)
 	}
 }
 
@@ -98,13 +98,13 @@ func TestWatchPeers(t *testing.T) {
 		t.Fatal(err)
 	}
 	if have := <-got; have != int32(0) {
-		t.Errorf("after the file was removed %v was applied", have)
+		t.Errorf("applied %v after the file was removed, want 0 replicas", have)
 	}
 	cancel()
 	<-done
 }
 
-// If the log is in the watched folder, each warning causes another read.
+// An unknown field is logged only once. If the log file is in the watched directory, repeated warnings would cause endless reloads.
 func TestUnknownFieldOfPeersIsLoggedOnce(t *testing.T) {
 	path := filepath.Join(t.TempDir(), v1alpha1.RouterPeersFile)
 	replace := func(fields string) {
@@ -128,7 +128,7 @@ func TestUnknownFieldOfPeersIsLoggedOnce(t *testing.T) {
 	})
 	for _, field := range []string{"zone", "rack"} {
 		if n := strings.Count(log.String(), "field="+field); n != 1 {
-			t.Errorf("%s was logged %d times", field, n)
+			t.Errorf("%s was logged %d times, want once", field, n)
 		}
 	}
 }

@@ -24,7 +24,7 @@ spec: {clusterRef: {name: wamp}, realm: fleet, roles: [{name: device}]}
 			t.Fatal(err)
 		}
 		if got := docs.Realms[0].Spec.Roles[0].Permissions; len(got) != permissions {
-			t.Errorf("with the header %q: %+v", header, got)
+			t.Errorf("with the header %q: permissions = %+v, want %d", header, got, permissions)
 		}
 	}
 }
@@ -47,6 +47,6 @@ spec: {clusterRef: {name: wamp}, realm: shop, roles: [{name: user}]}
 		t.Fatal(err)
 	}
 	if got := docs.Realms[0].Spec.Roles[0].Permissions; len(got) != 1 {
-		t.Errorf("the role has %+v", got)
+		t.Errorf("the role has %+v, want one permission", got)
 	}
 }

@@ -22,13 +22,13 @@ func TestLoadRouter(t *testing.T) {
 		t.Fatal(err)
 	}
 	if cfg.Listen != ":8080" || cfg.Admin.Listen != ":9090" || cfg.DrainTimeout.Duration != 3*time.Second {
-		t.Errorf("defaults: %+v", cfg)
+		t.Errorf("configuration = %+v, want the default ports 8080 and 9090, and drainTimeout 3s", cfg)
 	}
 	if cfg.Cluster.Replica != "wamp-0" || cfg.Cluster.Advertise != "10.1.2.3" || cfg.Cluster.Links != ":7947" {
-		t.Errorf("cluster: %+v", cfg.Cluster)
+		t.Errorf("cluster = %+v, want the pod's name and IP, and the default link port 7947", cfg.Cluster)
 	}
 	if cfg.Documents[0] != filepath.Join(dir, "docs") || cfg.Documents[1] != "/etc/abs" {
-		t.Errorf("documents: %v", cfg.Documents)
+		t.Errorf("documents = %v, want docs beside the configuration file, and /etc/abs", cfg.Documents)
 	}
 }
 
@@ -83,17 +83,17 @@ func TestRouterProblems(t *testing.T) {
 func TestReadKeys(t *testing.T) {
 	dir := t.TempDir()
 	if keys, err := ReadKeys(write(t, dir, "key", "MDEyMzQ1Njc4OWFiY2RlZg==\n# the old one\nZmVkY2JhOTg3NjU0MzIxMA==\n")); err != nil || len(keys) != 2 || len(keys[0]) != 16 {
-		t.Errorf("good keys: %q, %v", keys, err)
+		t.Errorf("ReadKeys() = %q, %v, want two keys of 16 bytes", keys, err)
 	}
 	if _, err := ReadKeys(write(t, dir, "short", "\nMDEy")); err == nil || !strings.Contains(err.Error(), "short:2: the key has 3 bytes") || strings.Contains(err.Error(), "MDEy") {
-		t.Errorf("short key: %v", err)
+		t.Errorf("ReadKeys() of a short key = %v, want an error with the line and without the key", err)
 	}
 	if _, err := ReadKeys(filepath.Join(dir, "missing")); err == nil || !strings.Contains(err.Error(), "cannot be read") {
-		t.Errorf("missing file: %v", err)
+		t.Errorf("ReadKeys() of a missing file = %v, want an error that it cannot be read", err)
 	}
 }
 
-// Dual-stack programs print IPv4 in the mapped form, which must select the same peers as the plain form.
+// An IPv4-mapped IPv6 network, as dual-stack programs print it, selects the same peers as the plain IPv4 network.
 func TestMappedNetworksAreIPv4(t *testing.T) {
 	for text, network := range map[string]string{
 		"::ffff:192.0.2.7":     "192.0.2.7/32",
@@ -145,16 +145,16 @@ limits: {messageSize: 64Ki, connections: 7, keepAlive: 0s, messagesPerSecond: 10
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 	if !filepath.IsAbs(cfg.UnixSocket.Path) || cfg.UnixSocket.Mode != "0660" || *cfg.Limits.CallsInFlight == 0 {
-		t.Errorf("%+v, %+v", cfg.UnixSocket, cfg.Limits)
+		t.Errorf("unixSocket = %+v, limits = %+v, want an absolute path, mode 0660 and a default for callsInFlight", cfg.UnixSocket, cfg.Limits)
 	}
 	before := cfg.DeepCopy()
 	if DefaultRouter(cfg); !reflect.DeepEqual(cfg, before) {
-		t.Error("filling in the defaults again changes something")
+		t.Error("a second call of DefaultRouter changed the configuration")
 	}
 }
 
 func TestEventLoop(t *testing.T) {
-	for text, want := range map[string][2]bool{ // with 4 and with 5 processors
+	for text, want := range map[string][2]bool{ // want says whether the event loop is used with 4 and with 5 processors
 		"": {true, false}, "eventLoop: Auto": {true, false}, "eventLoop: Enabled": {true, true}, "eventLoop: Disabled": {false, false},
 	} {
 		cfg, err := LoadRouter(write(t, t.TempDir(), "router.yaml", header+text))
@@ -162,11 +162,11 @@ func TestEventLoop(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := [2]bool{EventLoop(cfg.EventLoop, 4), EventLoop(cfg.EventLoop, 5)}; got != want {
-			t.Errorf("%q: %v, want %v", text, got, want)
+			t.Errorf("%q: EventLoop() with 4 and 5 processors = %v, want %v", text, got, want)
 		}
 	}
 	_, err := LoadRouter(write(t, t.TempDir(), "router.yaml", header+"eventLoop: always"))
 	if err == nil || !strings.Contains(err.Error(), "write Auto, Enabled or Disabled") {
-		t.Errorf("an unknown mode: %v", err)
+		t.Errorf("LoadRouter() with an unknown mode = %v, want an error that lists the valid modes", err)
 	}
 }

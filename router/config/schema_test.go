@@ -20,10 +20,10 @@ metadata: {name: pay}
 spec: {clusterRef: {name: shop}, realm: shop, uri: com.pay, invoke: random, traffic: [`+entry+`]}
 `))
 		if err != nil {
-			t.Fatalf("%s: %v", entry, err)
+			t.Fatalf("parsing %s: %v", entry, err)
 		}
 		if docs.Procedures[0].Spec.Traffic.Shares()[0].Percent != 0 {
-			t.Errorf("%s is served as %v", entry, docs.Procedures[0].Spec.Traffic)
+			t.Errorf("%s is served as %v, want 0 percent", entry, docs.Procedures[0].Spec.Traffic)
 		}
 		warnings := strings.Join(docs.Warnings(), "\n")
 		if !strings.Contains(warnings, want) || (len(docs.RefusedByKubernetes()) == 0) != (want == "") {

@@ -34,13 +34,13 @@ func TestServiceInASnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(docs.Services) != 1 || docs.Services[0].Spec.Invoke != v1alpha1.InvokeFirst {
-		t.Errorf("services: %+v", docs.Services)
+		t.Errorf("services = %+v, want one with invoke: first", docs.Services)
 	}
 	if len(docs.Unknown) != 1 {
-		t.Errorf("unknown fields: %q", docs.Unknown)
+		t.Errorf("unknown fields: %q, want one", docs.Unknown)
 	}
 	if docs.Hash != v1alpha1.HashDocuments(map[string][]byte{v1alpha1.SnapshotFileName(0): []byte(snapshot)}) {
-		t.Error("the hash is not that of the file")
+		t.Error("the hash of the documents differs from the hash of the snapshot file")
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// later returns goodProcedure with a field of a later version.
+// procedureWithUnknownField returns goodProcedure with a numbered URI and a field that only a later release would know.
 func later(i int) string {
 	return strings.Replace(goodProcedure, "com.example.add", fmt.Sprintf("com.example.add%d", i), 1) +
 		"  retries: {most: 3}\n"
@@ -34,7 +34,7 @@ func TestUnknownFieldsOfProceduresAreLeftOut(t *testing.T) {
 		}
 		want := []string{"spec.retries of procedure add and 11 more is not known to this version of the router and has no effect: upgrade the router"}
 		if len(docs.Realms) != 1 || len(docs.Procedures) != 12 || !slices.Equal(docs.Unknown, want) {
-			t.Errorf("in %d parts: %d realms, %d procedures, %q", len(parts), len(docs.Realms), len(docs.Procedures), docs.Unknown)
+			t.Errorf("in %d parts: %d realms, %d procedures, %q, want 1, 12 and %q", len(parts), len(docs.Realms), len(docs.Procedures), docs.Unknown, want)
 		}
 	}
 }
@@ -50,7 +50,7 @@ func TestUnknownFieldsThatAreRefused(t *testing.T) {
 		dir := t.TempDir()
 		write(t, dir, "snapshot.yaml", content)
 		if _, err := LoadDocuments([]string{dir}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v, want %q", err, want)
+			t.Errorf("LoadDocuments() = %v, want %q", err, want)
 		}
 	}
 }
@@ -73,6 +73,6 @@ spec:
 		t.Fatal(err)
 	}
 	if len(docs.Unknown) != 1 || !strings.HasPrefix(docs.Unknown[0], "spec.retries of service orders is not known") {
-		t.Errorf("the warnings are %q", docs.Unknown)
+		t.Errorf("the warnings are %q, want one about spec.retries of service orders", docs.Unknown)
 	}
 }

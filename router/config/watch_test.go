@@ -52,24 +52,24 @@ func TestWatchFollowsAFileThatIsReplaced(t *testing.T) {
 	path := write(t, dir, "docs.yaml", goodRealm)
 	got := watch(t, path)
 	if a := next(t, got); a.err != nil || len(a.docs.Realms) != 1 {
-		t.Fatalf("first load: %+v", a)
+		t.Fatalf("first load: %+v, want one realm", a)
 	}
-	// An editor writes beside the file and renames.
+	// Replace the file as an editor does: write a temporary file and rename it.
 	if err := os.Rename(write(t, dir, "docs.yaml~", goodRealm+"---\n"+goodProcedure), path); err != nil {
 		t.Fatal(err)
 	}
 	if a := next(t, got); a.err != nil || len(a.docs.Procedures) != 1 {
-		t.Fatalf("after the rename: %+v", a)
+		t.Fatalf("after the rename: %+v, want one procedure", a)
 	}
 	rewritten := func(content string) applied {
 		write(t, dir, "docs.yaml", content)
 		return next(t, got)
 	}
 	if a := rewritten("kind: [\n"); a.err == nil || !strings.Contains(a.err.Error(), "docs.yaml:") {
-		t.Fatalf("broken file: %+v", a)
+		t.Fatalf("load of an invalid file = %+v, want an error that names docs.yaml", a)
 	}
 	if a := rewritten(goodRealm); a.err != nil {
-		t.Fatalf("mended file: %v", a.err)
+		t.Fatalf("loading the corrected file: %v", a.err)
 	}
 }
 
@@ -94,7 +94,7 @@ func TestFileThatIsEmptiedInPlaceKeepsItsDocumentsForAWhile(t *testing.T) {
 			w.load()
 		}
 		if !slices.Equal(realms, []int{1}) {
-			t.Fatalf("while the file was rewritten, the numbers of realms were %v", realms)
+			t.Fatalf("while the file was rewritten, the numbers of realms were %v, want [1]", realms)
 		}
 
 		write(t, dir, "docs.yaml", "")
@@ -102,7 +102,7 @@ func TestFileThatIsEmptiedInPlaceKeepsItsDocumentsForAWhile(t *testing.T) {
 		time.Sleep(truncatedFileGrace)
 		w.load()
 		if !slices.Equal(realms, []int{1, 0}) {
-			t.Fatalf("after the file stayed empty, the numbers of realms were %v", realms)
+			t.Fatalf("after the file stayed empty, the numbers of realms were %v, want [1 0]", realms)
 		}
 
 		write(t, dir, "docs.yaml", goodRealm)
@@ -112,12 +112,12 @@ func TestFileThatIsEmptiedInPlaceKeepsItsDocumentsForAWhile(t *testing.T) {
 		}
 		w.load()
 		if !slices.Equal(realms, []int{1, 0, 1, 0}) {
-			t.Errorf("after the file was replaced by an empty one, the numbers of realms were %v", realms)
+			t.Errorf("after the file was replaced by an empty one, the numbers of realms were %v, want [1 0 1 0]", realms)
 		}
 	})
 }
 
-// The kubelet updates a mounted ConfigMap by swapping the symbolic link ..data.
+// Watch notices when the kubelet updates a mounted ConfigMap by swapping the symbolic link "..data".
 func TestWatchFollowsAMountedConfigMap(t *testing.T) {
 	dir := t.TempDir()
 	version := func(name, content string) {
@@ -140,11 +140,11 @@ func TestWatchFollowsAMountedConfigMap(t *testing.T) {
 	}
 	got := watch(t, dir)
 	if a := next(t, got); a.err != nil || len(a.docs.Procedures) != 0 {
-		t.Fatalf("first load: %+v", a)
+		t.Fatalf("first load: %+v, want no procedures and no error", a)
 	}
 	version("..2", goodRealm+"---\n"+goodProcedure)
 	if a := next(t, got); a.err != nil || len(a.docs.Procedures) != 1 {
-		t.Fatalf("after the swap: %+v", a)
+		t.Fatalf("after the swap: %+v, want one procedure", a)
 	}
 }
 
@@ -184,24 +184,24 @@ func TestWatchKeysFollowsTheFile(t *testing.T) {
 		}
 	}
 	if a := next(); a.err != nil || len(a.keys) != 1 {
-		t.Fatalf("first load: %+v", a)
+		t.Fatalf("first load: %+v, want one key", a)
 	}
 	replace("MDEyMzQ1Njc4OWFiY2RlZg==\nZmVkY2JhOTg3NjU0MzIxMA==")
 	if a := next(); a.err != nil || len(a.keys) != 2 {
-		t.Fatalf("a second key: %+v", a)
+		t.Fatalf("load after a key was added = %+v, want two keys", a)
 	}
 	replace("MDEyMzQ1Njc4OWFiY2RlZg==\n?")
 	if a := next(); a.err == nil || !strings.Contains(a.err.Error(), "key:2:") {
-		t.Fatalf("a broken file: %+v", a)
+		t.Fatalf("load of an invalid file = %+v, want an error in line 2", a)
 	}
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
 	if a := next(); a.err == nil || !strings.Contains(a.err.Error(), "cannot be read") {
-		t.Fatalf("no file: %+v", a)
+		t.Fatalf("load of a missing file = %+v, want an error that it cannot be read", a)
 	}
 	replace("ZmVkY2JhOTg3NjU0MzIxMA==")
 	if a := next(); a.err != nil || len(a.keys) != 1 {
-		t.Fatalf("mended: %+v", a)
+		t.Fatalf("load of the restored file = %+v, want one key", a)
 	}
 }

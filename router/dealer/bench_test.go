@@ -43,8 +43,8 @@ func (host) Kept(string, func(*cluster.Event) bool)       {}
 func (host) Keep(string, *cluster.Event)                  {}
 func (host) Revoke(string, wamp.ID, wamp.ID)              {}
 
-// BenchmarkCall measures a call between two sessions through dealer and cluster, in memory. If the callee announces rerouting, the
-// dealer keeps a copy of each call. Calls of a declared procedure are counted.
+// BenchmarkCall measures a call between two sessions through the dealer and the cluster, in memory. The variant "declared" adds the
+// cost of a declared procedure's counters. The variant "kept" adds the copy of each call that rerouting needs.
 func BenchmarkCall(b *testing.B) {
 	benchmarkCall(b, "", false, "callee.call_reroute")
 	benchmarkCall(b, ", declared", true, "callee.call_reroute")
@@ -73,7 +73,7 @@ func benchmarkCall(b *testing.B, kind string, declared bool, without ...string) 
 				defer callee.mu.Unlock()
 				return callee.registrations[cluster.RegistrationID("realm1", cluster.Exact, uri)].confirmed
 			}
-			for !registered() { // until then its invocations wait
+			for !registered() { // invocations are held until the registration is confirmed
 				time.Sleep(time.Millisecond)
 			}
 			call := &wamp.Message{Type: wamp.Call, URI: uri, Payload: wamp.MustPayload(wamp.MessagePack, []any{"sixteen bytes ..."}, nil)}
@@ -86,7 +86,7 @@ func benchmarkCall(b *testing.B, kind string, declared bool, without ...string) 
 				callee.Yield(yield)
 			}
 			if results, failures := caller.Answered(); results != uint64(b.N) || failures != 0 {
-				b.Errorf("%d results, %d failures of %d", results, failures, b.N)
+				b.Errorf("got %d results and %d failures, want %d and 0", results, failures, b.N)
 			}
 		})
 	}

@@ -15,8 +15,8 @@ func TestAbandonedInvocationsAreLimited(t *testing.T) {
 		memory int64
 		want   int
 	}{
-		"by their number": {1 << 30, maxAbandoned},
-		"by the budget":   {10 * abandonedSize, 10},
+		"limited by count":             {1 << 30, maxAbandoned},
+		"limited by the memory budget": {10 * abandonedSize, 10},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newPair(t, nil)
@@ -37,7 +37,7 @@ func TestAbandonedInvocationsAreLimited(t *testing.T) {
 			p.expect(t, "", "")
 			p.callee.Leave()
 			if memory.Used() != 0 {
-				t.Errorf("%d bytes are counted after the callee has left", memory.Used())
+				t.Errorf("%d bytes are counted after the callee has left, want 0", memory.Used())
 			}
 		})
 	}
@@ -49,9 +49,9 @@ func TestTimedOutInvocationsOfACalleeThatNeverAnswersAreLimited(t *testing.T) {
 		memory int64
 		want   int
 	}{
-		"with call canceling": {wamptest.Roles(), 1 << 30, 0},
-		"by their number":     {map[string]any{"callee": map[string]any{}}, 1 << 30, maxAbandoned},
-		"by the budget":       {map[string]any{"callee": map[string]any{}}, 10 * abandonedSize, 10},
+		"with call canceling":          {wamptest.Roles(), 1 << 30, 0},
+		"limited by count":             {map[string]any{"callee": map[string]any{}}, 1 << 30, maxAbandoned},
+		"limited by the memory budget": {map[string]any{"callee": map[string]any{}}, 10 * abandonedSize, 10},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -75,7 +75,7 @@ func TestTimedOutInvocationsOfACalleeThatNeverAnswersAreLimited(t *testing.T) {
 				}
 				p.callee.Leave()
 				if memory.Used() != 0 {
-					t.Errorf("%d bytes are counted after the callee has left", memory.Used())
+					t.Errorf("%d bytes are counted after the callee has left, want 0", memory.Used())
 				}
 			})
 		})

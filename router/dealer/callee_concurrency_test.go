@@ -19,7 +19,7 @@ func TestQueueIsBounded(t *testing.T) {
 			p.call(request, nil)
 		}
 		if n := p.callee.dealer.Counts().Queued; n != maxQueued {
-			t.Errorf("%d calls wait", n)
+			t.Errorf("Queued = %d, want %d", n, maxQueued)
 		}
 		var yielded sync.WaitGroup
 		yielded.Go(func() {
@@ -30,16 +30,16 @@ func TestQueueIsBounded(t *testing.T) {
 		p.call(maxQueued+2, nil)
 		yielded.Wait()
 		if took := time.Since(began); took < 3*time.Second || took > 3*time.Second+queuePoll {
-			t.Errorf("the caller was held for %v", took)
+			t.Errorf("the caller was held for %v, want 3s plus at most queuePoll", took)
 		}
 		for request := wamp.ID(2); request <= maxQueued+2; request++ {
 			p.yield(request)
 		}
 		if sent := p.caller.conn.Sent(); len(sent) != maxQueued+2 {
-			t.Errorf("%d answers", len(sent))
+			t.Errorf("the caller got %d answers, want %d", len(sent), maxQueued+2)
 		}
 		if n := p.callee.dealer.Counts().Queued; n != 0 {
-			t.Errorf("%d calls still wait", n)
+			t.Errorf("Queued = %d after all answers, want 0", n)
 		}
 	})
 }
@@ -52,7 +52,7 @@ func TestQueueIsBoundedInBytes(t *testing.T) {
 	for i := 0; err == nil && i < 10; i++ {
 		err = p.callee.Deliver(&cluster.Delivery{Registration: id, Caller: &caller, Payload: big, Flags: cluster.Queue})
 		if i == 2 && !errors.Is(err, cluster.ErrBusy) || i < 2 && err != nil {
-			t.Errorf("delivery %d: %v", i, err)
+			t.Errorf("delivery %d returned %v, want nil for deliveries 0 and 1, and ErrBusy for delivery 2", i, err)
 		}
 	}
 	p.callee.Leave()
@@ -69,10 +69,10 @@ func TestDeclaredConcurrency(t *testing.T) {
 			declared = nil
 		}
 		if !p.callee.dealer.SetConcurrency(declared) {
-			t.Errorf("that %d is declared changes nothing", n)
+			t.Errorf("SetConcurrency with the new limit %d reported no change", n)
 		}
 		if p.callee.dealer.SetConcurrency(declared) {
-			t.Errorf("%d is declared again, and changes something", n)
+			t.Errorf("SetConcurrency with the unchanged limit %d reported a change", n)
 		}
 		p.callee.ApplyDeclared()
 	}
@@ -86,7 +86,7 @@ func TestDeclaredConcurrency(t *testing.T) {
 		p.call(request, nil)
 	}
 	open("INVOCATION INVOCATION INVOCATION")
-	declare(5) // the callee asked for less
+	declare(5) // the callee's own limit of 3 still applies
 	open("")
 	declare(1)
 	p.yield(1)
@@ -105,7 +105,7 @@ func TestDeclaredConcurrency(t *testing.T) {
 	for request := wamp.ID(4); request <= 8; request++ {
 		p.yield(request)
 	}
-	open("") // two invocations from before the limit are still open
+	open("") // two earlier invocations are still open, and fill the new limit
 	p.yield(9)
 	open("INVOCATION")
 }

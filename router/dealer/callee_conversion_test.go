@@ -39,13 +39,13 @@ func joinConvertingCallee(t *testing.T, options map[string]any) (*joined, *conve
 	return callee, conn
 }
 
-// largeJSONDelivery returns a call that is too large for a sender to convert if it were a result or an event.
+// largeJSONDelivery returns a call with a large JSON payload. A result or event of this size would be converted in the background.
 func largeJSONDelivery(caller cluster.Caller) *cluster.Delivery {
 	payload := wamp.MustPayload(wamp.JSON, []any{strings.Repeat("x", 300<<10)}, nil)
 	return &cluster.Delivery{Registration: id, Caller: caller, Payload: payload}
 }
 
-// After ErrGone, the cluster sends the call to another callee, such as a standby.
+// Deliver returns ErrGone if the callee leaves during the conversion, so that the cluster can send the call to another callee.
 func TestCalleeThatLeavesDuringTheConversionHasNotReceivedTheCall(t *testing.T) {
 	callee, conn := joinConvertingCallee(t, nil)
 	conn.onConversion = callee.GoodbyeSent
@@ -60,7 +60,7 @@ func TestCalleeThatLeavesDuringTheConversionHasNotReceivedTheCall(t *testing.T) 
 	}
 }
 
-// After ErrBusy, the call waits until the callee has read its earlier messages.
+// Deliver returns ErrBusy if the callee's connection fills up during the conversion, so that the call waits for room.
 func TestCallWaitsIfTheCalleeBecomesFullDuringTheConversion(t *testing.T) {
 	callee, conn := joinConvertingCallee(t, nil)
 	conn.onConversion = func() { conn.SetFull(true) }
@@ -98,7 +98,8 @@ func TestQueuedCallIsConvertedBeforeItCountsAsAnInvocation(t *testing.T) {
 	}
 }
 
-// The callers of one realm wait for their realm's turn, so that only a few of them can stand before another realm's conversion.
+// A realm converts at most one large call per processor at a time, so that its callers cannot delay another realm's conversions for
+// long.
 func TestManyLargeLocalCallsAreNotConvertedAtOnce(t *testing.T) {
 	permits := int64(runtime.GOMAXPROCS(0))
 	var converting atomic.Int64

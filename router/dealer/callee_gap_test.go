@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// calleeAwaitingGap returns a callee whose handover waits for a gap, and a registration that has answered a quick call. The
-// registration is for a pattern, so that its calls need no realm to look up duringHandover.
+// calleeAwaitingGap returns a callee whose handover waits for a gap between long calls, and a registration that has answered a quick
+// call. The registration is for a pattern, so that its calls need no realm to look up duringHandover.
 func calleeAwaitingGap(timeout time.Duration) (*calleeSide, *registration) {
 	reg := &registration{match: wamp.Prefix, durationHistory: &longcalls.History{}}
 	reg.durationHistory.NoteBegun(backlog.Now(), uint32(timeout.Milliseconds()), false)
@@ -55,7 +55,7 @@ func TestTrailingCallMustEndWithinTheTimeoutOfPausedCalls(t *testing.T) {
 			cl.invocations.Put(2, invocation{registration: reg, since: backlog.Now()})
 			time.Sleep(longcalls.MaxQuickDuration)
 			if got := cl.othersBeganSoonAfter(first); got != test.trailed {
-				t.Errorf("timeout %v, a call that began %v later: trailed is %t", test.timeout, test.later, got)
+				t.Errorf("timeout %v, a call that began %v later: othersBeganSoonAfter() = %t, want %t", test.timeout, test.later, got, test.trailed)
 			}
 		})
 	}

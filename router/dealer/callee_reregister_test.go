@@ -27,22 +27,22 @@ func TestTakeOver(t *testing.T) {
 		refusal  error
 		declared *cluster.Policy
 		callees  []wamp.ID
-		leaveAt  time.Duration // of the callees
-		own      bool          // the session is a callee, the last one
+		leaveAt  time.Duration // when the existing callees leave; 0 means never
+		own      bool          // whether the registering session is listed as the last callee
 		want     string
 		took     time.Duration
 		told     int
 	}{
-		"callees that stay":                  {refusal: exists, callees: []wamp.ID{1}, want: "ERROR", took: forceRegisterTimeout, told: 30},
-		"callees that go":                    {refusal: exists, callees: []wamp.ID{1}, leaveAt: 250 * time.Millisecond, want: "REGISTERED", took: 260 * time.Millisecond, told: 3},
-		"another policy":                     {refusal: other, callees: []wamp.ID{1}, leaveAt: 50 * time.Millisecond, want: "REGISTERED", took: 60 * time.Millisecond, told: 1},
-		"another policy than declared":       {refusal: other, declared: &shared, callees: []wamp.ID{1}, want: "ERROR"},
-		"the declared policy":                {refusal: other, declared: &single, callees: []wamp.ID{1}, leaveAt: 50 * time.Millisecond, want: "REGISTERED", took: 60 * time.Millisecond, told: 1},
-		"from itself":                        {refusal: exists, own: true, want: "REGISTERED"},
-		"another policy than its own":        {refusal: other, own: true, want: "ERROR"},
-		"something else":                     {refusal: &cluster.Error{URI: wamp.ErrUnavailable}, callees: []wamp.ID{1}, want: "ERROR"},
-		"a place beside others, that stay":   {callees: []wamp.ID{1}, own: true, want: "REGISTERED", took: forceRegisterTimeout, told: 30},
-		"a place that another one took over": {callees: []wamp.ID{1}, want: "REGISTERED"},
+		"fails if the existing callee stays":                     {refusal: exists, callees: []wamp.ID{1}, want: "ERROR", took: forceRegisterTimeout, told: 30},
+		"succeeds when the existing callee leaves":               {refusal: exists, callees: []wamp.ID{1}, leaveAt: 250 * time.Millisecond, want: "REGISTERED", took: 260 * time.Millisecond, told: 3},
+		"replaces a callee with another policy":                  {refusal: other, callees: []wamp.ID{1}, leaveAt: 50 * time.Millisecond, want: "REGISTERED", took: 60 * time.Millisecond, told: 1},
+		"fails if the policy differs from the declared policy":   {refusal: other, declared: &shared, callees: []wamp.ID{1}, want: "ERROR"},
+		"replaces a callee if the policy is the declared policy": {refusal: other, declared: &single, callees: []wamp.ID{1}, leaveAt: 50 * time.Millisecond, want: "REGISTERED", took: 60 * time.Millisecond, told: 1},
+		"succeeds if the session is already the callee":          {refusal: exists, own: true, want: "REGISTERED"},
+		"fails if the session is registered with another policy": {refusal: other, own: true, want: "ERROR"},
+		"fails on an unrelated refusal":                          {refusal: &cluster.Error{URI: wamp.ErrUnavailable}, callees: []wamp.ID{1}, want: "ERROR"},
+		"stays registered beside callees that do not leave":      {callees: []wamp.ID{1}, own: true, want: "REGISTERED", took: forceRegisterTimeout, told: 30},
+		"removes no callee after being replaced itself":          {callees: []wamp.ID{1}, want: "REGISTERED"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -78,10 +78,10 @@ func TestTakeOver(t *testing.T) {
 				}
 				told := others.told[1]
 				if c.took == forceRegisterTimeout {
-					told = min(told, c.told) // the last moment may bring one more
+					told = min(told, c.told) // one more request may be sent just as the timeout expires
 				}
 				if told != c.told || len(others.told) > 1 {
-					t.Errorf("told %v, want %d times", others.told, c.told)
+					t.Errorf("removal requests by callee = %v, want %d for callee 1 only", others.told, c.told)
 				}
 			})
 		})

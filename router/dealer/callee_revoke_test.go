@@ -16,25 +16,25 @@ func TestRevoke(t *testing.T) {
 	p.call(1, nil)
 	p.call(2, nil)
 	if p.callee.Revoke(id+1, "") {
-		t.Error("a registration that is not there was revoked")
+		t.Error("Revoke() of an unknown registration = true, want false")
 	}
 	if !p.callee.Revoke(id, "com.example.reason") {
-		t.Error("not revoked")
+		t.Error("Revoke() = false, want true")
 	}
 	sent := p.callee.conn.Sent()
 	if types(sent) != "INVOCATION UNREGISTERED" {
-		t.Fatalf("sent %s", types(sent))
+		t.Fatalf("sent %s, want INVOCATION UNREGISTERED", types(sent))
 	}
 	if details := wamptest.Details(sent[1]); sent[1].Request != 0 || details["registration"] != int64(id) || details["reason"] != "com.example.reason" {
-		t.Errorf("UNREGISTERED %d %v", sent[1].Request, details)
+		t.Errorf("UNREGISTERED has the request %d and the details %v, want 0, the registration and the reason", sent[1].Request, details)
 	}
 	if back != 1 {
-		t.Errorf("%d calls that waited were handed back", back)
+		t.Errorf("%d queued calls were handed back, want 1", back)
 	}
 	p.yield(1)
 	p.expect(t, "RESULT", "")
 	var caller answers
 	if err := p.callee.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrGone) {
-		t.Errorf("after the revocation: %v", err)
+		t.Errorf("Deliver() after the revocation = %v, want ErrGone", err)
 	}
 }

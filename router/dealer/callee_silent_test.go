@@ -7,7 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Long invocations among many short ones leave the slots of the ring, and return to them when they are accessed.
+// GiveUpCalls fails each open invocation exactly once. This includes long invocations, which newer ones displace from their slots in
+// the ring, and which move back when they are accessed.
 func TestGiveUpCallsFindsEachLongInvocationOnce(t *testing.T) {
 	const invocations, longEvery = 4096, 64
 	callee := join(t, &realm{register: func(_ cluster.Registration, f func(wamp.ID, error)) { f(id, nil) }})
@@ -29,7 +30,7 @@ func TestGiveUpCallsFindsEachLongInvocationOnce(t *testing.T) {
 	all := func(wamp.ID) bool { return true }
 	callee.GiveUpCalls(all)
 	if callee.CanGiveUpCalls(all) {
-		t.Error("calls are left that could be given up")
+		t.Error("CanGiveUpCalls() = true after GiveUpCalls, want false")
 	}
 	for i, caller := range long {
 		callee.Yield(&wamp.Message{Type: wamp.Yield, Request: wamp.ID(i+1) * longEvery})
@@ -38,6 +39,6 @@ func TestGiveUpCallsFindsEachLongInvocationOnce(t *testing.T) {
 		}
 	}
 	if _, open := callee.OpenCalls(); open != 0 {
-		t.Errorf("%d invocations are open after the late answers", open)
+		t.Errorf("%d invocations are open after the late answers, want 0", open)
 	}
 }

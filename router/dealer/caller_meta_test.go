@@ -17,7 +17,7 @@ func (f procedures) Call(_ *session.Session, procedure string, _ wamp.Dict, _ wa
 
 func (f procedures) RemoveCallee(wamp.ID, wamp.ID, string) {}
 
-// Calls of wamp. procedures never reach the cluster.
+// Calls of meta procedures, whose URIs begin with "wamp.", never reach the cluster.
 func TestMetaProcedures(t *testing.T) {
 	p := join(t, &realm{call: func(c *cluster.Call) cluster.Waiter {
 		t.Errorf("%s went to the cluster", c.URI)
@@ -35,9 +35,9 @@ func TestMetaProcedures(t *testing.T) {
 	call(3)
 	sent := p.conn.Sent()
 	if types(sent) != "ERROR RESULT ERROR" || sent[0].URI != wamp.ErrNoSuchProcedure || sent[1].Args[0] != int64(5) || sent[2].URI != wamp.ErrNoSuchSession {
-		t.Errorf("sent %s", types(sent))
+		t.Errorf("sent %s, want no_such_procedure, the result 5, and no_such_session", types(sent))
 	}
 	if results, failures := p.Answered(); results != 1 || failures != 2 {
-		t.Errorf("%d results, %d failures", results, failures)
+		t.Errorf("Answered() = %d results, %d failures, want 1 and 2", results, failures)
 	}
 }

@@ -10,22 +10,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A call lost in an outage is retried as long as the caller's library would retry it. Here it is lost once, and
-// each retry is declined.
+// The router retries a call that was lost in an outage for as long as the caller's library would. In this test, the call is lost
+// once and each retry is declined.
 func TestOutageIsRetriedAsLongAsTheCallerWould(t *testing.T) {
 	for name, c := range map[string]struct {
 		otherLibrary, noHash, crash bool
 		timeout, declared, want     time.Duration
 	}{
-		"no timeout":             {want: 10 * time.Second},
-		"short timeout":          {timeout: 3 * time.Second, want: 3 * time.Second},
-		"long timeout":           {timeout: time.Minute, want: time.Minute},
-		"short declared timeout": {declared: 3 * time.Second, want: 3 * time.Second},
-		"long declared timeout":  {declared: time.Hour, want: 10 * time.Second},
-		"both timeouts":          {timeout: time.Hour, declared: time.Minute, want: time.Minute},
-		"another library":        {otherLibrary: true, timeout: time.Minute},
-		"call without retries":   {noHash: true, timeout: time.Minute},
-		"crash of a callee":      {crash: true, timeout: time.Minute},
+		"no timeout":                         {want: 10 * time.Second},
+		"short timeout":                      {timeout: 3 * time.Second, want: 3 * time.Second},
+		"long timeout":                       {timeout: time.Minute, want: time.Minute},
+		"short declared timeout":             {declared: 3 * time.Second, want: 3 * time.Second},
+		"long declared timeout":              {declared: time.Hour, want: 10 * time.Second},
+		"requested and declared timeouts":    {timeout: time.Hour, declared: time.Minute, want: time.Minute},
+		"library that does not repeat calls": {otherLibrary: true, timeout: time.Minute},
+		"call without retries":               {noHash: true, timeout: time.Minute},
+		"crash of a callee":                  {crash: true, timeout: time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -63,7 +63,7 @@ func TestOutageIsRetriedAsLongAsTheCallerWould(t *testing.T) {
 					t.Errorf("the caller got %v, want %s", sent, wamp.ErrCanceled)
 				}
 				if used := l.first.Memory().Used(); used != 0 {
-					t.Errorf("%d bytes are still reserved", used)
+					t.Errorf("%d bytes are still reserved, want 0", used)
 				}
 			})
 		})

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// lossy is a caller in a fake cluster that loses calls on the test's command.
+// lossyCaller is a caller in a fake cluster that loses calls on the test's command.
 type lossy struct {
 	*joined
 	realm *realm
@@ -35,7 +35,7 @@ func (l *lossy) call(options map[string]any) {
 	m := &wamp.Message{Type: wamp.Call, Request: 1, URI: uri, Payload: wamp.MustPayload(wamp.MessagePack, []any{"x"}, nil)}
 	m.Dict = wamp.MustDict(wamp.MessagePack, options)
 	l.Call(m)
-	clear(m.Payload.Args) // a connection reuses its read buffer
+	clear(m.Payload.Args) // simulate a connection that reuses its read buffer
 }
 
 func (l *lossy) lose() {
@@ -61,19 +61,19 @@ func TestLostCallIsSentAgain(t *testing.T) {
 			l.first.Answer(&cluster.Answer{})
 			l.lose()
 		}, 2, "RESULT"},
-		"not idempotent":          {cluster.DiscloseCaller, nil, func(l *lossy) { l.lose() }, 0, "ERROR"},
-		"progressive":             {cluster.Idempotent, map[string]any{"progress": true}, func(l *lossy) { l.lose() }, 0, "ERROR"},
-		"a part of the result":    {cluster.Idempotent, map[string]any{"receive_progress": true}, func(l *lossy) { l.first.Answer(&cluster.Answer{Progress: true}); l.lose() }, 0, "RESULT ERROR"},
-		"no part of the result":   {cluster.Idempotent, map[string]any{"receive_progress": true}, func(l *lossy) { l.lose(); l.first.Answer(&cluster.Answer{}) }, 1, "RESULT"},
-		"canceled":                {cluster.Idempotent, nil, func(l *lossy) { l.cancel("killnowait"); l.lose() }, 0, "ERROR"},
-		"killed, then lost":       {cluster.Idempotent, nil, func(l *lossy) { l.first.(*call).killed.Store(true); l.lose() }, 0, "ERROR"},
-		"canceled when it is out": {cluster.Idempotent, nil, func(l *lossy) { l.lose(); l.cancel("killnowait"); l.lose() }, 1, "ERROR"},
+		"not idempotent":                     {cluster.DiscloseCaller, nil, func(l *lossy) { l.lose() }, 0, "ERROR"},
+		"progressive":                        {cluster.Idempotent, map[string]any{"progress": true}, func(l *lossy) { l.lose() }, 0, "ERROR"},
+		"lost after a progressive result":    {cluster.Idempotent, map[string]any{"receive_progress": true}, func(l *lossy) { l.first.Answer(&cluster.Answer{Progress: true}); l.lose() }, 0, "RESULT ERROR"},
+		"lost before any progressive result": {cluster.Idempotent, map[string]any{"receive_progress": true}, func(l *lossy) { l.lose(); l.first.Answer(&cluster.Answer{}) }, 1, "RESULT"},
+		"canceled":                           {cluster.Idempotent, nil, func(l *lossy) { l.cancel("killnowait"); l.lose() }, 0, "ERROR"},
+		"killed, then lost":                  {cluster.Idempotent, nil, func(l *lossy) { l.first.(*call).killed.Store(true); l.lose() }, 0, "ERROR"},
+		"canceled after it was sent again":   {cluster.Idempotent, nil, func(l *lossy) { l.lose(); l.cancel("killnowait"); l.lose() }, 1, "ERROR"},
 		"timed out": {cluster.Idempotent, map[string]any{"timeout": 100}, func(l *lossy) {
 			l.lose()
 			time.Sleep(time.Second)
 			l.lose()
 		}, 1, "ERROR"},
-		"too often": {cluster.Idempotent, nil, func(l *lossy) {
+		"lost more often than the attempt limit": {cluster.Idempotent, nil, func(l *lossy) {
 			for range 2 * defaultMaxAttempts {
 				l.lose()
 			}
@@ -85,21 +85,21 @@ func TestLostCallIsSentAgain(t *testing.T) {
 				l.call(test.options)
 				test.then(l)
 				if got := types(l.conn.Sent()); got != test.told {
-					t.Errorf("the caller was told %q, want %q", got, test.told)
+					t.Errorf("the caller was sent %q, want %q", got, test.told)
 				}
 				if len(l.sent) != test.again || int(l.dealer.Counts().Resent) != test.again {
 					t.Errorf("sent again %d times, counted %d, want %d", len(l.sent), l.dealer.Counts().Resent, test.again)
 				}
 				for i, c := range l.sent {
 					if args, _, _ := c.Payload.Decode(); c.URI != uri || c.Lost != i+1 || c.Caller != l.first || len(args) != 1 || args[0] != "x" {
-						t.Errorf("sent again: %+v with %v", c, args)
+						t.Errorf("the retry is %+v with the arguments %v, want the original call with Lost = %d", c, args, i+1)
 					}
 					if c.Order != &l.order {
 						t.Error("the call was sent again without the order of its session")
 					}
 				}
 				if open, _ := l.OpenCalls(); open != 0 {
-					t.Errorf("%d calls are open", open)
+					t.Errorf("%d calls are open, want 0", open)
 				}
 			})
 		})
@@ -113,8 +113,8 @@ func (l *lossy) cancel(mode string) {
 // When a callee's session ends, its unanswered calls are reported as lost.
 func TestCalleeThatEndsIsLost(t *testing.T) {
 	for name, end := range map[string]func(*joined){
-		"left":      func(p *joined) { p.Leave() },
-		"dismissed": func(p *joined) { p.GoodbyeSent() },
+		"the callee left":         func(p *joined) { p.Leave() },
+		"the router sent GOODBYE": func(p *joined) { p.GoodbyeSent() },
 	} {
 		p := join(t, &realm{register: func(_ cluster.Registration, f func(wamp.ID, error)) { f(id, nil) }})
 		p.Register(registerMessage)
@@ -125,7 +125,7 @@ func TestCalleeThatEndsIsLost(t *testing.T) {
 		end(p)
 		p.Yield(&wamp.Message{Type: wamp.Yield, Request: 1})
 		if len(caller) != 1 || !caller[0].Lost || caller[0].Error != wamp.ErrCanceled {
-			t.Errorf("%s: the caller was told %+v", name, caller)
+			t.Errorf("%s: the caller got %+v, want one canceled error marked as lost", name, caller)
 		}
 	}
 }
@@ -144,7 +144,7 @@ func TestSparesAreNotShared(t *testing.T) {
 			other.first.Answer(&cluster.Answer{})
 		}
 		if args, _, _ := lent.Payload.Decode(); !strings.HasPrefix(args[0].(string), "x") {
-			t.Errorf("the copy that is being sent says %v", args)
+			t.Errorf("the retried call has the arguments %v, want the original [x]", args)
 		}
 	})
 }

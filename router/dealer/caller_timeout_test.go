@@ -40,7 +40,7 @@ func TestTimeouts(t *testing.T) {
 		at(timeoutGrace+99*time.Millisecond, "", "")
 		at(time.Millisecond, "ERROR", "INTERRUPT")
 		if n := p.caller.dealer.Counts(); n.TimedOut != 3 {
-			t.Errorf("%d timeouts were counted", n.TimedOut)
+			t.Errorf("TimedOut = %d, want 3", n.TimedOut)
 		}
 	})
 }
@@ -53,14 +53,14 @@ func TestTimeoutWhileWaitingForRoom(t *testing.T) {
 		began := time.Now()
 		p.call(1, map[string]any{"timeout": 1000})
 		if took := time.Since(began); took != time.Second {
-			t.Errorf("the connection was held for %v", took)
+			t.Errorf("the connection was held for %v, want 1s", took)
 		}
 		synctest.Wait()
 		p.expect(t, "ERROR", "")
 	})
 }
 
-// A declared timeout is given to calls that ask for none, and bounds those that ask for more.
+// A declared timeout applies to calls without a timeout, and caps longer requested timeouts.
 func TestDeclaredTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, map[string]any{"forward_timeout": true})
@@ -75,14 +75,14 @@ func TestDeclaredTimeout(t *testing.T) {
 				want = 500 * time.Millisecond
 			}
 			if told := wamptest.Details(invocation[0])["timeout"]; told != want.Milliseconds() {
-				t.Errorf("%v: the callee was told %v", options, told)
+				t.Errorf("options %v: the callee got the timeout %v, want %d", options, told, want.Milliseconds())
 			}
 			for len(p.caller.conn.Sent()) == 0 {
 				time.Sleep(time.Millisecond)
 				synctest.Wait()
 			}
 			if took := time.Since(began); took != want {
-				t.Errorf("%v: the call ended after %v", options, took)
+				t.Errorf("%v: the call ended after %v, want %v", options, took, want)
 			}
 			p.expect(t, "", "INTERRUPT")
 		}
@@ -91,7 +91,7 @@ func TestDeclaredTimeout(t *testing.T) {
 		time.Sleep(48 * time.Hour)
 		synctest.Wait()
 		if sent := p.caller.conn.Sent(); len(sent) != 0 {
-			t.Errorf("without a timeout the caller was sent %q", types(sent))
+			t.Errorf("without a timeout the caller was sent %q, want nothing", types(sent))
 		}
 		p.yield(4)
 	})

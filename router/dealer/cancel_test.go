@@ -15,7 +15,7 @@ func TestCancelMeetsDelivery(t *testing.T) {
 	var delivered sync.WaitGroup
 	p.realm.call = func(c *cluster.Call) cluster.Waiter {
 		own := *c
-		delivered.Go(func() { deliver(&own) }) // as when the cluster has to try again
+		delivered.Go(func() { deliver(&own) }) // deliver asynchronously, as the cluster does on a retry
 		return nil
 	}
 	for request := wamp.ID(1); request <= 2000; request++ {
@@ -34,17 +34,17 @@ func TestCancelMeetsDelivery(t *testing.T) {
 			}
 		}
 		if invocations != interrupts {
-			t.Fatalf("%s: %d invocations, %d interrupts", mode, invocations, interrupts)
+			t.Fatalf("%s: %d invocations, %d interrupts, want equal numbers", mode, invocations, interrupts)
 		}
 		if sent := p.caller.conn.Sent(); len(sent) != 1 || sent[0].URI != wamp.ErrCanceled {
-			t.Fatalf("%s: the caller was sent %q", mode, types(sent))
+			t.Fatalf("%s: the caller was sent %q, want one canceled error", mode, types(sent))
 		}
 	}
 	if calls, _ := p.caller.OpenCalls(); calls != 0 {
-		t.Errorf("%d calls are open", calls)
+		t.Errorf("%d calls are open, want 0", calls)
 	}
 	if _, open := p.callee.OpenCalls(); open != 0 {
-		t.Errorf("%d invocations are open", open)
+		t.Errorf("%d invocations are open, want 0", open)
 	}
 }
 
@@ -71,12 +71,12 @@ func TestCancelElsewhere(t *testing.T) {
 		caller.Cancel(&wamp.Message{Type: wamp.Cancel, Request: request, Dict: wamp.MustDict(wamp.MessagePack, map[string]any{"mode": mode})})
 	}
 	if sent := caller.conn.Sent(); types(sent) != "RESULT ERROR ERROR" || len(canceled) != 3 || canceled[0] != 7 {
-		t.Errorf("sent %s, canceled %v", types(sent), canceled)
+		t.Errorf("sent %s, canceled %v, want RESULT ERROR ERROR and three cancellations of attempt 7", types(sent), canceled)
 	}
 	caller.Call(&wamp.Message{Type: wamp.Call, Request: 4, URI: uri})
 	caller.Leave()
 	if len(canceled) != 4 || len(caller.conn.Sent()) != 0 {
-		t.Errorf("when the caller left, %d calls were canceled", len(canceled)-3)
+		t.Errorf("when the caller left, %d calls were canceled, want 1 and no message to the caller", len(canceled)-3)
 	}
 }
 
@@ -90,16 +90,16 @@ func TestKilledCallIsNotSentAgain(t *testing.T) {
 			sent.Sent(1)
 			return nil
 		},
-		cancel: func(uint64, *cluster.Interruption) {}, // the cancellation crosses the returning call, and has no effect
+		cancel: func(uint64, *cluster.Interruption) {}, // the cancellation has no effect, because the call is already being handed back
 	})
 	caller.Call(&wamp.Message{Type: wamp.Call, Request: 1, URI: uri})
 	caller.Cancel(&wamp.Message{Type: wamp.Cancel, Request: 1, Dict: wamp.MustDict(wamp.MessagePack, map[string]any{"mode": "kill"})})
 	if !sent.Open() {
-		t.Error("with kill the callee has the last word")
+		t.Error("the call ended on CANCEL with mode kill, want it open until the callee answers")
 	}
 	sent.Sent(2)
 	if got := caller.conn.Sent(); sent.Open() || types(got) != "ERROR" || got[0].URI != wamp.ErrCanceled {
-		t.Errorf("open %v, sent %s", sent.Open(), types(got))
+		t.Errorf("after the second attempt: open %v, sent %s, want false and a canceled error", sent.Open(), types(got))
 	}
 }
 

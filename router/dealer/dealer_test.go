@@ -74,7 +74,7 @@ type joined struct {
 
 func (j *joined) Handle(*wamp.Message) {}
 
-// lobby admits one session with all permissions.
+// lobby is a session.Router that admits one session with all permissions.
 type lobby struct {
 	dealer *Dealer
 	conn   *wamptest.Conn
@@ -129,7 +129,7 @@ func joinWithDetails(t testing.TB, d *Dealer, over session.Conn, conn *wamptest.
 	for !s.Open() {
 		time.Sleep(time.Millisecond)
 	}
-	conn.Sent() // WELCOME
+	conn.Sent() // discard the WELCOME
 	return l.peer
 }
 
@@ -167,34 +167,34 @@ func TestInvocationWaitsForRegistered(t *testing.T) {
 	p := join(t, &realm{register: func(_ cluster.Registration, f func(wamp.ID, error)) { done = f }})
 	var caller answers
 	if err := p.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrGone) {
-		t.Errorf("before REGISTER: %v", err)
+		t.Errorf("Deliver() before REGISTER = %v, want ErrGone", err)
 	}
 	p.Register(registerMessage)
 	if err := p.Deliver(delivery(&caller)); err != nil {
 		t.Fatal(err)
 	}
 	if sent := p.conn.Sent(); len(sent) > 0 {
-		t.Errorf("before the cluster confirmed: %s", types(sent))
+		t.Errorf("sent %s before the cluster confirmed, want nothing", types(sent))
 	}
 	done(id, nil)
 	sent := p.conn.Sent()
 	if types(sent) != "REGISTERED INVOCATION" || sent[1].Request != 1 || sent[1].ID != id {
-		t.Fatalf("sent %s", types(sent))
+		t.Fatalf("sent %s, want REGISTERED and then INVOCATION 1 of that registration", types(sent))
 	}
 	p.Yield(&wamp.Message{Type: wamp.Yield, Request: 1})
 	p.Unregister(&wamp.Message{Type: wamp.Unregister, Request: 2, ID: id})
 	if err := p.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrGone) {
-		t.Errorf("after UNREGISTERED: %v", err)
+		t.Errorf("Deliver() after UNREGISTERED = %v, want ErrGone", err)
 	}
 	if sent := p.conn.Sent(); types(sent) != "UNREGISTERED" {
-		t.Errorf("sent %s", types(sent))
+		t.Errorf("sent %s, want UNREGISTERED", types(sent))
 	}
 	if len(caller) != 1 || caller[0].Error != "" {
-		t.Errorf("the caller was told %+v", caller)
+		t.Errorf("the caller got %+v, want one result", caller)
 	}
 }
 
-// A call that was not delivered can still go to another callee.
+// Calls that wait for a registration are handed back if the cluster refuses it, so that they can go to another callee.
 func TestHeldInvocationOfARefusedRegistrationIsHandedBack(t *testing.T) {
 	var done func(wamp.ID, error)
 	back := 0
@@ -214,14 +214,14 @@ func TestHeldInvocationOfARefusedRegistrationIsHandedBack(t *testing.T) {
 		}
 	}
 	if err := p.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrBusy) {
-		t.Errorf("beyond what is held: %v", err)
+		t.Errorf("Deliver() to a full queue = %v, want ErrBusy", err)
 	}
 	done(0, &cluster.Error{URI: wamp.ErrUnavailable, Message: "not now"})
 	if sent := p.conn.Sent(); types(sent) != "ERROR" || sent[0].URI != wamp.ErrUnavailable {
-		t.Errorf("sent %s", types(sent))
+		t.Errorf("sent %s, want the error unavailable", types(sent))
 	}
 	if back != maxQueued || len(caller) != 0 {
-		t.Errorf("%d calls were handed back, %d callers were told", back, len(caller))
+		t.Errorf("%d calls were handed back and %d answered, want %d and 0", back, len(caller), maxQueued)
 	}
 }
 
@@ -238,15 +238,15 @@ func TestLeaveAnswersWhatIsOpenOnce(t *testing.T) {
 	p.Yield(&wamp.Message{Type: wamp.Yield, Request: 2})
 	p.Yield(&wamp.Message{Type: wamp.Yield, Request: 99})
 	if _, open := p.OpenCalls(); open != 2 {
-		t.Errorf("%d invocations are open", open)
+		t.Errorf("%d invocations are open, want 2", open)
 	}
 	p.Leave()
 	p.Yield(&wamp.Message{Type: wamp.Yield, Request: 1})
 	if len(caller) != 3 || caller[0].Error != "" || caller[1].Error != wamp.ErrCanceled || caller[2].Error != wamp.ErrCanceled {
-		t.Errorf("the callers were told %+v", caller)
+		t.Errorf("the caller got %+v, want one result and two canceled errors", caller)
 	}
 	if err := p.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrGone) {
-		t.Errorf("after the end: %v", err)
+		t.Errorf("Deliver() after Leave = %v, want ErrGone", err)
 	}
 }
 
@@ -256,18 +256,18 @@ func TestFullCalleeIsBusy(t *testing.T) {
 	p.conn.SetFull(true)
 	var caller answers
 	if err := p.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrBusy) {
-		t.Errorf("full: %v", err)
+		t.Errorf("Deliver() to a full connection = %v, want ErrBusy", err)
 	}
 	p.conn.SetFull(false)
 	if err := p.WaitRoom(t.Context()); err != nil {
 		t.Error(err)
 	}
 	if err := p.Deliver(delivery(&caller)); err != nil {
-		t.Errorf("with room: %v", err)
+		t.Errorf("Deliver() to a connection with room = %v, want nil", err)
 	}
 	p.Quiesce()
 	if err := p.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrGone) {
-		t.Errorf("about to leave: %v", err)
+		t.Errorf("Deliver() after Quiesce = %v, want ErrGone", err)
 	}
 }
 
@@ -277,7 +277,7 @@ func TestRegisterOfAQuiescingSessionStaysOpen(t *testing.T) {
 	p.Quiesce()
 	p.Register(registerMessage)
 	if got := types(p.conn.Sent()); got != "" {
-		t.Errorf("the client was sent %q", got)
+		t.Errorf("the client was sent %q, want nothing", got)
 	}
 }
 
@@ -311,16 +311,16 @@ func TestCallWaitsForRoom(t *testing.T) {
 		}()
 		p.Call(&wamp.Message{Type: wamp.Call, Request: 1, URI: uri})
 		if sent := p.conn.Sent(); tries != 3 || types(sent) != "RESULT" {
-			t.Errorf("after %d tries: %s", tries, types(sent))
+			t.Errorf("after %d tries the caller got %s, want 3 tries and RESULT", tries, types(sent))
 		}
 		results, failures := p.Answered()
 		if calls, _ := p.OpenCalls(); calls != 0 || results != 1 || failures != 0 {
-			t.Errorf("%d open, %d results, %d failures", calls, results, failures)
+			t.Errorf("%d open calls, %d results, %d failures, want 0, 1 and 0", calls, results, failures)
 		}
 	})
 }
 
-// A call that finds no room fails after maxBlockTime.
+// A call whose callee stays full fails after maxBlockTime.
 func TestCallThatFindsNoRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := join(t, &realm{call: func(*cluster.Call) cluster.Waiter { return make(waiter) }})
@@ -328,7 +328,7 @@ func TestCallThatFindsNoRoom(t *testing.T) {
 		p.Call(&wamp.Message{Type: wamp.Call, Request: 1, URI: uri})
 		sent := p.conn.Sent()
 		if types(sent) != "ERROR" || sent[0].URI != wamp.ErrUnavailable || time.Since(began) != maxBlockTime {
-			t.Errorf("after %v: %s", time.Since(began), types(sent))
+			t.Errorf("after %v the caller got %s, want the error unavailable after maxBlockTime", time.Since(began), types(sent))
 		}
 	})
 }

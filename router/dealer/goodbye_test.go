@@ -14,10 +14,10 @@ func TestDismissed(t *testing.T) {
 	p.callee.GoodbyeSent()
 	sent := p.caller.conn.Sent()
 	if types(sent) != "ERROR ERROR" || sent[0].URI != wamp.ErrCanceled || sent[1].URI != wamp.ErrNoAvailableCallee {
-		t.Errorf("the caller was sent %s", types(sent))
+		t.Errorf("the caller was sent %s, want the errors canceled and no_available_callee", types(sent))
 	}
 	if _, open := p.callee.OpenCalls(); open != 0 {
-		t.Errorf("%d invocations are open", open)
+		t.Errorf("%d invocations are open, want 0", open)
 	}
 	p.yield(1)
 	p.callee.Leave()
@@ -32,7 +32,7 @@ func TestPassthruSaidWrongly(t *testing.T) {
 		p := newPair(t, nil)
 		p.call(1, options)
 		if sent := p.caller.conn.Sent(); types(sent) != "ERROR" || sent[0].URI != wamp.ErrInvalidArgument {
-			t.Errorf("%v: sent %s", options, types(sent))
+			t.Errorf("%v: sent %s, want the error invalid_argument", options, types(sent))
 		}
 		p.expect(t, "", "")
 	}

@@ -27,7 +27,7 @@ func TestCallsInFlight(t *testing.T) {
 			call()
 		}
 		if took := time.Since(began); took != 0 {
-			t.Errorf("below the limit: held for %v", took)
+			t.Errorf("calls below the limit were delayed by %v, want 0", took)
 		}
 		first := (*p.calls.Get(1))
 		go func() {
@@ -35,23 +35,23 @@ func TestCallsInFlight(t *testing.T) {
 			first.Answer(&cluster.Answer{})
 		}()
 		if call(); time.Since(began) != callEndWait/2 {
-			t.Errorf("held for %v, until a call ended", time.Since(began))
+			t.Errorf("the call above the limit was delayed by %v, want %v, when another call ended", time.Since(began), callEndWait/2)
 		}
 		began = time.Now()
 		for range limit * (hardLimitFactor - 1) {
 			call()
 		}
 		if took := time.Since(began); took != callEndWait {
-			t.Errorf("held in vain for %v, want once %v", took, callEndWait)
+			t.Errorf("while no call ended, further calls were delayed by %v, want one wait of %v", took, callEndWait)
 		}
 		if sent := p.conn.Sent(); types(sent) != "RESULT" {
-			t.Errorf("sent %s", types(sent))
+			t.Errorf("sent %s, want only RESULT", types(sent))
 		}
 		if call(); types(p.conn.Sent()) != "ERROR" {
-			t.Error("no end to it")
+			t.Error("the call above the hard limit was not refused")
 		}
 		if n := p.dealer.Counts().RefusedCalls; n != 1 {
-			t.Errorf("%d counted as refused", n)
+			t.Errorf("RefusedCalls = %d, want 1", n)
 		}
 	})
 }
@@ -65,9 +65,9 @@ func TestRegistrationsAreLimited(t *testing.T) {
 		p.Register(&wamp.Message{Type: wamp.Register, Request: wamp.ID(i + 1), URI: uri})
 	}
 	if got := types(p.conn.Sent()); got != "REGISTERED ERROR REGISTERED" {
-		t.Errorf("sent %s", got)
+		t.Errorf("sent %s, want REGISTERED ERROR REGISTERED", got)
 	}
 	if n := p.dealer.Counts().RefusedRegistrations; n != 1 {
-		t.Errorf("%d counted as refused", n)
+		t.Errorf("RefusedRegistrations = %d, want 1", n)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// memoryWorld is a replica with a procedure for each way in which the router keeps calls in memory.
+// memoryFixture is a replica with a procedure for each way in which the router keeps calls in memory.
 type memoryWorld struct {
 	t      *testing.T
 	node   *cluster.Node
@@ -47,7 +47,7 @@ func newMemoryWorld(t *testing.T, seed uint64, callMemory, memory int64) *memory
 	return w
 }
 
-// memoryClient is a session and the goroutine that would read its connection.
+// memoryClient is a session whose actions run on one goroutine, which stands in for the reader of its connection.
 type memoryClient struct {
 	*joined
 	w       *memoryWorld
@@ -55,7 +55,7 @@ type memoryClient struct {
 	todo    chan func()
 	over    chan struct{}
 	request wamp.ID
-	pieces  []wamp.ID // progressive calls that are not complete
+	pieces  []wamp.ID // the progressive calls whose last piece has not been sent
 }
 
 func (w *memoryWorld) join(without ...string) *memoryClient {
@@ -87,11 +87,11 @@ func (c *memoryClient) start(uri string, size int, options map[string]any) wamp.
 	c.request++
 	m := &wamp.Message{Type: wamp.Call, Request: c.request, URI: uri, Payload: payload(size), Dict: c.options(options)}
 	c.Call(m)
-	clear(m.Payload.Args) // a connection reuses its read buffer
+	clear(m.Payload.Args) // simulate a connection that reuses its read buffer
 	return m.Request
 }
 
-// something performs one random client action.
+// randomAction performs one random client action.
 func (c *memoryClient) something() {
 	r := c.random
 	uri := memoryProcedures[r.IntN(len(memoryProcedures))]
@@ -140,7 +140,7 @@ func (c *memoryClient) answerSome() {
 			continue
 		}
 		switch c.random.IntN(8) {
-		case 0: // no answer
+		case 0: // leave the invocation unanswered
 		case 1:
 			c.Error(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: m.Request, URI: wamp.ErrUnavailable})
 		case 2:
@@ -197,11 +197,11 @@ func TestMemoryOfCallsIsGivenBack(t *testing.T) {
 			time.Sleep(30 * time.Second)
 			for i, c := range all {
 				if used := c.memory.Used(); used != 0 {
-					t.Errorf("seed %d: session %d has %d bytes of calls and is gone", seed, i, used)
+					t.Errorf("seed %d: session %d holds %d bytes of calls after it left, want 0", seed, i, used)
 				}
 			}
 			if used := w.router.Used(); used != 0 || most == 0 {
-				t.Errorf("seed %d: the router has %d bytes of calls, at most it had %d", seed, used, most)
+				t.Errorf("seed %d: the router holds %d bytes of calls after a peak of %d, want 0 after a positive peak", seed, used, most)
 			}
 		})
 	}
@@ -230,7 +230,7 @@ func TestCallsWaitForMemory(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 			if open, _ := caller.OpenCalls(); open != 4 || caller.memory.Used() > 8<<10 {
-				t.Errorf("%s: %d calls were taken, which are %d bytes", uri, open, caller.memory.Used())
+				t.Errorf("%s: %d calls are open and hold %d bytes, want 4 calls and at most 8 KiB", uri, open, caller.memory.Used())
 			}
 			if uri == "x.held" {
 				register()
@@ -248,11 +248,11 @@ func TestCallsWaitForMemory(t *testing.T) {
 			sent := caller.conn.Sent()
 			for i, m := range sent {
 				if m.Type != wamp.Result || m.Request != wamp.ID(i+1) {
-					t.Errorf("%s: answer %d is %v of %d", uri, i, m.Type, m.Request)
+					t.Errorf("%s: answer %d is %v for request %d, want RESULT in the order of the calls", uri, i, m.Type, m.Request)
 				}
 			}
 			if len(asked) != 12 || len(sent) != 12 || caller.memory.Used() != 0 {
-				t.Errorf("%s: %d invocations, %d answers, %d bytes left", uri, len(asked), len(sent), caller.memory.Used())
+				t.Errorf("%s: %d invocations, %d answers, %d bytes left, want 12, 12 and 0", uri, len(asked), len(sent), caller.memory.Used())
 			}
 			close(caller.todo)
 			close(callee.todo)
@@ -268,7 +268,7 @@ func TestOneCallAlwaysFits(t *testing.T) {
 		w := newMemoryWorld(t, 1, 1<<10, 1<<10)
 		caller, callee := w.join(), w.join()
 		caller.start("x.both", 100_000, nil)
-		for range 2 { // held, kept to be sent again, and queued at a callee that may hand it back
+		for range 2 { // the call is held, copied for retries, and queued at a callee that may hand it back
 			callee.Register(&wamp.Message{Type: wamp.Register, Request: 1, URI: "x.both", Dict: callee.options(map[string]any{"invoke": "first", "concurrency": 1})})
 			time.Sleep(100 * time.Millisecond)
 			callee.Error(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: 99, URI: wamp.ErrUnavailable})
@@ -281,10 +281,10 @@ func TestOneCallAlwaysFits(t *testing.T) {
 			}
 		}
 		if !bytes.Equal(got, payload(100_000).Args) || types(caller.conn.Sent()) != "RESULT" {
-			t.Errorf("the callee got %d bytes", len(got))
+			t.Errorf("the callee got %d bytes, want the whole payload and a RESULT for the caller", len(got))
 		}
 		if w.router.Used() != 0 {
-			t.Errorf("%d bytes are left", w.router.Used())
+			t.Errorf("%d bytes are still charged, want 0", w.router.Used())
 		}
 		close(caller.todo)
 		close(callee.todo)
@@ -309,10 +309,10 @@ func TestCalleeAndCallerAtOnceIsReadOn(t *testing.T) {
 			c.Yield(&wamp.Message{Type: wamp.Yield, Request: wamp.ID(i + 1)})
 		}
 		if took := time.Since(began); took != 0 || c.memory.Used() != 0 {
-			t.Errorf("that took %v, %d bytes are left", took, c.memory.Used())
+			t.Errorf("the calls took %v and left %d bytes charged, want 0 for both", took, c.memory.Used())
 		}
 		if results, failures := c.Answered(); results != 12 || failures != 0 {
-			t.Errorf("%d results, %d failures", results, failures)
+			t.Errorf("Answered() = %d results, %d failures, want 12 and 0", results, failures)
 		}
 		close(c.todo)
 		<-c.over
@@ -325,7 +325,7 @@ func TestCallWithoutMemoryIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newMemoryWorld(t, 1, 8<<10, 0)
 		c, began := w.join(), time.Now()
-		first := c.start("x.long", 5700, nil) // with its queue, it nearly fills the limit
+		first := c.start("x.long", 5700, nil) // this call and its queue nearly fill the memory limit
 		for _, test := range []struct {
 			options map[string]any
 			uri     string
@@ -335,18 +335,19 @@ func TestCallWithoutMemoryIsRefused(t *testing.T) {
 			{nil, wamp.ErrUnavailable, 200*time.Millisecond + maxBlockTime},
 		} {
 			c.start("x.long", 7000, test.options)
-			synctest.Wait() // a timeout is answered by a goroutine of its own
+			synctest.Wait() // the timeout error is sent by another goroutine
 			sent := c.conn.Sent()
 			if types(sent) != "ERROR" || sent[0].URI != test.uri || time.Since(began) != test.after {
-				t.Errorf("after %v: %+v", time.Since(began), sent)
+				t.Errorf("after %v the caller got %+v, want the error %s after %v", time.Since(began), sent, test.uri, test.after)
 			}
 			if said := sent[0].Args[0].(string); test.options == nil && !strings.Contains(said, "limits.callMemory is 8192") {
-				t.Errorf("the refusal says %q", said)
+				t.Errorf("the refusal says %q, want the name and value of limits.callMemory", said)
 			}
 		}
 		c.Cancel(&wamp.Message{Type: wamp.Cancel, Request: first})
 		if types(c.conn.Sent()) != "ERROR" || c.memory.Used() != 0 || w.dealer.Counts().RefusedMemory != 1 {
-			t.Errorf("%d bytes are kept, %+v", c.memory.Used(), w.dealer.Counts())
+			t.Errorf("after CANCEL, %d bytes are charged and the counts are %+v, want an ERROR, 0 bytes and RefusedMemory 1",
+				c.memory.Used(), w.dealer.Counts())
 		}
 		close(c.todo)
 		<-c.over
@@ -376,7 +377,7 @@ func TestSessionWithTooMuchKeptIsSlowedDown(t *testing.T) {
 			c.start("x.plain", 10, nil)
 			sent := c.conn.Sent()
 			if took := time.Since(began); took != test.takes || types(sent) != "ERROR" || sent[0].URI != test.uri {
-				t.Errorf("with %d bytes: after %v %+v", test.kept, took, sent)
+				t.Errorf("with %d bytes kept: after %v the caller got %+v, want the error %s after %v", test.kept, took, sent, test.uri, test.takes)
 			}
 			c.memory.Give(test.kept)
 		}
@@ -385,7 +386,7 @@ func TestSessionWithTooMuchKeptIsSlowedDown(t *testing.T) {
 	})
 }
 
-// When the router's memory is used up, a session with invocations waits once, and not for each call.
+// When the router's memory is exhausted, a caller that also has open invocations is delayed only once, not for each of its calls.
 func TestCalleeWithoutMemoryIsReadOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newMemoryWorld(t, 1, 8<<10, 32<<10)
@@ -397,14 +398,15 @@ func TestCalleeWithoutMemoryIsReadOn(t *testing.T) {
 			c.start("x.queued", 2000, nil)
 		}
 		if _, failures := c.Answered(); time.Since(began) != calleeMemoryWait || w.router.Used() > 33<<10 || failures < 80 {
-			t.Errorf("after %v, %d calls were refused and %d bytes are kept", time.Since(began), failures, w.router.Used())
+			t.Errorf("after %v, %d calls were refused and %d bytes are kept, want calleeMemoryWait, at least 80 refusals and at most 33 KiB",
+				time.Since(began), failures, w.router.Used())
 		}
 		close(c.todo)
 		<-c.over
 	})
 }
 
-// The copy of an idempotent call is also the one that waits, even if the call was held first.
+// A queued idempotent call shares its payload with the copy for retries, even if the call was held before a callee registered.
 func TestWaitingIdempotentCallIsKeptOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newMemoryWorld(t, 1, 0, 0)
@@ -416,7 +418,7 @@ func TestWaitingIdempotentCallIsKeptOnce(t *testing.T) {
 			}
 		}
 		if used := w.router.Used(); used/100_000 != 6 {
-			t.Errorf("6 calls of 100 kB take %d bytes", used)
+			t.Errorf("6 calls of 100 kB take %d bytes, want 600 to 700 kB", used)
 		}
 		close(c.todo)
 		<-c.over

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// pair is a caller and a callee at a cluster that delivers every call to the callee.
+// pair is a caller and a callee in a fake cluster that delivers every call to the callee.
 type pair struct {
 	caller, callee *joined
 	realm          *realm
@@ -53,7 +53,7 @@ func (p *pair) yield(request wamp.ID) {
 	p.callee.Yield(&wamp.Message{Type: wamp.Yield, Request: request})
 }
 
-// expect compares what was sent, without the order of different connections.
+// expect checks the types of the messages that the caller and the callee were sent since the last check.
 func (p *pair) expect(t *testing.T, toCaller, toCallee string) {
 	t.Helper()
 	if got := types(p.caller.conn.Sent()); got != toCaller {

@@ -29,17 +29,17 @@ func TestPiecesWaitBehindTheirCall(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := p.callee.Continue(&cluster.Delivery{Caller: &other}); err != nil {
-		t.Errorf("a piece of a call that is not here: %v", err)
+		t.Errorf("Continue() of an unknown call = %v, want nil", err)
 	}
 	p.expect(t, "", "INVOCATION")
 	p.yield(1)
 	sent := p.callee.conn.Sent()
 	if types(sent) != "INVOCATION INVOCATION INVOCATION" || sent[0].Request != 2 || sent[2].Request != 2 || sent[2].ID != id {
-		t.Fatalf("sent %s", types(sent))
+		t.Fatalf("sent %s, want three INVOCATION messages of request 2", types(sent))
 	}
 	for i, want := range []any{true, true, nil} {
 		if got := wamptest.Details(sent[i])["progress"]; got != want {
-			t.Errorf("piece %d has progress %v", i, got)
+			t.Errorf("piece %d has progress %v, want %v", i, got, want)
 		}
 	}
 }
@@ -77,20 +77,20 @@ func TestNoProgressAfterTheEnd(t *testing.T) {
 			p.yield(m.Request)
 		}
 		for calls, _ := p.caller.OpenCalls(); calls > 0; calls, _ = p.caller.OpenCalls() {
-			time.Sleep(100 * time.Microsecond) // the call was not delivered in time
+			time.Sleep(100 * time.Microsecond) // the call may have timed out before its delivery; wait until it has ended
 		}
 		released(&(*p.caller.calls.Get(request)).extras.mu) // the answer is sent while this lock is held
 		sent := p.caller.conn.Sent()
 		for i, m := range sent {
 			final := m.Type == wamp.Error || wamptest.Details(m)["progress"] != true
 			if final != (i == len(sent)-1) {
-				t.Fatalf("call %d: message %d of %d is %v %v", request, i+1, len(sent), m.Type, wamptest.Details(m))
+				t.Fatalf("call %d: message %d of %d is %v %v, want the final answer last, and only there", request, i+1, len(sent), m.Type, wamptest.Details(m))
 			}
 		}
 	}
 }
 
-// released waits until a lock is free.
+// waitUntilUnlocked blocks until l is free.
 func released(l sync.Locker) {
 	l.Lock()
 	defer l.Unlock()
@@ -110,7 +110,7 @@ func TestPiecesAfterKill(t *testing.T) {
 		}
 		p.caller.continueCall(&wamp.Message{Type: wamp.Call, Request: 1, URI: uri})
 		if took := time.Since(began); took != 0 {
-			t.Errorf("held for %v", took)
+			t.Errorf("the caller was blocked for %v, want 0", took)
 		}
 		p.expect(t, "", "INVOCATION INTERRUPT")
 	})
@@ -135,7 +135,7 @@ func TestUnsayablePieceOfAWaitingCall(t *testing.T) {
 	}
 }
 
-// A call that ends because its callee cannot get a further piece counts for that callee, like any interrupted call.
+// A call that ends because a later piece cannot be converted appears in its callee's statistics, like any interrupted call.
 func TestCallWithAnUnsayablePieceIsInTheFiguresOfItsCallee(t *testing.T) {
 	p := newPair(t, nil)
 	p.callee.dealer.SetDeclared([]Declared{{Match: cluster.Exact, URI: uri}})

@@ -13,12 +13,12 @@ func TestIsASCIISeesEveryByte(t *testing.T) {
 	for size := range 100 {
 		text := bytes.Repeat([]byte{unicode.MaxASCII}, size)
 		if !isASCII(text) {
-			t.Errorf("%d bytes of ASCII are refused", size)
+			t.Errorf("isASCII() = false for %d bytes of ASCII", size)
 		}
 		for i := range text {
 			text[i] = utf8.RuneSelf
 			if isASCII(text) {
-				t.Errorf("byte %d of %d is overlooked", i, size)
+				t.Errorf("isASCII() = true although byte %d of %d is not ASCII", i, size)
 			}
 			text[i] = 0
 		}
@@ -37,12 +37,12 @@ func TestEveryCharacterSurvivesItsEscape(t *testing.T) {
 		var chunk []byte
 		chunk, rest = escapeChunk(nil, rest)
 		if len(chunk) > escapedChunkSize+longestEscape || slices.Max(chunk) > unicode.MaxASCII {
-			t.Fatalf("a chunk has %d bytes, up to %#x", len(chunk), slices.Max(chunk))
+			t.Fatalf("a chunk has %d bytes, up to %#x, want only ASCII and at most %d bytes", len(chunk), slices.Max(chunk), escapedChunkSize+longestEscape)
 		}
 		escaped = append(escaped, chunk...)
 	}
 	var got string
 	if err := json.Unmarshal(append(escaped, '"'), &got); err != nil || got != string(want) {
-		t.Errorf("the text has changed: %v", err)
+		t.Errorf("the escaped text does not decode to the original (error: %v)", err)
 	}
 }

@@ -2,7 +2,8 @@ package httpapi
 
 import "testing"
 
-// The JavaScript SDK of CloudEvents does not encode values, so quotes are a part of them, as in an ETag.
+// Quotes in an attribute, such as an ETag, are kept as part of its value, because the JavaScript SDK of CloudEvents sends values
+// unencoded.
 func TestAttributesKeepTheirQuotes(t *testing.T) {
 	for value, want := range map[string]string{
 		`"33a6"`:     `"33a6"`,

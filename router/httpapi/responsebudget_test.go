@@ -10,7 +10,7 @@ import (
 func TestUnreadDropsClientsThatDoNotRead(t *testing.T) {
 	t.Parallel()
 	const mib = 1 << 20
-	memory := budget.New(16*mib, nil) // 6 MiB may be unread
+	memory := budget.New(16*mib, nil) // of this budget, unread responses may take 6 MiB
 	u := &New(Config{Memory: memory}).responseBudget
 	var dropped []string
 	var all []*responseReservation
@@ -34,13 +34,13 @@ func TestUnreadDropsClientsThatDoNotRead(t *testing.T) {
 		all = append(all, a)
 	}
 	if got := memory.Used(); got != 2*mib+budget.MaxSmallRequest {
-		t.Errorf("%d bytes are counted", got)
+		t.Errorf("%d bytes are counted, want %d", got, 2*mib+budget.MaxSmallRequest)
 	}
 	for _, a := range all {
 		a.refund(1)
 		a.close()
 	}
 	if memory.Used() != 0 || len(u.large) != 0 {
-		t.Errorf("%d bytes and %d accounts remain", memory.Used(), len(u.large))
+		t.Errorf("%d bytes and %d reservations remain, want none", memory.Used(), len(u.large))
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The signatures are those of examples in the senders' documentation, and of OpenSSL for Stripe.
+// The test vectors come from the senders' documentation. The signature for Stripe was computed with OpenSSL.
 func TestWebhookProofs(t *testing.T) {
 	at := time.Unix(1614265330, 0)
 	for _, c := range []struct {
@@ -29,7 +29,7 @@ func TestWebhookProofs(t *testing.T) {
 		}
 		credentials, why := webhookCredentials(r, "sender", at)
 		if why != "" {
-			t.Errorf("%s: %s", c.name, why)
+			t.Errorf("%s: the headers are refused: %s", c.name, why)
 			continue
 		}
 		if !credentials.verifier([]byte(c.secret), []byte(c.body)) {
@@ -39,18 +39,18 @@ func TestWebhookProofs(t *testing.T) {
 			t.Errorf("%s: a wrong signature is accepted", c.name)
 		}
 		if _, why := webhookCredentials(r, "sender", at.Add(time.Hour)); (why != "") != (c.name == "Stripe" || c.name == "Standard Webhooks") {
-			t.Errorf("%s: after an hour: %q", c.name, why)
+			t.Errorf("%s: refusal after an hour = %q, want one only for schemes with a timestamp", c.name, why)
 		}
 	}
 }
 
-// Crossbar.io reads the nonce as an integer of any size.
+// The nonce of a signed request may be an integer of any size, as in Crossbar.io.
 func TestNonceOfSignedRequests(t *testing.T) {
 	at := time.Unix(1614265330, 0).UTC()
 	for nonce, valid := range map[string]bool{"340282366920938463463374607431768211455": true, "-5": true, "1.5": false, "1\n": false, "x": false} {
 		query := url.Values{"key": {"k"}, "timestamp": {at.Format(time.RFC3339)}, "seq": {"1"}, "nonce": {nonce}, "signature": {"AA"}}
 		if _, why := signatureOf(query, "", at); (why == "") != valid {
-			t.Errorf("the nonce %q: %q", nonce, why)
+			t.Errorf("nonce %q: refusal = %q, want valid = %v", nonce, why, valid)
 		}
 	}
 }

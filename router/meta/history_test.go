@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A publisher chooses some details of an event. As Go values they could take 60 times their size.
+// The details of a stored event stay encoded. The publisher controls some of them, and decoded they could take 60 times their size.
 func TestStoredDetailsAreNotDecoded(t *testing.T) {
 	e := &cluster.Event{Topic: "a", Details: wamp.MustDict(wamp.JSON, map[string]any{
 		"publisher": 7, "enc_key": slices.Repeat([]any{map[string]any{"": 0}}, 10_000),
@@ -18,7 +18,7 @@ func TestStoredDetailsAreNotDecoded(t *testing.T) {
 		"Crossbar": func() { crossbarEvent(e, "realm1") },
 	} {
 		if n := testing.AllocsPerRun(1, describe); n > 1000 {
-			t.Errorf("%s: %.0f allocations", name, n)
+			t.Errorf("%s: %.0f allocations, want at most 1000", name, n)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// nobody is a replica without sessions. It records the session ids that are looked up.
+// noSessions is a replica without sessions. It records the session ids that are looked up.
 type nobody struct{ asked []wamp.ID }
 
 func (n *nobody) Session(id wamp.ID) (*session.Session, *dealer.Client, *broker.Client, bool) {
@@ -29,12 +29,12 @@ func TestOrdersForNobody(t *testing.T) {
 	m := New(Config{Broker: broker.New(broker.Config{Name: "realm1"}), Sessions: peers})
 	o := command{Do: doRevoke, URI: "com.example.", Match: cluster.Prefix, Reason: "com.example.x", Message: "y"}
 	if got := decodeCommand(o.encode()); got != o {
-		t.Errorf("%+v travels as %+v", o, got)
+		t.Errorf("the command %+v is decoded as %+v", o, got)
 	}
 	m.Message(7, o.encode())
 	m.Message(8, []byte("nonsense"))
 	if len(peers.asked) != 2 {
-		t.Errorf("asked for %v", peers.asked)
+		t.Errorf("the sessions %v were looked up, want 7 and 8", peers.asked)
 	}
 }
 
@@ -42,7 +42,7 @@ func TestSessionsOfOtherVersionsHaveDetails(t *testing.T) {
 	for _, raw := range [][]byte{nil, []byte("nonsense"), wamp.MustDict(wamp.CBOR, map[string]any{"session": 7, "authid": "a", "authrole": "r"}).Raw} {
 		d := details(&cluster.SessionInfo{Session: 7, AuthID: "a", AuthRole: "r", Details: string(raw)})
 		if len(d) != 3 || d["authid"] != "a" || d["authrole"] != "r" {
-			t.Errorf("details %v", d)
+			t.Errorf("details %v, want only session, authid a and authrole r", d)
 		}
 	}
 }
@@ -57,7 +57,7 @@ func TestEveryChangeIsTold(t *testing.T) {
 			want = 2
 		}
 		if args := New(Config{}).eventArguments(e); topics[kind] == "" || len(args) != want {
-			t.Errorf("kind %d: %q %v", kind, topics[kind], args)
+			t.Errorf("kind %d has the topic %q and the arguments %v, want a topic and %d arguments", kind, topics[kind], args, want)
 		}
 	}
 }
@@ -77,7 +77,7 @@ func FuzzArguments(f *testing.F) {
 		r, err := f(m, newArguments(&session.Session{ID: 1}, procedure, p))
 		if err != nil {
 			if _, ok := err.(*cluster.Error); !ok {
-				t.Fatalf("%T is no answer: %v", err, err)
+				t.Fatalf("the error has the type %T, want *cluster.Error: %v", err, err)
 			}
 			return
 		}

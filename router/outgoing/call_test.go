@@ -31,7 +31,7 @@ func TestUnreachableService(t *testing.T) {
 		c.spec.Store(&serviceSpec{target: target{url: "http://a.test", timeout: time.Second}, format: jsonFormat{}, retries: 2})
 		a := c.call(t.Context(), &message{uri: "a"})
 		if a.error != wamp.ErrUnavailable || strings.Contains(string(a.payload.Args), "192.0") || dials != 6 {
-			t.Errorf("%s %q after %d dials, want unavailable without an address after 3 times 2", a.error, a.payload.Args, dials)
+			t.Errorf("%s %q after %d dials, want unavailable without an address after 6 dials (3 attempts at 2 addresses)", a.error, a.payload.Args, dials)
 		}
 	})
 }

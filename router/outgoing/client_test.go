@@ -28,7 +28,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // fakeNetwork resolves names from a table, and directs every connection to one test server.
 type fakeNetwork struct {
 	*Client
-	names  map[string]string // addresses, separated by spaces
+	names  map[string]string // maps a host name to its IP addresses, separated by spaces
 	dialed []string
 }
 
@@ -88,10 +88,10 @@ func TestOnlyAllowedAddressesAreDialed(t *testing.T) {
 	}
 	n.allow("", "b.test")
 	if a := n.post("http://a.test"); !a.denied() {
-		t.Errorf("after the host was removed: %v", a)
+		t.Errorf("after the host was removed: %v, want a denial", a)
 	}
 	if got := slices.Compact(n.dialed); !slices.Equal(got, []string{"192.0.2.1:80"}) {
-		t.Errorf("dialed %v", got)
+		t.Errorf("dialed %v, want only 192.0.2.1:80", got)
 	}
 }
 
@@ -106,7 +106,7 @@ func TestRedirects(t *testing.T) {
 		"status=307&to=http://A.test":    {200, true},
 		"status=307&to=http://b.test":    {200, false},
 		"status=307&to=http://a.test:81": {200, false},
-		"status=302&to=/next":            {302, false}, // the body would be lost
+		"status=302&to=/next":            {302, false}, // a 302 is not followed, because that would drop the request body
 		"status=307&to=%23again":         {307, false},
 	} {
 		a := n.post("http://a.test/?" + query)
@@ -130,18 +130,18 @@ func TestTLSAndTheCertificateOfTheAPI(t *testing.T) {
 	server.StartTLS()
 	n := newFakeNetwork(t, server, map[string]string{"node.test": "192.0.2.1"})
 	if a := n.post("https://node.test/token"); a.sent || !strings.Contains(a.String(), "certificate") || strings.Contains(a.String(), "token") {
-		t.Errorf("with an unknown authority: %v", a)
+		t.Errorf("with an unknown authority: %v, want an unsent request and a certificate error without the URL's path", a)
 	}
 	authority := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
 	n.allow(authority, "node.test", "192.0.2.0/24")
 	if a := n.post("https://node.test"); a.sent || !a.denied() || !strings.Contains(a.String(), "Kubernetes API") {
-		t.Errorf("without a rule for the API: %v", a)
+		t.Errorf("without a rule for the API: %v, want a denial that names the Kubernetes API", a)
 	}
 	n.allow(authority, "node.test", "192.0.2.1")
 	if a := n.post("https://node.test"); !a.succeeded() {
-		t.Errorf("with a rule for its address: %v", a)
+		t.Errorf("with a rule for the API's address: %v, want success", a)
 	}
 	if a := n.post("https://node.test/?status=307&to=http://node.test"); a.status != http.StatusTemporaryRedirect {
-		t.Errorf("a redirect without TLS: %v", a)
+		t.Errorf("a redirect without TLS: %v, want status 307 without following it", a)
 	}
 }

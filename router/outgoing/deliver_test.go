@@ -16,7 +16,7 @@ func TestEventThatIsTooLargeAsJSONIsRejected(t *testing.T) {
 		h.Close()
 		h.Webhooks = NewWebhooks(h.client, budget.New(1<<30, nil), h.log)
 		h.declare(1, "a")
-		controls := strings.Repeat("\x01", maxConverted/5) // each takes six bytes in JSON
+		controls := strings.Repeat("\x01", maxConverted/5) // each control character takes six bytes in JSON
 		h.Exporter("realm")(&cluster.Event{Topic: "a", Publication: 7, Payload: wamp.MustPayload(wamp.MessagePack, []any{controls}, nil)})
 		h.publish("a", 1)
 		h.want("rejected", 1)

@@ -37,7 +37,7 @@ func TestDescribedRequests(t *testing.T) {
 	}
 }
 
-// RESTCallee of Crossbar.io 26.1 returns text in the declared character set.
+// In the Crossbar dialect, a text response is decoded with its declared character set, as the RESTCallee of Crossbar.io 26.1 does.
 func TestResponseCharset(t *testing.T) {
 	for _, c := range []struct {
 		crossbar          bool
@@ -51,7 +51,7 @@ func TestResponseCharset(t *testing.T) {
 		got := requestFormat{crossbar: c.crossbar}.answer(&attempt{header: http.Header{"Content-Type": {c.contentType}}}, []byte{0xe4})
 		args, _, err := got.payload.Decode()
 		if err != nil || fmt.Sprint(args[0].(map[string]any)["content"]) != c.want {
-			t.Errorf("%+v: %v, %v", c, args, err)
+			t.Errorf("case %+v: got the result %v, %v", c, args, err)
 		}
 	}
 }

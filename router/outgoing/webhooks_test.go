@@ -16,14 +16,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// hooks are webhooks whose receiver is a function, for tests in virtual time.
+// hooks is a Webhooks instance with an in-memory receiver, so that tests can run in virtual time.
 type hooks struct {
 	*Webhooks
 	t *testing.T
 
 	mu     sync.Mutex
-	status int      // 0: no response
-	ids    []string // of the requests
+	status int      // the status of responses; 0 means that the receiver never responds
+	ids    []string // the Webhook-Id of each request received
 }
 
 func withHooks(t *testing.T, status int, test func(t *testing.T, h *hooks)) {
@@ -32,7 +32,7 @@ func withHooks(t *testing.T, status int, test func(t *testing.T, h *hooks)) {
 		h.client.current.Store(&http.Client{Transport: h})
 		defer func() {
 			if h.Close(); h.memory.Used() != 0 {
-				t.Errorf("%d bytes are not returned", h.memory.Used())
+				t.Errorf("%d bytes are still charged after Close, want 0", h.memory.Used())
 			}
 		}()
 		h.declare(1, "a", "b")
@@ -99,11 +99,11 @@ func TestEventsSurviveAnOutageInOrder(t *testing.T) {
 			h.publish("a", 5)
 			time.Sleep(10 * time.Minute)
 			if n := len(h.answer(204)); n < 10 || n > 40 {
-				t.Errorf("status %d: %d attempts in ten minutes", status, n)
+				t.Errorf("status %d: %d attempts in ten minutes, want 10 to 40", status, n)
 			}
 			time.Sleep(2 * time.Minute)
 			if ids := slices.Compact(h.answer(204)); !slices.Equal(ids, []string{"1", "2", "3"}) {
-				t.Errorf("status %d: sent %v", status, ids)
+				t.Errorf("status %d: sent %v, want the events 1, 2 and 3", status, ids)
 			}
 			h.want("delivered", 3)
 			h.want("overflow", 2)
@@ -143,11 +143,11 @@ func TestRetryAfterChangesAndDrain(t *testing.T) {
 		time.Sleep(time.Minute)
 		h.declare(1, "a")
 		if ids := h.answer(429); len(ids) != 1 {
-			t.Errorf("sent %v before Retry-After was over", ids)
+			t.Errorf("sent %v before Retry-After was over, want only the first attempt", ids)
 		}
 		h.declare(2, "a")
 		if ids := slices.Sorted(slices.Values(h.answer(429))); !slices.Equal(ids, []string{"1", "1", "2"}) {
-			t.Errorf("sent %v after a change to concurrency 2", ids)
+			t.Errorf("sent %v after a change to concurrency 2, want event 1 twice and event 2 once", ids)
 		}
 		drain := func() {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
@@ -168,7 +168,7 @@ func TestGoneSuspendsAWebhook(t *testing.T) {
 		h.publish("a", 3)
 		time.Sleep(pauseAfterStatusGone - time.Second)
 		if ids := h.answer(http.StatusGone); len(ids) != 1 {
-			t.Errorf("sent %v to a URL that is gone", ids)
+			t.Errorf("sent %v to a URL that is gone, want only the first attempt", ids)
 		}
 		time.Sleep(time.Second)
 		h.want("rejected", 2)

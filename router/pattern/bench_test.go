@@ -20,7 +20,7 @@ func BenchmarkMiss(b *testing.B) {
 				b.ReportAllocs()
 				for b.Loop() {
 					if _, ok := p.Best("com.example.other"); ok {
-						b.Fatal("found something")
+						b.Fatal("Best found a match, want none")
 					}
 				}
 			})
@@ -28,7 +28,7 @@ func BenchmarkMiss(b *testing.B) {
 	}
 }
 
-// BenchmarkWorstWildcards looks in a tree that has, at each component, both the name and the wildcard.
+// BenchmarkWorstWildcards measures a lookup among patterns that have every combination of literal and wildcard components.
 func BenchmarkWorstWildcards(b *testing.B) {
 	for _, components := range []int{4, 8, 12} {
 		b.Run(fmt.Sprintf("components=%d", components), func(b *testing.B) {
@@ -42,7 +42,7 @@ func BenchmarkWorstWildcards(b *testing.B) {
 			}
 			uri := strings.Repeat("a.", components) + "other"
 			for b.Loop() {
-				p.Each(uri, func(int) { b.Fatal("found something") })
+				p.Each(uri, func(int) { b.Fatal("Each found a match, want none") })
 			}
 		})
 	}

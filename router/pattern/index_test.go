@@ -38,7 +38,7 @@ func TestPatternPrecedence(t *testing.T) {
 		"org.b":             "",
 	} {
 		if got, _ := p.Best(uri); got != want {
-			t.Errorf("%s goes to %q, want %q", uri, got, want)
+			t.Errorf("Best(%q) = %q, want %q", uri, got, want)
 		}
 	}
 }
@@ -92,11 +92,11 @@ func TestPatternsFindWhatMatches(t *testing.T) {
 			}
 			best, ok := p.Best(called)
 			if ok != (len(want) > 0) || ok && !slices.Contains(want, fmt.Sprint(best)) {
-				t.Fatalf("seed %d: the best of %v is %v", seed, want, best)
+				t.Fatalf("seed %d: the matches are %v, but Best returned %v", seed, want, best)
 			}
 			for k := range there {
 				if k != best && Matches(k.match, k.uri, called) && decides(k.match, k.uri, best.match, best.uri) {
-					t.Fatalf("seed %d: %q goes to %v, and %v comes first", seed, called, best, k)
+					t.Fatalf("seed %d: Best(%q) = %v, although %v has precedence", seed, called, best, k)
 				}
 			}
 		}
@@ -104,7 +104,7 @@ func TestPatternsFindWhatMatches(t *testing.T) {
 			p.Remove(k.match, k.uri)
 		}
 		if p.count.Load() != 0 || len(load(&p.lengths))+len(p.byLength)+len(load(&p.shapes.all)) != 0 {
-			t.Errorf("seed %d: something is left: %+v", seed, &p)
+			t.Errorf("seed %d: the index is not empty after all patterns were removed: %+v", seed, &p)
 		}
 	}
 }

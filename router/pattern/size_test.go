@@ -19,23 +19,23 @@ func allocated(f func()) int {
 	return int(after.TotalAlloc - before.TotalAlloc)
 }
 
-// A replica of an earlier release may pass on a pattern as long as a message.
+// The index handles a pattern as long as a whole message, which a replica of an earlier release may forward.
 func TestPatternOfMillionsOfComponents(t *testing.T) {
 	var p Index[int]
 	dots := strings.Repeat(".", 1_000_000)
 	uri := strings.Repeat("a.", len(dots)) + "a"
 	if n := allocated(func() { p.Add(wamp.Wildcard, dots, 1) }); n > 2*len(dots) {
-		t.Errorf("a pattern of %d bytes takes %d", len(dots), n)
+		t.Errorf("adding a pattern of %d bytes allocates %d, want at most twice its size", len(dots), n)
 	}
 	if v, ok := p.Best(uri); !ok || v != 1 {
-		t.Error("it matches nothing")
+		t.Error("Best does not find the long pattern")
 	}
 	if !Matches(wamp.Wildcard, dots, uri) {
-		t.Error("it does not match its URI")
+		t.Error("Matches() = false for the long pattern and its URI")
 	}
 	p.Remove(wamp.Wildcard, dots)
 	if _, ok := p.Best(uri); ok {
-		t.Error("it is still there")
+		t.Error("Best still finds the pattern after Remove")
 	}
 }
 
@@ -61,18 +61,18 @@ func TestMemoryGrowsInLineWithSize(t *testing.T) {
 			"bytes":      fill(match, 2000, 8, 300),
 		} {
 			if n > 15*usual {
-				t.Errorf("%s: ten times the %s take %d bytes in place of %d", match, what, n, usual)
+				t.Errorf("%s: ten times the %s take %d bytes in place of %d, want at most 15 times as much", match, what, n, usual)
 			}
 		}
 		each := usual / 2000
 		t.Logf("%s: a usual pattern takes %d bytes besides its text", match, each)
 		if each > 512 {
-			t.Errorf("%s: a usual pattern takes %d bytes", match, each)
+			t.Errorf("%s: a usual pattern takes %d bytes, want at most 512", match, each)
 		}
 	}
 }
 
-// Adding a pattern to many copies none of them, also when no two have the same shape.
+// Adding a pattern to a large index does not copy the index, even if every pattern has its wildcards in different positions.
 func TestAddingToManyCopiesLittle(t *testing.T) {
 	const many, more = 100_000, 1000
 	var p Index[int]
@@ -92,15 +92,15 @@ func TestAddingToManyCopiesLittle(t *testing.T) {
 			p.Remove(wamp.Wildcard, shaped(i-many))
 		}
 	})
-	if n > more*4096 { // the list of 100,000 shapes alone has 800,000 bytes
-		t.Errorf("%d changes allocate %d bytes", more, n)
+	if n > more*4096 { // copying the list of 100,000 shapes would cost 800,000 bytes per change
+		t.Errorf("%d changes allocate %d bytes, want at most 4096 each", more, n)
 	}
 	if v, ok := p.Best(strings.Repeat("a.", 17) + "x"); !ok || v < more {
-		t.Errorf("found %d, %t", v, ok)
+		t.Errorf("Best() = %d, %t, want a pattern that was not removed", v, ok)
 	}
 }
 
-// Usual URIs are looked up without an allocation, and long ones with one.
+// Looking up a URI of ordinary length allocates nothing. A very long URI costs one allocation.
 func TestLookupsAllocateNothing(t *testing.T) {
 	var p Index[int]
 	for i, pattern := range []string{"com..event", "com.example.", "..", "...."} {
@@ -112,14 +112,14 @@ func TestLookupsAllocateNothing(t *testing.T) {
 		"com.example.event": 0, "org.example.event": 0, "net.x": 0, strings.Repeat("a", 5000) + ".b.c": 1,
 	} {
 		if n := testing.AllocsPerRun(100, func() { _, _ = p.Best(uri) }); n > want {
-			t.Errorf("Best(%.20s): %v allocations", uri, n)
+			t.Errorf("Best(%.20s): %v allocations, want at most %v", uri, n, want)
 		}
 		if n := testing.AllocsPerRun(100, func() { p.Each(uri, func(int) { found++ }) }); n > want {
-			t.Errorf("Each(%.20s): %v allocations", uri, n)
+			t.Errorf("Each(%.20s): %v allocations, want at most %v", uri, n, want)
 		}
 	}
 	if found == 0 {
-		t.Error("nothing was found")
+		t.Error("Each found no match for any URI")
 	}
 }
 
@@ -143,7 +143,7 @@ func TestBestWhilePatternsChange(t *testing.T) {
 	go func() { changes.Wait(); close(done) }()
 	for {
 		if _, ok := p.Best("com.example.add"); !ok {
-			t.Fatal("nothing matched")
+			t.Fatal("Best found no match while a pattern was being replaced")
 		}
 		select {
 		case <-done:

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// autobahnEvents are the details and payloads of events, and whether Autobahn|Python reads them.
+// autobahnEvents maps the details and payload of an event to whether Autobahn|Python can parse the event.
 var autobahnEvents = map[string]bool{
 	`{},["plain"]`:                    true,
 	`{},["\u0000"]`:                   true,
@@ -48,13 +48,13 @@ func TestAutobahnCheckRefusesOnlyUnreadableMessages(t *testing.T) {
 	for text, readable := range autobahnEvents {
 		var original wamp.Message
 		if err := wamp.Decode(wamp.JSON, []byte("[36,1,1,"+text+"]"), &original); err != nil {
-			t.Fatalf("%s: %v", text, err)
+			t.Fatalf("decoding %s: %v", text, err)
 		}
 		for _, f := range wamp.Formats {
 			encoded := wamp.Append(nil, f, &original)
 			var m wamp.Message
 			if err := wamp.Decode(f, encoded, &m); err != nil {
-				t.Fatalf("%s in %v: %v", text, f, err)
+				t.Fatalf("decoding %s in %v: %v", text, f, err)
 			}
 			want := readable || f != wamp.JSON && !strings.Contains(text, "enc_algo")
 			for _, err := range []error{checkForAutobahn(&m), checkEncodedForAutobahn(f, encoded)} {
@@ -72,7 +72,7 @@ func TestAutobahnCheckFindsAnOddCharacterAtEachPosition(t *testing.T) {
 		for inserted, want := range map[string]bool{"": true, " ": true, "A": false, "A   ": false, "éé": false} {
 			quoted := `"` + escapedNUL + strings.Repeat("A", at) + inserted + strings.Repeat("A", digits-at) + `"`
 			if got := pythonDecodes([]byte(quoted)); got != want {
-				t.Errorf("%s: %v, want %v", quoted, got, want)
+				t.Errorf("pythonDecodes(%s) = %v, want %v", quoted, got, want)
 			}
 		}
 	}

@@ -35,7 +35,8 @@ func TestAutobahnGetsNoMessageThatEndsIt(t *testing.T) {
 	}
 }
 
-// Subscribers of one topic share the encoded event, and the result of its check.
+// An event that Autobahn cannot parse still reaches other clients, although all subscribers share the encoded event and the result
+// of the check.
 func TestOnlyAutobahnSubscribersSkipAnUnreadableEvent(t *testing.T) {
 	autobahn := autobahnClient(map[string]any{})
 	runLinked(t, autobahn, func(_ *testing.T, l *linked) {

@@ -18,7 +18,7 @@ func TestSettleWaitsForChanges(t *testing.T) {
 			return time.Since(began)
 		}
 		if took := waited(); took != 0 {
-			t.Errorf("waited %v for nothing", took)
+			t.Errorf("AwaitChanges without pending changes took %v, want 0", took)
 		}
 		s.BeginChange()
 		s.BeginChange()
@@ -27,12 +27,12 @@ func TestSettleWaitsForChanges(t *testing.T) {
 		if took := waited(); took != 30*time.Millisecond {
 			t.Errorf("waited %v, want 30ms", took)
 		}
-		s.BeginChange() // which is never answered
+		s.BeginChange() // this change stays unconfirmed until the wait has timed out
 		if took := waited(); took != routingChangeTimeout {
 			t.Errorf("waited %v, want %v", took, routingChangeTimeout)
 		}
 		if took := waited(); took != 0 {
-			t.Errorf("waited %v once more", took)
+			t.Errorf("AwaitChanges after a timeout took %v, want 0", took)
 		}
 		s.EndChange()
 		s.BeginChange()

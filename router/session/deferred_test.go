@@ -23,13 +23,13 @@ import (
 )
 
 var (
-	// beyondBound is too large for a link's reader to convert or compress.
+	// beyondBound is a string too large for a link's reader to convert or compress inline.
 	beyondBound = strings.Repeat("x", backlog.MaxLinkEncodeBytes+1)
-	// growing fits a client's size limit in MessagePack, but exceeds it in JSON.
+	// growing is a string that fits the limited client's size limit in MessagePack, but exceeds it in JSON.
 	growing = strings.Repeat("\x01", backlog.MaxLinkEncodeBytes+1)
 )
 
-// clientKind describes a client whose peers use MessagePack.
+// clientKind describes how the receiver connects. The other clients always use MessagePack.
 type clientKind struct {
 	format wamp.Format
 	scheme string
@@ -43,7 +43,7 @@ var (
 	limited     = clientKind{format: wamp.JSON, scheme: "tcp", config: transport.Config{MaxMessage: 64 << 10}}
 )
 
-// linked is two routers, with a sender at the first and a receiver at the second.
+// linkFixture is a cluster of two routers, with a sender at the first and a receiver at the second.
 type linked struct {
 	*routertest.Cluster
 	t                *testing.T
@@ -110,7 +110,7 @@ func (l *linked) subscribe(subscriber *wamptest.Client, topic string, options ma
 	l.must(err)
 }
 
-// echo is a procedure of the receiver.
+// echo is the receiver's handler. It records an invocation, and answers the last piece of a call with its first argument.
 func (l *linked) echo(m *wamptest.Message) {
 	l.note(m)
 	if wamptest.Details(m)["progress"] != true {
@@ -131,7 +131,8 @@ func (l *linked) fetch(answer func(*wamptest.Message)) {
 	}()
 }
 
-// stream returns a procedure of the sender with the progressive results a and b, and the result c.
+// stream returns a handler for the sender. The handler yields the progressive results "a" and "b", padded with a and b, and then the
+// final result "c".
 func (l *linked) stream(a, b string) func(*wamptest.Message) {
 	return func(m *wamptest.Message) {
 		l.sender.YieldOptions(m, map[string]any{"progress": true}, "a", a)
@@ -140,7 +141,8 @@ func (l *linked) stream(a, b string) func(*wamptest.Message) {
 	}
 }
 
-// note records a message by its first argument, or by what it has instead.
+// note records a short label for a message: its notice, its error URI or its first argument. Invocations and interrupts are prefixed
+// with their request id.
 func (l *linked) note(m *wamptest.Message) {
 	notice := wamptest.Details(m)["_notice"]
 	switch {
@@ -164,7 +166,7 @@ func (l *linked) record(text string) {
 	l.received = append(l.received, text)
 }
 
-// take lets the routers come to rest in virtual time, and returns the records since the last call.
+// take waits in virtual time until the routers are idle, and returns the labels that were recorded since the last call.
 func (l *linked) take() []string {
 	time.Sleep(200 * time.Millisecond)
 	l.mu.Lock()
@@ -193,17 +195,17 @@ func (l *linked) expectAnswer(answer <-chan *wamptest.Message, want string) {
 	}
 }
 
-// expectFreeLink makes a call between two other clients across the link.
+// expectFreeLink checks that the link is not blocked, by making a call across it between two other clients.
 func (l *linked) expectFreeLink() {
 	l.t.Helper()
 	_, err := l.Join(0).Call("neighbor")
 	l.must(err)
 }
 
-// linkLoad sends a message with the given padding across the link, and mostly small ones behind it.
+// linkLoad is a kind of traffic across the link: a message with the given padding, usually followed by small messages.
 type linkLoad struct {
 	send func(l *linked, padding string)
-	// delivered lists the records that the receiver gets normally, and refused those that it gets if it cannot take the padding.
+	// delivered lists the labels that the receiver normally records. refused lists the labels if the padded message is refused.
 	delivered, refused []string
 }
 
@@ -218,7 +220,7 @@ func callLoad(options map[string]any) linkLoad {
 func eventLoad(topic string, options map[string]any, refused ...string) linkLoad {
 	return linkLoad{func(l *linked, padding string) {
 		l.subscribe(l.receiver, topic, options)
-		l.Join(1).Listen(topic, options) // an event for several subscribers is encoded once
+		l.Join(1).Listen(topic, options) // a second subscriber makes the broker share one encoding of the event
 		l.must(l.sender.Tell(topic, "a", padding))
 		l.must(l.sender.Tell(topic, "b"))
 	}, []string{"a", "b"}, refused}
@@ -260,7 +262,8 @@ var linkLoads = map[string]linkLoad{
 // largeCalls names the linkLoads whose padding is in the first message of a call.
 var largeCalls = []string{"call", "rotation", "options", "progressive call"}
 
-// While the encoders are held, each message that arrives was converted or compressed by the link's reader.
+// A link's reader converts and compresses only small messages itself. The test blocks the background encoders, so any message that
+// still arrives was encoded by the reader.
 func TestLinkReaderEncodesOnlySmallMessages(t *testing.T) {
 	for work, kind := range map[string]clientKind{"conversion": converting, "compression": compressing} {
 		for name, load := range linkLoads {
@@ -272,7 +275,7 @@ func TestLinkReaderEncodesOnlySmallMessages(t *testing.T) {
 				})
 			})
 			if work == "conversion" && slices.Contains(largeCalls, name) {
-				continue // see TestCallsDoNotQueueForConversion
+				continue // large calls are converted at once; see TestCallsDoNotQueueForConversion
 			}
 			t.Run(work+"/large "+name, func(t *testing.T) {
 				runLinked(t, kind, func(t *testing.T, l *linked) {
@@ -327,7 +330,8 @@ func TestLinkReaderCompressesAnEventForFewSubscribers(t *testing.T) {
 			l.expectFreeLink()
 			release()
 			if later := len(l.take()); byReader > most || byReader+later != subscribers {
-				t.Errorf("%s: the reader compressed %d events, and sessions %d", topic, byReader, later)
+				t.Errorf("%s: the reader compressed %d events, and sessions %d, want at most %d by the reader and %d in total",
+					topic, byReader, later, most, subscribers)
 			}
 		})
 	}
@@ -363,7 +367,7 @@ func TestLinkReaderConvertsNoLargeAnswerForHTTP(t *testing.T) {
 	}
 }
 
-// A message that is refused later has the same effect as a smaller one that is refused at once.
+// A message that turns out too large in a deferred conversion has the same effect as one that is refused at once.
 func TestDeferredRefusal(t *testing.T) {
 	for when, padding := range map[string]string{"at once": growing[:12<<10], "later": growing} {
 		for name, load := range linkLoads {
@@ -376,7 +380,7 @@ func TestDeferredRefusal(t *testing.T) {
 					l.expect(load.refused...)
 					metrics := l.Metrics(1)
 					if ok := metrics.Sum("calls_total", `result="ok"`); ok != 0 {
-						t.Errorf("%v refused answers count as results", ok)
+						t.Errorf("%v refused answers count as results, want 0", ok)
 					}
 				})
 			})
@@ -469,7 +473,7 @@ func TestBurstOfDeferredCallsKeepsItsOrderAndOutlivesItsCaller(t *testing.T) {
 			release := session.HoldEncoders(t)
 			l.must(l.sender.Tell("news", "first", beyondBound))
 			for range 5 {
-				l.sender.StartCall("echo", "part", strings.Repeat("x", 100<<10)) // together twice outboundSoft
+				l.sender.StartCall("echo", "part", strings.Repeat("x", 100<<10)) // the five calls add up to twice outboundSoft
 			}
 			l.must(l.sender.Tell("news", "done"))
 			l.expect()
@@ -489,10 +493,10 @@ func TestCallsBeyondABurstWaitForTheEncoderAndKeepTheirOrder(t *testing.T) {
 				l.register(l.receiver, "echo", nil, l.note)
 				l.subscribe(l.receiver, "news", nil)
 				caller := l.Join(router)
-				// The client gets this payload in fewer bytes, so its connection never fills up.
+				// Zeros compress well, so the client's connection never fills up.
 				zeros := make([]float64, 30_000)
 				release := session.HoldEncoders(t)
-				for range 3 { // two of them exceed an eighth of outboundHard
+				for range 3 { // two such calls exceed the allowance for a burst, an eighth of outboundHard
 					caller.StartCall("echo", "part", zeros)
 				}
 				l.must(caller.Tell("news", "done"))
@@ -510,7 +514,7 @@ func TestSmallCallKeepsItsOrderBehindALargeConversion(t *testing.T) {
 		l.subscribe(l.receiver, "news", nil)
 		release := session.HoldEncoders(t)
 		l.fetch(func(m *wamptest.Message) {
-			l.sender.YieldOptions(m, map[string]any{"progress": true}, "large", strings.Repeat("x", 300<<10)) // above outboundSoft
+			l.sender.YieldOptions(m, map[string]any{"progress": true}, "large", strings.Repeat("x", 300<<10)) // this result exceeds outboundSoft
 		})
 		l.expect()
 		caller := l.Join(0)
@@ -522,7 +526,8 @@ func TestSmallCallKeepsItsOrderBehindALargeConversion(t *testing.T) {
 	})
 }
 
-// The refusal needs the call's lock, which the waiting reader holds.
+// The link's reader waits when a session's deferred results reach their limit. Refusing an earlier result must not deadlock,
+// although it needs the call's lock, which the waiting reader holds.
 func TestDeferredResultsStopTheReaderAtTheLimit(t *testing.T) {
 	runLinked(t, limited, func(t *testing.T, l *linked) {
 		l.register(l.sender, "large", nil, func(m *wamptest.Message) { l.sender.Yield(m, beyondBound) })
@@ -539,7 +544,7 @@ func TestDeferredResultsStopTheReaderAtTheLimit(t *testing.T) {
 		for range 55 {
 			l.sender.YieldOptions(stream, map[string]any{"progress": true}, "late", beyondBound)
 		}
-		time.Sleep(50 * time.Millisecond) // beyond the limit, the reader goes on at 1 MiB a second
+		time.Sleep(50 * time.Millisecond) // keep this short, because beyond the limit the reader still proceeds at 1 MiB a second
 		if used := l.Metrics(1).Sum("client_memory_bytes"); used < 1<<20 || used > 1.2*(1<<20) {
 			t.Errorf("the copies take %v bytes, want a quarter of outboundHard", used)
 		}
@@ -550,15 +555,15 @@ func TestDeferredResultsStopTheReaderAtTheLimit(t *testing.T) {
 			l.must(err)
 		}
 		if used := l.Metrics(1).Sum("client_memory_bytes"); used > backlog.MaxLinkEncodeBytes {
-			t.Errorf("%v bytes are still taken", used)
+			t.Errorf("%v bytes are still taken, want at most MaxLinkEncodeBytes", used)
 		}
 	})
 }
 
 func TestDeferredMessagesPrecedeGoodbye(t *testing.T) {
 	ends := map[string]func(l *linked){
-		"of the client": func(l *linked) { l.must(l.receiver.Send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseNormal})) },
-		"of the router": func(l *linked) { l.sender.StartCall("wamp.session.kill", uint64(l.receiver.ID)) },
+		"GOODBYE from the client": func(l *linked) { l.must(l.receiver.Send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseNormal})) },
+		"GOODBYE from the router": func(l *linked) { l.sender.StartCall("wamp.session.kill", uint64(l.receiver.ID)) },
 	}
 	for name, end := range ends {
 		t.Run(name, func(t *testing.T) {
@@ -571,7 +576,7 @@ func TestDeferredMessagesPrecedeGoodbye(t *testing.T) {
 				release()
 				l.expect("a", "b")
 				if last := l.receiver.End(); last == nil || last.Type != wamp.Goodbye {
-					t.Errorf("the session ended with %v", last)
+					t.Errorf("the session ended with %v, want GOODBYE", last)
 				}
 			})
 		})
@@ -580,7 +585,7 @@ func TestDeferredMessagesPrecedeGoodbye(t *testing.T) {
 
 func TestDeferredCompressionCutsNoRetainedEvents(t *testing.T) {
 	runLinked(t, compressing, func(t *testing.T, l *linked) {
-		const topics = 40 // above outboundSoft until they are compressed
+		const topics = 40 // uncompressed, this many events exceed outboundSoft
 		for i := range topics {
 			_, err := l.sender.Publish(fmt.Sprint("state.", i), map[string]any{"retain": true, "acknowledge": true}, i, beyondBound)
 			l.must(err)
@@ -596,7 +601,7 @@ func TestDeferredCompressionCutsNoRetainedEvents(t *testing.T) {
 func TestLinkReaderWaitsForNoCompressionOfRetainedEvents(t *testing.T) {
 	runLinked(t, compressing, func(t *testing.T, l *linked) {
 		var want []string
-		for i := range 300 { // more than the limit for live events
+		for i := range 300 { // more retained events than a session may defer of live events
 			_, err := l.sender.Publish(fmt.Sprint("state.", i), map[string]any{"retain": true, "acknowledge": true}, i, beyondBound[:300])
 			l.must(err)
 			want = append(want, fmt.Sprint(i))
@@ -615,7 +620,7 @@ func TestLinkReaderWaitsForNoCompressionOfRetainedEvents(t *testing.T) {
 	})
 }
 
-// A burst of small events is far below outboundSoft, so a call behind it keeps its place.
+// A burst of small deferred events does not make a callee count as full, so a call that follows them stays in order.
 func TestDeferredEventsDoNotFillACallee(t *testing.T) {
 	runLinked(t, compressing, func(t *testing.T, l *linked) {
 		l.register(l.receiver, "echo", nil, l.echo)
@@ -650,7 +655,7 @@ func TestDeferredEventsSlowTheirPublisher(t *testing.T) {
 		_, err := l.sender.Call("neighbor")
 		l.must(err)
 		if waited := time.Since(began); waited < fanout.SubscriberWait {
-			t.Errorf("the publisher waited for %v of virtual time", waited)
+			t.Errorf("the publisher waited for %v of virtual time, want at least %v", waited, fanout.SubscriberWait)
 		}
 	})
 }

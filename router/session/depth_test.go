@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// keeper is a lobby that records the messages that its sessions pass on for handling.
+// recordingLobby is a lobby that records the messages that its sessions pass on for handling.
 type keeper struct {
 	*lobby
 	got []string

@@ -18,21 +18,21 @@ func TestWhoStopsAtGoodbye(t *testing.T) {
 		agent     string
 		want      bool
 	}{
-		"Autobahn|JS in a browser":             {protocol: transport.WebSocket, userAgent: chrome, origin: "https://shop.example", want: true},
-		"Autobahn|JS in a browser by polling":  {protocol: transport.LongPoll, userAgent: chrome, want: true},
-		"Autobahn|JS in Node, with ws":         {protocol: transport.WebSocket, want: true},
-		"Autobahn|JS in Node, its own":         {protocol: transport.WebSocket, userAgent: "node", want: true},
-		"Autobahn|JS in Bun":                   {protocol: transport.WebSocket, userAgent: "Bun/1.1.0", want: true},
-		"Autobahn|JS in something with Origin": {protocol: transport.WebSocket, userAgent: "Other/1.0", origin: "null", want: true},
-		"connectanum":                          {protocol: transport.WebSocket, userAgent: "Dart/3.12 (dart:io)", want: true},
-		"another library in Dart":              {protocol: transport.WebSocket, userAgent: "Dart/3.12 (dart:io)", agent: "own/1.0"},
-		"Loowy":                                {protocol: transport.WebSocket, agent: "Loowy/Lua v0.4.1", want: true},
-		"Wampy.js":                             {protocol: transport.WebSocket, userAgent: chrome, origin: "https://shop.example", agent: "Wampy.js v8.0.2", want: true},
-		"another library in a browser":         {protocol: transport.WebSocket, userAgent: chrome, origin: "https://shop.example", agent: "own/1.0"},
-		"Autobahn|Python":                      {protocol: transport.WebSocket, userAgent: "AutobahnPython/22.7.1", agent: "AutobahnPython/22.7.1"},
-		"Autobahn|Python by RawSocket":         {protocol: transport.RawSocket},
-		"nexus":                                {protocol: transport.WebSocket, userAgent: "Go-http-client/1.1"},
-		"Autobahn|C++":                         {protocol: transport.WebSocket, userAgent: "WebSocket++/0.8.2"},
+		"Autobahn|JS in a browser":                      {protocol: transport.WebSocket, userAgent: chrome, origin: "https://shop.example", want: true},
+		"Autobahn|JS in a browser by polling":           {protocol: transport.LongPoll, userAgent: chrome, want: true},
+		"Autobahn|JS in Node, with ws":                  {protocol: transport.WebSocket, want: true},
+		"Autobahn|JS with Node's built-in WebSocket":    {protocol: transport.WebSocket, userAgent: "node", want: true},
+		"Autobahn|JS in Bun":                            {protocol: transport.WebSocket, userAgent: "Bun/1.1.0", want: true},
+		"Autobahn|JS in an unknown runtime with Origin": {protocol: transport.WebSocket, userAgent: "Other/1.0", origin: "null", want: true},
+		"connectanum":                  {protocol: transport.WebSocket, userAgent: "Dart/3.12 (dart:io)", want: true},
+		"another library in Dart":      {protocol: transport.WebSocket, userAgent: "Dart/3.12 (dart:io)", agent: "own/1.0"},
+		"Loowy":                        {protocol: transport.WebSocket, agent: "Loowy/Lua v0.4.1", want: true},
+		"Wampy.js":                     {protocol: transport.WebSocket, userAgent: chrome, origin: "https://shop.example", agent: "Wampy.js v8.0.2", want: true},
+		"another library in a browser": {protocol: transport.WebSocket, userAgent: chrome, origin: "https://shop.example", agent: "own/1.0"},
+		"Autobahn|Python":              {protocol: transport.WebSocket, userAgent: "AutobahnPython/22.7.1", agent: "AutobahnPython/22.7.1"},
+		"Autobahn|Python by RawSocket": {protocol: transport.RawSocket},
+		"nexus":                        {protocol: transport.WebSocket, userAgent: "Go-http-client/1.1"},
+		"Autobahn|C++":                 {protocol: transport.WebSocket, userAgent: "WebSocket++/0.8.2"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			info := &transport.Info{Protocol: c.protocol}

@@ -13,13 +13,13 @@ func TestHelloMethodsOfTheWrongType(t *testing.T) {
 			"roles": map[string]any{"caller": map[string]any{}}, "authmethods": methods,
 		})})
 		if refusal == nil || refusal.URI != wamp.ErrInvalidArgument {
-			t.Errorf("%v: %v", methods, refusal)
+			t.Errorf("authmethods %v: refusal = %v, want invalid_argument", methods, refusal)
 		}
 	}
 	hello, refusal := parseHello(&wamp.Message{Type: wamp.Hello, URI: "realm1", Dict: wamp.MustDict(wamp.JSON, map[string]any{
 		"roles": map[string]any{"caller": map[string]any{}}, "authmethods": nil,
 	})})
 	if refusal != nil || len(hello.AuthMethods) != 0 {
-		t.Errorf("null: %v, %v", hello.AuthMethods, refusal)
+		t.Errorf("null authmethods: got %v, %v, want no methods and no refusal", hello.AuthMethods, refusal)
 	}
 }

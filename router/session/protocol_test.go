@@ -11,10 +11,10 @@ func open(t *testing.T) *Protocol {
 	t.Helper()
 	p := &Protocol{}
 	if step, err := p.Receive(&wamp.Message{Type: wamp.Hello}); step != Admit || err != nil {
-		t.Fatalf("HELLO: %v, %v", step, err)
+		t.Fatalf("Receive(HELLO) = %v, %v, want Admit", step, err)
 	}
 	if !p.Joined() {
-		t.Fatal("cannot join")
+		t.Fatal("Joined() = false after HELLO")
 	}
 	return p
 }
@@ -26,16 +26,16 @@ func TestSessionBeginsWithHello(t *testing.T) {
 		switch kind {
 		case wamp.Hello:
 			if step != Admit || err != nil {
-				t.Errorf("%v: %v, %v", kind, step, err)
+				t.Errorf("Receive(%v) = %v, %v, want Admit", kind, step, err)
 			}
 		case wamp.Abort, wamp.Goodbye:
 			if step != Close || err != nil {
-				t.Errorf("%v: %v, %v", kind, step, err)
+				t.Errorf("Receive(%v) = %v, %v, want Close", kind, step, err)
 			}
 		default:
 			var v *Violation
 			if !errors.As(err, &v) {
-				t.Errorf("%v before HELLO: %v, %v", kind, step, err)
+				t.Errorf("%v before HELLO: %v, %v, want a Violation", kind, step, err)
 			}
 		}
 	}
@@ -51,11 +51,11 @@ func TestOpenSessionTakesOnlyClientMessages(t *testing.T) {
 		step, err := open(t).Receive(&wamp.Message{Type: kind, Of: wamp.Invocation, Request: 1})
 		want, ok := good[kind]
 		if ok != (err == nil) || step != want {
-			t.Errorf("%v: %v, %v", kind, step, err)
+			t.Errorf("Receive(%v) = %v, %v, want %v and accepted = %v", kind, step, err, want, ok)
 		}
 	}
 	if _, err := open(t).Receive(&wamp.Message{Type: wamp.Error, Of: wamp.Call, Request: 1}); err == nil {
-		t.Error("a client failed a CALL")
+		t.Error("a client's ERROR for a CALL was accepted, want a violation")
 	}
 }
 
@@ -65,13 +65,13 @@ func TestRequestIDsInAnyOrder(t *testing.T) {
 	for _, id := range []wamp.ID{4503599627370497, 2, 1, 70, 2, wamp.MaxID} {
 		for _, kind := range []wamp.MessageType{wamp.Register, wamp.Call, wamp.Subscribe, wamp.Publish, wamp.Unregister, wamp.Unsubscribe} {
 			if step, err := p.Receive(&wamp.Message{Type: kind, Request: id}); step != Handle || err != nil {
-				t.Errorf("%v %d: %v, %v", kind, id, step, err)
+				t.Errorf("Receive(%v %d) = %v, %v, want Handle", kind, id, step, err)
 			}
 		}
 	}
 }
 
-// The pieces of one call share its id.
+// A CALL that repeats the request id of an unfinished progressive call continues that call.
 func TestProgressiveCallsRepeatTheirID(t *testing.T) {
 	p := open(t)
 	p.Features = CallerProgressiveInvocations
@@ -92,11 +92,11 @@ func TestProgressiveCallsRepeatTheirID(t *testing.T) {
 		{call(3, false), Continue},
 	} {
 		if step, err := p.Receive(c.m); step != c.want || err != nil {
-			t.Fatalf("message %d: %v, %v", i, step, err)
+			t.Fatalf("message %d: Receive() = %v, %v, want %v", i, step, err, c.want)
 		}
 	}
 	if step, err := p.Receive(call(1, false)); step != Handle || err != nil {
-		t.Errorf("a new call with the id of one that came whole: %v, %v", step, err)
+		t.Errorf("Receive() of a new call with the id of a completed call = %v, %v, want Handle", step, err)
 	}
 	for id := wamp.ID(5); id < 5+2*maxProgressiveCalls; id++ {
 		if _, err := p.Receive(call(id, true)); err != nil {
@@ -104,14 +104,14 @@ func TestProgressiveCallsRepeatTheirID(t *testing.T) {
 		}
 	}
 	if n := len(p.progressive); n != maxProgressiveCalls {
-		t.Errorf("%d calls are remembered, the bound is %d", n, maxProgressiveCalls)
+		t.Errorf("%d progressive calls are remembered, want %d", n, maxProgressiveCalls)
 	}
 	if step, err := p.Receive(call(4+2*maxProgressiveCalls, false)); step != Continue || err != nil {
-		t.Errorf("the newest was forgotten, and not the oldest: %v, %v", step, err)
+		t.Errorf("Receive() of a piece of the newest call = %v, %v, want Continue", step, err)
 	}
 	p = open(t)
 	if step, err := p.Receive(call(1, true)); step != Handle || err != nil {
-		t.Errorf("a piece of a call by a client that announced nothing: %v, %v", step, err)
+		t.Errorf("Receive() of a progressive call without the announced feature = %v, %v, want Handle", step, err)
 	}
 }
 
@@ -119,22 +119,22 @@ func TestNobodyIsHandledBeforeAuthenticate(t *testing.T) {
 	for kind := range wamp.MessageType(80) {
 		p := &Protocol{}
 		if _, err := p.Receive(&wamp.Message{Type: wamp.Hello}); err != nil || !p.Challenged() || p.Joined() {
-			t.Fatal("no challenge after HELLO, or in without an answer to it")
+			t.Fatal("after HELLO, want Challenged to succeed and Joined to fail until AUTHENTICATE")
 		}
 		step, err := p.Receive(&wamp.Message{Type: kind, Request: 1})
 		switch kind {
 		case wamp.Authenticate:
 			if step != Verify || err != nil || !p.Joined() {
-				t.Errorf("%v: %v, %v", kind, step, err)
+				t.Errorf("Receive(%v) = %v, %v, want Verify and a successful join", kind, step, err)
 			}
 		case wamp.Abort, wamp.Goodbye:
 			if step != Close || err != nil {
-				t.Errorf("%v: %v, %v", kind, step, err)
+				t.Errorf("Receive(%v) = %v, %v, want Close", kind, step, err)
 			}
 		default:
 			var v *Violation
 			if !errors.As(err, &v) {
-				t.Errorf("%v in place of AUTHENTICATE: %v, %v", kind, step, err)
+				t.Errorf("%v in place of AUTHENTICATE: %v, %v, want a Violation", kind, step, err)
 			}
 		}
 	}
@@ -143,19 +143,19 @@ func TestNobodyIsHandledBeforeAuthenticate(t *testing.T) {
 func TestAfterGoodbyeNothingIsHandled(t *testing.T) {
 	p := open(t)
 	if !p.Leaving() || p.Leaving() {
-		t.Fatal("GOODBYE must be said once")
+		t.Fatal("want Leaving to return true the first time and false the second time")
 	}
 	if step, err := p.Receive(&wamp.Message{Type: wamp.Call, Request: 9}); step != Ignore || err != nil {
-		t.Errorf("CALL after GOODBYE: %v, %v", step, err)
+		t.Errorf("CALL after GOODBYE: %v, %v, want Ignore", step, err)
 	}
 	if step, err := p.Receive(&wamp.Message{Type: wamp.Goodbye}); step != Close || err != nil {
-		t.Errorf("GOODBYE for GOODBYE: %v, %v", step, err)
+		t.Errorf("Receive() of the GOODBYE reply = %v, %v, want Close", step, err)
 	}
 	if p.Closed() != leaving {
-		t.Error("the phase was lost")
+		t.Error("Closed() did not return the previous phase, leaving")
 	}
 	if step, err := p.Receive(&wamp.Message{Type: wamp.Hello}); step != Ignore || err != nil {
-		t.Errorf("HELLO at the end: %v, %v", step, err)
+		t.Errorf("Receive(HELLO) after Closed = %v, %v, want Ignore", step, err)
 	}
 }
 
@@ -178,7 +178,7 @@ func FuzzProtocol(f *testing.F) {
 			}
 			step, err := p.Receive(m)
 			if err != nil && step != Ignore {
-				t.Fatalf("%v is a violation and yet %v", m.Type, step)
+				t.Fatalf("%v is a violation with the step %v, want Ignore", m.Type, step)
 			}
 			switch step {
 			case Admit:
@@ -194,7 +194,7 @@ func FuzzProtocol(f *testing.F) {
 				inside = p.Joined()
 			case Verify:
 				if !asked || inside {
-					t.Fatal("an answer that nobody asked for")
+					t.Fatal("got the step Verify without a pending challenge")
 				}
 				asked, inside = false, p.Joined()
 			case Handle:
@@ -217,16 +217,16 @@ func FuzzProtocol(f *testing.F) {
 				inside, asked = false, false
 			}
 			if m.Type == wamp.Welcome && script[2]%7 == 0 {
-				if asked && script[2]%2 == 0 { // the handshake times out
+				if asked && script[2]%2 == 0 { // simulate a handshake timeout
 					p.GiveUp()
 					asked = false
 				}
-				if p.Leaving() { // the router says GOODBYE in between
+				if p.Leaving() { // simulate a GOODBYE from the router
 					inside = false
 				}
 			}
 			if p.Open() != inside {
-				t.Fatalf("open %v, and yet inside %v", p.Open(), inside)
+				t.Fatalf("Open() = %v, want %v", p.Open(), inside)
 			}
 		}
 	})

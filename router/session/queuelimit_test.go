@@ -16,7 +16,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The encoders are held for longer than a link may stay unread, as if the conversions of other sessions came first.
+// A link survives while results wait a long time for conversion. The test blocks the encoders for longer than a link may stay
+// unread, as if other sessions' conversions came first.
 func TestResultsThatWaitForConversionBreakNoLink(t *testing.T) {
 	const longerThanALinkWaits = 13 * time.Second
 	for _, test := range []struct {
@@ -108,7 +109,7 @@ func TestLinkReaderWaitsAtTheLimitInProportionToTheMessage(t *testing.T) {
 	}
 }
 
-// The sender may hold a lock that a link's reader needs.
+// A local sender resumes as soon as other sessions free memory, because it may hold a lock that a link's reader needs.
 func TestLocalSenderWaitsAtTheLimitUntilMemoryIsFree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		send, free := queueWithLowMemory(t)

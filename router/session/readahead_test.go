@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// far is a peer whose subscriptions are confirmed 20 ms after it first sees their SUBSCRIBE.
+// slowConfirmer is a session handler that confirms each subscription 20 ms after it first sees the SUBSCRIBE.
 type far struct {
 	*lobby
 	session *session.Session
@@ -46,15 +46,15 @@ func (f *far) Handle(m *wamp.Message) {
 	f.log = append(f.log, fmt.Sprint(m.Type, " ", m.URI, " ", time.Since(f.begin)))
 }
 
-// Many SUBSCRIBEs, each with a PUBLISH behind it, wait for the other replicas at the same time.
+// When SUBSCRIBE and PUBLISH messages alternate, read-ahead lets all subscriptions wait for their confirmation concurrently.
 func TestSubscribesAreReadAhead(t *testing.T) {
 	long := strings.Repeat("x", 5000)
 	for _, c := range []struct {
 		name string
-		feed []string // each URI is subscribed and published to; one that begins with + is only published to
+		feed []string // the client subscribes and publishes to each URI; with the prefix "+", it only publishes
 		want []string
 	}{
-		{"at once", []string{"a", "b", "c"}, []string{"PUBLISH a 20ms", "PUBLISH b 20ms", "PUBLISH c 20ms"}},
+		{"consecutive subscriptions", []string{"a", "b", "c"}, []string{"PUBLISH a 20ms", "PUBLISH b 20ms", "PUBLISH c 20ms"}},
 		{"behind a long message", []string{"a", "+" + long, "b", "c"}, []string{"PUBLISH a 20ms", "PUBLISH " + long + " 20ms", "PUBLISH b 20ms", "PUBLISH c 20ms"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -79,7 +79,7 @@ func TestSubscribesAreReadAhead(t *testing.T) {
 					t.Errorf("handled %.200q, want %.200q", f.log, c.want)
 				}
 				if sent := conn.Sent(); sent[len(sent)-1].Type != wamp.Goodbye || f.left != 1 {
-					t.Errorf("the last message is %v, left %d times", sent[len(sent)-1].Type, f.left)
+					t.Errorf("the last message is %v, left %d times, want GOODBYE and once", sent[len(sent)-1].Type, f.left)
 				}
 			})
 		})
@@ -101,7 +101,7 @@ func TestKilledWhileAMessageWaits(t *testing.T) {
 			time.Sleep(10 * time.Millisecond)
 			synctest.Wait()
 			if f.left != 1 {
-				t.Errorf("10 ms later the session was left %d times", f.left)
+				t.Errorf("Leave was called %d times within 10ms of Kill, want once", f.left)
 			}
 			conn.Hangup()
 		}()

@@ -12,8 +12,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A progressive call is queued at its callee while an earlier call takes a slow path through its owner.
-// The test tries several procedures for the earlier call, so that the slow router owns at least one.
+// When a piece of a queued progressive call is refused, the next call proceeds at once. The progressive call is queued because an
+// earlier call takes a slow path through the router that owns its procedure. The test tries several URIs until it finds one that the
+// slow router owns.
 func TestRefusedPieceOfAQueuedCallWakesTheNextCall(t *testing.T) {
 	cfg := routertest.Config{
 		Replicas:  3,

@@ -40,7 +40,7 @@ func TestNothingFollowsTheLastMessage(t *testing.T) {
 				senders.Wait()
 				sent := conn.Sent()
 				if last := sent[len(sent)-1]; last.Type != c.last {
-					t.Errorf("the last message is %v", last.Type)
+					t.Errorf("the last message is %v, want %v", last.Type, c.last)
 				}
 			})
 		})

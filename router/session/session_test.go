@@ -17,7 +17,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// lobby admits every client, but requires a ticket for the realm "locked" and refuses "nowhere". It counts messages and departures.
+// lobby is a session.Router that admits every client, but requires a ticket for the realm "locked" and refuses the realm "nowhere".
+// It counts messages and departures.
 type lobby struct {
 	access        atomic.Pointer[auth.Realm]
 	handled, left int
@@ -63,13 +64,13 @@ func TestSessionEndsOnceHoweverItEnds(t *testing.T) {
 	goodbye := &wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseNormal}
 	call := &wamp.Message{Type: wamp.Call, Request: 1, URI: "com.x"}
 	for name, end := range map[string]struct {
-		feed *wamp.Message // nil: the connection is lost
+		feed *wamp.Message // the client's last message; nil if the connection is simply lost
 		last wamp.MessageType
 	}{
-		"lost":     {nil, wamp.Welcome},
-		"goodbye":  {goodbye, wamp.Goodbye},
-		"abort":    {&wamp.Message{Type: wamp.Abort, URI: "com.x"}, wamp.Welcome},
-		"violates": {&wamp.Message{Type: wamp.Welcome, ID: 1}, wamp.Abort},
+		"lost connection":    {nil, wamp.Welcome},
+		"goodbye":            {goodbye, wamp.Goodbye},
+		"abort":              {&wamp.Message{Type: wamp.Abort, URI: "com.x"}, wamp.Welcome},
+		"protocol violation": {&wamp.Message{Type: wamp.Welcome, ID: 1}, wamp.Abort},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l, conn := newLobby(), wamptest.NewConn(wamp.CBOR)
@@ -82,7 +83,7 @@ func TestSessionEndsOnceHoweverItEnds(t *testing.T) {
 			run(t.Context(), conn, l)
 			sent := conn.Sent()
 			if l.handled != 1 || l.left != 1 || !conn.Closed() || sent[len(sent)-1].Type != end.last {
-				t.Errorf("handled %d, left %d, closed %v, last %v", l.handled, l.left, conn.Closed(), sent[len(sent)-1].Type)
+				t.Errorf("handled %d, left %d, closed %v, last %v, want 1, 1, true and %v", l.handled, l.left, conn.Closed(), sent[len(sent)-1].Type, end.last)
 			}
 		})
 	}
@@ -96,13 +97,13 @@ func TestHandshakeExpires(t *testing.T) {
 			defer close(ended)
 			run(t.Context(), conn, l)
 		}()
-		time.Sleep(11 * time.Second) // the bubble's clock
+		time.Sleep(11 * time.Second) // exceed the handshake timeout in virtual time
 		synctest.Wait()
 		sent := conn.Sent()
 		if len(sent) != 1 || sent[0].Type != wamp.Abort || sent[0].URI != wamp.ErrTimeout || !conn.Closed() {
-			t.Errorf("sent %v, closed %v", sent, conn.Closed())
+			t.Errorf("sent %v, closed %v, want ABORT with a timeout and a closed connection", sent, conn.Closed())
 		}
-		conn.FeedMessage(wamptest.Hello("realm1", wamp.JSON)) // too late
+		conn.FeedMessage(wamptest.Hello("realm1", wamp.JSON)) // a HELLO after the timeout must be ignored
 		conn.Hangup()
 		<-ended
 		if l.left != 0 || len(conn.Sent()) != 0 {
@@ -120,13 +121,13 @@ func TestChallenge(t *testing.T) {
 		last wamp.MessageType
 		uri  string
 	}{
-		"right":            {[]*wamp.Message{answer("sesame"), call}, wamp.Welcome, ""},
-		"wrong":            {[]*wamp.Message{answer("open"), call}, wamp.Abort, wamp.ErrAuthenticationDenied},
-		"twice":            {[]*wamp.Message{answer("sesame"), answer("sesame")}, wamp.Abort, wamp.ErrProtocolViolation},
-		"another HELLO":    {[]*wamp.Message{hello, answer("sesame")}, wamp.Abort, wamp.ErrProtocolViolation},
-		"no answer, CALL":  {[]*wamp.Message{call, answer("sesame")}, wamp.Abort, wamp.ErrProtocolViolation},
-		"the client stops": {[]*wamp.Message{{Type: wamp.Abort, URI: "com.x"}}, wamp.Challenge, ""},
-		"lost":             {nil, wamp.Challenge, ""},
+		"right":                    {[]*wamp.Message{answer("sesame"), call}, wamp.Welcome, ""},
+		"wrong ticket":             {[]*wamp.Message{answer("open"), call}, wamp.Abort, wamp.ErrAuthenticationDenied},
+		"twice":                    {[]*wamp.Message{answer("sesame"), answer("sesame")}, wamp.Abort, wamp.ErrProtocolViolation},
+		"another HELLO":            {[]*wamp.Message{hello, answer("sesame")}, wamp.Abort, wamp.ErrProtocolViolation},
+		"CALL before AUTHENTICATE": {[]*wamp.Message{call, answer("sesame")}, wamp.Abort, wamp.ErrProtocolViolation},
+		"the client aborts":        {[]*wamp.Message{{Type: wamp.Abort, URI: "com.x"}}, wamp.Challenge, ""},
+		"lost connection":          {nil, wamp.Challenge, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l, conn := newLobby(), wamptest.NewConn(wamp.JSON)
@@ -137,14 +138,14 @@ func TestChallenge(t *testing.T) {
 			run(t.Context(), conn, l)
 			sent := conn.Sent()
 			if first := sent[0]; first.Type != wamp.Challenge || first.Text != "ticket" || wamptest.Details(first)["hint"] != "the usual" {
-				t.Errorf("asked with %v", first)
+				t.Errorf("the first message is %v, want a ticket CHALLENGE with the hint", first)
 			}
 			last := sent[len(sent)-1]
 			if last.Type != c.last || last.URI != c.uri || !conn.Closed() {
 				t.Errorf("last %v %s, want %v %s", last.Type, last.URI, c.last, c.uri)
 			}
 			if in := name == "right" || name == "twice"; (l.left == 1) != in || l.handled > 0 && name != "right" {
-				t.Errorf("handled %d, left %d", l.handled, l.left)
+				t.Errorf("Handle was called %d times and Leave %d times, want them called only for an admitted session", l.handled, l.left)
 			}
 		})
 	}
@@ -164,7 +165,7 @@ func TestChallengeExpires(t *testing.T) {
 		synctest.Wait()
 		sent := conn.Sent()
 		if len(sent) != 2 || sent[1].Type != wamp.Abort || sent[1].URI != wamp.ErrTimeout || !conn.Closed() {
-			t.Errorf("sent %v, closed %v", sent, conn.Closed())
+			t.Errorf("sent %v, closed %v, want CHALLENGE, ABORT with a timeout, and a closed connection", sent, conn.Closed())
 		}
 		conn.FeedMessage(&wamp.Message{Type: wamp.Authenticate, Text: "sesame"})
 		conn.Hangup()
@@ -190,11 +191,11 @@ func TestRouterSaysGoodbye(t *testing.T) {
 			s.Goodbye(wamp.CloseSystemShutdown)
 			s.Goodbye(wamp.CloseSystemShutdown)
 			if sent := conn.Sent(); len(sent) != 2 || sent[1].Type != wamp.Goodbye || s.Open() {
-				t.Errorf("sent %v", sent)
+				t.Errorf("sent %v, want WELCOME and one GOODBYE, and the session no longer open", sent)
 			}
 			synctest.Wait()
 			if l.left != 1 || conn.Closed() {
-				t.Errorf("left %d times before the client answered, closed %v", l.left, conn.Closed())
+				t.Errorf("left %d times before the client answered, closed %v, want once and false", l.left, conn.Closed())
 			}
 			if answers {
 				conn.FeedMessage(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseGoodbyeAndOut})
@@ -204,14 +205,14 @@ func TestRouterSaysGoodbye(t *testing.T) {
 				synctest.Wait()
 			}
 			if !conn.Closed() {
-				t.Errorf("the connection is open, answer %v", answers)
+				t.Errorf("the connection is still open after GOODBYE (client answered: %v)", answers)
 			}
 			if !answers {
 				conn.Hangup()
 				<-ended
 			}
 			if l.left != 1 || len(conn.Sent()) != 0 {
-				t.Errorf("left %d", l.left)
+				t.Errorf("Leave was called %d times, want once and no further messages", l.left)
 			}
 		}
 	})
@@ -227,10 +228,10 @@ func TestAnotherSessionAfterGoodbye(t *testing.T) {
 		last wamp.MessageType
 		left int
 	}{
-		"nothing":        {nil, wamp.Goodbye, 1},
-		"another":        {[]*wamp.Message{hello, call, goodbye}, wamp.Goodbye, 2},
-		"refused":        {[]*wamp.Message{wamptest.Hello("nowhere", wamp.JSON)}, wamp.Abort, 1},
-		"something else": {[]*wamp.Message{call}, wamp.Goodbye, 1},
+		"no further message":        {nil, wamp.Goodbye, 1},
+		"another":                   {[]*wamp.Message{hello, call, goodbye}, wamp.Goodbye, 2},
+		"second session is refused": {[]*wamp.Message{wamptest.Hello("nowhere", wamp.JSON)}, wamp.Abort, 1},
+		"CALL instead of HELLO":     {[]*wamp.Message{call}, wamp.Goodbye, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -246,13 +247,14 @@ func TestAnotherSessionAfterGoodbye(t *testing.T) {
 				}
 				synctest.Wait()
 				if open := len(c.then) == 0 || name == "another"; conn.Closed() == open {
-					t.Errorf("closed %v", conn.Closed())
+					t.Errorf("Closed() before the timeout = %v, want %v", conn.Closed(), !open)
 				}
 				time.Sleep(2 * time.Second)
 				synctest.Wait()
 				sent := conn.Sent()
 				if last := sent[len(sent)-1]; !conn.Closed() || last.Type != c.last || l.left != c.left || l.handled != c.left-1 {
-					t.Errorf("last %v, closed %v, left %d, handled %d", last.Type, conn.Closed(), l.left, l.handled)
+					t.Errorf("last %v, closed %v, left %d, handled %d, want %v, true, %d and %d",
+						last.Type, conn.Closed(), l.left, l.handled, c.last, c.left, c.left-1)
 				}
 				conn.Hangup()
 				<-ended
@@ -261,7 +263,7 @@ func TestAnotherSessionAfterGoodbye(t *testing.T) {
 	}
 }
 
-// falling is a connection that the transport ends as soon as its second session may begin.
+// endingConn is a connection that the transport ends as soon as its second session may begin.
 type falling struct {
 	*wamptest.Conn
 	sessions int
@@ -274,7 +276,7 @@ func (c *falling) OnEnd(last func(error) *wamp.Message) {
 	}
 }
 
-// A client that has said GOODBYE is told nothing more when its connection ends.
+// A client that has sent GOODBYE gets no further message when its connection ends.
 func TestConnectionEndsAfterGoodbye(t *testing.T) {
 	conn := &falling{Conn: wamptest.NewConn(wamp.JSON), said: make(chan *wamp.Message, 1)}
 	conn.FeedMessage(wamptest.Hello("realm1", wamp.JSON))
@@ -285,7 +287,7 @@ func TestConnectionEndsAfterGoodbye(t *testing.T) {
 		session.New(t.Context(), session.Config{}, conn).Run(newLobby())
 	}()
 	if m := <-conn.said; m != nil {
-		t.Errorf("it was told %v", m)
+		t.Errorf("the client was sent %v, want nothing", m)
 	}
 	conn.Hangup()
 	<-ended
@@ -333,10 +335,11 @@ func FuzzSession(f *testing.F) {
 			}
 		}
 		if asked > joined+1 || l.handled > 0 && joined == 0 {
-			t.Fatalf("asked %d times, handled %d outside of a session", asked, l.handled)
+			t.Fatalf("sent %d challenges and handled %d messages for %d sessions, want at most one extra challenge and no message outside a session",
+				asked, l.handled, joined)
 		}
 		if joined != l.left || !conn.Closed() {
-			t.Fatalf("joined %d times, left %d times, closed %v", joined, l.left, conn.Closed())
+			t.Fatalf("joined %d times, left %d times, closed %v, want equal counts and a closed connection", joined, l.left, conn.Closed())
 		}
 	})
 }
@@ -359,7 +362,7 @@ func TestGoAwayWithoutGoodbye(t *testing.T) {
 			conn.Hangup()
 			<-ended
 			if got := conn.Sent(); len(got) != 1 || got[0].Type != sent || conn.CloseCode() != transport.CloseGoingAway || l.handled != 0 {
-				t.Errorf("%s: sent %v, closed with %d, %d messages handled", realm, got, conn.CloseCode(), l.handled)
+				t.Errorf("%s: sent %v, closed with %d, %d messages handled, want only %v, CloseGoingAway and 0", realm, got, conn.CloseCode(), l.handled, sent)
 			}
 		})
 	}

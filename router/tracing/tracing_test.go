@@ -8,6 +8,6 @@ func TestEnvironmentHasPrecedence(t *testing.T) {
 	name, _ := about.Set().Value("service.name")
 	instance, _ := about.Set().Value("service.instance.id")
 	if err != nil || name.AsString() != "shop-router" || instance.AsString() != "demo-0" {
-		t.Errorf("%v, %v", about, err)
+		t.Errorf("newResource() = %v, %v, want service.name shop-router and service.instance.id demo-0", about, err)
 	}
 }

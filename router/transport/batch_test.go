@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// calls sends numbered calls and checks that their results come back in order.
+// checkEcho sends n numbered calls, and checks that their results come back in order.
 func calls(t *testing.T, c Conn, n int, text func(i int) string) {
 	t.Helper()
 	f := c.Format()
@@ -29,19 +29,19 @@ func calls(t *testing.T, c Conn, n int, text func(i int) string) {
 		}
 		args, _, err := m.Payload.Decode()
 		if err != nil || m.Request != wamp.ID(i+1) || args[0] != text(i) {
-			t.Fatalf("message %d: request %d, %v", i, m.Request, err)
+			t.Fatalf("message %d: request %d, %v, want request %d with its original text", i, m.Request, err, i+1)
 		}
 	}
 }
 
-// Batches of any size and of messages of any size keep every message, in order.
+// Batching delivers every message in order, whatever the sizes of the batches and the messages.
 func TestBatchedEcho(t *testing.T) {
 	for _, f := range wamp.Formats {
 		t.Run(f.String(), func(t *testing.T) {
 			address := startServer(t, &Server{Handler: echo})
 			c := dial(t, &Dialer{Batched: true}, "ws://"+address, f)
 			if got := c.Info().Subprotocol; got != "wamp.2."+f.String()+".batched" {
-				t.Error(got)
+				t.Errorf("Subprotocol = %q, want the batched form of %v", got, f)
 			}
 			calls(t, c, 500, func(i int) string { return strings.Repeat("x", i*i%3000) })
 			sizes := []int{0, 50, 60, 70, 120, 126, 127, 30_000, 33_000, 65_400, 65_536, 70_000, 1 << 20, 3}
@@ -55,7 +55,7 @@ func TestBatchesAreFilled(t *testing.T) {
 	address, conns := accepted(t, &Server{})
 	nc := upgraded(t, address, "wamp.2.json.batched")
 	p := within(t, conns).(*conn)
-	p.out.mu.Lock() // nothing is written until all messages are queued
+	p.out.mu.Lock() // hold the lock, so that nothing is written until all messages are queued
 	for i := range 3 {
 		start := p.addToBatch(10)
 		p.out.buf.Last = append(p.out.buf.Last, "[67,"+string(rune('1'+i))+"]"...)
@@ -75,15 +75,15 @@ func TestBatchRules(t *testing.T) {
 		want        []string
 		code        CloseCode
 	}{
-		"lines":             {"wamp.2.json.batched", "[1]\x1e[2]\x1e", []string{"[1]", "[2]"}, 0},
-		"lines of autobahn": {"wamp.2.json.batched", "[1]\x18[2]\x18", []string{"[1]", "[2]"}, 0},
-		"no end":            {"wamp.2.json.batched", "[1]\x1e[2]", []string{"[1]"}, CloseInvalidData},
-		"empty lines":       {"wamp.2.json.batched", "", nil, CloseInvalidData},
-		"lengths":           {"wamp.2.cbor.batched", length(1, "a") + length(0, "") + length(2, "bc"), []string{"a", "", "bc"}, 0},
-		"too long":          {"wamp.2.msgpack.batched", length(1, "a") + length(9, "b"), []string{"a"}, CloseInvalidData},
-		"half a length":     {"wamp.2.msgpack.batched", length(1, "a") + "\x00\x00", []string{"a"}, CloseInvalidData},
-		"absurd length":     {"wamp.2.msgpack.batched", length(1<<32-1, ""), nil, CloseInvalidData},
-		"empty lengths":     {"wamp.2.cbor.batched", "", nil, CloseInvalidData},
+		"JSON with the standard separator":   {"wamp.2.json.batched", "[1]\x1e[2]\x1e", []string{"[1]", "[2]"}, 0},
+		"JSON with Autobahn's separator":     {"wamp.2.json.batched", "[1]\x18[2]\x18", []string{"[1]", "[2]"}, 0},
+		"JSON without a final separator":     {"wamp.2.json.batched", "[1]\x1e[2]", []string{"[1]"}, CloseInvalidData},
+		"empty JSON batch":                   {"wamp.2.json.batched", "", nil, CloseInvalidData},
+		"length-prefixed messages":           {"wamp.2.cbor.batched", length(1, "a") + length(0, "") + length(2, "bc"), []string{"a", "", "bc"}, 0},
+		"length beyond the end of the batch": {"wamp.2.msgpack.batched", length(1, "a") + length(9, "b"), []string{"a"}, CloseInvalidData},
+		"truncated length prefix":            {"wamp.2.msgpack.batched", length(1, "a") + "\x00\x00", []string{"a"}, CloseInvalidData},
+		"maximum length prefix":              {"wamp.2.msgpack.batched", length(1<<32-1, ""), nil, CloseInvalidData},
+		"empty binary batch":                 {"wamp.2.cbor.batched", "", nil, CloseInvalidData},
 	} {
 		t.Run(what, func(t *testing.T) {
 			address, messages, failed := reads(t, &Server{})
@@ -102,7 +102,7 @@ func TestBatchRules(t *testing.T) {
 				return
 			}
 			if pe, ok := within(t, failed).(*ProtocolError); !ok || pe.Code != c.code {
-				t.Error(pe)
+				t.Errorf("protocol error = %v, want the close code %d", pe, c.code)
 			}
 		})
 	}

@@ -8,8 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// BenchmarkEcho is a round trip with so many messages in flight on one connection: client and
-// server together.
+// BenchmarkEcho measures a round trip, including both client and server, with 1, 16 or 64 messages in flight on one connection.
 func BenchmarkEcho(b *testing.B) {
 	for _, c := range []struct {
 		scheme string
@@ -41,7 +40,7 @@ func BenchmarkEcho(b *testing.B) {
 	}
 }
 
-// BenchmarkSend is encoding into the outbound buffer, without the network.
+// BenchmarkSend measures Send on a connection whose peer discards all messages.
 func BenchmarkSend(b *testing.B) {
 	for _, f := range wamp.Formats {
 		b.Run(f.String(), func(b *testing.B) {

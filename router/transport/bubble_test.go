@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// patience is the longest wait for an expected event. No outcome depends on it, so it is long enough for a busy machine.
+// waitTimeout is the longest wait for an expected event. No outcome depends on it, so it is long enough for a busy machine.
 const patience = time.Minute
 
 // pipes holds the in-memory listeners of synctest bubbles, by address.
@@ -29,7 +29,7 @@ func inBubble(t *testing.T, f func(t *testing.T)) {
 	synctest.Test(t, f)
 }
 
-// listen listens on loopback, or in a bubble in memory.
+// listen returns a loopback listener, or an in-memory listener inside a synctest bubble.
 func listen(t testing.TB) net.Listener {
 	t.Helper()
 	if bubbled.Load() {
@@ -44,7 +44,7 @@ func listen(t testing.TB) net.Listener {
 	return ln
 }
 
-// dialAny connects to an address of either kind.
+// dialAny connects to an in-memory listener if one has the address, and otherwise dials the network.
 func dialAny(ctx context.Context, network, address string) (net.Conn, error) {
 	if l, ok := pipes.Load(address); ok {
 		return l.(*pipeListener).dial(ctx)

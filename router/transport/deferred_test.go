@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// attentive returns both ends of a connection. The client has just read a message, so its reading goroutine counts as busy.
+// connectWithBusyReader returns both ends of a connection. The client has just read a message, so its reading goroutine counts as
+// busy.
 func attentive(t *testing.T) (client, server *conn) {
 	t.Helper()
 	address, conns := accepted(t, &Server{})
@@ -33,7 +34,7 @@ func attentive(t *testing.T) (client, server *conn) {
 	return client, server
 }
 
-// soon sends m as the client library does, allowing the write to be deferred to the reading goroutine.
+// sendSoon sends m as the client library does, allowing the write to be deferred to the reading goroutine.
 func soon(t *testing.T, p *conn, m *wamp.Message) {
 	t.Helper()
 	via := backlog.Via{Soon: true}
@@ -63,7 +64,7 @@ func TestReaderWritesWhatWasLeft(t *testing.T) {
 		soon(t, client, published(wamp.ID(i+1), 10))
 	}
 	if client.writing() || client.out.queued.Load() == 0 {
-		t.Error("what was sent is not left to the goroutine that reads")
+		t.Error("want the messages queued for the reading goroutine, without a writer goroutine")
 	}
 	var reading sync.WaitGroup
 	reading.Go(func() { _, _ = client.ReadMessage() })
@@ -80,7 +81,7 @@ func TestReaderWritesWhatWasLeft(t *testing.T) {
 func TestWhatWasLeftGoesWithoutTheReader(t *testing.T) {
 	for name, act := range map[string]func(p *conn){
 		"flush": func(p *conn) { p.Flush(false) },
-		"much": func(p *conn) {
+		"more than maxDeferred bytes": func(p *conn) {
 			soon(t, p, &wamp.Message{Type: wamp.Result, Request: 2, Payload: wamp.MustPayload(wamp.JSON, []any{strings.Repeat("x", maxDeferred)}, nil)})
 		},
 		"close": func(p *conn) { p.Close() },
@@ -104,7 +105,7 @@ func TestManyLeaveToTheReader(t *testing.T) {
 	client, server := c.(*conn), within(t, conns).(*conn)
 	const senders, each = 4, 3000
 	var all sync.WaitGroup
-	all.Go(func() { // the server answers everything
+	all.Go(func() { // the server echoes every message
 		var m wamp.Message
 		for {
 			frame, err := server.ReadMessage()
@@ -146,7 +147,7 @@ func TestManyLeaveToTheReader(t *testing.T) {
 			t.Fatal(err)
 		}
 		if m.ID != last[m.Request]+1 {
-			t.Fatalf("sender %d: message %d after %d", m.Request, m.ID, last[m.Request])
+			t.Fatalf("sender %d: message %d after %d, want consecutive numbers", m.Request, m.ID, last[m.Request])
 		}
 		last[m.Request] = m.ID
 		switch {

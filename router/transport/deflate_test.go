@@ -29,8 +29,7 @@ func deflated(t testing.TB, text string) string {
 	return strings.TrimSuffix(b.String(), deflateTail)
 }
 
-// Compressed messages arrive as they were, small ones and those that cannot be compressed too, with and
-// without batches and context takeover.
+// Messages survive compression unchanged, including small and incompressible ones, with and without batching and context takeover.
 func TestCompressedEcho(t *testing.T) {
 	for _, takeover := range []bool{false, true} {
 		for _, batched := range []bool{false, true} {
@@ -40,7 +39,7 @@ func TestCompressedEcho(t *testing.T) {
 				address := startServer(t, s)
 				c := dial(t, &Dialer{Config: Config{Compression: z}, Batched: batched}, "ws://"+address, f)
 				if d := c.(*conn).packing.deflate; d.inputTakeover != takeover || d.outputTakeover != takeover {
-					t.Errorf("takeover %v is negotiated as %v, %v", takeover, d.inputTakeover, d.outputTakeover)
+					t.Errorf("takeover %v is negotiated as %v, %v, want the same in both directions", takeover, d.inputTakeover, d.outputTakeover)
 				}
 				random := rand.New(rand.NewPCG(1, 2))
 				noise := make([]byte, 5000)
@@ -54,7 +53,7 @@ func TestCompressedEcho(t *testing.T) {
 					return strings.Repeat("the same again ", i*i)
 				})
 				if in, out := s.Stats.BytesIn.Load(), s.Stats.BytesOut.Load(); in > 150_000 || out > 150_000 {
-					t.Errorf("%d bytes in and %d out for about a megabyte each", in, out)
+					t.Errorf("%d bytes in and %d out for about a megabyte each, want at most 150000", in, out)
 				}
 			}
 		}
@@ -74,7 +73,7 @@ func TestContextTakeover(t *testing.T) {
 		sent[takeover] = d.Stats.BytesIn.Load()
 	}
 	if sent[true] > sent[false]/3 {
-		t.Errorf("%d bytes with context takeover, %d without", sent[true], sent[false])
+		t.Errorf("%d bytes with context takeover, %d without, want at most a third", sent[true], sent[false])
 	}
 }
 
@@ -118,15 +117,15 @@ func TestCompressionFaults(t *testing.T) {
 		frames string
 		code   CloseCode
 	}{
-		"bomb":                     {masked(0xc1, deflated(t, strings.Repeat("x", 50<<20))), CloseTooBig},
-		"one byte too many":        {masked(0xc1, deflated(t, strings.Repeat("x", limit+1))), CloseTooBig},
-		"bomb in fragments":        {masked(0x41, deflated(t, strings.Repeat("x", 50<<20))[:1000]) + masked(0x80, deflated(t, strings.Repeat("x", 50<<20))[1000:]), CloseTooBig},
-		"garbage":                  {masked(0xc1, "\xff\xff\xff\xff\xff"), CloseInvalidData},
-		"refers to what never was": {masked(0xc1, "\x02\x06\x00"), CloseInvalidData},
-		"bit on a continuation":    {masked(0x41, "a") + masked(0xc0, "b"), CloseProtocolError},
-		"bit on a ping":            {masked(0xc9, "a"), CloseProtocolError},
-		"bit of no extension":      {masked(0xa1, "a"), CloseProtocolError},
-		"both bits":                {masked(0xe1, "a"), CloseProtocolError},
+		"decompression bomb":              {masked(0xc1, deflated(t, strings.Repeat("x", 50<<20))), CloseTooBig},
+		"one byte too many":               {masked(0xc1, deflated(t, strings.Repeat("x", limit+1))), CloseTooBig},
+		"decompression bomb in fragments": {masked(0x41, deflated(t, strings.Repeat("x", 50<<20))[:1000]) + masked(0x80, deflated(t, strings.Repeat("x", 50<<20))[1000:]), CloseTooBig},
+		"garbage":                         {masked(0xc1, "\xff\xff\xff\xff\xff"), CloseInvalidData},
+		"back-reference before the start": {masked(0xc1, "\x02\x06\x00"), CloseInvalidData},
+		"RSV1 on a continuation":          {masked(0x41, "a") + masked(0xc0, "b"), CloseProtocolError},
+		"RSV1 on a ping":                  {masked(0xc9, "a"), CloseProtocolError},
+		"RSV2 without an extension":       {masked(0xa1, "a"), CloseProtocolError},
+		"RSV1 and RSV2":                   {masked(0xe1, "a"), CloseProtocolError},
 	} {
 		t.Run(what, func(t *testing.T) {
 			s := &Server{Config: Config{MaxMessage: limit, Compression: &Compression{}}}
@@ -143,10 +142,10 @@ func TestCompressionFaults(t *testing.T) {
 			}
 			write(t, nc, c.frames)
 			if pe, ok := within(t, failed).(*ProtocolError); !ok || pe.Code != c.code {
-				t.Errorf("%+v", pe)
+				t.Errorf("protocol error = %+v, want the close code %d", pe, c.code)
 			}
 			if c.code == CloseTooBig && s.Stats.Oversizes.Load() != 1 {
-				t.Error("not counted")
+				t.Errorf("Oversizes = %d, want 1", s.Stats.Oversizes.Load())
 			}
 		})
 	}
@@ -161,7 +160,7 @@ func TestCompressionHoldsNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	if d := c.(*conn).packing.deflate; d.ownCompressor != nil || d.window != nil {
-		t.Error("it does")
+		t.Error("the connection keeps a compressor or a window, want neither")
 	}
 }
 
@@ -184,14 +183,14 @@ func FuzzDecompress(f *testing.F) {
 				break
 			}
 			if len(out) > limit || len(d.window) > deflateWindow {
-				t.Fatalf("%d bytes, window %d", len(out), len(d.window))
+				t.Fatalf("decompressed %d bytes with a window of %d, want at most %d and %d", len(out), len(d.window), limit, deflateWindow)
 			}
 			again, err := (&deflater{cfg: d.cfg}).compress(nil, out)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if back, err := (&deflater{cfg: d.cfg}).decompress(again, &sizeLimit{bytes: limit}, unbounded); err != nil || !bytes.Equal(back, out) {
-				t.Fatalf("compressed and back: %v", err)
+				t.Fatalf("the message does not survive compression and decompression (error: %v)", err)
 			}
 		}
 	})

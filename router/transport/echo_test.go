@@ -13,7 +13,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(looptest.Main{M: m}) }
 
-// startServer serves h on loopback until the test ends.
+// startServer runs s until the test ends, and returns its address.
 func startServer(t testing.TB, s *Server) (address string) {
 	t.Helper()
 	ln := listen(t)
@@ -29,7 +29,7 @@ func startServer(t testing.TB, s *Server) (address string) {
 			t.Errorf("shutting down: %v", err)
 		}
 		if err := <-served; err != ErrServerClosed {
-			t.Errorf("Serve returned %v", err)
+			t.Errorf("Serve returned %v, want ErrServerClosed", err)
 		}
 	})
 	return ln.Addr().String()
@@ -115,7 +115,7 @@ func TestEcho(t *testing.T) {
 			}
 			args, _, err := m.Payload.Decode()
 			if err != nil || m.Type != wamp.Result || m.Request != wamp.ID(i+1) || len(args[0].(string)) != size {
-				t.Fatalf("message %d: %v %v, %d bytes, %v", i, m.Type, m.Request, len(args[0].(string)), err)
+				t.Fatalf("message %d: %v %v, %d bytes, %v, want RESULT %d with %d bytes", i, m.Type, m.Request, len(args[0].(string)), err, i+1, size)
 			}
 		}
 	})

@@ -23,8 +23,8 @@ func framed(m *wamp.Message) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(b))), b...)
 }
 
-// The reading goroutine itself writes the output caused by one received message. The writer goroutine writes the output of several.
-// Nothing is written before the flush.
+// At a flush, the reading goroutine writes the output itself if it has received only one message. After several messages, it starts
+// the writer goroutine instead. Nothing is written before the flush.
 func TestReaderWritesWhatOneMessageCaused(t *testing.T) {
 	address, conns := accepted(t, &Server{})
 	nc := rawPeer(t, address)
@@ -43,15 +43,15 @@ func TestReaderWritesWhatOneMessageCaused(t *testing.T) {
 			want = append(want, framed(m)...)
 		}
 		if p.writing() {
-			t.Error("a writer is there before the flush")
+			t.Error("a writer goroutine runs before the flush")
 		}
 		via.Flush()
 		if p.writing() != (received > 1) {
-			t.Errorf("%d messages: writer %v", received, p.writing())
+			t.Errorf("after %d received messages: writing() = %v, want %v", received, p.writing(), received > 1)
 		}
 		got := make([]byte, len(want))
 		if _, err := io.ReadFull(nc, got); err != nil || !bytes.Equal(got, want) {
-			t.Fatalf("got %q, %v", got, err)
+			t.Fatalf("read %q, %v, want %q", got, err, want)
 		}
 	}
 }
@@ -75,10 +75,10 @@ func TestFlushOfAPeerThatDoesNotRead(t *testing.T) {
 	}
 	got := make([]byte, len(want))
 	if _, err := io.ReadFull(nc, got); err != nil || !bytes.Equal(got, want) {
-		t.Fatalf("what arrived is not what was sent, %v", err)
+		t.Fatalf("the received bytes differ from the sent bytes (error: %v)", err)
 	}
 	if queued := p.out.queued.Load(); queued != 0 {
-		t.Errorf("%d bytes wait at the end", queued)
+		t.Errorf("%d bytes wait at the end, want 0", queued)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestCloseBeforeFlush(t *testing.T) {
 	via.Flush()
 	got := make([]byte, len(framed(m)))
 	if _, err := io.ReadFull(nc, got); err != nil || !bytes.Equal(got, framed(m)) {
-		t.Fatalf("got %q, %v", got, err)
+		t.Fatalf("read %q, %v, want the queued message", got, err)
 	}
 	expectEnd(t, nc)
 	within(t, p.Done())
@@ -146,7 +146,7 @@ func TestManySendersAndFlushes(t *testing.T) {
 			t.Fatal(err)
 		}
 		if m.ID != last[m.Request]+1 {
-			t.Fatalf("sender %d: message %d after %d", m.Request, m.ID, last[m.Request])
+			t.Fatalf("sender %d: message %d after %d, want consecutive numbers", m.Request, m.ID, last[m.Request])
 		}
 		last[m.Request] = m.ID
 	}

@@ -13,7 +13,8 @@ import (
 func TestForwardedClient(t *testing.T) {
 	cfg := Config{TrustedProxies: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/28"), netip.MustParsePrefix("2001:db8:f::/64")}}
 	const none = "<nil>"
-	// Each entry is tried behind all texts of a client, and before all chains of proxies. A line feed separates header lines.
+	// Each entry is tested with every prefix that a client could have forged (lefts) and every chain of trusted proxies (rights). A
+	// line feed separates header lines.
 	lefts := []string{"", "198.51.100.1,", "198.51.100.1\n", "192.0.2.1, ", "unknown,,\", ", strings.Repeat("198.51.100.1, ", 1000)}
 	rights := []string{"", ",192.0.2.1", "\n192.0.2.1:80 ,\t[2001:db8:f::1]:80\n::ffff:192.0.2.15", strings.Repeat(", 192.0.2.1", 1000)}
 	for entry, want := range map[string]string{
@@ -54,7 +55,7 @@ func TestForwardedClient(t *testing.T) {
 	}
 }
 
-// The requests that ask sends.
+// These are the raw HTTP requests that tests pass to the function ask.
 const (
 	askWebSocket = upgradeRequest + "Sec-WebSocket-Protocol: wamp.2.json\r\n\r\n"
 	askLongPoll  = "POST /longpoll/open HTTP/1.1\r\nHost: a\r\nContent-Length: 30\r\n\r\n{\"protocols\": [\"wamp.2.json\"]}"
@@ -97,11 +98,11 @@ func TestForwardedAddressIsDecidedForEachRequest(t *testing.T) {
 		cfg      Config
 		believed bool
 	}{
-		"listed":                          {Config{TrustedProxies: loopback}, true},
-		"unlisted":                        {Config{TrustedProxies: other}, false},
-		"no list":                         {Config{}, false},
-		"listed behind a load balancer":   {Config{Proxies: loopback, TrustedProxies: other}, true},
-		"unlisted behind a load balancer": {Config{Proxies: loopback, TrustedProxies: loopback}, false},
+		"trusted proxy":                          {Config{TrustedProxies: loopback}, true},
+		"untrusted proxy":                        {Config{TrustedProxies: other}, false},
+		"no trusted proxies":                     {Config{}, false},
+		"trusted proxy behind a load balancer":   {Config{Proxies: loopback, TrustedProxies: other}, true},
+		"untrusted proxy behind a load balancer": {Config{Proxies: loopback, TrustedProxies: loopback}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, infos := reportingServer(test.cfg)
@@ -147,7 +148,7 @@ func TestLimitPerForwardedAddress(t *testing.T) {
 		})
 	}
 	const client = "203.0.113.1"
-	for range 3 { // the proxy keeps these connections open
+	for range 3 { // idle connections that the proxy keeps open must not count for the client
 		ask(t, connect(t, address), askHTTP, client, http.StatusOK)
 	}
 	counted("map[]")

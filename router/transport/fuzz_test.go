@@ -12,9 +12,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// script is a connection from which prepared bytes are read, at most so many at a time.
+// scriptedConn is a connection that returns prepared input, at most chunk bytes per read.
 type script struct {
-	net.Conn // nil: nothing else is called
+	net.Conn // stays nil, because only the methods below are called
 	input    *bytes.Reader
 	chunk    int
 }
@@ -25,7 +25,7 @@ func (s *script) Close() error                     { return nil }
 func (s *script) SetReadDeadline(time.Time) error  { return nil }
 func (s *script) SetWriteDeadline(time.Time) error { return nil }
 
-// replay returns all messages that are read from input, and how reading ends.
+// replay returns all messages that are read from input, and the error that ends the reading.
 func replay(t testing.TB, l connParams, limit int, input []byte, chunk int) (messages []string, err error) {
 	cfg := Config{MaxMessage: limit}.withDefaults()
 	l.nc, l.format = &script{input: bytes.NewReader(input), chunk: chunk}, wamp.JSON
@@ -111,7 +111,7 @@ func FuzzSplit(f *testing.F) {
 			rest = left
 		}
 		if !bytes.Equal(again, batch) {
-			t.Fatalf("%q becomes %q", batch, again)
+			t.Fatalf("the batch %q becomes %q after splitting and joining", batch, again)
 		}
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Two hundred connections that send nonsense do not disturb one that behaves.
+// Two hundred connections that send malformed data do not disturb a well-behaved connection.
 func TestHostileNeighbours(t *testing.T) {
 	s := &Server{Handler: echo, Config: Config{MaxMessage: 64 << 10}}
 	address := startServer(t, s)
@@ -63,7 +63,7 @@ func TestHostileNeighbours(t *testing.T) {
 		var m wamp.Message
 		b, err := c.ReadMessage()
 		if err != nil || wamp.Decode(wamp.MessagePack, b, &m) != nil || m.Request != wamp.ID(calls+1) {
-			t.Fatalf("call %d: %v", calls, err)
+			t.Fatalf("call %d did not get its result (error: %v)", calls, err)
 		}
 	}
 }

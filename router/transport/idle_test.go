@@ -41,11 +41,11 @@ func TestIdleConnectionIsSmall(t *testing.T) {
 		}
 		for deadline := time.Now().Add(20 * time.Second); slices.ContainsFunc(idle, (*conn).writing); time.Sleep(10 * time.Millisecond) {
 			if time.Now().After(deadline) {
-				t.Fatal("writers that have nothing to do stay")
+				t.Fatal("idle writer goroutines still run after 20s")
 			}
 		}
 		each := (inUse() - before) / n
-		for range 20 { // goroutines of the handshakes may still be ending
+		for range 20 { // use the lowest of several measurements, because handshake goroutines may still be ending
 			each = min(each, (inUse()-before)/n)
 		}
 		t.Logf("%s: %d bytes", scheme, each)

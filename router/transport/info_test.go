@@ -29,16 +29,18 @@ func TestChannelBinding(t *testing.T) {
 			ours, err := server.TLSExporter()
 			theirs, theirErr := client.TLSExporter()
 			if err != nil || theirErr != nil || len(ours) != 32 || !bytes.Equal(ours, theirs) {
-				t.Errorf("%x: tls-exporter % x, %v and % x, %v", version, ours, err, theirs, theirErr)
+				t.Errorf("TLS version %x: tls-exporter = % x, %v at the server and % x, %v at the client, want the same 32 bytes",
+					version, ours, err, theirs, theirErr)
 			}
 			ours, err = server.TLSUnique()
 			theirs, theirErr = client.TLSUnique()
 			if version == tls.VersionTLS13 {
 				if !errors.Is(err, ErrNoBinding) || !errors.Is(theirErr, ErrNoBinding) {
-					t.Errorf("tls-unique in TLS 1.3: %v, %v", err, theirErr)
+					t.Errorf("tls-unique in TLS 1.3: %v, %v, want ErrNoBinding at both ends", err, theirErr)
 				}
 			} else if err != nil || len(ours) == 0 || !bytes.Equal(ours, theirs) {
-				t.Errorf("%x: tls-unique % x, %v and % x, %v", version, ours, err, theirs, theirErr)
+				t.Errorf("TLS version %x: tls-unique = % x, %v at the server and % x, %v at the client, want the same value",
+					version, ours, err, theirs, theirErr)
 			}
 		}
 	}
@@ -51,7 +53,7 @@ func TestChannelBinding(t *testing.T) {
 	}
 }
 
-// A session can see the certificate that its client showed.
+// Info exposes the certificate that the client presented.
 func TestClientCertificate(t *testing.T) {
 	cert, pool := certificate(t)
 	own := tlsOf(cert)
@@ -65,7 +67,8 @@ func TestClientCertificate(t *testing.T) {
 		}
 		dial(t, &Dialer{TLS: config}, "tcps://"+address, wamp.JSON)
 		if i := within(t, infos); (len(i.TLS.VerifiedChains) > 0) != shown || (len(i.TLS.PeerCertificates) > 0) != shown {
-			t.Errorf("shown %v: %d certificates, %d chains", shown, len(i.TLS.PeerCertificates), len(i.TLS.VerifiedChains))
+			t.Errorf("certificate presented: %v; got %d certificates and %d chains, want them only if it was presented",
+				shown, len(i.TLS.PeerCertificates), len(i.TLS.VerifiedChains))
 		}
 	}
 }
@@ -76,10 +79,10 @@ func TestRequestUntilJoined(t *testing.T) {
 	upgraded(t, address, "wamp.2.json")
 	conn := within(t, conns)
 	if got := conn.Info().Request; got.Get("Host") == "" || got.Get("Sec-WebSocket-Protocol") != "wamp.2.json" {
-		t.Errorf("before: %v", got)
+		t.Errorf("Info().Request before Joined = %v, want all headers", got)
 	}
 	conn.Joined()
 	if info := conn.Info(); info.Request != nil || info.Header == nil {
-		t.Errorf("after: %v, %v", info.Request, info.Header)
+		t.Errorf("after Joined: Request = %v, Header = %v, want only Header set", info.Request, info.Header)
 	}
 }

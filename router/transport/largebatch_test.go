@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The largest batch takes milliseconds. Searching its whole rest for each message would take many minutes.
+// Splitting the largest JSON batch takes milliseconds. Scanning the whole remainder for each message would take many minutes.
 func TestLargeJSONBatchIsSplitInLinearTime(t *testing.T) {
 	const message = `[16,1,{},"a.b"]`
 	for _, end := range []byte{separator, oldSeparator} {
@@ -15,10 +15,10 @@ func TestLargeJSONBatchIsSplitInLinearTime(t *testing.T) {
 		for len(batch) > 0 {
 			got, rest, sep, err := batchLines.split(batch)
 			if err != nil || string(got) != message || sep != end {
-				t.Fatalf("got %q with the separator %#x: %v", got, sep, err)
+				t.Fatalf("split() = %q, separator %#x, %v, want %q and %#x", got, sep, err, message, end)
 			}
 			if time.Since(began) > patience/2 {
-				t.Fatalf("%d bytes are left after %v", len(rest), time.Since(began))
+				t.Fatalf("%d bytes are left after %v, want the batch split in linear time", len(rest), time.Since(began))
 			}
 			batch = rest
 		}
@@ -31,7 +31,7 @@ func TestJSONBatchIsSplitAtItsFirstSeparator(t *testing.T) {
 			batch := append(bytes.Repeat([]byte("1"), size), ends...)
 			got, rest, sep, err := batchLines.split(batch)
 			if err != nil || len(got) != size || len(rest) != 1 || sep != ends[0] {
-				t.Fatalf("a message of %d bytes has %d, with the separator %#x: %v", size, len(got), sep, err)
+				t.Fatalf("want a message of %d bytes, got %d with the separator %#x and the error %v", size, len(got), sep, err)
 			}
 		}
 	}

@@ -38,7 +38,7 @@ func TestNonsenseIsRefusedAtOnce(t *testing.T) {
 		_ = what
 	}
 	if n := s.Stats.RefusedSlow.Load(); n != 0 {
-		t.Errorf("%d counted as slow", n)
+		t.Errorf("RefusedSlow = %d, want 0", n)
 	}
 }
 
@@ -48,7 +48,7 @@ func TestClearRequestToTLS(t *testing.T) {
 	address := startServer(t, &Server{Handler: echo, TLS: tlsOf(cert)})
 	nc := connect(t, address)
 	if r, body := request(t, nc, "GET /ws HTTP/1.1\r\nHost: x\r\n\r\n"); r.StatusCode != http.StatusBadRequest || !strings.Contains(body, "speaks TLS") || !strings.Contains(body, "proxy") {
-		t.Error(r.Status, body)
+		t.Errorf("response = %s %q, want 400 with advice about TLS and proxies", r.Status, body)
 	}
 	nc = connect(t, address)
 	write(t, nc, "\x7f\xf1\x00\x00\x00")
@@ -78,8 +78,8 @@ func eventually(t testing.TB, condition func() bool) {
 	}
 }
 
-// A flood of connections beyond MaxConnections is refused without delaying the open ones. The refusals carry an explanation while that
-// is cheap. Afterwards the server accepts connections again.
+// A flood of connections beyond MaxConnections is refused without delaying the open connections. Only maxConcurrentRefusals at a
+// time are kept open for an explanation. Afterwards the server accepts connections again.
 func TestConnectionFlood(t *testing.T) {
 	s := &Server{Handler: echo, Config: Config{MaxConnections: 2}}
 	address := startServer(t, s)
@@ -92,13 +92,13 @@ func TestConnectionFlood(t *testing.T) {
 	calls(t, c, 100, func(int) string { return "x" })
 	calls(t, other, 100, func(int) string { return "x" })
 	for _, nc := range flood {
-		expectEnd(t, nc) // most are closed at once, the others after a second of silence
+		expectEnd(t, nc) // most connections are closed at once, and the rest after a second of silence
 	}
 	if n := s.Stats.RefusedFull.Load(); n != 3*maxConcurrentRefusals {
-		t.Errorf("%d refused", n)
+		t.Errorf("RefusedFull = %d, want %d", n, 3*maxConcurrentRefusals)
 	}
 	if n := s.Stats.Open.Load(); n != 2 {
-		t.Errorf("%d open", n)
+		t.Errorf("Open = %d, want 2", n)
 	}
 	other.Close()
 	within(t, other.Done())
@@ -140,7 +140,7 @@ func TestMaxPerAddress(t *testing.T) {
 		})
 		dial(t, d, raw+"://"+address, wamp.JSON)
 		if s.Stats.RefusedAddress.Load() != 2 {
-			t.Error("not counted")
+			t.Errorf("RefusedAddress = %d, want 2", s.Stats.RefusedAddress.Load())
 		}
 	}
 }
@@ -157,14 +157,14 @@ func TestPace(t *testing.T) {
 			continue
 		}
 		if wait < minPause || wait > time.Second {
-			t.Fatalf("wait %v", wait)
+			t.Fatalf("take() = %v, want a wait between minPause and 1s", wait)
 		}
 		if now = now.Add(wait); now.After(time.Unix(10, 0)) {
 			break
 		}
 	}
 	if passed < 990 || passed > 1021 {
-		t.Errorf("%d messages in ten seconds, want 20 and 1000", passed)
+		t.Errorf("%d messages passed in ten seconds, want about 1000 plus a burst of 20", passed)
 	}
 	now = now.Add(1 << 40 * time.Millisecond)
 	for range 20 {
@@ -185,12 +185,12 @@ func TestMessageRate(t *testing.T) {
 	began := time.Now()
 	calls(t, c, 50, func(int) string { return "x" })
 	if took := time.Since(began); took < 150*time.Millisecond {
-		t.Errorf("50 messages at 200 a second took %v", took)
+		t.Errorf("50 messages at 200 a second took %v, want at least 150ms", took)
 	}
 	if s.Stats.Pauses.Load() == 0 {
-		t.Error("not counted")
+		t.Error("Pauses = 0, want at least 1")
 	}
-	// A throttled connection can still be ended at once.
+	// Leave a connection throttled, to check that the cleanup can still shut it down.
 	slow := &Server{Handler: echo, Config: Config{MessageRate: 1}}
 	address = startServer(t, slow)
 	c = dial(t, &Dialer{}, "tcp://"+address, wamp.JSON)
@@ -290,7 +290,7 @@ func TestSizesBeforeASession(t *testing.T) {
 				} else {
 					nc = connect(t, address)
 					if r, _ := request(t, nc, upgradeRequest+"Sec-WebSocket-Protocol: "+c.subprotocol+"\r\nSec-WebSocket-Extensions: permessage-deflate\r\n\r\n"); r.StatusCode != http.StatusSwitchingProtocols {
-						t.Fatal(r.Status)
+						t.Fatalf("upgrade status = %s, want 101", r.Status)
 					}
 				}
 				write(t, nc, c.message(size)+c.message(60_000))
@@ -302,7 +302,7 @@ func TestSizesBeforeASession(t *testing.T) {
 					continue
 				}
 				if a, b := within(t, got), within(t, got); a < early-1 || b < 60_000-1 {
-					t.Errorf("read %d and %d bytes", a, b)
+					t.Errorf("read %d and %d bytes, want about %d and 60000", a, b, early)
 				}
 			}
 		})

@@ -18,12 +18,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// polled is a long-poll session as a client sees it.
+// pollingClient is the client's side of a long-poll session.
 type polled struct {
 	t    testing.TB
 	http *http.Client
 	base string
-	url  string // of the session
+	url  string // the session's URL, to which /send, /receive or /close is appended
 }
 
 func pollClient(t testing.TB) *http.Client {
@@ -56,8 +56,8 @@ func (p *polled) want(status int, verb, body string) string {
 	return answer
 }
 
-// sendUnread sends a message that the server refuses before it has read all of it. A pipe has no buffer, so that write fails,
-// and an http.Client may return this failure in place of the answer.
+// sendUnread sends a message that the server refuses without reading all of it. It avoids http.Client, which may return the failed
+// write to the unbuffered pipe in place of the response.
 func (p *polled) sendUnread(address, body string) (status int, answer string) {
 	p.t.Helper()
 	request, err := http.NewRequest(http.MethodPost, p.url+"/send", strings.NewReader(body))
@@ -88,7 +88,7 @@ func openPolled(t testing.TB, address, protocol string) *polled {
 	status, body, _ := p.post(p.base+"/open", `{"protocols": ["wamp.9.x", "`+protocol+`"]}`)
 	var answer struct{ Protocol, Transport string }
 	if err := json.Unmarshal([]byte(body), &answer); err != nil || status != http.StatusOK || answer.Protocol != protocol || len(answer.Transport) < 20 {
-		t.Fatal(status, body, err)
+		t.Fatalf("open = %d %q, %v, want 200 with the protocol and a transport id", status, body, err)
 	}
 	p.url = p.base + "/" + answer.Transport
 	return p
@@ -122,7 +122,7 @@ func TestLongPollEcho(t *testing.T) {
 				if len(rest) == 0 {
 					status, body, header := p.post(p.url+"/receive", "")
 					if status != http.StatusOK || header.Get("Content-Type") != mimeTypes[f] {
-						t.Fatal(status, body, header)
+						t.Fatalf("receive = %d %q with the headers %v, want 200 and %s", status, body, header, mimeTypes[f])
 					}
 					message = []byte(body)
 				}
@@ -134,7 +134,7 @@ func TestLongPollEcho(t *testing.T) {
 				}
 				var m wamp.Message
 				if err := wamp.Decode(f, message, &m); err != nil || m.Request != wamp.ID(i+1) {
-					t.Fatalf("message %d: %v, %v", i, m.Request, err)
+					t.Fatalf("message %d has the request id %v and the error %v, want %d", i, m.Request, err, i+1)
 				}
 			}
 			p.want(http.StatusNoContent, "close", "")
@@ -142,7 +142,7 @@ func TestLongPollEcho(t *testing.T) {
 	}
 	eventually(t, func() bool { s.mu.Lock(); defer s.mu.Unlock(); return len(s.polls) == 0 })
 	if s.Stats.Refused.Load() != 0 || s.Stats.Accepted.Load() != 6 {
-		t.Errorf("%d refused, %d accepted", s.Stats.Refused.Load(), s.Stats.Accepted.Load())
+		t.Errorf("%d refused, %d accepted, want 0 and 6", s.Stats.Refused.Load(), s.Stats.Accepted.Load())
 	}
 }
 
@@ -152,7 +152,7 @@ func TestLongPollClose(t *testing.T) {
 	p := openPolled(t, address, "wamp.2.json")
 	c := within(t, conns)
 	if i := c.Info(); i.Protocol != LongPoll || i.Subprotocol != "wamp.2.json" || !strings.HasPrefix(i.Peer.String(), "127.0.0.1:") || i.Local.String() != address {
-		t.Errorf("%+v", i)
+		t.Errorf("Info() = %+v, want long-poll with wamp.2.json and both loopback addresses", i)
 	}
 	for _, m := range []string{"[1]", "[2]"} {
 		if err := c.SendEncoded([]byte(m)); err != nil {
@@ -161,7 +161,7 @@ func TestLongPollClose(t *testing.T) {
 	}
 	c.Close()
 	if a, b := p.want(http.StatusOK, "receive", ""), p.want(http.StatusOK, "receive", ""); a != "[1]" || b != "[2]" {
-		t.Error(a, b)
+		t.Errorf("received %q and %q, want [1] and [2]", a, b)
 	}
 	within(t, c.Done())
 	p.want(http.StatusNotFound, "receive", "")
@@ -176,7 +176,7 @@ func TestLongPollClose(t *testing.T) {
 		t.Error(err)
 	}
 	if status := within(t, waiting); status != http.StatusNotFound {
-		t.Error(status)
+		t.Errorf("status of the pending poll = %d, want 404", status)
 	}
 	c.Close()
 	within(t, c.Done())
@@ -189,21 +189,21 @@ func TestLongPollTimeouts(t *testing.T) {
 		address, conns := accepted(t, s)
 		p := openPolled(t, address, "wamp.2.json")
 		c := within(t, conns)
-		for range 8 { // longer in all than a session may be idle
+		for range 8 { // together, these polls last longer than IdleTimeout
 			p.want(http.StatusNoContent, "receive", "")
 		}
 		if err := c.SendEncoded([]byte("[]")); err != nil {
 			t.Fatal(err)
 		}
 		if got := p.want(http.StatusOK, "receive", ""); got != "[]" {
-			t.Error(got)
+			t.Errorf("received %q, want []", got)
 		}
 		within(t, c.Done())
 		if _, err := c.ReadMessage(); err != ErrSilent {
 			t.Error(err)
 		}
 		if s.Stats.Silences.Load() != 1 {
-			t.Error("not counted")
+			t.Errorf("Silences = %d, want 1", s.Stats.Silences.Load())
 		}
 		p.want(http.StatusNotFound, "receive", "")
 	})
@@ -267,21 +267,21 @@ func TestLongPollGivesUp(t *testing.T) {
 	eventually(t, waits)
 	cancel()
 	if within(t, ended) == nil {
-		t.Error("answered")
+		t.Error("the canceled poll got a response, want an error")
 	}
 	eventually(t, func() bool { return !waits() }) // otherwise the canceled poll could get the message
 	status := make(chan int, 2)
 	poll := func() { s, _, _ := p.post(p.url+"/receive", ""); status <- s }
 	go poll()
 	go poll()
-	if got := within(t, status); got != http.StatusNoContent { // the earlier of the two
-		t.Error(got)
+	if got := within(t, status); got != http.StatusNoContent { // the earlier poll ends when the later poll replaces it
+		t.Errorf("status of the replaced poll = %d, want 204", got)
 	}
 	if err := c.SendEncoded([]byte("[]")); err != nil {
 		t.Fatal(err)
 	}
 	if got := within(t, status); got != http.StatusOK {
-		t.Error(got)
+		t.Errorf("status of the newer poll = %d, want 200", got)
 	}
 }
 
@@ -310,7 +310,7 @@ func TestLongPollFaults(t *testing.T) {
 		{"http://" + address + "/elsewhere", "", 404, "/ws"},
 	} {
 		if status, body, _ := p.post(c.url, c.body); status != c.status || !strings.Contains(body, c.words) {
-			t.Errorf("%s %.10q: %d %s", c.url, c.body, status, body)
+			t.Errorf("%s %.10q: %d %s, want %d with %q", c.url, c.body, status, body, c.status, c.words)
 		}
 	}
 	r, err := p.http.Get(p.url + "/receive")
@@ -318,13 +318,13 @@ func TestLongPollFaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _ = r.Body.Close(); r.StatusCode != http.StatusMethodNotAllowed {
-		t.Error(r.Status)
+		t.Errorf("status of a GET = %s, want 405", r.Status)
 	}
 	for _, session := range []*polled{p, batched} {
 		session.want(http.StatusNoContent, "close", "")
 	}
 	if s.Stats.Oversizes.Load() != 2 {
-		t.Error("not counted")
+		t.Errorf("Oversizes = %d, want 2", s.Stats.Oversizes.Load())
 	}
 }
 
@@ -349,10 +349,10 @@ func TestLongPollOrigins(t *testing.T) {
 	}
 	for _, method := range []string{http.MethodOptions, http.MethodPost} {
 		if r := ask(method, "https://app.example.com"); r.StatusCode/100 != 2 || r.Header.Get("Access-Control-Allow-Origin") != "https://app.example.com" || r.Header.Get("Access-Control-Allow-Credentials") != "true" {
-			t.Error(method, r.Status, r.Header)
+			t.Errorf("%s from an allowed origin = %s %v, want success with CORS headers", method, r.Status, r.Header)
 		}
 		if r := ask(method, "https://evil.example"); r.StatusCode != http.StatusForbidden || r.Header.Get("Access-Control-Allow-Origin") != "" {
-			t.Error(method, r.Status, r.Header)
+			t.Errorf("%s from a foreign origin = %s %v, want 403 without CORS headers", method, r.Status, r.Header)
 		}
 	}
 }
@@ -366,12 +366,12 @@ func TestLongPollLimit(t *testing.T) {
 	for want, n := http.StatusOK, 0; n < 2; n++ {
 		status, body, _ := p.post(p.base+"/open", `{"protocols":["wamp.2.json"]}`)
 		if status != want {
-			t.Error(status, body)
+			t.Errorf("open = %d %q, want %d", status, body, want)
 		}
 		want = http.StatusServiceUnavailable
 	}
 	if s.Stats.RefusedAddress.Load() != 1 {
-		t.Error("not counted")
+		t.Errorf("RefusedAddress = %d, want 1", s.Stats.RefusedAddress.Load())
 	}
 }
 
@@ -396,7 +396,7 @@ func FuzzLongPoll(f *testing.F) {
 			defer answer.Body.Close()
 			b, _ := io.ReadAll(answer.Body)
 			if answer.StatusCode >= http.StatusInternalServerError {
-				t.Fatal(answer.Status, string(b))
+				t.Fatalf("response = %s %q, want no server error", answer.Status, string(b))
 			}
 			return string(b)
 		}
@@ -438,7 +438,7 @@ func TestLongPollSizes(t *testing.T) {
 		address := startServer(t, s)
 		p := openPolled(t, address, "wamp.2.json")
 		if answer := p.want(http.StatusRequestEntityTooLarge, "send", strings.Repeat("x", 1001)); !strings.Contains(answer, "limits.handshakeSize") {
-			t.Error(answer)
+			t.Errorf("refusal = %q, want it to name limits.handshakeSize", answer)
 		}
 		if err := within(t, failed); !strings.Contains(err.Error(), "a message of 1001 bytes is above the limit of 1000 (limits.handshakeSize") {
 			t.Error(err)
@@ -447,13 +447,13 @@ func TestLongPollSizes(t *testing.T) {
 		for _, size := range []int{1000, 700_000, 10, 700_000} {
 			p.want(http.StatusNoContent, "send", strings.Repeat("x", size))
 			if got := p.want(http.StatusOK, "receive", ""); got != strconv.Itoa(size) {
-				t.Errorf("a message of %d bytes arrives with %s", size, got)
+				t.Errorf("a message of %d bytes arrived with %s bytes", size, got)
 			}
 		}
 		memory.Force(6 << 20)
 		status, answer := p.sendUnread(address, strings.Repeat("x", 100_000))
 		if status != http.StatusServiceUnavailable || !strings.Contains(answer, "no memory left") {
-			t.Error(status, answer)
+			t.Errorf("response without memory = %d %q, want 503 with no memory left", status, answer)
 		}
 		p.want(http.StatusNoContent, "send", "small")
 		p.want(http.StatusOK, "receive", "")

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// joins sets a handler on s that opens each session at once, and answers each message with its length.
+// withLengthHandler sets a handler on s that opens each session at once, and answers each message with its length.
 func joins(s *Server) *Server {
 	s.Handler = func(c Conn) {
 		c.Joined()
@@ -45,8 +45,8 @@ func TestLargeMessagesTakeTurns(t *testing.T) {
 		config Config
 	}{
 		"RawSocket": {"tcp", Config{}}, "WebSocket": {"ws", Config{}},
-		"compressed": {"ws", Config{Compression: &Compression{}}},
-		"remembered": {"ws", Config{Compression: &Compression{ContextTakeover: true}}},
+		"compressed":                       {"ws", Config{Compression: &Compression{}}},
+		"compressed with context takeover": {"ws", Config{Compression: &Compression{ContextTakeover: true}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			memory := budget.New(2<<20, nil)
@@ -66,7 +66,7 @@ func TestLargeMessagesTakeTurns(t *testing.T) {
 						var m wamp.Message
 						b, err := conn.ReadMessage()
 						if err != nil || wamp.Decode(wamp.JSON, b, &m) != nil || m.Request != size {
-							t.Errorf("%q, %v", b, err)
+							t.Errorf("answer = %q, %v, want the length %d", b, err, size)
 							return
 						}
 					}
@@ -74,12 +74,12 @@ func TestLargeMessagesTakeTurns(t *testing.T) {
 			}
 			all.Wait()
 			if n := s.Stats.MemoryRefused.Load(); n != 0 {
-				t.Errorf("%d refused", n)
+				t.Errorf("MemoryRefused = %d, want 0", n)
 			}
 			if s.Stats.MemoryWaits.Load() == 0 {
 				t.Log("nobody had to wait")
 			}
-			allGiven(t, memory) // although the connections are still there
+			allGiven(t, memory) // the memory must be released while the connections are still open
 		})
 	}
 }
@@ -99,7 +99,7 @@ func TestSilentSendersAreEnded(t *testing.T) {
 		senders.Go(func() {
 			_, err := io.WriteString(slow, "\x00\xf0\x00\x00"+strings.Repeat("x", size))
 			for err == nil {
-				time.Sleep(10 * time.Millisecond) // the pace is what is tested
+				time.Sleep(10 * time.Millisecond) // trickle one byte every 10 ms
 				_, err = io.WriteString(slow, "x")
 			}
 		})
@@ -109,14 +109,15 @@ func TestSilentSendersAreEnded(t *testing.T) {
 				_, err = io.WriteString(parts, masked(0x00, strings.Repeat("x", 50_000)))
 			}
 		})
-		// One sender may be granted memory beyond the limit. Two senders then stay connected, because no other waits.
+		// Run until a sender was dropped and no sender has waited for memory for a second. Up to two senders may remain, because one
+		// can be granted memory beyond the limit.
 		for since := time.Now(); s.Stats.Starved.Load() == 0 || time.Since(since) < time.Second; time.Sleep(time.Millisecond) {
 			calls(t, good, 10, func(int) string { return "x" })
 			if s.Stats.Starved.Load() > 0 && memory.Waiting() {
 				since = time.Now()
 			}
 			if time.Since(since) > time.Minute {
-				t.Fatal("no sender was ended")
+				t.Fatal("no stalled sender was disconnected within a minute")
 			}
 		}
 		eventually(t, func() bool { return s.Stats.Open.Load() == 4-int64(s.Stats.Starved.Load()) })
@@ -153,20 +154,20 @@ func TestPeersThatReadNothingShareTheMemory(t *testing.T) {
 		// A peer that has read its backlog can get a large message as soon as the largest backlogs are dropped.
 		eventually(t, func() bool { return reads.(*conn).out.queued.Load() <= guaranteedBacklog && memory.Used() <= limit })
 		if err := reads.SendEncoded(message); err != nil {
-			t.Fatalf("the peer that reads: %v", err)
+			t.Fatalf("sending to the peer that reads: %v", err)
 		}
 		for _, c := range deaf {
-			_ = c.SendEncoded(message) // most are dropped at some time
+			_ = c.SendEncoded(message) // errors are expected, because most of these peers are eventually dropped
 			if used := memory.Used(); used > limit*5/4+2*size {
-				t.Fatalf("%d bytes are taken", used)
+				t.Fatalf("%d bytes are taken, want at most %d", used, limit*5/4+2*size)
 			}
 		}
 	}
 	if dropped, why := s.Stats.Overflows.Load(), s.Stats.MemoryRefused.Load(); dropped == 0 || dropped > uint64(len(deaf)) || why == 0 {
-		t.Errorf("%d of %d peers were dropped, %d because of the memory", dropped, len(deaf), why)
+		t.Errorf("%d of %d peers were dropped, %d because of the memory, want at least one because of the memory", dropped, len(deaf), why)
 	}
 	if n := within(t, received); n != rounds*(size+rawHeader) {
-		t.Errorf("the peer that reads got %d bytes", n)
+		t.Errorf("the peer that reads got %d bytes, want %d", n, rounds*(size+rawHeader))
 	}
 	for _, c := range deaf {
 		c.Abort()
@@ -184,11 +185,12 @@ func TestSmallMessagesNeedNoMemory(t *testing.T) {
 		calls(t, dial(t, &Dialer{}, scheme+"://"+address, wamp.JSON), 500, func(int) string { return strings.Repeat("x", 1000) })
 	}
 	if n := s.Stats.MemoryWaits.Load() + s.Stats.MemoryRefused.Load(); n != 0 {
-		t.Errorf("%d had to wait, or were refused", n)
+		t.Errorf("MemoryWaits + MemoryRefused = %d, want 0", n)
 	}
 }
 
-// A ping or pong that is read into the buffer of the last large message does not begin another one.
+// A peer that goes quiet after a large message is not dropped as a stalled sender, even if a later ping or pong was read into the
+// large buffer.
 func TestQuietPeerIsNoStalledSender(t *testing.T) {
 	const ping, pong = "\x01\x00\x00\x00", "\x02\x00\x00\x00"
 	for _, last := range []string{"", ping, pong} {

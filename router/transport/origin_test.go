@@ -80,7 +80,7 @@ func TestOrigins(t *testing.T) {
 			r.Header.Set("Origin", c.origin)
 		}
 		if got := (&Config{Origins: c.allowed}).originAllowed(r); got != c.want {
-			t.Errorf("%v at %s: %q is allowed: %v", c.allowed, c.host, c.origin, got)
+			t.Errorf("%v at %s: %q is allowed: %v, want %v", c.allowed, c.host, c.origin, got, c.want)
 		}
 	}
 }
@@ -94,7 +94,7 @@ func TestLocalPages(t *testing.T) {
 	} {
 		r := &http.Request{Host: "router:8080", Header: http.Header{"Origin": {origin}}}
 		if got := (&Config{LocalPages: true}).originAllowed(r); got != want {
-			t.Errorf("%s is allowed: %v", origin, got)
+			t.Errorf("%s is allowed: %v, want %v", origin, got, want)
 		}
 	}
 }
@@ -106,10 +106,10 @@ func TestOriginRefused(t *testing.T) {
 	nc := connect(t, address)
 	r, body := request(t, nc, upgradeRequest+"Origin: https://evil.example\r\nSec-WebSocket-Protocol: wamp.2.json\r\n\r\n")
 	if r.StatusCode != http.StatusForbidden || !strings.Contains(body, `"https://evil.example" may not connect here`) {
-		t.Error(r.Status, body)
+		t.Errorf("response = %s %q, want 403 that names the origin", r.Status, body)
 	}
 	if s.Stats.RefusedOrigin.Load() != 1 {
-		t.Error("not counted")
+		t.Errorf("RefusedOrigin = %d, want 1", s.Stats.RefusedOrigin.Load())
 	}
 }
 
@@ -121,7 +121,7 @@ func TestCheckOrigins(t *testing.T) {
 		"a.example": false, "https://a.example/": false, "https://a.example/path": false, "https://*": false, "https://a.*.example": false, "": false, "https://u@a": false,
 	} {
 		if err := CheckOrigins([]string{origin}); (err == nil) != good {
-			t.Errorf("%q: %v", origin, err)
+			t.Errorf("CheckOrigins(%q) = %v, want valid = %v", origin, err, good)
 		}
 	}
 }
@@ -132,7 +132,7 @@ func TestRefusalOfTheOwnAddressNamesTheRemedy(t *testing.T) {
 	for origin, own := range map[string]bool{"http://router.example:8080": true, "ws://router.example": true, "https://evil.example": false} {
 		r, body := request(t, connect(t, address), "GET /ws HTTP/1.1\r\nHost: router.example:8080\r\n"+upgradeHeaders(origin))
 		if r.StatusCode != http.StatusForbidden || strings.Contains(body, "add it to allowedOrigins, or make the program send no Origin") != own {
-			t.Error(origin, r.Status, body)
+			t.Errorf("origin %s: response = %s %q, want 403, with the remedy: %v", origin, r.Status, body, own)
 		}
 	}
 }

@@ -10,6 +10,6 @@ func TestLongPollPreflightAllowsAuthorization(t *testing.T) {
 	response, _ := request(t, connect(t, address), "OPTIONS /lp/open HTTP/1.1\r\nHost: router.example\r\n\r\n")
 	defer response.Body.Close()
 	if allowed := response.Header.Get("Access-Control-Allow-Headers"); !strings.Contains(allowed, "Authorization") {
-		t.Errorf("the allowed headers are %q", allowed)
+		t.Errorf("the allowed headers are %q, want Authorization among them", allowed)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// accepted runs a server whose connections are handed to the test, and held open until it ends.
+// startAcceptingServer runs a server that hands its connections to the test, and holds them open until the test ends.
 func accepted(t testing.TB, s *Server) (address string, conns chan Conn) {
 	conns = make(chan Conn, 100)
 	release := make(chan struct{})
@@ -28,7 +28,7 @@ func accepted(t testing.TB, s *Server) (address string, conns chan Conn) {
 	return address, conns
 }
 
-// rawPeer opens a RawSocket by hand.
+// rawPeer connects to address, performs the RawSocket handshake, and returns the bare connection.
 func rawPeer(t testing.TB, address string) net.Conn {
 	t.Helper()
 	nc := connect(t, address)
@@ -56,7 +56,7 @@ func TestBackPressure(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Millisecond)
 	defer cancel()
-	for c.WaitRoom(ctx) == nil { // the kernel's buffer makes room for a while
+	for c.WaitRoom(ctx) == nil { // keep sending until the kernel's buffer is full too
 		if err := c.Send(large(50_000)); err != nil {
 			t.Fatal(err)
 		}
@@ -85,7 +85,7 @@ func TestBackPressure(t *testing.T) {
 	}
 }
 
-// WaitRoom ends when the connection does.
+// WaitRoom returns ErrClosed when the connection ends.
 func TestWaitRoomEndsWithConnection(t *testing.T) {
 	address, conns := accepted(t, &Server{Config: Config{SoftLimit: 1000}})
 	rawPeer(t, address)
@@ -123,7 +123,7 @@ func TestOverflow(t *testing.T) {
 		t.Error(err)
 	}
 	if s.Stats.Overflows.Load() != 1 {
-		t.Error("not counted")
+		t.Errorf("Overflows = %d, want 1", s.Stats.Overflows.Load())
 	}
 }
 
@@ -141,7 +141,7 @@ func TestStalledPeer(t *testing.T) {
 		t.Error(err)
 	}
 	if s.Stats.Stalls.Load() != 1 {
-		t.Error("not counted")
+		t.Errorf("Stalls = %d, want 1", s.Stats.Stalls.Load())
 	}
 }
 
@@ -164,7 +164,7 @@ func TestCloseTimeout(t *testing.T) {
 func TestTooLargeForPeer(t *testing.T) {
 	address, conns := accepted(t, &Server{})
 	nc := connect(t, address)
-	write(t, nc, "\x7f\x11\x00\x00") // takes 1024 bytes
+	write(t, nc, "\x7f\x11\x00\x00") // announce a maximum message size of 1024 bytes
 	expect(t, nc, "\x7f\xf1\x00\x00")
 	c := within(t, conns)
 	if err := c.Send(large(1024)); err != ErrTooLarge {
@@ -179,8 +179,7 @@ func TestTooLargeForPeer(t *testing.T) {
 	expect(t, nc, "\x00\x00\x00\x06[67,1]")
 }
 
-// A message is transcoded into the peer's serialization; one that is not well-formed is an error of that
-// message alone.
+// Send converts a message into the peer's serialization. A malformed payload fails only that message, and the connection stays open.
 func TestSendTranscodes(t *testing.T) {
 	address, conns := accepted(t, &Server{})
 	nc := rawPeer(t, address)
@@ -198,7 +197,7 @@ func TestSendTranscodes(t *testing.T) {
 	expect(t, nc, "\x00\x00\x00"+string(rune(len(want)))+want)
 }
 
-// A silent peer is pinged and dropped; one that answers stays.
+// A silent peer is pinged and then dropped. A peer that answers the pings stays connected.
 func TestKeepAlive(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		s := &Server{Config: Config{KeepAlive: 40 * time.Millisecond}}
@@ -217,7 +216,7 @@ func TestKeepAlive(t *testing.T) {
 		write(t, answers, "\x00\x00\x00\x02[]")
 		within(t, messages)
 		if s.Stats.Silences.Load() != 1 {
-			t.Error("not counted")
+			t.Errorf("Silences = %d, want 1", s.Stats.Silences.Load())
 		}
 	})
 }
@@ -230,7 +229,7 @@ func TestKeepAliveWhileNotReading(t *testing.T) {
 		c := within(t, conns)
 		select {
 		case <-c.Done():
-			t.Error("dropped")
+			t.Error("the peer was dropped while the router was not reading")
 		case <-time.After(100 * time.Millisecond):
 		}
 		if err := c.Send(large(1)); err != nil {
@@ -240,7 +239,7 @@ func TestKeepAliveWhileNotReading(t *testing.T) {
 	})
 }
 
-// Pings flooding in do not fill memory with pongs.
+// A flood of pings from a peer that does not read cannot overflow the send buffer with pongs.
 func TestPingFlood(t *testing.T) {
 	s := &Server{Config: Config{SoftLimit: 10_000, HardLimit: 10 << 20}}
 	address, messages, _ := reads(t, s)
@@ -251,10 +250,10 @@ func TestPingFlood(t *testing.T) {
 	}
 	write(t, nc, "\x00\x00\x00\x02[]")
 	if got := within(t, messages); got != "[]" {
-		t.Errorf("read %q", got)
+		t.Errorf("read %q, want []", got)
 	}
 	if s.Stats.Overflows.Load() != 0 {
-		t.Error("overflow")
+		t.Errorf("Overflows = %d, want 0", s.Stats.Overflows.Load())
 	}
 }
 
@@ -264,7 +263,7 @@ func TestBurstOfPingsOnAFullConnection(t *testing.T) {
 	address, conns := accepted(t, &Server{Config: Config{SoftLimit: 10_000, HardLimit: 64 << 20}})
 	nc := rawPeer(t, address)
 	c := within(t, conns)
-	const size = 8 << 20 // more than the kernel takes
+	const size = 8 << 20 // more than the kernel's socket buffers can hold
 	if err := c.Send(large(size)); err != nil {
 		t.Fatal(err)
 	}

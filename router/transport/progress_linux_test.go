@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// A socket is writable again only when much of its buffer is free. For this reader that takes longer than
-// WriteTimeout, directly and behind a proxy.
+// A slow but steady reader is not dropped, directly or behind a proxy. Linux reports a socket as writable only when much of its
+// buffer is free, which takes this reader longer than WriteTimeout.
 func TestSlowReaderOfASocketStays(t *testing.T) {
-	const piece, pause = 20 << 10, 20 * time.Millisecond // 1 MB/s, five times the slowest rate
+	const piece, pause = 20 << 10, 20 * time.Millisecond // read 1 MB/s, five times the slowest rate that the server accepts
 	s := &Server{Config: Config{WriteTimeout: 400 * time.Millisecond}}
 	address, conns := accepted(t, s)
 	peers := []net.Conn{rawPeer(t, address), rawPeer(t, startProxy(t, address))}
@@ -39,11 +39,11 @@ func TestSlowReaderOfASocketStays(t *testing.T) {
 		time.Sleep(pause)
 	}
 	if n := s.Stats.Stalls.Load(); n != 0 {
-		t.Errorf("%d readers were dropped", n)
+		t.Errorf("%d readers were dropped, want 0", n)
 	}
 }
 
-// startProxy forwards one connection to an address, and returns its own.
+// startProxy starts a proxy that forwards one connection to address. It returns the proxy's address.
 func startProxy(t *testing.T, address string) string {
 	ln := listen(t)
 	server := connect(t, address)

@@ -29,7 +29,7 @@ func TestProxyHeader(t *testing.T) {
 		"PROXY UNKNOWN what ever is here\r\n": "none",
 		proxyV2Client4:                        "192.0.2.7:4660",
 		proxyV2Client6:                        "[2001:db8::7]:4660",
-		strings.Replace(proxyV2Client4, "\x00\x0c", "\x00\x10", 1) + "\x04\x00\x01x": "192.0.2.7:4660", // with an extension
+		strings.Replace(proxyV2Client4, "\x00\x0c", "\x00\x10", 1) + "\x04\x00\x01x": "192.0.2.7:4660", // a version 2 header with a TLV extension
 		proxySignature + "\x20\x00\x00\x00":                                          "none",
 		proxySignature + "\x21\x00\x00\x02ab":                                        "none",
 		"PROXY TCP4 192.0.2.7 10.0.0.1 4660 8080\n":                                  "broken",
@@ -64,12 +64,13 @@ func TestProxyHeader(t *testing.T) {
 			t.Errorf("%q gives %s, %v, want %s", header, got, err, want)
 		}
 		if rest, _ := io.ReadAll(r); want != "broken" && string(rest) != "rest" {
-			t.Errorf("%q leaves %q", header, rest)
+			t.Errorf("the input after the header %q is %q, want rest", header, rest)
 		}
 	}
 }
 
-// A header from a trusted proxy names the client, on both transports. A header from elsewhere is refused.
+// A PROXY header from a trusted source sets the client's address, on both transports. A PROXY header from any other source is
+// refused.
 func TestProxiedConnections(t *testing.T) {
 	peers := make(chan string, 1)
 	s := &Server{Handler: func(c Conn) { peers <- c.Info().Peer.String() }, Config: Config{Proxies: loopback}}
@@ -81,13 +82,13 @@ func TestProxiedConnections(t *testing.T) {
 		nc := connect(t, address)
 		write(t, nc, c.bytes)
 		if got := within(t, peers); got != c.want {
-			t.Errorf("%s, want %s", got, c.want)
+			t.Errorf("peer address = %s, want %s", got, c.want)
 		}
 	}
 	local := connect(t, address)
 	write(t, local, proxySignature+"\x20\x00\x00\x00\x7f\xf1\x00\x00")
 	if got := within(t, peers); got != local.LocalAddr().String() {
-		t.Errorf("%s, want %s", got, local.LocalAddr())
+		t.Errorf("peer address = %s, want %s", got, local.LocalAddr())
 	}
 	direct := startServer(t, &Server{Handler: echo, Config: Config{Proxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}}})
 	for _, header := range []string{proxyV2Client4, "PROXY TCP4 192.0.2.7 10.0.0.1 4660 8080\r\n"} {
@@ -116,13 +117,13 @@ func TestClientsWithoutProxyHeader(t *testing.T) {
 		write(t, nc, c.sent)
 		expect(t, nc, c.answer)
 		if got := within(t, peers); got != nc.LocalAddr().String() {
-			t.Errorf("%q: %s, want %s", c.sent, got, nc.LocalAddr())
+			t.Errorf("%q: peer address = %s, want %s", c.sent, got, nc.LocalAddr())
 		}
 	}
 	cert, pool := certificate(t)
 	secure := startServer(t, &Server{Handler: func(c Conn) {
-		if _, ok := rawConn(c.(*conn).nc).(*net.TCPConn); !ok && c.(*conn).loop == nil { // PeerClosed asks its socket
-			t.Errorf("%s: the network connection is hidden", c.Info().Protocol)
+		if _, ok := rawConn(c.(*conn).nc).(*net.TCPConn); !ok && c.(*conn).loop == nil { // PeerClosed needs access to the underlying socket
+			t.Errorf("%s: rawConn does not return the underlying TCP connection", c.Info().Protocol)
 		}
 		handler(c)
 	}, TLS: tlsOf(cert), Config: Config{Proxies: loopback}})
@@ -147,10 +148,10 @@ func TestLimitPerProxiedAddress(t *testing.T) {
 	open("TCP4 192.0.2.7 10.0.0.1", "\x7f\x40\x00\x00")
 	open("TCP4 192.0.2.8 10.0.0.1", "\x7f\xf1\x00\x00")
 	open("TCP6 2001:db8::7 2001:db8::1", "\x7f\xf1\x00\x00")
-	open("TCP6 2001:db8::8 2001:db8::1", "\x7f\x40\x00\x00") // the same network of 64 bits
+	open("TCP6 2001:db8::8 2001:db8::1", "\x7f\x40\x00\x00") // refused, because the previous client is in the same /64
 	open("TCP6 2001:db8:0:1::7 2001:db8::1", "\x7f\xf1\x00\x00")
 	if n := s.Stats.RefusedAddress.Load(); n != 2 {
-		t.Errorf("%d refused", n)
+		t.Errorf("RefusedAddress = %d, want 2", n)
 	}
 }
 
@@ -164,20 +165,20 @@ func FuzzProxyHeader(f *testing.F) {
 		r := bytes.NewReader(header)
 		addr, early, err := readProxyHeader(r)
 		if err != nil && addr != nil {
-			t.Fatal("both an address and an error")
+			t.Fatal("readProxyHeader returned both an address and an error")
 		}
 		used := len(header) - r.Len()
 		if len(early) > 0 {
 			if addr != nil || err != nil || !bytes.Equal(early, header[:used]) || bytes.HasPrefix(header, []byte(proxyV1)) || header[0] == '\r' {
-				t.Fatalf("%q, %v, %v of %q", early, addr, err, header)
+				t.Fatalf("readProxyHeader returned %q, %v, %v for %q, want early bytes only for input without a header", early, addr, err, header)
 			}
 			return
 		}
 		if err == nil && header[0] == 'P' && (used > proxyV1Max || header[used-1] != '\n') {
-			t.Fatalf("%d bytes read of %q", used, header)
+			t.Fatalf("%d bytes read of %q, want one line of at most proxyV1Max bytes", used, header)
 		}
 		if addr != nil && !addressOf(addr).IsValid() {
-			t.Fatalf("%v is no address", addr)
+			t.Fatalf("readProxyHeader returned the invalid address %v", addr)
 		}
 	})
 }

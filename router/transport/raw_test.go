@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// connect opens a plain TCP connection on which nothing waits longer than five seconds.
+// connect opens a bare connection whose deadline is waitTimeout from now.
 func connect(t testing.TB, address string) net.Conn {
 	t.Helper()
 	nc, err := dialAny(t.Context(), "tcp", address)
@@ -49,7 +49,7 @@ func expectEnd(t testing.TB, nc net.Conn) {
 	}
 }
 
-// reads runs a server that records what ReadMessage returns until it fails, and the error.
+// startRecordingServer runs a server that sends each message that it reads to messages, and the final read error to failed.
 func reads(t testing.TB, s *Server) (address string, messages chan string, failed chan error) {
 	messages, failed = make(chan string, 100), make(chan error, 1)
 	s.Handler = func(c Conn) {
@@ -86,10 +86,10 @@ func TestRawHandshake(t *testing.T) {
 	for _, c := range []struct{ what, hello, answer string }{
 		{"JSON", "\x7f\xf1\x00\x00", "\x7f\xf1\x00\x00"},
 		{"MessagePack", "\x7f\xf2\x00\x00", "\x7f\xf2\x00\x00"},
-		{"CBOR, small peer", "\x7f\x33\x00\x00", "\x7f\xf3\x00\x00"},
+		{"CBOR with a small size limit", "\x7f\x33\x00\x00", "\x7f\xf3\x00\x00"},
 		{"unknown serializer", "\x7f\xf7\x00\x00", "\x7f\x10\x00\x00"},
 		{"no serializer", "\x7f\xf0\x00\x00", "\x7f\x10\x00\x00"},
-		{"too small a peer", "\x7f\x02\x00\x00", "\x7f\x20\x00\x00"},
+		{"size limit too small", "\x7f\x02\x00\x00", "\x7f\x20\x00\x00"},
 		{"reserved octet", "\x7f\xf2\x00\x01", "\x7f\x30\x00\x00"},
 	} {
 		t.Run(c.what, func(t *testing.T) {
@@ -110,7 +110,7 @@ func TestRawLengthCodes(t *testing.T) {
 		}
 	}
 	if rawLength(0) != 512 || rawLength(15) != 1<<24 {
-		t.Error("lengths", rawLength(0), rawLength(15))
+		t.Errorf("rawLength(0), rawLength(15) = %d, %d, want 512 and 16 MiB", rawLength(0), rawLength(15))
 	}
 }
 
@@ -123,12 +123,11 @@ func TestRawPing(t *testing.T) {
 	write(t, nc, "\x00\x00\x00\x02[]\x01\x00\x00\x03abc\x00\x00\x00\x03[1]\x02\x00\x00\x00\x01\x00\x00\x00")
 	expect(t, nc, "\x02\x00\x00\x03abc\x02\x00\x00\x00")
 	if a, b := within(t, messages), within(t, messages); a != "[]" || b != "[1]" {
-		t.Errorf("messages %q, %q", a, b)
+		t.Errorf("messages %q, %q, want [] and [1]", a, b)
 	}
 }
 
-// Frames above the announced length, of unknown types, or cut off close the connection and
-// name the fault.
+// An oversized, unknown or truncated frame closes the connection with an error that identifies the fault.
 func TestRawFaults(t *testing.T) {
 	for what, c := range map[string]struct {
 		frame string
@@ -137,7 +136,7 @@ func TestRawFaults(t *testing.T) {
 		"oversize":     {"\x00\x00\x04\x01", CloseTooBig},
 		"large ping":   {"\x01\xff\xff\xff", CloseTooBig},
 		"unknown type": {"\x03\x00\x00\x00", CloseProtocolError},
-		"reserved":     {"\x80\x00\x00\x00", CloseProtocolError},
+		"reserved bit": {"\x80\x00\x00\x00", CloseProtocolError},
 		"cut off":      {"\x00\x00\x00\x09[1,", 0},
 	} {
 		t.Run(what, func(t *testing.T) {
@@ -150,7 +149,7 @@ func TestRawFaults(t *testing.T) {
 			err := within(t, failed)
 			var pe *ProtocolError
 			if c.code == 0 && !errors.Is(err, io.ErrUnexpectedEOF) || c.code != 0 && (!errors.As(err, &pe) || pe.Code != c.code) {
-				t.Errorf("the error is %v", err)
+				t.Errorf("the error is %v, want the close code %d (0 for an unexpected EOF)", err, c.code)
 			}
 			expectEnd(t, nc)
 		})
@@ -193,13 +192,13 @@ func TestRawLengths(t *testing.T) {
 		c := within(t, conns)
 		message := bytes.Repeat([]byte("x"), n+1)
 		if err := c.SendEncoded(message); err != ErrTooLarge {
-			t.Errorf("code %d: %d bytes: %v", code, n+1, err)
+			t.Errorf("code %d: SendEncoded() of %d bytes = %v, want ErrTooLarge", code, n+1, err)
 		}
 		if err := c.Send(large(n)); err != ErrTooLarge {
-			t.Errorf("code %d: %v", code, err)
+			t.Errorf("code %d: Send() = %v, want ErrTooLarge", code, err)
 		}
 		if err := c.SendEncoded(message[:n]); err != nil {
-			t.Errorf("code %d: %d bytes: %v", code, n, err)
+			t.Errorf("code %d: SendEncoded() of %d bytes = %v, want nil", code, n, err)
 		}
 		header := []byte{0, byte(n >> 16), byte(n >> 8), byte(n)}
 		if n == 1<<24 {
@@ -211,16 +210,16 @@ func TestRawLengths(t *testing.T) {
 		}
 		go func() { _, _ = io.WriteString(nc, string(header)+string(message[:n])) }()
 		if b, err := c.ReadMessage(); err != nil || len(b) != n {
-			t.Errorf("code %d: read %d bytes, %v", code, len(b), err)
+			t.Errorf("code %d: read %d bytes, %v, want %d", code, len(b), err, n)
 		}
 		if code == 15 {
-			continue // no frame can be longer
+			continue // a RawSocket header cannot express more than 16 MiB
 		}
 		above := n + 1
 		write(t, nc, string([]byte{0, byte(above >> 16), byte(above >> 8), byte(above)}))
 		var pe *ProtocolError
 		if _, err := c.ReadMessage(); !errors.As(err, &pe) || pe.Code != CloseTooBig {
-			t.Errorf("code %d: %v", code, err)
+			t.Errorf("code %d: reading an oversized frame = %v, want CloseTooBig", code, err)
 		}
 	}
 }
@@ -231,15 +230,15 @@ func TestRawExtraBit(t *testing.T) {
 	var h frame
 	most := &sizeLimit{bytes: 1 << 24}
 	if ok, err := f.parse([]byte{0x08, 0, 0, 0}, most, &h); !ok || err != nil || h.length != 1<<24 || h.kind != frameData {
-		t.Error(h, ok, err)
+		t.Errorf("parse() = %+v, %v, %v, want a data frame of 16 MiB", h, ok, err)
 	}
 	for _, b := range [][]byte{{0x08, 0, 0, 1}, {0x18, 0, 0, 0}, {0x0b, 0, 0, 0}} {
 		if _, err := f.parse(b, most, &h); err == nil {
-			t.Errorf("% x is taken", b)
+			t.Errorf("the invalid header % x is accepted", b)
 		}
 	}
 	if _, err := newRawFraming(14, 15).parse([]byte{0x08, 0, 0, 0}, most, &h); err == nil {
-		t.Error("16 MiB are taken where 8 were announced")
+		t.Error("a frame of 16 MiB is accepted although the announced limit is 8 MiB")
 	}
 }
 

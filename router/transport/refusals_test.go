@@ -37,7 +37,7 @@ func TestPreflightIsNoRefusal(t *testing.T) {
 		_ = nc.Close()
 		synctest.Wait()
 		if n := s.Stats.Refused.Load(); n != 0 {
-			t.Errorf("%d connections count as refused", n)
+			t.Errorf("%d connections count as refused, want 0", n)
 		}
 	})
 }

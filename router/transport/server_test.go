@@ -42,7 +42,7 @@ func certificate(t testing.TB) (tls.Certificate, *x509.CertPool) {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, pool
 }
 
-// Both transports work under TLS on the one port, and a certificate can change while serving.
+// WebSocket and RawSocket share one TLS port, whose certificate comes from GetCertificate.
 func TestTLS(t *testing.T) {
 	cert, pool := certificate(t)
 	address := startServer(t, &Server{Handler: echo, TLS: &tls.Config{
@@ -52,14 +52,14 @@ func TestTLS(t *testing.T) {
 		for _, f := range wamp.Formats {
 			c := dial(t, &Dialer{TLS: &tls.Config{RootCAs: pool}}, scheme+"://"+address, f)
 			if c.Info().TLS == nil {
-				t.Error("no TLS state")
+				t.Error("Info().TLS = nil, want the connection's TLS state")
 			}
 			for _, n := range []int{1, 100_000} {
 				if err := c.Send(&wamp.Message{Type: wamp.Call, Request: 1, URI: "a", Payload: wamp.MustPayload(f, []any{strings.Repeat("x", n)}, nil)}); err != nil {
 					t.Fatal(err)
 				}
 				if b, err := c.ReadMessage(); err != nil || len(b) < n {
-					t.Errorf("%s %s: %d bytes, %v", scheme, f, len(b), err)
+					t.Errorf("%s %s: read %d bytes, %v, want at least %d", scheme, f, len(b), err, n)
 				}
 			}
 		}
@@ -70,7 +70,7 @@ func TestTLS(t *testing.T) {
 		t.Error("a connection in the clear is accepted")
 	}
 	if _, err := Dial(context.Background(), "wss://"+address, wamp.JSON); err == nil {
-		t.Error("a certificate of nobody is accepted")
+		t.Error("the client accepted an untrusted certificate")
 	}
 }
 
@@ -96,7 +96,7 @@ func TestHalfHandshakes(t *testing.T) {
 			expectEnd(t, nc)
 		}
 		if s.Stats.Accepted.Load() != 1 {
-			t.Errorf("%d accepted", s.Stats.Accepted.Load())
+			t.Errorf("Accepted = %d, want 1", s.Stats.Accepted.Load())
 		}
 	})
 }
@@ -133,7 +133,7 @@ func TestBufferGrowsWithWhatArrives(t *testing.T) {
 			in.move(size)
 		}
 		if len(in.buf) > max(idleReadBufferSize, 2*in.w) || in.w == len(in.buf) {
-			t.Fatalf("a buffer of %d for %d bytes", len(in.buf), in.w)
+			t.Fatalf("the buffer has %d bytes for %d bytes of input, want spare room but at most twice the input", len(in.buf), in.w)
 		}
 		in.w += min(1000, len(in.buf)-in.w)
 		in.adaptBufferSize(0)
@@ -144,7 +144,7 @@ func TestBufferGrowsWithWhatArrives(t *testing.T) {
 	in.r = in.w
 	in.adaptBufferSize(quietPeriod)
 	if size := in.sizeFor(0); size != idleReadBufferSize {
-		t.Errorf("a quiet connection holds %d bytes", size)
+		t.Errorf("a quiet connection holds %d bytes, want %d", size, idleReadBufferSize)
 	}
 }
 
@@ -159,7 +159,7 @@ func TestMaxConnections(t *testing.T) {
 	expectEnd(t, nc)
 	nc = connect(t, address)
 	if r, body := request(t, nc, upgradeRequest+"Sec-WebSocket-Protocol: wamp.2.json\r\n\r\n"); r.StatusCode != http.StatusServiceUnavailable {
-		t.Error(r.Status, body)
+		t.Errorf("response beyond the limit = %s %q, want 503", r.Status, body)
 	}
 	expectEnd(t, nc)
 	first.Close()
@@ -171,7 +171,7 @@ func TestMaxConnections(t *testing.T) {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatal("no place becomes free")
+			t.Fatal("new connections are still refused after the first connection closed")
 		}
 	}
 }
@@ -193,12 +193,12 @@ func TestCloseFlushes(t *testing.T) {
 			var m wamp.Message
 			b, err := c.ReadMessage()
 			if err != nil || wamp.Decode(f, b, &m) != nil || m.Request != wamp.ID(i+1) {
-				t.Fatal(i, m.Request, err)
+				t.Fatalf("message %d has the request id %d and the error %v, want %d", i, m.Request, err, i+1)
 			}
 		}
 		_, err := c.ReadMessage()
 		if ce, ok := err.(*CloseError); scheme == "ws" && (!ok || ce.Code != CloseGoingAway || ce.Reason != "that was all") || scheme == "tcp" && err != io.EOF {
-			t.Errorf("ends with %v", err)
+			t.Errorf("reading ended with %v, want the close code and reason for WebSocket, or EOF for RawSocket", err)
 		}
 		c.Close()
 		within(t, server.Done())
@@ -265,15 +265,15 @@ func TestDialErrors(t *testing.T) {
 	address := startServer(t, &Server{Handler: echo})
 	for _, url := range []string{"ftp://" + address, "tcp://127.0.0.1:1", "://", "ws://127.0.0.1:1"} {
 		if _, err := Dial(context.Background(), url, wamp.JSON); err == nil {
-			t.Errorf("%s is dialed", url)
+			t.Errorf("Dial(%q) succeeded, want an error", url)
 		}
 	}
 	if _, err := Dial(context.Background(), "tcp://"+address, wamp.Format(9)); err == nil {
-		t.Error("format 9 is dialed")
+		t.Error("Dial with an unknown format succeeded, want an error")
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	if _, err := Dial(ctx, "tcp://"+address, wamp.JSON); err == nil {
-		t.Error("a canceled context dials")
+		t.Error("Dial with a canceled context succeeded, want an error")
 	}
 }

@@ -72,7 +72,7 @@ func TestStepIsBounded(t *testing.T) {
 		for read := 0; read < sent; {
 			n := within(t, steps)
 			if read += n; n > framesBeforeYield {
-				t.Fatalf("a step handled %d messages", n)
+				t.Fatalf("a step handled %d messages, want at most %d", n, framesBeforeYield)
 			}
 		}
 	}
@@ -107,7 +107,7 @@ func TestConnectionLeavesTheLoopAndReturns(t *testing.T) {
 	}
 }
 
-// trickle writes one byte at a time.
+// trickle is a connection that writes one byte at a time.
 type trickle struct{ net.Conn }
 
 func (c trickle) Write(b []byte) (int, error) {
@@ -122,7 +122,7 @@ func (c trickle) Write(b []byte) (int, error) {
 func TestTLSRecordsInPieces(t *testing.T) {
 	cert, pool := certificate(t)
 	nc := encryptedPeer(t, trickle{connect(t, startServer(t, &Server{Handler: echo, TLS: tlsOf(cert)}))}, tlsClient(pool))
-	for _, n := range []int{1, 1, 500} { // the last record is more than one read and one step
+	for _, n := range []int{1, 1, 500} { // 500 calls need several reads and several steps of the event loop
 		write(t, nc, strings.Repeat(rawCall, n))
 		expect(t, nc, strings.Repeat(rawResult, n))
 	}
@@ -149,7 +149,7 @@ func TestSuspendedPeerIsPingedAndDropped(t *testing.T) {
 	address, _, failed := reads(t, &Server{Config: Config{KeepAlive: 20 * time.Millisecond}})
 	expect(t, rawPeer(t, address), "\x01\x00\x00\x00")
 	if err := within(t, failed); !errors.Is(err, ErrSilent) {
-		t.Errorf("reading ended with %v", err)
+		t.Errorf("reading ended with %v, want ErrSilent", err)
 	}
 }
 
@@ -170,7 +170,7 @@ func TestInterruptedReadKeepsFragments(t *testing.T) {
 	within(t, read)
 	write(t, nc, masked(wsFin|wsContinuation, "x"))
 	if n := within(t, read); n != 50_001 {
-		t.Errorf("the message has %d bytes", n)
+		t.Errorf("the message has %d bytes, want 50001", n)
 	}
 }
 
@@ -192,7 +192,7 @@ func TestPingsCountAgainstTheRate(t *testing.T) {
 			}
 		}
 		if took := time.Since(began); took < 2*time.Second {
-			t.Errorf("21 pings at 10 a second took %v", took)
+			t.Errorf("21 pings at 10 a second took %v, want at least 2s", took)
 		}
 	})
 }

@@ -19,7 +19,7 @@ func TestUnixSocket(t *testing.T) {
 		t.Fatal(err)
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o620 {
-		t.Errorf("mode %v, %v", info.Mode(), err)
+		t.Errorf("mode %v, %v, want 0620", info.Mode(), err)
 	}
 	cert, _ := certificate(t)
 	infos := make(chan *Info, 10)
@@ -33,7 +33,7 @@ func TestUnixSocket(t *testing.T) {
 	for _, url := range []string{"unix://" + path, "ws+unix://" + path, "unix://" + path} {
 		calls(t, dial(t, &Dialer{}, url, wamp.CBOR), 3, func(int) string { return "x" })
 		if i := within(t, infos); i.Peer.Network() != "unix" || i.TLS != nil || i.Local.String() != path {
-			t.Errorf("%+v", i)
+			t.Errorf("Info() = %+v, want the Unix socket without TLS", i)
 		}
 	}
 	_ = ln.Close()
@@ -41,7 +41,7 @@ func TestUnixSocket(t *testing.T) {
 		t.Error("Serve ends without an error")
 	}
 	if _, err := os.Stat(path); !os.IsNotExist(err) {
-		t.Error("the file stays")
+		t.Error("the socket file still exists after Close")
 	}
 }
 
@@ -81,10 +81,10 @@ func TestUnixSocketFile(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := ListenUnix(filepath.Join(dir, "no", "folder"), 0o600); err == nil {
-		t.Error("listens in a folder that is not there")
+		t.Error("ListenUnix succeeded in a directory that does not exist")
 	}
 	_ = syscall.Unlink(path)
 	if entries, _ := os.ReadDir(dir); len(entries) != 0 {
-		t.Errorf("files left: %v", entries)
+		t.Errorf("files left: %v, want none", entries)
 	}
 }

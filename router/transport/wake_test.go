@@ -28,15 +28,15 @@ func TestWake(t *testing.T) {
 		write(t, nc, "\x00\x00\x00\x05he")
 		c.Wake()
 		if got := within(t, read); got != "woken" {
-			t.Fatalf("read %q", got)
+			t.Fatalf("read %q, want woken", got)
 		}
 		write(t, nc, "llo")
 		if got := within(t, read); got != "hello" {
-			t.Fatalf("read %q", got)
+			t.Fatalf("read %q, want hello", got)
 		}
 	}
 	c.Abort()
 	if got, more := <-read; more {
-		t.Errorf("read %q at the end", got)
+		t.Errorf("read %q after Abort, want nothing", got)
 	}
 }

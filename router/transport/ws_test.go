@@ -35,13 +35,13 @@ func request(t testing.TB, nc net.Conn, text string) (*http.Response, string) {
 	return r, string(body)
 }
 
-// upgraded opens a WebSocket by hand.
+// upgraded connects to address, performs the WebSocket upgrade, and returns the bare connection.
 func upgraded(t testing.TB, address, subprotocol string) net.Conn {
 	t.Helper()
 	nc := connect(t, address)
 	r, _ := request(t, nc, upgradeRequest+"Sec-WebSocket-Protocol: "+subprotocol+"\r\n\r\n")
 	if r.StatusCode != http.StatusSwitchingProtocols {
-		t.Fatalf("status %s", r.Status)
+		t.Fatalf("upgrade status = %s, want 101", r.Status)
 	}
 	return nc
 }
@@ -63,16 +63,16 @@ func TestHTTP(t *testing.T) {
 		status        int
 		words         string
 	}{
-		{"browser", "GET / HTTP/1.1\r\nHost: x\r\n\r\n", 426, "wamp.2.json"},
-		{"browser at ws", "GET /ws HTTP/1.1\r\nHost: x\r\n\r\n", 426, "RawSocket"},
-		{"elsewhere", "GET /favicon.ico HTTP/1.1\r\nHost: x\r\n\r\n", 404, "/ws"},
+		{"plain GET of the root", "GET / HTTP/1.1\r\nHost: x\r\n\r\n", 426, "wamp.2.json"},
+		{"plain GET of the WebSocket path", "GET /ws HTTP/1.1\r\nHost: x\r\n\r\n", 426, "RawSocket"},
+		{"GET of an unknown path", "GET /favicon.ico HTTP/1.1\r\nHost: x\r\n\r\n", 404, "/ws"},
 		{"post", "POST /ws HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n", 405, "WAMP"},
 		{"no subprotocol", upgradeRequest + "\r\n", 400, "names no subprotocol. Ask for one of wamp.2.json"},
 		{"unknown subprotocol", upgradeRequest + "Sec-WebSocket-Protocol: mqtt, wamp.2.ubjson\r\n\r\n", 400, `"mqtt, wamp.2.ubjson" are not supported`},
 		{"old version", strings.Replace(upgradeRequest, "13", "8", 1) + "Sec-WebSocket-Protocol: wamp.2.json\r\n\r\n", 426, ""},
 		{"no key", strings.Replace(upgradeRequest, "dGhlIHNhbXBsZSBub25jZQ==", "", 1) + "Sec-WebSocket-Protocol: wamp.2.json\r\n\r\n", 400, ""},
 		{"upgrade", upgradeRequest + "Sec-WebSocket-Protocol: wamp.2.cbor\r\n\r\n", 101, ""},
-		{"upgrade elsewhere", strings.Replace(upgradeRequest, "/ws", "/any/path?x=1", 1) + "Sec-WebSocket-Protocol: wamp.2.json\r\n\r\n", 101, ""},
+		{"upgrade on another path", strings.Replace(upgradeRequest, "/ws", "/any/path?x=1", 1) + "Sec-WebSocket-Protocol: wamp.2.json\r\n\r\n", 101, ""},
 		{"choice", upgradeRequest + "Sec-WebSocket-Protocol: x, wamp.2.msgpack,wamp.2.json\r\n\r\n", 101, ""},
 		{"no HTTP version", "GET /ws\r\n\r\n", 400, ""},
 	} {
@@ -80,10 +80,10 @@ func TestHTTP(t *testing.T) {
 			nc := connect(t, address)
 			r, body := request(t, nc, c.request)
 			if r.StatusCode != c.status || !strings.Contains(body, c.words) {
-				t.Errorf("%s: %s", r.Status, body)
+				t.Errorf("response = %s %q, want %d with %q", r.Status, body, c.status, c.words)
 			}
 			if c.what == "choice" && r.Header.Get("Sec-WebSocket-Protocol") != "wamp.2.msgpack" {
-				t.Errorf("chose %v", r.Header)
+				t.Errorf("response headers = %v, want the subprotocol wamp.2.msgpack", r.Header)
 			}
 			if c.status != 101 {
 				expectEnd(t, nc)
@@ -92,7 +92,7 @@ func TestHTTP(t *testing.T) {
 	}
 }
 
-// A session can see where its WebSocket came from.
+// Info keeps the Origin and Cookie headers of the upgrade request, and drops unknown headers.
 func TestRequestHeaders(t *testing.T) {
 	headers := make(chan http.Header, 1)
 	address := startServer(t, &Server{Handler: func(c Conn) { headers <- c.Info().Header }})
@@ -100,7 +100,7 @@ func TestRequestHeaders(t *testing.T) {
 	request(t, nc, upgradeRequest+"Sec-WebSocket-Protocol: wamp.2.json\r\nOrigin: https://router:8443\r\nCookie: a=b\r\nX-Large: unused\r\n\r\n")
 	h := within(t, headers)
 	if h.Get("Origin") != "https://router:8443" || h.Get("Cookie") != "a=b" || h.Get("X-Large") != "" {
-		t.Errorf("headers %v", h)
+		t.Errorf("headers %v, want Origin and Cookie but not X-Large", h)
 	}
 }
 
@@ -129,24 +129,24 @@ func TestWebSocketFaults(t *testing.T) {
 		frames string
 		code   CloseCode
 	}{
-		"unmasked":                 {"\x81\x02[]", CloseProtocolError},
-		"reserved bit":             {masked(0xc1, "[]"), CloseProtocolError},
-		"unknown opcode":           {masked(0x83, "[]"), CloseProtocolError},
-		"binary on JSON":           {masked(0x82, "[]"), CloseUnsupported},
-		"continuation of nothing":  {masked(0x80, "[]"), CloseProtocolError},
-		"message inside another":   {masked(0x01, "[") + masked(0x81, "[]"), CloseProtocolError},
-		"fragmented ping":          {masked(0x09, "x"), CloseProtocolError},
-		"long ping":                {masked(0x89, strings.Repeat("x", 126)), CloseProtocolError},
-		"oversize":                 {"\x81\xff\x00\x00\x00\x00\x00\x00\x04\x01", CloseTooBig},
-		"absurd length":            {"\x81\xff\xff\xff\xff\xff\xff\xff\xff\xff", CloseTooBig},
-		"oversize in fragments":    {masked(0x01, strings.Repeat("x", 1000)) + masked(0x80, strings.Repeat("x", 25)), CloseTooBig},
-		"half a close code":        {masked(0x88, "x"), CloseProtocolError},
-		"bad close code":           {masked(0x88, "\x03\xed"), CloseProtocolError},
-		"close reason not UTF-8":   {masked(0x88, "\x03\xe8\xff"), CloseInvalidData},
-		"close":                    {masked(0x88, "\x03\xe8bye"), CloseNormal},
-		"close with own code":      {masked(0x88, "\x0b\xb8"), 3000},
-		"close without code":       {masked(0x88, ""), CloseNormal},
-		"frame after an empty one": {unmasked + "\x81\x02[]", CloseProtocolError},
+		"unmasked":                              {"\x81\x02[]", CloseProtocolError},
+		"reserved bit":                          {masked(0xc1, "[]"), CloseProtocolError},
+		"unknown opcode":                        {masked(0x83, "[]"), CloseProtocolError},
+		"binary on JSON":                        {masked(0x82, "[]"), CloseUnsupported},
+		"continuation without a first frame":    {masked(0x80, "[]"), CloseProtocolError},
+		"message inside another":                {masked(0x01, "[") + masked(0x81, "[]"), CloseProtocolError},
+		"fragmented ping":                       {masked(0x09, "x"), CloseProtocolError},
+		"long ping":                             {masked(0x89, strings.Repeat("x", 126)), CloseProtocolError},
+		"oversize":                              {"\x81\xff\x00\x00\x00\x00\x00\x00\x04\x01", CloseTooBig},
+		"absurd length":                         {"\x81\xff\xff\xff\xff\xff\xff\xff\xff\xff", CloseTooBig},
+		"oversize in fragments":                 {masked(0x01, strings.Repeat("x", 1000)) + masked(0x80, strings.Repeat("x", 25)), CloseTooBig},
+		"half a close code":                     {masked(0x88, "x"), CloseProtocolError},
+		"bad close code":                        {masked(0x88, "\x03\xed"), CloseProtocolError},
+		"close reason not UTF-8":                {masked(0x88, "\x03\xe8\xff"), CloseInvalidData},
+		"close":                                 {masked(0x88, "\x03\xe8bye"), CloseNormal},
+		"close with own code":                   {masked(0x88, "\x0b\xb8"), 3000},
+		"close without code":                    {masked(0x88, ""), CloseNormal},
+		"unmasked frame after an empty message": {unmasked + "\x81\x02[]", CloseProtocolError},
 	} {
 		t.Run(what, func(t *testing.T) {
 			address, _, failed := reads(t, &Server{Config: Config{MaxMessage: 1024}})
@@ -156,7 +156,7 @@ func TestWebSocketFaults(t *testing.T) {
 			var pe *ProtocolError
 			var ce *CloseError
 			if !errors.As(err, &pe) && !errors.As(err, &ce) || err.Error() == "" {
-				t.Errorf("the error is %v", err)
+				t.Errorf("the error is %v, want a ProtocolError or CloseError", err)
 			}
 			b, _ := io.ReadAll(nc)
 			if len(b) < 4 || b[0] != 0x88 || CloseCode(binary.BigEndian.Uint16(b[2:])) != c.code || int(b[1]) != len(b)-2 {
@@ -170,7 +170,7 @@ func TestWebSocketFaults(t *testing.T) {
 func TestSendAfterReadError(t *testing.T) {
 	address := startServer(t, &Server{Handler: func(c Conn) {
 		if _, err := c.ReadMessage(); err == nil {
-			t.Error("no error")
+			t.Error("ReadMessage accepted an unmasked frame")
 		}
 		if err := c.Send(&wamp.Message{Type: wamp.Abort, URI: wamp.ErrProtocolViolation}); err != nil {
 			t.Error(err)
@@ -183,13 +183,13 @@ func TestSendAfterReadError(t *testing.T) {
 	expect(t, nc, "\x88")
 }
 
-// A close frame's reason is cut at a character, never longer than a control frame.
+// A long close reason is truncated at a character boundary, so that it fits into a control frame.
 func TestClosePayload(t *testing.T) {
 	if b := closePayload(CloseNormal, strings.Repeat("é", 200)); len(b) > 125 || len(b) < 120 || b[len(b)-1] != "é"[1] {
-		t.Errorf("%d bytes, %q", len(b), b)
+		t.Errorf("closePayload() has %d bytes, %q, want 120 to 125 that end with a whole character", len(b), b)
 	}
 	if b := closePayload(CloseNoStatus, "x"); b != nil {
-		t.Errorf("%q", b)
+		t.Errorf("closePayload(CloseNoStatus) = %q, want nil", b)
 	}
 }
 

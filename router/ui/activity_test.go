@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 )
 
-// A router of a version without GET /v1/activity is not asked for it at the pace of a rotation.
+// A router that answers GET /v1/activity with 404 is asked again only once per linksPollInterval.
 func TestActivityIsUnsupported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		requests := 0
@@ -23,7 +23,7 @@ func TestActivityIsUnsupported(t *testing.T) {
 		defer cancel()
 		p.poll(ctx)
 		if requests == 0 || requests > 6 {
-			t.Errorf("%d requests in %v", requests, 5*linksPollInterval)
+			t.Errorf("%d requests in %v, want 1 to 6", requests, 5*linksPollInterval)
 		}
 	})
 }

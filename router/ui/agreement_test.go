@@ -27,10 +27,10 @@ func TestPageAgreesWithTheView(t *testing.T) {
 			roles = append(roles, instance.Role)
 		}
 		if !slices.Equal(roles, c.Roles) || row.Holder != c.ActiveName() {
-			t.Errorf("the roles are %v, and %q is active", roles, row.Holder)
+			t.Errorf("the roles are %v, and %q is active, want %v and %q", roles, row.Holder, c.Roles, c.ActiveName())
 		}
 		if len(c.Problems) == 0 && row.Severity != "" || len(c.Problems) > 0 && row.State != c.Problems[0].Summary {
-			t.Errorf("the state is %q", row.State)
+			t.Errorf("the state is %q, want it to match the problems %v", row.State, c.Problems)
 		}
 	})
 }
@@ -64,7 +64,7 @@ func TestProcedureIsScaledToZero(t *testing.T) {
 			h.registered[d.Key] = v1alpha1.RouterProcedureState{Callees: make([]v1alpha1.RouterCalleeState, test.callees)}
 		}
 		if got := h.procedure(d.Key).ScaledToZero; got != test.want {
-			t.Errorf("%s: ScaledToZero is %t", test.uri, got)
+			t.Errorf("%s: ScaledToZero is %t, want %t", test.uri, got, test.want)
 		}
 	}
 }
@@ -76,7 +76,7 @@ func TestBacklogOfAJobIsANotice(t *testing.T) {
 	h.mergeProblems()
 	const want = "The job has yet to handle 30 events of com.placed."
 	if got := h.notices(); len(got) != 1 || got[0].Text != want || got[0].Severity != informational {
-		t.Errorf("the notices are %+v", got)
+		t.Errorf("the notices are %+v, want one informational notice with the text %q", got, want)
 	}
 }
 
@@ -87,6 +87,6 @@ func TestBreaksOfALinkAreANotice(t *testing.T) {
 	h.mergeProblems()
 	const want = "The link between a and b broke 6 times"
 	if got := h.notices(); len(got) != 1 || got[0].Title != want || got[0].Severity != informational {
-		t.Errorf("the notices are %+v", got)
+		t.Errorf("the notices are %+v, want one informational notice with the title %q", got, want)
 	}
 }

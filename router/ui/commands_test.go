@@ -12,10 +12,10 @@ import (
 func TestCommandsKeepNamesAsText(t *testing.T) {
 	h := newHub(withKubectl{})
 	if got := h.command("Drain", "drain", "$(id)"); len(got) != 1 || got[0].Line != "kubectl wamp drain '$(id)'" {
-		t.Errorf("got %q", got)
+		t.Errorf("command() = %q, want one line with the argument in single quotes", got)
 	}
 	if got := h.command("Drain", "drain", "a\x15id\n"); got != nil {
-		t.Errorf("a command with keystrokes is offered: %q", got)
+		t.Errorf("a command with control characters is offered: %q", got)
 	}
 }
 
@@ -40,7 +40,7 @@ func TestCommandsOfAService(t *testing.T) {
 		"events apps/orders --details",
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("commands = %q, want %q", got, want)
 	}
 }
 
@@ -64,6 +64,6 @@ func TestSumOfSeriesEndsWhereAllRoutersDo(t *testing.T) {
 		"starting": {},
 	}).Points
 	if want := []view.Point{{At: 100, Calls: 1}, {At: 105}, {At: 110, Calls: 12, P99: 3}}; !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
+		t.Errorf("sumSeries() = %v, want %v", got, want)
 	}
 }

@@ -11,17 +11,18 @@ import (
 )
 
 func TestJournalHasOnlyRealTakeOvers(t *testing.T) {
-	// Routers a, b and c have one callee each. The first one of a report is active.
+	// A report is one router's view of the members and callees, with one letter for each. Routers a, b and c have one callee each,
+	// and the first callee listed is active.
 	type report struct{ router, members, callees string }
 	for name, tc := range map[string]struct {
 		reports []report
 		want    []string
 	}{
-		"the speaker is cut off": {
+		"the reporting router is cut off": {
 			[]report{{"a", "abc", "bc"}, {"b", "bc", "bc"}, {"c", "bc", "bc"}, {"a", "ac", "c"}, {"a", "abc", "bc"}}, []string{"a to b"},
 		},
-		"the speaker is frozen": {[]report{{"b", "bc", "bc"}, {"c", "bc", "bc"}}, []string{"a to b"}},
-		"the next speaker is behind": {
+		"the reporting router is frozen": {[]report{{"b", "bc", "bc"}, {"c", "bc", "bc"}}, []string{"a to b"}},
+		"the next reporting router lags behind": {
 			[]report{{"a", "abc", "bc"}, {"a", "", "bc"}, {"b", "bc", "bc"}, {"b", "bc", "c"}}, []string{"a to b", "b to c"},
 		},
 	} {

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// lists is a cluster of three routers that report the same procedures.
+// staticCluster is a Source with three routers that report the same procedures.
 type lists struct{ line []byte }
 
 func (l lists) Look(context.Context) (*Cluster, error) {
@@ -58,7 +58,7 @@ func BenchmarkFirstList(b *testing.B) {
 	}
 }
 
-// firstMessage returns the message that has all procedures.
+// firstMessage opens a page, and returns the first message for it that lists all procedures.
 func firstMessage(b *testing.B, source Source, all int) []byte {
 	h, p := newHub(source), newPage("1")
 	defer h.close()
@@ -71,7 +71,7 @@ func firstMessage(b *testing.B, source Source, all int) []byte {
 		}
 		text, err := json.Marshal(m)
 		if err != nil || len(m.Procedures) != all {
-			b.Fatalf("%d procedures, %v", len(m.Procedures), err)
+			b.Fatalf("the message has %d procedures and the error %v, want %d", len(m.Procedures), err, all)
 		}
 		return text
 	}

@@ -22,7 +22,7 @@ import (
 type fiveRouters struct {
 	mu   sync.Mutex
 	down []string
-	// session is the callee of orders in the streams that are opened from now on.
+	// session is the session id that newly opened streams report for the callee of the procedure orders.
 	session uint64
 	streams map[string]*io.PipeWriter
 }
@@ -108,13 +108,13 @@ func TestUnreachableRoutersLeaveTheFullStreamsToOthers(t *testing.T) {
 			source.mu.Lock()
 			source.down = slices.Delete(source.down, healthy, healthy+1)
 			source.mu.Unlock()
-			time.Sleep(time.Minute + time.Millisecond) // between two attempts to connect
+			time.Sleep(time.Minute + time.Millisecond) // the extra millisecond puts the check between two connection attempts
 
 			h.mu.Lock()
 			defer h.mu.Unlock()
 			for name, p := range h.peers {
 				if want := name == fmt.Sprint("r", healthy); p.hasFullStream != want {
-					t.Errorf("only r%d answers, and hasFullStream is %v for %s", healthy, p.hasFullStream, name)
+					t.Errorf("only r%d answers, and hasFullStream is %v for %s, want %v", healthy, p.hasFullStream, name, want)
 				}
 			}
 		})

@@ -32,6 +32,6 @@ func TestLostRouterIsTheFirstProblem(t *testing.T) {
 	h := hubWithFailingCalls()
 	h.peers = map[string]*peer{"b": {Router: Router{Name: "b"}, hub: h, streamError: "connection refused"}}
 	if got := h.problems(); len(got) != 2 || got[0].Title != "b is out of reach" {
-		t.Errorf("the problems are %+v", got)
+		t.Errorf("the problems are %+v, want two, the first about router b", got)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// nowhere is a cluster that cannot be read.
+// unreachableCluster is a Source whose Look always fails.
 type nowhere struct{}
 
 func (nowhere) Look(context.Context) (*Cluster, error) { return nil, errors.New("no route to it") }
@@ -45,7 +45,7 @@ func get(t *testing.T, server *httptest.Server, method, path, body string, heade
 		t.Fatal(err)
 	}
 	if policy := response.Header.Get("Content-Security-Policy"); response.StatusCode == http.StatusOK && !strings.HasPrefix(policy, "default-src 'none'") {
-		t.Errorf("%s: Content-Security-Policy %q", path, policy)
+		t.Errorf("%s: Content-Security-Policy %q, want default-src 'none'", path, policy)
 	}
 	return response.StatusCode, string(text)
 }
@@ -58,7 +58,7 @@ func TestHostNamesAreRefused(t *testing.T) {
 		"page.example": 403, "page.example:8081": 403, "localhost.page.example": 403, "127.0.0.1.page.example:8081": 403, "[": 403,
 	} {
 		if code, text := get(t, server, "GET", "/", "", http.Header{"Host": {host}}); code != want {
-			t.Errorf("%s: %d %s", host, code, text)
+			t.Errorf("Host %s: response = %d %s, want %d", host, code, text, want)
 		}
 	}
 }
@@ -97,21 +97,21 @@ func TestPrivate(t *testing.T) {
 	})
 	for _, path := range []string{"/", "/app.js", "/events", "/" + strings.Repeat("A", len(private.secret)) + "/", "/open/", "/open/x", strings.TrimSuffix(private.Path(), "/")} {
 		if code, text := get(t, server, "GET", path, "", nil); code != http.StatusNotFound || strings.Contains(text, private.secret) {
-			t.Errorf("%s: %d %s", path, code, text)
+			t.Errorf("GET %s = %d %s, want 404 without the secret", path, code, text)
 		}
 	}
 	for _, path := range []string{private.Path(), private.Path() + "app.js"} {
 		if code, text := get(t, server, "GET", path, "", nil); code != http.StatusOK || text == "" {
-			t.Errorf("%s: %d %s", path, code, text)
+			t.Errorf("GET %s = %d %s, want 200 with content", path, code, text)
 		}
 	}
 	if code, _ := get(t, server, "GET", private.Once(), "", http.Header{"Host": {"page.example"}}); code != http.StatusForbidden {
-		t.Errorf("with the name of another page: %d", code)
+		t.Errorf("status with a foreign Host header = %d, want 403", code)
 	}
 	if code, text := get(t, server, "GET", private.Once(), "", nil); code != http.StatusOK || !strings.Contains(text, "<title>wamp") {
-		t.Errorf("the first time: %d %s", code, text)
+		t.Errorf("first use of the one-time URL = %d %s, want 200 with the page", code, text)
 	}
 	if code, _ := get(t, server, "GET", private.Once(), "", nil); code != http.StatusNotFound {
-		t.Errorf("the second time: %d", code)
+		t.Errorf("second use of the one-time URL = %d, want 404", code)
 	}
 }

@@ -18,7 +18,7 @@ func sampleCall(f Format) *Message {
 	}
 }
 
-// BenchmarkRoute is the serialization work of routing one call: CALL in, INVOCATION out.
+// BenchmarkRoute measures the serialization work of routing one call: decoding the CALL and encoding the INVOCATION.
 func BenchmarkRoute(b *testing.B) {
 	for _, f := range Formats {
 		b.Run(f.String(), func(b *testing.B) {
@@ -65,7 +65,7 @@ func BenchmarkTranscode(b *testing.B) {
 	}
 }
 
-// BenchmarkURI is the check that every CALL and PUBLISH pays.
+// BenchmarkURI measures the URI validation that runs for every CALL and PUBLISH.
 func BenchmarkURI(b *testing.B) {
 	limits := URILimits{Length: 4096, Components: 128}
 	for name, uri := range map[string]string{

@@ -25,7 +25,7 @@ func compareCompact(t *testing.T, frame []byte) bool {
 	ok := decodeCompactJSON(frame, &got) || decodeCompactMessagePack(frame, &got)
 	f := got.Dict.Format
 	if d := (decoder{syntax: f.syntax(), format: f, b: frame}); ok && !d.message(&want) {
-		t.Fatalf("%q is accepted: %s", frame, d.reason())
+		t.Fatalf("the compact decoder accepts %q, but the general decoder rejects it: %s", frame, d.reason())
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Fatalf("%q is read as %+v, want %+v", frame, got, want)

@@ -14,7 +14,7 @@ func TestIDsAreWrittenAsStrconvDoes(t *testing.T) {
 			t.Fatalf("wrote %q, want %q", got, want)
 		}
 	}
-	for group := range uint64(10_000) { // each value of each group of four digits
+	for group := range uint64(10_000) { // try every value in each four-digit group of the number
 		for power := uint64(1); power <= 1e12; power *= 10_000 {
 			check(group * power)
 			check(group*power + power - 1)

@@ -12,7 +12,7 @@ import (
 func TestDecodeRefuses(t *testing.T) {
 	for _, c := range []struct {
 		format Format
-		frame  string // hexadecimal after "x:"
+		frame  string // the prefix "x:" marks hexadecimal
 		want   string
 	}{
 		{JSON, ``, "ends in the middle"},
@@ -92,7 +92,7 @@ func TestDecodeRefuses(t *testing.T) {
 		if !errors.As(err, &de) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s %q: %v, want %q", c.format, c.frame, err, c.want)
 		} else if de.Offset > len(frame) || de.Format != c.format {
-			t.Errorf("%s %q: the error is at %+v", c.format, c.frame, de)
+			t.Errorf("%s %q: error = %+v, want that format and an offset within the frame", c.format, c.frame, de)
 		}
 	}
 }
@@ -105,7 +105,7 @@ func TestDecodeRefusesEveryPrefix(t *testing.T) {
 			for n := range frame {
 				var m Message
 				if err := Decode(f, bytes.Clone(frame[:n]), &m); err == nil {
-					t.Errorf("%s: %q is a message", f, frame[:n])
+					t.Errorf("%s: the truncated frame %q is accepted", f, frame[:n])
 				}
 			}
 		}
@@ -135,11 +135,11 @@ func TestDecodeDepth(t *testing.T) {
 			var m Message
 			err := Decode(c.format, []byte(frame), &m)
 			if (err == nil) != ok {
-				t.Errorf("%s %q nested %d deep: %v", c.format, c.open, n, err)
+				t.Errorf("%s %q nested %d deep: %v, want accepted = %v", c.format, c.open, n, err, ok)
 			}
 			if err == nil {
 				if _, _, err := m.Payload.Decode(); err != nil {
-					t.Errorf("%s nested %d deep decodes with %v", c.format, n, err)
+					t.Errorf("%s nested %d deep: decoding the payload failed: %v", c.format, n, err)
 				}
 			}
 		}
@@ -155,7 +155,7 @@ func TestDecodeAccepts(t *testing.T) {
 	for _, c := range []struct {
 		what   string
 		format Format
-		frame  string // hexadecimal after "x:"
+		frame  string // the prefix "x:" marks hexadecimal
 		want   Message
 	}{
 		{"white space", JSON, " [ 48 , 1 , { } , \"a\" , [ ] , { } ]\r\n", Message{Type: Call, Request: 1, URI: "a", Payload: Payload{JSON, []byte("[]"), []byte("{}")}}},
@@ -174,7 +174,7 @@ func TestDecodeAccepts(t *testing.T) {
 		{"id as signed", MessagePack, "x:94" + "d030" + "d30000000000000005" + "80a161", Message{Type: Call, Request: 5, URI: "a"}},
 		{"long headers", MessagePack, "x:dd00000004" + "cd0030" + "ce00000005" + "df00000000" + "db0000000161", Message{Type: Call, Request: 5, URI: "a"}},
 		{"id as double", CBOR, "x:84" + "1830" + "fb4014000000000000" + "a06161", Message{Type: Call, Request: 5, URI: "a"}},
-		{"id as half", CBOR, "x:84" + "1830" + "f94500" + "a06161", Message{Type: Call, Request: 5, URI: "a"}},
+		{"id as half-precision float", CBOR, "x:84" + "1830" + "f94500" + "a06161", Message{Type: Call, Request: 5, URI: "a"}},
 		{"indefinite lengths", CBOR, "x:9f" + "1830" + "05" + "bfff" + "7f6161" + "6162ff" + "9f01ff" + "ff", Message{Type: Call, Request: 5, URI: "ab", Payload: Payload{JSON, []byte(`[1]`), nil}}},
 		{"long headers", CBOR, "x:9b0000000000000004" + "190030" + "1b0000000000000005" + "b90000" + "7a0000000161", Message{Type: Call, Request: 5, URI: "a"}},
 	} {
@@ -184,7 +184,7 @@ func TestDecodeAccepts(t *testing.T) {
 		}
 		var m Message
 		if err := Decode(c.format, frame, &m); err != nil {
-			t.Errorf("%s in %s: %v", c.what, c.format, err)
+			t.Errorf("decoding %s in %s: %v", c.what, c.format, err)
 			continue
 		}
 		same(t, &m, &c.want)

@@ -38,7 +38,7 @@ func walk(v Value) {
 	}
 }
 
-// readers are all ways to read an encoded value. The error is nil when the value was good.
+// readers lists every way to read an encoded value. Each function returns nil if it accepts the value.
 var readers = map[string]func(v Value) error{
 	"Value.Any": func(v Value) error { _, err := v.Any(); return err },
 	"Payload.Decode": func(v Value) error {
@@ -79,7 +79,7 @@ func TestDeepValuesTakeNoStack(t *testing.T) {
 			for name, read := range readers {
 				err := read(Value{Format: c.format, Raw: raw})
 				if err == nil && name != "Dict.All" && name != "Value.Elements" {
-					t.Errorf("%s, %s: %s takes %d levels", c.name, inner, name, levels)
+					t.Errorf("%s, %s: %s accepts %d levels, want an error", c.name, inner, name, levels)
 				}
 			}
 		}
@@ -90,22 +90,22 @@ func TestDeepValuesTakeNoStack(t *testing.T) {
 	}
 	for _, f := range Formats {
 		if _, err := NewPayload(f, []any{deep}, nil); err == nil {
-			t.Errorf("%s: Go values of %d levels are encoded", f, levels)
+			t.Errorf("%s: Go values of %d levels are encoded, want an error", f, levels)
 		}
 	}
 }
 
-// A value of MaxDepth levels converts between all serializations. All of them refuse one more level.
+// A value nested MaxDepth levels deep converts between all serializations. One more level is always refused.
 func TestMaxDepthIsTheSameEverywhere(t *testing.T) {
 	for _, c := range containers {
 		if c.name == "CBOR tags" {
-			continue // the libraries drop tags
+			continue // tags do not survive a conversion
 		}
 		for _, levels := range []int{MaxDepth, MaxDepth + 1} {
 			v := Value{Format: c.format, Raw: nested(c.open, c.inner, c.end, levels)}
 			good := levels == MaxDepth
 			if _, err := v.Any(); (err == nil) != good {
-				t.Errorf("%s, %d levels: Any: %v", c.name, levels, err)
+				t.Errorf("%s, %d levels: Any: %v, want accepted = %v", c.name, levels, err, good)
 			}
 			for _, f := range Formats {
 				if f == v.Format {
@@ -113,11 +113,11 @@ func TestMaxDepthIsTheSameEverywhere(t *testing.T) {
 				}
 				raw, err := transcode(f, v.Format, v.Raw)
 				if (err == nil) != good {
-					t.Errorf("%s, %d levels, to %s: %v", c.name, levels, f, err)
+					t.Errorf("%s, %d levels, to %s: %v, want accepted = %v", c.name, levels, f, err, good)
 				}
 				if err == nil {
 					if _, err := (Value{Format: f, Raw: raw}).Any(); err != nil {
-						t.Errorf("%s, %d levels, from %s: %v", c.name, levels, f, err)
+						t.Errorf("%s, %d levels: decoding the value converted to %s: %v", c.name, levels, f, err)
 					}
 				}
 			}
@@ -136,10 +136,10 @@ func TestLongStringsAreNotCopied(t *testing.T) {
 				t.Error(err)
 			}
 		}); n != 0 {
-			t.Errorf("%s: Decode allocates %v times", f, n)
+			t.Errorf("%s: Decode allocates %v times, want 0", f, n)
 		}
 		if m.URI != long || !bytes.Contains(m.Payload.Args, []byte(long)) {
-			t.Errorf("%s: the string is not the same", f)
+			t.Errorf("%s: the decoded string differs from the original", f)
 		}
 	}
 }

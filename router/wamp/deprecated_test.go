@@ -13,16 +13,16 @@ func TestDeprecatedValidPattern(t *testing.T) {
 	} {
 		loose, strict := ValidPattern(c.uri, c.match, false), ValidPattern(c.uri, c.match, true)
 		if (loose == nil) != c.loose || (strict == nil) != c.strict {
-			t.Errorf("%s %q: loose %v, strict %v", c.match, c.uri, loose, strict)
+			t.Errorf("%s %q: loose %v, strict %v, want valid = %v and %v", c.match, c.uri, loose, strict, c.loose, c.strict)
 		}
 	}
 }
 
 func TestDeprecatedList(t *testing.T) {
 	if list, ok := (Value{Format: JSON, Raw: []byte(`[1,[2]]`)}).List(); !ok || len(list) != 2 || string(list[1].Raw) != "[2]" {
-		t.Errorf("got %v, %t", list, ok)
+		t.Errorf("List() = %v, %t, want the elements 1 and [2]", list, ok)
 	}
 	if _, ok := (Value{Format: JSON, Raw: []byte(`{}`)}).List(); ok {
-		t.Error("a dictionary is a list")
+		t.Error("List() accepts a dictionary")
 	}
 }

@@ -16,42 +16,42 @@ func TestDictGetters(t *testing.T) {
 			"sub": map[string]any{"a": []any{1}}, "list": []any{"x", 2, []any{}},
 		})
 		if v, ok := d.Bool("progress"); !v || !ok {
-			t.Errorf("%s: progress is %v, %v", f, v, ok)
+			t.Errorf("%s: progress is %v, %v, want true, true", f, v, ok)
 		}
 		if v, ok := d.Bool("off"); v || !ok {
-			t.Errorf("%s: off is %v, %v", f, v, ok)
+			t.Errorf("%s: off is %v, %v, want false, true", f, v, ok)
 		}
 		if v, ok := d.Uint("timeout"); v != 2500 || !ok {
-			t.Errorf("%s: timeout is %v, %v", f, v, ok)
+			t.Errorf("%s: timeout is %v, %v, want 2500, true", f, v, ok)
 		}
 		if v, ok := d.Uint("big"); v != 1<<63 || !ok {
-			t.Errorf("%s: big is %v, %v", f, v, ok)
+			t.Errorf("%s: big is %v, %v, want 1<<63, true", f, v, ok)
 		}
 		if v, ok := d.Str("match"); v != "prefix" || !ok {
-			t.Errorf("%s: match is %q, %v", f, v, ok)
+			t.Errorf("%s: match is %q, %v, want prefix, true", f, v, ok)
 		}
 		if v, ok := d.Str("quoted"); v != `a"b` || !ok {
-			t.Errorf("%s: quoted is %q, %v", f, v, ok)
+			t.Errorf("%s: quoted is %q, %v, want the unescaped string", f, v, ok)
 		}
 		if v, ok := d.Uint(`key "é"`); v != 1 || !ok {
-			t.Errorf("%s: the key with a quote is %v, %v", f, v, ok)
+			t.Errorf("%s: the key with a quote is %v, %v, want 1, true", f, v, ok)
 		}
 		v, _ := d.Get("negative")
 		if i, ok := v.Int(); i != -5 || !ok {
-			t.Errorf("%s: negative is %v, %v", f, i, ok)
+			t.Errorf("%s: negative is %v, %v, want -5, true", f, i, ok)
 		}
 		if v, ok := d.Get("none"); !ok || !v.IsNull() {
-			t.Errorf("%s: none is %v, %v", f, v, ok)
+			t.Errorf("%s: none is %v, %v, want null, true", f, v, ok)
 		}
 		v, _ = d.Get("sub")
 		if sub, ok := v.Dict(); !ok || sub.Empty() {
-			t.Errorf("%s: sub is %v, %v", f, sub, ok)
+			t.Errorf("%s: sub is %v, %v, want a dictionary with entries", f, sub, ok)
 		}
 		v, _ = d.Get("list")
 		if elements, ok := v.Elements(); !ok {
-			t.Error("no list")
+			t.Error("Elements() rejects a list")
 		} else if list := slices.Collect(elements); len(list) != 3 || list[0].Kind() != "a string" || list[1].Kind() != "a number" || list[2].Kind() != "a list" {
-			t.Errorf("%s: list is %v", f, list)
+			t.Errorf("%s: list is %v, want a string, a number and a list", f, list)
 		}
 	}
 }
@@ -62,20 +62,20 @@ func TestDictGettersRefuse(t *testing.T) {
 		d := MustDict(f, map[string]any{"a": "x", "n": -1, "h": 0.5, "l": []any{}, "m": map[string]any{}})
 		for _, key := range []string{"a", "n", "h", "l", "m", "missing"} {
 			if v, ok := d.Bool(key); v || ok {
-				t.Errorf("%s: %s is the boolean %v", f, key, v)
+				t.Errorf("%s: Bool(%q) accepted the value as %v, want it rejected", f, key, v)
 			}
 			if v, ok := d.Uint(key); v != 0 || ok {
-				t.Errorf("%s: %s is the integer %v", f, key, v)
+				t.Errorf("%s: Uint(%q) accepted the value as %v, want it rejected", f, key, v)
 			}
 			if v, ok := d.Str(key); key != "a" && (v != "" || ok) {
-				t.Errorf("%s: %s is the string %q", f, key, v)
+				t.Errorf("%s: Str(%q) accepted the value as %q, want it rejected", f, key, v)
 			}
 		}
 		for _, v := range []Value{{}, {Format: f}, {Raw: []byte("1")}} {
 			_, number := v.Int()
 			_, dict := v.Dict()
 			if _, list := v.Elements(); list || dict || number || v.IsNull() {
-				t.Errorf("%v is something", v)
+				t.Errorf("the invalid value %v is read as a list, dictionary, number or null", v)
 			}
 		}
 	}
@@ -93,12 +93,12 @@ func TestDictEmpty(t *testing.T) {
 			}
 		}
 		if MustDict(f, map[string]any{"a": nil}).Empty() {
-			t.Errorf("%s: {a: null} is empty", f)
+			t.Errorf("%s: Empty() = true for {a: null}", f)
 		}
 	}
 }
 
-// Looking at options is part of routing a call: it must not allocate.
+// Iterating over a dictionary must not allocate, because the router does so for the options of every call.
 func TestDictAllDoesNotAllocate(t *testing.T) {
 	for _, f := range Formats {
 		d := MustDict(f, map[string]any{"receive_progress": true, "timeout": 100, "disclose_me": true})
@@ -111,7 +111,7 @@ func TestDictAllDoesNotAllocate(t *testing.T) {
 			}
 		})
 		if n != 0 || timeout != 100 {
-			t.Errorf("%s: %v allocations, timeout %d", f, n, timeout)
+			t.Errorf("%s: %v allocations, timeout %d, want 0 and 100", f, n, timeout)
 		}
 	}
 }
@@ -122,7 +122,7 @@ func TestDictBroken(t *testing.T) {
 		for range d.All() {
 		}
 		if _, err := d.Decode(); err == nil {
-			t.Errorf("%v is decoded", d)
+			t.Errorf("the malformed dictionary %v is decoded without an error", d)
 		}
 	}
 }
@@ -153,7 +153,7 @@ func TestDictWriter(t *testing.T) {
 			w.Value("nothing", Value{})
 			got, err := w.Dict().Decode()
 			if err != nil || !reflect.DeepEqual(got, want) {
-				t.Errorf("%s: %d entries: %v, %v", f, n, got, err)
+				t.Errorf("%s: %d entries: %v, %v, want %v", f, n, got, err, want)
 			}
 		}
 		buf := make([]byte, 0, 256)
@@ -163,7 +163,7 @@ func TestDictWriter(t *testing.T) {
 			w.Uint("caller", 1<<52)
 			w.Dict()
 		}); allocs != 0 {
-			t.Errorf("%s: %v allocations", f, allocs)
+			t.Errorf("%s: writing a dictionary made %v allocations, want 0", f, allocs)
 		}
 	}
 }
@@ -181,12 +181,13 @@ func TestClones(t *testing.T) {
 			t.Errorf("%s: the clones changed: %v %v %q %v", f, args, kwargs, v, err)
 		}
 		if q := (Payload{Format: f, Args: []byte("x")}).Clone(); q.Kwargs != nil || q.Size() != 1 || q.Empty() {
-			t.Errorf("the clone of one part is %v", q)
+			t.Errorf("the clone of a payload with only Args is %v, want one byte and nil Kwargs", q)
 		}
 	}
 }
 
-// Routers copy the options of clients into frames, which have little more room than the largest message.
+// Copying a JSON key must not lengthen it. Routers copy client options into link frames, which have little more room than the
+// largest message.
 func TestCopiedKeysDoNotGrow(t *testing.T) {
 	for _, key := range []string{`\"`, `\\`, `\/`, `\b`, `\f`, `\n`, `\r`, `\t`, `\u0001`, `\ud800`, "\u2028", "<"} {
 		given := Dict{Format: JSON, Raw: []byte(`{"` + key + `":1}`)}
@@ -196,7 +197,7 @@ func TestCopiedKeysDoNotGrow(t *testing.T) {
 			copied := w.Dict()
 			_, found := copied.Get(name)
 			if !found || len(copied.Raw) > len(given.Raw) {
-				t.Errorf("%s was copied as %s", given.Raw, copied.Raw)
+				t.Errorf("%s was copied as %s, want the same key in no more bytes", given.Raw, copied.Raw)
 			}
 		}
 	}

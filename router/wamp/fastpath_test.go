@@ -16,7 +16,7 @@ import (
 // convertGenerally is transcodeWithin without its fast paths.
 func convertGenerally(to, from Format, raw []byte, limit int) ([]byte, error) {
 	c := newConverter(to, from, raw)
-	// For well-formed JSON only the size of the result counts, not the size before repeated keys are dropped.
+	// For well-formed JSON, the limit applies only to the final result, after repeated keys are dropped.
 	checked := from == JSON && len(raw) > 0 && (raw[0] == '[' || raw[0] == '{') && scan.JSON(raw, 0) == len(raw)
 	if !checked {
 		c.limit = limit
@@ -59,7 +59,8 @@ func TestFastPathsAgreeOnGeneratedValues(t *testing.T) {
 	}
 }
 
-// A malformed value is reported as too large if the output before it exceeds the limit, so each byte of output matters.
+// The fast paths report the same error as the general converter for every limit and truncation. Whether a malformed value counts as
+// too large depends on the exact size of the output before the fault.
 func TestFastPathsAgreeAtEachLimitAndCut(t *testing.T) {
 	t.Parallel()
 	const text = `[{"a":1,"bb":[true,-2,2.5],"a":{},"ü":"text"},[[]],"sixteen letters.",0]`
@@ -73,14 +74,15 @@ func TestFastPathsAgreeAtEachLimitAndCut(t *testing.T) {
 			for i := range raw {
 				compareWithGeneral(t, from, raw[:i], limit)
 				damaged := bytes.Clone(raw)
-				damaged[i] = map[Format]byte{JSON: '?', MessagePack: 0xc1, CBOR: 0xfc}[from] // begins no value
+				damaged[i] = map[Format]byte{JSON: '?', MessagePack: 0xc1, CBOR: 0xfc}[from] // no valid value begins with this byte
 				compareWithGeneral(t, from, damaged, limit)
 			}
 		}
 	}
 }
 
-// The bytes after the first one make lengths and counts that are small, or beyond an int of 32 or 64 bits.
+// The fast paths agree with the general converter for every type byte, followed by lengths that are small or that overflow 32 or 64
+// bits.
 func TestFastPathsAgreeOnEachFirstByte(t *testing.T) {
 	t.Parallel()
 	for _, from := range []Format{MessagePack, CBOR} {
@@ -115,7 +117,8 @@ func TestFastPathsAgreeAtTheDeepestNesting(t *testing.T) {
 	}
 }
 
-// A large map drops its repeated keys early, and so fits a limit that all of its entries would exceed.
+// The fast paths agree with the general converter on large values. That includes a map that fits its limit only because its repeated
+// keys are dropped early.
 func TestFastPathsAgreeOnLargeValues(t *testing.T) {
 	t.Parallel()
 	for _, from := range []Format{MessagePack, CBOR} {
@@ -128,7 +131,7 @@ func TestFastPathsAgreeOnLargeValues(t *testing.T) {
 			}
 		}
 	}
-	// These strings have the longest header, and the records pass several checkpoints.
+	// The strings are long enough for 32-bit length headers, and the records span several multiples of checkpointInterval.
 	text := fmt.Sprintf(`[%s,"%s","\u0000%s"]`, records(2000), strings.Repeat(`a line\n`, 10_000), strings.Repeat("AQID", 25_000))
 	for _, from := range Formats {
 		raw, err := transcode(from, JSON, []byte(text))
@@ -147,7 +150,7 @@ func TestFastPathsAgreeOnNumbers(t *testing.T) {
 	numbers := []string{
 		"0", "-0", "0.0", "-0.0", "0.000001", "0.0000001", "0.0000011", "99999999.9999999", "100000000.0", "99999999.99999999",
 		"4611686018427387903", "4611686018427387904", "-4611686018427387903", "461168601842738790.3", "18446744073709551616",
-		"9007199254740993.0", "9007199254740995.0", "9007199254740993.01", "4503599627370497.5", // at or near a tie of two doubles
+		"9007199254740993.0", "9007199254740995.0", "9007199254740993.01", "4503599627370497.5", // halfway, or nearly halfway, between two doubles
 		"0.000000000000000001", "0.0000000000000000001", "1e2", "1.5E-2",
 	}
 	for range testrun.ByLevel(20_000, 200_000, 5_000_000) {

@@ -24,12 +24,12 @@ func fuzzDecode(f *testing.F, format Format) {
 		if err := Decode(format, frame, &m); err != nil {
 			var de *DecodeError
 			if !errors.As(err, &de) || de.Offset < 0 || de.Offset > len(frame) || de.Error() == "" {
-				t.Fatalf("%#v", err)
+				t.Fatalf("Decode() = %#v, want a DecodeError with an offset within the frame", err)
 			}
 			return
 		}
 		if !bytes.Equal(frame, before) {
-			t.Fatal("the frame was changed")
+			t.Fatal("Decode modified its input")
 		}
 		again := Append(nil, format, &m)
 		if err := Decode(format, again, &n); err != nil {
@@ -37,7 +37,7 @@ func fuzzDecode(f *testing.F, format Format) {
 		}
 		if n.Type != m.Type || n.Request != m.Request || n.ID != m.ID || n.URI != m.URI || n.Text != m.Text ||
 			m.Payload.Format == format && (!bytes.Equal(n.Payload.Args, m.Payload.Args) && m.Payload.Args != nil || !bytes.Equal(n.Payload.Kwargs, m.Payload.Kwargs)) {
-			t.Fatalf("%+v became %+v", m, n)
+			t.Fatalf("the message %+v became %+v after encoding and decoding", m, n)
 		}
 		for _, v := range m.Dict.All() {
 			v.Kind()
@@ -47,8 +47,7 @@ func fuzzDecode(f *testing.F, format Format) {
 	})
 }
 
-// fuzzTranscode checks that what decodes can be written in every serialization, and is read there without
-// being mended.
+// fuzzTranscode checks that a decoded message can be encoded in every serialization, and that the result decodes without repairs.
 func fuzzTranscode(t *testing.T, m *Message) {
 	for _, to := range Formats {
 		payload, err := m.Payload.In(to)
@@ -63,10 +62,10 @@ func fuzzTranscode(t *testing.T, m *Message) {
 		q.Payload, q.Dict = payload, dict
 		frame := Append(nil, to, &q)
 		if err := Decode(to, frame, &n); err != nil {
-			t.Fatalf("in %s: %q: %v", to, frame, err)
+			t.Fatalf("decoding the %s frame %q: %v", to, frame, err)
 		}
 		if !n.Payload.Empty() && n.Payload.Format != to || n.Dict.Raw != nil && n.Dict.Format != to {
-			t.Fatalf("in %s: %q had to be mended", to, frame)
+			t.Fatalf("the %s frame %q needed a repair, want it well-formed", to, frame)
 		}
 	}
 }
@@ -75,7 +74,7 @@ func FuzzDecodeJSON(f *testing.F)        { fuzzDecode(f, JSON) }
 func FuzzDecodeMessagePack(f *testing.F) { fuzzDecode(f, MessagePack) }
 func FuzzDecodeCBOR(f *testing.F)        { fuzzDecode(f, CBOR) }
 
-// FuzzWellFormed looks for input on which our own checks and the libraries disagree.
+// FuzzWellFormed looks for input that this package and the JSON or CBOR library disagree about accepting.
 func FuzzWellFormed(f *testing.F) {
 	for i := range messages {
 		f.Add(Append(nil, JSON, &messages[i].want), false)

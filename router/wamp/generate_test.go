@@ -32,7 +32,7 @@ func (g valueGenerator) container(dst []byte, depth int) []byte {
 	isMap := g.IntN(2) == 0
 	n := g.IntN(6)
 	if g.IntN(12) == 0 {
-		n = 14 + g.IntN(12) // around the largest counts that fit into the first byte
+		n = 14 + g.IntN(12) // cover 15 and 23, the largest counts that MessagePack and CBOR fit into the first byte
 	}
 	dst, closing := g.containerHead(dst, isMap, n)
 	for i := range n {
@@ -63,7 +63,7 @@ func (g valueGenerator) containerHead(dst []byte, isMap bool, n int) (_ []byte, 
 	case rare && g.format == MessagePack:
 		return binary.BigEndian.AppendUint32(append(dst, "\xdd\xdf"[k]), uint32(n)), ""
 	case rare:
-		return append(dst, "\x9f\xbf"[k]), "\xff" // of indefinite length
+		return append(dst, "\x9f\xbf"[k]), "\xff" // a CBOR container of indefinite length
 	case isMap:
 		return g.format.syntax().appendMap(dst, n), ""
 	}
@@ -157,7 +157,7 @@ func (g valueGenerator) jsonText() string {
 	return g.mix(`\"`, `\\`, `\/`, `\n`, `\t`, `\b`, `\f`, `\r`, `\u0000`, `\u00e4`, `\u8A9E`, `\ufffd`, `\ud83d`, `\uDE00`, `\ud83d\ude00`, `\\u0041`, "ü", "Ü", "¢", "😀", "\x7f")
 }
 
-// mix returns up to five parts, each of which is a run of plain ASCII or one of the special ones.
+// mix concatenates up to five random parts. Each part is a run of plain ASCII or one of the strings in special.
 func (g valueGenerator) mix(special ...string) string {
 	const plain = " !#[]abcdefghijklmnop"
 	var b strings.Builder

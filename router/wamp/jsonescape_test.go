@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// compareEscaping checks that text is written as the simplest possible writer does it, rune by rune.
+// compareEscaping checks that appendString escapes text like a simple rune-by-rune reference implementation.
 func compareEscaping(t *testing.T, text string) {
 	t.Helper()
 	var want strings.Builder

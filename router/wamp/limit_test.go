@@ -17,7 +17,7 @@ func TestConversionTakesLittleMoreThanItsLimit(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		args []byte
-		want string // empty if it is too large
+		want string // the expected JSON; empty if the result exceeds the limit
 	}{
 		"booleans":           {args: large(0xdd, n, 0xc2)},
 		"control characters": {args: large(0xdb, n, 1)},
@@ -28,10 +28,10 @@ func TestConversionTakesLittleMoreThanItsLimit(t *testing.T) {
 		got, err := Payload{Format: MessagePack, Args: c.args}.InWithin(JSON, limit)
 		runtime.ReadMemStats(&after)
 		if string(got.Args) != c.want || errors.Is(err, ErrTooLarge) != (c.want == "") {
-			t.Errorf("%s: got %.40q, %v", name, got.Args, err)
+			t.Errorf("%s: got %.40q, %v, want %q (ErrTooLarge if empty)", name, got.Args, err, c.want)
 		}
 		if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 4*limit {
-			t.Errorf("%s: %d bytes were allocated", name, allocated)
+			t.Errorf("%s: %d bytes were allocated, want at most %d", name, allocated, 4*limit)
 		}
 	}
 }
@@ -43,10 +43,10 @@ func TestEncodedValuesStopAtTheLimitOfAPayload(t *testing.T) {
 	for _, f := range []Format{JSON, MessagePack} {
 		size := len(MustPayload(f, args, nil).Args)
 		if p, err := NewPayloadWithin(f, args, nil, size); err != nil || len(p.Args) != size {
-			t.Errorf("%v within its size of %d: %d bytes, %v", f, size, len(p.Args), err)
+			t.Errorf("%v within its size of %d: %d bytes, %v, want the whole payload", f, size, len(p.Args), err)
 		}
 		if _, err := NewPayloadWithin(f, args, nil, size*3/4); !errors.Is(err, ErrTooLarge) {
-			t.Errorf("%v beyond the limit: %v", f, err)
+			t.Errorf("%v beyond the limit: %v, want ErrTooLarge", f, err)
 		}
 	}
 }
@@ -71,7 +71,7 @@ func TestRepeatedKeysOfALargeMap(t *testing.T) {
 			}
 		}
 		if err != nil || entries != keys {
-			t.Errorf("%v: %d entries, %v", f, entries, err)
+			t.Errorf("%v: %d entries, %v, want %d entries", f, entries, err, keys)
 		}
 	}
 }
@@ -83,7 +83,7 @@ func TestJSONBeyondTheLimitIsRefused(t *testing.T) {
 		for _, f := range []Format{MessagePack, CBOR} {
 			got, err := Payload{Format: JSON, Args: []byte(args)}.InWithin(f, longText)
 			if !errors.Is(err, ErrTooLarge) {
-				t.Fatalf("%s in %v: got %.40q, %v", args[len(long):], f, got.Args, err)
+				t.Fatalf("%s in %v: got %.40q, %v, want ErrTooLarge", args[len(long):], f, got.Args, err)
 			}
 		}
 	}

@@ -43,7 +43,7 @@ var messages = []struct {
 	{`[70,6131533,{},[30],{}]`, Message{Type: Yield, Request: 6131533, Payload: Payload{JSON, []byte(`[30]`), []byte(`{}`)}}},
 }
 
-// same checks that two messages have the same content, regardless of their encoding.
+// checkSameMessage checks that two messages have the same content, regardless of their encoding.
 func same(t *testing.T, got, want *Message) {
 	t.Helper()
 	g, w := *got, *want
@@ -68,7 +68,7 @@ func TestMessagesInJSON(t *testing.T) {
 	for _, c := range messages {
 		var m Message
 		if err := Decode(JSON, []byte(c.json), &m); err != nil {
-			t.Errorf("%s: %v", c.json, err)
+			t.Errorf("decoding %s: %v", c.json, err)
 			continue
 		}
 		same(t, &m, &c.want)
@@ -76,24 +76,24 @@ func TestMessagesInJSON(t *testing.T) {
 			t.Errorf("written as %s, want %s", got, c.json)
 		}
 		if n := len(c.json); n > SizeHint(&m) {
-			t.Errorf("SizeHint of %s is %d", c.json, SizeHint(&m))
+			t.Errorf("SizeHint of %s is %d, want at least %d", c.json, SizeHint(&m), n)
 		}
 	}
 }
 
-// Every message means the same in every serialization, from every serialization.
+// Every message keeps its content when it is converted from any serialization to any other.
 func TestMessagesAcrossFormats(t *testing.T) {
 	for _, c := range messages {
 		for _, from := range Formats {
 			first := Append(nil, from, &c.want)
 			var m Message
 			if err := Decode(from, first, &m); err != nil {
-				t.Fatalf("%s in %s: %v", c.json, from, err)
+				t.Fatalf("decoding %s in %s: %v", c.json, from, err)
 			}
 			for _, to := range Formats {
 				var n Message
 				if err := Decode(to, Append([]byte("before"), to, &m)[len("before"):], &n); err != nil {
-					t.Fatalf("%s from %s to %s: %v", c.json, from, to, err)
+					t.Fatalf("decoding %s after conversion from %s to %s: %v", c.json, from, to, err)
 				}
 				same(t, &n, &c.want)
 			}
@@ -101,7 +101,7 @@ func TestMessagesAcrossFormats(t *testing.T) {
 	}
 }
 
-// Every defined type is in the table above: a new one cannot be forgotten.
+// The table named messages covers every defined message type, so that a new type cannot go untested.
 func TestMessagesAreComplete(t *testing.T) {
 	seen := map[MessageType]bool{}
 	for _, c := range messages {
@@ -129,7 +129,7 @@ func TestDecodeDoesNotAllocate(t *testing.T) {
 			out = Append(out[:0], f, &m)
 		})
 		if n != 0 {
-			t.Errorf("%s: %v allocations", f, n)
+			t.Errorf("%s: decoding and encoding made %v allocations, want 0", f, n)
 		}
 		if string(out) != string(frame) {
 			t.Errorf("%s: spliced to %q, want %q", f, out, frame)
@@ -140,13 +140,13 @@ func TestDecodeDoesNotAllocate(t *testing.T) {
 func TestNames(t *testing.T) {
 	for _, f := range Formats {
 		if g, err := ParseFormat(f.String()); err != nil || g != f {
-			t.Errorf("%s is parsed as %v, %v", f, g, err)
+			t.Errorf("%s is parsed as %v, %v, want the same format", f, g, err)
 		}
 	}
 	if _, err := ParseFormat("xml"); err == nil {
-		t.Error("xml is a serialization")
+		t.Error("ParseFormat accepts xml, want an error")
 	}
 	if s := Call.String() + " " + MessageType(7).String() + " " + Format(9).String(); s != "CALL message type 7 format 9" {
-		t.Error(s)
+		t.Errorf("names = %q, want CALL message type 7 format 9", s)
 	}
 }

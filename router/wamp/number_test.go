@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// Programs fill tables with such numbers, for example to mean "no limit" or "no data".
+// Converting the largest and smallest doubles costs no allocation per number. Programs fill tables with them to mean "no limit" or
+// "no data".
 func TestLimitsOfDoublesAreConvertedWithoutAllocationsOfTheirOwn(t *testing.T) {
 	const count = 1000
 	for _, number := range []float64{1.5, math.MaxFloat64, -math.MaxFloat64, 1e308, 0x1p-1022} {
@@ -17,7 +18,7 @@ func TestLimitsOfDoublesAreConvertedWithoutAllocationsOfTheirOwn(t *testing.T) {
 			}
 		})
 		if allocations >= count {
-			t.Errorf("%d times %v: %v allocations", count, number, allocations)
+			t.Errorf("%d times %v: %v allocations, want fewer than one per number", count, number, allocations)
 		}
 	}
 }

@@ -131,7 +131,7 @@ func FuzzScan(f *testing.F) {
 	})
 }
 
-// BenchmarkScan checks 45 records, with package scan and with the complete parser.
+// BenchmarkScan measures the validation of 45 records, by package scan and by the complete parser.
 func BenchmarkScan(b *testing.B) {
 	for _, f := range Formats {
 		p, err := Payload{Format: JSON, Args: records(45)}.In(f)
@@ -143,7 +143,7 @@ func BenchmarkScan(b *testing.B) {
 				b.SetBytes(int64(len(p.Args)))
 				for b.Loop() {
 					if _, why := skip(p.Args, 0, MaxDepth); why != "" {
-						b.Fatal(why)
+						b.Fatalf("the records are rejected: %s", why)
 					}
 				}
 			})

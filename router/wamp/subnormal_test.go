@@ -38,13 +38,13 @@ func TestSubnormalNumbersNeedNoStrconv(t *testing.T) {
 		for _, precision := range []int{-1, 16, 18} {
 			text := strconv.FormatFloat(want, 'e', precision, 64)
 			if got, ok := parseExtreme(text); !ok || got != want {
-				t.Fatalf("%s is read as %v, %v", text, got, ok)
+				t.Fatalf("%s is read as %v, %v, want %v, true", text, got, ok, want)
 			}
 		}
 	}
 }
 
-// strconv takes 10 to 30 µs for each of these.
+// parseExtreme handles numbers at the limits of float64 in any notation, because strconv takes 10 to 30 µs for each of them.
 func TestExtremeNumbersNeedNoStrconvInAnySpelling(t *testing.T) {
 	for _, text := range []string{
 		"5e-0324", "-0.00000000001E-299", "4.94065645841246544177e-324", "1000000000000000000e-348", "2e308", "-1E+309",
@@ -70,7 +70,7 @@ func TestNumbersBetweenTwoDoublesAreRoundedAsByStrconv(t *testing.T) {
 	}
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 1000 {
-		// The smallest and the largest binary exponents are as likely as all others together.
+		// Favor the smallest and the largest binary exponents.
 		exponent := []uint64{0, 0, 1, 2046, random.Uint64N(2047), random.Uint64N(2047)}[random.IntN(6)]
 		below := math.Float64frombits(exponent<<52 | random.Uint64()>>(12+random.IntN(53)))
 		middle := new(big.Float).SetPrec(60).Add(big.NewFloat(below), big.NewFloat(math.Nextafter(below, math.MaxFloat64)))

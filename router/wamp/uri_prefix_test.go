@@ -8,6 +8,6 @@ import (
 func TestPrefixWithoutMatchNamesTheOption(t *testing.T) {
 	err := URILimits{}.Check("com.example.", Exact)
 	if err == nil || !strings.Contains(err.Error(), "match: prefix") {
-		t.Errorf("got %v", err)
+		t.Errorf("Check() = %v, want an error that suggests match: prefix", err)
 	}
 }

@@ -75,7 +75,7 @@ func TestSentencesAboutURIs(t *testing.T) {
 			}
 		}
 		if len(text) > 200 || strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) {
-			t.Errorf("%q is long, or shows what cannot be seen", text)
+			t.Errorf("the error %q exceeds 200 bytes or has unprintable characters", text)
 		}
 	}
 	fits := strings.Repeat("x", 12_000)
@@ -86,7 +86,7 @@ func TestSentencesAboutURIs(t *testing.T) {
 		t.Error(err)
 	}
 	if limits.Fits(fits+"x") == nil || limits.Fits(strings.Repeat(".", 10)) == nil {
-		t.Error("a reason beyond the limits fits")
+		t.Error("Fits accepts a text beyond the limit on length or components")
 	}
 }
 
@@ -100,7 +100,7 @@ func TestCheckOfURIsAllocatesNothing(t *testing.T) {
 				t.Error(err)
 			}
 		}); n != 0 {
-			t.Errorf("%q: %v allocations", part, n)
+			t.Errorf("%q: %v allocations, want 0", part, n)
 		}
 	}
 }
@@ -108,14 +108,14 @@ func TestCheckOfURIsAllocatesNothing(t *testing.T) {
 func TestMatchNames(t *testing.T) {
 	for _, m := range []Match{Exact, Prefix, Wildcard} {
 		if got, err := ParseMatch(m.String()); got != m || err != nil {
-			t.Errorf("%s is parsed as %v, %v", m, got, err)
+			t.Errorf("%s is parsed as %v, %v, want the same policy", m, got, err)
 		}
 	}
 	if m, err := ParseMatch(""); m != Exact || err != nil {
-		t.Error("no match option is not exact")
+		t.Error("ParseMatch of an empty string does not return Exact")
 	}
 	if _, err := ParseMatch("regex"); err == nil {
-		t.Error("regex is a match")
+		t.Error("ParseMatch accepts regex, want an error")
 	}
 }
 
@@ -125,7 +125,7 @@ func TestIDs(t *testing.T) {
 	for range 1000 {
 		id := RandomID()
 		if id < 1 || id > MaxID {
-			t.Fatalf("id %d", id)
+			t.Fatalf("RandomID() = %d, want 1 to MaxID", id)
 		}
 		large = large || id > MaxID/2
 	}
@@ -134,10 +134,10 @@ func TestIDs(t *testing.T) {
 	}
 	var s Sequence
 	if a, b := s.Next(), s.Next(); a != 1 || b != 2 {
-		t.Errorf("the sequence begins %d, %d", a, b)
+		t.Errorf("the sequence begins %d, %d, want 1, 2", a, b)
 	}
 	s.last.Store(uint64(MaxID) - 1)
 	if a, b := s.Next(), s.Next(); a != MaxID || b != 1 {
-		t.Errorf("the sequence ends %d and goes on with %d", a, b)
+		t.Errorf("the sequence wraps from %d to %d, want MaxID and 1", a, b)
 	}
 }

@@ -13,8 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A value is the same after every way through the serializations: integers stay integers and
-// exact, doubles stay doubles, text stays text and binary data binary.
+// Values survive conversion between any two serializations. Integers stay exact, and doubles, text and binary data keep their types.
 func TestValuesKeepTheirMeaning(t *testing.T) {
 	values := []any{
 		nil, true, false, "", "text", "ünïcödé 😀", "quote \" slash \\ \u2028 <&>", "tab\tnull\u0001",
@@ -32,7 +31,7 @@ func TestValuesKeepTheirMeaning(t *testing.T) {
 			}
 			q, err := p.In(to)
 			if err != nil {
-				t.Fatalf("%s to %s: %v", from, to, err)
+				t.Fatalf("converting %s to %s: %v", from, to, err)
 			}
 			args, kwargs, err := q.Decode()
 			if err != nil {
@@ -101,11 +100,11 @@ func TestGoValues(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := d.Decode(); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: %#v, %v", f, got, err)
+			t.Errorf("%s: Decode() = %#v, %v, want %#v", f, got, err, want)
 		}
 		for _, bad := range []any{make(chan int), func() {}, map[int]int{1: 1}, struct{}{}} {
 			if _, err := NewDict(f, map[string]any{"x": bad}); err == nil {
-				t.Errorf("%s: %T is allowed", f, bad)
+				t.Errorf("%s: NewDict accepts a %T, want an error", f, bad)
 			}
 		}
 	}
@@ -116,7 +115,7 @@ func TestGoValues(t *testing.T) {
 	}
 }
 
-// anyValue draws trees of the common kinds.
+// anyValue generates nested values of the types that all serializations support.
 func anyValue() *rapid.Generator[any] {
 	leaf := rapid.OneOf(
 		rapid.Just[any](nil), rapid.Bool().AsAny(), rapid.Int64().AsAny(),
@@ -157,7 +156,7 @@ func TestRoundTrips(t *testing.T) {
 	})
 }
 
-// skip agrees with the serialization libraries on which input is well-formed.
+// The skip methods agree with the JSON and CBOR libraries on which input is well-formed.
 func TestSkipAgreesWithLibraries(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := rapid.SampledFrom([]Format{JSON, CBOR}).Draw(t, "f")
@@ -175,8 +174,8 @@ func TestSkipAgreesWithLibraries(t *testing.T) {
 
 type fataler interface{ Fatalf(string, ...any) }
 
-// agree compares skip with the library. The libraries do not check UTF-8 there, and allow
-// other depths.
+// checkSkipAgrees checks that skip and the format's library agree on whether raw is well-formed. It ignores invalid UTF-8 and
+// excessive depth, which the libraries treat differently.
 func agree(t fataler, f Format, raw []byte) {
 	if f == JSON {
 		raw = bytes.TrimSpace(raw)

@@ -9,11 +9,11 @@ import (
 
 func TestQuantiles(t *testing.T) {
 	before := v1alpha1.RouterTimes{Count: 10, Short: 5, Seconds: 5, Buckets: map[int]int64{0: 5}}
-	// Since before, there were 50 short calls, 40 of up to 1 s, and 10 of up to 2 s.
+	// Between the two samples, there were 50 short calls, 40 calls of up to 1 s, and 10 calls of up to 2 s.
 	now := v1alpha1.RouterTimes{Count: 110, Short: 55, Seconds: 70, Buckets: map[int]int64{0: 45, 4: 10}}
 	recent := Since(now, before)
 	if recent.Count != 100 || recent.Short != 50 || recent.Buckets[0] != 40 {
-		t.Errorf("recent: %+v", recent)
+		t.Errorf("Since() = %+v, want 100 calls, of which 50 are short and 40 in bucket 0", recent)
 	}
 	for share, want := range map[float64]float64{0.5: 0, 0.7: 1000 * math.Exp2(-0.125), 0.9: 1000, 1: 2000} {
 		if got := Quantile(recent, share); math.Abs(got-want) > 0.001 {
@@ -21,9 +21,9 @@ func TestQuantiles(t *testing.T) {
 		}
 	}
 	if again := Since(before, now); again.Count != 10 {
-		t.Errorf("after a restart: %+v", again)
+		t.Errorf("Since() after a restart = %+v, want 10 calls", again)
 	}
 	if both := Sum(recent, before); both.Count != 110 || both.Buckets[0] != 45 || both.Buckets[4] != 10 {
-		t.Errorf("sum: %+v", both)
+		t.Errorf("Sum() = %+v, want 110 calls, of which 45 are in bucket 0 and 10 in bucket 4", both)
 	}
 }

@@ -40,7 +40,7 @@ func TestSpansFormOneTrace(t *testing.T) {
 
 		ctx, request := provider.Tracer("").Start(t.Context(), "GET /")
 		if _, err := service.Call(ctx, "com.devices.17.reboot"); err == nil {
-			t.Error("the call has not failed")
+			t.Error("Call() succeeded, want the handler's error")
 		}
 		request.End()
 		synctest.Wait()
@@ -64,7 +64,7 @@ func TestSpansFormOneTrace(t *testing.T) {
 			"client call com.missing (wamp.error.no_such_procedure)",
 		}
 		if !slices.Equal(chain, want) || len(recorder.Ended()) != len(want)+1 {
-			t.Errorf("%d spans, with the chain %q", len(recorder.Ended()), chain)
+			t.Errorf("%d spans, with the chain %q, want %d and %q", len(recorder.Ended()), chain, len(want)+1, want)
 		}
 	})
 }
@@ -76,7 +76,7 @@ func TestTraceIsPassedOnWithoutAProvider(t *testing.T) {
 		const parent = "00-aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa-bbbbbbbbbbbbbbbb-01"
 		c.Publish("com.news", client.Options{"_traceparent": parent, "_tracestate": "vendor=1"})
 		if details := c.Published()[0].Details(); details["_traceparent"] != parent || details["_tracestate"] != "vendor=1" {
-			t.Errorf("the event has the options %v", details)
+			t.Errorf("the event has the options %v, want the incoming _traceparent and _tracestate", details)
 		}
 	}
 }
@@ -106,7 +106,7 @@ func TestSpansNameRouterStatusAndOperation(t *testing.T) {
 			operation, _ := attributes.Value("messaging.operation.name")
 			got = append(got, fmt.Sprintf("%v %s%s", span.SpanKind(), status.AsString(), operation.AsString()))
 			if server, _ := attributes.Value("server.address"); server.AsString() != "clienttest.invalid" {
-				t.Errorf("the %v span has the server %q", span.SpanKind(), server.AsString())
+				t.Errorf("the %v span has the server %q, want clienttest.invalid", span.SpanKind(), server.AsString())
 			}
 		}
 		slices.Sort(got)
@@ -114,7 +114,7 @@ func TestSpansNameRouterStatusAndOperation(t *testing.T) {
 			"client OK", "client wamp.error.invalid_argument", "consumer process", "producer publish", "server OK", "server wamp.error.invalid_argument",
 		}
 		if !slices.Equal(got, want) {
-			t.Errorf("got %q", got)
+			t.Errorf("spans = %q, want %q", got, want)
 		}
 	})
 }

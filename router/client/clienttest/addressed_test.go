@@ -17,10 +17,10 @@ func TestServiceIsAPoolOfOneAndStandInsHaveNames(t *testing.T) {
 	service.Procedure("com.own", answering("own", nil))
 	c := clienttest.New(t, service)
 	if all, err := c.CallAll("com.own"); err != nil || len(all) != 1 || all[0].Instance != "own" || all[0].Err != nil {
-		t.Errorf("%+v, %v", all, err)
+		t.Errorf("CallAll() = %+v, %v, want one result from the instance own", all, err)
 	}
 	if _, err := c.Call("com.own", client.Instance("a")); !errors.Is(err, client.ErrNoAvailableCallee) || !errors.Is(err, client.ErrNotExecuted) {
-		t.Errorf("another instance: %v", err)
+		t.Errorf("call to an unknown instance = %v, want ErrNoAvailableCallee and ErrNotExecuted", err)
 	}
 
 	broken := &client.Error{URI: "com.broken"}
@@ -29,12 +29,12 @@ func TestServiceIsAPoolOfOneAndStandInsHaveNames(t *testing.T) {
 	c.StandInAs("b", "com.pool", answering(nil, broken))
 	all, err := service.CallAll(t.Context(), "com.pool")
 	if err != nil || len(all) != 2 || all[0].Instance != "a" || all[0].Err != nil || !errors.Is(all[1].Err, broken) {
-		t.Errorf("%+v, %v", all, err)
+		t.Errorf("CallAll() = %+v, %v, want a result from instance a and an error from instance b", all, err)
 	}
 	if result, err := service.Call(t.Context(), "com.pool", client.Instance("a")); err != nil || result.Args()[0] != "A" {
-		t.Errorf("%v, %v", result, err)
+		t.Errorf("call to instance a = %v, %v, want the result A", result, err)
 	}
 	if _, err := service.CallAll(t.Context(), "com.nobody"); !errors.Is(err, client.ErrNoSuchProcedure) {
-		t.Errorf("without a stand-in: %v", err)
+		t.Errorf("CallAll() without a stand-in = %v, want ErrNoSuchProcedure", err)
 	}
 }

@@ -22,13 +22,13 @@ func TestServiceAttributesSelectEventsOnceTheyAreSet(t *testing.T) {
 	c.SetServiceAttributes(nil)
 	c.Publish("com.orders", "no tenant", forAcme)
 	if want := []any{"unset", "acme"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("received the events %q, want %q", got, want)
 	}
 
 	if err := service.Publish(t.Context(), "com.orders", forAcme); err != nil {
 		t.Fatal(err)
 	}
 	if published := c.Published(); len(published) != 1 {
-		t.Errorf("the service's event for another tenant is recorded %d times", len(published))
+		t.Errorf("the service's event for another tenant is recorded %d times, want once", len(published))
 	}
 }

@@ -50,10 +50,10 @@ func TestValuesAreEncodedAndValidated(t *testing.T) {
 	c := clienttest.New(t, service)
 	expectResult(t, c, map[string]any{"quantity": int64(4)}, "com.example.double", order{2})
 	if _, err := c.Call("com.example.double", "two"); !errors.Is(err, client.ErrInvalidArgument) {
-		t.Errorf("a wrong argument: %v", err)
+		t.Errorf("call with a wrong argument = %v, want ErrInvalidArgument", err)
 	}
 	if _, err := c.Call("com.example.other"); !errors.Is(err, client.ErrRuntime) {
-		t.Errorf("a result that cannot be encoded: %v", err)
+		t.Errorf("call whose result cannot be encoded = %v, want ErrRuntime", err)
 	}
 }
 
@@ -63,7 +63,7 @@ func TestCallWithoutAStandInIsNotRepeated(t *testing.T) {
 		clienttest.New(t, service)
 		began := time.Now()
 		if _, err := service.Call(t.Context(), "com.missing"); !errors.Is(err, client.ErrNotExecuted) || time.Since(began) > 0 {
-			t.Errorf("got %v after %v", err, time.Since(began))
+			t.Errorf("Call() = %v after %v, want ErrNotExecuted at once", err, time.Since(began))
 		}
 	})
 }
@@ -86,7 +86,7 @@ func TestCallerAndTerm(t *testing.T) {
 	expectResult(t, c, "{5 ann user map[tenant:acme]} 7", "com.example.who")
 	c.Publish("com.example.news")
 	if !reflect.DeepEqual(publisher, ann) {
-		t.Errorf("the publisher is %v", publisher)
+		t.Errorf("the publisher is %v, want %v", publisher, ann)
 	}
 }
 
@@ -101,7 +101,7 @@ func TestStandInsAndPublications(t *testing.T) {
 	})
 	c := clienttest.New(t, service)
 	if _, err := c.Call("com.example.relay"); !errors.Is(err, client.ErrNoSuchProcedure) {
-		t.Errorf("without a stand-in: %v", err)
+		t.Errorf("call without a stand-in = %v, want ErrNoSuchProcedure", err)
 	}
 	for _, rate := range []string{"low", "high"} {
 		c.StandIn("com.other.rate", returning(rate))
@@ -110,7 +110,7 @@ func TestStandInsAndPublications(t *testing.T) {
 	c.Publish("com.example.unrelated")
 	events := c.Published()
 	if len(events) != 2 || events[1].Topic != "com.example.rated" || events[1].Args()[0] != "high" || events[1].Details()["retain"] != true {
-		t.Errorf("published %v", events)
+		t.Errorf("Published() = %v, want two events, the second a retained com.example.rated with the argument high", events)
 	}
 }
 
@@ -169,7 +169,7 @@ func TestJobReadsFromItsPosition(t *testing.T) {
 		position = "of another history"
 	}
 	if want := []string{"first in term 1", "missed in term 2", "gap"}; !slices.Equal(handled, want) {
-		t.Errorf("got %q, want %q", handled, want)
+		t.Errorf("the job handled %q, want %q", handled, want)
 	}
 }
 
@@ -181,7 +181,7 @@ func TestJobsReturnTheirErrors(t *testing.T) {
 	})
 	c := clienttest.New(t, service)
 	if got := fmt.Sprint(c.StartJobs().Finish(), ", ", c.StartJobs().Lose()); got != "lost: false, lost: true" {
-		t.Error(got)
+		t.Errorf("Finish() and Lose() returned %q, want the lease lost only after Lose", got)
 	}
 }
 
@@ -202,11 +202,11 @@ func TestRefusedArgumentsAreLoggedAtABoundedRate(t *testing.T) {
 	})
 	text := log.String()
 	if strings.Count(text, "uri=com.example.at") != 3 || strings.Count(text, "omitted=9") != 2 || len(text) > 2000 {
-		t.Errorf("the log is:\n%.2000s", text)
+		t.Errorf("want three short log lines, two of them with omitted=9, got:\n%.2000s", text)
 	}
 }
 
-// A loop that falls behind by more events than its subscription queues reads the rest from the history, in order.
+// A loop over Service.Events that overflows its subscription's queue reads the missed events from the history, in order.
 func TestSlowLoopCatchesUpFromTheHistory(t *testing.T) {
 	const events = 1<<16 + 100
 	synctest.Test(t, func(t *testing.T) {
@@ -241,7 +241,7 @@ func TestSlowLoopCatchesUpFromTheHistory(t *testing.T) {
 		close(released)
 		synctest.Wait()
 		if err := jobs.Finish(); err != nil || handled != events || wrong > 0 {
-			t.Errorf("%d entries, %d of them wrong: %v", handled, wrong, err)
+			t.Errorf("the job handled %d entries, %d of them wrong, and returned %v, want %d correct entries and nil", handled, wrong, err, events)
 		}
 	})
 }

@@ -40,7 +40,7 @@ func TestHooksEncloseCallsAndEvents(t *testing.T) {
 	c.SetCaller(client.Identity{AuthID: "ann"})
 	expectResult(t, c, "done", "com.call", 1)
 	if _, err := c.Call("com.call", "one"); !errors.Is(err, client.ErrInvalidArgument) {
-		t.Errorf("a wrong argument: %v", err)
+		t.Errorf("call with a wrong argument = %v, want ErrInvalidArgument", err)
 	}
 	c.Publish("com.news.today", 2)
 	c.Publish("com.news.skipped")
@@ -53,7 +53,7 @@ func TestHooksEncloseCallsAndEvents(t *testing.T) {
 		"in ab", "com.followed[3] by ann, event true, failed false",
 	}
 	if !slices.Equal(seen, want) {
-		t.Errorf("got %q", seen)
+		t.Errorf("hooks and handlers recorded %q, want %q", seen, want)
 	}
 	if len(service.Signatures()) != 1 {
 		t.Error("the procedure has lost its signature")
@@ -64,16 +64,16 @@ func TestErrorsOfHooks(t *testing.T) {
 	ofHandler := &client.Error{URI: "com.handler"}
 	ofHook := &client.Error{URI: "com.hook"}
 	for name, test := range map[string]struct {
-		// runs has the handler's error for each call of next.
+		// runs lists the error that the handler returns each time the hook calls next.
 		runs          []error
 		returns, want error
 	}{
-		"refuses":            {nil, ofHook, ofHook},
-		"does not call next": {nil, nil, client.ErrRuntime},
-		"replaces an error":  {[]error{ofHandler}, ofHook, ofHook},
-		"swallows an error":  {[]error{ofHandler}, nil, ofHandler},
-		"fails afterwards":   {[]error{nil}, ofHook, ofHook},
-		"tries again":        {[]error{ofHandler, nil}, nil, nil},
+		"hook refuses the call":                  {nil, ofHook, ofHook},
+		"hook does not call next":                {nil, nil, client.ErrRuntime},
+		"hook replaces an error":                 {[]error{ofHandler}, ofHook, ofHook},
+		"hook swallows an error":                 {[]error{ofHandler}, nil, ofHandler},
+		"hook fails after the handler succeeded": {[]error{nil}, ofHook, ofHook},
+		"hook retries the handler":               {[]error{ofHandler, nil}, nil, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			service := client.NewService()

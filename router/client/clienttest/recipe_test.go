@@ -13,7 +13,7 @@ import (
 
 var errOutage = errors.New("the database restarts")
 
-// mailLedger is a database that fails once, at the order failsAt.
+// mailLedger is a fake database. Its first attempt to confirm the order named by failsAt fails.
 type mailLedger struct {
 	fence    uint64
 	position string
@@ -43,7 +43,7 @@ func (l *mailLedger) Confirm(ctx context.Context, term uint64, order, position s
 	return l.SavePosition(ctx, term, position)
 }
 
-// declareRecipe has the job that docs/go-client.md prints.
+// declareRecipe declares the example job that docs/go-client.md quotes.
 func declareRecipe(service *client.Service, ledger *mailLedger) {
 	service.Job(func(ctx context.Context, lease *client.Lease) error {
 		position, err := ledger.Position(ctx, lease.Term)
@@ -87,12 +87,12 @@ func TestRecipeSkipsInvalidEventsAndRepeatsFailedOnes(t *testing.T) {
 		c.Publish(topic, args...)
 	}
 	if err := jobs.Finish(); !errors.Is(err, errOutage) {
-		t.Errorf("the job returned %v", err)
+		t.Errorf("the job returned %v, want errOutage", err)
 	}
 	c.SetTerm(2)
 	jobs = c.StartJobs()
 	c.AwaitReading(topic)
 	if err := jobs.Finish(); err != nil || !slices.Equal(ledger.mails, []string{"o1", "o2", "o3"}) {
-		t.Errorf("mails %v, error %v", ledger.mails, err)
+		t.Errorf("mails %v, error %v, want o1, o2, o3 and no error", ledger.mails, err)
 	}
 }

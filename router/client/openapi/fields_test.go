@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// grade is a byte that is written as a letter.
+// grade is a byte type that marshals as a letter.
 type grade uint8
 
 func (g grade) MarshalText() ([]byte, error) { return []byte{'A' + byte(g)}, nil }
@@ -27,7 +27,7 @@ func TestOptionStringAppliesOnlyToScalars(t *testing.T) {
 	type quoted struct {
 		Count *int  `json:",string"`
 		List  []int `json:",string"` //nolint:staticcheck // encoding/json ignores the option
-		Audit Audit `json:",string"` //nolint:staticcheck // likewise
+		Audit Audit `json:",string"` //nolint:staticcheck // encoding/json ignores the option
 	}
 	expectTrue(t, []quoted{{}, {Count: new(1), List: []int{2}}}, `[{"Count": 1, "List": [], "Audit": {"By": ""}}]`)
 }
@@ -65,17 +65,18 @@ func TestEmbeddedFieldsAreThoseOfEncodingJSON(t *testing.T) {
 	var written map[string]any
 	must(t, json.Unmarshal(text, &written))
 	if !slices.Equal(slices.Sorted(maps.Keys(described)), slices.Sorted(maps.Keys(written))) || described["order_id"].Description != "the number" {
-		t.Errorf("%s is described by %v", text, described)
+		t.Errorf("%s is described by %v, want the same fields, and a description of order_id", text, described)
 	}
 	expectTrue(t, []Whole{{}})
 }
 
-// serial is a number that writes itself as a string, as types for decimals and large ids do.
+// serial is a number that marshals as a JSON string, as types for decimals and large ids do.
 type serial int
 
 func (s serial) MarshalJSON() ([]byte, error) { return json.Marshal(strconv.Itoa(int(s))) }
 
-// A wider schema would change the field's type in generated clients.
+// A field that always marshals as a JSON string has the schema of a plain string. A wider schema would change the field's type in
+// generated clients.
 func TestFieldsThatAreAlwaysQuotedArePlainStrings(t *testing.T) {
 	type Quoted struct {
 		Serial         serial    `json:",string"`
@@ -92,7 +93,7 @@ func TestFieldsThatAreAlwaysQuotedArePlainStrings(t *testing.T) {
 		schema, err := json.Marshal(schemas["Quoted"].Properties[name])
 		must(t, err)
 		if string(schema) != `{"type":"string"}` {
-			t.Errorf("%s has the schema %s", name, schema)
+			t.Errorf("%s has the schema %s, want a plain string", name, schema)
 		}
 	}
 }

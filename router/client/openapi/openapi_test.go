@@ -87,7 +87,8 @@ func echo[T any]() client.Handler {
 	return client.Func(func(_ context.Context, _ *client.Invocation, value T) (T, error) { return value, nil })
 }
 
-// expectTrue checks that the description of an echo procedure accepts the values and their results, and rejects the wrong requests.
+// checkDescription checks that the OpenAPI description of an echo procedure accepts the values and their results, and rejects the
+// wrong requests.
 func expectTrue[T any](t *testing.T, values []T, wrong ...string) {
 	t.Helper()
 	service := newService()
@@ -107,7 +108,7 @@ func expectTrue[T any](t *testing.T, values []T, wrong ...string) {
 	}
 	for _, request := range append(wrong, `[]`) {
 		if d.validate(t, operation.RequestBody, request) == nil {
-			t.Errorf("%T allows %s", values, request)
+			t.Errorf("the schema for %T accepts the invalid request %s", values, request)
 		}
 	}
 }
@@ -138,12 +139,12 @@ func TestOnlyExactTypedProceduresAreDescribed(t *testing.T) {
 	service.Procedure("com.example.a/b", echo[client.Args]())
 	service.Procedure("com.example.", echo[int](), client.RegisterOptions{Match: client.MatchPrefix})
 	service.Procedure("com.example.untyped", func(context.Context, *client.Invocation) (any, error) {
-		t.Error("a handler was called")
+		t.Error("Describe called a handler")
 		return nil, nil
 	})
 	paths := slices.Sorted(maps.Keys(describe(t, service).Paths))
 	if !slices.Equal(paths, []string{"/shop/call/com.example.a%2Fb", "/shop/call/com.example.typed"}) {
-		t.Error(paths)
+		t.Errorf("paths = %q, want only those of com.example.a/b and com.example.typed", paths)
 	}
 }
 

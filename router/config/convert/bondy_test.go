@@ -15,15 +15,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/password"
 )
 
-// bondyPart is a generated realm or prototype. Its names are in lower case, and file spells them in other ways.
+// bondyPart is a generated Bondy realm or prototype. The maps use lower-case names, while file, the input of the converter, also
+// uses upper case.
 type bondyPart struct {
 	groups  map[string][]string
-	sources map[string]bool        // by "USER METHOD"
-	grants  map[string][]modelRule // by "user/NAME" or "group/NAME"
+	sources map[string]bool        // keyed by "USER METHOD"
+	grants  map[string][]modelRule // keyed by "user/NAME" or "group/NAME"
 	file    object
 }
 
-// bondyUsers has the groups of each user. One has the name of a group to which it does not belong.
+// bondyUsers maps each user to its groups. The user staff is named like a group to which it does not belong.
 var bondyUsers = map[string][]string{"ann": {"staff"}, "ben": {"admins", "anonymous"}, "staff": {}}
 
 func generateBondyPart(rnd *rand.Rand, groups, grantees []string) bondyPart {
@@ -75,7 +76,7 @@ func generateBondyPart(rnd *rand.Rand, groups, grantees []string) bondyPart {
 	return p
 }
 
-// bondyHeir is a realm with its prototype. It models the decisions of Bondy's modules bondy_rbac and bondy_rbac_source.
+// bondyRealmWithPrototype models the access decisions of Bondy's modules bondy_rbac and bondy_rbac_source.
 type bondyHeir struct{ own, prototype bondyPart }
 
 func generateBondyHeir(rnd *rand.Rand) bondyHeir {
@@ -108,7 +109,8 @@ func (h bondyHeir) grantsOfGroups(groups []string) (rules []modelRule) {
 	return rules
 }
 
-// allows decides as the stricter releases do, which end a prefix at a component.
+// allows reports whether Bondy permits the action. It follows Bondy's stricter releases, in which a prefix matches only whole URI
+// components.
 func (h bondyHeir) allows(user, action, uri string) bool {
 	self := "user/" + user
 	if user == "anonymous" {
@@ -168,14 +170,15 @@ func TestGeneratedBondyRealmsDecideAlikeOrMoreStrictlyWithAWarning(t *testing.T)
 			user, method, _ := strings.Cut(login, " ")
 			role, admitted := roles[login]
 			if admitted != source.admits(user, method) {
-				t.Fatalf("%s\n%s is admitted: %t\n%s\n%s", testrun.Replay(t, seed), login, admitted, text, result.Documents)
+				t.Fatalf("%s\n%s is admitted: %t, unlike in Bondy\n%s\n%s", testrun.Replay(t, seed), login, admitted, text, result.Documents)
 			}
 			for _, uri := range uris {
 				for name, action := range routerActions {
 					before := admitted && source.allows(user, string(name), uri)
 					after := rules.Role(role).Allows(action, uri)
 					if after != before && (after || !warnsOf(result.Hints, role, string(name), uri)) {
-						t.Fatalf("%s\n%s may %s %s: %t\n%s\n%s", testrun.Replay(t, seed), user, name, uri, after, text, result.Documents)
+						t.Fatalf("%s\n%s may %s %s: %t, want Bondy's decision or a denial with a warning\n%s\n%s",
+							testrun.Replay(t, seed), user, name, uri, after, text, result.Documents)
 					}
 				}
 			}
@@ -220,7 +223,7 @@ func TestBondyGrantWithUnclearResourceAllowsNoOtherURI(t *testing.T) {
 		result, docs := converted(t, `[{"uri": "shop", "groups": [{"name": "staff"}],
 			"grants": [{"roles": ["staff"], "permissions": ["wamp.register"], `+resource+`}]}]`)
 		if auth.Compile(docs.Realms[0]).Role("staff").Allows(auth.Register, "c.d") {
-			t.Errorf("%s allows c.d", resource)
+			t.Errorf("the grant with %s allows the unrelated URI c.d", resource)
 		}
 		if !strings.Contains(strings.Join(result.Hints, "\n"), hint) {
 			t.Errorf("%s lacks the hint %q", resource, hint)
@@ -245,7 +248,7 @@ func TestBondyUsersGetSalts(t *testing.T) {
 	for _, p := range docs.Realms[0].Spec.Principals {
 		salt := p.WampCRA.Salted
 		if salt == nil || salt.Iterations != 10000 || salt.KeyLength != 32 {
-			t.Fatalf("%s has the salt %+v", p.AuthID, salt)
+			t.Fatalf("%s has the salt %+v, want 10000 iterations and a key length of 32", p.AuthID, salt)
 		}
 		if salt.Salt != password.NameSalt(p.AuthID) {
 			t.Errorf("the salt of %s differs from that of a decoy with this name", p.AuthID)
@@ -257,7 +260,7 @@ func TestBondyUsersGetSalts(t *testing.T) {
 		}
 	}
 	if len(salts) != 3 {
-		t.Errorf("Ann, ann and ben have the salts %v", salts)
+		t.Errorf("Ann, ann and ben have the salts %v, want 3 different salts", salts)
 	}
 }
 
@@ -275,7 +278,7 @@ func TestSaltsAreReported(t *testing.T) {
 		result, _ := converted(t, `[{"uri": "shop", "authmethods": ["`+method+`"], "users": [{"username": "ann", "password": "sesame"}],
 			"sources": [{"usernames": "all", "authmethod": "`+method+`", "cidr": "0.0.0.0/0"}]}]`)
 		if got := strings.Contains(strings.Join(result.Hints, "\n"), "derived keys"); got != want {
-			t.Errorf("%s: the hints are %q", method, result.Hints)
+			t.Errorf("%s: the hints are %q, want a hint about derived keys: %v", method, result.Hints, want)
 		}
 	}
 }

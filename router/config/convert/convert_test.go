@@ -45,18 +45,18 @@ func TestCrossbar(t *testing.T) {
 	user := `{"name": "user", "permissions": [{"uri": "*", "call": true}]}`
 	for name, c := range map[string]struct {
 		text string
-		want []string // parts of the result
+		want []string // substrings that the converted documents must contain
 		not  []string
 	}{
-		"the first form of permissions": {
+		"permissions in the legacy format": {
 			text: node(`{"name": "user", "permissions": [{"uri": "com.shop.*", "call": true, "publish": true}, {"uri": "com.*.stock", "subscribe": true}]}`, "", ""),
 			want: []string{"{uri: com.shop., match: prefix, allow: [call, publish]}", "{uri: com..stock, match: wildcard, allow: [subscribe]}"},
 		},
-		"a URI that is there twice": {
+		"duplicate URI": {
 			text: node(`{"name": "user", "permissions": [{"uri": "com.", "match": "prefix", "allow": {"call": true}}, {"uri": "com.", "match": "prefix", "allow": {"publish": true}}]}`, "", ""),
 			want: []string{"allow: [publish]", `"com." is there twice`}, not: []string{"allow: [call]"},
 		},
-		"callers are named, publishers are not": {
+		"callers are disclosed but publishers are not": {
 			text: node(`{"name": "user", "permissions": [{"uri": "", "match": "prefix", "allow": {"call": true, "publish": true}, "disclose": {"caller": true}}]}`, "", ""),
 			want: []string{`{uri: "", match: prefix, allow: [publish]}`, `{uri: "", match: prefix, allow: [call], disclose: Always}`},
 		},
@@ -78,7 +78,7 @@ func TestCrossbar(t *testing.T) {
 				`{"type": "rawsocket", "endpoint": {"type": "tcp", "port": 9000}, "auth": {"anonymous": {"role": "backend"}}}, `+web(`{"anonymous": {"role": "web"}}`), ""),
 			want: []string{"anonymous: {role: web}", "port 9000 had the role backend without credentials"},
 		},
-		"a function and a cookie": {
+		"function and cookie authentication": {
 			text: node(user, web(`{"cookie": {}, "wampcra": {"type": "function", "create": "auth.make", "config": {"password": "hidden one"}}}`), ""),
 			want: []string{"the function auth.make for wampcra", "the method cookie"}, not: []string{"hidden one"},
 		},
@@ -94,7 +94,7 @@ func TestCrossbar(t *testing.T) {
 			text: node(user, web(`{"ticket": {"type": "static", "principals": {"ann": {"ticket": "one", "role": "user"}}}, "wampcra": {"type": "static", "users": {"ann": {"secret": "two", "role": "user"}}}}`), ""),
 			want: []string{"ann: one", "ann-wampcra: two"},
 		},
-		"the authenticator of a realm that is not there": {
+		"an authenticator in an undeclared realm": {
 			text: node(user, web(`{"ticket": {"type": "dynamic", "authenticator": "com.shop.authenticate", "authenticator-realm": "people"}}`), ""),
 			want: []string{"{methods: [ticket], procedure: com.shop.authenticate, realm: people}", "realm: people\n", "{uri: com.shop.authenticate, allow: [register]}"},
 		},
@@ -134,11 +134,11 @@ func TestCrossbar(t *testing.T) {
 			text: node(user, `{"type": "websocket", "endpoint": {"type": "tcp", "port": 443, "tls": {"certificate": "my cert.pem", "key": "it's.key"}}}`, ""),
 			want: []string{`--cert 'my cert.pem' --key 'it'\''s.key'`, "port: 8443", "service: {port: 443}"},
 		},
-		"text of users stays in its comment": {
+		"a newline in the input cannot escape from a comment": {
 			text: node(user, `{"type": "web\nkind: Secret", "endpoint": {"type": "tcp", "port": 1}}`, ""),
 			not:  []string{"\nkind: Secret"},
 		},
-		"texts that older parsers of YAML take for something else": {
+		"strings that YAML 1.1 reads as booleans or numbers": {
 			text: node(`{"name": "on"}, {"name": "1e3"}`, web(`{"ticket": {"type": "static", "principals": {"no": {"ticket": "0123", "role": "on"}}}}`), ""),
 			want: []string{`name: "on"`, `name: "1e3"`, `authid: "no"`, `"0123"`},
 		},
@@ -152,7 +152,7 @@ func TestCrossbar(t *testing.T) {
 			}
 			for _, part := range c.not {
 				if strings.Contains(string(result.Documents), part) {
-					t.Errorf("%q is in\n%s", part, result.Documents)
+					t.Errorf("unexpected %q in\n%s", part, result.Documents)
 				}
 			}
 		})
@@ -185,18 +185,18 @@ func TestEncodings(t *testing.T) {
 		"tabs":                     "\t" + strings.ReplaceAll(plain, " ", "\t"),
 		"single quotes":            strings.ReplaceAll(plain, `"`, "'"),
 		"escapes":                  strings.ReplaceAll(plain, "é", `\u00e9`),
-		"escapes of other letters": strings.ReplaceAll(plain, "com.shop", `com\u002eshop`),
+		"escaped ASCII characters": strings.ReplaceAll(plain, "com.shop", `com\u002eshop`),
 	} {
 		got, err := Convert(Input{Name: "config.json", Content: []byte(text)})
 		if err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Convert failed: %v", name, err)
 		} else if !bytes.Equal(got.Documents, want.Documents) {
-			t.Errorf("%s: %s", name, got.Documents)
+			t.Errorf("%s: the result differs from that of plain UTF-8:\n%s", name, got.Documents)
 		}
 	}
 	result, _ := converted(t, node(`{"name": "user", "permissions": [{"uri": "com.\ud83d\ude00", "call": true}]}`, "", ""))
 	if !strings.Contains(string(result.Documents), "com.😀") && !strings.Contains(string(result.Documents), `com.\U0001F600`) {
-		t.Errorf("a pair of surrogates became\n%s", result.Documents)
+		t.Errorf("want the surrogate pair converted to U+1F600, got\n%s", result.Documents)
 	}
 }
 
@@ -226,7 +226,7 @@ func TestErrors(t *testing.T) {
 	}
 }
 
-// Secrets of the configuration are in the Secret, and nowhere else.
+// Secrets from the source configuration appear only in the generated Secret, never in comments or hints.
 func TestSecretsStayInTheSecret(t *testing.T) {
 	result, docs := converted(t, node(`{"name": "user"}`, web(`{
 		"ticket": {"type": "static", "principals": {"ann": {"ticket": "hunter2-a", "role": "user"}, "b c": {"ticket": "hunter2-b", "role": "user"}, "dan": {"ticket": "hunter2-d", "role": "none"}}},
@@ -239,7 +239,7 @@ func TestSecretsStayInTheSecret(t *testing.T) {
 	}
 	secret, _ := docs.Secret("", "shop-people")
 	if string(secret["ann"]) != "hunter2-a" || string(secret["ann-stored"]) != "hunter2-s" {
-		t.Errorf("the Secret has the keys %v", slices.Sorted(maps.Keys(secret)))
+		t.Errorf("the Secret has the keys %v, want ann and ann-stored with the original values", slices.Sorted(maps.Keys(secret)))
 	}
 }
 
@@ -252,7 +252,7 @@ func FuzzConvert(f *testing.F) {
 	f.Fuzz(func(t *testing.T, content []byte) {
 		result, err := Convert(Input{Name: "config.json", Content: content})
 		if (err == nil) != (result != nil) {
-			t.Errorf("%+v, %v", result, err)
+			t.Errorf("Convert() = %+v, %v, want either a result or an error", result, err)
 		}
 	})
 }
@@ -266,10 +266,10 @@ func TestNames(t *testing.T) {
 	} {
 		name := n.nameFor(uri)
 		if other, ok := taken[name]; ok || !valid.MatchString(name) || len(name) > 253 {
-			t.Errorf("%q is called %q, like %q", uri, name, other)
+			t.Errorf("nameFor(%q) = %q (already used for %q), want a valid, unique name", uri, name, other)
 		}
 		if taken[name] = uri; n.nameFor(uri) != name {
-			t.Errorf("%q has two names", uri)
+			t.Errorf("nameFor(%q) returned a different name the second time", uri)
 		}
 	}
 	for realm, want := range map[string]string{"realm1": "wamp", "com.example.Shop_1": "shop-1", "42": "wamp", "店": "wamp", strings.Repeat("z", 60): strings.Repeat("z", 40)} {
@@ -297,14 +297,14 @@ func TestBondy(t *testing.T) {
 			{"username": "carl", "password": "x", "enabled": false}, {"username": "dora"}],
 		 "grants": [{"roles": ["ben"], "resources": "any", "permissions": ["wamp.publish"]}]}]`)
 	if len(docs.Realms) != 1 {
-		t.Fatalf("%d realms", len(docs.Realms))
+		t.Fatalf("got %d realms, want 1", len(docs.Realms))
 	}
 	realm := docs.Realms[0]
 	roles := map[string]string{}
 	for _, p := range realm.Spec.Principals {
 		roles[p.AuthID] = p.Role
 		if ticket := p.AuthID != "ben"; (p.Ticket != nil) != ticket && p.AuthID != "anna" || p.WampCRA == nil {
-			t.Errorf("%s logs in with %+v", p.AuthID, p)
+			t.Errorf("%s logs in with %+v, want WAMP-CRA for all users, and a ticket for ann but not for ben", p.AuthID, p)
 		}
 	}
 	if want := map[string]string{"ann": "staff", "anna": "staff", "ben": "ben"}; !maps.Equal(roles, want) {
@@ -317,7 +317,7 @@ func TestBondy(t *testing.T) {
 		}
 	}
 	if got := fmt.Sprint(of.Permissions); !strings.Contains(got, "{com.shop. prefix [call publish] Always}") || !strings.Contains(got, "{ prefix [publish] Always}") {
-		t.Errorf("ben may do %s", got)
+		t.Errorf("ben has the permissions %s, want his own grant merged with those of his group", got)
 	}
 	text := string(result.Documents)
 	for _, part := range []string{"the realm com.base, a prototype", "dora is left out", "carl is left out", "bondy.issue", "Differs from Bondy", "private_keys"} {
@@ -334,10 +334,10 @@ func TestNexus(t *testing.T) {
 	result, docs := converted(t, `{"websocket": {"address": ":8080", "cert_file": "a.crt", "key_file": "a.key", "allow_origins": ["*.example.com", "https://shop.example.com"]},
 		"router": {"realm_template": {"anonymous_auth": true}, "realms": [{"uri": "a", "anonymous_auth": true, "enable_meta_kill": true}, {"uri": "b"}]}}`)
 	if a := docs.Realms[0]; a.Spec.Anonymous == nil || len(a.Spec.Roles[0].Permissions) != 6 || len(a.Spec.Roles[0].Permissions[0].Allow) != 4 {
-		t.Errorf("the realm a is %+v", a.Spec)
+		t.Errorf("the realm a is %+v, want anonymous access and 6 permissions, the first with 4 actions", a.Spec)
 	}
 	if b := docs.Realms[1]; b.Spec.Anonymous != nil {
-		t.Errorf("the realm b is %+v", b.Spec)
+		t.Errorf("the realm b is %+v, want no anonymous access", b.Spec)
 	}
 	for _, part := range []string{"--cert a.crt --key a.key", "https://*.example.com", "realm_template", "Add principals", "its own address as Origin"} {
 		if !strings.Contains(string(result.Documents), part) {
@@ -378,7 +378,7 @@ func TestCrossbarBridgeOptionsAreNamed(t *testing.T) {
 }
 
 func TestCrossbarSaltedSecrets(t *testing.T) {
-	const key = "RyxIBlcHeAO+pBfKFVQHtg==" // by Python's hashlib.pbkdf2_hmac
+	const key = "RyxIBlcHeAO+pBfKFVQHtg==" // computed with Python's hashlib.pbkdf2_hmac
 	for secret, want := range map[string]string{key: key, "from the environment": key, "${SHOP_SECRET}": key, "${UNSET}": ""} {
 		_, docs := converted(t, node(`{"name": "user"}`, web(`{"wampcra": {"type": "static", "users": {
 			"ann": {"secret": "`+secret+`", "role": "user", "salt": "pepper", "iterations": 100, "keylen": 16}}}}`), ""))

@@ -27,7 +27,7 @@ func TestCrossbarRESTComponents(t *testing.T) {
 	}
 	service := docs.Procedures[0].Spec.HTTP
 	if hooks[0].URL != "https://api.shop.test/paid?a=1,2" || hooks[0].Method != http.MethodPut || hooks[1].Match != v1alpha1.PatternPrefix || service.Format != v1alpha1.FormatRequest {
-		t.Errorf("fields are lost:\n%s", text)
+		t.Errorf("the URL, method, match policy or format differs from the source:\n%s", text)
 	}
 	for _, url := range []string{hooks[0].URL, hooks[1].URL, service.URL} {
 		if err := docs.Egress().CheckURL(url); err != nil {
@@ -39,12 +39,13 @@ func TestCrossbarRESTComponents(t *testing.T) {
 		"only URLs below": true, "hunter2": false, "Deployment": false, "status:": false,
 	} {
 		if strings.Contains(text, part) != want {
-			t.Errorf("contains %q: want %v\n%s", part, want, text)
+			t.Errorf("the result should contain %q: %v, got\n%s", part, want, text)
 		}
 	}
 }
 
-// Requests without credentials get the anonymous role of the realm, whichever role their path had.
+// The converter notes that HTTP requests without credentials get the realm's anonymous role, even if their path had another role in
+// Crossbar.io.
 func TestNoteOnPathWithAnotherRole(t *testing.T) {
 	result, _ := converted(t, node(`{"name": "agent"}, {"name": "controller"}`,
 		`{"type": "web", "endpoint": {"type": "tcp", "port": 8080}, "paths": {

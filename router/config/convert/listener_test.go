@@ -17,7 +17,7 @@ func TestPingTimeoutBecomesKeepAlive(t *testing.T) {
 		result, docs := converted(t, node(`{"name": "anonymous"}`, transport, ""))
 		hinted := strings.Contains(strings.Join(result.Hints, " "), "auto_ping_timeout")
 		if got := docs.Cluster.Spec.Limits.KeepAlive.Duration.String(); got != x.want || hinted != x.hint {
-			t.Errorf("%+v: keepAlive %s, hints %q", x, got, result.Hints)
+			t.Errorf("case %+v: got keepAlive %s and the hints %q", x, got, result.Hints)
 		}
 	}
 }

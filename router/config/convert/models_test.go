@@ -35,7 +35,7 @@ func (r modelRule) matches(uri string) bool {
 	return uri == r.URI
 }
 
-// modelNode is a node of Crossbar.io.
+// modelNode models the configuration and the access decisions of a Crossbar.io node.
 type modelNode []modelWorker
 
 type modelWorker struct {
@@ -48,7 +48,7 @@ type modelWorker struct {
 type modelTransport struct {
 	port                         int
 	address, authority           string
-	method, authID, secret, role string // without a method there is no auth
+	method, authID, secret, role string // an empty method means that the transport has no auth section
 }
 
 func generateNode(rnd *rand.Rand) model {
@@ -105,7 +105,7 @@ func (n modelNode) allows(c visitor, realm, action, uri string) bool {
 	if like := map[string]string{
 		"wamp.session.rebalance": "wamp.session.kill", "wamp.registration.switchover": "wamp.registration.remove_callee",
 		"wamp.registration.find_callees": "wamp.registration.remove_callee",
-	}[uri]; like != "" && action == "call" && !n.allows(c, realm, action, like) { // Crossbar.io has only the latter
+	}[uri]; like != "" && action == "call" && !n.allows(c, realm, action, like) { // a procedure that Crossbar.io lacks needs the permission of its closest equivalent
 		return false
 	}
 	seen := map[string]int{}
@@ -157,7 +157,7 @@ func decidingRule(rules []modelRule, uri string) modelRule {
 	return plain
 }
 
-// modelBondy is a realm of Bondy with the users ann, of the group staff, and ben.
+// modelBondy models a Bondy realm with two users: ann, who is in the group staff, and ben.
 type modelBondy struct {
 	methods []string
 	sources []object
@@ -210,9 +210,9 @@ func (b modelBondy) allows(c visitor, _, action, uri string) bool {
 	return joins && uri != "wamp.session.kill" && !slices.Contains(disruptingURIs, uri) && slices.ContainsFunc(grants, func(r modelRule) bool { return r.Allow[action] && r.matches(uri) })
 }
 
-// modelNexus is a nexusd. Without Go code it admits only anonymous clients, and has no permissions.
+// modelNexus models a nexusd router. Without custom Go code, nexusd admits only anonymous clients and checks no permissions.
 type modelNexus struct {
-	web, raw, unix string // addresses
+	web, raw, unix string // the listen addresses for WebSocket, RawSocket and the Unix socket
 	realms         []object
 	template       object
 }

@@ -22,17 +22,17 @@ type model interface {
 	allows(c visitor, realm, action, uri string) bool
 }
 
-// visitor is a client with its location and credentials.
+// modelClient is a client with its network location and credentials.
 type visitor struct {
-	outside        bool   // neither on the router's machine nor in its private network
-	authority      string // of its certificate
+	outside        bool   // true if the client is neither on the router's machine nor in its private network
+	authority      string // the CA that issued the client's certificate
 	authID, secret string // empty for anonymous clients
 	method         string
 }
 
 var probedURIs = []string{"a", "a.b", "a.bc", "a.b.c", "a.b.x", "a.c.x", "a.b.c.x", "a.b.x.c", "b", "B.c.x", "wamp.session.kill", "wamp.session.count"}
 
-// disruptingURIs are the other meta procedures that affect sessions.
+// disruptingURIs are the meta procedures besides wamp.session.kill that can disrupt other sessions.
 var disruptingURIs = []string{
 	"wamp.session.kill_all", "wamp.session.kill_by_authid", "wamp.session.rebalance",
 	"wamp.registration.remove_callee", "wamp.registration.switchover", "wamp.registration.find_callees", "wamp.subscription.remove_subscriber",
@@ -55,17 +55,18 @@ func TestGeneratedConfigurationsOpenNothing(t *testing.T) {
 				result, docs := converted(t, string(text))
 				n, err := compareAccess(source, docs)
 				if allowed += n; err != nil {
-					t.Fatalf("%s\n%v\n%s\n%s", testrun.Replay(t, seed), err, text, result.Documents)
+					t.Fatalf("%s\nthe result allows more than the source: %v\n%s\n%s", testrun.Replay(t, seed), err, text, result.Documents)
 				}
 			}
 			if allowed < len(seeds) {
-				t.Errorf("the results allow only %d requests, which shows nothing", allowed)
+				t.Errorf("the results allow only %d requests, want at least one for each seed", allowed)
 			}
 		})
 	}
 }
 
-// compareAccess returns how many requests the result allows, and an error for one that the source does not.
+// compareAccess returns how many of the probed requests the converted documents allow. It fails if they allow a request that the
+// source denies.
 func compareAccess(source model, docs *config.Documents) (allowed int, err error) {
 	for _, realm := range docs.Realms {
 		rules := auth.Compile(realm)
@@ -85,7 +86,8 @@ func compareAccess(source model, docs *config.Documents) (allowed int, err error
 	return allowed, nil
 }
 
-// admittedVisitors returns the least privileged clients that join a realm with secrets of the source, and their roles.
+// admittedClients returns the least privileged clients that can join the converted realm with the source's secrets, each with its
+// role.
 func admittedVisitors(docs *config.Documents, realm *v1alpha1.WampRealm) map[visitor]string {
 	cluster := docs.Cluster.Spec
 	guest := visitor{outside: len(cluster.NetworkPolicy.Clients) == 0, method: "anonymous"}
@@ -102,7 +104,7 @@ func admittedVisitors(docs *config.Documents, realm *v1alpha1.WampRealm) map[vis
 			for _, secret := range sourceSecrets {
 				stored := secret
 				if salt != nil {
-					stored, _ = auth.DeriveCRA(secret, *salt) // the parameters have been validated
+					stored, _ = auth.DeriveCRA(secret, *salt) // cannot fail, because parsing the documents validated the salt
 				}
 				if stored == string(values[ref.Key]) {
 					all[visitor{guest.outside, guest.authority, p.AuthID, secret, method}] = p.Role
@@ -121,5 +123,5 @@ func admittedVisitors(docs *config.Documents, realm *v1alpha1.WampRealm) map[vis
 
 var sourceSecrets = []string{"one", "two"}
 
-// authorityOf returns the authority of a port that requires certificates.
+// authorityOf returns the name of the CA file for a port that requires client certificates.
 func authorityOf(port int) string { return fmt.Sprint("ca", port%2, ".crt") }

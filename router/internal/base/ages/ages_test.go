@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The clocks of the two routers differ.
+// sent and received are the same moment on the clocks of the sending and the receiving router, which differ.
 var (
 	sent     = time.Unix(1000, 0)
 	received = time.Unix(5000, 0)
@@ -25,16 +25,16 @@ func transfer(t *testing.T, calls []Call) List {
 func TestSuccessorGetsOnlyThePositionsOfItsPredecessor(t *testing.T) {
 	for _, test := range []struct {
 		name string
-		// uris has one letter for each call, and want its age in seconds.
+		// Each letter of uris is the URI of one call. want lists the age, in seconds, that each call should inherit.
 		uris  string
 		after time.Duration
 		want  []int
 	}{
 		{"all calls, and one more", "aabaa", 0, []int{9, 9, 5, 2, 0}},
 		{"the first calls were canceled", "baa", 0, []int{5, 2, 0}},
-		{"another order", "aaab", 0, []int{9, 9, 2, 0}},
+		{"the calls arrive in another order", "aaab", 0, []int{9, 9, 2, 0}},
 		{"new calls of another procedure come between", "cacabac", 0, []int{0, 9, 0, 9, 5, 2, 0}},
-		{"too late", "a", listTTL + 1, []int{0}},
+		{"the list has expired", "a", listTTL + 1, []int{0}},
 	} {
 		ago := func(seconds time.Duration) time.Time { return sent.Add(-seconds * time.Second) }
 		list := transfer(t, []Call{{"b", ago(5)}, {"a", ago(2)}, {"a", ago(9)}, {"a", ago(9)}})
@@ -56,7 +56,7 @@ func TestListEndsWithItsLastCallOrItsLife(t *testing.T) {
 	unused := transfer(t, []Call{{"a", sent}})
 	unused.Take("b", received.Add(listTTL+1))
 	if !used.Empty() || !unused.Empty() {
-		t.Errorf("the used list is empty: %t, and the expired one: %t", used.Empty(), unused.Empty())
+		t.Errorf("Empty() = %t for the used list and %t for the expired list, want true for both", used.Empty(), unused.Empty())
 	}
 }
 
@@ -69,7 +69,7 @@ func TestLargeBacklogKeepsItsAges(t *testing.T) {
 	for _, c := range calls {
 		want := sent.Sub(c.Since)
 		if got := received.Sub(list.Take("a", received)); got > want || got < want*99/100 {
-			t.Fatalf("a call of the age %v inherits %v", want, got)
+			t.Fatalf("a call of the age %v inherits %v, want at most 1%% less", want, got)
 		}
 	}
 }

@@ -43,7 +43,7 @@ func TestBufferKeepsOrder(t *testing.T) {
 	}
 }
 
-// Frames cost no allocation, however large: a frame that does not fit begins another piece.
+// Appending frames of any size needs almost no allocations, because a frame that does not fit begins a new pooled piece.
 func TestBufferAllocatesNothing(t *testing.T) {
 	for _, size := range []int{16, 1 << 10, 64 << 10, 1 << 20} {
 		frame := make([]byte, size)
@@ -60,7 +60,7 @@ func TestBufferAllocatesNothing(t *testing.T) {
 			}
 		})
 		if allocs >= 5 && !raceEnabled {
-			t.Errorf("10 frames of %d bytes cost %.0f allocations", size, allocs)
+			t.Errorf("10 frames of %d bytes cost %.0f allocations, want fewer than 5", size, allocs)
 		}
 	}
 }

@@ -14,25 +14,25 @@ func TestTakeCountsForAllAbove(t *testing.T) {
 	router := New(100, nil)
 	a, b := New(60, router), New(60, router)
 	if a.Take(60) != nil || a.Take(1) == nil || b.Take(40) != nil {
-		t.Fatal("budgets with room refused, or one without room did not")
+		t.Fatal("want Take to succeed within a budget's limit and to fail beyond it")
 	}
 	if room := b.Take(10); room == nil || room.budget != router {
-		t.Errorf("the router's budget should be what is missing, got %+v", room)
+		t.Errorf("Take() beyond the router's limit = %+v, want a wait for the router's budget", room)
 	}
 	if a.Used() != 60 || b.Used() != 40 || router.Used() != 100 {
-		t.Errorf("used %d, %d, %d", a.Used(), b.Used(), router.Used())
+		t.Errorf("Used() = %d, %d, %d, want 60, 40, 100", a.Used(), b.Used(), router.Used())
 	}
 	a.Give(60)
 	b.Give(40)
 	if b.Take(1000) != nil {
-		t.Error("an unused budget must take one thing of any size")
+		t.Error("an unused budget refused an oversized request, want it accepted")
 	}
 	if b.Take(1) == nil {
-		t.Error("and nothing beside it")
+		t.Error("a second request was accepted beside the oversized request")
 	}
 	var none *Budget
 	if none.Take(1<<40) != nil || none.Used() != 0 || none.Limit() != 0 {
-		t.Error("a nil budget has no limit")
+		t.Error("want a nil budget to accept any request and to report zero usage and limit")
 	}
 	none.Give(1 << 40)
 }
@@ -57,12 +57,12 @@ func TestWaitersGoOnInOrder(t *testing.T) {
 		b.Give(50)
 		synctest.Wait()
 		if len(order) != 0 {
-			t.Errorf("%v went on before the first had room", order)
+			t.Errorf("the waiters %v proceeded before the first waiter had room", order)
 		}
 		b.Give(50)
 		synctest.Wait()
 		if len(order) != 3 || b.Used() != 100 {
-			t.Errorf("%v went on, %d bytes are used", order, b.Used())
+			t.Errorf("the waiters %v proceeded and %d bytes are used, want all 3 and 100", order, b.Used())
 		}
 	})
 }
@@ -91,7 +91,7 @@ func TestSmallAmountsHaveAReserve(t *testing.T) {
 		if !passed {
 			t.Error("a small amount waits behind a large one")
 		}
-		b.Give(1 << 20) // for the one that still waits
+		b.Give(1 << 20) // unblock the large request, so that its goroutine ends
 		synctest.Wait()
 	})
 }
@@ -104,18 +104,18 @@ func TestWaiterThatGivesUpHoldsUpNobody(t *testing.T) {
 		defer cancel()
 		go func() {
 			if err := b.Acquire(ctx, 80); !errors.Is(err, context.DeadlineExceeded) {
-				t.Errorf("got %v", err)
+				t.Errorf("Acquire() = %v, want DeadlineExceeded", err)
 			}
 		}()
 		synctest.Wait()
 		// This request fits at once, and must not queue behind the waiting one.
 		if b.Take(50) != nil {
-			t.Error("there was room")
+			t.Error("Take(50) failed although 50 bytes were free")
 		}
 		b.Give(50)
 		time.Sleep(2 * time.Second)
 		if b.waiting.Load() != 0 || len(b.queues[0]) != 0 {
-			t.Errorf("%d still wait", b.waiting.Load())
+			t.Errorf("%d requests still wait after the timeout, want 0", b.waiting.Load())
 		}
 	})
 }
@@ -140,6 +140,6 @@ func TestNobodyWaitsForEver(t *testing.T) {
 	}
 	all.Wait()
 	if router.Used() != 0 || len(router.queues[0]) != 0 {
-		t.Errorf("%d bytes are still taken, %d still wait", router.Used(), len(router.queues[0]))
+		t.Errorf("%d bytes are still taken and %d requests wait, want 0 for both", router.Used(), len(router.queues[0]))
 	}
 }

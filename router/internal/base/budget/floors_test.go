@@ -12,8 +12,8 @@ func TestFloorsOfRealmsThatAreAddedDoNotAddUp(t *testing.T) {
 		take func(*Realm) bool
 		most float64
 	}{
-		"lasting": {func(r *Realm) bool { return r.LongLived.Take(1024) == nil }, 0.75},
-		"calls":   {func(r *Realm) bool { return r.Calls.Take(1024) == nil }, 0.75*1.25 + 0.25},
+		"long-lived memory": {func(r *Realm) bool { return r.LongLived.Take(1024) == nil }, 0.75},
+		"call memory":       {func(r *Realm) bool { return r.Calls.Take(1024) == nil }, 0.75*1.25 + 0.25},
 	} {
 		router := NewWithReserve(limit, nil)
 		realms := NewRealms(router, NewWithReserve(limit/4*3, router))
@@ -33,7 +33,8 @@ func TestFloorsOfRealmsThatAreAddedDoNotAddUp(t *testing.T) {
 	}
 }
 
-// The lists of the cluster are counted after a request was admitted, so a realm can hold more than its part.
+// A realm keeps its guaranteed minimum even if another realm exceeds its share. That can happen because the cluster's lists are
+// charged only after a request was admitted.
 func TestFloorHoldsWhenAnotherRealmExceedsItsPart(t *testing.T) {
 	t.Parallel()
 	const limit = 16 << 20
@@ -48,7 +49,7 @@ func TestFloorHoldsWhenAnotherRealmExceedsItsPart(t *testing.T) {
 	const floor = limit / 4 / 3
 	quiet := realms.Get("quiet")
 	if quiet.LongLived.Take(floor) != nil || quiet.Calls.Take(floor) != nil {
-		t.Error("a realm from the start does not get its floor")
+		t.Error("a realm that existed before the shortage does not get its floor")
 	}
 	if quiet.LongLived.Take(1) == nil {
 		t.Error("a realm gets more than its floor")

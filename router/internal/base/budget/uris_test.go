@@ -15,7 +15,7 @@ func TestURIsOfASession(t *testing.T) {
 		t.Errorf("one URI of any length must fit: %v", err)
 	}
 	if err := u.Take(short); err == nil || errors.Is(err, ErrFull) || !strings.Contains(err.Error(), "2048 bytes") || !strings.Contains(err.Error(), "limits.registrations") {
-		t.Errorf("beyond the bytes of the session: %v", err)
+		t.Errorf("Take() beyond the session's limit = %v, want an error that names 2048 bytes and limits.registrations", err)
 	}
 	u.Give(long)
 	for range 2 {
@@ -23,26 +23,26 @@ func TestURIsOfASession(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if err := share.Take(3000); err != nil { // beyond the guaranteed part
+	if err := share.Take(3000); err != nil { // use up the part of the memory that is guaranteed to the share
 		t.Error(err)
 	}
 	router.Force(35_000)
 	other := NewURIs(0, share, "subscriptions", "limits.subscriptions")
 	if err := other.Take(short); !errors.Is(err, ErrFull) {
-		t.Errorf("beyond the memory of the router: %v", err)
+		t.Errorf("Take() beyond the router's memory = %v, want ErrFull", err)
 	}
 	router.Give(35_000)
 	share.Give(3000)
 	if err := other.Take(strings.Repeat("z", 18_001)); !errors.Is(err, ErrFull) {
-		t.Errorf("beyond the half: %v", err)
+		t.Errorf("Take() beyond half of the router's memory = %v, want ErrFull", err)
 	}
 	router.Force(40_000)
 	if err := other.Take(short); err != nil {
-		t.Errorf("others keep a session from registering: %v", err)
+		t.Errorf("Take() within the guaranteed part of a full router = %v, want nil", err)
 	}
 	router.Give(40_000)
 	if err := other.Take(strings.Repeat("z", 16_000)); err != nil {
-		t.Errorf("without a limit of the session: %v", err)
+		t.Errorf("Take() without a session limit = %v, want nil", err)
 	}
 	u.Close()
 	other.Close()

@@ -22,15 +22,15 @@ func TestLimitIsFound(t *testing.T) {
 		files map[string]string
 		want  int64
 	}{
-		"version 2":     {map[string]string{"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/cpu.max": "10000 100000\n"}, 100},
-		"no limit":      {map[string]string{"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/cpu.max": "max 100000\n"}, 0},
-		"of the parent": {map[string]string{"proc/self/cgroup": "0::/pod/c\n", "sys/fs/cgroup/pod/cpu.max": "200000 100000\n"}, 2000},
-		"version 1 in a container": {map[string]string{
+		"cgroup v2":                  {map[string]string{"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/cpu.max": "10000 100000\n"}, 100},
+		"cgroup v2 without a limit":  {map[string]string{"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/cpu.max": "max 100000\n"}, 0},
+		"limit of the parent cgroup": {map[string]string{"proc/self/cgroup": "0::/pod/c\n", "sys/fs/cgroup/pod/cpu.max": "200000 100000\n"}, 2000},
+		"cgroup v1 in a container": {map[string]string{
 			"proc/self/cgroup":                    "5:cpuset:/x\n4:cpu,cpuacct:/kubepods/c\n",
 			"sys/fs/cgroup/cpu/cpu.cfs_quota_us":  "25000\n",
 			"sys/fs/cgroup/cpu/cpu.cfs_period_us": "100000\n",
 		}, 250},
-		"version 1 without a limit": {map[string]string{
+		"cgroup v1 without a limit": {map[string]string{
 			"proc/self/cgroup":                    "1:cpu:/\n",
 			"sys/fs/cgroup/cpu/cpu.cfs_quota_us":  "-1\n",
 			"sys/fs/cgroup/cpu/cpu.cfs_period_us": "100000\n",
@@ -51,8 +51,8 @@ func TestShortage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		root := files(map[string]string{"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/cpu.max": "10000 100000\n"})
 		m := NewMonitor(root)
-		total := 500 // periods before the start of the monitor
-		// run lets time pass in steps, in each of which the process is throttled for some periods.
+		total := 500 // the process was already throttled for 500 periods before the monitor started
+		// run advances the clock in steps. In each step, the process is throttled for the given number of CFS periods.
 		run := func(steps int, step time.Duration, periods int) {
 			for range steps {
 				time.Sleep(step)
@@ -64,7 +64,7 @@ func TestShortage(t *testing.T) {
 		expect := func(when string, throttled, short bool) {
 			t.Helper()
 			if m.Throttled() != throttled || strings.Contains(m.LowLimitWarning(), "CPU limit of 100m") != short {
-				t.Errorf("%s: throttled is %v, the shortage is %q", when, m.Throttled(), m.LowLimitWarning())
+				t.Errorf("%s: Throttled() = %v, LowLimitWarning() = %q, want %v and a warning: %v", when, m.Throttled(), m.LowLimitWarning(), throttled, short)
 			}
 		}
 		const period = 100 * time.Millisecond

@@ -14,7 +14,7 @@ func TestTextStaysShortOverManyRestarts(t *testing.T) {
 	}
 	read, err := Parse(p.String())
 	if err != nil || !read.Includes(p) || len(p.String()) > 150 {
-		t.Fatalf("%q is read as %+v, %v", p, read, err)
+		t.Fatalf("%q is read as %+v, %v, want at most 150 bytes that include the original position", p, read, err)
 	}
 	if read.Includes(p.With(1, p.Time)) {
 		t.Error("a new event of an origin that was left out counts as read")
@@ -32,17 +32,17 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		if again, err := Parse(p.Exact()); err != nil || !again.Includes(p) || !p.Includes(again) {
-			t.Fatalf("%+v is read as %+v, %v", p, again, err)
+			t.Fatalf("%+v is read as %+v, %v, want an equal position", p, again, err)
 		}
 	})
 }
 
-// Positions that share parts of their lists behave like plain vectors of stamps, and never change.
+// A Position behaves like an immutable vector with one stamp per origin, although positions share parts of their linked lists.
 func TestPositionsAreVectorsOfStamps(t *testing.T) {
 	const origins = 12
 	type sample struct {
 		Position
-		stamps [origins + 1]uint64 // the last origin has no events, and stands for the floor
+		stamps [origins + 1]uint64 // the last origin never gets an event, so its stamp equals Position.Floor
 	}
 	rnd := rand.New(rand.NewPCG(1, 0))
 	all := []sample{{}}

@@ -36,7 +36,8 @@ func (s *stuckSession) Pause(_ wamp.ID, paused bool) {
 
 func (*stuckSession) Hold(bool) {}
 
-// A pause must not run into the final attempt, or an idle callee would get no calls for the duration of both attempts.
+// During a drain, an earlier pause must end before the final attempt pauses the callee again. Otherwise an idle callee would get no
+// calls for the duration of both attempts.
 func TestIdleCalleeIsNeverPausedForTwoAttemptsInARow(t *testing.T) {
 	const (
 		drainTimeout = 20 * time.Second
@@ -51,7 +52,7 @@ func TestIdleCalleeIsNeverPausedForTwoAttemptsInARow(t *testing.T) {
 			d.Step(s.now)
 			idle := min(s.now.Sub(s.pausedAt), s.now.Sub(s.busyUntil))
 			if !s.pausedAt.IsZero() && idle > FinalAttemptLead+2*step {
-				t.Fatalf("a callee that was busy for %v has been idle and paused for %v", busy, idle)
+				t.Fatalf("a callee that was busy for %v has been idle and paused for %v, want at most FinalAttemptLead", busy, idle)
 			}
 		}
 	}

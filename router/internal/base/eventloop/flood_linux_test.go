@@ -10,7 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// The steps of a connection move between the loop and several goroutines. The race detector sees any that overlap.
+// Flooding connections keep their order while their steps move between the loop and other goroutines. Under the race detector, the
+// test also finds steps of one connection that overlap.
 func TestFloodsOnManyProcessorsKeepTheirOrder(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(8))
 	l := newLoop(t)

@@ -14,9 +14,9 @@ import (
 type flooders struct {
 	loop     Loop
 	readers  []*flooder
-	end      chan struct{} // a value ends one step; closing it ends the connections
+	end      chan struct{} // each value sent ends one step; closing the channel ends all connections
 	inStep   atomic.Int32
-	handOver atomic.Bool // steps begin with BeforeWait
+	handOver atomic.Bool // if true, each step begins by calling BeforeWait
 }
 
 type flooder struct {
@@ -40,7 +40,7 @@ func (r *flooder) Step() NextStep {
 	return AfterOthers
 }
 
-// startFlooders starts n connections in a bubble. They end with the test.
+// startFlooders starts n flooding connections, which end with the test. It must be called in a synctest bubble.
 func startFlooders(t *testing.T, n int) *flooders {
 	f := &flooders{end: make(chan struct{})}
 	for range n {
@@ -53,7 +53,7 @@ func startFlooders(t *testing.T, n int) *flooders {
 		close(f.end)
 		synctest.Wait()
 		if left := &f.loop.floodReaders; left.running != 0 || left.waiting.n != 0 {
-			t.Errorf("%d goroutines are counted and %d connections wait after the flood", left.running, left.waiting.n)
+			t.Errorf("%d goroutines are counted and %d connections wait after the flood, want 0 for both", left.running, left.waiting.n)
 		}
 	})
 	return f

@@ -22,7 +22,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(looptest.Main{M: m}) }
 
-// patience is the longest wait for an expected event.
+// waitTimeout is the longest wait for an expected event.
 const patience = time.Minute
 
 func must(t *testing.T, err error) {
@@ -41,7 +41,7 @@ func eventually(t *testing.T, what string, condition func() bool) {
 	}
 }
 
-var stalls atomic.Uint64 // of all loops
+var stalls atomic.Uint64 // counts the stalls of all loops in this package's tests
 
 func newLoop(t *testing.T) *eventloop.Loop {
 	t.Helper()
@@ -74,7 +74,7 @@ func connect(t *testing.T, l *eventloop.Loop) (c *eventloop.Conn, peer *net.TCPC
 	return c, peer
 }
 
-// echo calls its function before, and then writes its input back.
+// echo is a connection's reader that writes its input back. It calls the optional hook named before ahead of each write.
 type echo struct {
 	conn   *eventloop.Conn
 	via    backlog.Via
@@ -125,12 +125,12 @@ func expect(t *testing.T, peer net.Conn, want string) {
 func TestNoInputIsMissed(t *testing.T) {
 	l := newLoop(t)
 	var wg sync.WaitGroup
-	for i := range 200 { // more than one poll returns
+	for i := range 200 { // more connections than a single poll can report
 		c, peer := connect(t, l)
 		startEcho(c, []func(*backlog.Via){nil, (*backlog.Via).BeforeWait}[i%2])
 		wg.Go(func() {
 			for n := 1; n <= 26 && !t.Failed(); n++ {
-				text := strings.Repeat("abcdefghijklmnopqrstuvwxyz"[:n], 1+n/8) // the last ones are floods
+				text := strings.Repeat("abcdefghijklmnopqrstuvwxyz"[:n], 1+n/8) // the longest texts take enough steps to count as floods
 				send(t, peer, text)
 				expect(t, peer, text)
 			}
@@ -150,11 +150,11 @@ func TestInputAndEndBeforeAdopt(t *testing.T) {
 	ended := startEcho(c, nil)
 	expect(t, peer, "early")
 	if err := <-ended; !errors.Is(err, io.EOF) {
-		t.Errorf("reading ended with %v", err)
+		t.Errorf("reading ended with %v, want io.EOF", err)
 	}
 }
 
-// A step that waits delays no other connection. Without BeforeWait, its stack is reported.
+// A step that blocks delays no other connection. If it has not called BeforeWait, the stall is counted and its stack is reported.
 func TestStepThatWaits(t *testing.T) {
 	for _, announced := range []bool{true, false} {
 		l := newLoop(t)
@@ -196,7 +196,7 @@ func TestWaitForInputEnds(t *testing.T) {
 	} {
 		l := newLoop(t)
 		conn, peer := connect(t, l)
-		l.Close() // open connections are still served
+		l.Close() // a closed loop must still serve its open connections
 		ended := startEcho(conn, nil)
 		send(t, peer, "x")
 		expect(t, peer, "x")
@@ -234,7 +234,7 @@ func TestClosedLoopLeavesConnectionUsable(t *testing.T) {
 	l.Close()
 	server, peer := sockets(t)
 	if _, err := l.Adopt(server); !errors.Is(err, net.ErrClosed) {
-		t.Fatalf("Adopt returned %v", err)
+		t.Fatalf("Adopt returned %v, want net.ErrClosed", err)
 	}
 	send(t, server, "open")
 	expect(t, peer, "open")
@@ -243,7 +243,7 @@ func TestClosedLoopLeavesConnectionUsable(t *testing.T) {
 func TestSolo(t *testing.T) {
 	c, peer := connect(t, newLoop(t))
 	if c.Detach(false) || !c.Detach(true) {
-		t.Fatal("a new loop must permit only connections with large messages to be solo")
+		t.Fatal("want a new loop to detach a connection only if it has large messages")
 	}
 	waits, result := make(chan struct{}, 100), make(chan bool)
 	go func() {
@@ -270,7 +270,7 @@ func TestSolo(t *testing.T) {
 		expect(t, peer, "loop")
 	}
 	if !c.Detach(true) {
-		t.Fatal("the connection cannot be solo again")
+		t.Fatal("the connection cannot be detached a second time")
 	}
 	must(t, c.Close())
 	if _, err := peer.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
@@ -278,7 +278,7 @@ func TestSolo(t *testing.T) {
 	}
 }
 
-// sendAroundUrgentByte sends "abcd" with an urgent byte in its middle, at which a read stops.
+// sendAroundUrgentByte sends "ab", a byte of TCP urgent data, and "cd". The kernel ends a read at the urgent byte.
 func sendAroundUrgentByte(t *testing.T, peer *net.TCPConn) {
 	t.Helper()
 	raw, err := peer.SyscallConn()
@@ -287,7 +287,8 @@ func sendAroundUrgentByte(t *testing.T, peer *net.TCPConn) {
 	send(t, peer, "cd")
 }
 
-// awaitEvents returns when the loop has handled the events so far.
+// awaitEvents waits until the loop has handled all earlier socket events. It closes another connection and waits for the loop to
+// notice.
 func awaitEvents(t *testing.T, l *eventloop.Loop) {
 	t.Helper()
 	other, otherPeer := connect(t, l)
@@ -307,23 +308,23 @@ func TestInputBehindUrgentData(t *testing.T) {
 	expect(t, peer, "abcd")
 }
 
-// The loop does not see the urgent data of a solo connection. It may arrive at any time, and the connection may
-// return to the loop before, at or behind the urgent byte.
+// No input is lost around TCP urgent data, although the loop gets no events for a detached connection. The connection may return to
+// the loop before, at or after the urgent byte.
 func TestInputBehindUrgentDataOfSoloConnection(t *testing.T) {
 	for name, test := range map[string]struct {
 		sentAfterSolo bool
-		readSolo      int // bytes
+		readSolo      int // the number of bytes to read while the connection is detached
 	}{
-		"read while solo":        {readSolo: 4},
-		"solo up to the mark":    {readSolo: 2},
-		"unread when solo ends":  {},
-		"sent when back in loop": {sentAfterSolo: true},
+		"all input is read while detached":    {readSolo: 4},
+		"reattached at the urgent byte":       {readSolo: 2},
+		"reattached before any input is read": {},
+		"input is sent after reattaching":     {sentAfterSolo: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLoop(t)
 			c, peer := connect(t, l)
 			if !c.Detach(true) {
-				t.Fatal("the connection cannot be solo")
+				t.Fatal("Detach(true) = false, want true")
 			}
 			defer time.AfterFunc(patience, c.Reattach).Stop()
 			if test.sentAfterSolo {
@@ -344,7 +345,7 @@ func TestInputBehindUrgentDataOfSoloConnection(t *testing.T) {
 				}
 			}
 			if want := "abcd"[:test.readSolo]; string(got) != want {
-				t.Fatalf("read %q while solo, want %q", got, want)
+				t.Fatalf("read %q while detached, want %q", got, want)
 			}
 			c.Reattach()
 			awaitEvents(t, l)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Each event of a solo connection would wake the loop's thread in addition to the reader's.
+// The poller reports no input for a detached socket. Each such event would wake the loop's thread in addition to the reader's.
 func TestInputOfDetachedSocketIsNoEvent(t *testing.T) {
 	must := func(err error) {
 		t.Helper()
@@ -34,17 +34,17 @@ func TestInputOfDetachedSocketIsNoEvent(t *testing.T) {
 	must(p.add(fd, id))
 	s := p.detach(fd, id)
 	defer s.file.Close()
-	p.poll(false) // the socket is writable
+	p.poll(false) // discard the initial event that reports the socket as writable
 	_, err = peer.Write([]byte("ab"))
 	must(err)
 	must(s.file.SetReadDeadline(time.Now().Add(time.Minute)))
 	_, err = s.file.Read(make([]byte, 1))
 	must(err)
 	if events := p.poll(false); len(events) > 0 {
-		t.Errorf("the input of a detached socket caused the events %+v", events)
+		t.Errorf("the input of a detached socket caused the events %+v, want none", events)
 	}
 	p.attach(fd, id)
 	if events := p.poll(false); len(events) != 1 || !events[0].readable {
-		t.Errorf("a socket with unread input was attached, and caused the events %+v", events)
+		t.Errorf("a socket with unread input was attached, and caused the events %+v, want one readable event", events)
 	}
 }

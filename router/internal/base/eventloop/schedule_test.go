@@ -7,7 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// turnOf runs a turn whose steps take the given time each, and returns the ids of its connections.
+// runPass runs one pass of the schedule in which each step takes the given time. It returns the ids of the connections that got a
+// step.
 func turnOf(s *schedule, each backlog.Moment) (ids []uint64) {
 	now := backlog.Moment(1)
 	s.beginPass(now)
@@ -29,10 +30,10 @@ func TestSchedule(t *testing.T) {
 		want    []uint64
 	}{
 		{"busy connections get one step between two polls", nil, 50, []uint64{100}},
-		{"new input overtakes them", []uint64{1}, 5, []uint64{1}},
-		{"they get a step after a short turn", []uint64{2, 3, 4}, 50, []uint64{101}},
-		{"all new input shares a turn", nil, 40, []uint64{2, 3, 4}},
-		{"busy connections get as much time", []uint64{5}, 50, []uint64{102, 103, 104}},
+		{"new input overtakes busy connections", []uint64{1}, 5, []uint64{1}},
+		{"busy connections get a step after a short pass", []uint64{2, 3, 4}, 50, []uint64{101}},
+		{"all new input shares a pass", nil, 40, []uint64{2, 3, 4}},
+		{"busy connections get as much time as new input took", []uint64{5}, 50, []uint64{102, 103, 104}},
 	} {
 		for _, id := range c.arrived {
 			s.push(&Conn{id: id}, OnInput)
@@ -65,7 +66,7 @@ func TestOutputWaitsOnlyForTheRestOfABurst(t *testing.T) {
 	const late = 1 + backlog.Moment(maxWriteDelay)
 	for _, c := range []struct {
 		what  string
-		steps []NextStep // each has output
+		steps []NextStep // the results of consecutive steps, all of which produced output
 		now   backlog.Moment
 		want  bool
 	}{
@@ -82,7 +83,7 @@ func TestOutputWaitsOnlyForTheRestOfABurst(t *testing.T) {
 			t.Errorf("%s: output waits although no step will follow", c.what)
 		}
 		if s.push(&Conn{}, AfterOthers); s.mayDelayWrites(c.now) != c.want {
-			t.Errorf("%s: output waits is %v", c.what, !c.want)
+			t.Errorf("%s: mayDelayWrites() = %v, want %v", c.what, !c.want, c.want)
 		}
 	}
 }

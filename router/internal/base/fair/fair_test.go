@@ -27,7 +27,7 @@ func TestGroupsTakeTurnsAtALock(t *testing.T) {
 		if want := []string{"a1", "b1", "c1", "a2", "b2", "a3"}; !slices.Equal(order, want) {
 			t.Errorf("the lock was held by %v, want %v", order, want)
 		}
-		lock.Lock("d") // the bubble deadlocks unless the lock is free
+		lock.Lock("d") // synctest reports a deadlock if the lock is still held
 	})
 }
 

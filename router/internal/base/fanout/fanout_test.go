@@ -23,7 +23,7 @@ var (
 type testLink struct {
 	outbox Outbox
 	inbox  Inbox
-	frames chan func() // run by the link's reader
+	frames chan func() // each frame is a function that the link's reader runs
 	wg     sync.WaitGroup
 }
 
@@ -41,7 +41,7 @@ func newTestLink(t *testing.T) *testLink {
 		l.wg.Wait()
 		time.Sleep(transit)
 		if used := l.inbox.Memory.Used(); used != 0 {
-			t.Errorf("%d bytes are still counted", used)
+			t.Errorf("%d bytes are still counted, want 0", used)
 		}
 	})
 	return l
@@ -71,7 +71,7 @@ func (l *testLink) publish(p *Publisher, realm string, cost Cost, delivered func
 	})
 }
 
-// call sends a frame that is no event, and waits until the reader has it.
+// call simulates a call that p sends after its events. It returns when the link's reader has received the call.
 func (l *testLink) call(p *Publisher) {
 	p.AwaitDelivery(nil)
 	arrived := make(chan struct{})
@@ -99,10 +99,10 @@ func TestFloodDelaysOnlyItsRealm(t *testing.T) {
 					l.publish(&quiet, "quiet", light, func() {})
 					l.call(&quiet)
 					if took := time.Since(began); took > 2*time.Millisecond {
-						t.Errorf("the quiet realm waited for %v", took)
+						t.Errorf("the quiet realm waited for %v, want at most 2ms", took)
 					}
 					if used := l.inbox.Memory.Used(); used > 3<<20 {
-						t.Errorf("%d bytes are queued", used)
+						t.Errorf("%d bytes are queued, want at most 3 MiB", used)
 					}
 					time.Sleep(time.Millisecond)
 				}
@@ -145,7 +145,8 @@ func TestOrderOfASession(t *testing.T) {
 	})
 }
 
-// After a heavy event, a steady stream of light ones goes inline again, where no call has to wait for them.
+// After a heavy event, a steady stream of light events returns from the queue to inline delivery, so that calls need not wait for
+// them.
 func TestLightEventsLeaveTheQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newTestLink(t)
@@ -173,7 +174,7 @@ func TestBrokenLinkEndsAllWaits(t *testing.T) {
 		}
 		p.AwaitDelivery(nil)
 		if took := time.Since(began); took != 500*time.Millisecond {
-			t.Errorf("the publisher waited for %v", took)
+			t.Errorf("the publisher waited for %v, want 500ms, when the link closed", took)
 		}
 	})
 }

@@ -8,7 +8,7 @@ func TestHostAllowed(t *testing.T) {
 		"": false, "example.com": false, "localhost.example.com:8081": false, "127.0.0.1.example.com": false,
 	} {
 		if got := HostAllowed(header); got != want {
-			t.Errorf("HostAllowed(%q) = %t", header, got)
+			t.Errorf("HostAllowed(%q) = %t, want %t", header, got, want)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// reader takes some time to read a response.
+// slowReader is a ResponseWriter whose writes block for a while, like those to a slow client.
 type reader struct {
 	*httptest.ResponseRecorder
 	takes time.Duration
@@ -22,7 +22,8 @@ func (r reader) Write(b []byte) (int, error) {
 	return r.ResponseRecorder.Write(b)
 }
 
-// source returns a function that scrapes a handler whose responses take 100 ms, and the number of its responses.
+// newScraper wraps a handler that takes 100 ms in ShareScrapes. It returns a function that performs a scrape, and a counter of the
+// responses that the handler has generated.
 func source() (scrape func(accept string, takes time.Duration) string, made *atomic.Int32) {
 	made = new(atomic.Int32)
 	h := ShareScrapes(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -45,13 +46,13 @@ func TestOverlappingScrapesShareAResponse(t *testing.T) {
 		for range 50 {
 			all.Go(func() {
 				if got := scrape("text", 0); got != "text1" {
-					t.Errorf("an overlapping scrape got %q", got)
+					t.Errorf("an overlapping scrape got %q, want text1", got)
 				}
 			})
 		}
 		all.Wait()
 		if got := scrape("text", 0); got != "text2" {
-			t.Errorf("a later scrape got %q", got)
+			t.Errorf("a later scrape got %q, want text2", got)
 		}
 	})
 }
@@ -66,14 +67,14 @@ func TestSlowReadersKeepFewResponses(t *testing.T) {
 		}
 		began := time.Now()
 		if got := scrape("protobuf", 0); got != "protobuf3" || time.Since(began) > time.Second {
-			t.Errorf("another format got %q after %v", got, time.Since(began))
+			t.Errorf("another format got %q after %v, want protobuf3 within a second", got, time.Since(began))
 		}
 		for i := range 10 {
 			all.Go(func() { scrape(fmt.Sprint("format", i), 25*time.Second) })
 		}
 		time.Sleep(2 * time.Second)
 		if made.Load() != maxResponses+1 {
-			t.Errorf("%d responses were made, of which one has been read", made.Load())
+			t.Errorf("%d responses were generated, want %d", made.Load(), maxResponses+1)
 		}
 		all.Wait()
 	})

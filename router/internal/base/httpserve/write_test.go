@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// once is a listener with one connection.
+// singleConnListener accepts the one connection that the test puts into conns.
 type once struct{ conns chan net.Conn }
 
 func (l once) Accept() (net.Conn, error) {
@@ -25,7 +25,7 @@ func (l once) Addr() net.Addr { return &net.TCPAddr{} }
 // WriteAll completes for a slow client that keeps reading, and fails for a client that stops.
 func TestSlowClient(t *testing.T) {
 	for name, c := range map[string]struct {
-		pause    time.Duration // after each 32 KiB
+		pause    time.Duration // how long the client pauses after each 32 KiB
 		complete bool
 	}{"reads slowly": {3 * time.Second, true}, "reads nothing": {time.Hour, false}} {
 		t.Run(name, func(t *testing.T) {
@@ -52,7 +52,7 @@ func TestSlowClient(t *testing.T) {
 					time.Sleep(c.pause)
 				}
 				if err := <-wrote; (err == nil) != c.complete || c.complete && got < len(text) {
-					t.Errorf("%d of %d bytes were read: %v", got, len(text), err)
+					t.Errorf("%d of %d bytes were read and WriteAll returned %v, want complete = %v", got, len(text), err, c.complete)
 				}
 				_ = here.Close()
 				close(conns)

@@ -17,7 +17,7 @@ func TestBuckets(t *testing.T) {
 		var c Counts
 		h.AddTo(&c)
 		if c.Count != 1 || math.Abs(c.Seconds-d.Seconds()) > 1e-12 {
-			t.Errorf("%v: count %d, sum %v", d, c.Count, c.Seconds)
+			t.Errorf("%v: count %d, sum %v, want 1 and that duration", d, c.Count, c.Seconds)
 		}
 		if d.Seconds() <= ZeroThreshold {
 			if c.Zero != 1 {
@@ -28,7 +28,7 @@ func TestBuckets(t *testing.T) {
 		for index := range c.Buckets {
 			low, high := math.Exp2(float64(index-1)/bucketsPerDoubling), math.Exp2(float64(index)/bucketsPerDoubling)
 			if s := d.Seconds(); s <= low || s > high {
-				t.Errorf("%v is in the bucket from %v to %v", d, low, high)
+				t.Errorf("%v is counted in the wrong bucket, from %v to %v", d, low, high)
 			}
 		}
 	}
@@ -39,12 +39,13 @@ func TestTotals(t *testing.T) {
 	for i := range 1000 {
 		a.Observe(time.Duration(i) * time.Millisecond)
 	}
-	b.Observe(9 * time.Hour) // beyond the last bucket
+	b.Observe(9 * time.Hour) // a duration above the highest bound is counted in the last bucket
 	var c Counts
 	a.AddTo(&c)
 	b.AddTo(&c)
 	if c.Count != 1001 || c.UpTo(-1) != 501 || c.UpTo(0) != 1000 || c.UpTo(13) != 1000 || c.UpTo(14) != 1001 {
-		t.Errorf("count %d, up to 0.5 s %d, 1 s %d, 2 h %d, 4 h %d", c.Count, c.UpTo(-1), c.UpTo(0), c.UpTo(13), c.UpTo(14))
+		t.Errorf("count %d, up to 0.5 s %d, 1 s %d, 2 h %d, 4 h %d, want 1001, 501, 1000, 1000 and 1001",
+			c.Count, c.UpTo(-1), c.UpTo(0), c.UpTo(13), c.UpTo(14))
 	}
 }
 

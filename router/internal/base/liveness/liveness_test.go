@@ -13,14 +13,14 @@ import (
 
 const ms = time.Millisecond
 
-// line simulates a network path. It returns the kernel's TCP state at a time after the start of the test.
+// networkPath simulates the path to a callee. It returns the kernel's TCP state at a time after the start of the test.
 type line func(at time.Duration) socket.TCPState
 
 func idle(time.Duration) socket.TCPState {
 	return socket.TCPState{Segments: 1, WindowOpen: true, RTO: 204 * ms}
 }
 
-// losing returns a line that loses a segment and its retransmissions, n in all.
+// losing returns a path that loses the first n transmissions of a segment.
 func losing(n int, roundTrip time.Duration) line {
 	return func(at time.Duration) socket.TCPState {
 		s := idle(at)
@@ -35,14 +35,14 @@ func losing(n int, roundTrip time.Duration) line {
 	}
 }
 
-// streaming returns a line that loses n calls, one every 100 ms, and has not retransmitted any.
+// streaming returns a path that loses n calls, one every 100 ms, without any retransmission.
 func streaming(n uint32) line {
 	return changed(idle, func(s *socket.TCPState, at time.Duration) { s.InFlight, s.Sent = true, min(n, uint32(at/(100*ms))) })
 }
 
 var dead = losing(20, 0)
 
-// changed returns l with a change to each sample.
+// changed returns a path that applies change to each TCP state of l.
 func changed(l line, change func(s *socket.TCPState, at time.Duration)) line {
 	return func(at time.Duration) socket.TCPState {
 		s := l(at)
@@ -51,13 +51,13 @@ func changed(l line, change func(s *socket.TCPState, at time.Duration)) line {
 	}
 }
 
-// peer implements Conn and Callee.
+// peer is a fake Conn and Callee. It records when the monitor marks it unreachable, marks it reachable again, and drops it.
 type peer struct {
 	line                  line
 	limits                Limits
 	noPings, backPressure bool
 	noCalls               bool
-	called                atomic.Bool // ends noCalls
+	called                atomic.Bool // set when a call arrives; overrides noCalls
 	pongAfter             time.Duration
 	began                 time.Time
 	watch                 atomic.Pointer[Watch]
@@ -125,12 +125,12 @@ func TestSilence(t *testing.T) {
 		marked, back, dropped time.Duration
 		why                   string
 	}{
-		"dead host":                   {peer: &peer{line: dead}, marked: 1120 * ms},
-		"dead host on a long line":    {peer: &peer{line: losing(20, 600*ms)}, marked: 4120 * ms},
-		"three losses":                {peer: &peer{line: losing(3, 0)}},
-		"three losses on a long line": {peer: &peer{line: losing(3, 600*ms), limits: unreachable}},
-		"line that comes back":        {peer: &peer{line: losing(6, 0)}, marked: 1120 * ms, back: 6600 * ms},
-		"line that is broken one way": {marked: 1120 * ms, peer: &peer{line: changed(dead, func(s *socket.TCPState, at time.Duration) {
+		"dead host":                           {peer: &peer{line: dead}, marked: 1120 * ms},
+		"dead host with a long round trip":    {peer: &peer{line: losing(20, 600*ms)}, marked: 4120 * ms},
+		"three losses":                        {peer: &peer{line: losing(3, 0)}},
+		"three losses with a long round trip": {peer: &peer{line: losing(3, 600*ms), limits: unreachable}},
+		"path that recovers":                  {peer: &peer{line: losing(6, 0)}, marked: 1120 * ms, back: 6600 * ms},
+		"path that is broken in one direction": {marked: 1120 * ms, peer: &peer{line: changed(dead, func(s *socket.TCPState, at time.Duration) {
 			s.Segments += uint32(at / (300 * ms))
 		})}},
 		"dead host of a stream of calls": {marked: 1120 * ms, peer: &peer{line: streaming(10)}},
@@ -148,11 +148,11 @@ func TestSilence(t *testing.T) {
 		"dead idle standby": {marked: 3210 * ms, dropped: 4 * time.Second, why: "unreachableAfter", peer: &peer{
 			limits: unreachable, line: changed(idle, func(s *socket.TCPState, at time.Duration) { s.Probes = uint8(at / time.Second) }),
 		}},
-		"frozen":                       {peer: &peer{line: idle, limits: unresponsive, pongAfter: time.Hour}, marked: 2100 * ms, dropped: 2100 * ms, why: "unresponsiveAfter"},
-		"frozen without a limit":       {peer: &peer{line: idle, limits: unreachable, pongAfter: time.Hour}},
-		"blocked for almost the limit": {peer: &peer{line: idle, limits: unresponsive, pongAfter: 1990 * ms}},
-		"cannot be pinged":             {peer: &peer{line: idle, limits: unresponsive, pongAfter: time.Hour, noPings: true}},
-		"not read":                     {peer: &peer{line: idle, limits: unresponsive, pongAfter: time.Hour, backPressure: true}},
+		"frozen callee": {peer: &peer{line: idle, limits: unresponsive, pongAfter: time.Hour}, marked: 2100 * ms, dropped: 2100 * ms, why: "unresponsiveAfter"},
+		"frozen callee without unresponsiveAfter": {peer: &peer{line: idle, limits: unreachable, pongAfter: time.Hour}},
+		"blocked for almost the limit":            {peer: &peer{line: idle, limits: unresponsive, pongAfter: 1990 * ms}},
+		"callee that cannot be pinged":            {peer: &peer{line: idle, limits: unresponsive, pongAfter: time.Hour, noPings: true}},
+		"callee that the router is not reading":   {peer: &peer{line: idle, limits: unresponsive, pongAfter: time.Hour, backPressure: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -212,11 +212,11 @@ func TestCalleeWithoutCallsIsPingedLessOften(t *testing.T) {
 	for name, c := range map[string]struct {
 		limit, calledAt, outputAt, dropped time.Duration
 	}{
-		"short limit":   {limit: 2 * time.Second, dropped: 2300 * ms},
-		"default limit": {limit: 10 * time.Second, dropped: 11300 * ms},
-		"long limit":    {limit: 40 * time.Second, dropped: 41300 * ms},
-		"other output":  {limit: 10 * time.Second, outputAt: 450 * ms, dropped: 11300 * ms},
-		"called":        {limit: 10 * time.Second, calledAt: 450 * ms, dropped: 10500 * ms},
+		"short limit":                     {limit: 2 * time.Second, dropped: 2300 * ms},
+		"default limit":                   {limit: 10 * time.Second, dropped: 11300 * ms},
+		"long limit":                      {limit: 40 * time.Second, dropped: 41300 * ms},
+		"output other than a call":        {limit: 10 * time.Second, outputAt: 450 * ms, dropped: 11300 * ms},
+		"a call arrives after the freeze": {limit: 10 * time.Second, calledAt: 450 * ms, dropped: 10500 * ms},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -248,7 +248,7 @@ func TestPausedRouterDropsNoCallee(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &peer{limits: Limits{Unresponsive: time.Second}, pongAfter: 10500 * ms}
 		p.line = changed(idle, func(_ *socket.TCPState, at time.Duration) {
-			if at == 300*ms { // the ping is out
+			if at == 300*ms { // simulate a pause of the router while its ping is unanswered
 				time.Sleep(10 * time.Second)
 			}
 		})
@@ -260,8 +260,8 @@ func TestPausedRouterDropsNoCallee(t *testing.T) {
 	})
 }
 
-// cutAt returns a line that carries calls until it is cut. Linux then sends a tail loss probe at once, and
-// retransmits after 1, 3 and 7 timeouts.
+// cutAt returns a path that carries calls until it is cut. Linux then sends a tail loss probe at once, and retransmits after 1, 3
+// and 7 timeouts.
 func cutAt(cut time.Duration) line {
 	return func(at time.Duration) socket.TCPState {
 		s := idle(at)
@@ -282,7 +282,8 @@ func cutAt(cut time.Duration) line {
 	}
 }
 
-// A router that is busy at the moment of the cut takes its next sample after the kernel's first retransmissions.
+// A dead host is detected on time even if the router is busy when the path is cut, and takes its next sample only after the kernel's
+// first retransmissions.
 func TestLateSampleDoesNotDelayDetection(t *testing.T) {
 	t.Parallel()
 	const cut = 910 * ms
@@ -309,7 +310,8 @@ func TestLateSampleDoesNotDelayDetection(t *testing.T) {
 	}
 }
 
-// worker is a replaceable callee that has acknowledged its calls, and gets nothing more except pings.
+// worker is a callee that is busy with a call that could be resent elsewhere. Its host has acknowledged the call, and receives only
+// pings from then on.
 type worker struct {
 	peer
 	cut        time.Duration
@@ -340,7 +342,8 @@ func (w *worker) TCPState() (socket.TCPState, bool) {
 	return s, true
 }
 
-// The documented limit is 1.5 s. A tenth of a second is left for the standby to answer.
+// A host that fails during a long call is detected within 1.4 s. That leaves the standby 0.1 s to answer within the documented 1.5
+// s.
 func TestHostThatFailsDuringALongCall(t *testing.T) {
 	t.Parallel()
 	for cut := time.Second; cut < 2*time.Second; cut += 50 * ms {

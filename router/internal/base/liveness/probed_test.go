@@ -37,16 +37,17 @@ func TestIdleHostIsProbedWithoutALimit(t *testing.T) {
 		samples := p.samples
 		p.mu.Unlock()
 		if every := time.Duration(p.every.Load()); every != time.Second || samples > 25 {
-			t.Errorf("a healthy callee is probed every %v, and was sampled %d times in %v", every, samples, dies)
+			t.Errorf("a healthy callee is probed every %v, and was sampled %d times in %v, want every 1s and at most 25 samples", every, samples, dies)
 		}
 
 		time.Sleep(3 * time.Minute)
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if p.marked <= dies || p.marked > dies+3500*ms || p.dropped != 0 {
-			t.Errorf("the host died at %v, was marked at %v and dropped at %v", dies, p.marked, p.dropped)
+			t.Errorf("the host died at %v, was marked at %v and dropped at %v, want it marked within 3.5s and never dropped", dies, p.marked, p.dropped)
 		}
-		// Linux accepts at most 127 probes. Its default keep-alive ends a connection after 150 s.
+		// Linux ends a connection after at most 127 unanswered probes. The interval must grow so that this takes at least the 150 s
+		// of the default keep-alive.
 		if every := time.Duration(p.every.Load()); 120*every < 150*time.Second {
 			t.Errorf("with a probe every %v, the kernel ends the session sooner than by default", every)
 		}

@@ -14,12 +14,12 @@ func TestLimit(t *testing.T) {
 	now := time.Now()
 	for i := range 3 * PerSecond {
 		if ok, leftOut := l.take(now); ok != (i < PerSecond) || leftOut != 0 {
-			t.Fatalf("line %d: %v, %d left out", i, ok, leftOut)
+			t.Fatalf("line %d: take() = %v, %d, want %v, 0", i, ok, leftOut, i < PerSecond)
 		}
 	}
 	for _, want := range []int{2 * PerSecond, 0} {
 		if ok, leftOut := l.take(now.Add(time.Second)); !ok || leftOut != want {
-			t.Errorf("a second later: %v, %d left out, want %d", ok, leftOut, want)
+			t.Errorf("a second later: take() = %v, %d, want true, %d", ok, leftOut, want)
 		}
 	}
 }
@@ -33,7 +33,7 @@ func TestLogCountsTheLinesThatItLeavesOut(t *testing.T) {
 			l.Warn(log, "refused", "realm", "shop")
 		}
 		if strings.Count(out.String(), "level=WARN msg=refused realm=shop leftOut=0\n") != PerSecond {
-			t.Errorf("the first second has:\n%s", &out)
+			t.Errorf("want PerSecond warnings in the first second, got:\n%s", &out)
 		}
 		l.Log(log, slog.LevelInfo, "refused", func() []any {
 			t.Error("the attributes of a line that is left out are computed")
@@ -44,7 +44,7 @@ func TestLogCountsTheLinesThatItLeavesOut(t *testing.T) {
 			l.Log(log, slog.LevelInfo, "refused", func() []any { return []any{"realm", "shop"} })
 		}
 		if !strings.Contains(out.String(), "INFO msg=refused realm=shop leftOut=4\n") || !strings.HasSuffix(out.String(), "realm=shop\n") {
-			t.Errorf("the next second has:\n%s", &out)
+			t.Errorf("want leftOut=4 only on the first line of the next second, got:\n%s", &out)
 		}
 	})
 }
@@ -62,7 +62,7 @@ func TestOnce(t *testing.T) {
 			}
 		}
 		if logged != PerSecond-2 {
-			t.Errorf("%d further lines in the same second", logged)
+			t.Errorf("%d further lines in the same second, want %d", logged, PerSecond-2)
 		}
 		for i := PerSecond; i < 3*maxRemembered; i++ {
 			time.Sleep(time.Second)

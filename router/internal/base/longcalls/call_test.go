@@ -15,11 +15,11 @@ func TestEndlessStreams(t *testing.T) {
 		oldest Call
 		want   []wamp.ID
 	}{
-		"too young":                    {Call{Age: time.Minute - 1, Stream: true, Streamed: true}, nil},
-		"no stream":                    {Call{Age: time.Hour}, nil},
-		"no stream has ever finished":  {Call{Age: time.Minute, Stream: true, Streamed: true}, []wamp.ID{1, 2}},
-		"other streams have finished":  {Call{Age: time.Minute, Stream: true, Streamed: true, History: Summary{FinishesStreams: true}}, []wamp.ID{1}},
-		"without a progressive result": {Call{Age: time.Minute, Stream: true}, []wamp.ID{1}},
+		"the oldest stream is too young":  {Call{Age: time.Minute - 1, Stream: true, Streamed: true}, nil},
+		"the oldest call is not a stream": {Call{Age: time.Hour}, nil},
+		"no stream has ever finished":     {Call{Age: time.Minute, Stream: true, Streamed: true}, []wamp.ID{1, 2}},
+		"other streams have finished":     {Call{Age: time.Minute, Stream: true, Streamed: true, History: Summary{FinishesStreams: true}}, []wamp.ID{1}},
+		"without a progressive result":    {Call{Age: time.Minute, Stream: true}, []wamp.ID{1}},
 	} {
 		test.oldest.ID = 1
 		test.oldest.Procedure = export

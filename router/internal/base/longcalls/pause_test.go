@@ -14,10 +14,10 @@ var (
 	render = Procedure{URI: "render"}
 )
 
-// took returns the summary of a procedure whose last calls took equally long.
+// took returns the summary of a procedure whose last two calls both took d.
 func took(d time.Duration) Summary { return Summary{Shorter: d, Longer: d} }
 
-// callsOf returns open calls of one age.
+// callsOf returns count open calls of p that have the same age and history.
 func callsOf(p Procedure, count int, age time.Duration, history Summary) []Call {
 	return slices.Repeat([]Call{{Procedure: p, Age: age, History: history}}, count)
 }
@@ -34,20 +34,20 @@ func TestPlan(t *testing.T) {
 		before, want Pauses
 		servesOn     bool
 	}{
-		"no calls":                 {},
-		"a few calls leave a gap":  {calls: exports[1:], servesOn: true},
-		"a crowd leaves none":      {calls: exports, want: Pauses{export: false}},
-		"a later call leaves none": {calls: exports[:1], situation: HandoverState{Waited: 6 * second}, want: Pauses{export: false}},
+		"no calls":                             {},
+		"a few calls leave a gap":              {calls: exports[1:], servesOn: true},
+		"continuous load pauses the procedure": {calls: exports, want: Pauses{export: false}},
+		"a call that began during the handover pauses the procedure": {calls: exports[:1], situation: HandoverState{Waited: 6 * second}, want: Pauses{export: false}},
 		"the longest calls are paused first": {
 			calls: slices.Concat(exports, callsOf(render, continuousLoadCalls, 2*second, took(7*second))), want: Pauses{export: false},
 		},
-		"calls of half that length are paused with them": {
+		"calls half as long as the longest are paused too": {
 			calls: slices.Concat(exports, callsOf(render, continuousLoadCalls, 2*second, took(15*second/2))), want: Pauses{export: false, render: false},
 		},
 		"shorter calls are paused when the longest have ended": {
 			calls: callsOf(render, continuousLoadCalls, 2*second, took(7*second)), before: Pauses{export: false}, want: Pauses{export: false, render: false},
 		},
-		"a quick procedure serves on": {calls: callsOf(export, continuousLoadCalls, 5*second, mixed), situation: HandoverState{Waited: 39 * second}, servesOn: true},
+		"a quick procedure keeps serving": {calls: callsOf(export, continuousLoadCalls, 5*second, mixed), situation: HandoverState{Waited: 39 * second}, servesOn: true},
 		"a quick procedure is paused in the end": {
 			calls: callsOf(export, continuousLoadCalls, 5*second, mixed), situation: HandoverState{Waited: 40 * second}, want: Pauses{export: false},
 		},
@@ -57,20 +57,20 @@ func TestPlan(t *testing.T) {
 		"a slow job ends the pause":     {calls: exports, situation: HandoverState{AwaitsJob: true}, before: Pauses{export: false}},
 		"an overdue gap ends the pause": {calls: exports, situation: HandoverState{Gap: Gap{Overdue: true}}, before: Pauses{export: false}, servesOn: true},
 
-		"a hurry pauses calls that would end too late": {
+		"an urgent handover pauses calls that would end too late": {
 			calls: callsOf(export, 1, 2*second, took(10*second)), situation: HandoverState{Urgent: true}, want: Pauses{export: true},
 		},
-		"a hurry keeps that pause beside a slow job": {
+		"an urgent handover pauses calls even beside a slow job": {
 			calls: exports, situation: HandoverState{Urgent: true, AwaitsJob: true}, want: Pauses{export: true},
 		},
-		"a hurry spares calls that end in time": {calls: callsOf(export, 1, 2*second, took(9*second)), situation: HandoverState{Urgent: true}, servesOn: true},
-		"a hurry spares a quick procedure":      {calls: callsOf(export, 1, 2*second, mixed), situation: HandoverState{Urgent: true}, servesOn: true},
+		"an urgent handover allows calls that end in time":    {calls: callsOf(export, 1, 2*second, took(9*second)), situation: HandoverState{Urgent: true}, servesOn: true},
+		"an urgent handover does not pause a quick procedure": {calls: callsOf(export, 1, 2*second, mixed), situation: HandoverState{Urgent: true}, servesOn: true},
 
 		"a failback pauses calls that can wait": {
 			calls: withTimeout(15*second, 30*second), situation: HandoverState{Optional: true}, want: Pauses{export: false},
 		},
 		"a failback heeds the shortest timeout": {calls: withTimeout(15*second, 29*second), situation: HandoverState{Optional: true}, servesOn: true},
-		"a failback makes a short pause anyway": {
+		"a failback allows a short pause despite a short timeout": {
 			calls: withTimeout(MaxSafePause, 10*second), situation: HandoverState{Optional: true}, want: Pauses{export: false},
 		},
 	} {
@@ -92,13 +92,13 @@ func TestByProcedureLeavesOutCallsThatMayBeQuick(t *testing.T) {
 		waited time.Duration
 		counts bool
 	}{
-		"young":                    {Call{Age: MaxQuickDuration - 1}, time.Minute, false},
-		"no longer quick":          {Call{Age: MaxQuickDuration}, time.Minute, true},
-		"from before the handover": {Call{Age: LongCallAge}, LongCallAge, true},
-		"of a slow procedure":      {Call{History: took(MaxQuickDuration)}, time.Minute, true},
+		"call younger than MaxQuickDuration": {Call{Age: MaxQuickDuration - 1}, time.Minute, false},
+		"call as old as MaxQuickDuration":    {Call{Age: MaxQuickDuration}, time.Minute, true},
+		"call from before the handover":      {Call{Age: LongCallAge}, LongCallAge, true},
+		"new call of a slow procedure":       {Call{History: took(MaxQuickDuration)}, time.Minute, true},
 	} {
 		if counts := len(ByProcedure([]Call{test.call}, test.waited)) > 0; counts != test.counts {
-			t.Errorf("%s: it counts: %t", name, counts)
+			t.Errorf("%s: ByProcedure includes the call: %t, want %t", name, counts, test.counts)
 		}
 	}
 }

@@ -14,17 +14,17 @@ import (
 
 const (
 	callTimeout = 5 * time.Second
-	// parallel is the number of workers of a procedure that has no queue.
+	// parallel, as the value of scenario.workers, means that the procedure handles all calls at once and has no queue.
 	parallel = 0
-	// hangs is the time that the answer to a troubled client takes if it never comes.
+	// hangs is the duration of a call that is never answered.
 	hangs = time.Hour
 )
 
-// speed is the time that a procedure works on the call of a healthy client.
+// speed is the range of times that a procedure needs for the call of a healthy client.
 type speed struct {
 	name     string
 	from, to time.Duration
-	// A call takes a millisecond with the probability cached.
+	// cached is the probability that a call takes only a millisecond.
 	cached float64
 }
 
@@ -35,33 +35,35 @@ func (s speed) draw(random *rand.Rand) time.Duration {
 	return s.from + time.Duration(random.Int64N(int64(s.to-s.from)+1))
 }
 
-// scenario is a procedure with its clients. Each client tries again a second after a failure.
+// scenario describes an authenticator procedure and the clients that log in through it. Each client retries a second after a
+// failure.
 type scenario struct {
-	// oneSubject reports that all clients have the same subject, and differ in their proofs.
+	// oneSubject gives all clients the same Call.Subject, so that they differ only in Call.Proof.
 	oneSubject bool
 	seed       uint64
 	workers    int
 	speed      speed
-	// A client is in a cache with the probability inCache, and is then answered without a worker. One further cached
-	// client comes in each interval of length cachedEvery, until lasts.
+	// inCache is the probability that the procedure answers a client of the burst from its cache, without a worker. In addition, one
+	// cached client arrives every cachedEvery.
 	inCache     float64
 	cachedEvery time.Duration
-	// losesFirst reports that the first call about each client of the burst gets no answer.
+	// losesFirst leaves the first call for each client of the burst unanswered.
 	losesFirst bool
 	// The clients are divided among 1 + otherRouters routers.
 	otherRouters int
 	// burst is the number of healthy clients that come at burstAt.
 	burst   int
 	burstAt time.Duration
-	// One further healthy client comes in each interval of length every. Zero means none.
+	// every is the interval at which further healthy clients arrive, one at a time. Zero means that none do.
 	every time.Duration
-	// troubled is the number of clients that come at troubleAt and are never admitted. Their refusal takes refusal.
+	// failing is the number of clients that arrive at failingAt and are never admitted. refusal is how long the procedure takes to
+	// refuse one of them.
 	troubled  int
 	troubleAt time.Duration
 	refusal   time.Duration
-	// The procedure begins no call for the time stall, from stallAt on.
+	// At stallAt, the procedure stops starting calls for the duration of stall.
 	stallAt, stall time.Duration
-	// Single and troubled clients come until lasts. Healthy clients try until deadline.
+	// lasts is when new clients stop arriving and failing clients stop retrying. deadline is when healthy clients give up.
 	lasts, deadline time.Duration
 }
 
@@ -70,7 +72,7 @@ func (s scenario) String() string {
 	return fmt.Sprintf("%+v", fields(s))
 }
 
-// visitor is one client.
+// simulatedClient is a client that logs in during a scenario.
 type visitor struct {
 	id                         string
 	limits                     *Limits
@@ -80,7 +82,7 @@ type visitor struct {
 // attempt is one log-in of a healthy client. Its times count from the start of the scenario.
 type attempt struct {
 	arrived, ended time.Duration
-	// waited is the time in the router. Without a bound it would be 0.
+	// waited is how long Limits.Begin delayed the attempt.
 	waited                  time.Duration
 	asked, admitted, cached bool
 }
@@ -88,15 +90,15 @@ type attempt struct {
 // outcome is what happened in a scenario.
 type outcome struct {
 	attempts []attempt
-	// answers has the times of all answers that came in time, in order.
+	// answers lists, in order, when the procedure answered a call before its timeout.
 	answers []time.Duration
-	// healthy is the number of healthy clients, and admitted that of those who got in.
+	// healthy is the number of healthy clients, and admitted is how many of them logged in.
 	healthy, admitted int
-	// requests counts the calls about healthy clients outside the cache.
+	// requests counts the procedure's calls for healthy clients that are not cached.
 	requests int
 }
 
-// simulation plays a scenario. As in a real procedure, a worker finishes a call although it has timed out.
+// simulation runs a scenario. As in a real procedure, a worker finishes a call even after the call has timed out.
 type simulation struct {
 	scenario
 	start time.Time
@@ -235,7 +237,7 @@ func (sim *simulation) record(answered, admitted bool) {
 	}
 }
 
-// lastAdmission returns when the last healthy client outside the cache got in.
+// lastAdmission returns when the last healthy, uncached client was admitted.
 func (o *outcome) lastAdmission() time.Duration {
 	var last time.Duration
 	for _, a := range o.attempts {
@@ -246,7 +248,7 @@ func (o *outcome) lastAdmission() time.Duration {
 	return last
 }
 
-// answeredBefore reports whether the procedure answered anyone in the callTimeout before a time.
+// answeredBefore reports whether the procedure answered any call within callTimeout before the given time.
 func (o *outcome) answeredBefore(at time.Duration) bool {
 	next, _ := slices.BinarySearch(o.answers, at)
 	return next > 0 && at-o.answers[next-1] < callTimeout

@@ -55,8 +55,9 @@ func generate(seed uint64) scenario {
 	return s
 }
 
-// capacityFoundAt returns when the bound must have found that a procedure has no queue. From the first answer after
-// the last rise of the load, it doubles from initialLimit with each round of answers. Two further rounds are allowed.
+// capacityFoundAt returns the time by which the limit on open calls must have grown enough for a procedure without a queue. Starting
+// at the first answer after the load last rose, the limit doubles from initialLimit with each round of answers. Two extra rounds are
+// tolerated.
 func capacityFoundAt(s scenario, o *outcome) time.Duration {
 	risen := s.burstAt
 	round := s.speed.to
@@ -84,7 +85,7 @@ func check(t *testing.T, s scenario) outcome {
 			t.Fatalf("a client was refused at %v, although the procedure answers others: %v", a.ended, s)
 		}
 		if s.workers == parallel && a.arrived+a.waited > max(a.arrived, found)+time.Second {
-			t.Fatalf("a client that came at %v waited %v, and capacity was to be found at %v: %v", a.arrived, a.waited, found, s)
+			t.Fatalf("a client that arrived at %v waited %v, want no waiting after %v: %v", a.arrived, a.waited, found, s)
 		}
 	}
 	return o
@@ -106,7 +107,7 @@ func TestClientsThatShareASubject(t *testing.T) {
 	s := scenario{oneSubject: true, speed: fast, troubled: 50, refusal: hangs, every: 7 * time.Second, lasts: 30 * time.Second, deadline: time.Minute}
 	for _, a := range play(t, s).attempts {
 		if !a.admitted || a.waited > time.Second {
-			t.Fatalf("a log-in ended as %+v: %v", a, s)
+			t.Fatalf("a login ended as %+v, want it admitted after a wait of at most 1s: %v", a, s)
 		}
 	}
 }
@@ -117,14 +118,15 @@ func TestLargeFleetAtAParallelProcedure(t *testing.T) {
 	check(t, scenario{speed: fast, burst: 5000, troubled: 5000, refusal: hangs, every: time.Second, lasts: 15 * time.Second, deadline: time.Minute})
 }
 
-// The procedure answers no one for a long time, because it is asked only about clients whose calls hang.
+// An occasional healthy client is admitted quickly, although the procedure has long been silent because all other clients' calls
+// hang.
 func TestRareHealthyClientAmongHangingOnes(t *testing.T) {
 	for _, troubled := range []int{20, 50, 1000} {
 		for _, every := range []time.Duration{2 * time.Second, 13 * time.Second} {
 			s := scenario{speed: fast, troubled: troubled, refusal: hangs, every: every, lasts: 30 * time.Second, deadline: time.Minute}
 			for _, a := range play(t, s).attempts {
 				if !a.admitted || a.waited > time.Second {
-					t.Fatalf("a log-in ended as %+v: %v", a, s)
+					t.Fatalf("a login ended as %+v, want it admitted after a wait of at most 1s: %v", a, s)
 				}
 			}
 		}
@@ -152,7 +154,7 @@ func TestStormEndsWithAboutOneRequestForEachClient(t *testing.T) {
 		}
 		o := check(t, s)
 		if o.requests > c.clients*6/5 || o.lastAdmission() > c.stall+work*6/5+2*callTimeout {
-			t.Errorf("%d requests in %v: %v", o.requests, o.lastAdmission(), s)
+			t.Errorf("the storm took %d requests and %v, want both within about 20%% of the minimum: %v", o.requests, o.lastAdmission(), s)
 		}
 	}
 }
@@ -175,7 +177,7 @@ func TestGroupIsNotLockedOutByTheHangingCallsOfAnother(t *testing.T) {
 		began := time.Now()
 		_, err := limits.Begin(ctx, Call{Group: "healthy", Subject: "healthy", SilenceTimeout: callTimeout})
 		if err != nil || time.Since(began) > time.Second {
-			t.Errorf("the call began after %v with the error %v", time.Since(began), err)
+			t.Errorf("the call began after %v with the error %v, want at most 1s and no error", time.Since(began), err)
 		}
 	})
 }

@@ -16,10 +16,10 @@ func TestQueueKeepsFewRequestsThatHaveLeft(t *testing.T) {
 		q.remove(r)
 	}
 	if subjects := len(q.unanswered.newer) + len(q.unanswered.older); subjects > 2*maxSubjects {
-		t.Errorf("%d subjects are remembered", subjects)
+		t.Errorf("%d subjects are remembered, want at most %d", subjects, 2*maxSubjects)
 	}
 	kept := q.firstAttempts.Remove(func(r *request) bool { return r != stays })
 	if len(kept) > compactionThreshold || q.len() != 1 || q.pop() != stays {
-		t.Errorf("%d requests are kept, and %d wait", len(kept), q.len())
+		t.Errorf("%d removed requests are kept and %d wait, want at most compactionThreshold and 1", len(kept), q.len())
 	}
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// generateCached returns a storm at a procedure with a cache, and the time that its workers need for the storm.
+// generateCached returns a scenario with a burst of logins at a procedure that has a cache, and the time that its workers need for
+// the burst.
 func generateCached(seed uint64) (scenario, time.Duration) {
 	random := rand.New(rand.NewPCG(seed, 2))
 	each := pick(random, 5*ms, 20*ms, 200*ms, 500*ms, time.Second)
@@ -33,7 +34,8 @@ func checkCachedStorm(t *testing.T, s scenario, work time.Duration) {
 	t.Helper()
 	o := play(t, s)
 	if o.admitted != o.healthy || o.lastAdmission() > work*5/2+2*callTimeout {
-		t.Errorf("%d of %d clients are in after %v, with work for %v: %v", o.admitted, o.healthy, o.lastAdmission(), work, s)
+		t.Errorf("%d of %d clients were admitted after %v, want all within about 2.5 times the work of %v: %v",
+			o.admitted, o.healthy, o.lastAdmission(), work, s)
 	}
 }
 
@@ -72,7 +74,7 @@ func TestRetriesAtAParallelProcedureWithACache(t *testing.T) {
 			}
 			for _, a := range play(t, s).attempts {
 				if a.arrived > s.burstAt && a.arrived < s.lasts && a.waited > time.Second {
-					t.Errorf("a log-in ended as %+v: %v", a, s)
+					t.Errorf("a login ended as %+v, want a wait of at most 1s: %v", a, s)
 					break
 				}
 			}
@@ -80,7 +82,8 @@ func TestRetriesAtAParallelProcedureWithACache(t *testing.T) {
 	}
 }
 
-// Now and then, answers that grow later precede a burst of hanging calls by chance.
+// By chance, increasingly slow answers followed by hanging calls can look like a queue at the procedure. The limiter must correct
+// that mistake within callTimeout.
 func TestMistakenQueueIsSoonDisproved(t *testing.T) {
 	for seed := range uint64(20) {
 		s := scenario{
@@ -90,13 +93,14 @@ func TestMistakenQueueIsSoonDisproved(t *testing.T) {
 		}
 		for _, a := range play(t, s).attempts {
 			if a.arrived > s.burstAt && a.arrived < s.lasts && a.waited > callTimeout {
-				t.Fatalf("a log-in ended as %+v: %v", a, s)
+				t.Fatalf("a login ended as %+v, want a wait of at most callTimeout: %v", a, s)
 			}
 		}
 	}
 }
 
-// A fifth of the calls time out, and the others are answered ever later, although there is no queue.
+// A burst of logins completes at a slow procedure without a queue, although it resembles an overloaded one: a fifth of the calls
+// time out, and the other answers arrive later and later.
 func TestBurstAtASlowParallelProcedureWithACache(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for seed := range uint64(6) {
@@ -105,7 +109,7 @@ func TestBurstAtASlowParallelProcedureWithACache(t *testing.T) {
 			troubled: 300, refusal: hangs, lasts: 90 * time.Second, deadline: 3 * time.Minute,
 		}
 		if o := play(t, s); o.admitted != o.healthy || o.lastAdmission() > 75*time.Second {
-			t.Errorf("%d of %d clients are in after %v: %v", o.admitted, o.healthy, o.lastAdmission(), s)
+			t.Errorf("%d of %d clients were admitted after %v, want all within 75s: %v", o.admitted, o.healthy, o.lastAdmission(), s)
 		}
 	}
 }

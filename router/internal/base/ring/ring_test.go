@@ -26,7 +26,7 @@ func TestRingIsAMap(t *testing.T) {
 			}
 		case 2:
 			id := random.Uint64N(last + 2)
-			if random.IntN(3) > 0 && last > 0 { // mostly one of the newest
+			if random.IntN(3) > 0 && last > 0 { // usually take one of the newest ids
 				id = last - random.Uint64N(min(last, 2*uint64(window)))
 			}
 			got, ok := r.Take(id)
@@ -47,21 +47,21 @@ func TestRingIsAMap(t *testing.T) {
 	}
 	for id, v := range r.All() {
 		if model[id] != v {
-			t.Errorf("%d under %d, want %d", v, id, model[id])
+			t.Errorf("All() yields the value %d for id %d, want %d", v, id, model[id])
 		}
 		delete(model, id)
 	}
 	if len(model) > 0 {
-		t.Errorf("%d values were not walked over", len(model))
+		t.Errorf("All() skipped %d values", len(model))
 	}
 }
 
 // A ring behaves like a map with random, colliding or reused ids. Its size and its work per call stay bounded.
 func TestRingOfRandomIDs(t *testing.T) {
 	for name, draw := range map[string]func(*rand.Rand) uint64{
-		"random":            func(r *rand.Rand) uint64 { return 1 + r.Uint64N(1<<53) },
-		"of the same slot":  func(r *rand.Rand) uint64 { return (1 + r.Uint64N(1<<30)) << 23 },
-		"used again (0-99)": func(r *rand.Rand) uint64 { return 1 + r.Uint64N(100) },
+		"random ids":            func(r *rand.Rand) uint64 { return 1 + r.Uint64N(1<<53) },
+		"ids that share a slot": func(r *rand.Rand) uint64 { return (1 + r.Uint64N(1<<30)) << 23 },
+		"reused ids":            func(r *rand.Rand) uint64 { return 1 + r.Uint64N(100) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			seed := testrun.Seed(t)
@@ -91,14 +91,14 @@ func TestRingOfRandomIDs(t *testing.T) {
 			}
 			for id, c := range open {
 				if got := r.Get(id); got == nil || *got != c {
-					t.Errorf("%d is lost", id)
+					t.Errorf("Get(%d) does not return the open call", id)
 				}
 			}
 			if len(r.entries) > 8*most || r.Len() > 8*most {
-				t.Errorf("%d slots and %d values for %d calls", len(r.entries), r.Len(), most)
+				t.Errorf("%d slots and %d values for %d calls, want at most 8 per call", len(r.entries), r.Len(), most)
 			}
 			if looked > 20*calls {
-				t.Errorf("%d looks at values for %d calls", looked, calls)
+				t.Errorf("IsObsolete ran %d times for %d calls, want at most 20 per call", looked, calls)
 			}
 		})
 	}
@@ -107,8 +107,8 @@ func TestRingOfRandomIDs(t *testing.T) {
 // One old call among many short ones must not make the ring grow with the number of calls.
 func TestStragglersDoNotGrowARing(t *testing.T) {
 	for name, r := range map[string]*Ring[uint64, *bool]{
-		"taken out": {},
-		"forgotten": {IsObsolete: func(done *bool) bool { return *done }},
+		"short calls are removed with Take": {},
+		"short calls become obsolete":       {IsObsolete: func(done *bool) bool { return *done }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var stay []*bool
@@ -125,7 +125,7 @@ func TestStragglersDoNotGrowARing(t *testing.T) {
 				}
 			}
 			if len(r.entries) > 64 {
-				t.Errorf("%d slots for %d values", len(r.entries), len(stay))
+				t.Errorf("%d slots for %d values, want at most 64 slots", len(r.entries), len(stay))
 			}
 			for i, want := range stay {
 				if got := r.Get(uint64(i*25_000 + 1)); got == nil || *got != want {
@@ -146,11 +146,11 @@ func TestEmptyRingLetsGoOfABurst(t *testing.T) {
 		r.Take(id)
 	}
 	if len(r.entries) > maxIdleEntries || r.Len() != 0 {
-		t.Errorf("%d slots for %d values", len(r.entries), r.Len())
+		t.Errorf("%d slots for %d values, want at most maxIdleEntries slots and no values", len(r.entries), r.Len())
 	}
 }
 
-// BenchmarkRing compares the ring with a map, 16 calls in flight.
+// BenchmarkRing compares the ring with a map while 16 calls are in flight.
 func BenchmarkRing(b *testing.B) {
 	type entry [4]uintptr
 	b.Run("ring", func(b *testing.B) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// Each letter of a row is a realm, and stands for one message of it. The first messages get the permits at once, and the others
+// Permits are granted to realms in turn. In the table, each letter stands for one message of the realm with that name. All messages
 // arrive before any permit is released.
 func TestRealmsTakeTurns(t *testing.T) {
 	for _, test := range []struct {

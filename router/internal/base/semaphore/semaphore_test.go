@@ -33,12 +33,12 @@ func TestTake(t *testing.T) {
 			for seen := most.Load(); n > seen && !most.CompareAndSwap(seen, n); seen = most.Load() {
 			}
 			runtime.Gosched()
-			turns.Take(LargeMessageSize - 1)() // small ones do not wait
+			turns.Take(LargeMessageSize - 1)() // a small message needs no permit, so this must not block
 			now.Add(-1)
 		})
 	}
 	all.Wait()
 	if limit := int64(runtime.GOMAXPROCS(0)); most.Load() > limit || most.Load() == 0 {
-		t.Errorf("%d at once, at most %d", most.Load(), limit)
+		t.Errorf("%d permits were held at once, want 1 to %d", most.Load(), limit)
 	}
 }

@@ -13,13 +13,13 @@ func TestCounts(t *testing.T) {
 		recent        uint64
 		unmet         int
 	}{
-		"short calls":            {perSecond: 80, served: 250 * time.Millisecond, recent: 4800, unmet: 20},
-		"a fraction of a callee": {perSecond: 1, served: time.Millisecond, recent: 60, unmet: 1},
-		"long calls":             {perSecond: 2, served: 30 * time.Second, recent: 120, unmet: 60},
-		"calls beyond a minute":  {perSecond: 2, served: time.Hour, recent: 120, unmet: 120},
-		"no call has ended":      {perSecond: 2, recent: 120, unmet: 120},
-		"the overload is over":   {perSecond: 80, served: time.Second, later: 15 * time.Second, recent: 3600},
-		"a minute later":         {perSecond: 80, later: time.Minute},
+		"short calls":                   {perSecond: 80, served: 250 * time.Millisecond, recent: 4800, unmet: 20},
+		"unmet demand below one callee": {perSecond: 1, served: time.Millisecond, recent: 60, unmet: 1},
+		"long calls":                    {perSecond: 2, served: 30 * time.Second, recent: 120, unmet: 60},
+		"calls beyond a minute":         {perSecond: 2, served: time.Hour, recent: 120, unmet: 120},
+		"no call has ended":             {perSecond: 2, recent: 120, unmet: 120},
+		"the overload is over":          {perSecond: 80, served: time.Second, later: 15 * time.Second, recent: 3600},
+		"a minute after the overload":   {perSecond: 80, later: time.Minute},
 	} {
 		var m Meter
 		now := time.Unix(1_800_000_000, 0)

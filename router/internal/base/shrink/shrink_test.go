@@ -27,7 +27,7 @@ func TestDeleteFreesTheRoomOfABurst(t *testing.T) {
 		}
 		kept := liveHeap() - before
 		if kept > grown/4 {
-			t.Errorf("%d entries keep %d of %d bytes", left, kept, grown)
+			t.Errorf("%d entries keep %d of %d bytes, want at most a quarter", left, kept, grown)
 		}
 		if len(m) != left {
 			t.Errorf("the map has %d entries, want %d", len(m), left)
@@ -54,6 +54,6 @@ func TestChurnAfterABurstAllocatesNothing(t *testing.T) {
 	churn(10 * smallMap)
 	allocations := testing.AllocsPerRun(100, func() { churn(smallMap) })
 	if allocations != 0 {
-		t.Errorf("filling and emptying a small map takes %v allocations", allocations)
+		t.Errorf("filling and emptying a small map takes %v allocations, want 0", allocations)
 	}
 }

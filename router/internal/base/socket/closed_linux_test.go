@@ -12,12 +12,12 @@ func TestPeerClosed(t *testing.T) {
 			t.Fatal(err)
 		}
 		if PeerClosed(s.conn) {
-			t.Error("the peer has not closed its connection")
+			t.Error("PeerClosed() = true for an open connection")
 		}
 		_ = there.Close()
 		for end := time.Now().Add(time.Minute); !PeerClosed(s.conn); time.Sleep(time.Millisecond) {
 			if time.Now().After(end) {
-				t.Fatal("the peer has closed its connection")
+				t.Fatal("PeerClosed() is still false a minute after the peer closed")
 			}
 		}
 	})

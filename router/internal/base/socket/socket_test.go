@@ -16,12 +16,12 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// both runs a test with the two ends of a connection, for each kind of connection.
+// onAllNetworks runs test with both ends of a TCP connection, a Unix socket and a pipe.
 func both(t *testing.T, test func(t *testing.T, s *Socket, there net.Conn)) {
 	over(t, []string{"tcp", "unix", "pipe"}, test)
 }
 
-// over runs a test on some kinds of connections.
+// onNetworks runs test with both ends of a connection on each of the given networks.
 func over(t *testing.T, networks []string, test func(t *testing.T, s *Socket, there net.Conn)) {
 	for _, network := range networks {
 		t.Run(network, func(t *testing.T) {
@@ -48,7 +48,7 @@ func over(t *testing.T, networks []string, test func(t *testing.T, s *Socket, th
 			t.Cleanup(func() { _, _ = here.Close(), there.Close() })
 			s := New(here)
 			if s.Direct() != (network != "pipe") {
-				t.Errorf("%s is direct: %v", network, s.Direct())
+				t.Errorf("%s: Direct() = %v, want false only for a pipe", network, s.Direct())
 			}
 			test(t, s, there)
 		})
@@ -61,14 +61,14 @@ func TestPartialWrites(t *testing.T) {
 		want := bytes.Repeat([]byte("0123456789abcde"), 1<<20)
 		go func() {
 			if n, err := s.Write(want); n != len(want) || err != nil {
-				t.Errorf("wrote %d bytes, %v", n, err)
+				t.Errorf("Write() = %d, %v, want %d, nil", n, err, len(want))
 			}
 			_ = s.conn.Close()
 		}()
-		time.Sleep(10 * time.Millisecond) // the writer has to wait
+		time.Sleep(10 * time.Millisecond) // let the writer fill the socket's buffer and block
 		got, err := io.ReadAll(there)
 		if err != nil || !bytes.Equal(got, want) {
-			t.Errorf("read %d bytes, %v", len(got), err)
+			t.Errorf("read %d bytes, %v, want the %d bytes that were written", len(got), err, len(want))
 		}
 	})
 }
@@ -84,14 +84,14 @@ func TestTryWriteDoesNotWait(t *testing.T) {
 				break
 			}
 			if total > 256<<20 {
-				t.Fatal("there is room for everything")
+				t.Fatal("TryWrite accepted 256 MiB for a peer that does not read")
 			}
 		}
 		if s.Direct() == (total == 0) {
-			t.Fatalf("%d bytes were taken", total)
+			t.Fatalf("TryWrite accepted %d bytes, want some for a direct socket and none for a pipe", total)
 		}
 		if n := s.TryWrite(chunk); n == len(chunk) {
-			t.Error("a full connection took all")
+			t.Error("TryWrite wrote a whole chunk to a full connection")
 		}
 	})
 }
@@ -108,27 +108,27 @@ func TestReadWaits(t *testing.T) {
 		}()
 		got, err := io.ReadAll(s)
 		if string(got) != "hellohellohello" || err != nil {
-			t.Errorf("read %q, %v", got, err)
+			t.Errorf("read %q, %v, want hello three times", got, err)
 		}
 		if n, err := s.Read(nil); n != 0 || s.Direct() && err != nil {
-			t.Errorf("a read of nothing gave %d, %v", n, err)
+			t.Errorf("Read(nil) = %d, %v, want 0, nil", n, err)
 		}
 	})
 }
 
-// Deadlines hold for reads and writes that wait.
+// A deadline interrupts blocked reads and writes.
 func TestDeadlines(t *testing.T) {
 	both(t, func(t *testing.T, s *Socket, there net.Conn) {
 		_ = s.conn.SetDeadline(time.Now().Add(20 * time.Millisecond))
 		if _, err := s.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("read: %v", err)
+			t.Errorf("Read() = %v, want ErrDeadlineExceeded", err)
 		}
 		if n := s.TryWrite([]byte("x")); n != 0 {
-			t.Error("a try wrote after the deadline")
+			t.Error("TryWrite wrote after the deadline")
 		}
 		_ = s.conn.SetDeadline(time.Now().Add(20 * time.Millisecond))
 		if _, err := s.Write(make([]byte, 64<<20)); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("write: %v", err)
+			t.Errorf("Write() = %v, want ErrDeadlineExceeded", err)
 		}
 	})
 }
@@ -144,16 +144,16 @@ func TestClose(t *testing.T) {
 		time.Sleep(10 * time.Millisecond)
 		_ = s.conn.Close()
 		if err := <-failed; !errors.Is(err, net.ErrClosed) && !errors.Is(err, io.ErrClosedPipe) {
-			t.Errorf("read: %v", err)
+			t.Errorf("the blocked Read returned %v, want an error about the closed connection", err)
 		}
 		if _, err := s.Read(make([]byte, 1)); err == nil || err == io.EOF {
-			t.Errorf("read after close: %v", err)
+			t.Errorf("Read() after Close = %v, want an error other than EOF", err)
 		}
 		if n := s.TryWrite([]byte("x")); n != 0 {
-			t.Error("a try wrote after close")
+			t.Error("TryWrite wrote after Close")
 		}
 		if _, err := s.Write([]byte("x")); err == nil {
-			t.Error("wrote after close")
+			t.Error("Write succeeded after Close")
 		}
 	})
 }
@@ -165,14 +165,14 @@ func TestReset(t *testing.T) {
 		_ = tcp.SetLinger(0)
 		_ = tcp.Close()
 		if _, err := s.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
-			t.Errorf("read: %v", err)
+			t.Errorf("Read() = %v, want ECONNRESET", err)
 		}
 		for deadline := time.Now().Add(time.Minute); ; {
 			if _, err := s.Write([]byte("x")); err != nil {
 				break
 			}
 			if time.Now().After(deadline) {
-				t.Fatal("writing to a reset connection goes on")
+				t.Fatal("Write still succeeds a minute after the reset")
 			}
 		}
 	})
@@ -188,7 +188,7 @@ func TestNoAllocation(t *testing.T) {
 			_, _ = s.Write(b)
 			_, _ = there.Read(b)
 		}); n > 0 {
-			t.Errorf("%.0f allocations", n)
+			t.Errorf("reading and writing made %.0f allocations, want 0", n)
 		}
 	})
 }

@@ -32,7 +32,7 @@ func overTLS(t *testing.T, test func(t *testing.T, s *Socket, there *tls.Conn)) 
 	})
 }
 
-// fill writes more than the sockets hold. It returns the data, and how much of it was written.
+// fill tries to write more data than the socket buffers can hold. It returns the data and the number of bytes written.
 func fill(t *testing.T, s *Socket) (data []byte, written int) {
 	t.Helper()
 	data = make([]byte, 24<<20)
@@ -41,14 +41,14 @@ func fill(t *testing.T, s *Socket) (data []byte, written int) {
 		written += s.TryWrite(data[written:])
 	}
 	if written == 0 || written == len(data) {
-		t.Fatalf("%d of %d bytes were written to a peer that does not read", written, len(data))
+		t.Fatalf("%d of %d bytes were written to a peer that does not read, want a partial write", written, len(data))
 	}
 	return data, written
 }
 
 func TestRecordOfTLSItselfFollowsPendingRecords(t *testing.T) {
 	over(t, []string{"tcp", "unix"}, func(t *testing.T, plain *Socket, there net.Conn) {
-		// The kernel has room again, and the rest of an earlier record is not flushed yet.
+		// Simulate a socket that has room again while the rest of an earlier record is still pending.
 		records := &recordConn{Conn: plain.conn, sock: plain, nonblocking: true, pending: []byte("data, ")}
 		_, err := records.Write([]byte("alert"))
 		if err := errors.Join(err, records.flush()); err != nil {
@@ -111,10 +111,10 @@ func TestPendingRecordsAreBounded(t *testing.T) {
 		}
 		var err error
 		for i := 0; i < maxPending && err == nil; i++ {
-			_, err = records.Write(make([]byte, 27)) // as when TLS answers a KeyUpdate
+			_, err = records.Write(make([]byte, 27)) // simulate the record with which TLS answers a KeyUpdate
 		}
 		if !errors.Is(err, errPending) || len(records.pending) > maxPending {
-			t.Errorf("%d bytes are pending, and the error is %v", len(records.pending), err)
+			t.Errorf("%d bytes are pending, and the error is %v, want at most maxPending and errPending", len(records.pending), err)
 		}
 	})
 }
@@ -131,7 +131,7 @@ func TestCloseEndsABlockedWriteOfTLS(t *testing.T) {
 			t.Errorf("Close waited for the peer: %v", err)
 		}
 		if err := <-ended; err == nil {
-			t.Error("the write succeeded")
+			t.Error("the blocked write succeeded, want an error after Close")
 		}
 	})
 }

@@ -41,25 +41,25 @@ func TestWrongLoginsSlowDown(t *testing.T) {
 				t.Errorf("wrong log-in %d was answered after %v, want %v", i+1, got, want)
 			}
 			if got := guess(t.Context(), g, who, true); got != 0 {
-				t.Errorf("a right log-in after %d wrong ones waited %v", i+1, got)
+				t.Errorf("a correct login after %d failures waited %v, want 0", i+1, got)
 			}
 		}
 		for _, other := range []loginSource{guesserAt(t, g, "192.0.2.2", "alice"), guesserAt(t, g, "192.0.2.1", "bob")} {
 			if got := guess(t.Context(), g, other, false); got != 0 {
-				t.Errorf("somebody else waited %v", got)
+				t.Errorf("a login with another authid or address waited %v, want 0", got)
 			}
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if got := guess(ctx, g, who, false); got != time.Second/2 {
-			t.Errorf("with a second left for the handshake the answer took %v", got)
+			t.Errorf("with a second left for the handshake the answer took %v, want 500ms", got)
 		}
 		if g.delayed() != 6 {
-			t.Errorf("%d were counted", g.delayed())
+			t.Errorf("delayed() = %d, want 6", g.delayed())
 		}
 		time.Sleep(failureTTL + time.Second)
 		if got := guess(t.Context(), g, who, false); got != 0 {
-			t.Errorf("after a quiet while the answer took %v", got)
+			t.Errorf("the answer after failureTTL took %v, want 0", got)
 		}
 	})
 }
@@ -93,7 +93,7 @@ func TestRightLoginsDoNotWaitForWrongOnes(t *testing.T) {
 			for range 15_000 {
 				right.Go(func() {
 					if took := guess(ctx, g, who, true); took > test.most {
-						t.Errorf("with %d who guess a right log-in waited %v", test.guessers, took)
+						t.Errorf("beside %d guessing clients, a correct login waited %v, want at most %v", test.guessers, took, test.most)
 					}
 				})
 			}
@@ -101,10 +101,10 @@ func TestRightLoginsDoNotWaitForWrongOnes(t *testing.T) {
 			cancel()
 			all.Wait()
 			if most := test.guessers * 12; wrong > most {
-				t.Errorf("%d guesses in 10 s by %d at once, at most %d should be", wrong, test.guessers, most)
+				t.Errorf("%d guesses in 10s by %d clients, want at most %d", wrong, test.guessers, most)
 			}
 			if count := g.bySource[who]; count.delayed != 0 {
-				t.Errorf("%d answers are still delayed", count.delayed)
+				t.Errorf("%d answers are still delayed, want 0", count.delayed)
 			}
 		})
 	}
@@ -122,16 +122,16 @@ func TestGuessersAreBounded(t *testing.T) {
 		g.add(t.Context(), often, now)
 	}
 	if len(g.bySource) > maxLoginSources {
-		t.Errorf("%d are remembered", len(g.bySource))
+		t.Errorf("%d sources are remembered, want at most %d", len(g.bySource), maxLoginSources)
 	}
 	if g.bySource[often] == nil || g.bySource[often].failures < maxLoginSources {
-		t.Error("the one who goes on was forgotten")
+		t.Error("the source that keeps failing was evicted from the table")
 	}
 	if guesserAt(t, g, "2001:db8::1", "alice") != guesserAt(t, g, "2001:db8::ffff:1", "alice") ||
 		guesserAt(t, g, "2001:db8::1", "alice") == guesserAt(t, g, "2001:db8:0:1::1", "alice") {
-		t.Error("a /64 is one network")
+		t.Error("want IPv6 addresses to be one source exactly if they share a /64")
 	}
 	if _, counts := g.source(&net.UnixAddr{Name: "@", Net: "unix"}, "realm1", "alice"); counts {
-		t.Error("a Unix socket counts")
+		t.Error("logins from a Unix socket are counted, want them ignored")
 	}
 }

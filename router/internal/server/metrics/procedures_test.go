@@ -9,7 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
 )
 
-// When all calls take the same time, histogram_quantile puts their median in the middle of the bucket.
+// The buckets are narrow enough to show the median within 21%. If all calls take the same time, histogram_quantile reports the
+// middle of their bucket.
 func TestClassicBucketsShowTheMedian(t *testing.T) {
 	t.Parallel()
 	for d := 70 * time.Millisecond; d <= 2*time.Second; d += 10 * time.Millisecond {
@@ -19,7 +20,7 @@ func TestClassicBucketsShowTheMedian(t *testing.T) {
 		h.AddTo(&c)
 		i := slices.IndexFunc(callDurationBounds, func(exponent float64) bool { return c.UpTo(exponent) == 1 })
 		if median := (latency.Bound(callDurationBounds[i-1]) + latency.Bound(callDurationBounds[i])) / 2; math.Abs(median/d.Seconds()-1) > 0.21 {
-			t.Errorf("calls of %v show as %.3f s", d, median)
+			t.Errorf("calls of %v show as %.3f s, want an error of at most 21%%", d, median)
 		}
 	}
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 )
 
-// A scrape can read a call's time before its outcome. If that counted as ok, the counter would fall in the next scrape.
+// A scrape can see a call's duration before its outcome is recorded. Such a call must not count as ok, or the counter could fall in
+// the next scrape.
 func TestCallWithoutAnOutcomeIsNotOK(t *testing.T) {
 	t.Parallel()
 	counts := &dealer.ServedCounts{}

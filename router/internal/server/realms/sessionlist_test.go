@@ -6,12 +6,12 @@ import (
 	"testing"
 )
 
-// A session that the list lost would keep its permissions after a reload has revoked them.
+// The list holds exactly the open sessions. A session missing from it would keep permissions that a reload has revoked.
 func TestSessionListHoldsTheSessionsThatHaveNotLeft(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 1))
 	var list sessionList
-	var want []*handler // the newest first
+	var want []*handler // ordered from newest to oldest
 	for step := range 2000 {
 		if len(want) == 0 || random.IntN(2) == 0 {
 			want = slices.Insert(want, 0, &handler{})

@@ -24,7 +24,7 @@ import (
 
 const realmName = "realm1"
 
-// world is a set of declarations without conflicts, over so few URIs that most of them overlap.
+// declarationSet is a set of declarations without conflicts, over so few URIs that most of them overlap.
 type world struct {
 	services   []*v1alpha1.WampService
 	procedures []*v1alpha1.WampProcedure
@@ -59,7 +59,7 @@ func randomName(random *rand.Rand) name {
 	return name{v1alpha1.MatchExact, randomURI(random, "a", "b")}
 }
 
-// maybe returns nil or the value.
+// maybe returns either nil or a pointer to value, at random.
 func maybe[T any](random *rand.Rand, value T) *T {
 	if random.IntN(2) == 0 {
 		return nil
@@ -121,7 +121,8 @@ func (w *world) String() string {
 	return string(text)
 }
 
-// The methods below state the rule of docs/procedures.md with loops over all declarations.
+// The methods below are a reference implementation of the rules for call settings in docs/procedures.md. They simply loop over all
+// declarations.
 
 func (w *world) declaredNames() (names []name) {
 	for _, s := range w.services {
@@ -256,7 +257,7 @@ func (w *world) settings(uri string, registration *name) callsettings.Settings {
 	return s
 }
 
-// lookup returns what a router with these declarations asks for the settings of calls.
+// lookup returns the table in which a router with these declarations looks up the settings of calls.
 func (w *world) lookup(t *testing.T) *callsettings.Realm {
 	t.Helper()
 	declared, err := realms.DeclarationsOf(&config.Documents{Services: w.services, Procedures: w.procedures})
@@ -286,7 +287,7 @@ func TestSettingsOfACallFollowTheRule(t *testing.T) {
 			got := lookup.Lookup(uri, registered)
 			want := w.settings(uri, registration)
 			if got != want {
-				t.Fatalf("seed %d: a call of %s that %v gets has %+v, want %+v\n%v", seed, uri, registration, got, want, w)
+				t.Fatalf("seed %d: a call of %s to the registration %v has the settings %+v, want %+v\n%v", seed, uri, registration, got, want, w)
 			}
 			if want.Idempotent && registered != nil && !lookup.MayResend(*registered) {
 				t.Fatalf("seed %d: a call of %s is idempotent, but not its registration %v\n%v", seed, uri, registration, w)
@@ -305,6 +306,6 @@ func TestLookupOfSettingsDoesNotAllocate(t *testing.T) {
 		lookup.Lookup("com.pay.charge", nil)
 	})
 	if allocations > 0 {
-		t.Errorf("%v allocations", allocations)
+		t.Errorf("Lookup made %v allocations, want 0", allocations)
 	}
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/session"
 )
 
-// Every session has these structs, also an idle one. Put what few sessions need behind a pointer.
+// Every session, even an idle one, allocates the structs that this test measures. If it fails, move rarely used fields behind a
+// pointer.
 func TestSessionStaysSmall(t *testing.T) {
 	t.Parallel()
 	const budget = 2500
@@ -19,7 +20,7 @@ func TestSessionStaysSmall(t *testing.T) {
 	}
 }
 
-// One more word would put each session's handler into the allocator's next size class.
+// The handler struct must not grow: one more machine word would move it into the allocator's next size class, for every session.
 func TestHandlerStaysSmall(t *testing.T) {
 	t.Parallel()
 	const budget = 96

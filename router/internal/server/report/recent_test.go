@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Ten calls fail. They stay in the window for a minute if many calls follow, and for five if few do.
+// Failed calls stay in the window of recent calls for one minute if many calls follow, and for up to five minutes if few do.
 func TestFailuresLeaveTheWindow(t *testing.T) {
 	for perSample, want := range map[uint64]time.Duration{100: shortWindow, 1: 20 * SampleEvery, 0: longWindow} {
 		var window callWindow

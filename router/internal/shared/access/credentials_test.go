@@ -24,7 +24,7 @@ func sign(secret, text string) []byte {
 	return mac.Sum(nil)
 }
 
-// signedQuery returns the query of a request in the scheme Crossbar.
+// signedQuery returns the query string of a request that is signed with the Crossbar scheme.
 func signedQuery(key, secret, text string) string {
 	now := time.Now().UTC().Format(time.RFC3339)
 	signature := base64.RawURLEncoding.EncodeToString(sign(secret, key+now+"12"+text))
@@ -65,9 +65,9 @@ func TestSignaturesHaveOnePurpose(t *testing.T) {
 			{"call as a stream", "GET events/a?" + signedQuery("shared", "first", call), call, 401},
 			{"call of another procedure", "POST call/a?webhook&" + signedQuery("shared", "first", call), call, 401},
 			{"signed path", "POST publish/a?" + signedQuery("shared", "first", "/realm1/publish/a\n[1]"), "[1]", 200},
-			{"another path", "POST publish/b?" + signedQuery("shared", "first", "/realm1/publish/a\n[1]"), "[1]", 401},
+			{"signature for another path", "POST publish/b?" + signedQuery("shared", "first", "/realm1/publish/a\n[1]"), "[1]", 401},
 			{"signed stream", "GET events/a?match=prefix&" + signedQuery("shared", "first", "/realm1/events/a?match=prefix\n"), "", 200},
-			{"another match", "GET events/a?match=prefix&" + signedQuery("shared", "first", "/realm1/events/a\n"), "", 401},
+			{"signature for another match policy", "GET events/a?match=prefix&" + signedQuery("shared", "first", "/realm1/events/a\n"), "", 401},
 		} {
 			method, path, _ := strings.Cut(c.request, " ")
 			if got := s.status(method, path, c.body, fmt.Sprintf("X-Hub-Signature-256: sha256=%x", sign("first", c.body))); got != c.want {
@@ -89,10 +89,10 @@ func TestHangingUpDoesNotSkipTheLoginDelay(t *testing.T) {
 			hangUp()
 		}
 		if checked := s.Metrics().Sum("authentications_total", "denied"); checked < 4 || checked > 10*seconds {
-			t.Errorf("%v guesses were checked in %d s", checked, seconds)
+			t.Errorf("%v guesses were checked in %d s, want 4 to %d", checked, seconds, 10*seconds)
 		}
 		if got := s.status(http.MethodGet, "openapi.json", "", asAnn); got != http.StatusOK {
-			t.Errorf("the right ticket gets %d", got)
+			t.Errorf("status with the correct ticket = %d, want 200", got)
 		}
 	})
 }

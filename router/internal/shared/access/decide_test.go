@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 )
 
-// callerBelow returns a role that may call below a prefix.
+// callerBelow returns a role that may call all procedures with the given prefix.
 func callerBelow(prefix string) *auth.Role {
 	permission := v1alpha1.Permission{URI: prefix, Match: v1alpha1.PatternPrefix, Allow: []v1alpha1.Action{v1alpha1.ActionCall}}
 	roles := []v1alpha1.Role{{Name: "user", Permissions: []v1alpha1.Permission{permission}}}
@@ -34,7 +34,7 @@ func TestDecisionsForAnUnknownClientTryPairs(t *testing.T) {
 		continues := access.CallOfRoleContinues(callerBelow(both), callerBelow(now), uri)
 		refused := access.RefusesAll(callerBelow(now), access.Request{Action: auth.Call, URI: uri})
 		if continues != want.continues || refused != want.refused {
-			t.Errorf("%s: a queued call continues: %t, all are refused: %t", now, continues, refused)
+			t.Errorf("%s: a queued call continues: %t, all are refused: %t, want %+v", now, continues, refused, want)
 		}
 	}
 }

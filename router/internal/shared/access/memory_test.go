@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// records returns a list of n maps, which counts as 2n values.
+// records returns a list of n single-entry maps, which counts as 2n values toward the limit on decoded values.
 func records(n int) []any { return slices.Repeat([]any{map[string]any{"": 0}}, n) }
 
 func TestAnswersOfAuthorizersAreBounded(t *testing.T) {

@@ -22,10 +22,11 @@ var (
 // model is a role and its authorizer as docs/auth-reference.md describes them. It shares no code with
 // the router.
 type model struct {
-	permissions []permission      // with different patterns, and at most one wildcard
-	authorizer  map[question]bool // nil without one
+	permissions []permission      // all patterns differ, and at most one is a wildcard
+	authorizer  map[question]bool // the authorizer's answers; nil if the role has no authorizer
 	cache       bool
-	// attribute is what the component $ of a permission stands for. Only tenant has a usable value, which is a.
+	// attribute names the client attribute that "$" stands for in a permission's URI. Only "tenant" has a usable value, which is
+	// "a".
 	attribute string
 }
 
@@ -53,7 +54,7 @@ func newModel(r *rand.Rand) *model {
 	return m
 }
 
-// useAttribute replaces most components a of the permissions with an attribute.
+// useAttribute replaces most "a" components in the permissions' URIs with a placeholder for the named attribute.
 func (m *model) useAttribute(r *rand.Rand, name string) {
 	m.attribute = name
 	for i, p := range m.permissions {
@@ -107,7 +108,7 @@ func matches(match, pattern, uri string) bool {
 // the authorizer's answer to the request decides.
 func (m *model) allows(q question, uri string) bool {
 	values := []string{"a"}
-	if m.attribute != "tenant" { // only what every value allows
+	if m.attribute != "tenant" { // without a usable value, a request is allowed only if every possible value would allow it
 		values = []string{"a", "ab", "b", "other"}
 	}
 	byAll := true
@@ -120,7 +121,8 @@ func (m *model) allows(q question, uri string) bool {
 	return byAll || asks && m.authorizer[q]
 }
 
-// permits reports whether the permissions allow an action with a value of the attribute, and whether any matches.
+// permits reports whether the permissions allow an action when the attribute has the given value, and whether any permission matches
+// the URI.
 func (m *model) permits(action, uri, value string) (allowed, decided bool) {
 	best := map[string]permission{}
 	for _, p := range m.permissions {

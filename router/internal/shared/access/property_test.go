@@ -14,8 +14,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// For generated roles and authorizers, every access path gives the decisions of the model, also after both are replaced. Odd seeds use
-// an attribute in their permissions, so that b and ab are other tenants.
+// For generated roles and authorizers, sessions and HTTP requests get the same decisions as the model, also after the role and the
+// authorizer are replaced. With odd seeds, the permissions use a tenant attribute, and the URI components "b" and "ab" stand for
+// other tenants.
 func TestEveryWayInAgreesWithTheModel(t *testing.T) {
 	t.Parallel()
 	for _, seed := range testrun.Seeds(t, 12, 12, 12) {
@@ -28,7 +29,8 @@ func TestEveryWayInAgreesWithTheModel(t *testing.T) {
 				first.useAttribute(random, names[int(seed/2)%len(names)])
 				second.useAttribute(random, names[random.IntN(len(names))])
 			}
-			for _, q := range questions("register") { // an authorizer cannot take back a registration
+			// The second authorizer must allow these too, because an authorizer cannot revoke a registration.
+			for _, q := range questions("register") {
 				if first.authorizer[q] && second.authorizer != nil {
 					second.authorizer[q] = true
 				}
@@ -36,14 +38,14 @@ func TestEveryWayInAgreesWithTheModel(t *testing.T) {
 			t.Logf("roles:\n%s\n%s", first.role(), second.role())
 			runSite(t, first.role(), func(_ *testing.T, s *site) {
 				s.answer(first.answer)
-				ann := s.ann() // one session, so that its cache has the answers to similar requests
+				ann := s.ann() // reuse one session, to detect cached answers that are applied to the wrong request
 				s.checkRequests(ann, first)
 				s.checkRegistrations(ann, first)
 				inboxes := s.checkStoredEvents(ann, first)
 				s.checkEvents(inboxes, first)
 
 				s.Declare(documents(`permissions: [{uri: "", match: prefix, allow: [register, subscribe]}]`))
-				s.answer(second.answer) // unused for now, so that no mixture of the two models revokes anything
+				s.answer(second.answer) // switch while the role has no authorizer, so that no mixture of the two models revokes anything
 				time.Sleep(settle)
 				s.Declare(documents(second.role()))
 				time.Sleep(settle)
@@ -82,14 +84,15 @@ func (s *site) checkRegistrations(ann *wamptest.Client, m *model) {
 	}
 }
 
-// checkRegistration compares an exact registration with want. A pattern must match no forbidden URI.
+// checkRegistration checks that an exact registration exists if and only if want is true, and that a registered pattern matches no
+// forbidden URI.
 func (s *site) checkRegistration(q question, registered, want bool, m *model) {
 	if q.match == "exact" {
 		s.compare("session", q, registered, want)
 	}
 	for _, uri := range uris {
 		if registered && matches(q.match, q.uri, uri) && !m.allows(q, uri) {
-			s.t.Errorf("%v gets the calls of %s", q, uri)
+			s.t.Errorf("the registration %v matches the forbidden URI %s", q, uri)
 		}
 	}
 }
@@ -101,7 +104,8 @@ func (s *site) publishAll() {
 	time.Sleep(settle)
 }
 
-// checkStoredEvents subscribes in every way, and returns the inboxes by request and way.
+// checkStoredEvents checks which stored events ann gets through a session, an event stream, a resumed stream and get_events. It
+// returns the inboxes of the open subscriptions, by request and access path.
 func (s *site) checkStoredEvents(ann *wamptest.Client, m *model) map[question]map[string]*inbox {
 	s.publishAll()
 	inboxes := map[question]map[string]*inbox{}
@@ -149,7 +153,7 @@ func (s *site) checkEvents(inboxes map[question]map[string]*inbox, m *model) {
 	}
 }
 
-// checkRemainder checks which registrations and testaments from the first rules remain under the second.
+// checkRemainder checks which registrations and testaments that were made under the first model remain under the second.
 func (s *site) checkRemainder(ann *wamptest.Client, first, second *model) {
 	for _, q := range questions("register") {
 		found, err := s.backend.Call("wamp.registration.lookup", q.uri, map[string]any{"match": q.match})

@@ -53,10 +53,10 @@ func TestStreamsEndWithTheirAccess(t *testing.T) {
 			refuse := func(question) any { return false }
 			s.decide.Store(&refuse)
 		}, true},
-		"kill_by_authid":   {mayListen, call("wamp.session.kill_by_authid", "ann"), true},
-		"another authid":   {mayListen, call("wamp.session.kill_by_authid", "bob"), false},
-		"kill_by_authrole": {mayListen, call("wamp.session.kill_by_authrole", "user"), true},
-		"kill_all":         {mayListen, call("wamp.session.kill_all"), true},
+		"kill_by_authid":                   {mayListen, call("wamp.session.kill_by_authid", "ann"), true},
+		"kill_by_authid of another authid": {mayListen, call("wamp.session.kill_by_authid", "bob"), false},
+		"kill_by_authrole":                 {mayListen, call("wamp.session.kill_by_authrole", "user"), true},
+		"kill_all":                         {mayListen, call("wamp.session.kill_all"), true},
 		"kill": {mayListen, func(s *site) {
 			_, id := subscriber(s)
 			call("wamp.session.kill", id)(s)
@@ -72,7 +72,7 @@ func TestStreamsEndWithTheirAccess(t *testing.T) {
 				c.change(s)
 				time.Sleep(settle)
 				if !in.admitted || in.ended.Load() != c.ends {
-					t.Fatalf("admitted: %t, ended: %t", in.admitted, in.ended.Load())
+					t.Fatalf("the stream was admitted: %t, ended: %t, want true and %t", in.admitted, in.ended.Load(), c.ends)
 				}
 				if !c.ends {
 					s.must(s.backend.Publish("a.news", nil, "more"))
@@ -83,7 +83,7 @@ func TestStreamsEndWithTheirAccess(t *testing.T) {
 	}
 }
 
-// Revoking access stops a running batch of CloudEvents. Under a rate limit, a batch lasts as long as a session that sends its events.
+// Revoking access stops a running batch of CloudEvents. This matters because a rate limit can make a batch last a long time.
 func TestBatchEndsWithItsAccess(t *testing.T) {
 	t.Parallel()
 	const mayPublish = "permissions: [{uri: a.news, allow: [publish]}]"
@@ -109,7 +109,7 @@ func TestBatchEndsWithItsAccess(t *testing.T) {
 				time.Sleep(settle)
 				in.take()
 				if got, late := <-status, in.take(); got < http.StatusBadRequest || late != nil {
-					t.Errorf("status %d, and later the events %v", got, late)
+					t.Errorf("status %d, and later the events %v, want an error status and no events", got, late)
 				}
 			})
 		})
@@ -124,7 +124,7 @@ func TestCallOfRemovedPrincipalEnds(t *testing.T) {
 		}))
 		s.backend.On(wamp.Interrupt, func(*wamptest.Message) {})
 		if got := s.status(http.MethodPost, "call/a.slow", "", asAnn); got != http.StatusBadGateway {
-			t.Errorf("status %d", got)
+			t.Errorf("status %d, want 502", got)
 		}
 	})
 }
@@ -172,13 +172,14 @@ func TestEligibleOptionsOfThruway(t *testing.T) {
 				want = []string{"her name", "her role"}
 			}
 			if got := in.take(); !slices.Equal(got, want) {
-				t.Errorf("got %q, want %q", got, want)
+				t.Errorf("received the events %q, want %q", got, want)
 			}
 		}
 	})
 }
 
-// A progressive call ends when its permission is removed. The role has an authorizer, but that has never allowed this call.
+// A progressive call ends when its permission is removed. The role's authorizer does not keep the call alive, because it was never
+// asked about the call.
 func TestProgressiveCallEndsWithItsPermission(t *testing.T) {
 	t.Parallel()
 	runSite(t, "permissions: [{uri: a.feed, allow: [call]}], "+withAuthorizer, func(t *testing.T, s *site) {
@@ -188,9 +189,11 @@ func TestProgressiveCallEndsWithItsPermission(t *testing.T) {
 		}))
 		s.backend.On(wamp.Interrupt, func(*wamptest.Message) {})
 		ann := s.ann()
-		_, reply := ann.StartOptions("a.feed", map[string]any{"receive_progress": true}, func(m *wamptest.Message) { t.Errorf("got %v", m.Args) })
+		_, reply := ann.StartOptions("a.feed", map[string]any{"receive_progress": true}, func(m *wamptest.Message) {
+			t.Errorf("got the progressive result %v after the permission was removed", m.Args)
+		})
 		if _, err := ann.Await(reply); wamptest.URI(err) != wamp.ErrNotAuthorized {
-			t.Errorf("the call ended with %v", err)
+			t.Errorf("the call ended with %v, want not_authorized", err)
 		}
 	})
 }
@@ -206,8 +209,8 @@ func TestClearedAnswersEndNoRegistration(t *testing.T) {
 	})
 }
 
-// The authorizer in a removed realm is not called. An undeclared realm needs no grant, so its callees on a
-// lagging replica must be unreachable.
+// An authorizer in a removed realm is not called, even if it is still registered at a replica that has not seen the removal.
+// Otherwise another realm could reach it without a grant.
 func TestAuthorizerOfARemovedRealmIsNotAsked(t *testing.T) {
 	t.Parallel()
 	const lab = `apiVersion: wamp-operator.io/v1alpha1
@@ -231,7 +234,8 @@ spec:
 	})
 }
 
-// A permission admits a pattern, and the authorizer refuses its other topics. Then the authorizer takes over, and allows all.
+// A prefix subscription is admitted by a permission, while the authorizer refuses its other topics. After that refusal is cleared
+// and the authorizer allows everything, the subscription must survive the removal of the permission.
 func TestClearedRefusalRevokesNoSubscription(t *testing.T) {
 	t.Parallel()
 	const permitted = "permissions: [{uri: a, allow: [subscribe]}]"
@@ -246,12 +250,13 @@ func TestClearedRefusalRevokesNoSubscription(t *testing.T) {
 		s.must(s.backend.Publish("a.b", nil, "event"))
 		time.Sleep(settle)
 		if got := events.take(); len(got) != 1 {
-			t.Errorf("got %q", got)
+			t.Errorf("received the events %q, want one", got)
 		}
 	})
 }
 
-// The authorizer is asked about a request at once, but the request may then wait for the session's call memory.
+// A revocation also applies to a request that the authorizer has already allowed, but that still waits behind calls that need
+// memory.
 func TestRevocationReachesRequestsThatWait(t *testing.T) {
 	t.Parallel()
 	config := routertest.Config{

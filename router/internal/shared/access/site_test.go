@@ -19,8 +19,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// documents returns a realm in which ann has the role user, with these fields. Anonymous clients may do
-// everything.
+// documents returns a realm in which ann has the role "user". The argument holds that role's fields in YAML. Anonymous clients may
+// do everything.
 func documents(user string) string {
 	return `
 apiVersion: wamp-operator.io/v1alpha1
@@ -62,12 +62,12 @@ const (
 	settle = time.Second
 )
 
-// site is a cluster with a backend at one replica and clients at another.
+// fixture is a cluster with a backend at one replica and clients at another.
 type site struct {
 	*routertest.Cluster
 	t       *testing.T
 	backend *wamptest.Client
-	decide  atomic.Pointer[func(question) any] // the authorizer
+	decide  atomic.Pointer[func(question) any] // computes the authorizer's answers
 }
 
 // question is a request as the authorizer sees it.
@@ -80,7 +80,7 @@ func runSite(t *testing.T, user string, test func(t *testing.T, s *site)) {
 	})
 }
 
-// newSite joins the backend, whose authorizer allows everything.
+// newFixture connects the backend, and registers an authorizer that initially allows everything.
 func newSite(t *testing.T, c *routertest.Cluster) *site {
 	s := &site{Cluster: c, t: t, backend: c.Join(0)}
 	s.answer(func(question) any { return true })
@@ -138,7 +138,7 @@ func (s *site) status(method, path, body string, headers ...string) int {
 // inbox collects the first arguments of the events of a subscription or stream.
 type inbox struct {
 	admitted bool
-	ended    atomic.Bool // of a stream
+	ended    atomic.Bool // set when an event stream has ended
 
 	mu     sync.Mutex
 	events []string

@@ -39,14 +39,15 @@ func TestFloodDisplacesNoOtherKind(t *testing.T) {
 			}
 		}
 		if len(list.Groups) != maxGroups+1 || len(list.Groups[0].URI) != MaxText || list.Totals[view.CauseUnknownURI] != 2004 {
-			t.Errorf("%d groups, a URI of %d bytes, totals %v", len(list.Groups), len(list.Groups[0].URI), list.Totals)
+			t.Errorf("%d groups, a URI of %d bytes, totals %v, want maxGroups+1, MaxText and 2004 unknown URIs",
+				len(list.Groups), len(list.Groups[0].URI), list.Totals)
 		}
 		if n := strings.Count(lines.String(), "\n"); n != lineBurst+1 {
 			t.Errorf("%d lines were logged, want %d", n, lineBurst+1)
 		}
 		time.Sleep(groupTTL)
 		if groups := log.List().Groups; len(groups) > 0 {
-			t.Errorf("%d groups remain after an hour", len(groups))
+			t.Errorf("%d groups remain after an hour, want 0", len(groups))
 		}
 	})
 }
@@ -57,6 +58,6 @@ func TestDeliveriesAreBounded(t *testing.T) {
 		log.AddDelivery(Delivery{Ref: Ref{Router: "r1", Number: i}, Procedure: fmt.Sprint("p", i), Instance: "one"})
 	}
 	if all := log.Deliveries(); len(all) != maxDeliveryGroups || all[fmt.Sprint("r1/", 10*maxDeliveryGroups-1)].Instance != "one" {
-		t.Errorf("%d deliveries are kept, or not the last one", len(all))
+		t.Errorf("%d deliveries are kept, want %d including the newest", len(all), maxDeliveryGroups)
 	}
 }

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// A call begins to wait every 5 ms, for an hour.
+// A call that inherits an age is ranked just behind the calls that are at least as old. The test records a new waiting call every 5
+// ms for an hour.
 func TestInheritedAgeRanksBehindAllOlderCalls(t *testing.T) {
 	t.Parallel()
 	const every = 5 * time.Millisecond
@@ -21,7 +22,7 @@ func TestInheritedAgeRanksBehindAllOlderCalls(t *testing.T) {
 	for younger := uint64(1); younger < last; younger += 1 + younger/10 {
 		peer := last - younger
 		if rank := line.rank(last, at(peer), at(last)); rank <= peer || rank > peer+2+younger*3/100 {
-			t.Errorf("a call as old as that at %d of %d has the rank %d", peer, last, rank)
+			t.Errorf("a call as old as the call at position %d of %d has the rank %d, want slightly above that position", peer, last, rank)
 		}
 	}
 }

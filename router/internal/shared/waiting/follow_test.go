@@ -26,7 +26,8 @@ func (unpausedRouter) Paused(*registry.Procedure, *registry.CalleeList, *registr
 	return false
 }
 
-// Calls that were lost with a former callee have a lane of their own, which must not keep the backlog from following.
+// All sub-queues move to a new active callee without being routed again. That includes the separate sub-queue of calls that were
+// lost with a former callee.
 func TestAllLanesFollowTheActiveCallee(t *testing.T) {
 	list := &registry.CalleeList{Invoke: registry.First, Entries: make([]registry.Entry, 2)}
 	for i := range list.Entries {
@@ -46,9 +47,9 @@ func TestAllLanesFollowTheActiveCallee(t *testing.T) {
 
 	q.moveToActiveCallee()
 	if rerouted := q.Len(ForCallee); rerouted != 0 {
-		t.Errorf("%d calls are routed again", rerouted)
+		t.Errorf("%d calls are routed again, want 0", rerouted)
 	}
 	if lanes := len(q.byStamp[next.Stamp].subQueues); lanes != 2 {
-		t.Errorf("%d lanes wait for the new callee, want 2", lanes)
+		t.Errorf("%d sub-queues wait for the new callee, want 2", lanes)
 	}
 }

@@ -57,13 +57,13 @@ func TestOwnCallsAreRoutedOnceUntilTheirCalleeTakesThem(t *testing.T) {
 	}
 	p.run(5 * time.Second)
 	if p.routed != len(names) {
-		t.Errorf("%d calls were routed %d times", len(names), p.routed)
+		t.Errorf("%d calls were routed %d times, want once each", len(names), p.routed)
 	}
 
 	p.takesOwnCalls = true
 	call()
 	p.run(2 * PollInterval)
 	if !slices.Equal(p.events, names) {
-		t.Errorf("the callee got the calls %v", p.events)
+		t.Errorf("the callee got the calls %v, want all in order", p.events)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// pool is the Router of a machine with one procedure, whose callees have real arbiters.
+// pool is a fake Router that drives a Machine with one procedure. Its callees have real arbiters.
 type pool struct {
 	Router
 	t       testing.TB
@@ -21,17 +21,17 @@ type pool struct {
 	workers []*worker
 	callers map[string]*Caller
 	last    uint64
-	// events has the name of each call that was sent, and that of each refused one behind a "!".
+	// events lists the names of the calls that were sent or refused. A refused call has the prefix "!".
 	events []string
 }
 
-// worker is a callee. Its stamp is its index plus one.
+// worker is a fake callee. Its registration stamp is its index in pool.workers plus one.
 type worker struct {
 	Arbiter[string]
 	room int
 	// lacks is the reason that the callee gives when it has no room.
 	lacks Reason
-	// old reports that its router ignores the fields of tickets that 0.7.0 lacks.
+	// old simulates a router of release 0.7.0, which ignores the newer fields of credit requests.
 	old bool
 }
 
@@ -56,7 +56,7 @@ func (p *pool) updateCallees(add *registry.Entry) {
 	p.m.CalleesChanged(p.key, p.m.now)
 }
 
-// register adds a callee that is at its concurrency.
+// register adds a callee that starts at its concurrency limit.
 func (p *pool) register() {
 	p.workers = append(p.workers, &worker{lacks: Limit})
 	stamp := uint64(len(p.workers))
@@ -73,7 +73,7 @@ func (p *pool) add(r *request) {
 	p.m.Add(&r.call, p.key)
 }
 
-// run lets time pass, with a step at each deadline of the machine.
+// run advances the machine's clock by d. At each deadline, it runs a step and checks the invariants.
 func (p *pool) run(d time.Duration) {
 	end := p.m.now.Add(d)
 	for {
@@ -90,7 +90,7 @@ func (p *pool) run(d time.Duration) {
 	}
 }
 
-// report lets the arbiter of a callee react to a change.
+// report asks a callee's arbiter for a credit after the callee's state has changed, and passes the credit to the machine.
 func (p *pool) report(index int) {
 	p.m.ApplyCredit(p.key, uint64(index+1), p.workers[index].grant(p.m.now))
 }
@@ -124,7 +124,7 @@ func (*pool) HasOutgoingCalls(*registry.Entry) bool                     { return
 func (*pool) TakeFormerOwner(*registry.Procedure) *registry.Member      { return nil }
 func (*pool) TakesCallbacks(*registry.CalleeList, *registry.Entry) bool { return false }
 
-// request is a call that leaves only for a credit. Until an arbiter answers, it assumes that callees are at their limit.
+// request is a fake Request that is sent only with a credit. Without a credit, it reports that the callees are at their limit.
 type request struct {
 	Request
 	pool       *pool
@@ -132,9 +132,9 @@ type request struct {
 	name, flow string
 	timeout    time.Duration
 	lost       bool
-	// only is the stamp of the callee of its key, or 0.
+	// only is the stamp of the callee that the call's key selects, or 0 if the call has no key.
 	only uint64
-	// place is set once it was sent with share: Time.
+	// place tracks the running call after it was sent, if queue.share is Time.
 	place *RunningCall
 }
 

@@ -21,7 +21,7 @@ func (r *countedRequest) Class(*registry.CalleeList) Class {
 
 func (*countedRequest) ChargeQueueMemory() {}
 
-// backlog returns a queue whose calls wait for any callee. They are numbered from 0.
+// backlog returns a queue whose calls wait for any callee. The calls are numbered from 0.
 func backlog(calls int) (*Queue, *countedRequest) {
 	q := &Queue{m: New(nil, nil, nil)}
 	q.m.SetTime(start)
@@ -33,7 +33,7 @@ func backlog(calls int) (*Queue, *countedRequest) {
 	return q, request
 }
 
-// drain empties a set with one lane, and returns the numbers of its calls in their order.
+// drain empties a set that has one sub-queue, and returns the positions of its calls in queue order.
 func drain(q *Queue, set *subQueueSet) (numbers []uint64) {
 	for len(*set) > 0 {
 		c := (*set)[0].first()
@@ -50,7 +50,7 @@ func TestBacklogIsReroutedInBoundedSteps(t *testing.T) {
 	q.m.SetTime(start.Add(time.Minute))
 	q.rerouteAll()
 	if request.visits != 0 || q.Len(ForCallee) != calls || q.Len(ForCapacity) != 0 {
-		t.Fatalf("%d calls were visited, and the queue counts %v", request.visits, q.calls)
+		t.Fatalf("%d calls were visited, and the queue counts %v, want no visits and all calls in the state ForCallee", request.visits, q.calls)
 	}
 
 	q.m.SetTime(start.Add(time.Minute + time.Second))
@@ -62,12 +62,12 @@ func TestBacklogIsReroutedInBoundedSteps(t *testing.T) {
 		q.m.workLeft = DefaultCallsPerStep
 		sorted = q.sortRerouted()
 		if request.visits > DefaultCallsPerStep {
-			t.Fatalf("a step visited %d calls", request.visits)
+			t.Fatalf("a step visited %d calls, want at most %d", request.visits, DefaultCallsPerStep)
 		}
 	}
 	numbers := drain(q, &q.unrouted)
 	if len(numbers) != calls || !slices.IsSorted(numbers) {
-		t.Errorf("%d calls are left, sorted: %v", len(numbers), slices.IsSorted(numbers))
+		t.Errorf("%d calls are left, sorted: %v, want %d sorted calls", len(numbers), slices.IsSorted(numbers), calls)
 	}
 }
 
@@ -80,7 +80,7 @@ func TestSplitLaneKeepsTheOrderOfBothParts(t *testing.T) {
 	moved := drain(q, &q.unsorted)
 	stayed := drain(q, &q.awaitingAnyCallee)
 	if !slices.Equal(moved, []uint64{0, 3, 6}) || !slices.Equal(stayed, []uint64{1, 2, 4, 5}) {
-		t.Errorf("%v moved and %v stayed", moved, stayed)
+		t.Errorf("%v moved and %v stayed, want [0 3 6] and [1 2 4 5]", moved, stayed)
 	}
 }
 

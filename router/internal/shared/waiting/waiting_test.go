@@ -21,18 +21,18 @@ func TestArbiterReservesRoomForTheOldestCall(t *testing.T) {
 	g.SetRequest("old", CreditRequest{Calls: 5, Reason: Limit, Waited: time.Second}, start)
 	wantCredits(t, g.Grant(0, Limit, start))
 	wantCredits(t, g.Grant(1, 0, start), Grant[string]{"old", Credit{Calls: 1}})
-	g.SetRequest("old", CreditRequest{Calls: 5, Reason: Limit}, start) // a renewal crosses the credit
+	g.SetRequest("old", CreditRequest{Calls: 5, Reason: Limit}, start) // the router repeats its request before the credit reaches it
 	wantCredits(t, g.Grant(1, 0, start))
 	got := []Reason{g.Admit("other", false, 1), g.Admit("old", false, 1), g.Admit("old", true, 1), g.Admit("old", true, 0)}
 	if want := []Reason{Limit, Limit, 0, Limit}; !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
+		t.Errorf("Admit returned %v, want %v", got, want)
 	}
 	g.SetRequest("old", CreditRequest{ReleasesCredit: true}, start)
 	wantCredits(t, g.Grant(0, Paused, start), Grant[string]{"young", Credit{Reason: Paused}})
 	wantCredits(t, g.Grant(0, Paused, start))
 }
 
-// A call ends at the callee before the ticket that follows the call has arrived.
+// The router with the oldest call keeps its turn if its call ends at the callee before the router's next credit request arrives.
 func TestArbiterKeepsTheTurnUntilACreditIsSettled(t *testing.T) {
 	var g Arbiter[string]
 	g.SetRequest("young", CreditRequest{Calls: 5, Reason: Limit}, start)
@@ -43,7 +43,7 @@ func TestArbiterKeepsTheTurnUntilACreditIsSettled(t *testing.T) {
 
 	g.SetRequest("old", CreditRequest{Calls: 1, Reason: Limit, Waited: time.Second, ReleasesCredit: true}, start)
 	wantCredits(t, g.Grant(1, 0, start), Grant[string]{"old", Credit{Calls: 1}})
-	g.Admit("old", true, 1) // the last call of this router
+	g.Admit("old", true, 1) // router "old" has no more calls, so the next credit goes to "young"
 	wantCredits(t, g.Grant(1, 0, start), Grant[string]{"young", Credit{Calls: 1}})
 }
 
@@ -62,16 +62,16 @@ func TestBarReturnsCallsUpToTheRecall(t *testing.T) {
 	var b OrderGuard
 	way := OrderKey{Origin: 1, Procedure: 2, Callee: 3}
 	b.StartRefusing(way, 2, 10, Busy, start)
-	b.AcceptAfter(9, 2, 11) // of another origin
+	b.AcceptAfter(9, 2, 11) // concerns another router, so it must have no effect
 	b.AcceptAfter(1, 2, 20)
-	b.StartRefusing(way, 2, 15, Busy, start) // it took a longer path than the recall
+	b.StartRefusing(way, 2, 15, Busy, start) // a call that was overtaken by the probe must not extend the refusal
 	if b.Check(way, 20) != Busy || b.Check(way, 21) != 0 || b.Check(OrderKey{Origin: 9, Procedure: 2, Callee: 3}, 12) != 0 {
-		t.Errorf("after the recall: %v", b.rules)
+		t.Errorf("rules after AcceptAfter = %v, want only calls up to 20 of origin 1 refused", b.rules)
 	}
 	if b.StartRefusing(way, 2, 21, Limit, start); b.Check(way, 99) != Limit {
-		t.Errorf("after another refusal: %v", b.rules)
+		t.Errorf("rules after another refusal = %v, want later calls refused with Limit", b.rules)
 	}
 	if b.Expire(start.Add(RefusalTTL)) || b.Check(way, 99) != 0 {
-		t.Error("a bar without a recall stays")
+		t.Error("calls are still refused after RefusalTTL")
 	}
 }

@@ -9,14 +9,14 @@ import (
 func TestArbiterWeighsRoutersByTheirFlows(t *testing.T) {
 	for name, test := range map[string]struct {
 		flows, want []int
-		// arbiters is the number of arbiters that share 1200 places. room is the number of places that are free at a time.
+		// The test hands out 1200 places in total, through the given number of arbiters. room is how many places are free at a time.
 		arbiters, room int
 	}{
-		"equal":                     {flows: []int{2, 2, 2}, want: []int{400, 400, 400}, arbiters: 1, room: 1},
-		"uneven":                    {flows: []int{1, 2, 9}, want: []int{100, 200, 900}, arbiters: 1, room: 1},
-		"many places at once":       {flows: []int{1, 2, 9}, want: []int{100, 200, 900}, arbiters: 1, room: 100},
-		"a router of 0.7.0":         {flows: []int{0, 3}, want: []int{300, 900}, arbiters: 1, room: 1},
-		"first turns of a big pool": {flows: []int{1, 1}, want: []int{600, 600}, arbiters: 1200, room: 1},
+		"equal numbers of flows":     {flows: []int{2, 2, 2}, want: []int{400, 400, 400}, arbiters: 1, room: 1},
+		"different numbers of flows": {flows: []int{1, 2, 9}, want: []int{100, 200, 900}, arbiters: 1, room: 1},
+		"many places at once":        {flows: []int{1, 2, 9}, want: []int{100, 200, 900}, arbiters: 1, room: 100},
+		"a router of 0.7.0":          {flows: []int{0, 3}, want: []int{300, 900}, arbiters: 1, room: 1},
+		"first turns of a big pool":  {flows: []int{1, 1}, want: []int{600, 600}, arbiters: 1200, room: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(1, 1))
@@ -55,15 +55,15 @@ func TestInstanceArbiterDealsPlacesAlongTheLine(t *testing.T) {
 		room    int
 		demands []Demand
 		served  []int
-		// want has the room of each procedure, and then that of one without waiting calls.
+		// want lists the capacity of each procedure in demands, followed by the capacity of a procedure without waiting calls.
 		want []int
 	}{
-		"one place":                {room: 1, demands: []Demand{wants, wants}, want: []int{1, 0, 0}},
-		"the next turn":            {room: 1, demands: []Demand{wants, wants}, served: []int{0}, want: []int{0, 1, 0}},
-		"several places":           {room: 5, demands: []Demand{wants, wants}, want: []int{3, 2, 1}},
-		"a reserved place":         {room: 1, demands: []Demand{wants, {HasRequests: true, Reserved: 1}}, want: []int{0, 1, 0}},
-		"at its own concurrency":   {room: 1, demands: []Demand{{HasRequests: true}, wants}, want: []int{0, 1, 0}},
-		"a limit that was lowered": {room: -2, demands: []Demand{wants}, want: []int{0, 0}},
+		"a single place goes to the first procedure":          {room: 1, demands: []Demand{wants, wants}, want: []int{1, 0, 0}},
+		"a procedure that was served goes last":               {room: 1, demands: []Demand{wants, wants}, served: []int{0}, want: []int{0, 1, 0}},
+		"several places":                                      {room: 5, demands: []Demand{wants, wants}, want: []int{3, 2, 1}},
+		"a reserved place":                                    {room: 1, demands: []Demand{wants, {HasRequests: true, Reserved: 1}}, want: []int{0, 1, 0}},
+		"a procedure at its own concurrency limit is skipped": {room: 1, demands: []Demand{{HasRequests: true}, wants}, want: []int{0, 1, 0}},
+		"a limit that was lowered":                            {room: -2, demands: []Demand{wants}, want: []int{0, 0}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var a InstanceArbiter[int]

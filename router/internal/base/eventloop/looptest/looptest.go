@@ -32,7 +32,7 @@ var (
 )
 
 type runner struct {
-	name []byte // the beginning of its stack: "goroutine 7 "
+	name []byte // the prefix of the goroutine's stack trace, such as "goroutine 7 "
 	work *atomic.Uint64
 	last uint64
 }
@@ -49,7 +49,7 @@ func (m Main) Run() int {
 		for pause := checkEvery; ; {
 			select {
 			case <-time.After(pause):
-				// A dump of all stacks stops the world, so it gets at most a tenth of the time.
+				// Dumping all stacks pauses every goroutine, so checks may take at most a tenth of the time.
 				began := time.Now()
 				check()
 				pause = max(checkEvery, 10*time.Since(began))

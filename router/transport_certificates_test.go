@@ -80,13 +80,13 @@ func TestAuthoritiesThatCannotBeUsed(t *testing.T) {
 	path := filepath.Join(dir, "ca.crt")
 	spec := &v1alpha1.RouterTLS{ClientCAFile: path, ClientAuth: v1alpha1.ClientAuthRequire}
 	if err := config.ClientCertificates(&tls.Config{}, spec, nil); err == nil || !strings.Contains(err.Error(), "ca.crt") {
-		t.Error(err)
+		t.Errorf("ClientCertificates returned %v, want an error that contains %q", err, "ca.crt")
 	}
 	if err := os.WriteFile(path, []byte("nothing"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := config.ClientCertificates(&tls.Config{}, spec, nil); err == nil || !strings.Contains(err.Error(), "holds no certificate") {
-		t.Error(err)
+		t.Errorf("ClientCertificates returned %v, want an error that contains %q", err, "holds no certificate")
 	}
 	content, err := os.ReadFile(certFile)
 	if err != nil {

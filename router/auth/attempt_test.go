@@ -312,7 +312,7 @@ func TestChallengesTellNoRole(t *testing.T) {
 			return []any{map[string]any{"role": answer, "secret": "hush"}}, nil
 		})
 		if _, err := r.Admit(t.Context(), attempt); uriOf(err) != wamp.ErrAuthenticationDenied {
-			t.Fatal(err)
+			t.Fatalf("Admit returned %v, want wamp.ErrAuthenticationDenied", err)
 		}
 		var text map[string]any
 		if err := json.Unmarshal([]byte(a.asked["challenge"].(string)), &text); err != nil {

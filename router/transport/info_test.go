@@ -46,10 +46,10 @@ func TestChannelBinding(t *testing.T) {
 	}
 	plain := dial(t, &Dialer{}, "tcp://"+startServer(t, &Server{Handler: echo}), wamp.JSON).Info()
 	if _, err := plain.TLSExporter(); !errors.Is(err, ErrNoBinding) {
-		t.Error(err)
+		t.Errorf("TLSExporter returned %v, want ErrNoBinding", err)
 	}
 	if _, err := plain.TLSUnique(); !errors.Is(err, ErrNoBinding) {
-		t.Error(err)
+		t.Errorf("TLSUnique returned %v, want ErrNoBinding", err)
 	}
 }
 

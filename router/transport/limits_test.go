@@ -126,10 +126,10 @@ func TestMaxPerAddress(t *testing.T) {
 		first := dial(t, d, raw+"://"+address, wamp.JSON)
 		dial(t, d, web+"://"+address, wamp.JSON)
 		if _, err := d.Dial(t.Context(), raw+"://"+address, wamp.JSON); err == nil || !strings.Contains(err.Error(), "maximum connection count") {
-			t.Error(err)
+			t.Errorf("Dial returned %v, want an error that contains %q", err, "maximum connection count")
 		}
 		if _, err := d.Dial(t.Context(), web+"://"+address, wamp.JSON); err == nil || !strings.Contains(err.Error(), "503") {
-			t.Error(err)
+			t.Errorf("Dial returned %v, want an error that contains %q", err, "503")
 		}
 		first.Close()
 		within(t, first.Done())
@@ -246,7 +246,7 @@ func TestWriterRestsWhileOthersSend(t *testing.T) {
 	want := bytes.Repeat([]byte("\x00\x00\x00\x01x"), n)
 	got := make([]byte, len(want))
 	if _, err := io.ReadFull(nc, got); err != nil || !bytes.Equal(got, want) {
-		t.Fatal(err)
+		t.Fatalf("ReadFull returned %v, want nil and all sent frames", err)
 	}
 	<-stop
 }
@@ -296,7 +296,7 @@ func TestSizesBeforeASession(t *testing.T) {
 				write(t, nc, c.message(size)+c.message(60_000))
 				if size > early {
 					if err := within(t, failed); !strings.Contains(err.Error(), "limits.handshakeSize") {
-						t.Error(err)
+						t.Errorf("reading returned %v, want an error that contains %q", err, "limits.handshakeSize")
 					}
 					eventually(t, func() bool { return s.Stats.Oversizes.Load() == 1 })
 					continue

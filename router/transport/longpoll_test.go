@@ -173,7 +173,7 @@ func TestLongPollClose(t *testing.T) {
 	go func() { status, _, _ := p.post(p.url+"/receive", ""); waiting <- status }()
 	p.want(http.StatusNoContent, "close", "")
 	if _, err := c.ReadMessage(); err != io.EOF {
-		t.Error(err)
+		t.Errorf("ReadMessage returned %v, want io.EOF", err)
 	}
 	if status := within(t, waiting); status != http.StatusNotFound {
 		t.Errorf("status of the pending poll = %d, want 404", status)
@@ -200,7 +200,7 @@ func TestLongPollTimeouts(t *testing.T) {
 		}
 		within(t, c.Done())
 		if _, err := c.ReadMessage(); err != ErrSilent {
-			t.Error(err)
+			t.Errorf("ReadMessage returned %v, want ErrSilent", err)
 		}
 		if s.Stats.Silences.Load() != 1 {
 			t.Errorf("Silences = %d, want 1", s.Stats.Silences.Load())
@@ -222,7 +222,7 @@ func TestLongPollBackPressure(t *testing.T) {
 			err = c.SendEncoded(bytes.Repeat([]byte("x"), 1000))
 		}
 		if err != ErrOverflow {
-			t.Error(err)
+			t.Errorf("sending returned %v, want ErrOverflow", err)
 		}
 		within(t, c.Done())
 		openPolled(t, address, "wamp.2.json")
@@ -441,7 +441,7 @@ func TestLongPollSizes(t *testing.T) {
 			t.Errorf("refusal = %q, want it to name limits.handshakeSize", answer)
 		}
 		if err := within(t, failed); !strings.Contains(err.Error(), "a message of 1001 bytes is above the limit of 1000 (limits.handshakeSize") {
-			t.Error(err)
+			t.Errorf("reading returned %v, want an error that contains %q", err, "a message of 1001 bytes is above the limit of 1000 (limits.handshakeSize")
 		}
 		p = openPolled(t, address, "wamp.2.json")
 		for _, size := range []int{1000, 700_000, 10, 700_000} {

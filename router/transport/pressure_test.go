@@ -97,11 +97,11 @@ func TestWaitRoomEndsWithConnection(t *testing.T) {
 	go func() { room <- c.WaitRoom(context.Background()) }()
 	c.Abort()
 	if err := within(t, room); err != ErrClosed {
-		t.Error(err)
+		t.Errorf("WaitRoom returned %v, want ErrClosed", err)
 	}
 	within(t, c.Done())
 	if err := c.Send(large(1)); err != ErrClosed {
-		t.Error(err)
+		t.Errorf("Send returned %v, want ErrClosed", err)
 	}
 }
 
@@ -116,11 +116,11 @@ func TestOverflow(t *testing.T) {
 		err = c.Send(large(1 << 20))
 	}
 	if err != ErrOverflow {
-		t.Fatal(err)
+		t.Fatalf("sending returned %v, want ErrOverflow", err)
 	}
 	within(t, c.Done())
 	if _, err := c.ReadMessage(); !errors.Is(err, ErrOverflow) {
-		t.Error(err)
+		t.Errorf("ReadMessage returned %v, want ErrOverflow", err)
 	}
 	if s.Stats.Overflows.Load() != 1 {
 		t.Errorf("Overflows = %d, want 1", s.Stats.Overflows.Load())
@@ -138,7 +138,7 @@ func TestStalledPeer(t *testing.T) {
 	}
 	within(t, c.Done())
 	if _, err := c.ReadMessage(); !errors.Is(err, ErrStalled) {
-		t.Error(err)
+		t.Errorf("ReadMessage returned %v, want ErrStalled", err)
 	}
 	if s.Stats.Stalls.Load() != 1 {
 		t.Errorf("Stalls = %d, want 1", s.Stats.Stalls.Load())
@@ -156,7 +156,7 @@ func TestCloseTimeout(t *testing.T) {
 	c.Close()
 	within(t, c.Done())
 	if _, err := c.ReadMessage(); err != ErrClosed {
-		t.Error(err)
+		t.Errorf("ReadMessage returned %v, want ErrClosed", err)
 	}
 }
 
@@ -168,10 +168,10 @@ func TestTooLargeForPeer(t *testing.T) {
 	expect(t, nc, "\x7f\xf1\x00\x00")
 	c := within(t, conns)
 	if err := c.Send(large(1024)); err != ErrTooLarge {
-		t.Error(err)
+		t.Errorf("Send returned %v, want ErrTooLarge", err)
 	}
 	if err := c.SendEncoded(make([]byte, 1025)); err != ErrTooLarge {
-		t.Error(err)
+		t.Errorf("SendEncoded returned %v, want ErrTooLarge", err)
 	}
 	if err := c.SendEncoded([]byte(`[67,1]`)); err != nil {
 		t.Error(err)
@@ -186,7 +186,7 @@ func TestSendTranscodes(t *testing.T) {
 	c := within(t, conns)
 	m := &wamp.Message{Type: wamp.Result, Request: 1, Payload: wamp.Payload{Format: wamp.MessagePack, Args: []byte{0x91, 0xc1}}}
 	if err := c.Send(m); !errors.Is(err, wamp.ErrUnrepresentable) {
-		t.Error(err)
+		t.Errorf("Send returned %v, want wamp.ErrUnrepresentable", err)
 	}
 	m.Payload.Args = []byte{0x91, 0xc4, 0x01, 0xff}
 	m.Dict = wamp.MustDict(wamp.CBOR, map[string]any{"progress": true})
@@ -206,7 +206,7 @@ func TestKeepAlive(t *testing.T) {
 		expect(t, silent, "\x01\x00\x00\x00\x01\x00\x00\x00")
 		expectEnd(t, silent)
 		if err := within(t, failed); err != ErrSilent {
-			t.Error(err)
+			t.Errorf("reading returned %v, want ErrSilent", err)
 		}
 		answers := rawPeer(t, address)
 		for range 5 {

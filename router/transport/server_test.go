@@ -227,13 +227,13 @@ func TestShutdown(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 	defer cancel()
 	if err := s.Shutdown(ctx); err != context.DeadlineExceeded {
-		t.Error(err)
+		t.Errorf("Shutdown returned %v, want context.DeadlineExceeded", err)
 	}
 	if err := within(t, served); err != ErrServerClosed {
-		t.Error(err)
+		t.Errorf("Serve returned %v, want ErrServerClosed", err)
 	}
 	if _, err := c.ReadMessage(); err == nil || !strings.Contains(err.Error(), "1001") {
-		t.Error(err)
+		t.Errorf("ReadMessage returned %v, want an error that contains %q", err, "1001")
 	}
 	expectEnd(t, half)
 	close(stuck)
@@ -241,7 +241,7 @@ func TestShutdown(t *testing.T) {
 		t.Error(err)
 	}
 	if err := s.Serve(ln); err != ErrServerClosed {
-		t.Error(err)
+		t.Errorf("Serve returned %v, want ErrServerClosed", err)
 	}
 }
 
@@ -252,12 +252,12 @@ func TestPeerVanishes(t *testing.T) {
 	_ = nc.(*net.TCPConn).SetLinger(0)
 	_ = nc.Close()
 	if err := within(t, failed); err == nil || err == ErrClosed {
-		t.Error(err)
+		t.Errorf("reading returned %v, want the error of the reset", err)
 	}
 	nc = rawPeer(t, address)
 	_ = nc.Close()
 	if err := within(t, failed); err != io.EOF {
-		t.Error(err)
+		t.Errorf("reading returned %v, want io.EOF", err)
 	}
 }
 

@@ -54,7 +54,7 @@ func TestUnixSocketFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := ListenUnix(path, 0o600); err == nil || !strings.Contains(err.Error(), "another process listens there") {
-		t.Error(err)
+		t.Errorf("ListenUnix returned %v, want an error that contains %q", err, "another process listens there")
 	}
 	left.SetUnlinkOnClose(false)
 	_ = left.Close()
@@ -75,10 +75,10 @@ func TestUnixSocketFile(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := ListenUnix(path, 0o600); err == nil || !strings.Contains(err.Error(), "a file that is not a socket is there") {
-		t.Error(err)
+		t.Errorf("ListenUnix returned %v, want an error that contains %q", err, "a file that is not a socket is there")
 	}
 	if _, err := ListenUnix(filepath.Join(dir, strings.Repeat("x", 120)), 0o600); err == nil || !strings.Contains(err.Error(), "too long") {
-		t.Error(err)
+		t.Errorf("ListenUnix returned %v, want an error that contains %q", err, "too long")
 	}
 	if _, err := ListenUnix(filepath.Join(dir, "no", "folder"), 0o600); err == nil {
 		t.Error("ListenUnix succeeded in a directory that does not exist")

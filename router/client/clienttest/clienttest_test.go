@@ -127,7 +127,7 @@ func TestEndlessStreamIsCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	if _, err := c.CallContext(ctx, "com.example.watch", client.Progress(func(*client.Result) { cancel() })); !errors.Is(err, context.Canceled) {
-		t.Error(err)
+		t.Errorf("CallContext returned %v, want context.Canceled", err)
 	}
 	<-ended
 }
@@ -195,7 +195,7 @@ func TestRefusedArgumentsAreLoggedAtABoundedRate(t *testing.T) {
 		c := clienttest.New(t, service)
 		for range 25 {
 			if _, err := c.Call("com.example.at", strings.Repeat("x", 10000)); !errors.Is(err, client.ErrInvalidArgument) {
-				t.Fatal(err)
+				t.Fatalf("Call returned %v, want client.ErrInvalidArgument", err)
 			}
 			time.Sleep(time.Second)
 		}

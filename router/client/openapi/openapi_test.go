@@ -152,6 +152,6 @@ func TestImpossibleTypeNamesItsProcedure(t *testing.T) {
 	service := newService()
 	service.Procedure("com.example.wrong", echo[struct{ C chan int }]())
 	if _, err := openapi.Describe(service, openapi.Info{}); err == nil || !strings.Contains(err.Error(), "com.example.wrong") {
-		t.Error(err)
+		t.Errorf("Describe returned %v, want an error that contains %q", err, "com.example.wrong")
 	}
 }

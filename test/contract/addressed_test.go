@@ -30,12 +30,12 @@ spec:
   traffic: [{instances: drained, percent: 0}]
 `
 
-func (w *world) worker(name string) *process {
-	w.t.Helper()
-	return w.service(name, "POOL=1")
+func (f *fixture) worker(name string) *process {
+	f.t.Helper()
+	return f.service(name, "POOL=1")
 }
 
-func (c command) at(instance string) command {
+func (c command) toInstance(instance string) command {
 	c.Instance = instance
 	return c
 }
@@ -65,46 +65,46 @@ func expectRefusal(t *testing.T, answer event, uri string) {
 }
 
 // A call that names an instance reaches that instance or fails.
-func oneWorker(t *testing.T, w *world) {
-	w.start(setup{documents: poolDocument})
-	one := w.worker("one")
-	two := w.worker("two")
-	caller := w.caller()
+func oneWorker(t *testing.T, f *fixture) {
+	f.start(setup{documents: poolDocument})
+	one := f.worker("one")
+	two := f.worker("two")
+	caller := f.caller()
 	for i := range 4 {
 		id := fmt.Sprint("named-", i)
-		caller.begin(callOf(id, work, id, 0).at("two"))
+		caller.begin(callOf(id, work, id, 0).toInstance("two"))
 		if got := caller.receipt(id).Instance; got != "two" {
 			t.Errorf("the call was answered by %s, want instance two", got)
 		}
 	}
-	caller.begin(callOf("stream", work, "stream", 0).at("two").as("stream"))
+	caller.begin(callOf("stream", work, "stream", 0).toInstance("two").as("stream"))
 	two.first("executed", "stream")
-	expectRefusal(t, caller.do(callOf("absent", work, "absent", 0).at("three")), wamp.ErrNoAvailableCallee)
+	expectRefusal(t, caller.do(callOf("absent", work, "absent", 0).toInstance("three")), wamp.ErrNoAvailableCallee)
 
-	caller.begin(callOf("lost", work, "lost", forever).at("two").idempotent())
+	caller.begin(callOf("lost", work, "lost", forever).toInstance("two").idempotent())
 	two.first("executed", "lost")
 	two.kill()
 	if answer := caller.first("answer", "lost"); answer.Error == "" || answer.NotExecuted {
 		t.Errorf("the call to a killed worker ended with %+v, want an error without NotExecuted", answer)
 	}
-	twin := w.worker("one")
-	expectRefusal(t, caller.do(callOf("twice", work, "twice", 0).at("one")), wamp.ErrInvalidArgument)
+	twin := f.worker("one")
+	expectRefusal(t, caller.do(callOf("twice", work, "twice", 0).toInstance("one")), wamp.ErrInvalidArgument)
 	if executed := slices.Concat(one.all("executed", ""), twin.all("executed", "")); len(executed) > 0 {
 		t.Errorf("workers that were not addressed executed %+v, want no calls", executed)
 	}
 
-	w.service("active")
-	expectRefusal(t, caller.do(callOf("no-pool", charge, "no-pool", 0).at("active")), wamp.ErrInvalidArgument)
+	f.service("active")
+	expectRefusal(t, caller.do(callOf("no-pool", charge, "no-pool", 0).toInstance("active")), wamp.ErrInvalidArgument)
 }
 
 // A call to all workers returns an entry for each worker, including one that is drained, freezes or leaves.
-func allWorkers(t *testing.T, w *world) {
-	w.start(setup{documents: poolDocument})
-	caller := w.caller()
+func allWorkers(t *testing.T, f *fixture) {
+	f.start(setup{documents: poolDocument})
+	caller := f.caller()
 	expectRefusal(t, caller.do(callOf("none", work, "none", 0).as("all")), wamp.ErrNoSuchProcedure)
-	one := w.worker("one")
-	two := w.worker("two")
-	w.worker("drained")
+	one := f.worker("one")
+	two := f.worker("two")
+	f.worker("drained")
 	drained := outcome{Instance: "drained", Error: wamp.ErrNoAvailableCallee, NotExecuted: true}
 
 	got := outcomesOf(t, caller.do(callOf("all", work, "all", 0).as("all")))
@@ -118,7 +118,7 @@ func allWorkers(t *testing.T, w *world) {
 
 	two.signal(syscall.SIGSTOP)
 	got = callBesideFrozen(t, caller)
-	if len(got) != 3 || got[0] != want[0] || !fitsFrozen(got[1]) || got[2] != drained {
+	if len(got) != 3 || got[0] != want[0] || !isValidForFrozenWorker(got[1]) || got[2] != drained {
 		t.Errorf("outcomes = %+v, want a result from one, an error from the frozen two, and a refusal from drained", got)
 	}
 	two.signal(syscall.SIGCONT)
@@ -151,9 +151,9 @@ func callBesideFrozen(t *testing.T, caller *process) []outcome {
 	return nil
 }
 
-// fitsFrozen reports whether o is a valid outcome for the frozen worker "two". Besides a timeout, the router may end the worker's
-// session during the call, or may have found the worker unresponsive before the call.
-func fitsFrozen(o outcome) bool {
+// isValidForFrozenWorker reports whether o is a valid outcome for the frozen worker "two". Besides a timeout, the router may
+// end the worker's session during the call, or may have found the worker unresponsive before the call.
+func isValidForFrozenWorker(o outcome) bool {
 	return slices.Contains([]outcome{
 		{Instance: "two", Error: wamp.ErrTimeout},
 		{Instance: "two", Error: wamp.ErrCanceled},
@@ -162,27 +162,27 @@ func fitsFrozen(o outcome) bool {
 }
 
 // While first the routers and then the workers are replaced, each outcome of a call to all workers matches what that worker executed.
-func allWorkersInRollouts(t *testing.T, w *world) {
-	w.start(setup{routers: 3, documents: poolDocument})
+func allWorkersInRollouts(t *testing.T, f *fixture) {
+	f.start(setup{routers: 3, documents: poolDocument})
 	var workers []*process
 	for i := range 3 {
-		workers = append(workers, w.worker(fmt.Sprint("old-", i)))
+		workers = append(workers, f.worker(fmt.Sprint("old-", i)))
 	}
-	l := load{caller: w.caller(), next: func(id string, number int) command { return callOf(id, work, id, number%30).as("all") }}
-	for i := range w.routers {
-		l.flows()
-		l.during("the router to stop", func() error { return w.routers[i].Terminate(patience) })
-		w.startRouter(i)
-		l.during("the router to be ready", func() error { return w.awaitReady(i) })
+	l := load{caller: f.caller(), next: func(id string, number int) command { return callOf(id, work, id, number%30).as("all") }}
+	for i := range f.routers {
+		l.awaitProgress()
+		l.during("the router to stop", func() error { return f.routers[i].Terminate(patience) })
+		f.startRouter(i)
+		l.during("the router to be ready", func() error { return f.awaitReady(i) })
 	}
 	for i, old := range workers[:3] {
-		next := w.launch("service", fmt.Sprint("new-", i), "POOL=1")
+		next := f.launch("service", fmt.Sprint("new-", i), "POOL=1")
 		workers = append(workers, next)
 		l.until("the new worker to get a call", func() bool { return len(next.all("executed", "")) > 0 })
 		old.signal(syscall.SIGTERM)
 		l.until("the old worker to exit", func() bool { return !old.running() })
 	}
-	l.flows()
+	l.awaitProgress()
 	l.caller.nth(l.begun, "answer", "")
 	verifyOutcomes(t, l.caller, workers)
 	if last := outcomesOf(t, l.caller.do(callOf("last", work, "last", 0).as("all"))); len(last) != 3 {

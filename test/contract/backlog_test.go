@@ -21,14 +21,14 @@ spec: {clusterRef: {name: test}, realm: realm1, uri: com.other.command, invoke: 
 `
 
 // A caller's queued calls move to another router while its first call is still running. Each call arrives once, in order.
-func backlog(t *testing.T, w *world) {
-	w.start(setup{routers: 3, documents: queuedProcedure})
+func backlog(t *testing.T, f *fixture) {
+	f.start(setup{routers: 3, documents: queuedProcedure})
 	const uri = "com.other.command"
 	const last = 10
 	arrived := make(chan int, 2*last)
 	released, release := context.WithCancel(t.Context())
 	defer release()
-	_, err := w.peer(2).Register(t.Context(), uri, func(_ context.Context, call *client.Invocation) (any, error) {
+	_, err := f.peer(2).Register(t.Context(), uri, func(_ context.Context, call *client.Invocation) (any, error) {
 		var n int
 		err := call.Decode(&n)
 		arrived <- n
@@ -36,20 +36,20 @@ func backlog(t *testing.T, w *world) {
 		return n, err
 	}, client.Options{"invoke": "roundrobin"})
 	must(t, err)
-	lines := []*line{w.line(0), w.line(1)}
-	caller := w.caller(at(lines[0].address, lines[1].address))
-	old := slices.IndexFunc(lines, func(l *line) bool { return l.accepted.Load() > 0 })
+	proxies := []*faultyProxy{f.startProxy(0), f.startProxy(1)}
+	caller := f.caller(addressEnv(proxies[0].address, proxies[1].address))
+	old := slices.IndexFunc(proxies, func(l *faultyProxy) bool { return l.accepted.Load() > 0 })
 
 	caller.begin(callOf("call-0", uri, 0))
 	eventually(t, "the first call to arrive", func() bool { return len(arrived) > 0 })
 	for n := 1; n < last; n++ {
 		caller.begin(callOf(fmt.Sprint("call-", n), uri, n))
 		// Wait until this call is queued, because the caller runs its commands concurrently and could reorder them.
-		w.awaitWaitingCalls(old, n)
+		f.awaitWaitingCalls(old, n)
 	}
 	stopped := make(chan error, 1)
-	go func() { stopped <- w.routers[old].Terminate(patience) }()
-	w.awaitWaitingCalls(1-old, last-1)
+	go func() { stopped <- f.routers[old].Terminate(patience) }()
+	f.awaitWaitingCalls(1-old, last-1)
 	caller.begin(callOf(fmt.Sprint("call-", last), uri, last))
 	release()
 	must(t, <-stopped)
@@ -64,16 +64,16 @@ func backlog(t *testing.T, w *world) {
 }
 
 // awaitWaitingCalls waits until n calls of one procedure wait at a router.
-func (w *world) awaitWaitingCalls(router, n int) {
-	w.t.Helper()
+func (f *fixture) awaitWaitingCalls(router, n int) {
+	f.t.Helper()
 	series := regexp.MustCompile(fmt.Sprintf(`(?m)^wamp_router_procedure_calls_waiting\{.*\} %d$`, n))
 	web := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	eventually(w.t, fmt.Sprintf("%d calls to wait at router %d", n, router), func() bool {
-		answer, err := web.Get("http://" + w.replicas[router].Admin + "/metrics")
-		must(w.t, err)
+	eventually(f.t, fmt.Sprintf("%d calls to wait at router %d", n, router), func() bool {
+		answer, err := web.Get("http://" + f.replicas[router].Admin + "/metrics")
+		must(f.t, err)
 		defer func() { _ = answer.Body.Close() }()
 		page, err := io.ReadAll(answer.Body)
-		must(w.t, err)
+		must(f.t, err)
 		return series.Match(page)
 	})
 }

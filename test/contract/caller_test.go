@@ -134,8 +134,8 @@ func (l *load) during(what string, step func() error) {
 
 func (l *load) answered() int { return len(l.caller.all("answer", "")) }
 
-// flows keeps up the load until a full batch of new calls has been answered.
-func (l *load) flows() {
+// awaitProgress keeps up the load until a full batch of new calls has been answered.
+func (l *load) awaitProgress() {
 	l.caller.t.Helper()
 	goal := l.begun + openCalls
 	l.until("further answers", func() bool { return l.answered() >= goal })

@@ -14,10 +14,10 @@ import (
 )
 
 // Arguments arrive unchanged, even under keyword names that the libraries use themselves. Progressive results arrive in order.
-func values(t *testing.T, w *world) {
-	w.start(setup{})
-	w.service("one")
-	caller := w.caller()
+func values(t *testing.T, f *fixture) {
+	f.start(setup{})
+	f.service("one")
+	caller := f.caller()
 
 	c := callOf("echo", echo, "grüße 🙂", 1.5, nil, []any{true}, strings.Repeat("x", 30_000), "\x00 is not base64!")
 	for _, name := range []string{"self", "fun", "options", "procedure", "timeout", "details", "kwargs", "callee"} {
@@ -55,10 +55,10 @@ func values(t *testing.T, w *world) {
 }
 
 // A call whose handler has run is not repeated, whatever URI its error has.
-func passedOnError(t *testing.T, w *world) {
-	w.start(setup{})
-	one := w.service("one")
-	caller := w.caller()
+func passedOnError(t *testing.T, f *fixture) {
+	f.start(setup{})
+	one := f.service("one")
+	caller := f.caller()
 	for _, c := range []command{callOf("payment", nested, "payment"), callOf("unavailable", fail, "unavailable")} {
 		answer := caller.do(c)
 		if answer.Error == "" || answer.NotExecuted {
@@ -71,9 +71,9 @@ func passedOnError(t *testing.T, w *world) {
 }
 
 // A call that the router refuses is repeated until there is a callee, or is reported as not executed.
-func refusedCall(t *testing.T, w *world) {
-	w.start(setup{hold: "0s"})
-	caller := w.caller()
+func refusedCall(t *testing.T, f *fixture) {
+	f.start(setup{hold: "0s"})
+	caller := f.caller()
 	caller.begin(callOf("early", charge, "early", 0))
 	eventually(t, "a refusal", func() bool {
 		answer := caller.do(callOf(fmt.Sprint(time.Now().UnixNano()), "com.nobody.home").within(time.Second))
@@ -86,7 +86,7 @@ func refusedCall(t *testing.T, w *world) {
 		}
 		return true
 	})
-	one := w.service("one")
+	one := f.service("one")
 	caller.receipt("early")
 	if n := len(one.all("executed", "early")); n != 1 {
 		t.Errorf("the call was executed %d times, want 1", n)
@@ -94,10 +94,10 @@ func refusedCall(t *testing.T, w *world) {
 }
 
 // An error in a handler fails that call and nothing else.
-func handlerErrors(t *testing.T, w *world) {
-	w.start(setup{})
-	one := w.active("one", "steady")
-	caller := w.caller()
+func handlerErrors(t *testing.T, f *fixture) {
+	f.start(setup{})
+	one := f.startActive("one", "steady")
+	caller := f.caller()
 	before := caller.probe(charge)
 	if answer := caller.do(callOf("own", fail, "own")); answer.Error != "com.billing.declined" {
 		t.Errorf("answer = %+v, want the handler's error com.billing.declined", answer)
@@ -116,10 +116,10 @@ func handlerErrors(t *testing.T, w *world) {
 }
 
 // A timeout also ends a call in the Crossbar dialect, which counts in seconds. The session stays open.
-func timeout(t *testing.T, w *world) {
-	w.start(setup{realm: "dialect: Crossbar"})
-	one := w.service("one")
-	caller := w.caller()
+func timeout(t *testing.T, f *fixture) {
+	f.start(setup{realm: "dialect: Crossbar"})
+	one := f.service("one")
+	caller := f.caller()
 	caller.begin(callOf("other", charge, "other", forever))
 	one.first("executed", "other")
 	answer := caller.do(callOf("hangs", charge, "hangs", forever).idempotent().within(500 * time.Millisecond))
@@ -136,10 +136,10 @@ func timeout(t *testing.T, w *world) {
 }
 
 // A synchronous handler delays neither other calls nor the lease.
-func blockingHandler(t *testing.T, w *world) {
-	w.start(setup{})
-	one := w.active("one", "steady")
-	caller := w.caller()
+func blockingHandler(t *testing.T, f *fixture) {
+	f.start(setup{})
+	one := f.startActive("one", "steady")
+	caller := f.caller()
 	const blocked = 10
 	for i := range blocked {
 		caller.begin(callOf(fmt.Sprint(i), block, fmt.Sprint(i), forever))
@@ -152,12 +152,12 @@ func blockingHandler(t *testing.T, w *world) {
 }
 
 // A result above the limit that the router announces fails its call, and no other.
-func sizeLimit(t *testing.T, w *world) {
-	w.start(setup{configure: func(c *v1alpha1.RouterConfiguration) {
+func sizeLimit(t *testing.T, f *fixture) {
+	f.start(setup{configure: func(c *v1alpha1.RouterConfiguration) {
 		c.Limits.MessageSize = resource.NewQuantity(1<<20, resource.BinarySI)
 	}})
-	one := w.service("one")
-	caller := w.caller()
+	one := f.service("one")
+	caller := f.caller()
 	caller.begin(callOf("other", charge, "other", forever))
 	one.first("executed", "other")
 	if answer := caller.do(callOf("large", fail, "large")); answer.Error != "wamp.error.payload_size_exceeded" {

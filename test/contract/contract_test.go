@@ -8,7 +8,7 @@ import (
 
 var scenarios = []struct {
 	name string
-	run  func(*testing.T, *world)
+	run  func(*testing.T, *fixture)
 	// library is true if the scenario depends heavily on the WAMP library that a client package uses. Below LEVEL=long, only these
 	// scenarios also run with a second version of Autobahn.
 	library bool
@@ -74,10 +74,10 @@ func TestContract(t *testing.T) {
 				}
 				t.Run(s.name, func(t *testing.T) {
 					t.Parallel()
-					w := newWorld(t)
-					w.command = command
-					w.env = env
-					s.run(t, w)
+					f := newFixture(t)
+					f.command = command
+					f.env = env
+					s.run(t, f)
 				})
 			}
 		})

@@ -18,34 +18,34 @@ func TestCopiedHelpers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t)
+			f := newFixture(t)
 			// Use a short lease, because the copied helpers wait for a fifth of its duration at SIGTERM.
-			w.start(setup{lease: "20s"})
+			f.start(setup{lease: "20s"})
 			start := func(program, instance string) *process {
-				return startProcess(t, instance, command(program), append(w.settings(instance), "NODE_PATH="+newestModules)...)
+				return startProcess(t, instance, command(program), append(f.settings(instance), "NODE_PATH="+newestModules)...)
 			}
 			one := start("service", "one")
-			one.prints("one is active")
+			one.awaitOutput("one is active")
 			two := start("service", "two")
-			two.prints("two is standby")
+			two.awaitOutput("two is standby")
 			caller := start("caller", "caller")
-			caller.prints("Hello world, from one")
-			w.switchover("example", "two")
-			two.prints("two is active")
-			caller.prints("Hello world, from two")
+			caller.awaitOutput("Hello world, from one")
+			f.switchover("example", "two")
+			two.awaitOutput("two is active")
+			caller.awaitOutput("Hello world, from two")
 
 			pay := start("pay", "pay")
-			pay.prints("call failed:")
+			pay.awaitOutput("call failed:")
 			if n := strings.Count(pay.output(), "booked"); n != 1 {
 				t.Errorf("the payment was booked %d times, want 1", n)
 			}
 
 			one.stop()
-			must(t, w.routers[0].Terminate(patience))
-			w.startRouter(0)
+			must(t, f.routers[0].Terminate(patience))
+			f.startRouter(0)
 			two.stop()
-			start("service", "three").prints("three is active")
-			caller.prints("Hello world, from three")
+			start("service", "three").awaitOutput("three is active")
+			caller.awaitOutput("Hello world, from three")
 		})
 	}
 }

@@ -21,8 +21,8 @@ func TestCost(t *testing.T) {
 	if !*cost {
 		t.Skip("make bench-clients runs this")
 	}
-	w := newWorld(t)
-	w.start(setup{})
+	f := newFixture(t)
+	f.start(setup{})
 	for _, l := range languages {
 		if l.name == "go" {
 			continue
@@ -32,7 +32,7 @@ func TestCost(t *testing.T) {
 				command, env := l.prepare(t)
 				command[len(command)-1] = strings.Replace(command[len(command)-1], "program.", "cost.", 1)
 				start := func(side string) *process {
-					return startProcess(t, side, append(slices.Clone(command), side, inFlight), slices.Concat(env, w.settings(side))...)
+					return startProcess(t, side, append(slices.Clone(command), side, inFlight), slices.Concat(env, f.settings(side))...)
 				}
 				var rounds []round
 				for range 3 {

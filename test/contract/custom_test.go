@@ -9,10 +9,10 @@ import (
 
 // A publisher's custom options reach a subscriber at another router, and do not leak into later events. Options above the
 // routers' limit of 4 KiB are dropped, but their event still arrives.
-func customEventOptions(t *testing.T, w *world) {
-	w.start(setup{routers: 2})
-	subscriber := w.caller(at(w.address(1)), "FOLLOW=com.news")
-	publisher := w.caller(at(w.address(0)))
+func customEventOptions(t *testing.T, f *fixture) {
+	f.start(setup{routers: 2})
+	subscriber := f.caller(addressEnv(f.address(1)), "FOLLOW=com.news")
+	publisher := f.caller(addressEnv(f.address(0)))
 	events := []struct {
 		custom map[string]string
 		want   string

@@ -34,8 +34,8 @@ func (p *postgres) command(name string, arguments ...string) []string {
 	return command
 }
 
-// while starts the server, runs do, and stops the server, which closes all its connections.
-func (p *postgres) while(do func()) {
+// runWithServer starts the server, runs do, and stops the server, which closes all its connections.
+func (p *postgres) runWithServer(do func()) {
 	p.t.Helper()
 	server := startProcess(p.t, "postgres", p.command("postgres", "-k", p.dir, "-h", "", "-F"))
 	server.awaitLog("ready to accept connections")
@@ -75,13 +75,13 @@ func TestDjangoDatabase(t *testing.T) {
 	t.Parallel()
 	project, interpreter := pythonProject(t, "database")
 	database := newPostgres(t)
-	w := newWorld(t)
-	w.start(setup{})
+	f := newFixture(t)
+	f.start(setup{})
 	for _, name := range []string{"hooked", "bare"} {
-		env := append(w.settings(name), "PGHOST="+database.dir, "PGUSER=test")
+		env := append(f.settings(name), "PGHOST="+database.dir, "PGUSER=test")
 		startProcess(t, name, []string{interpreter, filepath.Join(project, "app.py")}, env...).awaitLog(`ready \(`)
 	}
-	caller := w.peer(0)
+	caller := f.peer(0)
 	expectAnswers := func(want ...int) {
 		t.Helper()
 		procedures := []string{"com.hooked.query", "com.hooked.async_query", "com.bare.query", "com.bare.async_query"}
@@ -97,13 +97,13 @@ func TestDjangoDatabase(t *testing.T) {
 			t.Errorf("of 10 calls of %v, %v have succeeded, want %v", procedures, got, want)
 		}
 	}
-	database.while(func() { expectAnswers(10, 10, 10, 10) })
-	database.while(func() {
+	database.runWithServer(func() { expectAnswers(10, 10, 10, 10) })
+	database.runWithServer(func() {
 		expectAnswers(10, 10, 0, 0)
 
 		// Django does not support ASGI lifespan events, so the first request to an async view starts the Service.
-		command := []string{interpreter, "-m", "uvicorn", "--app-dir", project, "--host", w.ip, "--port=0", "app:application"}
-		site := startProcess(t, "uvicorn", command, w.settings("site")...)
+		command := []string{interpreter, "-m", "uvicorn", "--app-dir", project, "--host", f.ip, "--port=0", "app:application"}
+		site := startProcess(t, "uvicorn", command, f.settings("site")...)
 		expectBody(t, site.awaitLog(`http://[\d.]+:\d+`), "42")
 	})
 }

@@ -12,19 +12,19 @@ import (
 )
 
 // Through nine restarts of routers under load, no call fails and none runs twice.
-func rollout(t *testing.T, w *world) {
-	w.start(setup{routers: 3, lease: "10s"})
-	one := w.active("one", "steady")
-	two := w.service("two", "JOBS=steady")
-	l := load{caller: w.caller()}
+func rollout(t *testing.T, f *fixture) {
+	f.start(setup{routers: 3, lease: "10s"})
+	one := f.startActive("one", "steady")
+	two := f.service("two", "JOBS=steady")
+	l := load{caller: f.caller()}
 	for restart := range 9 {
 		i := restart % 3
-		l.flows()
-		l.during("the router to stop", func() error { return w.routers[i].Terminate(patience) })
-		w.startRouter(i)
-		l.during("the router to be ready", func() error { return w.awaitReady(i) })
+		l.awaitProgress()
+		l.during("the router to stop", func() error { return f.routers[i].Terminate(patience) })
+		f.startRouter(i)
+		l.during("the router to be ready", func() error { return f.awaitReady(i) })
 	}
-	l.flows()
+	l.awaitProgress()
 	l.verify(one, two)
 	// Check the leases only at LEVEL=long. On a busy machine, routers can mistake each other for dead, which ends leases.
 	if !testrun.AtLeast(testrun.Long) {
@@ -38,17 +38,17 @@ func rollout(t *testing.T, w *world) {
 }
 
 // While its routers restart, a publisher loses no event and sends none twice.
-func rolloutOfPublisher(t *testing.T, w *world) {
-	w.start(setup{routers: 3})
-	subscriber := w.caller(at(w.address(2)), "FOLLOW=com.news")
-	l := load{caller: w.caller(at(w.address(0), w.address(1))), next: func(id string, number int) command {
+func rolloutOfPublisher(t *testing.T, f *fixture) {
+	f.start(setup{routers: 3})
+	subscriber := f.caller(addressEnv(f.address(2)), "FOLLOW=com.news")
+	l := load{caller: f.caller(addressEnv(f.address(0), f.address(1))), next: func(id string, number int) command {
 		return callOf(id, "com.news", number).as("publish")
 	}}
 	for i := range 2 {
-		l.flows()
-		l.during("the router to stop", func() error { return w.routers[i].Terminate(patience) })
-		w.startRouter(i)
-		l.during("the router to be ready", func() error { return w.awaitReady(i) })
+		l.awaitProgress()
+		l.during("the router to stop", func() error { return f.routers[i].Terminate(patience) })
+		f.startRouter(i)
+		l.during("the router to be ready", func() error { return f.awaitReady(i) })
 	}
 	l.caller.nth(l.begun, "answer", "")
 	for _, answer := range l.caller.all("answer", "") {
@@ -67,11 +67,11 @@ func rolloutOfPublisher(t *testing.T, w *world) {
 }
 
 // A call that is lost with its instance is repeated only if it is idempotent, and then with the same transaction hash.
-func killedInstance(t *testing.T, w *world) {
-	w.start(setup{})
-	one := w.service("one")
-	two := w.service("two")
-	caller := w.caller()
+func killedInstance(t *testing.T, f *fixture) {
+	f.start(setup{})
+	one := f.service("one")
+	two := f.service("two")
+	caller := f.caller()
 	caller.begin(callOf("once", charge, "once", forever))
 	caller.begin(callOf("again", charge, "again", forever).idempotent())
 	once := one.first("executed", "once")
@@ -93,8 +93,8 @@ func killedInstance(t *testing.T, w *world) {
 	}
 }
 
-// takenOver waits until the standby runs its job in a higher term than the former instance ever did.
-func takenOver(t *testing.T, former, standby *process) {
+// awaitTakeover waits until the standby runs its job in a higher term than the former instance ever did.
+func awaitTakeover(t *testing.T, former, standby *process) {
 	t.Helper()
 	eventually(t, "the standby's job", func() bool {
 		before := former.all("job_started", "")
@@ -103,8 +103,8 @@ func takenOver(t *testing.T, former, standby *process) {
 	})
 }
 
-// losesLease waits until the last job of an instance has ended because its lease is lost.
-func losesLease(t *testing.T, p *process) {
+// awaitLeaseLoss waits until the last job of an instance has ended because its lease is lost.
+func awaitLeaseLoss(t *testing.T, p *process) {
 	t.Helper()
 	eventually(t, p.name+" to lose its lease", func() bool {
 		ended := p.all("job_ended", "")
@@ -113,56 +113,56 @@ func losesLease(t *testing.T, p *process) {
 }
 
 // An instance that wakes up after a take-over stops its job, and becomes the standby.
-func frozenInstance(t *testing.T, w *world) {
-	w.start(setup{lease: "2s", unresponsive: "3s"})
-	one := w.active("one", "steady")
-	two := w.service("two", "JOBS=steady")
-	caller := w.caller()
+func frozenInstance(t *testing.T, f *fixture) {
+	f.start(setup{lease: "2s", unresponsive: "3s"})
+	one := f.startActive("one", "steady")
+	two := f.service("two", "JOBS=steady")
+	caller := f.caller()
 	one.signal(syscall.SIGSTOP)
-	takenOver(t, one, two)
+	awaitTakeover(t, one, two)
 	if got := caller.probe(charge); got.Instance != "two" {
 		t.Errorf("the call was answered by %s, want instance two", got.Instance)
 	}
 	one.signal(syscall.SIGCONT)
 	one.first("job_ended", "")
 	two.kill()
-	takenOver(t, two, one)
+	awaitTakeover(t, two, one)
 	caller.probe(charge)
 }
 
 // An instance that is cut off stops its job by its own clock, although its connection seems open.
-func cutInstance(t *testing.T, w *world) {
-	w.start(setup{lease: "2s"})
-	l := w.line(0)
-	one := w.active("one", "steady", at(l.address))
-	two := w.service("two", "JOBS=steady")
+func cutInstance(t *testing.T, f *fixture) {
+	f.start(setup{lease: "2s"})
+	l := f.startProxy(0)
+	one := f.startActive("one", "steady", addressEnv(l.address))
+	two := f.service("two", "JOBS=steady")
 	l.cut()
-	losesLease(t, one)
-	takenOver(t, one, two)
+	awaitLeaseLoss(t, one)
+	awaitTakeover(t, one, two)
 }
 
-func killedRouter(t *testing.T, w *world) { lostRouter(t, w, syscall.SIGKILL) }
+func killedRouter(t *testing.T, f *fixture) { lostRouter(t, f, syscall.SIGKILL) }
 
-func frozenRouter(t *testing.T, w *world) { lostRouter(t, w, syscall.SIGSTOP) }
+func frozenRouter(t *testing.T, f *fixture) { lostRouter(t, f, syscall.SIGSTOP) }
 
 // lostRouter kills or freezes the router that the service and the caller use. Both move to another router. The caller cannot know
 // whether its open calls were executed, so it repeats only the idempotent one.
-func lostRouter(t *testing.T, w *world, signal syscall.Signal) {
+func lostRouter(t *testing.T, f *fixture, signal syscall.Signal) {
 	t.Helper()
-	w.start(setup{routers: 3, lease: "2s"})
-	other := w.line(1)
+	f.start(setup{routers: 3, lease: "2s"})
+	other := f.startProxy(1)
 	// Block the path to router 1 until the programs have connected to router 0.
 	other.cut()
-	env := append(slices.Clone(defaultTimeouts), at(w.address(0), other.address))
-	one := w.active("one", "steady", env...)
-	caller := w.caller(env...)
+	env := append(slices.Clone(defaultTimeouts), addressEnv(f.address(0), other.address))
+	one := f.startActive("one", "steady", env...)
+	caller := f.caller(env...)
 	caller.begin(callOf("once", charge, "once", forever))
 	caller.begin(callOf("again", charge, "again", forever).idempotent())
 	eventually(t, "the first call", func() bool { return len(one.all("executed", "once"))+len(caller.all("answer", "once")) > 0 })
 	one.first("executed", "again")
 
-	must(t, w.routers[0].Signal(signal))
-	other.mend()
+	must(t, f.routers[0].Signal(signal))
+	other.restore()
 	if answer := caller.first("answer", "once"); answer.Error == "" || answer.NotExecuted {
 		t.Errorf("the open call ended with %+v, want an error without NotExecuted", answer)
 	}
@@ -175,13 +175,13 @@ func lostRouter(t *testing.T, w *world, signal syscall.Signal) {
 }
 
 // A subscriber that was cut off gets each missed event once, or a gap notice if the history of 20 is too short.
-func resume(t *testing.T, w *world) {
-	w.start(setup{})
-	l := w.line(0)
-	follower := w.caller(append(slices.Clone(defaultTimeouts), at(l.address), "FOLLOW=com.news")...)
+func resume(t *testing.T, f *fixture) {
+	f.start(setup{})
+	l := f.startProxy(0)
+	follower := f.caller(append(slices.Clone(defaultTimeouts), addressEnv(l.address), "FOLLOW=com.news")...)
 	published := 0
 	publish := func(events int) {
-		w.administer(func(ctx context.Context, c *client.Client) error {
+		f.withAdminClient(func(ctx context.Context, c *client.Client) error {
 			for range events {
 				published++
 				if err := c.Publish(ctx, "com.news", published, client.Options{"acknowledge": true}); err != nil {
@@ -202,32 +202,32 @@ func resume(t *testing.T, w *world) {
 		})
 		return numbers
 	}
-	if answer := w.caller().do(callOf("publish", "com.news", 0).as("publish")); answer.Error != "" {
+	if answer := f.caller().do(callOf("publish", "com.news", 0).as("publish")); answer.Error != "" {
 		t.Fatalf("publishing: %s", answer.Error)
 	}
 	received()
 
 	l.cut()
 	publish(5)
-	l.mend()
+	l.restore()
 	if got := fmt.Sprint(received()); got != "[0 1 2 3 4 5]" || len(follower.all("gap", "")) > 0 {
 		t.Errorf("got the events %s and %d gap notices, want [0 1 2 3 4 5] and none", got, len(follower.all("gap", "")))
 	}
 
 	l.cut()
 	publish(30)
-	l.mend()
+	l.restore()
 	received()
 	follower.first("gap", "")
 }
 
 // Programs with the same list of addresses do not all connect to the same one. The test fails by chance with a probability of 3^-19.
-func spread(t *testing.T, w *world) {
-	w.start(setup{})
-	lines := []*line{w.line(0), w.line(0), w.line(0)}
+func spread(t *testing.T, f *fixture) {
+	f.start(setup{})
+	proxies := []*faultyProxy{f.startProxy(0), f.startProxy(0), f.startProxy(0)}
 	for range 20 {
-		w.caller(at(lines[0].address, lines[1].address, lines[2].address)).kill()
-		unused := slices.DeleteFunc(slices.Clone(lines), func(l *line) bool { return l.accepted.Load() > 0 })
+		f.caller(addressEnv(proxies[0].address, proxies[1].address, proxies[2].address)).kill()
+		unused := slices.DeleteFunc(slices.Clone(proxies), func(l *faultyProxy) bool { return l.accepted.Load() > 0 })
 		if len(unused) < 2 {
 			return
 		}

@@ -38,9 +38,9 @@ func pythonProject(t *testing.T, name string) (project, interpreter string) {
 func TestFastAPI(t *testing.T) {
 	t.Parallel()
 	project, interpreter := pythonProject(t, "fastapi")
-	w := newWorld(t)
-	w.start(setup{})
-	pytest := startProcess(t, "pytest", []string{interpreter, "-m", "pytest", "--quiet", project}, w.settings("app")...)
+	f := newFixture(t)
+	f.start(setup{})
+	pytest := startProcess(t, "pytest", []string{interpreter, "-m", "pytest", "--quiet", project}, f.settings("app")...)
 	if code := pytest.exitCode(); code != 0 || !strings.Contains(pytest.output(), "3 passed") {
 		t.Errorf("pytest exited with %d, want status 0 and 3 passed tests", code)
 	}
@@ -55,15 +55,15 @@ func TestFastAPI(t *testing.T) {
 func TestFlask(t *testing.T) {
 	t.Parallel()
 	project, interpreter := pythonProject(t, "flask")
-	w := newWorld(t)
-	w.command, w.env = python(t, *pythonOldest)
-	w.start(setup{})
-	w.service("one")
+	f := newFixture(t)
+	f.command, f.env = python(t, *pythonOldest)
+	f.start(setup{})
+	f.service("one")
 	command := []string{
 		interpreter, "-m", "gunicorn", "--preload", "--no-control-socket", "--timeout=0", "--graceful-timeout=600",
-		"--chdir", project, "--bind", net.JoinHostPort(w.ip, "0"), "app:app",
+		"--chdir", project, "--bind", net.JoinHostPort(f.ip, "0"), "app:app",
 	}
-	gunicorn := startProcess(t, "gunicorn", command, w.settings("app")...)
+	gunicorn := startProcess(t, "gunicorn", command, f.settings("app")...)
 	listening := regexp.MustCompile(`Listening at: (\S+)`)
 	eventually(t, "gunicorn to listen", func() bool { return listening.MatchString(gunicorn.log()) || !gunicorn.running() })
 	if !gunicorn.running() {

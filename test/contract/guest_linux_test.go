@@ -36,23 +36,23 @@ func guestProbe(t *testing.T, router netip.AddrPort) func() bool {
 // The manual's liveness probe fails once a program has lost its router. The test acts as the kubelet and restarts the program.
 func TestProbeFindsAGuestThatHasLostItsRouter(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.start(setup{})
-	alive := guestProbe(t, netip.MustParseAddrPort(w.replicas[0].Address))
+	f := newFixture(t)
+	f.start(setup{})
+	alive := guestProbe(t, netip.MustParseAddrPort(f.replicas[0].Address))
 	start := func() *process {
-		guest := startProcess(t, "guest", []string{*pythonOldest, "-B", "programs/guest.py"}, at(w.address(0)))
-		guest.prints("serving")
+		guest := startProcess(t, "guest", []string{*pythonOldest, "-B", "programs/guest.py"}, addressEnv(f.address(0)))
+		guest.awaitOutput("serving")
 		eventually(t, "a probe that passes", alive)
 		return guest
 	}
 	guest := start()
 	for _, stopRouter := range []func() error{
-		func() error { return w.routers[0].Terminate(patience) },
-		func() error { return w.routers[0].Kill() },
+		func() error { return f.routers[0].Terminate(patience) },
+		func() error { return f.routers[0].Kill() },
 	} {
 		must(t, stopRouter())
-		w.startRouter(0)
-		must(t, w.awaitReady(0))
+		f.startRouter(0)
+		must(t, f.awaitReady(0))
 		eventually(t, "a probe that fails", func() bool { return !alive() })
 		if !guest.running() {
 			t.Fatal("the guest has exited, so it needs no probe")

@@ -36,7 +36,7 @@ func TestApplicationGuide(t *testing.T) {
 	_, pythonEnv := python(t, *pythonNewest)
 	_, javascriptEnv := javascript(t, newestModules)
 	database := newPostgres(t)
-	database.while(func() {
+	database.runWithServer(func() {
 		t.Run("python", func(t *testing.T) {
 			tryApplication(t, []string{*pythonNewest, "-B", folder + "main.py"}, append(database.settings(), pythonEnv...))
 		})
@@ -48,13 +48,13 @@ func TestApplicationGuide(t *testing.T) {
 
 func tryApplication(t *testing.T, command, env []string) {
 	const trace = "4bf92f3577b34da6a3ce929d0e0e4736"
-	w := newWorld(t)
-	w.start(setup{documents: disclosingRealm})
-	env = append(env, w.settings("worker")...)
-	worker := startProcess(t, "worker", command, append(env, "WAMP_REALM=audited", "HEALTH_HOST="+w.ip)...)
+	f := newFixture(t)
+	f.start(setup{documents: disclosingRealm})
+	env = append(env, f.settings("worker")...)
+	worker := startProcess(t, "worker", command, append(env, "WAMP_REALM=audited", "HEALTH_HOST="+f.ip)...)
 	worker.awaitLog(`ready \(`)
-	expectBody(t, "http://"+net.JoinHostPort(w.ip, "8000"), "")
-	caller, err := client.Dial(t.Context(), client.Config{Addresses: []string{w.address(0)}, Realm: "audited", SilenceTimeout: patience})
+	expectBody(t, "http://"+net.JoinHostPort(f.ip, "8000"), "")
+	caller, err := client.Dial(t.Context(), client.Config{Addresses: []string{f.address(0)}, Realm: "audited", SilenceTimeout: patience})
 	must(t, err)
 	defer caller.Close()
 
@@ -85,22 +85,22 @@ func TestPeriodicJobsGuide(t *testing.T) {
 	pausing := filepath.Join(t.TempDir(), "reports.js")
 	must(t, os.WriteFile(pausing, []byte(strings.Replace(string(source), work, "process.kill(process.pid, 'SIGSTOP');", 1)), 0o600))
 	_, env := javascript(t, newestModules)
-	w := newWorld(t)
-	w.start(setup{documents: fmt.Sprintf(serviceDocument, "reports", "5m", "3s", "3s")})
+	f := newFixture(t)
+	f.start(setup{documents: fmt.Sprintf(serviceDocument, "reports", "5m", "3s", "3s")})
 	database := newPostgres(t)
 	env = append(env, database.settings()...)
-	database.while(func() {
-		one := startProcess(t, "one", []string{"node", pausing}, append(w.settings("one"), env...)...)
-		one.prints("one begins ")
+	database.runWithServer(func() {
+		one := startProcess(t, "one", []string{"node", pausing}, append(f.settings("one"), env...)...)
+		one.awaitOutput("one begins ")
 		interrupted := strings.TrimPrefix(one.output(), "one begins ")
-		two := startProcess(t, "two", []string{"node", example}, append(w.settings("two"), env...)...)
-		two.prints("two stored " + interrupted)
+		two := startProcess(t, "two", []string{"node", example}, append(f.settings("two"), env...)...)
+		two.awaitOutput("two stored " + interrupted)
 		one.signal(syscall.SIGCONT)
-		one.prints("one discards " + interrupted)
+		one.awaitOutput("one discards " + interrupted)
 		one.signal(syscall.SIGKILL)
 		eventually(t, "a further report", func() bool { return strings.Count(two.output(), "stored") > 1 })
 
-		result, err := w.peer(0).Call(t.Context(), "com.reports.list")
+		result, err := f.peer(0).Call(t.Context(), "com.reports.list")
 		must(t, err)
 		var reports [][2]any
 		must(t, result.Decode(&reports))

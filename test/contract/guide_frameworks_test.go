@@ -19,14 +19,14 @@ func TestFrameworksGuide(t *testing.T) {
 	_, pythonEnv := python(t, *pythonNewest)
 	manifest, err := os.ReadFile(guides + "services/stock.yaml")
 	must(t, err)
-	w := newWorld(t)
-	w.start(setup{documents: "---\n" + strings.ReplaceAll(string(manifest), "demo", "contract")})
-	stock := startProcess(t, "stock", []string{*pythonNewest, "-B", guides + "services/stock.py"}, append(w.settings("stock"), pythonEnv...)...)
+	f := newFixture(t)
+	f.start(setup{documents: "---\n" + strings.ReplaceAll(string(manifest), "demo", "contract")})
+	stock := startProcess(t, "stock", []string{*pythonNewest, "-B", guides + "services/stock.py"}, append(f.settings("stock"), pythonEnv...)...)
 	eventually(t, "the stock service", func() bool { return strings.Contains(stock.log(), "ready (procedures") })
 
 	host := routerproc.PrivateHost()
 	address := net.JoinHostPort(host, "8000")
-	env := append(w.settings("app"),
+	env := append(f.settings("app"),
 		"HOST="+host,
 		"PYTHONPATH=../../clients/python:"+guides+"frameworks",
 		"NODE_PATH="+built(t, javascriptPackage)+":"+newestModules+":express/node_modules",

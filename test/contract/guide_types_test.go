@@ -22,14 +22,14 @@ func TestTypesGuide(t *testing.T) {
 		}
 		return string(found[1])
 	}
-	w := newWorld(t)
-	w.start(setup{})
-	env = append(env, w.settings("rooms")...)
+	f := newFixture(t)
+	f.start(setup{})
+	env = append(env, f.settings("rooms")...)
 	project := javascriptProject(t, "../../examples/guides/types")
 	rooms := startProcess(t, "rooms", []string{*pythonNewest, "-B", filepath.Join(project, "rooms.py")}, env...)
 	eventually(t, "the service", func() bool { return strings.Contains(rooms.log(), "ready (") })
 
-	_, err = w.peer(0).Call(t.Context(), "com.rooms.book", map[string]any{"room": "lab", "people": 0})
+	_, err = f.peer(0).Call(t.Context(), "com.rooms.book", map[string]any{"room": "lab", "people": 0})
 	if want := find(`\$ wamp call.*\n.*(wamp\.error\..+)`); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("a call with an invalid argument returned %v, want %s", err, want)
 	}
@@ -39,8 +39,8 @@ func TestTypesGuide(t *testing.T) {
 	script := strings.NewReplacer("$ ", "", ".venv/bin/python", "'"+*pythonNewest+"' -B", "npx ", "'"+installed(t, ".bin")+"'/").
 		Replace(find(`(?s)(\$ .venv/bin/python describe.py.*?)\$ node`))
 	run(t, project, "env", "PYTHONPATH="+packages, "sh", "-ec", script)
-	caller := startProcess(t, "caller", []string{"node", filepath.Join(project, "caller.mjs")}, w.settings("caller")...)
-	caller.prints(find(`\$ node caller.mjs\n(.+)`))
+	caller := startProcess(t, "caller", []string{"node", filepath.Join(project, "caller.mjs")}, f.settings("caller")...)
+	caller.awaitOutput(find(`\$ node caller.mjs\n(.+)`))
 }
 
 // The TypeScript service of docs/types.md compiles with the page's command, and answers.
@@ -54,12 +54,12 @@ func TestTypeScriptServiceOfTheGuide(t *testing.T) {
 	}
 	project := javascriptProject(t, "../../examples/guides/types")
 	run(t, project, "sh", "-ec", "'"+installed(t, ".bin")+"'/"+string(command[1]))
-	w := newWorld(t)
-	w.start(setup{})
-	desks := startProcess(t, "desks", []string{"node", filepath.Join(project, "desks.mjs")}, w.settings("desks")...)
+	f := newFixture(t)
+	f.start(setup{})
+	desks := startProcess(t, "desks", []string{"node", filepath.Join(project, "desks.mjs")}, f.settings("desks")...)
 	eventually(t, "the service", func() bool { return strings.Contains(desks.log(), "ready (procedures: 2") })
 
-	result, err := w.peer(0).Call(t.Context(), "com.desks.book", "window", 2)
+	result, err := f.peer(0).Call(t.Context(), "com.desks.book", "window", 2)
 	must(t, err)
 	var booked struct{ Cents int }
 	must(t, result.Decode(&booked))

@@ -73,8 +73,8 @@ func TestHTTPStreams(t *testing.T) {
 	}
 	t.Run("Rollouts", func(t *testing.T) {
 		t.Parallel()
-		w, p := openStreamingPage(t, 3)
-		workers := []*process{w.startGenerator("old-0"), w.startGenerator("old-1")}
+		f, p := openStreamingPage(t, 3)
+		workers := []*process{f.startGenerator("old-0"), f.startGenerator("old-1")}
 		// Each of the two tenants gets three readers, because Chromium opens at most six connections to a host.
 		const readers = 3
 		p.execute(strings.Repeat("keepReading('acme'); keepReading('globex');", readers))
@@ -82,14 +82,14 @@ func TestHTTPStreams(t *testing.T) {
 			p.awaitStreams(len(p.texts(".acme"))+1, len(p.texts(".globex"))+1)
 		}
 		bothAreServed()
-		for i := range w.routers {
-			must(t, w.routers[i].Terminate(patience))
-			w.startRouter(i)
-			must(t, w.awaitReady(i))
+		for i := range f.routers {
+			must(t, f.routers[i].Terminate(patience))
+			f.startRouter(i)
+			must(t, f.awaitReady(i))
 			bothAreServed()
 		}
 		for i, old := range workers {
-			w.startGenerator(fmt.Sprint("new-", i))
+			f.startGenerator(fmt.Sprint("new-", i))
 			old.stop()
 			bothAreServed()
 		}
@@ -100,8 +100,8 @@ func TestHTTPStreams(t *testing.T) {
 	})
 	t.Run("Quiet", func(t *testing.T) {
 		t.Parallel()
-		w, p := openStreamingPage(t, 1)
-		w.startGenerator("slow")
+		f, p := openStreamingPage(t, 1)
+		f.startGenerator("slow")
 		// A pause of 65 s exceeds nginx's default read timeout of 60 s.
 		p.execute("read('acme', [65, 0]); read('globex', [0, 65])")
 		p.awaitStreams(1, 1)
@@ -110,35 +110,35 @@ func TestHTTPStreams(t *testing.T) {
 }
 
 // openStreamingPage starts routers behind nginx, and opens testdata/streams from there.
-func openStreamingPage(t *testing.T, routers int) (*world, *page) {
+func openStreamingPage(t *testing.T, routers int) (*fixture, *page) {
 	t.Helper()
-	w := newWorld(t)
-	w.start(setup{routers: routers, realm: streamingTenants, documents: streamingPool, configure: func(c *v1alpha1.RouterConfiguration) { c.DrainTimeout = nil }})
+	f := newFixture(t)
+	f.start(setup{routers: routers, realm: streamingTenants, documents: streamingPool, configure: func(c *v1alpha1.RouterConfiguration) { c.DrainTimeout = nil }})
 	manual, err := os.ReadFile("../../docs/http-reference.md")
 	must(t, err)
 	code := regexp.MustCompile("(?s)```js\n(async function stream.*?)```").FindSubmatch(manual)
 	if code == nil {
 		t.Fatal("docs/http-reference.md has no function stream")
 	}
-	w.write("manual.js", string(code[1]))
-	must(t, os.CopyFS(w.dir, os.DirFS("testdata/streams")))
+	f.write("manual.js", string(code[1]))
+	must(t, os.CopyFS(f.dir, os.DirFS("testdata/streams")))
 
-	address := net.JoinHostPort(w.ip, w.freePort())
+	address := net.JoinHostPort(f.ip, f.freePort())
 	var servers strings.Builder
-	for _, replica := range w.replicas {
+	for _, replica := range f.replicas {
 		fmt.Fprintf(&servers, "server %s; ", replica.Address)
 	}
-	file := w.write("nginx.conf", fmt.Sprintf(nginxConfiguration, w.dir, &servers, address))
-	startProcess(t, "nginx", []string{*nginxProgram, "-p", w.dir, "-e", "stderr", "-c", file}).awaitListening(address)
-	return w, openBrowser(t, "http://"+address+"/")
+	file := f.write("nginx.conf", fmt.Sprintf(nginxConfiguration, f.dir, &servers, address))
+	startProcess(t, "nginx", []string{*nginxProgram, "-p", f.dir, "-e", "stderr", "-c", file}).awaitListening(address)
+	return f, openBrowser(t, "http://"+address+"/")
 }
 
-func (w *world) startGenerator(name string) *process {
-	w.t.Helper()
-	_, env := python(w.t, *pythonOldest)
-	env = append(env, "WAMP_AUTHID=worker", "WAMP_TICKET_FILE="+w.write("ticket", "ticket-of-worker"))
-	p := startProcess(w.t, name, []string{*pythonOldest, "-B", "programs/generator.py"}, append(env, w.settings(name)...)...)
-	eventually(w.t, name, func() bool { return strings.Contains(p.log(), "ready (procedures: 1") })
+func (f *fixture) startGenerator(name string) *process {
+	f.t.Helper()
+	_, env := python(f.t, *pythonOldest)
+	env = append(env, "WAMP_AUTHID=worker", "WAMP_TICKET_FILE="+f.write("ticket", "ticket-of-worker"))
+	p := startProcess(f.t, name, []string{*pythonOldest, "-B", "programs/generator.py"}, append(env, f.settings(name)...)...)
+	eventually(f.t, name, func() bool { return strings.Contains(p.log(), "ready (procedures: 1") })
 	return p
 }
 

@@ -19,15 +19,15 @@ import (
 
 // startWithTokens starts a router that accepts tokens. The returned function writes a new token to a file, and returns the environment
 // setting that names the file.
-func (w *world) startWithTokens(lease string) func(subject string, lifetime time.Duration) string {
+func (f *fixture) startWithTokens(lease string) func(subject string, lifetime time.Duration) string {
 	const issuer = "https://issuer.invalid"
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(w.t, err)
+	must(f.t, err)
 	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: key.Public(), KeyID: "1"}}})
-	must(w.t, err)
+	must(f.t, err)
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: jose.JSONWebKey{Key: key, KeyID: "1"}}, nil)
-	must(w.t, err)
-	w.start(setup{
+	must(f.t, err)
+	f.start(setup{
 		lease:     lease,
 		realm:     fmt.Sprintf("tokens: [{issuer: %q, audience: wamp, role: all, keysRef: {name: secret, key: value}}]", issuer),
 		documents: fmt.Sprintf(secretDocument, keys),
@@ -35,16 +35,16 @@ func (w *world) startWithTokens(lease string) func(subject string, lifetime time
 	return func(subject string, lifetime time.Duration) string {
 		claims := jwt.Claims{Issuer: issuer, Subject: subject, Audience: jwt.Audience{"wamp"}, Expiry: jwt.NewNumericDate(time.Now().Add(lifetime))}
 		token, err := jwt.Signed(signer).Claims(claims).Serialize()
-		must(w.t, err)
-		return "WAMP_TICKET_FILE=" + w.write("token", token+"\n")
+		must(f.t, err)
+		return "WAMP_TICKET_FILE=" + f.write("token", token+"\n")
 	}
 }
 
 // The routers deny each token renewal, because every new token names another subject. The service and the caller then log in
 // again with the new token, and their calls and job continue.
-func expiredToken(t *testing.T, w *world) {
+func expiredToken(t *testing.T, f *fixture) {
 	// Use a short lease, because on a busy machine a token can expire before the instance releases its lease.
-	write := w.startWithTokens("2s")
+	write := f.startWithTokens("2s")
 	issue := func(lifetime time.Duration) string { return write(rand.Text(), lifetime) }
 	const lifetime = 4 * time.Second
 	rotateUntil := func(what string, holds func() bool) {
@@ -53,9 +53,9 @@ func expiredToken(t *testing.T, w *world) {
 			return holds()
 		})
 	}
-	l := w.line(0)
-	service := w.launch("service", "one", "JOBS=steady", issue(lifetime))
-	caller := w.launch("caller", "caller", at(l.address), issue(lifetime))
+	l := f.startProxy(0)
+	service := f.launch("service", "one", "JOBS=steady", issue(lifetime))
+	caller := f.launch("caller", "caller", addressEnv(l.address), issue(lifetime))
 	rotateUntil("the first log-ins", func() bool { return len(service.all("job_started", "")) > 0 && len(caller.all("ready", "")) > 0 })
 	starts := len(service.all("job_started", ""))
 	connections := l.accepted.Load()
@@ -70,11 +70,11 @@ func expiredToken(t *testing.T, w *world) {
 
 // An instance renews its token without losing its session or interrupting its job. A busy machine can miss the renewal of a
 // short-lived token, so the test retries with longer lifetimes.
-func renewedToken(t *testing.T, w *world) {
-	issue := w.startWithTokens("2s")
+func renewedToken(t *testing.T, f *fixture) {
+	issue := f.startWithTokens("2s")
 	for lifetime := 4 * time.Second; lifetime < patience/2; lifetime *= 3 {
-		l := w.line(0)
-		service := w.launch("service", "one", "JOBS=steady", at(l.address), issue("alice", lifetime))
+		l := f.startProxy(0)
+		service := f.launch("service", "one", "JOBS=steady", addressEnv(l.address), issue("alice", lifetime))
 		eventually(t, "the job", func() bool {
 			issue("alice", lifetime)
 			return len(service.all("job_started", "")) > 0
@@ -91,18 +91,18 @@ func renewedToken(t *testing.T, w *world) {
 }
 
 // A callee receives the caller's attributes, or none if the caller has none.
-func attributes(t *testing.T, w *world) {
-	w.start(setup{
+func attributes(t *testing.T, f *fixture) {
+	f.start(setup{
 		realm: `- {name: known, permissions: [{uri: com., match: prefix, allow: [call], disclose: Always}]}
   principals:
   - {authid: alice, role: known, ticket: {secretRef: {name: secret, key: value}}, attributes: {values: {tenant: acme}}}
   - {authid: bob, role: known, ticket: {secretRef: {name: secret, key: value}}}`,
 		documents: fmt.Sprintf(secretDocument, "ticket"),
 	})
-	w.service("one")
+	f.service("one")
 	for name, want := range map[string]map[string]string{"alice": {"tenant": "acme"}, "bob": {}} {
 		caller, err := client.Dial(t.Context(), client.Config{
-			Addresses: []string{w.address(0)}, Realm: "realm1", Login: client.Ticket(name, "ticket"), SilenceTimeout: patience,
+			Addresses: []string{f.address(0)}, Realm: "realm1", Login: client.Ticket(name, "ticket"), SilenceTimeout: patience,
 		})
 		must(t, err)
 		t.Cleanup(caller.Close)
@@ -121,16 +121,16 @@ func attributes(t *testing.T, w *world) {
 
 // An authenticator receives the program's authextra, which cannot override the client library's own entries. The program can
 // read the identity that the authenticator returns.
-func authExtra(t *testing.T, w *world) {
-	w.start(setup{realm: "authenticators: [{methods: [ticket], procedure: com.login.check}]"})
-	_, err := w.peer(0).Register(t.Context(), "com.login.check", func(_ context.Context, call *client.Invocation) (any, error) {
+func authExtra(t *testing.T, f *fixture) {
+	f.start(setup{realm: "authenticators: [{methods: [ticket], procedure: com.login.check}]"})
+	_, err := f.peer(0).Register(t.Context(), "com.login.check", func(_ context.Context, call *client.Invocation) (any, error) {
 		var realm, authid string
 		var details struct{ AuthExtra map[string]any }
 		err := call.Decode(&realm, &authid, &details)
 		return map[string]any{"role": "all", "authid": "device-7", "extra": map[string]any{"sent": details.AuthExtra}}, err
 	})
 	must(t, err)
-	caller := w.caller("WAMP_AUTHID=ann", "WAMP_TICKET_FILE="+w.write("ticket", "ticket"),
+	caller := f.caller("WAMP_AUTHID=ann", "WAMP_TICKET_FILE="+f.write("ticket", "ticket"),
 		`AUTHEXTRA={"org": "acme", "instance": "other", "repeats_calls": false, "succeeds": 7}`)
 	var got struct {
 		AuthID, AuthRole string

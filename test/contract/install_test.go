@@ -37,17 +37,17 @@ func run(t *testing.T, dir string, command ...string) string {
 // serveExample copies the example's service and caller into a project, runs them, and waits for the caller's first result.
 func serveExample(t *testing.T, project, interpreter, example string) {
 	t.Helper()
-	w := newWorld(t)
-	w.start(setup{})
+	f := newFixture(t)
+	f.start(setup{})
 	var caller *process
 	for _, program := range []string{"service", "caller"} {
 		source, err := os.ReadFile("../../examples/" + strings.Replace(example, "*", program, 1))
 		must(t, err)
 		file := filepath.Join(project, program+filepath.Ext(example))
 		must(t, os.WriteFile(file, source, 0o600))
-		caller = startProcess(t, program, []string{interpreter, file}, w.settings(program)...)
+		caller = startProcess(t, program, []string{interpreter, file}, f.settings(program)...)
 	}
-	caller.prints("Hello world, from service")
+	caller.awaitOutput("Hello world, from service")
 }
 
 // describeInstalled prints what pip has installed, apart from the version.
@@ -126,9 +126,9 @@ func TestInstallJavaScript(t *testing.T) {
 
 	must(t, os.Symlink(installed(t, "zod"), filepath.Join(project, "node_modules", "zod")))
 	run(t, project, installed(t, ".bin/tsc"), "--strict", "--module", "nodenext", "--skipDefaultLibCheck", "shop.mts")
-	w := newWorld(t)
-	w.start(setup{})
-	shop := startProcess(t, "shop", []string{"node", filepath.Join(project, "shop.mjs")}, w.settings("shop")...)
+	f := newFixture(t)
+	f.start(setup{})
+	shop := startProcess(t, "shop", []string{"node", filepath.Join(project, "shop.mjs")}, f.settings("shop")...)
 	if shop.exitCode() != 0 || !strings.HasPrefix(shop.output(), "200 6 wamp.error.invalid_argument: args.0.quantity: ") {
 		t.Error("the TypeScript program failed, or did not print its two results and the validation error")
 	}

@@ -12,13 +12,13 @@ import (
 
 // In a switchover, an instance keeps its lease until both of its jobs have returned. The standby's jobs start afterwards, in
 // a higher term.
-func switchover(t *testing.T, w *world) {
-	w.start(setup{})
-	one := w.active("one", "steady,slow")
-	two := w.service("two", "JOBS=steady,slow")
-	l := load{caller: w.caller()}
-	l.flows()
-	w.switchover("billing", "two")
+func switchover(t *testing.T, f *fixture) {
+	f.start(setup{})
+	one := f.startActive("one", "steady,slow")
+	two := f.service("two", "JOBS=steady,slow")
+	l := load{caller: f.caller()}
+	l.awaitProgress()
+	f.switchover("billing", "two")
 	next := two.first("job_started", "")
 	for _, job := range []string{"steady", "slow"} {
 		ended := one.all("job_ended", job)
@@ -26,7 +26,7 @@ func switchover(t *testing.T, w *world) {
 			t.Errorf("when the standby began in term %d, job %s had ended as %+v, want one graceful end in an earlier term", next.Term, job, ended)
 		}
 	}
-	l.flows()
+	l.awaitProgress()
 	l.verify(one, two)
 	if got := l.caller.probe(charge); got != (receipt{"two", next.Term}) {
 		t.Errorf("the call was answered by %+v, want instance two in term %d", got, next.Term)
@@ -34,17 +34,17 @@ func switchover(t *testing.T, w *world) {
 }
 
 // At SIGTERM an instance finishes its job and its calls. Neither it nor its standby waits for the five-minute lease to expire.
-func sigterm(t *testing.T, w *world) {
-	w.start(setup{})
-	one := w.active("one", "slow")
-	standby := w.service("standby", "JOBS=slow")
+func sigterm(t *testing.T, f *fixture) {
+	f.start(setup{})
+	one := f.startActive("one", "slow")
+	standby := f.service("standby", "JOBS=slow")
 	began := time.Now()
 	standby.stop()
 	if took := time.Since(began); testrun.AtLeast(testrun.Long) && took > 30*time.Second {
 		t.Errorf("the standby took %v to stop, want at most 30s: it must not wait for its pending lease request", took)
 	}
-	two := w.service("two", "JOBS=steady")
-	caller := w.caller()
+	two := f.service("two", "JOBS=steady")
+	caller := f.caller()
 	caller.begin(callOf("open", charge, "open", 2500))
 	one.first("executed", "open")
 
@@ -64,22 +64,22 @@ func sigterm(t *testing.T, w *world) {
 	}
 	caller.stop()
 
-	must(t, w.routers[0].Kill())
+	must(t, f.routers[0].Kill())
 	two.first("job_ended", "")
 	// An instance must also stop cleanly while it is disconnected.
 	two.stop()
 }
 
 // Two services in one process have their own leases and terms.
-func twoServices(t *testing.T, w *world) {
-	w.start(setup{})
-	one := w.active("one", "steady", "MAIL=1")
+func twoServices(t *testing.T, f *fixture) {
+	f.start(setup{})
+	one := f.startActive("one", "steady", "MAIL=1")
 	one.first("job_started", "mail")
-	two := w.service("two", "JOBS=steady", "MAIL=1")
-	caller := w.caller()
-	w.switchover("mail", "two")
+	two := f.service("two", "JOBS=steady", "MAIL=1")
+	caller := f.caller()
+	f.switchover("mail", "two")
 	two.first("job_started", "mail")
-	w.switchover("mail", "one")
+	f.switchover("mail", "one")
 
 	for uri, job := range map[string]event{charge: one.first("job_started", "steady"), send: one.nth(2, "job_started", "mail")} {
 		if got := caller.probe(uri); got != (receipt{"one", job.Term}) {
@@ -92,25 +92,25 @@ func twoServices(t *testing.T, w *world) {
 }
 
 // A job that fails is logged and retried, calls go on, and the lease is released.
-func failingJob(t *testing.T, w *world) {
-	one := restartedJob(t, w, "failing")
+func failingJob(t *testing.T, f *fixture) {
+	one := restartedJob(t, f, "failing")
 	if log := one.log(); !strings.Contains(log, "database is down") || strings.Contains(log, "not connected") {
 		t.Error("the log should name the job's error, and not blame the router")
 	}
-	two := w.service("two", "JOBS=steady")
-	w.switchover("billing", "two")
+	two := f.service("two", "JOBS=steady")
+	f.switchover("billing", "two")
 	two.first("job_started", "")
 }
 
-func returningJob(t *testing.T, w *world) { restartedJob(t, w, "returning") }
+func returningJob(t *testing.T, f *fixture) { restartedJob(t, f, "returning") }
 
 // restartedJob checks that a job which ends at once is started again at a modest rate, and that no call fails.
-func restartedJob(t *testing.T, w *world, job string) *process {
+func restartedJob(t *testing.T, f *fixture, job string) *process {
 	t.Helper()
-	w.start(setup{})
-	l := load{caller: w.caller()}
+	f.start(setup{})
+	l := load{caller: f.caller()}
 	began := time.Now()
-	one := w.active("one", job)
+	one := f.startActive("one", job)
 	l.until("three runs of the job", func() bool { return len(one.all("job_started", job)) >= 3 })
 	l.verify(one)
 	starts := len(one.all("job_started", job))
@@ -122,12 +122,12 @@ func restartedJob(t *testing.T, w *world, job string) *process {
 
 // A job runs even if its program's first procedure belongs to no WampService. It also runs in a second instance, whose
 // registration of that procedure is refused.
-func unlistedProcedure(t *testing.T, w *world) {
-	w.start(setup{})
-	w.active("one", "steady", "UNLISTED=1")
-	two := w.launch("service", "two", "JOBS=steady", "UNLISTED=1")
+func unlistedProcedure(t *testing.T, f *fixture) {
+	f.start(setup{})
+	f.startActive("one", "steady", "UNLISTED=1")
+	two := f.launch("service", "two", "JOBS=steady", "UNLISTED=1")
 	eventually(t, "the refusal", func() bool { return strings.Contains(two.log(), "procedure_already_exists") })
-	peer := w.peer(0)
+	peer := f.peer(0)
 	// Retry the switchover, because instance two may still be registering its other procedures.
 	eventually(t, "a switchover", func() bool {
 		_, err := peer.Call(t.Context(), "wamp.registration.switchover", client.Kwargs{"service": "billing", "to": "two"})
@@ -150,11 +150,11 @@ spec: {clusterRef: {name: contract}, realm: realm1, invoke: roundrobin, procedur
 
 // If an instance cannot register its first procedure, it does not run the job under the lease of its second procedure, which belongs to
 // a pool.
-func refusedProcedure(t *testing.T, w *world) {
-	w.start(setup{documents: ledgerAndSearch})
-	one := w.active("one", "steady", "LEDGER=1")
-	two := w.launch("service", "two", "JOBS=steady", "LEDGER=1")
-	caller := w.caller()
+func refusedProcedure(t *testing.T, f *fixture) {
+	f.start(setup{documents: ledgerAndSearch})
+	one := f.startActive("one", "steady", "LEDGER=1")
+	two := f.launch("service", "two", "JOBS=steady", "LEDGER=1")
+	caller := f.caller()
 	eventually(t, "the second instance to serve the pool", func() bool { return caller.probe("com.search.find").Instance == "two" })
 	two.awaitLog(`no job runs until .*com\.ledger\.`)
 	// Give the instance time to request the wrong lease.

@@ -12,8 +12,8 @@ import (
 
 // A caller leaves a stopping router without losing a call, although its principal may have only one session. The caller always has a
 // call open, because each call is answered only when the next one has arrived.
-func busyCaller(t *testing.T, w *world) {
-	w.start(setup{
+func busyCaller(t *testing.T, f *fixture) {
+	f.start(setup{
 		routers:   3,
 		realm:     "principals: [{authid: alice, role: all, ticket: {secretRef: {name: secret, key: value}}}]",
 		documents: fmt.Sprintf(secretDocument, "ticket"),
@@ -21,7 +21,7 @@ func busyCaller(t *testing.T, w *world) {
 	})
 	const slow = "com.other.slow"
 	arrived := make(chan chan struct{}, 1)
-	_, err := w.peer(2).Register(t.Context(), slow, func(ctx context.Context, _ *client.Invocation) (any, error) {
+	_, err := f.peer(2).Register(t.Context(), slow, func(ctx context.Context, _ *client.Invocation) (any, error) {
 		release := make(chan struct{})
 		arrived <- release
 		select {
@@ -31,9 +31,9 @@ func busyCaller(t *testing.T, w *world) {
 		return 1, nil
 	})
 	must(t, err)
-	lines := []*line{w.line(0), w.line(1)}
-	caller := w.caller(at(lines[0].address, lines[1].address), "WAMP_AUTHID=alice", "WAMP_TICKET_FILE="+w.write("ticket", "ticket"))
-	stopping := w.routers[slices.IndexFunc(lines, func(l *line) bool { return l.accepted.Load() > 0 })]
+	proxies := []*faultyProxy{f.startProxy(0), f.startProxy(1)}
+	caller := f.caller(addressEnv(proxies[0].address, proxies[1].address), "WAMP_AUTHID=alice", "WAMP_TICKET_FILE="+f.write("ticket", "ticket"))
+	stopping := f.routers[slices.IndexFunc(proxies, func(l *faultyProxy) bool { return l.accepted.Load() > 0 })]
 
 	calls := 0
 	next := func() chan struct{} {
@@ -62,12 +62,12 @@ func busyCaller(t *testing.T, w *world) {
 }
 
 // At SIGTERM a service waits for its running event handler, which can still make calls.
-func eventHandlerAtSIGTERM(t *testing.T, w *world) {
-	w.start(setup{})
-	peer := w.peer(0)
+func eventHandlerAtSIGTERM(t *testing.T, f *fixture) {
+	f.start(setup{})
+	peer := f.peer(0)
 	_, err := peer.Register(t.Context(), "com.store.save", func(context.Context, *client.Invocation) (any, error) { return nil, nil })
 	must(t, err)
-	one := w.service("one", "LISTEN=1")
+	one := f.service("one", "LISTEN=1")
 	must(t, peer.Publish(t.Context(), "com.slow"))
 	one.first("handling", "")
 	one.stop()

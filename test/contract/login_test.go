@@ -29,13 +29,13 @@ stringData: {value: %q}
 
 // Each authentication method works over TLS, with a server name that differs from the address's host. The client rereads its
 // secret for each attempt, and accepts a key file that begins with a byte order mark.
-func logIn(t *testing.T, w *world) {
-	certificate, key := selfSigned(t, w)
+func logIn(t *testing.T, f *fixture) {
+	certificate, key := selfSigned(t, f)
 	public, private, err := ed25519.GenerateKey(nil)
 	must(t, err)
 	const password = "a long one that nobody guesses"
 	scramSecret, scramPrincipal := scramCredential(t, "bob", password)
-	w.start(setup{
+	f.start(setup{
 		tls:       &v1alpha1.RouterTLS{CertFile: certificate, KeyFile: key, ClientCAFile: certificate},
 		documents: fmt.Sprintf(secretDocument, password) + "---\n" + scramSecret,
 		realm: fmt.Sprintf(`principals:
@@ -48,23 +48,23 @@ func logIn(t *testing.T, w *world) {
   %s`, public, strings.ReplaceAll(scramPrincipal, "\n", "\n  ")),
 	})
 	common := []string{
-		at("wss://" + w.replicas[0].Address + "/ws"), "WAMP_CA_FILE=" + certificate, "WAMP_SERVER_NAME=contract.invalid", "WAMP_AUTHID=alice",
+		addressEnv("wss://" + f.replicas[0].Address + "/ws"), "WAMP_CA_FILE=" + certificate, "WAMP_SERVER_NAME=contract.invalid", "WAMP_AUTHID=alice",
 	}
 	logins := [][]string{
-		{"WAMP_TICKET_FILE=" + w.write("ticket", password+"\n")},
-		{"WAMP_AUTHMETHOD=cryptosign", "WAMP_SECRET_FILE=" + w.write("seed", "\ufeff"+hex.EncodeToString(private.Seed()))},
+		{"WAMP_TICKET_FILE=" + f.write("ticket", password+"\n")},
+		{"WAMP_AUTHMETHOD=cryptosign", "WAMP_SECRET_FILE=" + f.write("seed", "\ufeff"+hex.EncodeToString(private.Seed()))},
 		{"WAMP_AUTHMETHOD=tls", "WAMP_CERT_FILE=" + certificate, "WAMP_KEY_FILE=" + key},
 	}
 	// Skip SCRAM for JavaScript, because Autobahn|JS does not support it.
-	if !strings.HasSuffix(w.command[len(w.command)-1], ".js") {
-		logins = append(logins, []string{"WAMP_AUTHMETHOD=scram", "WAMP_AUTHID=bob", "WAMP_SECRET_FILE=" + w.write("password", password)})
+	if !strings.HasSuffix(f.command[len(f.command)-1], ".js") {
+		logins = append(logins, []string{"WAMP_AUTHMETHOD=scram", "WAMP_AUTHID=bob", "WAMP_SECRET_FILE=" + f.write("password", password)})
 	}
 	for _, env := range logins {
-		w.caller(slices.Concat(common, env)...).stop()
+		f.caller(slices.Concat(common, env)...).stop()
 	}
 
 	refused := func(cause string, env ...string) *process {
-		p := w.launch("caller", "refused", slices.Concat(common, env)...)
+		p := f.launch("caller", "refused", slices.Concat(common, env)...)
 		eventually(t, "the log to name "+cause, func() bool { return strings.Contains(p.log(), cause) })
 		if len(p.all("ready", "")) > 0 {
 			t.Errorf("the caller connected with %s, want a refusal", env)
@@ -72,8 +72,8 @@ func logIn(t *testing.T, w *world) {
 		return p
 	}
 	refused("certificate", "WAMP_SERVER_NAME=other.invalid").kill()
-	rotated := refused("authentication_denied", "WAMP_AUTHMETHOD=wampcra", "WAMP_SECRET_FILE="+w.write("secret", "outdated"))
-	w.write("secret", password)
+	rotated := refused("authentication_denied", "WAMP_AUTHMETHOD=wampcra", "WAMP_SECRET_FILE="+f.write("secret", "outdated"))
+	f.write("secret", password)
 	rotated.first("ready", "")
 }
 
@@ -90,7 +90,7 @@ func scramCredential(t *testing.T, authid, password string) (secret, principal s
 }
 
 // selfSigned writes a certificate for contract.invalid, for routers and clients, and returns its file and that of its key.
-func selfSigned(t *testing.T, w *world) (certificateFile, keyFile string) {
+func selfSigned(t *testing.T, f *fixture) (certificateFile, keyFile string) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
@@ -108,15 +108,15 @@ func selfSigned(t *testing.T, w *world) (certificateFile, keyFile string) {
 	must(t, err)
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	must(t, err)
-	certificateFile = w.write("tls.crt", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate})))
-	keyFile = w.write("tls.key", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})))
+	certificateFile = f.write("tls.crt", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate})))
+	keyFile = f.write("tls.key", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})))
 	return certificateFile, keyFile
 }
 
 // An invalid setting makes the program exit at startup, with an error that names the environment variable.
-func badSettings(t *testing.T, w *world) {
-	for _, setting := range []string{"WAMP_ADDRESS=ftp://" + w.ip, "WAMP_SILENCE_TIMEOUT=soon", "WAMP_AUTHMETHOD=magic", "WAMP_CA_FILE=" + w.dir + "/none"} {
-		p := w.launch("service", "one", at("ws://"+w.ip), setting)
+func badSettings(t *testing.T, f *fixture) {
+	for _, setting := range []string{"WAMP_ADDRESS=ftp://" + f.ip, "WAMP_SILENCE_TIMEOUT=soon", "WAMP_AUTHMETHOD=magic", "WAMP_CA_FILE=" + f.dir + "/none"} {
+		p := f.launch("service", "one", addressEnv("ws://"+f.ip), setting)
 		name, _, _ := strings.Cut(setting, "=")
 		if code := p.exitCode(); code == 0 || !strings.Contains(p.log(), name) {
 			t.Errorf("with %s the exit code is %d, want a failure whose log names the variable", setting, code)

@@ -15,12 +15,12 @@ import (
 func TestShopMailsEachOrderOnce(t *testing.T) {
 	t.Parallel()
 	_, env := python(t, *pythonOldest)
-	w := newWorld(t)
-	w.start(setup{routers: 3, shop: true})
-	ledger := filepath.Join(w.dir, "ledger.db")
+	f := newFixture(t)
+	f.start(setup{routers: 3, shop: true})
+	ledger := filepath.Join(f.dir, "ledger.db")
 	launch := func(router int) *process {
 		name := "orders-" + strconv.Itoa(router)
-		settings := slices.Concat(env, w.settings(name), []string{at(w.address(router)), "LEDGER=" + ledger})
+		settings := slices.Concat(env, f.settings(name), []string{addressEnv(f.address(router)), "LEDGER=" + ledger})
 		p := startProcess(t, name, []string{*pythonOldest, "-B", shopSource + "/orders/orders.py"}, settings...)
 		eventually(t, name+" to be ready", func() bool { return strings.Contains(p.log(), "ready (") })
 		return p
@@ -29,7 +29,7 @@ func TestShopMailsEachOrderOnce(t *testing.T) {
 		const program = "import sqlite3, sys; print(*(row[0] for row in sqlite3.connect(sys.argv[1]).execute(sys.argv[2])))"
 		return strings.Fields(run(t, ".", *pythonOldest, "-c", program, ledger, sql))
 	}
-	peer := w.peer(2)
+	peer := f.peer(2)
 	var placed []string
 	place := func() {
 		for range 50 {

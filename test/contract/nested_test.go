@@ -14,22 +14,22 @@ import (
 // inner is a procedure that the test itself serves, and that handlers of the service call.
 const inner = "com.other.inner"
 
-func (w *world) serveInner(handler client.Handler) *client.Client {
-	w.t.Helper()
-	peer := w.peer(0)
-	_, err := peer.Register(w.t.Context(), inner, handler)
-	must(w.t, err)
+func (f *fixture) serveInner(handler client.Handler) *client.Client {
+	f.t.Helper()
+	peer := f.peer(0)
+	_, err := peer.Register(f.t.Context(), inner, handler)
+	must(f.t, err)
 	return peer
 }
 
 // Canceling a call also cancels the nested call that its handler has made. A handler is also notified when its session ends.
-func cancellation(t *testing.T, w *world) {
-	w.start(setup{})
-	one := w.service("one")
+func cancellation(t *testing.T, f *fixture) {
+	f.start(setup{})
+	one := f.service("one")
 	ctx, giveUp := context.WithCancel(t.Context())
 	defer giveUp()
 	var canceled atomic.Bool
-	peer := w.serveInner(func(ctx context.Context, _ *client.Invocation) (any, error) {
+	peer := f.serveInner(func(ctx context.Context, _ *client.Invocation) (any, error) {
 		giveUp()
 		<-ctx.Done()
 		canceled.Store(true)
@@ -40,17 +40,17 @@ func cancellation(t *testing.T, w *world) {
 	}
 	eventually(t, "the nested call to be canceled", canceled.Load)
 
-	w.caller().begin(callOf("open", charge, "open", forever))
+	f.caller().begin(callOf("open", charge, "open", forever))
 	one.first("executed", "open")
-	must(t, w.routers[0].Kill())
+	must(t, f.routers[0].Kill())
 	one.first("interrupted", "open")
 }
 
 // A nested call continues its handler's trace, without a tracer in the program.
-func trace(t *testing.T, w *world) {
-	w.start(setup{})
-	w.service("one")
-	peer := w.serveInner(func(_ context.Context, call *client.Invocation) (any, error) {
+func trace(t *testing.T, f *fixture) {
+	f.start(setup{})
+	f.service("one")
+	peer := f.serveInner(func(_ context.Context, call *client.Invocation) (any, error) {
 		return fmt.Sprint(call.Details()["_traceparent"], " ", call.Details()["_tracestate"]), nil
 	})
 	parent := "00-" + strings.Repeat("a", 32) + "-" + strings.Repeat("b", 16) + "-01"
@@ -64,12 +64,12 @@ func trace(t *testing.T, w *world) {
 }
 
 // An instance that does not read an endless stream loses that stream, and keeps its session and its lease.
-func slowReader(t *testing.T, w *world) {
-	w.start(setup{})
-	one := w.active("one", "steady")
+func slowReader(t *testing.T, f *fixture) {
+	f.start(setup{})
+	one := f.startActive("one", "steady")
 	var ended atomic.Bool
-	other := w.peer(0)
-	w.serveInner(func(ctx context.Context, call *client.Invocation) (any, error) {
+	other := f.peer(0)
+	f.serveInner(func(ctx context.Context, call *client.Invocation) (any, error) {
 		defer ended.Store(true)
 		part := strings.Repeat("x", 1<<20)
 		for range 200 {
@@ -84,7 +84,7 @@ func slowReader(t *testing.T, w *world) {
 		t.Error("the instance buffered 200 MiB, want it to cancel the unread stream")
 		return nil, nil
 	})
-	caller := w.caller()
+	caller := f.caller()
 	caller.begin(callOf("stall", stall, inner))
 	eventually(t, "the stream to end", ended.Load)
 	caller.probe(charge)
@@ -94,14 +94,14 @@ func slowReader(t *testing.T, w *world) {
 }
 
 // After SIGTERM the job ends at once, but the instance still serves a callback that one of its open calls depends on.
-func callBackAtSIGTERM(t *testing.T, w *world) {
-	w.start(setup{})
-	one := w.active("one", "steady")
-	two := w.service("two", "JOBS=steady")
+func callBackAtSIGTERM(t *testing.T, f *fixture) {
+	f.start(setup{})
+	one := f.startActive("one", "steady")
+	two := f.service("two", "JOBS=steady")
 	var begun atomic.Bool
 	signaled := make(chan struct{})
-	other := w.peer(0)
-	w.serveInner(func(ctx context.Context, _ *client.Invocation) (any, error) {
+	other := f.peer(0)
+	f.serveInner(func(ctx context.Context, _ *client.Invocation) (any, error) {
 		begun.Store(true)
 		select {
 		case <-signaled:
@@ -113,7 +113,7 @@ func callBackAtSIGTERM(t *testing.T, w *world) {
 		}
 		return result.Args()[0], nil
 	})
-	caller := w.caller()
+	caller := f.caller()
 	caller.begin(callOf("outer", relay, inner))
 	eventually(t, "the nested call", begun.Load)
 

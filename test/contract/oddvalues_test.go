@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// oddities holds unusual encoded values that routers accept in one serialization format.
-type oddities struct {
+// unusualValues holds unusual encoded values that routers accept in one serialization format.
+type unusualValues struct {
 	format wamp.Format
 	// keys are map keys, which are also used as values.
 	keys, values []string
@@ -22,7 +22,7 @@ type oddities struct {
 // oddDepth is the nesting depth of the deepest test values. It leaves room below wamp.MaxDepth for further random nesting.
 const oddDepth = wamp.MaxDepth - 8
 
-var allOddities = []oddities{
+var unusualValuesByFormat = []unusualValues{
 	{
 		format: wamp.JSON,
 		keys:   []string{`""`, `"__proto__"`, `"constructor"`, `"toJSON"`, `"self"`, `"\ud83d"`, `"\ude00\ud83d"`, `"\u0000"`, `"\u0000A==="`},
@@ -71,10 +71,10 @@ var allOddities = []oddities{
 	},
 }
 
-func (o oddities) drawKey(r *rand.Rand) string { return o.keys[r.IntN(len(o.keys))] }
+func (o unusualValues) drawKey(r *rand.Rand) string { return o.keys[r.IntN(len(o.keys))] }
 
 // draw returns a random value, in which the odd values are nested at most depth levels deep.
-func (o oddities) draw(r *rand.Rand, depth int) string {
+func (o unusualValues) draw(r *rand.Rand, depth int) string {
 	switch kind := r.IntN(4); {
 	case depth == 0 || kind == 0:
 		return o.values[r.IntN(len(o.values))]
@@ -88,13 +88,13 @@ func (o oddities) draw(r *rand.Rand, depth int) string {
 }
 
 // No value that a router can deliver ends the client's session. At worst, the call or event that carries the value fails.
-func oddValues(t *testing.T, w *world) {
-	w.start(setup{})
-	l := w.line(0)
-	one := w.service("one", "LISTEN=1", at(l.address))
+func oddValues(t *testing.T, f *fixture) {
+	f.start(setup{})
+	l := f.startProxy(0)
+	one := f.service("one", "LISTEN=1", addressEnv(l.address))
 	seeds := testrun.Seeds(t, 5, 15, 300)
-	for i, o := range allOddities {
-		peer := w.rawPeer(o.format)
+	for i, o := range unusualValuesByFormat {
+		peer := f.rawPeer(o.format)
 		procedure := "com.odd." + o.format.String()
 		peer.request(wamp.Message{Type: wamp.Register, URI: procedure})
 		peer.expect(wamp.Registered)

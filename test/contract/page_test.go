@@ -55,12 +55,12 @@ type page struct {
 }
 
 // openPage builds the page for the given routers, serves it from their host, and waits until its stream is open.
-func (w *world) openPage(bundler string, routers ...int) *page {
-	t := w.t
+func (f *fixture) openPage(bundler string, routers ...int) *page {
+	t := f.t
 	t.Helper()
 	var ports []string
 	for _, i := range routers {
-		_, port, err := net.SplitHostPort(w.replicas[i].Address)
+		_, port, err := net.SplitHostPort(f.replicas[i].Address)
 		must(t, err)
 		ports = append(ports, port)
 	}
@@ -73,24 +73,24 @@ func (w *world) openPage(bundler string, routers ...int) *page {
 	source = bytes.Replace(source, []byte("new Service({"), []byte("new Service({ spread: false,"), 1)
 	must(t, os.WriteFile(script, source, 0o600))
 	bundlers[bundler](t, project)
-	p := w.browse(project, "")
+	p := f.browse(project, "")
 	eventually(t, "the page's stream", func() bool { return strings.Contains(p.texts("#totals")[0], "orders so far") })
 	return p
 }
 
 // browse serves the folder dist of a project from the routers' host, and opens it with a query.
-func (w *world) browse(project, query string) *page {
-	w.t.Helper()
-	return openBrowser(w.t, w.serveHTTP(http.FileServer(http.Dir(filepath.Join(project, "dist"))))+"/?"+query)
+func (f *fixture) browse(project, query string) *page {
+	f.t.Helper()
+	return openBrowser(f.t, f.serveHTTP(http.FileServer(http.Dir(filepath.Join(project, "dist"))))+"/?"+query)
 }
 
 // serveHTTP serves a site from the routers' host, and returns its URL.
-func (w *world) serveHTTP(site http.Handler) string {
-	t := w.t
+func (f *fixture) serveHTTP(site http.Handler) string {
+	t := f.t
 	t.Helper()
 	server := httptest.NewUnstartedServer(site)
 	must(t, server.Listener.Close())
-	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", net.JoinHostPort(w.ip, "0"))
+	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", net.JoinHostPort(f.ip, "0"))
 	must(t, err)
 	server.Listener = listener
 	server.Start()
@@ -132,8 +132,8 @@ func (p *page) fill(name, value string) {
 	must(p.t, chromedp.Do(p.ctx, chromedp.Evaluate[chromedp.Void](fmt.Sprintf("void (document.querySelector('[name=%s]').value = %q)", name, value))))
 }
 
-// shows waits until the elements of a selector have exactly these texts.
-func (p *page) shows(selector string, texts ...string) {
+// awaitTexts waits until the elements of a selector have exactly these texts.
+func (p *page) awaitTexts(selector string, texts ...string) {
 	p.t.Helper()
 	eventually(p.t, fmt.Sprintf("%s to show %q", selector, texts), func() bool { return slices.Equal(p.texts(selector), texts) })
 }
@@ -156,34 +156,34 @@ func (p *page) answers(clicks int) []string {
 func TestShopPage(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	// The services stay at router 2, so that only the page's own connection is under test.
-	open := func(t *testing.T, bundler string) (*world, *page) {
+	open := func(t *testing.T, bundler string) (*fixture, *page) {
 		t.Helper()
-		w := newWorld(t)
-		w.start(setup{routers: 3, shop: true, configure: func(c *v1alpha1.RouterConfiguration) { c.DrainTimeout = nil }})
-		w.openShop(2, *pythonOldest, "-B")
-		return w, w.openPage(bundler, 0, 1)
+		f := newFixture(t)
+		f.start(setup{routers: 3, shop: true, configure: func(c *v1alpha1.RouterConfiguration) { c.DrainTimeout = nil }})
+		f.openShop(2, *pythonOldest, "-B")
+		return f, f.openPage(bundler, 0, 1)
 	}
 	t.Run("Rollout", func(t *testing.T) {
-		w, p := open(t, "vite")
-		pageThroughRollout(t, w, p)
+		f, p := open(t, "vite")
+		pageThroughRollout(t, f, p)
 	})
 	t.Run("Attributes", func(t *testing.T) {
-		w, p := open(t, "esbuild")
+		f, p := open(t, "esbuild")
 		_, env := javascript(t, newestModules)
-		front := startProcess(t, "front", []string{"node", shopSource + "/front/front.js"}, append(env, w.settings("front")...)...)
+		front := startProcess(t, "front", []string{"node", shopSource + "/front/front.js"}, append(env, f.settings("front")...)...)
 		eventually(t, "the front", func() bool { return strings.Contains(front.log(), "ready (procedures: 1") })
 		const denied = "failed: wamp.error.authentication_denied"
 		p.fill("customer", "bob")
 		p.fill("ticket", "demo-ticket-of-ann")
 		p.click("discount")
-		p.shows("#answers li", denied)
+		p.awaitTexts("#answers li", denied)
 		p.fill("ticket", "demo-ticket-of-bob")
 		p.click("discount")
-		p.shows("#answers li", "bob of globex gets 5 % off", denied)
+		p.awaitTexts("#answers li", "bob of globex gets 5 % off", denied)
 	})
 	t.Run("FrozenRouter", func(t *testing.T) {
-		w, p := open(t, "esbuild")
-		must(t, w.routers[0].Signal(syscall.SIGSTOP))
+		f, p := open(t, "esbuild")
+		must(t, f.routers[0].Signal(syscall.SIGSTOP))
 		frozen := time.Now()
 		p.click("price")
 		p.answers(1)
@@ -192,7 +192,7 @@ func TestShopPage(t *testing.T) {
 }
 
 // pageThroughRollout restarts the page's router three times. No call fails, and each order's event arrives once.
-func pageThroughRollout(t *testing.T, w *world, p *page) {
+func pageThroughRollout(t *testing.T, f *fixture, p *page) {
 	t.Helper()
 	// Limit the rate of clicks, because the page keeps only 1,000 lines and each order adds three events.
 	const pause = 400 * time.Millisecond
@@ -208,9 +208,9 @@ func pageThroughRollout(t *testing.T, w *world, p *page) {
 		must(t, <-result)
 	}
 	for _, i := range []int{0, 1, 0} {
-		during(func() error { return w.routers[i].Terminate(patience) })
-		w.startRouter(i)
-		during(func() error { return w.awaitReady(i) })
+		during(func() error { return f.routers[i].Terminate(patience) })
+		f.startRouter(i)
+		during(func() error { return f.awaitReady(i) })
 	}
 	var want []string
 	for _, answer := range p.answers(clicks) {

@@ -24,14 +24,14 @@ type goProbe struct {
 	running atomic.Int64
 }
 
-func runGoProbes(w *world, mode string, names []string) (answers []string) {
+func runGoProbes(f *fixture, mode string, names []string) (answers []string) {
 	ask := func(ctx context.Context, call func(context.Context, string, ...any) (*client.Result, error)) {
 		for _, name := range names {
 			answers = append(answers, probeOutcome(call(ctx, "com.billing."+name, client.CallOptions{Timeout: patience})))
 		}
 	}
 	if mode != "router" {
-		synctest.Test(w.t, func(t *testing.T) {
+		synctest.Test(f.t, func(t *testing.T) {
 			c := clienttest.New(t, newGoProbe().Service)
 			c.SetRealistic(mode == "realistic")
 			c.SetServiceAttributes(map[string]string{"tenant": "acme"})
@@ -41,16 +41,16 @@ func runGoProbes(w *world, mode string, names []string) (answers []string) {
 		return answers
 	}
 	p := newGoProbe(func(cfg *client.Config) {
-		*cfg = w.configOf("acme")
+		*cfg = f.configOf("acme")
 	})
-	ctx, stop := context.WithCancel(w.t.Context())
+	ctx, stop := context.WithCancel(f.t.Context())
 	defer stop()
 	go func() {
 		defer stop()
 		<-p.Ready()
 		ask(ctx, p.Call)
 	}()
-	must(w.t, p.Run(ctx))
+	must(f.t, p.Run(ctx))
 	return answers
 }
 

@@ -93,8 +93,8 @@ func (p *process) read(file string) string {
 	return string(data)
 }
 
-// prints waits until the standard output contains a text.
-func (p *process) prints(text string) {
+// awaitOutput waits until the standard output contains a text.
+func (p *process) awaitOutput(text string) {
 	p.t.Helper()
 	eventually(p.t, p.name+" to print "+text, func() bool { return strings.Contains(p.output(), text) })
 }

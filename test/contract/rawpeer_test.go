@@ -19,14 +19,14 @@ type rawPeer struct {
 	lastID wamp.ID
 }
 
-func (w *world) rawPeer(format wamp.Format) *rawPeer {
-	w.t.Helper()
-	conn, err := net.Dial("tcp", w.replicas[0].Address)
-	must(w.t, err)
-	w.t.Cleanup(func() { _ = conn.Close() })
-	p := &rawPeer{t: w.t, conn: conn, format: format}
+func (f *fixture) rawPeer(format wamp.Format) *rawPeer {
+	f.t.Helper()
+	conn, err := net.Dial("tcp", f.replicas[0].Address)
+	must(f.t, err)
+	f.t.Cleanup(func() { _ = conn.Close() })
+	p := &rawPeer{t: f.t, conn: conn, format: format}
 	_, err = conn.Write([]byte{0x7f, 0xf0 | byte(format), 0, 0})
-	must(w.t, err)
+	must(f.t, err)
 	p.read(4)
 	roles := map[string]any{"caller": map[string]any{}, "callee": map[string]any{}, "publisher": map[string]any{}}
 	p.send(wamp.Message{Type: wamp.Hello, URI: "realm1", Dict: wamp.MustDict(format, map[string]any{"roles": roles})})

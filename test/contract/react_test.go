@@ -23,24 +23,24 @@ stringData: {ann: sesame}
 // because a busy machine can exceed the client's default timeouts.
 func TestReactPage(t *testing.T) {
 	testrun.Need(t, testrun.Long)
-	w := newWorld(t)
-	w.start(setup{
+	f := newFixture(t)
+	f.start(setup{
 		routers: 3, documents: annsSecret,
 		realm: "principals: [{authid: ann, role: all, ticket: {secretRef: {name: customers, key: ann}}}]",
 	})
-	backend := w.peer(2)
+	backend := f.peer(2)
 	_, err := backend.Register(t.Context(), "com.greet", client.Func(func(_ context.Context, _ *client.Invocation, name string) (string, error) {
 		return "hello " + name, nil
 	}))
 	must(t, err)
-	p := w.browse(buildReactPage(t), url.Values{"address": {w.address(0), w.address(1)}}.Encode())
+	p := f.browse(buildReactPage(t), url.Values{"address": {f.address(0), f.address(1)}}.Encode())
 
-	p.shows("form span", "wamp.error.authentication_denied")
+	p.awaitTexts("form span", "wamp.error.authentication_denied")
 	p.fill("ticket", "sesame")
 	p.click("login")
-	p.shows("#state", "ready")
-	p.shows("form")
-	p.shows("h2", "hello first")
+	p.awaitTexts("#state", "ready")
+	p.awaitTexts("form")
+	p.awaitTexts("h2", "hello first")
 
 	// announce publishes an event, and expects it once in each open view.
 	var lines []string
@@ -51,35 +51,35 @@ func TestReactPage(t *testing.T) {
 		for _, view := range views {
 			lines = append(lines, fmt.Sprint(view, " ", number))
 		}
-		p.shows("li", lines...)
+		p.awaitTexts("li", lines...)
 	}
 	restart := func(router int, views ...string) {
 		t.Helper()
 		stopped := make(chan error, 1)
-		go func() { stopped <- w.routers[router].Terminate(patience) }()
+		go func() { stopped <- f.routers[router].Terminate(patience) }()
 		for len(stopped) == 0 {
 			announce(views...)
 		}
 		must(t, <-stopped)
-		w.startRouter(router)
-		must(t, w.awaitReady(router))
+		f.startRouter(router)
+		must(t, f.awaitReady(router))
 		announce(views...)
 	}
 	restart(0, "first")
 	p.click("second")
-	p.shows("h2", "hello first", "hello second")
+	p.awaitTexts("h2", "hello first", "hello second")
 	restart(1, "first", "second")
 	p.click("first")
-	p.shows("h2", "hello second")
+	p.awaitTexts("h2", "hello second")
 	restart(0, "second")
 
 	for router := range 2 {
-		must(t, w.routers[router].Terminate(patience))
+		must(t, f.routers[router].Terminate(patience))
 	}
-	p.shows("#state", "offline")
-	p.shows("form")
-	w.startRouter(0)
-	p.shows("#state", "ready")
+	p.awaitTexts("#state", "offline")
+	p.awaitTexts("form")
+	f.startRouter(0)
+	p.awaitTexts("#state", "ready")
 }
 
 // buildReactPage builds testdata/react outside the checkout. StrictMode has an effect only in React's build for development.

@@ -39,15 +39,15 @@ func TestStreamReaders(t *testing.T) {
 	if *pythonNewest == "" {
 		testrun.Missing(t, "no interpreter is given; make test-contract installs one")
 	}
-	w := newWorld(t)
-	w.start(setup{realm: "http: {}"})
-	ways := map[string]string{"direct": w.replicas[0].Address, "haproxy": w.startHAProxy(), "express": w.startExpress()}
+	f := newFixture(t)
+	f.start(setup{realm: "http: {}"})
+	ways := map[string]string{"direct": f.replicas[0].Address, "haproxy": f.startHAProxy(), "express": f.startExpress()}
 	readers := map[string][]string{
 		"requests": {*pythonOldest, "-B", "programs/reader.py", "requests"},
 		"httpx":    {*pythonNewest, "-B", "programs/reader.py", "httpx"},
 		"fetch":    {"node", "programs/reader.js"},
 	}
-	peer := w.peer(0)
+	peer := f.peer(0)
 	for way, address := range ways {
 		for name, command := range readers {
 			uri := "com." + way + "." + name
@@ -95,10 +95,10 @@ func streamTexts(end <-chan struct{}) client.Handler {
 // quietBehindHAProxy checks that streams survive a silence longer than HAProxy's timeout, both before and after their first item.
 func quietBehindHAProxy(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.start(setup{realm: "http: {}"})
-	address := w.startHAProxy()
-	peer := w.peer(0)
+	f := newFixture(t)
+	f.start(setup{realm: "http: {}"})
+	address := f.startHAProxy()
+	peer := f.peer(0)
 	const silence = 55 * time.Second
 	var readers []*process
 	for i, before := range []time.Duration{silence, 0} {
@@ -132,27 +132,27 @@ func (p *process) wantTexts(kind string, texts ...string) {
 }
 
 // startHAProxy starts HAProxy in front of the first router, and returns its address.
-func (w *world) startHAProxy() string {
-	w.t.Helper()
-	address := net.JoinHostPort(w.ip, w.freePort())
-	file := w.write("haproxy.cfg", fmt.Sprintf(haproxyConfiguration, address, w.replicas[0].Address))
-	startProcess(w.t, "haproxy", []string{*haproxyProgram, "-db", "-f", file}).awaitListening(address)
+func (f *fixture) startHAProxy() string {
+	f.t.Helper()
+	address := net.JoinHostPort(f.ip, f.freePort())
+	file := f.write("haproxy.cfg", fmt.Sprintf(haproxyConfiguration, address, f.replicas[0].Address))
+	startProcess(f.t, "haproxy", []string{*haproxyProgram, "-db", "-f", file}).awaitListening(address)
 	return address
 }
 
 // startExpress starts Express with compression in front of the first router, and returns its address.
-func (w *world) startExpress() string {
-	w.t.Helper()
-	port := w.freePort()
-	address := net.JoinHostPort(w.ip, port)
-	startProcess(w.t, "express", []string{"node", "express/server.js", "http://" + w.replicas[0].Address, w.ip, port}).awaitListening(address)
+func (f *fixture) startExpress() string {
+	f.t.Helper()
+	port := f.freePort()
+	address := net.JoinHostPort(f.ip, port)
+	startProcess(f.t, "express", []string{"node", "express/server.js", "http://" + f.replicas[0].Address, f.ip, port}).awaitListening(address)
 	return address
 }
 
-func (w *world) freePort() string {
-	w.t.Helper()
+func (f *fixture) freePort() string {
+	f.t.Helper()
 	ports, err := testport.List(1)
-	must(w.t, err)
+	must(f.t, err)
 	return strconv.Itoa(ports[0])
 }
 

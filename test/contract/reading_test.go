@@ -13,13 +13,13 @@ import (
 
 // Only the active instance's job receives events. Its successor resumes from the saved position, and gets a gap notice if
 // events were lost.
-func readingJob(t *testing.T, w *world) {
-	w.start(setup{})
-	file := filepath.Join(w.dir, "position")
-	one := w.active("one", "reading", "POSITION_FILE="+file)
+func readingJob(t *testing.T, f *fixture) {
+	f.start(setup{})
+	file := filepath.Join(f.dir, "position")
+	one := f.startActive("one", "reading", "POSITION_FILE="+file)
 	one.first("position", "")
-	two := w.service("two", "JOBS=reading", "POSITION_FILE="+file)
-	peer := w.peer(0)
+	two := f.service("two", "JOBS=reading", "POSITION_FILE="+file)
+	peer := f.peer(0)
 	published := 0
 	publish := func(events int) {
 		for range events {
@@ -46,46 +46,46 @@ func readingJob(t *testing.T, w *world) {
 
 	// Publish more events than the 20 that the history keeps, so that the next job finds a gap.
 	publish(25)
-	three := w.active("three", "reading", "POSITION_FILE="+file)
+	three := f.startActive("three", "reading", "POSITION_FILE="+file)
 	if first := three.first("received", ""); first.Args[0] != 16 || len(three.all("gap", "")) == 0 {
 		t.Errorf("the job resumed at event %d after %d gap notices, want event 16 after a notice", first.Args[0], len(three.all("gap", "")))
 	}
 }
 
 // A stuck job reports its backlog of events to its router. If those events are lost, the job's successor reports the loss.
-func readingBacklog(t *testing.T, w *world) {
-	w.start(setup{lease: "5s"})
-	file := "POSITION_FILE=" + filepath.Join(w.dir, "position")
-	one := w.active("one", "reading", file, "STUCK_AT=4")
+func readingBacklog(t *testing.T, f *fixture) {
+	f.start(setup{lease: "5s"})
+	file := "POSITION_FILE=" + filepath.Join(f.dir, "position")
+	one := f.startActive("one", "reading", file, "STUCK_AT=4")
 	one.first("position", "")
-	peer := w.peer(0)
+	peer := f.peer(0)
 	publish := func(first, last int) {
 		for n := first; n <= last; n++ {
 			must(t, peer.Publish(t.Context(), "com.news", n, client.PublishOptions{Acknowledge: true}))
 		}
 	}
 	publish(1, 13)
-	w.awaitReading("half of the history", func(r view.JobProgress) bool { return r.Backlog == 10 && r.HistoryFraction == 0.5 })
+	f.awaitReading("half of the history", func(r view.JobProgress) bool { return r.Backlog == 10 && r.HistoryFraction == 0.5 })
 	publish(14, 30)
-	w.awaitReading("more than the history", func(r view.JobProgress) bool {
+	f.awaitReading("more than the history", func(r view.JobProgress) bool {
 		return r.Backlog == 27 && r.BacklogExceedsHistory && r.LastPossibleLoss.IsZero()
 	})
 	one.stop()
-	w.active("two", "reading", file)
-	w.awaitReading("a loss", func(r view.JobProgress) bool { return r.Backlog == 0 && !r.LastLoss.IsZero() })
+	f.startActive("two", "reading", file)
+	f.awaitReading("a loss", func(r view.JobProgress) bool { return r.Backlog == 0 && !r.LastLoss.IsZero() })
 }
 
 // awaitReading waits until the first router reports a job's progress for which wanted returns true.
-func (w *world) awaitReading(what string, wanted func(view.JobProgress) bool) {
-	w.t.Helper()
-	eventually(w.t, "a reading with "+what, func() bool {
-		request, err := http.NewRequestWithContext(w.t.Context(), http.MethodGet, "http://"+w.replicas[0].Admin+"/v1/problems", http.NoBody)
-		must(w.t, err)
+func (f *fixture) awaitReading(what string, wanted func(view.JobProgress) bool) {
+	f.t.Helper()
+	eventually(f.t, "a reading with "+what, func() bool {
+		request, err := http.NewRequestWithContext(f.t.Context(), http.MethodGet, "http://"+f.replicas[0].Admin+"/v1/problems", http.NoBody)
+		must(f.t, err)
 		response, err := http.DefaultClient.Do(request)
-		must(w.t, err)
+		must(f.t, err)
 		defer response.Body.Close()
 		var reported view.Problems
-		must(w.t, json.NewDecoder(response.Body).Decode(&reported))
+		must(f.t, json.NewDecoder(response.Body).Decode(&reported))
 		return slices.ContainsFunc(reported.Jobs, wanted)
 	})
 }

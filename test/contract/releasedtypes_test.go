@@ -45,8 +45,8 @@ func TestReleasedTypeScriptPrograms(t *testing.T) {
 	// Compile the controls only with TypeScript 7. With the types of 0.6.0, TypeScript 5 rejects a Service where one with
 	// fewer procedures is expected.
 	for modules, files := range map[string][]string{compilers[0]: programs, compilers[1]: slices.Concat(programs, controls)} {
-		if mistakes := compile(t, modules, project, append([]string{"--skipLibCheck"}, files...)...); mistakes != "" {
-			t.Errorf("the compiler in %s reported errors, want none:\n%s", modules, mistakes)
+		if diagnostics := compile(t, modules, project, append([]string{"--skipLibCheck"}, files...)...); diagnostics != "" {
+			t.Errorf("the compiler in %s reported errors, want none:\n%s", modules, diagnostics)
 		}
 	}
 }

@@ -23,59 +23,59 @@ var wampProgram = sync.OnceValues(func() (string, error) {
 // After a certificate is renewed, all clients and wamp register trust the new certificate and log in with it.
 func TestRenewedCertificates(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	certificate, key := selfSigned(t, w)
-	w.start(setup{
+	f := newFixture(t)
+	certificate, key := selfSigned(t, f)
+	f.start(setup{
 		tls:   &v1alpha1.RouterTLS{CertFile: certificate, KeyFile: key, ClientCAFile: certificate},
 		realm: "principals: [{authid: alice, role: all, certificate: {subjects: [CN=contract.invalid]}}]",
 	})
-	env := append(w.trusting(certificate, 0), "WAMP_AUTHMETHOD=tls", "WAMP_AUTHID=alice", "WAMP_CERT_FILE="+certificate, "WAMP_KEY_FILE="+key)
-	programs := w.startSoakClients(env)
+	env := append(f.tlsEnv(certificate, 0), "WAMP_AUTHMETHOD=tls", "WAMP_AUTHID=alice", "WAMP_CERT_FILE="+certificate, "WAMP_KEY_FILE="+key)
+	programs := f.startSoakClients(env)
 	programs["wamp"] = startProcess(t, "wamp", []string{built(t, wampProgram), "register", "com.wamp.echo.once", "--echo"}, env...)
 	allServe := func() {
-		c := w.securePeer(0, "realm1", "test")
+		c := f.securePeer(0, "realm1", "test")
 		defer c.Close()
 		for name := range programs {
-			_, err := c.Call(t.Context(), "com."+name+".echo.once", "hello", insisting)
+			_, err := c.Call(t.Context(), "com."+name+".echo.once", "hello", retryOptions)
 			must(t, err)
 		}
 	}
 	allServe()
-	must(t, w.routers[0].Kill())
-	selfSigned(t, w)
-	w.startRouter(0)
-	must(t, w.awaitReady(0))
+	must(t, f.routers[0].Kill())
+	selfSigned(t, f)
+	f.startRouter(0)
+	must(t, f.awaitReady(0))
 	allServe()
 }
 
-// insisting holds call options that retry a call until its callee is registered.
-var insisting = client.CallOptions{Idempotent: true, Timeout: patience}
+// retryOptions holds call options that retry a call until its callee is registered.
+var retryOptions = client.CallOptions{Idempotent: true, Timeout: patience}
 
-func (w *world) secureAddress(router int) string {
-	return "wss://" + w.replicas[router].Address + "/ws"
+func (f *fixture) secureAddress(router int) string {
+	return "wss://" + f.replicas[router].Address + "/ws"
 }
 
-// trusting returns the environment for a program that connects to the given routers over TLS, and trusts certificate.
-func (w *world) trusting(certificate string, routers ...int) []string {
+// tlsEnv returns the environment for a program that connects to the given routers over TLS, and trusts certificate.
+func (f *fixture) tlsEnv(certificate string, routers ...int) []string {
 	var addresses []string
 	for _, i := range routers {
-		addresses = append(addresses, w.secureAddress(i))
+		addresses = append(addresses, f.secureAddress(i))
 	}
-	return []string{at(addresses...), "WAMP_CA_FILE=" + certificate, "WAMP_SERVER_NAME=contract.invalid", "WAMP_CONFIG=" + filepath.Join(w.dir, "contexts")}
+	return []string{addressEnv(addresses...), "WAMP_CA_FILE=" + certificate, "WAMP_SERVER_NAME=contract.invalid", "WAMP_CONFIG=" + filepath.Join(f.dir, "contexts")}
 }
 
 // anyCertificate skips verification on the test's own connections, because a router takes seconds to load a renewed certificate.
 var anyCertificate = &tls.Config{InsecureSkipVerify: true}
 
 // securePeer connects to a router over TLS, retrying until the router serves the realm. The caller must close the client.
-func (w *world) securePeer(router int, realm, instance string) (c *client.Client) {
-	w.t.Helper()
-	eventually(w.t, "a session of "+realm, func() bool {
-		ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+func (f *fixture) securePeer(router int, realm, instance string) (c *client.Client) {
+	f.t.Helper()
+	eventually(f.t, "a session of "+realm, func() bool {
+		ctx, cancel := context.WithTimeout(f.t.Context(), patience)
 		defer cancel()
 		var err error
 		c, err = client.Dial(ctx, client.Config{
-			Addresses: []string{w.secureAddress(router)}, Realm: realm, Instance: instance, TLS: anyCertificate, SilenceTimeout: patience,
+			Addresses: []string{f.secureAddress(router)}, Realm: realm, Instance: instance, TLS: anyCertificate, SilenceTimeout: patience,
 		})
 		return err == nil
 	})
@@ -85,8 +85,8 @@ func (w *world) securePeer(router int, realm, instance string) (c *client.Client
 var goSoakProgram = sync.OnceValues(func() (string, error) { return goBuild("soak", ".", "./programs/soak") })
 
 // startSoakClients starts the soak test's client program in each language, and returns the processes by language.
-func (w *world) startSoakClients(env []string) map[string]*process {
-	t := w.t
+func (f *fixture) startSoakClients(env []string) map[string]*process {
+	t := f.t
 	t.Helper()
 	_, pythonEnv := python(t, *pythonOldest)
 	_, javascriptEnv := javascript(t, newestModules)
@@ -97,7 +97,7 @@ func (w *world) startSoakClients(env []string) map[string]*process {
 		"javascript": {"node", "--expose-gc", "--no-opt", "--no-sparkplug", "programs/soak.js"},
 		"go":         {built(t, goSoakProgram)},
 	} {
-		programs[name] = startProcess(t, name, command, slices.Concat(pythonEnv, javascriptEnv, w.settings(name), env)...)
+		programs[name] = startProcess(t, name, command, slices.Concat(pythonEnv, javascriptEnv, f.settings(name), env)...)
 	}
 	return programs
 }

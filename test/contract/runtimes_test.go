@@ -32,25 +32,25 @@ func nightlyModule(t *testing.T, pattern string) string {
 func TestBun(t *testing.T) {
 	bun := nightlyModule(t, "@oven/bun-*/bin/bun")
 	program := filepath.Join(javascriptProject(t, "programs"), "program.js")
-	for name, scenario := range map[string]func(*testing.T, *world){
+	for name, scenario := range map[string]func(*testing.T, *fixture){
 		"QuietConnection": quietConnection, "FrozenRouter": frozenRouter, "Rollout": rollout, "SIGTERM": sigterm, "Values": values,
 		"SlowReader": slowReader, "LogIn": logIn,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t)
-			w.command = []string{bun, "--no-install", program}
-			w.env = []string{"DO_NOT_TRACK=1"}
-			scenario(t, w)
+			f := newFixture(t)
+			f.command = []string{bun, "--no-install", program}
+			f.env = []string{"DO_NOT_TRACK=1"}
+			scenario(t, f)
 		})
 	}
 }
 
 // quietConnection makes a call that lasts three times the silence timeout.
-func quietConnection(t *testing.T, w *world) {
-	w.start(setup{})
-	one := w.service("one", "WAMP_SILENCE_TIMEOUT=4")
-	answer := w.caller().do(callOf("slow", charge, "slow", 12_000))
+func quietConnection(t *testing.T, f *fixture) {
+	f.start(setup{})
+	one := f.service("one", "WAMP_SILENCE_TIMEOUT=4")
+	answer := f.caller().do(callOf("slow", charge, "slow", 12_000))
 	if connections := strings.Count(one.log(), "connected to"); answer.Error != "" || connections != 1 {
 		t.Errorf("answer = %+v after %d connections, want a result on the first connection", answer, connections)
 	}
@@ -64,10 +64,10 @@ func TestWebpack(t *testing.T) {
 		{ entry: './service.js', target: 'node', mode: 'production', externals: { vertx: 'commonjs vertx' } },
 		(error, stats) => { if (error || stats.hasErrors()) throw error ?? stats.toString(); })`)
 	must(t, os.RemoveAll(filepath.Join(project, "node_modules")))
-	w := newWorld(t)
-	w.start(setup{})
-	startProcess(t, "bundle", []string{"node", filepath.Join(project, "dist", "main.js")}, w.settings("bundle")...).awaitLog(`ready \(`)
-	if got := probeOutcome(w.peer(0).Call(t.Context(), "com.example.greet", "world")); got != "Hello world, from bundle" {
+	f := newFixture(t)
+	f.start(setup{})
+	startProcess(t, "bundle", []string{"node", filepath.Join(project, "dist", "main.js")}, f.settings("bundle")...).awaitLog(`ready \(`)
+	if got := probeOutcome(f.peer(0).Call(t.Context(), "com.example.greet", "world")); got != "Hello world, from bundle" {
 		t.Errorf("com.example.greet returned %q, want \"Hello world, from bundle\"", got)
 	}
 }
@@ -79,27 +79,27 @@ func TestNextJS(t *testing.T) {
 	must(t, os.CopyFS(filepath.Join(project, "app"), os.DirFS("testdata/next/app")))
 	// Copy the modules, because Turbopack does not follow symlinks that lead out of the project.
 	run(t, project, "cp", "-R", modules, ".")
-	w := newWorld(t)
-	w.start(setup{})
-	env := append(w.settings("site"), "NEXT_TELEMETRY_DISABLED=1", "NEXT_IGNORE_INCORRECT_LOCKFILE=1", "NEXT_PUBLIC_ROUTER="+w.address(0))
+	f := newFixture(t)
+	f.start(setup{})
+	env := append(f.settings("site"), "NEXT_TELEMETRY_DISABLED=1", "NEXT_IGNORE_INCORRECT_LOCKFILE=1", "NEXT_PUBLIC_ROUTER="+f.address(0))
 	next := filepath.Join(project, "node_modules", ".bin", "next")
 	if startProcess(t, "next build", []string{next, "build", project}, env...).exitCode() != 0 {
 		t.Fatal("the build has failed")
 	}
-	site := startProcess(t, "next start", []string{next, "start", project, "--hostname", w.ip, "--port", "0"}, env...)
-	site.prints("Ready")
+	site := startProcess(t, "next start", []string{next, "start", project, "--hostname", f.ip, "--port", "0"}, env...)
+	site.awaitOutput("Ready")
 	url := regexp.MustCompile(`http://[\d.]+:\d+`).FindString(site.output())
 
-	backend := w.peer(0)
+	backend := f.peer(0)
 	_, err := backend.Register(t.Context(), "com.example.greet", client.Func(func(_ context.Context, _ *client.Invocation, name string) (string, error) {
 		return "hello " + name, nil
 	}))
 	must(t, err)
 	expectBody(t, url+"/greeting", "hello world")
 
-	p := w.browse(project, "")
+	p := f.browse(project, "")
 	must(t, chromedp.Do(p.ctx, chromedp.Navigate(url)))
-	p.shows("#state", "ready")
+	p.awaitTexts("#state", "ready")
 	must(t, backend.Publish(t.Context(), "com.chat.lobby", "welcome"))
-	p.shows("h2", "welcome")
+	p.awaitTexts("h2", "welcome")
 }

@@ -24,16 +24,16 @@ var stockProgram = sync.OnceValues(func() (string, error) { return goBuild("stoc
 
 // openShop starts one instance of each service of examples/shop at a router, and waits until both answer. It returns the
 // process of the orders service, which it runs with the command python.
-func (w *world) openShop(router int, python ...string) *process {
-	w.t.Helper()
-	address := at(w.address(router))
-	startProcess(w.t, "stock", []string{built(w.t, stockProgram)}, append(w.settings("stock"), address)...)
-	env := append(w.settings("orders"), address, "PYTHONPATH=../../clients/python", "LEDGER="+filepath.Join(w.dir, "ledger.db"))
-	orders := startProcess(w.t, "orders", append(python, shopSource+"/orders/orders.py"), env...)
-	peer := w.peer(router)
-	eventually(w.t, "the shop to open", func() bool {
-		_, stockErr := peer.Call(w.t.Context(), "com.shop.stock.price", "lamp")
-		_, ordersErr := peer.Call(w.t.Context(), "com.shop.orders.recent", client.CallOptions{Timeout: patience})
+func (f *fixture) openShop(router int, python ...string) *process {
+	f.t.Helper()
+	address := addressEnv(f.address(router))
+	startProcess(f.t, "stock", []string{built(f.t, stockProgram)}, append(f.settings("stock"), address)...)
+	env := append(f.settings("orders"), address, "PYTHONPATH=../../clients/python", "LEDGER="+filepath.Join(f.dir, "ledger.db"))
+	orders := startProcess(f.t, "orders", append(python, shopSource+"/orders/orders.py"), env...)
+	peer := f.peer(router)
+	eventually(f.t, "the shop to open", func() bool {
+		_, stockErr := peer.Call(f.t.Context(), "com.shop.stock.price", "lamp")
+		_, ordersErr := peer.Call(f.t.Context(), "com.shop.orders.recent", client.CallOptions{Timeout: patience})
 		return stockErr == nil && ordersErr == nil
 	})
 	return orders
@@ -104,20 +104,20 @@ func TestShopTrace(t *testing.T) {
 	t.Parallel()
 	// This call ends the test if the newest Python is not installed.
 	python(t, *pythonNewest)
-	w := newWorld(t)
-	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", net.JoinHostPort(w.ip, "0"))
+	f := newFixture(t)
+	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", net.JoinHostPort(f.ip, "0"))
 	must(t, err)
 	routers := &routerSpans{}
 	server := grpc.NewServer()
 	collector.RegisterTraceServiceServer(server, routers)
 	go func() { _ = server.Serve(listener) }()
 	t.Cleanup(server.Stop)
-	w.start(setup{routers: 3, shop: true, configure: func(c *v1alpha1.RouterConfiguration) {
+	f.start(setup{routers: 3, shop: true, configure: func(c *v1alpha1.RouterConfiguration) {
 		c.Tracing = &v1alpha1.Tracing{Endpoint: "http://" + listener.Addr().String()}
 	}})
-	orders := w.openShop(0, *pythonNewest, "-B", "programs/traced.py")
+	orders := f.openShop(0, *pythonNewest, "-B", "programs/traced.py")
 	_, env := javascript(t, newestModules)
-	front := startProcess(t, "front", []string{"node", "programs/traced.js"}, append(env, w.settings("front")...)...)
+	front := startProcess(t, "front", []string{"node", "programs/traced.js"}, append(env, f.settings("front")...)...)
 	if code := front.exitCode(); code != 0 {
 		t.Fatalf("the front exited with %d, want status 0", code)
 	}

@@ -23,15 +23,15 @@ var soakFor = flag.Duration("soak", 0, "how long TestSoak runs; by default it is
 const (
 	// soakRound is the minimum duration of a round. At a steady pace, state that expires after a fixed time has a steady size.
 	soakRound = 10 * time.Second
-	// leastRounds is the minimum number of rounds, which gives each quarter of the run two samples.
-	leastRounds = 8
+	// minRounds is the minimum number of rounds, which gives each quarter of the run two samples.
+	minRounds = 8
 	// namesPerRound is the number of short-lived clients in each round, and of new topics and procedures that each
 	// long-lived client uses.
 	namesPerRound = 30
 )
 
-// passingDocuments are a realm and a service that exist for only one round.
-const passingDocuments = `---
+// perRoundDocuments are a realm and a service that exist for only one round.
+const perRoundDocuments = `---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
 metadata: {name: %[1]s}
@@ -50,9 +50,9 @@ spec: {clusterRef: {name: contract}, realm: realm1, invoke: first, hold: 5m, pro
 // soak is the long-running cluster of the soak test. Router 0, the clients and the page run throughout. Routers 1 and 2, to which the
 // clients connect, restart in turn.
 type soak struct {
-	*world
+	*fixture
 	// control has one router, which is restarted in each round. It is the baseline for CPU costs.
-	control *world
+	control *fixture
 	// documents holds the manifests that stay the same in every round.
 	documents string
 	driver    *client.Client // the test's own client, connected to router 0
@@ -72,10 +72,10 @@ func TestSoak(t *testing.T) {
 	pace := time.NewTicker(soakRound)
 	defer pace.Stop()
 	round := 0
-	for began := time.Now(); time.Since(began) < *soakFor || round < leastRounds; round++ {
+	for began := time.Now(); time.Since(began) < *soakFor || round < minRounds; round++ {
 		name := fmt.Sprintf("round%05d", round)
-		s.write("documents.yaml", s.documents+fmt.Sprintf(passingDocuments, name))
-		selfSigned(t, s.world)
+		s.write("documents.yaml", s.documents+fmt.Sprintf(perRoundDocuments, name))
+		selfSigned(t, s.fixture)
 		restarted := s.restart(round)
 		s.visit(name)
 		s.useClients(name)
@@ -90,32 +90,32 @@ func TestSoak(t *testing.T) {
 		s.measurePage()
 	}
 	t.Logf("%d rounds", round)
-	s.trends.judge(t)
+	s.trends.check(t)
 }
 
 func startSoak(t *testing.T) *soak {
-	start := func(routers int) (*world, string) {
-		w := newWorld(t)
-		w.routerFlags = []string{"--pprof"}
-		certificate, key := selfSigned(t, w)
-		w.start(setup{routers: routers, realm: "http: {}", tls: &v1alpha1.RouterTLS{CertFile: certificate, KeyFile: key}})
-		return w, certificate
+	start := func(routers int) (*fixture, string) {
+		f := newFixture(t)
+		f.routerFlags = []string{"--pprof"}
+		certificate, key := selfSigned(t, f)
+		f.start(setup{routers: routers, realm: "http: {}", tls: &v1alpha1.RouterTLS{CertFile: certificate, KeyFile: key}})
+		return f, certificate
 	}
-	w, certificate := start(3)
+	f, certificate := start(3)
 	control, _ := start(1)
-	base, err := os.ReadFile(filepath.Join(w.dir, "documents.yaml"))
+	base, err := os.ReadFile(filepath.Join(f.dir, "documents.yaml"))
 	must(t, err)
-	s := &soak{world: w, control: control, documents: string(base), trends: trends{}, driver: w.securePeer(0, "realm1", "driver")}
+	s := &soak{fixture: f, control: control, documents: string(base), trends: trends{}, driver: f.securePeer(0, "realm1", "driver")}
 	t.Cleanup(s.driver.Close)
 	s.startForgetfulCallee()
-	env := w.trusting(certificate, 1, 2)
-	s.clients = w.startSoakClients(env)
+	env := f.tlsEnv(certificate, 1, 2)
+	s.clients = f.startSoakClients(env)
 	command := []string{built(t, wampProgram), "ui", "--browser=false"}
-	for _, replica := range w.replicas {
+	for _, replica := range f.replicas {
 		command = append(command, "--admin", replica.Admin)
 	}
 	s.ui = startProcess(t, "wamp ui", command, env...)
-	s.ui.prints("\n")
+	s.ui.awaitOutput("\n")
 	s.page = openBrowser(t, strings.Fields(s.ui.output())[0])
 	return s
 }
@@ -179,7 +179,7 @@ func (s *soak) visit(round string) {
 		must(s.t, err)
 		_, err = c.Subscribe(ctx, uri, func(*client.Event) {})
 		must(s.t, err)
-		_, err = c.Call(ctx, uri, insisting)
+		_, err = c.Call(ctx, uri, retryOptions)
 		must(s.t, err)
 		must(s.t, c.Publish(ctx, "com.news"))
 		if _, err := c.Call(ctx, "com.missing."+name); err == nil {
@@ -194,10 +194,10 @@ func (s *soak) useClients(round string) {
 	defer web.CloseIdleConnections()
 	for language := range s.clients {
 		for i := range namesPerRound {
-			s.ask(language, "use", fmt.Sprintf("%s_%d", round, i))
+			s.callClient(language, "use", fmt.Sprintf("%s_%d", round, i))
 		}
 		var failure string
-		must(s.t, s.ask(language, "forget", round).Decode(&failure))
+		must(s.t, s.callClient(language, "forget", round).Decode(&failure))
 		if failure != wamp.ErrTimeout {
 			s.t.Fatalf("the unanswered call of %s ended with %q, want wamp.error.timeout", language, failure)
 		}
@@ -209,10 +209,10 @@ func (s *soak) useClients(round string) {
 	}
 }
 
-// ask calls a procedure of the soak client in the given language.
-func (s *soak) ask(language, procedure string, args ...any) *client.Result {
+// callClient calls a procedure of the soak client in the given language.
+func (s *soak) callClient(language, procedure string, args ...any) *client.Result {
 	s.t.Helper()
-	result, err := s.driver.Call(s.t.Context(), "com."+language+"."+procedure, append(args, insisting)...)
+	result, err := s.driver.Call(s.t.Context(), "com."+language+"."+procedure, append(args, retryOptions)...)
 	if err != nil {
 		s.t.Fatalf("calling %s of the %s client: %v", procedure, language, err)
 	}

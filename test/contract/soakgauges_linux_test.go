@@ -55,7 +55,7 @@ func (s *soak) saveHeapProfile(round string) {
 func (s *soak) measureClients() {
 	for language, p := range s.clients {
 		var figures map[string]float64
-		must(s.t, s.ask(language, "measure").Decode(&figures))
+		must(s.t, s.callClient(language, "measure").Decode(&figures))
 		s.trends.add(language, heapGauge, figures["heap"]/1024)
 		s.trends.add(language, taskGauge, figures["tasks"])
 		s.measureDescriptors(language, p.cmd.Process.Pid)
@@ -98,7 +98,7 @@ func (s *soak) measureCosts() {
 	const batches = 11
 	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
 	defer cancel()
-	aged := newCostProbe(ctx, s.world)
+	aged := newCostProbe(ctx, s.fixture)
 	defer aged.client.Close()
 	young := newCostProbe(ctx, s.control)
 	defer young.client.Close()
@@ -108,24 +108,24 @@ func (s *soak) measureCosts() {
 			ratios = append(ratios, aged.batch(operation)/young.batch(operation))
 		}
 		slices.Sort(ratios)
-		s.trends.add(subject, costGauge, 100*middle(ratios))
+		s.trends.add(subject, costGauge, 100*medianOf(ratios))
 	}
 }
 
 // costProbe is a client of a cluster's first router. It calls its own procedure and receives its own events.
 type costProbe struct {
-	*world
+	*fixture
 	ctx    context.Context
 	client *client.Client
 	events chan struct{}
 }
 
-func newCostProbe(ctx context.Context, w *world) *costProbe {
-	p := &costProbe{world: w, ctx: ctx, client: w.securePeer(0, "realm1", "probe"), events: make(chan struct{}, 1)}
+func newCostProbe(ctx context.Context, f *fixture) *costProbe {
+	p := &costProbe{fixture: f, ctx: ctx, client: f.securePeer(0, "realm1", "probe"), events: make(chan struct{}, 1)}
 	_, err := p.client.Register(ctx, "com.probe", answerNothing, client.Options{"invoke": "last"})
-	must(w.t, err)
+	must(f.t, err)
 	_, err = p.client.Follow(ctx, "com.news", func(*client.Event) { p.events <- struct{}{} }, func() {})
-	must(w.t, err)
+	must(f.t, err)
 	return p
 }
 

@@ -22,19 +22,19 @@ var withTenants = setup{
 }
 
 // logInAs returns the settings of a program that logs in as a principal of withTenants.
-func (w *world) logInAs(authID string) []string {
-	return []string{"WAMP_AUTHID=" + authID, "WAMP_TICKET_FILE=" + w.write("ticket", "ticket")}
+func (f *fixture) logInAs(authID string) []string {
+	return []string{"WAMP_AUTHID=" + authID, "WAMP_TICKET_FILE=" + f.write("ticket", "ticket")}
 }
 
 // configOf returns the settings of a Go client that logs in as a principal of withTenants.
-func (w *world) configOf(authID string) client.Config {
-	return client.Config{Addresses: []string{w.address(0)}, Realm: "realm1", Login: client.Ticket(authID, "ticket"), SilenceTimeout: patience}
+func (f *fixture) configOf(authID string) client.Config {
+	return client.Config{Addresses: []string{f.address(0)}, Realm: "realm1", Login: client.Ticket(authID, "ticket"), SilenceTimeout: patience}
 }
 
 // An event that is addressed to one tenant reaches neither other tenants nor clients without a tenant.
-func tenants(t *testing.T, w *world) {
-	w.start(withTenants)
-	w.service("one")
+func tenants(t *testing.T, f *fixture) {
+	f.start(withTenants)
+	f.service("one")
 	events := []struct {
 		name, verb string
 		tenants    []string
@@ -52,7 +52,7 @@ func tenants(t *testing.T, w *world) {
 	}
 	inboxes := map[string]chan any{}
 	for name := range want {
-		subscriber, err := client.Dial(t.Context(), w.configOf(name))
+		subscriber, err := client.Dial(t.Context(), f.configOf(name))
 		must(t, err)
 		t.Cleanup(subscriber.Close)
 		inbox := make(chan any, len(events))
@@ -60,7 +60,7 @@ func tenants(t *testing.T, w *world) {
 		_, err = subscriber.Subscribe(t.Context(), "com.orders", func(e *client.Event) { inbox <- e.Args()[0] })
 		must(t, err)
 	}
-	caller := w.peer(0)
+	caller := f.peer(0)
 	for _, e := range events {
 		_, err := caller.Call(t.Context(), announce, e.name, e.verb, e.tenants)
 		must(t, err)

@@ -60,17 +60,17 @@ func TestTestClients(t *testing.T) {
 // runProbes returns the answer of each scenario.
 func runProbes(t *testing.T, l language, mode string, names []string) []string {
 	t.Helper()
-	w := newWorld(t)
+	f := newFixture(t)
 	if mode == "router" {
-		w.start(withTenants)
+		f.start(withTenants)
 	}
 	if l.name == "go" {
-		return runGoProbes(w, mode, names)
+		return runGoProbes(f, mode, names)
 	}
 	command, env := l.prepare(t)
 	last := len(command) - 1
 	command[last] = strings.Replace(command[last], "program.", "probe.", 1)
-	probe := startProcess(t, "probe", slices.Concat(command, []string{mode}, names), slices.Concat(env, w.settings("probe"), w.logInAs("acme"))...)
+	probe := startProcess(t, "probe", slices.Concat(command, []string{mode}, names), slices.Concat(env, f.settings("probe"), f.logInAs("acme"))...)
 	if code := probe.exitCode(); code != 0 {
 		t.Errorf("the probe has exited with %d, want status 0", code)
 	}

@@ -21,8 +21,8 @@ type gauge struct {
 func (g gauge) grows(samples []float64) bool {
 	third := quarter(samples, 2)
 	last := quarter(samples, 3)
-	growth := middle(last) - middle(third)
-	return growth > max(g.amount, g.share*middle(third)) && last[len(last)/4] > third[len(third)*3/4]
+	growth := medianOf(last) - medianOf(third)
+	return growth > max(g.amount, g.share*medianOf(third)) && last[len(last)/4] > third[len(third)*3/4]
 }
 
 // quarter returns the ith quarter of the samples in ascending order. i counts from 0.
@@ -30,7 +30,7 @@ func quarter(samples []float64, i int) []float64 {
 	return slices.Sorted(slices.Values(samples[len(samples)*i/4 : len(samples)*(i+1)/4]))
 }
 
-func middle(sorted []float64) float64 { return sorted[len(sorted)/2] }
+func medianOf(sorted []float64) float64 { return sorted[len(sorted)/2] }
 
 // trends has the samples of each gauge.
 type trends map[gauge][]float64
@@ -40,14 +40,14 @@ func (all trends) add(subject string, g gauge, value float64) {
 	all[g] = append(all[g], value)
 }
 
-// judge prints the median of each quarter, and fails the test for each gauge that still grows.
-func (all trends) judge(t *testing.T) {
+// check prints the median of each quarter, and fails the test for each gauge that still grows.
+func (all trends) check(t *testing.T) {
 	t.Helper()
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', tabwriter.AlignRight)
 	for _, g := range slices.SortedFunc(maps.Keys(all), func(a, b gauge) int { return strings.Compare(a.name, b.name) }) {
 		for i := range 4 {
-			fmt.Fprintf(table, "%.0f\t", middle(quarter(all[g], i)))
+			fmt.Fprintf(table, "%.0f\t", medianOf(quarter(all[g], i)))
 		}
 		fmt.Fprintf(table, "  %s\n", g.name)
 		if g.grows(all[g]) {

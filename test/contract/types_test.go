@@ -36,7 +36,8 @@ func generateTypes(t *testing.T, project, name string, description []byte) {
 	run(t, project, installed(t, ".bin/openapi-typescript"), name+".json", "--default-non-nullable=false", "--output", "generated/"+name+".d.ts")
 }
 
-// The shop's front end type-checks against the descriptions of the Python and Go services, and fails to after a breaking change to them.
+// The shop's front end type-checks against the descriptions of the Python and Go services, and fails to after a breaking
+// change to them.
 func TestShopFrontTypes(t *testing.T) {
 	t.Parallel()
 	project := javascriptProject(t, shopSource+"/front")
@@ -50,17 +51,17 @@ func TestShopFrontTypes(t *testing.T) {
 
 	describe("orders")
 	describe("stock")
-	if mistakes := compile(t, compilers[1], project, front...); mistakes != "" {
-		t.Errorf("the front end does not compile against the current services:\n%s", mistakes)
+	if diagnostics := compile(t, compilers[1], project, front...); diagnostics != "" {
+		t.Errorf("the front end does not compile against the current services:\n%s", diagnostics)
 	}
 
 	describe("orders", `"cents"`, `"amount"`)
 	describe("stock", `"string"`, `"integer"`)
 	for _, modules := range compilers {
-		mistakes := compile(t, modules, project, front...)
+		diagnostics := compile(t, modules, project, front...)
 		for _, want := range []string{"Property 'cents' does not exist", "Type 'string' is not assignable to type 'number'"} {
-			if !strings.Contains(mistakes, want) {
-				t.Errorf("%s does not report %q:\n%s", modules, want, mistakes)
+			if !strings.Contains(diagnostics, want) {
+				t.Errorf("%s does not report %q:\n%s", modules, want, diagnostics)
 			}
 		}
 	}
@@ -73,9 +74,9 @@ func TestDescribedTypes(t *testing.T) {
 	link(t, project, "zod")
 	generateTypes(t, project, "rooms", []byte(run(t, project, "node", "rooms.mjs")))
 	for _, modules := range compilers {
-		mistakes := compile(t, modules, project, "caller.mts")
-		if strings.Count(mistakes, "error TS") != 1 || !strings.Contains(mistakes, "caller.mts(10,") || !strings.Contains(mistakes, "'people' is missing") {
-			t.Errorf("the compiler in %s reported:\n%s\nwant only that 'people' is missing in line 10", modules, mistakes)
+		diagnostics := compile(t, modules, project, "caller.mts")
+		if strings.Count(diagnostics, "error TS") != 1 || !strings.Contains(diagnostics, "caller.mts(10,") || !strings.Contains(diagnostics, "'people' is missing") {
+			t.Errorf("the compiler in %s reported:\n%s\nwant only that 'people' is missing in line 10", modules, diagnostics)
 		}
 	}
 }
@@ -133,7 +134,7 @@ func TestDeclarationsWithTypeScript7(t *testing.T) {
 	t.Parallel()
 	project := javascriptProject(t, "testdata/typescript")
 	link(t, project, "zod")
-	if mistakes := compile(t, compilers[1], project, "shop.mts"); mistakes != "" {
-		t.Errorf("TypeScript 7 reported errors, want none:\n%s", mistakes)
+	if diagnostics := compile(t, compilers[1], project, "shop.mts"); diagnostics != "" {
+		t.Errorf("TypeScript 7 reported errors, want none:\n%s", diagnostics)
 	}
 }

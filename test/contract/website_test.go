@@ -49,7 +49,7 @@ curious.start();
 
 // website is a Django site and three routers behind one address.
 type website struct {
-	*world
+	*fixture
 	url string
 	// entry is the index of the router to which new browser connections are forwarded.
 	entry atomic.Int32
@@ -57,7 +57,7 @@ type website struct {
 
 func startWebsite(t *testing.T, recipe cookieRecipe) *website {
 	t.Helper()
-	s := &website{world: newWorld(t)}
+	s := &website{fixture: newFixture(t)}
 	const secret = "---\n{apiVersion: v1, kind: Secret, metadata: {name: site}, stringData: {ticket: of-django}}\n---\n"
 	s.start(setup{
 		routers: 3, documents: secret + strings.Replace(recipe.realm, "{name: demo}", "{name: contract}", 1),
@@ -120,13 +120,13 @@ func (s *website) visit(name string) *visitor {
 	v.fill("username", name)
 	v.fill("password", "password of "+name)
 	v.click("login")
-	v.arrivesAt(name)
-	v.shows("#state li", "ready")
+	v.awaitHeading(name)
+	v.awaitTexts("#state li", "ready")
 	return v
 }
 
-// arrivesAt waits until the page has the given heading. It ignores script errors, which occur while the browser navigates.
-func (v *visitor) arrivesAt(heading string) {
+// awaitHeading waits until the page has the given heading. It ignores script errors, which occur while the browser navigates.
+func (v *visitor) awaitHeading(heading string) {
 	v.t.Helper()
 	eventually(v.t, "the page "+heading, func() bool {
 		got, err := chromedp.Run(v.ctx, chromedp.Evaluate[string]("document.querySelector('h1').textContent"))
@@ -147,8 +147,8 @@ func (v *visitor) order() {
 	}
 }
 
-// seesOwnOrders checks that the page has got each of its tenant's events once, and no others.
-func (v *visitor) seesOwnOrders() {
+// expectOwnOrders checks that the page has got each of its tenant's events once, and no others.
+func (v *visitor) expectOwnOrders() {
 	v.t.Helper()
 	eventually(v.t, "the last order", func() bool { return slices.Contains(v.texts("#orders li"), v.ordered[len(v.ordered)-1]) })
 	if got := v.texts("#orders li, #foreign li"); !slices.Equal(got, v.ordered) {
@@ -180,8 +180,8 @@ func TestTenantsOfADjangoSite(t *testing.T) {
 		during(func() error { return s.routers[i].Terminate(patience) })
 		s.startRouter(i)
 		during(func() error { return s.awaitReady(i) })
-		ann.seesOwnOrders()
-		bob.seesOwnOrders()
+		ann.expectOwnOrders()
+		bob.expectOwnOrders()
 	}
 	t.Logf("each page got its %d events", len(ann.ordered))
 
@@ -189,12 +189,12 @@ func TestTenantsOfADjangoSite(t *testing.T) {
 	key := ann.sessionKey()
 	s.expectLogin(key, nil)
 	ann.click("logout")
-	ann.arrivesAt("Log in")
+	ann.awaitHeading("Log in")
 	s.expectLogin(key, client.ErrAuthenticationDenied)
 	bob.order()
-	bob.seesOwnOrders()
+	bob.expectOwnOrders()
 	bob.click("logout")
-	bob.arrivesAt("Log in")
+	bob.awaitHeading("Log in")
 }
 
 func (v *visitor) sessionKey() string { return v.texts("#key")[0] }

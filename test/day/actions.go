@@ -12,44 +12,44 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 )
 
-// stir starts long-running calls at a random front end, so that the next action happens while they are open. It starts no
+// startLongCalls starts long-running calls at a random front end, so that the next action happens while they are open. It starts no
 // report while another is running.
-func (d *day) stir() {
+func (d *driver) startLongCalls() {
 	fronts := d.serving(front)
 	caller := fronts[d.random.IntN(len(fronts))]
 	report := d.random.IntN(3) > 0
 	lead := d.upTo(4 * time.Second)
 	if report && !d.journal.has(func(o *operation) bool { return o.Kind == kindCall && o.URI == uriReport && o.open() }) {
-		d.ask(caller, "report", uriReport)
+		d.requestCall(caller, "report", uriReport)
 		d.sleep(lead)
 	}
 	if d.random.IntN(2) > 0 {
-		d.ask(caller, "download", uriCatalog)
+		d.requestCall(caller, "download", uriCatalog)
 	}
 }
 
-func (d *day) upTo(limit time.Duration) time.Duration {
+func (d *driver) upTo(limit time.Duration) time.Duration {
 	return time.Duration(d.random.Int64N(int64(limit)))
 }
 
-// ask sends a command to a front-end process, and returns the ID of the call that the process makes.
-func (d *day) ask(caller *instance, command, uri string) string {
+// requestCall sends a command to a front-end process, and returns the ID of the call that the process makes.
+func (d *driver) requestCall(caller *instance, command, uri string) string {
 	isCall := func(o *operation) bool { return o.by == caller.name && o.URI == uri }
 	earlier := len(d.journal.find(isCall))
-	d.tell(caller, command)
+	d.sendCommand(caller, command)
 	d.await(caller.name+" to call "+uri, func() bool { return len(d.journal.find(isCall)) > earlier })
 	return d.journal.find(isCall)[earlier].ID
 }
 
 // call makes a front end call a procedure, and waits for the answer. The step's checks treat this call like any other.
-func (d *day) call(uri string) {
-	id := d.ask(d.serving(front)[0], "call "+uri, uri)
+func (d *driver) call(uri string) {
+	id := d.requestCall(d.serving(front)[0], "call "+uri, uri)
 	ended := func(o *operation) bool { return o.ID == id && !o.open() }
 	d.await("the end of the call of "+uri, func() bool { return d.journal.has(ended) })
 }
 
 // awaitJob waits until an instance runs the job of a service, and returns its name.
-func (d *day) awaitJob(service string) string {
+func (d *driver) awaitJob(service string) string {
 	var holder string
 	d.await("the job of "+service+" to run", func() bool {
 		holder = d.journal.jobHolder(service)
@@ -59,13 +59,13 @@ func (d *day) awaitJob(service string) string {
 }
 
 // active waits until an instance runs the job of a service, and returns that instance.
-func (d *day) active(service string) *instance {
+func (d *driver) active(service string) *instance {
 	holder := d.awaitJob(service)
 	return d.instances[slices.IndexFunc(d.instances, func(i *instance) bool { return i.name == holder })]
 }
 
 // awaitSuccessor waits until the job of former's service runs in another instance.
-func (d *day) awaitSuccessor(former *instance) {
+func (d *driver) awaitSuccessor(former *instance) {
 	d.await("the job to leave "+former.name, func() bool {
 		holder := d.journal.jobHolder(former.program)
 		return holder != "" && holder != former.name
@@ -73,14 +73,14 @@ func (d *day) awaitSuccessor(former *instance) {
 }
 
 // start starts an instance, and waits until it has registered.
-func (d *day) start(service string, release Release) *instance {
+func (d *driver) start(service string, release Release) *instance {
 	i := d.launch(service, release)
 	d.awaitRegistered(i)
 	return i
 }
 
 // awaitRegistered waits until an instance has registered its declared procedures, as a pod's readiness gate does.
-func (d *day) awaitRegistered(i *instance) {
+func (d *driver) awaitRegistered(i *instance) {
 	declared := slices.DeleteFunc(i.release.procedures(i.program), func(uri string) bool { return !d.manifest.declares(uri) })
 	d.await(i.name+" to register", func() bool {
 		if !i.running() {
@@ -91,14 +91,14 @@ func (d *day) awaitRegistered(i *instance) {
 }
 
 // scaleUp starts instances until a service has all its replicas.
-func (d *day) scaleUp(service string, release Release) {
+func (d *driver) scaleUp(service string, release Release) {
 	for len(d.serving(service)) < replicas {
 		d.start(service, release)
 	}
 }
 
 // terminate sends SIGTERM to an instance, and does not wait for it.
-func (d *day) terminate(i *instance) {
+func (d *driver) terminate(i *instance) {
 	d.journal.notef("SIGTERM to %s", i.name)
 	if d.journal.jobHolder(i.program) == i.name {
 		d.expectStop(i.program)
@@ -108,7 +108,7 @@ func (d *day) terminate(i *instance) {
 
 // expectStop allows the job pause that SIGTERM causes at the instance with the job. The job ends at once. A standby starts
 // it only after the open calls that the routers wait for, whereas another worker of a pool does not wait.
-func (d *day) expectStop(service string) {
+func (d *driver) expectStop(service string) {
 	if service == stock {
 		d.expectHandover(service, leaseTakeOver)
 		return
@@ -118,7 +118,7 @@ func (d *day) expectStop(service string) {
 
 // jobPause returns how long a handover may interrupt a service's job. undeclared is the limit for a service that does not
 // set duringHandover on its long calls.
-func (d *day) jobPause(service string, undeclared time.Duration) time.Duration {
+func (d *driver) jobPause(service string, undeclared time.Duration) time.Duration {
 	if service == orders {
 		return declaredPause
 	}
@@ -126,13 +126,13 @@ func (d *day) jobPause(service string, undeclared time.Duration) time.Duration {
 }
 
 // expectHandover allows the job pause and the ended streams that a planned handover, starting now, may cause.
-func (d *day) expectHandover(service string, jobPause time.Duration) {
+func (d *driver) expectHandover(service string, jobPause time.Duration) {
 	d.exceptions.allowJobPause(service, jobPause)
 	d.exceptions.allowDeadline(d.journal.now())
 }
 
 // awaitExit waits for terminated instances, which have to end cleanly within the grace period.
-func (d *day) awaitExit(instances ...*instance) {
+func (d *driver) awaitExit(instances ...*instance) {
 	for _, i := range instances {
 		if d.Timed && !d.poll(gracePeriod-time.Since(i.signaled), func() bool { return !i.running() }) {
 			d.row.violatef("%s still runs %v after SIGTERM", i.name, gracePeriod)
@@ -144,7 +144,7 @@ func (d *day) awaitExit(instances ...*instance) {
 	}
 }
 
-func (d *day) stop(instances ...*instance) {
+func (d *driver) stop(instances ...*instance) {
 	for _, i := range instances {
 		d.terminate(i)
 	}
@@ -152,8 +152,8 @@ func (d *day) stop(instances ...*instance) {
 }
 
 // rollOut replaces the instances of a service while long work is open.
-func (d *day) rollOut(service string, release Release) {
-	d.stir()
+func (d *driver) rollOut(service string, release Release) {
+	d.startLongCalls()
 	d.journal.notef("roll out %s of %s", release.Name, service)
 	d.expectStop(service)
 	d.platform.replace(service, release)
@@ -161,7 +161,7 @@ func (d *day) rollOut(service string, release Release) {
 
 // crash kills an instance. If the instance has served, its open calls are allowed to fail, and later calls to wait until its
 // lease expires.
-func (d *day) crash(i *instance) {
+func (d *driver) crash(i *instance) {
 	d.journal.notef("SIGKILL to %s", i.name)
 	killed := d.journal.now()
 	i.kill()
@@ -176,14 +176,14 @@ func (d *day) crash(i *instance) {
 	f.during.To = d.journal.now()
 }
 
-func (d *day) hasWorked(i *instance) bool {
+func (d *driver) hasWorked(i *instance) bool {
 	return d.journal.has(func(o *operation) bool {
 		return o.by == i.name && o.life.From > i.started && (o.Kind == kindHandler || o.Kind == kindJob)
 	})
 }
 
 // restartRouter replaces a router as a rolling update does.
-func (d *day) restartRouter(i int) {
+func (d *driver) restartRouter(i int) {
 	d.journal.notef("SIGTERM to %s", routerName(i))
 	for _, service := range services {
 		d.expectHandover(service, d.jobPause(service, drainTimeout))
@@ -194,7 +194,7 @@ func (d *day) restartRouter(i int) {
 }
 
 // crashRouter kills a router, and starts it again. The requests that were open then may fail, unless they are idempotent.
-func (d *day) crashRouter(i int) {
+func (d *driver) crashRouter(i int) {
 	d.journal.notef("SIGKILL to %s", routerName(i))
 	f := d.exceptions.addFault(d.journal.now(), func(o *operation) bool { return !o.Idempotent })
 	f.kill = true
@@ -217,7 +217,7 @@ func (d *day) crashRouter(i int) {
 }
 
 // edit changes the manifest, and waits until the routers serve it.
-func (d *day) edit(change func(*manifest)) {
+func (d *driver) edit(change func(*manifest)) {
 	next := d.manifest.clone()
 	change(next)
 	before, err := d.manifest.documents()
@@ -230,12 +230,12 @@ func (d *day) edit(change func(*manifest)) {
 	}
 }
 
-func (d *day) restoreManifest() {
+func (d *driver) restoreManifest() {
 	d.edit(func(m *manifest) { *m = *d.original.clone() })
 }
 
 // wamp runs the wamp command as an administrator, and returns its standard output. An error includes both output streams.
-func (d *day) wamp(args ...string) (string, error) {
+func (d *driver) wamp(args ...string) (string, error) {
 	cmd := exec.CommandContext(d.ctx, d.Programs.Wamp, args...)
 	cmd.Env = d.env("wamp")
 	var stderr strings.Builder
@@ -247,5 +247,5 @@ func (d *day) wamp(args ...string) (string, error) {
 	return string(out), err
 }
 
-// withoutJob allows the job of a service to pause for any length of time in the current step.
-func (d *day) withoutJob(service string) { d.exceptions.allowJobPause(service, judge.Forever) }
+// allowMissingJob allows the job of a service to pause for any length of time in the current step.
+func (d *driver) allowMissingJob(service string) { d.exceptions.allowJobPause(service, judge.Forever) }

@@ -42,8 +42,8 @@ type Options struct {
 	Report func(Row)
 }
 
-// day is the state of one run. Only the goroutine of Run uses it.
-type day struct {
+// driver is the state of one run. Only the goroutine of Run uses it.
+type driver struct {
 	Options
 	ctx     context.Context
 	journal *journal
@@ -60,9 +60,9 @@ type day struct {
 	scenario string
 	random   *rand.Rand
 	row      *Row
-	// judged is the time up to which the journal has been checked. The next step begins there.
-	judged time.Duration
-	tally  tally
+	// checkedUntil is the time up to which the journal has been checked. The next step begins there.
+	checkedUntil time.Duration
+	tally        tally
 }
 
 // abort is the value of a panic that ends a scenario, as t.Fatal ends a test.
@@ -110,13 +110,13 @@ type platform interface {
 // Run runs the selected scenarios, and then stops all its processes. It returns an error if it could not run them all.
 // Failed checks are reported through o.Report instead.
 func Run(ctx context.Context, o Options) error {
-	d := &day{Options: o, routers: &routers{program: o.Programs.Router, dir: o.Dir, secure: o.Settings == Production}}
+	d := &driver{Options: o, routers: &routers{program: o.Programs.Router, dir: o.Dir, secure: o.Settings == Production}}
 	d.platform = processes{d}
 	defer d.routers.killAll()
 	return d.run(ctx, d.plan())
 }
 
-func (d *day) run(ctx context.Context, plan []scenario) error {
+func (d *driver) run(ctx context.Context, plan []scenario) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -145,14 +145,14 @@ func (d *day) run(ctx context.Context, plan []scenario) error {
 	})
 }
 
-func (d *day) plan() []scenario {
+func (d *driver) plan() []scenario {
 	plan := slices.Clone(scenarios)
 	rand.New(rand.NewPCG(d.Seed, 0)).Shuffle(len(plan), func(i, j int) { plan[i], plan[j] = plan[j], plan[i] })
 	return slices.DeleteFunc(plan, func(s scenario) bool { return !slices.Contains(d.Scenarios, s.name) })
 }
 
 // open starts the routers and the shop. The front ends start first, so that they subscribe before any event is published.
-func (d *day) open() {
+func (d *driver) open() {
 	d.platform.startRouters()
 	for range replicas {
 		d.launch(front, firstRelease)
@@ -162,12 +162,12 @@ func (d *day) open() {
 	})
 	d.platform.startServices()
 	for _, i := range d.serving(front) {
-		d.tell(i, "open")
+		d.sendCommand(i, "open")
 	}
-	d.judged = d.settle()
+	d.checkedUntil = d.settle()
 }
 
-func (d *day) runScenario(s scenario) {
+func (d *driver) runScenario(s scenario) {
 	d.scenario = s.name
 	name := fnv.New64a()
 	_, _ = name.Write([]byte(s.name)) // Hash.Write never returns an error.
@@ -176,7 +176,7 @@ func (d *day) runScenario(s scenario) {
 		must(d.ctx.Err())
 		d.journal.notef("reset")
 		d.platform.reset()
-		d.judged = d.settle()
+		d.checkedUntil = d.settle()
 		d.exceptions = exceptions{}
 		d.retally()
 	}
@@ -184,11 +184,11 @@ func (d *day) runScenario(s scenario) {
 
 // step performs an action, waits for the shop to settle, checks the journal and reports the results. If the action aborts,
 // so does step.
-func (d *day) step(name string, action func()) {
+func (d *driver) step(name string, action func()) {
 	d.journal.notef("step %s", name)
 	d.row = &Row{Scenario: d.scenario, Step: name}
 	d.exceptions.beginStep()
-	v := &verdict{row: d.row, step: judge.Since(d.judged), exceptions: &d.exceptions, timed: d.Timed}
+	v := &stepChecker{row: d.row, step: judge.Since(d.checkedUntil), exceptions: &d.exceptions, timed: d.Timed}
 	err := attempt(func() {
 		action()
 		v.step.To = d.settle()
@@ -206,11 +206,11 @@ func (d *day) step(name string, action func()) {
 		v.operations = d.journal.find(func(*operation) bool { return true })
 	}
 	d.checkInstances()
-	v.judge()
+	v.checkAll()
 	if err == nil {
 		d.compareReports(v)
 	}
-	d.judged = v.step.To
+	d.checkedUntil = v.step.To
 	d.journal.notef("verdict %+v", *d.row)
 	d.Report(*d.row)
 	must(err)
@@ -218,7 +218,7 @@ func (d *day) step(name string, action func()) {
 
 // settle waits until both jobs run, each front end gets answers, and all earlier requests except endless streams have ended.
 // It returns the journal's time at that point.
-func (d *day) settle() time.Duration {
+func (d *driver) settle() time.Duration {
 	for _, service := range services {
 		d.awaitJob(service)
 	}
@@ -237,7 +237,7 @@ func (d *day) settle() time.Duration {
 }
 
 // awaitAnswers waits until each front end has a successful call of uri that began after since.
-func (d *day) awaitAnswers(uri string, since time.Duration) {
+func (d *driver) awaitAnswers(uri string, since time.Duration) {
 	for _, i := range d.serving(front) {
 		d.await("an answer of "+uri+" at "+i.name, func() bool {
 			return d.journal.has(func(o *operation) bool { return o.by == i.name && o.URI == uri && o.life.From > since && o.succeeded() })
@@ -246,14 +246,14 @@ func (d *day) awaitAnswers(uri string, since time.Duration) {
 }
 
 // await waits for a condition, and aborts the scenario if the wait times out.
-func (d *day) await(what string, holds func() bool) {
+func (d *driver) await(what string, holds func() bool) {
 	if !d.poll(patience, holds) {
 		must(errors.New("timed out waiting for " + what))
 	}
 }
 
 // poll waits up to limit for a condition, and reports whether the condition became true.
-func (d *day) poll(limit time.Duration, holds func() bool) bool {
+func (d *driver) poll(limit time.Duration, holds func() bool) bool {
 	deadline := time.Now().Add(limit)
 	for !holds() {
 		if time.Now().After(deadline) {
@@ -264,7 +264,7 @@ func (d *day) poll(limit time.Duration, holds func() bool) bool {
 	return true
 }
 
-func (d *day) sleep(duration time.Duration) {
+func (d *driver) sleep(duration time.Duration) {
 	select {
 	case <-time.After(duration):
 	case <-d.ctx.Done():

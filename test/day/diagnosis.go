@@ -9,7 +9,7 @@ import (
 
 // watchStatus checks, until stop is called, that `wamp status` names one of the broken routers if calls keep failing. See
 // package diagnosis.
-func (d *day) watchStatus(broken ...int) (stop func()) {
+func (d *driver) watchStatus(broken ...int) (stop func()) {
 	if !d.Reports {
 		return func() {}
 	}
@@ -18,7 +18,7 @@ func (d *day) watchStatus(broken ...int) (stop func()) {
 		faults = append(faults, diagnosis.Fault{routerName(i)})
 	}
 	end := diagnosis.Watch(d.ctx, diagnosis.Harness{
-		Harmed: d.journal.harmed,
+		Harmed: d.journal.hasFailuresSince,
 		Faults: func() []diagnosis.Fault { return faults },
 		Status: func() (diagnosis.Status, error) {
 			output, exit := d.wamp("status", "-o", "json")
@@ -37,8 +37,8 @@ func (d *day) watchStatus(broken ...int) (stop func()) {
 	}
 }
 
-// harmed reports whether a short call has failed since a time, or hangs now.
-func (j *journal) harmed(since time.Time) bool {
+// hasFailuresSince reports whether a short call has failed since a time, or hangs now.
+func (j *journal) hasFailuresSince(since time.Time) bool {
 	now := j.now()
 	return j.has(func(o *operation) bool {
 		switch {

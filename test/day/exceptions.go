@@ -91,8 +91,8 @@ func (e *exceptions) addFault(now time.Duration, hits func(*operation) bool) *fa
 	return f
 }
 
-// troubled reports whether any fault or absence overlaps span.
-func (e *exceptions) troubled(span judge.Span) bool {
+// overlapsFault reports whether any fault or absence overlaps span.
+func (e *exceptions) overlapsFault(span judge.Span) bool {
 	return slices.ContainsFunc(e.faults, func(f *fault) bool { return f.during.Overlaps(span) }) ||
 		slices.ContainsFunc(e.absences, func(a *absence) bool { return a.during.Overlaps(span) })
 }
@@ -113,8 +113,8 @@ func endedAsDeclared(o *operation) bool {
 	return o.URI == uriWatch && o.Error == errCanceled && !o.NotExecuted && strings.Contains(o.Text, "duringHandover")
 }
 
-// excuse reports whether the failure of a request is allowed. operations holds all operations of the run.
-func (e *exceptions) excuse(failed *operation, operations []*operation) bool {
+// allowsFailure reports whether the failure of a request is allowed. operations holds all operations of the run.
+func (e *exceptions) allowsFailure(failed *operation, operations []*operation) bool {
 	switch {
 	case slices.ContainsFunc(e.faults, func(f *fault) bool { return f.during.Overlaps(failed.life) && f.hits(failed) }):
 		return true

@@ -6,7 +6,7 @@ import (
 )
 
 // crashingRelease starts a release that has one more procedure, and dies soon after each start. Kubernetes keeps the old pods.
-func crashingRelease(d *day) {
+func crashingRelease(d *driver) {
 	d.step("a release crashes after each start", func() {
 		tookOver := 0
 		for range 3 {
@@ -27,7 +27,7 @@ func crashingRelease(d *day) {
 }
 
 // hangingRelease starts a release that has one more procedure than its standby, and whose handlers hang once it is active.
-func hangingRelease(d *day) {
+func hangingRelease(d *driver) {
 	var broken *instance
 	d.step("a release becomes active, its rollback begins", func() {
 		old := d.serving(orders)
@@ -38,8 +38,8 @@ func hangingRelease(d *day) {
 	})
 	d.step("its handlers hang", func() {
 		f := d.exceptions.addFault(d.journal.now(), dependsOn(orders))
-		d.withoutJob(orders)
-		d.tell(broken, "hang")
+		d.allowMissingJob(orders)
+		d.sendCommand(broken, "hang")
 		d.awaitFailure(uriRecent)
 		d.expectProblem(orders, "timed out")
 		if timeout := d.manifest.Services[orders].Timeout; d.manifest.Services[orders].OutlierDetection != nil {
@@ -58,7 +58,7 @@ func hangingRelease(d *day) {
 
 // checkHungTakeOver checks that a standby gets its first call in time. The routers eject the hanging instance after timeout.
 // For an exclusive service they also wait until its last calls have timed out.
-func (d *day) checkHungTakeOver(broken *instance, since, timeout time.Duration) {
+func (d *driver) checkHungTakeOver(broken *instance, since, timeout time.Duration) {
 	limit := timeout + callTimeout
 	inTime := d.journal.has(func(o *operation) bool {
 		served := o.Kind == kindHandler && o.service() == orders && o.by != broken.name
@@ -69,12 +69,12 @@ func (d *day) checkHungTakeOver(broken *instance, since, timeout time.Duration) 
 	}
 }
 
-func failingPoolJob(d *day) {
+func failingPoolJob(d *driver) {
 	d.step("the job fails in one instance of the pool", func() {
 		broken := d.active(stock)
 		d.exceptions.allowJobPause(stock, leaseTakeOver)
 		f := d.exceptions.addFault(d.journal.now(), hitsNothing)
-		d.tell(broken, "fail-job")
+		d.sendCommand(broken, "fail-job")
 		d.awaitSuccessor(broken)
 		f.during.To = d.journal.now()
 		d.start(stock, firstRelease)
@@ -82,11 +82,11 @@ func failingPoolJob(d *day) {
 	})
 }
 
-func killInstances(d *day) {
+func killInstances(d *driver) {
 	for _, service := range services {
 		d.step("kill the instance of "+service+" with the job", func() {
 			killed := d.active(service)
-			d.stir()
+			d.startLongCalls()
 			d.crash(killed)
 			d.awaitSuccessor(killed)
 			d.expectFailure(service, killed.name)
@@ -96,11 +96,11 @@ func killInstances(d *day) {
 	}
 }
 
-func killRouter(d *day) {
+func killRouter(d *driver) {
 	d.step("kill a router", func() {
 		victim := d.active(services[d.random.IntN(len(services))])
 		d.awaitRegistered(victim)
-		d.stir()
+		d.startLongCalls()
 		names := []string{routerName(0), routerName(1), routerName(2)}
 		killed := max(0, slices.Index(names, d.routers.lookUp(victim.name).Replica))
 		d.crashRouter(killed)

@@ -27,12 +27,12 @@ type instance struct {
 }
 
 // launch starts an instance of a program, and does not wait for it.
-func (d *day) launch(program string, release Release) *instance {
+func (d *driver) launch(program string, release Release) *instance {
 	return d.launchAs(fmt.Sprintf("%s-%s-%d", program, release.Name, len(d.instances)+1), program, release)
 }
 
 // launchAs starts an instance with a given name. A container that restarts keeps the name of its pod.
-func (d *day) launchAs(name, program string, release Release) *instance {
+func (d *driver) launchAs(name, program string, release Release) *instance {
 	started := d.journal.now()
 	d.journal.notef("start %s", name)
 	command := d.Programs.command(program)
@@ -61,7 +61,7 @@ func (d *day) launchAs(name, program string, release Release) *instance {
 }
 
 // env returns the environment of a program, without the WAMP_ variables of the developer's shell.
-func (d *day) env(program string) []string {
+func (d *driver) env(program string) []string {
 	inherited := slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WAMP_") })
 	return slices.Concat(inherited, d.Programs.env(), d.platform.connection(program), []string{"NO_PROXY=*", "no_proxy=*"})
 }
@@ -86,15 +86,15 @@ func (i *instance) kill() {
 	<-i.exited
 }
 
-// tell sends a command to an instance. programs/ lists the commands.
-func (d *day) tell(i *instance, command string) {
+// sendCommand sends a command to an instance. programs/ lists the commands.
+func (d *driver) sendCommand(i *instance, command string) {
 	d.journal.notef("tell %s: %s", i.name, command)
 	_, err := fmt.Fprintln(i.stdin, command)
 	must(err)
 }
 
 // serving returns the instances of a program that have not been signaled. The instance that runs the job comes last.
-func (d *day) serving(program string) []*instance {
+func (d *driver) serving(program string) []*instance {
 	holder := d.journal.jobHolder(program)
 	var others, last []*instance
 	for _, i := range d.instances {
@@ -110,7 +110,7 @@ func (d *day) serving(program string) []*instance {
 }
 
 // checkInstances reports each process that has ended without a signal.
-func (d *day) checkInstances() {
+func (d *driver) checkInstances() {
 	for _, i := range d.instances {
 		if i.signaled.IsZero() && !i.running() {
 			i.signaled = time.Now()
@@ -120,4 +120,4 @@ func (d *day) checkInstances() {
 }
 
 // ledger returns the environment setting with the path of the orders service's database.
-func (d *day) ledger() string { return "LEDGER=" + filepath.Join(d.Dir, "ledger.db") }
+func (d *driver) ledger() string { return "LEDGER=" + filepath.Join(d.Dir, "ledger.db") }

@@ -28,7 +28,7 @@ type pageData struct {
 }
 
 // openPage starts `wamp ui`, and follows its stream.
-func (d *day) openPage() (*page, error) {
+func (d *driver) openPage() (*page, error) {
 	ctx, cancel := context.WithCancel(d.ctx)
 	cmd := exec.CommandContext(ctx, d.Programs.Wamp, "ui", "--browser=false")
 	cmd.Env = d.env("wamp")

@@ -42,7 +42,7 @@ func ScaleOnPods(ctx context.Context, o Options, k Kubernetes) error {
 
 func newPods(o Options, k Kubernetes) *pods {
 	o.Settings = Default
-	p := &pods{day: &day{Options: o}, Kubernetes: k, followed: map[string]bool{}, releases: map[string]Release{}}
+	p := &pods{driver: &driver{Options: o}, Kubernetes: k, followed: map[string]bool{}, releases: map[string]Release{}}
 	p.platform = p
 	return p
 }
@@ -56,9 +56,9 @@ func (p *pods) runPlan(ctx context.Context, plan []scenario) error {
 
 // scaleRouters checks that no job stops while routers are added. It then moves the instances, so that some of them are at the routers
 // that the scale-down stops.
-func (p *pods) scaleRouters(d *day) {
+func (p *pods) scaleRouters(d *driver) {
 	scale := func(routers int) {
-		d.stir()
+		d.startLongCalls()
 		p.scale(routers)
 	}
 	d.step("scale from 1 to 3 routers", func() { scale(3) })
@@ -85,7 +85,7 @@ func (p *pods) scale(routers int) {
 
 // pods is the platform that runs the shop on Kubernetes, for `make e2e-long`. Each pod appends its records to a file in Options.Dir.
 type pods struct {
-	*day
+	*driver
 	Kubernetes
 	// startsAlone makes the run begin with one router, and with partitionPolicy Majority.
 	startsAlone bool

@@ -3,7 +3,7 @@ package day
 import "time"
 
 // processes is the platform for `make day`. It manages local processes as Kubernetes manages pods.
-type processes struct{ *day }
+type processes struct{ *driver }
 
 func (p processes) startRouters() {
 	must(p.routers.configure(p.original))

@@ -14,7 +14,7 @@ const (
 	uriSearch = stockPrefix + "search"
 )
 
-func addProcedure(d *day) {
+func addProcedure(d *driver) {
 	d.step("a release adds a procedure", func() {
 		d.rollOut(orders, Release{Name: "add", Add: []string{uriCancel}})
 		d.call(uriCancel)
@@ -22,18 +22,18 @@ func addProcedure(d *day) {
 	d.step("roll the addition back", func() { d.rollOut(orders, firstRelease) })
 }
 
-func dropProcedure(d *day) {
+func dropProcedure(d *driver) {
 	replaceRecent(d, "a release drops a procedure", "roll the removal back", Release{Name: "drop", Drop: []string{uriRecent}})
 }
 
-func renameProcedure(d *day) {
+func renameProcedure(d *driver) {
 	release := Release{Name: "rename", Add: []string{uriLatest}, Drop: []string{uriRecent}}
 	replaceRecent(d, "a release renames a procedure", "roll the renaming back", release)
 }
 
 // replaceRecent rolls out a release that drops uriRecent while the front ends keep calling it. It follows the steps in
 // docs/releasing.md.
-func replaceRecent(d *day, name, rollback string, release Release) {
+func replaceRecent(d *driver, name, rollback string, release Release) {
 	var dropped *absence
 	d.step(name, func() {
 		d.edit(func(m *manifest) {
@@ -55,13 +55,13 @@ func replaceRecent(d *day, name, rollback string, release Release) {
 }
 
 // unreadyRelease drops a procedure that is not optional. Its readiness gate stays closed, so the rollout stalls.
-func unreadyRelease(d *day) {
+func unreadyRelease(d *driver) {
 	d.step("an unready release drops one and adds two", func() {
 		d.platform.stall(orders, Release{Name: "unready", Add: []string{uriCancel, uriRefund}, Drop: []string{uriRecent}}, observation)
 	})
 }
 
-func unlistedProcedure(d *day) {
+func unlistedProcedure(d *driver) {
 	d.step("list each procedure in the manifest", func() {
 		d.expectHandover(orders, longestPause)
 		d.edit(func(m *manifest) {
@@ -83,11 +83,11 @@ func unlistedProcedure(d *day) {
 	})
 }
 
-func slowRelease(d *day) {
+func slowRelease(d *driver) {
 	d.step("a release starts slowly", func() { d.rollOut(orders, Release{Name: "slow", Slow: true}) })
 }
 
-func poolRelease(d *day) {
+func poolRelease(d *driver) {
 	d.step("a release of the pool adds a procedure", func() {
 		d.rollOut(stock, Release{Name: "v2", Add: []string{uriSearch}})
 		d.call(uriSearch)
@@ -96,7 +96,7 @@ func poolRelease(d *day) {
 }
 
 // canary gives a share of the pool's calls to a release with one more procedure. The canary must never get the job.
-func canary(d *day) {
+func canary(d *driver) {
 	var tested *instance
 	d.step("start a canary", func() {
 		d.edit(func(m *manifest) {
@@ -108,7 +108,7 @@ func canary(d *day) {
 	})
 	d.step("replace a stable instance, end the canary", func() {
 		former := d.active(stock)
-		d.stir()
+		d.startLongCalls()
 		d.stop(former)
 		d.awaitSuccessor(former)
 		d.start(stock, firstRelease)

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/internal/diagnosis"
 )
 
-// namedWithin is how soon `wamp status`, `wamp events` and the web UI must reflect what the clients have observed.
-const namedWithin = 15 * time.Second
+// reportDelayLimit is how soon `wamp status`, `wamp events` and the web UI must reflect what the clients have observed.
+const reportDelayLimit = 15 * time.Second
 
 // problem is an entry in `wamp status` or in the web UI. The web UI sets Title instead of Reason and Summary.
 type problem struct {
@@ -48,7 +48,7 @@ type reports struct {
 	page   pageData
 }
 
-func (d *day) readReports(p *page) (*reports, error) {
+func (d *driver) readReports(p *page) (*reports, error) {
 	r := &reports{page: p.data()}
 	status, err := d.wamp("status", "--check", "-o", "json")
 	r.checkFails = err != nil
@@ -71,13 +71,13 @@ func (d *day) readReports(p *page) (*reports, error) {
 }
 
 // expectReports adds a violation unless check accepts the reports in time. It returns the last reports, or nil.
-func (d *day) expectReports(check func(*reports) error) *reports {
+func (d *driver) expectReports(check func(*reports) error) *reports {
 	if !d.Reports {
 		return nil
 	}
 	limit := patience
 	if d.Timed {
-		limit = namedWithin
+		limit = reportDelayLimit
 	}
 	deadline := time.Now().Add(limit)
 	p, err := d.openPage()
@@ -106,25 +106,25 @@ func (d *day) expectReports(check func(*reports) error) *reports {
 
 // expectProblem checks that `wamp status --check` fails, and that the status and the web UI each list a problem that
 // contains all the words.
-func (d *day) expectProblem(words ...string) {
+func (d *driver) expectProblem(words ...string) {
 	d.expectReports(func(r *reports) error {
 		if !r.checkFails {
 			return fmt.Errorf("status --check passes, and should name %q", words)
 		}
-		return errors.Join(names("status", r.status.Problems, words), names("the page", r.page.Cluster.Problems, words))
+		return errors.Join(checkMentions("status", r.status.Problems, words), checkMentions("the page", r.page.Cluster.Problems, words))
 	})
 }
 
 // expectNotice checks that `wamp status` and the web UI each list a notice that contains all the words.
-func (d *day) expectNotice(words ...string) {
+func (d *driver) expectNotice(words ...string) {
 	d.expectReports(func(r *reports) error {
-		return errors.Join(names("status", r.status.Notices, words), names("the page", r.page.Cluster.Notices, words))
+		return errors.Join(checkMentions("status", r.status.Notices, words), checkMentions("the page", r.page.Cluster.Notices, words))
 	})
 }
 
 // expectFailure checks that `wamp events` and the web UI each list a failure in the current step that contains all the words.
-func (d *day) expectFailure(words ...string) {
-	began := d.journal.epoch.Add(d.judged)
+func (d *driver) expectFailure(words ...string) {
+	began := d.journal.epoch.Add(d.checkedUntil)
 	failures := func(all []incident) []problem {
 		var found []problem
 		for _, i := range all {
@@ -135,11 +135,11 @@ func (d *day) expectFailure(words ...string) {
 		return found
 	}
 	d.expectReports(func(r *reports) error {
-		return errors.Join(names("events", failures(r.events.Items), words), names("the page's events", failures(r.page.History.Incidents), words))
+		return errors.Join(checkMentions("events", failures(r.events.Items), words), checkMentions("the page's events", failures(r.page.History.Incidents), words))
 	})
 }
 
-func names(source string, problems []problem, words []string) error {
+func checkMentions(source string, problems []problem, words []string) error {
 	for _, p := range problems {
 		if !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(p.String(), word) }) {
 			return nil
@@ -149,15 +149,15 @@ func names(source string, problems []problem, words []string) error {
 }
 
 // expectLogged expects that a router logs an incident in the current step, with all the words.
-func (d *day) expectLogged(words ...string) {
+func (d *driver) expectLogged(words ...string) {
 	d.expectReports(func(*reports) error {
-		lines, err := d.routers.loggedIncidents(d.journal.epoch.Add(d.judged))
-		return errors.Join(err, names("the routers' log", lines, words))
+		lines, err := d.routers.loggedIncidents(d.journal.epoch.Add(d.checkedUntil))
+		return errors.Join(err, checkMentions("the routers' log", lines, words))
 	})
 }
 
 // expectHistoryKept runs action, and checks that `wamp events` still lists each earlier incident with its failed calls.
-func (d *day) expectHistoryKept(action func()) {
+func (d *driver) expectHistoryKept(action func()) {
 	before := d.expectReports(func(*reports) error { return nil })
 	action()
 	if before == nil {
@@ -175,11 +175,11 @@ func (d *day) expectHistoryKept(action func()) {
 }
 
 // compareReports compares the reports after a step with what the clients have seen.
-func (d *day) compareReports(v *verdict) {
+func (d *driver) compareReports(v *stepChecker) {
 	lostRouter := slices.ContainsFunc(d.exceptions.faults, func(f *fault) bool { return f.router && f.during.Overlaps(v.step) })
 	r := d.expectReports(func(r *reports) error {
 		err := r.checkPage()
-		if v.row.Failed == 0 && !d.exceptions.troubled(v.step) {
+		if v.row.Failed == 0 && !d.exceptions.overlapsFault(v.step) {
 			err = errors.Join(err, r.checkNoAlarmSince(d.journal.epoch.Add(v.step.From), d.withoutStandby()))
 		}
 		if !lostRouter {

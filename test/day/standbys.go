@@ -8,7 +8,7 @@ import (
 
 // withoutStandby returns the services with fewer than two instances that could serve all current procedures. A drain or an unfinished
 // rollout causes this state, and the reports must warn of it.
-func (d *day) withoutStandby() []string {
+func (d *driver) withoutStandby() []string {
 	var found []string
 	for _, service := range services {
 		undrained := slices.DeleteFunc(d.serving(service), func(i *instance) bool { return d.manifest.drains(i.name) })

@@ -21,7 +21,7 @@ const (
 )
 
 // starveRouters stops and continues routers, as a CPU limit or a crowded node does. No link breaks, so no term may change.
-func starveRouters(d *day) {
+func starveRouters(d *driver) {
 	d.step("starve the router of the active instance", func() {
 		active := d.active(orders)
 		d.awaitRegistered(active)
@@ -34,7 +34,7 @@ func starveRouters(d *day) {
 		if d.manifest.Cluster.PartitionPolicy == v1alpha1.PartitionMajority {
 			hits = ranOutOfTime
 			for _, service := range services {
-				d.withoutJob(service)
+				d.allowMissingJob(service)
 			}
 		}
 		d.starve(hits, 0, 1, 2)
@@ -47,8 +47,8 @@ func ranOutOfTime(o *operation) bool {
 }
 
 // starve suspends the given routers, and resumes them one at a time in turn. hits reports which requests may fail meanwhile.
-func (d *day) starve(hits func(*operation) bool, starved ...int) {
-	d.stir()
+func (d *driver) starve(hits func(*operation) bool, starved ...int) {
+	d.startLongCalls()
 	f := d.exceptions.addFault(d.journal.now(), hits)
 	d.journal.notef("starve the routers %v", starved)
 	signal := func(s syscall.Signal, routers ...int) {

@@ -12,7 +12,7 @@ import (
 // first release of each service.
 type scenario struct {
 	name string
-	run  func(*day)
+	run  func(*driver)
 }
 
 var scenarios = []scenario{
@@ -60,11 +60,11 @@ func Scenarios() []string {
 // would switch to a standby that has more procedures.
 const observation = 12 * time.Second
 
-func switchover(d *day) {
+func switchover(d *driver) {
 	d.step("switchover", func() {
 		former := d.active(orders)
 		standby := d.serving(orders)[0]
-		d.stir()
+		d.startLongCalls()
 		d.expectHandover(orders, d.jobPause(orders, longestPause))
 		d.journal.notef("switch over to %s", standby.name)
 		if _, err := d.wamp("switchover", uriPlace, "--to", standby.name); err != nil {
@@ -75,10 +75,10 @@ func switchover(d *day) {
 	})
 }
 
-func drain(d *day) {
+func drain(d *driver) {
 	d.step("drain both instances with a job", func() {
 		drained := []*instance{d.active(orders), d.active(stock)}
-		d.stir()
+		d.startLongCalls()
 		d.edit(func(m *manifest) {
 			for _, i := range drained {
 				d.expectHandover(i.program, d.jobPause(i.program, longestPause))
@@ -92,9 +92,9 @@ func drain(d *day) {
 	d.step("undrain", d.restoreManifest)
 }
 
-func editSettings(d *day) {
+func editSettings(d *driver) {
 	d.step("edit timeouts and permissions", func() {
-		d.stir()
+		d.startLongCalls()
 		d.edit(func(m *manifest) {
 			for _, service := range m.Services {
 				service.Timeout = &metav1.Duration{Duration: time.Minute}
@@ -108,7 +108,7 @@ func editSettings(d *day) {
 }
 
 // unusedRole restricts the services' role to their own procedures, and adds a role for the whole prefix that no client uses.
-func unusedRole(d *day) {
+func unusedRole(d *driver) {
 	d.step("add a role that no client uses", func() {
 		d.edit(func(m *manifest) {
 			m.shopPermission(orders).Allow = []v1alpha1.Action{"call", "publish", "subscribe"}
@@ -128,10 +128,10 @@ func unusedRole(d *day) {
 	})
 }
 
-func regroup(d *day) {
+func regroup(d *driver) {
 	rename := func(from, to string) {
 		former := d.journal.now()
-		d.stir()
+		d.startLongCalls()
 		d.expectHandover(orders, longestPause)
 		d.edit(func(m *manifest) {
 			m.Services[to] = m.Services[from]
@@ -144,17 +144,17 @@ func regroup(d *day) {
 }
 
 // awaitNewTerm waits until the job of the orders service has restarted after since, as it does when its WampService is renamed.
-func (d *day) awaitNewTerm(since time.Duration) {
+func (d *driver) awaitNewTerm(since time.Duration) {
 	d.await("the job of orders to restart", func() bool {
 		return d.journal.has(func(o *operation) bool { return o.Kind == kindJob && o.service() == orders && o.life.From > since })
 	})
 }
 
-func scaleToZero(d *day) {
+func scaleToZero(d *driver) {
 	for _, service := range services {
 		d.step("scale "+service+" to zero and back", func() {
-			d.stir()
-			d.withoutJob(service)
+			d.startLongCalls()
+			d.allowMissingJob(service)
 			vacancy := d.exceptions.addAbsence("com.shop."+service+".", d.journal.now())
 			d.stop(d.serving(service)...)
 			d.expectProblem(service)
@@ -170,9 +170,9 @@ func scaleToZero(d *day) {
 }
 
 // largeResult asks for a result above the size limit of production.yaml. With those settings, only that call fails.
-func largeResult(d *day) {
+func largeResult(d *driver) {
 	d.step("a result of 2 MB", func() {
-		d.stir()
+		d.startLongCalls()
 		f := d.exceptions.addFault(d.journal.now(), func(o *operation) bool {
 			return d.Settings == Production && o.URI == uriDump && o.Error == "wamp.error.payload_size_exceeded"
 		})
@@ -181,11 +181,11 @@ func largeResult(d *day) {
 	})
 }
 
-func rollRouters(d *day) {
+func rollRouters(d *driver) {
 	d.step("roll out routers", func() {
 		d.expectHistoryKept(func() {
 			for i := routerCount - 1; i >= 0; i-- {
-				d.stir()
+				d.startLongCalls()
 				d.restartRouter(i)
 			}
 		})

@@ -21,7 +21,7 @@ type tally struct {
 
 // checkCount checks that the failed calls which `wamp events` has added since d.tally match those that the clients observed
 // up to until.
-func (d *day) checkCount(r *reports, until time.Duration) error {
+func (d *driver) checkCount(r *reports, until time.Duration) error {
 	least, _ := d.failuresBetween(d.tally.at, until)
 	if counted, most := r.failedCalls()-d.tally.failed, d.mostFailures(r); counted < least || counted > most {
 		return fmt.Errorf("wamp events counts %d failed calls, want %d to %d according to the clients", counted, least, most)
@@ -30,13 +30,13 @@ func (d *day) checkCount(r *reports, until time.Duration) error {
 }
 
 // mostFailures returns the most failed calls that r may show in addition to d.tally.
-func (d *day) mostFailures(r *reports) int {
+func (d *driver) mostFailures(r *reports) int {
 	_, most := d.failuresBetween(d.tally.at, r.at)
 	return most + d.tally.pending
 }
 
 // setTally makes the count in r the baseline for the next comparison. compared is true if checkCount has been applied to r.
-func (d *day) setTally(r *reports, compared bool) {
+func (d *driver) setTally(r *reports, compared bool) {
 	_, pending := d.failuresBetween(r.at-countedLate, r.at)
 	if compared {
 		pending = min(pending, max(0, d.tally.failed+d.mostFailures(r)-r.failedCalls()))
@@ -45,14 +45,14 @@ func (d *day) setTally(r *reports, compared bool) {
 }
 
 // retally resets the baseline of failed calls after a period that was not checked, such as an aborted scenario.
-func (d *day) retally() {
+func (d *driver) retally() {
 	if r := d.expectReports(func(*reports) error { return nil }); r != nil {
 		d.setTally(r, false)
 	}
 }
 
 // failuresBetween returns the lowest and the highest number of failed calls that the routers may report for a period.
-func (d *day) failuresBetween(from, to time.Duration) (least, most int) {
+func (d *driver) failuresBetween(from, to time.Duration) (least, most int) {
 	calls := d.journal.find(func(o *operation) bool { return o.Kind == kindCall || o.Kind == kindStream })
 	for _, call := range calls {
 		if call.life.To <= from || call.life.From > to {

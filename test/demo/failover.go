@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	loadBefore = 1500 * time.Millisecond // how long the callers run before the kill
-	loadAfter  = 1500 * time.Millisecond // how long the callers run after the takeover
-	giveUp     = 30 * time.Second        // how long to wait for the takeover
+	loadBefore      = 1500 * time.Millisecond // how long the callers run before the kill
+	loadAfter       = 1500 * time.Millisecond // how long the callers run after the takeover
+	takeoverTimeout = 30 * time.Second        // how long to wait for the takeover
 )
 
 // Takeover holds the results of killing the active callee's router.
@@ -78,7 +78,7 @@ func errorList(errors map[string]int) string {
 }
 
 func (d *Demo) killUnderLoad(ctx context.Context, t *Takeover, others []string) error {
-	ctx, cancel := context.WithTimeout(ctx, giveUp)
+	ctx, cancel := context.WithTimeout(ctx, takeoverTimeout)
 	defer cancel()
 	load, err := d.startLoad(ctx, "com.example.primary", others)
 	if err != nil {
@@ -87,7 +87,7 @@ func (d *Demo) killUnderLoad(ctx context.Context, t *Takeover, others []string) 
 	defer load.end()
 	events := load.events
 
-	if t.Active, err = newcomer(events); err != nil {
+	if t.Active, err = nextNewCallee(events); err != nil {
 		return fmt.Errorf("no call was answered before the kill: %w", err)
 	}
 	time.Sleep(loadBefore)
@@ -95,7 +95,7 @@ func (d *Demo) killUnderLoad(ctx context.Context, t *Takeover, others []string) 
 	if err != nil {
 		return err
 	}
-	if t.Standby, err = newcomer(events); err != nil {
+	if t.Standby, err = nextNewCallee(events); err != nil {
 		return fmt.Errorf("no standby answered after the kill: %w", err)
 	}
 	t.After = time.Since(killed)

@@ -13,8 +13,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 )
 
-// needed lists the permissions that the demonstration needs in an existing cluster, as verb and resource.
-var needed = [][]string{
+// requiredPermissions lists the permissions that the demonstration needs in an existing cluster, as verb and resource.
+var requiredPermissions = [][]string{
 	{"create", "namespaces"},
 	{"create", "customresourcedefinitions.apiextensions.k8s.io"},
 	{"create", "clusterroles.rbac.authorization.k8s.io"},
@@ -25,7 +25,7 @@ var needed = [][]string{
 // mayInstall asks the cluster for every permission that is needed, before anything is changed.
 func (d *Demo) mayInstall(ctx context.Context) error {
 	var missing []string
-	for _, n := range needed {
+	for _, n := range requiredPermissions {
 		// If the permission is missing, kubectl prints "no" and exits with an error.
 		if answer, err := d.Cluster.Kubectl(ctx, "auth", "can-i", n[0], n[1], "--all-namespaces"); strings.TrimSpace(answer) != "yes" {
 			if err != nil && strings.TrimSpace(answer) != "no" {

@@ -67,7 +67,7 @@ func (d *Demo) UnderLoad(ctx context.Context, uri string, routers []string, f fu
 		return app.Load{}, err
 	}
 	defer l.end()
-	if _, err := newcomer(l.events); err != nil {
+	if _, err := nextNewCallee(l.events); err != nil {
 		return app.Load{}, fmt.Errorf("no call was answered: %w", err)
 	}
 	if err := f(); err != nil {
@@ -76,8 +76,8 @@ func (d *Demo) UnderLoad(ctx context.Context, uri string, routers []string, f fu
 	return l.sum()
 }
 
-// newcomer reads the name of the next callee that answered for the first time.
-func newcomer(events *bufio.Scanner) (string, error) {
+// nextNewCallee reads the name of the next callee that answered for the first time.
+func nextNewCallee(events *bufio.Scanner) (string, error) {
 	if !events.Scan() {
 		return "", scanError(events)
 	}

@@ -99,7 +99,7 @@ func previewCallees(ctx, ready context.Context, routers app.Routers) (ended <-ch
 // previewTakeover stops a replica while callers at the others call the procedure whose active callee is
 // connected to it.
 func previewTakeover(ctx context.Context, stopped *router.Router, routers app.Routers) (*Takeover, error) {
-	ctx, cancel := context.WithTimeout(ctx, giveUp)
+	ctx, cancel := context.WithTimeout(ctx, takeoverTimeout)
 	defer cancel()
 	name := routers.Names[0]
 	routers.Names = routers.Names[1:]

@@ -31,7 +31,7 @@ func (d *Demo) Refuse(ctx context.Context) (mismatch, second *app.Refusal, err e
 	return mismatch, second, err
 }
 
-const senseless = `apiVersion: wamp-operator.io/v1alpha1
+const invalidManifest = `apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
 metadata: {name: senseless}
 spec:
@@ -45,7 +45,7 @@ spec:
 func (d *Demo) Nonsense(ctx context.Context) (string, error) {
 	d.Step("A manifest that makes no sense is refused at once")
 	d.Command("kubectl -n " + Namespace + " apply -f senseless.yaml    # uri: com..rotate")
-	err := d.Cluster.Apply(ctx, Namespace, senseless)
+	err := d.Cluster.Apply(ctx, Namespace, invalidManifest)
 	var refused *CommandError
 	switch {
 	case err == nil:

@@ -23,7 +23,7 @@ const (
 // Standbys shows a switchover and a silent callee on three replicas in this process. It needs no Kubernetes
 // and no root.
 func (d *Demo) Standbys(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, previewReady+giveUp)
+	ctx, cancel := context.WithTimeout(ctx, previewReady+takeoverTimeout)
 	defer cancel()
 	d.Step("A switchover of a WampService, on three routers in this process with " + billingSample)
 	replicas, err := router.StartDev(router.DevConfig{

@@ -20,7 +20,7 @@ func (d *Demo) bringUp(ctx context.Context) error {
 		return ErrNoKubernetes
 	}
 	d.Step("Real pods, on a Kubernetes on this machine")
-	d.Say("The first run builds its programs, or with micromamba only some of them. That takes minutes. Or interrupt, and run: %s", elsewhere(exec.LookPath))
+	d.Say("The first run builds its programs, or with micromamba only some of them. That takes minutes. Or interrupt, and run: %s", otherClusterCommand(exec.LookPath))
 	stopCompiling := precompileImages(ctx, d.Cluster)
 	defer stopCompiling()
 	err := d.whileWorking("setting up Kubernetes", func() error { return d.Cluster.Up(ctx, d.lines()) })
@@ -54,12 +54,12 @@ func (d *Demo) WithoutPods() {
 	if runtime.GOOS == "linux" && os.Geteuid() == 0 {
 		remedy = "remove the cause above (a container has to be privileged, for CAP_SYS_ADMIN and CAP_NET_ADMIN)"
 	}
-	d.Say("For the same on real pods, %s, or: %s", remedy, elsewhere(exec.LookPath))
+	d.Say("For the same on real pods, %s, or: %s", remedy, otherClusterCommand(exec.LookPath))
 	d.NextStep()
 }
 
-// elsewhere returns the command that runs the demonstration on another Kubernetes.
-func elsewhere(lookPath func(program string) (string, error)) string {
+// otherClusterCommand returns the command that runs the demonstration on another Kubernetes.
+func otherClusterCommand(lookPath func(program string) (string, error)) string {
 	if _, err := lookPath("kind"); err == nil {
 		return "kind create cluster --kubeconfig ~/.kube/wamp-demo && make demo KUBECONFIG=~/.kube/wamp-demo"
 	}

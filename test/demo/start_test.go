@@ -30,7 +30,7 @@ func TestPreview(t *testing.T) {
 
 func TestElsewhere(t *testing.T) {
 	for want, missing := range map[string]error{"kind create cluster": nil, "make demo KUBECONFIG=": exec.ErrNotFound} {
-		if got := elsewhere(func(string) (string, error) { return "", missing }); !strings.HasPrefix(got, want) {
+		if got := otherClusterCommand(func(string) (string, error) { return "", missing }); !strings.HasPrefix(got, want) {
 			t.Errorf("suggested command = %q, want the prefix %q", got, want)
 		}
 	}

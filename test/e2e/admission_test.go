@@ -68,7 +68,7 @@ func mutateStatefulSet(w http.ResponseWriter, r *http.Request) {
 }
 
 // enforcePolicies puts platformPolicies into effect until the test ends.
-func (s *site) enforcePolicies(t *testing.T, ctx context.Context) {
+func (s *testCluster) enforcePolicies(t *testing.T, ctx context.Context) {
 	t.Helper()
 	webhook, authority := tlsServerForPods(t, ctx, http.HandlerFunc(mutateStatefulSet))
 	t.Cleanup(webhook.Close)
@@ -85,7 +85,7 @@ func (s *site) enforcePolicies(t *testing.T, ctx context.Context) {
 }
 
 // copyToMirror loads a program into the nodes, as the mirror's copy of a router image.
-func (s *site) copyToMirror(t *testing.T, ctx context.Context, image, program string) {
+func (s *testCluster) copyToMirror(t *testing.T, ctx context.Context, image, program string) {
 	t.Helper()
 	repository, tag, _ := strings.Cut(mirror+image, "/wamp-router:")
 	dir := t.TempDir()
@@ -99,26 +99,28 @@ func (s *site) copyToMirror(t *testing.T, ctx context.Context, image, program st
 
 // underAdmission upgrades from the previous version under a platform team's policies. The new router image reaches the
 // mirror only after the upgrade.
-func underAdmission(t *testing.T, ctx context.Context, b *bench) {
-	b.Step("The previous version, under admission that rewrites images, adds a label and requires it")
-	operator, router, err := previous.Images(ctx, b.Cluster.Repo)
+func underAdmission(t *testing.T, ctx context.Context, h *harness) {
+	h.Step("The previous version, under admission that rewrites images, adds a label and requires it")
+	operator, router, err := previous.Images(ctx, h.Cluster.Repo)
 	must(t, err)
-	previousChart, err := previous.Chart(ctx, b.Cluster.Repo)
+	previousChart, err := previous.Chart(ctx, h.Cluster.Repo)
 	must(t, err)
-	_, err = b.Cluster.Kube(ctx, "load", operator.Archive)
+	_, err = h.Cluster.Kube(ctx, "load", operator.Archive)
 	must(t, err)
 	uninstall := func() {
-		_, err := b.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--ignore-not-found", "--wait", "--timeout=60s")
+		_, err := h.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--ignore-not-found", "--wait", "--timeout=60s")
 		must(t, err)
 	}
 	uninstall()
 	// Delete the WampClusters of earlier steps, which would take part in the operator's trial of the new router image.
-	_, err = b.Cluster.Kubectl(ctx, "delete", "wampclusters", "--all", "--all-namespaces", "--cascade=foreground", "--timeout=90s")
+	_, err = h.Cluster.Kubectl(ctx, "delete", "wampclusters", "--all", "--all-namespaces", "--cascade=foreground", "--timeout=90s")
 	must(t, err)
 	replicas := map[string]int{"single": 1, "left": 2, "right": 2}
-	named := func(cluster string) *site { return &site{bench: b, namespace: "wamp-platform", cluster: cluster} }
+	named := func(cluster string) *testCluster {
+		return &testCluster{harness: h, namespace: "wamp-platform", cluster: cluster}
+	}
 	s := named("single")
-	s.fresh(t, ctx)
+	s.resetNamespace(t, ctx)
 	s.enforcePolicies(t, ctx)
 	s.copyToMirror(t, ctx, router.Ref, filepath.Join(filepath.Dir(router.Archive), "bin", "wamp-router"))
 	const team = "commonLabels.team=platform"
@@ -129,46 +131,46 @@ func underAdmission(t *testing.T, ctx context.Context, b *bench) {
 	}
 	before := map[string]map[string]string{}
 	for cluster, n := range replicas {
-		named(cluster).whole(t, ctx, n, 90*time.Second)
-		before[cluster] = named(cluster).lives(t, ctx)
+		named(cluster).awaitHealthy(t, ctx, n, 90*time.Second)
+		before[cluster] = named(cluster).incarnations(t, ctx)
 	}
 	stopped := func() (n float64) {
 		for cluster := range replicas {
-			n += restarted(before[cluster], named(cluster).lives(t, ctx))
+			n += countRestarts(before[cluster], named(cluster).incarnations(t, ctx))
 		}
 		return n
 	}
 	awaitOperator := func(image string) {
 		t.Helper()
-		s.operatorIs(t, ctx, image)
+		s.awaitOperatorImage(t, ctx, image)
 		s.operatorsReady(t, ctx)
 		// Wait long enough for an unwanted restart of a router to begin.
-		calm(ctx, 3*time.Second)
+		sleep(ctx, 3*time.Second)
 	}
 
-	b.Step("helm upgrade with the router image pinned, and back")
+	h.Step("helm upgrade with the router image pinned, and back")
 	s.helm(t, ctx, "charts/wamp-operator", team, "router.image.tag="+previous.Tag)
-	awaitOperator(chartImage(t, b, "wamp-operator"))
+	awaitOperator(chartImage(t, h, "wamp-operator"))
 	s.helm(t, ctx, previousChart, team)
 	awaitOperator(operator.Ref)
-	s.figure(t, upgradeRestarts, stopped())
+	s.record(t, upgradeRestarts, stopped())
 
-	b.Step("helm upgrade with hooks, while the mirror lacks the new router image")
+	h.Step("helm upgrade with hooks, while the mirror lacks the new router image")
 	s.helm(t, ctx, "charts/wamp-operator", team, "cluster.enabled=true", "cluster.spec.replicas=0")
 	s.Command("helm test " + demo.Release)
-	_, err = b.Cluster.Helm(ctx, "test", demo.Release, "-n", demo.OperatorNamespace, "--timeout=90s")
+	_, err = h.Cluster.Helm(ctx, "test", demo.Release, "-n", demo.OperatorNamespace, "--timeout=90s")
 	must(t, err)
 	s.eventually(t, ctx, 2*time.Minute, "two WampClusters that wait after a failed trial", func() (bool, string) {
 		seen := s.kubectl(t, ctx, "get", "wampclusters", "-o", `jsonpath={.items[*].status.conditions[?(@.type=="Stalled")].reason}`)
 		return strings.Count(seen, "ImageTrialFailed") == 2, seen
 	})
-	if n := stopped(); n != 1 || restarted(before[s.cluster], s.lives(t, ctx)) != 0 {
+	if n := stopped(); n != 1 || countRestarts(before[s.cluster], s.incarnations(t, ctx)) != 0 {
 		t.Errorf("the missing image stopped %v routers, want exactly one, in a WampCluster with two replicas", n)
 	}
 
-	b.Step("The image reaches the mirror")
-	image := chartImage(t, b, "wamp-router")
-	s.copyToMirror(t, ctx, image, filepath.Join(b.Images.Dir, "bin", "wamp-router"))
+	h.Step("The image reaches the mirror")
+	image := chartImage(t, h, "wamp-router")
+	s.copyToMirror(t, ctx, image, filepath.Join(h.Images.Dir, "bin", "wamp-router"))
 	s.eventually(t, ctx, 3*time.Minute, "five ready routers with the image "+mirror+image, func() (bool, string) {
 		var pods corev1.PodList
 		s.get(t, ctx, "pods", &pods)
@@ -181,6 +183,6 @@ func underAdmission(t *testing.T, ctx context.Context, b *bench) {
 		return n == 5, fmt.Sprint(n)
 	})
 	uninstall()
-	_, err = b.Cluster.Kubectl(ctx, "delete", "namespace", s.namespace, "--timeout=90s")
+	_, err = h.Cluster.Kubectl(ctx, "delete", "namespace", s.namespace, "--timeout=90s")
 	must(t, err)
 }

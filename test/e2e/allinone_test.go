@@ -12,9 +12,9 @@ import (
 
 // allInOne installs the chart with a WampCluster in its values, runs helm test, removes a procedure from the values, and checks that
 // uninstalling leaves nothing behind.
-func allInOne(t *testing.T, ctx context.Context, b *bench) {
-	b.Step("helm install with a WampCluster in the values")
-	s := &site{bench: b, namespace: demo.OperatorNamespace, cluster: "inone"}
+func allInOne(t *testing.T, ctx context.Context, h *harness) {
+	h.Step("helm install with a WampCluster in the values")
+	s := &testCluster{harness: h, namespace: demo.OperatorNamespace, cluster: "inone"}
 	values := []string{
 		"cluster.enabled=true", "cluster.name=" + s.cluster, "cluster.spec.replicas=2",
 		"cluster.realms.realm1.anonymous.role=guest",
@@ -32,10 +32,10 @@ func allInOne(t *testing.T, ctx context.Context, b *bench) {
 	s.do(t, ctx, "wait", "--for=condition=Programmed", "--timeout=30s", "wampprocedure/rotate")
 
 	s.Command("helm test " + demo.Release)
-	said, err := b.Cluster.Helm(ctx, "test", demo.Release, "-n", demo.OperatorNamespace, "--timeout=90s")
+	printed, err := h.Cluster.Helm(ctx, "test", demo.Release, "-n", demo.OperatorNamespace, "--timeout=90s")
 	must(t, err)
-	if !strings.Contains(said, "Succeeded") {
-		t.Errorf("helm test did not report Succeeded:\n%s", said)
+	if !strings.Contains(printed, "Succeeded") {
+		t.Errorf("helm test did not report Succeeded:\n%s", printed)
 	}
 
 	s.helm(t, ctx, "charts/wamp-operator", values...)
@@ -44,11 +44,11 @@ func allInOne(t *testing.T, ctx context.Context, b *bench) {
 	}
 
 	s.Command("helm uninstall " + demo.Release)
-	_, err = b.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--wait", "--timeout=60s")
+	_, err = h.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--wait", "--timeout=60s")
 	must(t, err)
 	s.eventually(t, ctx, time.Minute, "nothing left of the release", func() (bool, string) {
 		left := s.kubectl(t, ctx, "get", "wampclusters,wamprealms,statefulsets,pods", "-o", "name")
 		return left == "", left
 	})
-	b.Good("install, test, upgrade and uninstall of operator and cluster in one")
+	h.Good("install, test, upgrade and uninstall of operator and cluster in one")
 }

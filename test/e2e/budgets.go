@@ -156,9 +156,9 @@ func budget(name string) (Budget, bool) {
 	return Budget{}, false
 }
 
-func (b Budget) most() string { return b.with(b.Bound) }
+func (b Budget) formatBound() string { return b.format(b.Bound) }
 
-// with formats a measurement with the budget's unit.
-func (b Budget) with(figure float64) string {
+// format formats a measurement with the budget's unit.
+func (b Budget) format(figure float64) string {
 	return strconv.FormatFloat(math.Round(1000*figure)/1000, 'f', -1, 64) + " " + b.Unit
 }

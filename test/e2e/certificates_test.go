@@ -84,15 +84,15 @@ data: {tls.crt: %s, tls.key: %s}
 }
 
 // certificateRenewed replaces the certificate of the client listener while calls run over TLS.
-func certificateRenewed(t *testing.T, ctx context.Context, b *bench) {
-	b.Step("Another certificate, under load")
-	s := &site{bench: b, namespace: "wamp-secure", cluster: "secure"}
-	s.fresh(t, ctx)
+func certificateRenewed(t *testing.T, ctx context.Context, h *harness) {
+	h.Step("Another certificate, under load")
+	s := &testCluster{harness: h, namespace: "wamp-secure", cluster: "secure"}
+	s.resetNamespace(t, ctx)
 	name := "secure." + s.namespace
 	a := newAuthority(t)
 	first, serial := a.secret(t, name)
 	must(t, s.Cluster.Apply(ctx, s.namespace, first+secureManifest+trafficManifest(s.cluster)))
-	s.whole(t, ctx, 2, time.Minute)
+	s.awaitHealthy(t, ctx, 2, time.Minute)
 	pool := x509.NewCertPool()
 	pool.AddCert(a.certificate)
 	config := &tls.Config{RootCAs: pool, ServerName: name, MinVersion: tls.VersionTLS13}
@@ -113,7 +113,7 @@ func certificateRenewed(t *testing.T, ctx context.Context, b *bench) {
 			t.Errorf("%s shows the certificate %d, want %d", p.Name, got, serial)
 		}
 	}
-	before := s.lives(t, ctx)
+	before := s.incarnations(t, ctx)
 	calls := s.traffic(t, ctx, func(ctx context.Context, conn net.Conn) (net.Conn, error) {
 		secure := tls.Client(conn, config)
 		return secure, secure.HandshakeContext(ctx)
@@ -130,15 +130,15 @@ func certificateRenewed(t *testing.T, ctx context.Context, b *bench) {
 		}
 		return true, ""
 	})
-	s.took(t, certificateTime, time.Since(begin))
+	s.recordDuration(t, certificateTime, time.Since(begin))
 	calls.end(t, ctx, certificateFailed)
-	s.figure(t, certificateRestarts, restarted(before, s.lives(t, ctx)))
+	s.record(t, certificateRestarts, countRestarts(before, s.incarnations(t, ctx)))
 	_, err := s.Cluster.Kubectl(ctx, "delete", "namespace", s.namespace, "--timeout=60s")
 	must(t, err)
 }
 
-// fresh deletes the site's namespace and creates it again.
-func (s *site) fresh(t *testing.T, ctx context.Context) {
+// resetNamespace deletes the WampCluster's namespace and creates it again.
+func (s *testCluster) resetNamespace(t *testing.T, ctx context.Context) {
 	t.Helper()
 	_, err := s.Cluster.Kubectl(ctx, "delete", "namespace", s.namespace, "--ignore-not-found", "--timeout=60s")
 	must(t, err)

@@ -21,7 +21,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.follow, invoke:
 `
 
 // conditionsFollow adds and removes callees, and measures how long the conditions Available and Redundant take to follow.
-func conditionsFollow(t *testing.T, ctx context.Context, s *site) {
+func conditionsFollow(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("Available and Redundant follow the callees")
 	must(t, s.Cluster.Apply(ctx, s.namespace, followManifest))
 	s.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=30s", "wampprocedure/follow")
@@ -60,7 +60,7 @@ func conditionsFollow(t *testing.T, ctx context.Context, s *site) {
 	}
 	until("nobody is there", time.Now(), func(c change) bool { return c.available == "False" && c.redundant == "False" })
 
-	routers := s.addressed(t, ctx, "realm1")
+	routers := s.routersByPodIP(t, ctx, "realm1")
 	join := func(i int) *client.Client {
 		t.Helper()
 		callee, err := routers.Join(ctx, routers.Names[i%len(routers.Names)])
@@ -84,8 +84,8 @@ func conditionsFollow(t *testing.T, ctx context.Context, s *site) {
 		available = append(available, until("the callee is gone", begin, func(c change) bool { return c.available == "False" }))
 	}
 	s.Say("Available: %s\nRedundant: %s", short(available), short(redundant))
-	s.took(t, availableTime, longest(available))
-	s.took(t, redundantTime, longest(redundant))
+	s.recordDuration(t, availableTime, longest(available))
+	s.recordDuration(t, redundantTime, longest(redundant))
 	s.kubectl(t, ctx, "delete", "wampprocedure", "follow", "--timeout=15s")
 }
 

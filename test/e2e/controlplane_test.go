@@ -12,13 +12,13 @@ import (
 )
 
 // operatorPod returns the name of the leading operator's pod.
-func (s *site) operatorPod(t *testing.T, ctx context.Context) string {
+func (s *testCluster) operatorPod(t *testing.T, ctx context.Context) string {
 	t.Helper()
 	return s.operatorsReady(t, ctx)[0].Name
 }
 
 // operatorPID returns the id that the operator's process has on this machine.
-func (s *site) operatorPID(t *testing.T, ctx context.Context) int {
+func (s *testCluster) operatorPID(t *testing.T, ctx context.Context) int {
 	t.Helper()
 	out, err := s.Cluster.Kube(ctx, "pod-pids", demo.OperatorNamespace, s.operatorPod(t, ctx))
 	must(t, err)
@@ -36,18 +36,18 @@ func whileStopped(t *testing.T, pid int, f func()) {
 }
 
 // operatorKilled kills the operator and the router of the active callee at the same moment.
-func operatorKilled(t *testing.T, ctx context.Context, s *site) {
+func operatorKilled(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("The operator is killed while a standby takes over")
 	operator := s.operatorPod(t, ctx)
 	active, others := s.active(t, ctx)
 	var lost time.Time
-	s.takeover(t, ctx, operatorTakeover, "com.example.primary", s.addressed(t, ctx, "realm1", others...), func() time.Time {
+	s.takeover(t, ctx, operatorTakeover, "com.example.primary", s.routersByPodIP(t, ctx, "realm1", others...), func() time.Time {
 		s.kill(t, ctx, demo.OperatorNamespace, operator)
 		lost = s.kill(t, ctx, s.namespace, active)
 		return lost
 	})
-	s.eventually(t, ctx, time.Minute, "a status that says what the routers hold", func() (bool, string) { return s.statusRight(t, ctx) })
-	s.took(t, operatorStatus, time.Since(lost))
+	s.eventually(t, ctx, time.Minute, "a status that says what the routers hold", func() (bool, string) { return s.statusMatchesRouters(t, ctx) })
+	s.recordDuration(t, operatorStatus, time.Since(lost))
 }
 
 // apiOutage is how long the API server is down. It is longer than the operator's leader lease, and shorter than the time after which
@@ -55,11 +55,11 @@ func operatorKilled(t *testing.T, ctx context.Context, s *site) {
 const apiOutage = 12 * time.Second
 
 // apiServerDown kills the API server, and then kills the router of the active callee.
-func apiServerDown(t *testing.T, ctx context.Context, s *site) {
+func apiServerDown(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("The API server is down while a standby takes over")
 	active, others := s.active(t, ctx)
-	before, callers := s.lives(t, ctx), s.addressed(t, ctx, "realm1", others...)
-	operator, routers := s.operatorPID(t, ctx), s.addressed(t, ctx, tokenRealm)
+	before, callers := s.incarnations(t, ctx), s.routersByPodIP(t, ctx, "realm1", others...)
+	operator, routers := s.operatorPID(t, ctx), s.routersByPodIP(t, ctx, tokenRealm)
 	kube := func(args ...string) {
 		t.Helper()
 		s.Command("go run ./hack/kube " + strings.Join(args, " "))
@@ -80,13 +80,13 @@ func apiServerDown(t *testing.T, ctx context.Context, s *site) {
 		whileStopped(t, operator, func() { s.tokens.expectLogins(t, ctx, s, routers) })
 	}
 	s.takeover(t, ctx, apiTakeover, "com.example.primary", callers, func() time.Time { return s.kill(t, ctx, s.namespace, active) })
-	calm(ctx, time.Until(stopped.Add(apiOutage)))
+	sleep(ctx, time.Until(stopped.Add(apiOutage)))
 	kube("start-component", "kube-apiserver")
 	back = true
 	answers := time.Now()
-	s.eventually(t, ctx, time.Minute, "a status that says what the routers hold", func() (bool, string) { return s.statusRight(t, ctx) })
-	s.took(t, apiStatus, time.Since(answers))
+	s.eventually(t, ctx, time.Minute, "a status that says what the routers hold", func() (bool, string) { return s.statusMatchesRouters(t, ctx) })
+	s.recordDuration(t, apiStatus, time.Since(answers))
 	// Wait long enough for an unwanted restart of a router to begin.
-	calm(ctx, 5*time.Second)
-	s.figure(t, apiRestarts, restarted(before, s.lives(t, ctx), active))
+	sleep(ctx, 5*time.Second)
+	s.record(t, apiRestarts, countRestarts(before, s.incarnations(t, ctx), active))
 }

@@ -38,15 +38,15 @@ func needKubernetes(t *testing.T, level testrun.Level) {
 func TestOneDealer(t *testing.T) {
 	needKubernetes(t, testrun.Gate)
 	long := testrun.AtLeast(testrun.Long)
-	b := &bench{short: !long, long: long, figures: map[string]float64{}, Demo: &demo.Demo{
+	h := &harness{short: !long, long: long, figures: map[string]float64{}, Demo: &demo.Demo{
 		Screen:  demo.NewScreen(os.Stdout),
 		Cluster: &demo.Cluster{Repo: *repo, Tool: *tool, Kubeconfig: *kubeconfig, Nodes: 2, DNS: "cached"},
 		Images:  &demo.Images{Dir: *images, Repository: *registry},
 	}}
-	b.guard(t)
-	b.stepAt(t, testrun.Gate, "Set up", func(t *testing.T, ctx context.Context) { setUp(t, ctx, b) })
-	b.stepAt(t, testrun.Gate, "Every column is filled", func(t *testing.T, ctx context.Context) {
-		tables, err := b.Look(ctx)
+	h.guard(t)
+	h.stepAt(t, testrun.Gate, "Set up", func(t *testing.T, ctx context.Context) { setUp(t, ctx, h) })
+	h.stepAt(t, testrun.Gate, "Every column is filled", func(t *testing.T, ctx context.Context) {
+		tables, err := h.Look(ctx)
 		must(t, err)
 		for _, table := range tables {
 			for _, cell := range demo.EmptyCells(table) {
@@ -54,60 +54,60 @@ func TestOneDealer(t *testing.T) {
 			}
 		}
 	})
-	demonstrated(t, b)
-	broken(t, b)
-	withExamples(t, b)
-	b.step(t, "Starts with cached DNS", func(t *testing.T, ctx context.Context) { founding(t, ctx, b) })
-	b.local(t, "Starts without DNS", func(t *testing.T, ctx context.Context) { foundingWithoutDNS(t, ctx, b) })
-	b.step(t, "Deleting in any order", func(t *testing.T, ctx context.Context) { deleteInAnyOrder(t, ctx, b.Demo) })
-	b.stepAt(t, testrun.Gate, "helm uninstall while everything serves", func(t *testing.T, ctx context.Context) { uninstall(t, ctx, b) })
-	upgrades(t, b)
-	b.local(t, "Under admission", func(t *testing.T, ctx context.Context) { underAdmission(t, ctx, b) })
-	b.local(t, "All in one", func(t *testing.T, ctx context.Context) { allInOne(t, ctx, b) })
-	onThreeNodes(t, b)
-	b.localAt(t, testrun.Gate, "README", func(t *testing.T, ctx context.Context) { followREADME(t, ctx, b) })
-	b.report(t)
+	runRoutineSteps(t, h)
+	runFaultSteps(t, h)
+	withExamples(t, h)
+	h.step(t, "Starts with cached DNS", func(t *testing.T, ctx context.Context) { founding(t, ctx, h) })
+	h.localStep(t, "Starts without DNS", func(t *testing.T, ctx context.Context) { foundingWithoutDNS(t, ctx, h) })
+	h.step(t, "Deleting in any order", func(t *testing.T, ctx context.Context) { deleteInAnyOrder(t, ctx, h.Demo) })
+	h.stepAt(t, testrun.Gate, "helm uninstall while everything serves", func(t *testing.T, ctx context.Context) { uninstall(t, ctx, h) })
+	upgrades(t, h)
+	h.localStep(t, "Under admission", func(t *testing.T, ctx context.Context) { underAdmission(t, ctx, h) })
+	h.localStep(t, "All in one", func(t *testing.T, ctx context.Context) { allInOne(t, ctx, h) })
+	onThreeNodes(t, h)
+	h.localStepAt(t, testrun.Gate, "README", func(t *testing.T, ctx context.Context) { followREADME(t, ctx, h) })
+	h.report(t)
 }
 
-// demonstrated runs the steps of the demonstration, and routine operations without injected faults.
-func demonstrated(t *testing.T, b *bench) {
-	main := b.main()
-	b.stepAt(t, testrun.Gate, "Rotation is exact", func(t *testing.T, ctx context.Context) { rotation(t, ctx, b.Demo) })
-	b.stepAt(t, testrun.Gate, "Failover", func(t *testing.T, ctx context.Context) { failover(t, ctx, main) })
-	b.step(t, "Failover to the next standby", func(t *testing.T, ctx context.Context) { failover(t, ctx, main) })
-	b.stepAt(t, testrun.Gate, "Rotation is exact after failover", func(t *testing.T, ctx context.Context) { rotation(t, ctx, b.Demo) })
-	b.stepAt(t, testrun.Gate, "Refusals", func(t *testing.T, ctx context.Context) { refusals(t, ctx, b.Demo) })
-	b.step(t, "Principals", func(t *testing.T, ctx context.Context) { principals(t, ctx, b) })
-	b.step(t, "Another gossip key", func(t *testing.T, ctx context.Context) { replaceKey(t, ctx, b) })
-	b.local(t, "kubectl wamp", func(t *testing.T, ctx context.Context) { pluginTells(t, ctx, main) })
-	b.local(t, "Conditions follow the callees", func(t *testing.T, ctx context.Context) { conditionsFollow(t, ctx, main) })
-	b.local(t, "Another policy", func(t *testing.T, ctx context.Context) { policyChanges(t, ctx, main) })
-	b.local(t, "Outgoing requests", func(t *testing.T, ctx context.Context) { outgoingRequests(t, ctx, main) })
-	b.local(t, "Both families", func(t *testing.T, ctx context.Context) { bothFamilies(t, ctx, b) })
-	b.local(t, "Another certificate", func(t *testing.T, ctx context.Context) { certificateRenewed(t, ctx, b) })
-	b.local(t, "An update hangs", func(t *testing.T, ctx context.Context) { updateHangs(t, ctx, main) })
-	b.local(t, "Behind Traefik", func(t *testing.T, ctx context.Context) { behindTraefik(t, ctx, b) })
+// runRoutineSteps runs the steps of the demonstration, and routine operations without injected faults.
+func runRoutineSteps(t *testing.T, h *harness) {
+	main := h.demoCluster()
+	h.stepAt(t, testrun.Gate, "Rotation is exact", func(t *testing.T, ctx context.Context) { rotation(t, ctx, h.Demo) })
+	h.stepAt(t, testrun.Gate, "Failover", func(t *testing.T, ctx context.Context) { failover(t, ctx, main) })
+	h.step(t, "Failover to the next standby", func(t *testing.T, ctx context.Context) { failover(t, ctx, main) })
+	h.stepAt(t, testrun.Gate, "Rotation is exact after failover", func(t *testing.T, ctx context.Context) { rotation(t, ctx, h.Demo) })
+	h.stepAt(t, testrun.Gate, "Refusals", func(t *testing.T, ctx context.Context) { refusals(t, ctx, h.Demo) })
+	h.step(t, "Principals", func(t *testing.T, ctx context.Context) { principals(t, ctx, h) })
+	h.step(t, "Another gossip key", func(t *testing.T, ctx context.Context) { replaceKey(t, ctx, h) })
+	h.localStep(t, "kubectl wamp", func(t *testing.T, ctx context.Context) { checkPlugin(t, ctx, main) })
+	h.localStep(t, "Conditions follow the callees", func(t *testing.T, ctx context.Context) { conditionsFollow(t, ctx, main) })
+	h.localStep(t, "Another policy", func(t *testing.T, ctx context.Context) { policyChanges(t, ctx, main) })
+	h.localStep(t, "Outgoing requests", func(t *testing.T, ctx context.Context) { outgoingRequests(t, ctx, main) })
+	h.localStep(t, "Both families", func(t *testing.T, ctx context.Context) { bothFamilies(t, ctx, h) })
+	h.localStep(t, "Another certificate", func(t *testing.T, ctx context.Context) { certificateRenewed(t, ctx, h) })
+	h.localStep(t, "An update hangs", func(t *testing.T, ctx context.Context) { updateHangs(t, ctx, main) })
+	h.localStep(t, "Behind Traefik", func(t *testing.T, ctx context.Context) { behindTraefik(t, ctx, h) })
 }
 
-// broken runs the steps that remove or break components while calls are running.
-func broken(t *testing.T, b *bench) {
-	main := b.main()
-	defer b.tokens.stopIssuer()
-	b.localAt(t, testrun.Gate, "Traffic", func(t *testing.T, ctx context.Context) {
-		must(t, b.Cluster.Apply(ctx, main.namespace, trafficManifest(main.cluster)))
+// runFaultSteps runs the steps that remove or break components while calls are running.
+func runFaultSteps(t *testing.T, h *harness) {
+	main := h.demoCluster()
+	defer h.tokens.stopIssuer()
+	h.localStepAt(t, testrun.Gate, "Traffic", func(t *testing.T, ctx context.Context) {
+		must(t, h.Cluster.Apply(ctx, main.namespace, trafficManifest(main.cluster)))
 		main.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=60s", "wampprocedures", "--all")
 	})
 	for _, one := range []struct {
 		level testrun.Level
 		name  string
-		run   func(*testing.T, context.Context, *site)
+		run   func(*testing.T, context.Context, *testCluster)
 	}{
-		{testrun.Long, "Tokens", b.tokens.admit},
-		{testrun.Long, "A procedure is deleted and created again", procedureAgain},
+		{testrun.Long, "Tokens", h.tokens.admit},
+		{testrun.Long, "A procedure is deleted and created again", recreateProcedure},
 		{testrun.Long, "Scale", scale},
 		{testrun.Gate, "Another image", rollout},
-		{testrun.Long, "Other people's clients stay", clientsStay},
-		{testrun.Long, "Tokens of a new key", b.tokens.rotated},
+		{testrun.Long, "Other people's clients stay", clientsReconnect},
+		{testrun.Long, "Tokens of a new key", h.tokens.rotated},
 		{testrun.Long, "The operator is killed", operatorKilled},
 		{testrun.Long, "The API server is down", apiServerDown},
 		{testrun.Long, "A node is lost", nodeLost},
@@ -115,56 +115,56 @@ func broken(t *testing.T, b *bench) {
 		{testrun.Gate, "A pod network fails", podNetworkFails},
 		{testrun.Long, "A node loses its power", nodeKilled},
 		{testrun.Long, "A node is drained", drainNode},
-		{testrun.Long, "Tokens after the outages", b.tokens.afterOutages},
+		{testrun.Long, "Tokens after the outages", h.tokens.afterOutages},
 	} {
-		b.localAt(t, one.level, one.name, func(t *testing.T, ctx context.Context) { one.run(t, ctx, main) })
+		h.localStepAt(t, one.level, one.name, func(t *testing.T, ctx context.Context) { one.run(t, ctx, main) })
 	}
 }
 
 // withExamples runs the steps in which the shipped examples connect through the Service.
-func withExamples(t *testing.T, b *bench) {
-	b.local(t, "Releases of the callees", func(t *testing.T, ctx context.Context) { releases(t, ctx, b.exampleSite(t, ctx)) })
-	b.local(t, "Releases of the shop", func(t *testing.T, ctx context.Context) { shopReleases(t, ctx, b) })
-	b.local(t, "Overload of the shop", func(t *testing.T, ctx context.Context) { shopOverloaded(t, ctx, b) })
-	b.local(t, "A node dies behind the Service", func(t *testing.T, ctx context.Context) {
-		nodeDiesBehindService(t, ctx, b.exampleSite(t, ctx))
+func withExamples(t *testing.T, h *harness) {
+	h.localStep(t, "Releases of the callees", func(t *testing.T, ctx context.Context) { releases(t, ctx, h.exampleCluster(t, ctx)) })
+	h.localStep(t, "Releases of the shop", func(t *testing.T, ctx context.Context) { shopReleases(t, ctx, h) })
+	h.localStep(t, "Overload of the shop", func(t *testing.T, ctx context.Context) { shopOverloaded(t, ctx, h) })
+	h.localStep(t, "A node dies behind the Service", func(t *testing.T, ctx context.Context) {
+		nodeDiesBehindService(t, ctx, h.exampleCluster(t, ctx))
 		// Wait for the demonstration's WampCluster to recover, since it may also have had routers on the killed node.
-		b.main().whole(t, ctx, 3, time.Minute)
-		b.main().calleesBack(t, ctx)
+		h.demoCluster().awaitHealthy(t, ctx, 3, time.Minute)
+		h.demoCluster().awaitDemoCallees(t, ctx)
 	})
-	b.local(t, "A node gets a wrong MTU", func(t *testing.T, ctx context.Context) {
-		wrongMTU(t, ctx, b.exampleSite(t, ctx))
-		b.main().whole(t, ctx, 3, 2*time.Minute)
-		b.main().calleesBack(t, ctx)
+	h.localStep(t, "A node gets a wrong MTU", func(t *testing.T, ctx context.Context) {
+		wrongMTU(t, ctx, h.exampleCluster(t, ctx))
+		h.demoCluster().awaitHealthy(t, ctx, 3, 2*time.Minute)
+		h.demoCluster().awaitDemoCallees(t, ctx)
 	})
-	b.local(t, "Restore from a backup", func(t *testing.T, ctx context.Context) { restore(t, ctx, b.exampleSite(t, ctx)) })
+	h.localStep(t, "Restore from a backup", func(t *testing.T, ctx context.Context) { restore(t, ctx, h.exampleCluster(t, ctx)) })
 }
 
 // setUp boots Kubernetes, installs the operator, and starts the WampCluster and callees that the later steps use.
-func setUp(t *testing.T, ctx context.Context, b *bench) {
-	must(t, b.Prepare(ctx))
+func setUp(t *testing.T, ctx context.Context, h *harness) {
+	must(t, h.Prepare(ctx))
 	// Remove whatever an earlier, failed run has left behind.
-	if b.Cluster.Local() {
-		_, err := b.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--ignore-not-found", "--wait", "--timeout=60s")
+	if h.Cluster.Local() {
+		_, err := h.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--ignore-not-found", "--wait", "--timeout=60s")
 		must(t, err)
-		_, err = b.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, "wamp-secure", "wamp-upgrade", "wamp-six", "wamp-example", copyNamespace, "wamp-shop", "wamp-founding", "wamp-platform", gatewayNamespace, "--ignore-not-found", "--timeout=90s")
+		_, err = h.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, "wamp-secure", "wamp-upgrade", "wamp-six", "wamp-example", copyNamespace, "wamp-shop", "wamp-founding", "wamp-platform", gatewayNamespace, "--ignore-not-found", "--timeout=90s")
 		must(t, err)
 	}
 	begin := time.Now()
-	for _, s := range []func(context.Context) error{b.Install, b.Apply} {
+	for _, s := range []func(context.Context) error{h.Install, h.Apply} {
 		must(t, s(ctx))
 	}
-	b.took(t, installTime, time.Since(begin))
+	h.recordDuration(t, installTime, time.Since(begin))
 	// Keep the demonstration's client pod off the second node, which later steps cut off and kill.
-	if b.Cluster.Local() {
-		_, err := b.Cluster.Kubectl(ctx, "cordon", further)
+	if h.Cluster.Local() {
+		_, err := h.Cluster.Kubectl(ctx, "cordon", secondNode)
 		must(t, err)
 		defer func() {
-			_, err := b.Cluster.Kubectl(ctx, "uncordon", further)
+			_, err := h.Cluster.Kubectl(ctx, "uncordon", secondNode)
 			must(t, err)
 		}()
 	}
-	must(t, b.StartCallees(ctx))
+	must(t, h.StartCallees(ctx))
 }
 
 func refusals(t *testing.T, ctx context.Context, d *demo.Demo) {
@@ -201,11 +201,11 @@ func rotation(t *testing.T, ctx context.Context, d *demo.Demo) {
 }
 
 // failover kills the active callee's router, and then expects the cluster to recover fully.
-func failover(t *testing.T, ctx context.Context, d *site) {
+func failover(t *testing.T, ctx context.Context, d *testCluster) {
 	takeover, err := d.Failover(ctx)
 	must(t, err)
 	killed := time.Now().Add(-takeover.After)
-	d.took(t, killTakeover, takeover.After)
+	d.recordDuration(t, killTakeover, takeover.After)
 	if takeover.Unanswered != 0 || takeover.Results+takeover.Failed() != takeover.Calls {
 		t.Errorf("%d of %d calls were not answered", takeover.Unanswered, takeover.Calls)
 	}
@@ -216,7 +216,7 @@ func failover(t *testing.T, ctx context.Context, d *site) {
 		}
 	}
 	must(t, d.Return(ctx, takeover))
-	d.took(t, killWhole, time.Since(killed))
+	d.recordDuration(t, killWhole, time.Since(killed))
 
 	states, err := d.States(ctx)
 	must(t, err)

@@ -23,31 +23,31 @@ const exampleProcedure = "com.example.greet"
 // exampleLanguages are the folders in examples/.
 var exampleLanguages = []string{"go", "javascript", "python"}
 
-// exampleSite applies examples/wamp.yaml in its own namespace, unless an earlier step has, and builds the Go example
+// exampleCluster applies examples/wamp.yaml in its own namespace, unless an earlier step has, and builds the Go example
 // into programs and an image.
-func (b *bench) exampleSite(t *testing.T, ctx context.Context) *site {
+func (h *harness) exampleCluster(t *testing.T, ctx context.Context) *testCluster {
 	t.Helper()
-	s := &site{bench: b, namespace: "wamp-example", cluster: "example"}
-	if b.examplesApplied {
+	s := &testCluster{harness: h, namespace: "wamp-example", cluster: "example"}
+	if h.examplesApplied {
 		return s
 	}
-	b.Step("The examples")
-	build := b.Cluster.Command(ctx, "go", "run", "./hack/images", "-out", s.exampleDir(), "-repo", "docker.io/library", "-tag", "dev",
+	h.Step("The examples")
+	build := h.Cluster.Command(ctx, "go", "run", "./hack/images", "-out", s.exampleDir(), "-repo", "docker.io/library", "-tag", "dev",
 		"greeter-go=./examples/go/service,./examples/go/caller,./examples/go/subscriber,./test/demo/cmd/slow-start")
 	out, err := build.CombinedOutput()
 	if err != nil {
 		t.Fatalf("building the Go example: %v\n%s", err, out)
 	}
-	_, err = b.Cluster.Kube(ctx, "load", filepath.Join(s.exampleDir(), "greeter-go.tar"))
+	_, err = h.Cluster.Kube(ctx, "load", filepath.Join(s.exampleDir(), "greeter-go.tar"))
 	must(t, err)
-	s.fresh(t, ctx)
+	s.resetNamespace(t, ctx)
 	s.do(t, ctx, "apply", "-f", "examples/wamp.yaml")
-	s.whole(t, ctx, 3, 90*time.Second)
-	b.examplesApplied = true
+	s.awaitHealthy(t, ctx, 3, 90*time.Second)
+	h.examplesApplied = true
 	return s
 }
 
-func (s *site) exampleDir() string { return filepath.Join(s.Images.Dir, "examples") }
+func (s *testCluster) exampleDir() string { return filepath.Join(s.Images.Dir, "examples") }
 
 // exampleProgram is a program of the examples that runs on this machine, and connects through the Service.
 type exampleProgram struct {
@@ -64,7 +64,7 @@ type outputLine struct {
 }
 
 // startExample runs a program of the examples with its default settings until the test ends, or stop is called.
-func (s *site) startExample(t *testing.T, ctx context.Context, language, program, instance string) *exampleProgram {
+func (s *testCluster) startExample(t *testing.T, ctx context.Context, language, program, instance string) *exampleProgram {
 	t.Helper()
 	command := map[string][]string{
 		"go":         {filepath.Join(s.exampleDir(), "bin", program)},
@@ -112,15 +112,15 @@ var examplePython = sync.OnceValue(func() string {
 })
 
 // startCaller starts the caller of an example, and waits for its first answer.
-func (s *site) startCaller(t *testing.T, ctx context.Context, language, instance string) *exampleProgram {
+func (s *testCluster) startCaller(t *testing.T, ctx context.Context, language, instance string) *exampleProgram {
 	t.Helper()
 	caller := s.startExample(t, ctx, language, "caller", instance)
-	s.answered(t, ctx, time.Now(), caller)
+	s.awaitAnswers(t, ctx, time.Now(), caller)
 	return caller
 }
 
-// answered waits until each caller has received a result later than the time after.
-func (s *site) answered(t *testing.T, ctx context.Context, after time.Time, callers ...*exampleProgram) {
+// awaitAnswers waits until each caller has received a result later than the time after.
+func (s *testCluster) awaitAnswers(t *testing.T, ctx context.Context, after time.Time, callers ...*exampleProgram) {
 	t.Helper()
 	for _, caller := range callers {
 		s.eventually(t, ctx, 90*time.Second, "an answer for "+caller.name, func() (bool, string) {
@@ -188,7 +188,7 @@ func failedCalls(t *testing.T, since time.Time, callers []*exampleProgram) float
 }
 
 // exampleCallees waits until exactly n services have registered, and returns them.
-func (s *site) exampleCallees(t *testing.T, ctx context.Context, n int) []v1alpha1.RouterCalleeState {
+func (s *testCluster) exampleCallees(t *testing.T, ctx context.Context, n int) []v1alpha1.RouterCalleeState {
 	t.Helper()
 	var found []v1alpha1.RouterCalleeState
 	s.eventually(t, ctx, time.Minute, fmt.Sprintf("%d callees of %s", n, exampleProcedure), func() (bool, string) {
@@ -203,7 +203,7 @@ func (s *site) exampleCallees(t *testing.T, ctx context.Context, n int) []v1alph
 }
 
 // sessions returns the total number of sessions at the named routers. Without names, it counts all routers.
-func (s *site) sessions(t *testing.T, ctx context.Context, routers ...string) int {
+func (s *testCluster) sessions(t *testing.T, ctx context.Context, routers ...string) int {
 	t.Helper()
 	states, err := s.states(ctx)
 	must(t, err)

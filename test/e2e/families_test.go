@@ -36,26 +36,26 @@ spec:
 `
 
 // bothFamilies checks that routers find each other and serve clients with IPv6-only Services, and then with dual-stack ones.
-func bothFamilies(t *testing.T, ctx context.Context, b *bench) {
-	b.Step("Services of IPv6, then of both families")
+func bothFamilies(t *testing.T, ctx context.Context, h *harness) {
+	h.Step("Services of IPv6, then of both families")
 	if _, err := os.Stat("/proc/net/if_inet6"); err != nil {
-		b.figure(t, familiesTime, 0)
-		b.Say("this kernel has no IPv6: nothing was tried")
+		h.record(t, familiesTime, 0)
+		h.Say("this kernel has no IPv6: nothing was tried")
 		return
 	}
-	s := &site{bench: b, namespace: "wamp-six", cluster: "six"}
-	_, err := b.Cluster.Kubectl(ctx, "create", "namespace", s.namespace)
+	s := &testCluster{harness: h, namespace: "wamp-six", cluster: "six"}
+	_, err := h.Cluster.Kubectl(ctx, "create", "namespace", s.namespace)
 	must(t, err)
 	t.Cleanup(func() {
-		_, _ = b.Cluster.Kubectl(context.WithoutCancel(ctx), "delete", "namespace", s.namespace, "--timeout=60s")
+		_, _ = h.Cluster.Kubectl(context.WithoutCancel(ctx), "delete", "namespace", s.namespace, "--timeout=60s")
 	})
 	begin := time.Now()
-	must(t, b.Cluster.Apply(ctx, s.namespace, familiesManifest))
-	s.whole(t, ctx, 3, time.Minute)
-	s.answers(t, ctx, "IPv6")
-	s.took(t, familiesTime, time.Since(begin))
+	must(t, h.Cluster.Apply(ctx, s.namespace, familiesManifest))
+	s.awaitHealthy(t, ctx, 3, time.Minute)
+	s.checkServiceFamilies(t, ctx, "IPv6")
+	s.recordDuration(t, familiesTime, time.Since(begin))
 
-	before := s.lives(t, ctx)
+	before := s.incarnations(t, ctx)
 	s.do(t, ctx, "patch", "wampcluster", s.cluster, "--type=merge", "-p", `{"spec":{"service":{"ipFamilyPolicy":"RequireDualStack","ipFamilies":["IPv6","IPv4"]}}}`)
 	s.eventually(t, ctx, 20*time.Second, "Services of both families", func() (bool, string) {
 		var headless, service corev1.Service
@@ -63,14 +63,14 @@ func bothFamilies(t *testing.T, ctx context.Context, b *bench) {
 		s.get(t, ctx, "service/"+s.cluster, &service)
 		return len(headless.Spec.IPFamilies) == 2 && len(service.Spec.ClusterIPs) == 2, fmt.Sprint(headless.Spec.IPFamilies, service.Spec.ClusterIPs)
 	})
-	s.answers(t, ctx, "IPv6", "IPv4")
-	if n := restarted(before, s.lives(t, ctx)); n != 0 {
+	s.checkServiceFamilies(t, ctx, "IPv6", "IPv4")
+	if n := countRestarts(before, s.incarnations(t, ctx)); n != 0 {
 		t.Errorf("changing the Services' IP families restarted %v routers, want 0", n)
 	}
 }
 
-// answers checks that the Service has one address of each given IP family, and makes a call through each address.
-func (s *site) answers(t *testing.T, ctx context.Context, families ...string) {
+// checkServiceFamilies checks that the Service has one address of each given IP family, and makes a call through each address.
+func (s *testCluster) checkServiceFamilies(t *testing.T, ctx context.Context, families ...string) {
 	t.Helper()
 	var service corev1.Service
 	s.get(t, ctx, "service/"+s.cluster, &service)
@@ -93,7 +93,7 @@ func (s *site) answers(t *testing.T, ctx context.Context, families ...string) {
 			}
 			return true, fmt.Sprint(c.Close())
 		})
-		s.stay(t, ctx, routers, []app.Callee{callee}, "at "+address)
+		s.runCallees(t, ctx, routers, []app.Callee{callee}, "at "+address)
 		got, err := app.Share(ctx, routers, procedure, 100)
 		must(t, err)
 		if got[families[i]] != 300 {

@@ -24,44 +24,44 @@ import (
 // router is ready, a client registers the same procedure there with the policy single. Exactly one registration may succeed.
 func TestFounding(t *testing.T) {
 	needKubernetes(t, testrun.Long)
-	b := &bench{figures: map[string]float64{}, Demo: &demo.Demo{
+	h := &harness{figures: map[string]float64{}, Demo: &demo.Demo{
 		Screen:  demo.NewScreen(os.Stdout),
 		Cluster: &demo.Cluster{Repo: *repo, Tool: *tool, Kubeconfig: *kubeconfig, Nodes: 2, DNS: "cached"},
 		Images:  &demo.Images{Dir: *images, Repository: *registry},
 	}}
-	b.guard(t)
-	b.step(t, "Set up", func(t *testing.T, ctx context.Context) {
-		must(t, b.Prepare(ctx))
-		must(t, b.Install(ctx))
+	h.guard(t)
+	h.step(t, "Set up", func(t *testing.T, ctx context.Context) {
+		must(t, h.Prepare(ctx))
+		must(t, h.Install(ctx))
 	})
 	for round := range 3 {
-		b.step(t, fmt.Sprintf("DNS caches its answers, %d", round), func(t *testing.T, ctx context.Context) { founding(t, ctx, b) })
+		h.step(t, fmt.Sprintf("DNS caches its answers, %d", round), func(t *testing.T, ctx context.Context) { founding(t, ctx, h) })
 	}
 	for round := range 2 {
-		b.local(t, fmt.Sprintf("DNS does not answer, %d", round), func(t *testing.T, ctx context.Context) { foundingWithoutDNS(t, ctx, b) })
+		h.localStep(t, fmt.Sprintf("DNS does not answer, %d", round), func(t *testing.T, ctx context.Context) { foundingWithoutDNS(t, ctx, h) })
 	}
-	b.report(t)
+	h.report(t)
 }
 
-// founding runs foundAll with the cluster's DNS working.
-func founding(t *testing.T, ctx context.Context, b *bench) { foundAll(t, ctx, b, foundTime) }
+// founding runs checkStartups with the cluster's DNS working.
+func founding(t *testing.T, ctx context.Context, h *harness) { checkStartups(t, ctx, h, foundTime) }
 
-// foundingWithoutDNS runs foundAll while the cluster's DNS is down.
-func foundingWithoutDNS(t *testing.T, ctx context.Context, b *bench) {
-	_, err := b.Cluster.Kube(ctx, "stop-component", "coredns")
+// foundingWithoutDNS runs checkStartups while the cluster's DNS is down.
+func foundingWithoutDNS(t *testing.T, ctx context.Context, h *harness) {
+	_, err := h.Cluster.Kube(ctx, "stop-component", "coredns")
 	must(t, err)
 	defer func() {
-		_, err := b.Cluster.Kube(context.WithoutCancel(ctx), "start-component", "coredns")
+		_, err := h.Cluster.Kube(context.WithoutCancel(ctx), "start-component", "coredns")
 		must(t, err)
 	}()
-	foundAll(t, ctx, b, foundWithoutDNS)
+	checkStartups(t, ctx, h, foundWithoutDNS)
 }
 
-// foundAll starts the routers of a new WampCluster in several ways, such as a first installation and the deletion of all pods.
-func foundAll(t *testing.T, ctx context.Context, b *bench, figure string) {
+// checkStartups starts the routers of a new WampCluster in several ways, such as a first installation and the deletion of all pods.
+func checkStartups(t *testing.T, ctx context.Context, h *harness, figure string) {
 	t.Helper()
-	s := &site{bench: b, namespace: "wamp-founding", cluster: "demo"}
-	s.fresh(t, ctx)
+	s := &testCluster{harness: h, namespace: "wamp-founding", cluster: "demo"}
+	s.resetNamespace(t, ctx)
 	defer func() {
 		_, _ = s.Cluster.Kubectl(context.WithoutCancel(ctx), "delete", "namespace", s.namespace, "--timeout=60s")
 	}()
@@ -69,7 +69,7 @@ func foundAll(t *testing.T, ctx context.Context, b *bench, figure string) {
 		name string
 		run  func()
 	}{
-		{"installed", func() { must(t, b.Cluster.Apply(ctx, s.namespace, foundingManifest)) }},
+		{"installed", func() { must(t, h.Cluster.Apply(ctx, s.namespace, foundingManifest)) }},
 		{"all pods deleted", func() {
 			s.do(t, ctx, "delete", "pods", "-l", "wamp-operator.io/cluster="+s.cluster, "--grace-period=1", "--wait=false")
 		}},
@@ -84,11 +84,11 @@ func foundAll(t *testing.T, ctx context.Context, b *bench, figure string) {
 		{"one pod replaced", func() { s.do(t, ctx, "delete", "pod", s.cluster+"-1", "--grace-period=1", "--wait=false") }},
 	} {
 		s.Step("Three routers, " + start.name)
-		longest, granted := s.startedAs(t, ctx, start.run)
+		longest, granted := s.measureStartup(t, ctx, start.run)
 		if granted != 1 {
 			t.Errorf("%s: a procedure with policy single was granted to %d callees, want 1", start.name, granted)
 		}
-		s.took(t, figure, longest)
+		s.recordDuration(t, figure, longest)
 	}
 }
 
@@ -109,10 +109,10 @@ spec:
   - {name: guest, permissions: [{uri: com., match: prefix, allow: [call, register]}]}
 `
 
-// startedAs runs start, follows the pods of three routers, and registers the same procedure at each router
+// measureStartup runs start, follows the pods of three routers, and registers the same procedure at each router
 // the moment that it is ready. It returns the longest time from the start of a container until its router
 // was ready, and how many of the registrations were granted.
-func (s *site) startedAs(t *testing.T, ctx context.Context, start func()) (longest time.Duration, granted int) {
+func (s *testCluster) measureStartup(t *testing.T, ctx context.Context, start func()) (longest time.Duration, granted int) {
 	t.Helper()
 	const replicas = 3
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
@@ -183,13 +183,13 @@ func (s *site) startedAs(t *testing.T, ctx context.Context, start func()) (longe
 	for _, session := range sessions {
 		_ = session.Close()
 	}
-	s.whole(t, ctx, replicas, time.Minute)
+	s.awaitHealthy(t, ctx, replicas, time.Minute)
 	return longest, granted
 }
 
 // registerWhenReady waits until a router is ready, joins it and registers a procedure with policy single. The
 // session stays open.
-func (s *site) registerWhenReady(ctx context.Context, ip, uri string, began time.Time) (*client.Client, time.Duration, error) {
+func (s *testCluster) registerWhenReady(ctx context.Context, ip, uri string, began time.Time) (*client.Client, time.Duration, error) {
 	for {
 		err := isReady(ctx, ip)
 		if err == nil {
@@ -198,7 +198,7 @@ func (s *site) registerWhenReady(ctx context.Context, ip, uri string, began time
 		if ctx.Err() != nil {
 			return nil, 0, fmt.Errorf("not ready in time: %w", err)
 		}
-		calm(ctx, 20*time.Millisecond)
+		sleep(ctx, 20*time.Millisecond)
 	}
 	took := time.Since(began)
 	routers := app.Routers{Realm: "realm1", URL: func(ip string) string { return "ws://" + clientPort(ip) + "/ws" }}

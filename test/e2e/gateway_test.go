@@ -63,9 +63,9 @@ spec: {clusterRef: {name: demo}, realm: com.example.shop, uri: com.example.ping,
 ---
 `
 
-// gatewaySite is the WampCluster of docs/gateway.md behind Traefik.
-type gatewaySite struct {
-	*site
+// gatewayCluster is the WampCluster of docs/gateway.md behind Traefik.
+type gatewayCluster struct {
+	*testCluster
 	routerTLS bool
 	// caFile and clientTLS hold the CA that has signed the certificates of the Gateway and the routers.
 	caFile    string
@@ -73,18 +73,18 @@ type gatewaySite struct {
 }
 
 // behindTraefik applies the HTTPRoute of docs/gateway.md, without and with TLS at the routers.
-func behindTraefik(t *testing.T, ctx context.Context, b *bench) {
+func behindTraefik(t *testing.T, ctx context.Context, h *harness) {
 	if os.Getenv("TEST_TRAEFIK") == "" {
 		testrun.Missing(t, "this step needs Traefik: run `make e2e-long`, which installs it")
 	}
-	crds := gatewayCRDs(t, ctx, b)
-	s := &site{bench: b, namespace: gatewayNamespace, cluster: "demo"}
+	crds := gatewayCRDs(t, ctx, h)
+	s := &testCluster{harness: h, namespace: gatewayNamespace, cluster: "demo"}
 	s.kubectl(t, ctx, "apply", "--server-side", "-f", crds)
 	s.kubectl(t, ctx, "wait", "--for=condition=Established", "--timeout=60s", "crd", "--all")
 	for _, routerTLS := range []bool{false, true} {
-		g := &gatewaySite{site: s, routerTLS: routerTLS}
+		g := &gatewayCluster{testCluster: s, routerTLS: routerTLS}
 		name := fmt.Sprintf("TLS at the routers: %t", routerTLS)
-		b.Step("A rolling restart behind Traefik; " + name)
+		h.Step("A rolling restart behind Traefik; " + name)
 		if !t.Run(name, func(t *testing.T) { g.restartUnderLoad(t, ctx) }) {
 			return
 		}
@@ -94,9 +94,9 @@ func behindTraefik(t *testing.T, ctx context.Context, b *bench) {
 }
 
 // gatewayCRDs returns the folder with the standard channel of the Gateway API that test/go.mod pins.
-func gatewayCRDs(t *testing.T, ctx context.Context, b *bench) string {
+func gatewayCRDs(t *testing.T, ctx context.Context, h *harness) string {
 	t.Helper()
-	list := b.Cluster.Command(ctx, "go", "-C", "test", "list", "-f", "{{.Module.Dir}}", "sigs.k8s.io/gateway-api/apis/v1")
+	list := h.Cluster.Command(ctx, "go", "-C", "test", "list", "-f", "{{.Module.Dir}}", "sigs.k8s.io/gateway-api/apis/v1")
 	list.Stderr = os.Stderr
 	module, err := list.Output()
 	must(t, err)
@@ -116,7 +116,7 @@ func printedForGateway(t *testing.T, text string) string {
 }
 
 // restartUnderLoad adds the trustedProxies of docs/gateway.md, which restarts the routers, while calls go through Traefik.
-func (g *gatewaySite) restartUnderLoad(t *testing.T, ctx context.Context) {
+func (g *gatewayCluster) restartUnderLoad(t *testing.T, ctx context.Context) {
 	g.apply(t, ctx)
 	g.startTraefik(t, ctx)
 	for range 2 {
@@ -136,20 +136,20 @@ func (g *gatewaySite) restartUnderLoad(t *testing.T, ctx context.Context) {
 	})
 	defer stopWebSocket()
 
-	before := g.lives(t, ctx)
+	before := g.incarnations(t, ctx)
 	patch := strings.Replace(printedForGateway(t, "trustedProxies"), "192.0.2.0/28", hostAddress, 1)
 	g.kubectl(t, ctx, "patch", "wampcluster", g.cluster, "--type=merge", "-p", patch)
 	g.eventually(t, ctx, 3*time.Minute, "three replaced routers", func() (bool, string) {
-		n := restarted(before, g.lives(t, ctx))
+		n := countRestarts(before, g.incarnations(t, ctx))
 		return n == 3, fmt.Sprint(n)
 	})
-	g.whole(t, ctx, 3, time.Minute)
+	g.awaitHealthy(t, ctx, 3, time.Minute)
 	g.expectPeer(t, ctx, caller, visitorAddress)
 }
 
 // apply creates the objects of docs/gateway.md and their certificates in a new namespace, and waits for the routers.
-func (g *gatewaySite) apply(t *testing.T, ctx context.Context) {
-	g.fresh(t, ctx)
+func (g *gatewayCluster) apply(t *testing.T, ctx context.Context) {
+	g.resetNamespace(t, ctx)
 	ca := newAuthority(t)
 	g.clientTLS = &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS13}
 	g.clientTLS.RootCAs.AddCert(ca.certificate)
@@ -166,12 +166,12 @@ func (g *gatewaySite) apply(t *testing.T, ctx context.Context) {
 		printed = secret("demo-tls", g.cluster) + printedForGateway(t, "kind: BackendTLSPolicy") + "---\n" + withoutCluster
 	}
 	must(t, g.Cluster.Apply(ctx, g.namespace, gatewayPrerequisites+secret("wamp-example-com", gatewayHost)+printed))
-	g.whole(t, ctx, 3, time.Minute)
+	g.awaitHealthy(t, ctx, 3, time.Minute)
 	g.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=60s", "wampprocedure/ping")
 }
 
 // startTraefik runs Traefik with its default timings until the test ends.
-func (g *gatewaySite) startTraefik(t *testing.T, ctx context.Context) {
+func (g *gatewayCluster) startTraefik(t *testing.T, ctx context.Context) {
 	ctx, stop := context.WithCancel(ctx)
 	traefik := g.Cluster.Command(ctx, os.Getenv("TEST_TRAEFIK"), "--global.checkNewVersion=false", "--log.level=INFO", "--log.noColor",
 		"--entryPoints.https.address="+traefikAddress, "--providers.kubernetesGateway.namespaces="+g.namespace)
@@ -197,7 +197,7 @@ func dialTraefik(ctx context.Context, network, _ string) (net.Conn, error) {
 }
 
 // join returns a WebSocket client, as soon as Traefik serves the route.
-func (g *gatewaySite) join(t *testing.T, ctx context.Context) *client.Client {
+func (g *gatewayCluster) join(t *testing.T, ctx context.Context) *client.Client {
 	t.Helper()
 	config := client.Config{Addresses: []string{"wss://" + gatewayHost + "/ws"}, Realm: gatewayRealm, TLS: g.clientTLS, NetDial: dialTraefik}
 	var joined *client.Client
@@ -231,7 +231,7 @@ func callOverHTTP(ctx context.Context, web *http.Client) error {
 }
 
 // keepCalling repeats a call until the returned function is called. That function fails the test if any call has failed.
-func (g *gatewaySite) keepCalling(t *testing.T, ctx context.Context, kind string, call func(context.Context) error) (stop func()) {
+func (g *gatewayCluster) keepCalling(t *testing.T, ctx context.Context, kind string, call func(context.Context) error) (stop func()) {
 	running, end := context.WithCancel(ctx)
 	calls := 0
 	failures := map[string]int{}
@@ -243,7 +243,7 @@ func (g *gatewaySite) keepCalling(t *testing.T, ctx context.Context, kind string
 				failures[err.Error()]++
 			}
 			cancel()
-			calm(running, 5*time.Millisecond)
+			sleep(running, 5*time.Millisecond)
 		}
 	})
 	return func() {
@@ -258,7 +258,7 @@ func (g *gatewaySite) keepCalling(t *testing.T, ctx context.Context, kind string
 }
 
 // expectPeer checks the address that `wamp sessions` shows for a client. The command itself connects to the Service.
-func (g *gatewaySite) expectPeer(t *testing.T, ctx context.Context, of *client.Client, address string) {
+func (g *gatewayCluster) expectPeer(t *testing.T, ctx context.Context, of *client.Client, address string) {
 	t.Helper()
 	sessions := g.Cluster.Command(ctx, os.Getenv("TEST_WAMP"), "sessions")
 	sessions.Env = []string{"HOME=" + t.TempDir(), "WAMP_REALM=" + gatewayRealm}

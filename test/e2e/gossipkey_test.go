@@ -9,18 +9,18 @@ import (
 )
 
 // replaceKey rotates the gossip key while calls run at every router.
-func replaceKey(t *testing.T, ctx context.Context, d *bench) {
+func replaceKey(t *testing.T, ctx context.Context, d *harness) {
 	d.Step("Another gossip key, while calls go on")
 	kubectl := func(args ...string) string {
 		t.Helper()
-		said, err := d.Cluster.Kubectl(ctx, append(args, "-n", demo.Namespace)...)
+		printed, err := d.Cluster.Kubectl(ctx, append(args, "-n", demo.Namespace)...)
 		must(t, err)
-		return said
+		return printed
 	}
 	// keys returns the single key that all routers report, and fails the test if they report anything else.
 	keys := func() string {
 		t.Helper()
-		states, err := d.main().states(ctx)
+		states, err := d.demoCluster().states(ctx)
 		must(t, err)
 		for _, s := range states {
 			if len(s.Router.Keys) != 1 || s.Router.Keys[0] != states[0].Router.Keys[0] || s.Router.KeysError != "" || len(s.Router.Members) != 3 {
@@ -29,7 +29,7 @@ func replaceKey(t *testing.T, ctx context.Context, d *bench) {
 		}
 		return states[0].Router.Keys[0]
 	}
-	before, old := d.main().lives(t, ctx), keys()
+	before, old := d.demoCluster().incarnations(t, ctx), keys()
 	var took time.Duration
 	load, err := d.UnderLoad(ctx, "com.example.rotate", []string{"demo-0", "demo-1", "demo-2"}, func() error {
 		begin := time.Now()
@@ -44,12 +44,12 @@ func replaceKey(t *testing.T, ctx context.Context, d *bench) {
 	if err != nil {
 		t.Fatalf("rotating the gossip key: %v\n%s", err, kubectl("get", "wampcluster", "demo", "-o", "yaml"))
 	}
-	d.took(t, keyTime, took)
-	d.figure(t, keyFailed, float64(load.Calls-load.Results))
+	d.recordDuration(t, keyTime, took)
+	d.record(t, keyFailed, float64(load.Calls-load.Results))
 	if load.Calls < 100 {
 		t.Errorf("the load during the rotation was %+v, want at least 100 calls", load)
 	}
-	d.figure(t, keyRestarts, restarted(before, d.main().lives(t, ctx)))
+	d.record(t, keyRestarts, countRestarts(before, d.demoCluster().incarnations(t, ctx)))
 	if keys() == old {
 		t.Error("the routers still use the old key")
 	}
@@ -57,8 +57,8 @@ func replaceKey(t *testing.T, ctx context.Context, d *bench) {
 		took.Round(time.Millisecond), load.Calls)
 
 	kubectl("delete", "pod", "demo-1", "--timeout=60s")
-	d.main().whole(t, ctx, 3, time.Minute)
-	d.main().calleesBack(t, ctx)
+	d.demoCluster().awaitHealthy(t, ctx, 3, time.Minute)
+	d.demoCluster().awaitDemoCallees(t, ctx)
 	keys()
 	d.Good("a router that starts now joins the others")
 }

@@ -13,8 +13,8 @@ import (
 // deleted matches the objects that a test run deletes in a user-supplied cluster.
 var deleted = regexp.MustCompile(`(?m)^(customresourcedefinition\S*/\S+\.wamp-operator\.io|namespace/wamp-(operator|demo|founding|order-\d+))$`)
 
-// vacant returns an error if the cluster has any object that deleted matches.
-func vacant(ctx context.Context, kubectl func(context.Context, ...string) (string, error)) error {
+// checkClusterUnused returns an error if the cluster has any object that deleted matches.
+func checkClusterUnused(ctx context.Context, kubectl func(context.Context, ...string) (string, error)) error {
 	names, err := kubectl(ctx, "get", "customresourcedefinitions,namespaces", "-o", "name")
 	if err != nil {
 		return err
@@ -27,18 +27,18 @@ func vacant(ctx context.Context, kubectl func(context.Context, ...string) (strin
 }
 
 // guard ends the test if it would delete objects that it has not created. guard is not a step, so that -run cannot skip it.
-func (b *bench) guard(t *testing.T) {
+func (h *harness) guard(t *testing.T) {
 	t.Helper()
-	if !b.Cluster.Local() {
-		must(t, b.Cluster.Up(t.Context(), os.Stdout))
-		must(t, vacant(t.Context(), b.Cluster.Kubectl))
+	if !h.Cluster.Local() {
+		must(t, h.Cluster.Up(t.Context(), os.Stdout))
+		must(t, checkClusterUnused(t.Context(), h.Cluster.Kubectl))
 	}
 }
 
 func TestGuard(t *testing.T) {
 	const others = "customresourcedefinition.apiextensions.k8s.io/certificates.cert-manager.io\nnamespace/default\nnamespace/wamp-demos\n"
 	check := func(names string, err error) error {
-		return vacant(t.Context(), func(context.Context, ...string) (string, error) { return names, err })
+		return checkClusterUnused(t.Context(), func(context.Context, ...string) (string, error) { return names, err })
 	}
 	must(t, check(others, nil))
 	for _, name := range []string{

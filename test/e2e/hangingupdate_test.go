@@ -23,9 +23,9 @@ const (
 
 // updateHangs updates the routers to a template whose pod stays in ContainerCreating, and kills the two old routers. Both
 // must come back in their pods. A revert then replaces only the new pod.
-func updateHangs(t *testing.T, ctx context.Context, s *site) {
+func updateHangs(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("A new pod cannot mount a volume, and the other two routers are killed")
-	s.whole(t, ctx, 3, time.Minute)
+	s.awaitHealthy(t, ctx, 3, time.Minute)
 	s.kubectl(t, ctx, "patch", "statefulset", s.cluster, "-p", addMissingVolume)
 	hasVolume := func(p corev1.Pod) bool {
 		return slices.ContainsFunc(p.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == "missing" })
@@ -52,15 +52,15 @@ func updateHangs(t *testing.T, ctx context.Context, s *site) {
 	})
 
 	s.kubectl(t, ctx, "patch", "statefulset", s.cluster, "-p", removeMissingVolume)
-	s.whole(t, ctx, 3, 2*time.Minute)
+	s.awaitHealthy(t, ctx, 3, 2*time.Minute)
 	for i := range old {
 		s.samePod(t, ctx, &old[i])
 	}
-	s.calleesBack(t, ctx)
+	s.awaitDemoCallees(t, ctx)
 }
 
 // samePod returns the present state of a pod, and ends the test if the pod has been deleted.
-func (s *site) samePod(t *testing.T, ctx context.Context, before *corev1.Pod) *corev1.Pod {
+func (s *testCluster) samePod(t *testing.T, ctx context.Context, before *corev1.Pod) *corev1.Pod {
 	t.Helper()
 	pods := s.pods(t, ctx)
 	at := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.UID == before.UID })

@@ -18,8 +18,8 @@ import (
 // javascript lists the JavaScript libraries whose users rely on the library's automatic reconnect.
 var javascript = []string{"autobahn", "wampy"}
 
-// stayer is a callee that relies on its library's automatic reconnect, and has no reconnect logic of its own.
-type stayer struct {
+// reconnectingCallee is a callee that relies on its library's automatic reconnect, and has no reconnect logic of its own.
+type reconnectingCallee struct {
 	library, procedure string
 	leave              func()
 
@@ -29,7 +29,7 @@ type stayer struct {
 }
 
 // interop returns the directory in which a third-party library is installed.
-func (s *site) interop(t *testing.T, library string) string {
+func (s *testCluster) interop(t *testing.T, library string) string {
 	t.Helper()
 	dir := filepath.Join(s.Cluster.Repo, "test", "interop", library)
 	if _, err := os.Stat(filepath.Join(dir, "node_modules", library)); err != nil {
@@ -38,8 +38,8 @@ func (s *site) interop(t *testing.T, library string) string {
 	return dir
 }
 
-// stays starts a callee through the Service, and returns when it is registered.
-func (s *site) stays(t *testing.T, ctx context.Context, library, procedure, invoke string) *stayer {
+// startReconnectingCallee starts a callee through the Service, and returns when it is registered.
+func (s *testCluster) startReconnectingCallee(t *testing.T, ctx context.Context, library, procedure, invoke string) *reconnectingCallee {
 	t.Helper()
 	dir := s.interop(t, library)
 	ctx, kill := context.WithCancel(ctx)
@@ -51,7 +51,7 @@ func (s *site) stays(t *testing.T, ctx context.Context, library, procedure, invo
 	out, err := cmd.StdoutPipe()
 	must(t, err)
 	must(t, cmd.Start())
-	c := &stayer{library: library, procedure: procedure}
+	c := &reconnectingCallee{library: library, procedure: procedure}
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -71,12 +71,12 @@ func (s *site) stays(t *testing.T, ctx context.Context, library, procedure, invo
 		_ = cmd.Wait()
 	})
 	t.Cleanup(c.leave)
-	s.again(t, ctx, c, 1)
+	s.awaitRegistrations(t, ctx, c, 1)
 	return c
 }
 
-// again waits until a callee has registered the given number of times and answers calls.
-func (s *site) again(t *testing.T, ctx context.Context, c *stayer, times int) {
+// awaitRegistrations waits until a callee has registered the given number of times and answers calls.
+func (s *testCluster) awaitRegistrations(t *testing.T, ctx context.Context, c *reconnectingCallee, times int) {
 	t.Helper()
 	s.eventually(t, ctx, 30*time.Second, c.library+" is registered", func() (bool, string) {
 		c.mu.Lock()
@@ -84,13 +84,13 @@ func (s *site) again(t *testing.T, ctx context.Context, c *stayer, times int) {
 		return c.registered >= times, fmt.Sprintf("registered %d times of %d, errors %v", c.registered, times, c.errors)
 	})
 	s.eventually(t, ctx, 15*time.Second, c.library+" answers calls", func() (bool, string) {
-		answers, err := app.Share(ctx, s.through(t, ctx, "realm1", "any"), c.procedure, 6)
+		answers, err := app.Share(ctx, s.routersViaService(t, ctx, "realm1", "any"), c.procedure, 6)
 		return answers[c.library] > 0, fmt.Sprintf("%v, error %v", answers, err)
 	})
 }
 
-// at returns the router of a callee, which must be the only callee of its procedure.
-func (s *site) at(t *testing.T, ctx context.Context, c *stayer) string {
+// routerOf returns the router of a callee, which must be the only callee of its procedure.
+func (s *testCluster) routerOf(t *testing.T, ctx context.Context, c *reconnectingCallee) string {
 	t.Helper()
 	states, err := s.states(ctx)
 	must(t, err)
@@ -101,12 +101,12 @@ func (s *site) at(t *testing.T, ctx context.Context, c *stayer) string {
 	return list[0].Replica
 }
 
-// staysAt restarts a callee until the Service happens to connect it to one of the given routers.
-func (s *site) staysAt(t *testing.T, ctx context.Context, library, procedure string, routers []string) *stayer {
+// startReconnectingCalleeAt restarts a callee until the Service happens to connect it to one of the given routers.
+func (s *testCluster) startReconnectingCalleeAt(t *testing.T, ctx context.Context, library, procedure string, routers []string) *reconnectingCallee {
 	t.Helper()
 	for {
-		c := s.stays(t, ctx, library, procedure, "single")
-		if slices.Contains(routers, s.at(t, ctx, c)) {
+		c := s.startReconnectingCallee(t, ctx, library, procedure, "single")
+		if slices.Contains(routers, s.routerOf(t, ctx, c)) {
 			return c
 		}
 		c.leave()
@@ -117,16 +117,16 @@ func (s *site) staysAt(t *testing.T, ctx context.Context, library, procedure str
 	}
 }
 
-// clientsStay kills the routers of callees that rely on automatic reconnects, and measures the time until they answer again.
-func clientsStay(t *testing.T, ctx context.Context, s *site) {
+// clientsReconnect kills the routers of callees that rely on automatic reconnects, and measures the time until they answer again.
+func clientsReconnect(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("The routers of " + strings.Join(javascript, " and ") + " are killed")
 	for _, library := range javascript {
-		c := s.stays(t, ctx, library, "com.example.stays."+library, "single")
-		killed := s.kill(t, ctx, s.namespace, s.at(t, ctx, c))
-		s.again(t, ctx, c, 2)
-		s.took(t, clientsBack, time.Since(killed))
-		s.whole(t, ctx, 3, time.Minute)
+		c := s.startReconnectingCallee(t, ctx, library, "com.example.stays."+library, "single")
+		killed := s.kill(t, ctx, s.namespace, s.routerOf(t, ctx, c))
+		s.awaitRegistrations(t, ctx, c, 2)
+		s.recordDuration(t, clientsBack, time.Since(killed))
+		s.awaitHealthy(t, ctx, 3, time.Minute)
 		c.leave()
 	}
-	s.calleesBack(t, ctx)
+	s.awaitDemoCallees(t, ctx)
 }

@@ -23,43 +23,43 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.nobody, invoke:
 
 // plugin is kubectl with kubectl-wamp in its PATH.
 type plugin struct {
-	*site
+	*testCluster
 	dir string
 }
 
-func newPlugin(t *testing.T, ctx context.Context, s *site) *plugin {
+func newPlugin(t *testing.T, ctx context.Context, s *testCluster) *plugin {
 	t.Helper()
-	p := &plugin{site: s, dir: t.TempDir()}
+	p := &plugin{testCluster: s, dir: t.TempDir()}
 	build := s.Cluster.Command(ctx, "go", "build", "-trimpath", "-o", p.dir+"/kubectl-wamp", "./cmd/kubectl-wamp")
 	build.Env = append(build.Env, "CGO_ENABLED=0")
-	if said, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("building kubectl-wamp: %v\n%s", err, said)
+	if printed, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("building kubectl-wamp: %v\n%s", err, printed)
 	}
 	return p
 }
 
-func (p *plugin) say(t *testing.T, ctx context.Context, args ...string) string {
+func (p *plugin) output(t *testing.T, ctx context.Context, args ...string) string {
 	t.Helper()
 	cmd := p.Cluster.Command(ctx, "kubectl", append([]string{"wamp", "-n", p.namespace}, args...)...)
 	cmd.Env = append(cmd.Env, "PATH="+p.dir+":"+os.Getenv("PATH"))
-	said, err := cmd.CombinedOutput()
+	printed, err := cmd.CombinedOutput()
 	if err != nil {
-		t.Fatalf("kubectl wamp %s: %v\n%s", strings.Join(args, " "), err, said)
+		t.Fatalf("kubectl wamp %s: %v\n%s", strings.Join(args, " "), err, printed)
 	}
-	return string(said)
+	return string(printed)
 }
 
 func (p *plugin) read(t *testing.T, ctx context.Context, into any, args ...string) {
 	t.Helper()
-	said := p.say(t, ctx, append(args, "-o", "json")...)
-	if err := json.Unmarshal([]byte(said), into); err != nil {
-		t.Fatalf("kubectl wamp %s: %v\n%s", strings.Join(args, " "), err, said)
+	printed := p.output(t, ctx, append(args, "-o", "json")...)
+	if err := json.Unmarshal([]byte(printed), into); err != nil {
+		t.Fatalf("kubectl wamp %s: %v\n%s", strings.Join(args, " "), err, printed)
 	}
 }
 
-// pluginTells checks kubectl wamp, which reaches the routers through the API server and the kubelets. Its output must agree with the
+// checkPlugin checks kubectl wamp, which reaches the routers through the API server and the kubelets. Its output must agree with the
 // routers' direct answers, and with how calls are routed.
-func pluginTells(t *testing.T, ctx context.Context, s *site) {
+func checkPlugin(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("kubectl wamp says what the routers know")
 	p := newPlugin(t, ctx, s)
 	p.status(t, ctx)
@@ -69,8 +69,8 @@ func pluginTells(t *testing.T, ctx context.Context, s *site) {
 	p.realm(t, ctx)
 	p.report(t, ctx)
 	before := p.keys(t, ctx)
-	if said := p.say(t, ctx, "rotate-gossip-key", p.cluster, "--wait", "--timeout", "60s"); !strings.Contains(said, "The gossip key was replaced after") {
-		t.Errorf("rotate-gossip-key did not report a replaced key: %s", said)
+	if printed := p.output(t, ctx, "rotate-gossip-key", p.cluster, "--wait", "--timeout", "60s"); !strings.Contains(printed, "The gossip key was replaced after") {
+		t.Errorf("rotate-gossip-key did not report a replaced key: %s", printed)
 	}
 	after := p.keys(t, ctx)
 	for router, key := range after {
@@ -105,7 +105,7 @@ func (p *plugin) status(t *testing.T, ctx context.Context) {
 			t.Errorf("router status = %+v, want ready with a served snapshot, 3 members, 2 links and registrations", r)
 		}
 	}
-	s := p.say(t, ctx, "status", p.cluster)
+	s := p.output(t, ctx, "status", p.cluster)
 	if !strings.Contains(s, "is Ready: 3 routers act as one dealer.") {
 		t.Errorf("kubectl wamp status does not report 3 ready routers: %s", s)
 	}
@@ -154,7 +154,7 @@ func (p *plugin) next(t *testing.T, ctx context.Context) {
 				promised += item.Replica
 			}
 		}
-		turns, err := app.Rotation(ctx, p.addressed(t, ctx, "realm1", fmt.Sprintf("%s-%d", p.cluster, n%3)), "com.example.rotate", 1, 1)
+		turns, err := app.Rotation(ctx, p.routersByPodIP(t, ctx, "realm1", fmt.Sprintf("%s-%d", p.cluster, n%3)), "com.example.rotate", 1, 1)
 		must(t, err)
 		if got := calleesAt[turns[0].Callee]; got != promised || list.Dealer == "" {
 			t.Errorf("kubectl wamp marked the callee at %q as next (dealer: %s), but %s at %s got the call", promised, list.Dealer, turns[0].Callee, got)
@@ -204,17 +204,17 @@ func (p *plugin) realm(t *testing.T, ctx context.Context) {
 	t.Helper()
 	var list calleeList
 	p.read(t, ctx, &list, "callees", p.cluster, "com.example.primary")
-	said := p.say(t, ctx, "call", p.cluster, "com.example.primary")
-	callee, _, _ := strings.Cut(said, "\n")
+	printed := p.output(t, ctx, "call", p.cluster, "com.example.primary")
+	callee, _, _ := strings.Cut(printed, "\n")
 	if len(list.Items) == 0 || calleesAt[callee] != list.Items[0].Replica {
-		t.Errorf("kubectl wamp call printed %q, want an answer from the first of %+v", said, list.Items)
+		t.Errorf("kubectl wamp call printed %q, want an answer from the first of %+v", printed, list.Items)
 	}
 	for _, where := range [][]string{nil, {"--job"}} {
-		said := p.say(t, ctx, append([]string{"bench", p.cluster, "--duration", "3s"}, where...)...)
-		if !strings.Contains(said, ", 0 failed") {
-			t.Errorf("kubectl wamp bench %v printed %s, want 0 failed calls", where, said)
+		printed := p.output(t, ctx, append([]string{"bench", p.cluster, "--duration", "3s"}, where...)...)
+		if !strings.Contains(printed, ", 0 failed") {
+			t.Errorf("kubectl wamp bench %v printed %s, want 0 failed calls", where, printed)
 		}
-		p.Text(strings.TrimRight(said, "\n"))
+		p.Text(strings.TrimRight(printed, "\n"))
 		p.Gap()
 	}
 	p.eventually(t, ctx, 30*time.Second, "the Job of bench is gone", func() (bool, string) {
@@ -227,7 +227,7 @@ func (p *plugin) realm(t *testing.T, ctx context.Context) {
 func (p *plugin) report(t *testing.T, ctx context.Context) {
 	t.Helper()
 	file := p.dir + "/report.tar.gz"
-	said := p.say(t, ctx, "report", p.cluster, "-f", file)
+	printed := p.output(t, ctx, "report", p.cluster, "-f", file)
 	list, err := exec.CommandContext(ctx, "tar", "-tzf", file).Output()
 	must(t, err)
 	for i := range 3 {
@@ -238,8 +238,8 @@ func (p *plugin) report(t *testing.T, ctx context.Context) {
 			}
 		}
 	}
-	if strings.Contains(said, "missing: router") {
-		t.Errorf("kubectl wamp report lacks the data of a router: %s", said)
+	if strings.Contains(printed, "missing: router") {
+		t.Errorf("kubectl wamp report lacks the data of a router: %s", printed)
 	}
 }
 

@@ -12,24 +12,24 @@ import (
 )
 
 // firstNode has the route to this machine, and runs the demonstration's pod. secondNode is the node that the tests cut off and drain.
-const first, further = "node1", "node2"
+const firstNode, secondNode = "node1", "node2"
 
 // spread moves router pods until want of them are on the second node. It returns the routers on that node and the other routers.
-func (s *site) spread(t *testing.T, ctx context.Context, want int) (there, here []string) {
+func (s *testCluster) spread(t *testing.T, ctx context.Context, want int) (there, here []string) {
 	t.Helper()
 	move := func(pod, from string) {
 		t.Helper()
 		_, err := s.Cluster.Kubectl(ctx, "cordon", from)
 		must(t, err)
 		s.kubectl(t, ctx, "delete", "pod", pod, "--timeout=60s")
-		s.whole(t, ctx, 3, time.Minute)
+		s.awaitHealthy(t, ctx, 3, time.Minute)
 		_, err = s.Cluster.Kubectl(ctx, "uncordon", from)
 		must(t, err)
 	}
 	for {
 		there, here = nil, nil
 		for _, p := range s.pods(t, ctx) {
-			if p.Spec.NodeName == further {
+			if p.Spec.NodeName == secondNode {
 				there = append(there, p.Name)
 			} else {
 				here = append(here, p.Name)
@@ -37,9 +37,9 @@ func (s *site) spread(t *testing.T, ctx context.Context, want int) (there, here 
 		}
 		switch {
 		case len(there) < want:
-			move(here[0], first)
+			move(here[0], firstNode)
 		case len(there) > want:
-			move(there[0], further)
+			move(there[0], secondNode)
 		default:
 			return there, here
 		}
@@ -47,16 +47,16 @@ func (s *site) spread(t *testing.T, ctx context.Context, want int) (there, here 
 }
 
 // nodeLost cuts a node's network, so that all its pods fall silent at once, without a TCP reset.
-func nodeLost(t *testing.T, ctx context.Context, s *site) {
+func nodeLost(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("A node is lost")
-	s.leaderOn(t, ctx, further)
+	s.leaderOn(t, ctx, secondNode)
 	there, here := s.spread(t, ctx, 1)
 	const procedure = "com.example.elsewhere"
 	s.standby(t, ctx, procedure, there[0], here[0])
 	link := func(state string) {
 		t.Helper()
-		s.Command("go run ./hack/kube enter ip link set " + further + " " + state)
-		_, err := s.Cluster.Kube(context.WithoutCancel(ctx), "enter", "ip", "link", "set", further, state)
+		s.Command("go run ./hack/kube enter ip link set " + secondNode + " " + state)
+		_, err := s.Cluster.Kube(context.WithoutCancel(ctx), "enter", "ip", "link", "set", secondNode, state)
 		must(t, err)
 	}
 	down := false
@@ -65,7 +65,7 @@ func nodeLost(t *testing.T, ctx context.Context, s *site) {
 			link("up")
 		}
 	})
-	callers := s.addressed(t, ctx, "realm1", here...)
+	callers := s.routersByPodIP(t, ctx, "realm1", here...)
 	s.takeover(t, ctx, nodeTakeover, procedure, callers, func() time.Time {
 		at := time.Now()
 		link("down")
@@ -75,7 +75,7 @@ func nodeLost(t *testing.T, ctx context.Context, s *site) {
 
 	// After a while Kubernetes marks the node and its routers as not ready. The operator on the other node reports this once it has
 	// become the leader.
-	s.missed(t, ctx)
+	s.awaitNodeLost(t, ctx)
 	link("up")
 	down = false
 	begin := time.Now()
@@ -88,26 +88,26 @@ func nodeLost(t *testing.T, ctx context.Context, s *site) {
 		seen := disagree(states, 3)
 		return seen == "", seen
 	})
-	s.took(t, nodeWhole, time.Since(begin))
-	s.whole(t, ctx, 3, time.Minute)
+	s.recordDuration(t, nodeWhole, time.Since(begin))
+	s.awaitHealthy(t, ctx, 3, time.Minute)
 	s.operatorsReady(t, ctx)
-	s.calleesBack(t, ctx)
+	s.awaitDemoCallees(t, ctx)
 }
 
 // standby registers two callees of a procedure with the policy first. lost names the active callee's router, and kept the standby's.
-func (s *site) standby(t *testing.T, ctx context.Context, procedure, lost, kept string) {
+func (s *testCluster) standby(t *testing.T, ctx context.Context, procedure, lost, kept string) {
 	t.Helper()
 	var all []app.Callee
 	for _, c := range []struct{ name, router string }{{"lost", lost}, {"kept", kept}} {
 		all = append(all, app.Callee{Name: c.name, Router: c.router, Logger: slog.New(slog.DiscardHandler), Procedures: []app.Procedure{{URI: procedure, Invoke: "first"}}})
 	}
-	s.stay(t, ctx, s.addressed(t, ctx, "realm1"), all, "at the router of the lost node and at another")
+	s.runCallees(t, ctx, s.routersByPodIP(t, ctx, "realm1"), all, "at the router of the lost node and at another")
 }
 
-// missed waits until Kubernetes reports the second node as lost, and the WampCluster reports only two ready routers.
-func (s *site) missed(t *testing.T, ctx context.Context) {
+// awaitNodeLost waits until Kubernetes reports the second node as lost, and the WampCluster reports only two ready routers.
+func (s *testCluster) awaitNodeLost(t *testing.T, ctx context.Context) {
 	t.Helper()
-	s.do(t, ctx, "wait", "--for=condition=Ready=Unknown", "--timeout=120s", "node/"+further)
+	s.do(t, ctx, "wait", "--for=condition=Ready=Unknown", "--timeout=120s", "node/"+secondNode)
 	s.eventually(t, ctx, time.Minute, "a WampCluster that is not Ready without its node", func() (bool, string) {
 		var c v1alpha1.WampCluster
 		s.get(t, ctx, "wampcluster/"+s.cluster, &c)
@@ -121,38 +121,38 @@ func (s *site) missed(t *testing.T, ctx context.Context) {
 }
 
 // drainNode drains a node with routers on it while calls go on.
-func drainNode(t *testing.T, ctx context.Context, s *site) {
+func drainNode(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("kubectl drain of a node with two of three routers, under load")
 	there, here := s.spread(t, ctx, 2)
-	s.Say("on %s: %v, elsewhere: %v", further, there, here)
-	before := s.lives(t, ctx)
-	var staying []*stayer
+	s.Say("on %s: %v, elsewhere: %v", secondNode, there, here)
+	before := s.incarnations(t, ctx)
+	var staying []*reconnectingCallee
 	for _, library := range javascript {
-		staying = append(staying, s.staysAt(t, ctx, library, "com.example.drained."+library, there))
+		staying = append(staying, s.startReconnectingCalleeAt(t, ctx, library, "com.example.drained."+library, there))
 	}
 	calls := s.traffic(t, ctx, nil)
 	unready := s.unready(t, ctx, 3)
 	begin := time.Now()
-	t.Cleanup(func() { _, _ = s.Cluster.Kubectl(context.WithoutCancel(ctx), "uncordon", first, further) })
-	s.Command("kubectl drain " + further + " --ignore-daemonsets --delete-emptydir-data")
-	_, err := s.Cluster.Kubectl(ctx, "drain", further, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=180s")
+	t.Cleanup(func() { _, _ = s.Cluster.Kubectl(context.WithoutCancel(ctx), "uncordon", firstNode, secondNode) })
+	s.Command("kubectl drain " + secondNode + " --ignore-daemonsets --delete-emptydir-data")
+	_, err := s.Cluster.Kubectl(ctx, "drain", secondNode, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=180s")
 	must(t, err)
-	s.took(t, drainTime, time.Since(begin))
-	s.whole(t, ctx, 3, time.Minute)
-	s.figure(t, drainUnready, float64(unready()))
+	s.recordDuration(t, drainTime, time.Since(begin))
+	s.awaitHealthy(t, ctx, 3, time.Minute)
+	s.record(t, drainUnready, float64(unready()))
 	for _, c := range staying {
-		s.again(t, ctx, c, 2)
+		s.awaitRegistrations(t, ctx, c, 2)
 	}
 	calls.end(t, ctx, drainFailed)
 	for _, p := range s.pods(t, ctx) {
-		if p.Spec.NodeName == further {
+		if p.Spec.NodeName == secondNode {
 			t.Errorf("%s is on the drained node", p.Name)
 		}
 	}
-	if n := restarted(before, s.lives(t, ctx), there...); n != 0 {
+	if n := countRestarts(before, s.incarnations(t, ctx), there...); n != 0 {
 		t.Errorf("the drain restarted %v routers of the other node, want 0", n)
 	}
-	_, err = s.Cluster.Kubectl(ctx, "uncordon", further)
+	_, err = s.Cluster.Kubectl(ctx, "uncordon", secondNode)
 	must(t, err)
-	s.calleesBack(t, ctx)
+	s.awaitDemoCallees(t, ctx)
 }

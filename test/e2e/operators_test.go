@@ -16,7 +16,7 @@ import (
 // operatorLease is the Lease whose holder is the pod of the leading operator.
 const operatorLease = "wamp-operator.wamp-operator.io"
 
-func (s *site) operatorPods(t *testing.T, ctx context.Context) []corev1.Pod {
+func (s *testCluster) operatorPods(t *testing.T, ctx context.Context) []corev1.Pod {
 	t.Helper()
 	out, err := s.Cluster.Kubectl(ctx, "get", "pods", "-n", demo.OperatorNamespace, "-l", "wamp-operator.io/operator=true", "-o", "json")
 	must(t, err)
@@ -26,7 +26,7 @@ func (s *site) operatorPods(t *testing.T, ctx context.Context) []corev1.Pod {
 }
 
 // operatorsReady waits until the chart's two operators are ready and one of them leads. It returns the leader first.
-func (s *site) operatorsReady(t *testing.T, ctx context.Context) []corev1.Pod {
+func (s *testCluster) operatorsReady(t *testing.T, ctx context.Context) []corev1.Pod {
 	t.Helper()
 	var pods []corev1.Pod
 	s.eventually(t, ctx, 90*time.Second, "two ready operators, one of which leads", func() (bool, string) {
@@ -44,7 +44,7 @@ func (s *site) operatorsReady(t *testing.T, ctx context.Context) []corev1.Pod {
 }
 
 // leaderOn deletes operator pods until the leader runs on the given node and the standby operator does not.
-func (s *site) leaderOn(t *testing.T, ctx context.Context, node string) {
+func (s *testCluster) leaderOn(t *testing.T, ctx context.Context, node string) {
 	t.Helper()
 	kubectl := func(args ...string) {
 		t.Helper()

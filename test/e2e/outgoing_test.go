@@ -71,13 +71,13 @@ func (b *backend) sortedAnswers() []string {
 }
 
 // outgoingRequests has each router send an event to a webhook and a call to an HTTP service.
-func outgoingRequests(t *testing.T, ctx context.Context, s *site) {
+func outgoingRequests(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("A webhook and an HTTP service")
 	receiver := &backend{}
 	server := serverForPods(t, ctx, receiver)
 	server.Start()
 	defer server.Close()
-	before := s.lives(t, ctx)
+	before := s.incarnations(t, ctx)
 	s.do(t, ctx, "patch", "wampcluster", s.cluster, "--type=merge", "-p", `{"spec":{"egress":{"allow":[{"host":"`+hostAddress+`"}]}}}`)
 	must(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(outgoingManifest, s.cluster, server.URL)))
 	s.kubectl(t, ctx, "wait", "--for=condition=Ready", "--timeout=60s", "wamprealm/outgoing", "wampprocedure/outgoing")
@@ -100,8 +100,8 @@ func outgoingRequests(t *testing.T, ctx context.Context, s *site) {
 
 	s.kubectl(t, ctx, "delete", "wampprocedure/outgoing", "wamprealm/outgoing", "secret/outgoing")
 	s.kubectl(t, ctx, "patch", "wampcluster", s.cluster, "--type=merge", "-p", `{"spec":{"egress":null}}`)
-	s.whole(t, ctx, 3, time.Minute)
-	if n := restarted(before, s.lives(t, ctx)); n != 0 {
+	s.awaitHealthy(t, ctx, 3, time.Minute)
+	if n := countRestarts(before, s.incarnations(t, ctx)); n != 0 {
 		t.Errorf("%v routers were restarted, want 0", n)
 	}
 }

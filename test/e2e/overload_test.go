@@ -44,9 +44,9 @@ const (
 )
 
 // shopOverloaded asks the shop's pool for five times the catalogs that it can send, and replaces the routers meanwhile.
-func shopOverloaded(t *testing.T, ctx context.Context, b *bench) {
-	b.Step("The pool of examples/shop at five times its capacity")
-	s := &site{bench: b, namespace: "wamp-shop", cluster: "shop"}
+func shopOverloaded(t *testing.T, ctx context.Context, h *harness) {
+	h.Step("The pool of examples/shop at five times its capacity")
+	s := &testCluster{harness: h, namespace: "wamp-shop", cluster: "shop"}
 	image, archive, err := s.Images.BuildRouter(ctx, s.Cluster, nextImage)
 	must(t, err)
 	_, err = s.Cluster.Kube(ctx, "load", archive)
@@ -56,16 +56,16 @@ func shopOverloaded(t *testing.T, ctx context.Context, b *bench) {
 	load := s.startDownloads(t, ctx)
 	// Let the overload settle. Without a queue, the pool's throughput would have collapsed after this time.
 	time.Sleep(2 * catalogTimeout)
-	s.figure(t, overloadUnused, load.unusedDuring(func() { time.Sleep(10 * catalogDuration) }))
-	s.figure(t, overloadRolloutUnused, load.unusedDuring(func() {
+	s.record(t, overloadUnused, load.unusedDuring(func() { time.Sleep(10 * catalogDuration) }))
+	s.record(t, overloadRolloutUnused, load.unusedDuring(func() {
 		s.do(t, ctx, "patch", "wampcluster", s.cluster, "--type=merge", "-p", `{"spec":{"image":"`+image+`"}}`)
-		s.rolledTo(t, ctx, image, 4*time.Minute)
+		s.awaitRouterImage(t, ctx, image, 4*time.Minute)
 	}))
-	s.figure(t, overloadUnused, load.unusedDuring(func() { time.Sleep(10 * catalogDuration) }))
+	s.record(t, overloadUnused, load.unusedDuring(func() { time.Sleep(10 * catalogDuration) }))
 	load.stop()
 
 	s.Say("%d catalogs were sent, and %d refused", load.answered.Load(), load.refused.Load())
-	s.figure(t, overloadFailed, float64(load.failed.Load()))
+	s.record(t, overloadFailed, float64(load.failed.Load()))
 	if load.refused.Load() < load.answered.Load() {
 		t.Error("the pool was not overloaded")
 	}
@@ -74,7 +74,7 @@ func shopOverloaded(t *testing.T, ctx context.Context, b *bench) {
 }
 
 // startStock applies the shop's manifest in a fresh namespace, and returns when its pool serves.
-func (s *site) startStock(t *testing.T, ctx context.Context) {
+func (s *testCluster) startStock(t *testing.T, ctx context.Context) {
 	t.Helper()
 	dir := filepath.Join(s.Images.Dir, "stock")
 	build := s.Cluster.Command(ctx, "go", "run", "./hack/images", "-out", dir, "-repo", "docker.io/library", "-tag", "dev", "shop-stock=./examples/shop/stock")
@@ -83,9 +83,9 @@ func (s *site) startStock(t *testing.T, ctx context.Context) {
 	}
 	_, err := s.Cluster.Kube(ctx, "load", filepath.Join(dir, "shop-stock.tar"))
 	must(t, err)
-	s.fresh(t, ctx)
+	s.resetNamespace(t, ctx)
 	s.do(t, ctx, "apply", "-f", "examples/shop/wamp.yaml")
-	s.whole(t, ctx, 3, 90*time.Second)
+	s.awaitHealthy(t, ctx, 3, 90*time.Second)
 	must(t, s.Cluster.Apply(ctx, s.namespace, stockDeployment))
 	s.kubectl(t, ctx, "rollout", "status", "deployment/stock", "--timeout=90s")
 }
@@ -97,7 +97,7 @@ type downloads struct {
 	stop func()
 }
 
-func (s *site) startDownloads(t *testing.T, ctx context.Context) *downloads {
+func (s *testCluster) startDownloads(t *testing.T, ctx context.Context) *downloads {
 	t.Helper()
 	var callers []*client.Client
 	// Open several connections, so that the Service spreads the load over the routers.

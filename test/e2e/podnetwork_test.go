@@ -23,14 +23,14 @@ const kubeletPeriod = 10 * time.Second
 
 // nftOf returns the prefix of an nft command for a node. The first node shares the network of the control plane.
 func nftOf(node string) string {
-	if node == first {
+	if node == firstNode {
 		return "nft "
 	}
 	return "nsenter --net=/run/netns/" + node + " -- nft "
 }
 
 // cutPodNetwork isolates a node's pods until repair is called. They can still reach each other, their kubelet and the API server.
-func (s *site) cutPodNetwork(t *testing.T, ctx context.Context, node string) (repair func()) {
+func (s *testCluster) cutPodNetwork(t *testing.T, ctx context.Context, node string) (repair func()) {
 	t.Helper()
 	repair = sync.OnceFunc(func() { s.inSandbox(t, context.WithoutCancel(ctx), nftOf(node)+"delete table inet pod_network") })
 	s.inSandbox(t, ctx, nftOf(node)+strings.Join([]string{
@@ -58,7 +58,7 @@ type serviceLog struct {
 	out      map[string]bool
 }
 
-func (s *site) logService(t *testing.T, ctx context.Context, cut string) *serviceLog {
+func (s *testCluster) logService(t *testing.T, ctx context.Context, cut string) *serviceLog {
 	t.Helper()
 	l := &serviceLog{}
 	l.stop = watch(t, ctx, s, func(_ string, slice *discoveryv1.EndpointSlice) {
@@ -99,23 +99,23 @@ func (l *serviceLog) end() time.Time {
 	return l.lacked
 }
 
-// podNetworkFails cuts off an operator together with two of three routers. That operator sees a majority, and considers the other node's
-// router lost. Once a kubelet has marked that router as ready again, the router must stay in the Service.
-func podNetworkFails(t *testing.T, ctx context.Context, s *site) {
+// podNetworkFails cuts off an operator together with two of three routers. That operator sees a majority, and considers the
+// other node's router lost. Once a kubelet has marked that router as ready again, the router must stay in the Service.
+func podNetworkFails(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("The pod network of a node with an operator and two routers fails")
 	routers := map[string]int{}
 	for _, pod := range s.pods(t, ctx) {
 		routers[pod.Spec.NodeName]++
 	}
-	node := first
-	if routers[first] != 2 {
-		node = further
+	node := firstNode
+	if routers[firstNode] != 2 {
+		node = secondNode
 		s.spread(t, ctx, 2)
 	}
 	if !slices.ContainsFunc(s.operatorsReady(t, ctx), func(p corev1.Pod) bool { return p.Spec.NodeName == node }) {
 		s.leaderOn(t, ctx, node)
 	}
-	before := s.lives(t, ctx)
+	before := s.incarnations(t, ctx)
 	service := s.logService(t, ctx, node)
 	repair := s.cutPodNetwork(t, ctx, node)
 	var undone time.Time
@@ -126,15 +126,15 @@ func podNetworkFails(t *testing.T, ctx context.Context, s *site) {
 		return !undone.IsZero(), fmt.Sprint("out of the Service: ", service.out)
 	})
 	// Wait long enough for the operator to wrongly mark the router as not ready again, which would take under a second.
-	calm(ctx, 3*time.Second)
+	sleep(ctx, 3*time.Second)
 	if lacked := service.end(); lacked.After(undone) {
 		t.Errorf("the healthy router was missing from the Service %s after its kubelet had restored its readiness", lacked.Sub(undone))
 	}
 
 	repair()
-	s.whole(t, ctx, 3, time.Minute)
-	s.calleesBack(t, ctx)
-	if n := restarted(before, s.lives(t, ctx)); n != 0 {
+	s.awaitHealthy(t, ctx, 3, time.Minute)
+	s.awaitDemoCallees(t, ctx)
+	if n := countRestarts(before, s.incarnations(t, ctx)); n != 0 {
 		t.Errorf("%v routers were restarted, want 0", n)
 	}
 }
@@ -153,12 +153,12 @@ spec:
 // eachPodNetworkFails cuts off the pods of each of three nodes in turn while callers run. The node always has the leading
 // operator, and a router of one WampCluster for each partitionPolicy. The last node has both operators, which simulates a
 // single operator replica.
-func eachPodNetworkFails(t *testing.T, ctx context.Context, s *site) {
-	plain := &site{bench: s.bench, namespace: s.namespace, cluster: "plain"}
+func eachPodNetworkFails(t *testing.T, ctx context.Context, s *testCluster) {
+	plain := &testCluster{harness: s.harness, namespace: s.namespace, cluster: "plain"}
 	must(t, s.Cluster.Apply(ctx, s.namespace, plainCluster))
 	s.do(t, ctx, "wait", "--for=condition=Redundant", "--timeout=150s", "wampcluster/"+s.cluster)
-	plain.whole(t, ctx, 3, time.Minute)
-	s.whole(t, ctx, 3, time.Minute)
+	plain.awaitHealthy(t, ctx, 3, time.Minute)
+	s.awaitHealthy(t, ctx, 3, time.Minute)
 	for i, instance := range []string{"active", "standby"} {
 		s.startExample(t, ctx, "go", "service", instance)
 		s.exampleCallees(t, ctx, i+1)
@@ -167,7 +167,7 @@ func eachPodNetworkFails(t *testing.T, ctx context.Context, s *site) {
 	for i := range 6 {
 		callers = append(callers, s.startCaller(t, ctx, "go", fmt.Sprint("caller-", i)))
 	}
-	sites := []*site{s, plain}
+	sites := []*testCluster{s, plain}
 	for i, node := range threeNodes {
 		s.Step("The pod network of " + node + " fails, with the leading operator")
 		s.placeOperators(t, ctx, node, i == len(threeNodes)-1)
@@ -175,25 +175,25 @@ func eachPodNetworkFails(t *testing.T, ctx context.Context, s *site) {
 		var before []map[string]string
 		for _, each := range sites {
 			services = append(services, each.logService(t, ctx, node))
-			before = append(before, each.lives(t, ctx))
+			before = append(before, each.incarnations(t, ctx))
 		}
 		began := time.Now()
 		repair := s.cutPodNetwork(t, ctx, node)
 		s.awaitBothSides(t, ctx)
 		// Wait for two kubelet periods, so that the kubelets can twice restore the readiness that the operator withdraws.
-		calm(ctx, time.Until(began.Add(2*kubeletPeriod+7*time.Second)))
+		sleep(ctx, time.Until(began.Add(2*kubeletPeriod+7*time.Second)))
 		for _, service := range services {
-			s.took(t, podNetworkService, max(0, service.end().Sub(began)))
+			s.recordDuration(t, podNetworkService, max(0, service.end().Sub(began)))
 		}
-		s.answered(t, ctx, time.Now(), callers...)
+		s.awaitAnswers(t, ctx, time.Now(), callers...)
 		for _, caller := range callers {
 			s.Say("%s: no answer for %s", caller.name, caller.longestSilence(began).Round(time.Millisecond))
 		}
 
 		repair()
 		for j, each := range sites {
-			each.whole(t, ctx, 3, time.Minute)
-			if n := restarted(before[j], each.lives(t, ctx)); n != 0 {
+			each.awaitHealthy(t, ctx, 3, time.Minute)
+			if n := countRestarts(before[j], each.incarnations(t, ctx)); n != 0 {
 				t.Errorf("%v routers of %s were restarted, want 0", n, each.cluster)
 			}
 		}
@@ -205,7 +205,7 @@ func eachPodNetworkFails(t *testing.T, ctx context.Context, s *site) {
 
 // awaitBothSides waits until the isolated leading operator reports Available=Unknown, with a message that names the nodes on
 // both sides of the partition.
-func (s *site) awaitBothSides(t *testing.T, ctx context.Context) {
+func (s *testCluster) awaitBothSides(t *testing.T, ctx context.Context) {
 	t.Helper()
 	s.eventually(t, ctx, time.Minute, "Available=Unknown with the nodes of both sides", func() (bool, string) {
 		var cluster v1alpha1.WampCluster
@@ -221,7 +221,7 @@ func (s *site) awaitBothSides(t *testing.T, ctx context.Context) {
 
 // placeOperators moves operator pods until the leader is on the given node. If both is true, the standby operator ends up on that node
 // too. Otherwise it ends up on another node.
-func (s *site) placeOperators(t *testing.T, ctx context.Context, node string, both bool) {
+func (s *testCluster) placeOperators(t *testing.T, ctx context.Context, node string, both bool) {
 	t.Helper()
 	kubectl := func(args ...string) {
 		t.Helper()

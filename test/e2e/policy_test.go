@@ -19,17 +19,17 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.policy, invoke:
 `
 
 // policyChanges changes the invocation policy of a procedure whose callees have asked for another one. The callees stay connected.
-func policyChanges(t *testing.T, ctx context.Context, s *site) {
+func policyChanges(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("Another policy for callees that did not ask for it: enforcement Override")
 	must(t, s.Cluster.Apply(ctx, s.namespace, policyManifest))
 	s.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=30s", "wampprocedure/policy")
-	routers := s.addressed(t, ctx, "realm1")
+	routers := s.routersByPodIP(t, ctx, "realm1")
 	var all []app.Callee
 	for i, name := range []string{"a", "b", "c"} {
 		all = append(all, app.Callee{Name: name, Router: routers.Names[i], Logger: slog.New(slog.DiscardHandler),
 			Procedures: []app.Procedure{{URI: "com.example.policy", Invoke: "single"}}})
 	}
-	s.stay(t, ctx, routers, all, "which ask for `single` under invoke: first, enforcement: Override")
+	s.runCallees(t, ctx, routers, all, "which ask for `single` under invoke: first, enforcement: Override")
 	// answers makes six calls at each router in turn, and returns the names of the callees that answered.
 	answers := func() (text string) {
 		t.Helper()
@@ -60,7 +60,7 @@ func policyChanges(t *testing.T, ctx context.Context, s *site) {
 			}
 			return got == c.want, got
 		})
-		s.took(t, policyTime, time.Since(begin))
+		s.recordDuration(t, policyTime, time.Since(begin))
 	}
 	s.kubectl(t, ctx, "delete", "wampprocedure", "policy", "--timeout=15s")
 }
@@ -81,15 +81,15 @@ func rotates(answers string) bool {
 	return len(turns) > 0
 }
 
-// procedureAgain deletes a WampProcedure under load and creates it again.
-func procedureAgain(t *testing.T, ctx context.Context, s *site) {
+// recreateProcedure deletes a WampProcedure under load and creates it again.
+func recreateProcedure(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("A WampProcedure is deleted and created again, under load")
 	calls := s.traffic(t, ctx, nil)
 	s.do(t, ctx, "delete", "wampprocedure", "lane0", "--timeout=15s")
 	s.eventually(t, ctx, 30*time.Second, "routers that serve the snapshot without it", func() (bool, string) {
 		return s.settled(t, ctx, 3)
 	})
-	calm(ctx, 2*time.Second)
+	sleep(ctx, 2*time.Second)
 	begin := time.Now()
 	s.Command("kubectl apply …")
 	must(t, s.Cluster.Apply(ctx, s.namespace, trafficManifest(s.cluster)))
@@ -97,7 +97,7 @@ func procedureAgain(t *testing.T, ctx context.Context, s *site) {
 		seen := s.kubectl(t, ctx, "get", "wampprocedure", "lane0", "-o", `jsonpath={.status.callees} {.status.conditions[?(@.type=="Ready")].status}`)
 		return seen == "2 True", seen
 	})
-	s.took(t, procedureTime, time.Since(begin))
+	s.recordDuration(t, procedureTime, time.Since(begin))
 	states, err := s.states(ctx)
 	must(t, err)
 	for _, state := range states {

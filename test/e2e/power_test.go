@@ -13,15 +13,15 @@ const outOfService = "node.kubernetes.io/out-of-service"
 
 // nodeKilled simulates a node's power failure: all its processes end, and it sends no more packets. Its router is replaced on the other
 // node, and then the node boots again.
-func nodeKilled(t *testing.T, ctx context.Context, s *site) {
+func nodeKilled(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("A node loses its power, under load")
-	s.leaderOn(t, ctx, first)
+	s.leaderOn(t, ctx, firstNode)
 	there, here := s.spread(t, ctx, 1)
 	const procedure = "com.example.powerless"
 	s.standby(t, ctx, procedure, there[0], here[0])
 	var routers []load.Router
 	for _, p := range s.pods(t, ctx) {
-		if p.Spec.NodeName != further {
+		if p.Spec.NodeName != secondNode {
 			routers = append(routers, load.Router{Name: p.Name, Address: clientPort(p.Status.PodIP)})
 		}
 	}
@@ -40,43 +40,43 @@ func nodeKilled(t *testing.T, ctx context.Context, s *site) {
 	dead, tainted := false, false
 	t.Cleanup(func() {
 		if dead {
-			kube("start-node", further)
+			kube("start-node", secondNode)
 		}
 		if tainted {
-			node("taint", "node", further, outOfService+"-")
+			node("taint", "node", secondNode, outOfService+"-")
 		}
 	})
-	s.takeover(t, ctx, powerTakeover, procedure, s.addressed(t, ctx, "realm1", here...), func() time.Time {
+	s.takeover(t, ctx, powerTakeover, procedure, s.routersByPodIP(t, ctx, "realm1", here...), func() time.Time {
 		at := time.Now()
 		dead = true
-		kube("kill-node", further)
+		kube("kill-node", secondNode)
 		return at
 	})
-	s.missed(t, ctx)
+	s.awaitNodeLost(t, ctx)
 
 	tainted = true
 	begin := time.Now()
-	s.Command("kubectl taint node " + further + " " + outOfService + "=nodeshutdown:NoExecute")
-	node("taint", "node", further, outOfService+"=nodeshutdown:NoExecute")
-	s.whole(t, ctx, 3, 2*time.Minute)
-	s.took(t, powerReplaced, time.Since(begin))
+	s.Command("kubectl taint node " + secondNode + " " + outOfService + "=nodeshutdown:NoExecute")
+	node("taint", "node", secondNode, outOfService+"=nodeshutdown:NoExecute")
+	s.awaitHealthy(t, ctx, 3, 2*time.Minute)
+	s.recordDuration(t, powerReplaced, time.Since(begin))
 	calls.end(t, ctx, powerFailed)
 	for _, p := range s.pods(t, ctx) {
-		if p.Spec.NodeName == further {
+		if p.Spec.NodeName == secondNode {
 			t.Errorf("%s is on the node that is gone", p.Name)
 		}
 	}
 
-	before := s.lives(t, ctx)
-	kube("start-node", further)
+	before := s.incarnations(t, ctx)
+	kube("start-node", secondNode)
 	dead = false
-	s.do(t, ctx, "wait", "--for=condition=Ready", "--timeout=60s", "node/"+further)
-	node("taint", "node", further, outOfService+"-")
+	s.do(t, ctx, "wait", "--for=condition=Ready", "--timeout=60s", "node/"+secondNode)
+	node("taint", "node", secondNode, outOfService+"-")
 	tainted = false
 	s.operatorsReady(t, ctx)
-	s.whole(t, ctx, 3, time.Minute)
-	if n := restarted(before, s.lives(t, ctx)); n != 0 {
+	s.awaitHealthy(t, ctx, 3, time.Minute)
+	if n := countRestarts(before, s.incarnations(t, ctx)); n != 0 {
 		t.Errorf("%v routers were restarted when the node was back, want 0", n)
 	}
-	s.calleesBack(t, ctx)
+	s.awaitDemoCallees(t, ctx)
 }

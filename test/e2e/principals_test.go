@@ -12,13 +12,13 @@ import (
 )
 
 // principals checks log-ins with credentials from a Secret, and then changes and revokes the credentials.
-func principals(t *testing.T, ctx context.Context, d *bench) {
+func principals(t *testing.T, ctx context.Context, d *harness) {
 	d.Step("A realm for people who prove who they are")
 	kubectl := func(args ...string) string {
 		t.Helper()
-		said, err := d.Cluster.Kubectl(ctx, append(args, "-n", demo.Namespace)...)
+		printed, err := d.Cluster.Kubectl(ctx, append(args, "-n", demo.Namespace)...)
 		must(t, err)
-		return said
+		return printed
 	}
 	kubectl("apply", "-f", "config/samples/people")
 	// Delete these samples afterwards, because the demonstration waits for every WampProcedure in its namespace.
@@ -68,7 +68,7 @@ func principals(t *testing.T, ctx context.Context, d *bench) {
 	}
 	d.Good("a ServiceAccount joins with its token, and not with one for the API server")
 
-	before := d.main().lives(t, ctx)
+	before := d.demoCluster().incarnations(t, ctx)
 	patch := func(value string) {
 		t.Helper()
 		kubectl("patch", "secret", "people", "--type=merge", "-p", `{"data":{"alice":`+value+`}}`)
@@ -86,8 +86,8 @@ func principals(t *testing.T, ctx context.Context, d *bench) {
 		}
 	}
 	took := time.Since(begin)
-	d.took(t, secretTime, took)
-	d.figure(t, secretRestarts, restarted(before, d.main().lives(t, ctx)))
+	d.recordDuration(t, secretTime, took)
+	d.record(t, secretRestarts, countRestarts(before, d.demoCluster().incarnations(t, ctx)))
 
 	patch("null")
 	kubectl("wait", "--for=condition=ResolvedRefs=false", "--timeout=10s", "wamprealm/people")

@@ -21,21 +21,21 @@ var (
 // followREADME installs the operator as hack/kube/README.md describes. Then it runs the README's commands from the heading
 // "Install" on, and compares their output with the README. These commands replace the Kubernetes cluster, so this step comes
 // last and depends on no other.
-func followREADME(t *testing.T, ctx context.Context, b *bench) {
-	b.Step("The README, as printed")
-	page, err := os.ReadFile(filepath.Join(b.Cluster.Repo, "README.md"))
+func followREADME(t *testing.T, ctx context.Context, h *harness) {
+	h.Step("The README, as printed")
+	page, err := os.ReadFile(filepath.Join(h.Cluster.Repo, "README.md"))
 	must(t, err)
 	_, guide, _ := strings.Cut(string(page), "\n## Install\n")
-	page, err = os.ReadFile(filepath.Join(b.Cluster.Repo, "hack", "kube", "README.md"))
+	page, err = os.ReadFile(filepath.Join(h.Cluster.Repo, "hack", "kube", "README.md"))
 	must(t, err)
 	_, setup, _ := strings.Cut(string(page), "\n## Install the operator\n")
 	setup, _, _ = strings.Cut(setup, "\n## ")
 	// Start with an empty kubeconfig, so that the commands must select their cluster and cannot fall back to ~/.kube/config.
-	shell := &terminal{bench: b, exports: "export KUBECONFIG=" + os.DevNull}
+	shell := &terminal{harness: h, exports: "export KUBECONFIG=" + os.DevNull}
 	compared := 0
 	for _, found := range readmeCommand.FindAllStringSubmatch(setup+guide, -1) {
 		command := found[1] + found[2]
-		b.Command(command)
+		h.Command(command)
 		if shown := found[3]; shown != "" {
 			shell.expect(t, ctx, command, shown)
 			compared++
@@ -51,7 +51,7 @@ func followREADME(t *testing.T, ctx context.Context, b *bench) {
 
 // terminal runs commands as one shell would: the variables of an eval apply to the later commands.
 type terminal struct {
-	*bench
+	*harness
 	// exports is a shell script that restores the variables which earlier commands have exported.
 	exports string
 }

@@ -19,7 +19,7 @@ const exampleDeployment = "deployment/greeter-service"
 
 // releases rolls out two versions of the Go example's Deployment while the callers of all examples run. The first version
 // never registers, and the second registers only after 15 s.
-func releases(t *testing.T, ctx context.Context, s *site) {
+func releases(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("A release of the callees that never registers")
 	manifest, err := os.ReadFile(filepath.Join(s.Cluster.Repo, "examples/go/deployment.yaml"))
 	must(t, err)
@@ -41,7 +41,7 @@ func releases(t *testing.T, ctx context.Context, s *site) {
 		return slices.ContainsFunc(s.servicePods(t, ctx), broken), ""
 	})
 	// Without the readiness gate, the broken rollout would complete within this time.
-	calm(ctx, 5*time.Second)
+	sleep(ctx, 5*time.Second)
 	for _, pod := range s.servicePods(t, ctx) {
 		if ready(&pod) != slices.Contains(working, pod.Name) {
 			t.Errorf("pod %s has Ready=%v, want only the old pods %v to be ready", pod.Name, ready(&pod), working)
@@ -59,7 +59,7 @@ func releases(t *testing.T, ctx context.Context, s *site) {
 	s.eventually(t, ctx, time.Minute, "only the pods of the new release", func() (bool, string) {
 		return len(s.servicePods(t, ctx)) == 2, ""
 	})
-	s.answered(t, ctx, time.Now(), callers...)
+	s.awaitAnswers(t, ctx, time.Now(), callers...)
 	changes := 0
 	for _, caller := range callers {
 		active := caller.activeInstances(began)
@@ -69,8 +69,8 @@ func releases(t *testing.T, ctx context.Context, s *site) {
 		}
 		changes = max(changes, len(active)-1)
 	}
-	s.figure(t, releaseChanges, float64(changes))
-	s.figure(t, releaseFailed, failedCalls(t, began, callers))
+	s.record(t, releaseChanges, float64(changes))
+	s.record(t, releaseFailed, failedCalls(t, began, callers))
 
 	for _, caller := range callers {
 		caller.stop()
@@ -79,7 +79,7 @@ func releases(t *testing.T, ctx context.Context, s *site) {
 }
 
 // servicePods returns the pods of the example's service, also those that are being deleted.
-func (s *site) servicePods(t *testing.T, ctx context.Context) []corev1.Pod {
+func (s *testCluster) servicePods(t *testing.T, ctx context.Context) []corev1.Pod {
 	t.Helper()
 	var list corev1.PodList
 	must(t, json.Unmarshal([]byte(s.kubectl(t, ctx, "get", "pods", "-l", "app=greeter-service", "-o", "json")), &list))

@@ -27,7 +27,7 @@ type namespaceBackup struct{ mounted, pods, workloads, resources string }
 
 // restore recreates the examples' objects from a backup as Velero does: first in another namespace, and then in the original
 // namespace after deleting it. Finally it revokes the examples' access.
-func restore(t *testing.T, ctx context.Context, s *site) {
+func restore(t *testing.T, ctx context.Context, s *testCluster) {
 	ofCluster := "wamp-operator.io/cluster=" + s.cluster
 	included := ofCluster + ",velero.io/exclude-from-backup!=true"
 	backup := namespaceBackup{
@@ -39,11 +39,11 @@ func restore(t *testing.T, ctx context.Context, s *site) {
 	restoreCopy(t, ctx, s, backup)
 
 	s.Step("A restore without owner references")
-	s.fresh(t, ctx)
+	s.resetNamespace(t, ctx)
 	began := time.Now()
 	s.createAll(t, ctx, backup.mounted, backup.pods, backup.workloads, backup.resources)
-	s.whole(t, ctx, 3, 90*time.Second)
-	s.took(t, restoreTime, time.Since(began))
+	s.awaitHealthy(t, ctx, 3, 90*time.Second)
+	s.recordDuration(t, restoreTime, time.Since(began))
 	var restored metav1.PartialObjectMetadataList
 	must(t, json.Unmarshal([]byte(s.kubectl(t, ctx, "get", ownedKinds, "-l", ofCluster, "-o", "json")), &restored))
 	for _, object := range restored.Items {
@@ -60,14 +60,14 @@ func restore(t *testing.T, ctx context.Context, s *site) {
 		n := s.sessions(t, ctx)
 		return n == 0, fmt.Sprintf("%d sessions", n)
 	})
-	s.took(t, restoreRevocation, time.Since(began))
+	s.recordDuration(t, restoreRevocation, time.Since(began))
 	s.kubectl(t, ctx, "wait", "--for=condition=Ready", "--timeout=30s", "wamprealm/example")
 	s.kubectl(t, ctx, "delete", "namespace", s.namespace, "--wait=false")
 	s.examplesApplied = false
 }
 
 // workloadKinds returns the kinds that Velero restores after the pods, without those that the command in docs/backup.md excludes.
-func workloadKinds(t *testing.T, s *site) string {
+func workloadKinds(t *testing.T, s *testCluster) string {
 	t.Helper()
 	page, err := os.ReadFile(filepath.Join(s.Cluster.Repo, "docs", "backup.md"))
 	must(t, err)
@@ -80,10 +80,10 @@ func workloadKinds(t *testing.T, s *site) string {
 }
 
 // restoreCopy restores a backup beside the original, and expects two separate clusters.
-func restoreCopy(t *testing.T, ctx context.Context, original *site, backup namespaceBackup) {
+func restoreCopy(t *testing.T, ctx context.Context, original *testCluster, backup namespaceBackup) {
 	original.Step("A restore into another namespace")
-	s := &site{bench: original.bench, namespace: copyNamespace, cluster: original.cluster}
-	s.fresh(t, ctx)
+	s := &testCluster{harness: original.harness, namespace: copyNamespace, cluster: original.cluster}
+	s.resetNamespace(t, ctx)
 	s.createAll(t, ctx, backup.mounted, backup.pods, backup.workloads)
 	// Check the backup itself, because Kubernetes removes a wrong EndpointSlice so soon that polling the cluster could miss it.
 	addresses := original.kubectl(t, ctx, "get", "pods", "-l", "wamp-operator.io/cluster="+s.cluster, "-o", "jsonpath={.items[*].status.podIP}")
@@ -110,11 +110,11 @@ func restoreCopy(t *testing.T, ctx context.Context, original *site, backup names
 		}
 		return s.settled(t, ctx, 3)
 	})
-	s.whole(t, ctx, 3, 90*time.Second)
+	s.awaitHealthy(t, ctx, 3, 90*time.Second)
 	s.kubectl(t, ctx, "delete", "namespace", s.namespace, "--timeout=90s")
 }
 
-func (s *site) createAll(t *testing.T, ctx context.Context, lists ...string) {
+func (s *testCluster) createAll(t *testing.T, ctx context.Context, lists ...string) {
 	t.Helper()
 	for _, list := range lists {
 		create := s.Cluster.Command(ctx, "kubectl", "create", "-n", s.namespace, "-f", "-")
@@ -127,7 +127,7 @@ func (s *site) createAll(t *testing.T, ctx context.Context, lists ...string) {
 }
 
 // backup returns a list of objects without namespace, UIDs, owners, status, nodes and allocated addresses.
-func (s *site) backup(t *testing.T, ctx context.Context, selection ...string) string {
+func (s *testCluster) backup(t *testing.T, ctx context.Context, selection ...string) string {
 	t.Helper()
 	var list unstructured.UnstructuredList
 	must(t, list.UnmarshalJSON([]byte(s.kubectl(t, ctx, append([]string{"get", "-o", "json"}, selection...)...))))

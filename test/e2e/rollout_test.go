@@ -25,7 +25,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.foreign, invoke
 const nextImage = "next"
 
 // rollout updates the routers to another image while the test's own load and third-party clients make calls.
-func rollout(t *testing.T, ctx context.Context, s *site) {
+func rollout(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("Another router image, under load")
 	image, archive, err := s.Images.BuildRouter(ctx, s.Cluster, nextImage)
 	must(t, err)
@@ -34,35 +34,35 @@ func rollout(t *testing.T, ctx context.Context, s *site) {
 	must(t, s.Cluster.Apply(ctx, s.namespace, foreignManifest))
 	s.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=30s", "wampprocedure/foreign")
 
-	before := s.lives(t, ctx)
+	before := s.incarnations(t, ctx)
 	autobahn := s.autobahn(t, ctx, "realm1", "com.example.foreign")
 	nexus := s.nexus(t, ctx, "realm1", "com.example.foreign")
-	var staying []*stayer
+	var staying []*reconnectingCallee
 	// These callees also answer the calls of the nexus and Autobahn callers.
 	for _, library := range javascript {
-		staying = append(staying, s.stays(t, ctx, library, "com.example.foreign", "roundrobin"))
+		staying = append(staying, s.startReconnectingCallee(t, ctx, library, "com.example.foreign", "roundrobin"))
 	}
 	calls := s.traffic(t, ctx, nil, busyServices)
 	unready := s.unready(t, ctx, 3)
 	begin := time.Now()
 	s.do(t, ctx, "patch", "wampcluster", s.cluster, "--type=merge", "-p", `{"spec":{"image":"`+image+`"}}`)
-	s.rolledTo(t, ctx, image, 3*time.Minute)
-	s.took(t, rolloutTime, time.Since(begin))
-	s.figure(t, rolloutUnready, float64(unready()))
+	s.awaitRouterImage(t, ctx, image, 3*time.Minute)
+	s.recordDuration(t, rolloutTime, time.Since(begin))
+	s.record(t, rolloutUnready, float64(unready()))
 	for _, c := range staying {
-		s.again(t, ctx, c, 2)
+		s.awaitRegistrations(t, ctx, c, 2)
 	}
 	calls.end(t, ctx, rolloutFailed)
-	s.figure(t, rolloutForeign, float64(nexus()+autobahn()))
-	if n := restarted(before, s.lives(t, ctx)); n != 3 {
+	s.record(t, rolloutForeign, float64(nexus()+autobahn()))
+	if n := countRestarts(before, s.incarnations(t, ctx)); n != 3 {
 		t.Errorf("changing the image replaced %v routers, want 3", n)
 	}
 	s.kubectl(t, ctx, "delete", "wampprocedure", "foreign", "--timeout=15s")
-	s.calleesBack(t, ctx)
+	s.awaitDemoCallees(t, ctx)
 }
 
-// rolledTo waits until all routers run the given image, are ready, and agree.
-func (s *site) rolledTo(t *testing.T, ctx context.Context, image string, within time.Duration) {
+// awaitRouterImage waits until all routers run the given image, are ready, and agree.
+func (s *testCluster) awaitRouterImage(t *testing.T, ctx context.Context, image string, within time.Duration) {
 	t.Helper()
 	s.eventually(t, ctx, within, "three ready routers with the image "+image, func() (bool, string) {
 		n, seen := 0, ""
@@ -74,16 +74,16 @@ func (s *site) rolledTo(t *testing.T, ctx context.Context, image string, within 
 		}
 		return n == 3, seen
 	})
-	s.whole(t, ctx, 3, time.Minute)
+	s.awaitHealthy(t, ctx, 3, time.Minute)
 }
 
 // nexus starts a callee and callers with nexus's client, connected through the Service. The returned function stops the callers and
 // returns how many calls failed. The callee keeps running for other callers.
-func (s *site) nexus(t *testing.T, ctx context.Context, realm, procedure string) (failed func() int) {
+func (s *testCluster) nexus(t *testing.T, ctx context.Context, realm, procedure string) (failed func() int) {
 	t.Helper()
-	routers := s.through(t, ctx, realm, "any", "other", "third")
+	routers := s.routersViaService(t, ctx, realm, "any", "other", "third")
 	callee := app.Callee{Name: "nexus", Router: "any", Logger: slog.New(slog.DiscardHandler), Procedures: []app.Procedure{{URI: procedure, Invoke: "roundrobin"}}}
-	s.stay(t, ctx, routers, []app.Callee{callee}, "of nexus's client")
+	s.runCallees(t, ctx, routers, []app.Callee{callee}, "of nexus's client")
 	stop := make(chan struct{})
 	type result struct {
 		load app.Load
@@ -103,13 +103,13 @@ func (s *site) nexus(t *testing.T, ctx context.Context, realm, procedure string)
 		if r.load.Calls < 100 {
 			t.Errorf("nexus's client made %d calls, want at least 100", r.load.Calls)
 		}
-		return r.load.Failed() - early(t, r.load.Errors) + r.load.Unanswered
+		return r.load.Failed() - countEarlyRefusals(t, r.load.Errors) + r.load.Unanswered
 	}
 }
 
-// early counts the calls that nexus's callee refused with invalid_argument. That client installs a handler only a moment after it has
-// read REGISTERED, and refuses the calls that arrive in between.
-func early(t *testing.T, errors map[string]int) int {
+// countEarlyRefusals counts the calls that nexus's callee refused with invalid_argument. That client installs a handler only
+// a moment after it has read REGISTERED, and refuses the calls that arrive in between.
+func countEarlyRefusals(t *testing.T, errors map[string]int) int {
 	t.Helper()
 	n := errors["wamp.error.invalid_argument"]
 	if n > 10 {
@@ -119,7 +119,7 @@ func early(t *testing.T, errors map[string]int) int {
 }
 
 // autobahn is like nexus, but uses Autobahn|JS. Its callee stops together with its caller.
-func (s *site) autobahn(t *testing.T, ctx context.Context, realm, procedure string) (failed func() int) {
+func (s *testCluster) autobahn(t *testing.T, ctx context.Context, realm, procedure string) (failed func() int) {
 	t.Helper()
 	dir := s.interop(t, "autobahn")
 	cmd := s.Cluster.Command(ctx, "node", filepath.Join(dir, "stay.js"), "ws://"+s.service(t, ctx)+"/ws", realm, procedure)
@@ -149,6 +149,6 @@ func (s *site) autobahn(t *testing.T, ctx context.Context, realm, procedure stri
 		if sum.Calls < 100 {
 			t.Errorf("Autobahn|JS made %d calls, want at least 100", sum.Calls)
 		}
-		return sum.Calls - sum.Results - early(t, sum.Errors)
+		return sum.Calls - sum.Results - countEarlyRefusals(t, sum.Errors)
 	}
 }

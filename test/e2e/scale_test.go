@@ -13,24 +13,24 @@ import (
 )
 
 // scale changes the number of routers while calls go on.
-func scale(t *testing.T, ctx context.Context, s *site) {
+func scale(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("3 to 5, 5 to 2, 2 to 3 routers, under load")
 	calls := s.traffic(t, ctx, nil)
 	for _, replicas := range []int{5, 2, 3} {
 		begin := time.Now()
 		s.do(t, ctx, "scale", "wampcluster/"+s.cluster, fmt.Sprintf("--replicas=%d", replicas))
-		s.whole(t, ctx, replicas, 2*time.Minute)
-		s.took(t, scaleTime, time.Since(begin))
-		calm(ctx, 2*time.Second)
+		s.awaitHealthy(t, ctx, replicas, 2*time.Minute)
+		s.recordDuration(t, scaleTime, time.Since(begin))
+		sleep(ctx, 2*time.Second)
 	}
 	s.autoscaled(t, ctx)
 	calls.end(t, ctx, scaleFailed)
-	s.calleesBack(t, ctx)
+	s.awaitDemoCallees(t, ctx)
 }
 
 // autoscaled has a HorizontalPodAutoscaler scale the routers into its bounds. That needs only the scale subresource, and works without
 // pod metrics.
-func (s *site) autoscaled(t *testing.T, ctx context.Context) {
+func (s *testCluster) autoscaled(t *testing.T, ctx context.Context) {
 	t.Helper()
 	var c v1alpha1.WampCluster
 	s.get(t, ctx, "wampcluster/"+s.cluster, &c)
@@ -41,8 +41,8 @@ func (s *site) autoscaled(t *testing.T, ctx context.Context) {
 		t.Helper()
 		begin := time.Now()
 		s.do(t, ctx, command...)
-		s.whole(t, ctx, replicas, time.Minute)
-		s.took(t, autoscaleTime, time.Since(begin))
+		s.awaitHealthy(t, ctx, replicas, time.Minute)
+		s.recordDuration(t, autoscaleTime, time.Since(begin))
 	}
 	t.Cleanup(func() {
 		s.kubectl(t, context.WithoutCancel(ctx), "delete", "hpa", s.cluster, "--ignore-not-found", "--timeout=15s")
@@ -63,8 +63,8 @@ func (s *site) autoscaled(t *testing.T, ctx context.Context) {
 	s.do(t, ctx, "delete", "hpa", s.cluster)
 }
 
-// calleesBack waits until each router has its callee of the demonstration again.
-func (s *site) calleesBack(t *testing.T, ctx context.Context) {
+// awaitDemoCallees waits until each router has its callee of the demonstration again.
+func (s *testCluster) awaitDemoCallees(t *testing.T, ctx context.Context) {
 	t.Helper()
 	s.kubectl(t, ctx, "wait", "--for=jsonpath={.status.callees}=3", "--timeout=60s", "wampprocedure/rotate", "wampprocedure/primary")
 }

@@ -11,24 +11,24 @@ import (
 )
 
 // shopReleases runs the releases of `make day` with real Deployments.
-func shopReleases(t *testing.T, ctx context.Context, b *bench) {
-	runShop(t, ctx, b, "The releases of examples/shop", day.RunOnPods)
+func shopReleases(t *testing.T, ctx context.Context, h *harness) {
+	runShop(t, ctx, h, "The releases of examples/shop", day.RunOnPods)
 }
 
 // shopScales changes the number of routers under the traffic of the shop.
-func shopScales(t *testing.T, ctx context.Context, b *bench) {
-	runShop(t, ctx, b, "1, 3, 9 and 3 routers with partitionPolicy Majority, under the traffic of examples/shop", day.ScaleOnPods)
+func shopScales(t *testing.T, ctx context.Context, h *harness) {
+	runShop(t, ctx, h, "1, 3, 9 and 3 routers with partitionPolicy Majority, under the traffic of examples/shop", day.ScaleOnPods)
 }
 
 // runShop runs the shop in its own namespace, and judges each step as `make day` does.
-func runShop(t *testing.T, ctx context.Context, b *bench, title string, run func(context.Context, day.Options, day.Kubernetes) error) {
+func runShop(t *testing.T, ctx context.Context, h *harness, title string, run func(context.Context, day.Options, day.Kubernetes) error) {
 	// Setting up the examples also loads the image that the shop's pods use.
-	b.exampleSite(t, ctx)
-	b.Step(title)
-	s := &site{bench: b, namespace: "wamp-shop", cluster: "shop"}
-	s.fresh(t, ctx)
+	h.exampleCluster(t, ctx)
+	h.Step(title)
+	s := &testCluster{harness: h, namespace: "wamp-shop", cluster: "shop"}
+	s.resetNamespace(t, ctx)
 
-	repo, err := filepath.Abs(b.Cluster.Repo)
+	repo, err := filepath.Abs(h.Cluster.Repo)
 	must(t, err)
 	dir, err := filepath.Abs(filepath.Join(s.exampleDir(), "shop"))
 	must(t, err)
@@ -46,11 +46,11 @@ func runShop(t *testing.T, ctx context.Context, b *bench, title string, run func
 	err = run(ctx, options, day.Kubernetes{
 		Image: "greeter-go:dev",
 		Kubectl: func(ctx context.Context, args ...string) (string, error) {
-			return b.Cluster.Kubectl(ctx, append(args, "-n", s.namespace)...)
+			return h.Cluster.Kubectl(ctx, append(args, "-n", s.namespace)...)
 		},
 	})
 	t.Logf("\n%s", table)
 	must(t, err)
-	_, err = b.Cluster.Kubectl(ctx, "delete", "namespace", s.namespace, "--timeout=90s")
+	_, err = h.Cluster.Kubectl(ctx, "delete", "namespace", s.namespace, "--timeout=90s")
 	must(t, err)
 }

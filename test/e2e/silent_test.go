@@ -38,14 +38,14 @@ spec:
 
 // calleeNodeLost cuts the network of the active callee's node for a few seconds. The callee's router is on the other node,
 // and the procedure does not set spec.failover.
-func calleeNodeLost(t *testing.T, ctx context.Context, s *site) {
+func calleeNodeLost(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("The node of a callee is lost, and its router stays")
 	const procedure = "com.example.silent"
 	_, here := s.spread(t, ctx, 1)
-	routers := s.addressed(t, ctx, "realm1", here...)
+	routers := s.routersByPodIP(t, ctx, "realm1", here...)
 	link := func(state string) {
 		t.Helper()
-		_, err := s.Cluster.Kube(context.WithoutCancel(ctx), "enter", "ip", "link", "set", further, state)
+		_, err := s.Cluster.Kube(context.WithoutCancel(ctx), "enter", "ip", "link", "set", secondNode, state)
 		must(t, err)
 	}
 	t.Cleanup(func() {
@@ -59,13 +59,13 @@ func calleeNodeLost(t *testing.T, ctx context.Context, s *site) {
 	must(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(silentProcedure, s.cluster)))
 	// A kubelet that was cut off in the previous step may need its full sync period to update the snapshot.
 	s.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=2m", "wampprocedure/silent")
-	must(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(silentPod, further, s.Images.Demo(), routers.URL(here[0]))))
+	must(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(silentPod, secondNode, s.Images.Demo(), routers.URL(here[0]))))
 	await("jsonpath={.status.activeInstance}=silent")
-	s.stay(t, ctx, routers, []app.Callee{{
+	s.runCallees(t, ctx, routers, []app.Callee{{
 		Name: "standby", Router: here[1], Logger: slog.New(slog.DiscardHandler), Procedures: []app.Procedure{{URI: procedure, Invoke: "first"}},
 	}}, "beside the pod")
 
-	s.Command("go run ./hack/kube enter ip link set " + further + " down")
+	s.Command("go run ./hack/kube enter ip link set " + secondNode + " down")
 	taken := s.takeover(t, ctx, calleeNodeTakeover, procedure, routers, func() time.Time {
 		link("down")
 		return time.Now()
@@ -80,6 +80,6 @@ func calleeNodeLost(t *testing.T, ctx context.Context, s *site) {
 	})
 	// The first callee becomes active again, because it has kept its session and its position in the list.
 	await("jsonpath={.status.activeInstance}=silent")
-	s.whole(t, ctx, 3, time.Minute)
-	s.calleesBack(t, ctx)
+	s.awaitHealthy(t, ctx, 3, time.Minute)
+	s.awaitDemoCallees(t, ctx)
 }

@@ -15,7 +15,7 @@ import (
 
 // takeover measures the time until a standby's first answer. It keeps calling a procedure with the policy first, while the
 // function lose removes the active callee.
-func (s *site) takeover(t *testing.T, ctx context.Context, figure, procedure string, callers app.Routers, lose func() time.Time) *demo.Takeover {
+func (s *testCluster) takeover(t *testing.T, ctx context.Context, figure, procedure string, callers app.Routers, lose func() time.Time) *demo.Takeover {
 	t.Helper()
 	newcomers, stop := make(chan string, 16), make(chan struct{})
 	type result struct {
@@ -43,18 +43,18 @@ func (s *site) takeover(t *testing.T, ctx context.Context, figure, procedure str
 	}
 	var taken demo.Takeover
 	taken.Active = next("before anything is lost")
-	calm(ctx, time.Second)
+	sleep(ctx, time.Second)
 	lost := lose()
 	taken.Standby = next("after the loss")
 	taken.After = time.Since(lost)
-	calm(ctx, 1500*time.Millisecond)
+	sleep(ctx, 1500*time.Millisecond)
 	close(stop)
 	r := <-sum
 	must(t, r.err)
 	taken.Load = r.load
 	s.Say("%d calls: %d results, errors %v, unanswered %d; the longest time without a RESULT %d ms", r.load.Calls, r.load.Results, r.load.Errors,
 		r.load.Unanswered, r.load.LongestGap.Milliseconds())
-	s.took(t, figure, taken.After)
+	s.recordDuration(t, figure, taken.After)
 	if r.load.Unanswered > 0 || r.load.Results+r.load.Failed() != r.load.Calls {
 		t.Errorf("%d of %d calls were not answered", r.load.Unanswered, r.load.Calls)
 	}
@@ -68,7 +68,7 @@ func (s *site) takeover(t *testing.T, ctx context.Context, figure, procedure str
 }
 
 // active returns the router of the active callee of com.example.primary, and the other routers.
-func (s *site) active(t *testing.T, ctx context.Context) (active string, others []string) {
+func (s *testCluster) active(t *testing.T, ctx context.Context) (active string, others []string) {
 	t.Helper()
 	var p v1alpha1.WampProcedure
 	s.get(t, ctx, "wampprocedure/primary", &p)
@@ -81,8 +81,8 @@ func (s *site) active(t *testing.T, ctx context.Context) (active string, others 
 	return active, others
 }
 
-// statusRight reports whether the status of com.example.primary lists all three callees and matches the routers' state.
-func (s *site) statusRight(t *testing.T, ctx context.Context) (bool, string) {
+// statusMatchesRouters reports whether the status of com.example.primary lists all three callees and matches the routers' state.
+func (s *testCluster) statusMatchesRouters(t *testing.T, ctx context.Context) (bool, string) {
 	t.Helper()
 	if seen := s.disagreement(t, ctx, 3); seen != "" {
 		return false, seen
@@ -104,7 +104,7 @@ func (s *site) statusRight(t *testing.T, ctx context.Context) (bool, string) {
 }
 
 // kill kills a pod's process without a graceful shutdown, and returns the time of the kill.
-func (s *site) kill(t *testing.T, ctx context.Context, namespace, pod string) time.Time {
+func (s *testCluster) kill(t *testing.T, ctx context.Context, namespace, pod string) time.Time {
 	t.Helper()
 	s.Command(s.Cluster.KillCommand(namespace, pod))
 	at, err := s.Cluster.Kill(ctx, namespace, pod)

@@ -13,40 +13,40 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-var threeNodes = []string{first, further, "node3"}
+var threeNodes = []string{firstNode, secondNode, "node3"}
 
 // onThreeNodes runs the steps that need one node for each router. They run late, because they replace the Kubernetes cluster.
-func onThreeNodes(t *testing.T, b *bench) {
+func onThreeNodes(t *testing.T, h *harness) {
 	started := false
-	start := func(t *testing.T, ctx context.Context) *site {
+	start := func(t *testing.T, ctx context.Context) *testCluster {
 		if !started {
 			started = true
-			_, err := b.Cluster.Kube(ctx, "down")
+			_, err := h.Cluster.Kube(ctx, "down")
 			must(t, err)
-			b.Cluster.Nodes = len(threeNodes)
-			b.examplesApplied = false
-			must(t, b.Prepare(ctx))
-			must(t, b.Install(ctx))
+			h.Cluster.Nodes = len(threeNodes)
+			h.examplesApplied = false
+			must(t, h.Prepare(ctx))
+			must(t, h.Install(ctx))
 		}
-		return b.exampleSite(t, ctx)
+		return h.exampleCluster(t, ctx)
 	}
 	// Remove the three-node cluster afterwards, because the next test run expects two nodes.
 	t.Cleanup(func() {
 		if started {
-			_, err := b.Cluster.Kube(context.WithoutCancel(t.Context()), "down")
+			_, err := h.Cluster.Kube(context.WithoutCancel(t.Context()), "down")
 			must(t, err)
 		}
 	})
-	b.local(t, "Three nodes scale under the shop", func(t *testing.T, ctx context.Context) { shopScales(t, ctx, start(t, ctx).bench) })
-	b.local(t, "Three nodes lose their pod network in turn", func(t *testing.T, ctx context.Context) { eachPodNetworkFails(t, ctx, start(t, ctx)) })
-	b.local(t, "Three nodes grow while one is lost", func(t *testing.T, ctx context.Context) { growWhileLost(t, ctx, start(t, ctx)) })
-	b.local(t, "Three nodes are drained and one dies", func(t *testing.T, ctx context.Context) { drainAllThenKill(t, ctx, start(t, ctx)) })
-	b.local(t, "Three nodes roll under many declarations", func(t *testing.T, ctx context.Context) { rollManyDeclarations(t, ctx, start(t, ctx)) })
+	h.localStep(t, "Three nodes scale under the shop", func(t *testing.T, ctx context.Context) { shopScales(t, ctx, start(t, ctx).harness) })
+	h.localStep(t, "Three nodes lose their pod network in turn", func(t *testing.T, ctx context.Context) { eachPodNetworkFails(t, ctx, start(t, ctx)) })
+	h.localStep(t, "Three nodes grow while one is lost", func(t *testing.T, ctx context.Context) { growWhileLost(t, ctx, start(t, ctx)) })
+	h.localStep(t, "Three nodes are drained and one dies", func(t *testing.T, ctx context.Context) { drainAllThenKill(t, ctx, start(t, ctx)) })
+	h.localStep(t, "Three nodes roll under many declarations", func(t *testing.T, ctx context.Context) { rollManyDeclarations(t, ctx, start(t, ctx)) })
 }
 
 // drainAllThenKill drains each node in turn, as an upgrade of Kubernetes does, which leaves two routers on one node. Once
 // the operator has spread the routers again, the test kills the node with the most routers.
-func drainAllThenKill(t *testing.T, ctx context.Context, s *site) {
+func drainAllThenKill(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("Each of three nodes is drained, and then the one with the most routers dies")
 	for i, instance := range []string{"active", "standby"} {
 		s.startExample(t, ctx, "go", "service", instance)
@@ -58,15 +58,15 @@ func drainAllThenKill(t *testing.T, ctx context.Context, s *site) {
 	}
 	for _, node := range threeNodes {
 		s.do(t, ctx, "drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=120s")
-		s.whole(t, ctx, 3, time.Minute)
+		s.awaitHealthy(t, ctx, 3, time.Minute)
 		s.do(t, ctx, "uncordon", node)
 	}
 	began := time.Now()
 	s.do(t, ctx, "wait", "--for=condition=Redundant", "--timeout=150s", "wampcluster/"+s.cluster)
-	s.whole(t, ctx, 3, time.Minute)
-	s.took(t, placementTime, time.Since(began))
+	s.awaitHealthy(t, ctx, 3, time.Minute)
+	s.recordDuration(t, placementTime, time.Since(began))
 	s.exampleCallees(t, ctx, 2)
-	s.answered(t, ctx, time.Now(), callers...)
+	s.awaitAnswers(t, ctx, time.Now(), callers...)
 
 	routers := map[string]int{}
 	for _, pod := range s.pods(t, ctx) {
@@ -82,23 +82,23 @@ func drainAllThenKill(t *testing.T, ctx context.Context, s *site) {
 	_, err := s.Cluster.Kube(ctx, "kill-node", doomed)
 	must(t, err)
 	s.endpoints(t, ctx, 2)
-	s.answered(t, ctx, time.Now().Add(time.Second), callers...)
+	s.awaitAnswers(t, ctx, time.Now().Add(time.Second), callers...)
 	var longest time.Duration
 	for _, caller := range callers {
 		longest = max(longest, caller.longestSilence(died))
 	}
-	s.took(t, placementAnswer, longest)
+	s.recordDuration(t, placementAnswer, longest)
 
 	_, err = s.Cluster.Kube(ctx, "start-node", doomed)
 	must(t, err)
-	s.whole(t, ctx, 3, 2*time.Minute)
+	s.awaitHealthy(t, ctx, 3, 2*time.Minute)
 }
 
 // growWhileLost adds two routers to a cluster with partitionPolicy Majority, one of whose three routers is lost.
-func growWhileLost(t *testing.T, ctx context.Context, s *site) {
+func growWhileLost(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("3 to 5 routers while a node is lost")
 	s.do(t, ctx, "wait", "--for=condition=Redundant", "--timeout=150s", "wampcluster/"+s.cluster)
-	s.whole(t, ctx, 3, time.Minute)
+	s.awaitHealthy(t, ctx, 3, time.Minute)
 	doomed := threeNodes[2]
 	// Cordon the node at once. Kubernetes would take 50 s to stop scheduling pods on a dead node.
 	s.do(t, ctx, "cordon", doomed)
@@ -122,7 +122,7 @@ func growWhileLost(t *testing.T, ctx context.Context, s *site) {
 		seen := s.kubectl(t, ctx, "get", "wampcluster", s.cluster, "-o", `jsonpath={.status.readyReplicas} {.status.conditions[?(@.type=="Progressing")].message}`)
 		return strings.HasPrefix(seen, "4 Unreachable"), seen
 	})
-	s.answered(t, ctx, time.Now(), caller)
+	s.awaitAnswers(t, ctx, time.Now(), caller)
 	if after := term(); after != before {
 		t.Errorf("the active instance has lost its majority: its term was %s, and is %s", before, after)
 	}
@@ -130,9 +130,9 @@ func growWhileLost(t *testing.T, ctx context.Context, s *site) {
 	_, err = s.Cluster.Kube(ctx, "start-node", doomed)
 	must(t, err)
 	s.do(t, ctx, "uncordon", doomed)
-	s.whole(t, ctx, 5, 2*time.Minute)
+	s.awaitHealthy(t, ctx, 5, 2*time.Minute)
 	s.do(t, ctx, "scale", "wampcluster/"+s.cluster, "--replicas=3")
-	s.whole(t, ctx, 3, 2*time.Minute)
+	s.awaitHealthy(t, ctx, 3, 2*time.Minute)
 }
 
 const (
@@ -158,7 +158,7 @@ func manyDeclarations() (manifest string, uris []string) {
 }
 
 // rollManyDeclarations restarts the routers while two callees serve all declarations, and callers call each in turn.
-func rollManyDeclarations(t *testing.T, ctx context.Context, s *site) {
+func rollManyDeclarations(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step(fmt.Sprintf("The routers restart under %d WampServices and %d WampProcedures", manyServices, manyProcedures))
 	manifest, uris := manyDeclarations()
 	create := s.Cluster.Command(ctx, "kubectl", "create", "-n", s.namespace, "-f", "-")
@@ -207,21 +207,21 @@ func rollManyDeclarations(t *testing.T, ctx context.Context, s *site) {
 				if err != nil && failed.Add(1) <= 20 {
 					t.Logf("%s: %v", uri, err)
 				}
-				calm(calling, 10*time.Millisecond)
+				sleep(calling, 10*time.Millisecond)
 			}
 		})
 	}
-	before := s.lives(t, ctx)
+	before := s.incarnations(t, ctx)
 	s.do(t, ctx, "patch", "wampcluster", s.cluster, "--type=merge", "-p", `{"spec":{"pod":{"annotations":{"restart":"1"}}}}`)
 	s.eventually(t, ctx, 3*time.Minute, "three new routers", func() (bool, string) {
-		n := restarted(before, s.lives(t, ctx))
+		n := countRestarts(before, s.incarnations(t, ctx))
 		return n == 3, fmt.Sprint(n, " are replaced")
 	})
-	s.whole(t, ctx, 3, time.Minute)
+	s.awaitHealthy(t, ctx, 3, time.Minute)
 	stop()
 	callers.Wait()
 	s.Say("%d calls", calls.Load())
-	s.figure(t, manyFailed, float64(failed.Load()))
+	s.record(t, manyFailed, float64(failed.Load()))
 	if calls.Load() < trafficLeast {
 		t.Errorf("there were only %d calls, want %d or more", calls.Load(), trafficLeast)
 	}

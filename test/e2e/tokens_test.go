@@ -38,7 +38,7 @@ apiVersion: v1
 kind: Pod
 metadata: {name: billing}
 spec:
-  nodeName: ` + first + `
+  nodeName: ` + firstNode + `
   serviceAccountName: billing
   automountServiceAccountToken: false
   volumes:
@@ -69,13 +69,13 @@ type tokenSteps struct {
 }
 
 // admit declares the realm and checks who may join it. Then the issuer replaces its key.
-func (k *tokenSteps) admit(t *testing.T, ctx context.Context, s *site) {
+func (k *tokenSteps) admit(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("Tokens of a projected volume and of an OpenID Connect issuer")
 	k.issuer = startIssuer(t, ctx)
 	must(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(tokensManifest, s.cluster, s.namespace, k.issuer.URL, k.issuer.authority, s.Images.Demo())))
 	s.kubectl(t, ctx, "wait", "--for=condition=Ready", "--timeout=60s", "wamprealm/tokens", "pod/billing")
 	k.podIP = s.kubectl(t, ctx, "get", "pod/billing", "-o", "jsonpath={.status.podIP}")
-	routers := s.addressed(t, ctx, tokenRealm)
+	routers := s.routersByPodIP(t, ctx, tokenRealm)
 	k.awaitLogins(t, ctx, s, routers)
 
 	valid := k.issuer.token(t)
@@ -94,20 +94,20 @@ func (k *tokenSteps) admit(t *testing.T, ctx context.Context, s *site) {
 }
 
 // rotated waits until the routers have the issuer's new key. Then the issuer stops.
-func (k *tokenSteps) rotated(t *testing.T, ctx context.Context, s *site) {
+func (k *tokenSteps) rotated(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("The issuer has replaced its key")
-	routers := s.addressed(t, ctx, tokenRealm)
+	routers := s.routersByPodIP(t, ctx, tokenRealm)
 	k.awaitLogins(t, ctx, s, routers)
 	k.expectLogins(t, ctx, s, routers)
 	k.stopIssuer()
 }
 
 // afterOutages checks that a new operator, which never reached the issuer, has kept the keys. It removes the realm.
-func (k *tokenSteps) afterOutages(t *testing.T, ctx context.Context, s *site) {
+func (k *tokenSteps) afterOutages(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("The issuer is still down")
-	k.expectLogins(t, ctx, s, s.addressed(t, ctx, tokenRealm))
+	k.expectLogins(t, ctx, s, s.routersByPodIP(t, ctx, tokenRealm))
 	s.kubectl(t, ctx, "delete", "wamprealm/tokens", "pod/billing", "serviceaccount/billing", "--timeout=60s")
-	s.whole(t, ctx, 3, time.Minute)
+	s.awaitHealthy(t, ctx, 3, time.Minute)
 }
 
 func (k *tokenSteps) stopIssuer() {
@@ -117,7 +117,7 @@ func (k *tokenSteps) stopIssuer() {
 }
 
 // awaitLogins waits until token log-ins succeed at every router, within the time that docs/auth-reference.md allows for new keys.
-func (k *tokenSteps) awaitLogins(t *testing.T, ctx context.Context, s *site, routers app.Routers) {
+func (k *tokenSteps) awaitLogins(t *testing.T, ctx context.Context, s *testCluster, routers app.Routers) {
 	t.Helper()
 	s.eventually(t, ctx, 2*time.Minute, "log-ins with tokens at every router", func() (bool, string) {
 		failure := k.failedLogin(t, ctx, routers)
@@ -126,7 +126,7 @@ func (k *tokenSteps) awaitLogins(t *testing.T, ctx context.Context, s *site, rou
 }
 
 // expectLogins checks that the routers have the current keys and no others. It needs no API server.
-func (k *tokenSteps) expectLogins(t *testing.T, ctx context.Context, s *site, routers app.Routers) {
+func (k *tokenSteps) expectLogins(t *testing.T, ctx context.Context, s *testCluster, routers app.Routers) {
 	t.Helper()
 	if failure := k.failedLogin(t, ctx, routers); failure != "" {
 		t.Fatalf("a login with a valid token failed: %s", failure)

@@ -54,14 +54,14 @@ spec: {clusterRef: {name: %s}, realm: %s, uri: %s, invoke: roundrobin, hold: 5s}
 // traffic is a continuous load of calls through the Service, which runs while a step changes the cluster. Its callers and callees
 // reconnect as well-behaved clients do.
 type traffic struct {
-	*site
+	*testCluster
 	world *load.World
 	lanes *load.Lanes
 }
 
 // traffic starts the load, and returns once the callees are registered. If wrap is not nil, it wraps each connection, for example in
 // TLS.
-func (s *site) traffic(t *testing.T, ctx context.Context, wrap func(context.Context, net.Conn) (net.Conn, error), options ...func(*load.LanesConfig)) *traffic {
+func (s *testCluster) traffic(t *testing.T, ctx context.Context, wrap func(context.Context, net.Conn) (net.Conn, error), options ...func(*load.LanesConfig)) *traffic {
 	t.Helper()
 	address := s.service(t, ctx)
 	var routers []load.Router
@@ -73,7 +73,7 @@ func (s *site) traffic(t *testing.T, ctx context.Context, wrap func(context.Cont
 }
 
 // trafficAt is like traffic, but connects the callers and callees to the given routers.
-func (s *site) trafficAt(t *testing.T, ctx context.Context, routers []load.Router, wrap func(context.Context, net.Conn) (net.Conn, error), options ...func(*load.LanesConfig)) *traffic {
+func (s *testCluster) trafficAt(t *testing.T, ctx context.Context, routers []load.Router, wrap func(context.Context, net.Conn) (net.Conn, error), options ...func(*load.LanesConfig)) *traffic {
 	t.Helper()
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
 		var d net.Dialer
@@ -83,7 +83,7 @@ func (s *site) trafficAt(t *testing.T, ctx context.Context, routers []load.Route
 		}
 		return wrap(ctx, conn)
 	}
-	tr := &traffic{site: s, world: load.NewWorld(routers, dial, 1)}
+	tr := &traffic{testCluster: s, world: load.NewWorld(routers, dial, 1)}
 	starting, cancel := context.WithTimeoutCause(ctx, 30*time.Second, fmt.Errorf("the callees of the traffic are not registered at %v after 30 s", routers))
 	defer cancel()
 	config := load.LanesConfig{Lanes: trafficLanes, Callees: 2, CalleeClients: 4, Rate: trafficRate}
@@ -99,7 +99,7 @@ func (s *site) trafficAt(t *testing.T, ctx context.Context, routers []load.Route
 		tr.lanes.Leave()
 		tr.world.Wait()
 	})
-	calm(ctx, time.Second)
+	sleep(ctx, time.Second)
 	return tr
 }
 
@@ -109,7 +109,7 @@ func busyServices(c *load.LanesConfig) { c.Callees, c.Services = 1, true }
 // end stops the load and records how many calls failed: those that ended in an ERROR, were lost with a connection, or got no answer.
 func (tr *traffic) end(t *testing.T, ctx context.Context, figure string) {
 	t.Helper()
-	calm(ctx, time.Second)
+	sleep(ctx, time.Second)
 	tr.lanes.Stop()
 	r := tr.world.Report()
 	tr.lanes.Leave()
@@ -117,7 +117,7 @@ func (tr *traffic) end(t *testing.T, ctx context.Context, figure string) {
 	failed := r.Failed() + r.Lost + r.Unanswered
 	tr.Say("%d calls: %d results, errors %v, lost with the connection %d, repeated %d, unanswered %d; the longest took %s",
 		r.Calls, r.Results, r.Errors, r.Lost, r.Resent+r.Repeated, r.Unanswered, r.Longest.Round(time.Millisecond))
-	tr.figure(t, figure, float64(failed))
+	tr.record(t, figure, float64(failed))
 	if failed > 0 {
 		for _, op := range tr.world.Failures() {
 			t.Logf("%s ended in %s after %s", op.Procedure, op.Error, time.Duration(op.End-op.Start))

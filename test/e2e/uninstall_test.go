@@ -62,7 +62,7 @@ func deleteInAnyOrder(t *testing.T, ctx context.Context, d *demo.Demo) {
 			must(t, err)
 		}
 		if len(order) > 0 {
-			eventuallyNothing(t, ctx, d, name(i))
+			awaitGarbageCollection(t, ctx, d, name(i))
 			d.Good("nothing is left after %s", strings.Join(order, ", "))
 		}
 		_, err := d.Cluster.Kubectl(ctx, "delete", "namespace", name(i), "--wait=false")
@@ -76,7 +76,7 @@ func deleteInAnyOrder(t *testing.T, ctx context.Context, d *demo.Demo) {
 }
 
 // uninstall removes the operator while its routers are serving, and then deletes the custom resources, namespaces and CRDs.
-func uninstall(t *testing.T, ctx context.Context, d *bench) {
+func uninstall(t *testing.T, ctx context.Context, d *harness) {
 	d.Step("helm uninstall, then the custom resources, the namespaces, the definitions")
 	_, err := d.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--wait", "--timeout=60s")
 	must(t, err)
@@ -92,8 +92,8 @@ func uninstall(t *testing.T, ctx context.Context, d *bench) {
 	begin := time.Now()
 	_, err = d.Cluster.Kubectl(ctx, "delete", "-n", demo.Namespace, "-f", "config/samples", "--timeout=30s")
 	must(t, err)
-	eventuallyNothing(t, ctx, d.Demo, demo.Namespace)
-	d.took(t, uninstallTime, time.Since(begin))
+	awaitGarbageCollection(t, ctx, d.Demo, demo.Namespace)
+	d.recordDuration(t, uninstallTime, time.Since(begin))
 	_, err = d.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, demo.OperatorNamespace, "--timeout=90s")
 	must(t, err)
 	if !d.Cluster.Local() {
@@ -115,8 +115,8 @@ func uninstall(t *testing.T, ctx context.Context, d *bench) {
 	d.Good("nothing is left in the cluster")
 }
 
-// eventuallyNothing waits until the garbage collector has deleted all objects that a WampCluster owned.
-func eventuallyNothing(t *testing.T, ctx context.Context, d *demo.Demo, namespace string) {
+// awaitGarbageCollection waits until the garbage collector has deleted all objects that a WampCluster owned.
+func awaitGarbageCollection(t *testing.T, ctx context.Context, d *demo.Demo, namespace string) {
 	t.Helper()
 	var left string
 	for deadline := time.Now().Add(60 * time.Second); time.Now().Before(deadline); time.Sleep(300 * time.Millisecond) {

@@ -32,7 +32,7 @@ spec: {clusterRef: {name: demo}, realm: ` + load.Realm + `, procedures: [{uri: b
 
 // upgraded is the WampCluster of the upgrade steps, which the previous release's operator creates.
 type upgraded struct {
-	*site
+	*testCluster
 	// previousOperator and previousRouter are the images of the previous version.
 	previousOperator, previousRouter string
 	// resources records the identity and spec of each custom resource before the first upgrade.
@@ -42,14 +42,14 @@ type upgraded struct {
 }
 
 // upgrades runs the steps from the previous version to this one and back. Both charts use their own image tags, as they do for a user.
-func upgrades(t *testing.T, b *bench) {
-	u := &upgraded{site: &site{bench: b, namespace: "wamp-upgrade", cluster: "demo"}}
-	b.localAt(t, testrun.Gate, "Upgrade from the previous version", func(t *testing.T, ctx context.Context) {
+func upgrades(t *testing.T, h *harness) {
+	u := &upgraded{testCluster: &testCluster{harness: h, namespace: "wamp-upgrade", cluster: "demo"}}
+	h.localStepAt(t, testrun.Gate, "Upgrade from the previous version", func(t *testing.T, ctx context.Context) {
 		u.installPrevious(t, ctx)
 		u.upgradeOperator(t, ctx)
 		u.upgradeRouters(t, ctx)
 	})
-	b.local(t, "Upgrade is rolled back with its routers", u.rollBackRouters)
+	h.localStep(t, "Upgrade is rolled back with its routers", u.rollBackRouters)
 }
 
 // installPrevious installs the previous release's chart, and creates a WampCluster with it.
@@ -61,29 +61,29 @@ func (u *upgraded) installPrevious(t *testing.T, ctx context.Context) {
 	u.previousRouter = router.Ref
 	_, err = u.Cluster.Kube(ctx, "load", operator.Archive, router.Archive)
 	must(t, err)
-	if router.Ref == chartImage(t, u.bench, "wamp-router") {
+	if router.Ref == chartImage(t, u.harness, "wamp-router") {
 		t.Fatalf("both charts use the image %s, so helm upgrade would keep the old routers", router.Ref)
 	}
 	previousChart, err := previous.Chart(ctx, u.Cluster.Repo)
 	must(t, err)
-	u.fresh(t, ctx)
+	u.resetNamespace(t, ctx)
 	u.helm(t, ctx, previousChart, append(ownValues(), "podAnnotations.removed=later")...)
-	u.operatorIs(t, ctx, operator.Ref)
+	u.awaitOperatorImage(t, ctx, operator.Ref)
 	must(t, u.Cluster.Apply(ctx, u.namespace, upgradeManifest+trafficManifest(u.cluster)))
-	u.whole(t, ctx, 3, 90*time.Second)
+	u.awaitHealthy(t, ctx, 3, 90*time.Second)
 	u.resources = u.stored(t, ctx)
-	u.fromValues = u.ofValues(t, ctx)
+	u.fromValues = u.objectsFromValues(t, ctx)
 	u.Good("three routers of the previous version are one dealer")
 }
 
 // upgradeOperator upgrades the operator alone and rolls it back, which must restart no router.
 func (u *upgraded) upgradeOperator(t *testing.T, ctx context.Context) {
 	u.Step("helm upgrade with the router image pinned, and helm rollback, under load")
-	before := u.lives(t, ctx)
+	before := u.incarnations(t, ctx)
 	calls := u.traffic(t, ctx, nil)
 	upgrade := func() {
 		u.upgradeAsPrinted(t, ctx, "", "--set", "router.image.tag="+previous.Tag)
-		u.keepsRouters(t, ctx, chartImage(t, u.bench, "wamp-operator"))
+		u.keepsRouters(t, ctx, chartImage(t, u.harness, "wamp-operator"))
 		u.hasRemovedValue(t, ctx, true)
 	}
 	upgrade()
@@ -92,22 +92,22 @@ func (u *upgraded) upgradeOperator(t *testing.T, ctx context.Context) {
 	if testrun.AtLeast(testrun.Long) {
 		upgrade()
 	}
-	u.figure(t, upgradeRestarts, restarted(before, u.lives(t, ctx)))
+	u.record(t, upgradeRestarts, countRestarts(before, u.incarnations(t, ctx)))
 	calls.end(t, ctx, upgradeFailed)
 }
 
 // keepsRouters waits until an operator with the given image is the leader and considers all routers up to date.
 func (u *upgraded) keepsRouters(t *testing.T, ctx context.Context, image string) {
 	t.Helper()
-	u.operatorIs(t, ctx, image)
+	u.awaitOperatorImage(t, ctx, image)
 	u.operatorsReady(t, ctx)
 	// Wait long enough for an unwanted restart of a router to begin.
-	calm(ctx, 3*time.Second)
+	sleep(ctx, 3*time.Second)
 	u.eventually(t, ctx, 90*time.Second, "three routers that the operator takes as up to date", func() (bool, string) {
 		n := u.kubectl(t, ctx, "get", "wampcluster", u.cluster, "-o", "jsonpath={.status.updatedReplicas}")
 		return n == "3", fmt.Sprintf("status.updatedReplicas is %q", n)
 	})
-	u.whole(t, ctx, 3, 30*time.Second)
+	u.awaitHealthy(t, ctx, 3, 30*time.Second)
 	u.resourcesKept(t, ctx)
 }
 
@@ -118,11 +118,11 @@ func (u *upgraded) upgradeRouters(t *testing.T, ctx context.Context) {
 	// Look for a mix of old and new routers only at LEVEL=long. They are all ready for just a moment, which a busy machine can miss.
 	var mixed func() []string
 	if testrun.AtLeast(testrun.Long) {
-		mixed = u.mixtures(t, ctx, u.previousRouter)
+		mixed = u.watchMixedVersions(t, ctx, u.previousRouter)
 	}
 	u.upgradeAsPrinted(t, ctx, valuesFile(t))
 	u.hasRemovedValue(t, ctx, false)
-	u.rolledTo(t, ctx, chartImage(t, u.bench, "wamp-router"), 3*time.Minute)
+	u.awaitRouterImage(t, ctx, chartImage(t, u.harness, "wamp-router"), 3*time.Minute)
 	calls.end(t, ctx, mixedFailed)
 	u.resourcesKept(t, ctx)
 	if mixed == nil {
@@ -140,8 +140,8 @@ func (u *upgraded) rollBackRouters(t *testing.T, ctx context.Context) {
 	u.Step("helm rollback to the first revision, with the routers, under load")
 	calls := u.traffic(t, ctx, nil)
 	u.rollback(t, ctx, "1")
-	u.operatorIs(t, ctx, u.previousOperator)
-	u.rolledTo(t, ctx, u.previousRouter, 3*time.Minute)
+	u.awaitOperatorImage(t, ctx, u.previousOperator)
+	u.awaitRouterImage(t, ctx, u.previousRouter, 3*time.Minute)
 	calls.end(t, ctx, mixedFailed)
 	u.resourcesKept(t, ctx)
 
@@ -183,8 +183,8 @@ func (u *upgraded) hasRemovedValue(t *testing.T, ctx context.Context, want bool)
 	}
 }
 
-// ofValues returns the parts of the installation that ownValues configure.
-func (u *upgraded) ofValues(t *testing.T, ctx context.Context) string {
+// objectsFromValues returns the parts of the installation that ownValues configure.
+func (u *upgraded) objectsFromValues(t *testing.T, ctx context.Context) string {
 	t.Helper()
 	out, err := u.Cluster.Kubectl(ctx, "get", "deployments,wampclusters", "-n", demo.OperatorNamespace, "-o",
 		`jsonpath={range .items[*]}{.kind} {.metadata.uid} {.spec.template.metadata.annotations.team}{"\n"}{end}`)
@@ -230,21 +230,21 @@ func (u *upgraded) resourcesKept(t *testing.T, ctx context.Context) {
 	if now != u.resources {
 		t.Errorf("the stored resources have changed from\n%s\nto\n%s", u.resources, now)
 	}
-	now = u.ofValues(t, ctx)
+	now = u.objectsFromValues(t, ctx)
 	if now != u.fromValues {
 		t.Errorf("what the release's own values configure has changed from\n%s\nto\n%s", u.fromValues, now)
 	}
 }
 
 // stored returns the identity and the spec of each resource in the namespace.
-func (s *site) stored(t *testing.T, ctx context.Context) string {
+func (s *testCluster) stored(t *testing.T, ctx context.Context) string {
 	t.Helper()
 	return s.kubectl(t, ctx, "get", "wampclusters,wamprealms,wampprocedures,wampservices", "-o",
 		`jsonpath={range .items[*]}{.kind} {.metadata.name} {.metadata.uid} {.metadata.generation} {.spec}{"\n"}{end}`)
 }
 
 // helm installs a chart, or upgrades to it, with these values and no others.
-func (s *site) helm(t *testing.T, ctx context.Context, chart string, values ...string) {
+func (s *testCluster) helm(t *testing.T, ctx context.Context, chart string, values ...string) {
 	t.Helper()
 	args := []string{"upgrade", "--install", demo.Release, chart, "--namespace", demo.OperatorNamespace, "--create-namespace", "--reset-values"}
 	for _, v := range values {
@@ -258,8 +258,8 @@ func (s *site) helm(t *testing.T, ctx context.Context, chart string, values ...s
 	must(t, err)
 }
 
-// operatorIs waits until all operator pods have the given image.
-func (s *site) operatorIs(t *testing.T, ctx context.Context, image string) {
+// awaitOperatorImage waits until all operator pods have the given image.
+func (s *testCluster) awaitOperatorImage(t *testing.T, ctx context.Context, image string) {
 	t.Helper()
 	s.eventually(t, ctx, time.Minute, "only operators with the image "+image, func() (bool, string) {
 		seen, err := s.Cluster.Kubectl(ctx, "get", "pods", "-n", demo.OperatorNamespace, "-l", "app.kubernetes.io/name=wamp-operator",
@@ -270,9 +270,9 @@ func (s *site) operatorIs(t *testing.T, ctx context.Context, image string) {
 }
 
 // chartImage returns the chart's default image for the named program.
-func chartImage(t *testing.T, b *bench, name string) string {
+func chartImage(t *testing.T, h *harness, name string) string {
 	t.Helper()
-	chart, err := os.ReadFile(filepath.Join(b.Cluster.Repo, "charts/wamp-operator/Chart.yaml"))
+	chart, err := os.ReadFile(filepath.Join(h.Cluster.Repo, "charts/wamp-operator/Chart.yaml"))
 	must(t, err)
 	for line := range strings.Lines(string(chart)) {
 		if version, ok := strings.CutPrefix(line, "appVersion: "); ok {
@@ -283,9 +283,9 @@ func chartImage(t *testing.T, b *bench, name string) string {
 	return ""
 }
 
-// mixtures polls the routers while they are replaced. seen returns the combinations of old and new routers that were observed to form
-// one dealer.
-func (s *site) mixtures(t *testing.T, ctx context.Context, old string) (seen func() []string) {
+// watchMixedVersions polls the routers while they are replaced. seen returns the combinations of old and new routers that
+// were observed to form one dealer.
+func (s *testCluster) watchMixedVersions(t *testing.T, ctx context.Context, old string) (seen func() []string) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(ctx)
 	var all []string
@@ -293,7 +293,7 @@ func (s *site) mixtures(t *testing.T, ctx context.Context, old string) (seen fun
 	go func() {
 		defer close(ended)
 		for ctx.Err() == nil {
-			calm(ctx, lookEvery)
+			sleep(ctx, minPollInterval)
 			out, err := s.Cluster.Kubectl(ctx, "get", "pods", "-n", s.namespace, "-l", "wamp-operator.io/cluster="+s.cluster,
 				"-o", `jsonpath={range .items[*]}{.spec.containers[0].image} {end}`)
 			if err != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // watch runs kubectl get --watch with args, and calls changed for each event until the returned function is called.
-func watch[T any](t *testing.T, ctx context.Context, s *site, changed func(event string, object *T), args ...string) (stop func()) {
+func watch[T any](t *testing.T, ctx context.Context, s *testCluster, changed func(event string, object *T), args ...string) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(ctx)
 	cmd := s.Cluster.Command(ctx, "kubectl", append([]string{"get", "-n", s.namespace, "--watch", "--output-watch-events", "-o", "json"}, args...)...)
@@ -48,7 +48,7 @@ func watch[T any](t *testing.T, ctx context.Context, s *site, changed func(event
 }
 
 // unready watches the router pods. worst returns the highest number of pods that were not ready at the same time.
-func (s *site) unready(t *testing.T, ctx context.Context, replicas int) (worst func() int) {
+func (s *testCluster) unready(t *testing.T, ctx context.Context, replicas int) (worst func() int) {
 	t.Helper()
 	type seen struct{ most, known int }
 	reports := make(chan seen, 1)

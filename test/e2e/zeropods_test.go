@@ -38,29 +38,29 @@ func readPrintedPool(t *testing.T) printedPool {
 
 // wakePrintedPool applies the pool of docs/autoscaling.md, and makes the page's call while no worker runs. Only the
 // namespace of the operator differs from the page.
-func wakePrintedPool(t *testing.T, ctx context.Context, b *bench) {
+func wakePrintedPool(t *testing.T, ctx context.Context, h *harness) {
 	// coldStart exceeds the default hold, and the default timeouts of the client packages and of the wamp command.
 	const coldStart = 35 * time.Second
 	printed := readPrintedPool(t)
-	s := &site{bench: b, namespace: "wamp-zero", cluster: "shop"}
-	s.fresh(t, ctx)
+	s := &testCluster{harness: h, namespace: "wamp-zero", cluster: "shop"}
+	s.resetNamespace(t, ctx)
 	rest, err := os.ReadFile("testdata/zeropods.yaml")
 	must(t, err)
-	filled := strings.NewReplacer("IMAGE", b.Images.Demo(), "COLD_START", coldStart.String()).Replace(string(rest))
-	must(t, b.Cluster.Apply(ctx, s.namespace, filled+"---\n"+printed.service))
+	filled := strings.NewReplacer("IMAGE", h.Images.Demo(), "COLD_START", coldStart.String()).Replace(string(rest))
+	must(t, h.Cluster.Apply(ctx, s.namespace, filled+"---\n"+printed.service))
 	p := newPlugin(t, ctx, s)
-	s.whole(t, ctx, 2, 2*time.Minute)
+	s.awaitHealthy(t, ctx, 2, 2*time.Minute)
 	s.do(t, ctx, "wait", "--for=condition=Ready", "--timeout=2m", "wampservice/images")
-	must(t, b.Cluster.Apply(ctx, s.namespace, strings.Replace(printed.scaledObject, ".wamp-system:", "."+demo.OperatorNamespace+":", 1)))
+	must(t, h.Cluster.Apply(ctx, s.namespace, strings.Replace(printed.scaledObject, ".wamp-system:", "."+demo.OperatorNamespace+":", 1)))
 	s.do(t, ctx, "wait", "--for=condition=Ready", "--timeout=2m", "scaledobject/resizer")
 	if n := s.replicas(t, ctx); n != 0 {
 		t.Fatalf("the Deployment has %d replicas before the first call, want 0", n)
 	}
 
 	began := time.Now()
-	answer := p.say(t, ctx, printed.call...)
+	answer := p.output(t, ctx, printed.call...)
 	if !strings.Contains(answer, "resizer-") || time.Since(began) < coldStart {
 		t.Fatalf("the answer after %v is %q, want the name of a pod that has started for the call", time.Since(began), answer)
 	}
-	b.Good("the pool was Ready without a pod, and the call that woke it was answered after %.1f s", time.Since(began).Seconds())
+	h.Good("the pool was Ready without a pod, and the call that woke it was answered after %.1f s", time.Since(began).Seconds())
 }

@@ -108,7 +108,7 @@ func TestMeasure(t *testing.T) {
 	} {
 		c.want.Trials = 1
 		c.want.Took = 5 * second
-		if got := measure(Cell{Step: c.step}, course{begin: at(10), over: at(15), end: at(40)}, c.operations); got != c.want {
+		if got := measure(Cell{Step: c.step}, timeline{begin: at(10), over: at(15), end: at(40)}, c.operations); got != c.want {
 			t.Errorf("%s: measure():\n got %+v\nwant %+v", c.name, got, c.want)
 		}
 	}

@@ -63,7 +63,7 @@ func (f Figures) plus(g Figures) Figures {
 }
 
 // measure computes the measurements of one trial from its operations.
-func measure(cell Cell, c course, operations []operation) Figures {
+func measure(cell Cell, c timeline, operations []operation) Figures {
 	f := Figures{Trials: 1, Took: c.over.Sub(c.begin), WithoutJob: withoutJob(c, operations)}
 	if c.over.IsZero() {
 		f.Took = stepLimit
@@ -93,7 +93,7 @@ func measure(cell Cell, c course, operations []operation) Figures {
 }
 
 // addCall adds one call to the measurements. delivered is when the call first reached a handler, or zero if it never did.
-func (f *Figures) addCall(cell Cell, c course, call operation, delivered time.Time) {
+func (f *Figures) addCall(cell Cell, c timeline, call operation, delivered time.Time) {
 	waited := delivered
 	if waited.IsZero() {
 		waited = call.to
@@ -126,7 +126,7 @@ func (f *Figures) addCall(cell Cell, c course, call operation, delivered time.Ti
 	}
 }
 
-func withoutJob(c course, operations []operation) time.Duration {
+func withoutJob(c timeline, operations []operation) time.Duration {
 	jobs := slices.DeleteFunc(slices.Clone(operations), func(o operation) bool { return o.Kind != kindJob || o.from.After(c.end) })
 	slices.SortFunc(jobs, func(a, b operation) int { return a.from.Compare(b.from) })
 	var idle time.Duration
@@ -144,7 +144,7 @@ func withoutJob(c course, operations []operation) time.Duration {
 }
 
 // exitedWithLastCall reports whether the old instance has stopped cleanly, soon after SIGTERM or its last handler.
-func exitedWithLastCall(c course, operations []operation) bool {
+func exitedWithLastCall(c timeline, operations []operation) bool {
 	last := c.begin
 	stopped := false
 	for _, o := range operations {

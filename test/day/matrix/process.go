@@ -77,8 +77,8 @@ type settings struct {
 	Moves bool `json:"moves"`
 }
 
-// order is an instruction to the caller process to call a procedure.
-type order struct {
+// callRequest is an instruction to the caller process to call a procedure.
+type callRequest struct {
 	ID      string  `json:"id"`
 	URI     string  `json:"uri"`
 	Stream  bool    `json:"stream"`

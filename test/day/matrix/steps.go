@@ -13,8 +13,8 @@ import (
 // gracePeriod is the time after which Kubernetes kills a pod that has got SIGTERM.
 const gracePeriod = 30 * time.Second
 
-// course records the times and the outcome of a step.
-type course struct {
+// timeline records the times and the outcome of a step.
+type timeline struct {
 	// begin and over are when the step started and finished, and end is when the traffic stopped. over is zero if the step
 	// exceeded stepLimit.
 	begin, over, end time.Time
@@ -22,9 +22,9 @@ type course struct {
 }
 
 // step performs the step, and follows it until it is over. Calls that it begins go on until ctx ends.
-func (t *trial) step(ctx context.Context) (course, error) {
+func (t *trial) step(ctx context.Context) (timeline, error) {
 	t.journal.notef("step %s", t.Step)
-	c := course{begin: time.Now()}
+	c := timeline{begin: time.Now()}
 	left := func() time.Duration { return stepLimit - time.Since(c.begin) }
 	var err error
 	completed := true

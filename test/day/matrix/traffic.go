@@ -60,7 +60,7 @@ func (t *trial) call(procedure string, n int, duration time.Duration) string {
 	}
 	id := fmt.Sprintf("%s-%d", procedure, n)
 	// The error can be ignored, because run reports a caller that has ended.
-	_ = t.caller.send(order{
+	_ = t.caller.send(callRequest{
 		ID: id, URI: t.uri(procedure), Stream: procedure == stream || procedure == watch, Seconds: duration.Seconds(), Timeout: timeout.Seconds(),
 	})
 	return id

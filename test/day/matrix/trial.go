@@ -18,8 +18,8 @@ const (
 	pollInterval = 200 * time.Millisecond
 	// stepLimit is the time after which a step counts as unfinished.
 	stepLimit = 75 * time.Second
-	// aftermath is how long the traffic goes on after a step.
-	aftermath = 3 * time.Second
+	// trafficAfterStep is how long the traffic goes on after a step.
+	trafficAfterStep = 3 * time.Second
 
 	// tokenLife is the lifetime of the active instance's first token. A router that gets no fresh token begins to end the
 	// session within the last fifth of this time. The step "token" measures that last fifth.
@@ -121,7 +121,7 @@ func (t *trial) run(ctx context.Context) (Figures, error) {
 	if err != nil {
 		return Figures{}, err
 	}
-	sleep(ctx, aftermath)
+	sleep(ctx, trafficAfterStep)
 	c.end = time.Now()
 	stopCalls()
 	t.calling.Wait()

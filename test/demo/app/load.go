@@ -101,21 +101,21 @@ func (c *caller) run(ctx context.Context, procedure string, stop <-chan struct{}
 		case <-time.After(loadPause):
 		}
 		callee, err := call(ctx, c.session, procedure, loadWorkMS)
-		for err != nil && c.dismissed(err) && c.again(ctx) {
+		for err != nil && c.receivedGoodbye(err) && c.reconnect(ctx) {
 			c.resent()
 			callee, err = call(ctx, c.session, procedure, loadWorkMS)
 		}
 		c.answered(callee, err)
-		if !c.session.Connected() && !c.again(ctx) {
+		if !c.session.Connected() && !c.reconnect(ctx) {
 			return
 		}
 	}
 }
 
-// dismissed reports whether the router has sent GOODBYE, in which case the failed call can be resent. A router sends GOODBYE
+// receivedGoodbye reports whether the router has sent GOODBYE, in which case the failed call can be resent. A router sends GOODBYE
 // only to a caller without open calls, so it never started a call that crossed that message. It refuses a held call just
 // before.
-func (c *caller) dismissed(err error) bool {
+func (c *caller) receivedGoodbye(err error) bool {
 	if answer, ok := errors.AsType[client.RPCError](err); ok && answer.Err.Error == "wamp.error.unavailable" {
 		select {
 		case <-c.session.Done():
@@ -125,8 +125,8 @@ func (c *caller) dismissed(err error) bool {
 	return c.session.RouterGoodbye() != nil
 }
 
-// again reconnects the caller. It returns false if ctx ends first.
-func (c *caller) again(ctx context.Context) bool {
+// reconnect reconnects the caller. It returns false if ctx ends first.
+func (c *caller) reconnect(ctx context.Context) bool {
 	_ = c.session.Close()
 	for ; ctx.Err() == nil; c.at = (c.at + 1) % len(c.routers.Names) {
 		s, err := c.routers.Join(ctx, c.routers.Names[c.at])

@@ -14,8 +14,8 @@ const (
 	// recoveredAfter is how long no call may hang or fail before an outage counts as over. A fault that recurs sooner counts
 	// as continuing.
 	recoveredAfter = 5 * time.Second
-	lookEvery      = 250 * time.Millisecond
-	readEvery      = 3 * time.Second
+	pollInterval   = 250 * time.Millisecond
+	statusInterval = 3 * time.Second
 )
 
 // Harness holds the functions through which Watch observes a test. Watch calls them from a single goroutine.
@@ -53,7 +53,7 @@ func (h Harness) watch(ctx context.Context) (judged int, err error) {
 		select {
 		case <-ctx.Done():
 			return judged, nil
-		case <-time.After(lookEvery):
+		case <-time.After(pollInterval):
 		}
 		looked := now
 		now = time.Now()
@@ -65,7 +65,7 @@ func (h Harness) watch(ctx context.Context) (judged int, err error) {
 		}
 		lastHarm = now
 		faults := h.Faults()
-		if now.Sub(firstHarm) < Within || now.Sub(read) < readEvery || len(faults) == 0 {
+		if now.Sub(firstHarm) < Within || now.Sub(read) < statusInterval || len(faults) == 0 {
 			continue
 		}
 		read = now

@@ -14,8 +14,8 @@ import (
 
 // All series in this file have a step of one minute. Values use promtool's notation: 1x9 is a 1 followed by nine more.
 
-// good is an hour of metrics from a healthy operator and a healthy cluster of three routers.
-const good = `load 1m
+// healthySeries is an hour of metrics from a healthy operator and a healthy cluster of three routers.
+const healthySeries = `load 1m
   up{job="wamp-operator", namespace="sys", pod="op"} 1x60
   wamp_operator_ready{job="wamp-operator", namespace="sys", pod="op"} 1x60
   leader_election_master_status{job="wamp-operator", namespace="sys", pod="op"} 1x60
@@ -144,8 +144,8 @@ var faults = map[string]string{
 		`wamp_router_authentications_total{` + where + `, realm="r", method="ticket", result="ok"} 0+1x60`,
 }
 
-// others maps an alert to a second, different fault that must also make it fire.
-var others = map[string]string{
+// secondFaults maps an alert to a second, different fault that must also make it fire.
+var secondFaults = map[string]string{
 	// Only the operator's metrics show this outage, because there are no router pods to scrape.
 	"WampClusterDown": `wamp_operator_cluster_condition{` + where + `, type="Available"} 0x60` + "\n  " + `wamp_operator_cluster_routers{` + where + `, state="wanted"} 3x60`,
 	// The routers evaluate their calls themselves, and report these conditions as problems.
@@ -161,15 +161,15 @@ var others = map[string]string{
 	"WampWebhookDropsEvents": `wamp_router_webhook_events_total{` + webhook + `, outcome="expired"} 0x20 1x39`,
 }
 
-// ofOldRouters lists the alerts whose entry in faults imitates older routers, which lack the metric wamp_router_problems.
-var ofOldRouters = []string{"WampProcedureHasNoCallee", "WampProcedureFails", "WampProcedureSlow"}
+// oldRouterAlerts lists the alerts whose entry in faults imitates older routers, which lack the metric wamp_router_problems.
+var oldRouterAlerts = []string{"WampProcedureHasNoCallee", "WampProcedureFails", "WampProcedureSlow"}
 
 // problem returns the series of a router that reports a problem for an hour.
 func problem(reason string) string {
 	return `wamp_router_problem{` + procedure + `, reason="` + reason + `"} 1x60` + "\n  " + `wamp_router_problems{` + where + `} 1x60`
 }
 
-var calm = map[string]string{
+var harmlessSeries = map[string]string{
 	// A pool without callees must not raise this alert, because an autoscaler may have scaled it to zero.
 	"WampOnlyCalleeMissing": `wamp_router_callee_missing{` + procedure + `, invoke="roundrobin"} 1x60`,
 	// A single burst of refusals with short waits is not an overload.
@@ -207,7 +207,7 @@ func TestAlertsFire(t *testing.T) {
 	read(t, "../../../charts/wamp-operator/files/alerts.yaml", &rules)
 	fresh := scrapeFreshRouters(t)
 	healthy := map[string]storage.Queryable{
-		"a healthy hour":              load(t, good),
+		"a healthy hour":              load(t, healthySeries),
 		"a rolling update":            load(t, rollout),
 		"churn, scraped every 30 s":   load(t, churn(t, fresh, 30*time.Second)),
 		"churn, scraped every minute": load(t, churn(t, fresh, time.Minute)),
@@ -224,7 +224,7 @@ func TestAlertsFire(t *testing.T) {
 				if faults[rule.Alert] == "" {
 					t.Fatal("the alert has no test series in faults")
 				}
-				for _, fault := range []string{faults[rule.Alert], others[rule.Alert]} {
+				for _, fault := range []string{faults[rule.Alert], secondFaults[rule.Alert]} {
 					if fault != "" && !fires(t, "load 1m\n  "+fault+"\n", rule.Expr, hold) {
 						t.Errorf("the alert does not fire for\n%s", fault)
 					}
@@ -235,7 +235,7 @@ func TestAlertsFire(t *testing.T) {
 						t.Errorf("firing should be %t for\n%s", test.fires, test.series)
 					}
 				}
-				if series := calm[rule.Alert]; series != "" && fires(t, "load 1m\n  "+series+"\n", rule.Expr, hold) {
+				if series := harmlessSeries[rule.Alert]; series != "" && fires(t, "load 1m\n  "+series+"\n", rule.Expr, hold) {
 					t.Errorf("the alert fires for\n%s", series)
 				}
 				for name, series := range healthy {
@@ -256,8 +256,8 @@ func TestAlertsFire(t *testing.T) {
 // checkAtFreshRouter checks that an alert about the routers' metrics fires if its faults strike a fresh router.
 func checkAtFreshRouter(t *testing.T, fresh []timeSeries, alert, expression string, hold time.Duration) {
 	t.Helper()
-	tried := []string{others[alert]}
-	if !slices.Contains(ofOldRouters, alert) {
+	tried := []string{secondFaults[alert]}
+	if !slices.Contains(oldRouterAlerts, alert) {
 		tried = append(tried, faults[alert])
 	}
 	for _, fault := range tried {
@@ -275,8 +275,8 @@ func load(t *testing.T, series string) storage.Queryable {
 	return loaded
 }
 
-// fires reports whether an expression returns a result with the same labels for at least hold. It evaluates the expression once a minute
-// for an hour.
+// fires reports whether an expression returns a result with the same labels for at least hold. It evaluates the expression
+// once a minute for an hour.
 func fires(t *testing.T, series, expression string, hold time.Duration) bool {
 	t.Helper()
 	return firesIn(t, load(t, series), expression, hold)

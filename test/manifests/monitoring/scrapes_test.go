@@ -153,7 +153,7 @@ const fleets = 20
 // them show the same moment.
 func churn(t *testing.T, fresh [][]timeSeries, interval time.Duration) string {
 	t.Helper()
-	dice := rand.New(rand.NewPCG(1, uint64(interval)))
+	random := rand.New(rand.NewPCG(1, uint64(interval)))
 	step := interval / time.Duration(len(fresh))
 	lines := strings.Split(activity, "\n")
 	for realm := range fleets {
@@ -179,7 +179,7 @@ func churn(t *testing.T, fresh [][]timeSeries, interval time.Duration) string {
 				if !s.isCounter() {
 					value = 0
 				}
-				value += dice.IntN(int(s.values[0].Value) + 1)
+				value += random.IntN(int(s.values[0].Value) + 1)
 				return float64(value)
 			})
 		}

@@ -13,7 +13,7 @@ func Checkout(ctx context.Context, repo string) (string, error) {
 
 // Checkout returns a directory with all files of the release. Callers must not write there.
 func (r Release) Checkout(ctx context.Context, repo string) (string, error) {
-	dir, err := r.made(ctx, repo, "checkout", func(src, out string) error {
+	dir, err := r.cachedDir(ctx, repo, "checkout", func(src, out string) error {
 		if err := os.Remove(out); err != nil {
 			return err
 		}

@@ -28,7 +28,7 @@ type Image struct{ Ref, Archive string }
 // history as far back as Commit.
 func Images(ctx context.Context, repo string) (operator, router Image, err error) {
 	const repository = "ghcr.io/wamp-operator"
-	dir, err := latest.made(ctx, repo, "images", func(src, out string) error {
+	dir, err := latest.cachedDir(ctx, repo, "images", func(src, out string) error {
 		return run(ctx, src, "go", "run", "./hack/images", "-out", out, "-repo", repository, "-tag", Tag, "-version", "v"+Tag,
 			"wamp-operator=./cmd/wamp-operator", "wamp-router=./cmd/wamp-router")
 	})
@@ -48,7 +48,7 @@ func Router(ctx context.Context, repo string) (string, error) {
 
 // Chart returns the directory of the release's chart.
 func Chart(ctx context.Context, repo string) (string, error) {
-	dir, err := latest.made(ctx, repo, "chart", func(src, out string) error {
+	dir, err := latest.cachedDir(ctx, repo, "chart", func(src, out string) error {
 		return os.CopyFS(out, os.DirFS(filepath.Join(src, "charts", "wamp-operator")))
 	})
 	if err != nil {
@@ -57,8 +57,8 @@ func Chart(ctx context.Context, repo string) (string, error) {
 	return dir, nil
 }
 
-// made returns a directory in the cache. If the directory does not exist yet, build fills it from the release's sources.
-func (r Release) made(ctx context.Context, repo, what string, build func(src, out string) error) (string, error) {
+// cachedDir returns a directory in the cache. If the directory does not exist yet, build fills it from the release's sources.
+func (r Release) cachedDir(ctx context.Context, repo, what string, build func(src, out string) error) (string, error) {
 	cache, err := r.cache()
 	if err != nil {
 		return "", err
@@ -134,26 +134,26 @@ func Unpack(ctx context.Context, repo, commit, dir string) error {
 		return err
 	}
 	unpack.Stdin = pipe
-	var said strings.Builder
-	archive.Stderr, unpack.Stderr = &said, &said
+	var stderr strings.Builder
+	archive.Stderr, unpack.Stderr = &stderr, &stderr
 	if err := archive.Start(); err != nil {
 		return err
 	}
 	if err := errors.Join(unpack.Run(), archive.Wait()); err != nil {
-		return fmt.Errorf("git archive %s: %w: %s", commit, err, said.String())
+		return fmt.Errorf("git archive %s: %w: %s", commit, err, stderr.String())
 	}
 	return nil
 }
 
 func run(ctx context.Context, dir, name string, args ...string) error {
-	var said strings.Builder
+	var stderr strings.Builder
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = dir
 	// Keep the caller's GOFLAGS, so that dependencies shared with the current source come from the build cache.
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-buildvcs=false "+os.Getenv("GOFLAGS"))
-	cmd.Stdout, cmd.Stderr = io.Discard, &said
+	cmd.Stdout, cmd.Stderr = io.Discard, &stderr
 	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), err, said.String())
+		return fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), err, stderr.String())
 	}
 	return nil
 }

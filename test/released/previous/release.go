@@ -40,7 +40,7 @@ func Find(tag string) (Release, error) {
 
 // Program builds the release's cmd/NAME unless it is cached, and returns the binary's path.
 func (r Release) Program(ctx context.Context, repo, name string) (string, error) {
-	dir, err := r.made(ctx, repo, name, func(src, out string) error {
+	dir, err := r.cachedDir(ctx, repo, name, func(src, out string) error {
 		return run(ctx, src, "go", "build", "-trimpath", "-o", filepath.Join(out, name), "./cmd/"+name)
 	})
 	if err != nil {

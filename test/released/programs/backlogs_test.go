@@ -18,7 +18,7 @@ func (r *stoppingRouter) stopDuringBacklog(expectMove bool, callers ...*client.C
 	released, release := context.WithCancel(r.ctx)
 	defer release()
 	arrived := make(chan any, 2*len(callers))
-	_, err := r.app.Register(r.ctx, "com.jobs.work", answers(func(call *client.Invocation) (any, error) {
+	_, err := r.app.Register(r.ctx, "com.jobs.work", handlerFunc(func(call *client.Invocation) (any, error) {
 		arrived <- call.Args()[0]
 		<-released.Done()
 		return nil, nil
@@ -42,7 +42,7 @@ func (r *stoppingRouter) stopDuringBacklog(expectMove bool, callers ...*client.C
 		}
 	}
 	must(r.t, r.process.Signal(syscall.SIGTERM))
-	r.whereabouts(expectMove)
+	r.moveOutcome(expectMove)
 	if expectMove {
 		r.flush(r.ann)
 	}

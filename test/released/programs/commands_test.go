@@ -20,22 +20,22 @@ spec: {clusterRef: {name: test}, realm: realm1, uri: com.shop.get, invoke: round
 `
 	for _, uri := range []string{"wamp.error.invalid_argument", "wamp.error.invalid_payload"} {
 		t.Run(uri, func(t *testing.T) {
-			compare(t, scenario{release: "0.5.0", documents: procedure, outcome: "exit status 0, then 1", play: func(w *world) string {
+			compare(t, scenario{release: "0.5.0", documents: procedure, outcome: "exit status 0, then 1", run: func(f *fixture) string {
 				check := func() int {
-					_, status := w.runWamp(nil, "status", "--check", "--address", w.replica.Address, "--admin", w.replica.Admin)
+					_, status := f.runWamp(nil, "status", "--check", "--address", f.replica.Address, "--admin", f.replica.Admin)
 					return status
 				}
-				rejects := answers(func(*client.Invocation) (any, error) { return nil, &client.Error{URI: uri} })
-				_, err := w.join("shop").Register(w.ctx, "com.shop.get", rejects, client.Options{"invoke": "roundrobin"})
-				must(w.t, err)
-				w.await(func() bool { return check() == 0 })
+				rejects := handlerFunc(func(*client.Invocation) (any, error) { return nil, &client.Error{URI: uri} })
+				_, err := f.join("shop").Register(f.ctx, "com.shop.get", rejects, client.Options{"invoke": "roundrobin"})
+				must(f.t, err)
+				f.await(func() bool { return check() == 0 })
 				before := check()
-				caller := w.join("caller")
+				caller := f.join("caller")
 				after := 0
-				w.await(func() bool {
+				f.await(func() bool {
 					for range 5 {
 						// Ignore the error, because every call is meant to fail.
-						_, _ = caller.Call(w.ctx, "com.shop.get")
+						_, _ = caller.Call(f.ctx, "com.shop.get")
 						time.Sleep(200 * time.Millisecond)
 					}
 					after = check()
@@ -61,18 +61,18 @@ stringData: {admin: ticket-of-the-admin, reader: ticket-of-the-reader}
   - {authid: admin, role: all, ticket: {secretRef: {name: tickets, key: admin}}}
   - {authid: reader, role: all, ticket: {secretRef: {name: tickets, key: reader}}}`
 	const expected = "the call is made as reader, or the output names the variable"
-	compare(t, scenario{release: "0.5.0", documents: secret, realm: principals, outcome: expected, play: func(w *world) string {
-		who := answers(func(call *client.Invocation) (any, error) {
+	compare(t, scenario{release: "0.5.0", documents: secret, realm: principals, outcome: expected, run: func(f *fixture) string {
+		who := handlerFunc(func(call *client.Invocation) (any, error) {
 			return fmt.Sprint("called by ", call.Details()["caller_authid"]), nil
 		})
-		_, err := w.join("callee").Register(w.ctx, "com.who", who, client.Options{"disclose_caller": true})
-		must(w.t, err)
-		output, status := w.runWamp(nil, "context", "set", "prod", "--address", w.replica.Address,
-			"--method", "ticket", "--authid", "admin", "--secret-file", w.write("admin", "ticket-of-the-admin"))
+		_, err := f.join("callee").Register(f.ctx, "com.who", who, client.Options{"disclose_caller": true})
+		must(f.t, err)
+		output, status := f.runWamp(nil, "context", "set", "prod", "--address", f.replica.Address,
+			"--method", "ticket", "--authid", "admin", "--secret-file", f.write("admin", "ticket-of-the-admin"))
 		if status != 0 {
 			return output
 		}
-		output, status = w.runWamp([]string{"WAMP_AUTHID=reader", "WAMP_TICKET_FILE=" + w.write("reader", "ticket-of-the-reader")}, "call", "com.who")
+		output, status = f.runWamp([]string{"WAMP_AUTHID=reader", "WAMP_TICKET_FILE=" + f.write("reader", "ticket-of-the-reader")}, "call", "com.who")
 		if status == 0 && (strings.Contains(output, "called by reader") || strings.Contains(output, "WAMP_AUTHID")) {
 			return expected
 		}
@@ -81,8 +81,8 @@ stringData: {admin: ticket-of-the-admin, reader: ticket-of-the-reader}
 }
 
 func TestScriptRecognizesAnInvalidFlagValue(t *testing.T) {
-	compare(t, scenario{release: "0.7.0", outcome: "exit status 2, names the flag: true", play: func(w *world) string {
-		output, status := w.runWamp(nil, "call", "com.work", "--address", w.replica.Address, "--timeout", "soon")
+	compare(t, scenario{release: "0.7.0", outcome: "exit status 2, names the flag: true", run: func(f *fixture) string {
+		output, status := f.runWamp(nil, "call", "com.work", "--address", f.replica.Address, "--timeout", "soon")
 		return fmt.Sprintf("exit status %d, names the flag: %t", status, strings.Contains(output, "--timeout"))
 	}})
 }
@@ -92,10 +92,10 @@ func TestScriptRecognizesAnInvalidFlagValue(t *testing.T) {
 func TestTwoConversionsFromBondyFitTogether(t *testing.T) {
 	const configuration = `[{"uri": "shop", "authmethods": ["wampcra"], "users": [{"username": "ann", "password": "sesame"}],
 		"sources": [{"usernames": "all", "authmethod": "wampcra", "cidr": "0.0.0.0/0"}]}]`
-	compare(t, scenario{release: "0.12.0", long: true, outcome: "has a Secret: true, repeatable: true", play: func(w *world) string {
+	compare(t, scenario{release: "0.12.0", long: true, outcome: "has a Secret: true, repeatable: true", run: func(f *fixture) string {
 		convert := func() string {
-			documents, err := w.command(nil, w.router, "convert", w.write("bondy.json", configuration)).Output()
-			must(w.t, err)
+			documents, err := f.command(nil, f.router, "convert", f.write("bondy.json", configuration)).Output()
+			must(f.t, err)
 			return string(documents)
 		}
 		first := convert()

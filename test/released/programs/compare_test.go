@@ -49,8 +49,8 @@ type scenario struct {
 	remedyDocuments string
 	// long restricts the scenario to LEVEL=long.
 	long bool
-	// play runs the scenario and returns the behavior that a user observes, which must equal outcome.
-	play    func(*world) string
+	// run runs the scenario and returns the behavior that a user observes, which must equal outcome.
+	run     func(*fixture) string
 	outcome string
 	// wrongOutcome is the release's outcome, if the current source deliberately behaves differently.
 	wrongOutcome string
@@ -77,14 +77,14 @@ func compare(t *testing.T, s scenario) {
 	t.Run("today", func(t *testing.T) {
 		t.Parallel()
 		today := product{router: filepath.Join(bin, "wamp-router"), wamp: filepath.Join(bin, "wamp"), source: absolute(t, repository)}
-		got := s.play(newWorld(t, today, s))
+		got := s.run(newFixture(t, today, s))
 		if got != s.outcome {
 			t.Errorf("a program of %s behaves differently:\n got %s\nwant %s", s.release, got, s.outcome)
 		}
 	})
 	t.Run(s.release, func(t *testing.T) {
 		t.Parallel()
-		got := s.play(newWorld(t, productOf(t, s.release), s))
+		got := s.run(newFixture(t, productOf(t, s.release), s))
 		if want := cmp.Or(s.wrongOutcome, s.outcome); got != want {
 			t.Errorf("the scenario does not describe its own release:\n got %s\nwant %s", got, want)
 		}

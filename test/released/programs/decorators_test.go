@@ -12,9 +12,9 @@ import (
 func compareDecorated(t *testing.T, s scenario, procedure string, args ...any) {
 	s.release = "0.12.0"
 	s.long = true
-	s.play = func(w *world) string {
-		w.start("decorated.py", "shop").awaitReady()
-		_, err := w.join("caller").Call(w.ctx, procedure, args...)
+	s.run = func(f *fixture) string {
+		f.start("decorated.py", "shop").awaitReady()
+		_, err := f.join("caller").Call(f.ctx, procedure, args...)
 		if failure, ok := errors.AsType[*client.Error](err); ok {
 			return failure.URI
 		}

@@ -10,30 +10,30 @@ import (
 
 // abandonCall starts a worker that does not support INTERRUPT, and makes a call that times out. The worker stays busy with
 // that call for the given duration.
-func (w *world) abandonCall(takes time.Duration) (worker *program) {
-	worker = w.start("forgetful.js", "worker")
-	if !worker.prints("registered") {
-		w.t.Fatal("the worker has not registered")
+func (f *fixture) abandonCall(takes time.Duration) (worker *program) {
+	worker = f.start("forgetful.js", "worker")
+	if !worker.awaitOutput("registered") {
+		f.t.Fatal("the worker has not registered")
 	}
-	caller := w.join("caller")
+	caller := f.join("caller")
 	defer caller.Close()
-	_, err := caller.Call(w.ctx, "com.pool.work", takes.Milliseconds(), client.CallOptions{Timeout: time.Second})
-	if !errors.Is(err, client.ErrTimeout) || !worker.prints("begun") {
-		w.t.Fatalf("the call ended with %v, want a timeout after the worker has begun it", err)
+	_, err := caller.Call(f.ctx, "com.pool.work", takes.Milliseconds(), client.CallOptions{Timeout: time.Second})
+	if !errors.Is(err, client.ErrTimeout) || !worker.awaitOutput("begun") {
+		f.t.Fatalf("the call ended with %v, want a timeout after the worker has begun it", err)
 	}
 	return worker
 }
 
 // callAfterUnansweredCall reports whether a pool with a concurrency of 1 answers or refuses a call, long after another call has timed
 // out.
-func callAfterUnansweredCall(w *world) string {
-	w.abandonCall(time.Hour)
+func callAfterUnansweredCall(f *fixture) string {
+	f.abandonCall(time.Hour)
 	time.Sleep(33 * time.Second)
-	_, err := w.join("next").Call(w.ctx, "com.pool.work", 0)
+	_, err := f.join("next").Call(f.ctx, "com.pool.work", 0)
 	if errors.Is(err, client.ErrNotExecuted) {
 		return "refused"
 	}
-	must(w.t, err)
+	must(f.t, err)
 	return "answered"
 }
 
@@ -43,21 +43,21 @@ const poolWithOnePlace = "roundrobin, concurrency: 1, queue: {timeout: 3s}"
 func TestUnansweredCallInAPoolWithATimeout(t *testing.T) {
 	compare(t, scenario{
 		release: "0.8.0", long: true, documents: service("pool", poolWithOnePlace+", timeout: 20s"),
-		outcome: "answered", wrongOutcome: "refused", play: callAfterUnansweredCall,
+		outcome: "answered", wrongOutcome: "refused", run: callAfterUnansweredCall,
 	})
 }
 
 // In a pool without a timeout, an abandoned call keeps its concurrency slot, because the worker may still be working on it.
 func TestUnansweredCallInAPoolWithoutATimeout(t *testing.T) {
-	compare(t, scenario{release: "0.8.0", long: true, documents: service("pool", poolWithOnePlace), outcome: "refused", play: callAfterUnansweredCall})
+	compare(t, scenario{release: "0.8.0", long: true, documents: service("pool", poolWithOnePlace), outcome: "refused", run: callAfterUnansweredCall})
 }
 
 // stopBesideUnansweredCall stops a router while its worker is still busy with a call that timed out more than drainTimeout
 // ago, and returns the worker's output. The remaining work is short enough for the router to wait for it.
-func stopBesideUnansweredCall(w *world) string {
-	worker := w.abandonCall(34 * time.Second)
+func stopBesideUnansweredCall(f *fixture) string {
+	worker := f.abandonCall(34 * time.Second)
 	time.Sleep(21 * time.Second)
-	must(w.t, w.process.Terminate(patience))
+	must(f.t, f.process.Terminate(patience))
 	worker.exitStatus()
 	return worker.output()
 }
@@ -66,7 +66,7 @@ func stopBesideUnansweredCall(w *world) string {
 func TestUnansweredCallAtAStoppingRouter(t *testing.T) {
 	compare(t, scenario{
 		release: "0.8.0", long: true, documents: service("pool", "roundrobin"),
-		outcome: "registered begun", wrongOutcome: "registered begun finished", play: stopBesideUnansweredCall,
+		outcome: "registered begun", wrongOutcome: "registered begun finished", run: stopBesideUnansweredCall,
 	})
 }
 
@@ -74,6 +74,6 @@ func TestUnansweredCallAtAStoppingRouter(t *testing.T) {
 func TestUnansweredCallWithALongTimeoutAtAStoppingRouter(t *testing.T) {
 	compare(t, scenario{
 		release: "0.8.0", long: true, documents: service("pool", "roundrobin, timeout: 1m"),
-		outcome: "registered begun finished", play: stopBesideUnansweredCall,
+		outcome: "registered begun finished", run: stopBesideUnansweredCall,
 	})
 }

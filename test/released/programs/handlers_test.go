@@ -9,73 +9,73 @@ import (
 )
 
 // resultOf returns a scenario function that starts a program, calls one of its procedures, and returns the result.
-func resultOf(file, procedure string) func(*world) string {
-	return func(w *world) string {
-		w.start(file, "worker").awaitReady()
-		result, err := w.join("caller").Call(w.ctx, procedure)
-		must(w.t, err)
+func resultOf(file, procedure string) func(*fixture) string {
+	return func(f *fixture) string {
+		f.start(file, "worker").awaitReady()
+		result, err := f.join("caller").Call(f.ctx, procedure)
+		must(f.t, err)
 		return fmt.Sprint(result.Args()...)
 	}
 }
 
 func TestHandlerTerminatesItsChild(t *testing.T) {
-	compare(t, scenario{release: "0.8.0", long: true, play: resultOf("forks.py", "com.terminate"), outcome: "-15", wrongOutcome: "0"})
+	compare(t, scenario{release: "0.8.0", long: true, run: resultOf("forks.py", "com.terminate"), outcome: "-15", wrongOutcome: "0"})
 }
 
 func TestHandlerKeepsItsChildWhenSystemdStopsTheUnit(t *testing.T) {
-	compare(t, scenario{release: "0.8.0", long: true, play: resultOf("forks.py", "com.stop_unit"), outcome: "0"})
+	compare(t, scenario{release: "0.8.0", long: true, run: resultOf("forks.py", "com.stop_unit"), outcome: "0"})
 }
 
 func TestTerminatedChildSavesItsState(t *testing.T) {
-	compare(t, scenario{release: "0.9.0", long: true, play: resultOf("children.py", "com.saving"), outcome: "0", wrongOutcome: "-15"})
+	compare(t, scenario{release: "0.9.0", long: true, run: resultOf("children.py", "com.saving"), outcome: "0", wrongOutcome: "-15"})
 }
 
 func TestHandlerTerminatesAChildInNativeCode(t *testing.T) {
-	compare(t, scenario{release: "0.9.0", long: true, play: resultOf("children.py", "com.computing"), outcome: "-15"})
+	compare(t, scenario{release: "0.9.0", long: true, run: resultOf("children.py", "com.computing"), outcome: "-15"})
 }
 
 func TestHandlerReturnsTheStreamOfALibrary(t *testing.T) {
 	compare(t, scenario{
-		release: "0.8.0", long: true, play: resultOf("iterables.js", "com.stream"),
+		release: "0.8.0", long: true, run: resultOf("iterables.js", "com.stream"),
 		outcome: "[a b]", wrongOutcome: "map[controller:map[]]",
 	})
 }
 
 func TestHandlerReturnsAnIterableWithToJSON(t *testing.T) {
-	compare(t, scenario{release: "0.8.0", long: true, play: resultOf("iterables.js", "com.page"), outcome: "first page"})
+	compare(t, scenario{release: "0.8.0", long: true, run: resultOf("iterables.js", "com.page"), outcome: "first page"})
 }
 
 func TestHandlerReturnsThePageOfALibrary(t *testing.T) {
-	compare(t, scenario{release: "0.8.0", long: true, play: resultOf("iterables.js", "com.list"), outcome: "map[data:[a] more:true]"})
+	compare(t, scenario{release: "0.8.0", long: true, run: resultOf("iterables.js", "com.list"), outcome: "map[data:[a] more:true]"})
 }
 
 func TestHandlerPassesAnAudienceAsWithAutobahn(t *testing.T) {
 	compare(t, scenario{
-		release: "0.8.0", long: true, play: resultOf("fourth.js", "com.addressed"),
+		release: "0.8.0", long: true, run: resultOf("fourth.js", "com.addressed"),
 		outcome: "TypeError", wrongOutcome: "published",
 	})
 }
 
 func TestHandlerPassesOtherOptionsAsWithAutobahn(t *testing.T) {
-	compare(t, scenario{release: "0.8.0", long: true, play: resultOf("fourth.js", "com.acknowledged"), outcome: "published"})
+	compare(t, scenario{release: "0.8.0", long: true, run: resultOf("fourth.js", "com.acknowledged"), outcome: "published"})
 }
 
 func TestHandlerPausesAFeedThatTheProgramReads(t *testing.T) {
 	s := scenario{release: "0.9.0", long: true, outcome: "answered true, destroyed false", wrongOutcome: "answered false, destroyed true"}
-	s.play = func(w *world) string {
-		w.start("feed.js", "worker").awaitReady()
-		caller := w.join("caller")
+	s.run = func(f *fixture) string {
+		f.start("feed.js", "worker").awaitReady()
+		caller := f.join("caller")
 		timeout := patience
-		if w.released {
+		if f.released {
 			// With the release the handler never answers, so use a short timeout.
 			timeout = time.Second
 		}
-		_, failure := caller.Call(w.ctx, "com.pause", client.CallOptions{Timeout: timeout})
+		_, failure := caller.Call(f.ctx, "com.pause", client.CallOptions{Timeout: timeout})
 		var destroyed bool
-		w.await(func() bool {
-			result, err := caller.Call(w.ctx, "com.destroyed")
-			must(w.t, err)
-			must(w.t, result.Decode(&destroyed))
+		f.await(func() bool {
+			result, err := caller.Call(f.ctx, "com.destroyed")
+			must(f.t, err)
+			must(f.t, result.Decode(&destroyed))
 			return destroyed || failure == nil
 		})
 		return fmt.Sprintf("answered %t, destroyed %t", failure == nil, destroyed)
@@ -84,15 +84,15 @@ func TestHandlerPausesAFeedThatTheProgramReads(t *testing.T) {
 }
 
 func TestHandlerReturnsANewStream(t *testing.T) {
-	compare(t, scenario{release: "0.9.0", long: true, play: resultOf("feed.js", "com.letters"), outcome: "[a b]"})
+	compare(t, scenario{release: "0.9.0", long: true, run: resultOf("feed.js", "com.letters"), outcome: "[a b]"})
 }
 
 func TestHandlerCountsTheItemsThatItStreams(t *testing.T) {
-	compare(t, scenario{release: "0.9.0", long: true, outcome: "[a b]", play: func(w *world) string {
-		w.start("feed.js", "worker").awaitReady()
+	compare(t, scenario{release: "0.9.0", long: true, outcome: "[a b]", run: func(f *fixture) string {
+		f.start("feed.js", "worker").awaitReady()
 		var items []any
-		_, err := w.join("caller").Call(w.ctx, "com.counted", client.Progress(func(part *client.Result) { items = append(items, part.Args()...) }))
-		must(w.t, err)
+		_, err := f.join("caller").Call(f.ctx, "com.counted", client.Progress(func(part *client.Result) { items = append(items, part.Args()...) }))
+		must(f.t, err)
 		return fmt.Sprint(items)
 	}})
 }

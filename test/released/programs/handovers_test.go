@@ -19,18 +19,18 @@ type export struct {
 	result chan error
 }
 
-// joinPatiently is join for a client that stays connected while its router is paused.
-func (w *world) joinPatiently(instance string) *client.Client {
-	c, err := client.Dial(w.ctx, client.Config{Addresses: []string{w.url()}, Realm: "realm1", Instance: instance, SilenceTimeout: -1})
-	must(w.t, err)
-	w.t.Cleanup(c.Close)
+// joinWithoutSilenceTimeout is join for a client that stays connected while its router is paused.
+func (f *fixture) joinWithoutSilenceTimeout(instance string) *client.Client {
+	c, err := client.Dial(f.ctx, client.Config{Addresses: []string{f.url()}, Realm: "realm1", Instance: instance, SilenceTimeout: -1})
+	must(f.t, err)
+	f.t.Cleanup(c.Close)
 	return c
 }
 
 // startExport registers an active instance and the given standby, and returns once a stream is running at the active instance.
-func (w *world) startExport(standby *client.Client) export {
-	finished, finish := context.WithCancel(w.ctx)
-	e := export{active: w.joinPatiently("active"), finish: finish, result: make(chan error, 1)}
+func (f *fixture) startExport(standby *client.Client) export {
+	finished, finish := context.WithCancel(f.ctx)
+	e := export{active: f.joinWithoutSilenceTimeout("active"), finish: finish, result: make(chan error, 1)}
 	handler := func(ctx context.Context, call *client.Invocation) (any, error) {
 		for finished.Err() == nil && ctx.Err() == nil {
 			if err := call.Progress(ctx, "row"); err != nil {
@@ -40,22 +40,22 @@ func (w *world) startExport(standby *client.Client) export {
 		}
 		return nil, ctx.Err()
 	}
-	_, err := e.active.Register(w.ctx, "com.report.export", handler)
-	must(w.t, err)
-	begun, begin := context.WithCancel(w.ctx)
+	_, err := e.active.Register(f.ctx, "com.report.export", handler)
+	must(f.t, err)
+	begun, begin := context.WithCancel(f.ctx)
 	defer begin()
-	caller := w.joinPatiently("reader")
+	caller := f.joinWithoutSilenceTimeout("reader")
 	go func() {
-		_, err := caller.Call(w.ctx, "com.report.export", client.Progress(func(*client.Result) { begin() }))
+		_, err := caller.Call(f.ctx, "com.report.export", client.Progress(func(*client.Result) { begin() }))
 		e.result <- err
 	}()
 	select {
 	case <-begun.Done():
 	case err := <-e.result:
-		w.t.Fatalf("the export did not begin: %v", err)
+		f.t.Fatalf("the export did not begin: %v", err)
 	}
-	_, err = standby.Register(w.ctx, "com.report.export", answers(func(*client.Invocation) (any, error) { return nil, nil }))
-	must(w.t, err)
+	_, err = standby.Register(f.ctx, "com.report.export", handlerFunc(func(*client.Invocation) (any, error) { return nil, nil }))
+	must(f.t, err)
 	return e
 }
 
@@ -77,12 +77,12 @@ const finishWithin6s = "first, failover: {finishWithin: 6s}"
 
 // switchBesideOldStream returns a scenario function that requests a switchover during a stream that is old enough to count
 // as endless. left is how much longer the stream needs to finish.
-func switchBesideOldStream(left time.Duration) func(*world) string {
-	return func(w *world) string {
-		e := w.startExport(w.join("standby"))
+func switchBesideOldStream(left time.Duration) func(*fixture) string {
+	return func(f *fixture) string {
+		e := f.startExport(f.join("standby"))
 		time.Sleep(19 * time.Second)
-		_, err := w.join("admin").Call(w.ctx, "wamp.registration.switchover", "com.report.export")
-		must(w.t, err)
+		_, err := f.join("admin").Call(f.ctx, "wamp.registration.switchover", "com.report.export")
+		must(f.t, err)
 		return e.endAfter(left)
 	}
 }
@@ -90,7 +90,7 @@ func switchBesideOldStream(left time.Duration) func(*world) string {
 func TestHandoverSparesANearlyFinishedExport(t *testing.T) {
 	compare(t, scenario{
 		release: "0.7.0", long: true, documents: service("report", finishWithin6s),
-		play: switchBesideOldStream(2 * time.Second), outcome: "finished", wrongOutcome: "cut off",
+		run: switchBesideOldStream(2 * time.Second), outcome: "finished", wrongOutcome: "cut off",
 	})
 }
 
@@ -98,14 +98,14 @@ func TestHandoverEndsAnEndlessStreamAtOnce(t *testing.T) {
 	compare(t, scenario{
 		release: "0.7.0", long: true, documents: service("report", finishWithin6s),
 		remedyDocuments: service("report", finishWithin6s+", duringHandover: End"),
-		play:            switchBesideOldStream(2 * time.Second), outcome: "cut off",
+		run:             switchBesideOldStream(2 * time.Second), outcome: "cut off",
 	})
 }
 
 func TestHandoverEndsAnUndeclaredEndlessStream(t *testing.T) {
 	compare(t, scenario{
 		release: "0.7.0", long: true, documents: service("report", finishWithin6s),
-		play: switchBesideOldStream(15 * time.Second), outcome: "cut off",
+		run: switchBesideOldStream(15 * time.Second), outcome: "cut off",
 	})
 }
 
@@ -113,23 +113,23 @@ const prefersEast = "first, failover: {prefer: [east], failbackAfter: 1s}"
 
 // failBackUnderLoad calls one procedure for quick previews and for overlapping renderings, while the preferred instance
 // returns. It returns how many calls failed, and how many that instance got.
-func (w *world) failBackUnderLoad() (failed, atEast int32) {
+func (f *fixture) failBackUnderLoad() (failed, atEast int32) {
 	var failures, west, east atomic.Int32
 	serve := func(instance string, served *atomic.Int32) {
-		_, err := w.join(instance).Register(w.ctx, "com.render.page", answers(func(call *client.Invocation) (any, error) {
+		_, err := f.join(instance).Register(f.ctx, "com.render.page", handlerFunc(func(call *client.Invocation) (any, error) {
 			served.Add(1)
 			var milliseconds int64
 			err := call.Decode(&milliseconds)
 			time.Sleep(time.Duration(milliseconds) * time.Millisecond)
 			return nil, err
 		}))
-		must(w.t, err)
+		must(f.t, err)
 	}
-	caller := w.join("caller")
+	caller := f.join("caller")
 	var calls sync.WaitGroup
 	call := func(takes, timeout time.Duration) {
 		calls.Add(1)
-		caller.Go(w.ctx, func(_ *client.Result, err error) {
+		caller.Go(f.ctx, func(_ *client.Result, err error) {
 			defer calls.Done()
 			if err != nil {
 				failures.Add(1)
@@ -155,8 +155,8 @@ func TestFailbackTimesOutNoQuickCall(t *testing.T) {
 	compare(t, scenario{
 		release: "0.7.0", long: true, documents: service("render", prefersEast),
 		outcome: "calls failed: false", wrongOutcome: "calls failed: true",
-		play: func(w *world) string {
-			failed, _ := w.failBackUnderLoad()
+		run: func(f *fixture) string {
+			failed, _ := f.failBackUnderLoad()
 			return fmt.Sprint("calls failed: ", failed > 0)
 		},
 	})
@@ -166,8 +166,8 @@ func TestFailbackComesUnderLoad(t *testing.T) {
 	compare(t, scenario{
 		release: "0.7.0", long: true, documents: service("render", prefersEast), outcome: "east got calls: true",
 		remedyDocuments: service("render", prefersEast+", duringHandover: Overlap"),
-		play: func(w *world) string {
-			_, atEast := w.failBackUnderLoad()
+		run: func(f *fixture) string {
+			_, atEast := f.failBackUnderLoad()
 			return fmt.Sprint("east got calls: ", atEast > 0)
 		},
 	})

@@ -15,10 +15,10 @@ func compareJob(t *testing.T, file string) {
 		release:   "0.5.0",
 		documents: service("ledger", "single") + service("search", "roundrobin"),
 		outcome:   "first: working; second: ",
-		play: func(w *world) string {
-			first := w.start(file, "first")
-			first.prints("working")
-			second := w.start(file, "second")
+		run: func(f *fixture) string {
+			first := f.start(file, "first")
+			first.awaitOutput("working")
+			second := f.start(file, "second")
 			second.awaitLog("cannot register")
 			// Give the second instance time to start its job wrongly. There is no event to wait for.
 			time.Sleep(3 * time.Second)
@@ -29,24 +29,24 @@ func compareJob(t *testing.T, file string) {
 
 // checkWithBacklog returns a scenario that runs status --check while a job has yet to handle 30 events.
 func checkWithBacklog(historyLimit int) scenario {
-	play := func(w *world) string {
+	run := func(f *fixture) string {
 		check := func() int {
-			_, status := w.inspect("status", "--check")
+			_, status := f.inspect("status", "--check")
 			return status
 		}
-		if !w.start("reading.js", "mailer").prints("reading") || !w.await(func() bool { return check() == 0 }) {
+		if !f.start("reading.js", "mailer").awaitOutput("reading") || !f.await(func() bool { return check() == 0 }) {
 			return "the service does not become healthy"
 		}
-		shop := w.join("shop")
+		shop := f.join("shop")
 		for order := range 30 {
-			must(w.t, shop.Publish(w.ctx, "com.orders", order, client.PublishOptions{Acknowledge: true}))
+			must(f.t, shop.Publish(f.ctx, "com.orders", order, client.PublishOptions{Acknowledge: true}))
 		}
 		// Wait for a renewal of the 5 s lease, because that is when a job reports its position.
 		time.Sleep(8 * time.Second)
 		return fmt.Sprint("exit status ", check())
 	}
 	return scenario{
-		release: "0.7.0", long: true, documents: service("mail", "first, standbys: 0"), play: play,
+		release: "0.7.0", long: true, documents: service("mail", "first, standbys: 0"), run: run,
 		realm: fmt.Sprintf("eventHistory: [{uri: com.orders, limit: %d}]", historyLimit),
 	}
 }
@@ -68,19 +68,19 @@ func TestCheckPassesWithABacklogThatTheHistoryCovers(t *testing.T) {
 func TestJobForEachOfManyOrders(t *testing.T) {
 	// This count exceeds the 1,024 names that a router remembers.
 	const orders = 1030
-	play := func(w *world) string {
-		shop := w.join("shop")
+	run := func(f *fixture) string {
+		shop := f.join("shop")
 		register := func(procedure string) *client.Registration {
-			handler := answers(func(*client.Invocation) (any, error) { return nil, nil })
-			registration, err := shop.Register(w.ctx, procedure, handler, client.Options{"invoke": "first"})
-			must(w.t, err)
+			handler := handlerFunc(func(*client.Invocation) (any, error) { return nil, nil })
+			registration, err := shop.Register(f.ctx, procedure, handler, client.Options{"invoke": "first"})
+			must(f.t, err)
 			return registration
 		}
 		getsLease := func(procedure string) bool {
-			result, err := shop.Call(w.ctx, "wamp.service.lease", procedure)
-			must(w.t, err)
+			result, err := shop.Call(f.ctx, "wamp.service.lease", procedure)
+			must(f.t, err)
 			var lease map[string]any
-			must(w.t, result.Decode(&lease))
+			must(f.t, result.Decode(&lease))
 			held, _ := lease["held"].(bool)
 			return held
 		}
@@ -89,14 +89,14 @@ func TestJobForEachOfManyOrders(t *testing.T) {
 		for order := range orders {
 			procedure := fmt.Sprint("com.shop.order", order)
 			registration := register(procedure)
-			if !w.await(func() bool { return getsLease(procedure) }) {
+			if !f.await(func() bool { return getsLease(procedure) }) {
 				return procedure + " got no lease"
 			}
-			_, err := shop.Call(w.ctx, "wamp.service.release", procedure)
-			must(w.t, err)
-			must(w.t, registration.Unregister(w.ctx))
+			_, err := shop.Call(f.ctx, "wamp.service.release", procedure)
+			must(f.t, err)
+			must(f.t, registration.Unregister(f.ctx))
 		}
 		return "all jobs ran"
 	}
-	compare(t, scenario{release: "0.11.0", documents: service("shop", "first"), outcome: "all jobs ran", play: play})
+	compare(t, scenario{release: "0.11.0", documents: service("shop", "first"), outcome: "all jobs ran", run: run})
 }

@@ -16,7 +16,7 @@ import (
 // offerShop connects two instances of the service com.shop to a router, and waits until one is active. They answer with
 // their term. They also share the procedure com.pool.work, whose owner changes with the routers.
 func (c *sizedCluster) offerShop(number int) {
-	term := answers(func(call *client.Invocation) (any, error) { return call.Term(), nil })
+	term := handlerFunc(func(call *client.Invocation) (any, error) { return call.Term(), nil })
 	var instance *client.Client
 	for _, name := range []string{"a", "b"} {
 		instance = c.joinAt(c.urlOf(number), name)
@@ -31,8 +31,8 @@ func (c *sizedCluster) offerShop(number int) {
 	})
 }
 
-// manual resizes a cluster by following the numbered steps in docs/standalone.md, while a caller at each router keeps calling.
-type manual struct {
+// manualScaler resizes a cluster by following the numbered steps in docs/standalone.md, while a caller at each router keeps calling.
+type manualScaler struct {
 	*sizedCluster
 	page string
 	// stopCalling holds, for each running router, the function that stops its caller.
@@ -44,7 +44,7 @@ type manual struct {
 }
 
 // steps returns the numbered list that follows a line of the page.
-func (m *manual) steps(line string) []string {
+func (m *manualScaler) steps(line string) []string {
 	_, rest, _ := strings.Cut(m.page, line+"\n\n")
 	list, _, _ := strings.Cut(rest, "\n\n")
 	steps := regexp.MustCompile(`(?m)^\d\. `).Split(list, -1)[1:]
@@ -55,7 +55,7 @@ func (m *manual) steps(line string) []string {
 }
 
 // follow performs the manual's steps for changing the cluster to size routers.
-func (m *manual) follow(steps []string, size int) {
+func (m *manualScaler) follow(steps []string, size int) {
 	for _, step := range steps {
 		switch {
 		case strings.HasPrefix(step, "Start the new router"):
@@ -79,7 +79,7 @@ func (m *manual) follow(steps []string, size int) {
 
 // callAtLast starts a caller of com.shop.term and com.pool.work at the highest-numbered router, and adds its stop function
 // to stopCalling.
-func (m *manual) callAtLast() {
+func (m *manualScaler) callAtLast() {
 	caller := m.joinAt(m.urlOf(len(m.running)-1), "caller")
 	calling, cancel := context.WithCancel(m.ctx)
 	var done sync.WaitGroup
@@ -99,7 +99,7 @@ func (m *manual) callAtLast() {
 	m.stopCalling = append(m.stopCalling, stop)
 }
 
-func (m *manual) call(caller *client.Client, procedure string) {
+func (m *manualScaler) call(caller *client.Client, procedure string) {
 	var term uint64
 	result, err := caller.Call(m.ctx, procedure)
 	if err == nil {
@@ -119,24 +119,24 @@ func (m *manual) call(caller *client.Client, procedure string) {
 // are those of 0.9.0.
 func scaleByTheManual(t *testing.T, long bool, old func(number int) bool) {
 	const release = "0.9.0"
-	play := func(w *world) string {
-		c := newSizedCluster(w, "router-", 1)
+	run := func(f *fixture) string {
+		c := newSizedCluster(f, "router-", 1)
 		c.productOf = func(number int) product {
 			if old(number) {
-				return productOf(w.t, release)
+				return productOf(f.t, release)
 			}
-			return w.product
+			return f.product
 		}
-		m := &manual{sizedCluster: c, page: w.read(repository + "/docs/standalone.md"), terms: map[uint64]bool{}}
+		m := &manualScaler{sizedCluster: c, page: f.read(repository + "/docs/standalone.md"), terms: map[uint64]bool{}}
 		c.startNext(1)
 		c.offerShop(0)
 		m.callAtLast()
-		for size := 2; size <= mostRouters; size++ {
+		for size := 2; size <= maxRouters; size++ {
 			m.follow(m.steps("To add a router:"), size)
 		}
-		m.follow(m.steps("To replace a router:"), mostRouters)
+		m.follow(m.steps("To replace a router:"), maxRouters)
 		remove := m.steps("To remove a router:")
-		for size := mostRouters - 1; size > 1; size-- {
+		for size := maxRouters - 1; size > 1; size-- {
 			m.follow(remove, size)
 		}
 		// The manual swaps the first two steps when going from two routers to one.
@@ -146,7 +146,7 @@ func scaleByTheManual(t *testing.T, long bool, old func(number int) bool) {
 		m.stopCalling[0]()
 		return fmt.Sprintf("%d term, failed calls: %q", len(m.terms), m.failures)
 	}
-	compare(t, scenario{release: release, long: long, play: play, outcome: "1 term, failed calls: []"})
+	compare(t, scenario{release: release, long: long, run: run, outcome: "1 term, failed calls: []"})
 }
 
 func TestScalingByTheManual(t *testing.T) {
@@ -163,34 +163,34 @@ func TestScalingByTheManualBesideAnOlderHolder(t *testing.T) {
 
 // If four unnumbered routers run with replicas: 3, status --check names the surplus as a risk and still passes.
 func TestStatusNamesSurplusRoutersAndStillPasses(t *testing.T) {
-	play := func(w *world) string {
+	run := func(f *fixture) string {
 		const surplus = "4 routers run, but replicas of the WampCluster is 3"
-		c := newSizedCluster(w, "", 3)
+		c := newSizedCluster(f, "", 3)
 		c.startNext(4)
 		c.offerShop(0)
 		_, risks, _ := strings.Cut(c.awaitCheck(), "Risks:")
 		named := strings.Contains(strings.Join(strings.Fields(risks), " "), surplus)
 		return fmt.Sprintf("named: %t, logged: %t", named, strings.Contains(c.logOf(0), surplus))
 	}
-	compare(t, scenario{release: "0.9.0", play: play, outcome: "named: true, logged: true", wrongOutcome: "named: false, logged: false"})
+	compare(t, scenario{release: "0.9.0", run: run, outcome: "named: true, logged: true", wrongOutcome: "named: false, logged: false"})
 }
 
 // Routers whose numbers exceed replicas do not count toward a majority. Five routers run with replicas: 3, and router 0
 // loses routers 1 and 2. It must stop serving, because those two could be a majority on the other side of a split.
 func TestRoutersThatAreLeftOutMakeNoMajority(t *testing.T) {
-	play := func(w *world) string {
-		c := newSizedCluster(w, "router-", 3)
+	run := func(f *fixture) string {
+		c := newSizedCluster(f, "router-", 3)
 		c.startNext(5)
 		c.offerShop(0)
 		caller := c.joinAt(c.urlOf(0), "caller")
 		for _, process := range c.running[1:3] {
-			must(w.t, process.Kill())
+			must(f.t, process.Kill())
 		}
 		c.require("both routers are gone", func() bool { return strings.Count(c.logOf(0), "link to router broke") >= 2 })
 		// Wait for the killed routers' last votes for the active instance to expire.
 		time.Sleep(time.Second)
-		_, err := caller.Call(w.ctx, "com.shop.term")
+		_, err := caller.Call(f.ctx, "com.shop.term")
 		return fmt.Sprint("answered: ", err == nil)
 	}
-	compare(t, scenario{release: "0.9.0", play: play, outcome: "answered: false", wrongOutcome: "answered: true"})
+	compare(t, scenario{release: "0.9.0", run: run, outcome: "answered: false", wrongOutcome: "answered: true"})
 }

@@ -17,10 +17,10 @@ func TestSwitchoverWithCallbacksThroughAnOlderRouter(t *testing.T) {
 		work  = 4 * time.Second
 		every = 400 * time.Millisecond
 	)
-	play := func(w *world) string {
+	run := func(f *fixture) string {
 		var answered atomic.Int32
 		for _, name := range []string{"a", "b"} {
-			instance := w.join(name)
+			instance := f.join(name)
 			handler := func(ctx context.Context, call *client.Invocation) (any, error) {
 				if len(call.Args()) == 0 {
 					return nil, nil
@@ -29,19 +29,19 @@ func TestSwitchoverWithCallbacksThroughAnOlderRouter(t *testing.T) {
 				_, err := instance.Call(ctx, "com.relay.back")
 				return nil, err
 			}
-			_, err := instance.Register(w.ctx, "com.shop.", handler, client.Options{"invoke": "first", "match": "prefix"})
-			must(w.t, err)
+			_, err := instance.Register(f.ctx, "com.shop.", handler, client.Options{"invoke": "first", "match": "prefix"})
+			must(f.t, err)
 		}
-		relay := w.joinSecond("relay")
-		_, err := relay.Register(w.ctx, "com.relay.back", func(ctx context.Context, _ *client.Invocation) (any, error) {
+		relay := f.joinSecond("relay")
+		_, err := relay.Register(f.ctx, "com.relay.back", func(ctx context.Context, _ *client.Invocation) (any, error) {
 			_, err := relay.Call(ctx, "com.shop.price")
 			return nil, err
 		})
-		must(w.t, err)
+		must(f.t, err)
 
-		caller := w.joinSecond("caller")
-		w.await(func() bool {
-			_, err := caller.Call(w.ctx, "com.shop.order", "first")
+		caller := f.joinSecond("caller")
+		f.await(func() bool {
+			_, err := caller.Call(f.ctx, "com.shop.order", "first")
 			return err == nil
 		})
 		switched := make(chan error, 1)
@@ -49,20 +49,20 @@ func TestSwitchoverWithCallbacksThroughAnOlderRouter(t *testing.T) {
 		var failed atomic.Int32
 		for len(switched) == 0 {
 			calls.Go(func() {
-				_, err := caller.Call(w.ctx, "com.shop.order", "book", client.CallOptions{Timeout: 10 * time.Second})
+				_, err := caller.Call(f.ctx, "com.shop.order", "book", client.CallOptions{Timeout: 10 * time.Second})
 				if err != nil {
 					failed.Add(1)
 				}
 				if answered.Add(1) == 3 {
-					_, err = caller.Call(w.ctx, "wamp.registration.switchover", "com.shop.", client.Kwargs{"match": "prefix"})
+					_, err = caller.Call(f.ctx, "wamp.registration.switchover", "com.shop.", client.Kwargs{"match": "prefix"})
 					switched <- err
 				}
 			})
 			time.Sleep(every)
 		}
 		calls.Wait()
-		must(w.t, <-switched)
+		must(f.t, <-switched)
 		return fmt.Sprint(failed.Load(), " calls failed")
 	}
-	compare(t, scenario{release: "0.6.0", mixed: true, documents: service("shop", "first"), outcome: "0 calls failed", play: play})
+	compare(t, scenario{release: "0.6.0", mixed: true, documents: service("shop", "first"), outcome: "0 calls failed", run: run})
 }

@@ -19,7 +19,7 @@ const staysFor = 2500 * time.Millisecond
 // stoppingRouter is a fixture whose first router the scenario stops. The client ann is connected to that router, and the
 // client app to the second.
 type stoppingRouter struct {
-	*world
+	*fixture
 	app, ann *client.Client
 	// first is the id of ann's first session.
 	first uint64
@@ -31,24 +31,24 @@ type stoppingRouter struct {
 }
 
 // compareStop is like compare for a scenario that uses a stoppingRouter. The release defaults to 0.7.0.
-func compareStop(t *testing.T, s scenario, play func(*stoppingRouter) string) {
+func compareStop(t *testing.T, s scenario, run func(*stoppingRouter) string) {
 	s.release = cmp.Or(s.release, "0.7.0")
 	s.peers = 1
 	s.realm = ticketAuthenticator
-	s.play = func(w *world) string {
-		r := &stoppingRouter{world: w, app: w.joinSecond("app"), extras: make(chan map[string]any, 1000), result: make(chan error, 1)}
-		_, err := r.app.Register(w.ctx, "com.login", answers(func(call *client.Invocation) (any, error) {
+	s.run = func(f *fixture) string {
+		r := &stoppingRouter{fixture: f, app: f.joinSecond("app"), extras: make(chan map[string]any, 1000), result: make(chan error, 1)}
+		_, err := r.app.Register(f.ctx, "com.login", handlerFunc(func(call *client.Invocation) (any, error) {
 			r.extras <- call.Args()[2].(map[string]any)["authextra"].(map[string]any)
 			return "all", nil
 		}))
-		must(w.t, err)
-		r.ann, err = client.Dial(w.ctx, client.Config{
-			Addresses: []string{w.url(), "ws://" + w.second.Address + "/ws"}, Realm: "realm1", Instance: "phone", Login: client.Ticket("ann", "secret"),
+		must(f.t, err)
+		r.ann, err = client.Dial(f.ctx, client.Config{
+			Addresses: []string{f.url(), "ws://" + f.second.Address + "/ws"}, Realm: "realm1", Instance: "phone", Login: client.Ticket("ann", "secret"),
 		})
-		must(w.t, err)
-		w.t.Cleanup(r.ann.Close)
+		must(f.t, err)
+		f.t.Cleanup(r.ann.Close)
 		r.first = r.ann.Session().ID
-		return play(r)
+		return run(r)
 	}
 	compare(t, s)
 }
@@ -59,7 +59,7 @@ func (r *stoppingRouter) stopDuringCall(caller, callee *client.Client, options .
 	r.finish = finish
 	begun, begin := context.WithCancel(r.ctx)
 	defer begin()
-	_, err := callee.Register(r.ctx, "com.report.render", answers(func(*client.Invocation) (any, error) {
+	_, err := callee.Register(r.ctx, "com.report.render", handlerFunc(func(*client.Invocation) (any, error) {
 		begin()
 		<-finished.Done()
 		return nil, nil
@@ -70,9 +70,9 @@ func (r *stoppingRouter) stopDuringCall(caller, callee *client.Client, options .
 	must(r.t, r.process.Signal(syscall.SIGTERM))
 }
 
-// whereabouts returns "moved" if the client ann gets a new session, and "stayed" otherwise. Unless expectMove is set, it
+// moveOutcome returns "moved" if the client ann gets a new session, and "stayed" otherwise. Unless expectMove is set, it
 // waits only for staysFor.
-func (r *stoppingRouter) whereabouts(expectMove bool) string {
+func (r *stoppingRouter) moveOutcome(expectMove bool) string {
 	hasMoved := func() bool {
 		id := r.ann.Session().ID
 		return id != 0 && id != r.first
@@ -118,11 +118,11 @@ func TestPresenceListKeepsAUserWhoMoves(t *testing.T) {
 
 func TestCalleeLooksUpACallerThatHasJustMoved(t *testing.T) {
 	compareStop(t, scenario{outcome: "listed [true], answered"}, func(r *stoppingRouter) string {
-		lookUp := answers(func(call *client.Invocation) (any, error) { return r.isListed(call.Details()["caller"]), nil })
+		lookUp := handlerFunc(func(call *client.Invocation) (any, error) { return r.isListed(call.Details()["caller"]), nil })
 		_, err := r.app.Register(r.ctx, "com.who", lookUp, client.Options{"disclose_caller": true})
 		must(r.t, err)
 		r.stopDuringCall(r.ann, r.app)
-		r.whereabouts(true)
+		r.moveOutcome(true)
 		result, err := r.ann.Call(r.ctx, "com.who")
 		must(r.t, err)
 		return fmt.Sprint("listed ", result.Args(), ", ", r.answer())
@@ -133,7 +133,7 @@ func TestCalleeLooksUpACallerThatHasJustMoved(t *testing.T) {
 // her open call.
 func (r *stoppingRouter) killAfterMove(killer *client.Client) string {
 	r.stopDuringCall(r.ann, r.app)
-	r.whereabouts(true)
+	r.moveOutcome(true)
 	_, err := killer.Call(r.ctx, "wamp.session.kill_by_authid", "ann")
 	must(r.t, err)
 	began := time.Now()
@@ -158,7 +158,7 @@ func TestAuthenticatorRecognizesAClientThatMoves(t *testing.T) {
 	compareStop(t, scenario{outcome: "names the old session: true"}, func(r *stoppingRouter) string {
 		<-r.extras
 		r.stopDuringCall(r.ann, r.app)
-		if where := r.whereabouts(true); where != "moved" {
+		if where := r.moveOutcome(true); where != "moved" {
 			return where
 		}
 		return fmt.Sprint("names the old session: ", fmt.Sprint((<-r.extras)["succeeds"]) == fmt.Sprint(r.first))
@@ -177,7 +177,7 @@ func TestCallerMovesInAFullRealm(t *testing.T) {
 	s := scenario{documents: twoSessionsAtMost, outcome: "moved, answered", wrongOutcome: "stayed, answered"}
 	compareStop(t, s, func(r *stoppingRouter) string {
 		r.stopDuringCall(r.ann, r.app)
-		return r.whereabouts(!r.released) + ", " + r.answer()
+		return r.moveOutcome(!r.released) + ", " + r.answer()
 	})
 }
 
@@ -204,14 +204,14 @@ func TestPoolLeavesAStoppingRouterBesideItsOverlappingCalls(t *testing.T) {
 	s := scenario{documents: overlappingReports, outcome: "moved, answered", wrongOutcome: "stayed, answered"}
 	compareStop(t, s, func(r *stoppingRouter) string {
 		r.stopDuringCall(r.app, r.ann, client.Options{"invoke": "roundrobin"})
-		return r.whereabouts(!r.released) + ", " + r.answer()
+		return r.moveOutcome(!r.released) + ", " + r.answer()
 	})
 }
 
 func TestSerialWorkerKeepsOneSession(t *testing.T) {
 	compareStop(t, scenario{long: true, documents: overlappingReports, outcome: "stayed, answered"}, func(r *stoppingRouter) string {
 		r.stopDuringCall(r.app, r.ann, client.Options{"invoke": "roundrobin", "concurrency": 1})
-		return r.whereabouts(false) + ", " + r.answer()
+		return r.moveOutcome(false) + ", " + r.answer()
 	})
 }
 
@@ -219,7 +219,7 @@ func TestWorkerIsListedUntilItHasAnswered(t *testing.T) {
 	s := scenario{long: true, documents: overlappingReports, remedy: "sessionMoves: Disabled", outcome: "stayed, listed true, answered"}
 	compareStop(t, s, func(r *stoppingRouter) string {
 		r.stopDuringCall(r.app, r.ann, client.Options{"invoke": "roundrobin"})
-		return fmt.Sprint(r.whereabouts(false), ", listed ", r.isListed(r.first), ", ", r.answer())
+		return fmt.Sprint(r.moveOutcome(false), ", listed ", r.isListed(r.first), ", ", r.answer())
 	})
 }
 
@@ -227,6 +227,6 @@ func TestCallerIsListedUntilItsCallIsAnswered(t *testing.T) {
 	s := scenario{long: true, release: "0.6.0", remedy: "sessionMoves: Disabled", outcome: "stayed, listed true, answered"}
 	compareStop(t, s, func(r *stoppingRouter) string {
 		r.stopDuringCall(r.ann, r.app)
-		return fmt.Sprint(r.whereabouts(false), ", listed ", r.isListed(r.first), ", ", r.answer())
+		return fmt.Sprint(r.moveOutcome(false), ", listed ", r.isListed(r.first), ", ", r.answer())
 	})
 }

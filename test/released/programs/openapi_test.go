@@ -27,12 +27,12 @@ func compareOpenAPI(t *testing.T, s scenario, read func(components) string) {
 	s.release = "0.9.0"
 	s.realm = "http: {}"
 	s.documents = declaredAddition
-	s.play = func(w *world) string {
-		response, err := http.Get("http://" + w.replica.Address + "/realm1/openapi.json")
-		must(w.t, err)
+	s.run = func(f *fixture) string {
+		response, err := http.Get("http://" + f.replica.Address + "/realm1/openapi.json")
+		must(f.t, err)
 		defer response.Body.Close()
 		var document struct{ Components components }
-		must(w.t, json.NewDecoder(response.Body).Decode(&document))
+		must(f.t, json.NewDecoder(response.Body).Decode(&document))
 		return read(document.Components)
 	}
 	compare(t, s)

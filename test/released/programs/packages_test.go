@@ -6,10 +6,10 @@ import (
 )
 
 // outputOf returns a scenario function that runs a program until it prints "done".
-func outputOf(file string, env ...string) func(*world) string {
-	return func(w *world) string {
-		p := w.start(file, "program", env...)
-		p.prints("done")
+func outputOf(file string, env ...string) func(*fixture) string {
+	return func(f *fixture) string {
+		p := f.start(file, "program", env...)
+		p.awaitOutput("done")
 		return p.output()
 	}
 }
@@ -24,7 +24,7 @@ func TestPageWithoutATokenShowsItsLogInForm(t *testing.T) {
 		t.Run(missing, func(t *testing.T) {
 			compare(t, scenario{
 				release: "0.7.0", realm: principalAnn, documents: ticketOfAnn,
-				play: outputOf("token.js", "MISSING="+missing), outcome: "log-in form, done", wrongOutcome: "done",
+				run: outputOf("token.js", "MISSING="+missing), outcome: "log-in form, done", wrongOutcome: "done",
 			})
 		})
 	}
@@ -33,11 +33,11 @@ func TestPageWithoutATokenShowsItsLogInForm(t *testing.T) {
 func TestPageShowsNoLogInFormWhileItsTokenLoads(t *testing.T) {
 	for _, remedy := range []string{"promise", "throw"} {
 		t.Run(remedy, func(t *testing.T) {
-			compare(t, scenario{release: "0.7.0", realm: principalAnn, documents: ticketOfAnn, outcome: "done", play: func(w *world) string {
-				if w.released {
-					return outputOf("token.js", "MISSING=null")(w)
+			compare(t, scenario{release: "0.7.0", realm: principalAnn, documents: ticketOfAnn, outcome: "done", run: func(f *fixture) string {
+				if f.released {
+					return outputOf("token.js", "MISSING=null")(f)
 				}
-				return outputOf("token.js", "MISSING="+remedy)(w)
+				return outputOf("token.js", "MISSING="+remedy)(f)
 			}})
 		})
 	}
@@ -45,37 +45,37 @@ func TestPageShowsNoLogInFormWhileItsTokenLoads(t *testing.T) {
 
 func TestDescriptionOfAnOptionalResult(t *testing.T) {
 	compare(t, scenario{
-		release: "0.7.0", long: true, play: outputOf("describe.js", "OPTIONAL=true"),
+		release: "0.7.0", long: true, run: outputOf("describe.js", "OPTIONAL=true"),
 		outcome: "allows null: true, done", wrongOutcome: "allows null: false, done",
 	})
 }
 
 func TestDescriptionOfARequiredResult(t *testing.T) {
-	compare(t, scenario{release: "0.7.0", long: true, play: outputOf("describe.js"), outcome: "allows null: false, done"})
+	compare(t, scenario{release: "0.7.0", long: true, run: outputOf("describe.js"), outcome: "allows null: false, done"})
 }
 
 const unmarkedMissing = "wamp.error.no_such_procedure, not executed: False, done"
 
 func TestUnitTestOfAFallbackForAMissingProcedure(t *testing.T) {
 	compare(t, scenario{
-		release: "0.7.0", long: true, play: outputOf("missing.py"),
+		release: "0.7.0", long: true, run: outputOf("missing.py"),
 		outcome: "wamp.error.no_such_procedure, not executed: True, done", wrongOutcome: unmarkedMissing,
 	})
 }
 
 func TestUnitTestOfACallThatMayHaveBeenExecuted(t *testing.T) {
-	compare(t, scenario{release: "0.7.0", long: true, outcome: unmarkedMissing, play: func(w *world) string {
-		return outputOf("missing.py", fmt.Sprint("STAND_IN=", !w.released))(w)
+	compare(t, scenario{release: "0.7.0", long: true, outcome: unmarkedMissing, run: func(f *fixture) string {
+		return outputOf("missing.py", fmt.Sprint("STAND_IN=", !f.released))(f)
 	}})
 }
 
 func TestSubclassKeepsItsOwnUse(t *testing.T) {
 	for _, file := range []string{"plugins.js", "plugins.py"} {
 		t.Run(file, func(t *testing.T) {
-			compare(t, scenario{release: "0.7.0", long: true, outcome: "[pong]", play: func(w *world) string {
-				w.start(file, "app").awaitReady()
-				result, err := w.join("caller").Call(w.ctx, "com.ping")
-				must(w.t, err)
+			compare(t, scenario{release: "0.7.0", long: true, outcome: "[pong]", run: func(f *fixture) string {
+				f.start(file, "app").awaitReady()
+				result, err := f.join("caller").Call(f.ctx, "com.ping")
+				must(f.t, err)
 				return fmt.Sprint(result.Args())
 			}})
 		})

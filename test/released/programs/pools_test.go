@@ -13,71 +13,71 @@ import (
 var keyedCache = service("cache", "roundrobin, selection: {by: Key, key: {argument: 0}}")
 
 // serveCache registers the procedures of the cache with a fixed answer, and returns the worker.
-func (w *world) serveCache(worker *client.Client, answer string) *client.Client {
-	handler := answers(func(*client.Invocation) (any, error) { return answer, nil })
+func (f *fixture) serveCache(worker *client.Client, answer string) *client.Client {
+	handler := handlerFunc(func(*client.Invocation) (any, error) { return answer, nil })
 	for _, uri := range []string{"com.cache.put", "com.cache.get"} {
-		_, err := worker.Register(w.ctx, uri, handler, client.Options{"invoke": "roundrobin"})
-		must(w.t, err)
+		_, err := worker.Register(f.ctx, uri, handler, client.Options{"invoke": "roundrobin"})
+		must(f.t, err)
 	}
 	return worker
 }
 
 // keyOwners calls uri with each of 200 keys, and returns which worker answered for each key.
-func (w *world) keyOwners(uri string, caller *client.Client) []string {
+func (f *fixture) keyOwners(uri string, caller *client.Client) []string {
 	owners := make([]string, 200)
 	for key := range owners {
-		result, err := caller.Call(w.ctx, uri, key, client.CallOptions{Timeout: 10 * time.Second, Idempotent: true})
-		must(w.t, err)
-		must(w.t, result.Decode(&owners[key]))
+		result, err := caller.Call(f.ctx, uri, key, client.CallOptions{Timeout: 10 * time.Second, Idempotent: true})
+		must(f.t, err)
+		must(f.t, result.Decode(&owners[key]))
 	}
 	return owners
 }
 
 // Even if workers have no instance names, the put and the get of a key reach the same worker, including through an older router.
 func TestKeysOfUnnamedWorkers(t *testing.T) {
-	play := func(w *world) string {
+	run := func(f *fixture) string {
 		for i := range 3 {
-			w.serveCache(w.join(""), fmt.Sprint(i))
+			f.serveCache(f.join(""), fmt.Sprint(i))
 		}
-		reader := w.joinSecond("reader")
-		if slices.Equal(w.keyOwners("com.cache.put", w.join("writer")), w.keyOwners("com.cache.get", reader)) {
+		reader := f.joinSecond("reader")
+		if slices.Equal(f.keyOwners("com.cache.put", f.join("writer")), f.keyOwners("com.cache.get", reader)) {
 			return "hits"
 		}
 		return "misses"
 	}
-	compare(t, scenario{release: "0.7.0", mixed: true, documents: keyedCache, outcome: "hits", wrongOutcome: "misses", play: play})
+	compare(t, scenario{release: "0.7.0", mixed: true, documents: keyedCache, outcome: "hits", wrongOutcome: "misses", run: run})
 }
 
 // Each key is routed to the same worker, whichever release the routers of the caller and the worker have.
 func TestKeysBesideAnOlderRouter(t *testing.T) {
-	play := func(w *world) string {
-		named := w.serveCache(w.joinSecond("named"), "named")
+	run := func(f *fixture) string {
+		named := f.serveCache(f.joinSecond("named"), "named")
 		for i, instance := range []string{"", "twin", "twin"} {
-			w.serveCache(w.join(instance), fmt.Sprint("first-", i))
-			w.serveCache(w.joinSecond(instance), fmt.Sprint("second-", i))
+			f.serveCache(f.join(instance), fmt.Sprint("first-", i))
+			f.serveCache(f.joinSecond(instance), fmt.Sprint("second-", i))
 		}
-		caller := w.join("caller")
-		owners := w.keyOwners("com.cache.get", caller)
-		agree := slices.Equal(owners, w.keyOwners("com.cache.get", w.joinSecond("caller")))
+		caller := f.join("caller")
+		owners := f.keyOwners("com.cache.get", caller)
+		agree := slices.Equal(owners, f.keyOwners("com.cache.get", f.joinSecond("caller")))
 
 		named.Close()
-		w.serveCache(w.join("named"), "named")
-		kept := w.await(func() bool { return slices.Equal(owners, w.keyOwners("com.cache.get", caller)) })
+		f.serveCache(f.join("named"), "named")
+		kept := f.await(func() bool { return slices.Equal(owners, f.keyOwners("com.cache.get", caller)) })
 		slices.Sort(owners)
 		return fmt.Sprintf("%d workers have keys; routers agree: %t; a name keeps its keys: %t", len(slices.Compact(owners)), agree, kept)
 	}
 	compare(t, scenario{
 		release: "0.7.0", mixed: true, documents: keyedCache,
-		outcome: "7 workers have keys; routers agree: true; a name keeps its keys: true", play: play,
+		outcome: "7 workers have keys; routers agree: true; a name keeps its keys: true", run: run,
 	})
 }
 
 // sharesBesideEjectedWorkers calls a random pool with six broken workers, and returns how the two healthy ones share the calls.
-func sharesBesideEjectedWorkers(w *world) string {
+func sharesBesideEjectedWorkers(f *fixture) string {
 	const calls = 600
 	register := func(instance string, handler func(*client.Invocation) (any, error)) {
-		_, err := w.join(instance).Register(w.ctx, "com.pool.work", answers(handler), client.Options{"invoke": "random"})
-		must(w.t, err)
+		_, err := f.join(instance).Register(f.ctx, "com.pool.work", handlerFunc(handler), client.Options{"invoke": "random"})
+		must(f.t, err)
 	}
 	for range 6 {
 		register("", func(*client.Invocation) (any, error) { return nil, &client.Error{URI: "wamp.error.timeout"} })
@@ -85,10 +85,10 @@ func sharesBesideEjectedWorkers(w *world) string {
 	var large, small atomic.Int32
 	register("large", func(*client.Invocation) (any, error) { return large.Add(1), nil })
 	register("small", func(*client.Invocation) (any, error) { return small.Add(1), nil })
-	caller := w.join("caller")
+	caller := f.join("caller")
 	for range calls {
 		// Ignore the error, because each broken worker fails a call before it is ejected.
-		_, _ = caller.Call(w.ctx, "com.pool.work")
+		_, _ = caller.Call(f.ctx, "com.pool.work")
 	}
 	switch {
 	case min(large.Load(), small.Load()) > calls/3:
@@ -104,7 +104,7 @@ const randomWithEjection = "random, outlierDetection: {consecutiveFailures: 1}"
 func TestRandomBesideEjectedWorkers(t *testing.T) {
 	compare(t, scenario{
 		release: "0.7.0", documents: service("pool", randomWithEjection),
-		play: sharesBesideEjectedWorkers, outcome: "even", wrongOutcome: "mostly large",
+		run: sharesBesideEjectedWorkers, outcome: "even", wrongOutcome: "mostly large",
 	})
 }
 
@@ -112,22 +112,22 @@ func TestRandomSparesASmallWorker(t *testing.T) {
 	compare(t, scenario{
 		release: "0.7.0", documents: service("pool", randomWithEjection),
 		remedyDocuments: service("pool", randomWithEjection+", traffic: [{instances: small, percent: 12}]"),
-		play:            sharesBesideEjectedWorkers, outcome: "mostly large",
+		run:             sharesBesideEjectedWorkers, outcome: "mostly large",
 	})
 }
 
 // callsBesideFailingWorkers returns a scenario function in which two of three workers answer each call with an error.
-func callsBesideFailingWorkers(uri string) func(*world) string {
-	return func(w *world) string {
+func callsBesideFailingWorkers(uri string) func(*fixture) string {
+	return func(f *fixture) string {
 		for _, failure := range []error{nil, &client.Error{URI: uri}, &client.Error{URI: uri}} {
-			handler := answers(func(*client.Invocation) (any, error) { return nil, failure })
-			_, err := w.join("").Register(w.ctx, "com.pool.work", handler, client.Options{"invoke": "roundrobin"})
-			must(w.t, err)
+			handler := handlerFunc(func(*client.Invocation) (any, error) { return nil, failure })
+			_, err := f.join("").Register(f.ctx, "com.pool.work", handler, client.Options{"invoke": "roundrobin"})
+			must(f.t, err)
 		}
-		caller := w.join("caller")
+		caller := f.join("caller")
 		failed := 0
 		for range 600 {
-			if _, err := caller.Call(w.ctx, "com.pool.work"); err != nil {
+			if _, err := caller.Call(f.ctx, "com.pool.work"); err != nil {
 				failed++
 			}
 		}
@@ -143,10 +143,10 @@ var poolWithListedError = service("pool", "roundrobin, outlierDetection: {errors
 func TestTimeoutsEjectBesideListedErrors(t *testing.T) {
 	compare(t, scenario{
 		release: "0.8.0", documents: poolWithListedError,
-		play: callsBesideFailingWorkers("wamp.error.timeout"), outcome: "avoided", wrongOutcome: "called",
+		run: callsBesideFailingWorkers("wamp.error.timeout"), outcome: "avoided", wrongOutcome: "called",
 	})
 }
 
 func TestListedErrorsEjectAtMostHalf(t *testing.T) {
-	compare(t, scenario{release: "0.8.0", documents: poolWithListedError, play: callsBesideFailingWorkers("com.pool.broken"), outcome: "called"})
+	compare(t, scenario{release: "0.8.0", documents: poolWithListedError, run: callsBesideFailingWorkers("com.pool.broken"), outcome: "called"})
 }

@@ -11,17 +11,17 @@ import (
 
 // sites runs a service with plain Autobahn: two preferred instances in the east, and a standby in the west.
 type sites struct {
-	*world
+	*fixture
 	caller  *client.Client
 	east    [2]*program
 	started int
 }
 
-func compareSites(t *testing.T, s scenario, play func(*sites) string) {
+func compareSites(t *testing.T, s scenario, run func(*sites) string) {
 	s.release = "0.12.0"
 	s.long = true
 	s.documents = service("shop", "first, failover: {prefer: ['east-*'], failbackAfter: 10m}")
-	s.play = func(w *world) string { return play(&sites{world: w, caller: w.join("caller")}) }
+	s.run = func(f *fixture) string { return run(&sites{fixture: f, caller: f.join("caller")}) }
 	compare(t, s)
 }
 

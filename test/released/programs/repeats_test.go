@@ -15,7 +15,7 @@ import (
 // session with another call. Its router stops during the first call, which ends when the next session's announcement
 // arrives.
 type movedBatch struct {
-	*world
+	*fixture
 	arrived atomic.Int32
 	// announcing is set while the worker handles the announcement of the new session.
 	announcing atomic.Bool
@@ -29,10 +29,10 @@ func compareMovedBatch(t *testing.T, s scenario, announce func(*movedBatch), wor
 	s.peers = 1
 	s.documents = service("jobs", "roundrobin, concurrency: 1")
 	for _, file := range []string{"batch.py", "batch.js"} {
-		s.play = func(w *world) string {
-			b := &movedBatch{world: w}
-			worker := w.joinSecond("worker")
-			_, err := worker.Register(w.ctx, "com.announce", answers(func(*client.Invocation) (any, error) {
+		s.run = func(f *fixture) string {
+			b := &movedBatch{fixture: f}
+			worker := f.joinSecond("worker")
+			_, err := worker.Register(f.ctx, "com.announce", handlerFunc(func(*client.Invocation) (any, error) {
 				if b.arrived.Load() > 0 {
 					b.announcing.Store(true)
 					defer b.announcing.Store(false)
@@ -40,18 +40,18 @@ func compareMovedBatch(t *testing.T, s scenario, announce func(*movedBatch), wor
 				}
 				return nil, nil
 			}))
-			must(w.t, err)
-			_, err = worker.Register(w.ctx, "com.jobs.work", answers(func(call *client.Invocation) (any, error) {
+			must(f.t, err)
+			_, err = worker.Register(f.ctx, "com.jobs.work", handlerFunc(func(call *client.Invocation) (any, error) {
 				if b.arrived.Add(1) == 1 {
-					w.await(b.announcing.Load)
+					f.await(b.announcing.Load)
 					return call.Args()[0], nil
 				}
 				return call.Args()[0], work(b)
 			}), client.Options{"invoke": "roundrobin"})
-			must(w.t, err)
-			caller := w.start(file, "caller", "ROUTERS="+w.url()+",ws://"+w.second.Address+"/ws")
-			w.awaitWaitingCall()
-			must(w.t, w.process.Signal(syscall.SIGTERM))
+			must(f.t, err)
+			caller := f.start(file, "caller", "ROUTERS="+f.url()+",ws://"+f.second.Address+"/ws")
+			f.awaitWaitingCall()
+			must(f.t, f.process.Signal(syscall.SIGTERM))
 			caller.exitStatus()
 			return caller.output()
 		}
@@ -86,17 +86,17 @@ func compareDeclinedCall(t *testing.T, s scenario, judge func(time.Duration) str
 	s.long = true
 	s.documents = service("desk", "roundrobin, reroute: true, concurrency: 8")
 	for _, file := range []string{"waiting.py", "waiting.js"} {
-		s.play = func(w *world) string {
+		s.run = func(f *fixture) string {
 			attempts := make(chan time.Time, 5)
-			_, err := w.join("desk").Register(w.ctx, "com.desk.work", func(context.Context, *client.Invocation) (any, error) {
+			_, err := f.join("desk").Register(f.ctx, "com.desk.work", func(context.Context, *client.Invocation) (any, error) {
 				attempts <- time.Now()
 				if len(attempts) < cap(attempts) {
 					return nil, client.ErrUnavailable
 				}
 				return "done", nil
 			}, client.Options{"invoke": "roundrobin"})
-			must(w.t, err)
-			caller := w.start(file, "caller")
+			must(f.t, err)
+			caller := f.start(file, "caller")
 			caller.exitStatus()
 			var times []time.Time
 			for len(attempts) > 0 {

@@ -16,20 +16,20 @@ import (
 // A plain caller loses no call when its router stops during the first of two calls. The second call follows after a pause, and so goes
 // to the next session.
 func TestPlainCallerThatPausesLosesNoCallAtAStop(t *testing.T) {
-	compare(t, scenario{release: "0.11.0", peers: 1, outcome: "first second", play: func(w *world) string {
-		idle := w.join("idle")
-		_, err := w.joinSecond("worker").Register(w.ctx, "com.work", answers(func(call *client.Invocation) (any, error) {
+	compare(t, scenario{release: "0.11.0", peers: 1, outcome: "first second", run: func(f *fixture) string {
+		idle := f.join("idle")
+		_, err := f.joinSecond("worker").Register(f.ctx, "com.work", handlerFunc(func(call *client.Invocation) (any, error) {
 			item := call.Args()[0]
 			if item != "first" {
 				return item, nil
 			}
-			err := w.process.Signal(syscall.SIGTERM)
+			err := f.process.Signal(syscall.SIGTERM)
 			// The idle client's disconnection shows that the router has begun to end its sessions.
-			w.await(func() bool { return idle.Session().ID == 0 })
+			f.await(func() bool { return idle.Session().ID == 0 })
 			return item, err
 		}))
-		must(w.t, err)
-		caller := w.start("pauses.js", "caller", "ROUTERS="+w.url()+",ws://"+w.second.Address+"/ws")
+		must(f.t, err)
+		caller := f.start("pauses.js", "caller", "ROUTERS="+f.url()+",ws://"+f.second.Address+"/ws")
 		caller.exitStatus()
 		return caller.output()
 	}})
@@ -55,16 +55,16 @@ spec:
   http: {url: %q}
 `
 
-func (w *world) declareHTTPProcedure(url string) {
-	documents := w.write("next", fmt.Sprintf(openRealm+httpProcedure, "", url))
-	must(w.t, os.Rename(documents, filepath.Join(w.dir, "documents.yaml")))
+func (f *fixture) declareHTTPProcedure(url string) {
+	documents := f.write("next", fmt.Sprintf(openRealm+httpProcedure, "", url))
+	must(f.t, os.Rename(documents, filepath.Join(f.dir, "documents.yaml")))
 }
 
 // An idempotent call survives the restart of its HTTP service. A proxy answers the first request with 502, and the next ones with 503
 // until the backend is back.
 func TestIdempotentCallSurvivesTheRestartOfItsHTTPService(t *testing.T) {
 	for _, file := range []string{"waiting.py", "waiting.js"} {
-		s := scenario{release: "0.11.0", outcome: "done", play: func(w *world) string {
+		s := scenario{release: "0.11.0", outcome: "done", run: func(f *fixture) string {
 			var requests atomic.Int32
 			backend := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
 				switch n := requests.Add(1); {
@@ -77,9 +77,9 @@ func TestIdempotentCallSurvivesTheRestartOfItsHTTPService(t *testing.T) {
 				}
 			}))
 			defer backend.Close()
-			w.declareHTTPProcedure(backend.URL)
+			f.declareHTTPProcedure(backend.URL)
 			// The caller retries until the router has loaded the new procedure.
-			caller := w.start(file, "caller")
+			caller := f.start(file, "caller")
 			caller.exitStatus()
 			return caller.output()
 		}}
@@ -90,7 +90,7 @@ func TestIdempotentCallSurvivesTheRestartOfItsHTTPService(t *testing.T) {
 // A transaction hash alone does not make the command retry through an outage. A script may pass an order number as the hash, and have
 // its own fallback for a backend that stays down.
 func TestCommandWithATransactionHashIsNotRetriedThroughAnOutage(t *testing.T) {
-	compare(t, scenario{release: "0.12.0", outcome: "6 requests", play: func(w *world) string {
+	compare(t, scenario{release: "0.12.0", outcome: "6 requests", run: func(f *fixture) string {
 		var requests atomic.Int32
 		backend := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
 			if requests.Add(1) == 1 {
@@ -100,10 +100,10 @@ func TestCommandWithATransactionHashIsNotRetriedThroughAnOutage(t *testing.T) {
 			out.WriteHeader(http.StatusServiceUnavailable)
 		}))
 		defer backend.Close()
-		w.declareHTTPProcedure(backend.URL)
+		f.declareHTTPProcedure(backend.URL)
 		// Repeat the command until the router has loaded the new procedure.
-		w.await(func() bool {
-			w.runWamp(nil, "call", "com.desk.work", "--option", "transaction_hash=order-7", "--address", w.replica.Address)
+		f.await(func() bool {
+			f.runWamp(nil, "call", "com.desk.work", "--option", "transaction_hash=order-7", "--address", f.replica.Address)
 			return requests.Load() > 0
 		})
 		return fmt.Sprint(requests.Load(), " requests")

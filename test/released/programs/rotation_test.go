@@ -14,45 +14,45 @@ const (
 
 // registerThroughRestart runs wamp register with a secret in a file, and calls change while the router is down. It returns
 // what became of the command's next log-in.
-func registerThroughRestart(w *world, change func(secretFile string)) string {
-	file := w.write("secret", "the-old-secret")
-	cmd := w.command([]string{"WAMP_CONFIG=" + w.dir + "/contexts"}, w.wamp, "register", "com.echo", "--echo",
-		"--address", w.url(), "--method", "wampcra", "--authid", "worker", "--secret-file", file)
-	log, err := os.Create(w.logFile("register"))
-	must(w.t, err)
+func registerThroughRestart(f *fixture, change func(secretFile string)) string {
+	file := f.write("secret", "the-old-secret")
+	cmd := f.command([]string{"WAMP_CONFIG=" + f.dir + "/contexts"}, f.wamp, "register", "com.echo", "--echo",
+		"--address", f.url(), "--method", "wampcra", "--authid", "worker", "--secret-file", file)
+	log, err := os.Create(f.logFile("register"))
+	must(f.t, err)
 	defer log.Close()
 	cmd.Stderr = log
-	must(w.t, cmd.Start())
+	must(f.t, cmd.Start())
 	// The test's context kills the process, so its exit status is irrelevant.
-	w.t.Cleanup(func() { _ = cmd.Wait() })
+	f.t.Cleanup(func() { _ = cmd.Wait() })
 	outcome := func() string {
-		caller := w.join("caller")
+		caller := f.join("caller")
 		defer caller.Close()
 		serves := false
-		w.await(func() bool {
-			_, err := caller.Call(w.ctx, "com.echo")
+		f.await(func() bool {
+			_, err := caller.Call(f.ctx, "com.echo")
 			serves = err == nil
-			return serves || strings.Contains(w.read(log.Name()), "authentication_denied")
+			return serves || strings.Contains(f.read(log.Name()), "authentication_denied")
 		})
 		return fmt.Sprint("serves: ", serves)
 	}
 	if got := outcome(); got != "serves: true" {
 		return "before the restart, " + got
 	}
-	must(w.t, w.process.Kill())
+	must(f.t, f.process.Kill())
 	change(file)
-	w.process = w.startRouter("restarted", w.replica, w.product)
-	must(w.t, w.process.AwaitReady(w.replica.Admin, patience))
+	f.process = f.startRouter("restarted", f.replica, f.product)
+	must(f.t, f.process.AwaitReady(f.replica.Admin, patience))
 	return outcome()
 }
 
 func TestCommandLogsInWithARotatedSecret(t *testing.T) {
 	compare(t, scenario{
 		release: "0.8.0", realm: rotatedPrincipal, documents: rotatedSecret, outcome: "serves: true", wrongOutcome: "serves: false",
-		play: func(w *world) string {
-			return registerThroughRestart(w, func(string) {
+		run: func(f *fixture) string {
+			return registerThroughRestart(f, func(string) {
 				for _, name := range []string{"secret", "documents.yaml"} {
-					w.write(name, strings.ReplaceAll(w.read(w.dir+"/"+name), "the-old-secret", "the-new-secret"))
+					f.write(name, strings.ReplaceAll(f.read(f.dir+"/"+name), "the-old-secret", "the-new-secret"))
 				}
 			})
 		},
@@ -63,8 +63,8 @@ func TestCommandLogsInWithARotatedSecret(t *testing.T) {
 func TestCommandKeepsASecretWhoseFileIsDeleted(t *testing.T) {
 	compare(t, scenario{
 		release: "0.8.0", realm: rotatedPrincipal, documents: rotatedSecret, outcome: "serves: true",
-		play: func(w *world) string {
-			return registerThroughRestart(w, func(file string) { must(w.t, os.Remove(file)) })
+		run: func(f *fixture) string {
+			return registerThroughRestart(f, func(file string) { must(f.t, os.Remove(file)) })
 		},
 	})
 }

@@ -13,13 +13,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
 )
 
-// mostRouters is the largest size of a sizedCluster.
-const mostRouters = 5
+// maxRouters is the largest size of a sizedCluster.
+const maxRouters = 5
 
 // sizedCluster is a resizable cluster with partitionPolicy Majority, separate from the fixture's own router. Each router has
 // its own manifest file, and runs only once the scenario starts it.
 type sizedCluster struct {
-	*world
+	*fixture
 	// namePrefix is the value of namePrefix in peers.yaml. The routers are always named router-0, router-1 and so on.
 	namePrefix string
 	// productOf returns the version that the router with the given number runs.
@@ -40,14 +40,14 @@ spec: {replicas: %d, partitionPolicy: Majority}
 func routerName(number int) string { return fmt.Sprint("router-", number) }
 
 // newSizedCluster writes the files of a cluster with the service com.shop.
-func newSizedCluster(w *world, namePrefix string, size int) *sizedCluster {
-	c := &sizedCluster{world: w, namePrefix: namePrefix, productOf: func(int) product { return w.product }}
+func newSizedCluster(f *fixture, namePrefix string, size int) *sizedCluster {
+	c := &sizedCluster{fixture: f, namePrefix: namePrefix, productOf: func(int) product { return f.product }}
 	var names []string
-	for number := range mostRouters {
+	for number := range maxRouters {
 		names = append(names, routerName(number))
-		must(w.t, os.Mkdir(filepath.Dir(c.documentsOf(number)), 0o700))
+		must(f.t, os.Mkdir(filepath.Dir(c.documentsOf(number)), 0o700))
 	}
-	cluster := routerproc.Cluster{Name: "sized", Host: routerproc.PrivateHost(), Replicas: names, Dir: w.dir}
+	cluster := routerproc.Cluster{Name: "sized", Host: routerproc.PrivateHost(), Replicas: names, Dir: f.dir}
 	cluster.Configure = func(number int, configuration *v1alpha1.RouterConfiguration) {
 		configuration.Documents = []string{c.documentsOf(number)}
 		// Use the longest link timeout, so that a busy machine does not break a link and thereby end a lease term.
@@ -55,7 +55,7 @@ func newSizedCluster(w *world, namePrefix string, size int) *sizedCluster {
 	}
 	var err error
 	c.replicas, err = cluster.Write()
-	must(w.t, err)
+	must(f.t, err)
 	c.setPeers(size)
 	c.setReplicas(size)
 	return c
@@ -80,7 +80,7 @@ func (c *sizedCluster) setPeers(size int) {
 func (c *sizedCluster) setReplicas(size int) {
 	const loaded = "serving documents"
 	documents := fmt.Sprintf(openRealm, "") + service("shop", "first") + fmt.Sprintf(sizedDocuments, size)
-	for number := range mostRouters {
+	for number := range maxRouters {
 		if number >= len(c.running) {
 			c.replace(c.documentsOf(number), documents)
 			continue

@@ -31,9 +31,9 @@ func compareThree(t *testing.T, s scenario) {
 	compare(t, s)
 }
 
-func (w *world) signal(s syscall.Signal, routers ...*routerproc.Process) {
+func (f *fixture) signal(s syscall.Signal, routers ...*routerproc.Process) {
 	for _, router := range routers {
-		must(w.t, router.Signal(s))
+		must(f.t, router.Signal(s))
 	}
 }
 
@@ -44,10 +44,10 @@ const (
 )
 
 // repeatWhileLogged calls attempt up to five times, and returns the result of the first call during which no router logs message.
-func (w *world) repeatWhileLogged(message string, attempt func() string) string {
+func (f *fixture) repeatWhileLogged(message string, attempt func() string) string {
 	count := func() (n int) {
-		for i := range w.routers() {
-			n += strings.Count(w.read(filepath.Join(w.dir, fmt.Sprintf("r%d.log", i))), message)
+		for i := range f.routers() {
+			n += strings.Count(f.read(filepath.Join(f.dir, fmt.Sprintf("r%d.log", i))), message)
 		}
 		return n
 	}
@@ -71,21 +71,21 @@ func shortage(interval time.Duration, n int) []time.Duration {
 
 // awaitJob waits until the job of lease.js runs.
 func (p *program) awaitJob() {
-	if !p.w.await(func() bool { return strings.HasSuffix(p.output(), "started") }) {
-		p.w.t.Fatal("the job does not run")
+	if !p.f.await(func() bool { return strings.HasSuffix(p.output(), "started") }) {
+		p.f.t.Fatal("the job does not run")
 	}
 }
 
 func TestJobRunsOnAtASlowRouter(t *testing.T) {
-	play := func(w *world) string {
-		ledger := w.start("lease.js", "ledger")
-		return w.repeatWhileLogged(linkBroke, func() string {
+	run := func(f *fixture) string {
+		ledger := f.start("lease.js", "ledger")
+		return f.repeatWhileLogged(linkBroke, func() string {
 			ledger.awaitJob()
 			before := ledger.output()
 			for _, pause := range shortage(900*time.Millisecond, 10) {
-				w.signal(syscall.SIGSTOP, w.process)
+				f.signal(syscall.SIGSTOP, f.process)
 				time.Sleep(pause)
-				w.signal(syscall.SIGCONT, w.process)
+				f.signal(syscall.SIGCONT, f.process)
 				time.Sleep(200 * time.Millisecond)
 			}
 			return fmt.Sprint("interrupted: ", ledger.output() != before)
@@ -94,51 +94,51 @@ func TestJobRunsOnAtASlowRouter(t *testing.T) {
 	// Use a lease that outlasts the CPU shortage, so that only a change of term can interrupt the job.
 	compareThree(t, scenario{
 		documents: majorityOfThree + service("ledger", "first, failover: {leaseDuration: 30s}"),
-		play:      play, outcome: "interrupted: false", wrongOutcome: "interrupted: true",
+		run:       run, outcome: "interrupted: false", wrongOutcome: "interrupted: true",
 	})
 }
 
 func TestJobThatIsCutOffStopsSoon(t *testing.T) {
-	play := func(w *world) string {
-		ledger := w.start("lease.js", "ledger")
+	run := func(f *fixture) string {
+		ledger := f.start("lease.js", "ledger")
 		ledger.awaitJob()
-		w.signal(syscall.SIGSTOP, w.peers...)
+		f.signal(syscall.SIGSTOP, f.peers...)
 		time.Sleep(3 * time.Second)
 		return fmt.Sprint("stopped: ", strings.HasSuffix(ledger.output(), "stopped"))
 	}
 	compareThree(t, scenario{
-		documents: majorityOfThree + service("ledger", "first"), play: play, outcome: "stopped: true",
+		documents: majorityOfThree + service("ledger", "first"), run: run, outcome: "stopped: true",
 		remedyDocuments: majorityOfThree + service("ledger", "first, failover: {leaseDuration: 2s}"),
 	})
 }
 
 // callSlowRouters returns a scenario function that makes roundrobin calls while the routers take turns on a processor. Its
 // outcome states whether isBad was true for any call.
-func callSlowRouters(timeout time.Duration, isBad func(took time.Duration, err error) bool) func(*world) string {
-	return func(w *world) string {
-		handler := answers(func(*client.Invocation) (any, error) { return nil, nil })
-		_, err := w.joinPatiently("worker").Register(w.ctx, "com.work", handler, client.Options{"invoke": "roundrobin"})
-		must(w.t, err)
-		caller := w.joinPatiently("caller")
-		return w.repeatWhileLogged(linkBroke, func() string {
+func callSlowRouters(timeout time.Duration, isBad func(took time.Duration, err error) bool) func(*fixture) string {
+	return func(f *fixture) string {
+		handler := handlerFunc(func(*client.Invocation) (any, error) { return nil, nil })
+		_, err := f.joinWithoutSilenceTimeout("worker").Register(f.ctx, "com.work", handler, client.Options{"invoke": "roundrobin"})
+		must(f.t, err)
+		caller := f.joinWithoutSilenceTimeout("caller")
+		return f.repeatWhileLogged(linkBroke, func() string {
 			var calls sync.WaitGroup
 			var bad atomic.Bool
-			w.signal(syscall.SIGSTOP, w.routers()...)
+			f.signal(syscall.SIGSTOP, f.routers()...)
 			for _, turn := range shortage(350*time.Millisecond, 19) {
 				calls.Go(func() {
 					began := time.Now()
-					_, err := caller.Call(w.ctx, "com.work", client.Options{"timeout": timeout.Milliseconds()})
+					_, err := caller.Call(f.ctx, "com.work", client.Options{"timeout": timeout.Milliseconds()})
 					if isBad(time.Since(began), err) {
 						bad.Store(true)
 					}
 				})
-				for _, router := range w.routers() {
-					w.signal(syscall.SIGCONT, router)
+				for _, router := range f.routers() {
+					f.signal(syscall.SIGCONT, router)
 					time.Sleep(turn)
-					w.signal(syscall.SIGSTOP, router)
+					f.signal(syscall.SIGSTOP, router)
 				}
 			}
-			w.signal(syscall.SIGCONT, w.routers()...)
+			f.signal(syscall.SIGCONT, f.routers()...)
 			calls.Wait()
 			return fmt.Sprint("bad calls: ", bad.Load())
 		})
@@ -147,43 +147,43 @@ func callSlowRouters(timeout time.Duration, isBad func(took time.Duration, err e
 
 func TestSlowRoutersKeepDealingCalls(t *testing.T) {
 	fails := func(_ time.Duration, err error) bool { return err != nil }
-	compareThree(t, scenario{play: callSlowRouters(10*time.Second, fails), outcome: "bad calls: false", wrongOutcome: "bad calls: true"})
+	compareThree(t, scenario{run: callSlowRouters(10*time.Second, fails), outcome: "bad calls: false", wrongOutcome: "bad calls: true"})
 }
 
 func TestSlowRoutersKeepNoImpatientCallerWaiting(t *testing.T) {
 	isLate := func(took time.Duration, _ error) bool { return took > 4*time.Second }
-	compareThree(t, scenario{play: callSlowRouters(500*time.Millisecond, isLate), outcome: "bad calls: false"})
+	compareThree(t, scenario{run: callSlowRouters(500*time.Millisecond, isLate), outcome: "bad calls: false"})
 }
 
-func takeOver(w *world) string { return w.repeatWhileLogged(sentAway, w.takeOverBesideStream) }
+func takeOver(f *fixture) string { return f.repeatWhileLogged(sentAway, f.takeOverBesideStream) }
 
 // takeOverBesideStream pauses the router of a stream until the standby is active.
-func (w *world) takeOverBesideStream() string {
-	standby := w.joinSecond("standby")
+func (f *fixture) takeOverBesideStream() string {
+	standby := f.joinSecond("standby")
 	defer standby.Close()
-	e := w.startExport(standby)
+	e := f.startExport(standby)
 	defer e.active.Close()
-	w.signal(syscall.SIGSTOP, w.process)
-	tookOver := w.await(func() bool {
-		result, err := standby.Call(w.ctx, "wamp.registration.get_active", "com.report.export")
+	f.signal(syscall.SIGSTOP, f.process)
+	tookOver := f.await(func() bool {
+		result, err := standby.Call(f.ctx, "wamp.registration.get_active", "com.report.export")
 		return err == nil && result.Args()[0].(map[string]any)["instance"] == "standby"
 	})
 	if !tookOver {
 		return "no take-over"
 	}
-	w.signal(syscall.SIGCONT, w.process)
+	f.signal(syscall.SIGCONT, f.process)
 	return e.endAfter(10 * time.Second)
 }
 
 var endingReports = majorityOfThree + service("report", "first, duringHandover: End")
 
 func TestTakeOverEndsAnEndlessStream(t *testing.T) {
-	compareThree(t, scenario{documents: endingReports, play: takeOver, outcome: "cut off", wrongOutcome: "finished"})
+	compareThree(t, scenario{documents: endingReports, run: takeOver, outcome: "cut off", wrongOutcome: "finished"})
 }
 
 func TestTakeOverSparesAnExport(t *testing.T) {
 	compareThree(t, scenario{
-		documents: endingReports, play: takeOver, outcome: "finished",
+		documents: endingReports, run: takeOver, outcome: "finished",
 		remedyDocuments: majorityOfThree + service("report", "first, duringHandover: Overlap"),
 	})
 }

@@ -12,12 +12,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// logInStorm connects many devices at once, each of which retries after a second. The authenticator has every fifth device in its cache,
-// as well as the visitors that keep arriving. It calls lookUp for the others. The result states whether all devices logged in within the
-// time limit.
-func logInStorm(w *world, devices int, within time.Duration, lookUp func(ctx context.Context, authID string)) string {
-	ctx, cancel := context.WithTimeout(w.ctx, within)
-	_, err := w.join("authenticator").Register(w.ctx, "com.login", answers(func(call *client.Invocation) (any, error) {
+// logInStorm connects many devices at once, each of which retries after a second. The authenticator has every fifth device
+// in its cache, as well as the visitors that keep arriving. It calls lookUp for the others. The result states whether all
+// devices logged in within the time limit.
+func logInStorm(f *fixture, devices int, within time.Duration, lookUp func(ctx context.Context, authID string)) string {
+	ctx, cancel := context.WithTimeout(f.ctx, within)
+	_, err := f.join("authenticator").Register(f.ctx, "com.login", handlerFunc(func(call *client.Invocation) (any, error) {
 		if authID := call.Args()[1].(string); !strings.HasPrefix(authID, "cached") {
 			lookUp(ctx, authID)
 		}
@@ -26,10 +26,10 @@ func logInStorm(w *world, devices int, within time.Duration, lookUp func(ctx con
 	var all sync.WaitGroup
 	defer all.Wait()
 	defer cancel()
-	must(w.t, err)
+	must(f.t, err)
 	logIn := func(authID string) bool {
 		for ; ctx.Err() == nil; time.Sleep(time.Second) {
-			c, err := client.Dial(ctx, client.Config{Addresses: []string{w.url()}, Realm: "realm1", Login: client.Ticket(authID, "secret")})
+			c, err := client.Dial(ctx, client.Config{Addresses: []string{f.url()}, Realm: "realm1", Login: client.Ticket(authID, "secret")})
 			if err == nil {
 				c.Close()
 				return ctx.Err() == nil
@@ -59,9 +59,9 @@ func logInStorm(w *world, devices int, within time.Duration, lookUp func(ctx con
 // All devices in a login storm are admitted, although the authenticator has one database connection and cancels no query. It
 // needs 20 s for all logins.
 func TestStormAtASerialAuthenticatorWithACache(t *testing.T) {
-	play := func(w *world) string {
+	run := func(f *fixture) string {
 		database := make(chan struct{}, 1)
-		return logInStorm(w, 250, time.Minute, func(ctx context.Context, _ string) {
+		return logInStorm(f, 250, time.Minute, func(ctx context.Context, _ string) {
 			select {
 			case database <- struct{}{}:
 				time.Sleep(100 * time.Millisecond)
@@ -71,16 +71,16 @@ func TestStormAtASerialAuthenticatorWithACache(t *testing.T) {
 		})
 	}
 	compare(t, scenario{
-		release: "0.7.0", long: true, realm: ticketAuthenticator, play: play, outcome: "all admitted: true", wrongOutcome: "all admitted: false",
+		release: "0.7.0", long: true, realm: ticketAuthenticator, run: run, outcome: "all admitted: true", wrongOutcome: "all admitted: false",
 	})
 }
 
 // The router does not serialize log-ins at an authenticator that works in parallel. Each device's first look-up hangs, and later ones
 // take 3 s each.
 func TestStormAtAParallelAuthenticatorWithACache(t *testing.T) {
-	compare(t, scenario{release: "0.7.0", long: true, realm: ticketAuthenticator, outcome: "all admitted: true", play: func(w *world) string {
+	compare(t, scenario{release: "0.7.0", long: true, realm: ticketAuthenticator, outcome: "all admitted: true", run: func(f *fixture) string {
 		var asked sync.Map
-		return logInStorm(w, 250, 25*time.Second, func(ctx context.Context, authID string) {
+		return logInStorm(f, 250, 25*time.Second, func(ctx context.Context, authID string) {
 			if _, again := asked.LoadOrStore(authID, true); again {
 				time.Sleep(3 * time.Second)
 				return

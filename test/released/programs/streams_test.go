@@ -12,48 +12,48 @@ import (
 
 // plainCallOfRows returns a scenario function that calls a streaming procedure without asking for progressive results. Each
 // row has 1 MiB.
-func plainCallOfRows(rows int) func(*world) string {
-	return func(w *world) string {
-		w.start("export.py", "worker").awaitReady()
-		caller := w.join("caller")
-		_, failure := caller.Call(w.ctx, "com.export", rows)
-		made, err := caller.Call(w.ctx, "com.made")
-		must(w.t, err)
+func plainCallOfRows(rows int) func(*fixture) string {
+	return func(f *fixture) string {
+		f.start("export.py", "worker").awaitReady()
+		caller := f.join("caller")
+		_, failure := caller.Call(f.ctx, "com.export", rows)
+		made, err := caller.Call(f.ctx, "com.made")
+		must(f.t, err)
 		return fmt.Sprintf("failed: %t, rows made: %v", failure != nil, made.Args()[0])
 	}
 }
 
 func TestPlainCallOfALongStreamEndsAtTheLimit(t *testing.T) {
 	compare(t, scenario{
-		release: "0.9.0", long: true, play: plainCallOfRows(40),
+		release: "0.9.0", long: true, run: plainCallOfRows(40),
 		outcome: "failed: true, rows made: 16", wrongOutcome: "failed: true, rows made: 40",
 	})
 }
 
 func TestPlainCallOfAShortStreamGetsItsList(t *testing.T) {
-	compare(t, scenario{release: "0.9.0", long: true, play: plainCallOfRows(15), outcome: "failed: false, rows made: 15"})
+	compare(t, scenario{release: "0.9.0", long: true, run: plainCallOfRows(15), outcome: "failed: false, rows made: 15"})
 }
 
 // answerOverHTTP returns the content type and the body of a call whose result is not ASCII.
-func answerOverHTTP(query string) func(*world) string {
-	return func(w *world) string {
-		_, err := w.join("callee").Register(w.ctx, "com.menu", answers(func(*client.Invocation) (any, error) { return "café", nil }))
-		must(w.t, err)
-		request, err := http.NewRequestWithContext(w.ctx, http.MethodPost, "http://"+w.replica.Address+"/realm1/call/com.menu"+query, nil)
-		must(w.t, err)
+func answerOverHTTP(query string) func(*fixture) string {
+	return func(f *fixture) string {
+		_, err := f.join("callee").Register(f.ctx, "com.menu", handlerFunc(func(*client.Invocation) (any, error) { return "café", nil }))
+		must(f.t, err)
+		request, err := http.NewRequestWithContext(f.ctx, http.MethodPost, "http://"+f.replica.Address+"/realm1/call/com.menu"+query, nil)
+		must(f.t, err)
 		request.Close = true
 		response, err := http.DefaultClient.Do(request)
-		must(w.t, err)
+		must(f.t, err)
 		defer func() { _ = response.Body.Close() }()
 		body, err := io.ReadAll(response.Body)
-		must(w.t, err)
+		must(f.t, err)
 		return response.Header.Get("Content-Type") + " " + strings.Join(strings.Fields(string(body)), " ")
 	}
 }
 
 func TestStreamIsASCIIAndKeepsItsContentType(t *testing.T) {
 	compare(t, scenario{
-		release: "0.9.0", long: true, realm: "http: {}", play: answerOverHTTP("?stream=true"),
+		release: "0.9.0", long: true, realm: "http: {}", run: answerOverHTTP("?stream=true"),
 		outcome:      `text/event-stream event: result data: {"args":["caf\u00e9"]}`,
 		wrongOutcome: `text/event-stream event: result data: {"args":["café"]}`,
 	})
@@ -61,18 +61,18 @@ func TestStreamIsASCIIAndKeepsItsContentType(t *testing.T) {
 
 func TestPlainAnswerKeepsItsBytes(t *testing.T) {
 	compare(t, scenario{
-		release: "0.9.0", long: true, realm: "http: {}", play: answerOverHTTP(""),
+		release: "0.9.0", long: true, realm: "http: {}", run: answerOverHTTP(""),
 		outcome: `application/json; charset=utf-8 {"args":["café"]}`,
 	})
 }
 
 // endOfRun returns a scenario function that calls a procedure which interrupts its Python worker. Its outcome shows how
 // Service.run ended.
-func endOfRun(procedure string) func(*world) string {
-	return func(w *world) string {
-		worker := w.start("spawns.py", "worker")
+func endOfRun(procedure string) func(*fixture) string {
+	return func(f *fixture) string {
+		worker := f.start("spawns.py", "worker")
 		worker.awaitReady()
-		_, err := w.join("caller").Call(w.ctx, procedure)
+		_, err := f.join("caller").Call(f.ctx, procedure)
 		worker.exitStatus()
 		return fmt.Sprintf("failed: %t, %s", err != nil, worker.output())
 	}
@@ -80,15 +80,15 @@ func endOfRun(procedure string) func(*world) string {
 
 func TestCtrlCInASpawnedChildEndsNoOtherCall(t *testing.T) {
 	compare(t, scenario{
-		release: "0.9.0", long: true, play: endOfRun("com.unrelated"),
+		release: "0.9.0", long: true, run: endOfRun("com.unrelated"),
 		outcome: "failed: false, stopped", wrongOutcome: "failed: true, interrupted",
 	})
 }
 
 func TestOwnHandlerOfCtrlCInterruptsRun(t *testing.T) {
-	compare(t, scenario{release: "0.9.0", long: true, play: endOfRun("com.own_handler"), outcome: "failed: true, interrupted"})
+	compare(t, scenario{release: "0.9.0", long: true, run: endOfRun("com.own_handler"), outcome: "failed: true, interrupted"})
 }
 
 func TestHandlerOfAGuardedProgramSpawnsAChild(t *testing.T) {
-	compare(t, scenario{release: "0.9.0", long: true, play: resultOf("spawns.py", "com.child"), outcome: "9"})
+	compare(t, scenario{release: "0.9.0", long: true, run: resultOf("spawns.py", "com.child"), outcome: "9"})
 }

@@ -22,14 +22,14 @@ func tenantScenario() scenario {
 
 // subscribeWithHello subscribes to com.orders with details in HELLO, which the Go client cannot send. The returned function waits for
 // the event "end", and returns the earlier events.
-func (w *world) subscribeWithHello(address string, details map[string]any) func() string {
-	conn, err := transport.Dial(w.ctx, "ws://"+address+"/ws", wamp.JSON)
-	must(w.t, err)
-	context.AfterFunc(w.ctx, conn.Abort)
+func (f *fixture) subscribeWithHello(address string, details map[string]any) func() string {
+	conn, err := transport.Dial(f.ctx, "ws://"+address+"/ws", wamp.JSON)
+	must(f.t, err)
+	context.AfterFunc(f.ctx, conn.Abort)
 	exchange := func(m *wamp.Message) {
-		must(w.t, conn.Send(m))
+		must(f.t, conn.Send(m))
 		_, err := conn.ReadMessage()
-		must(w.t, err)
+		must(f.t, err)
 	}
 	details["roles"] = map[string]any{"subscriber": map[string]any{}}
 	exchange(&wamp.Message{Type: wamp.Hello, URI: "realm1", Dict: wamp.MustDict(wamp.JSON, details)})
@@ -41,7 +41,7 @@ func (w *world) subscribeWithHello(address string, details map[string]any) func(
 		var events []string
 		for {
 			message, err := conn.ReadMessage()
-			must(w.t, err)
+			must(f.t, err)
 			_, arguments, _ := strings.Cut(string(message), `["`)
 			event, _, _ := strings.Cut(arguments, `"`)
 			if event == "end" {
@@ -53,10 +53,10 @@ func (w *world) subscribeWithHello(address string, details map[string]any) func(
 }
 
 // publishSelected publishes three events: one with option set to [value], one with option set to an empty list, and the marker "end".
-func (w *world) publishSelected(from *client.Client, option, value string) {
-	must(w.t, from.Publish(w.ctx, "com.orders", value, client.Options{option: []string{value}}))
-	must(w.t, from.Publish(w.ctx, "com.orders", "empty", client.Options{option: []string{}}))
-	must(w.t, from.Publish(w.ctx, "com.orders", "end"))
+func (f *fixture) publishSelected(from *client.Client, option, value string) {
+	must(f.t, from.Publish(f.ctx, "com.orders", value, client.Options{option: []string{value}}))
+	must(f.t, from.Publish(f.ctx, "com.orders", "empty", client.Options{option: []string{}}))
+	must(f.t, from.Publish(f.ctx, "com.orders", "end"))
 }
 
 // If NAME is not a verified attribute, eligible_NAME selects subscribers by their HELLO details and ignores an empty list,
@@ -64,11 +64,11 @@ func (w *world) publishSelected(from *client.Client, option, value string) {
 func TestSelectionByHelloInARealmWithAttributes(t *testing.T) {
 	s := tenantScenario()
 	s.outcome = "[eu empty] [eu empty] [empty]"
-	s.play = func(w *world) string {
-		here := w.subscribeWithHello(w.replica.Address, map[string]any{"region": "eu"})
-		there := w.subscribeWithHello(w.second.Address, map[string]any{"region": "eu"})
-		other := w.subscribeWithHello(w.replica.Address, map[string]any{"region": "us"})
-		w.publishSelected(w.join("backend"), "eligible_region", "eu")
+	s.run = func(f *fixture) string {
+		here := f.subscribeWithHello(f.replica.Address, map[string]any{"region": "eu"})
+		there := f.subscribeWithHello(f.second.Address, map[string]any{"region": "eu"})
+		other := f.subscribeWithHello(f.replica.Address, map[string]any{"region": "us"})
+		f.publishSelected(f.join("backend"), "eligible_region", "eu")
 		return here() + " " + there() + " " + other()
 	}
 	compare(t, s)
@@ -79,13 +79,13 @@ func TestSelectionByVerifiedTenantBesideAnOlderRouter(t *testing.T) {
 	s := tenantScenario()
 	s.outcome = "member [acme] guest [] older [acme]; member [acme] guest [] older [acme empty]; "
 	s.wrongOutcome = strings.Repeat("member [empty] guest [acme empty] older [acme empty]; ", 2)
-	s.play = func(w *world) string {
-		member := w.subscribeWithHello(w.replica.Address, map[string]any{"authid": "ann", "authmethods": []string{"ticket"}})
-		guest := w.subscribeWithHello(w.replica.Address, map[string]any{"tenant": "acme"})
-		older := w.subscribeWithHello(w.second.Address, map[string]any{"tenant": "acme"})
+	s.run = func(f *fixture) string {
+		member := f.subscribeWithHello(f.replica.Address, map[string]any{"authid": "ann", "authmethods": []string{"ticket"}})
+		guest := f.subscribeWithHello(f.replica.Address, map[string]any{"tenant": "acme"})
+		older := f.subscribeWithHello(f.second.Address, map[string]any{"tenant": "acme"})
 		var seen strings.Builder
-		for _, backend := range []*client.Client{w.join("one"), w.joinSecond("two")} {
-			w.publishSelected(backend, "eligible_tenant", "acme")
+		for _, backend := range []*client.Client{f.join("one"), f.joinSecond("two")} {
+			f.publishSelected(backend, "eligible_tenant", "acme")
 			fmt.Fprintf(&seen, "member %s guest %s older %s; ", member(), guest(), older())
 		}
 		return seen.String()

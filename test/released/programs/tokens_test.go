@@ -28,26 +28,26 @@ func compareTokens(t *testing.T, s scenario) {
 	compare(t, s)
 }
 
-func (w *world) token(lasts time.Duration, groups ...string) string {
+func (f *fixture) token(lasts time.Duration, groups ...string) string {
 	claims, err := json.Marshal(map[string]any{
 		"iss": "https://login.example", "aud": "shop", "sub": "ann", "exp": time.Now().Add(lasts).Unix(), "groups": groups,
 	})
-	must(w.t, err)
+	must(f.t, err)
 	signed := base64URL([]byte(`{"alg":"EdDSA"}`)) + "." + base64URL(claims)
 	return signed + "." + base64URL(ed25519.Sign(issuerKey, []byte(signed)))
 }
 
-func (w *world) joinInGroups(groups ...string) *client.Client {
-	login := client.Ticket("ann", w.token(time.Hour, groups...))
-	c, err := client.Dial(w.ctx, client.Config{Addresses: []string{w.url()}, Realm: "realm1", Login: login})
-	must(w.t, err)
-	w.t.Cleanup(c.Close)
+func (f *fixture) joinInGroups(groups ...string) *client.Client {
+	login := client.Ticket("ann", f.token(time.Hour, groups...))
+	c, err := client.Dial(f.ctx, client.Config{Addresses: []string{f.url()}, Realm: "realm1", Login: login})
+	must(f.t, err)
+	f.t.Cleanup(c.Close)
 	return c
 }
 
 func TestRenewalWithReorderedGroups(t *testing.T) {
-	compareTokens(t, scenario{outcome: "renewed: true", wrongOutcome: "renewed: false", play: func(w *world) string {
-		_, err := w.joinInGroups("sales", "admin").Call(w.ctx, "wamp.session.renew_token", w.token(2*time.Hour, "admin", "sales"))
+	compareTokens(t, scenario{outcome: "renewed: true", wrongOutcome: "renewed: false", run: func(f *fixture) string {
+		_, err := f.joinInGroups("sales", "admin").Call(f.ctx, "wamp.session.renew_token", f.token(2*time.Hour, "admin", "sales"))
 		return fmt.Sprint("renewed: ", err == nil)
 	}})
 }
@@ -55,14 +55,14 @@ func TestRenewalWithReorderedGroups(t *testing.T) {
 // A callee sees the caller's groups in the order of the token. A program may treat the first group as the primary one, which a user
 // changes by reconnecting.
 func TestCalleeSeesTheOrderOfGroups(t *testing.T) {
-	compareTokens(t, scenario{outcome: `[["sales","admin"] ["admin","sales"]]`, play: func(w *world) string {
-		handler := answers(func(call *client.Invocation) (any, error) { return call.Caller().Attributes["groups"], nil })
-		_, err := w.join("callee").Register(w.ctx, "com.groups", handler, client.Options{"disclose_caller": true})
-		must(w.t, err)
+	compareTokens(t, scenario{outcome: `[["sales","admin"] ["admin","sales"]]`, run: func(f *fixture) string {
+		handler := handlerFunc(func(call *client.Invocation) (any, error) { return call.Caller().Attributes["groups"], nil })
+		_, err := f.join("callee").Register(f.ctx, "com.groups", handler, client.Options{"disclose_caller": true})
+		must(f.t, err)
 		var seen []any
 		for _, groups := range [][]string{{"sales", "admin"}, {"admin", "sales"}} {
-			result, err := w.joinInGroups(groups...).Call(w.ctx, "com.groups")
-			must(w.t, err)
+			result, err := f.joinInGroups(groups...).Call(f.ctx, "com.groups")
+			must(f.t, err)
 			seen = append(seen, result.Args()...)
 		}
 		return fmt.Sprint(seen)
@@ -83,9 +83,9 @@ spec:
 `
 
 // checkStrictly runs wamp-router check as a pipeline does, and returns "passes" or the exit status.
-func (w *world) checkStrictly(args ...string) string {
-	output, err := w.command(nil, w.router, append([]string{"check", "--strict", "--external-secrets"}, args...)...).CombinedOutput()
-	w.t.Logf("%s", output)
+func (f *fixture) checkStrictly(args ...string) string {
+	output, err := f.command(nil, f.router, append([]string{"check", "--strict", "--external-secrets"}, args...)...).CombinedOutput()
+	f.t.Logf("%s", output)
 	if err != nil {
 		return err.Error()
 	}
@@ -93,8 +93,8 @@ func (w *world) checkStrictly(args ...string) string {
 }
 
 func TestStrictCheckOfKeysThatTheOperatorFetches(t *testing.T) {
-	compare(t, scenario{release: "0.7.0", outcome: "passes", wrongOutcome: "exit status 1", play: func(w *world) string {
-		return w.checkStrictly("-f", w.write("shop.yaml", issuerWithoutKeys))
+	compare(t, scenario{release: "0.7.0", outcome: "passes", wrongOutcome: "exit status 1", run: func(f *fixture) string {
+		return f.checkStrictly("-f", f.write("shop.yaml", issuerWithoutKeys))
 	}})
 }
 
@@ -106,11 +106,11 @@ listen: 127.0.0.1:8080
 admin: {listen: "127.0.0.1:8081"}
 documents: [shop.yaml]
 `
-	compare(t, scenario{release: "0.7.0", outcome: "exit status 1", play: func(w *world) string {
-		documents := w.write("shop.yaml", issuerWithoutKeys)
-		if w.released {
-			return w.checkStrictly("-f", documents)
+	compare(t, scenario{release: "0.7.0", outcome: "exit status 1", run: func(f *fixture) string {
+		documents := f.write("shop.yaml", issuerWithoutKeys)
+		if f.released {
+			return f.checkStrictly("-f", documents)
 		}
-		return w.checkStrictly("--config", w.write("router.yaml", configuration))
+		return f.checkStrictly("--config", f.write("router.yaml", configuration))
 	}})
 }

@@ -102,15 +102,15 @@ func (p *plan) perform(ctx context.Context) error {
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	var errs []error
-	places := make(chan struct{}, *parallel)
+	slots := make(chan struct{}, *parallel)
 	for _, r := range runs {
-		places <- struct{}{}
+		slots <- struct{}{}
 		if ctx.Err() != nil {
 			break
 		}
 		fmt.Printf("%s, seed %d\n", r.subject, r.options.Seed)
 		all.Go(func() {
-			defer func() { <-places }()
+			defer func() { <-slots }()
 			measured, err := matrix.Run(ctx, r.options)
 			mu.Lock()
 			defer mu.Unlock()

@@ -29,11 +29,11 @@ func (r *run) String() string {
 // when they end.
 func perform(ctx context.Context, runs []*run) {
 	var all sync.WaitGroup
-	places := make(chan struct{}, *parallel)
+	slots := make(chan struct{}, *parallel)
 	for _, r := range runs {
-		places <- struct{}{}
+		slots <- struct{}{}
 		all.Go(func() {
-			defer func() { <-places }()
+			defer func() { <-slots }()
 			r.perform(ctx, len(runs) == 1)
 		})
 	}

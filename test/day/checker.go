@@ -31,8 +31,8 @@ func (r *Row) violatef(format string, args ...any) {
 	r.Violations = append(r.Violations, fmt.Sprintf(format, args...))
 }
 
-// verdict checks the journal's records for one step. A request belongs to the step in which it ends.
-type verdict struct {
+// stepChecker checks the journal's records for one step. A request belongs to the step in which it ends.
+type stepChecker struct {
 	row        *Row
 	step       judge.Span
 	exceptions *exceptions
@@ -41,7 +41,7 @@ type verdict struct {
 	operations []*operation
 }
 
-func (v *verdict) judge() {
+func (v *stepChecker) checkAll() {
 	v.row.Took = v.step.To - v.step.From
 	v.checkRequests()
 	v.checkExecutions()
@@ -52,18 +52,18 @@ func (v *verdict) judge() {
 	}
 }
 
-func (v *verdict) inStep(at time.Duration) bool { return v.step.From < at && at <= v.step.To }
+func (v *stepChecker) inStep(at time.Duration) bool { return v.step.From < at && at <= v.step.To }
 
-func (v *verdict) all(match func(*operation) bool) []*operation {
+func (v *stepChecker) all(match func(*operation) bool) []*operation {
 	return slices.DeleteFunc(slices.Clone(v.operations), func(o *operation) bool { return !match(o) })
 }
 
 // requests returns the requests of the step, without those whose own caller has left.
-func (v *verdict) requests() []*operation {
+func (v *stepChecker) requests() []*operation {
 	return v.all(func(o *operation) bool { return o.isRequest() && v.inStep(o.life.To) && !o.Abandoned })
 }
 
-func (v *verdict) checkRequests() {
+func (v *stepChecker) checkRequests() {
 	unexcused := map[string][]*operation{}
 	for _, request := range v.requests() {
 		v.row.Calls++
@@ -71,11 +71,11 @@ func (v *verdict) checkRequests() {
 			v.checkSuccess(request)
 			continue
 		}
-		if endedAsDeclared(request) && (v.exceptions.deadline != 0 || v.exceptions.troubled(v.step)) {
+		if endedAsDeclared(request) && (v.exceptions.deadline != 0 || v.exceptions.overlapsFault(v.step)) {
 			continue
 		}
 		v.row.Failed++
-		if v.exceptions.excuse(request, v.operations) {
+		if v.exceptions.allowsFailure(request, v.operations) {
 			v.row.Excused++
 			continue
 		}
@@ -91,7 +91,7 @@ func (v *verdict) checkRequests() {
 	}
 }
 
-func (v *verdict) checkSuccess(request *operation) {
+func (v *stepChecker) checkSuccess(request *operation) {
 	if request.Kind != kindStream && request.URI != uriReport {
 		v.row.LongestWait = max(v.row.LongestWait, request.duration())
 	}
@@ -101,7 +101,7 @@ func (v *verdict) checkSuccess(request *operation) {
 }
 
 // checkExecutions checks that a non-idempotent call runs at most once, and that a call reported as not executed never runs.
-func (v *verdict) checkExecutions() {
+func (v *stepChecker) checkExecutions() {
 	executions := map[string]int{}
 	for _, handler := range v.all(func(o *operation) bool { return o.Kind == kindHandler }) {
 		executions[handler.Call]++
@@ -132,7 +132,7 @@ func deliveries(operations []*operation) map[delivery]int {
 }
 
 // missingEvents returns the events that a router has accepted in the step, and that a subscriber lacks.
-func (v *verdict) missingEvents() (missing []delivery, unexcused int) {
+func (v *stepChecker) missingEvents() (missing []delivery, unexcused int) {
 	arrived := deliveries(v.operations)
 	subscribers := v.all(func(o *operation) bool { return o.Kind == kindReady })
 	for _, publication := range v.requests() {
@@ -154,14 +154,14 @@ func (v *verdict) missingEvents() (missing []delivery, unexcused int) {
 }
 
 // mayLose reports whether an event was published as a router died, and the subscriber has been told of a gap since.
-func (v *verdict) mayLose(publication *operation, subscriber string) bool {
+func (v *stepChecker) mayLose(publication *operation, subscriber string) bool {
 	lost := slices.ContainsFunc(v.exceptions.faults, func(f *fault) bool { return f.router && f.during.Widen(slack).Overlaps(publication.life) })
 	return lost && slices.ContainsFunc(v.operations, func(o *operation) bool {
 		return o.Kind == kindGap && o.by == subscriber && o.life.From > publication.life.From
 	})
 }
 
-func (v *verdict) checkEvents() {
+func (v *stepChecker) checkEvents() {
 	missing, unexcused := v.missingEvents()
 	v.row.LostEvents = len(missing)
 	if unexcused > 0 {
@@ -186,7 +186,7 @@ func (v *verdict) checkEvents() {
 
 // checkTerms checks that work in different lease terms never overlaps (promise P8). It covers both jobs and the handlers of
 // the orders service. The calls of a pool have no term.
-func (v *verdict) checkTerms() {
+func (v *stepChecker) checkTerms() {
 	work := v.all(func(o *operation) bool { return o.Kind == kindJob || o.Kind == kindHandler && o.service() == orders })
 	slices.SortStableFunc(work, func(a, b *operation) int { return cmp.Compare(a.life.From, b.life.From) })
 	var current *operation
@@ -213,7 +213,7 @@ func (v *verdict) checkTerms() {
 	}
 }
 
-func (v *verdict) checkJob(service string) {
+func (v *stepChecker) checkJob(service string) {
 	runs := v.all(func(o *operation) bool { return o.Kind == kindJob && o.service() == service && o.life.Overlaps(v.step) })
 	slices.SortFunc(runs, func(a, b *operation) int { return cmp.Compare(a.life.From, b.life.From) })
 	runs = append(runs, &operation{life: judge.Since(v.step.To)})

@@ -13,13 +13,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
-// bench holds the Kubernetes cluster that all steps run on, and the measurements taken so far.
-type bench struct {
+// harness holds the Kubernetes cluster that all steps run on, and the measurements taken so far.
+type harness struct {
 	*demo.Demo
-	figures map[string]float64
-	beyond  []string // a message for each measurement that exceeded its budget
-	tokens  tokenSteps
-	// examplesApplied is set while the WampCluster of exampleSite exists.
+	figures    map[string]float64
+	overBudget []string // a message for each measurement that exceeded its budget
+	tokens     tokenSteps
+	// examplesApplied is set while the WampCluster of exampleCluster exists.
 	examplesApplied bool
 	// short is true below LEVEL=long, where time budgets are not enforced.
 	short bool
@@ -35,14 +35,14 @@ const stepPatience = 15 * time.Minute
 func stepsSelected() bool { return strings.Contains(flag.Lookup("test.run").Value.String(), "/") }
 
 // step runs a subtest that needs LEVEL=long.
-func (b *bench) step(t *testing.T, name string, run func(t *testing.T, ctx context.Context)) {
+func (h *harness) step(t *testing.T, name string, run func(t *testing.T, ctx context.Context)) {
 	t.Helper()
-	b.stepAt(t, testrun.Long, name, run)
+	h.stepAt(t, testrun.Long, name, run)
 }
 
 // stepAt runs a step at the given level or above, or if -run names the step. Later steps depend on the state of earlier ones, so a
 // failed step prints diagnostics and ends the test.
-func (b *bench) stepAt(t *testing.T, level testrun.Level, name string, run func(t *testing.T, ctx context.Context)) {
+func (h *harness) stepAt(t *testing.T, level testrun.Level, name string, run func(t *testing.T, ctx context.Context)) {
 	t.Helper()
 	ok := t.Run(name, func(t *testing.T) {
 		if !stepsSelected() {
@@ -50,10 +50,10 @@ func (b *bench) stepAt(t *testing.T, level testrun.Level, name string, run func(
 		}
 		ctx, cancel := context.WithTimeoutCause(t.Context(), stepPatience, fmt.Errorf("%q was not over after %s", name, stepPatience))
 		defer cancel()
-		before := len(b.beyond)
+		before := len(h.overBudget)
 		defer func() {
-			if t.Failed() || len(b.beyond) > before {
-				b.diagnose(context.WithoutCancel(ctx))
+			if t.Failed() || len(h.overBudget) > before {
+				h.diagnose(context.WithoutCancel(ctx))
 			}
 		}()
 		run(t, ctx)
@@ -63,26 +63,26 @@ func (b *bench) stepAt(t *testing.T, level testrun.Level, name string, run func(
 	}
 }
 
-// local runs a step only on the local cluster of hack/kube, where the test can kill processes and cut networks.
-func (b *bench) local(t *testing.T, name string, run func(t *testing.T, ctx context.Context)) {
+// localStep runs a step only on the local cluster of hack/kube, where the test can kill processes and cut networks.
+func (h *harness) localStep(t *testing.T, name string, run func(t *testing.T, ctx context.Context)) {
 	t.Helper()
-	b.localAt(t, testrun.Long, name, run)
+	h.localStepAt(t, testrun.Long, name, run)
 }
 
-// localAt runs a step at the given level or above, and only on the local cluster of hack/kube.
-func (b *bench) localAt(t *testing.T, level testrun.Level, name string, run func(t *testing.T, ctx context.Context)) {
+// localStepAt runs a step at the given level or above, and only on the local cluster of hack/kube.
+func (h *harness) localStepAt(t *testing.T, level testrun.Level, name string, run func(t *testing.T, ctx context.Context)) {
 	t.Helper()
-	if b.Cluster.Local() {
-		b.stepAt(t, level, name, run)
+	if h.Cluster.Local() {
+		h.stepAt(t, level, name, run)
 	}
 }
 
 // diagnose prints the state of the cluster's objects, its events, and the last lines of the relevant pod logs.
-func (b *bench) diagnose(ctx context.Context) {
+func (h *harness) diagnose(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	show := func(args ...string) string {
-		out, err := b.Cluster.Kubectl(ctx, append(args, "--request-timeout=10s")...)
+		out, err := h.Cluster.Kubectl(ctx, append(args, "--request-timeout=10s")...)
 		if err != nil {
 			out += err.Error()
 		}
@@ -94,76 +94,76 @@ func (b *bench) diagnose(ctx context.Context) {
 	show("get", "wampclusters,wamprealms", "-A", "-o", "wide")
 	show("get", "wampclusters", "-A", "-o", "jsonpath={range .items[*]}{.metadata.name}: {range .status.conditions[*]}{.type}={.status} ({.reason}) {.message}{'\\n'}{end}{end}")
 	show("get", "events", "-A", "--sort-by=.metadata.creationTimestamp")
-	pods, err := b.Cluster.Kubectl(ctx, "get", "pods", "-A", "-o", "jsonpath={range .items[*]}{.metadata.namespace}/{.metadata.name}{'\\n'}{end}")
+	pods, err := h.Cluster.Kubectl(ctx, "get", "pods", "-A", "-o", "jsonpath={range .items[*]}{.metadata.namespace}/{.metadata.name}{'\\n'}{end}")
 	if err != nil {
 		return
 	}
 	for _, pod := range strings.Fields(pods) {
 		namespace, name, _ := strings.Cut(pod, "/")
 		for _, previous := range []string{"true", "false"} {
-			if out, err := b.Cluster.Kubectl(ctx, "logs", "-n", namespace, name, "--tail=40", "--previous="+previous); err == nil && out != "" {
+			if out, err := h.Cluster.Kubectl(ctx, "logs", "-n", namespace, name, "--tail=40", "--previous="+previous); err == nil && out != "" {
 				fmt.Fprintf(os.Stdout, "\n$ kubectl logs -n %s %s --previous=%s\n%s\n", namespace, name, previous, out)
 			}
 		}
 	}
 }
 
-// figure records a measurement. A value over its budget fails the test only at the end, so that later steps still run and
+// record records a measurement. A value over its budget fails the test only at the end, so that later steps still run and
 // all measurements are reported. Time budgets are not enforced below LEVEL=long, because a busy machine can miss them.
-func (b *bench) figure(t *testing.T, name string, value float64) {
+func (h *harness) record(t *testing.T, name string, value float64) {
 	t.Helper()
 	bound, ok := budget(name)
 	if !ok {
 		t.Fatalf("there is no budget %q", name)
 	}
-	b.figures[name] = max(b.figures[name], value)
-	if value > bound.Bound && bound.Unit == "s" && b.short {
-		b.Say("%s: %s (`make e2e-long` allows %s): %s", name, bound.with(value), bound.most(), bound.Sentence)
+	h.figures[name] = max(h.figures[name], value)
+	if value > bound.Bound && bound.Unit == "s" && h.short {
+		h.Say("%s: %s (`make e2e-long` allows %s): %s", name, bound.format(value), bound.formatBound(), bound.Sentence)
 		return
 	}
 	if value > bound.Bound {
-		b.beyond = append(b.beyond, fmt.Sprintf("%s is %s, and must be at most %s: %s", name, bound.with(value), bound.most(), bound.Sentence))
-		b.Say("✗ %s", b.beyond[len(b.beyond)-1])
+		h.overBudget = append(h.overBudget, fmt.Sprintf("%s is %s, and must be at most %s: %s", name, bound.format(value), bound.formatBound(), bound.Sentence))
+		h.Say("✗ %s", h.overBudget[len(h.overBudget)-1])
 		return
 	}
-	b.Good("%s: %s (at most %s): %s", name, bound.with(value), bound.most(), bound.Sentence)
+	h.Good("%s: %s (at most %s): %s", name, bound.format(value), bound.formatBound(), bound.Sentence)
 }
 
-func (b *bench) took(t *testing.T, name string, d time.Duration) {
+func (h *harness) recordDuration(t *testing.T, name string, d time.Duration) {
 	t.Helper()
-	b.figure(t, name, d.Round(time.Millisecond).Seconds())
+	h.record(t, name, d.Round(time.Millisecond).Seconds())
 }
 
 // report prints each measurement beside its budget, and fails the test for those that exceed it. A complete run must have
 // measured every budget.
-func (b *bench) report(t *testing.T) {
-	b.Step("The figures")
-	all := b.long && b.Cluster.Local() && !stepsSelected()
+func (h *harness) report(t *testing.T) {
+	h.Step("The figures")
+	all := h.long && h.Cluster.Local() && !stepsSelected()
 	for _, bound := range Budgets {
-		value, ok := b.figures[bound.Name]
+		value, ok := h.figures[bound.Name]
 		if !ok {
 			if all {
 				t.Errorf("%s was not measured: %s", bound.Name, bound.Sentence)
 			}
 			continue
 		}
-		b.Say("%-22s %12s   at most %-10s %s", bound.Name, bound.with(value), bound.most(), bound.Sentence)
+		h.Say("%-22s %12s   at most %-10s %s", bound.Name, bound.format(value), bound.formatBound(), bound.Sentence)
 	}
-	for _, figure := range b.beyond {
+	for _, figure := range h.overBudget {
 		t.Error(figure)
 	}
 }
 
 // eventually polls check until it reports done. On a timeout it fails the test with the last state that check returned.
 // Outside the long run the timeout is at least three minutes, because a busy machine can miss a shorter one.
-func (b *bench) eventually(t *testing.T, ctx context.Context, within time.Duration, what string, look func() (done bool, seen string)) {
+func (h *harness) eventually(t *testing.T, ctx context.Context, within time.Duration, what string, check func() (done bool, seen string)) {
 	t.Helper()
-	if !b.long {
+	if !h.long {
 		within = max(within, 3*time.Minute)
 	}
 	began, before := time.Now(), ""
 	for {
-		done, seen := look()
+		done, seen := check()
 		if took := time.Since(began); took > slow && seen != before {
 			t.Logf("waiting for %s since %s; now: %s", what, took.Round(time.Millisecond), seen)
 			before = seen
@@ -176,28 +176,28 @@ func (b *bench) eventually(t *testing.T, ctx context.Context, within time.Durati
 		case time.Since(began) > within:
 			t.Fatalf("waited %s for: %s; last seen: %s", within, what, seen)
 		}
-		calm(ctx, b.lookPause())
+		sleep(ctx, h.pollInterval())
 	}
 }
 
-// lookPause returns the polling interval of eventually. Each poll runs kubectl, which takes CPU time from the pods, so the interval is
-// short only when time budgets are enforced.
-func (b *bench) lookPause() time.Duration {
-	if b.long {
-		return lookEvery
+// pollInterval returns the polling interval of eventually. Each poll runs kubectl, which takes CPU time from the pods, so
+// the interval is short only when time budgets are enforced.
+func (h *harness) pollInterval() time.Duration {
+	if h.long {
+		return minPollInterval
 	}
-	return 5 * lookEvery
+	return 5 * minPollInterval
 }
 
 const (
-	// lookEvery is the shortest polling interval of eventually, and so the resolution of measured times.
-	lookEvery = 100 * time.Millisecond
+	// minPollInterval is the shortest polling interval of eventually, and so the resolution of measured times.
+	minPollInterval = 100 * time.Millisecond
 	// slow is the waiting time after which eventually logs each change of the observed state.
 	slow = 10 * time.Second
 )
 
-// calm sleeps for d, or until ctx ends.
-func calm(ctx context.Context, d time.Duration) {
+// sleep sleeps for d, or until ctx ends.
+func sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
 	case <-time.After(d):

@@ -18,13 +18,13 @@ import (
 const uriMistyped = ordersPrefix + "recnet"
 
 // awaitFailure waits until a call of a procedure has failed in the current step.
-func (d *day) awaitFailure(uri string) {
+func (d *driver) awaitFailure(uri string) {
 	d.await("a call of "+uri+" to fail", func() bool {
-		return d.journal.has(func(o *operation) bool { return o.URI == uri && o.Error != "" && o.life.To > d.judged })
+		return d.journal.has(func(o *operation) bool { return o.URI == uri && o.Error != "" && o.life.To > d.checkedUntil })
 	})
 }
 
-func deniedCalls(d *day) {
+func deniedCalls(d *driver) {
 	d.step("an edit takes a permission away", func() {
 		f := d.exceptions.addFault(d.journal.now(), func(o *operation) bool {
 			return o.URI == uriRecent && o.Error == "wamp.error.not_authorized"
@@ -43,11 +43,11 @@ func deniedCalls(d *day) {
 	})
 }
 
-func failingHandlers(d *day) {
+func failingHandlers(d *driver) {
 	d.step("each handler raises an exception", func() {
 		broken := d.active(orders)
 		f := d.exceptions.addFault(d.journal.now(), func(o *operation) bool { return dependsOn(orders)(o) && strings.Contains(o.Text, "runtime_error") })
-		d.tell(broken, "fail-calls")
+		d.sendCommand(broken, "fail-calls")
 		d.awaitFailure(uriRecent)
 		d.expectProblem("runtime_error", uriRecent)
 		d.expectFailure("runtime_error")
@@ -57,12 +57,12 @@ func failingHandlers(d *day) {
 	})
 }
 
-func failingJob(d *day) {
+func failingJob(d *driver) {
 	d.step("the job fails at each start", func() {
 		f := d.exceptions.addFault(d.journal.now(), hitsNothing)
-		d.withoutJob(orders)
+		d.allowMissingJob(orders)
 		for _, i := range d.serving(orders) {
-			d.tell(i, "fail-job")
+			d.sendCommand(i, "fail-job")
 		}
 		d.await("the job to fail", func() bool {
 			return d.journal.has(func(o *operation) bool { return o.Kind == kindJob && o.Error != "" && o.life.To > f.during.From })
@@ -74,12 +74,12 @@ func failingJob(d *day) {
 }
 
 // missingJob makes a release without the job active, while a standby that has the job waits for the lease.
-func missingJob(d *day) {
+func missingJob(d *driver) {
 	d.step("the active instance lacks the job", func() {
 		old := d.serving(orders)
 		jobless := d.start(orders, Release{Name: "jobless", Drop: []string{"job"}})
 		f := d.exceptions.addFault(d.journal.now(), hitsNothing)
-		d.withoutJob(orders)
+		d.allowMissingJob(orders)
 		d.stop(old...)
 		d.start(orders, firstRelease)
 		d.expectProblem(orders, "the job runs nowhere")
@@ -91,17 +91,17 @@ func missingJob(d *day) {
 }
 
 // allEjected lets the handlers of all instances hang, with settings that eject each within some seconds.
-func allEjected(d *day) {
+func allEjected(d *driver) {
 	d.step("all instances are ejected", func() {
 		broken := d.serving(orders)
 		f := d.exceptions.addFault(d.journal.now(), dependsOn(orders))
-		d.withoutJob(orders)
+		d.allowMissingJob(orders)
 		d.edit(func(m *manifest) {
 			m.Services[orders].Timeout = &metav1.Duration{Duration: 2 * time.Second}
 			m.Services[orders].OutlierDetection = &v1alpha1.OutlierDetection{}
 		})
 		for _, i := range broken {
-			d.tell(i, "hang")
+			d.sendCommand(i, "hang")
 		}
 		d.await("the standby to get a call", func() bool {
 			return d.journal.has(func(o *operation) bool {
@@ -122,7 +122,7 @@ func allEjected(d *day) {
 }
 
 // fullRouter opens connections until a router reaches its limit. The shop keeps its existing connections.
-func fullRouter(d *day) {
+func fullRouter(d *driver) {
 	d.step("a full router refuses clients", func() {
 		full := d.random.IntN(routerCount)
 		f := d.exceptions.addFault(d.journal.now(), hitsNothing)
@@ -147,9 +147,9 @@ func fullRouter(d *day) {
 	})
 }
 
-// clientMistakes checks that the reports name a mistyped URI and a wrong password, but raise no alarm. Only the production settings have
-// log-ins.
-func clientMistakes(d *day) {
+// clientMistakes checks that the reports name a mistyped URI and a wrong password, but raise no alarm. Only the production
+// settings have log-ins.
+func clientMistakes(d *driver) {
 	d.step("a mistyped URI, a wrong password", func() {
 		began := time.Now()
 		mistyped := d.exceptions.addAbsence(uriMistyped, d.journal.now())
@@ -164,7 +164,7 @@ func clientMistakes(d *day) {
 	})
 }
 
-func (d *day) logInWrongly() {
+func (d *driver) logInWrongly() {
 	file := filepath.Join(d.Dir, "wrong-ticket")
 	must(os.WriteFile(file, []byte("yesterday's ticket"), 0o600))
 	cmd := exec.CommandContext(d.ctx, d.Programs.Wamp, "call", uriRecent)

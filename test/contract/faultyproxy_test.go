@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 )
 
-// line is a TCP proxy in front of a router. A connection that is cut stays open and drops all bytes.
-type line struct {
+// faultyProxy is a TCP proxy in front of a router. A connection that is cut stays open and drops all bytes.
+type faultyProxy struct {
 	address  string
 	accepted atomic.Int64
 	// down is true while the proxy drops the traffic of all connections, including new ones.
@@ -18,10 +18,10 @@ type line struct {
 	cutUpTo atomic.Int64
 }
 
-func (w *world) line(router int) *line {
-	listener, err := net.Listen("tcp", net.JoinHostPort(w.ip, "0"))
-	must(w.t, err)
-	l := &line{address: "ws://" + listener.Addr().String() + "/ws"}
+func (f *fixture) startProxy(router int) *faultyProxy {
+	listener, err := net.Listen("tcp", net.JoinHostPort(f.ip, "0"))
+	must(f.t, err)
+	l := &faultyProxy{address: "ws://" + listener.Addr().String() + "/ws"}
 	var running sync.WaitGroup
 	running.Go(func() {
 		for {
@@ -30,17 +30,17 @@ func (w *world) line(router int) *line {
 				return
 			}
 			number := l.accepted.Add(1)
-			far, err := net.Dial("tcp", w.replicas[router].Address)
+			far, err := net.Dial("tcp", f.replicas[router].Address)
 			if err != nil {
 				_ = near.Close()
 				continue
 			}
-			context.AfterFunc(w.t.Context(), func() { _ = errors.Join(near.Close(), far.Close()) })
+			context.AfterFunc(f.t.Context(), func() { _ = errors.Join(near.Close(), far.Close()) })
 			running.Go(func() { l.forward(number, near, far) })
 			running.Go(func() { l.forward(number, far, near) })
 		}
 	})
-	w.t.Cleanup(func() {
+	f.t.Cleanup(func() {
 		_ = listener.Close()
 		running.Wait()
 	})
@@ -48,15 +48,15 @@ func (w *world) line(router int) *line {
 }
 
 // cut silently drops the traffic of all existing and new connections.
-func (l *line) cut() { l.down.Store(true) }
+func (l *faultyProxy) cut() { l.down.Store(true) }
 
-// mend makes new connections work again. Connections that were cut stay cut.
-func (l *line) mend() {
+// restore makes new connections work again. Connections that were cut stay cut.
+func (l *faultyProxy) restore() {
 	l.cutUpTo.Store(l.accepted.Load())
 	l.down.Store(false)
 }
 
-func (l *line) forward(number int64, from, to net.Conn) {
+func (l *faultyProxy) forward(number int64, from, to net.Conn) {
 	defer func() { _ = from.Close() }()
 	isCut := func() bool { return l.down.Load() || number <= l.cutUpTo.Load() }
 	buffer := make([]byte, 32<<10)

@@ -47,8 +47,8 @@ spec: {clusterRef: {name: test}, realm: realm1, invoke: %s, procedures: [{uri: c
 `, name, invoke)
 }
 
-// world holds the running routers of a scenario, with the wamp command and the client packages of the version under test.
-type world struct {
+// fixture holds the running routers of a scenario, with the wamp command and the client packages of the version under test.
+type fixture struct {
 	product
 	t       *testing.T
 	ctx     context.Context
@@ -61,11 +61,11 @@ type world struct {
 	peers []*routerproc.Process
 }
 
-func newWorld(t *testing.T, p product, s scenario) *world {
-	w := &world{product: p, t: t, dir: t.TempDir()}
+func newFixture(t *testing.T, p product, s scenario) *fixture {
+	f := &fixture{product: p, t: t, dir: t.TempDir()}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
 	t.Cleanup(cancel)
-	w.ctx = ctx
+	f.ctx = ctx
 	names := []string{"r0"}
 	if !p.released {
 		s.realm += "\n  " + s.remedy
@@ -80,55 +80,55 @@ func newWorld(t *testing.T, p product, s scenario) *world {
 		names = append(names, fmt.Sprint("r", i+1))
 	}
 	replicas, err := routerproc.Cluster{
-		Name: "test", Host: routerproc.PrivateHost(), Replicas: names, Dir: w.dir,
-		Documents: w.write("documents.yaml", fmt.Sprintf(openRealm, s.realm)+s.documents),
+		Name: "test", Host: routerproc.PrivateHost(), Replicas: names, Dir: f.dir,
+		Documents: f.write("documents.yaml", fmt.Sprintf(openRealm, s.realm)+s.documents),
 	}.Write()
 	must(t, err)
-	w.replica = replicas[0]
-	w.process = w.startRouter(names[0], w.replica, p)
+	f.replica = replicas[0]
+	f.process = f.startRouter(names[0], f.replica, p)
 	for i := range s.peers {
-		w.peers = append(w.peers, w.startRouter(names[i+1], replicas[i+1], peer))
+		f.peers = append(f.peers, f.startRouter(names[i+1], replicas[i+1], peer))
 	}
 	if s.peers > 0 {
-		w.second = replicas[1]
+		f.second = replicas[1]
 	}
-	for i, process := range w.routers() {
+	for i, process := range f.routers() {
 		must(t, process.AwaitReady(replicas[i].Admin, patience))
 	}
-	return w
+	return f
 }
 
-func (w *world) startRouter(name string, replica routerproc.Replica, p product) *routerproc.Process {
-	process, err := routerproc.Start(routerproc.Options{Program: p.router, Configuration: replica.Configuration, Log: w.logFile(name)})
-	must(w.t, err)
+func (f *fixture) startRouter(name string, replica routerproc.Replica, p product) *routerproc.Process {
+	process, err := routerproc.Start(routerproc.Options{Program: p.router, Configuration: replica.Configuration, Log: f.logFile(name)})
+	must(f.t, err)
 	// Ignore the error, because the scenario may already have stopped the router.
-	w.t.Cleanup(func() { _ = process.Kill() })
+	f.t.Cleanup(func() { _ = process.Kill() })
 	return process
 }
 
-func (w *world) routers() []*routerproc.Process {
-	return append([]*routerproc.Process{w.process}, w.peers...)
+func (f *fixture) routers() []*routerproc.Process {
+	return append([]*routerproc.Process{f.process}, f.peers...)
 }
 
 // write writes a file into the fixture's temporary directory, and returns its path.
-func (w *world) write(name, content string) string {
-	path := filepath.Join(w.dir, name)
-	must(w.t, os.WriteFile(path, []byte(content), 0o600))
+func (f *fixture) write(name, content string) string {
+	path := filepath.Join(f.dir, name)
+	must(f.t, os.WriteFile(path, []byte(content), 0o600))
 	return path
 }
 
-func (w *world) read(path string) string {
+func (f *fixture) read(path string) string {
 	content, err := os.ReadFile(path)
-	must(w.t, err)
+	must(f.t, err)
 	return string(content)
 }
 
 // logFile returns the path of a new file that is shown if the test fails.
-func (w *world) logFile(name string) string {
-	path := w.write(name+".log", "")
-	w.t.Cleanup(func() {
-		if w.t.Failed() {
-			w.t.Logf("%s logged:\n%s", name, w.read(path))
+func (f *fixture) logFile(name string) string {
+	path := f.write(name+".log", "")
+	f.t.Cleanup(func() {
+		if f.t.Failed() {
+			f.t.Logf("%s logged:\n%s", name, f.read(path))
 		}
 	})
 	return path
@@ -136,7 +136,7 @@ func (w *world) logFile(name string) string {
 
 // await polls a condition, and reports whether it became true in time. A timeout does not fail the test, because it can be
 // part of a scenario's outcome.
-func (w *world) await(holds func() bool) bool {
+func (f *fixture) await(holds func() bool) bool {
 	deadline := time.Now().Add(patience)
 	for !holds() {
 		if time.Now().After(deadline) {
@@ -148,95 +148,95 @@ func (w *world) await(holds func() bool) bool {
 }
 
 // join opens a session at the first router. It always uses the current Go client, which only drives and observes the scenario.
-func (w *world) join(instance string) *client.Client { return w.joinAt(w.url(), instance) }
+func (f *fixture) join(instance string) *client.Client { return f.joinAt(f.url(), instance) }
 
 // joinSecond opens a session at the second router.
-func (w *world) joinSecond(instance string) *client.Client {
-	return w.joinAt("ws://"+w.second.Address+"/ws", instance)
+func (f *fixture) joinSecond(instance string) *client.Client {
+	return f.joinAt("ws://"+f.second.Address+"/ws", instance)
 }
 
-func (w *world) joinAt(url, instance string) *client.Client {
-	c, err := client.Dial(w.ctx, client.Config{Addresses: []string{url}, Realm: "realm1", Instance: instance})
-	must(w.t, err)
-	w.t.Cleanup(c.Close)
+func (f *fixture) joinAt(url, instance string) *client.Client {
+	c, err := client.Dial(f.ctx, client.Config{Addresses: []string{url}, Realm: "realm1", Instance: instance})
+	must(f.t, err)
+	f.t.Cleanup(c.Close)
 	return c
 }
 
-func (w *world) url() string { return "ws://" + w.replica.Address + "/ws" }
+func (f *fixture) url() string { return "ws://" + f.replica.Address + "/ws" }
 
 // command returns a command whose environment lacks the WAMP_ variables of the developer's shell.
-func (w *world) command(env []string, name string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(w.ctx, name, args...)
+func (f *fixture) command(env []string, name string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(f.ctx, name, args...)
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WAMP_") })
 	cmd.Env = append(cmd.Env, env...)
 	return cmd
 }
 
 // runWamp runs the wamp command, and returns its combined output and its exit status.
-func (w *world) runWamp(env []string, args ...string) (output string, status int) {
-	cmd := w.command(append(env, "WAMP_CONFIG="+filepath.Join(w.dir, "contexts")), w.wamp, args...)
+func (f *fixture) runWamp(env []string, args ...string) (output string, status int) {
+	cmd := f.command(append(env, "WAMP_CONFIG="+filepath.Join(f.dir, "contexts")), f.wamp, args...)
 	out, err := cmd.CombinedOutput()
 	if _, exited := errors.AsType[*exec.ExitError](err); !exited {
-		must(w.t, err)
+		must(f.t, err)
 	}
 	return string(out), cmd.ProcessState.ExitCode()
 }
 
 // program is a running Python or JavaScript program of testdata.
 type program struct {
-	w              *world
+	f              *fixture
 	cmd            *exec.Cmd
 	stdout, stderr string
 	exited         chan struct{}
 }
 
 // start runs a program from testdata with the client packages of the version under test, until the test ends.
-func (w *world) start(file, instance string, env ...string) *program {
-	env = append(env, "WAMP_ADDRESS="+w.url(), "WAMP_INSTANCE="+instance, "INSTANCE="+instance,
-		"PYTHONPATH="+filepath.Join(w.source, "clients/python"), "PYTHONUNBUFFERED=1", "PYTHONDONTWRITEBYTECODE=1",
-		"PACKAGE="+filepath.Join(w.source, "clients/javascript"), "NODE_PATH="+absolute(w.t, repository+"/clients/node_modules"))
+func (f *fixture) start(file, instance string, env ...string) *program {
+	env = append(env, "WAMP_ADDRESS="+f.url(), "WAMP_INSTANCE="+instance, "INSTANCE="+instance,
+		"PYTHONPATH="+filepath.Join(f.source, "clients/python"), "PYTHONUNBUFFERED=1", "PYTHONDONTWRITEBYTECODE=1",
+		"PACKAGE="+filepath.Join(f.source, "clients/javascript"), "NODE_PATH="+absolute(f.t, repository+"/clients/node_modules"))
 	interpreter := "node"
 	if filepath.Ext(file) == ".py" {
 		interpreter = cmp.Or(os.Getenv("TEST_OLDEST_PYTHON"), "/usr/bin/python3")
 	}
 	p := &program{
-		w: w, cmd: w.command(env, interpreter, filepath.Join("testdata", file)),
-		stdout: w.write(instance+".out", ""), stderr: w.logFile(instance), exited: make(chan struct{}),
+		f: f, cmd: f.command(env, interpreter, filepath.Join("testdata", file)),
+		stdout: f.write(instance+".out", ""), stderr: f.logFile(instance), exited: make(chan struct{}),
 	}
 	stdout, err := os.Create(p.stdout)
-	must(w.t, err)
+	must(f.t, err)
 	stderr, err := os.Create(p.stderr)
-	must(w.t, err)
+	must(f.t, err)
 	p.cmd.Stdout = stdout
 	p.cmd.Stderr = stderr
-	must(w.t, errors.Join(p.cmd.Start(), stdout.Close(), stderr.Close()))
+	must(f.t, errors.Join(p.cmd.Start(), stdout.Close(), stderr.Close()))
 	go func() {
 		// Ignore the error, because exitStatus reads the result from ProcessState.
 		_ = p.cmd.Wait()
 		close(p.exited)
 	}()
-	w.t.Cleanup(func() { <-p.exited })
+	f.t.Cleanup(func() { <-p.exited })
 	return p
 }
 
 // output returns what the program has printed, on one line.
-func (p *program) output() string { return strings.Join(strings.Fields(p.w.read(p.stdout)), " ") }
+func (p *program) output() string { return strings.Join(strings.Fields(p.f.read(p.stdout)), " ") }
 
-// prints waits for the program to print text, and reports whether it did so in time.
-func (p *program) prints(text string) bool {
-	return p.w.await(func() bool { return strings.Contains(p.output(), text) })
+// awaitOutput waits for the program to print text, and reports whether it did so in time.
+func (p *program) awaitOutput(text string) bool {
+	return p.f.await(func() bool { return strings.Contains(p.output(), text) })
 }
 
 // awaitLog waits for the program to log text, and fails the test on a timeout.
 func (p *program) awaitLog(text string) {
-	p.w.t.Helper()
-	if !p.w.await(func() bool { return strings.Contains(p.w.read(p.stderr), text) }) {
-		p.w.t.Fatalf("the program did not log %q", text)
+	p.f.t.Helper()
+	if !p.f.await(func() bool { return strings.Contains(p.f.read(p.stderr), text) }) {
+		p.f.t.Fatalf("the program did not log %q", text)
 	}
 }
 
 func (p *program) awaitReady() {
-	p.w.t.Helper()
+	p.f.t.Helper()
 	p.awaitLog("ready (")
 }
 

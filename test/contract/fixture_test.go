@@ -18,8 +18,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// world holds the routers of one scenario, and the command that runs the test program in the scenario's language.
-type world struct {
+// fixture holds the routers of one scenario, and the command that runs the test program in the scenario's language.
+type fixture struct {
 	t       *testing.T
 	command []string
 	env     []string
@@ -83,22 +83,22 @@ spec:
   failover: {leaseDuration: %[3]s, unresponsiveAfter: %[4]s, unreachableAfter: 1m}
 `
 
-func newWorld(t *testing.T) *world {
-	return &world{t: t, dir: t.TempDir(), ip: routerproc.PrivateHost()}
+func newFixture(t *testing.T) *fixture {
+	return &fixture{t: t, dir: t.TempDir(), ip: routerproc.PrivateHost()}
 }
 
 // write replaces a file atomically, and returns its path.
-func (w *world) write(name, content string) string {
-	w.t.Helper()
-	path := filepath.Join(w.dir, name)
-	must(w.t, os.WriteFile(path+".new", []byte(content), 0o600))
-	must(w.t, os.Rename(path+".new", path))
+func (f *fixture) write(name, content string) string {
+	f.t.Helper()
+	path := filepath.Join(f.dir, name)
+	must(f.t, os.WriteFile(path+".new", []byte(content), 0o600))
+	must(f.t, os.Rename(path+".new", path))
 	return path
 }
 
 // start starts the routers, and waits until they are ready.
-func (w *world) start(s setup) {
-	w.t.Helper()
+func (f *fixture) start(s setup) {
+	f.t.Helper()
 	names := []string{"router-0", "router-1", "router-2"}[:cmp.Or(s.routers, 1)]
 	var all strings.Builder
 	fmt.Fprintf(&all, documents, len(names), s.realm)
@@ -109,14 +109,14 @@ func (w *world) start(s setup) {
 	if s.shop {
 		cluster = "shop"
 		manifest, err := os.ReadFile(shopSource + "/wamp.yaml")
-		must(w.t, err)
+		must(f.t, err)
 		all.Reset()
 		all.Write(manifest)
 	}
-	w.write("peers.yaml", fmt.Sprintf("{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: %d}", len(names)))
+	f.write("peers.yaml", fmt.Sprintf("{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: %d}", len(names)))
 	var err error
-	w.replicas, err = routerproc.Cluster{
-		Name: cluster, Host: w.ip, Replicas: names, Dir: w.dir, Documents: w.write("documents.yaml", all.String()+s.documents),
+	f.replicas, err = routerproc.Cluster{
+		Name: cluster, Host: f.ip, Replicas: names, Dir: f.dir, Documents: f.write("documents.yaml", all.String()+s.documents),
 		Configure: func(_ int, c *v1alpha1.RouterConfiguration) {
 			c.TLS = s.tls
 			c.DrainTimeout = &metav1.Duration{Duration: 2 * time.Minute}
@@ -125,105 +125,105 @@ func (w *world) start(s setup) {
 			}
 		},
 	}.Write()
-	must(w.t, err)
-	w.routers = make([]*routerproc.Process, len(names))
-	for i := range w.routers {
-		w.startRouter(i)
-		w.t.Cleanup(func() {
-			_ = w.routers[i].Kill()
-			if w.t.Failed() {
-				log, _ := os.ReadFile(w.routerLog(i))
-				w.t.Logf("router %d logged:\n%s", i, tail(string(log)))
+	must(f.t, err)
+	f.routers = make([]*routerproc.Process, len(names))
+	for i := range f.routers {
+		f.startRouter(i)
+		f.t.Cleanup(func() {
+			_ = f.routers[i].Kill()
+			if f.t.Failed() {
+				log, _ := os.ReadFile(f.routerLog(i))
+				f.t.Logf("router %d logged:\n%s", i, tail(string(log)))
 			}
 		})
 	}
-	for i := range w.routers {
-		must(w.t, w.awaitReady(i))
+	for i := range f.routers {
+		must(f.t, f.awaitReady(i))
 	}
 }
 
-func (w *world) routerLog(i int) string { return w.replicas[i].Configuration + ".log" }
+func (f *fixture) routerLog(i int) string { return f.replicas[i].Configuration + ".log" }
 
-func (w *world) startRouter(i int) {
-	w.t.Helper()
-	p, err := routerproc.Start(routerproc.Options{Program: built(w.t, routerProgram), Configuration: w.replicas[i].Configuration, Flags: w.routerFlags, Log: w.routerLog(i)})
-	must(w.t, err)
-	w.routers[i] = p
+func (f *fixture) startRouter(i int) {
+	f.t.Helper()
+	p, err := routerproc.Start(routerproc.Options{Program: built(f.t, routerProgram), Configuration: f.replicas[i].Configuration, Flags: f.routerFlags, Log: f.routerLog(i)})
+	must(f.t, err)
+	f.routers[i] = p
 }
 
-func (w *world) awaitReady(i int) error {
-	return w.routers[i].AwaitReady(w.replicas[i].Admin, patience)
+func (f *fixture) awaitReady(i int) error {
+	return f.routers[i].AwaitReady(f.replicas[i].Admin, patience)
 }
 
-func (w *world) address(router int) string { return "ws://" + w.replicas[router].Address + "/ws" }
+func (f *fixture) address(router int) string { return "ws://" + f.replicas[router].Address + "/ws" }
 
 // settings returns a test program's environment. It lists all routers, and sets timeouts that are long enough for a busy machine.
-func (w *world) settings(name string) []string {
+func (f *fixture) settings(name string) []string {
 	var addresses []string
-	for i := range w.routers {
-		addresses = append(addresses, w.address(i))
+	for i := range f.routers {
+		addresses = append(addresses, f.address(i))
 	}
-	return []string{"INSTANCE=" + name, at(addresses...), "WAMP_SILENCE_TIMEOUT=300", "WAMP_REDIAL_AFTER=10"}
+	return []string{"INSTANCE=" + name, addressEnv(addresses...), "WAMP_SILENCE_TIMEOUT=300", "WAMP_REDIAL_AFTER=10"}
 }
 
 // defaultTimeouts restores the timeouts with which a program notices a dead router.
 var defaultTimeouts = []string{"WAMP_SILENCE_TIMEOUT=", "WAMP_REDIAL_AFTER="}
 
-func at(addresses ...string) string { return "WAMP_ADDRESS=" + strings.Join(addresses, ",") }
+func addressEnv(addresses ...string) string { return "WAMP_ADDRESS=" + strings.Join(addresses, ",") }
 
 // launch starts the program in a role, and does not wait for it.
-func (w *world) launch(role, name string, env ...string) *process {
-	w.t.Helper()
-	return startProcess(w.t, name, append(slices.Clone(w.command), role), slices.Concat(w.env, w.settings(name), env)...)
+func (f *fixture) launch(role, name string, env ...string) *process {
+	f.t.Helper()
+	return startProcess(f.t, name, append(slices.Clone(f.command), role), slices.Concat(f.env, f.settings(name), env)...)
 }
 
-func (w *world) service(name string, env ...string) *process {
-	w.t.Helper()
-	p := w.launch("service", name, env...)
+func (f *fixture) service(name string, env ...string) *process {
+	f.t.Helper()
+	p := f.launch("service", name, env...)
 	p.first("ready", "")
 	return p
 }
 
-// active starts an instance with jobs, and waits until it holds the lease.
-func (w *world) active(name, jobs string, env ...string) *process {
-	w.t.Helper()
-	p := w.service(name, append([]string{"JOBS=" + jobs}, env...)...)
+// startActive starts an instance with jobs, and waits until it holds the lease.
+func (f *fixture) startActive(name, jobs string, env ...string) *process {
+	f.t.Helper()
+	p := f.service(name, append([]string{"JOBS=" + jobs}, env...)...)
 	p.first("job_started", "")
 	return p
 }
 
-func (w *world) caller(env ...string) *process {
-	w.t.Helper()
-	p := w.launch("caller", "caller", env...)
+func (f *fixture) caller(env ...string) *process {
+	f.t.Helper()
+	p := f.launch("caller", "caller", env...)
 	p.first("ready", "")
 	return p
 }
 
 // peer returns a client of a router, which stays connected until the test ends.
-func (w *world) peer(router int) *client.Client {
-	w.t.Helper()
-	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+func (f *fixture) peer(router int) *client.Client {
+	f.t.Helper()
+	ctx, cancel := context.WithTimeout(f.t.Context(), patience)
 	defer cancel()
-	c, err := client.Dial(ctx, client.Config{Addresses: []string{w.address(router)}, Realm: "realm1", SilenceTimeout: patience})
-	must(w.t, err)
-	w.t.Cleanup(c.Close)
+	c, err := client.Dial(ctx, client.Config{Addresses: []string{f.address(router)}, Realm: "realm1", SilenceTimeout: patience})
+	must(f.t, err)
+	f.t.Cleanup(c.Close)
 	return c
 }
 
-// administer runs a function with a client of the first router.
-func (w *world) administer(do func(context.Context, *client.Client) error) {
-	w.t.Helper()
-	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+// withAdminClient runs a function with a client of the first router.
+func (f *fixture) withAdminClient(do func(context.Context, *client.Client) error) {
+	f.t.Helper()
+	ctx, cancel := context.WithTimeout(f.t.Context(), patience)
 	defer cancel()
-	c, err := client.Dial(ctx, client.Config{Addresses: []string{w.address(0)}, Realm: "realm1", SilenceTimeout: patience})
-	must(w.t, err)
+	c, err := client.Dial(ctx, client.Config{Addresses: []string{f.address(0)}, Realm: "realm1", SilenceTimeout: patience})
+	must(f.t, err)
 	defer c.Close()
-	must(w.t, do(ctx, c))
+	must(f.t, do(ctx, c))
 }
 
-func (w *world) switchover(service, to string) {
-	w.t.Helper()
-	w.administer(func(ctx context.Context, c *client.Client) error {
+func (f *fixture) switchover(service, to string) {
+	f.t.Helper()
+	f.withAdminClient(func(ctx context.Context, c *client.Client) error {
 		_, err := c.Call(ctx, "wamp.registration.switchover", client.Kwargs{"service": service, "to": to, "timeout": patience.Milliseconds()})
 		return err
 	})

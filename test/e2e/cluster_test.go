@@ -17,37 +17,39 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// site is a WampCluster under test. The tests' clients run on this machine, which can reach the pod and Service addresses of
+// testCluster is a WampCluster under test. The tests' clients run on this machine, which can reach the pod and Service addresses of
 // the hack/kube cluster.
-type site struct {
-	*bench
+type testCluster struct {
+	*harness
 	namespace, cluster string
 }
 
-// main returns the WampCluster of the demonstration.
-func (b *bench) main() *site { return &site{bench: b, namespace: demo.Namespace, cluster: "demo"} }
+// demoCluster returns the WampCluster of the demonstration.
+func (h *harness) demoCluster() *testCluster {
+	return &testCluster{harness: h, namespace: demo.Namespace, cluster: "demo"}
+}
 
-func (s *site) kubectl(t *testing.T, ctx context.Context, args ...string) string {
+func (s *testCluster) kubectl(t *testing.T, ctx context.Context, args ...string) string {
 	t.Helper()
-	said, err := s.Cluster.Kubectl(ctx, append(args, "-n", s.namespace)...)
+	printed, err := s.Cluster.Kubectl(ctx, append(args, "-n", s.namespace)...)
 	must(t, err)
-	return said
+	return printed
 }
 
 // do runs kubectl and prints the command.
-func (s *site) do(t *testing.T, ctx context.Context, args ...string) {
+func (s *testCluster) do(t *testing.T, ctx context.Context, args ...string) {
 	t.Helper()
 	s.Command("kubectl -n " + s.namespace + " " + strings.Join(args, " "))
 	s.kubectl(t, ctx, args...)
 }
 
-func (s *site) get(t *testing.T, ctx context.Context, object string, into any) {
+func (s *testCluster) get(t *testing.T, ctx context.Context, object string, into any) {
 	t.Helper()
 	must(t, json.Unmarshal([]byte(s.kubectl(t, ctx, "get", object, "-o", "json")), into))
 }
 
-// stay registers callees and keeps them running until the test ends. They reconnect when necessary.
-func (s *site) stay(t *testing.T, ctx context.Context, routers app.Routers, callees []app.Callee, which string) {
+// runCallees registers callees and keeps them running until the test ends. They reconnect when necessary.
+func (s *testCluster) runCallees(t *testing.T, ctx context.Context, routers app.Routers, callees []app.Callee, which string) {
 	t.Helper()
 	ctx, leave := context.WithCancel(ctx)
 	registered, ended := make(chan struct{}), make(chan struct{})
@@ -67,7 +69,7 @@ func (s *site) stay(t *testing.T, ctx context.Context, routers app.Routers, call
 }
 
 // pods returns the router pods that are not being deleted, sorted by name.
-func (s *site) pods(t *testing.T, ctx context.Context) []corev1.Pod {
+func (s *testCluster) pods(t *testing.T, ctx context.Context) []corev1.Pod {
 	t.Helper()
 	var list corev1.PodList
 	must(t, json.Unmarshal([]byte(s.kubectl(t, ctx, "get", "pods", "-l", "wamp-operator.io/cluster="+s.cluster, "-o", "json")), &list))
@@ -85,35 +87,35 @@ func ready(p *corev1.Pod) bool {
 	return false
 }
 
-// lives returns the UID and restart count of each router pod, by name. Equal values at two times mean that the router has not restarted
-// in between.
-func (s *site) lives(t *testing.T, ctx context.Context) map[string]string {
+// incarnations returns the UID and restart count of each router pod, by name. Equal values at two times mean that the router
+// has not restarted in between.
+func (s *testCluster) incarnations(t *testing.T, ctx context.Context) map[string]string {
 	t.Helper()
-	lives := map[string]string{}
+	incarnations := map[string]string{}
 	for _, p := range s.pods(t, ctx) {
 		restarts := int32(0)
 		for _, c := range p.Status.ContainerStatuses {
 			restarts += c.RestartCount
 		}
-		lives[p.Name] = fmt.Sprintf("%s, %d restarts", p.UID, restarts)
+		incarnations[p.Name] = fmt.Sprintf("%s, %d restarts", p.UID, restarts)
 	}
-	return lives
+	return incarnations
 }
 
-// restarted counts the routers that were restarted or replaced between two results of incarnations. It skips the routers
+// countRestarts counts the routers that were restarted or replaced between two results of incarnations. It skips the routers
 // named in except.
-func restarted(before, after map[string]string, but ...string) float64 {
+func countRestarts(before, after map[string]string, except ...string) float64 {
 	n := 0
 	for name, life := range before {
-		if after[name] != life && !slices.Contains(but, name) {
+		if after[name] != life && !slices.Contains(except, name) {
 			n++
 		}
 	}
 	return float64(n)
 }
 
-// addressed returns the named routers with the addresses of their pods. Without names, it returns all routers.
-func (s *site) addressed(t *testing.T, ctx context.Context, realm string, names ...string) app.Routers {
+// routersByPodIP returns the named routers with the addresses of their pods. Without names, it returns all routers.
+func (s *testCluster) routersByPodIP(t *testing.T, ctx context.Context, realm string, names ...string) app.Routers {
 	t.Helper()
 	routers, addresses := app.Routers{Names: names, Realm: realm}, map[string]string{}
 	for _, p := range s.pods(t, ctx) {
@@ -127,7 +129,7 @@ func (s *site) addressed(t *testing.T, ctx context.Context, realm string, names 
 }
 
 // service returns the address of the client Service.
-func (s *site) service(t *testing.T, ctx context.Context) string {
+func (s *testCluster) service(t *testing.T, ctx context.Context) string {
 	t.Helper()
 	return clientPort(s.kubectl(t, ctx, "get", "service", s.cluster, "-o", "jsonpath={.spec.clusterIP}"))
 }
@@ -135,16 +137,16 @@ func (s *site) service(t *testing.T, ctx context.Context) string {
 // clientPort joins an IPv4 or IPv6 address with the routers' client port.
 func clientPort(address string) string { return net.JoinHostPort(address, "8080") }
 
-// through returns routers that all have the address of the Service, so each connection may reach any router. Pass several names to get
-// several connection attempts in a row.
-func (s *site) through(t *testing.T, ctx context.Context, realm string, names ...string) app.Routers {
+// routersViaService returns routers that all have the address of the Service, so each connection may reach any router. Pass
+// several names to get several connection attempts in a row.
+func (s *testCluster) routersViaService(t *testing.T, ctx context.Context, realm string, names ...string) app.Routers {
 	t.Helper()
 	url := "ws://" + s.service(t, ctx) + "/ws"
 	return app.Routers{Names: names, Realm: realm, URL: func(string) string { return url }}
 }
 
 // states fetches the state of every router.
-func (s *site) states(ctx context.Context) ([]v1alpha1.RouterState, error) {
+func (s *testCluster) states(ctx context.Context) ([]v1alpha1.RouterState, error) {
 	token, err := s.Cluster.Kubectl(ctx, "get", "secret", "-n", s.namespace, s.cluster+"-admin", "-o", "go-template={{.data.token | base64decode}}")
 	if err != nil {
 		return nil, err
@@ -172,9 +174,9 @@ func disagree(states []v1alpha1.RouterState, replicas int) string {
 	return ""
 }
 
-// whole waits until the given number of routers are ready, see each other and have equal registration lists, and until the WampCluster's
-// status reports them as ready.
-func (s *site) whole(t *testing.T, ctx context.Context, replicas int, within time.Duration) {
+// awaitHealthy waits until the given number of routers are ready, see each other and have equal registration lists, and
+// until the WampCluster's status reports them as ready.
+func (s *testCluster) awaitHealthy(t *testing.T, ctx context.Context, replicas int, within time.Duration) {
 	t.Helper()
 	s.eventually(t, ctx, within, fmt.Sprintf("%d routers that agree, and a WampCluster %s that is Ready", replicas, s.cluster), func() (bool, string) {
 		if seen := s.disagreement(t, ctx, replicas); seen != "" {
@@ -185,7 +187,7 @@ func (s *site) whole(t *testing.T, ctx context.Context, replicas int, within tim
 }
 
 // disagreement checks the pods and fetches the routers' states. It describes why they do not form one dealer, or returns "" if they do.
-func (s *site) disagreement(t *testing.T, ctx context.Context, replicas int) string {
+func (s *testCluster) disagreement(t *testing.T, ctx context.Context, replicas int) string {
 	t.Helper()
 	pods := s.pods(t, ctx)
 	if len(pods) != replicas {
@@ -204,7 +206,7 @@ func (s *site) disagreement(t *testing.T, ctx context.Context, replicas int) str
 }
 
 // settled reports whether the WampCluster is Ready at its latest generation, with the given number of ready routers.
-func (s *site) settled(t *testing.T, ctx context.Context, replicas int) (bool, string) {
+func (s *testCluster) settled(t *testing.T, ctx context.Context, replicas int) (bool, string) {
 	t.Helper()
 	var c v1alpha1.WampCluster
 	s.get(t, ctx, "wampcluster/"+s.cluster, &c)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -53,7 +54,7 @@ func outcomesOf(t *testing.T, answer event) (outcomes []outcome) {
 	if answer.Error != "" {
 		t.Fatalf("call %s failed: %s", answer.ID, answer.Error)
 	}
-	must(t, json.Unmarshal(answer.Result, &outcomes))
+	must.Succeed(t, json.Unmarshal(answer.Result, &outcomes))
 	return outcomes
 }
 

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -35,13 +37,13 @@ func backlog(t *testing.T, f *fixture) {
 		<-released.Done()
 		return n, err
 	}, client.Options{"invoke": "roundrobin"})
-	must(t, err)
+	must.Succeed(t, err)
 	proxies := []*faultyProxy{f.startProxy(0), f.startProxy(1)}
 	caller := f.caller(addressEnv(proxies[0].address, proxies[1].address))
 	old := slices.IndexFunc(proxies, func(l *faultyProxy) bool { return l.accepted.Load() > 0 })
 
 	caller.begin(callOf("call-0", uri, 0))
-	eventually(t, "the first call to arrive", func() bool { return len(arrived) > 0 })
+	testwait.Poll(t, patience, pollInterval, "the first call to arrive", func() bool { return len(arrived) > 0 })
 	for n := 1; n < last; n++ {
 		caller.begin(callOf(fmt.Sprint("call-", n), uri, n))
 		// Wait until this call is queued, because the caller runs its commands concurrently and could reorder them.
@@ -52,7 +54,7 @@ func backlog(t *testing.T, f *fixture) {
 	f.awaitWaitingCalls(1-old, last-1)
 	caller.begin(callOf(fmt.Sprint("call-", last), uri, last))
 	release()
-	must(t, <-stopped)
+	must.Succeed(t, <-stopped)
 	for n := range last + 1 {
 		if answer := caller.first("answer", fmt.Sprint("call-", n)); answer.Error != "" {
 			t.Fatalf("call %d has failed: %s", n, answer.Error)
@@ -68,12 +70,12 @@ func (f *fixture) awaitWaitingCalls(router, n int) {
 	f.t.Helper()
 	series := regexp.MustCompile(fmt.Sprintf(`(?m)^wamp_router_procedure_calls_waiting\{.*\} %d$`, n))
 	web := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	eventually(f.t, fmt.Sprintf("%d calls to wait at router %d", n, router), func() bool {
+	testwait.Poll(f.t, patience, pollInterval, fmt.Sprintf("%d calls to wait at router %d", n, router), func() bool {
 		answer, err := web.Get("http://" + f.replicas[router].Admin + "/metrics")
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		defer func() { _ = answer.Body.Close() }()
 		page, err := io.ReadAll(answer.Body)
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		return series.Match(page)
 	})
 }

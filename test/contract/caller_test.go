@@ -4,6 +4,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 // These are the URIs that the test program registers in the role "service".
@@ -59,7 +62,7 @@ func (c command) as(action string) command {
 // begin sends a command to a caller.
 func (p *process) begin(c command) {
 	p.t.Helper()
-	must(p.t, json.NewEncoder(p.stdin).Encode(c))
+	must.Succeed(p.t, json.NewEncoder(p.stdin).Encode(c))
 }
 
 // do sends a command and waits for its answer.
@@ -83,7 +86,7 @@ func (p *process) receipt(id string) receipt {
 		p.t.Fatalf("call %s failed: %s", id, answer.Error)
 	}
 	var r receipt
-	must(p.t, json.Unmarshal(answer.Result, &r))
+	must.Succeed(p.t, json.Unmarshal(answer.Result, &r))
 	return r
 }
 
@@ -108,7 +111,7 @@ const openCalls = 16
 // until keeps up the load until a condition holds.
 func (l *load) until(what string, holds func() bool) {
 	l.caller.t.Helper()
-	eventually(l.caller.t, what, func() bool {
+	testwait.Poll(l.caller.t, patience, pollInterval, what, func() bool {
 		for open := l.begun - l.answered(); open < openCalls; open++ {
 			id := fmt.Sprint("load-", l.begun)
 			// Vary the duration of the calls, so that some call is always open.
@@ -129,7 +132,7 @@ func (l *load) during(what string, step func() error) {
 	result := make(chan error, 1)
 	go func() { result <- step() }()
 	l.until(what, func() bool { return len(result) > 0 })
-	must(l.caller.t, <-result)
+	must.Succeed(l.caller.t, <-result)
 }
 
 func (l *load) answered() int { return len(l.caller.all("answer", "")) }

@@ -11,6 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 // Arguments arrive unchanged, even under keyword names that the libraries use themselves. Progressive results arrive in order.
@@ -24,7 +26,7 @@ func values(t *testing.T, f *fixture) {
 		c.Kwargs[name] = name
 	}
 	var got any
-	must(t, json.Unmarshal(caller.do(c).Result, &got))
+	must.Succeed(t, json.Unmarshal(caller.do(c).Result, &got))
 	if want := map[string]any{"args": c.Args, "kwargs": c.Kwargs}; !reflect.DeepEqual(got, want) {
 		t.Errorf("echo returned %.300v, want its arguments unchanged", got)
 	}
@@ -75,7 +77,7 @@ func refusedCall(t *testing.T, f *fixture) {
 	f.start(setup{hold: "0s"})
 	caller := f.caller()
 	caller.begin(callOf("early", charge, "early", 0))
-	eventually(t, "a refusal", func() bool {
+	testwait.Poll(t, patience, pollInterval, "a refusal", func() bool {
 		answer := caller.do(callOf(fmt.Sprint(time.Now().UnixNano()), "com.nobody.home").within(time.Second))
 		// On a busy machine the call can time out before its last attempt is refused, so try again.
 		if answer.Error == "wamp.error.timeout" {

@@ -3,6 +3,8 @@ package contract
 import (
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // The helpers that users have copied from the examples of 0.4.0 work with these routers.
@@ -41,7 +43,7 @@ func TestCopiedHelpers(t *testing.T) {
 			}
 
 			one.stop()
-			must(t, f.routers[0].Terminate(patience))
+			must.Succeed(t, f.routers[0].Terminate(patience))
 			f.startRouter(0)
 			two.stop()
 			start("service", "three").awaitOutput("three is active")

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 var cost = flag.Bool("cost", false, "measure the CPU time of a call beside bare Autobahn")
@@ -61,6 +63,6 @@ func microseconds(p *process) float64 {
 	p.t.Helper()
 	p.exitCode()
 	figure, err := strconv.ParseFloat(strings.TrimSpace(p.output()), 64)
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	return figure
 }

@@ -9,6 +9,9 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 // postgres is a PostgreSQL server that listens only on a Unix socket in its folder.
@@ -48,7 +51,7 @@ func (p *postgres) runWithServer(do func()) {
 func (p *process) awaitLog(pattern string) string {
 	p.t.Helper()
 	wanted := regexp.MustCompile(pattern)
-	eventually(p.t, p.name+" to log "+pattern, func() bool { return !p.running() || wanted.MatchString(p.log()) })
+	testwait.Poll(p.t, patience, pollInterval, p.name+" to log "+pattern, func() bool { return !p.running() || wanted.MatchString(p.log()) })
 	if !p.running() {
 		p.t.Fatalf("%s exited while the test waited for its log", p.name)
 	}
@@ -59,12 +62,12 @@ func (p *process) awaitLog(pattern string) string {
 func expectBody(t *testing.T, url, want string) {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
-	must(t, err)
+	must.Succeed(t, err)
 	response, err := (&http.Client{Timeout: patience}).Do(request)
-	must(t, err)
+	must.Succeed(t, err)
 	defer func() { _ = response.Body.Close() }()
 	body, err := io.ReadAll(response.Body)
-	must(t, err)
+	must.Succeed(t, err)
 	if string(body) != want {
 		t.Errorf("%s answers %s with %q, want %q", url, response.Status, body, want)
 	}

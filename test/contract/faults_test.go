@@ -7,7 +7,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -96,7 +98,7 @@ func killedInstance(t *testing.T, f *fixture) {
 // awaitTakeover waits until the standby runs its job in a higher term than the former instance ever did.
 func awaitTakeover(t *testing.T, former, standby *process) {
 	t.Helper()
-	eventually(t, "the standby's job", func() bool {
+	testwait.Poll(t, patience, pollInterval, "the standby's job", func() bool {
 		before := former.all("job_started", "")
 		after := standby.all("job_started", "")
 		return len(after) > 0 && after[len(after)-1].Term > before[len(before)-1].Term
@@ -106,7 +108,7 @@ func awaitTakeover(t *testing.T, former, standby *process) {
 // awaitLeaseLoss waits until the last job of an instance has ended because its lease is lost.
 func awaitLeaseLoss(t *testing.T, p *process) {
 	t.Helper()
-	eventually(t, p.name+" to lose its lease", func() bool {
+	testwait.Poll(t, patience, pollInterval, p.name+" to lose its lease", func() bool {
 		ended := p.all("job_ended", "")
 		return len(ended) == len(p.all("job_started", "")) && ended[len(ended)-1].Lost
 	})
@@ -158,10 +160,10 @@ func lostRouter(t *testing.T, f *fixture, signal syscall.Signal) {
 	caller := f.caller(env...)
 	caller.begin(callOf("once", charge, "once", forever))
 	caller.begin(callOf("again", charge, "again", forever).idempotent())
-	eventually(t, "the first call", func() bool { return len(one.all("executed", "once"))+len(caller.all("answer", "once")) > 0 })
+	testwait.Poll(t, patience, pollInterval, "the first call", func() bool { return len(one.all("executed", "once"))+len(caller.all("answer", "once")) > 0 })
 	one.first("executed", "again")
 
-	must(t, f.routers[0].Signal(signal))
+	must.Succeed(t, f.routers[0].Signal(signal))
 	other.restore()
 	if answer := caller.first("answer", "once"); answer.Error == "" || answer.NotExecuted {
 		t.Errorf("the open call ended with %+v, want an error without NotExecuted", answer)
@@ -193,7 +195,7 @@ func resume(t *testing.T, f *fixture) {
 	}
 	received := func() []int {
 		var numbers []int
-		eventually(t, "the last event", func() bool {
+		testwait.Poll(t, patience, pollInterval, "the last event", func() bool {
 			numbers = nil
 			for _, e := range follower.all("received", "") {
 				numbers = append(numbers, e.Args...)

@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // faultyProxy is a TCP proxy in front of a router. A connection that is cut stays open and drops all bytes.
@@ -20,7 +22,7 @@ type faultyProxy struct {
 
 func (f *fixture) startProxy(router int) *faultyProxy {
 	listener, err := net.Listen("tcp", net.JoinHostPort(f.ip, "0"))
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	l := &faultyProxy{address: "ws://" + listener.Addr().String() + "/ws"}
 	var running sync.WaitGroup
 	running.Go(func() {

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -91,8 +92,8 @@ func newFixture(t *testing.T) *fixture {
 func (f *fixture) write(name, content string) string {
 	f.t.Helper()
 	path := filepath.Join(f.dir, name)
-	must(f.t, os.WriteFile(path+".new", []byte(content), 0o600))
-	must(f.t, os.Rename(path+".new", path))
+	must.Succeed(f.t, os.WriteFile(path+".new", []byte(content), 0o600))
+	must.Succeed(f.t, os.Rename(path+".new", path))
 	return path
 }
 
@@ -109,7 +110,7 @@ func (f *fixture) start(s setup) {
 	if s.shop {
 		cluster = "shop"
 		manifest, err := os.ReadFile(shopSource + "/wamp.yaml")
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		all.Reset()
 		all.Write(manifest)
 	}
@@ -125,7 +126,7 @@ func (f *fixture) start(s setup) {
 			}
 		},
 	}.Write()
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	f.routers = make([]*routerproc.Process, len(names))
 	for i := range f.routers {
 		f.startRouter(i)
@@ -138,7 +139,7 @@ func (f *fixture) start(s setup) {
 		})
 	}
 	for i := range f.routers {
-		must(f.t, f.awaitReady(i))
+		must.Succeed(f.t, f.awaitReady(i))
 	}
 }
 
@@ -147,7 +148,7 @@ func (f *fixture) routerLog(i int) string { return f.replicas[i].Configuration +
 func (f *fixture) startRouter(i int) {
 	f.t.Helper()
 	p, err := routerproc.Start(routerproc.Options{Program: built(f.t, routerProgram), Configuration: f.replicas[i].Configuration, Flags: f.routerFlags, Log: f.routerLog(i)})
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	f.routers[i] = p
 }
 
@@ -205,7 +206,7 @@ func (f *fixture) peer(router int) *client.Client {
 	ctx, cancel := context.WithTimeout(f.t.Context(), patience)
 	defer cancel()
 	c, err := client.Dial(ctx, client.Config{Addresses: []string{f.address(router)}, Realm: "realm1", SilenceTimeout: patience})
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	f.t.Cleanup(c.Close)
 	return c
 }
@@ -216,9 +217,9 @@ func (f *fixture) withAdminClient(do func(context.Context, *client.Client) error
 	ctx, cancel := context.WithTimeout(f.t.Context(), patience)
 	defer cancel()
 	c, err := client.Dial(ctx, client.Config{Addresses: []string{f.address(0)}, Realm: "realm1", SilenceTimeout: patience})
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	defer c.Close()
-	must(f.t, do(ctx, c))
+	must.Succeed(f.t, do(ctx, c))
 }
 
 func (f *fixture) switchover(service, to string) {

@@ -13,7 +13,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 // pythonProject copies a directory of testdata to a temporary project, and installs the wheel with its pydantic extra there.
@@ -24,7 +26,7 @@ func pythonProject(t *testing.T, name string) (project, interpreter string) {
 		testrun.Missing(t, "no interpreter is given; make test-contract installs one")
 	}
 	project = t.TempDir()
-	must(t, os.CopyFS(project, os.DirFS(filepath.Join("testdata", name))))
+	must.Succeed(t, os.CopyFS(project, os.DirFS(filepath.Join("testdata", name))))
 	interpreter = filepath.Join(project, ".venv", "bin", "python")
 	run(t, project, *pythonNewest, "-m", "venv", "--system-site-packages", "--without-pip", ".venv")
 	wheel := filepath.Join(built(t, archives), "wamp_service-1.2.3rc1-py3-none-any.whl")
@@ -65,7 +67,7 @@ func TestFlask(t *testing.T) {
 	}
 	gunicorn := startProcess(t, "gunicorn", command, f.settings("app")...)
 	listening := regexp.MustCompile(`Listening at: (\S+)`)
-	eventually(t, "gunicorn to listen", func() bool { return listening.MatchString(gunicorn.log()) || !gunicorn.running() })
+	testwait.Poll(t, patience, pollInterval, "gunicorn to listen", func() bool { return listening.MatchString(gunicorn.log()) || !gunicorn.running() })
 	if !gunicorn.running() {
 		t.Fatal("gunicorn has exited")
 	}
@@ -73,12 +75,12 @@ func TestFlask(t *testing.T) {
 
 	fetch := func(path string) []byte {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, listening.FindStringSubmatch(gunicorn.log())[1]+path, nil)
-		must(t, err)
+		must.Succeed(t, err)
 		response, err := (&http.Client{Timeout: patience}).Do(request)
-		must(t, err)
+		must.Succeed(t, err)
 		defer func() { _ = response.Body.Close() }()
 		body, err := io.ReadAll(response.Body)
-		must(t, err)
+		must.Succeed(t, err)
 		return body
 	}
 	if body := fetch("/count"); string(body) != "1\n2\n3\n" {
@@ -96,8 +98,8 @@ func TestFlask(t *testing.T) {
 		return got.PID
 	}
 	first := get()
-	must(t, syscall.Kill(first, syscall.SIGTERM))
-	eventually(t, "another worker", func() bool { return strings.Count(gunicorn.log(), "Booting worker") > 1 })
+	must.Succeed(t, syscall.Kill(first, syscall.SIGTERM))
+	testwait.Poll(t, patience, pollInterval, "another worker", func() bool { return strings.Count(gunicorn.log(), "Booting worker") > 1 })
 	if get() == first {
 		t.Error("the first worker still answers")
 	}

@@ -12,6 +12,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 // guestProbe returns the manual's liveness probe for a router's address. Tests share the network of their host, so the
@@ -19,9 +22,9 @@ import (
 func guestProbe(t *testing.T, router netip.AddrPort) func() bool {
 	t.Helper()
 	manual, err := os.ReadFile("../../docs/migration.md")
-	must(t, err)
+	must.Succeed(t, err)
 	var container corev1.Container
-	must(t, yaml.UnmarshalStrict(regexp.MustCompile("livenessProbe:[^`]*").Find(manual), &container))
+	must.Succeed(t, yaml.UnmarshalStrict(regexp.MustCompile("livenessProbe:[^`]*").Find(manual), &container))
 	if container.LivenessProbe == nil {
 		t.Fatal("the manual has no probe")
 	}
@@ -42,7 +45,7 @@ func TestProbeFindsAGuestThatHasLostItsRouter(t *testing.T) {
 	start := func() *process {
 		guest := startProcess(t, "guest", []string{*pythonOldest, "-B", "programs/guest.py"}, addressEnv(f.address(0)))
 		guest.awaitOutput("serving")
-		eventually(t, "a probe that passes", alive)
+		testwait.Poll(t, patience, pollInterval, "a probe that passes", alive)
 		return guest
 	}
 	guest := start()
@@ -50,10 +53,10 @@ func TestProbeFindsAGuestThatHasLostItsRouter(t *testing.T) {
 		func() error { return f.routers[0].Terminate(patience) },
 		func() error { return f.routers[0].Kill() },
 	} {
-		must(t, stopRouter())
+		must.Succeed(t, stopRouter())
 		f.startRouter(0)
-		must(t, f.awaitReady(0))
-		eventually(t, "a probe that fails", func() bool { return !alive() })
+		must.Succeed(t, f.awaitReady(0))
+		testwait.Poll(t, patience, pollInterval, "a probe that fails", func() bool { return !alive() })
 		if !guest.running() {
 			t.Fatal("the guest has exited, so it needs no probe")
 		}

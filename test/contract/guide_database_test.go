@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -55,11 +57,11 @@ func tryApplication(t *testing.T, command, env []string) {
 	worker.awaitLog(`ready \(`)
 	expectBody(t, "http://"+net.JoinHostPort(f.ip, "8000"), "")
 	caller, err := client.Dial(t.Context(), client.Config{Addresses: []string{f.address(0)}, Realm: "audited", SilenceTimeout: patience})
-	must(t, err)
+	must.Succeed(t, err)
 	defer caller.Close()
 
 	_, err = caller.Call(t.Context(), "com.example.slow_query", 0)
-	must(t, err)
+	must.Succeed(t, err)
 	worker.awaitLog(`trace=- call .com.example.slow_query. by ['"].+\ntrace=- querying`)
 
 	answered := make(chan error, 1)
@@ -69,7 +71,7 @@ func tryApplication(t *testing.T, command, env []string) {
 	}()
 	worker.awaitLog("trace=" + trace + " querying")
 	worker.stop()
-	must(t, <-answered)
+	must.Succeed(t, <-answered)
 }
 
 // In the JavaScript example of docs/periodic-jobs.md, a standby repeats the run of a paused instance. When the paused instance resumes,
@@ -81,9 +83,9 @@ func TestPeriodicJobsGuide(t *testing.T) {
 		work    = "await sleep(500);"
 	)
 	source, err := os.ReadFile(example)
-	must(t, err)
+	must.Succeed(t, err)
 	pausing := filepath.Join(t.TempDir(), "reports.js")
-	must(t, os.WriteFile(pausing, []byte(strings.Replace(string(source), work, "process.kill(process.pid, 'SIGSTOP');", 1)), 0o600))
+	must.Succeed(t, os.WriteFile(pausing, []byte(strings.Replace(string(source), work, "process.kill(process.pid, 'SIGSTOP');", 1)), 0o600))
 	_, env := javascript(t, newestModules)
 	f := newFixture(t)
 	f.start(setup{documents: fmt.Sprintf(serviceDocument, "reports", "5m", "3s", "3s")})
@@ -98,12 +100,12 @@ func TestPeriodicJobsGuide(t *testing.T) {
 		one.signal(syscall.SIGCONT)
 		one.awaitOutput("one discards " + interrupted)
 		one.signal(syscall.SIGKILL)
-		eventually(t, "a further report", func() bool { return strings.Count(two.output(), "stored") > 1 })
+		testwait.Poll(t, patience, pollInterval, "a further report", func() bool { return strings.Count(two.output(), "stored") > 1 })
 
 		result, err := f.peer(0).Call(t.Context(), "com.reports.list")
-		must(t, err)
+		must.Succeed(t, err)
 		var reports [][2]any
-		must(t, result.Decode(&reports))
+		must.Succeed(t, result.Decode(&reports))
 		first, _ := reports[0][0].(float64)
 		for i, report := range reports {
 			if report != [2]any{first + float64(2*i), "two"} {

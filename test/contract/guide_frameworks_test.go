@@ -9,7 +9,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 // Each application of docs/frameworks.md gets its answer from the stock service, and ends at SIGTERM.
@@ -18,11 +20,11 @@ func TestFrameworksGuide(t *testing.T) {
 	const guides = "../../examples/guides/"
 	_, pythonEnv := python(t, *pythonNewest)
 	manifest, err := os.ReadFile(guides + "services/stock.yaml")
-	must(t, err)
+	must.Succeed(t, err)
 	f := newFixture(t)
 	f.start(setup{documents: "---\n" + strings.ReplaceAll(string(manifest), "demo", "contract")})
 	stock := startProcess(t, "stock", []string{*pythonNewest, "-B", guides + "services/stock.py"}, append(f.settings("stock"), pythonEnv...)...)
-	eventually(t, "the stock service", func() bool { return strings.Contains(stock.log(), "ready (procedures") })
+	testwait.Poll(t, patience, pollInterval, "the stock service", func() bool { return strings.Contains(stock.log(), "ready (procedures") })
 
 	host := routerproc.PrivateHost()
 	address := net.JoinHostPort(host, "8000")
@@ -51,15 +53,15 @@ func TestFrameworksGuide(t *testing.T) {
 func firstAnswerOfApp(t *testing.T, app *process, url string) string {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
-	must(t, err)
+	must.Succeed(t, err)
 	var response *http.Response
-	eventually(t, app.name+" to listen", func() bool {
+	testwait.Poll(t, patience, pollInterval, app.name+" to listen", func() bool {
 		response, err = (&http.Client{Timeout: patience}).Do(request)
 		return err == nil || !app.running()
 	})
-	must(t, err)
+	must.Succeed(t, err)
 	defer func() { _ = response.Body.Close() }()
 	body, err := io.ReadAll(response.Body)
-	must(t, err)
+	must.Succeed(t, err)
 	return strings.TrimSpace(string(body))
 }

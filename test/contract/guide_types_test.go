@@ -6,6 +6,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 // The service of docs/types.md refuses a wrong argument, and the page's commands build a caller from its description.
@@ -13,7 +16,7 @@ func TestTypesGuide(t *testing.T) {
 	t.Parallel()
 	_, env := python(t, *pythonNewest)
 	manual, err := os.ReadFile("../../docs/types.md")
-	must(t, err)
+	must.Succeed(t, err)
 	find := func(pattern string) string {
 		t.Helper()
 		found := regexp.MustCompile(pattern).FindSubmatch(manual)
@@ -27,7 +30,7 @@ func TestTypesGuide(t *testing.T) {
 	env = append(env, f.settings("rooms")...)
 	project := javascriptProject(t, "../../examples/guides/types")
 	rooms := startProcess(t, "rooms", []string{*pythonNewest, "-B", filepath.Join(project, "rooms.py")}, env...)
-	eventually(t, "the service", func() bool { return strings.Contains(rooms.log(), "ready (") })
+	testwait.Poll(t, patience, pollInterval, "the service", func() bool { return strings.Contains(rooms.log(), "ready (") })
 
 	_, err = f.peer(0).Call(t.Context(), "com.rooms.book", map[string]any{"room": "lab", "people": 0})
 	if want := find(`\$ wamp call.*\n.*(wamp\.error\..+)`); err == nil || !strings.Contains(err.Error(), want) {
@@ -35,7 +38,7 @@ func TestTypesGuide(t *testing.T) {
 	}
 
 	packages, err := filepath.Abs("../../clients/python")
-	must(t, err)
+	must.Succeed(t, err)
 	script := strings.NewReplacer("$ ", "", ".venv/bin/python", "'"+*pythonNewest+"' -B", "npx ", "'"+installed(t, ".bin")+"'/").
 		Replace(find(`(?s)(\$ .venv/bin/python describe.py.*?)\$ node`))
 	run(t, project, "env", "PYTHONPATH="+packages, "sh", "-ec", script)
@@ -47,7 +50,7 @@ func TestTypesGuide(t *testing.T) {
 func TestTypeScriptServiceOfTheGuide(t *testing.T) {
 	t.Parallel()
 	manual, err := os.ReadFile("../../docs/types.md")
-	must(t, err)
+	must.Succeed(t, err)
 	command := regexp.MustCompile(`npx (tsc .* desks.mts)`).FindSubmatch(manual)
 	if command == nil {
 		t.Fatal("the page does not compile desks.mts")
@@ -57,12 +60,12 @@ func TestTypeScriptServiceOfTheGuide(t *testing.T) {
 	f := newFixture(t)
 	f.start(setup{})
 	desks := startProcess(t, "desks", []string{"node", filepath.Join(project, "desks.mjs")}, f.settings("desks")...)
-	eventually(t, "the service", func() bool { return strings.Contains(desks.log(), "ready (procedures: 2") })
+	testwait.Poll(t, patience, pollInterval, "the service", func() bool { return strings.Contains(desks.log(), "ready (procedures: 2") })
 
 	result, err := f.peer(0).Call(t.Context(), "com.desks.book", "window", 2)
-	must(t, err)
+	must.Succeed(t, err)
 	var booked struct{ Cents int }
-	must(t, result.Decode(&booked))
+	must.Succeed(t, result.Decode(&booked))
 	if booked.Cents != 600 {
 		t.Errorf("two hours cost %d cents, want 600", booked.Cents)
 	}

@@ -14,7 +14,9 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 var (
@@ -83,9 +85,9 @@ func TestHTTPStreams(t *testing.T) {
 		}
 		bothAreServed()
 		for i := range f.routers {
-			must(t, f.routers[i].Terminate(patience))
+			must.Succeed(t, f.routers[i].Terminate(patience))
 			f.startRouter(i)
-			must(t, f.awaitReady(i))
+			must.Succeed(t, f.awaitReady(i))
 			bothAreServed()
 		}
 		for i, old := range workers {
@@ -94,7 +96,7 @@ func TestHTTPStreams(t *testing.T) {
 			bothAreServed()
 		}
 		p.execute("stopping = true")
-		eventually(t, "the last streams", func() bool { return len(p.texts("p")) == 2*readers })
+		testwait.Poll(t, patience, pollInterval, "the last streams", func() bool { return len(p.texts("p")) == 2*readers })
 		p.awaitStreams(1, 1)
 		t.Logf("%d and %d whole streams; %d requests were refused", len(p.texts(".acme")), len(p.texts(".globex")), len(p.texts(".refused")))
 	})
@@ -115,13 +117,13 @@ func openStreamingPage(t *testing.T, routers int) (*fixture, *page) {
 	f := newFixture(t)
 	f.start(setup{routers: routers, realm: streamingTenants, documents: streamingPool, configure: func(c *v1alpha1.RouterConfiguration) { c.DrainTimeout = nil }})
 	manual, err := os.ReadFile("../../docs/http-reference.md")
-	must(t, err)
+	must.Succeed(t, err)
 	code := regexp.MustCompile("(?s)```js\n(async function stream.*?)```").FindSubmatch(manual)
 	if code == nil {
 		t.Fatal("docs/http-reference.md has no function stream")
 	}
 	f.write("manual.js", string(code[1]))
-	must(t, os.CopyFS(f.dir, os.DirFS("testdata/streams")))
+	must.Succeed(t, os.CopyFS(f.dir, os.DirFS("testdata/streams")))
 
 	address := net.JoinHostPort(f.ip, f.freePort())
 	var servers strings.Builder
@@ -138,20 +140,20 @@ func (f *fixture) startGenerator(name string) *process {
 	_, env := python(f.t, *pythonOldest)
 	env = append(env, "WAMP_AUTHID=worker", "WAMP_TICKET_FILE="+f.write("ticket", "ticket-of-worker"))
 	p := startProcess(f.t, name, []string{*pythonOldest, "-B", "programs/generator.py"}, append(env, f.settings(name)...)...)
-	eventually(f.t, name, func() bool { return strings.Contains(p.log(), "ready (procedures: 1") })
+	testwait.Poll(f.t, patience, pollInterval, name, func() bool { return strings.Contains(p.log(), "ready (procedures: 1") })
 	return p
 }
 
 // execute runs statements in the page.
 func (p *page) execute(statements string) {
 	p.t.Helper()
-	must(p.t, chromedp.Do(p.ctx, chromedp.Evaluate[chromedp.Void](statements+"; undefined")))
+	must.Succeed(p.t, chromedp.Do(p.ctx, chromedp.Evaluate[chromedp.Void](statements+"; undefined")))
 }
 
 // awaitStreams waits until each tenant has read a number of whole streams. It fails the test if one was cut or had a gap.
 func (p *page) awaitStreams(acme, globex int) {
 	p.t.Helper()
-	eventually(p.t, "streams of both tenants", func() bool {
+	testwait.Poll(p.t, patience, pollInterval, "streams of both tenants", func() bool {
 		// Poll slowly, because each query costs Chromium much CPU time.
 		time.Sleep(250 * time.Millisecond)
 		if broken := p.texts(".broken"); len(broken) > 0 {

@@ -14,6 +14,8 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -22,11 +24,11 @@ import (
 func (f *fixture) startWithTokens(lease string) func(subject string, lifetime time.Duration) string {
 	const issuer = "https://issuer.invalid"
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: key.Public(), KeyID: "1"}}})
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: jose.JSONWebKey{Key: key, KeyID: "1"}}, nil)
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	f.start(setup{
 		lease:     lease,
 		realm:     fmt.Sprintf("tokens: [{issuer: %q, audience: wamp, role: all, keysRef: {name: secret, key: value}}]", issuer),
@@ -35,7 +37,7 @@ func (f *fixture) startWithTokens(lease string) func(subject string, lifetime ti
 	return func(subject string, lifetime time.Duration) string {
 		claims := jwt.Claims{Issuer: issuer, Subject: subject, Audience: jwt.Audience{"wamp"}, Expiry: jwt.NewNumericDate(time.Now().Add(lifetime))}
 		token, err := jwt.Signed(signer).Claims(claims).Serialize()
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		return "WAMP_TICKET_FILE=" + f.write("token", token+"\n")
 	}
 }
@@ -48,7 +50,7 @@ func expiredToken(t *testing.T, f *fixture) {
 	issue := func(lifetime time.Duration) string { return write(rand.Text(), lifetime) }
 	const lifetime = 4 * time.Second
 	rotateUntil := func(what string, holds func() bool) {
-		eventually(t, what, func() bool {
+		testwait.Poll(t, patience, pollInterval, what, func() bool {
 			issue(lifetime)
 			return holds()
 		})
@@ -61,7 +63,7 @@ func expiredToken(t *testing.T, f *fixture) {
 	connections := l.accepted.Load()
 	rotateUntil("new sessions", func() bool { return len(service.all("job_started", "")) > starts && l.accepted.Load() > connections })
 	issue(time.Hour)
-	eventually(t, "a call and the job in the same term", func() bool {
+	testwait.Poll(t, patience, pollInterval, "a call and the job in the same term", func() bool {
 		term := caller.probe(charge).Term
 		started := service.all("job_started", "")
 		return started[len(started)-1].Term == term
@@ -75,7 +77,7 @@ func renewedToken(t *testing.T, f *fixture) {
 	for lifetime := 4 * time.Second; lifetime < patience/2; lifetime *= 3 {
 		l := f.startProxy(0)
 		service := f.launch("service", "one", "JOBS=steady", addressEnv(l.address), issue("alice", lifetime))
-		eventually(t, "the job", func() bool {
+		testwait.Poll(t, patience, pollInterval, "the job", func() bool {
 			issue("alice", lifetime)
 			return len(service.all("job_started", "")) > 0
 		})
@@ -104,15 +106,15 @@ func attributes(t *testing.T, f *fixture) {
 		caller, err := client.Dial(t.Context(), client.Config{
 			Addresses: []string{f.address(0)}, Realm: "realm1", Login: client.Ticket(name, "ticket"), SilenceTimeout: patience,
 		})
-		must(t, err)
+		must.Succeed(t, err)
 		t.Cleanup(caller.Close)
 		result, err := caller.Call(t.Context(), whoami)
-		must(t, err)
+		must.Succeed(t, err)
 		var got struct {
 			AuthID     string
 			Attributes map[string]string
 		}
-		must(t, result.Decode(&got))
+		must.Succeed(t, result.Decode(&got))
 		if got.AuthID != name || !maps.Equal(got.Attributes, want) {
 			t.Errorf("the callee identified the caller %s as %+v, want the attributes %v", name, got, want)
 		}
@@ -129,14 +131,14 @@ func authExtra(t *testing.T, f *fixture) {
 		err := call.Decode(&realm, &authid, &details)
 		return map[string]any{"role": "all", "authid": "device-7", "extra": map[string]any{"sent": details.AuthExtra}}, err
 	})
-	must(t, err)
+	must.Succeed(t, err)
 	caller := f.caller("WAMP_AUTHID=ann", "WAMP_TICKET_FILE="+f.write("ticket", "ticket"),
 		`AUTHEXTRA={"org": "acme", "instance": "other", "repeats_calls": false, "succeeds": 7}`)
 	var got struct {
 		AuthID, AuthRole string
 		AuthExtra        struct{ Sent map[string]any }
 	}
-	must(t, json.Unmarshal(caller.do(callOf("identity", "").as("identity")).Result, &got))
+	must.Succeed(t, json.Unmarshal(caller.do(callOf("identity", "").as("identity")).Result, &got))
 	if got.AuthID != "device-7" || got.AuthRole != "all" {
 		t.Errorf("the program's identity = %+v, want the authid device-7 and the role all", got)
 	}

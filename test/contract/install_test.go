@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // archives returns a folder with the packages as make release builds them.
@@ -42,9 +44,9 @@ func serveExample(t *testing.T, project, interpreter, example string) {
 	var caller *process
 	for _, program := range []string{"service", "caller"} {
 		source, err := os.ReadFile("../../examples/" + strings.Replace(example, "*", program, 1))
-		must(t, err)
+		must.Succeed(t, err)
 		file := filepath.Join(project, program+filepath.Ext(example))
-		must(t, os.WriteFile(file, source, 0o600))
+		must.Succeed(t, os.WriteFile(file, source, 0o600))
 		caller = startProcess(t, program, []string{interpreter, file}, f.settings(program)...)
 	}
 	caller.awaitOutput("Hello world, from service")
@@ -67,7 +69,7 @@ print([sorted(re.findall(r"[<>=]*[\w.]+", requirement)) for requirement in d.req
 func TestInstallPython(t *testing.T) {
 	t.Parallel()
 	repository := t.TempDir()
-	must(t, os.CopyFS(filepath.Join(repository, "clients", "python"), os.DirFS("../../clients/python")))
+	must.Succeed(t, os.CopyFS(filepath.Join(repository, "clients", "python"), os.DirFS("../../clients/python")))
 	run(t, repository, "git", "init", "--quiet")
 	run(t, repository, "git", "add", ".")
 	run(t, repository, "git", "-c", "user.name=test", "-c", "user.email=test@example.invalid", "-c", "commit.gpgsign=false", "commit", "--quiet", "-m", "test")
@@ -94,15 +96,15 @@ func javascriptProject(t *testing.T, source string) string {
 	t.Helper()
 	project := t.TempDir()
 	files, err := os.ReadDir(source)
-	must(t, err)
+	must.Succeed(t, err)
 	for _, file := range files {
 		if file.Type().IsRegular() {
 			content, err := os.ReadFile(filepath.Join(source, file.Name()))
-			must(t, err)
-			must(t, os.WriteFile(filepath.Join(project, file.Name()), content, 0o600))
+			must.Succeed(t, err)
+			must.Succeed(t, os.WriteFile(filepath.Join(project, file.Name()), content, 0o600))
 		}
 	}
-	must(t, os.WriteFile(filepath.Join(project, "package.json"), []byte("{}"), 0o600))
+	must.Succeed(t, os.WriteFile(filepath.Join(project, "package.json"), []byte("{}"), 0o600))
 	run(t, project, "npm", "install", "--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund",
 		filepath.Join(built(t, archives), "wamp-service-1.2.3-rc.1.tgz"))
 	return project
@@ -112,7 +114,7 @@ func javascriptProject(t *testing.T, source string) string {
 func installed(t *testing.T, name string) string {
 	t.Helper()
 	path, err := filepath.Abs(filepath.Join(newestModules, name))
-	must(t, err)
+	must.Succeed(t, err)
 	return path
 }
 
@@ -124,7 +126,7 @@ func TestInstallJavaScript(t *testing.T) {
 	run(t, project, "node", "--input-type=module", "-e", "import { ApplicationError, CallError, Result, Service, run } from 'wamp-service'")
 	serveExample(t, project, "node", "javascript/*.js")
 
-	must(t, os.Symlink(installed(t, "zod"), filepath.Join(project, "node_modules", "zod")))
+	must.Succeed(t, os.Symlink(installed(t, "zod"), filepath.Join(project, "node_modules", "zod")))
 	run(t, project, installed(t, ".bin/tsc"), "--strict", "--module", "nodenext", "--skipDefaultLibCheck", "shop.mts")
 	f := newFixture(t)
 	f.start(setup{})

@@ -6,7 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -64,7 +66,7 @@ func sigterm(t *testing.T, f *fixture) {
 	}
 	caller.stop()
 
-	must(t, f.routers[0].Kill())
+	must.Succeed(t, f.routers[0].Kill())
 	two.first("job_ended", "")
 	// An instance must also stop cleanly while it is disconnected.
 	two.stop()
@@ -126,10 +128,10 @@ func unlistedProcedure(t *testing.T, f *fixture) {
 	f.start(setup{})
 	f.startActive("one", "steady", "UNLISTED=1")
 	two := f.launch("service", "two", "JOBS=steady", "UNLISTED=1")
-	eventually(t, "the refusal", func() bool { return strings.Contains(two.log(), "procedure_already_exists") })
+	testwait.Poll(t, patience, pollInterval, "the refusal", func() bool { return strings.Contains(two.log(), "procedure_already_exists") })
 	peer := f.peer(0)
 	// Retry the switchover, because instance two may still be registering its other procedures.
-	eventually(t, "a switchover", func() bool {
+	testwait.Poll(t, patience, pollInterval, "a switchover", func() bool {
 		_, err := peer.Call(t.Context(), "wamp.registration.switchover", client.Kwargs{"service": "billing", "to": "two"})
 		return err == nil
 	})
@@ -155,7 +157,7 @@ func refusedProcedure(t *testing.T, f *fixture) {
 	one := f.startActive("one", "steady", "LEDGER=1")
 	two := f.launch("service", "two", "JOBS=steady", "LEDGER=1")
 	caller := f.caller()
-	eventually(t, "the second instance to serve the pool", func() bool { return caller.probe("com.search.find").Instance == "two" })
+	testwait.Poll(t, patience, pollInterval, "the second instance to serve the pool", func() bool { return caller.probe("com.search.find").Instance == "two" })
 	two.awaitLog(`no job runs until .*com\.ledger\.`)
 	// Give the instance time to request the wrong lease.
 	time.Sleep(2 * time.Second)

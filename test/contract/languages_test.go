@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -105,13 +106,6 @@ func goBuild(name, module, pkg string) (string, error) {
 func built(t *testing.T, build func() (string, error)) string {
 	t.Helper()
 	path, err := build()
-	must(t, err)
+	must.Succeed(t, err)
 	return path
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

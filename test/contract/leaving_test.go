@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -30,7 +32,7 @@ func busyCaller(t *testing.T, f *fixture) {
 		}
 		return 1, nil
 	})
-	must(t, err)
+	must.Succeed(t, err)
 	proxies := []*faultyProxy{f.startProxy(0), f.startProxy(1)}
 	caller := f.caller(addressEnv(proxies[0].address, proxies[1].address), "WAMP_AUTHID=alice", "WAMP_TICKET_FILE="+f.write("ticket", "ticket"))
 	stopping := f.routers[slices.IndexFunc(proxies, func(l *faultyProxy) bool { return l.accepted.Load() > 0 })]
@@ -39,20 +41,20 @@ func busyCaller(t *testing.T, f *fixture) {
 	next := func() chan struct{} {
 		calls++
 		caller.begin(callOf(fmt.Sprint("call-", calls), slow))
-		eventually(t, "the call to arrive", func() bool { return len(arrived) > 0 })
+		testwait.Poll(t, patience, pollInterval, "the call to arrive", func() bool { return len(arrived) > 0 })
 		return <-arrived
 	}
 	open := next()
 	stopped := make(chan error, 1)
 	go func() { stopped <- stopping.Terminate(patience) }()
-	eventually(t, "the router to stop", func() bool {
+	testwait.Poll(t, patience, pollInterval, "the router to stop", func() bool {
 		previous := open
 		open = next()
 		close(previous)
 		return len(stopped) > 0
 	})
 	close(open)
-	must(t, <-stopped)
+	must.Succeed(t, <-stopped)
 	caller.nth(calls, "answer", "")
 	for _, answer := range caller.all("answer", "") {
 		if answer.Error != "" {
@@ -66,9 +68,9 @@ func eventHandlerAtSIGTERM(t *testing.T, f *fixture) {
 	f.start(setup{})
 	peer := f.peer(0)
 	_, err := peer.Register(t.Context(), "com.store.save", func(context.Context, *client.Invocation) (any, error) { return nil, nil })
-	must(t, err)
+	must.Succeed(t, err)
 	one := f.service("one", "LISTEN=1")
-	must(t, peer.Publish(t.Context(), "com.slow"))
+	must.Succeed(t, peer.Publish(t.Context(), "com.slow"))
 	one.first("handling", "")
 	one.stop()
 	one.first("handled", "")

@@ -1,14 +1,10 @@
 package contract
 
 import (
-	"crypto/ecdsa"
 	"crypto/ed25519"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/hex"
-	"encoding/pem"
 	"fmt"
 	"math/big"
 	"os/exec"
@@ -18,6 +14,9 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testcert"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 const secretDocument = `---
@@ -32,7 +31,7 @@ stringData: {value: %q}
 func logIn(t *testing.T, f *fixture) {
 	certificate, key := selfSigned(t, f)
 	public, private, err := ed25519.GenerateKey(nil)
-	must(t, err)
+	must.Succeed(t, err)
 	const password = "a long one that nobody guesses"
 	scramSecret, scramPrincipal := scramCredential(t, "bob", password)
 	f.start(setup{
@@ -65,7 +64,7 @@ func logIn(t *testing.T, f *fixture) {
 
 	refused := func(cause string, env ...string) *process {
 		p := f.launch("caller", "refused", slices.Concat(common, env)...)
-		eventually(t, "the log to name "+cause, func() bool { return strings.Contains(p.log(), cause) })
+		testwait.Poll(t, patience, pollInterval, "the log to name "+cause, func() bool { return strings.Contains(p.log(), cause) })
 		if len(p.all("ready", "")) > 0 {
 			t.Errorf("the caller connected with %s, want a refusal", env)
 		}
@@ -85,16 +84,14 @@ func scramCredential(t *testing.T, authid, password string) (secret, principal s
 	command.Stdin = strings.NewReader(password)
 	command.Stderr = &stderr
 	stdout, err := command.Output()
-	must(t, err)
+	must.Succeed(t, err)
 	return string(stdout), strings.Replace(stderr.String(), "role: user", "role: all", 1)
 }
 
 // selfSigned writes a certificate for contract.invalid, for routers and clients, and returns its file and that of its key.
 func selfSigned(t *testing.T, f *fixture) (certificateFile, keyFile string) {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(t, err)
-	template := &x509.Certificate{
+	certificate := testcert.SelfSigned(&x509.Certificate{
 		SerialNumber:          big.NewInt(1),
 		Subject:               pkix.Name{CommonName: "contract.invalid"},
 		DNSNames:              []string{"contract.invalid"},
@@ -103,14 +100,8 @@ func selfSigned(t *testing.T, f *fixture) (certificateFile, keyFile string) {
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature,
 		IsCA:                  true,
 		BasicConstraintsValid: true,
-	}
-	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	must(t, err)
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	must(t, err)
-	certificateFile = f.write("tls.crt", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate})))
-	keyFile = f.write("tls.key", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})))
-	return certificateFile, keyFile
+	})
+	return f.write("tls.crt", string(certificate.PEM())), f.write("tls.key", string(certificate.KeyPEM()))
 }
 
 // An invalid setting makes the program exit at startup, with an error that names the environment variable.

@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -22,7 +24,7 @@ func TestShopMailsEachOrderOnce(t *testing.T) {
 		name := "orders-" + strconv.Itoa(router)
 		settings := slices.Concat(env, f.settings(name), []string{addressEnv(f.address(router)), "LEDGER=" + ledger})
 		p := startProcess(t, name, []string{*pythonOldest, "-B", shopSource + "/orders/orders.py"}, settings...)
-		eventually(t, name+" to be ready", func() bool { return strings.Contains(p.log(), "ready (") })
+		testwait.Poll(t, patience, pollInterval, name+" to be ready", func() bool { return strings.Contains(p.log(), "ready (") })
 		return p
 	}
 	query := func(sql string) []string {
@@ -34,20 +36,20 @@ func TestShopMailsEachOrderOnce(t *testing.T) {
 	place := func() {
 		for range 50 {
 			id := strconv.Itoa(len(placed))
-			must(t, peer.Publish(t.Context(), "com.shop.news.placed", id, "lamp", client.PublishOptions{Acknowledge: true}))
+			must.Succeed(t, peer.Publish(t.Context(), "com.shop.news.placed", id, "lamp", client.PublishOptions{Acknowledge: true}))
 			placed = append(placed, id)
 		}
 	}
 
 	active := launch(0)
-	eventually(t, "the first position", func() bool { return len(query("SELECT position FROM positions")) > 0 })
+	testwait.Poll(t, patience, pollInterval, "the first position", func() bool { return len(query("SELECT position FROM positions")) > 0 })
 	for i, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
 		standby := launch(i + 1)
 		place()
 		active.signal(signal)
 		place()
 		var mails []string
-		eventually(t, "the last mail", func() bool {
+		testwait.Poll(t, patience, pollInterval, "the last mail", func() bool {
 			mails = query("SELECT order_id FROM mails ORDER BY rowid")
 			return slices.Contains(mails, placed[len(placed)-1])
 		})

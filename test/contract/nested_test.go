@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -18,7 +20,7 @@ func (f *fixture) serveInner(handler client.Handler) *client.Client {
 	f.t.Helper()
 	peer := f.peer(0)
 	_, err := peer.Register(f.t.Context(), inner, handler)
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	return peer
 }
 
@@ -38,11 +40,11 @@ func cancellation(t *testing.T, f *fixture) {
 	if _, err := peer.Call(ctx, relay, inner); err == nil {
 		t.Error("the canceled call has a result")
 	}
-	eventually(t, "the nested call to be canceled", canceled.Load)
+	testwait.Poll(t, patience, pollInterval, "the nested call to be canceled", canceled.Load)
 
 	f.caller().begin(callOf("open", charge, "open", forever))
 	one.first("executed", "open")
-	must(t, f.routers[0].Kill())
+	must.Succeed(t, f.routers[0].Kill())
 	one.first("interrupted", "open")
 }
 
@@ -55,9 +57,9 @@ func trace(t *testing.T, f *fixture) {
 	})
 	parent := "00-" + strings.Repeat("a", 32) + "-" + strings.Repeat("b", 16) + "-01"
 	result, err := peer.Call(t.Context(), relay, inner, client.Options{"_traceparent": parent, "_tracestate": "vendor=1"})
-	must(t, err)
+	must.Succeed(t, err)
 	var got string
-	must(t, result.Decode(&got))
+	must.Succeed(t, result.Decode(&got))
 	if want := parent + " vendor=1"; got != want {
 		t.Errorf("the nested call has the context %q, want %q", got, want)
 	}
@@ -86,7 +88,7 @@ func slowReader(t *testing.T, f *fixture) {
 	})
 	caller := f.caller()
 	caller.begin(callOf("stall", stall, inner))
-	eventually(t, "the stream to end", ended.Load)
+	testwait.Poll(t, patience, pollInterval, "the stream to end", ended.Load)
 	caller.probe(charge)
 	if jobs := one.all("job_ended", ""); len(jobs) > 0 {
 		t.Errorf("the unread stream ended the instance's job: %+v", jobs)
@@ -115,7 +117,7 @@ func callBackAtSIGTERM(t *testing.T, f *fixture) {
 	})
 	caller := f.caller()
 	caller.begin(callOf("outer", relay, inner))
-	eventually(t, "the nested call", begun.Load)
+	testwait.Poll(t, patience, pollInterval, "the nested call", begun.Load)
 
 	one.signal(syscall.SIGTERM)
 	one.first("job_ended", "")

@@ -19,7 +19,9 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 // bundlers maps each bundler's name to a function that builds the shop's page into the project's dist directory.
@@ -41,8 +43,8 @@ var bundlers = map[string]func(t *testing.T, project string){
 func TestBundlers(t *testing.T) {
 	t.Parallel()
 	project := javascriptProject(t, shopSource+"/page")
-	must(t, os.RemoveAll(filepath.Join(project, "node_modules", "autobahn")))
-	must(t, os.RemoveAll(filepath.Join(project, "node_modules", "ws")))
+	must.Succeed(t, os.RemoveAll(filepath.Join(project, "node_modules", "autobahn")))
+	must.Succeed(t, os.RemoveAll(filepath.Join(project, "node_modules", "ws")))
 	for _, bundle := range bundlers {
 		bundle(t, project)
 	}
@@ -61,20 +63,20 @@ func (f *fixture) openPage(bundler string, routers ...int) *page {
 	var ports []string
 	for _, i := range routers {
 		_, port, err := net.SplitHostPort(f.replicas[i].Address)
-		must(t, err)
+		must.Succeed(t, err)
 		ports = append(ports, port)
 	}
 	project := javascriptProject(t, shopSource+"/page")
 	script := filepath.Join(project, "page.js")
 	source, err := os.ReadFile(script)
-	must(t, err)
+	must.Succeed(t, err)
 	source = bytes.Replace(source, []byte("8080, 8090, 8100"), []byte(strings.Join(ports, ", ")), 1)
 	// Make the page try its addresses in order, so that the test knows which router the page uses.
 	source = bytes.Replace(source, []byte("new Service({"), []byte("new Service({ spread: false,"), 1)
-	must(t, os.WriteFile(script, source, 0o600))
+	must.Succeed(t, os.WriteFile(script, source, 0o600))
 	bundlers[bundler](t, project)
 	p := f.browse(project, "")
-	eventually(t, "the page's stream", func() bool { return strings.Contains(p.texts("#totals")[0], "orders so far") })
+	testwait.Poll(t, patience, pollInterval, "the page's stream", func() bool { return strings.Contains(p.texts("#totals")[0], "orders so far") })
 	return p
 }
 
@@ -89,9 +91,9 @@ func (f *fixture) serveHTTP(site http.Handler) string {
 	t := f.t
 	t.Helper()
 	server := httptest.NewUnstartedServer(site)
-	must(t, server.Listener.Close())
+	must.Succeed(t, server.Listener.Close())
 	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", net.JoinHostPort(f.ip, "0"))
-	must(t, err)
+	must.Succeed(t, err)
 	server.Listener = listener
 	server.Start()
 	t.Cleanup(server.Close)
@@ -110,38 +112,38 @@ func openBrowser(t *testing.T, url string) *page {
 	t.Cleanup(stop)
 	ctx, closeWindow := chromedp.NewContext(allocated)
 	t.Cleanup(closeWindow)
-	must(t, chromedp.Do(ctx, chromedp.Navigate(url)))
+	must.Succeed(t, chromedp.Do(ctx, chromedp.Navigate(url)))
 	return &page{t: t, ctx: ctx}
 }
 
 func (p *page) texts(selector string) []string {
 	p.t.Helper()
 	texts, err := chromedp.Run(p.ctx, chromedp.Evaluate[[]string](fmt.Sprintf("[...document.querySelectorAll(%q)].map(e => e.textContent)", selector)))
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	return texts
 }
 
 func (p *page) click(action string) {
 	p.t.Helper()
-	must(p.t, chromedp.Do(p.ctx, chromedp.Evaluate[chromedp.Void](fmt.Sprintf("document.querySelector('[value=%s]').click()", action))))
+	must.Succeed(p.t, chromedp.Do(p.ctx, chromedp.Evaluate[chromedp.Void](fmt.Sprintf("document.querySelector('[value=%s]').click()", action))))
 }
 
 // fill sets the value of a form's field.
 func (p *page) fill(name, value string) {
 	p.t.Helper()
-	must(p.t, chromedp.Do(p.ctx, chromedp.Evaluate[chromedp.Void](fmt.Sprintf("void (document.querySelector('[name=%s]').value = %q)", name, value))))
+	must.Succeed(p.t, chromedp.Do(p.ctx, chromedp.Evaluate[chromedp.Void](fmt.Sprintf("void (document.querySelector('[name=%s]').value = %q)", name, value))))
 }
 
 // awaitTexts waits until the elements of a selector have exactly these texts.
 func (p *page) awaitTexts(selector string, texts ...string) {
 	p.t.Helper()
-	eventually(p.t, fmt.Sprintf("%s to show %q", selector, texts), func() bool { return slices.Equal(p.texts(selector), texts) })
+	testwait.Poll(p.t, patience, pollInterval, fmt.Sprintf("%s to show %q", selector, texts), func() bool { return slices.Equal(p.texts(selector), texts) })
 }
 
 // answers waits for the answers to a number of clicks, and fails the test for each error among them.
 func (p *page) answers(clicks int) []string {
 	p.t.Helper()
-	eventually(p.t, "the answers", func() bool { return len(p.texts("#answers li")) >= clicks })
+	testwait.Poll(p.t, patience, pollInterval, "the answers", func() bool { return len(p.texts("#answers li")) >= clicks })
 	answers := p.texts("#answers li")
 	for _, answer := range answers {
 		if strings.HasPrefix(answer, "failed") {
@@ -171,7 +173,7 @@ func TestShopPage(t *testing.T) {
 		f, p := open(t, "esbuild")
 		_, env := javascript(t, newestModules)
 		front := startProcess(t, "front", []string{"node", shopSource + "/front/front.js"}, append(env, f.settings("front")...)...)
-		eventually(t, "the front", func() bool { return strings.Contains(front.log(), "ready (procedures: 1") })
+		testwait.Poll(t, patience, pollInterval, "the front", func() bool { return strings.Contains(front.log(), "ready (procedures: 1") })
 		const denied = "failed: wamp.error.authentication_denied"
 		p.fill("customer", "bob")
 		p.fill("ticket", "demo-ticket-of-ann")
@@ -183,7 +185,7 @@ func TestShopPage(t *testing.T) {
 	})
 	t.Run("FrozenRouter", func(t *testing.T) {
 		f, p := open(t, "esbuild")
-		must(t, f.routers[0].Signal(syscall.SIGSTOP))
+		must.Succeed(t, f.routers[0].Signal(syscall.SIGSTOP))
 		frozen := time.Now()
 		p.click("price")
 		p.answers(1)
@@ -205,7 +207,7 @@ func pageThroughRollout(t *testing.T, f *fixture, p *page) {
 			clicks++
 			time.Sleep(pause)
 		}
-		must(t, <-result)
+		must.Succeed(t, <-result)
 	}
 	for _, i := range []int{0, 1, 0} {
 		during(func() error { return f.routers[i].Terminate(patience) })
@@ -219,7 +221,7 @@ func pageThroughRollout(t *testing.T, f *fixture, p *page) {
 		}
 	}
 	var placed []string
-	eventually(t, "the events", func() bool {
+	testwait.Poll(t, patience, pollInterval, "the events", func() bool {
 		placed = slices.DeleteFunc(p.texts("#news li"), func(line string) bool {
 			return !strings.HasPrefix(line, "com.shop.news.placed") && line != "news may be missing"
 		})

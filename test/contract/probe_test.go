@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/client/clienttest"
 )
@@ -50,7 +51,7 @@ func runGoProbes(f *fixture, mode string, names []string) (answers []string) {
 		<-p.Ready()
 		ask(ctx, p.Call)
 	}()
-	must(f.t, p.Run(ctx))
+	must.Succeed(f.t, p.Run(ctx))
 	return answers
 }
 

@@ -14,22 +14,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 // patience is the timeout of every wait. It is shorter than the scenarios' default lease, so that waiting for a lease to
 // expire fails the test.
 const patience = 4 * time.Minute
 
-// eventually waits until a condition holds.
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !holds(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %s", what)
-		}
-	}
-}
+// pollInterval is the time between two checks of an awaited condition.
+const pollInterval = 20 * time.Millisecond
 
 // process is a program that runs until the test ends. Its output goes to files: whatever it has printed can be read at
 // once, so a test can compare the order of events in two processes.
@@ -49,16 +44,16 @@ func startProcess(t *testing.T, name string, command []string, env ...string) *p
 	t.Helper()
 	p := &process{t: t, name: name, dir: t.TempDir(), exited: make(chan struct{})}
 	stdout, err := os.Create(filepath.Join(p.dir, "stdout"))
-	must(t, err)
+	must.Succeed(t, err)
 	stderr, err := os.Create(filepath.Join(p.dir, "stderr"))
-	must(t, err)
+	must.Succeed(t, err)
 	p.cmd = exec.CommandContext(t.Context(), command[0], command[1:]...)
 	p.cmd.Env = append(slices.DeleteFunc(os.Environ(), isSetting), env...)
 	p.cmd.Stdout = stdout
 	p.cmd.Stderr = stderr
 	p.stdin, err = p.cmd.StdinPipe()
-	must(t, err)
-	must(t, errors.Join(p.cmd.Start(), stdout.Close(), stderr.Close()))
+	must.Succeed(t, err)
+	must.Succeed(t, errors.Join(p.cmd.Start(), stdout.Close(), stderr.Close()))
 	go func() {
 		_ = p.cmd.Wait()
 		close(p.exited)
@@ -89,19 +84,19 @@ func (p *process) log() string { return p.read("stderr") }
 
 func (p *process) read(file string) string {
 	data, err := os.ReadFile(filepath.Join(p.dir, file))
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	return string(data)
 }
 
 // awaitOutput waits until the standard output contains a text.
 func (p *process) awaitOutput(text string) {
 	p.t.Helper()
-	eventually(p.t, p.name+" to print "+text, func() bool { return strings.Contains(p.output(), text) })
+	testwait.Poll(p.t, patience, pollInterval, p.name+" to print "+text, func() bool { return strings.Contains(p.output(), text) })
 }
 
 func (p *process) signal(signal syscall.Signal) {
 	p.t.Helper()
-	must(p.t, routerproc.Signal(p.cmd.Process, signal))
+	must.Succeed(p.t, routerproc.Signal(p.cmd.Process, signal))
 }
 
 func (p *process) running() bool {
@@ -116,7 +111,7 @@ func (p *process) running() bool {
 // exitCode waits for the process to exit, and returns its exit code.
 func (p *process) exitCode() int {
 	p.t.Helper()
-	eventually(p.t, p.name+" to exit", func() bool { return !p.running() })
+	testwait.Poll(p.t, patience, pollInterval, p.name+" to exit", func() bool { return !p.running() })
 	return p.cmd.ProcessState.ExitCode()
 }
 
@@ -154,10 +149,10 @@ type event struct {
 func (p *process) events() []event {
 	p.t.Helper()
 	file, err := os.Open(filepath.Join(p.dir, "stdout"))
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	defer func() { _ = file.Close() }()
 	added, err := io.ReadAll(io.NewSectionReader(file, p.offset, 1<<40))
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	complete := added[:bytes.LastIndexByte(added, '\n')+1]
 	p.offset += int64(len(complete))
 	for line := range bytes.Lines(complete) {
@@ -185,7 +180,7 @@ func (p *process) all(kind, subject string) []event {
 // nth waits for the nth event of a kind and subject, counting from 1, and returns it.
 func (p *process) nth(n int, kind, subject string) event {
 	p.t.Helper()
-	eventually(p.t, p.name+" to print "+kind+" "+subject, func() bool {
+	testwait.Poll(p.t, patience, pollInterval, p.name+" to print "+kind+" "+subject, func() bool {
 		running := p.running()
 		found := len(p.all(kind, subject)) >= n
 		if !found && !running {

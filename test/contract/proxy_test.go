@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // proxyUser is the user and password that the forward proxy accepts, as they appear in a URL.
@@ -101,7 +102,7 @@ func passwords(t *testing.T, f *fixture) {
 	f.start(setup{})
 	host := f.replicas[0].Address
 	caller := f.caller(addressEnv("ws://ann:sesame@" + host + "/ws"))
-	must(t, f.routers[0].Kill())
+	must.Succeed(t, f.routers[0].Kill())
 	caller.awaitLog(`(?i)ann:xxxxx@.*(refused|connect call failed)`)
 	caller.stop()
 	caller.expectNoPassword()

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -22,11 +23,11 @@ type rawPeer struct {
 func (f *fixture) rawPeer(format wamp.Format) *rawPeer {
 	f.t.Helper()
 	conn, err := net.Dial("tcp", f.replicas[0].Address)
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	f.t.Cleanup(func() { _ = conn.Close() })
 	p := &rawPeer{t: f.t, conn: conn, format: format}
 	_, err = conn.Write([]byte{0x7f, 0xf0 | byte(format), 0, 0})
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	p.read(4)
 	roles := map[string]any{"caller": map[string]any{}, "callee": map[string]any{}, "publisher": map[string]any{}}
 	p.send(wamp.Message{Type: wamp.Hello, URI: "realm1", Dict: wamp.MustDict(format, map[string]any{"roles": roles})})
@@ -47,7 +48,7 @@ func (p *rawPeer) send(m wamp.Message) {
 	frame := wamp.Append(make([]byte, 4), p.format, &m)
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
 	_, err := p.conn.Write(frame)
-	must(p.t, err)
+	must.Succeed(p.t, err)
 }
 
 // expect returns the next message, which must have one of the types. It skips pings.
@@ -60,7 +61,7 @@ func (p *rawPeer) expect(types ...wamp.MessageType) wamp.Message {
 			continue
 		}
 		var m wamp.Message
-		must(p.t, wamp.Decode(p.format, body, &m))
+		must.Succeed(p.t, wamp.Decode(p.format, body, &m))
 		if !slices.Contains(types, m.Type) {
 			p.t.Fatalf("received the message %.300q, want one of the types %v", body, types)
 		}
@@ -70,9 +71,9 @@ func (p *rawPeer) expect(types ...wamp.MessageType) wamp.Message {
 
 func (p *rawPeer) read(size uint32) []byte {
 	p.t.Helper()
-	must(p.t, p.conn.SetReadDeadline(time.Now().Add(patience)))
+	must.Succeed(p.t, p.conn.SetReadDeadline(time.Now().Add(patience)))
 	data := make([]byte, size)
 	_, err := io.ReadFull(p.conn, data)
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	return data
 }

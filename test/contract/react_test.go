@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -32,7 +33,7 @@ func TestReactPage(t *testing.T) {
 	_, err := backend.Register(t.Context(), "com.greet", client.Func(func(_ context.Context, _ *client.Invocation, name string) (string, error) {
 		return "hello " + name, nil
 	}))
-	must(t, err)
+	must.Succeed(t, err)
 	p := f.browse(buildReactPage(t), url.Values{"address": {f.address(0), f.address(1)}}.Encode())
 
 	p.awaitTexts("form span", "wamp.error.authentication_denied")
@@ -47,7 +48,7 @@ func TestReactPage(t *testing.T) {
 	announce := func(views ...string) {
 		t.Helper()
 		number := len(lines)
-		must(t, backend.Publish(t.Context(), "com.news", number, client.PublishOptions{Acknowledge: true}))
+		must.Succeed(t, backend.Publish(t.Context(), "com.news", number, client.PublishOptions{Acknowledge: true}))
 		for _, view := range views {
 			lines = append(lines, fmt.Sprint(view, " ", number))
 		}
@@ -60,9 +61,9 @@ func TestReactPage(t *testing.T) {
 		for len(stopped) == 0 {
 			announce(views...)
 		}
-		must(t, <-stopped)
+		must.Succeed(t, <-stopped)
 		f.startRouter(router)
-		must(t, f.awaitReady(router))
+		must.Succeed(t, f.awaitReady(router))
 		announce(views...)
 	}
 	restart(0, "first")
@@ -74,7 +75,7 @@ func TestReactPage(t *testing.T) {
 	restart(0, "second")
 
 	for router := range 2 {
-		must(t, f.routers[router].Terminate(patience))
+		must.Succeed(t, f.routers[router].Terminate(patience))
 	}
 	p.awaitTexts("#state", "offline")
 	p.awaitTexts("form")
@@ -96,6 +97,6 @@ func buildReactPage(t *testing.T) string {
 func link(t *testing.T, project string, modules ...string) {
 	t.Helper()
 	for _, module := range modules {
-		must(t, os.Symlink(installed(t, module), filepath.Join(project, "node_modules", module)))
+		must.Succeed(t, os.Symlink(installed(t, module), filepath.Join(project, "node_modules", module)))
 	}
 }

@@ -11,8 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testport"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -57,7 +59,7 @@ func TestStreamReaders(t *testing.T) {
 			t.Run(way+"/"+name+"/call", func(t *testing.T) {
 				allRead := make(chan struct{})
 				_, err := peer.Register(t.Context(), uri, streamTexts(allRead))
-				must(t, err)
+				must.Succeed(t, err)
 				reader := read(t, "POST", "call/"+uri+"?stream=true")
 				reader.wantTexts("progress", streamedTexts...)
 				close(allRead)
@@ -67,7 +69,7 @@ func TestStreamReaders(t *testing.T) {
 				reader := read(t, "GET", "events/"+uri)
 				reader.first("open", "")
 				for _, text := range streamedTexts {
-					must(t, peer.Publish(t.Context(), uri, text))
+					must.Succeed(t, peer.Publish(t.Context(), uri, text))
 				}
 				reader.wantTexts("message", streamedTexts...)
 			})
@@ -109,7 +111,7 @@ func quietBehindHAProxy(t *testing.T) {
 			time.Sleep(silence - before)
 			return "done", err
 		})
-		must(t, err)
+		must.Succeed(t, err)
 		url := "http://" + address + "/realm1/call/" + uri + "?stream=true"
 		readers = append(readers, startProcess(t, uri, []string{"node", "programs/reader.js", "POST", url}))
 	}
@@ -124,7 +126,7 @@ func (p *process) wantTexts(kind string, texts ...string) {
 	p.t.Helper()
 	for i, want := range texts {
 		var data struct{ Args []string }
-		must(p.t, json.Unmarshal(p.nth(i+1, kind, "").Result, &data))
+		must.Succeed(p.t, json.Unmarshal(p.nth(i+1, kind, "").Result, &data))
 		if !slices.Equal(data.Args, []string{want}) {
 			p.t.Fatalf("%s %d is %.60q, want %.60q", kind, i+1, data.Args, want)
 		}
@@ -152,13 +154,13 @@ func (f *fixture) startExpress() string {
 func (f *fixture) freePort() string {
 	f.t.Helper()
 	ports, err := testport.List(1)
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	return strconv.Itoa(ports[0])
 }
 
 func (p *process) awaitListening(address string) {
 	p.t.Helper()
-	eventually(p.t, p.name+" to listen", func() bool {
+	testwait.Poll(p.t, patience, pollInterval, p.name+" to listen", func() bool {
 		if !p.running() {
 			p.t.Fatalf("%s exited before it listened", p.name)
 		}

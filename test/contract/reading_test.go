@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -24,7 +26,7 @@ func readingJob(t *testing.T, f *fixture) {
 	publish := func(events int) {
 		for range events {
 			published++
-			must(t, peer.Publish(t.Context(), "com.news", published, client.PublishOptions{Acknowledge: true}))
+			must.Succeed(t, peer.Publish(t.Context(), "com.news", published, client.PublishOptions{Acknowledge: true}))
 		}
 	}
 	publish(3)
@@ -38,7 +40,7 @@ func readingJob(t *testing.T, f *fixture) {
 		}
 		return numbers
 	}
-	eventually(t, "the last event", func() bool { return slices.Contains(received(), published) })
+	testwait.Poll(t, patience, pollInterval, "the last event", func() bool { return slices.Contains(received(), published) })
 	two.stop()
 	if got := received(); !slices.Equal(got, []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}) || len(two.all("gap", "")) > 0 {
 		t.Errorf("the jobs received the events %v and %d gap notices, want 1 to 10 and none", got, len(two.all("gap", "")))
@@ -61,7 +63,7 @@ func readingBacklog(t *testing.T, f *fixture) {
 	peer := f.peer(0)
 	publish := func(first, last int) {
 		for n := first; n <= last; n++ {
-			must(t, peer.Publish(t.Context(), "com.news", n, client.PublishOptions{Acknowledge: true}))
+			must.Succeed(t, peer.Publish(t.Context(), "com.news", n, client.PublishOptions{Acknowledge: true}))
 		}
 	}
 	publish(1, 13)
@@ -78,14 +80,14 @@ func readingBacklog(t *testing.T, f *fixture) {
 // awaitReading waits until the first router reports a job's progress for which wanted returns true.
 func (f *fixture) awaitReading(what string, wanted func(view.JobProgress) bool) {
 	f.t.Helper()
-	eventually(f.t, "a reading with "+what, func() bool {
+	testwait.Poll(f.t, patience, pollInterval, "a reading with "+what, func() bool {
 		request, err := http.NewRequestWithContext(f.t.Context(), http.MethodGet, "http://"+f.replicas[0].Admin+"/v1/problems", http.NoBody)
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		response, err := http.DefaultClient.Do(request)
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		defer response.Body.Close()
 		var reported view.Problems
-		must(f.t, json.NewDecoder(response.Body).Decode(&reported))
+		must.Succeed(f.t, json.NewDecoder(response.Body).Decode(&reported))
 		return slices.ContainsFunc(reported.Jobs, wanted)
 	})
 }

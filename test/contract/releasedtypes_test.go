@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
@@ -18,12 +19,12 @@ func TestReleasedTypeScriptPrograms(t *testing.T) {
 	t.Parallel()
 	project := t.TempDir()
 	install := func(folder, source string) {
-		must(t, os.CopyFS(filepath.Join(project, folder, "node_modules", "wamp-service"), os.DirFS(source+"/clients/javascript")))
+		must.Succeed(t, os.CopyFS(filepath.Join(project, folder, "node_modules", "wamp-service"), os.DirFS(source+"/clients/javascript")))
 	}
 	copyAs := func(name, source string) string {
 		content, err := os.ReadFile(source)
-		must(t, err)
-		must(t, os.WriteFile(filepath.Join(project, name), content, 0o600))
+		must.Succeed(t, err)
+		must.Succeed(t, os.WriteFile(filepath.Join(project, name), content, 0o600))
 		return name
 	}
 	install(".", "../..")
@@ -31,13 +32,13 @@ func TestReleasedTypeScriptPrograms(t *testing.T) {
 	var programs, controls []string
 	for _, release := range typedReleases {
 		checkout, err := release.Checkout(t.Context(), "../..")
-		must(t, err)
+		must.Succeed(t, err)
 		install(release.Tag, checkout)
 		program := "testdata/released/" + release.Tag + ".mts"
 		controls = append(controls, copyAs(release.Tag+"/control.mts", program))
 		programs = append(programs, copyAs(release.Tag+".mts", program))
 		ownTests, err := filepath.Glob(checkout + "/test/contract/testdata/typescript/*.mts")
-		must(t, err)
+		must.Succeed(t, err)
 		for _, file := range ownTests {
 			programs = append(programs, copyAs(release.Tag+"-"+filepath.Base(file), file))
 		}

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -37,14 +39,14 @@ func TestRenewedCertificates(t *testing.T) {
 		defer c.Close()
 		for name := range programs {
 			_, err := c.Call(t.Context(), "com."+name+".echo.once", "hello", retryOptions)
-			must(t, err)
+			must.Succeed(t, err)
 		}
 	}
 	allServe()
-	must(t, f.routers[0].Kill())
+	must.Succeed(t, f.routers[0].Kill())
 	selfSigned(t, f)
 	f.startRouter(0)
-	must(t, f.awaitReady(0))
+	must.Succeed(t, f.awaitReady(0))
 	allServe()
 }
 
@@ -70,7 +72,7 @@ var anyCertificate = &tls.Config{InsecureSkipVerify: true}
 // securePeer connects to a router over TLS, retrying until the router serves the realm. The caller must close the client.
 func (f *fixture) securePeer(router int, realm, instance string) (c *client.Client) {
 	f.t.Helper()
-	eventually(f.t, "a session of "+realm, func() bool {
+	testwait.Poll(f.t, patience, pollInterval, "a session of "+realm, func() bool {
 		ctx, cancel := context.WithTimeout(f.t.Context(), patience)
 		defer cancel()
 		var err error

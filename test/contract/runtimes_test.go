@@ -11,6 +11,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -20,7 +21,7 @@ func nightlyModule(t *testing.T, pattern string) string {
 	t.Helper()
 	testrun.Need(t, testrun.Long)
 	pattern, err := filepath.Abs(filepath.Join("frameworks/node_modules", pattern))
-	must(t, err)
+	must.Succeed(t, err)
 	found, _ := filepath.Glob(pattern)
 	if len(found) == 0 {
 		t.Fatalf("%s is missing: run make test-contract LEVEL=long", pattern)
@@ -63,7 +64,7 @@ func TestWebpack(t *testing.T) {
 	run(t, project, "node", "-e", "require("+strconv.Quote(webpack)+`)(
 		{ entry: './service.js', target: 'node', mode: 'production', externals: { vertx: 'commonjs vertx' } },
 		(error, stats) => { if (error || stats.hasErrors()) throw error ?? stats.toString(); })`)
-	must(t, os.RemoveAll(filepath.Join(project, "node_modules")))
+	must.Succeed(t, os.RemoveAll(filepath.Join(project, "node_modules")))
 	f := newFixture(t)
 	f.start(setup{})
 	startProcess(t, "bundle", []string{"node", filepath.Join(project, "dist", "main.js")}, f.settings("bundle")...).awaitLog(`ready \(`)
@@ -76,7 +77,7 @@ func TestWebpack(t *testing.T) {
 func TestNextJS(t *testing.T) {
 	modules := nightlyModule(t, ".")
 	project := javascriptProject(t, "testdata/next")
-	must(t, os.CopyFS(filepath.Join(project, "app"), os.DirFS("testdata/next/app")))
+	must.Succeed(t, os.CopyFS(filepath.Join(project, "app"), os.DirFS("testdata/next/app")))
 	// Copy the modules, because Turbopack does not follow symlinks that lead out of the project.
 	run(t, project, "cp", "-R", modules, ".")
 	f := newFixture(t)
@@ -94,12 +95,12 @@ func TestNextJS(t *testing.T) {
 	_, err := backend.Register(t.Context(), "com.example.greet", client.Func(func(_ context.Context, _ *client.Invocation, name string) (string, error) {
 		return "hello " + name, nil
 	}))
-	must(t, err)
+	must.Succeed(t, err)
 	expectBody(t, url+"/greeting", "hello world")
 
 	p := f.browse(project, "")
-	must(t, chromedp.Do(p.ctx, chromedp.Navigate(url)))
+	must.Succeed(t, chromedp.Do(p.ctx, chromedp.Navigate(url)))
 	p.awaitTexts("#state", "ready")
-	must(t, backend.Publish(t.Context(), "com.chat.lobby", "welcome"))
+	must.Succeed(t, backend.Publish(t.Context(), "com.chat.lobby", "welcome"))
 	p.awaitTexts("h2", "welcome")
 }

@@ -15,6 +15,8 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -31,7 +33,7 @@ func (f *fixture) openShop(router int, python ...string) *process {
 	env := append(f.settings("orders"), address, "PYTHONPATH=../../clients/python", "LEDGER="+filepath.Join(f.dir, "ledger.db"))
 	orders := startProcess(f.t, "orders", append(python, shopSource+"/orders/orders.py"), env...)
 	peer := f.peer(router)
-	eventually(f.t, "the shop to open", func() bool {
+	testwait.Poll(f.t, patience, pollInterval, "the shop to open", func() bool {
 		_, stockErr := peer.Call(f.t.Context(), "com.shop.stock.price", "lamp")
 		_, ordersErr := peer.Call(f.t.Context(), "com.shop.orders.recent", client.CallOptions{Timeout: patience})
 		return stockErr == nil && ordersErr == nil
@@ -106,7 +108,7 @@ func TestShopTrace(t *testing.T) {
 	python(t, *pythonNewest)
 	f := newFixture(t)
 	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", net.JoinHostPort(f.ip, "0"))
-	must(t, err)
+	must.Succeed(t, err)
 	routers := &routerSpans{}
 	server := grpc.NewServer()
 	collector.RegisterTraceServiceServer(server, routers)
@@ -130,7 +132,7 @@ func TestShopTrace(t *testing.T) {
 		"orders SERVER com.shop.orders.get",
 	}
 	var spans []span
-	eventually(t, "all spans", func() bool {
+	testwait.Poll(t, patience, pollInterval, "all spans", func() bool {
 		spans = slices.Concat(printedSpans(front), printedSpans(orders), routers.all())
 		return !slices.ContainsFunc(want, func(what string) bool { return len(ancestry(spans, what)) == 0 })
 	})

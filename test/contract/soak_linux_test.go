@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -104,7 +106,7 @@ func startSoak(t *testing.T) *soak {
 	f, certificate := start(3)
 	control, _ := start(1)
 	base, err := os.ReadFile(filepath.Join(f.dir, "documents.yaml"))
-	must(t, err)
+	must.Succeed(t, err)
 	s := &soak{fixture: f, control: control, documents: string(base), trends: trends{}, driver: f.securePeer(0, "realm1", "driver")}
 	t.Cleanup(s.driver.Close)
 	s.startForgetfulCallee()
@@ -123,12 +125,12 @@ func startSoak(t *testing.T) *soak {
 // startForgetfulCallee connects a callee to router 0 that answers no call and, like Autobahn|JS, gets no INTERRUPT.
 func (s *soak) startForgetfulCallee() {
 	conn, err := (&transport.Dialer{TLS: anyCertificate}).Dial(s.t.Context(), s.secureAddress(0), wamp.JSON)
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	s.t.Cleanup(conn.Abort)
 	for _, request := range []string{`[1,"realm1",{"roles":{"callee":{}}}]`, `[64,1,{"match":"prefix"},"com.forgetful."]`} {
-		must(s.t, conn.SendEncoded([]byte(request)))
+		must.Succeed(s.t, conn.SendEncoded([]byte(request)))
 		_, err := conn.ReadMessage()
-		must(s.t, err)
+		must.Succeed(s.t, err)
 	}
 	go func() {
 		for {
@@ -142,17 +144,17 @@ func (s *soak) startForgetfulCallee() {
 // restart restarts the control router and either router 1 or 2, whose index it returns. Every third round kills that router instead of
 // stopping it gracefully.
 func (s *soak) restart(round int) int {
-	must(s.t, s.control.routers[0].Kill())
+	must.Succeed(s.t, s.control.routers[0].Kill())
 	s.control.startRouter(0)
 	i := 1 + round%2
 	if round%3 == 2 {
-		must(s.t, s.routers[i].Kill())
+		must.Succeed(s.t, s.routers[i].Kill())
 	} else {
-		must(s.t, s.routers[i].Terminate(patience))
+		must.Succeed(s.t, s.routers[i].Terminate(patience))
 	}
 	s.startRouter(i)
-	must(s.t, s.awaitReady(i))
-	must(s.t, s.control.awaitReady(0))
+	must.Succeed(s.t, s.awaitReady(i))
+	must.Succeed(s.t, s.control.awaitReady(0))
 	return i
 }
 
@@ -176,12 +178,12 @@ func (s *soak) visit(round string) {
 		c := s.securePeer(i%len(s.routers), realm, name)
 		defer c.Close()
 		_, err := c.Register(ctx, uri, answerNothing, client.Options{"invoke": "first"})
-		must(s.t, err)
+		must.Succeed(s.t, err)
 		_, err = c.Subscribe(ctx, uri, func(*client.Event) {})
-		must(s.t, err)
+		must.Succeed(s.t, err)
 		_, err = c.Call(ctx, uri, retryOptions)
-		must(s.t, err)
-		must(s.t, c.Publish(ctx, "com.news"))
+		must.Succeed(s.t, err)
+		must.Succeed(s.t, c.Publish(ctx, "com.news"))
 		if _, err := c.Call(ctx, "com.missing."+name); err == nil {
 			s.t.Fatal("a procedure without a callee has answered")
 		}
@@ -197,7 +199,7 @@ func (s *soak) useClients(round string) {
 			s.callClient(language, "use", fmt.Sprintf("%s_%d", round, i))
 		}
 		var failure string
-		must(s.t, s.callClient(language, "forget", round).Decode(&failure))
+		must.Succeed(s.t, s.callClient(language, "forget", round).Decode(&failure))
 		if failure != wamp.ErrTimeout {
 			s.t.Fatalf("the unanswered call of %s ended with %q, want wamp.error.timeout", language, failure)
 		}
@@ -226,13 +228,13 @@ func (s *soak) browseViews() {
 		// Give the view time to render.
 		time.Sleep(200 * time.Millisecond)
 	}
-	eventually(s.t, "the page to list the procedures", func() bool { return strings.Contains(s.page.texts("body")[0], "com.forgetful.") })
+	testwait.Poll(s.t, patience, pollInterval, "the page to list the procedures", func() bool { return strings.Contains(s.page.texts("body")[0], "com.forgetful.") })
 }
 
 // body returns the body of a successful response.
 func (s *soak) body(response *http.Response, err error) string {
 	s.t.Helper()
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	if err != nil || response.StatusCode != http.StatusOK {

@@ -16,6 +16,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"golang.org/x/sys/unix"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -49,13 +50,13 @@ func (s *soak) measureRouter(subject string, i int) {
 // saveHeapProfile keeps the profile of router 0, so that go tool pprof -base can show what has grown between two rounds.
 func (s *soak) saveHeapProfile(round string) {
 	profile := s.body(adminClient.Get("http://" + s.replicas[0].Admin + "/debug/pprof/heap"))
-	must(s.t, os.WriteFile(filepath.Join(s.t.ArtifactDir(), round+".heap"), []byte(profile), 0o600))
+	must.Succeed(s.t, os.WriteFile(filepath.Join(s.t.ArtifactDir(), round+".heap"), []byte(profile), 0o600))
 }
 
 func (s *soak) measureClients() {
 	for language, p := range s.clients {
 		var figures map[string]float64
-		must(s.t, s.callClient(language, "measure").Decode(&figures))
+		must.Succeed(s.t, s.callClient(language, "measure").Decode(&figures))
 		s.trends.add(language, heapGauge, figures["heap"]/1024)
 		s.trends.add(language, taskGauge, figures["tasks"])
 		s.measureDescriptors(language, p.cmd.Process.Pid)
@@ -64,23 +65,23 @@ func (s *soak) measureClients() {
 
 func (s *soak) measurePage() {
 	_, err := chromedp.Call(s.page.ctx, heapprofiler.CollectGarbage, cdp.Empty{})
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	heap, err := chromedp.Call(s.page.ctx, runtime.GetHeapUsage, cdp.Empty{})
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	s.trends.add("page", heapWithHistoryGauge, heap.UsedSize/1024)
 	dom, err := chromedp.Call(s.page.ctx, memory.GetDOMCounters, cdp.Empty{})
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	s.trends.add("page", nodeGauge, float64(dom.Nodes+dom.JsEventListeners))
 
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.ui.cmd.Process.Pid))
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	s.trends.add(s.ui.name, residentGauge, s.numberAfter(string(status), "VmRSS:"))
 	s.measureDescriptors(s.ui.name, s.ui.cmd.Process.Pid)
 }
 
 func (s *soak) measureDescriptors(subject string, pid int) {
 	open, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid))
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	s.trends.add(subject, descriptorGauge, float64(len(open)))
 }
 
@@ -123,19 +124,19 @@ type costProbe struct {
 func newCostProbe(ctx context.Context, f *fixture) *costProbe {
 	p := &costProbe{fixture: f, ctx: ctx, client: f.securePeer(0, "realm1", "probe"), events: make(chan struct{}, 1)}
 	_, err := p.client.Register(ctx, "com.probe", answerNothing, client.Options{"invoke": "last"})
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	_, err = p.client.Follow(ctx, "com.news", func(*client.Event) { p.events <- struct{}{} }, func() {})
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	return p
 }
 
 func (p *costProbe) call() {
 	_, err := p.client.Call(p.ctx, "com.probe")
-	must(p.t, err)
+	must.Succeed(p.t, err)
 }
 
 func (p *costProbe) publish() {
-	must(p.t, p.client.Publish(p.ctx, "com.news", client.Options{"exclude_me": false, "eligible": []uint64{p.client.Session().ID}}))
+	must.Succeed(p.t, p.client.Publish(p.ctx, "com.news", client.Options{"exclude_me": false, "eligible": []uint64{p.client.Session().ID}}))
 	select {
 	case <-p.events:
 	case <-p.ctx.Done():
@@ -149,10 +150,10 @@ func (p *costProbe) batch(operation func(*costProbe)) float64 {
 	// Compute the id of the router process's CPU-time clock, as clock_getcpuclockid(3) does.
 	clock := int32(^p.routers[0].Pid<<3 | 2)
 	var before, after unix.Timespec
-	must(p.t, unix.ClockGettime(clock, &before))
+	must.Succeed(p.t, unix.ClockGettime(clock, &before))
 	for range operations {
 		operation(p)
 	}
-	must(p.t, unix.ClockGettime(clock, &after))
+	must.Succeed(p.t, unix.ClockGettime(clock, &after))
 	return float64(after.Nano() - before.Nano())
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -53,21 +55,21 @@ func tenants(t *testing.T, f *fixture) {
 	inboxes := map[string]chan any{}
 	for name := range want {
 		subscriber, err := client.Dial(t.Context(), f.configOf(name))
-		must(t, err)
+		must.Succeed(t, err)
 		t.Cleanup(subscriber.Close)
 		inbox := make(chan any, len(events))
 		inboxes[name] = inbox
 		_, err = subscriber.Subscribe(t.Context(), "com.orders", func(e *client.Event) { inbox <- e.Args()[0] })
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	caller := f.peer(0)
 	for _, e := range events {
 		_, err := caller.Call(t.Context(), announce, e.name, e.verb, e.tenants)
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	for name, inbox := range inboxes {
 		var got []any
-		eventually(t, "the last event at "+name, func() bool {
+		testwait.Poll(t, patience, pollInterval, "the last event at "+name, func() bool {
 			for len(inbox) > 0 {
 				got = append(got, <-inbox)
 			}

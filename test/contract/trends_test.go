@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"text/tabwriter"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // gauge is a quantity that the soak test samples in each round, together with its allowed growth.
@@ -54,7 +56,7 @@ func (all trends) check(t *testing.T) {
 			t.Errorf("%s still grows in the second half: %.0f", g.name, all[g])
 		}
 	}
-	must(t, table.Flush())
+	must.Succeed(t, table.Flush())
 	t.Logf("medians of the four quarters:\n%s", &text)
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -18,7 +19,7 @@ var compilers = []string{newestModules, "typescript7/node_modules"}
 func compile(t *testing.T, modules, project string, arguments ...string) string {
 	t.Helper()
 	compiler, err := filepath.Abs(filepath.Join(modules, ".bin", "tsc"))
-	must(t, err)
+	must.Succeed(t, err)
 	options := []string{"--noEmit", "--strict", "--module", "nodenext", "--skipDefaultLibCheck"}
 	cmd := exec.CommandContext(t.Context(), compiler, append(options, arguments...)...)
 	cmd.Dir = project
@@ -32,7 +33,7 @@ func compile(t *testing.T, modules, project string, arguments ...string) string 
 // generateTypes converts an OpenAPI description to TypeScript types in generated/NAME.d.ts.
 func generateTypes(t *testing.T, project, name string, description []byte) {
 	t.Helper()
-	must(t, os.WriteFile(filepath.Join(project, name+".json"), description, 0o600))
+	must.Succeed(t, os.WriteFile(filepath.Join(project, name+".json"), description, 0o600))
 	run(t, project, installed(t, ".bin/openapi-typescript"), name+".json", "--default-non-nullable=false", "--output", "generated/"+name+".d.ts")
 }
 
@@ -44,7 +45,7 @@ func TestShopFrontTypes(t *testing.T) {
 	link(t, project, "@types")
 	describe := func(service string, changes ...string) {
 		description, err := os.ReadFile(filepath.Join(shopSource, service, "openapi.json"))
-		must(t, err)
+		must.Succeed(t, err)
 		generateTypes(t, project, service, []byte(strings.NewReplacer(changes...).Replace(string(description))))
 	}
 	front := []string{"--allowJs", "--checkJs", "--skipLibCheck", "--types", "node", "front.js"}
@@ -102,9 +103,9 @@ func TestGeneratedModels(t *testing.T) {
 		testrun.Missing(t, "no interpreter is given; make test-contract installs one")
 	}
 	quicktype, err := filepath.Abs("quicktype/node_modules/.bin/quicktype")
-	must(t, err)
+	must.Succeed(t, err)
 	orders, err := os.ReadFile(shopSource + "/orders/openapi.json")
-	must(t, err)
+	must.Succeed(t, err)
 	project := javascriptProject(t, "testdata/described")
 	link(t, project, "zod")
 	for _, test := range []struct {
@@ -117,7 +118,7 @@ func TestGeneratedModels(t *testing.T) {
 			[]string{"doorCode='17'", "start=datetime.datetime(2026, 5, 1, 9, 0", "needs doorCode"},
 		},
 	} {
-		must(t, os.WriteFile(filepath.Join(project, "openapi.json"), []byte(test.description), 0o600))
+		must.Succeed(t, os.WriteFile(filepath.Join(project, "openapi.json"), []byte(test.description), 0o600))
 		run(t, project, quicktype, "-s", "schema", "openapi.json#/components/schemas/", "--python-version", "3.7",
 			"--pydantic-base-model", "--just-types", "--no-nice-property-names", "-o", "models.py")
 		got := run(t, project, *pythonNewest, "-B", "-c", convertResult, test.model, test.result)

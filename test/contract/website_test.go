@@ -20,7 +20,9 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -31,7 +33,7 @@ func readCookieRecipe(t *testing.T) cookieRecipe {
 	t.Helper()
 	read := func(name string) string {
 		content, err := os.ReadFile(filepath.Join("../../examples/guides/session-cookies", name))
-		must(t, err)
+		must.Succeed(t, err)
 		return string(content)
 	}
 	return cookieRecipe{realm: read("realm.yaml"), authenticator: read("authenticator.py"), views: read("views.py"), page: read("page.js")}
@@ -64,7 +66,7 @@ func startWebsite(t *testing.T, recipe cookieRecipe) *website {
 		configure: func(c *v1alpha1.RouterConfiguration) { c.DrainTimeout = nil },
 	})
 	scripts := javascriptProject(t, t.TempDir())
-	must(t, os.WriteFile(filepath.Join(scripts, "page.js"), []byte(recipe.page+pageProbes), 0o600))
+	must.Succeed(t, os.WriteFile(filepath.Join(scripts, "page.js"), []byte(recipe.page+pageProbes), 0o600))
 	run(t, scripts, installed(t, ".bin/esbuild"), "--bundle", "--format=esm", "--outdir=dist", "page.js")
 
 	proxy := func(host string) http.Handler {
@@ -85,8 +87,8 @@ func (s *website) startDjango(recipe cookieRecipe) string {
 	t := s.t
 	t.Helper()
 	project, interpreter := pythonProject(t, "website")
-	must(t, os.WriteFile(filepath.Join(project, "authenticator.py"), []byte(recipe.authenticator), 0o600))
-	must(t, os.WriteFile(filepath.Join(project, "views.py"), []byte(recipe.views), 0o600))
+	must.Succeed(t, os.WriteFile(filepath.Join(project, "authenticator.py"), []byte(recipe.authenticator), 0o600))
+	must.Succeed(t, os.WriteFile(filepath.Join(project, "views.py"), []byte(recipe.views), 0o600))
 	env := []string{"DJANGO_SETTINGS_MODULE=settings", "WAMP_TICKET_FILE=" + s.write("ticket", "of-django")}
 	start := func(name string, args ...string) *process {
 		return startProcess(t, name, append([]string{interpreter}, args...), append(s.settings(name), env...)...)
@@ -98,7 +100,7 @@ func (s *website) startDjango(recipe cookieRecipe) string {
 	// Use uvicorn, because it forks no worker process that could outlive a failed test.
 	server := start("site", "-m", "uvicorn", "--app-dir", project, "--host", s.ip, "--port=0", "--factory", "django.core.asgi:get_asgi_application")
 	listening := regexp.MustCompile(`running on http://\S+:(\d+)`)
-	eventually(t, "the site and its authenticator", func() bool {
+	testwait.Poll(t, patience, pollInterval, "the site and its authenticator", func() bool {
 		if !server.running() || !authenticator.running() {
 			t.Fatal("the site or its authenticator exited during startup")
 		}
@@ -128,7 +130,7 @@ func (s *website) visit(name string) *visitor {
 // awaitHeading waits until the page has the given heading. It ignores script errors, which occur while the browser navigates.
 func (v *visitor) awaitHeading(heading string) {
 	v.t.Helper()
-	eventually(v.t, "the page "+heading, func() bool {
+	testwait.Poll(v.t, patience, pollInterval, "the page "+heading, func() bool {
 		got, err := chromedp.Run(v.ctx, chromedp.Evaluate[string]("document.querySelector('h1').textContent"))
 		return err == nil && got == heading
 	})
@@ -141,7 +143,7 @@ func (v *visitor) order() {
 	v.ordered = append(v.ordered, order)
 	v.fill("order", order)
 	v.click("order")
-	eventually(v.t, "the site's answer", func() bool { return len(v.texts("#statuses li")) == len(v.ordered) })
+	testwait.Poll(v.t, patience, pollInterval, "the site's answer", func() bool { return len(v.texts("#statuses li")) == len(v.ordered) })
 	if status := v.texts("#statuses li:last-child")[0]; status != "200" {
 		v.t.Fatalf("the order %s has the status %s, want 200", order, status)
 	}
@@ -150,7 +152,7 @@ func (v *visitor) order() {
 // expectOwnOrders checks that the page has got each of its tenant's events once, and no others.
 func (v *visitor) expectOwnOrders() {
 	v.t.Helper()
-	eventually(v.t, "the last order", func() bool { return slices.Contains(v.texts("#orders li"), v.ordered[len(v.ordered)-1]) })
+	testwait.Poll(v.t, patience, pollInterval, "the last order", func() bool { return slices.Contains(v.texts("#orders li"), v.ordered[len(v.ordered)-1]) })
 	if got := v.texts("#orders li, #foreign li"); !slices.Equal(got, v.ordered) {
 		v.t.Fatalf("%s sees %q, and has ordered %q", v.name, got, v.ordered)
 	}
@@ -172,7 +174,7 @@ func TestTenantsOfADjangoSite(t *testing.T) {
 			ann.order()
 			bob.order()
 		}
-		must(t, <-result)
+		must.Succeed(t, <-result)
 	}
 	// Direct the pages to the next router each time, so that every restart hits their connections.
 	for i := range s.routers {

@@ -1,12 +1,8 @@
 package day
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"net"
@@ -19,6 +15,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testcert"
 )
 
 const (
@@ -92,25 +89,14 @@ func (r *routers) writeDocuments(i int, content []byte) error {
 }
 
 func (r *routers) writeCertificate(host string) error {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return err
-	}
 	template := &x509.Certificate{
 		NotAfter: time.Now().Add(24 * time.Hour), IPAddresses: []net.IP{net.ParseIP(host)}, IsCA: true, BasicConstraintsValid: true,
 	}
 	template.Subject.CommonName = clusterName
-	signed, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	if err != nil {
-		return err
-	}
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		return err
-	}
+	certificate := testcert.SelfSigned(template)
 	return errors.Join(
-		os.WriteFile(r.file("tls.crt"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed}), 0o600),
-		os.WriteFile(r.file("tls.key"), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), 0o600))
+		os.WriteFile(r.file("tls.crt"), certificate.PEM(), 0o600),
+		os.WriteFile(r.file("tls.key"), certificate.KeyPEM(), 0o600))
 }
 
 // env returns the variables with which a program connects and logs in.

@@ -15,6 +15,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
@@ -77,7 +78,7 @@ func (s *testCluster) enforcePolicies(t *testing.T, ctx context.Context) {
 			"mutatingwebhookconfigurations,validatingadmissionpolicybindings,validatingadmissionpolicies")
 	})
 	bundle := base64.StdEncoding.EncodeToString([]byte(authority))
-	must(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(platformPolicies, webhook.URL, bundle, s.namespace, demo.OperatorNamespace)))
+	must.Succeed(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(platformPolicies, webhook.URL, bundle, s.namespace, demo.OperatorNamespace)))
 	s.eventually(t, ctx, time.Minute, "a refusal of a pod without the label", func() (bool, string) {
 		_, err := s.Cluster.Kubectl(ctx, "run", "unlabeled", "-n", s.namespace, "--image=none", "--dry-run=server")
 		return strings.Contains(fmt.Sprint(err), "needs the label team"), fmt.Sprint(err)
@@ -94,7 +95,7 @@ func (s *testCluster) copyToMirror(t *testing.T, ctx context.Context, image, pro
 		t.Fatalf("building the mirror's copy of %s: %v\n%s", image, err, out)
 	}
 	_, err = s.Cluster.Kube(ctx, "load", filepath.Join(dir, "wamp-router.tar"))
-	must(t, err)
+	must.Succeed(t, err)
 }
 
 // underAdmission upgrades from the previous version under a platform team's policies. The new router image reaches the
@@ -102,19 +103,19 @@ func (s *testCluster) copyToMirror(t *testing.T, ctx context.Context, image, pro
 func underAdmission(t *testing.T, ctx context.Context, h *harness) {
 	h.Step("The previous version, under admission that rewrites images, adds a label and requires it")
 	operator, router, err := previous.Images(ctx, h.Cluster.Repo)
-	must(t, err)
+	must.Succeed(t, err)
 	previousChart, err := previous.Chart(ctx, h.Cluster.Repo)
-	must(t, err)
+	must.Succeed(t, err)
 	_, err = h.Cluster.Kube(ctx, "load", operator.Archive)
-	must(t, err)
+	must.Succeed(t, err)
 	uninstall := func() {
 		_, err := h.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--ignore-not-found", "--wait", "--timeout=60s")
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	uninstall()
 	// Delete the WampClusters of earlier steps, which would take part in the operator's trial of the new router image.
 	_, err = h.Cluster.Kubectl(ctx, "delete", "wampclusters", "--all", "--all-namespaces", "--cascade=foreground", "--timeout=90s")
-	must(t, err)
+	must.Succeed(t, err)
 	replicas := map[string]int{"single": 1, "left": 2, "right": 2}
 	named := func(cluster string) *testCluster {
 		return &testCluster{harness: h, namespace: "wamp-platform", cluster: cluster}
@@ -127,7 +128,7 @@ func underAdmission(t *testing.T, ctx context.Context, h *harness) {
 	s.helm(t, ctx, previousChart, team)
 	for cluster, n := range replicas {
 		const manifest = "{apiVersion: wamp-operator.io/v1alpha1, kind: WampCluster, metadata: {name: %s}, spec: {replicas: %d}}"
-		must(t, s.Cluster.Apply(ctx, s.namespace, "---\n"+fmt.Sprintf(manifest, cluster, n)))
+		must.Succeed(t, s.Cluster.Apply(ctx, s.namespace, "---\n"+fmt.Sprintf(manifest, cluster, n)))
 	}
 	before := map[string]map[string]string{}
 	for cluster, n := range replicas {
@@ -159,7 +160,7 @@ func underAdmission(t *testing.T, ctx context.Context, h *harness) {
 	s.helm(t, ctx, "charts/wamp-operator", team, "cluster.enabled=true", "cluster.spec.replicas=0")
 	s.Command("helm test " + demo.Release)
 	_, err = h.Cluster.Helm(ctx, "test", demo.Release, "-n", demo.OperatorNamespace, "--timeout=90s")
-	must(t, err)
+	must.Succeed(t, err)
 	s.eventually(t, ctx, 2*time.Minute, "two WampClusters that wait after a failed trial", func() (bool, string) {
 		seen := s.kubectl(t, ctx, "get", "wampclusters", "-o", `jsonpath={.items[*].status.conditions[?(@.type=="Stalled")].reason}`)
 		return strings.Count(seen, "ImageTrialFailed") == 2, seen
@@ -184,5 +185,5 @@ func underAdmission(t *testing.T, ctx context.Context, h *harness) {
 	})
 	uninstall()
 	_, err = h.Cluster.Kubectl(ctx, "delete", "namespace", s.namespace, "--timeout=90s")
-	must(t, err)
+	must.Succeed(t, err)
 }

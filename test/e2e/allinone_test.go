@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
@@ -33,7 +34,7 @@ func allInOne(t *testing.T, ctx context.Context, h *harness) {
 
 	s.Command("helm test " + demo.Release)
 	printed, err := h.Cluster.Helm(ctx, "test", demo.Release, "-n", demo.OperatorNamespace, "--timeout=90s")
-	must(t, err)
+	must.Succeed(t, err)
 	if !strings.Contains(printed, "Succeeded") {
 		t.Errorf("helm test did not report Succeeded:\n%s", printed)
 	}
@@ -45,7 +46,7 @@ func allInOne(t *testing.T, ctx context.Context, h *harness) {
 
 	s.Command("helm uninstall " + demo.Release)
 	_, err = h.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--wait", "--timeout=60s")
-	must(t, err)
+	must.Succeed(t, err)
 	s.eventually(t, ctx, time.Minute, "nothing left of the release", func() (bool, string) {
 		left := s.kubectl(t, ctx, "get", "wampclusters,wamprealms,statefulsets,pods", "-o", "name")
 		return left == "", left

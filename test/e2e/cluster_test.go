@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
@@ -32,7 +33,7 @@ func (h *harness) demoCluster() *testCluster {
 func (s *testCluster) kubectl(t *testing.T, ctx context.Context, args ...string) string {
 	t.Helper()
 	printed, err := s.Cluster.Kubectl(ctx, append(args, "-n", s.namespace)...)
-	must(t, err)
+	must.Succeed(t, err)
 	return printed
 }
 
@@ -45,7 +46,7 @@ func (s *testCluster) do(t *testing.T, ctx context.Context, args ...string) {
 
 func (s *testCluster) get(t *testing.T, ctx context.Context, object string, into any) {
 	t.Helper()
-	must(t, json.Unmarshal([]byte(s.kubectl(t, ctx, "get", object, "-o", "json")), into))
+	must.Succeed(t, json.Unmarshal([]byte(s.kubectl(t, ctx, "get", object, "-o", "json")), into))
 }
 
 // runCallees registers callees and keeps them running until the test ends. They reconnect when necessary.
@@ -72,7 +73,7 @@ func (s *testCluster) runCallees(t *testing.T, ctx context.Context, routers app.
 func (s *testCluster) pods(t *testing.T, ctx context.Context) []corev1.Pod {
 	t.Helper()
 	var list corev1.PodList
-	must(t, json.Unmarshal([]byte(s.kubectl(t, ctx, "get", "pods", "-l", "wamp-operator.io/cluster="+s.cluster, "-o", "json")), &list))
+	must.Succeed(t, json.Unmarshal([]byte(s.kubectl(t, ctx, "get", "pods", "-l", "wamp-operator.io/cluster="+s.cluster, "-o", "json")), &list))
 	pods := slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return p.DeletionTimestamp != nil })
 	slices.SortFunc(pods, func(a, b corev1.Pod) int { return strings.Compare(a.Name, b.Name) })
 	return pods

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 const followManifest = `
@@ -23,7 +24,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.follow, invoke:
 // conditionsFollow adds and removes callees, and measures how long the conditions Available and Redundant take to follow.
 func conditionsFollow(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("Available and Redundant follow the callees")
-	must(t, s.Cluster.Apply(ctx, s.namespace, followManifest))
+	must.Succeed(t, s.Cluster.Apply(ctx, s.namespace, followManifest))
 	s.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=30s", "wampprocedure/follow")
 	type change struct {
 		at                   time.Time
@@ -64,8 +65,8 @@ func conditionsFollow(t *testing.T, ctx context.Context, s *testCluster) {
 	join := func(i int) *client.Client {
 		t.Helper()
 		callee, err := routers.Join(ctx, routers.Names[i%len(routers.Names)])
-		must(t, err)
-		must(t, callee.Register("com.example.follow", func(context.Context, *wamp.Invocation) client.InvokeResult {
+		must.Succeed(t, err)
+		must.Succeed(t, callee.Register("com.example.follow", func(context.Context, *wamp.Invocation) client.InvokeResult {
 			return client.InvokeResult{}
 		}, wamp.Dict{wamp.OptInvoke: "first"}))
 		return callee
@@ -77,10 +78,10 @@ func conditionsFollow(t *testing.T, ctx context.Context, s *testCluster) {
 		second := join(round + 1)
 		redundant = append(redundant, until("a standby is there", time.Now(), func(c change) bool { return c.redundant == "True" }))
 		begin := time.Now()
-		must(t, second.Close())
+		must.Succeed(t, second.Close())
 		redundant = append(redundant, until("the standby is gone", begin, func(c change) bool { return c.redundant == "False" }))
 		begin = time.Now()
-		must(t, first.Close())
+		must.Succeed(t, first.Close())
 		available = append(available, until("the callee is gone", begin, func(c change) bool { return c.available == "False" }))
 	}
 	s.Say("Available: %s\nRedundant: %s", short(available), short(redundant))

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
@@ -21,17 +22,17 @@ func (s *testCluster) operatorPod(t *testing.T, ctx context.Context) string {
 func (s *testCluster) operatorPID(t *testing.T, ctx context.Context) int {
 	t.Helper()
 	out, err := s.Cluster.Kube(ctx, "pod-pids", demo.OperatorNamespace, s.operatorPod(t, ctx))
-	must(t, err)
+	must.Succeed(t, err)
 	pid, err := strconv.Atoi(strings.TrimSpace(out))
-	must(t, err)
+	must.Succeed(t, err)
 	return pid
 }
 
 // whileStopped runs f while a process is stopped.
 func whileStopped(t *testing.T, pid int, f func()) {
 	t.Helper()
-	must(t, syscall.Kill(pid, syscall.SIGSTOP))
-	defer func() { must(t, syscall.Kill(pid, syscall.SIGCONT)) }()
+	must.Succeed(t, syscall.Kill(pid, syscall.SIGSTOP))
+	defer func() { must.Succeed(t, syscall.Kill(pid, syscall.SIGCONT)) }()
 	f()
 }
 
@@ -64,7 +65,7 @@ func apiServerDown(t *testing.T, ctx context.Context, s *testCluster) {
 		t.Helper()
 		s.Command("go run ./hack/kube " + strings.Join(args, " "))
 		_, err := s.Cluster.Kube(ctx, args...)
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	// Kill the API server instead of stopping it gracefully. A graceful stop removes its address from its Service, and kube-proxy takes
 	// up to half a minute to learn the new one, which would distort the measurement.

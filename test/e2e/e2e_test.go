@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
@@ -47,7 +48,7 @@ func TestOneDealer(t *testing.T) {
 	h.stepAt(t, testrun.Gate, "Set up", func(t *testing.T, ctx context.Context) { setUp(t, ctx, h) })
 	h.stepAt(t, testrun.Gate, "Every column is filled", func(t *testing.T, ctx context.Context) {
 		tables, err := h.Look(ctx)
-		must(t, err)
+		must.Succeed(t, err)
 		for _, table := range tables {
 			for _, cell := range demo.EmptyCells(table) {
 				t.Errorf("empty cell: %s in the table\n%s", cell, table)
@@ -94,7 +95,7 @@ func runFaultSteps(t *testing.T, h *harness) {
 	main := h.demoCluster()
 	defer h.tokens.stopIssuer()
 	h.localStepAt(t, testrun.Gate, "Traffic", func(t *testing.T, ctx context.Context) {
-		must(t, h.Cluster.Apply(ctx, main.namespace, trafficManifest(main.cluster)))
+		must.Succeed(t, h.Cluster.Apply(ctx, main.namespace, trafficManifest(main.cluster)))
 		main.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=60s", "wampprocedures", "--all")
 	})
 	for _, one := range []struct {
@@ -142,34 +143,34 @@ func withExamples(t *testing.T, h *harness) {
 
 // setUp boots Kubernetes, installs the operator, and starts the WampCluster and callees that the later steps use.
 func setUp(t *testing.T, ctx context.Context, h *harness) {
-	must(t, h.Prepare(ctx))
+	must.Succeed(t, h.Prepare(ctx))
 	// Remove whatever an earlier, failed run has left behind.
 	if h.Cluster.Local() {
 		_, err := h.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--ignore-not-found", "--wait", "--timeout=60s")
-		must(t, err)
+		must.Succeed(t, err)
 		_, err = h.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, "wamp-secure", "wamp-upgrade", "wamp-six", "wamp-example", copyNamespace, "wamp-shop", "wamp-founding", "wamp-platform", gatewayNamespace, "--ignore-not-found", "--timeout=90s")
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	begin := time.Now()
 	for _, s := range []func(context.Context) error{h.Install, h.Apply} {
-		must(t, s(ctx))
+		must.Succeed(t, s(ctx))
 	}
 	h.recordDuration(t, installTime, time.Since(begin))
 	// Keep the demonstration's client pod off the second node, which later steps cut off and kill.
 	if h.Cluster.Local() {
 		_, err := h.Cluster.Kubectl(ctx, "cordon", secondNode)
-		must(t, err)
+		must.Succeed(t, err)
 		defer func() {
 			_, err := h.Cluster.Kubectl(ctx, "uncordon", secondNode)
-			must(t, err)
+			must.Succeed(t, err)
 		}()
 	}
-	must(t, h.StartCallees(ctx))
+	must.Succeed(t, h.StartCallees(ctx))
 }
 
 func refusals(t *testing.T, ctx context.Context, d *demo.Demo) {
 	mismatch, second, err := d.Refuse(ctx)
-	must(t, err)
+	must.Succeed(t, err)
 	if want := "wamp.error.procedure_exists_with_different_invocation_policy"; mismatch.URI != want || mismatch.Sentence == "" {
 		t.Errorf("another policy was refused with %+v, want %s and an explanation", *mismatch, want)
 	}
@@ -177,13 +178,13 @@ func refusals(t *testing.T, ctx context.Context, d *demo.Demo) {
 		t.Errorf("a second single callee was refused with %+v, want %s and an explanation", *second, want)
 	}
 	_, err = d.Nonsense(ctx)
-	must(t, err)
+	must.Succeed(t, err)
 }
 
 func rotation(t *testing.T, ctx context.Context, d *demo.Demo) {
 	// Rotate itself checks that the callees answer in round-robin order.
 	turns, err := d.Rotate(ctx)
-	must(t, err)
+	must.Succeed(t, err)
 	routers := map[string]bool{}
 	for _, turn := range turns {
 		routers[turn.Router] = true
@@ -192,7 +193,7 @@ func rotation(t *testing.T, ctx context.Context, d *demo.Demo) {
 		t.Errorf("%d calls from %d routers, want 300 from 3", len(turns), len(routers))
 	}
 	answers, err := d.Share(ctx, 100)
-	must(t, err)
+	must.Succeed(t, err)
 	for callee, n := range answers {
 		if n != 100 || len(answers) != 3 {
 			t.Errorf("100 calls from each of three routers at the same time: %s got %d of them, want 100 each: %v", callee, n, answers)
@@ -203,7 +204,7 @@ func rotation(t *testing.T, ctx context.Context, d *demo.Demo) {
 // failover kills the active callee's router, and then expects the cluster to recover fully.
 func failover(t *testing.T, ctx context.Context, d *testCluster) {
 	takeover, err := d.Failover(ctx)
-	must(t, err)
+	must.Succeed(t, err)
 	killed := time.Now().Add(-takeover.After)
 	d.recordDuration(t, killTakeover, takeover.After)
 	if takeover.Unanswered != 0 || takeover.Results+takeover.Failed() != takeover.Calls {
@@ -215,11 +216,11 @@ func failover(t *testing.T, ctx context.Context, d *testCluster) {
 			t.Errorf("%d calls were answered by ERROR %s, want only wamp.error.canceled", n, uri)
 		}
 	}
-	must(t, d.Return(ctx, takeover))
+	must.Succeed(t, d.Return(ctx, takeover))
 	d.recordDuration(t, killWhole, time.Since(killed))
 
 	states, err := d.States(ctx)
-	must(t, err)
+	must.Succeed(t, err)
 	if len(states) != 3 {
 		t.Fatalf("%d routers answered, want 3", len(states))
 	}
@@ -238,7 +239,7 @@ func failover(t *testing.T, ctx context.Context, d *testCluster) {
 		t.Errorf("the callees are %v, want three and that of %s last", want, takeover.Pod)
 	}
 	procedure, err := d.Procedure(ctx, "primary")
-	must(t, err)
+	must.Succeed(t, err)
 	for i, c := range procedure.Status.CalleeList {
 		if i >= len(want) || c.Replica != want[i].Replica || uint64(c.Session) != want[i].Session {
 			t.Errorf("status.calleeList = %v, want the routers' list %v", procedure.Status.CalleeList, want)

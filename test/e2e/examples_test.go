@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // exampleProcedure is the URI that the services of the examples register.
@@ -39,7 +40,7 @@ func (h *harness) exampleCluster(t *testing.T, ctx context.Context) *testCluster
 		t.Fatalf("building the Go example: %v\n%s", err, out)
 	}
 	_, err = h.Cluster.Kube(ctx, "load", filepath.Join(s.exampleDir(), "greeter-go.tar"))
-	must(t, err)
+	must.Succeed(t, err)
 	s.resetNamespace(t, ctx)
 	s.do(t, ctx, "apply", "-f", "examples/wamp.yaml")
 	s.awaitHealthy(t, ctx, 3, 90*time.Second)
@@ -76,9 +77,9 @@ func (s *testCluster) startExample(t *testing.T, ctx context.Context, language, 
 	cmd.Env = append(os.Environ(), "WAMP_ADDRESS=ws://"+s.service(t, ctx)+"/ws", "INSTANCE="+instance,
 		"NODE_PATH=test/interop/autobahn/node_modules", "PYTHONPATH=clients/python", "NO_PROXY=*", "no_proxy=*")
 	output, err := cmd.StdoutPipe()
-	must(t, err)
+	must.Succeed(t, err)
 	cmd.Stderr = cmd.Stdout
-	must(t, cmd.Start())
+	must.Succeed(t, cmd.Start())
 
 	p := &exampleProgram{name: instance}
 	var reading sync.WaitGroup
@@ -206,7 +207,7 @@ func (s *testCluster) exampleCallees(t *testing.T, ctx context.Context, n int) [
 func (s *testCluster) sessions(t *testing.T, ctx context.Context, routers ...string) int {
 	t.Helper()
 	states, err := s.states(ctx)
-	must(t, err)
+	must.Succeed(t, err)
 	sessions := 0
 	for _, state := range states {
 		if len(routers) == 0 || slices.Contains(routers, state.Router.Replica) {

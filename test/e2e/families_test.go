@@ -12,6 +12,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
@@ -45,12 +46,12 @@ func bothFamilies(t *testing.T, ctx context.Context, h *harness) {
 	}
 	s := &testCluster{harness: h, namespace: "wamp-six", cluster: "six"}
 	_, err := h.Cluster.Kubectl(ctx, "create", "namespace", s.namespace)
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() {
 		_, _ = h.Cluster.Kubectl(context.WithoutCancel(ctx), "delete", "namespace", s.namespace, "--timeout=60s")
 	})
 	begin := time.Now()
-	must(t, h.Cluster.Apply(ctx, s.namespace, familiesManifest))
+	must.Succeed(t, h.Cluster.Apply(ctx, s.namespace, familiesManifest))
 	s.awaitHealthy(t, ctx, 3, time.Minute)
 	s.checkServiceFamilies(t, ctx, "IPv6")
 	s.recordDuration(t, familiesTime, time.Since(begin))
@@ -95,7 +96,7 @@ func (s *testCluster) checkServiceFamilies(t *testing.T, ctx context.Context, fa
 		})
 		s.runCallees(t, ctx, routers, []app.Callee{callee}, "at "+address)
 		got, err := app.Share(ctx, routers, procedure, 100)
-		must(t, err)
+		must.Succeed(t, err)
 		if got[families[i]] != 300 {
 			t.Errorf("300 calls to %s over %s were answered by %v, want all to be answered by that family's callee", procedure, families[i], got)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/gammazero/nexus/v3/wamp"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
@@ -31,8 +32,8 @@ func TestFounding(t *testing.T) {
 	}}
 	h.guard(t)
 	h.step(t, "Set up", func(t *testing.T, ctx context.Context) {
-		must(t, h.Prepare(ctx))
-		must(t, h.Install(ctx))
+		must.Succeed(t, h.Prepare(ctx))
+		must.Succeed(t, h.Install(ctx))
 	})
 	for round := range 3 {
 		h.step(t, fmt.Sprintf("DNS caches its answers, %d", round), func(t *testing.T, ctx context.Context) { founding(t, ctx, h) })
@@ -49,10 +50,10 @@ func founding(t *testing.T, ctx context.Context, h *harness) { checkStartups(t, 
 // foundingWithoutDNS runs checkStartups while the cluster's DNS is down.
 func foundingWithoutDNS(t *testing.T, ctx context.Context, h *harness) {
 	_, err := h.Cluster.Kube(ctx, "stop-component", "coredns")
-	must(t, err)
+	must.Succeed(t, err)
 	defer func() {
 		_, err := h.Cluster.Kube(context.WithoutCancel(ctx), "start-component", "coredns")
-		must(t, err)
+		must.Succeed(t, err)
 	}()
 	checkStartups(t, ctx, h, foundWithoutDNS)
 }
@@ -69,7 +70,7 @@ func checkStartups(t *testing.T, ctx context.Context, h *harness, figure string)
 		name string
 		run  func()
 	}{
-		{"installed", func() { must(t, h.Cluster.Apply(ctx, s.namespace, foundingManifest)) }},
+		{"installed", func() { must.Succeed(t, h.Cluster.Apply(ctx, s.namespace, foundingManifest)) }},
 		{"all pods deleted", func() {
 			s.do(t, ctx, "delete", "pods", "-l", "wamp-operator.io/cluster="+s.cluster, "--grace-period=1", "--wait=false")
 		}},

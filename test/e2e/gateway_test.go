@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
-	"encoding/pem"
 	"fmt"
 	"io"
 	"net"
@@ -19,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -99,7 +98,7 @@ func gatewayCRDs(t *testing.T, ctx context.Context, h *harness) string {
 	list := h.Cluster.Command(ctx, "go", "-C", "test", "list", "-f", "{{.Module.Dir}}", "sigs.k8s.io/gateway-api/apis/v1")
 	list.Stderr = os.Stderr
 	module, err := list.Output()
-	must(t, err)
+	must.Succeed(t, err)
 	return filepath.Join(strings.TrimSpace(string(module)), "config", "crd", "standard")
 }
 
@@ -107,7 +106,7 @@ func gatewayCRDs(t *testing.T, ctx context.Context, h *harness) string {
 func printedForGateway(t *testing.T, text string) string {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/gateway.md")
-	must(t, err)
+	must.Succeed(t, err)
 	match := regexp.MustCompile("```yaml\n([^`]*" + regexp.QuoteMeta(text) + "[^`]*)```").FindSubmatch(page)
 	if match == nil {
 		t.Fatalf("no manifest in docs/gateway.md has %q", text)
@@ -121,7 +120,7 @@ func (g *gatewayCluster) restartUnderLoad(t *testing.T, ctx context.Context) {
 	g.startTraefik(t, ctx)
 	for range 2 {
 		_, err := g.join(t, ctx).Register(ctx, gatewayProcedure, func(context.Context, *client.Invocation) (any, error) { return "pong", nil })
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	caller := g.join(t, ctx)
 	g.expectPeer(t, ctx, caller, hostAddress)
@@ -150,13 +149,12 @@ func (g *gatewayCluster) restartUnderLoad(t *testing.T, ctx context.Context) {
 // apply creates the objects of docs/gateway.md and their certificates in a new namespace, and waits for the routers.
 func (g *gatewayCluster) apply(t *testing.T, ctx context.Context) {
 	g.resetNamespace(t, ctx)
-	ca := newAuthority(t)
-	g.clientTLS = &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS13}
-	g.clientTLS.RootCAs.AddCert(ca.certificate)
+	ca := newAuthority()
+	g.clientTLS = &tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS13}
 	g.caFile = filepath.Join(t.TempDir(), "ca.crt")
-	must(t, os.WriteFile(g.caFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ca.certificate.Raw}), 0o600))
+	must.Succeed(t, os.WriteFile(g.caFile, ca.PEM(), 0o600))
 	secret := func(name, host string) string {
-		manifest, _ := ca.secret(t, host)
+		manifest, _ := ca.secret(host)
 		return strings.Replace(manifest, "{name: certificate}", "{name: "+name+"}", 1)
 	}
 	printed := printedForGateway(t, "kind: HTTPRoute")
@@ -165,7 +163,7 @@ func (g *gatewayCluster) apply(t *testing.T, ctx context.Context) {
 		_, withoutCluster, _ := strings.Cut(printed, "---\n")
 		printed = secret("demo-tls", g.cluster) + printedForGateway(t, "kind: BackendTLSPolicy") + "---\n" + withoutCluster
 	}
-	must(t, g.Cluster.Apply(ctx, g.namespace, gatewayPrerequisites+secret("wamp-example-com", gatewayHost)+printed))
+	must.Succeed(t, g.Cluster.Apply(ctx, g.namespace, gatewayPrerequisites+secret("wamp-example-com", gatewayHost)+printed))
 	g.awaitHealthy(t, ctx, 3, time.Minute)
 	g.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=60s", "wampprocedure/ping")
 }
@@ -187,7 +185,7 @@ func (g *gatewayCluster) startTraefik(t *testing.T, ctx context.Context) {
 			t.Logf("Traefik: %v\n%s", err, &log)
 		}
 	})
-	must(t, traefik.Start())
+	must.Succeed(t, traefik.Start())
 }
 
 // dialTraefik connects to Traefik from visitorAddress, in place of a DNS record for gatewayHost.

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
@@ -14,14 +15,14 @@ func replaceKey(t *testing.T, ctx context.Context, d *harness) {
 	kubectl := func(args ...string) string {
 		t.Helper()
 		printed, err := d.Cluster.Kubectl(ctx, append(args, "-n", demo.Namespace)...)
-		must(t, err)
+		must.Succeed(t, err)
 		return printed
 	}
 	// keys returns the single key that all routers report, and fails the test if they report anything else.
 	keys := func() string {
 		t.Helper()
 		states, err := d.demoCluster().states(ctx)
-		must(t, err)
+		must.Succeed(t, err)
 		for _, s := range states {
 			if len(s.Router.Keys) != 1 || s.Router.Keys[0] != states[0].Router.Keys[0] || s.Router.KeysError != "" || len(s.Router.Members) != 3 {
 				t.Errorf("%s has the gossip keys %v (error: %s) and the members %v, want one shared key and 3 members", s.Router.Replica, s.Router.Keys, s.Router.KeysError, s.Router.Members)

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // deleted matches the objects that a test run deletes in a user-supplied cluster.
@@ -30,8 +32,8 @@ func checkClusterUnused(ctx context.Context, kubectl func(context.Context, ...st
 func (h *harness) guard(t *testing.T) {
 	t.Helper()
 	if !h.Cluster.Local() {
-		must(t, h.Cluster.Up(t.Context(), os.Stdout))
-		must(t, checkClusterUnused(t.Context(), h.Cluster.Kubectl))
+		must.Succeed(t, h.Cluster.Up(t.Context(), os.Stdout))
+		must.Succeed(t, checkClusterUnused(t.Context(), h.Cluster.Kubectl))
 	}
 }
 
@@ -40,7 +42,7 @@ func TestGuard(t *testing.T) {
 	check := func(names string, err error) error {
 		return checkClusterUnused(t.Context(), func(context.Context, ...string) (string, error) { return names, err })
 	}
-	must(t, check(others, nil))
+	must.Succeed(t, check(others, nil))
 	for _, name := range []string{
 		"customresourcedefinition.apiextensions.k8s.io/wampclusters.wamp-operator.io",
 		"namespace/wamp-operator", "namespace/wamp-demo", "namespace/wamp-founding", "namespace/wamp-order-3",

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // hostAddress is this machine's end of the link into the network of hack/kube.
@@ -18,7 +20,7 @@ const hostAddress = "198.18.0.1"
 func serverForPods(t *testing.T, ctx context.Context, handler http.Handler) *httptest.Server {
 	t.Helper()
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(hostAddress, "0"))
-	must(t, err)
+	must.Succeed(t, err)
 	return &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}}
 }
 
@@ -27,13 +29,13 @@ func serverForPods(t *testing.T, ctx context.Context, handler http.Handler) *htt
 func requestPod(t *testing.T, ctx context.Context, method, podIP, path, body string) string {
 	t.Helper()
 	request, err := http.NewRequestWithContext(ctx, method, "http://"+clientPort(podIP)+path, strings.NewReader(body))
-	must(t, err)
+	must.Succeed(t, err)
 	client := http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	response, err := client.Do(request)
-	must(t, err)
+	must.Succeed(t, err)
 	defer func() { _ = response.Body.Close() }()
 	text, err := io.ReadAll(response.Body)
-	must(t, err)
+	must.Succeed(t, err)
 	if response.StatusCode/100 != 2 {
 		t.Fatalf("%s %s returned %s with the body %s, want a 2xx status", method, request.URL, response.Status, text)
 	}

@@ -8,7 +8,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -18,6 +17,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // issuer is an OpenID Connect issuer with one key at a time.
@@ -47,22 +48,20 @@ func startIssuer(t *testing.T, ctx context.Context) *issuer {
 // close the server.
 func tlsServerForPods(t *testing.T, ctx context.Context, handler http.Handler) (*httptest.Server, string) {
 	t.Helper()
-	a, key := newAuthority(t), newKey(t)
-	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{
-		IPAddresses: []net.IP{net.ParseIP(hostAddress)}, NotBefore: a.certificate.NotBefore, NotAfter: a.certificate.NotAfter,
-	}, a.certificate, key.Public(), a.key)
-	must(t, err)
-	authority := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.certificate.Raw}))
+	ca := newAuthority()
+	certificate := ca.Issue(&x509.Certificate{
+		IPAddresses: []net.IP{net.ParseIP(hostAddress)}, NotBefore: ca.Leaf.NotBefore, NotAfter: ca.Leaf.NotAfter,
+	})
 	server := serverForPods(t, ctx, handler)
-	server.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, MinVersion: tls.VersionTLS13}
+	server.TLS = &tls.Config{Certificates: []tls.Certificate{certificate.TLS()}, MinVersion: tls.VersionTLS13}
 	server.StartTLS()
-	return server, authority
+	return server, string(ca.PEM())
 }
 
 func newKey(t *testing.T) *ecdsa.PrivateKey {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(t, err)
+	must.Succeed(t, err)
 	return key
 }
 
@@ -80,8 +79,8 @@ func (i *issuer) token(t *testing.T, changes ...func(*jwt.Claims)) string {
 		change(&claims)
 	}
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: i.key.Load()}, nil)
-	must(t, err)
+	must.Succeed(t, err)
 	token, err := jwt.Signed(signer).Claims(claims).Serialize()
-	must(t, err)
+	must.Succeed(t, err)
 	return token
 }

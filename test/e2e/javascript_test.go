@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
@@ -47,10 +48,10 @@ func (s *testCluster) startReconnectingCallee(t *testing.T, ctx context.Context,
 	cmd.Dir, cmd.Stderr = dir, os.Stderr
 	// Keep standard input open, because the script exits when it closes.
 	_, err := cmd.StdinPipe()
-	must(t, err)
+	must.Succeed(t, err)
 	out, err := cmd.StdoutPipe()
-	must(t, err)
-	must(t, cmd.Start())
+	must.Succeed(t, err)
+	must.Succeed(t, cmd.Start())
 	c := &reconnectingCallee{library: library, procedure: procedure}
 	ended := make(chan struct{})
 	go func() {
@@ -93,7 +94,7 @@ func (s *testCluster) awaitRegistrations(t *testing.T, ctx context.Context, c *r
 func (s *testCluster) routerOf(t *testing.T, ctx context.Context, c *reconnectingCallee) string {
 	t.Helper()
 	states, err := s.states(ctx)
-	must(t, err)
+	must.Succeed(t, err)
 	list := callees(states[0], c.procedure)
 	if len(list) != 1 {
 		t.Fatalf("%s has the callees %v, want one", c.procedure, list)

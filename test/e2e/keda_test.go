@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/test/demo"
@@ -57,19 +58,19 @@ func TestKEDA(t *testing.T) {
 	}
 	s := &testCluster{harness: h, namespace: "wamp-keda", cluster: "demo"}
 	h.step(t, "Set up", func(t *testing.T, ctx context.Context) {
-		must(t, h.Prepare(ctx))
-		must(t, h.Install(ctx))
+		must.Succeed(t, h.Prepare(ctx))
+		must.Succeed(t, h.Install(ctx))
 		_, err := h.Cluster.Helm(ctx, "upgrade", demo.Release, "charts/wamp-operator", "-n", demo.OperatorNamespace,
 			"--reset-then-reuse-values", "--set", "scaler.enabled=true", "--wait", "--timeout=2m")
-		must(t, err)
+		must.Succeed(t, err)
 	})
 	h.step(t, "Install KEDA", func(t *testing.T, ctx context.Context) { installKEDA(t, ctx, h, version) })
 	var calls *workload
 	h.step(t, "Apply", func(t *testing.T, ctx context.Context) {
 		s.resetNamespace(t, ctx)
 		manifest, err := os.ReadFile("testdata/keda.yaml")
-		must(t, err)
-		must(t, h.Cluster.Apply(ctx, s.namespace, strings.Replace(string(manifest), "IMAGE", h.Images.Demo(), 1)))
+		must.Succeed(t, err)
+		must.Succeed(t, h.Cluster.Apply(ctx, s.namespace, strings.Replace(string(manifest), "IMAGE", h.Images.Demo(), 1)))
 		s.awaitHealthy(t, ctx, 2, time.Minute)
 		s.kubectl(t, ctx, "wait", "--for=condition=Ready", "--timeout=60s", "scaledobject/resizer")
 		s.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=60s", "wampprocedure/resize")
@@ -135,20 +136,20 @@ func keepAwake(t *testing.T, ctx context.Context, s *testCluster, calls *workloa
 func installKEDA(t *testing.T, ctx context.Context, h *harness, version string) {
 	for _, name := range []string{"keda", "keda-metrics-apiserver"} {
 		_, err := h.Cluster.Kube(ctx, "load", filepath.Join(*images, name+".tar"))
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	printed, err := h.Cluster.Command(ctx, "go", "mod", "download", "-json", "github.com/kedacore/keda/v2@v"+version).Output()
-	must(t, err)
+	must.Succeed(t, err)
 	var source struct{ Dir string }
-	must(t, json.Unmarshal(printed, &source))
+	must.Succeed(t, json.Unmarshal(printed, &source))
 	dir := t.TempDir()
 	// Kustomize does not accept an absolute path as a resource.
 	relative, err := filepath.Rel(dir, source.Dir)
-	must(t, err)
+	must.Succeed(t, err)
 	overlay := strings.NewReplacer("SOURCE", relative, "VERSION", version).Replace(kedaOverlay)
-	must(t, os.WriteFile(filepath.Join(dir, "kustomization.yaml"), []byte(overlay), 0o600))
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, "kustomization.yaml"), []byte(overlay), 0o600))
 	_, err = h.Cluster.Kubectl(ctx, "apply", "--server-side", "-k", dir)
-	must(t, err)
+	must.Succeed(t, err)
 	s := &testCluster{harness: h, namespace: "keda"}
 	s.kubectl(t, ctx, "rollout", "status", "deployment/keda-operator", "--timeout=2m")
 	// KEDA's operator creates the certificate that its metrics server mounts. Restart that pod, because the kubelet retries the mount
@@ -157,7 +158,7 @@ func installKEDA(t *testing.T, ctx context.Context, h *harness, version string) 
 	s.kubectl(t, ctx, "delete", "pod", "-l", "app=keda-metrics-apiserver")
 	s.kubectl(t, ctx, "rollout", "status", "deployment/keda-metrics-apiserver", "--timeout=2m")
 	_, err = h.Cluster.Kubectl(ctx, "wait", "--for=condition=Available", "--timeout=1m", "apiservice/v1beta1.external.metrics.k8s.io")
-	must(t, err)
+	must.Succeed(t, err)
 	h.Good("KEDA %s runs", version)
 }
 
@@ -165,7 +166,7 @@ func installKEDA(t *testing.T, ctx context.Context, h *harness, version string) 
 func (s *testCluster) replicas(t *testing.T, ctx context.Context) int {
 	t.Helper()
 	n, err := strconv.Atoi(s.kubectl(t, ctx, "get", "deployment/resizer", "-o", "jsonpath={.spec.replicas}"))
-	must(t, err)
+	must.Succeed(t, err)
 	return n
 }
 
@@ -187,7 +188,7 @@ type workload struct {
 func newWorkload(t *testing.T, ctx context.Context, s *testCluster) *workload {
 	t.Helper()
 	c, err := client.Dial(ctx, client.Config{Addresses: []string{"ws://" + s.service(t, ctx) + "/ws"}, Realm: "realm1"})
-	must(t, err)
+	must.Succeed(t, err)
 	return &workload{client: c}
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
@@ -127,7 +128,7 @@ func (p *plugin) callees(t *testing.T, ctx context.Context) {
 	var list calleeList
 	p.read(t, ctx, &list, "callees", p.cluster, "com.example.primary")
 	states, err := p.states(ctx)
-	must(t, err)
+	must.Succeed(t, err)
 	want := callees(states[0], "com.example.primary")
 	same := len(list.Items) == len(want)
 	for i := 0; same && i < len(want); i++ {
@@ -155,7 +156,7 @@ func (p *plugin) next(t *testing.T, ctx context.Context) {
 			}
 		}
 		turns, err := app.Rotation(ctx, p.routersByPodIP(t, ctx, "realm1", fmt.Sprintf("%s-%d", p.cluster, n%3)), "com.example.rotate", 1, 1)
-		must(t, err)
+		must.Succeed(t, err)
 		if got := calleesAt[turns[0].Callee]; got != promised || list.Dealer == "" {
 			t.Errorf("kubectl wamp marked the callee at %q as next (dealer: %s), but %s at %s got the call", promised, list.Dealer, turns[0].Callee, got)
 		}
@@ -165,7 +166,7 @@ func (p *plugin) next(t *testing.T, ctx context.Context) {
 // explain checks that kubectl wamp explain reports the missing callee of a WampProcedure.
 func (p *plugin) explain(t *testing.T, ctx context.Context) {
 	t.Helper()
-	must(t, p.Cluster.Apply(ctx, p.namespace, nobodyManifest))
+	must.Succeed(t, p.Cluster.Apply(ctx, p.namespace, nobodyManifest))
 	defer p.kubectl(t, ctx, "delete", "wampprocedure", "nobody")
 	p.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=30s", "wampprocedure/nobody")
 	var explanation struct {
@@ -229,7 +230,7 @@ func (p *plugin) report(t *testing.T, ctx context.Context) {
 	file := p.dir + "/report.tar.gz"
 	printed := p.output(t, ctx, "report", p.cluster, "-f", file)
 	list, err := exec.CommandContext(ctx, "tar", "-tzf", file).Output()
-	must(t, err)
+	must.Succeed(t, err)
 	for i := range 3 {
 		pod := fmt.Sprintf("%s-%d", p.cluster, i)
 		for _, name := range []string{"/routers/" + pod + "/state.json", "/routers/" + pod + "/links.json", "/logs/" + p.namespace + "/" + pod + "/router.log"} {

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // maxAttempts limits how often a client is started in order to get a connection to a given node through the Service.
@@ -36,7 +37,7 @@ func nodeDiesBehindService(t *testing.T, ctx context.Context, s *testCluster) {
 	started := false
 	startNode := func() {
 		_, err := s.Cluster.Kube(context.WithoutCancel(ctx), "start-node", secondNode)
-		must(t, err)
+		must.Succeed(t, err)
 		started = true
 	}
 	t.Cleanup(func() {
@@ -47,7 +48,7 @@ func nodeDiesBehindService(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Command("go run ./hack/kube kill-node " + secondNode)
 	died := time.Now()
 	_, err := s.Cluster.Kube(ctx, "kill-node", secondNode)
-	must(t, err)
+	must.Succeed(t, err)
 	dead := time.Now()
 	s.endpoints(t, ctx, 2)
 	s.recordDuration(t, serviceEndpoints, time.Since(died))

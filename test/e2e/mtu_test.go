@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/test/internal/diagnosis"
 )
@@ -22,14 +23,14 @@ func wrongMTU(t *testing.T, ctx context.Context, s *testCluster) {
 	routers := s.routersByPodIP(t, ctx, "realm1")
 	dial := func(router, instance string) *client.Client {
 		c, err := client.Dial(ctx, client.Config{Addresses: []string{routers.URL(router)}, Realm: routers.Realm, Instance: instance})
-		must(t, err)
+		must.Succeed(t, err)
 		t.Cleanup(c.Close)
 		return c
 	}
 	serve := func(router, instance string) {
 		answer := func(context.Context, *client.Invocation) (any, error) { return instance, nil }
 		_, err := dial(router, instance).Register(ctx, exampleProcedure, answer, client.Options{"invoke": "first"})
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	s.exampleCallees(t, ctx, 0)
 	caller := dial(here[0], "")
@@ -52,8 +53,8 @@ func wrongMTU(t *testing.T, ctx context.Context, s *testCluster) {
 	s.operatorsReady(t, ctx)
 	s.awaitLargeCall(t, ctx, caller, "standby")
 	status, err := diagnosis.Parse(p.output(t, ctx, "status", s.cluster, "-o", "json"), nil)
-	must(t, err)
-	must(t, status.Since(began).CheckNames(diagnosis.Fault{here[0], there[0]}))
+	must.Succeed(t, err)
+	must.Succeed(t, status.Since(began).CheckNames(diagnosis.Fault{here[0], there[0]}))
 }
 
 // breakMTU lowers the MTU of the second node, and hides the change from its pods and from the other node.
@@ -82,7 +83,7 @@ func (s *testCluster) inSandbox(t *testing.T, ctx context.Context, command strin
 	t.Helper()
 	s.Command("go run ./hack/kube enter " + command)
 	_, err := s.Cluster.Kube(ctx, strings.Fields("enter "+command)...)
-	must(t, err)
+	must.Succeed(t, err)
 }
 
 // awaitLargeCall makes calls of 3 kB until an instance answers one.

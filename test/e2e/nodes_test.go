@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
@@ -20,11 +21,11 @@ func (s *testCluster) spread(t *testing.T, ctx context.Context, want int) (there
 	move := func(pod, from string) {
 		t.Helper()
 		_, err := s.Cluster.Kubectl(ctx, "cordon", from)
-		must(t, err)
+		must.Succeed(t, err)
 		s.kubectl(t, ctx, "delete", "pod", pod, "--timeout=60s")
 		s.awaitHealthy(t, ctx, 3, time.Minute)
 		_, err = s.Cluster.Kubectl(ctx, "uncordon", from)
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	for {
 		there, here = nil, nil
@@ -57,7 +58,7 @@ func nodeLost(t *testing.T, ctx context.Context, s *testCluster) {
 		t.Helper()
 		s.Command("go run ./hack/kube enter ip link set " + secondNode + " " + state)
 		_, err := s.Cluster.Kube(context.WithoutCancel(ctx), "enter", "ip", "link", "set", secondNode, state)
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	down := false
 	t.Cleanup(func() {
@@ -136,7 +137,7 @@ func drainNode(t *testing.T, ctx context.Context, s *testCluster) {
 	t.Cleanup(func() { _, _ = s.Cluster.Kubectl(context.WithoutCancel(ctx), "uncordon", firstNode, secondNode) })
 	s.Command("kubectl drain " + secondNode + " --ignore-daemonsets --delete-emptydir-data")
 	_, err := s.Cluster.Kubectl(ctx, "drain", secondNode, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=180s")
-	must(t, err)
+	must.Succeed(t, err)
 	s.recordDuration(t, drainTime, time.Since(begin))
 	s.awaitHealthy(t, ctx, 3, time.Minute)
 	s.record(t, drainUnready, float64(unready()))
@@ -153,6 +154,6 @@ func drainNode(t *testing.T, ctx context.Context, s *testCluster) {
 		t.Errorf("the drain restarted %v routers of the other node, want 0", n)
 	}
 	_, err = s.Cluster.Kubectl(ctx, "uncordon", secondNode)
-	must(t, err)
+	must.Succeed(t, err)
 	s.awaitDemoCallees(t, ctx)
 }

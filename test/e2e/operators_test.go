@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
@@ -19,9 +20,9 @@ const operatorLease = "wamp-operator.wamp-operator.io"
 func (s *testCluster) operatorPods(t *testing.T, ctx context.Context) []corev1.Pod {
 	t.Helper()
 	out, err := s.Cluster.Kubectl(ctx, "get", "pods", "-n", demo.OperatorNamespace, "-l", "wamp-operator.io/operator=true", "-o", "json")
-	must(t, err)
+	must.Succeed(t, err)
 	var list corev1.PodList
-	must(t, json.Unmarshal([]byte(out), &list))
+	must.Succeed(t, json.Unmarshal([]byte(out), &list))
 	return list.Items
 }
 
@@ -49,7 +50,7 @@ func (s *testCluster) leaderOn(t *testing.T, ctx context.Context, node string) {
 	kubectl := func(args ...string) {
 		t.Helper()
 		_, err := s.Cluster.Kubectl(ctx, args...)
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	for {
 		pods := s.operatorsReady(t, ctx)

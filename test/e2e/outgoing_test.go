@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 const outgoingManifest = `
@@ -79,7 +81,7 @@ func outgoingRequests(t *testing.T, ctx context.Context, s *testCluster) {
 	defer server.Close()
 	before := s.incarnations(t, ctx)
 	s.do(t, ctx, "patch", "wampcluster", s.cluster, "--type=merge", "-p", `{"spec":{"egress":{"allow":[{"host":"`+hostAddress+`"}]}}}`)
-	must(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(outgoingManifest, s.cluster, server.URL)))
+	must.Succeed(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(outgoingManifest, s.cluster, server.URL)))
 	s.kubectl(t, ctx, "wait", "--for=condition=Ready", "--timeout=60s", "wamprealm/outgoing", "wampprocedure/outgoing")
 
 	var want []string

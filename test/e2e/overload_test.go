@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -48,9 +49,9 @@ func shopOverloaded(t *testing.T, ctx context.Context, h *harness) {
 	h.Step("The pool of examples/shop at five times its capacity")
 	s := &testCluster{harness: h, namespace: "wamp-shop", cluster: "shop"}
 	image, archive, err := s.Images.BuildRouter(ctx, s.Cluster, nextImage)
-	must(t, err)
+	must.Succeed(t, err)
 	_, err = s.Cluster.Kube(ctx, "load", archive)
-	must(t, err)
+	must.Succeed(t, err)
 	s.startStock(t, ctx)
 
 	load := s.startDownloads(t, ctx)
@@ -70,7 +71,7 @@ func shopOverloaded(t *testing.T, ctx context.Context, h *harness) {
 		t.Error("the pool was not overloaded")
 	}
 	_, err = s.Cluster.Kubectl(ctx, "delete", "namespace", s.namespace, "--timeout=90s")
-	must(t, err)
+	must.Succeed(t, err)
 }
 
 // startStock applies the shop's manifest in a fresh namespace, and returns when its pool serves.
@@ -82,11 +83,11 @@ func (s *testCluster) startStock(t *testing.T, ctx context.Context) {
 		t.Fatalf("building stock: %v\n%s", err, out)
 	}
 	_, err := s.Cluster.Kube(ctx, "load", filepath.Join(dir, "shop-stock.tar"))
-	must(t, err)
+	must.Succeed(t, err)
 	s.resetNamespace(t, ctx)
 	s.do(t, ctx, "apply", "-f", "examples/shop/wamp.yaml")
 	s.awaitHealthy(t, ctx, 3, 90*time.Second)
-	must(t, s.Cluster.Apply(ctx, s.namespace, stockDeployment))
+	must.Succeed(t, s.Cluster.Apply(ctx, s.namespace, stockDeployment))
 	s.kubectl(t, ctx, "rollout", "status", "deployment/stock", "--timeout=90s")
 }
 
@@ -103,7 +104,7 @@ func (s *testCluster) startDownloads(t *testing.T, ctx context.Context) *downloa
 	// Open several connections, so that the Service spreads the load over the routers.
 	for range 6 {
 		caller, err := client.Dial(ctx, client.Config{Addresses: []string{"ws://" + s.service(t, ctx) + "/ws"}, Realm: "realm1"})
-		must(t, err)
+		must.Succeed(t, err)
 		t.Cleanup(caller.Close)
 		callers = append(callers, caller)
 	}

@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
@@ -155,7 +156,7 @@ spec:
 // single operator replica.
 func eachPodNetworkFails(t *testing.T, ctx context.Context, s *testCluster) {
 	plain := &testCluster{harness: s.harness, namespace: s.namespace, cluster: "plain"}
-	must(t, s.Cluster.Apply(ctx, s.namespace, plainCluster))
+	must.Succeed(t, s.Cluster.Apply(ctx, s.namespace, plainCluster))
 	s.do(t, ctx, "wait", "--for=condition=Redundant", "--timeout=150s", "wampcluster/"+s.cluster)
 	plain.awaitHealthy(t, ctx, 3, time.Minute)
 	s.awaitHealthy(t, ctx, 3, time.Minute)
@@ -226,7 +227,7 @@ func (s *testCluster) placeOperators(t *testing.T, ctx context.Context, node str
 	kubectl := func(args ...string) {
 		t.Helper()
 		_, err := s.Cluster.Kubectl(ctx, args...)
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	others := slices.DeleteFunc(slices.Clone(threeNodes), func(name string) bool { return name == node })
 	replace := func(pod corev1.Pod, avoided ...string) {

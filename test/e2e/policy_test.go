@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/chaos/load"
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
@@ -21,7 +22,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.policy, invoke:
 // policyChanges changes the invocation policy of a procedure whose callees have asked for another one. The callees stay connected.
 func policyChanges(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("Another policy for callees that did not ask for it: enforcement Override")
-	must(t, s.Cluster.Apply(ctx, s.namespace, policyManifest))
+	must.Succeed(t, s.Cluster.Apply(ctx, s.namespace, policyManifest))
 	s.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=30s", "wampprocedure/policy")
 	routers := s.routersByPodIP(t, ctx, "realm1")
 	var all []app.Callee
@@ -37,7 +38,7 @@ func policyChanges(t *testing.T, ctx context.Context, s *testCluster) {
 			from := routers
 			from.Names = []string{router}
 			turns, err := app.Rotation(ctx, from, "com.example.policy", 6, 1)
-			must(t, err)
+			must.Succeed(t, err)
 			for _, turn := range turns {
 				text += turn.Callee
 			}
@@ -92,14 +93,14 @@ func recreateProcedure(t *testing.T, ctx context.Context, s *testCluster) {
 	sleep(ctx, 2*time.Second)
 	begin := time.Now()
 	s.Command("kubectl apply …")
-	must(t, s.Cluster.Apply(ctx, s.namespace, trafficManifest(s.cluster)))
+	must.Succeed(t, s.Cluster.Apply(ctx, s.namespace, trafficManifest(s.cluster)))
 	s.eventually(t, ctx, time.Minute, "a WampProcedure that is Ready with its two callees", func() (bool, string) {
 		seen := s.kubectl(t, ctx, "get", "wampprocedure", "lane0", "-o", `jsonpath={.status.callees} {.status.conditions[?(@.type=="Ready")].status}`)
 		return seen == "2 True", seen
 	})
 	s.recordDuration(t, procedureTime, time.Since(begin))
 	states, err := s.states(ctx)
-	must(t, err)
+	must.Succeed(t, err)
 	for _, state := range states {
 		for _, p := range state.Procedures {
 			if p.URI == load.LaneURI(0) && len(p.Callees) != 2 {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/chaos/load"
 )
 
@@ -30,12 +31,12 @@ func nodeKilled(t *testing.T, ctx context.Context, s *testCluster) {
 		t.Helper()
 		s.Command("go run ./hack/kube " + args[0] + " " + args[1])
 		_, err := s.Cluster.Kube(context.WithoutCancel(ctx), args...)
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	node := func(args ...string) {
 		t.Helper()
 		_, err := s.Cluster.Kubectl(context.WithoutCancel(ctx), args...)
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	dead, tainted := false, false
 	t.Cleanup(func() {

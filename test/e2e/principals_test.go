@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
@@ -17,14 +18,14 @@ func principals(t *testing.T, ctx context.Context, d *harness) {
 	kubectl := func(args ...string) string {
 		t.Helper()
 		printed, err := d.Cluster.Kubectl(ctx, append(args, "-n", demo.Namespace)...)
-		must(t, err)
+		must.Succeed(t, err)
 		return printed
 	}
 	kubectl("apply", "-f", "config/samples/people")
 	// Delete these samples afterwards, because the demonstration waits for every WampProcedure in its namespace.
 	t.Cleanup(func() {
 		_, err := d.Cluster.Kubectl(context.WithoutCancel(ctx), "delete", "-f", "config/samples/people", "-n", demo.Namespace, "--timeout=30s")
-		must(t, err)
+		must.Succeed(t, err)
 	})
 	kubectl("wait", "--for=condition=Ready", "--timeout=60s", "wamprealm/people")
 	d.Good("config/samples/people is served")
@@ -32,7 +33,7 @@ func principals(t *testing.T, ctx context.Context, d *harness) {
 	login := func(router, authid, method, secret string) *app.Welcome {
 		t.Helper()
 		welcome, err := d.TryLogin(ctx, router, app.Login{Realm: "com.example.people", AuthID: authid, Method: method, Secret: secret})
-		must(t, err)
+		must.Succeed(t, err)
 		return welcome
 	}
 	admitted := func(w *app.Welcome, authid string) bool {
@@ -55,7 +56,7 @@ func principals(t *testing.T, ctx context.Context, d *harness) {
 	kubectl("create", "serviceaccount", "reports")
 	t.Cleanup(func() {
 		_, err := d.Cluster.Kubectl(context.WithoutCancel(ctx), "delete", "serviceaccount", "reports", "-n", demo.Namespace)
-		must(t, err)
+		must.Succeed(t, err)
 	})
 	token := func(options ...string) string {
 		return strings.TrimSpace(kubectl(append([]string{"create", "token", "reports"}, options...)...))

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 var (
@@ -24,10 +26,10 @@ var (
 func followREADME(t *testing.T, ctx context.Context, h *harness) {
 	h.Step("The README, as printed")
 	page, err := os.ReadFile(filepath.Join(h.Cluster.Repo, "README.md"))
-	must(t, err)
+	must.Succeed(t, err)
 	_, guide, _ := strings.Cut(string(page), "\n## Install\n")
 	page, err = os.ReadFile(filepath.Join(h.Cluster.Repo, "hack", "kube", "README.md"))
-	must(t, err)
+	must.Succeed(t, err)
 	_, setup, _ := strings.Cut(string(page), "\n## Install the operator\n")
 	setup, _, _ = strings.Cut(setup, "\n## ")
 	// Start with an empty kubeconfig, so that the commands must select their cluster and cannot fall back to ~/.kube/config.

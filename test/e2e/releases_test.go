@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 const exampleDeployment = "deployment/greeter-service"
@@ -22,9 +23,9 @@ const exampleDeployment = "deployment/greeter-service"
 func releases(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("A release of the callees that never registers")
 	manifest, err := os.ReadFile(filepath.Join(s.Cluster.Repo, "examples/go/deployment.yaml"))
-	must(t, err)
+	must.Succeed(t, err)
 	// Adjust the paths, because hack/images installs programs in a different directory than the example's Dockerfile.
-	must(t, s.Cluster.Apply(ctx, s.namespace, strings.ReplaceAll(string(manifest), "/app/", "/usr/local/bin/")))
+	must.Succeed(t, s.Cluster.Apply(ctx, s.namespace, strings.ReplaceAll(string(manifest), "/app/", "/usr/local/bin/")))
 	s.kubectl(t, ctx, "rollout", "status", exampleDeployment, "--timeout=90s")
 	working := instances(s.exampleCallees(t, ctx, 2))
 	var callers []*exampleProgram
@@ -82,7 +83,7 @@ func releases(t *testing.T, ctx context.Context, s *testCluster) {
 func (s *testCluster) servicePods(t *testing.T, ctx context.Context) []corev1.Pod {
 	t.Helper()
 	var list corev1.PodList
-	must(t, json.Unmarshal([]byte(s.kubectl(t, ctx, "get", "pods", "-l", "app=greeter-service", "-o", "json")), &list))
+	must.Succeed(t, json.Unmarshal([]byte(s.kubectl(t, ctx, "get", "pods", "-l", "app=greeter-service", "-o", "json")), &list))
 	return list.Items
 }
 

@@ -14,6 +14,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // ownedKinds are the kinds that a WampCluster owns in a Kubernetes without other CRDs.
@@ -45,7 +47,7 @@ func restore(t *testing.T, ctx context.Context, s *testCluster) {
 	s.awaitHealthy(t, ctx, 3, 90*time.Second)
 	s.recordDuration(t, restoreTime, time.Since(began))
 	var restored metav1.PartialObjectMetadataList
-	must(t, json.Unmarshal([]byte(s.kubectl(t, ctx, "get", ownedKinds, "-l", ofCluster, "-o", "json")), &restored))
+	must.Succeed(t, json.Unmarshal([]byte(s.kubectl(t, ctx, "get", ownedKinds, "-l", ofCluster, "-o", "json")), &restored))
 	for _, object := range restored.Items {
 		if metav1.GetControllerOf(&object) == nil {
 			t.Errorf("%s %s has no owner", object.Kind, object.Name)
@@ -70,7 +72,7 @@ func restore(t *testing.T, ctx context.Context, s *testCluster) {
 func workloadKinds(t *testing.T, s *testCluster) string {
 	t.Helper()
 	page, err := os.ReadFile(filepath.Join(s.Cluster.Repo, "docs", "backup.md"))
-	must(t, err)
+	must.Succeed(t, err)
 	var excluded []string
 	if found := regexp.MustCompile(`velero restore create .*--exclude-resources (\S+)`).FindSubmatch(page); found != nil {
 		excluded = strings.Split(string(found[1]), ",")
@@ -130,7 +132,7 @@ func (s *testCluster) createAll(t *testing.T, ctx context.Context, lists ...stri
 func (s *testCluster) backup(t *testing.T, ctx context.Context, selection ...string) string {
 	t.Helper()
 	var list unstructured.UnstructuredList
-	must(t, list.UnmarshalJSON([]byte(s.kubectl(t, ctx, append([]string{"get", "-o", "json"}, selection...)...))))
+	must.Succeed(t, list.UnmarshalJSON([]byte(s.kubectl(t, ctx, append([]string{"get", "-o", "json"}, selection...)...))))
 	for _, object := range list.Items {
 		delete(object.Object, "status")
 		for _, field := range []string{"namespace", "uid", "resourceVersion", "ownerReferences"} {
@@ -144,6 +146,6 @@ func (s *testCluster) backup(t *testing.T, ctx context.Context, selection ...str
 		}
 	}
 	data, err := list.MarshalJSON()
-	must(t, err)
+	must.Succeed(t, err)
 	return string(data)
 }

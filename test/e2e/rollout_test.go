@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
@@ -28,10 +29,10 @@ const nextImage = "next"
 func rollout(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("Another router image, under load")
 	image, archive, err := s.Images.BuildRouter(ctx, s.Cluster, nextImage)
-	must(t, err)
+	must.Succeed(t, err)
 	_, err = s.Cluster.Kube(ctx, "load", archive)
-	must(t, err)
-	must(t, s.Cluster.Apply(ctx, s.namespace, foreignManifest))
+	must.Succeed(t, err)
+	must.Succeed(t, s.Cluster.Apply(ctx, s.namespace, foreignManifest))
 	s.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=30s", "wampprocedure/foreign")
 
 	before := s.incarnations(t, ctx)
@@ -98,7 +99,7 @@ func (s *testCluster) nexus(t *testing.T, ctx context.Context, realm, procedure 
 		t.Helper()
 		close(stop)
 		r := <-sum
-		must(t, r.err)
+		must.Succeed(t, r.err)
 		s.Say("nexus: %d calls, %d results, errors %v, unanswered %d, sent again after GOODBYE %d", r.load.Calls, r.load.Results, r.load.Errors, r.load.Unanswered, r.load.Resent)
 		if r.load.Calls < 100 {
 			t.Errorf("nexus's client made %d calls, want at least 100", r.load.Calls)
@@ -127,11 +128,11 @@ func (s *testCluster) autobahn(t *testing.T, ctx context.Context, realm, procedu
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, os.Stderr
 	in, err := cmd.StdinPipe()
-	must(t, err)
-	must(t, cmd.Start())
+	must.Succeed(t, err)
+	must.Succeed(t, cmd.Start())
 	return func() int {
 		t.Helper()
-		must(t, in.Close())
+		must.Succeed(t, in.Close())
 		if err := cmd.Wait(); err != nil {
 			t.Fatalf("running the Autobahn|JS client: %v: %s", err, out.String())
 		}
@@ -140,7 +141,7 @@ func (s *testCluster) autobahn(t *testing.T, ctx context.Context, realm, procedu
 			Errors                                          map[string]int
 		}
 		text, err := io.ReadAll(&out)
-		must(t, err)
+		must.Succeed(t, err)
 		if err := json.Unmarshal(text, &sum); err != nil {
 			t.Fatalf("Autobahn|JS printed %q: %v", text, err)
 		}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/test/day"
 )
@@ -29,12 +30,12 @@ func runShop(t *testing.T, ctx context.Context, h *harness, title string, run fu
 	s.resetNamespace(t, ctx)
 
 	repo, err := filepath.Abs(h.Cluster.Repo)
-	must(t, err)
+	must.Succeed(t, err)
 	dir, err := filepath.Abs(filepath.Join(s.exampleDir(), "shop"))
-	must(t, err)
-	must(t, os.RemoveAll(dir))
+	must.Succeed(t, err)
+	must.Succeed(t, os.RemoveAll(dir))
 	programs := day.Programs{Repo: repo, Python: "/usr/bin/python3", Packages: filepath.Join(dir, "packages")}
-	must(t, day.BuildPackages(ctx, repo, repo, programs.Packages))
+	must.Succeed(t, day.BuildPackages(ctx, repo, repo, programs.Packages))
 
 	table := day.Heading()
 	options := day.Options{Programs: programs, Seed: 1, Timed: testrun.AtLeast(testrun.Long), Dir: dir, Report: func(row day.Row) {
@@ -50,7 +51,7 @@ func runShop(t *testing.T, ctx context.Context, h *harness, title string, run fu
 		},
 	})
 	t.Logf("\n%s", table)
-	must(t, err)
+	must.Succeed(t, err)
 	_, err = h.Cluster.Kubectl(ctx, "delete", "namespace", s.namespace, "--timeout=90s")
-	must(t, err)
+	must.Succeed(t, err)
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
@@ -46,7 +47,7 @@ func calleeNodeLost(t *testing.T, ctx context.Context, s *testCluster) {
 	link := func(state string) {
 		t.Helper()
 		_, err := s.Cluster.Kube(context.WithoutCancel(ctx), "enter", "ip", "link", "set", secondNode, state)
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	t.Cleanup(func() {
 		link("up")
@@ -56,10 +57,10 @@ func calleeNodeLost(t *testing.T, ctx context.Context, s *testCluster) {
 		t.Helper()
 		s.kubectl(t, ctx, "wait", "--for="+what, "--timeout=60s", "wampprocedure/silent")
 	}
-	must(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(silentProcedure, s.cluster)))
+	must.Succeed(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(silentProcedure, s.cluster)))
 	// A kubelet that was cut off in the previous step may need its full sync period to update the snapshot.
 	s.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=2m", "wampprocedure/silent")
-	must(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(silentPod, secondNode, s.Images.Demo(), routers.URL(here[0]))))
+	must.Succeed(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(silentPod, secondNode, s.Images.Demo(), routers.URL(here[0]))))
 	await("jsonpath={.status.activeInstance}=silent")
 	s.runCallees(t, ctx, routers, []app.Callee{{
 		Name: "standby", Router: here[1], Logger: slog.New(slog.DiscardHandler), Procedures: []app.Procedure{{URI: procedure, Invoke: "first"}},

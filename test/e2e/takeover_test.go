@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
@@ -50,7 +51,7 @@ func (s *testCluster) takeover(t *testing.T, ctx context.Context, figure, proced
 	sleep(ctx, 1500*time.Millisecond)
 	close(stop)
 	r := <-sum
-	must(t, r.err)
+	must.Succeed(t, r.err)
 	taken.Load = r.load
 	s.Say("%d calls: %d results, errors %v, unanswered %d; the longest time without a RESULT %d ms", r.load.Calls, r.load.Results, r.load.Errors,
 		r.load.Unanswered, r.load.LongestGap.Milliseconds())
@@ -108,6 +109,6 @@ func (s *testCluster) kill(t *testing.T, ctx context.Context, namespace, pod str
 	t.Helper()
 	s.Command(s.Cluster.KillCommand(namespace, pod))
 	at, err := s.Cluster.Kill(ctx, namespace, pod)
-	must(t, err)
+	must.Succeed(t, err)
 	return at
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -22,11 +23,11 @@ func onThreeNodes(t *testing.T, h *harness) {
 		if !started {
 			started = true
 			_, err := h.Cluster.Kube(ctx, "down")
-			must(t, err)
+			must.Succeed(t, err)
 			h.Cluster.Nodes = len(threeNodes)
 			h.examplesApplied = false
-			must(t, h.Prepare(ctx))
-			must(t, h.Install(ctx))
+			must.Succeed(t, h.Prepare(ctx))
+			must.Succeed(t, h.Install(ctx))
 		}
 		return h.exampleCluster(t, ctx)
 	}
@@ -34,7 +35,7 @@ func onThreeNodes(t *testing.T, h *harness) {
 	t.Cleanup(func() {
 		if started {
 			_, err := h.Cluster.Kube(context.WithoutCancel(t.Context()), "down")
-			must(t, err)
+			must.Succeed(t, err)
 		}
 	})
 	h.localStep(t, "Three nodes scale under the shop", func(t *testing.T, ctx context.Context) { shopScales(t, ctx, start(t, ctx).harness) })
@@ -80,7 +81,7 @@ func drainAllThenKill(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Command("go run ./hack/kube kill-node " + doomed)
 	died := time.Now()
 	_, err := s.Cluster.Kube(ctx, "kill-node", doomed)
-	must(t, err)
+	must.Succeed(t, err)
 	s.endpoints(t, ctx, 2)
 	s.awaitAnswers(t, ctx, time.Now().Add(time.Second), callers...)
 	var longest time.Duration
@@ -90,7 +91,7 @@ func drainAllThenKill(t *testing.T, ctx context.Context, s *testCluster) {
 	s.recordDuration(t, placementAnswer, longest)
 
 	_, err = s.Cluster.Kube(ctx, "start-node", doomed)
-	must(t, err)
+	must.Succeed(t, err)
 	s.awaitHealthy(t, ctx, 3, 2*time.Minute)
 }
 
@@ -104,7 +105,7 @@ func growWhileLost(t *testing.T, ctx context.Context, s *testCluster) {
 	s.do(t, ctx, "cordon", doomed)
 	s.Command("go run ./hack/kube kill-node " + doomed)
 	_, err := s.Cluster.Kube(ctx, "kill-node", doomed)
-	must(t, err)
+	must.Succeed(t, err)
 	s.endpoints(t, ctx, 2)
 	s.startExample(t, ctx, "go", "service", "active")
 	caller := s.startCaller(t, ctx, "go", "caller")
@@ -128,7 +129,7 @@ func growWhileLost(t *testing.T, ctx context.Context, s *testCluster) {
 	}
 
 	_, err = s.Cluster.Kube(ctx, "start-node", doomed)
-	must(t, err)
+	must.Succeed(t, err)
 	s.do(t, ctx, "uncordon", doomed)
 	s.awaitHealthy(t, ctx, 5, 2*time.Minute)
 	s.do(t, ctx, "scale", "wampcluster/"+s.cluster, "--replicas=3")
@@ -175,7 +176,7 @@ func rollManyDeclarations(t *testing.T, ctx context.Context, s *testCluster) {
 	})
 	dial := func(instance string) *client.Client {
 		c, err := client.Dial(ctx, client.Config{Addresses: []string{"ws://" + s.service(t, ctx) + "/ws"}, Realm: "many", Instance: instance})
-		must(t, err)
+		must.Succeed(t, err)
 		t.Cleanup(c.Close)
 		return c
 	}
@@ -188,7 +189,7 @@ func rollManyDeclarations(t *testing.T, ctx context.Context, s *testCluster) {
 				invoke = "first"
 			}
 			_, err := callee.Register(ctx, uri, answer, client.Options{"invoke": invoke})
-			must(t, err)
+			must.Succeed(t, err)
 		}
 	}
 

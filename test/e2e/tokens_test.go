@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4/jwt"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
@@ -72,7 +73,7 @@ type tokenSteps struct {
 func (k *tokenSteps) admit(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("Tokens of a projected volume and of an OpenID Connect issuer")
 	k.issuer = startIssuer(t, ctx)
-	must(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(tokensManifest, s.cluster, s.namespace, k.issuer.URL, k.issuer.authority, s.Images.Demo())))
+	must.Succeed(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(tokensManifest, s.cluster, s.namespace, k.issuer.URL, k.issuer.authority, s.Images.Demo())))
 	s.kubectl(t, ctx, "wait", "--for=condition=Ready", "--timeout=60s", "wamprealm/tokens", "pod/billing")
 	k.podIP = s.kubectl(t, ctx, "get", "pod/billing", "-o", "jsonpath={.status.podIP}")
 	routers := s.routersByPodIP(t, ctx, tokenRealm)
@@ -146,9 +147,9 @@ func (k *tokenSteps) failedLogin(t *testing.T, ctx context.Context, routers app.
 			return fmt.Sprintf("the issuer's token at %s: %+v", name, got)
 		}
 		router, err := url.Parse(routers.URL(name))
-		must(t, err)
+		must.Succeed(t, err)
 		var got app.Welcome
-		must(t, json.Unmarshal([]byte(requestPod(t, ctx, http.MethodGet, k.podIP, "/"+router.Host, "")), &got))
+		must.Succeed(t, json.Unmarshal([]byte(requestPod(t, ctx, http.MethodGet, k.podIP, "/"+router.Host, "")), &got))
 		if got != (app.Welcome{AuthID: "billing", Role: "backend"}) {
 			return fmt.Sprintf("the pod's token at %s: %+v", name, got)
 		}
@@ -168,6 +169,6 @@ func expectRefusal(t *testing.T, ctx context.Context, routers app.Routers, token
 func tokenLogin(t *testing.T, ctx context.Context, routers app.Routers, name, token string) app.Welcome {
 	t.Helper()
 	welcome, err := app.TryLogin(ctx, routers, name, app.Login{Realm: tokenRealm, Method: "ticket", Secret: token})
-	must(t, err)
+	must.Succeed(t, err)
 	return *welcome
 }

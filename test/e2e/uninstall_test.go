@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
@@ -47,30 +48,30 @@ func deleteInAnyOrder(t *testing.T, ctx context.Context, d *demo.Demo) {
 	name := func(i int) string { return fmt.Sprintf("wamp-order-%d", i) }
 	for i := range orders {
 		_, err := d.Cluster.Kubectl(ctx, "delete", "namespace", name(i), "--ignore-not-found", "--timeout=60s")
-		must(t, err)
+		must.Succeed(t, err)
 		_, err = d.Cluster.Kubectl(ctx, "create", "namespace", name(i))
-		must(t, err)
-		must(t, d.Cluster.Apply(ctx, name(i), orderManifest))
+		must.Succeed(t, err)
+		must.Succeed(t, d.Cluster.Apply(ctx, name(i), orderManifest))
 	}
 	for i := range orders {
 		_, err := d.Cluster.Kubectl(ctx, "wait", "-n", name(i), "--for=condition=Ready", "--timeout=2m", "wampcluster/small", "wamprealm/realm1")
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	for i, order := range orders {
 		for _, object := range order {
 			_, err := d.Cluster.Kubectl(ctx, "delete", "-n", name(i), object, "--timeout=15s")
-			must(t, err)
+			must.Succeed(t, err)
 		}
 		if len(order) > 0 {
 			awaitGarbageCollection(t, ctx, d, name(i))
 			d.Good("nothing is left after %s", strings.Join(order, ", "))
 		}
 		_, err := d.Cluster.Kubectl(ctx, "delete", "namespace", name(i), "--wait=false")
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	for i := range orders {
 		_, err := d.Cluster.Kubectl(ctx, "wait", "--for=delete", "namespace/"+name(i), "--timeout=60s")
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	d.Good("namespaces go, also with everything in them")
 }
@@ -79,11 +80,11 @@ func deleteInAnyOrder(t *testing.T, ctx context.Context, d *demo.Demo) {
 func uninstall(t *testing.T, ctx context.Context, d *harness) {
 	d.Step("helm uninstall, then the custom resources, the namespaces, the definitions")
 	_, err := d.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--wait", "--timeout=60s")
-	must(t, err)
+	must.Succeed(t, err)
 
 	// The routers keep serving without the operator.
 	answers, err := d.Share(ctx, 10)
-	must(t, err)
+	must.Succeed(t, err)
 	if len(answers) != 3 {
 		t.Errorf("without the operator calls were answered by %v, want three callees", answers)
 	}
@@ -91,22 +92,22 @@ func uninstall(t *testing.T, ctx context.Context, d *harness) {
 
 	begin := time.Now()
 	_, err = d.Cluster.Kubectl(ctx, "delete", "-n", demo.Namespace, "-f", "config/samples", "--timeout=30s")
-	must(t, err)
+	must.Succeed(t, err)
 	awaitGarbageCollection(t, ctx, d.Demo, demo.Namespace)
 	d.recordDuration(t, uninstallTime, time.Since(begin))
 	_, err = d.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, demo.OperatorNamespace, "--timeout=90s")
-	must(t, err)
+	must.Succeed(t, err)
 	if !d.Cluster.Local() {
 		others, err := d.Cluster.Kubectl(ctx, "get", "wamp", "--all-namespaces", "-o", "name")
-		must(t, err)
+		must.Succeed(t, err)
 		if others != "" {
 			t.Fatalf("refusing to delete the definitions: others have created these objects during the test:\n%s", others)
 		}
 	}
 	_, err = d.Cluster.Kubectl(ctx, "delete", "--timeout=30s", "-k", "config/crd")
-	must(t, err)
+	must.Succeed(t, err)
 	left, err := d.Cluster.Kubectl(ctx, "get", "clusterroles,clusterrolebindings,customresourcedefinitions", "-o", "name")
-	must(t, err)
+	must.Succeed(t, err)
 	for line := range strings.Lines(left) {
 		if strings.Contains(line, "wamp") {
 			t.Errorf("helm uninstall left %s", line)
@@ -122,7 +123,7 @@ func awaitGarbageCollection(t *testing.T, ctx context.Context, d *demo.Demo, nam
 	for deadline := time.Now().Add(60 * time.Second); time.Now().Before(deadline); time.Sleep(300 * time.Millisecond) {
 		var err error
 		left, err = d.Cluster.Kubectl(ctx, "get", everyKind, "-n", namespace, "-l", "app.kubernetes.io/managed-by=wamp-operator", "-o", "name")
-		must(t, err)
+		must.Succeed(t, err)
 		if left == "" {
 			return
 		}

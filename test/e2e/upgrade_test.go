@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/test/chaos/load"
 	"github.com/wamp-operator/wamp-operator/test/demo"
@@ -56,20 +57,20 @@ func upgrades(t *testing.T, h *harness) {
 func (u *upgraded) installPrevious(t *testing.T, ctx context.Context) {
 	u.Step("The previous version, " + previous.Tag)
 	operator, router, err := previous.Images(ctx, u.Cluster.Repo)
-	must(t, err)
+	must.Succeed(t, err)
 	u.previousOperator = operator.Ref
 	u.previousRouter = router.Ref
 	_, err = u.Cluster.Kube(ctx, "load", operator.Archive, router.Archive)
-	must(t, err)
+	must.Succeed(t, err)
 	if router.Ref == chartImage(t, u.harness, "wamp-router") {
 		t.Fatalf("both charts use the image %s, so helm upgrade would keep the old routers", router.Ref)
 	}
 	previousChart, err := previous.Chart(ctx, u.Cluster.Repo)
-	must(t, err)
+	must.Succeed(t, err)
 	u.resetNamespace(t, ctx)
 	u.helm(t, ctx, previousChart, append(ownValues(), "podAnnotations.removed=later")...)
 	u.awaitOperatorImage(t, ctx, operator.Ref)
-	must(t, u.Cluster.Apply(ctx, u.namespace, upgradeManifest+trafficManifest(u.cluster)))
+	must.Succeed(t, u.Cluster.Apply(ctx, u.namespace, upgradeManifest+trafficManifest(u.cluster)))
 	u.awaitHealthy(t, ctx, 3, 90*time.Second)
 	u.resources = u.stored(t, ctx)
 	u.fromValues = u.objectsFromValues(t, ctx)
@@ -146,9 +147,9 @@ func (u *upgraded) rollBackRouters(t *testing.T, ctx context.Context) {
 	u.resourcesKept(t, ctx)
 
 	_, err := u.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--wait", "--timeout=60s")
-	must(t, err)
+	must.Succeed(t, err)
 	_, err = u.Cluster.Kubectl(ctx, "delete", "namespace", u.namespace, "--timeout=90s")
-	must(t, err)
+	must.Succeed(t, err)
 }
 
 // ownValues returns the Helm values of the first installation, which each upgrade must keep. Below LEVEL=long they omit the
@@ -169,7 +170,7 @@ func valuesFile(t *testing.T) string {
 		content += "cluster: {enabled: true, spec: {replicas: 0}}\n"
 	}
 	path := filepath.Join(t.TempDir(), "values.yaml")
-	must(t, os.WriteFile(path, []byte(content), 0o600))
+	must.Succeed(t, os.WriteFile(path, []byte(content), 0o600))
 	return path
 }
 
@@ -177,7 +178,7 @@ func valuesFile(t *testing.T) string {
 func (u *upgraded) hasRemovedValue(t *testing.T, ctx context.Context, want bool) {
 	t.Helper()
 	out, err := u.Cluster.Kubectl(ctx, "get", "deployments", "-n", demo.OperatorNamespace, "-o", "jsonpath={.items[*].spec.template.metadata.annotations}")
-	must(t, err)
+	must.Succeed(t, err)
 	if got := strings.Contains(out, `"removed"`); got != want {
 		t.Errorf("podAnnotations.removed is in effect: %t, want %t; the annotations are %s", got, want, out)
 	}
@@ -188,7 +189,7 @@ func (u *upgraded) objectsFromValues(t *testing.T, ctx context.Context) string {
 	t.Helper()
 	out, err := u.Cluster.Kubectl(ctx, "get", "deployments,wampclusters", "-n", demo.OperatorNamespace, "-o",
 		`jsonpath={range .items[*]}{.kind} {.metadata.uid} {.spec.template.metadata.annotations.team}{"\n"}{end}`)
-	must(t, err)
+	must.Succeed(t, err)
 	if !strings.Contains(out, "platform") {
 		t.Errorf("the operator lacks the annotation of the release's values:\n%s", out)
 	}
@@ -200,7 +201,7 @@ func (u *upgraded) objectsFromValues(t *testing.T, ctx context.Context) string {
 func (u *upgraded) upgradeAsPrinted(t *testing.T, ctx context.Context, file string, flags ...string) {
 	t.Helper()
 	page, err := os.ReadFile(filepath.Join(u.Cluster.Repo, "docs/upgrade.md"))
-	must(t, err)
+	must.Succeed(t, err)
 	printed := regexp.MustCompile(`(?m)^    helm (upgrade .*)$`).FindAllStringSubmatch(string(page), -1)
 	chosen := slices.IndexFunc(printed, func(command []string) bool { return strings.Contains(command[1], "values.yaml") == (file != "") })
 	if chosen < 0 {
@@ -210,7 +211,7 @@ func (u *upgraded) upgradeAsPrinted(t *testing.T, ctx context.Context, file stri
 	args := slices.Concat(strings.Fields(command), flags)
 	u.Command("helm " + strings.Join(args, " "))
 	_, err = u.Cluster.Helm(ctx, args...)
-	must(t, err)
+	must.Succeed(t, err)
 }
 
 // rollback runs helm rollback to the given revision, or by default to the preceding one.
@@ -219,7 +220,7 @@ func (u *upgraded) rollback(t *testing.T, ctx context.Context, revision ...strin
 	args := append([]string{"rollback", demo.Release}, revision...)
 	u.Command("helm " + strings.Join(args, " "))
 	_, err := u.Cluster.Helm(ctx, append(args, "-n", demo.OperatorNamespace, "--wait", "--timeout=3m")...)
-	must(t, err)
+	must.Succeed(t, err)
 }
 
 // resourcesKept checks that the custom resources, and the objects that the Helm values configure, are unchanged since the
@@ -255,7 +256,7 @@ func (s *testCluster) helm(t *testing.T, ctx context.Context, chart string, valu
 		args[3] = filepath.Join(s.Cluster.Repo, chart)
 	}
 	_, err := s.Cluster.Helm(ctx, append(args, "--wait", "--timeout=3m")...)
-	must(t, err)
+	must.Succeed(t, err)
 }
 
 // awaitOperatorImage waits until all operator pods have the given image.
@@ -264,7 +265,7 @@ func (s *testCluster) awaitOperatorImage(t *testing.T, ctx context.Context, imag
 	s.eventually(t, ctx, time.Minute, "only operators with the image "+image, func() (bool, string) {
 		seen, err := s.Cluster.Kubectl(ctx, "get", "pods", "-n", demo.OperatorNamespace, "-l", "app.kubernetes.io/name=wamp-operator",
 			"-o", `jsonpath={range .items[*]}{.spec.containers[0].image} {end}`)
-		must(t, err)
+		must.Succeed(t, err)
 		return slices.Equal(slices.Compact(strings.Fields(seen)), []string{image}), seen
 	})
 }
@@ -273,7 +274,7 @@ func (s *testCluster) awaitOperatorImage(t *testing.T, ctx context.Context, imag
 func chartImage(t *testing.T, h *harness, name string) string {
 	t.Helper()
 	chart, err := os.ReadFile(filepath.Join(h.Cluster.Repo, "charts/wamp-operator/Chart.yaml"))
-	must(t, err)
+	must.Succeed(t, err)
 	for line := range strings.Lines(string(chart)) {
 		if version, ok := strings.CutPrefix(line, "appVersion: "); ok {
 			return "ghcr.io/wamp-operator/" + name + ":" + strings.Trim(strings.TrimSpace(version), `"`)

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // watch runs kubectl get --watch with args, and calls changed for each event until the returned function is called.
@@ -15,8 +17,8 @@ func watch[T any](t *testing.T, ctx context.Context, s *testCluster, changed fun
 	ctx, cancel := context.WithCancel(ctx)
 	cmd := s.Cluster.Command(ctx, "kubectl", append([]string{"get", "-n", s.namespace, "--watch", "--output-watch-events", "-o", "json"}, args...)...)
 	out, err := cmd.StdoutPipe()
-	must(t, err)
-	must(t, cmd.Start())
+	must.Succeed(t, err)
+	must.Succeed(t, cmd.Start())
 	ended := make(chan error, 1)
 	go func() {
 		changes := json.NewDecoder(out)

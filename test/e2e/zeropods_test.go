@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
@@ -21,7 +22,7 @@ type printedPool struct {
 func readPrintedPool(t *testing.T) printedPool {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/autoscaling.md")
-	must(t, err)
+	must.Succeed(t, err)
 	find := func(pattern string) string {
 		match := regexp.MustCompile(pattern).FindSubmatch(page)
 		if match == nil {
@@ -45,13 +46,13 @@ func wakePrintedPool(t *testing.T, ctx context.Context, h *harness) {
 	s := &testCluster{harness: h, namespace: "wamp-zero", cluster: "shop"}
 	s.resetNamespace(t, ctx)
 	rest, err := os.ReadFile("testdata/zeropods.yaml")
-	must(t, err)
+	must.Succeed(t, err)
 	filled := strings.NewReplacer("IMAGE", h.Images.Demo(), "COLD_START", coldStart.String()).Replace(string(rest))
-	must(t, h.Cluster.Apply(ctx, s.namespace, filled+"---\n"+printed.service))
+	must.Succeed(t, h.Cluster.Apply(ctx, s.namespace, filled+"---\n"+printed.service))
 	p := newPlugin(t, ctx, s)
 	s.awaitHealthy(t, ctx, 2, 2*time.Minute)
 	s.do(t, ctx, "wait", "--for=condition=Ready", "--timeout=2m", "wampservice/images")
-	must(t, h.Cluster.Apply(ctx, s.namespace, strings.Replace(printed.scaledObject, ".wamp-system:", "."+demo.OperatorNamespace+":", 1)))
+	must.Succeed(t, h.Cluster.Apply(ctx, s.namespace, strings.Replace(printed.scaledObject, ".wamp-system:", "."+demo.OperatorNamespace+":", 1)))
 	s.do(t, ctx, "wait", "--for=condition=Ready", "--timeout=2m", "scaledobject/resizer")
 	if n := s.replicas(t, ctx); n != 0 {
 		t.Fatalf("the Deployment has %d replicas before the first call, want 0", n)

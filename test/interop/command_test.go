@@ -15,6 +15,7 @@ import (
 
 	"github.com/gammazero/nexus/v3/router"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	own "github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -139,11 +140,9 @@ func TestCommandWithOtherRouters(t *testing.T) {
 			if err := callee.Start(); err != nil {
 				t.Fatal(err)
 			}
-			for end := time.Now().Add(patience); !strings.Contains(run("procedures"), "com.myapp.answer"); time.Sleep(50 * time.Millisecond) {
-				if time.Now().After(end) {
-					t.Fatal("the procedure is not registered")
-				}
-			}
+			testwait.Poll(t, patience, 50*time.Millisecond, "wamp procedures to list com.myapp.answer", func() bool {
+				return strings.Contains(run("procedures"), "com.myapp.answer")
+			})
 			if got := run("sessions", "-o", "json"); strings.Count(got, `"session"`) < 2 {
 				t.Errorf("wamp sessions printed %s, want at least 2 sessions", got)
 			}

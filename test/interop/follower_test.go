@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	own "github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -28,36 +29,30 @@ spec:
 // The recipes of docs/events.md receive the events that were published while they had no session, or report a gap.
 func TestFollowerExamples(t *testing.T) {
 	t.Parallel()
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	interpreter, err := python()
-	check(err)
+	must.Succeed(t, err)
 	port, err := freePort()
-	check(err)
+	must.Succeed(t, err)
 	file, url := filepath.Join(t.TempDir(), "realm.yaml"), fmt.Sprintf("ws://127.0.0.1:%d/ws", port)
-	check(os.WriteFile(file, []byte(followedRealm), 0o600))
+	must.Succeed(t, os.WriteFile(file, []byte(followedRealm), 0o600))
 	startExampleProcess(t, []string{program, "dev", "--replicas", "1", "--listen", fmt.Sprint("127.0.0.1:", port), "-f", file}).awaitOutput("ready after")
 	admin, err := own.Dial(t.Context(), own.Config{Addresses: []string{url}, Realm: "realm1"})
-	check(err)
+	must.Succeed(t, err)
 	defer admin.Close()
 	for _, command := range [][]string{{interpreter, "../../examples/python/follower.py"}, {"node", "../../examples/javascript/follower.js"}} {
 		p := startExample(t, command, "WAMP_ADDRESS="+url)
 		p.awaitOutput(packageReady)
 		for _, step := range [][2]string{{"a b", "event a\nevent b\n"}, {"c d e f", "event c\nevents may be missing\nevent e\nevent f\n"}} {
-			check(p.cmd.Process.Signal(syscall.SIGSTOP))
+			must.Succeed(t, p.cmd.Process.Signal(syscall.SIGSTOP))
 			for i, v := range strings.Fields(step[0]) {
-				check(admin.Publish(t.Context(), "com.example.greeting", v, own.Options{"acknowledge": true}))
+				must.Succeed(t, admin.Publish(t.Context(), "com.example.greeting", v, own.Options{"acknowledge": true}))
 				// Kill the sessions after the first event, so that it arrives together with GOODBYE, as in a rollout.
 				if i == 0 {
 					_, err := admin.Call(t.Context(), "wamp.session.kill_all")
-					check(err)
+					must.Succeed(t, err)
 				}
 			}
-			check(p.cmd.Process.Signal(syscall.SIGCONT))
+			must.Succeed(t, p.cmd.Process.Signal(syscall.SIGCONT))
 			// Wait for each line separately, because the log of the reconnect can appear between the lines.
 			for line := range strings.Lines(step[1]) {
 				before := p.awaitOutput(line)

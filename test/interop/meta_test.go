@@ -2,7 +2,8 @@ package interop
 
 import (
 	"slices"
-	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 var metaScenarios = []scenario{
@@ -29,11 +30,9 @@ var metaScenarios = []scenario{
 		if why := far.closed(); why != "com.myapp.error.enough" && r.library.reportsCloseReason {
 			r.Errorf("the session was closed with %q, want com.myapp.error.enough", why)
 		}
-		for end := time.Now().Add(patience); near.begin("wamp.session.get", list{far.wampID()}, nil, nil).end().Kind == "done"; {
-			if time.Now().After(end) {
-				r.Fatal("a session that was killed is still there")
-			}
-		}
+		testwait.Poll(r.T, patience, 0, "the killed session to disappear", func() bool {
+			return near.begin("wamp.session.get", list{far.wampID()}, nil, nil).end().Kind != "done"
+		})
 		near.expectCallError("wamp.error.no_such_session", "wamp.session.kill", near.wampID())
 	}},
 	{"on_join and on_leave", func(r *run) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	own "github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -109,22 +110,19 @@ var reconnectingPrograms = []string{"python", "javascript"}
 func newReconnectProbe(t *testing.T, url string, keepAlive bool) *reconnectProbe {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
 	t.Cleanup(cancel)
-	must := func(_ any, err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	c, err := own.Dial(ctx, own.Config{Addresses: []string{url}, Realm: "realm1"})
-	must(c, err)
+	must.Succeed(t, err)
 	t.Cleanup(c.Close)
 	p := &reconnectProbe{t: t, ctx: ctx, client: c, recorded: make(chan string, 100)}
-	must(c.Subscribe(ctx, "com.myapp.recorded", func(e *own.Event) { p.recorded <- fmt.Sprint(e.Args()) }))
+	_, err = c.Subscribe(ctx, "com.myapp.recorded", func(e *own.Event) { p.recorded <- fmt.Sprint(e.Args()) })
+	must.Succeed(t, err)
 	if keepAlive {
-		must(c.Subscribe(ctx, "com.myapp.reading", func(*own.Event) {}))
+		_, err = c.Subscribe(ctx, "com.myapp.reading", func(*own.Event) {})
+		must.Succeed(t, err)
 		for _, program := range reconnectingPrograms {
 			answer := func(context.Context, *own.Invocation) (any, error) { return "probe", nil }
-			must(c.Register(ctx, "com.myapp."+program, answer, own.Options{"invoke": "roundrobin"}))
+			_, err = c.Register(ctx, "com.myapp."+program, answer, own.Options{"invoke": "roundrobin"})
+			must.Succeed(t, err)
 		}
 	}
 	return p

@@ -13,6 +13,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -20,29 +21,23 @@ import (
 // The page of examples/browser calls the service and shows its event.
 func TestBrowserExample(t *testing.T) {
 	t.Parallel()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	dev, err := router.StartDev(router.DevConfig{Replicas: 1, Listen: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler)})
-	must(err)
+	must.Succeed(t, err)
 	defer dev.Close()
-	must(dev.Ready(t.Context()))
+	must.Succeed(t, dev.Ready(t.Context()))
 	address := dev.Routers[0].Address()
 	service, err := client.Dial(t.Context(), client.Config{Addresses: []string{"ws://" + address}, Realm: "realm1"})
-	must(err)
+	must.Succeed(t, err)
 	defer service.Close()
 	_, err = service.Register(t.Context(), "com.example.greet", func(ctx context.Context, call *client.Invocation) (any, error) {
 		return "Hello <b>", service.Publish(ctx, "com.example.greeting", call.Args()[0], "one")
 	})
-	must(err)
+	must.Succeed(t, err)
 
 	page, err := os.ReadFile("../../examples/browser/index.html")
-	must(err)
+	must.Succeed(t, err)
 	_, port, err := net.SplitHostPort(address)
-	must(err)
+	must.Succeed(t, err)
 	files := http.NewServeMux()
 	files.Handle("/node_modules/", http.FileServer(http.Dir("../interop/wampy")))
 	files.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) {

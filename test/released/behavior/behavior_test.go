@@ -76,10 +76,3 @@ func testRelease(t *testing.T, r previous.Release) {
 		})
 	}
 }
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
@@ -35,7 +36,7 @@ var correctionLine = regexp.MustCompile(`^(\S+) (Test\S+|\w+_test\.go): \S.*\.$`
 
 func readCorrections(t *testing.T, r previous.Release) (all []correction) {
 	content, err := os.ReadFile(correctionsFile(r))
-	must(t, err)
+	must.Succeed(t, err)
 	for line := range strings.Lines(string(content)) {
 		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {

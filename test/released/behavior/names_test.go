@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // renamedIdentifiers maps the private Go names that a release's tests use to their current names.
@@ -81,9 +83,9 @@ func (s *suite) mapNames(t *testing.T, compilerOutput string) (changed bool) {
 	for _, found := range slices.Backward(unknownName.FindAllStringSubmatch(compilerOutput, -1)) {
 		file := found[1]
 		line, err := strconv.Atoi(found[2])
-		must(t, err)
+		must.Succeed(t, err)
 		column, err := strconv.Atoi(found[3])
-		must(t, err)
+		must.Succeed(t, err)
 
 		lines := strings.Split(string(read(t, s.dir, file)), "\n")
 		before := lines[line-1][:column-1]

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -39,7 +40,7 @@ func (s *suite) leaveOut(file, message string) {
 // leaveOutImporters removes the test files that import a package.
 func (s *suite) leaveOutImporters(t *testing.T, broken string) {
 	files, err := fs.Glob(os.DirFS(s.dir), "*_test.go")
-	must(t, err)
+	must.Succeed(t, err)
 	for _, file := range files {
 		if bytes.Contains(read(t, s.dir, file), []byte(`"`+broken+`"`)) {
 			s.leaveOut(file, broken+" does not compile")
@@ -133,7 +134,7 @@ func readResults(t *testing.T, events []byte) (failed map[string]string, passed 
 	crashed := false
 	for line := range bytes.Lines(events) {
 		var event struct{ Action, Test, Output string }
-		must(t, json.Unmarshal(line, &event))
+		must.Succeed(t, json.Unmarshal(line, &event))
 		switch {
 		case event.Action == "output":
 			output[event.Test] += event.Output

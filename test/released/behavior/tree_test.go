@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
@@ -21,7 +22,10 @@ const module = "github.com/wamp-operator/wamp-operator/"
 var fromRelease = []string{"test", "examples", "docs", "README.md"}
 
 // supportPackages are the names of the internal packages that only tests import. They are taken from the release.
-var supportPackages = []string{"suite", "routertest", "wamptest", "memnet", "servicetest", "judge", "history", "routerproc", "testport", "testrun"}
+var supportPackages = []string{
+	"suite", "routertest", "wamptest", "memnet", "servicetest", "judge", "history", "routerproc", "testport", "testrun",
+	"must", "testwait", "logbuffer", "testcert",
+}
 
 // renamed maps the old folder of each renamed internal package that a release's tests import to its current folder.
 var renamed = map[string]string{
@@ -57,15 +61,15 @@ type tree struct {
 func newTree(t *testing.T, r previous.Release) *tree {
 	dir := t.TempDir()
 	x := &tree{root: filepath.Join(dir, "tree"), release: filepath.Join(dir, "release"), imports: map[string]string{}}
-	must(t, previous.Unpack(t.Context(), repository, r.Commit, x.release))
+	must.Succeed(t, previous.Unpack(t.Context(), repository, r.Commit, x.release))
 	x.addProduct(t)
 	for _, name := range fromRelease {
-		must(t, os.RemoveAll(filepath.Join(x.root, name)))
+		must.Succeed(t, os.RemoveAll(filepath.Join(x.root, name)))
 		x.copyAll(t, name)
 	}
 	for _, pattern := range suitePatterns {
 		found, err := fs.Glob(os.DirFS(x.release), pattern+"/*_test.go")
-		must(t, err)
+		must.Succeed(t, err)
 		for _, file := range found {
 			x.suites = append(x.suites, path.Dir(file))
 		}
@@ -106,11 +110,11 @@ func (x *tree) addProduct(t *testing.T) {
 func productFiles(t *testing.T) (source string, files []string) {
 	if *commit != "" {
 		source = filepath.Join(t.TempDir(), "product")
-		must(t, previous.Unpack(t.Context(), repository, *commit, source))
+		must.Succeed(t, previous.Unpack(t.Context(), repository, *commit, source))
 		return source, filesBelow(t, source, ".")
 	}
 	out, err := exec.CommandContext(t.Context(), "git", "-C", repository, "ls-files", "-z", "--cached", "--others", "--exclude-standard").Output()
-	must(t, err)
+	must.Succeed(t, err)
 	files = strings.Split(strings.TrimSuffix(string(out), "\x00"), "\x00")
 	return repository, slices.DeleteFunc(files, func(file string) bool {
 		info, err := os.Lstat(filepath.Join(repository, file))
@@ -143,16 +147,16 @@ func (x *tree) place(t *testing.T, suite string) string {
 	if !ok || !slices.Contains(x.packages, path.Dir(moved)) {
 		return dir
 	}
-	must(t, os.Rename(dir, filepath.Join(x.root, moved)))
+	must.Succeed(t, os.Rename(dir, filepath.Join(x.root, moved)))
 	return filepath.Join(x.root, moved)
 }
 
 // addPackage replaces a package with that of the release.
 func (x *tree) addPackage(t *testing.T, dir string) {
 	todays, err := filepath.Glob(filepath.Join(x.root, dir, "*.go"))
-	must(t, err)
+	must.Succeed(t, err)
 	for _, file := range todays {
-		must(t, os.Remove(file))
+		must.Succeed(t, os.Remove(file))
 	}
 	for _, file := range filesBelow(t, x.release, dir) {
 		switch {
@@ -228,11 +232,11 @@ func TestMovedTo(t *testing.T) {
 func (x *tree) linkLibraries(t *testing.T) {
 	for _, dir := range npmFolders {
 		installed, err := filepath.Abs(filepath.Join(repository, dir, "node_modules"))
-		must(t, err)
+		must.Succeed(t, err)
 		err = os.Symlink(installed, filepath.Join(x.root, dir, "node_modules"))
 		// ErrNotExist is expected if the release does not have this directory.
 		if !errors.Is(err, fs.ErrNotExist) {
-			must(t, err)
+			must.Succeed(t, err)
 		}
 	}
 }
@@ -248,7 +252,7 @@ func (x *tree) hasTest(t *testing.T, c correction) bool {
 
 // filesBelow returns the regular files in the directory name, recursively. If name is a file, it returns only that file.
 func filesBelow(t *testing.T, root, name string) (files []string) {
-	must(t, fs.WalkDir(os.DirFS(root), name, func(file string, entry fs.DirEntry, err error) error {
+	must.Succeed(t, fs.WalkDir(os.DirFS(root), name, func(file string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.Type().IsRegular() {
 			files = append(files, file)
 		}
@@ -259,18 +263,18 @@ func filesBelow(t *testing.T, root, name string) (files []string) {
 
 func copyFile(t *testing.T, from, to, file string) {
 	info, err := os.Stat(filepath.Join(from, file))
-	must(t, err)
+	must.Succeed(t, err)
 	write(t, to, file, read(t, from, file), info.Mode().Perm())
 }
 
 func read(t *testing.T, root, file string) []byte {
 	content, err := os.ReadFile(filepath.Join(root, file))
-	must(t, err)
+	must.Succeed(t, err)
 	return content
 }
 
 func write(t *testing.T, root, file string, content []byte, mode fs.FileMode) {
 	name := filepath.Join(root, file)
-	must(t, os.MkdirAll(filepath.Dir(name), 0o755))
-	must(t, os.WriteFile(name, content, mode))
+	must.Succeed(t, os.MkdirAll(filepath.Dir(name), 0o755))
+	must.Succeed(t, os.WriteFile(name, content, mode))
 }

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // compatibilityNote is part of the package comment of each importable package that is not for users.
@@ -26,7 +28,7 @@ func TestFrozenPackages(t *testing.T) {
 
 	t.Run("no new names", func(t *testing.T) {
 		records, err := filepath.Glob(filepath.Join("../testdata/v*", recordFile))
-		must(t, err)
+		must.Succeed(t, err)
 		var released []*types.Package
 		for _, record := range records {
 			released = append(released, readRecord(t, record)...)
@@ -62,7 +64,7 @@ const namesFile = "exported.txt"
 // listedNames returns the names in namesFile.
 func listedNames(t *testing.T) (names []string) {
 	content, err := os.ReadFile(namesFile)
-	must(t, err)
+	must.Succeed(t, err)
 	for line := range strings.Lines(string(content)) {
 		name := strings.TrimSpace(line)
 		if name == "" || name[0] == '#' {
@@ -79,11 +81,11 @@ func listedNames(t *testing.T) (names []string) {
 // packageComment returns the package comments of the files in dir, as one line.
 func packageComment(t *testing.T, dir string) string {
 	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
-	must(t, err)
+	must.Succeed(t, err)
 	var words []string
 	for _, name := range files {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.PackageClauseOnly|parser.ParseComments)
-		must(t, err)
+		must.Succeed(t, err)
 		words = append(words, strings.Fields(file.Doc.Text())...)
 	}
 	return strings.Join(words, " ")

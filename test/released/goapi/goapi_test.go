@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/exp/apidiff"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 var (
@@ -69,10 +71,10 @@ func breaks(released, now []*types.Package) []string {
 // loadCode creates a temporary module from a map of package paths to source code, and returns its importable packages.
 func loadCode(t *testing.T, packages map[string]string) []*types.Package {
 	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module "+module+"\ngo 1.26\n"), 0o600))
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module "+module+"\ngo 1.26\n"), 0o600))
 	for path, code := range packages {
-		must(t, os.MkdirAll(filepath.Join(dir, path), 0o700))
-		must(t, os.WriteFile(filepath.Join(dir, path, "p.go"), []byte(`package p; import _ "errors"; `+code), 0o600))
+		must.Succeed(t, os.MkdirAll(filepath.Join(dir, path), 0o700))
+		must.Succeed(t, os.WriteFile(filepath.Join(dir, path, "p.go"), []byte(`package p; import _ "errors"; `+code), 0o600))
 	}
 	return loadSource(t, dir)
 }

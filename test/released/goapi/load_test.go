@@ -19,16 +19,11 @@ import (
 	"testing"
 
 	"golang.org/x/tools/go/gcexportdata"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 const module = "github.com/wamp-operator/wamp-operator"
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 type listedPackage struct {
 	ImportPath, Name, Dir, Export string
@@ -39,10 +34,10 @@ func goList(t *testing.T, dir string, args ...string) (all []listedPackage) {
 	command := exec.CommandContext(t.Context(), "go", append([]string{"list"}, args...)...)
 	command.Dir, command.Stderr = dir, os.Stderr
 	out, err := command.Output()
-	must(t, err)
+	must.Succeed(t, err)
 	for decoder := json.NewDecoder(bytes.NewReader(out)); decoder.More(); {
 		var p listedPackage
-		must(t, decoder.Decode(&p))
+		must.Succeed(t, decoder.Decode(&p))
 		all = append(all, p)
 	}
 	return all
@@ -91,11 +86,11 @@ func loadSource(t *testing.T, dir string) (importable []*types.Package) {
 		var files []*ast.File
 		for _, name := range p.GoFiles {
 			file, err := parser.ParseFile(fset, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
-			must(t, err)
+			must.Succeed(t, err)
 			files = append(files, file)
 		}
 		checked, err := (&types.Config{Importer: imports, IgnoreFuncBodies: true}).Check(withoutGrouping(p.ImportPath), fset, files, nil)
-		must(t, err)
+		must.Succeed(t, err)
 		imports.checked[p.ImportPath] = checked
 		if !internal(p.ImportPath) && slices.ContainsFunc(checked.Scope().Names(), token.IsExported) {
 			importable = append(importable, checked)
@@ -122,21 +117,21 @@ func writeRecord(t *testing.T, path string, packages []*types.Package) {
 	var out bytes.Buffer
 	w := gzip.NewWriter(&out)
 	_, err := io.WriteString(w, module+"\n")
-	must(t, err)
-	must(t, gcexportdata.WriteBundle(w, token.NewFileSet(), packages))
-	must(t, w.Close())
-	must(t, os.MkdirAll(filepath.Dir(path), 0o755))
-	must(t, os.WriteFile(path, out.Bytes(), 0o644))
+	must.Succeed(t, err)
+	must.Succeed(t, gcexportdata.WriteBundle(w, token.NewFileSet(), packages))
+	must.Succeed(t, w.Close())
+	must.Succeed(t, os.MkdirAll(filepath.Dir(path), 0o755))
+	must.Succeed(t, os.WriteFile(path, out.Bytes(), 0o644))
 }
 
 func readRecord(t *testing.T, path string) []*types.Package {
 	content, err := os.ReadFile(path)
-	must(t, err)
+	must.Succeed(t, err)
 	r, err := gzip.NewReader(bytes.NewReader(content))
-	must(t, err)
+	must.Succeed(t, err)
 	_, err = io.CopyN(io.Discard, r, int64(len(module+"\n")))
-	must(t, err)
+	must.Succeed(t, err)
 	packages, err := gcexportdata.ReadBundle(r, token.NewFileSet(), map[string]*types.Package{})
-	must(t, err)
+	must.Succeed(t, err)
 	return packages
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -22,7 +23,7 @@ func excluding(value any) scenario {
 		events := f.subscribeWithHello(f.replica.Address, map[string]any{"authid": "ann", "authmethods": []string{"ticket"}})
 		backend := f.join("backend")
 		err := backend.Publish(f.ctx, "com.orders", "order", client.Options{"exclude_tenant": value, "acknowledge": true})
-		must(f.t, backend.Publish(f.ctx, "com.orders", "end"))
+		must.Succeed(f.t, backend.Publish(f.ctx, "com.orders", "end"))
 		return fmt.Sprintf("refused %t, got %s", err != nil, events())
 	}
 	return s
@@ -46,8 +47,8 @@ func (f *fixture) retainedOn(topic string) string {
 	events := make(chan any, 10)
 	subscriber := f.join("subscriber")
 	_, err := subscriber.Subscribe(f.ctx, topic, func(e *client.Event) { events <- e.Args()[0] }, client.Options{"get_retained": true})
-	must(f.t, err)
-	must(f.t, subscriber.Publish(f.ctx, topic, "end", client.Options{"exclude_me": false}))
+	must.Succeed(f.t, err)
+	must.Succeed(f.t, subscriber.Publish(f.ctx, topic, "end", client.Options{"exclude_me": false}))
 	var got []any
 	for f.await(func() bool { return len(events) > 0 }) {
 		event := <-events
@@ -65,7 +66,7 @@ func stateBeside(others int) func(*fixture) string {
 	return func(f *fixture) string {
 		backend := f.join("backend")
 		retain := func(text string, roles any) {
-			must(f.t, backend.Publish(f.ctx, "com.state", text, client.Options{"retain": true, "acknowledge": true, "eligible_authrole": roles}))
+			must.Succeed(f.t, backend.Publish(f.ctx, "com.state", text, client.Options{"retain": true, "acknowledge": true, "eligible_authrole": roles}))
 		}
 		retain("public", nil)
 		retain("own", []string{"all"})
@@ -92,21 +93,21 @@ func fillRealm(gateways int) func(*fixture) string {
 	return func(f *fixture) string {
 		backend := f.join("backend")
 		retain := client.Options{"retain": true, "acknowledge": true}
-		must(f.t, backend.Publish(f.ctx, "com.configuration", "v1", retain))
+		must.Succeed(f.t, backend.Publish(f.ctx, "com.configuration", "v1", retain))
 		var departed atomic.Int32
 		_, err := backend.Subscribe(f.ctx, "com.device.", func(*client.Event) { departed.Add(1) }, client.Options{"match": "prefix"})
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		for g := range gateways {
 			gateway := f.join(fmt.Sprint("gateway", g))
 			for i := range perGateway {
 				_, err := gateway.Call(f.ctx, "wamp.session.add_testament", fmt.Sprint("com.device.", g*perGateway+i), []any{"offline"}, map[string]any{}, map[string]any{"retain": true})
-				must(f.t, err)
+				must.Succeed(f.t, err)
 			}
 			gateway.Close()
 			f.await(func() bool { return int(departed.Load()) == (g+1)*perGateway })
 		}
 		for i := range limit - gateways*perGateway {
-			must(f.t, backend.Publish(f.ctx, fmt.Sprint("com.reading.", i), i, retain))
+			must.Succeed(f.t, backend.Publish(f.ctx, fmt.Sprint("com.reading.", i), i, retain))
 		}
 		return f.retainedOn("com.configuration") + f.retainedOn("com.device.0")
 	}
@@ -130,15 +131,15 @@ func killDuringLogin(validFor int32) scenario {
 			_, err := site.Call(f.ctx, "wamp.session.kill_by_authid", "ann")
 			return map[string]any{"allow": calls.Add(1) <= validFor, "role": "all", "authid": "ann"}, err
 		}))
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		dialer := transport.Dialer{Header: http.Header{"Cookie": {"id=of-ann"}}}
 		conn, err := dialer.Dial(f.ctx, f.url(), wamp.JSON)
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		context.AfterFunc(f.ctx, conn.Abort)
 		details := wamp.MustDict(wamp.JSON, map[string]any{"roles": map[string]any{"subscriber": map[string]any{}}})
-		must(f.t, conn.Send(&wamp.Message{Type: wamp.Hello, URI: "realm1", Dict: details}))
+		must.Succeed(f.t, conn.Send(&wamp.Message{Type: wamp.Hello, URI: "realm1", Dict: details}))
 		answer, err := conn.ReadMessage()
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		return map[string]string{"[2,": "WELCOME", "[3,": "ABORT"}[string(answer[:3])]
 	}}
 }

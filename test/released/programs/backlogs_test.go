@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -23,7 +24,7 @@ func (r *stoppingRouter) stopDuringBacklog(expectMove bool, callers ...*client.C
 		<-released.Done()
 		return nil, nil
 	}), client.Options{"invoke": "roundrobin"})
-	must(r.t, err)
+	must.Succeed(r.t, err)
 	var open sync.WaitGroup
 	var failed atomic.Int64
 	for n, caller := range callers {
@@ -41,7 +42,7 @@ func (r *stoppingRouter) stopDuringBacklog(expectMove bool, callers ...*client.C
 			time.Sleep(2 * time.Second)
 		}
 	}
-	must(r.t, r.process.Signal(syscall.SIGTERM))
+	must.Succeed(r.t, r.process.Signal(syscall.SIGTERM))
 	r.moveOutcome(expectMove)
 	if expectMove {
 		r.flush(r.ann)
@@ -58,7 +59,7 @@ func (r *stoppingRouter) stopDuringBacklog(expectMove bool, callers ...*client.C
 // flush waits until the caller's router has received the caller's earlier calls.
 func (r *stoppingRouter) flush(caller *client.Client) {
 	_, err := caller.Call(r.ctx, "wamp.session.count")
-	must(r.t, err)
+	must.Succeed(r.t, err)
 }
 
 // Queued calls keep their position when their caller moves to another router. The release's router puts them behind other

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -27,7 +28,7 @@ spec: {clusterRef: {name: test}, realm: realm1, uri: com.shop.get, invoke: round
 				}
 				rejects := handlerFunc(func(*client.Invocation) (any, error) { return nil, &client.Error{URI: uri} })
 				_, err := f.join("shop").Register(f.ctx, "com.shop.get", rejects, client.Options{"invoke": "roundrobin"})
-				must(f.t, err)
+				must.Succeed(f.t, err)
 				f.await(func() bool { return check() == 0 })
 				before := check()
 				caller := f.join("caller")
@@ -66,7 +67,7 @@ stringData: {admin: ticket-of-the-admin, reader: ticket-of-the-reader}
 			return fmt.Sprint("called by ", call.Details()["caller_authid"]), nil
 		})
 		_, err := f.join("callee").Register(f.ctx, "com.who", who, client.Options{"disclose_caller": true})
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		output, status := f.runWamp(nil, "context", "set", "prod", "--address", f.replica.Address,
 			"--method", "ticket", "--authid", "admin", "--secret-file", f.write("admin", "ticket-of-the-admin"))
 		if status != 0 {
@@ -95,7 +96,7 @@ func TestTwoConversionsFromBondyFitTogether(t *testing.T) {
 	compare(t, scenario{release: "0.12.0", long: true, outcome: "has a Secret: true, repeatable: true", run: func(f *fixture) string {
 		convert := func() string {
 			documents, err := f.command(nil, f.router, "convert", f.write("bondy.json", configuration)).Output()
-			must(f.t, err)
+			must.Succeed(f.t, err)
 			return string(documents)
 		}
 		first := convert()

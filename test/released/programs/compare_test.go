@@ -9,6 +9,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
@@ -94,26 +95,19 @@ func compare(t *testing.T, s scenario) {
 // productOf returns the binaries and client packages of a release, and builds them unless they are cached.
 func productOf(t *testing.T, tag string) product {
 	release, err := previous.Find(tag)
-	must(t, err)
+	must.Succeed(t, err)
 	p := product{released: true}
 	p.router, err = release.Program(t.Context(), repository, "wamp-router")
-	must(t, err)
+	must.Succeed(t, err)
 	p.wamp, err = release.Program(t.Context(), repository, "wamp")
-	must(t, err)
+	must.Succeed(t, err)
 	p.source, err = release.Checkout(t.Context(), repository)
-	must(t, err)
+	must.Succeed(t, err)
 	return p
 }
 
 func absolute(t *testing.T, path string) string {
 	found, err := filepath.Abs(path)
-	must(t, err)
+	must.Succeed(t, err)
 	return found
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

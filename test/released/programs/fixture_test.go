@@ -13,12 +13,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
 // patience is the timeout of every wait. It is generous, because its only purpose is to end a test that hangs.
 const patience = 2 * time.Minute
+
+// pollInterval is the time between two checks of an awaited condition.
+const pollInterval = 20 * time.Millisecond
 
 const openRealm = `
 apiVersion: wamp-operator.io/v1alpha1
@@ -83,7 +87,7 @@ func newFixture(t *testing.T, p product, s scenario) *fixture {
 		Name: "test", Host: routerproc.PrivateHost(), Replicas: names, Dir: f.dir,
 		Documents: f.write("documents.yaml", fmt.Sprintf(openRealm, s.realm)+s.documents),
 	}.Write()
-	must(t, err)
+	must.Succeed(t, err)
 	f.replica = replicas[0]
 	f.process = f.startRouter(names[0], f.replica, p)
 	for i := range s.peers {
@@ -93,14 +97,14 @@ func newFixture(t *testing.T, p product, s scenario) *fixture {
 		f.second = replicas[1]
 	}
 	for i, process := range f.routers() {
-		must(t, process.AwaitReady(replicas[i].Admin, patience))
+		must.Succeed(t, process.AwaitReady(replicas[i].Admin, patience))
 	}
 	return f
 }
 
 func (f *fixture) startRouter(name string, replica routerproc.Replica, p product) *routerproc.Process {
 	process, err := routerproc.Start(routerproc.Options{Program: p.router, Configuration: replica.Configuration, Log: f.logFile(name)})
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	// Ignore the error, because the scenario may already have stopped the router.
 	f.t.Cleanup(func() { _ = process.Kill() })
 	return process
@@ -113,13 +117,13 @@ func (f *fixture) routers() []*routerproc.Process {
 // write writes a file into the fixture's temporary directory, and returns its path.
 func (f *fixture) write(name, content string) string {
 	path := filepath.Join(f.dir, name)
-	must(f.t, os.WriteFile(path, []byte(content), 0o600))
+	must.Succeed(f.t, os.WriteFile(path, []byte(content), 0o600))
 	return path
 }
 
 func (f *fixture) read(path string) string {
 	content, err := os.ReadFile(path)
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	return string(content)
 }
 
@@ -142,7 +146,7 @@ func (f *fixture) await(holds func() bool) bool {
 		if time.Now().After(deadline) {
 			return false
 		}
-		time.Sleep(20 * time.Millisecond)
+		time.Sleep(pollInterval)
 	}
 	return true
 }
@@ -157,7 +161,7 @@ func (f *fixture) joinSecond(instance string) *client.Client {
 
 func (f *fixture) joinAt(url, instance string) *client.Client {
 	c, err := client.Dial(f.ctx, client.Config{Addresses: []string{url}, Realm: "realm1", Instance: instance})
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	f.t.Cleanup(c.Close)
 	return c
 }
@@ -177,7 +181,7 @@ func (f *fixture) runWamp(env []string, args ...string) (output string, status i
 	cmd := f.command(append(env, "WAMP_CONFIG="+filepath.Join(f.dir, "contexts")), f.wamp, args...)
 	out, err := cmd.CombinedOutput()
 	if _, exited := errors.AsType[*exec.ExitError](err); !exited {
-		must(f.t, err)
+		must.Succeed(f.t, err)
 	}
 	return string(out), cmd.ProcessState.ExitCode()
 }
@@ -204,12 +208,12 @@ func (f *fixture) start(file, instance string, env ...string) *program {
 		stdout: f.write(instance+".out", ""), stderr: f.logFile(instance), exited: make(chan struct{}),
 	}
 	stdout, err := os.Create(p.stdout)
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	stderr, err := os.Create(p.stderr)
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	p.cmd.Stdout = stdout
 	p.cmd.Stderr = stderr
-	must(f.t, errors.Join(p.cmd.Start(), stdout.Close(), stderr.Close()))
+	must.Succeed(f.t, errors.Join(p.cmd.Start(), stdout.Close(), stderr.Close()))
 	go func() {
 		// Ignore the error, because exitStatus reads the result from ProcessState.
 		_ = p.cmd.Wait()

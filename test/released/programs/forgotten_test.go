@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -33,7 +34,7 @@ func callAfterUnansweredCall(f *fixture) string {
 	if errors.Is(err, client.ErrNotExecuted) {
 		return "refused"
 	}
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	return "answered"
 }
 
@@ -57,7 +58,7 @@ func TestUnansweredCallInAPoolWithoutATimeout(t *testing.T) {
 func stopBesideUnansweredCall(f *fixture) string {
 	worker := f.abandonCall(34 * time.Second)
 	time.Sleep(21 * time.Second)
-	must(f.t, f.process.Terminate(patience))
+	must.Succeed(f.t, f.process.Terminate(patience))
 	worker.exitStatus()
 	return worker.output()
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -13,7 +14,7 @@ func resultOf(file, procedure string) func(*fixture) string {
 	return func(f *fixture) string {
 		f.start(file, "worker").awaitReady()
 		result, err := f.join("caller").Call(f.ctx, procedure)
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		return fmt.Sprint(result.Args()...)
 	}
 }
@@ -74,8 +75,8 @@ func TestHandlerPausesAFeedThatTheProgramReads(t *testing.T) {
 		var destroyed bool
 		f.await(func() bool {
 			result, err := caller.Call(f.ctx, "com.destroyed")
-			must(f.t, err)
-			must(f.t, result.Decode(&destroyed))
+			must.Succeed(f.t, err)
+			must.Succeed(f.t, result.Decode(&destroyed))
 			return destroyed || failure == nil
 		})
 		return fmt.Sprintf("answered %t, destroyed %t", failure == nil, destroyed)
@@ -92,7 +93,7 @@ func TestHandlerCountsTheItemsThatItStreams(t *testing.T) {
 		f.start("feed.js", "worker").awaitReady()
 		var items []any
 		_, err := f.join("caller").Call(f.ctx, "com.counted", client.Progress(func(part *client.Result) { items = append(items, part.Args()...) }))
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		return fmt.Sprint(items)
 	}})
 }

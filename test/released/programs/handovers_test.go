@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -22,7 +23,7 @@ type export struct {
 // joinWithoutSilenceTimeout is join for a client that stays connected while its router is paused.
 func (f *fixture) joinWithoutSilenceTimeout(instance string) *client.Client {
 	c, err := client.Dial(f.ctx, client.Config{Addresses: []string{f.url()}, Realm: "realm1", Instance: instance, SilenceTimeout: -1})
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	f.t.Cleanup(c.Close)
 	return c
 }
@@ -41,7 +42,7 @@ func (f *fixture) startExport(standby *client.Client) export {
 		return nil, ctx.Err()
 	}
 	_, err := e.active.Register(f.ctx, "com.report.export", handler)
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	begun, begin := context.WithCancel(f.ctx)
 	defer begin()
 	caller := f.joinWithoutSilenceTimeout("reader")
@@ -55,7 +56,7 @@ func (f *fixture) startExport(standby *client.Client) export {
 		f.t.Fatalf("the export did not begin: %v", err)
 	}
 	_, err = standby.Register(f.ctx, "com.report.export", handlerFunc(func(*client.Invocation) (any, error) { return nil, nil }))
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	return e
 }
 
@@ -82,7 +83,7 @@ func switchBesideOldStream(left time.Duration) func(*fixture) string {
 		e := f.startExport(f.join("standby"))
 		time.Sleep(19 * time.Second)
 		_, err := f.join("admin").Call(f.ctx, "wamp.registration.switchover", "com.report.export")
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		return e.endAfter(left)
 	}
 }
@@ -123,7 +124,7 @@ func (f *fixture) failBackUnderLoad() (failed, atEast int32) {
 			time.Sleep(time.Duration(milliseconds) * time.Millisecond)
 			return nil, err
 		}))
-		must(f.t, err)
+		must.Succeed(f.t, err)
 	}
 	caller := f.join("caller")
 	var calls sync.WaitGroup

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -26,9 +27,9 @@ func TestJavaScriptSendsValuesAsJSONDoes(t *testing.T) {
 					seen = append(seen, refused.URI)
 					continue
 				}
-				must(f.t, err)
+				must.Succeed(f.t, err)
 				text, err := json.Marshal(result.Args())
-				must(f.t, err)
+				must.Succeed(f.t, err)
 				seen = append(seen, string(text))
 			}
 			return strings.Join(seen, " ")
@@ -48,16 +49,16 @@ func TestJavaScriptKeepsABacklogAboveTheDefaultLimit(t *testing.T) {
 		c := f.join("source")
 		piece := strings.Repeat("x", 100_000)
 		for i := range pieces {
-			must(f.t, c.Publish(f.ctx, "com.source.piece", piece, client.PublishOptions{Acknowledge: true}))
+			must.Succeed(f.t, c.Publish(f.ctx, "com.source.piece", piece, client.PublishOptions{Acknowledge: true}))
 			// Make a round trip regularly, so that the events pile up in the client rather than in the router.
 			if i%20 == 0 {
 				_, err := c.Call(f.ctx, "com.import.ping")
-				must(f.t, err)
+				must.Succeed(f.t, err)
 			}
 		}
-		must(f.t, c.Publish(f.ctx, "com.source.piece", "", client.PublishOptions{Acknowledge: true}))
+		must.Succeed(f.t, c.Publish(f.ctx, "com.source.piece", "", client.PublishOptions{Acknowledge: true}))
 		result, err := c.Call(f.ctx, "com.import.finish")
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		return fmt.Sprint("stored ", result.Args())
 	}})
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -39,7 +40,7 @@ func checkWithBacklog(historyLimit int) scenario {
 		}
 		shop := f.join("shop")
 		for order := range 30 {
-			must(f.t, shop.Publish(f.ctx, "com.orders", order, client.PublishOptions{Acknowledge: true}))
+			must.Succeed(f.t, shop.Publish(f.ctx, "com.orders", order, client.PublishOptions{Acknowledge: true}))
 		}
 		// Wait for a renewal of the 5 s lease, because that is when a job reports its position.
 		time.Sleep(8 * time.Second)
@@ -73,14 +74,14 @@ func TestJobForEachOfManyOrders(t *testing.T) {
 		register := func(procedure string) *client.Registration {
 			handler := handlerFunc(func(*client.Invocation) (any, error) { return nil, nil })
 			registration, err := shop.Register(f.ctx, procedure, handler, client.Options{"invoke": "first"})
-			must(f.t, err)
+			must.Succeed(f.t, err)
 			return registration
 		}
 		getsLease := func(procedure string) bool {
 			result, err := shop.Call(f.ctx, "wamp.service.lease", procedure)
-			must(f.t, err)
+			must.Succeed(f.t, err)
 			var lease map[string]any
-			must(f.t, result.Decode(&lease))
+			must.Succeed(f.t, result.Decode(&lease))
 			held, _ := lease["held"].(bool)
 			return held
 		}
@@ -93,8 +94,8 @@ func TestJobForEachOfManyOrders(t *testing.T) {
 				return procedure + " got no lease"
 			}
 			_, err := shop.Call(f.ctx, "wamp.service.release", procedure)
-			must(f.t, err)
-			must(f.t, registration.Unregister(f.ctx))
+			must.Succeed(f.t, err)
+			must.Succeed(f.t, registration.Unregister(f.ctx))
 		}
 		return "all jobs ran"
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -21,9 +22,9 @@ func (c *sizedCluster) offerShop(number int) {
 	for _, name := range []string{"a", "b"} {
 		instance = c.joinAt(c.urlOf(number), name)
 		_, err := instance.Register(c.ctx, "com.shop.term", term, client.Options{"invoke": "first"})
-		must(c.t, err)
+		must.Succeed(c.t, err)
 		_, err = instance.Register(c.ctx, "com.pool.work", term, client.Options{"invoke": "roundrobin"})
-		must(c.t, err)
+		must.Succeed(c.t, err)
 	}
 	c.require("an instance is active", func() bool {
 		_, err := instance.Call(c.ctx, "com.shop.term")
@@ -184,7 +185,7 @@ func TestRoutersThatAreLeftOutMakeNoMajority(t *testing.T) {
 		c.offerShop(0)
 		caller := c.joinAt(c.urlOf(0), "caller")
 		for _, process := range c.running[1:3] {
-			must(f.t, process.Kill())
+			must.Succeed(f.t, process.Kill())
 		}
 		c.require("both routers are gone", func() bool { return strings.Count(c.logOf(0), "link to router broke") >= 2 })
 		// Wait for the killed routers' last votes for the active instance to expire.

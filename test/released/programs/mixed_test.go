@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -30,14 +31,14 @@ func TestSwitchoverWithCallbacksThroughAnOlderRouter(t *testing.T) {
 				return nil, err
 			}
 			_, err := instance.Register(f.ctx, "com.shop.", handler, client.Options{"invoke": "first", "match": "prefix"})
-			must(f.t, err)
+			must.Succeed(f.t, err)
 		}
 		relay := f.joinSecond("relay")
 		_, err := relay.Register(f.ctx, "com.relay.back", func(ctx context.Context, _ *client.Invocation) (any, error) {
 			_, err := relay.Call(ctx, "com.shop.price")
 			return nil, err
 		})
-		must(f.t, err)
+		must.Succeed(f.t, err)
 
 		caller := f.joinSecond("caller")
 		f.await(func() bool {
@@ -61,7 +62,7 @@ func TestSwitchoverWithCallbacksThroughAnOlderRouter(t *testing.T) {
 			time.Sleep(every)
 		}
 		calls.Wait()
-		must(f.t, <-switched)
+		must.Succeed(f.t, <-switched)
 		return fmt.Sprint(failed.Load(), " calls failed")
 	}
 	compare(t, scenario{release: "0.6.0", mixed: true, documents: service("shop", "first"), outcome: "0 calls failed", run: run})

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -41,11 +42,11 @@ func compareStop(t *testing.T, s scenario, run func(*stoppingRouter) string) {
 			r.extras <- call.Args()[2].(map[string]any)["authextra"].(map[string]any)
 			return "all", nil
 		}))
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		r.ann, err = client.Dial(f.ctx, client.Config{
 			Addresses: []string{f.url(), "ws://" + f.second.Address + "/ws"}, Realm: "realm1", Instance: "phone", Login: client.Ticket("ann", "secret"),
 		})
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		f.t.Cleanup(r.ann.Close)
 		r.first = r.ann.Session().ID
 		return run(r)
@@ -64,10 +65,10 @@ func (r *stoppingRouter) stopDuringCall(caller, callee *client.Client, options .
 		<-finished.Done()
 		return nil, nil
 	}), options...)
-	must(r.t, err)
+	must.Succeed(r.t, err)
 	caller.Go(r.ctx, func(_ *client.Result, err error) { r.result <- err }, "com.report.render")
 	<-begun.Done()
-	must(r.t, r.process.Signal(syscall.SIGTERM))
+	must.Succeed(r.t, r.process.Signal(syscall.SIGTERM))
 }
 
 // moveOutcome returns "moved" if the client ann gets a new session, and "stayed" otherwise. Unless expectMove is set, it
@@ -106,7 +107,7 @@ func TestPresenceListKeepsAUserWhoMoves(t *testing.T) {
 		events := make(chan string, 10)
 		for _, name := range []string{"leave", "join"} {
 			_, err := r.app.Subscribe(r.ctx, "wamp.session.on_"+name, func(*client.Event) { events <- name })
-			must(r.t, err)
+			must.Succeed(r.t, err)
 		}
 		r.stopDuringCall(r.ann, r.app)
 		if !r.await(func() bool { return len(events) >= 2 }) {
@@ -120,11 +121,11 @@ func TestCalleeLooksUpACallerThatHasJustMoved(t *testing.T) {
 	compareStop(t, scenario{outcome: "listed [true], answered"}, func(r *stoppingRouter) string {
 		lookUp := handlerFunc(func(call *client.Invocation) (any, error) { return r.isListed(call.Details()["caller"]), nil })
 		_, err := r.app.Register(r.ctx, "com.who", lookUp, client.Options{"disclose_caller": true})
-		must(r.t, err)
+		must.Succeed(r.t, err)
 		r.stopDuringCall(r.ann, r.app)
 		r.moveOutcome(true)
 		result, err := r.ann.Call(r.ctx, "com.who")
-		must(r.t, err)
+		must.Succeed(r.t, err)
 		return fmt.Sprint("listed ", result.Args(), ", ", r.answer())
 	})
 }
@@ -135,7 +136,7 @@ func (r *stoppingRouter) killAfterMove(killer *client.Client) string {
 	r.stopDuringCall(r.ann, r.app)
 	r.moveOutcome(true)
 	_, err := killer.Call(r.ctx, "wamp.session.kill_by_authid", "ann")
-	must(r.t, err)
+	must.Succeed(r.t, err)
 	began := time.Now()
 	r.await(func() bool { return len(r.result) > 0 || time.Since(began) > staysFor })
 	return r.answer()

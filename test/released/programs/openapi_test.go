@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"slices"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 const declaredAddition = `
@@ -29,10 +31,10 @@ func compareOpenAPI(t *testing.T, s scenario, read func(components) string) {
 	s.documents = declaredAddition
 	s.run = func(f *fixture) string {
 		response, err := http.Get("http://" + f.replica.Address + "/realm1/openapi.json")
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		defer response.Body.Close()
 		var document struct{ Components components }
-		must(f.t, json.NewDecoder(response.Body).Decode(&document))
+		must.Succeed(f.t, json.NewDecoder(response.Body).Decode(&document))
 		return read(document.Components)
 	}
 	compare(t, s)

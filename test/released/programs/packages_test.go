@@ -3,6 +3,8 @@ package programs
 import (
 	"fmt"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // outputOf returns a scenario function that runs a program until it prints "done".
@@ -75,7 +77,7 @@ func TestSubclassKeepsItsOwnUse(t *testing.T) {
 			compare(t, scenario{release: "0.7.0", long: true, outcome: "[pong]", run: func(f *fixture) string {
 				f.start(file, "app").awaitReady()
 				result, err := f.join("caller").Call(f.ctx, "com.ping")
-				must(f.t, err)
+				must.Succeed(f.t, err)
 				return fmt.Sprint(result.Args())
 			}})
 		})

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -17,7 +18,7 @@ func (f *fixture) serveCache(worker *client.Client, answer string) *client.Clien
 	handler := handlerFunc(func(*client.Invocation) (any, error) { return answer, nil })
 	for _, uri := range []string{"com.cache.put", "com.cache.get"} {
 		_, err := worker.Register(f.ctx, uri, handler, client.Options{"invoke": "roundrobin"})
-		must(f.t, err)
+		must.Succeed(f.t, err)
 	}
 	return worker
 }
@@ -27,8 +28,8 @@ func (f *fixture) keyOwners(uri string, caller *client.Client) []string {
 	owners := make([]string, 200)
 	for key := range owners {
 		result, err := caller.Call(f.ctx, uri, key, client.CallOptions{Timeout: 10 * time.Second, Idempotent: true})
-		must(f.t, err)
-		must(f.t, result.Decode(&owners[key]))
+		must.Succeed(f.t, err)
+		must.Succeed(f.t, result.Decode(&owners[key]))
 	}
 	return owners
 }
@@ -77,7 +78,7 @@ func sharesBesideEjectedWorkers(f *fixture) string {
 	const calls = 600
 	register := func(instance string, handler func(*client.Invocation) (any, error)) {
 		_, err := f.join(instance).Register(f.ctx, "com.pool.work", handlerFunc(handler), client.Options{"invoke": "random"})
-		must(f.t, err)
+		must.Succeed(f.t, err)
 	}
 	for range 6 {
 		register("", func(*client.Invocation) (any, error) { return nil, &client.Error{URI: "wamp.error.timeout"} })
@@ -122,7 +123,7 @@ func callsBesideFailingWorkers(uri string) func(*fixture) string {
 		for _, failure := range []error{nil, &client.Error{URI: uri}, &client.Error{URI: uri}} {
 			handler := handlerFunc(func(*client.Invocation) (any, error) { return nil, failure })
 			_, err := f.join("").Register(f.ctx, "com.pool.work", handler, client.Options{"invoke": "roundrobin"})
-			must(f.t, err)
+			must.Succeed(f.t, err)
 		}
 		caller := f.join("caller")
 		failed := 0

@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -43,7 +44,7 @@ func (s *sites) activeSite() string {
 		return "failed"
 	}
 	var instance string
-	must(s.t, result.Decode(&instance))
+	must.Succeed(s.t, result.Decode(&instance))
 	site, _, _ := strings.Cut(instance, "-")
 	return site
 }
@@ -56,7 +57,7 @@ func TestQuickRollingReleasesStayAtThePreferredSite(t *testing.T) {
 		var active []string
 		for step := range 6 {
 			old := s.east[step%2]
-			must(s.t, old.cmd.Process.Signal(syscall.SIGTERM))
+			must.Succeed(s.t, old.cmd.Process.Signal(syscall.SIGTERM))
 			old.exitStatus()
 			s.startEast(step % 2)
 			active = append(active, s.activeSite())

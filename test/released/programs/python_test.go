@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -18,7 +19,7 @@ func TestPythonHandlerFinishesAfterItsRouterIsKilled(t *testing.T) {
 		bank.awaitReady()
 		f.join("caller").Go(f.ctx, func(*client.Result, error) {}, "com.bank.transfer")
 		bank.awaitOutput("debited")
-		must(f.t, f.process.Kill())
+		must.Succeed(f.t, f.process.Kill())
 		bank.awaitOutput("credited")
 		return bank.output()
 	}})
@@ -32,7 +33,7 @@ func TestPythonThreadsBoundHandlersThatMakeCalls(t *testing.T) {
 			time.Sleep(20 * time.Millisecond)
 			return 1, nil
 		}))
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		f.start("balance.py", "bank").awaitReady()
 		var calls sync.WaitGroup
 		for i := range 40 {
@@ -45,7 +46,7 @@ func TestPythonThreadsBoundHandlersThatMakeCalls(t *testing.T) {
 		}
 		calls.Wait()
 		result, err := c.Call(f.ctx, "com.bank.balance")
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		return fmt.Sprint("balance ", result.Args())
 	}})
 }
@@ -55,8 +56,8 @@ func TestPythonWaitsForTheThreadOfAHandlerAtExit(t *testing.T) {
 		shop := f.start("mail.py", "shop")
 		shop.awaitReady()
 		_, err := f.join("caller").Call(f.ctx, "com.shop.order")
-		must(f.t, err)
-		must(f.t, shop.cmd.Process.Signal(syscall.SIGTERM))
+		must.Succeed(f.t, err)
+		must.Succeed(f.t, shop.cmd.Process.Signal(syscall.SIGTERM))
 		status := shop.exitStatus()
 		return fmt.Sprintf("exit status %d: %s", status, shop.output())
 	}})

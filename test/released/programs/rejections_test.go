@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -20,7 +21,7 @@ func (f *fixture) startShop(instance, accepts string) *client.Client {
 		}
 		return nil, nil
 	}), client.Options{"invoke": "roundrobin"})
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	return c
 }
 
@@ -74,7 +75,7 @@ func eventsOfRelease(accepts string) func(*fixture) string {
 		old := f.startShop("one", "old")
 		callFor(3 * time.Second)
 		f.startShop("two", accepts)
-		must(f.t, old.Shutdown(f.ctx))
+		must.Succeed(f.t, old.Shutdown(f.ctx))
 		callFor(15 * time.Second)
 		output, _ := f.inspect("events")
 		return fmt.Sprint("no call failed: ", strings.Contains(output, "no call failed"))

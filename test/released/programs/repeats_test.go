@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -40,7 +41,7 @@ func compareMovedBatch(t *testing.T, s scenario, announce func(*movedBatch), wor
 				}
 				return nil, nil
 			}))
-			must(f.t, err)
+			must.Succeed(f.t, err)
 			_, err = worker.Register(f.ctx, "com.jobs.work", handlerFunc(func(call *client.Invocation) (any, error) {
 				if b.arrived.Add(1) == 1 {
 					f.await(b.announcing.Load)
@@ -48,10 +49,10 @@ func compareMovedBatch(t *testing.T, s scenario, announce func(*movedBatch), wor
 				}
 				return call.Args()[0], work(b)
 			}), client.Options{"invoke": "roundrobin"})
-			must(f.t, err)
+			must.Succeed(f.t, err)
 			caller := f.start(file, "caller", "ROUTERS="+f.url()+",ws://"+f.second.Address+"/ws")
 			f.awaitWaitingCall()
-			must(f.t, f.process.Signal(syscall.SIGTERM))
+			must.Succeed(f.t, f.process.Signal(syscall.SIGTERM))
 			caller.exitStatus()
 			return caller.output()
 		}
@@ -95,7 +96,7 @@ func compareDeclinedCall(t *testing.T, s scenario, judge func(time.Duration) str
 				}
 				return "done", nil
 			}, client.Options{"invoke": "roundrobin"})
-			must(f.t, err)
+			must.Succeed(f.t, err)
 			caller := f.start(file, "caller")
 			caller.exitStatus()
 			var times []time.Time

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -28,7 +29,7 @@ func TestPlainCallerThatPausesLosesNoCallAtAStop(t *testing.T) {
 			f.await(func() bool { return idle.Session().ID == 0 })
 			return item, err
 		}))
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		caller := f.start("pauses.js", "caller", "ROUTERS="+f.url()+",ws://"+f.second.Address+"/ws")
 		caller.exitStatus()
 		return caller.output()
@@ -57,7 +58,7 @@ spec:
 
 func (f *fixture) declareHTTPProcedure(url string) {
 	documents := f.write("next", fmt.Sprintf(openRealm+httpProcedure, "", url))
-	must(f.t, os.Rename(documents, filepath.Join(f.dir, "documents.yaml")))
+	must.Succeed(f.t, os.Rename(documents, filepath.Join(f.dir, "documents.yaml")))
 }
 
 // An idempotent call survives the restart of its HTTP service. A proxy answers the first request with 502, and the next ones with 503

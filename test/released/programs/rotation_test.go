@@ -5,6 +5,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 const (
@@ -19,10 +21,10 @@ func registerThroughRestart(f *fixture, change func(secretFile string)) string {
 	cmd := f.command([]string{"WAMP_CONFIG=" + f.dir + "/contexts"}, f.wamp, "register", "com.echo", "--echo",
 		"--address", f.url(), "--method", "wampcra", "--authid", "worker", "--secret-file", file)
 	log, err := os.Create(f.logFile("register"))
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	defer log.Close()
 	cmd.Stderr = log
-	must(f.t, cmd.Start())
+	must.Succeed(f.t, cmd.Start())
 	// The test's context kills the process, so its exit status is irrelevant.
 	f.t.Cleanup(func() { _ = cmd.Wait() })
 	outcome := func() string {
@@ -39,10 +41,10 @@ func registerThroughRestart(f *fixture, change func(secretFile string)) string {
 	if got := outcome(); got != "serves: true" {
 		return "before the restart, " + got
 	}
-	must(f.t, f.process.Kill())
+	must.Succeed(f.t, f.process.Kill())
 	change(file)
 	f.process = f.startRouter("restarted", f.replica, f.product)
-	must(f.t, f.process.AwaitReady(f.replica.Admin, patience))
+	must.Succeed(f.t, f.process.AwaitReady(f.replica.Admin, patience))
 	return outcome()
 }
 
@@ -64,7 +66,7 @@ func TestCommandKeepsASecretWhoseFileIsDeleted(t *testing.T) {
 	compare(t, scenario{
 		release: "0.8.0", realm: rotatedPrincipal, documents: rotatedSecret, outcome: "serves: true",
 		run: func(f *fixture) string {
-			return registerThroughRestart(f, func(file string) { must(f.t, os.Remove(file)) })
+			return registerThroughRestart(f, func(file string) { must.Succeed(f.t, os.Remove(file)) })
 		},
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -32,14 +33,14 @@ func TestTestamentOfAWorkerBesideItsSibling(t *testing.T) {
 			defer mu.Unlock()
 			events = append(events, fmt.Sprint(e.Args()[0]))
 		})
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		var workers []*client.Client
 		for _, name := range []string{"one", "two"} {
 			worker := f.join(name)
 			retained := client.Kwargs{"publish_options": map[string]any{"retain": true}}
 			_, err := worker.Call(f.ctx, "wamp.session.add_testament", topic, []any{name + " down"}, map[string]any{}, retained)
-			must(f.t, err)
-			must(f.t, worker.Publish(f.ctx, topic, name+" up", client.PublishOptions{Acknowledge: true, Retain: true}))
+			must.Succeed(f.t, err)
+			must.Succeed(f.t, worker.Publish(f.ctx, topic, name+" up", client.PublishOptions{Acknowledge: true, Retain: true}))
 			workers = append(workers, worker)
 		}
 		workers[0].Close()
@@ -57,16 +58,16 @@ func TestCloudEventWithAQuotedAttribute(t *testing.T) {
 			headers, _ := e.Kwargs()["headers"].(map[string]any)
 			received <- fmt.Sprint(headers["ce-etag"])
 		})
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		address := "http://" + f.replica.Address + "/realm1/publish/com.files?webhook"
 		request, err := http.NewRequestWithContext(f.ctx, http.MethodPost, address, strings.NewReader("{}"))
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		request.Header = http.Header{
 			"Content-Type": {"application/json"}, "Ce-Specversion": {"1.0"}, "Ce-Id": {"1"},
 			"Ce-Type": {"file.changed"}, "Ce-Source": {"/files"}, "Ce-Etag": {etag},
 		}
 		response, err := http.DefaultClient.Do(request)
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		defer response.Body.Close()
 		if response.StatusCode != http.StatusNoContent {
 			return response.Status

@@ -10,7 +10,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 // maxRouters is the largest size of a sizedCluster.
@@ -45,7 +47,7 @@ func newSizedCluster(f *fixture, namePrefix string, size int) *sizedCluster {
 	var names []string
 	for number := range maxRouters {
 		names = append(names, routerName(number))
-		must(f.t, os.Mkdir(filepath.Dir(c.documentsOf(number)), 0o700))
+		must.Succeed(f.t, os.Mkdir(filepath.Dir(c.documentsOf(number)), 0o700))
 	}
 	cluster := routerproc.Cluster{Name: "sized", Host: routerproc.PrivateHost(), Replicas: names, Dir: f.dir}
 	cluster.Configure = func(number int, configuration *v1alpha1.RouterConfiguration) {
@@ -55,7 +57,7 @@ func newSizedCluster(f *fixture, namePrefix string, size int) *sizedCluster {
 	}
 	var err error
 	c.replicas, err = cluster.Write()
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	c.setPeers(size)
 	c.setReplicas(size)
 	return c
@@ -68,7 +70,7 @@ func (c *sizedCluster) documentsOf(number int) string {
 
 // replace replaces a file's content atomically.
 func (c *sizedCluster) replace(path, content string) {
-	must(c.t, os.Rename(c.write("next", content), path))
+	must.Succeed(c.t, os.Rename(c.write("next", content), path))
 }
 
 func (c *sizedCluster) setPeers(size int) {
@@ -99,9 +101,7 @@ func (c *sizedCluster) urlOf(number int) string { return "ws://" + c.replicas[nu
 
 func (c *sizedCluster) require(what string, holds func() bool) {
 	c.t.Helper()
-	if !c.await(holds) {
-		c.t.Fatalf("not within %v: %s", patience, what)
-	}
+	testwait.Poll(c.t, patience, pollInterval, what, holds)
 }
 
 // startNext starts routers with the next numbers, and waits until all have been ready for two seconds.
@@ -111,7 +111,7 @@ func (c *sizedCluster) startNext(routers int) {
 		c.running = append(c.running, c.startRouter(routerName(number), c.replicas[number], c.productOf(number)))
 	}
 	for number, process := range c.running {
-		must(c.t, process.AwaitReady(c.replicas[number].Admin, patience))
+		must.Succeed(c.t, process.AwaitReady(c.replicas[number].Admin, patience))
 	}
 	time.Sleep(2 * time.Second)
 }
@@ -119,7 +119,7 @@ func (c *sizedCluster) startNext(routers int) {
 // stopLast stops the router with the highest number.
 func (c *sizedCluster) stopLast() {
 	last := len(c.running) - 1
-	must(c.t, c.running[last].Terminate(patience))
+	must.Succeed(c.t, c.running[last].Terminate(patience))
 	c.running = c.running[:last]
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -33,7 +34,7 @@ func compareThree(t *testing.T, s scenario) {
 
 func (f *fixture) signal(s syscall.Signal, routers ...*routerproc.Process) {
 	for _, router := range routers {
-		must(f.t, router.Signal(s))
+		must.Succeed(f.t, router.Signal(s))
 	}
 }
 
@@ -118,7 +119,7 @@ func callSlowRouters(timeout time.Duration, isBad func(took time.Duration, err e
 	return func(f *fixture) string {
 		handler := handlerFunc(func(*client.Invocation) (any, error) { return nil, nil })
 		_, err := f.joinWithoutSilenceTimeout("worker").Register(f.ctx, "com.work", handler, client.Options{"invoke": "roundrobin"})
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		caller := f.joinWithoutSilenceTimeout("caller")
 		return f.repeatWhileLogged(linkBroke, func() string {
 			var calls sync.WaitGroup

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -26,7 +27,7 @@ func logInStorm(f *fixture, devices int, within time.Duration, lookUp func(ctx c
 	var all sync.WaitGroup
 	defer all.Wait()
 	defer cancel()
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	logIn := func(authID string) bool {
 		for ; ctx.Err() == nil; time.Sleep(time.Second) {
 			c, err := client.Dial(ctx, client.Config{Addresses: []string{f.url()}, Realm: "realm1", Login: client.Ticket(authID, "secret")})

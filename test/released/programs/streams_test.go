@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -18,7 +19,7 @@ func plainCallOfRows(rows int) func(*fixture) string {
 		caller := f.join("caller")
 		_, failure := caller.Call(f.ctx, "com.export", rows)
 		made, err := caller.Call(f.ctx, "com.made")
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		return fmt.Sprintf("failed: %t, rows made: %v", failure != nil, made.Args()[0])
 	}
 }
@@ -38,15 +39,15 @@ func TestPlainCallOfAShortStreamGetsItsList(t *testing.T) {
 func answerOverHTTP(query string) func(*fixture) string {
 	return func(f *fixture) string {
 		_, err := f.join("callee").Register(f.ctx, "com.menu", handlerFunc(func(*client.Invocation) (any, error) { return "café", nil }))
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		request, err := http.NewRequestWithContext(f.ctx, http.MethodPost, "http://"+f.replica.Address+"/realm1/call/com.menu"+query, nil)
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		request.Close = true
 		response, err := http.DefaultClient.Do(request)
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		defer func() { _ = response.Body.Close() }()
 		body, err := io.ReadAll(response.Body)
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		return response.Header.Get("Content-Type") + " " + strings.Join(strings.Fields(string(body)), " ")
 	}
 }

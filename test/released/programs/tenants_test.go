@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -24,12 +25,12 @@ func tenantScenario() scenario {
 // the event "end", and returns the earlier events.
 func (f *fixture) subscribeWithHello(address string, details map[string]any) func() string {
 	conn, err := transport.Dial(f.ctx, "ws://"+address+"/ws", wamp.JSON)
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	context.AfterFunc(f.ctx, conn.Abort)
 	exchange := func(m *wamp.Message) {
-		must(f.t, conn.Send(m))
+		must.Succeed(f.t, conn.Send(m))
 		_, err := conn.ReadMessage()
-		must(f.t, err)
+		must.Succeed(f.t, err)
 	}
 	details["roles"] = map[string]any{"subscriber": map[string]any{}}
 	exchange(&wamp.Message{Type: wamp.Hello, URI: "realm1", Dict: wamp.MustDict(wamp.JSON, details)})
@@ -41,7 +42,7 @@ func (f *fixture) subscribeWithHello(address string, details map[string]any) fun
 		var events []string
 		for {
 			message, err := conn.ReadMessage()
-			must(f.t, err)
+			must.Succeed(f.t, err)
 			_, arguments, _ := strings.Cut(string(message), `["`)
 			event, _, _ := strings.Cut(arguments, `"`)
 			if event == "end" {
@@ -54,9 +55,9 @@ func (f *fixture) subscribeWithHello(address string, details map[string]any) fun
 
 // publishSelected publishes three events: one with option set to [value], one with option set to an empty list, and the marker "end".
 func (f *fixture) publishSelected(from *client.Client, option, value string) {
-	must(f.t, from.Publish(f.ctx, "com.orders", value, client.Options{option: []string{value}}))
-	must(f.t, from.Publish(f.ctx, "com.orders", "empty", client.Options{option: []string{}}))
-	must(f.t, from.Publish(f.ctx, "com.orders", "end"))
+	must.Succeed(f.t, from.Publish(f.ctx, "com.orders", value, client.Options{option: []string{value}}))
+	must.Succeed(f.t, from.Publish(f.ctx, "com.orders", "empty", client.Options{option: []string{}}))
+	must.Succeed(f.t, from.Publish(f.ctx, "com.orders", "end"))
 }
 
 // If NAME is not a verified attribute, eligible_NAME selects subscribers by their HELLO details and ignores an empty list,

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -17,24 +18,24 @@ const stateTopic = "com.workers.state"
 func crashOlderOfTwo(f *fixture) string {
 	var states sync.Map
 	_, err := f.join("watcher").Subscribe(f.ctx, stateTopic, func(e *client.Event) { states.Store(e.Args()[0], e.Args()[1]) })
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	var connections []net.Conn
 	for _, name := range []string{"one", "two"} {
 		conn, err := new(net.Dialer).DialContext(f.ctx, "tcp", f.replica.Address)
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		connections = append(connections, conn)
 		process, err := client.Dial(f.ctx, client.Config{
 			Addresses: []string{f.url()}, Realm: "realm1", Instance: name,
 			NetDial: func(context.Context, string, string) (net.Conn, error) { return conn, nil },
 		})
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		f.t.Cleanup(process.Close)
 		retained := client.Kwargs{"publish_options": map[string]any{"retain": true}}
 		_, err = process.Call(f.ctx, "wamp.session.add_testament", stateTopic, []any{name, "down"}, map[string]any{}, retained)
-		must(f.t, err)
-		must(f.t, process.Publish(f.ctx, stateTopic, name, "up", client.PublishOptions{Acknowledge: true, Retain: true}))
+		must.Succeed(f.t, err)
+		must.Succeed(f.t, process.Publish(f.ctx, stateTopic, name, "up", client.PublishOptions{Acknowledge: true, Retain: true}))
 	}
-	must(f.t, connections[0].Close())
+	must.Succeed(f.t, connections[0].Close())
 	stateOf := func(name string) any {
 		state, _ := states.Load(name)
 		return state
@@ -49,7 +50,7 @@ func TestTestamentLeavesARestartedDeviceOnline(t *testing.T) {
 		crashOlderOfTwo(f)
 		retained := make(chan any, 10)
 		_, err := f.join("late").Subscribe(f.ctx, stateTopic, func(e *client.Event) { retained <- e.Args()[1] }, client.Options{"get_retained": true})
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		if !f.await(func() bool { return len(retained) > 0 }) {
 			return "nothing is retained"
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -32,7 +33,7 @@ func (f *fixture) token(lasts time.Duration, groups ...string) string {
 	claims, err := json.Marshal(map[string]any{
 		"iss": "https://login.example", "aud": "shop", "sub": "ann", "exp": time.Now().Add(lasts).Unix(), "groups": groups,
 	})
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	signed := base64URL([]byte(`{"alg":"EdDSA"}`)) + "." + base64URL(claims)
 	return signed + "." + base64URL(ed25519.Sign(issuerKey, []byte(signed)))
 }
@@ -40,7 +41,7 @@ func (f *fixture) token(lasts time.Duration, groups ...string) string {
 func (f *fixture) joinInGroups(groups ...string) *client.Client {
 	login := client.Ticket("ann", f.token(time.Hour, groups...))
 	c, err := client.Dial(f.ctx, client.Config{Addresses: []string{f.url()}, Realm: "realm1", Login: login})
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	f.t.Cleanup(c.Close)
 	return c
 }
@@ -58,11 +59,11 @@ func TestCalleeSeesTheOrderOfGroups(t *testing.T) {
 	compareTokens(t, scenario{outcome: `[["sales","admin"] ["admin","sales"]]`, run: func(f *fixture) string {
 		handler := handlerFunc(func(call *client.Invocation) (any, error) { return call.Caller().Attributes["groups"], nil })
 		_, err := f.join("callee").Register(f.ctx, "com.groups", handler, client.Options{"disclose_caller": true})
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		var seen []any
 		for _, groups := range [][]string{{"sales", "admin"}, {"admin", "sales"}} {
 			result, err := f.joinInGroups(groups...).Call(f.ctx, "com.groups")
-			must(f.t, err)
+			must.Succeed(f.t, err)
 			seen = append(seen, result.Args()...)
 		}
 		return fmt.Sprint(seen)

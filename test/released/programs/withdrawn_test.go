@@ -13,23 +13,24 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
 // killOthers ends all sessions except that of one client.
 func (f *fixture) killOthers(by *client.Client) {
 	_, err := by.Call(f.ctx, "wamp.session.kill_all")
-	must(f.t, err)
+	must.Succeed(f.t, err)
 }
 
 // awaitWaitingCall returns when a call waits at the first router.
 func (f *fixture) awaitWaitingCall() {
 	waits := f.await(func() bool {
 		response, err := http.Get("http://" + f.replica.Admin + "/v1/load")
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		defer response.Body.Close()
 		var load v1alpha1.RouterLoad
-		must(f.t, json.NewDecoder(response.Body).Decode(&load))
+		must.Succeed(f.t, json.NewDecoder(response.Body).Decode(&load))
 		return slices.ContainsFunc(load.Procedures, func(p v1alpha1.RouterProcedureLoad) bool { return p.Waiting > 0 })
 	})
 	if !waits {
@@ -47,7 +48,7 @@ func compareEndedSession(t *testing.T, s scenario, end func(f *fixture, desk *cl
 			f.awaitWaitingCall()
 			end(f, desk)
 			_, err := desk.Register(f.ctx, "com.desk.work", handlerFunc(func(*client.Invocation) (any, error) { return "done", nil }))
-			must(f.t, err)
+			must.Succeed(f.t, err)
 			caller.exitStatus()
 			return caller.output()
 		}
@@ -65,7 +66,7 @@ func TestWaitingCallOfAnEndedSession(t *testing.T) {
 		first := desk.Session().ID
 		path := filepath.Join(f.dir, "documents.yaml")
 		renamed := strings.NewReplacer("role: all", "role: staff", "name: all", "name: staff").Replace(f.read(path))
-		must(f.t, os.Rename(f.write("renamed", renamed), path))
+		must.Succeed(f.t, os.Rename(f.write("renamed", renamed), path))
 		f.await(func() bool { return desk.Session().ID != first })
 	})
 }
@@ -82,7 +83,7 @@ func TestRunningCallOfAnEndedSession(t *testing.T) {
 				}
 				return "done", nil
 			})
-			must(f.t, err)
+			must.Succeed(f.t, err)
 			caller := f.start(file, "caller")
 			f.await(func() bool { return executed.Load() > 0 })
 			f.killOthers(desk)

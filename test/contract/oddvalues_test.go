@@ -12,7 +12,7 @@ import (
 // unusualValues holds unusual encoded values that routers accept in one serialization format.
 type unusualValues struct {
 	format wamp.Format
-	// keys are map keys, which are also used as values.
+	// keys holds unusual encoded map keys. The test also sends each of them as a value.
 	keys, values []string
 	bytes        string
 	// pair encodes the list [a, b], and entry encodes the map {a: b}.

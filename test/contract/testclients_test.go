@@ -14,7 +14,7 @@ var probes = []struct {
 	// byDefault holds, by language, the different answer of a test client without the option realistic. Users' tests rely on
 	// these answers.
 	byDefault map[string]string
-	// except names a language that lacks the feature.
+	// except names a language that skips this scenario, because its client lacks the feature.
 	except string
 }{
 	{name: "hook", want: "com.refused"},

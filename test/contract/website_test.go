@@ -109,7 +109,7 @@ func (s *website) startDjango(recipe cookieRecipe) string {
 	return net.JoinHostPort(s.ip, listening.FindStringSubmatch(server.log())[1])
 }
 
-// visitor is a user with a browser.
+// visitor is a user of the Django site, with a separate browser and a record of the orders placed.
 type visitor struct {
 	*page
 	name    string

@@ -12,7 +12,7 @@ type Budget struct {
 	Unit string
 	// Bound is the highest value that the measurement may have.
 	Bound float64
-	// Sentence says what is measured.
+	// Sentence describes the measurement in the test's report.
 	Sentence string
 }
 

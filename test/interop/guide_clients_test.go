@@ -30,7 +30,7 @@ func TestClientsGuide(t *testing.T) {
 	})
 }
 
-// The client passes a gateway once its token is renewed.
+// A client connects through an authenticating gateway once its bearer token has been renewed.
 func TestClientsGuideBehindAGateway(t *testing.T) {
 	t.Parallel()
 	inServiceLanguages(t, "gateway", func(t *testing.T, command string) {

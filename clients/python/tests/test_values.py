@@ -76,7 +76,7 @@ class ValuesTest(RouterTest):
         self.assertTrue(answer.done(), f"the session has ended: {self.log[-1:]}")
         return answer.result()
 
-    async def deliver(self, caller: Any, handler: int, payload: str) -> list[Any]:
+    async def deliver_in_all_messages(self, caller: Any, handler: int, payload: str) -> list[Any]:
         """Delivers a payload in each kind of message, and returns the answer to the invocation."""
         calls = asyncio.gather(caller.call("com.p"), caller.call("com.p"), return_exceptions=True)
         requests = [(await self.answer())[1] for _ in range(2)]
@@ -100,9 +100,9 @@ class ValuesTest(RouterTest):
             rng = random.Random(seed)
             payload = f"[0,{draw_value(rng, MAX_DEPTH - 1)}],{draw_object(rng, MAX_DEPTH)}"
             try:
-                self.assertEqual((await self.deliver(self.service, OWN, payload))[0], YIELD)
+                self.assertEqual((await self.deliver_in_all_messages(self.service, OWN, payload))[0], YIELD)
                 await soon(self.events.get())
-                answer = await self.deliver(self.session, AUTOBAHN, payload)
+                answer = await self.deliver_in_all_messages(self.session, AUTOBAHN, payload)
                 if answer[0] != YIELD:
                     self.assertEqual(answer[4], ApplicationError.INVALID_ARGUMENT)
             except Exception as error:

@@ -26,12 +26,12 @@ func TestBubbleLossyGossip(t *testing.T) {
 			b.net.Weather(0.3, 0.1, 0.1)
 			for range 100 {
 				time.Sleep(100 * time.Millisecond)
-				if err := b.together(); err != nil && len(b.live()[0].Members()) != n {
+				if err := b.checkConverged(); err != nil && len(b.live()[0].Members()) != n {
 					b.failf("%v", err)
 				}
 			}
 			b.net.Weather(0, 0, 0)
-			b.settled(time.Second)
+			b.awaitSettled(time.Second)
 		})
 	}
 }
@@ -42,7 +42,7 @@ func TestBubbleDeath(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		nodes          int
-		dark           bool
+		poweredOff     bool
 		standby, death time.Duration
 	}{
 		{3, true, link.SilentAfter + 3*link.CheckInterval, 2 * time.Second},
@@ -55,24 +55,24 @@ func TestBubbleDeath(t *testing.T) {
 			time.Sleep(3 * time.Second)
 			first := b.live()[0].list("com.first")
 			victim := b.nodes[slices.IndexFunc(b.nodes, func(n *bubbleNode) bool { return n.self.Replica == first[0].Replica })]
-			b.load.trouble(victim)
-			b.kill(victim, test.dark)
+			b.load.beginFault(victim)
+			b.kill(victim, test.poweredOff)
 			found := make(chan time.Duration)
-			go func() { found <- b.standby() }()
-			gone := b.settled(test.death)
+			go func() { found <- b.measureFailover() }()
+			gone := b.awaitSettled(test.death)
 			standby := <-found
 			if standby > test.standby {
 				b.failf("new calls went to the lost replica for %v, want at most %v", standby, test.standby)
 			}
 			t.Logf("calls go to the standby after %v, the replica is gone after %v", standby, gone)
-			b.load.calm()
+			b.load.endFaults()
 			time.Sleep(5 * time.Second)
 		})
 	}
 }
 
-// standby calls com.first from all replicas for two seconds. It returns how long after the start the last failed call was made.
-func (b *bubble) standby() time.Duration {
+// measureFailover calls com.first from all replicas for two seconds. It returns how long after the start the last failed call was made.
+func (b *bubble) measureFailover() time.Duration {
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	var last time.Duration
@@ -103,7 +103,7 @@ func TestBubbleSplit(t *testing.T) {
 			b.load.begin()
 			time.Sleep(3 * time.Second)
 			b.splitAndHeal(sizes[0], 10*time.Second)
-			b.load.calm()
+			b.load.endFaults()
 			time.Sleep(5 * time.Second)
 		})
 	}
@@ -117,7 +117,7 @@ func TestBubbleSplitAgain(t *testing.T) {
 		b.load.begin()
 		for range 5 {
 			b.splitAndHeal(1+b.rng.IntN(4), time.Duration(500+b.rng.IntN(4000))*time.Millisecond)
-			b.load.calm()
+			b.load.endFaults()
 			time.Sleep(time.Second)
 		}
 	})
@@ -131,7 +131,7 @@ func (b *bubble) splitAndHeal(size int, d time.Duration) {
 	time.Sleep(d)
 	b.load.heal()
 	b.net.Heal()
-	healed := b.settled(3 * time.Second)
+	healed := b.awaitSettled(3 * time.Second)
 	b.t.Logf("one cluster %v after the split healed", healed)
 }
 
@@ -153,21 +153,21 @@ func TestBubbleOneWayCut(t *testing.T) {
 			time.Sleep(3 * time.Second)
 			x := b.rng.IntN(3)
 			from, to := b.nodes[x], b.nodes[(x+1+b.rng.IntN(2))%3]
-			b.load.trouble(from, to)
+			b.load.beginFault(from, to)
 			b.net.Cut(from.ip, to.ip)
 			if both {
 				b.net.Cut(to.ip, from.ip)
 			}
 			time.Sleep(time.Second) // Give the replicas time to detect the cut.
-			took := b.settled(3 * time.Second)
+			took := b.awaitSettled(3 * time.Second)
 			t.Logf("%s does not reach %s: one cluster again after %v", from.self.Replica, to.self.Replica, time.Second+took)
-			b.load.calm()
+			b.load.endFaults()
 			time.Sleep(10 * time.Second)
-			b.load.trouble(from, to)
+			b.load.beginFault(from, to)
 			b.net.Heal()
 			time.Sleep(6 * time.Second) // Give the replicas time to replace the relayed links with direct ones.
-			b.settled(time.Second)
-			b.load.calm()
+			b.awaitSettled(time.Second)
+			b.load.endFaults()
 			time.Sleep(3 * time.Second)
 		})
 	}
@@ -177,15 +177,15 @@ func TestBubbleOneWayCut(t *testing.T) {
 func TestBubbleRestart(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	for _, dark := range []bool{false, true} {
+	for _, poweredOff := range []bool{false, true} {
 		inBubble(t, 3, func(b *bubble) {
 			b.load.begin()
 			for _, moves := range []bool{false, true, false} {
 				time.Sleep(3 * time.Second)
-				b.restart(b.nodes[b.rng.IntN(3)], dark, moves, 500*time.Millisecond)
-				took := b.settled(8 * time.Second)
-				t.Logf("one cluster after %v (silent %v, at another address %v)", took, dark, moves)
-				b.load.calm()
+				b.restart(b.nodes[b.rng.IntN(3)], poweredOff, moves, 500*time.Millisecond)
+				took := b.awaitSettled(8 * time.Second)
+				t.Logf("one cluster after %v (silent %v, at another address %v)", took, poweredOff, moves)
+				b.load.endFaults()
 			}
 			time.Sleep(3 * time.Second)
 		})
@@ -193,9 +193,9 @@ func TestBubbleRestart(t *testing.T) {
 }
 
 // restart kills a replica and starts it again after a random delay below most. If moves is true, the replica gets a new address.
-func (b *bubble) restart(n *bubbleNode, dark, moves bool, most time.Duration) {
-	b.load.trouble(n)
-	b.kill(n, dark)
+func (b *bubble) restart(n *bubbleNode, poweredOff, moves bool, most time.Duration) {
+	b.load.beginFault(n)
+	b.kill(n, poweredOff)
 	time.Sleep(time.Duration(b.rng.Int64N(int64(most))))
 	ip := n.ip
 	if moves {
@@ -211,13 +211,13 @@ func TestBubbleJoinStorm(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	inBubble(t, 3, func(b *bubble) {
-		b.load.demand()
+		b.load.requireSuccess()
 		b.load.begin()
 		time.Sleep(3 * time.Second)
 		for range 6 {
 			b.add()
 		}
-		b.settled(5 * time.Second)
+		b.awaitSettled(5 * time.Second)
 		time.Sleep(5 * time.Second)
 	})
 }
@@ -228,19 +228,19 @@ func TestBubbleRollingRestart(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{3, 5} {
 		inBubble(t, n, func(b *bubble) {
-			b.load.demand()
+			b.load.requireSuccess()
 			b.load.begin()
 			time.Sleep(3 * time.Second)
 			for i := range n {
 				old := b.nodes[i]
-				b.load.trouble(old)
+				b.load.beginFault(old)
 				b.leave(old)
 				time.Sleep(time.Second)
 				b.startAt(old.number, old.ip)
-				b.settled(5 * time.Second)
+				b.awaitSettled(5 * time.Second)
 				time.Sleep(time.Second)
 			}
-			b.load.calm()
+			b.load.endFaults()
 			time.Sleep(3 * time.Second)
 		})
 	}
@@ -260,8 +260,8 @@ func TestBubblePause(t *testing.T) {
 			time.Sleep(d)
 			b.load.heal()
 			n.host.Resume()
-			b.settled(4 * time.Second)
-			b.load.calm()
+			b.awaitSettled(4 * time.Second)
+			b.load.endFaults()
 			time.Sleep(3 * time.Second)
 		})
 	}

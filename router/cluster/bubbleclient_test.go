@@ -141,10 +141,10 @@ func (c *bubbleCallee) WaitRoom(context.Context) error { return nil }
 // bubbleCall records a call and its outcome.
 type bubbleCall struct {
 	freeCaller
-	uri  string
-	at   *bubbleNode
-	era  int
-	easy bool
+	uri        string
+	at         *bubbleNode
+	startEpoch int
+	faultFree  bool
 
 	mu      sync.Mutex
 	answers int
@@ -157,7 +157,7 @@ type bubbleCall struct {
 func (l *bubbleLoad) call(n *bubbleNode, uri string) *bubbleCall {
 	c := &bubbleCall{uri: uri, at: n, done: make(chan struct{})}
 	l.mu.Lock()
-	c.era, c.easy = l.eras, !l.uneasy
+	c.startEpoch, c.faultFree = l.faultEpoch, !l.duringFault
 	l.calls = append(l.calls, c)
 	l.done.Calls++
 	l.mu.Unlock()
@@ -220,11 +220,11 @@ func (c *bubbleCall) wait() (string, bool) {
 	return c.answer, c.answers > 0
 }
 
-// uneasy reports whether a fault was active, began or ended during the call.
-func (c *bubbleCall) uneasy(l *bubbleLoad) bool {
+// duringFault reports whether a fault was active, began or ended during the call.
+func (c *bubbleCall) duringFault(l *bubbleLoad) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return !c.easy || l.uneasy || l.eras != c.era
+	return !c.faultFree || l.duringFault || l.faultEpoch != c.startEpoch
 }
 
 func (*bubbleCallee) Load(wamp.ID) (open, limit int) { return 0, 0 }

@@ -18,8 +18,8 @@ func TestBubbleNoticesFlaws(t *testing.T) {
 			for range 3 {
 				time.Sleep(time.Second)
 				b.restart(b.nodes[2], false, moves, 20*time.Millisecond) // Restart the last replica, because the other replicas dial it.
-				b.settled(8 * time.Second)
-				b.load.calm()
+				b.awaitSettled(8 * time.Second)
+				b.load.endFaults()
 				if b.failedAlready() {
 					return
 				}
@@ -28,15 +28,15 @@ func TestBubbleNoticesFlaws(t *testing.T) {
 		}
 	}
 	for _, test := range []struct {
-		name string
-		flaw registry.Flaw
-		play func(b *bubble)
+		name     string
+		flaw     registry.Flaw
+		scenario func(b *bubble)
 	}{
 		// Gossip stops contacting members that have been dead for 30 seconds, so the sides of a longer split never find each other
 		// without rejoining.
 		{"replicas do not rejoin after a long split", registry.FlawNoRejoin, func(b *bubble) {
 			b.splitAndHeal(2, 40*time.Second)
-			b.load.calm()
+			b.load.endFaults()
 			time.Sleep(time.Second)
 		}},
 		// With a reused member name, the other replicas mistake the restarted replica for its previous process.
@@ -48,27 +48,27 @@ func TestBubbleNoticesFlaws(t *testing.T) {
 			b.load.begin()
 			for _, old := range b.live() {
 				b.add()
-				b.settled(5 * time.Second)
+				b.awaitSettled(5 * time.Second)
 				time.Sleep(time.Second)
-				b.load.trouble(old)
+				b.load.beginFault(old)
 				b.leave(old)
-				b.settled(5 * time.Second)
-				b.load.calm()
+				b.awaitSettled(5 * time.Second)
+				b.load.endFaults()
 				time.Sleep(time.Second)
 			}
 		}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			inBubble(t, 3, test.play)
+			inBubble(t, 3, test.scenario)
 			if t.Failed() {
 				return
 			}
-			const worlds = 10 // Goroutine scheduling varies, so a single run may not expose the flaw.
+			const maxRuns = 10 // Goroutine scheduling varies, so a single run may not expose the flaw.
 			for i, noticed := 1, ""; noticed == ""; i++ {
-				if i > worlds {
-					t.Fatalf("no check detected the flaw in %d runs", worlds)
+				if i > maxRuns {
+					t.Fatalf("no check detected the flaw in %d runs", maxRuns)
 				}
-				inFlawedBubble(t, 3, test.flaw, test.play, func(b *bubble) {
+				inFlawedBubble(t, 3, test.flaw, test.scenario, func(b *bubble) {
 					if len(b.failed) > 0 {
 						noticed = b.failed[0]
 						t.Logf("detected in run %d: %s", i, noticed)

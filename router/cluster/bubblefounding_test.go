@@ -14,7 +14,7 @@ import (
 func TestFounding(t *testing.T) {
 	t.Parallel()
 	for _, seed := range testrun.Seeds(t, 0, 10, 100) {
-		if k := playFounding(t, seed, registry.FlawNone); len(k.failed) > 0 {
+		if k := runFounding(t, seed, registry.FlawNone); len(k.failed) > 0 {
 			t.Errorf("the cluster did not start correctly: %v\n%s", k, testrun.Replay(t, seed))
 		}
 	}
@@ -25,7 +25,7 @@ func TestFoundingNoticesFlaw(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
 	for seed := uint64(1); seed <= 20; seed++ {
-		if k := playFounding(t, seed, registry.FlawFoundAlone); len(k.failed) > 0 {
+		if k := runFounding(t, seed, registry.FlawFoundAlone); len(k.failed) > 0 {
 			t.Logf("noticed with %v", k)
 			return
 		}
@@ -33,18 +33,18 @@ func TestFoundingNoticesFlaw(t *testing.T) {
 	t.Error("no check detected the flaw with 20 seeds")
 }
 
-func playFounding(t *testing.T, seed uint64, f registry.Flaw) (k *bubbleKube) {
+func runFounding(t *testing.T, seed uint64, f registry.Flaw) (k *bubbleKube) {
 	synctest.Test(t, func(t *testing.T) {
 		k = newBubbleKube(t, seed, f)
 		size := []int{1, 2, 3, 3, 3, 5}[k.rng.IntN(6)]
-		k.tell(size, "")
+		k.writeConfigMap(size, "")
 		k.scale(size)
 		for range 3 {
 			if len(k.failed) > 0 {
 				break
 			}
-			k.pass(k.within(20 * time.Second))
-			k.turnDNS()
+			k.advance(k.within(20 * time.Second))
+			k.changeDNSMode()
 			size = k.change(size)
 		}
 		k.stop()
@@ -60,15 +60,15 @@ func (k *bubbleKube) scale(size int) {
 	for i := range size {
 		if k.pods[i] == nil && i != late {
 			k.create(i)
-			k.pass(k.within(time.Second))
+			k.advance(k.within(time.Second))
 		}
 	}
 	if late < size && k.pods[late] == nil {
-		k.pass(k.within(time.Minute))
+		k.advance(k.within(time.Minute))
 		k.create(late)
 	}
 	// A ConfigMap volume can be a minute out of date, and after that some replicas may still have to wait for the others.
-	k.settled(90 * time.Second)
+	k.awaitSettled(90 * time.Second)
 }
 
 // change replaces pods or scales the cluster at random, and returns the new size.
@@ -83,27 +83,27 @@ func (k *bubbleKube) change(size int) int {
 		k.remove(gently, some[:1+k.rng.IntN(size)]...)
 	case 2: // scale to zero and up again
 		k.remove(true, numbers(0, size)...)
-		k.tell(1, "")
-		k.pass(k.within(40 * time.Second))
+		k.writeConfigMap(1, "")
+		k.advance(k.within(40 * time.Second))
 		size = 1 + k.rng.IntN(5)
-		k.tell(size, "")
+		k.writeConfigMap(size, "")
 	default:
 		next := 1 + k.rng.IntN(5)
 		if next > size {
-			k.tell(next, "")
+			k.writeConfigMap(next, "")
 			if k.rng.IntN(2) == 0 { // also replace some of the old pods
 				k.remove(gently, numbers(0, 1+k.rng.IntN(size))...)
 			}
 		} else {
 			k.remove(true, numbers(next, size)...)
-			k.tell(next, "")
+			k.writeConfigMap(next, "")
 			if k.rng.IntN(2) == 0 {
 				k.remove(gently, numbers(0, next)...)
 			}
 		}
 		size = next
 	}
-	k.pass(k.within(5 * time.Second))
+	k.advance(k.within(5 * time.Second))
 	k.scale(size)
 	return size
 }

@@ -11,15 +11,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// callSomething calls a random procedure from a replica, and checks that the right callee answers.
-func (l *bubbleLoad) callSomething(n *bubbleNode) {
+// callRandomProcedure calls a random procedure from a replica, and checks that the right callee answers.
+func (l *bubbleLoad) callRandomProcedure(n *bubbleNode) {
 	if !n.router.enter() {
 		return
 	}
 	defer n.router.open.Done()
 	live := l.b.live()
-	other := live[l.chance(len(live))]
-	uri := [...]string{"com.first", "com.last", "com.random", fmt.Sprintf("com.own%d", other.number)}[l.chance(4)]
+	other := live[l.randomBelow(len(live))]
+	uri := [...]string{"com.first", "com.last", "com.random", fmt.Sprintf("com.own%d", other.number)}[l.randomBelow(4)]
 	before := n.list(uri)
 	call := l.call(n, uri)
 	got, ok := call.wait()
@@ -30,13 +30,13 @@ func (l *bubbleLoad) callSomething(n *bubbleNode) {
 	if call.failed {
 		l.done.Failed++
 	}
-	unharmed := l.unharmed && len(before) > 1
+	mustSucceed := l.mustSucceed && len(before) > 1
 	l.mu.Unlock()
-	uneasy := call.uneasy(l)
-	if call.failed && (unharmed || !uneasy && len(before) > 0) {
+	duringFault := call.duringFault(l)
+	if call.failed && (mustSucceed || !duringFault && len(before) > 0) {
 		l.b.failf("%s called %s, which has %d callees, and got %s, want a result", n.self.Replica, uri, len(before), got)
 	}
-	if call.failed || uneasy || uri == "com.random" {
+	if call.failed || duringFault || uri == "com.random" {
 		return
 	}
 	// If the callee list changed during the call, either version of it may have been used.
@@ -62,9 +62,9 @@ func (n *bubbleNode) list(uri string) []registry.CalleeInfo {
 	return p.Callees
 }
 
-// turn makes the next call of the only caller of com.rotate, and records it for the rotation check.
-func (l *bubbleLoad) turn() {
-	n := l.someone()
+// callRotation makes the next call of the only caller of com.rotate, and records it for the rotation check.
+func (l *bubbleLoad) callRotation() {
+	n := l.randomServingNode()
 	if n == nil || !l.firstGroup(n) || !n.router.enter() {
 		return
 	}
@@ -73,14 +73,14 @@ func (l *bubbleLoad) turn() {
 	op := history.Op{Kind: history.Call, Start: l.now()}
 	call := l.call(n, bubbleRotated)
 	got, ok := call.wait()
-	uneasy := call.uneasy(l)
+	duringFault := call.duringFault(l)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if ok && !call.failed {
 		op.Callee, _ = strconv.ParseInt(got, 10, 64)
 	} else {
 		l.done.Failed++
-		if ok && callees > 0 && (!uneasy || l.unharmed && callees > 1) {
+		if ok && callees > 0 && (!duringFault || l.mustSucceed && callees > 1) {
 			l.b.failf("%s called %s, which has %d callees, and got %s, want a result", n.self.Replica, bubbleRotated, callees, got)
 		}
 	}
@@ -98,10 +98,10 @@ func (l *bubbleLoad) firstGroup(n *bubbleNode) bool {
 	return l.group[n.number] == 0
 }
 
-// excuse allows the rotation to skip the callees of a replica until calm is called. The caller must hold l.mu.
-func (l *bubbleLoad) excuse(n *bubbleNode) {
+// allowSkipping allows the rotation to skip the callees of a replica until endFaults is called. The caller must hold l.mu.
+func (l *bubbleLoad) allowSkipping(n *bubbleNode) {
 	op := history.Op{Kind: history.Trouble, Replica: n.self.Replica, Start: l.now(), End: history.Never}
-	l.excuses = append(l.excuses, op)
+	l.openFaults = append(l.openFaults, op)
 	l.rotation.Add(op)
 }
 

@@ -92,7 +92,7 @@ func newBubbleKube(t *testing.T, seed uint64, f registry.Flaw) *bubbleKube {
 		t: t, seed: seed, flaw: f, rng: rand.New(rand.NewPCG(seed, 0x5e7)), net: memnet.New(seed), start: time.Now(),
 		pods: map[int]*bubblePod{}, lag: map[*memnet.Host]time.Duration{},
 	}
-	k.turnDNS()
+	k.changeDNSMode()
 	k.ttl = []time.Duration{5 * time.Second, 30 * time.Second}[k.rng.IntN(2)]
 	k.noHairpin = k.rng.IntN(4) == 0
 	k.endpoints = []kubeChange[[]string]{{time.Now(), nil}}
@@ -100,8 +100,8 @@ func newBubbleKube(t *testing.T, seed uint64, f registry.Flaw) *bubbleKube {
 	return k
 }
 
-// turnDNS picks a new DNS mode at random, and records the current pod addresses as old.
-func (k *bubbleKube) turnDNS() {
+// changeDNSMode picks a new DNS mode at random, and records the current pod addresses as old.
+func (k *bubbleKube) changeDNSMode() {
 	k.net.Lock()
 	defer k.net.Unlock()
 	k.old = nil
@@ -186,8 +186,8 @@ func (h kubeHost) Resolve(ctx context.Context, name string) ([]string, error) {
 	return ips, nil
 }
 
-// tell writes the replica count and the founder to the simulated ConfigMap.
-func (k *bubbleKube) tell(replicas int, founder member.ID) {
+// writeConfigMap writes the replica count and the founder to the simulated ConfigMap.
+func (k *bubbleKube) writeConfigMap(replicas int, founder member.ID) {
 	k.logf("the ConfigMap says %d replicas, founder %q", replicas, founder)
 	k.config = append(k.config, kubeChange[founding.Peers]{time.Now(), founding.Peers{
 		Replicas: replicas, NamePrefix: "demo-", Join: []string{kubeService}, Founder: founder}})
@@ -246,8 +246,8 @@ func (k *bubbleKube) remove(gently bool, numbers ...int) {
 	k.publish()
 }
 
-// pass advances the time by d. Meanwhile it calls judge repeatedly, and refreshes the ConfigMap volumes of the pods.
-func (k *bubbleKube) pass(d time.Duration) {
+// advance advances the time by d. Meanwhile it calls judge repeatedly, and refreshes the ConfigMap volumes of the pods.
+func (k *bubbleKube) advance(d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		k.judge()
 		for _, p := range k.pods {
@@ -282,8 +282,8 @@ func (k *bubbleKube) judge() {
 	}
 }
 
-// settled waits until every pod is ready.
-func (k *bubbleKube) settled(most time.Duration) time.Duration {
+// awaitSettled waits until every pod is ready.
+func (k *bubbleKube) awaitSettled(most time.Duration) time.Duration {
 	began := time.Now()
 	for {
 		waiting := ""
@@ -300,7 +300,7 @@ func (k *bubbleKube) settled(most time.Duration) time.Duration {
 			k.failed = append(k.failed, fmt.Sprintf("%.2fs: timed out after %v: %s", time.Since(k.start).Seconds(), most, waiting))
 			return most
 		}
-		k.pass(50 * time.Millisecond)
+		k.advance(50 * time.Millisecond)
 	}
 }
 

@@ -35,28 +35,28 @@ type bubbleLoad struct {
 	fresh    int
 	calls    []*bubbleCall
 	rotation judge.Rotation
-	// excuses are the ongoing faults that have been reported to the rotation check.
-	excuses []history.Op
-	// uneasy is true while a replica in troubled has a fault or the network is split. eras counts the changes of that
+	// openFaults are the ongoing faults that have been reported to the rotation check.
+	openFaults []history.Op
+	// duringFault is true while a replica in faulty has a fault or the network is split. faultEpoch counts the changes of that
 	// state, so that a call can detect a fault that began or ended while it was open.
-	uneasy   bool
-	eras     int
-	troubled map[int]bool
-	group    map[int]int
-	// unharmed is true if calls of procedures with several callees must succeed even during faults.
-	unharmed bool
-	done     bubbleDone
+	duringFault bool
+	faultEpoch  int
+	faulty      map[int]bool
+	group       map[int]int
+	// mustSucceed is true if calls of procedures with several callees must succeed even during faults.
+	mustSucceed bool
+	done        loadCounts
 }
 
-// bubbleDone counts the operations of the load.
-type bubbleDone struct {
+// loadCounts counts the operations of the load.
+type loadCounts struct {
 	Calls, Failed, Turns, Registrations, Fresh, Singles int
 }
 
 func newBubbleLoad(b *bubble) *bubbleLoad {
 	ctx, cancel := context.WithCancel(context.Background())
 	l := &bubbleLoad{
-		b: b, ctx: ctx, rng: rand.New(rand.NewPCG(b.seed, 2)), troubled: map[int]bool{}, group: map[int]int{},
+		b: b, ctx: ctx, rng: rand.New(rand.NewPCG(b.seed, 2)), faulty: map[int]bool{}, group: map[int]int{},
 	}
 	l.stop = func() {
 		cancel()
@@ -65,15 +65,15 @@ func newBubbleLoad(b *bubble) *bubbleLoad {
 	return l
 }
 
-// trouble records a fault of these replicas. Calls and registrations that involve them may fail until calm is called.
-func (l *bubbleLoad) trouble(nodes ...*bubbleNode) {
+// beginFault records a fault of these replicas. Calls and registrations that involve them may fail until endFaults is called.
+func (l *bubbleLoad) beginFault(nodes ...*bubbleNode) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.uneasy = true
-	l.eras++
+	l.duringFault = true
+	l.faultEpoch++
 	for _, n := range nodes {
-		l.troubled[n.number] = true
-		l.excuse(n)
+		l.faulty[n.number] = true
+		l.allowSkipping(n)
 	}
 }
 
@@ -81,52 +81,52 @@ func (l *bubbleLoad) trouble(nodes ...*bubbleNode) {
 func (l *bubbleLoad) split(groups ...[]*bubbleNode) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.uneasy = true
-	l.eras++
+	l.duringFault = true
+	l.faultEpoch++
 	for i, g := range groups {
 		for _, n := range g {
 			l.group[n.number] = i
 			if i > 0 {
-				l.excuse(n)
+				l.allowSkipping(n)
 			}
 		}
 	}
 }
 
-// heal records the end of a split. The groups merge their rotations, so any callee may be skipped until calm is called.
+// heal records the end of a split. The groups merge their rotations, so any callee may be skipped until endFaults is called.
 func (l *bubbleLoad) heal() {
 	live := l.b.live()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, n := range live {
-		l.excuse(n)
+		l.allowSkipping(n)
 	}
-	l.eras++
+	l.faultEpoch++
 }
 
-// calm records that all faults are over, so the guarantees apply without exception again.
-func (l *bubbleLoad) calm() {
+// endFaults records that all faults are over, so the guarantees apply without exception again.
+func (l *bubbleLoad) endFaults() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.uneasy = false
-	for _, op := range l.excuses {
+	l.duringFault = false
+	for _, op := range l.openFaults {
 		op.End = l.now()
 		l.rotation.Add(op)
 	}
-	l.excuses = nil
-	l.eras++
-	clear(l.troubled)
+	l.openFaults = nil
+	l.faultEpoch++
+	clear(l.faulty)
 	clear(l.group)
 }
 
-// demand requires all later calls of procedures with several callees to succeed, even during faults.
-func (l *bubbleLoad) demand() {
+// requireSuccess requires all later calls of procedures with several callees to succeed, even during faults.
+func (l *bubbleLoad) requireSuccess() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.unharmed = true
+	l.mustSucceed = true
 }
 
-func (l *bubbleLoad) chance(n int) int {
+func (l *bubbleLoad) randomBelow(n int) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.rng.IntN(n)
@@ -137,7 +137,7 @@ func (l *bubbleLoad) every(d time.Duration, n *bubbleNode, do func()) {
 	l.wg.Go(func() {
 		for {
 			select {
-			case <-time.After(d/2 + time.Duration(l.chance(int(d)))):
+			case <-time.After(d/2 + time.Duration(l.randomBelow(int(d)))):
 			case <-l.ctx.Done():
 				return
 			}
@@ -151,9 +151,9 @@ func (l *bubbleLoad) every(d time.Duration, n *bubbleNode, do func()) {
 
 // begin starts the cluster-wide load: the round-robin caller, new procedures, and contests for single registrations.
 func (l *bubbleLoad) begin() {
-	l.every(5*time.Millisecond, nil, l.turn)
+	l.every(5*time.Millisecond, nil, l.callRotation)
 	l.every(200*time.Millisecond, nil, l.newProcedure)
-	l.every(500*time.Millisecond, nil, l.contest)
+	l.every(500*time.Millisecond, nil, l.raceSingleRegistration)
 }
 
 // serve starts the clients of a replica once it is ready.
@@ -175,12 +175,12 @@ func (l *bubbleLoad) serve(n *bubbleNode) {
 		} {
 			l.wg.Go(func() { l.keepRegistered(n, uri, invoke) })
 		}
-		l.every(20*time.Millisecond, n, func() { l.callSomething(n) })
+		l.every(20*time.Millisecond, n, func() { l.callRandomProcedure(n) })
 	})
 }
 
-// over ends the clients of a replica abruptly. For an orderly shutdown, see leave.
-func (l *bubbleLoad) over(n *bubbleNode) {
+// killClients ends the clients of a replica abruptly. For an orderly shutdown, see leave.
+func (l *bubbleLoad) killClients(n *bubbleNode) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	n.router.end()
@@ -253,7 +253,7 @@ func (l *bubbleLoad) unregister(c *bubbleCallee, n *bubbleNode) {
 
 // newProcedure registers a new procedure, and calls it from every replica as soon as the registration is confirmed.
 func (l *bubbleLoad) newProcedure() {
-	n := l.someone()
+	n := l.randomServingNode()
 	if n == nil {
 		return
 	}
@@ -263,7 +263,7 @@ func (l *bubbleLoad) newProcedure() {
 	l.mu.Unlock()
 	c, err := l.register(n, uri, invoke)
 	if err != nil {
-		if l.fine(n, n) && !l.isUneasy() {
+		if l.healthyPair(n, n) && !l.hasFault() {
 			l.b.failf("%s: a new procedure was refused: %v", n.self.Replica, err)
 		}
 		return
@@ -275,12 +275,12 @@ func (l *bubbleLoad) newProcedure() {
 				return
 			}
 			defer m.router.open.Done()
-			before := l.fine(m, n)
+			before := l.healthyPair(m, n)
 			call := l.call(m, uri)
 			got, ok := call.wait()
 			switch {
-			case !ok || !before || !l.fine(m, n) || got == strconv.Itoa(int(c.session)):
-			case invoke == registry.RoundRobin && got == wamp.ErrCanceled && call.uneasy(l):
+			case !ok || !before || !l.healthyPair(m, n) || got == strconv.Itoa(int(c.session)):
+			case invoke == registry.RoundRobin && got == wamp.ErrCanceled && call.duringFault(l):
 				// This error is allowed, because the fault may have hit the replica that owns the rotation.
 			default:
 				l.b.failf("%s (%s) was confirmed at %s; a call from %s was answered with %s; its list there is %v, here %v",
@@ -292,16 +292,16 @@ func (l *bubbleLoad) newProcedure() {
 		})
 	}
 	all.Wait()
-	if l.chance(10) > 0 {
+	if l.randomBelow(10) > 0 {
 		l.unregister(c, n)
 	}
 }
 
-// contest registers the same single procedure at all replicas at once, and checks that it is not granted twice.
-func (l *bubbleLoad) contest() {
+// raceSingleRegistration registers the same single procedure at all replicas at once, and checks that it is not granted twice.
+func (l *bubbleLoad) raceSingleRegistration() {
 	l.mu.Lock()
 	l.fresh++
-	uri, era, uneasy := fmt.Sprintf("com.single%d", l.fresh), l.eras, l.uneasy
+	uri, startEpoch, duringFault := fmt.Sprintf("com.single%d", l.fresh), l.faultEpoch, l.duringFault
 	l.mu.Unlock()
 	var mu sync.Mutex
 	var all sync.WaitGroup
@@ -321,15 +321,15 @@ func (l *bubbleLoad) contest() {
 	}
 	all.Wait()
 	l.mu.Lock()
-	easy := !uneasy && !l.uneasy && l.eras == era
+	faultFree := !duringFault && !l.duringFault && l.faultEpoch == startEpoch
 	l.done.Singles++
 	l.mu.Unlock()
-	if easy && len(won) != 1 {
+	if faultFree && len(won) != 1 {
 		l.b.failf("%s was granted %d times, want once", uri, len(won))
 	}
 	for i := range at {
 		for j := range i {
-			if l.fine(at[i], at[j]) {
+			if l.healthyPair(at[i], at[j]) {
 				l.b.failf("%s was granted at %s and at %s", uri, at[i].self.Replica, at[j].self.Replica)
 			}
 		}
@@ -337,26 +337,26 @@ func (l *bubbleLoad) contest() {
 	}
 }
 
-// someone returns a random serving replica, or nil if it finds none.
-func (l *bubbleLoad) someone() *bubbleNode {
+// randomServingNode returns a random serving replica, or nil if it finds none.
+func (l *bubbleLoad) randomServingNode() *bubbleNode {
 	live := l.b.live()
 	for range 20 {
-		if n := live[l.chance(len(live))]; n.Joined() && n.router.serving() {
+		if n := live[l.randomBelow(len(live))]; n.Joined() && n.router.serving() {
 			return n
 		}
 	}
 	return nil
 }
 
-func (l *bubbleLoad) isUneasy() bool {
+func (l *bubbleLoad) hasFault() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.uneasy
+	return l.duringFault
 }
 
-// fine reports whether two replicas reach each other and neither has a fault.
-func (l *bubbleLoad) fine(a, b *bubbleNode) bool {
+// healthyPair reports whether two replicas reach each other and neither has a fault.
+func (l *bubbleLoad) healthyPair(a, b *bubbleNode) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return !l.troubled[a.number] && !l.troubled[b.number] && l.group[a.number] == l.group[b.number] && !a.router.ended() && !b.router.ended()
+	return !l.faulty[a.number] && !l.faulty[b.number] && l.group[a.number] == l.group[b.number] && !a.router.ended() && !b.router.ended()
 }

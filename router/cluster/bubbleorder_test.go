@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// orderly is one callee of many procedures. It records the order in which the calls of each caller arrive.
-type orderly struct {
+// orderRecorder is one callee of many procedures. It records the order in which the calls of each caller arrive.
+type orderRecorder struct {
 	plainCallee
 	mu    sync.Mutex
 	last  map[uint64]uint64 // number of the last call that arrived from each caller
@@ -24,7 +24,7 @@ type orderly struct {
 	kept  int
 }
 
-func (c *orderly) Deliver(d *Delivery) error {
+func (c *orderRecorder) Deliver(d *Delivery) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	own := *d
@@ -38,7 +38,7 @@ func (c *orderly) Deliver(d *Delivery) error {
 	return nil
 }
 
-func (c *orderly) Release(_ wamp.ID, caller Caller) {
+func (c *orderRecorder) Release(_ wamp.ID, caller Caller) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if d := c.early[caller]; d != nil {
@@ -47,7 +47,7 @@ func (c *orderly) Release(_ wamp.ID, caller Caller) {
 	}
 }
 
-func (c *orderly) invoke(d *Delivery) {
+func (c *orderRecorder) invoke(d *Delivery) {
 	caller, number := binary.BigEndian.Uint64(d.Payload.Args), binary.BigEndian.Uint64(d.Payload.Args[8:])
 	if last := c.last[caller]; number <= last {
 		c.wrong = append(c.wrong, fmt.Sprintf("call %d of caller %d came after call %d", number, caller, last))
@@ -57,14 +57,14 @@ func (c *orderly) invoke(d *Delivery) {
 	time.AfterFunc(time.Millisecond, func() { d.Caller.Answer(&Answer{}) })
 }
 
-func (c *orderly) WaitRoom(context.Context) error { return nil }
+func (c *orderRecorder) WaitRoom(context.Context) error { return nil }
 
-type uncounted struct {
+type discardingCaller struct {
 	plainCaller
 	number int // makes each call's Caller distinct
 }
 
-func (*uncounted) Answer(*Answer) {}
+func (*discardingCaller) Answer(*Answer) {}
 
 // The calls of one caller reach one callee in the order in which they were sent, even over different routes.
 func TestBubbleCallsInOrder(t *testing.T) {
@@ -93,9 +93,9 @@ func TestOrderNoticesFlaw(t *testing.T) {
 // callInOrder runs the calls. It returns those that arrived after a later call, and the number that were held back to keep the order.
 func (b *bubble) callInOrder(n int) (wrong []string, kept int) {
 	const procedures, calls = 12, 400
-	var callees []*orderly
+	var callees []*orderRecorder
 	for i, node := range b.live() {
-		c := &orderly{last: map[uint64]uint64{}, early: map[Caller]*Delivery{}}
+		c := &orderRecorder{last: map[uint64]uint64{}, early: map[Caller]*Delivery{}}
 		callees = append(callees, c)
 		for k := range procedures {
 			uri := fmt.Sprintf("order.c%d.p%d", i, k)
@@ -112,7 +112,7 @@ func (b *bubble) callInOrder(n int) (wrong []string, kept int) {
 			for number := range calls {
 				uri := fmt.Sprintf("order.c%d.p%d", random.IntN(n), random.IntN(procedures))
 				payload := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, uint64(i)), uint64(number+1))
-				c := &Call{URI: uri, Caller: &uncounted{number: number}, Payload: wamp.Payload{Args: payload}, Order: &order}
+				c := &Call{URI: uri, Caller: &discardingCaller{number: number}, Payload: wamp.Payload{Args: payload}, Order: &order}
 				for w := node.Realm("order").Call(c); w != nil; w = node.Realm("order").Call(c) {
 					_ = w.WaitRoom(context.Background())
 				}
@@ -136,4 +136,4 @@ func (b *bubble) callInOrder(n int) (wrong []string, kept int) {
 	return wrong, kept
 }
 
-func (*orderly) Load(wamp.ID) (open, limit int) { return 0, 0 }
+func (*orderRecorder) Load(wamp.ID) (open, limit int) { return 0, 0 }

@@ -17,20 +17,20 @@ func TestBubbleManyMembers(t *testing.T) {
 			b.add()
 		}
 		start := time.Now()
-		b.settled(30 * time.Second)
+		b.awaitSettled(30 * time.Second)
 		t.Logf("%d members are one cluster after %v", members, time.Since(start))
 		b.load.begin()
 		time.Sleep(time.Second)
 		live := b.live()
 		lost := live[len(live)-10:]
-		b.load.trouble(lost...)
+		b.load.beginFault(lost...)
 		for _, n := range lost {
 			b.kill(n, true)
 		}
-		took := b.settled(5 * time.Second)
+		took := b.awaitSettled(5 * time.Second)
 		t.Logf("ten that fell silent at once are gone after %v", took)
-		b.load.calm()
+		b.load.endFaults()
 		time.Sleep(time.Second)
-		b.settled(time.Second)
+		b.awaitSettled(time.Second)
 	})
 }

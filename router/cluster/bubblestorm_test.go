@@ -22,20 +22,20 @@ func TestBubbleStorm(t *testing.T) {
 			for end := time.Now().Add(lasts); time.Now().Before(end); {
 				time.Sleep(2 * time.Second)
 				b.net.Weather(b.rng.Float64()/4, b.rng.Float64()/10, b.rng.Float64()/10)
-				what := b.misfortune()
-				took := b.settled(6 * time.Second)
+				what := b.injectRandomFault()
+				took := b.awaitSettled(6 * time.Second)
 				if b.failedAlready() {
 					b.failf("the last fault was: %s; the cluster settled in %v", what, took)
 					return
 				}
-				b.load.calm()
+				b.load.endFaults()
 			}
 		})
 	}
 }
 
-// misfortune injects one random fault, and returns its description.
-func (b *bubble) misfortune() string {
+// injectRandomFault injects one random fault, and returns its description.
+func (b *bubble) injectRandomFault() string {
 	n := b.nodes[b.rng.IntN(len(b.nodes))]
 	pause := time.Duration(b.rng.IntN(4000)) * time.Millisecond
 	switch b.rng.IntN(6) {
@@ -46,7 +46,7 @@ func (b *bubble) misfortune() string {
 		b.restart(n, true, b.rng.IntN(2) == 0, 500*time.Millisecond)
 		return "power failure of " + n.self.Replica
 	case 2:
-		b.load.trouble(n)
+		b.load.beginFault(n)
 		b.leave(n)
 		time.Sleep(pause)
 		b.startAt(n.number, n.ip)
@@ -64,7 +64,7 @@ func (b *bubble) misfortune() string {
 		return fmt.Sprintf("pause of %s for %v", n.self.Replica, pause)
 	default:
 		m := b.nodes[(n.number+1)%len(b.nodes)]
-		b.load.trouble(n, m)
+		b.load.beginFault(n, m)
 		b.kill(n, true)
 		b.kill(m, b.rng.IntN(2) == 0)
 		time.Sleep(pause)

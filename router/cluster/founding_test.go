@@ -11,13 +11,13 @@ import (
 )
 
 // inKube runs a scenario on a StatefulSet of three replicas. DNS caches answers for 30 seconds, unless the scenario changes that.
-func inKube(t *testing.T, play func(k *bubbleKube)) {
+func inKube(t *testing.T, scenario func(k *bubbleKube)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		k := newBubbleKube(t, 1, registry.FlawNone)
 		k.dns, k.ttl, k.noHairpin, k.prompt = dnsCached, 30*time.Second, false, true
-		k.tell(3, "")
-		play(k)
+		k.writeConfigMap(3, "")
+		scenario(k)
 		k.stop()
 		if len(k.failed) > 0 {
 			t.Errorf("the scenario failed: %v", k)
@@ -37,12 +37,12 @@ func TestStartWithCachedDNS(t *testing.T) {
 	inKube(t, func(k *bubbleKube) {
 		for range 2 {
 			k.launch(0, 1, 2)
-			if took := k.settled(10 * time.Second); took > 5*time.Second {
+			if took := k.awaitSettled(10 * time.Second); took > 5*time.Second {
 				t.Errorf("all replicas were ready after %v, want at most 5s", took)
 			}
-			k.pass(time.Second)
+			k.advance(time.Second)
 			k.remove(false, 0, 1, 2)
-			k.pass(time.Second)
+			k.advance(time.Second)
 		}
 	})
 }
@@ -53,13 +53,13 @@ func TestReplacedIsReadyAtOnce(t *testing.T) {
 	for _, mode := range []dnsMode{dnsFresh, dnsCached, dnsDown, dnsEmpty} {
 		inKube(t, func(k *bubbleKube) {
 			k.launch(0, 1, 2)
-			k.settled(10 * time.Second)
-			k.pass(31 * time.Second)
+			k.awaitSettled(10 * time.Second)
+			k.advance(31 * time.Second)
 			k.dns = mode
 			k.remove(true, 1)
-			k.pass(2 * time.Second)
+			k.advance(2 * time.Second)
 			k.launch(1)
-			if took := k.settled(10 * time.Second); took > time.Second {
+			if took := k.awaitSettled(10 * time.Second); took > time.Second {
 				t.Errorf("DNS mode %d: the replica was ready after %v, want at most 1s", mode, took)
 			}
 		})
@@ -74,12 +74,12 @@ func TestReplacedIsReadyAtOnceUnguided(t *testing.T) {
 		k.config = []kubeChange[founding.Peers]{{time.Now(), founding.Peers{}}}
 		k.dns = dnsFresh
 		k.launch(0, 1, 2)
-		k.settled(10 * time.Second)
+		k.awaitSettled(10 * time.Second)
 		k.dns = dnsCached
-		k.pass(31 * time.Second)
+		k.advance(31 * time.Second)
 		k.remove(false, 1)
 		k.launch(1)
-		if took := k.settled(10 * time.Second); took > 3*time.Second {
+		if took := k.awaitSettled(10 * time.Second); took > 3*time.Second {
 			t.Errorf("the replica was ready after %v, want at most 3s", took)
 		}
 	})
@@ -91,15 +91,15 @@ func TestMinorityThatServesIsFound(t *testing.T) {
 	t.Parallel()
 	inKube(t, func(k *bubbleKube) {
 		k.launch(0, 1, 2)
-		k.settled(10 * time.Second)
-		k.pass(5 * time.Second)
-		k.turnDNS()
+		k.awaitSettled(10 * time.Second)
+		k.advance(5 * time.Second)
+		k.changeDNSMode()
 		k.dns = dnsNew
 		k.remove(false, 0, 1)
-		k.pass(time.Second)
+		k.advance(time.Second)
 		k.launch(0, 1)
-		k.settled(10 * time.Second)
-		k.pass(20 * time.Second)
+		k.awaitSettled(10 * time.Second)
+		k.advance(20 * time.Second)
 	})
 }
 
@@ -109,7 +109,7 @@ func TestFounderBegins(t *testing.T) {
 	inKube(t, func(k *bubbleKube) {
 		k.dns = dnsDown
 		k.launch(2)
-		k.pass(2 * time.Minute)
+		k.advance(2 * time.Minute)
 		alone := k.pods[2]
 		if why := alone.Waiting(); alone.Joined() || !strings.Contains(why, "1 of 3") || !strings.Contains(why, "DNS does not answer for "+kubeName) {
 			t.Errorf("Joined = %v, Waiting = %s; want false, and a reason that names 1 of 3 replicas and the DNS failure", alone.Joined(), why)
@@ -117,13 +117,13 @@ func TestFounderBegins(t *testing.T) {
 		if l := alone.Lookup(); l.Error != "DNS does not answer for "+kubeName {
 			t.Errorf("Lookup = %+v, want the error that DNS does not answer", l)
 		}
-		k.tell(3, alone.self.ID)
-		k.settled(90 * time.Second)
+		k.writeConfigMap(3, alone.self.ID)
+		k.awaitSettled(90 * time.Second)
 		if alone.Waiting() != "" {
 			t.Errorf("Waiting of a serving replica = %s, want none", alone.Waiting())
 		}
 		k.launch(0)
-		k.settled(5 * time.Second)
+		k.awaitSettled(5 * time.Second)
 	})
 }
 
@@ -134,13 +134,13 @@ func TestUpgradeFromFlawedFounding(t *testing.T) {
 	inKube(t, func(k *bubbleKube) {
 		k.flaw, k.dns = registry.FlawFoundAlone, dnsFresh
 		k.launch(0, 1, 2)
-		k.settled(10 * time.Second)
+		k.awaitSettled(10 * time.Second)
 		k.flaw, k.dns = registry.FlawNone, dnsDown
 		for i := range 3 {
 			k.remove(true, i)
-			k.pass(2 * time.Second)
+			k.advance(2 * time.Second)
 			k.launch(i)
-			k.settled(5 * time.Second)
+			k.awaitSettled(5 * time.Second)
 		}
 	})
 }

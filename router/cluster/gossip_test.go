@@ -19,8 +19,8 @@ func TestProbeFindsLostChange(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(3)
-		a, _ := startSpeaking(t, net, 1, member.Versions{})
-		b, _ := startSpeaking(t, net, 2, member.Versions{})
+		a, _ := startWithVersions(t, net, 1, member.Versions{})
+		b, _ := startWithVersions(t, net, 2, member.Versions{})
 		time.Sleep(founding.JoinWait)
 		for range 20 {
 			a.step(func(m *control.Machine) {
@@ -80,7 +80,7 @@ func TestGossipRepairsARegistrationList(t *testing.T) {
 			if len(missed.list(record.Key.URI)) == change.callees {
 				b.failf("the %s arrived, although the test dropped its message", change.name)
 			}
-			b.settled(3 * time.Second)
+			b.awaitSettled(3 * time.Second)
 			if got := len(missed.list(record.Key.URI)); got != change.callees {
 				b.failf("after a lost %s, the copy has %d callees, want %d", change.name, got, change.callees)
 			}

@@ -12,9 +12,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// holding returns a standalone node with the given declarations, and its realm.
-func holding(t *testing.T, declared map[registry.ProcedureKey]registry.Declaration) (*Node, *Realm) {
-	n := alone(t)
+// startWithDeclarations returns a standalone node with the given declarations, and its realm.
+func startWithDeclarations(t *testing.T, declared map[registry.ProcedureKey]registry.Declaration) (*Node, *Realm) {
+	n := startStandalone(t)
 	n.SetDeclared(declared)
 	return n, n.Realm("realm1")
 }
@@ -25,7 +25,7 @@ func held5s(match registry.Match, uri string) map[registry.ProcedureKey]registry
 
 // holdCaller is a caller that can stop waiting. It records the number that the node assigns to its call.
 type holdCaller struct {
-	answered
+	answerChan
 	number uint64
 	closed bool
 }
@@ -34,7 +34,7 @@ func (c *holdCaller) Open() bool { return !c.closed }
 
 func (c *holdCaller) Sent(n uint64) { c.number = n }
 
-func (n *Node) parked() (calls, queues int) {
+func (n *Node) waitingCalls() (calls, queues int) {
 	n.calls.EachQueue(func(q *waiting.Queue) {
 		calls += q.Len(waiting.ForCallee) + q.Len(waiting.ForCapacity) + q.Len(waiting.ForEarlierCall)
 		queues++
@@ -42,13 +42,13 @@ func (n *Node) parked() (calls, queues int) {
 	return calls, queues
 }
 
-// lister is a callee that records the first argument of each call, and echoes the payload.
-type lister struct {
+// recordingCallee is a callee that records the first argument of each call, and echoes the payload.
+type recordingCallee struct {
 	echo
 	got []string
 }
 
-func (l *lister) Deliver(d *Delivery) error {
+func (l *recordingCallee) Deliver(d *Delivery) error {
 	args, _, _ := d.Payload.Decode()
 	l.got = append(l.got, fmt.Sprint(args[0]))
 	d.Caller.Answer(&Answer{Payload: d.Payload})
@@ -60,11 +60,11 @@ func (l *lister) Deliver(d *Delivery) error {
 func TestHeldCallsGoOnInOrder(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		n, realm := holding(t, held5s(registry.Exact, "x.held"))
+		n, realm := startWithDeclarations(t, held5s(registry.Exact, "x.held"))
 		var callers []*holdCaller
 		began := time.Now()
 		for i := range 100 {
-			c := &holdCaller{answered: make(answered, 2)}
+			c := &holdCaller{answerChan: make(answerChan, 2)}
 			callers = append(callers, c)
 			payload := wamp.MustPayload(wamp.MessagePack, []any{fmt.Sprint(i)}, nil)
 			if w := realm.Call(&Call{URI: "x.held", Caller: c, Payload: payload}); w != nil {
@@ -73,10 +73,10 @@ func TestHeldCallsGoOnInOrder(t *testing.T) {
 			clear(payload.Args) // Overwrite the payload, as a session does when it reuses its read buffer.
 			time.Sleep(10 * time.Millisecond)
 		}
-		if calls, queues := n.parked(); calls != 100 || queues != 1 {
+		if calls, queues := n.waitingCalls(); calls != 100 || queues != 1 {
 			t.Errorf("%d calls wait in %d queues, want 100 in 1", calls, queues)
 		}
-		callee := &lister{}
+		callee := &recordingCallee{}
 		if err := register(t, realm, "x.held", registry.Single, 1, callee); err != nil {
 			t.Fatal(err)
 		}
@@ -89,7 +89,7 @@ func TestHeldCallsGoOnInOrder(t *testing.T) {
 				t.Fatalf("call %d got the answer %q, the callee got %v; want the call numbers in order", i, got, callee.got)
 			}
 		}
-		if calls, queues := n.parked(); calls+queues != 0 || n.calls.QueueCount() != 0 {
+		if calls, queues := n.waitingCalls(); calls+queues != 0 || n.calls.QueueCount() != 0 {
 			t.Errorf("%d calls are left in %d queues, want none", calls, queues)
 		}
 	})
@@ -99,9 +99,9 @@ func TestHeldCallsGoOnInOrder(t *testing.T) {
 func TestHoldRunsOut(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		n, realm := holding(t, held5s(registry.Exact, "x.held"))
+		n, realm := startWithDeclarations(t, held5s(registry.Exact, "x.held"))
 		for range 3 {
-			a, began := make(answered, 1), time.Now()
+			a, began := make(answerChan, 1), time.Now()
 			realm.Call(&Call{URI: "x.held", Caller: a})
 			got := <-a
 			args, _, _ := got.Payload.Decode()
@@ -112,12 +112,12 @@ func TestHoldRunsOut(t *testing.T) {
 				t.Errorf("the call failed after %v, want 5s", took)
 			}
 		}
-		other := make(answered, 1)
+		other := make(answerChan, 1)
 		realm.Call(&Call{URI: "x.other", Caller: other})
 		if got := other.wait(t); got != wamp.ErrNoSuchProcedure {
 			t.Errorf("a call of a procedure without a hold got %s, want no_such_procedure", got)
 		}
-		if calls, queues := n.parked(); calls+queues != 0 {
+		if calls, queues := n.waitingCalls(); calls+queues != 0 {
 			t.Errorf("%d calls are left in %d queues, want none", calls, queues)
 		}
 	})
@@ -127,10 +127,10 @@ func TestHoldRunsOut(t *testing.T) {
 func TestHeldCallIsTakenBack(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		n, realm := holding(t, held5s(registry.Exact, "x.held"))
+		n, realm := startWithDeclarations(t, held5s(registry.Exact, "x.held"))
 		var callers []*holdCaller
 		for range 1000 {
-			c := &holdCaller{answered: make(answered, 2)}
+			c := &holdCaller{answerChan: make(answerChan, 2)}
 			callers = append(callers, c)
 			realm.Call(&Call{URI: "x.held", Caller: c})
 		}
@@ -144,11 +144,11 @@ func TestHeldCallIsTakenBack(t *testing.T) {
 				}
 			}
 		}
-		if calls, _ := n.parked(); calls != 1 {
+		if calls, _ := n.waitingCalls(); calls != 1 {
 			t.Errorf("%d calls are left, want 1", calls)
 		}
 		realm.Cancel(callers[999].number, &Interruption{Caller: callers[999]})
-		if calls, queues := n.parked(); calls+queues != 0 || n.calls.QueueCount() != 0 {
+		if calls, queues := n.waitingCalls(); calls+queues != 0 || n.calls.QueueCount() != 0 {
 			t.Errorf("%d calls are left in %d queues, want none", calls, queues)
 		}
 	})
@@ -171,8 +171,8 @@ func TestPatternsHoldWhatTheyMatch(t *testing.T) {
 		{registry.Prefix, "x.held.b", registry.Exact, "x.held.a", wamp.ErrNoSuchProcedure},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			_, realm := holding(t, held5s(test.declared, test.pattern))
-			a := make(answered, 1)
+			_, realm := startWithDeclarations(t, held5s(test.declared, test.pattern))
+			a := make(answerChan, 1)
 			realm.Call(&Call{URI: "x.held.a", Caller: a})
 			time.Sleep(time.Second)
 			done := make(chan error, 1)
@@ -192,8 +192,8 @@ func TestPatternsHoldWhatTheyMatch(t *testing.T) {
 func TestHeldCallsAreNotOvertaken(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		_, realm := holding(t, held5s(registry.Exact, "x.held"))
-		first, second := make(answered, 1), make(answered, 1)
+		_, realm := startWithDeclarations(t, held5s(registry.Exact, "x.held"))
+		first, second := make(answerChan, 1), make(answerChan, 1)
 		realm.Call(&Call{URI: "x.held", Caller: first})
 		callee := &echo{name: "callee", fail: ErrBusy}
 		if err := register(t, realm, "x.held", registry.Single, 1, callee); err != nil {
@@ -208,7 +208,7 @@ func TestHeldCallsAreNotOvertaken(t *testing.T) {
 		callee.mu.Lock()
 		callee.fail = nil
 		callee.mu.Unlock()
-		for _, a := range []answered{first, second} {
+		for _, a := range []answerChan{first, second} {
 			if got := a.wait(t); got != "callee" {
 				t.Errorf("the call ended with %s, want the callee's result", got)
 			}

@@ -21,8 +21,8 @@ func TestRegistrationsWaitForRoom(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(1)
-		a, _ := startSpeaking(t, net, 1, member.Versions{})
-		b, _ := startSpeaking(t, net, 2, member.Versions{})
+		a, _ := startWithVersions(t, net, 1, member.Versions{})
+		b, _ := startWithVersions(t, net, 2, member.Versions{})
 		time.Sleep(founding.JoinWait)
 		const sessions, each = 8, (core.MaxPending + core.MaxWaiting) / 4
 		var granted, refused, most atomic.Int64

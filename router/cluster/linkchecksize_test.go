@@ -18,8 +18,8 @@ func TestGrownRouterAnswersLinkChecksAfterAConfirmedHeartbeat(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(3)
-		holder, _ := startSpeaking(t, net, 1, member.Versions{})
-		voter, _ := startSpeaking(t, net, 2, member.Versions{})
+		holder, _ := startWithVersions(t, net, 1, member.Versions{})
+		voter, _ := startWithVersions(t, net, 2, member.Versions{})
 		holder.SetQuorum(2)
 		voter.SetQuorum(2)
 		time.Sleep(founding.JoinWait)

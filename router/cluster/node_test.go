@@ -66,28 +66,28 @@ func (e *echo) Deliver(d *Delivery) error {
 
 func (e *echo) WaitRoom(context.Context) error { return nil }
 
-// answered is a caller that sends a copy of each answer to its channel.
-type answered chan *Answer
+// answerChan is a caller that sends a copy of each answer to its channel.
+type answerChan chan *Answer
 
-func (a answered) Open() bool { return true }
+func (a answerChan) Open() bool { return true }
 
-func (a answered) Sent(uint64) {}
+func (a answerChan) Sent(uint64) {}
 
-func (a answered) Room() Waiter { return nil }
+func (a answerChan) Room() Waiter { return nil }
 
-func (a answered) Memory() *budget.Budget { return nil }
+func (a answerChan) Memory() *budget.Budget { return nil }
 
-func (a answered) Role() []byte { return nil }
+func (a answerChan) Role() []byte { return nil }
 
-func (a answered) Refusal(string) *registry.Error { return nil }
+func (a answerChan) Refusal(string) *registry.Error { return nil }
 
-func (a answered) Answer(x *Answer) {
+func (a answerChan) Answer(x *Answer) {
 	c := *x
 	c.Payload = x.Payload.Clone()
 	a <- &c
 }
 
-func (a answered) wait(t *testing.T) string {
+func (a answerChan) wait(t *testing.T) string {
 	t.Helper()
 	select {
 	case x := <-a:
@@ -107,7 +107,7 @@ func (a answered) wait(t *testing.T) string {
 
 func call(t *testing.T, r *Realm, uri string) string {
 	t.Helper()
-	a := make(answered, 1)
+	a := make(answerChan, 1)
 	c := &Call{URI: uri, Caller: a}
 	for {
 		w := r.Call(c)

@@ -33,8 +33,8 @@ func (l *logged) String() string {
 	return l.b.String()
 }
 
-// startSpeaking starts a node that supports the given range of protocol versions.
-func startSpeaking(t *testing.T, net *memnet.Net, number int, p member.Versions) (*Node, *logged) {
+// startWithVersions starts a node that supports the given range of protocol versions.
+func startWithVersions(t *testing.T, net *memnet.Net, number int, p member.Versions) (*Node, *logged) {
 	t.Helper()
 	ip := fmt.Sprintf("10.0.0.%d", number)
 	log := &logged{}
@@ -58,14 +58,14 @@ func TestReplicaOfAnotherRelease(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(1)
-		old, oldLog := startSpeaking(t, net, 1, member.Versions{Least: 3, Most: 5})
+		old, oldLog := startWithVersions(t, net, 1, member.Versions{Least: 3, Most: 5})
 		time.Sleep(founding.JoinWait)
 		if !old.Joined() || old.Waiting() != "" {
 			t.Fatalf("the first replica is not ready: %s", old.Waiting())
 		}
 		var young []*Node
 		for number := range 2 { // Start two new replicas, which are compatible only with each other.
-			n, log := startSpeaking(t, net, 2+number, member.Versions{Least: protocol.Oldest, Most: protocol.Current})
+			n, log := startWithVersions(t, net, 2+number, member.Versions{Least: protocol.Oldest, Most: protocol.Current})
 			young = append(young, n)
 			time.Sleep(3 * founding.JoinWait)
 			for _, n := range young {
@@ -113,7 +113,7 @@ func TestReplicasOfReleasesThatOverlap(t *testing.T) {
 		speaks := []member.Versions{{Least: 5, Most: 6}, {Least: protocol.Oldest, Most: protocol.Current}, {Least: protocol.Oldest, Most: protocol.Current + 1}}
 		var nodes []*Node
 		for i, p := range speaks {
-			n, _ := startSpeaking(t, net, 1+i, p)
+			n, _ := startWithVersions(t, net, 1+i, p)
 			nodes = append(nodes, n)
 		}
 		time.Sleep(founding.JoinWait)
@@ -143,8 +143,8 @@ func TestNextReleaseMayDropTheOldestProtocol(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(3)
-		current, _ := startSpeaking(t, net, 1, member.Versions{Least: protocol.Oldest, Most: protocol.Current})
-		next, _ := startSpeaking(t, net, 2, member.Versions{Least: protocol.Current, Most: protocol.Current + 1})
+		current, _ := startWithVersions(t, net, 1, member.Versions{Least: protocol.Oldest, Most: protocol.Current})
+		next, _ := startWithVersions(t, net, 2, member.Versions{Least: protocol.Current, Most: protocol.Current + 1})
 		time.Sleep(founding.JoinWait)
 		nodes := []*Node{current, next}
 		for _, n := range nodes {

@@ -11,36 +11,36 @@ import (
 )
 
 // withSize runs a scenario on a cluster of the given size in Majority mode.
-func withSize(t *testing.T, size int, play func(t *testing.T, k *bubbleKube)) {
+func withSize(t *testing.T, size int, scenario func(t *testing.T, k *bubbleKube)) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newBubbleKube(t, 1, registry.FlawNone)
 		defer k.stop()
 		k.dns = dnsFresh
 		k.prompt = true
-		k.tell(size, "")
+		k.writeConfigMap(size, "")
 		for number := range size {
 			k.create(number)
 			k.pods[number].SetQuorum(size)
 		}
-		k.settled(time.Minute)
-		play(t, k)
+		k.awaitSettled(time.Minute)
+		scenario(t, k)
 	})
 }
 
 // withUncounted is like withSize, but adds one more replica that the configured size does not count.
-func withUncounted(t *testing.T, size int, play func(t *testing.T, k *bubbleKube)) {
+func withUncounted(t *testing.T, size int, scenario func(t *testing.T, k *bubbleKube)) {
 	withSize(t, size, func(t *testing.T, k *bubbleKube) {
 		k.create(size)
 		k.pods[size].SetQuorum(size)
-		keepsMandate(t, k.pods[0], 20*time.Second)
+		expectLeaseFor(t, k.pods[0], 20*time.Second)
 		if !k.pods[size].Joined() {
 			t.Fatalf("the added replica has not joined: %s", k.pods[size].Waiting())
 		}
-		play(t, k)
+		scenario(t, k)
 	})
 }
 
-func keepsMandate(t *testing.T, pod *bubblePod, d time.Duration) {
+func expectLeaseFor(t *testing.T, pod *bubblePod, d time.Duration) {
 	t.Helper()
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		if !pod.table.HasLease(time.Now()) {
@@ -71,7 +71,7 @@ func TestUncountedReplicaMakesNoSecondMajority(t *testing.T) {
 					}
 				}
 			}
-			keepsMandate(t, k.pods[0], time.Second)
+			expectLeaseFor(t, k.pods[0], time.Second)
 		})
 	}
 }
@@ -81,7 +81,7 @@ func TestUncountedReplicaMayVanish(t *testing.T) {
 	for _, size := range []int{1, 2, 3} {
 		withUncounted(t, size, func(t *testing.T, k *bubbleKube) {
 			k.remove(false, size)
-			keepsMandate(t, k.pods[0], 5*time.Second)
+			expectLeaseFor(t, k.pods[0], 5*time.Second)
 			if quorum := k.pods[0].table.Quorum.Load(); quorum != int64(size) {
 				t.Errorf("the quorum is %d, want %d", quorum, size)
 			}
@@ -113,14 +113,14 @@ func TestReplicaWithAnOldSizeMakesNoSecondMajority(t *testing.T) {
 			k.create(added)
 			k.pods[added].SetQuorum(added)
 			split(2)
-			keepsMandate(t, k.pods[0], 20*time.Second)
+			expectLeaseFor(t, k.pods[0], 20*time.Second)
 			for number, pod := range k.pods {
 				if number != 2 {
 					pod.SetQuorum(added + 1)
 				}
 			}
 		}
-		keepsMandate(t, k.pods[0], time.Second)
+		expectLeaseFor(t, k.pods[0], time.Second)
 
 		split(0, 2)
 		for range 3000 {
@@ -132,7 +132,7 @@ func TestReplicaWithAnOldSizeMakesNoSecondMajority(t *testing.T) {
 		if members := k.pods[2].Members(); len(members) != 2 {
 			t.Fatalf("demo-2 reaches %v, want itself and demo-0", members)
 		}
-		keepsMandate(t, k.pods[1], time.Second)
+		expectLeaseFor(t, k.pods[1], time.Second)
 	})
 }
 
@@ -141,6 +141,6 @@ func TestLargerSizeOfAMinorityIsIgnored(t *testing.T) {
 	t.Parallel()
 	withSize(t, 3, func(t *testing.T, k *bubbleKube) {
 		k.pods[2].SetQuorum(9)
-		keepsMandate(t, k.pods[0], 5*time.Second)
+		expectLeaseFor(t, k.pods[0], 5*time.Second)
 	})
 }

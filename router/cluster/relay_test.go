@@ -24,12 +24,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// walls is a test firewall that blocks link connections between nodes. Gossip is not affected.
-type walls struct {
-	mu     sync.Mutex
-	of     map[string]string  // node name by link address, once the node has started
-	shut   map[[2]string]bool // blocked pairs of dialing and dialed node
-	dialed []dialedConn
+// firewall is a test firewall that blocks link connections between nodes. Gossip is not affected.
+type firewall struct {
+	mu      sync.Mutex
+	of      map[string]string  // node name by link address, once the node has started
+	blocked map[[2]string]bool // blocked pairs of dialing and dialed node
+	dialed  []dialedConn
 }
 
 // dialedConn is a connection, the node that dialed it, and the address it dialed. A node is dialed
@@ -39,18 +39,18 @@ type dialedConn struct {
 	conn       net.Conn
 }
 
-// wallFabric is the network of one node. Its dials go through the test firewall.
-type wallFabric struct {
+// firewallFabric is the network of one node. Its dials go through the test firewall.
+type firewallFabric struct {
 	fabric.Sockets
 	name string
-	w    *walls
+	w    *firewall
 }
 
-var errWall = errors.New("no route to host")
+var errBlocked = errors.New("no route to host")
 
-func (f wallFabric) Dial(ctx context.Context, addr string) (net.Conn, error) {
-	if f.w.between(f.name, addr) {
-		return nil, errWall
+func (f firewallFabric) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	if f.w.blocks(f.name, addr) {
+		return nil, errBlocked
 	}
 	conn, err := f.Sockets.Dial(ctx, addr)
 	if err != nil {
@@ -59,28 +59,28 @@ func (f wallFabric) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	f.w.mu.Lock()
 	f.w.dialed = append(f.w.dialed, dialedConn{f.name, addr, conn})
 	f.w.mu.Unlock()
-	if f.w.between(f.name, addr) { // The test may have blocked the path during the dial.
+	if f.w.blocks(f.name, addr) { // The test may have blocked the path during the dial.
 		_ = conn.Close()
-		return nil, errWall
+		return nil, errBlocked
 	}
 	return conn, nil
 }
 
-// between reports whether the firewall blocks connections from a node to an address.
-func (w *walls) between(from, addr string) bool {
+// blocks reports whether the firewall blocks connections from a node to an address.
+func (w *firewall) blocks(from, addr string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.shut[[2]string{from, w.of[addr]}]
+	return w.blocked[[2]string{from, w.of[addr]}]
 }
 
-func (f wallFabric) Transport(string, int, *log.Logger) (memberlist.Transport, error) {
+func (f firewallFabric) Transport(string, int, *log.Logger) (memberlist.Transport, error) {
 	return nil, nil
 }
 
-func (w *walls) build(from, to string) {
+func (w *firewall) block(from, to string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.shut[[2]string{from, to}] = true
+	w.blocked[[2]string{from, to}] = true
 	for _, d := range w.dialed {
 		if d.from == from && w.of[d.addr] == to {
 			_ = d.conn.Close()
@@ -88,22 +88,22 @@ func (w *walls) build(from, to string) {
 	}
 }
 
-func (w *walls) tearDown() {
+func (w *firewall) unblockAll() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	clear(w.shut)
+	clear(w.blocked)
 }
 
-// startWalled starts nodes r0, r1, … whose links go through a test firewall.
-func startWalled(t *testing.T, n int, keys ...[]byte) ([]*Node, *walls) {
+// startBehindFirewall starts nodes r0, r1, … whose links go through a test firewall.
+func startBehindFirewall(t *testing.T, n int, keys ...[]byte) ([]*Node, *firewall) {
 	t.Helper()
-	w := &walls{of: map[string]string{}, shut: map[[2]string]bool{}}
+	w := &firewall{of: map[string]string{}, blocked: map[[2]string]bool{}}
 	var nodes []*Node
 	var join []string
 	for i := range n {
 		name := fmt.Sprintf("r%d", i)
 		node, err := Start(Config{
-			Cluster: wamptest.Cluster(t), Replica: name, Logger: testLogger(), Host: silentHost{}, Fabric: wallFabric{name: name, w: w},
+			Cluster: wamptest.Cluster(t), Replica: name, Logger: testLogger(), Host: silentHost{}, Fabric: firewallFabric{name: name, w: w},
 			Network: &Network{Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1", Join: join, Keys: keys},
 		})
 		if err != nil {
@@ -143,8 +143,8 @@ func via(from, to *Node) (replica string, linked bool) {
 	return l.RelayedBy, true
 }
 
-// asOne checks that registrations on all nodes are confirmed quickly, and that calls from all nodes follow one rotation.
-func asOne(t *testing.T, uri string, nodes ...*Node) {
+// checkOneDealer checks that registrations on all nodes are confirmed quickly, and that calls from all nodes follow one rotation.
+func checkOneDealer(t *testing.T, uri string, nodes ...*Node) {
 	t.Helper()
 	for i, n := range nodes {
 		start := time.Now()
@@ -155,12 +155,12 @@ func asOne(t *testing.T, uri string, nodes ...*Node) {
 			t.Errorf("a registration on %s took %v, want less than AckTimeout: a replica did not acknowledge it", n.Member(), took)
 		}
 	}
-	if err := inTurn(t, uri, nodes); err != nil {
+	if err := checkRotation(t, uri, nodes); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func inTurn(t *testing.T, uri string, nodes []*Node) error {
+func checkRotation(t *testing.T, uri string, nodes []*Node) error {
 	t.Helper()
 	for i := range 30 * len(nodes) {
 		if got, want := call(t, nodes[i*7%len(nodes)].Realm("realm1"), uri), fmt.Sprint(i%len(nodes)); got != want {
@@ -170,9 +170,9 @@ func inTurn(t *testing.T, uri string, nodes []*Node) error {
 	return nil
 }
 
-// asOneAtLast is the variant of asOne for tests in real time. It tries up to three times, because late heartbeats on a busy machine
+// checkOneDealerWithRetries is the variant of checkOneDealer for tests in real time. It tries up to three times, because late heartbeats on a busy machine
 // correctly make replicas avoid each other for a moment. Tests in virtual time need no retry.
-func asOneAtLast(t *testing.T, uri string, nodes ...*Node) {
+func checkOneDealerWithRetries(t *testing.T, uri string, nodes ...*Node) {
 	t.Helper()
 	var err error
 	for try := range 3 {
@@ -182,7 +182,7 @@ func asOneAtLast(t *testing.T, uri string, nodes ...*Node) {
 				t.Fatal(err)
 			}
 		}
-		if err = inTurn(t, uri, nodes); err == nil {
+		if err = checkRotation(t, uri, nodes); err == nil {
 			return
 		}
 		t.Logf("try %d: %v", try, err)
@@ -196,12 +196,12 @@ func TestRelay(t *testing.T) {
 	t.Parallel()
 	for name, keys := range map[string][][]byte{"clear": nil, "encrypted": {[]byte("0123456789abcdef")}} {
 		t.Run(name, func(t *testing.T) {
-			nodes, w := startWalled(t, 4, keys...)
-			asOneAtLast(t, "com.example.before", nodes...)
-			w.build("r1", "r0")
-			w.build("r0", "r1")
+			nodes, w := startBehindFirewall(t, 4, keys...)
+			checkOneDealerWithRetries(t, "com.example.before", nodes...)
+			w.block("r1", "r0")
+			w.block("r0", "r1")
 			relay := relayOf(t, nodes[0], nodes[1], "")
-			asOneAtLast(t, "com.example.relayed", nodes...)
+			checkOneDealerWithRetries(t, "com.example.relayed", nodes...)
 
 			var rest []*Node
 			for _, n := range nodes {
@@ -218,7 +218,7 @@ func TestRelay(t *testing.T) {
 				}
 				return nil
 			})
-			asOneAtLast(t, "com.example.again", rest...)
+			checkOneDealerWithRetries(t, "com.example.again", rest...)
 
 			if err := register(t, nodes[1].Realm("realm1"), "com.example.there", registry.Single, 7, &echo{name: "there"}); err != nil {
 				t.Fatal(err)
@@ -226,7 +226,7 @@ func TestRelay(t *testing.T) {
 			if err := register(t, nodes[0].Realm("realm1"), "com.example.here", registry.Single, 7, &echo{name: "here"}); err != nil {
 				t.Fatal(err)
 			}
-			w.tearDown()
+			w.unblockAll()
 			broke := nodes[0].links.LinkTo(nodes[1].self.ID).Done
 			eventually(t, func() error {
 				for range 20 {
@@ -255,7 +255,7 @@ func TestRelay(t *testing.T) {
 				}
 				return nil
 			})
-			asOneAtLast(t, "com.example.direct", rest...)
+			checkOneDealerWithRetries(t, "com.example.direct", rest...)
 		})
 	}
 }
@@ -286,7 +286,7 @@ func TestRelayRoundOneWayCut(t *testing.T) {
 				net := memnet.New(4)
 				var nodes []*Node
 				for i := range 3 {
-					n, _ := startSpeaking(t, net, i+1, member.Versions{})
+					n, _ := startWithVersions(t, net, i+1, member.Versions{})
 					nodes = append(nodes, n)
 				}
 				time.Sleep(founding.JoinWait)
@@ -304,7 +304,7 @@ func TestRelayRoundOneWayCut(t *testing.T) {
 					t.Errorf("the link was relayed %v after the cut, want at most %v", took, 2*time.Second+member.BreakAfter)
 				}
 				time.Sleep(time.Second)
-				asOne(t, "com.example.relayed", nodes...)
+				checkOneDealer(t, "com.example.relayed", nodes...)
 				time.Sleep(time.Minute)
 				if through, linked := via(nodes[0], nodes[1]); through != "r3" || !linked {
 					t.Errorf("a minute later: linked = %v through %q, want true through r3", linked, through)
@@ -320,7 +320,7 @@ func TestRelayRoundOneWayCut(t *testing.T) {
 				if took := time.Since(healed); took > link.DirectRetryMax+2*link.DialWait {
 					t.Errorf("the link became direct after %v, want at most %v", took, link.DirectRetryMax+2*link.DialWait)
 				}
-				asOne(t, "com.example.direct", nodes...)
+				checkOneDealer(t, "com.example.direct", nodes...)
 				for _, n := range nodes {
 					if err := n.Close(); err != nil {
 						t.Error(err)
@@ -341,7 +341,7 @@ func TestRelayEndsAtOnceAfterASplit(t *testing.T) {
 		net := memnet.New(4)
 		var nodes []*Node
 		for i := range 3 {
-			n, _ := startSpeaking(t, net, i+1, member.Versions{})
+			n, _ := startWithVersions(t, net, i+1, member.Versions{})
 			nodes = append(nodes, n)
 		}
 		time.Sleep(founding.JoinWait)

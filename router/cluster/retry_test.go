@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// alone starts a standalone node. In a synctest bubble, the node uses the bubble's clock.
-func alone(t *testing.T) *Node {
+// startStandalone starts a standalone node. In a synctest bubble, the node uses the bubble's clock.
+func startStandalone(t *testing.T) *Node {
 	t.Helper()
 	n, err := Start(Config{Cluster: "test", Replica: "alone", Logger: testLogger(), Host: silentHost{}})
 	if err != nil {
@@ -35,9 +35,9 @@ func TestLostCallWaitsForTheNextCallee(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				n := alone(t)
+				n := startStandalone(t)
 				realm := n.Realm("realm1")
-				a, began := make(answered, 2), time.Now()
+				a, began := make(answerChan, 2), time.Now()
 				realm.Retry(&Call{URI: "x.lost", Caller: a, Lost: 2})
 				if test.comes > 0 {
 					time.Sleep(test.comes)

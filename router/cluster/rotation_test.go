@@ -16,7 +16,7 @@ import (
 func TestMinorityRefusesTheRotationOfTheCluster(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		n := alone(t)
+		n := startStandalone(t)
 		n.SetDeclared(map[registry.ProcedureKey]registry.Declaration{
 			{Realm: "realm1", URI: "x.own"}: {Invoke: registry.RoundRobin, LocalRotation: true},
 		})
@@ -44,7 +44,7 @@ func TestMinorityRefusesTheRotationOfTheCluster(t *testing.T) {
 				t.Errorf("%s in the minority: %s, want %s", uri, got, want)
 			}
 		}
-		lost := make(answered, 1)
+		lost := make(answerChan, 1)
 		realm.Retry(&Call{URI: "x.cluster", Caller: lost, Lost: 1})
 		if got := lost.wait(t); got != wamp.ErrCanceled {
 			t.Errorf("the retry of a lost call got %s, want %s", got, wamp.ErrCanceled)
@@ -72,11 +72,11 @@ func TestHeldCallOfACalleeOutOfReach(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				n, realm := holding(t, map[registry.ProcedureKey]registry.Declaration{{Realm: "realm1", URI: "x.away"}: {Invoke: registry.First, Hold: test.hold}})
+				n, realm := startWithDeclarations(t, map[registry.ProcedureKey]registry.Declaration{{Realm: "realm1", URI: "x.away"}: {Invoke: registry.First, Hold: test.hold}})
 				if err := register(t, realm, "x.away", registry.First, 1, &echo{name: "away", fail: ErrGone}); err != nil {
 					t.Fatal(err)
 				}
-				a, began := make(answered, 1), time.Now()
+				a, began := make(answerChan, 1), time.Now()
 				if w := realm.Call(&Call{URI: "x.away", Caller: a}); w != nil {
 					t.Error("Call returned a Waiter, want a held call not to block its caller")
 				}
@@ -89,7 +89,7 @@ func TestHeldCallOfACalleeOutOfReach(t *testing.T) {
 				if took := time.Since(began); took < test.want || took > test.want+time.Second {
 					t.Errorf("the call ended after %v, want %v", took, test.want)
 				}
-				if calls, queues := n.parked(); calls+queues != 0 {
+				if calls, queues := n.waitingCalls(); calls+queues != 0 {
 					t.Errorf("%d calls are left in %d queues, want none", calls, queues)
 				}
 			})

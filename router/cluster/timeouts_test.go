@@ -14,7 +14,7 @@ import (
 func TestTimeoutIsThatOfTheProcedureThatGetsTheCall(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		n := alone(t)
+		n := startStandalone(t)
 		realm := n.Realm("realm1")
 		expect := func(when string, want map[string]time.Duration) {
 			t.Helper()

@@ -10,7 +10,7 @@ import (
 // The survivor may have left during the split, and revoking the other callee would then leave none.
 func TestRivalIsRevokedOnlyAfterTheSurvivorsRouterHasAnswered(t *testing.T) {
 	t.Parallel()
-	m := aloneWith(nil)
+	m := newStandaloneMachine(nil)
 	ofSurvivor := m.AddPeer("r1.1", "r1")
 	ofRival := m.AddPeer("r2.1", "r2")
 	for _, peer := range m.Peers {

@@ -22,7 +22,7 @@ func TestCandidacyIsNeverGrantedWithThePolicyOfAPool(t *testing.T) {
 	}
 	for declared, want := range grantedAs {
 		for asked := range grantedAs {
-			m := aloneWith(map[registry.ProcedureKey]registry.Declaration{service: {Invoke: declared, Override: true, Service: "s"}})
+			m := newStandaloneMachine(map[registry.ProcedureKey]registry.Declaration{service: {Invoke: declared, Override: true, Service: "s"}})
 			g := m.decideGrant(nil, &registerRequest{Key: candidacy, Invoke: asked})
 			if g.Error != "" || g.Invoke != want {
 				t.Errorf("declared %s, asked for %s: granted %s with the error %q, want %s", declared, asked, g.Invoke, g.Error, want)

@@ -36,7 +36,7 @@ type returningInstance struct {
 }
 
 func newReturningInstance(declared map[registry.ProcedureKey]registry.Declaration) *returningInstance {
-	r := &returningInstance{Machine: aloneWith(declared)}
+	r := &returningInstance{Machine: newStandaloneMachine(declared)}
 	r.MaxStepSize = 10
 	r.Resume = func(step func(*Machine)) { step(r.Machine) }
 	details := wamp.MustDict(wamp.CBOR, map[string]any{"instance": "gateway"})
@@ -46,7 +46,7 @@ func newReturningInstance(declared map[registry.ProcedureKey]registry.Declaratio
 		r.InsertOwn(registry.Record{Key: key, Detail: cbor.ByteString(detail)}, nil)
 	}
 	r.registerAll(oldSession, &r.old)
-	r.pass(time.Second)
+	r.advanceClock(time.Second)
 	r.granted = 0
 	return r
 }
@@ -65,7 +65,7 @@ func (r *returningInstance) registerAll(session wamp.ID, callee registry.CalleeH
 	r.EndStep()
 }
 
-func (r *returningInstance) pass(d time.Duration) {
+func (r *returningInstance) advanceClock(d time.Duration) {
 	for end := r.Now.Add(d); r.Now.Before(end); {
 		r.SetTime(r.Now.Add(20 * time.Millisecond))
 		r.Tick()
@@ -75,7 +75,7 @@ func (r *returningInstance) pass(d time.Duration) {
 
 func (r *returningInstance) closeOld(stepTime time.Duration) {
 	for r.CloseSession(oldSession) {
-		r.pass(stepTime)
+		r.advanceClock(stepTime)
 	}
 }
 
@@ -96,18 +96,18 @@ func TestRegistersThatWaitForANamesake(t *testing.T) {
 			{"the old session is removed", func(r *returningInstance) { r.closeOld(0) }, instanceProcedures, 0},
 			{"the old session is removed slowly", func(r *returningInstance) { r.closeOld(time.Second) }, instanceProcedures, 0},
 			{"the old session answers the ping", func(r *returningInstance) { r.onPong(oldSession, true) }, 0, instanceProcedures},
-			{"the old session stays until the wait ends", func(r *returningInstance) { r.pass(minOlderSessionWait) }, 0, instanceProcedures},
+			{"the old session stays until the wait ends", func(r *returningInstance) { r.advanceClock(minOlderSessionWait) }, 0, instanceProcedures},
 			{"the new session closes first", func(r *returningInstance) { r.CloseSession(newSession) }, 0, 0},
 		} {
 			t.Run(kind+"/"+c.name, func(t *testing.T) {
 				r := newReturningInstance(declared)
 				r.registerAll(newSession, idleCallee{})
-				r.pass(liveness.BlockingCalleeTimeout)
+				r.advanceClock(liveness.BlockingCalleeTimeout)
 				if r.Pending() != 0 || len(r.unsentRegisterRequests) != 0 || r.granted+r.refused != 0 {
 					t.Errorf("%d requests are pending, %d are retried and %d are answered, want 0 of each", r.Pending(), len(r.unsentRegisterRequests), r.granted+r.refused)
 				}
 				c.then(r)
-				r.pass(time.Second)
+				r.advanceClock(time.Second)
 				if r.granted != c.granted || r.refused != c.refused || r.Pending() != 0 || len(r.pendingRegistrations) != 0 {
 					t.Errorf("%d granted, %d refused, %d pending, %d pending registrations; want %d, %d, 0, 0", r.granted, r.refused, r.Pending(), len(r.pendingRegistrations), c.granted, c.refused)
 				}
@@ -123,7 +123,7 @@ func TestRegisterWaitsForANamesakeThatIsBeingRemoved(t *testing.T) {
 	r.CloseSession(oldSession)
 	r.registerAll(newSession, idleCallee{})
 	r.closeOld(40 * time.Millisecond)
-	r.pass(time.Second)
+	r.advanceClock(time.Second)
 	if r.granted != instanceProcedures {
 		t.Errorf("%d registrations were granted and %d refused, want %d granted", r.granted, r.refused, instanceProcedures)
 	}

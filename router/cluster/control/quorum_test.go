@@ -27,7 +27,7 @@ func confirm(m *Machine, peers ...*Peer) {
 	}
 }
 
-func expectMandate(t *testing.T, m *Machine, when string, want bool) {
+func expectLease(t *testing.T, m *Machine, when string, want bool) {
 	t.Helper()
 	got := m.Table.HasLease(m.Now)
 	if got != want {
@@ -45,12 +45,12 @@ func TestSizeOfASilentPeerDoesNotCount(t *testing.T) {
 	m.onClusterSize(r1, 4)
 	m.onClusterSize(r2, 3)
 	confirm(m, r1, r2)
-	expectMandate(t, m, "while r2 confirms heartbeats", true)
+	expectLease(t, m, "while r2 confirms heartbeats", true)
 	m.Now = m.Now.Add(registry.LeaseDuration)
 	confirm(m, r1)
-	expectMandate(t, m, "after the pause", false)
+	expectLease(t, m, "after the pause", false)
 	confirm(m, r2)
-	expectMandate(t, m, "after r2 has answered", true)
+	expectLease(t, m, "after r2 has answered", true)
 }
 
 func TestPeerCountsOnceItHasReadItsDocuments(t *testing.T) {
@@ -61,9 +61,9 @@ func TestPeerCountsOnceItHasReadItsDocuments(t *testing.T) {
 	} {
 		m := newFirstOfThree()
 		confirm(m, m.Peer("r1.1"))
-		expectMandate(t, m, "before r1 has documents", false)
+		expectLease(t, m, "before r1 has documents", false)
 		m.Receive("r1.1", []Message{news})
-		expectMandate(t, m, "after r1 has read documents "+name, true)
+		expectLease(t, m, "after r1 has read documents "+name, true)
 	}
 }
 
@@ -76,7 +76,7 @@ func TestPeersThatTheSizeLeavesOutDoNotCount(t *testing.T) {
 		m.onClusterSize(m.Peer(id), 3)
 		confirm(m, m.Peer(id))
 	}
-	expectMandate(t, m, "with r3 and r4", false)
+	expectLease(t, m, "with r3 and r4", false)
 	m.SetNamePrefix("")
-	expectMandate(t, m, "without numbers", true)
+	expectLease(t, m, "without numbers", true)
 }

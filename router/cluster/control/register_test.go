@@ -25,7 +25,7 @@ func runCallbacks(m *Machine) {
 
 func TestRegisterThatWaitedUntilItsSessionWasSentAwayIsDropped(t *testing.T) {
 	t.Parallel()
-	m := aloneWith(nil)
+	m := newStandaloneMachine(nil)
 	key := registry.RecordKey{Realm: "r", URI: "a.b", Session: 1}
 	var answer error
 	m.Register(key, registry.Single, 0, &quiescingCallee{quiescing: true}, func(_ wamp.ID, err error) { answer = err })
@@ -54,7 +54,7 @@ func TestEachWaitingRegisterEndsWhenItsSessionIsSentAway(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			m := aloneWith(declared)
+			m := newStandaloneMachine(declared)
 			addCallee(m, 1)
 			addCallee(m, 2)
 			if test.rival != "" {
@@ -84,7 +84,7 @@ func TestEachWaitingRegisterEndsWhenItsSessionIsSentAway(t *testing.T) {
 
 func TestRefusalWaitsOnceForAMemberThatAnswersLate(t *testing.T) {
 	t.Parallel()
-	m := aloneWith(nil)
+	m := newStandaloneMachine(nil)
 	m.LinkUp("r1.1", "r1")
 	busy := m.Peer("r1.1")
 	busy.Up.Store(true)

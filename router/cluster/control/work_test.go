@@ -18,8 +18,8 @@ type idleCallee struct{}
 
 func (idleCallee) WaitRoom(context.Context) error { return nil }
 
-// aloneWith returns the state machine of a single-replica cluster with the given declarations.
-func aloneWith(declared map[registry.ProcedureKey]registry.Declaration) *Machine {
+// newStandaloneMachine returns the state machine of a single-replica cluster with the given declarations.
+func newStandaloneMachine(declared map[registry.ProcedureKey]registry.Declaration) *Machine {
 	m := New(registry.NewMember("r0.1", "r0"), registry.New(), slog.New(slog.DiscardHandler), rand.Int64N)
 	m.SetTime(time.Now())
 	m.SetDeclared(declared)
@@ -51,7 +51,7 @@ func TestWorkOfAnInputDoesNotGrowWithTheStandbys(t *testing.T) {
 	const standbys = 500
 	const most = 40
 	key := registry.ProcedureKey{Realm: "r", URI: "a.b"}
-	m := aloneWith(map[registry.ProcedureKey]registry.Declaration{
+	m := newStandaloneMachine(map[registry.ProcedureKey]registry.Declaration{
 		key: {Invoke: registry.First, Failover: &registry.Failover{Prefer: []string{"pod-*"}, FailbackAfter: time.Minute}},
 	})
 	for session := wamp.ID(1); session <= standbys; session++ {
@@ -76,7 +76,7 @@ func TestWorkOfATakeOverDoesNotGrowWithTheProcedures(t *testing.T) {
 		d := registry.Declaration{Invoke: registry.First, Service: "s", Failover: &registry.Failover{}}
 		pattern := d
 		pattern.Covers = &d
-		m := aloneWith(map[registry.ProcedureKey]registry.Declaration{
+		m := newStandaloneMachine(map[registry.ProcedureKey]registry.Declaration{
 			registry.ServiceKey("r", "s"): d, {Realm: "r", Match: registry.Prefix, URI: "a."}: pattern,
 		})
 		var uris []string
@@ -104,7 +104,7 @@ func TestWorkOfATakeOverDoesNotGrowWithTheProcedures(t *testing.T) {
 // no state afterwards.
 func TestIdleMachineDerivesNothing(t *testing.T) {
 	key := registry.ProcedureKey{Realm: "r", URI: "a.b"}
-	m := aloneWith(map[registry.ProcedureKey]registry.Declaration{
+	m := newStandaloneMachine(map[registry.ProcedureKey]registry.Declaration{
 		key: {Invoke: registry.First, Traffic: &registry.Traffic{Rules: []registry.TrafficRule{{Instances: "other"}}}},
 	})
 	addCallee(m, 1, key.URI)

@@ -21,8 +21,8 @@ func TestBeatsTellWhatWasHeard(t *testing.T) {
 		here, there := linkPair(func(c net.Conn) net.Conn { return &deafConn{Conn: c, deaf: &deaf} })
 		var heard atomic.Int64
 		var wg sync.WaitGroup
-		wg.Go(func() { _ = here.Run(quiet(func(sent time.Time) { heard.Store(sent.UnixNano()) })) })
-		wg.Go(func() { _ = there.Run(quiet(func(time.Time) {})) })
+		wg.Go(func() { _ = here.Run(noopHandler(func(sent time.Time) { heard.Store(sent.UnixNano()) })) })
+		wg.Go(func() { _ = there.Run(noopHandler(func(time.Time) {})) })
 		for range 20 {
 			time.Sleep(3 * HeartbeatInterval)
 			if age := time.Now().UnixNano() - heard.Load(); age < 0 || age > int64(2*HeartbeatInterval) {
@@ -82,7 +82,7 @@ func linkPair(wrap func(net.Conn) net.Conn) (here, there *Link) {
 		newLink("a.1", "a", newStream(wrap(b), maxControl), newStream(wrap(d), maxFrame))
 }
 
-func quiet(heardUp func(time.Time)) Handler {
+func noopHandler(heardUp func(time.Time)) Handler {
 	return Handler{Messages: func([][]byte) error { return nil }, Frame: func([]byte, *backlog.Via) error { return nil }, Silent: func(bool) {}, Confirmed: heardUp}
 }
 

@@ -86,7 +86,7 @@ func TestMessageBeforeAMoveWaitsForNoHeartbeat(t *testing.T) {
 				}
 			}
 			var handled atomic.Int64
-			handler := quiet(func(time.Time) {})
+			handler := noopHandler(func(time.Time) {})
 			handler.Messages = func(messages [][]byte) error {
 				handled.Add(int64(len(messages)))
 				return nil

@@ -29,8 +29,8 @@ func (c *stateConn) TCPState() socket.TCPState {
 	return c.state
 }
 
-// pinging adds pings to the handler of a link.
-func pinging(l *Link, handler Handler) Handler {
+// withPings adds pings to the handler of a link.
+func withPings(l *Link, handler Handler) Handler {
 	handler.Ping = func(via *backlog.Via, _ bool) {
 		l.SendFrame(via, 1, func(dst []byte) ([]byte, error) { return append(dst, 1), nil })
 	}
@@ -74,9 +74,9 @@ func TestDeadConnectionIsToldFromASlowOne(t *testing.T) {
 					test.kernel.Conn = observer.calls.conn
 					observer.calls.conn = test.kernel
 				}
-				sending := quiet(func(time.Time) {})
+				sending := noopHandler(func(time.Time) {})
 				sending.Throttled = func() bool { return test.throttled }
-				observing := pinging(observer, quiet(func(time.Time) {}))
+				observing := withPings(observer, noopHandler(func(time.Time) {}))
 				observing.Timeout = test.timeout
 				var running sync.WaitGroup
 				running.Go(func() { _ = peer.Run(sending) })
@@ -100,7 +100,7 @@ func TestBusyReaderBreaksNoLink(t *testing.T) {
 		peer.calls.peerPings = true
 		busy.calls.peerPings = true
 		var handled atomic.Int64
-		handler := pinging(busy, quiet(func(time.Time) {}))
+		handler := withPings(busy, noopHandler(func(time.Time) {}))
 		handler.Frame = func([]byte, *backlog.Via) error {
 			if handled.Add(1) == 1 {
 				time.Sleep(writeWait - time.Second)
@@ -108,7 +108,7 @@ func TestBusyReaderBreaksNoLink(t *testing.T) {
 			return nil
 		}
 		var running sync.WaitGroup
-		running.Go(func() { _ = peer.Run(pinging(peer, quiet(func(time.Time) {}))) })
+		running.Go(func() { _ = peer.Run(withPings(peer, noopHandler(func(time.Time) {}))) })
 		running.Go(func() { _ = busy.Run(handler) })
 		defer running.Wait()
 		defer busy.Close(ErrClosed)
@@ -128,7 +128,7 @@ func TestPingsDoNotWaitForABlockedSender(t *testing.T) {
 		var running sync.WaitGroup
 		for _, l := range []*Link{peer, busy} {
 			l.calls.peerPings = true
-			running.Go(func() { _ = l.Run(pinging(l, quiet(func(time.Time) {}))) })
+			running.Go(func() { _ = l.Run(withPings(l, noopHandler(func(time.Time) {}))) })
 		}
 		defer running.Wait()
 		defer busy.Close(ErrClosed)

@@ -13,8 +13,8 @@ import (
 
 var oldKey, newKey, thirdKey = []byte("0123456789abcdef"), []byte("fedcba9876543210fedcba9876543210"), []byte("a third key here")
 
-// shake runs a TLS handshake between two keyrings, and returns the errors of both sides.
-func shake(t *testing.T, a, b *Keyring) error {
+// tlsHandshake runs a TLS handshake between two keyrings, and returns the errors of both sides.
+func tlsHandshake(t *testing.T, a, b *Keyring) error {
 	t.Helper()
 	one, other := net.Pipe()
 	server, client := tls.Server(one, a.TLS()), tls.Client(other, b.TLS())
@@ -45,7 +45,7 @@ func TestKeysAStepApartLink(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := hasKey(a, b[0]) && hasKey(b, a[0])
-			if err := shake(t, one, other); (err == nil) != want {
+			if err := tlsHandshake(t, one, other); (err == nil) != want {
 				t.Errorf("handshake between rotation steps %d and %d: error = %v, want success = %t", i, j, err, want)
 			}
 			if near := i-j <= 1 && j-i <= 1; near && !want {

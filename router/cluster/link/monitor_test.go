@@ -59,9 +59,9 @@ func TestSlowReplicaIsToldFromALostOne(t *testing.T) {
 					observer.RelayedBy = "c"
 				}
 				var silent atomic.Bool
-				sending := quiet(func(time.Time) {})
+				sending := noopHandler(func(time.Time) {})
 				sending.Throttled = func() bool { return test.throttled }
-				observing := quiet(func(time.Time) {})
+				observing := noopHandler(func(time.Time) {})
 				observing.Silent = silent.Store
 				var wg sync.WaitGroup
 				wg.Go(func() { _ = sender.Run(sending) })
@@ -97,13 +97,13 @@ func TestHeartbeatsDoNotWaitForTheHandler(t *testing.T) {
 		var deaf atomic.Bool
 		observer, blocked := linkPair(func(c net.Conn) net.Conn { return &deafConn{Conn: c, deaf: &deaf} })
 		var reported atomic.Bool
-		handler := quiet(func(time.Time) {})
+		handler := noopHandler(func(time.Time) {})
 		handler.Silent = func(bool) {
 			reported.Store(true)
 			<-blocked.Done
 		}
 		var wg sync.WaitGroup
-		wg.Go(func() { _ = observer.Run(quiet(func(time.Time) {})) })
+		wg.Go(func() { _ = observer.Run(noopHandler(func(time.Time) {})) })
 		wg.Go(func() { _ = blocked.Run(handler) })
 		deaf.Store(true)
 		time.Sleep(SilentAfter + 2*CheckInterval)
@@ -143,9 +143,9 @@ func TestOnePauseIsNoStarvation(t *testing.T) {
 	}
 }
 
-// pausing returns a handler that delays every fourth check of its link.
-func pausing(pause time.Duration) Handler {
-	handler := quiet(func(time.Time) {})
+// pausingHandler returns a handler that delays every fourth check of its link.
+func pausingHandler(pause time.Duration) Handler {
+	handler := noopHandler(func(time.Time) {})
 	checks := 0
 	handler.Throttled = func() bool {
 		checks++
@@ -166,8 +166,8 @@ func TestStarvedReplicaGivesUpOnlyASilentOne(t *testing.T) {
 				return &kernelConn{deafConn: deafConn{Conn: c, deaf: &deaf}, stopped: stop, receives: receives}
 			})
 			var running sync.WaitGroup
-			running.Go(func() { _ = other.Run(quiet(func(time.Time) {})) })
-			running.Go(func() { _ = starved.Run(pausing(2 * lateTickThreshold)) })
+			running.Go(func() { _ = other.Run(noopHandler(func(time.Time) {})) })
+			running.Go(func() { _ = starved.Run(pausingHandler(2 * lateTickThreshold)) })
 			defer running.Wait()
 			defer starved.Close(ErrClosed)
 
@@ -190,7 +190,7 @@ func TestStarvedReplicaGivesUpOnlyASilentOne(t *testing.T) {
 func TestNewLinkAnnouncesAKnownStarvation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mesh := &Mesh{ctx: t.Context(), relays: newRelays(), active: map[*Link]struct{}{}}
-		mesh.serve = func(l *Link) { _ = l.Run(quiet(func(time.Time) {})) }
+		mesh.serve = func(l *Link) { _ = l.Run(noopHandler(func(time.Time) {})) }
 		for range 2 {
 			paused := time.Now()
 			time.Sleep(time.Second)

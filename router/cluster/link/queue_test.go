@@ -17,10 +17,10 @@ func TestHeartbeatsDoNotWaitForAFlush(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sender, observer := linkPair(func(c net.Conn) net.Conn { return c })
 		var silent atomic.Bool
-		handler := quiet(func(time.Time) {})
+		handler := noopHandler(func(time.Time) {})
 		handler.Silent = func(bool) { silent.Store(true) }
 		var wg sync.WaitGroup
-		wg.Go(func() { _ = sender.Run(quiet(func(time.Time) {})) })
+		wg.Go(func() { _ = sender.Run(noopHandler(func(time.Time) {})) })
 		wg.Go(func() { _ = observer.Run(handler) })
 		time.Sleep(HeartbeatInterval / 2)
 		sender.QueueControl(func(dst []byte) ([]byte, error) { return append(dst, 1), nil })

@@ -18,11 +18,11 @@ func runSlowPair(t *testing.T, throttled, deaf *atomic.Bool, prepare func(slow *
 	})
 	slow.control.conn = &kernelConn{deafConn: deafConn{Conn: slow.control.conn, deaf: new(atomic.Bool)}}
 	prepare(slow)
-	handler := quiet(func(time.Time) {})
+	handler := noopHandler(func(time.Time) {})
 	handler.Throttled = throttled.Load
 	var running sync.WaitGroup
 	running.Go(func() { _ = slow.Run(handler) })
-	running.Go(func() { _ = observer.Run(quiet(func(time.Time) {})) })
+	running.Go(func() { _ = observer.Run(noopHandler(func(time.Time) {})) })
 	t.Cleanup(func() {
 		observer.Close(ErrClosed)
 		running.Wait()

@@ -51,7 +51,7 @@ func Run(ctx context.Context, cfg Config) {
 			if cfg.Home {
 				at = len(cfg.Routers) - 1
 			}
-			if !stay(ctx, &cfg, s, &leaving) {
+			if !useSession(ctx, &cfg, s, &leaving) {
 				return
 			}
 		}
@@ -82,9 +82,9 @@ func connect(ctx context.Context, cfg *Config, to Router) *Session {
 	return s
 }
 
-// stay blocks while a session is in use. It returns true if the client should connect to another router, and false if the client has
+// useSession blocks while a session is in use. It returns true if the client should connect to another router, and false if the client has
 // left.
-func stay(ctx context.Context, cfg *Config, s *Session, leaving *sync.WaitGroup) bool {
+func useSession(ctx context.Context, cfg *Config, s *Session, leaving *sync.WaitGroup) bool {
 	if cfg.Joined != nil {
 		cfg.Joined(s)
 	}
@@ -97,20 +97,20 @@ func stay(ctx context.Context, cfg *Config, s *Session, leaving *sync.WaitGroup)
 			s.Break()
 			<-s.Ended()
 		}
-		tell(cfg, s, false)
+		notifyEnded(cfg, s, false)
 		return false
 	case <-s.Dismissed():
 		leaving.Go(func() {
 			<-s.Ended()
-			tell(cfg, s, true)
+			notifyEnded(cfg, s, true)
 		})
 	case <-s.Ended():
-		tell(cfg, s, false)
+		notifyEnded(cfg, s, false)
 	}
 	return true
 }
 
-func tell(cfg *Config, s *Session, dismissed bool) {
+func notifyEnded(cfg *Config, s *Session, dismissed bool) {
 	if cfg.Ended != nil {
 		cfg.Ended(s, dismissed)
 	}

@@ -120,7 +120,7 @@ func TestCallsInFlightGetTheirAnswers(t *testing.T) {
 func TestEachCallOfABrokenConnectionEndsOnce(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	routers, _ := cluster(t, 1)
-	callee, caller := join(t, routers[0], mute{}), join(t, routers[0], client.Silent{})
+	callee, caller := join(t, routers[0], unresponsiveHandler{}), join(t, routers[0], client.Silent{})
 	register(t, callee, "mute")
 	var lost atomic.Int64
 	for range 100 {
@@ -140,10 +140,10 @@ func TestEachCallOfABrokenConnectionEndsOnce(t *testing.T) {
 	}
 }
 
-// mute is a Handler that never answers a call.
-type mute struct{ client.Silent }
+// unresponsiveHandler is a Handler that never answers a call.
+type unresponsiveHandler struct{ client.Silent }
 
-func (mute) Invoked(*client.Session, wamp.ID, []byte) {}
+func (unresponsiveHandler) Invoked(*client.Session, wamp.ID, []byte) {}
 
 // A client whose replica stops connects to the next replica, and closes its connection to the first one.
 func TestClientMovesOnWhenItsReplicaStops(t *testing.T) {

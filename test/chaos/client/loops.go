@@ -98,7 +98,7 @@ func (s *Session) message(m *wamp.Message) error {
 		return s.answered(m, &Answer{ID: m.ID})
 	case wamp.Error:
 		// Copy the URI, because it aliases the read buffer and receivers keep it.
-		return s.answered(m, &Answer{Error: known(m.URI)})
+		return s.answered(m, &Answer{Error: internURI(m.URI)})
 	case wamp.Unregistered:
 		if m.Request == 0 {
 			registration, _ := m.Dict.Uint("registration")
@@ -130,7 +130,7 @@ func (s *Session) answered(m *wamp.Message, a *Answer) error {
 	}
 	r.Answered(a)
 	if goodbye {
-		s.farewell()
+		s.answerGoodbye()
 	}
 	return nil
 }
@@ -148,11 +148,11 @@ func (s *Session) dismiss() error {
 	close(s.dismissed)
 	_ = s.nc.SetReadDeadline(time.Now().Add(lingering))
 	if !waits {
-		s.farewell()
+		s.answerGoodbye()
 	}
 	return nil
 }
 
-func (s *Session) farewell() {
+func (s *Session) answerGoodbye() {
 	s.send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseGoodbyeAndOut})
 }

@@ -21,8 +21,8 @@ func init() {
 	}
 }
 
-// known returns an interned or copied URI, which stays valid after its frame's buffer is reused.
-func known(uri string) string {
+// internURI returns an interned or copied URI, which stays valid after its frame's buffer is reused.
+func internURI(uri string) string {
 	if u, ok := uris[uri]; ok {
 		return u
 	}

@@ -17,18 +17,18 @@ import (
 
 const (
 	realm = load.Realm
-	// settling is the timeout for the replicas to agree before a measurement.
-	settling = 30 * time.Second
-	// answering is a timeout far longer than any answer should take.
-	answering = 15 * time.Second
+	// settleTimeout is the timeout for the replicas to agree before a measurement.
+	settleTimeout = 30 * time.Second
+	// answerTimeout is a timeout far longer than any answer should take.
+	answerTimeout = 15 * time.Second
 )
 
 // cluster is a lab with its clients.
 type cluster struct {
 	*lab.Lab
-	ctx     context.Context
-	mu      sync.Mutex
-	parties []*party
+	ctx            context.Context
+	mu             sync.Mutex
+	replicaClients []*replicaClient
 }
 
 // prepare creates the network of a cluster, without starting the routers.
@@ -64,7 +64,7 @@ func started(c *cluster, err error) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	starting, cancel := context.WithTimeout(c.ctx, settling)
+	starting, cancel := context.WithTimeout(c.ctx, settleTimeout)
 	defer cancel()
 	if err := c.Start(starting); err != nil {
 		c.close()
@@ -75,10 +75,10 @@ func started(c *cluster, err error) (*cluster, error) {
 
 func (c *cluster) close() {
 	c.mu.Lock()
-	parties := c.parties
+	replicaClients := c.replicaClients
 	c.mu.Unlock()
-	for _, p := range parties {
-		p.vanish()
+	for _, p := range replicaClients {
+		p.crash()
 	}
 	c.Close()
 }
@@ -116,20 +116,20 @@ func (c *cluster) agree(among ...*lab.Replica) error {
 	if len(among) == 0 {
 		among = c.Replicas
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, settling)
+	ctx, cancel := context.WithTimeout(c.ctx, settleTimeout)
 	defer cancel()
 	return c.AwaitAgreement(ctx, among...)
 }
 
-// again restarts a replica whose process has ended. It waits until the member name differs from the previous name,
+// startAgain restarts a replica whose process has ended. It waits until the member name differs from the previous name,
 // before, because until then State still describes the old process.
-func (c *cluster) again(r *lab.Replica, before string) error {
+func (c *cluster) startAgain(r *lab.Replica, before string) error {
 	if err := r.Start(); err != nil {
 		return err
 	}
 	for begun := time.Now(); member(r) == "" || member(r) == before; {
-		if time.Since(begun) > settling {
-			return fmt.Errorf("%s reports no new state %v after it was started", r.Name, settling)
+		if time.Since(begun) > settleTimeout {
+			return fmt.Errorf("%s reports no new state %v after it was started", r.Name, settleTimeout)
 		}
 		if err := c.pause(time.Millisecond); err != nil {
 			return err

@@ -79,7 +79,7 @@ func devicesReturn(ctx context.Context, b *Bench) ([]Row, error) {
 	if err := f.awaitAll(); err != nil {
 		return nil, err
 	}
-	b.say("%d devices are online", count)
+	b.logf("%d devices are online", count)
 	rollout, err := f.rollOut(b, service)
 	if err != nil {
 		return nil, err
@@ -92,7 +92,7 @@ func devicesReturn(ctx context.Context, b *Bench) ([]Row, error) {
 	defer f.mu.Unlock()
 	refused := 0
 	for why, n := range f.refused {
-		b.say("%d refused: %s", n, why)
+		b.logf("%d refused: %s", n, why)
 		refused += n
 	}
 	logins, asked := f.logins.Load(), f.asked.Load()
@@ -247,7 +247,7 @@ func (f *deviceFleet) rollOut(b *Bench, service *bystander) (time.Duration, erro
 		if err := r.Terminate(); err != nil {
 			return 0, err
 		}
-		if err := f.again(r, before); err != nil {
+		if err := f.startAgain(r, before); err != nil {
 			return 0, err
 		}
 		for r.State() == nil || !r.State().Ready {
@@ -255,7 +255,7 @@ func (f *deviceFleet) rollOut(b *Bench, service *bystander) (time.Duration, erro
 				return 0, err
 			}
 		}
-		b.say("%s is restarted; %d devices are online", r.Name, f.online.Load())
+		b.logf("%s is restarted; %d devices are online", r.Name, f.online.Load())
 	}
 	service.stopping.Store(nil)
 	err := f.awaitAll()

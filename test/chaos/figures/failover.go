@@ -30,8 +30,8 @@ type watch struct {
 	ended    sync.WaitGroup
 }
 
-// caller starts a watch that calls a procedure until halt is called.
-func (c *cluster) caller(s *party, uri string) *watch {
+// caller starts a watch that calls a procedure until stopCalls is called.
+func (c *cluster) caller(s *replicaClient, uri string) *watch {
 	w := &watch{replica: s.replica, stop: make(chan struct{})}
 	w.ended.Go(func() {
 		tick := time.NewTicker(every)
@@ -70,15 +70,15 @@ func (w *watch) note(begun time.Time, r reply) {
 	}
 }
 
-// standing returns when the standby first answered, or the zero time if it has not.
-func (w *watch) standing() time.Time {
+// firstStandbyAnswer returns when the standby first answered, or the zero time if it has not.
+func (w *watch) firstStandbyAnswer() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.heard
 }
 
-// halt stops the calls, and returns how many were not answered.
-func (w *watch) halt(c *cluster) (unanswered int) {
+// stopCalls stops the calls, and returns how many were not answered.
+func (w *watch) stopCalls(c *cluster) (unanswered int) {
 	close(w.stop)
 	w.ended.Wait()
 	open := func() int {
@@ -86,7 +86,7 @@ func (w *watch) halt(c *cluster) (unanswered int) {
 		defer w.mu.Unlock()
 		return w.sent - w.answered
 	}
-	for deadline := time.Now().Add(answering); open() > 0 && time.Now().Before(deadline); {
+	for deadline := time.Now().Add(answerTimeout); open() > 0 && time.Now().Before(deadline); {
 		if c.pause(time.Millisecond) != nil {
 			break
 		}
@@ -143,31 +143,31 @@ func (f failover) measure(ctx context.Context, b *Bench) ([]Row, error) {
 			return nil, err
 		}
 		for _, w := range callers {
-			for w.standing().IsZero() {
-				if time.Since(broken) > answering {
-					return nil, fmt.Errorf("round %d: the standby was not heard within %v after %s failed; logs in %s", round+1, answering, c.Replicas[victim].Name, b.Dir)
+			for w.firstStandbyAnswer().IsZero() {
+				if time.Since(broken) > answerTimeout {
+					return nil, fmt.Errorf("round %d: the standby was not heard within %v after %s failed; logs in %s", round+1, answerTimeout, c.Replicas[victim].Name, b.Dir)
 				}
 				if err := c.pause(time.Millisecond); err != nil {
 					return nil, err
 				}
 			}
-			after := w.standing().Sub(broken)
+			after := w.firstStandbyAnswer().Sub(broken)
 			took = append(took, after)
 			if after > f.limit {
-				b.say("round %d: after %s failed, at %s, %s heard the standby (at %s) after %s", round+1, c.Replicas[victim].Name,
+				b.logf("round %d: after %s failed, at %s, %s heard the standby (at %s) after %s", round+1, c.Replicas[victim].Name,
 					broken.Format(time.RFC3339Nano), w.replica, second.replica, short(after))
 			}
 		}
 		for _, w := range callers {
-			unanswered += w.halt(c)
+			unanswered += w.stopCalls(c)
 			calls, failed = calls+w.sent, failed+w.failed
 			waits = append(waits, w.longest)
 		}
 		if err := f.mend(c, victim, before); err != nil {
 			return nil, err
 		}
-		first.vanish() // Disconnect both callees, so that their registrations do not accumulate over the rounds.
-		second.vanish()
+		first.crash() // Disconnect both callees, so that their registrations do not accumulate over the rounds.
+		second.crash()
 		if err := c.pause(f.calm); err != nil {
 			return nil, err
 		}
@@ -176,7 +176,7 @@ func (f failover) measure(ctx context.Context, b *Bench) ([]Row, error) {
 		}
 	}
 	b.answered(int64(calls), int64(unanswered))
-	b.say("%d times: %v; longest wait of a call %s; of %d calls %d ended in an error, %d without an answer", f.rounds, took, short(waits.at(1)), calls, failed, unanswered)
+	b.logf("%d times: %v; longest wait of a call %s; of %d calls %d ended in an error, %d without an answer", f.rounds, took, short(waits.at(1)), calls, failed, unanswered)
 	return []Row{
 		{f.what + " -> a call from another replica answered by the standby", f.aim, took.String(), aim(took.at(.99) < f.limit)},
 	}, nil
@@ -186,7 +186,7 @@ func killed(ctx context.Context, b *Bench) ([]Row, error) {
 	return failover{
 		what: "replica killed (kill -9)", aim: "p99 < 100 ms", limit: 100 * time.Millisecond, rounds: 51,
 		fail: func(c *cluster, i int) error { return c.Replicas[i].Kill() },
-		mend: func(c *cluster, i int, before string) error { return c.again(c.Replicas[i], before) },
+		mend: func(c *cluster, i int, before string) error { return c.startAgain(c.Replicas[i], before) },
 	}.measure(ctx, b)
 }
 
@@ -221,7 +221,7 @@ func closed(ctx context.Context, b *Bench) ([]Row, error) {
 		return nil, err
 	}
 	defer c.close()
-	var callers []*party
+	var callers []*replicaClient
 	for i := range c.Replicas {
 		s, err := c.join(i, nil)
 		if err != nil {
@@ -270,13 +270,13 @@ func closed(ctx context.Context, b *Bench) ([]Row, error) {
 			return nil, err
 		}
 		left := time.Since(epoch)
-		first.vanish()
+		first.crash()
 		all.Wait()
 		took = append(took, max(0, time.Duration(last.Load())-left))
 		failed += int(errors.Load())
-		second.vanish()
+		second.crash()
 	}
-	b.say("%d sessions closed: %v; %d calls that were in flight ended in an error", rounds, took, failed)
+	b.logf("%d sessions closed: %v; %d calls that were in flight ended in an error", rounds, took, failed)
 	return []Row{{"callee's session closed -> last call, from any of 3 replicas, that was not answered by the next callee", "p99 < 5 ms",
 		took.String(), aim(took.at(.99) < 5*time.Millisecond)}}, nil
 }

@@ -103,7 +103,7 @@ func (b *Bench) Unanswered() (Row, bool) {
 	return Row{"calls without an answer, in all of the above", "0", fmt.Sprintf("%s of %s", grouped(b.unanswered), grouped(b.calls)), promise(b.unanswered == 0)}, b.calls > 0
 }
 
-func (b *Bench) say(format string, args ...any) {
+func (b *Bench) logf(format string, args ...any) {
 	fmt.Fprintf(b.Progress, "    "+format+"\n", args...)
 }
 

@@ -156,7 +156,7 @@ func (f *fleet) connect(router int, instance string) (*client.Client, error) {
 	for i := range f.Replicas {
 		config.Addresses = append(config.Addresses, "tcp://"+f.Replicas[(router+i)%len(f.Replicas)].Address)
 	}
-	ctx, cancel := context.WithTimeout(f.ctx, answering)
+	ctx, cancel := context.WithTimeout(f.ctx, answerTimeout)
 	defer cancel()
 	return client.Dial(ctx, config)
 }
@@ -187,7 +187,7 @@ func (f *fleet) restart(r *lab.Replica) error {
 	if err != nil {
 		return err
 	}
-	err = f.again(r, before)
+	err = f.startAgain(r, before)
 	if err != nil {
 		return err
 	}
@@ -206,7 +206,7 @@ func (f *fleet) awaitJobs(begun int64) error {
 			return err
 		}
 	}
-	f.bench.say("all jobs run after %s", short(time.Since(start)))
+	f.bench.logf("all jobs run after %s", short(time.Since(start)))
 	return nil
 }
 

@@ -49,7 +49,7 @@ func RunUntouched(ctx context.Context, order string) error {
 	if err != nil {
 		return fmt.Errorf("reading -%s: %w", UntouchedFlag, err)
 	}
-	setup, cancelSetup := context.WithTimeout(ctx, settling)
+	setup, cancelSetup := context.WithTimeout(ctx, settleTimeout)
 	defer cancelSetup()
 	callee, err := client.Dial(setup, client.Config{Addresses: []string{"tcp://" + routers.Callee}, Realm: realm})
 	if err != nil {
@@ -86,7 +86,7 @@ func RunUntouched(ctx context.Context, order string) error {
 	select {
 	case <-active:
 	case <-setup.Done():
-		return fmt.Errorf("the untouched service has no lease after %v", settling)
+		return fmt.Errorf("the untouched service has no lease after %v", settleTimeout)
 	}
 	running.Go(func() { keepCalling(ctx, caller, &noticed) })
 
@@ -106,7 +106,7 @@ func RunUntouched(ctx context.Context, order string) error {
 // keepCalling calls the untouched service every 10 ms until ctx ends. The last call is awaited.
 func keepCalling(ctx context.Context, caller *client.Client, d *disturbance) {
 	for ctx.Err() == nil {
-		call, cancel := context.WithTimeout(context.WithoutCancel(ctx), answering)
+		call, cancel := context.WithTimeout(context.WithoutCancel(ctx), answerTimeout)
 		sent := time.Now()
 		_, err := caller.Call(call, untouchedURI)
 		d.Calls++

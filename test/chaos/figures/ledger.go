@@ -200,7 +200,7 @@ func (l *ledger) dialProxy(ctx context.Context) (*client.Client, error) {
 	cfg := client.Config{Addresses: []string{l.proxyURL(anyRouterPort)}, Realm: realm, NetDial: l.Hosts[callersHost].Dial, MaxBackoff: time.Second}
 	for began := time.Now(); ; {
 		c, err := client.Dial(ctx, cfg)
-		if err == nil || time.Since(began) > settling {
+		if err == nil || time.Since(began) > settleTimeout {
 			return c, err
 		}
 		if err := l.pause(100 * time.Millisecond); err != nil {
@@ -285,7 +285,7 @@ func (l *ledger) endInstance(name string, signal syscall.Signal) error {
 	if err := cmd.Process.Signal(signal); err != nil {
 		return err
 	}
-	limit := time.AfterFunc(settling, func() { _ = cmd.Process.Kill() })
+	limit := time.AfterFunc(settleTimeout, func() { _ = cmd.Process.Kill() })
 	defer limit.Stop()
 	if err := cmd.Wait(); err != nil && signal != syscall.SIGKILL {
 		return fmt.Errorf("stopping the instance %s: %w", name, err)

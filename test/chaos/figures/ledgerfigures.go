@@ -34,7 +34,7 @@ func (l *ledger) restart(r *lab.Replica, end func() error) error {
 	if err := end(); err != nil {
 		return err
 	}
-	if err := l.again(r, before); err != nil {
+	if err := l.startAgain(r, before); err != nil {
 		return err
 	}
 	return l.agree()
@@ -80,7 +80,7 @@ func (l *ledger) faults(name string, r *lab.Replica, lasts time.Duration) map[st
 		"rename the service": func() error { return errors.Join(l.renameService(), l.pause(1500*time.Millisecond)) },
 		"switch over": func() error {
 			if _, err := l.admin.Call(l.ctx, switchoverURI, firstProcedure, client.Options{"timeout": 30 * time.Second}); err != nil {
-				l.bench.say("the switchover was refused: %v", err)
+				l.bench.logf("the switchover was refused: %v", err)
 			}
 			return nil
 		},
@@ -95,13 +95,13 @@ func (l *ledger) faults(name string, r *lab.Replica, lasts time.Duration) map[st
 	}
 }
 
-// ledgerVerdict counts the writes that violate a guarantee, and the writes of paused processes that the database
+// ledgerViolations counts the writes that violate a guarantee, and the writes of paused processes that the database
 // correctly refused.
-type ledgerVerdict struct{ split, twoJobs, rightfulRefused, fenced int }
+type ledgerViolations struct{ split, twoJobs, rightfulRefused, fenced int }
 
 // judgeLedger counts the violations in a history of writes. A write in a term that another instance has used means a split service.
 // Unless its process was paused, a refused write means a job that overlaps its successor, or a call that should have been served.
-func judgeLedger(writes []ledgerWrite, report func(what string, w ledgerWrite)) (v ledgerVerdict) {
+func judgeLedger(writes []ledgerWrite, report func(what string, w ledgerWrite)) (v ledgerViolations) {
 	holders := map[uint64]string{}
 	for _, w := range writes {
 		if holders[w.term] == "" {
@@ -160,7 +160,7 @@ func serviceFaults(ctx context.Context, b *Bench) ([]Row, error) {
 		if kind == "pause an instance" && rand.N(3) > 0 {
 			lasts = defaultLease + time.Second + rand.N(time.Second)
 		}
-		b.say("%s fault %d: %s (%s, %s, %s); %s is active", time.Now().Format(time.StampMilli), i+1, kind, name, router.Name, short(lasts), active.instance)
+		b.logf("%s fault %d: %s (%s, %s, %s); %s is active", time.Now().Format(time.StampMilli), i+1, kind, name, router.Name, short(lasts), active.instance)
 		if err := errors.Join(l.faults(name, router, lasts)[kind](), l.agree()); err != nil {
 			return nil, fmt.Errorf("%s: %w", kind, err)
 		}
@@ -173,7 +173,7 @@ func serviceFaults(ctx context.Context, b *Bench) ([]Row, error) {
 	}
 	writes := l.history()
 	v := judgeLedger(writes, func(what string, w ledgerWrite) {
-		b.say("%s %s: %s of %s, term %d", w.at.Format(time.StampMilli), what, w.kind, w.instance, w.term)
+		b.logf("%s %s: %s of %s, term %d", w.at.Format(time.StampMilli), what, w.kind, w.instance, w.term)
 	})
 	answered, failed, err := l.exampleCalls()
 	if err != nil {

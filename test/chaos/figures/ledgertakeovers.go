@@ -61,7 +61,7 @@ func (b *Bench) takeOvers(ctx context.Context, t takeOver, rounds int) (samples,
 		if err != nil {
 			return nil, err
 		}
-		b.say("%d procedures, from %s: %s", l.procedures, active.instance, short(took))
+		b.logf("%d procedures, from %s: %s", l.procedures, active.instance, short(took))
 		all = append(all, took)
 		l.Heal()
 		if t.ends {
@@ -145,7 +145,7 @@ func largeService(ctx context.Context, b *Bench) ([]Row, error) {
 		{"take-over from a closed session without a lease", takeOver{load: ledgerLoad{noJob: true}, fault: end(syscall.SIGTERM), ends: true}},
 		{"switchover from the holder of a lease", takeOver{fault: switchOver}},
 	} {
-		b.say("%s", change.name)
+		b.logf("%s", change.name)
 		change.port = anyRouterPort
 		medians := map[int]time.Duration{}
 		for _, procedures := range []int{1, 1000} {

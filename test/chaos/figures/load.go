@@ -12,14 +12,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/load"
 )
 
-// under is a cluster together with the clients that package load runs on it.
-type under struct {
+// loadedCluster is a cluster together with the clients that package load runs on it.
+type loadedCluster struct {
 	*cluster
-	world *load.World
-	lanes *load.Lanes
+	loadState *load.World
+	lanes     *load.Lanes
 }
 
-func (b *Bench) under(ctx context.Context, replicas int, cfg load.LanesConfig, procedures ...*v1alpha1.WampProcedure) (*under, error) {
+func (b *Bench) loadedCluster(ctx context.Context, replicas int, cfg load.LanesConfig, procedures ...*v1alpha1.WampProcedure) (*loadedCluster, error) {
 	c, err := b.cluster(ctx, replicas, procedures...)
 	if err != nil {
 		return nil, err
@@ -28,42 +28,42 @@ func (b *Bench) under(ctx context.Context, replicas int, cfg load.LanesConfig, p
 	for _, r := range c.Replicas {
 		routers = append(routers, load.Router{Name: r.Name, Address: r.Address})
 	}
-	u := &under{cluster: c, world: load.NewWorld(routers, c.Dial, 1)}
-	if u.lanes, err = u.world.StartLanes(ctx, cfg); err != nil {
+	u := &loadedCluster{cluster: c, loadState: load.NewWorld(routers, c.Dial, 1)}
+	if u.lanes, err = u.loadState.StartLanes(ctx, cfg); err != nil {
 		u.close()
 		return nil, err
 	}
 	return u, nil
 }
 
-func (u *under) close() {
+func (u *loadedCluster) close() {
 	if u.lanes != nil {
 		u.lanes.Leave()
 	}
-	u.world.Wait()
+	u.loadState.Wait()
 	u.cluster.close()
 }
 
 // report stops the load and returns its report.
-func (u *under) report() load.Report {
+func (u *loadedCluster) report() load.Report {
 	u.lanes.Stop()
-	return u.world.Report()
+	return u.loadState.Report()
 }
 
 // restart restarts a replica and waits until it has rejoined the cluster.
-func (u *under) restart(r *lab.Replica, end func() error) error {
-	u.world.Begin(load.Trouble{Replica: r.Name})
+func (u *loadedCluster) restart(r *lab.Replica, end func() error) error {
+	u.loadState.Begin(load.Trouble{Replica: r.Name})
 	before := member(r)
 	if err := end(); err != nil {
 		return err
 	}
-	if err := u.again(r, before); err != nil {
+	if err := u.startAgain(r, before); err != nil {
 		return err
 	}
 	if err := u.agree(); err != nil {
 		return fmt.Errorf("after the restart of %s: %w", r.Name, err)
 	}
-	u.world.Well()
+	u.loadState.Well()
 	return nil
 }
 
@@ -71,7 +71,7 @@ func (u *under) restart(r *lab.Replica, end func() error) error {
 // checks the round-robin order of all calls.
 func rotation(ctx context.Context, b *Bench) ([]Row, error) {
 	const lanes = 240
-	u, err := b.under(ctx, 3, load.LanesConfig{Lanes: lanes, Callees: 4, CalleeClients: 6})
+	u, err := b.loadedCluster(ctx, 3, load.LanesConfig{Lanes: lanes, Callees: 4, CalleeClients: 6})
 	if err != nil {
 		return nil, err
 	}
@@ -82,30 +82,30 @@ func rotation(ctx context.Context, b *Bench) ([]Row, error) {
 	faults := map[string]int{}
 	var times []string
 	begun := time.Now()
-	for u.world.Calls() < b.Calls && time.Now().Before(deadline) {
+	for u.loadState.Calls() < b.Calls && time.Now().Before(deadline) {
 		if err := u.pause(2 * time.Second); err != nil {
 			return nil, err
 		}
-		from := u.world.Now()
+		from := u.loadState.Now()
 		what, whom, err := u.fault(random)
 		if err != nil {
 			return nil, err
 		}
 		faults[what]++
-		times = append(times, fmt.Sprintf("from %.3f to %.3f s %s of %s", from.Seconds(), u.world.Now().Seconds(), what, whom))
+		times = append(times, fmt.Sprintf("from %.3f to %.3f s %s of %s", from.Seconds(), u.loadState.Now().Seconds(), what, whom))
 	}
 	if err := u.pause(time.Second); err != nil {
 		return nil, err
 	}
 	took := time.Since(begun)
 	r := u.report()
-	b.say("%d calls in %s, faults %v, errors %v, lost with the caller's connection %d, turns excused %d, delivered twice %d, longest wait %s",
+	b.logf("%d calls in %s, faults %v, errors %v, lost with the caller's connection %d, turns excused %d, delivered twice %d, longest wait %s",
 		r.Calls, short(took), faults, r.Errors, r.Lost, r.Rotation.Excused, r.Twice, short(r.Longest))
 	for _, f := range r.Rotation.First {
-		b.say("%v", f)
+		b.logf("%v", f)
 	}
 	if len(r.Rotation.First) > 0 {
-		b.say("%s", strings.Join(times, "\n    "))
+		b.logf("%s", strings.Join(times, "\n    "))
 	}
 	sum := 0
 	for _, n := range faults {
@@ -120,12 +120,12 @@ func rotation(ctx context.Context, b *Bench) ([]Row, error) {
 	}, nil
 }
 
-// mending is how long replicas may still be unable to reach each other after they agree. TCP retransmits on a briefly silent connection
+// retransmitDelay is how long replicas may still be unable to reach each other after they agree. TCP retransmits on a briefly silent connection
 // after up to a second.
-const mending = 1500 * time.Millisecond
+const retransmitDelay = 1500 * time.Millisecond
 
 // fault injects one random fault, and waits until the cluster has recovered.
-func (u *under) fault(random *rand.Rand) (what, whom string, err error) {
+func (u *loadedCluster) fault(random *rand.Rand) (what, whom string, err error) {
 	i := random.IntN(len(u.Replicas))
 	r := u.Replicas[i]
 	switch random.IntN(4) {
@@ -142,7 +142,7 @@ func (u *under) fault(random *rand.Rand) (what, whom string, err error) {
 		for _, other := range rest {
 			all = append(all, load.Trouble{Replica: other.Name, Except: names(rest), Well: true})
 		}
-		u.world.Begin(all...)
+		u.loadState.Begin(all...)
 		if err = r.Pause(); err == nil {
 			err = u.pause(time.Duration(200+random.IntN(2000)) * time.Millisecond)
 		}
@@ -152,7 +152,7 @@ func (u *under) fault(random *rand.Rand) (what, whom string, err error) {
 	default:
 		what = "cut"
 		to := (i + 1) % len(u.Replicas)
-		u.world.Begin(load.Trouble{Replica: r.Name}, load.Trouble{Replica: u.Replicas[to].Name})
+		u.loadState.Begin(load.Trouble{Replica: r.Name}, load.Trouble{Replica: u.Replicas[to].Name})
 		u.Switch.Set(i, to, lab.Rule{Drop: true})
 		if random.IntN(2) == 0 {
 			u.Switch.Set(to, i, lab.Rule{Drop: true})
@@ -162,12 +162,12 @@ func (u *under) fault(random *rand.Rand) (what, whom string, err error) {
 		u.Heal()
 	}
 	if err == nil {
-		err = u.pause(mending)
+		err = u.pause(retransmitDelay)
 	}
 	if err == nil {
 		err = u.agree()
 	}
-	u.world.Well()
+	u.loadState.Well()
 	if err != nil {
 		err = fmt.Errorf("%s, %s: %w", what, r.Name, err)
 	}

@@ -55,7 +55,7 @@ func many(ctx context.Context, b *Bench) ([]Row, error) {
 		if err != nil {
 			return nil, err
 		}
-		b.say("%s: %s resident, %s heap in use", r.Name, megabytes(m.resident), megabytes(m.heap))
+		b.logf("%s: %s resident, %s heap in use", r.Name, megabytes(m.resident), megabytes(m.heap))
 		heap, resident = max(heap, m.heap), max(resident, m.resident)
 	}
 	begun := time.Now()
@@ -63,8 +63,8 @@ func many(ctx context.Context, b *Bench) ([]Row, error) {
 		return nil, err
 	}
 	for fresh.State() == nil || !fresh.State().Ready {
-		if time.Since(begun) > settling {
-			return nil, fmt.Errorf("%s is not ready within %v", fresh.Name, settling)
+		if time.Since(begun) > settleTimeout {
+			return nil, fmt.Errorf("%s is not ready within %v", fresh.Name, settleTimeout)
 		}
 		if err := c.pause(time.Millisecond); err != nil {
 			return nil, err
@@ -74,7 +74,7 @@ func many(ctx context.Context, b *Bench) ([]Row, error) {
 	if err := c.agree(); err != nil {
 		return nil, err
 	}
-	b.say("%d registrations took %s, %d were sent again; without them: %s resident, %s heap in use; all ten agree %s after the start of the tenth", registrations, short(took), repeated,
+	b.logf("%d registrations took %s, %d were sent again; without them: %s resident, %s heap in use; all ten agree %s after the start of the tenth", registrations, short(took), repeated,
 		megabytes(emptyRSS), megabytes(emptyHeap), short(time.Since(begun)))
 	return []Row{
 		{"100,000 registrations on 9 replicas: memory a replica (resident, VmRSS of /proc/PID/status; the largest)", "< 110 MB", megabytes(resident), aim(resident < 110e6)},
@@ -186,7 +186,7 @@ func idle(ctx context.Context, b *Bench) ([]Row, error) {
 		rate := float64(t.bytes-before[i].bytes) / seconds
 		most, sum, packets = max(most, rate), sum+rate, packets+float64(t.packets-before[i].packets)/seconds
 	}
-	b.say("each sends %.0f packets/s", packets/replicas)
+	b.logf("each sends %.0f packets/s", packets/replicas)
 	return []Row{{"9 idle replicas, gossip and links: what each sends, IP headers included (the most; /proc/PID/net/dev)", "< 10 kB/s",
 		fmt.Sprintf("%.1f kB/s, mean %.1f kB/s", most/1000, sum/replicas/1000), aim(most < 10_000)}}, nil
 }

@@ -37,7 +37,7 @@ func neighbours(ctx context.Context, b *Bench) (rows []Row, err error) {
 			if err != nil {
 				return rows, fmt.Errorf("%s: %w", row.What, err)
 			}
-			b.say("%s: %s", row.What, row.Measured)
+			b.logf("%s: %s", row.What, row.Measured)
 			rows = append(rows, row)
 		}
 	}
@@ -53,7 +53,7 @@ func measureNoise(ctx context.Context, b *Bench, noise, size int) (Row, error) {
 		return row, err
 	}
 	defer c.close()
-	calls, err := c.others()
+	calls, err := c.startBackgroundCalls()
 	if err != nil {
 		return row, err
 	}
@@ -63,7 +63,7 @@ func measureNoise(ctx context.Context, b *Bench, noise, size int) (Row, error) {
 		return row, err
 	}
 	visits, visitErr := stopVisits()
-	waits, callErr := calls.halt(c, b)
+	waits, callErr := calls.stopCalls(c, b)
 	if err := errors.Join(noiseErr, visitErr, callErr); err != nil {
 		row.Measured = strings.ReplaceAll(err.Error(), "\n", "; ")
 		return row, ctx.Err()
@@ -163,7 +163,7 @@ func (c *cluster) visitOnce(i int) error {
 		return err
 	}
 	defer p.Close()
-	if err := errors.Join(p.SetDeadline(time.Now().Add(answering)), p.Join(realm, "", "")); err != nil {
+	if err := errors.Join(p.SetDeadline(time.Now().Add(answerTimeout)), p.Join(realm, "", "")); err != nil {
 		return err
 	}
 	uri := fmt.Sprintf("figures.visitor.n%d", i)

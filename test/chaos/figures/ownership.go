@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// change measures how long calls wait while the slots of a replica without clients move to another owner. The load is 24 roundrobin
+// ownerChange measures how long calls wait while the slots of a replica without clients move to another owner. The load is 24 roundrobin
 // procedures, with callers and callees at the other two replicas.
-type change struct {
+type ownerChange struct {
 	what, aim string
 	limit     time.Duration
 	rounds    int
@@ -20,24 +20,24 @@ type change struct {
 	both bool
 }
 
-// changing is the number of procedures that are called while their owners change.
-const changing = 24
+// ownershipProcedures is the number of procedures that are called while their owners change.
+const ownershipProcedures = 24
 
-func (o change) measure(ctx context.Context, b *Bench) ([]Row, error) {
+func (o ownerChange) measure(ctx context.Context, b *Bench) ([]Row, error) {
 	c, err := b.cluster(ctx, 3)
 	if err != nil {
 		return nil, err
 	}
 	defer c.close()
 	const victim = 2
-	var callers []*party
+	var callers []*replicaClient
 	for i := range victim {
 		s, err := c.join(i, nil)
 		if err != nil {
 			return nil, err
 		}
 		callers = append(callers, s)
-		for p := range changing {
+		for p := range ownershipProcedures {
 			if _, err := c.callee(i, fmt.Sprintf("figures.change.p%d", p), "roundrobin", number(standby)); err != nil {
 				return nil, err
 			}
@@ -47,7 +47,7 @@ func (o change) measure(ctx context.Context, b *Bench) ([]Row, error) {
 	calls, failed, unanswered := 0, 0, 0
 	during := func(f func() error, settle time.Duration) error {
 		var all []*watch
-		for p := range changing {
+		for p := range ownershipProcedures {
 			all = append(all, c.caller(callers[p%len(callers)], fmt.Sprintf("figures.change.p%d", p)))
 		}
 		err := c.pause(100 * time.Millisecond)
@@ -59,7 +59,7 @@ func (o change) measure(ctx context.Context, b *Bench) ([]Row, error) {
 		}
 		var most time.Duration
 		for _, w := range all {
-			unanswered += w.halt(c)
+			unanswered += w.stopCalls(c)
 			calls, failed, most = calls+w.sent, failed+w.failed, max(most, w.longest)
 		}
 		longest = append(longest, most)
@@ -87,7 +87,7 @@ func (o change) measure(ctx context.Context, b *Bench) ([]Row, error) {
 		}
 	}
 	b.answered(int64(calls), int64(unanswered))
-	b.say("%d changes: longest waits %v, when it left %v; of %d calls %d ended in an error, %d without an answer", len(longest), longest, leaving, calls, failed, unanswered)
+	b.logf("%d changes: longest waits %v, when it left %v; of %d calls %d ended in an error, %d without an answer", len(longest), longest, leaving, calls, failed, unanswered)
 	return []Row{
 		{o.what + ": longest wait of a call", o.aim, longest.String(), aim(longest.at(.99) < o.limit)},
 		{"... calls that ended in an error", "0", fmt.Sprintf("%d of %d", failed, calls), promise(failed == 0)},
@@ -95,16 +95,16 @@ func (o change) measure(ctx context.Context, b *Bench) ([]Row, error) {
 }
 
 func planned(ctx context.Context, b *Bench) ([]Row, error) {
-	return change{
+	return ownerChange{
 		what: "owner leaves (SIGTERM) and comes back", aim: "p99 < 50 ms", limit: 50 * time.Millisecond, rounds: 12, both: true,
 		leave:  func(c *cluster, i int) error { return c.Replicas[i].Terminate() },
 		settle: 300 * time.Millisecond,
-		back:   func(c *cluster, i int, before string) error { return c.again(c.Replicas[i], before) },
+		back:   func(c *cluster, i int, before string) error { return c.startAgain(c.Replicas[i], before) },
 	}.measure(ctx, b)
 }
 
 func silent(ctx context.Context, b *Bench) ([]Row, error) {
-	rows, err := change{
+	rows, err := ownerChange{
 		what: "owner silent (SIGSTOP)", aim: "p99 < 1.5 s", limit: 1500 * time.Millisecond, rounds: 12,
 		leave:  func(c *cluster, i int) error { return c.Replicas[i].Pause() },
 		settle: 3 * time.Second,
@@ -126,7 +126,7 @@ func heal(ctx context.Context, b *Bench) ([]Row, error) {
 		return nil, err
 	}
 	defer c.close()
-	var at []*party
+	var at []*replicaClient
 	for i := range c.Replicas {
 		s, err := c.join(i, number(i+1))
 		if err != nil {
@@ -159,6 +159,6 @@ func heal(ctx context.Context, b *Bench) ([]Row, error) {
 		}
 		took = append(took, time.Since(healed))
 	}
-	b.say("%d splits healed: %v", rounds, took)
+	b.logf("%d splits healed: %v", rounds, took)
 	return []Row{{"split of 3 replicas ends -> equal lists on all (as they tell within 50 ms)", "p99 < 3 s", took.String(), aim(took.at(.99) < 3*time.Second)}}, nil
 }

@@ -19,7 +19,7 @@ func visible(ctx context.Context, b *Bench) ([]Row, error) {
 		return nil, err
 	}
 	defer c.close()
-	var at []*party
+	var at []*replicaClient
 	for i := range c.Replicas {
 		s, err := c.join(i, number(1))
 		if err != nil {
@@ -55,7 +55,7 @@ func visible(ctx context.Context, b *Bench) ([]Row, error) {
 		called = append(called, time.Since(begun))
 		missed += int(nobody.Load())
 	}
-	b.say("REGISTER sent to calls from the two other replicas answered: %v", called)
+	b.logf("REGISTER sent to calls from the two other replicas answered: %v", called)
 	return []Row{
 		{"REGISTER sent -> REGISTERED, which says that every replica has it; one at a time, 3 replicas", "p50 2 ms, p99 10 ms", registered.String(),
 			aim(registered.at(.5) <= 2*time.Millisecond && registered.at(.99) <= 10*time.Millisecond)},
@@ -76,7 +76,7 @@ func burst(ctx context.Context, b *Bench) ([]Row, error) {
 		if err != nil {
 			return nil, err
 		}
-		b.say("10,000 registrations: %s, %d sent again", short(took), again)
+		b.logf("10,000 registrations: %s, %d sent again", short(took), again)
 		all = append(all, took)
 	}
 	return []Row{{"10,000 registrations at once over 6 connections to 3 replicas: until the last REGISTERED", "< 1 s",
@@ -87,7 +87,7 @@ func burst(ctx context.Context, b *Bench) ([]Row, error) {
 // to window unanswered REGISTERs. A REGISTER that fails with wamp.error.unavailable is counted and sent again, as clients do.
 func (c *cluster) burst(prefix string, count, connections, window int) (took time.Duration, repeated int64, err error) {
 	const attempts = 5
-	var callees []*party
+	var callees []*replicaClient
 	for range connections {
 		for i := range c.Replicas {
 			if c.Replicas[i].PID() == 0 {
@@ -137,7 +137,7 @@ func single(ctx context.Context, b *Bench) ([]Row, error) {
 		return nil, err
 	}
 	defer c.close()
-	var at []*party
+	var at []*replicaClient
 	for i := range c.Replicas {
 		s, err := c.join(i, number(1))
 		if err != nil {
@@ -182,7 +182,7 @@ func single(ctx context.Context, b *Bench) ([]Row, error) {
 			right++
 		}
 	}
-	b.say("%d procedures in %s; won by %s %d, %s %d, %s %d", procedures, short(time.Since(begun)),
+	b.logf("%d procedures in %s; won by %s %d, %s %d, %s %d", procedures, short(time.Since(begun)),
 		c.Replicas[0].Name, won[0].Load(), c.Replicas[1].Name, won[1].Load(), c.Replicas[2].Name, won[2].Load())
 	return []Row{{"`single` asked for on 3 replicas at once, 10,000 procedures: with exactly one winner", "10,000",
 		fmt.Sprint(right), promise(right == procedures)}}, nil

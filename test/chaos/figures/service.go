@@ -200,7 +200,7 @@ func stop(streams ...*stream) (o outcome) {
 			switch {
 			case r.err != nil:
 				if o.failed++; o.failed <= 5 {
-					t.service.bench.say("%s %s: %v", r.at.Format(time.StampMilli), t.uri, r.err)
+					t.service.bench.logf("%s %s: %v", r.at.Format(time.StampMilli), t.uri, r.err)
 				}
 			case home[r.key] == 0:
 				home[r.key] = r.callee

@@ -217,7 +217,7 @@ func computing(ctx context.Context, b *Bench) ([]Row, error) {
 	wrong := 0
 	for range cap(replies) {
 		if r := <-replies; r.callee != primary {
-			b.say("callee %d, error %v", r.callee, r.err)
+			b.logf("callee %d, error %v", r.callee, r.err)
 			wrong++
 		}
 	}
@@ -260,7 +260,7 @@ func lossy(ctx context.Context, b *Bench) ([]Row, error) {
 	for _, r := range s.Replicas {
 		metrics, _ := s.admin(ctx, r, "/metrics")
 		if !strings.Contains(metrics, "callees_unreachable_total 0\n") {
-			b.say("%s has marked a callee as unreachable", r.Name)
+			b.logf("%s has marked a callee as unreachable", r.Name)
 		}
 	}
 	o, taken := stop(s.streams...), len(autobahn.Calls(s.callees[len(s.callees)-1]))

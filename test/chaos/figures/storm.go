@@ -22,8 +22,8 @@ const (
 	settled = 10 * time.Second
 )
 
-// gale holds the measurements of one burst of registrations.
-type gale struct {
+// stormResult holds the measurements of one burst of registrations.
+type stormResult struct {
 	count     int
 	took      time.Duration
 	refused   int
@@ -32,17 +32,17 @@ type gale struct {
 	resident  float64 // growth of a replica's resident memory per registration, in bytes
 }
 
-func (g *gale) each() time.Duration { return g.took / time.Duration(g.count) }
+func (g *stormResult) each() time.Duration { return g.took / time.Duration(g.count) }
 
 // storm measures a burst of registrations, and then a burst ten times as large on a new cluster.
 func storm(ctx context.Context, b *Bench) (rows []Row, err error) {
-	var few *gale
+	var few *stormResult
 	for _, count := range []int{b.Registrations / 10, b.Registrations} {
 		g, err := b.storm(ctx, count)
 		if err != nil {
 			return rows, fmt.Errorf("%s registrations: %w", grouped(int64(count)), err)
 		}
-		b.say("%s registrations: %s, %.1f µs each; %d refused; calls beside them: %v; %.0f bytes each at a replica",
+		b.logf("%s registrations: %s, %.1f µs each; %d refused; calls beside them: %v; %.0f bytes each at a replica",
 			grouped(int64(count)), short(g.took), float64(g.each())/1e3, g.refused, g.waits, g.resident)
 		wanted := "0 refused"
 		measured := fmt.Sprintf("%s, %d refused", short(g.took), g.refused)
@@ -66,14 +66,14 @@ func storm(ctx context.Context, b *Bench) (rows []Row, err error) {
 	return rows, nil
 }
 
-func (b *Bench) storm(ctx context.Context, count int) (*gale, error) {
+func (b *Bench) storm(ctx context.Context, count int) (*stormResult, error) {
 	most := int32(count)
 	c, err := started(b.prepareLab(ctx, lab.Config{Replicas: 3, Documents: []any{openRealm()}, Limits: v1alpha1.RouterLimits{Registrations: &most}}))
 	if err != nil {
 		return nil, err
 	}
 	defer c.close()
-	beside, err := c.others()
+	beside, err := c.startBackgroundCalls()
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ func (b *Bench) storm(ctx context.Context, count int) (*gale, error) {
 		}
 		before = max(before, now)
 	}
-	g := &gale{count: count}
+	g := &stormResult{count: count}
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	var failed error
@@ -123,9 +123,9 @@ func (b *Bench) storm(ctx context.Context, count int) (*gale, error) {
 		return nil, failed
 	}
 	for reason, n := range reasons {
-		b.say("%d refused with %s", n, reason)
+		b.logf("%d refused with %s", n, reason)
 	}
-	if g.waits, g.disturbed = beside.halt(c, b); ctx.Err() != nil {
+	if g.waits, g.disturbed = beside.stopCalls(c, b); ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
 	if err := c.agree(); err != nil {

@@ -54,8 +54,8 @@ func echo(t *testing.T, l *Lab, i int, address string) {
 	}
 }
 
-// says sends n bytes over a connection and waits until they are echoed.
-func says(c net.Conn, n int, limit time.Duration) error {
+// echoBytes sends n bytes over a connection and waits until they are echoed.
+func echoBytes(c net.Conn, n int, limit time.Duration) error {
 	_ = c.SetDeadline(time.Now().Add(limit))
 	go func() { _, _ = c.Write(make([]byte, n)) }()
 	_, err := io.ReadFull(c, make([]byte, n))
@@ -88,21 +88,21 @@ func TestReplicasMeetOnlyOverTheSwitch(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	if err := says(between, 8<<20, 10*time.Second); err != nil {
+	if err := echoBytes(between, 8<<20, 10*time.Second); err != nil {
 		t.Fatal("echo through the switch failed:", err)
 	}
 	l.Switch.Split([]int{0}, []int{1, 2})
-	if err := says(between, 1, 300*time.Millisecond); !errors.Is(err, os.ErrDeadlineExceeded) {
+	if err := echoBytes(between, 1, 300*time.Millisecond); !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("echo across the split: got %v, want a timeout", err)
 	}
 	if _, err := dialFrom(t, l.spaces[0], "198.19.2.2:7000"); err == nil {
 		t.Error("a replica reaches another over the network of the clients")
 	}
-	if err := says(client, 1<<20, 5*time.Second); err != nil {
+	if err := echoBytes(client, 1<<20, 5*time.Second); err != nil {
 		t.Error("a client's echo failed during the split:", err)
 	}
 	l.Heal()
-	if err := says(between, 1, 10*time.Second); err != nil { // The old connection works again, because TCP retransmits the lost data.
+	if err := echoBytes(between, 1, 10*time.Second); err != nil { // The old connection works again, because TCP retransmits the lost data.
 		t.Error("echo after the split healed failed:", err)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// wire is a fake switch port. The test sends packets into it, and it records the packets that the switch delivers.
-type wire struct {
+// fakePort is a fake switch port. The test sends packets into it, and it records the packets that the switch delivers.
+type fakePort struct {
 	out  chan []byte // packets that the replica sends to the switch
 	mu   sync.Mutex
 	got  []uint32 // sequence numbers of the packets that the switch has delivered
@@ -20,9 +20,9 @@ type wire struct {
 	done chan struct{}
 }
 
-func newWire() *wire { return &wire{out: make(chan []byte), done: make(chan struct{})} }
+func newFakePort() *fakePort { return &fakePort{out: make(chan []byte), done: make(chan struct{})} }
 
-func (w *wire) Read(b []byte) (int, error) {
+func (w *fakePort) Read(b []byte) (int, error) {
 	select {
 	case p := <-w.out:
 		return copy(b, p), nil
@@ -31,7 +31,7 @@ func (w *wire) Read(b []byte) (int, error) {
 	}
 }
 
-func (w *wire) Write(b []byte) (int, error) {
+func (w *fakePort) Write(b []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.got = append(w.got, binary.BigEndian.Uint32(b[20:]))
@@ -39,7 +39,7 @@ func (w *wire) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func (w *wire) Close() error {
+func (w *fakePort) Close() error {
 	close(w.done)
 	return nil
 }
@@ -47,7 +47,7 @@ func (w *wire) Close() error {
 func address(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)}) }
 
 // send sends n packets to the replica with the index to. Their sequence numbers start at first.
-func (w *wire) send(to, first, n int) {
+func (w *fakePort) send(to, first, n int) {
 	for i := range n {
 		p := make([]byte, 24)
 		p[0] = 0x45
@@ -58,14 +58,14 @@ func (w *wire) send(to, first, n int) {
 	}
 }
 
-// between runs f with a switch between three replicas.
-func between(t *testing.T, seed uint64, f func(s *Switch, wires []*wire)) {
+// withSwitch runs f with a switch between three replicas.
+func withSwitch(t *testing.T, seed uint64, f func(s *Switch, wires []*fakePort)) {
 	t.Helper()
 	synctest.Test(t, func(*testing.T) {
 		var ports []Port
-		var wires []*wire
+		var wires []*fakePort
 		for i := range 3 {
-			w := newWire()
+			w := newFakePort()
 			wires = append(wires, w)
 			ports = append(ports, Port{w, address(i)})
 		}
@@ -85,7 +85,7 @@ func numbers(n int) (all []uint32) {
 
 // Jitter never reorders packets. TCP treats reordering as loss, which would add a fault that the scenario did not ask for.
 func TestOrderIsKeptWithJitterAndWhenTheDelayEnds(t *testing.T) {
-	between(t, 1, func(s *Switch, w []*wire) {
+	withSwitch(t, 1, func(s *Switch, w []*fakePort) {
 		s.SetAll(Rule{Delay: 10 * time.Millisecond, Jitter: 20 * time.Millisecond})
 		began := time.Now()
 		w[0].send(1, 0, 500)
@@ -104,7 +104,7 @@ func TestOrderIsKeptWithJitterAndWhenTheDelayEnds(t *testing.T) {
 }
 
 func TestReorderLetsPacketsOvertake(t *testing.T) {
-	between(t, 1, func(s *Switch, w []*wire) {
+	withSwitch(t, 1, func(s *Switch, w []*fakePort) {
 		s.SetAll(Rule{Jitter: 20 * time.Millisecond, Reorder: true})
 		w[0].send(1, 0, 100)
 		time.Sleep(time.Second)
@@ -119,7 +119,7 @@ func TestReorderLetsPacketsOvertake(t *testing.T) {
 func TestLossAndDuplicatesFollowTheSeed(t *testing.T) {
 	var runs [][]uint32
 	for _, seed := range []uint64{7, 7, 8} {
-		between(t, seed, func(s *Switch, w []*wire) {
+		withSwitch(t, seed, func(s *Switch, w []*fakePort) {
 			s.SetAll(Rule{Loss: 0.05, Duplicate: 0.1})
 			w[0].send(1, 0, 10000)
 			synctest.Wait()
@@ -143,7 +143,7 @@ func TestLossAndDuplicatesFollowTheSeed(t *testing.T) {
 }
 
 func TestDropIsOneWay(t *testing.T) {
-	between(t, 1, func(s *Switch, w []*wire) {
+	withSwitch(t, 1, func(s *Switch, w []*fakePort) {
 		s.Set(0, 1, Rule{Drop: true})
 		w[0].send(1, 0, 10)
 		w[1].send(0, 0, 10)
@@ -157,7 +157,7 @@ func TestDropIsOneWay(t *testing.T) {
 
 // Packets that are in flight when a link is cut are never delivered.
 func TestCutLosesWhatIsUnderWay(t *testing.T) {
-	between(t, 1, func(s *Switch, w []*wire) {
+	withSwitch(t, 1, func(s *Switch, w []*fakePort) {
 		s.SetAll(Rule{Delay: 100 * time.Millisecond})
 		w[0].send(1, 0, 10)
 		synctest.Wait()
@@ -174,7 +174,7 @@ func TestCutLosesWhatIsUnderWay(t *testing.T) {
 }
 
 func TestSplitSeparatesGroups(t *testing.T) {
-	between(t, 1, func(s *Switch, w []*wire) {
+	withSwitch(t, 1, func(s *Switch, w []*fakePort) {
 		s.Split([]int{0, 2}, []int{1})
 		for from := range 3 {
 			for to := range 3 {
@@ -191,7 +191,7 @@ func TestSplitSeparatesGroups(t *testing.T) {
 }
 
 func TestNarrowLineKeepsItsRateAndLosesTheExcess(t *testing.T) {
-	between(t, 1, func(s *Switch, w []*wire) {
+	withSwitch(t, 1, func(s *Switch, w []*fakePort) {
 		s.SetAll(Rule{Rate: 2400}) // At this rate, each packet of 24 bytes takes 10 ms.
 		began := time.Now()
 		w[0].send(1, 0, 100)

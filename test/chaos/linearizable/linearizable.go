@@ -69,9 +69,9 @@ func (w Wrong) String() string {
 func Check(ops []history.Op, o Options) (Verdict, error) {
 	o.Timeout = cmp.Or(o.Timeout, 10*time.Second)
 	var v Verdict
-	trouble := troubles(ops)
+	faults := faultsByReplica(ops)
 	for _, part := range partition(ops, o.Sides) {
-		operations, err := prepare(part.ops, trouble)
+		operations, err := prepare(part.ops, faults)
 		if err != nil {
 			return v, fmt.Errorf("%s: %w", part.name, err)
 		}
@@ -127,7 +127,7 @@ func partition(ops []history.Op, sides map[string]string) []part {
 	return parts
 }
 
-func troubles(ops []history.Op) map[string][]span {
+func faultsByReplica(ops []history.Op) map[string][]span {
 	all := map[string][]span{}
 	for _, op := range ops {
 		if op.Kind == history.Trouble {

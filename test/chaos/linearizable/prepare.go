@@ -23,7 +23,7 @@ type registration struct {
 }
 
 // prepare makes a history of one procedure into operations of the model.
-func prepare(ops []history.Op, trouble map[string][]span) ([]porcupine.Operation, error) {
+func prepare(ops []history.Op, faults map[string][]span) ([]porcupine.Operation, error) {
 	known, err := registrations(ops)
 	if err != nil {
 		return nil, err
@@ -43,7 +43,7 @@ func prepare(ops []history.Op, trouble map[string][]span) ([]porcupine.Operation
 			r := known[op.Callee]
 			in := request{policy: op.Policy, callee: r.place}
 			for _, other := range known {
-				if other != r && (other.unknown || shaken(trouble[other.replica], op)) {
+				if other != r && (other.unknown || overlapsFault(faults[other.replica], op)) {
 					in.excuse |= 1 << other.place
 				}
 			}
@@ -68,7 +68,7 @@ func prepare(ops []history.Op, trouble map[string][]span) ([]porcupine.Operation
 		case history.Call:
 			in := request{}
 			for _, r := range known {
-				if r.unknown || r.end > op.Start || r.leaving < op.End || shaken(trouble[r.replica], op) {
+				if r.unknown || r.end > op.Start || r.leaving < op.End || overlapsFault(faults[r.replica], op) {
 					in.excuse |= 1 << r.place
 				}
 			}
@@ -145,7 +145,7 @@ func registered(op history.Op) answer {
 	}
 }
 
-// shaken reports whether an operation overlaps one of the spans in which a replica had a fault.
-func shaken(spans []span, op history.Op) bool {
+// overlapsFault reports whether an operation overlaps one of the spans in which a replica had a fault.
+func overlapsFault(spans []span, op history.Op) bool {
 	return slices.ContainsFunc(spans, func(s span) bool { return s.start <= op.End && op.Start <= s.end })
 }

@@ -32,14 +32,14 @@ func (c *callee) start(ctx context.Context, i int, ready chan struct{}) {
 	c.ready = ready
 	c.w.run(ctx, client.Config{
 		Routers: c.w.from(i, uint64(c.number)), Seed: c.w.Seed + uint64(c.number),
-		Handler: func() client.Handler { return newDesk(c) },
-		Joined:  func(s *client.Session) { s.Handler.(*desk).open(s) },
-		Ended:   func(s *client.Session, _ bool) { s.Handler.(*desk).close(s) },
+		Handler: func() client.Handler { return newCalleeSession(c) },
+		Joined:  func(s *client.Session) { s.Handler.(*calleeSession).open(s) },
+		Ended:   func(s *client.Session, _ bool) { s.Handler.(*calleeSession).close(s) },
 	})
 }
 
-// desk is the state of a callee in one session.
-type desk struct {
+// calleeSession is the state of a callee in one session.
+type calleeSession struct {
 	client.Silent
 	callee *callee
 	places map[int]int // maps a lane's id to its index in numbers and listed
@@ -52,8 +52,8 @@ type desk struct {
 	closed bool
 }
 
-func newDesk(c *callee) *desk {
-	d := &desk{callee: c, places: map[int]int{}, numbers: make([]atomic.Int64, len(c.lanes)), listed: map[int]int64{}}
+func newCalleeSession(c *callee) *calleeSession {
+	d := &calleeSession{callee: c, places: map[int]int{}, numbers: make([]atomic.Int64, len(c.lanes)), listed: map[int]int64{}}
 	for i, l := range c.lanes {
 		d.places[l.id] = i
 	}
@@ -61,7 +61,7 @@ func newDesk(c *callee) *desk {
 	return d
 }
 
-func (d *desk) open(s *client.Session) {
+func (d *calleeSession) open(s *client.Session) {
 	if d.callee.service {
 		d.openService(s)
 	} else {
@@ -69,13 +69,13 @@ func (d *desk) open(s *client.Session) {
 	}
 }
 
-func (d *desk) registerLanes(s *client.Session) {
+func (d *calleeSession) registerLanes(s *client.Session) {
 	for i := range d.callee.lanes {
 		d.register(s, i)
 	}
 }
 
-func (d *desk) register(s *client.Session, place int) {
+func (d *calleeSession) register(s *client.Session, place int) {
 	c, l := d.callee, d.callee.lanes[place]
 	number := c.w.registrations.Add(1)
 	d.numbers[place].Store(number)
@@ -103,7 +103,7 @@ func (d *desk) register(s *client.Session, place int) {
 }
 
 // close records the end of the session's registrations. They are known to have existed until the session's last read.
-func (d *desk) close(s *client.Session) {
+func (d *calleeSession) close(s *client.Session) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.closed = true
@@ -116,7 +116,7 @@ func (d *desk) close(s *client.Session) {
 }
 
 // Invoked implements client.Handler.
-func (d *desk) Invoked(s *client.Session, invocation wamp.ID, arguments []byte) {
+func (d *calleeSession) Invoked(s *client.Session, invocation wamp.ID, arguments []byte) {
 	id, ok := client.Number(arguments, 0)
 	call, _ := client.Number(arguments, 1)
 	if id == backendLane {

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// slowest is the maximum backoff between a caller's connection attempts.
-const slowest = 500 * time.Millisecond
+// maxBackoff is the maximum backoff between a caller's connection attempts.
+const maxBackoff = 500 * time.Millisecond
 
 // caller is an ordinary client that makes the calls of many lanes over one connection.
 type caller struct {
@@ -22,7 +22,7 @@ type caller struct {
 
 // connect connects to the first of some routers that admits the client.
 func (c *caller) connect(ctx context.Context, routers []Router) (err error) {
-	cfg := client.Config{Realm: Realm, NetDial: c.w.Dial, MaxBackoff: slowest, RedialAfter: 500 * time.Millisecond}
+	cfg := client.Config{Realm: Realm, NetDial: c.w.Dial, MaxBackoff: maxBackoff, RedialAfter: 500 * time.Millisecond}
 	for _, r := range routers {
 		cfg.Addresses = append(cfg.Addresses, "tcp://"+r.Address)
 	}

@@ -63,9 +63,9 @@ func (w *World) StartChurn() *Churn {
 		c.clients = append(c.clients, u)
 		w.run(running, client.Config{
 			Routers: w.from(i, uint64(u.number)), Seed: w.Seed + uint64(u.number),
-			Handler: func() client.Handler { return &stand{} },
+			Handler: func() client.Handler { return &churnSession{} },
 			Joined:  func(s *client.Session) { u.session.Store(s) },
-			Ended:   func(s *client.Session, _ bool) { s.Handler.(*stand).close(u, s) },
+			Ended:   func(s *client.Session, _ bool) { s.Handler.(*churnSession).close(u, s) },
 		})
 	}
 	var ctx context.Context
@@ -137,7 +137,7 @@ func (c *Churn) generation(ctx context.Context, sides map[string]string) {
 	c.end = cancel
 	c.mu.Unlock()
 	c.made++
-	g := &brood{w: c.w}
+	g := &procedureSet{w: c.w}
 	for _, policy := range policies {
 		g.procedures = append(g.procedures, fmt.Sprintf("chaos.churn.g%d.%s", c.made, policy))
 	}
@@ -151,8 +151,8 @@ func (c *Churn) generation(ctx context.Context, sides map[string]string) {
 	c.histories = append(c.histories, History{Ops: g.close(), Sides: sides})
 }
 
-// brood holds the procedures of one generation, and the history of their operations.
-type brood struct {
+// procedureSet holds the procedures of one generation, and the history of their operations.
+type procedureSet struct {
 	w          *World
 	procedures []string
 
@@ -163,15 +163,15 @@ type brood struct {
 
 // record is an operation that may not have ended.
 type record struct {
-	brood *brood
-	op    history.Op
+	procedureSet *procedureSet
+	op           history.Op
 }
 
-func (g *brood) begin(op history.Op) *record {
+func (g *procedureSet) begin(op history.Op) *record {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	op.Realm, op.End = Realm, history.Never
-	r := &record{brood: g, op: op}
+	r := &record{procedureSet: g, op: op}
 	if !g.closed {
 		g.records = append(g.records, r)
 	}
@@ -183,18 +183,18 @@ func (r *record) end(a *client.Answer) {
 	if a.Lost != nil {
 		return
 	}
-	r.brood.mu.Lock()
-	defer r.brood.mu.Unlock()
-	if r.brood.closed {
+	r.procedureSet.mu.Lock()
+	defer r.procedureSet.mu.Unlock()
+	if r.procedureSet.closed {
 		return
 	}
-	r.op.End, r.op.Error = r.brood.w.now(), a.Error
+	r.op.End, r.op.Error = r.procedureSet.w.now(), a.Error
 	if n, ok := client.Number(a.Arguments, 0); ok && r.op.Kind == history.Call {
 		r.op.Callee = int64(n)
 	}
 }
 
-func (g *brood) close() (ops []history.Op) {
+func (g *procedureSet) close() (ops []history.Op) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.closed = true

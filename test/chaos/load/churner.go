@@ -12,27 +12,27 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
 )
 
-// stand is the state of a Churn's client in one session.
-type stand struct {
+// churnSession is the state of a Churn's client in one session.
+type churnSession struct {
 	client.Silent
-	mu     sync.Mutex
-	places map[uint64]*place // the registrations, by the procedure key that calls carry as their argument
-	closed bool
+	mu         sync.Mutex
+	registered map[uint64]*churnRegistration // the registrations, by the procedure key that calls carry as their argument
+	closed     bool
 }
 
-// place is one registration of a Churn's client.
-type place struct {
-	brood     *brood
-	procedure string
-	number    int64
-	id        atomic.Uint64 // the registration ID; 0 until REGISTERED arrives
+// churnRegistration is one registration of a Churn's client.
+type churnRegistration struct {
+	procedureSet *procedureSet
+	procedure    string
+	number       int64
+	id           atomic.Uint64 // the registration ID; 0 until REGISTERED arrives
 }
 
 // Invoked implements client.Handler.
-func (d *stand) Invoked(s *client.Session, invocation wamp.ID, arguments []byte) {
+func (d *churnSession) Invoked(s *client.Session, invocation wamp.ID, arguments []byte) {
 	key, _ := client.Number(arguments, 0)
 	d.mu.Lock()
-	p := d.places[key]
+	p := d.registered[key]
 	d.mu.Unlock()
 	if p == nil {
 		s.Fail(invocation, wamp.ErrNoSuchRegistration)
@@ -42,58 +42,58 @@ func (d *stand) Invoked(s *client.Session, invocation wamp.ID, arguments []byte)
 }
 
 // close records that the session's registrations have ended with it.
-func (d *stand) close(u *churner, s *client.Session) {
+func (d *churnSession) close(u *churner, s *client.Session) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.closed = true
-	for _, p := range d.places {
+	for _, p := range d.registered {
 		// The operation has no end time, because it is unknown when the other replicas learned of it.
-		p.brood.begin(history.Op{
+		p.procedureSet.begin(history.Op{
 			Kind: history.Unregister, Procedure: p.procedure, Client: u.number, Replica: s.Replica, Start: u.w.at(s.Heard()), Callee: p.number,
 		})
 	}
 }
 
-func (d *stand) get(key uint64) *place {
+func (d *churnSession) get(key uint64) *churnRegistration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.places[key]
+	return d.registered[key]
 }
 
-func (d *stand) put(key uint64, p *place) bool {
+func (d *churnSession) put(key uint64, p *churnRegistration) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed {
 		return false
 	}
-	if d.places == nil {
-		d.places = map[uint64]*place{}
+	if d.registered == nil {
+		d.registered = map[uint64]*churnRegistration{}
 	}
-	d.places[key] = p
+	d.registered[key] = p
 	return true
 }
 
-func (d *stand) drop(key uint64, p *place) {
+func (d *churnSession) drop(key uint64, p *churnRegistration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.places[key] == p {
-		delete(d.places, key)
+	if d.registered[key] == p {
+		delete(d.registered, key)
 	}
 }
 
 // work performs random operations until ctx ends, and then unregisters the remaining registrations.
-func (u *churner) work(ctx context.Context, g *brood) {
+func (u *churner) work(ctx context.Context, g *procedureSet) {
 	for ctx.Err() == nil {
 		wait := least + time.Duration(u.random.Int64N(int64(most-least)))
 		select {
 		case <-ctx.Done():
 		case <-time.After(wait):
-			u.one(g, u.random.IntN(len(g.procedures)))
+			u.randomOperation(g, u.random.IntN(len(g.procedures)))
 		}
 	}
 	for i := range g.procedures {
 		if s := u.session.Load(); s != nil {
-			if p := s.Handler.(*stand).get(g.key(i)); p != nil && p.id.Load() != 0 {
+			if p := s.Handler.(*churnSession).get(g.key(i)); p != nil && p.id.Load() != 0 {
 				u.unregister(s, g, i, p)
 			}
 		}
@@ -101,7 +101,7 @@ func (u *churner) work(ctx context.Context, g *brood) {
 }
 
 // key returns the number that identifies a procedure in its calls' arguments. It is unique within the run.
-func (g *brood) key(i int) uint64 {
+func (g *procedureSet) key(i int) uint64 {
 	key := uint64(i)
 	for _, c := range []byte(g.procedures[i]) {
 		key = key*131 + uint64(c)
@@ -109,13 +109,13 @@ func (g *brood) key(i int) uint64 {
 	return key
 }
 
-// one performs one random operation on procedure i.
-func (u *churner) one(g *brood, i int) {
+// randomOperation performs one random operation on procedure i.
+func (u *churner) randomOperation(g *procedureSet, i int) {
 	s := u.session.Load()
 	if s == nil {
 		return
 	}
-	p := s.Handler.(*stand).get(g.key(i))
+	p := s.Handler.(*churnSession).get(g.key(i))
 	switch dice := u.random.IntN(100); {
 	case p == nil && dice < 35:
 		u.register(s, g, i)
@@ -142,18 +142,18 @@ func (u *churner) do(request func(client.Receiver) bool, ended func(a *client.An
 	}
 }
 
-func (u *churner) begin(s *client.Session, g *brood, i int, op history.Op) *record {
+func (u *churner) begin(s *client.Session, g *procedureSet, i int, op history.Op) *record {
 	op.Procedure, op.Client, op.Replica, op.Start = g.procedures[i], u.number, s.Replica, u.w.now()
 	return g.begin(op)
 }
 
-func (u *churner) register(s *client.Session, g *brood, i int) {
+func (u *churner) register(s *client.Session, g *procedureSet, i int) {
 	policy := g.procedures[i][strings.LastIndexByte(g.procedures[i], '.')+1:]
 	if u.random.IntN(20) == 0 { // sometimes ask for a policy that may not match
 		policy = policies[u.random.IntN(len(policies))]
 	}
-	d, key := s.Handler.(*stand), g.key(i)
-	p := &place{brood: g, procedure: g.procedures[i], number: u.w.registrations.Add(1)}
+	d, key := s.Handler.(*churnSession), g.key(i)
+	p := &churnRegistration{procedureSet: g, procedure: g.procedures[i], number: u.w.registrations.Add(1)}
 	if !d.put(key, p) {
 		return
 	}
@@ -168,15 +168,15 @@ func (u *churner) register(s *client.Session, g *brood, i int) {
 	})
 }
 
-func (u *churner) unregister(s *client.Session, g *brood, i int, p *place) {
+func (u *churner) unregister(s *client.Session, g *procedureSet, i int, p *churnRegistration) {
 	r := u.begin(s, g, i, history.Op{Kind: history.Unregister, Callee: p.number})
 	u.do(func(to client.Receiver) bool { return s.Unregister(wamp.ID(p.id.Load()), to) }, func(a *client.Answer) {
 		r.end(a)
-		s.Handler.(*stand).drop(g.key(i), p)
+		s.Handler.(*churnSession).drop(g.key(i), p)
 	})
 }
 
-func (u *churner) call(s *client.Session, g *brood, i int) {
+func (u *churner) call(s *client.Session, g *procedureSet, i int) {
 	r := u.begin(s, g, i, history.Op{Kind: history.Call})
 	u.do(func(to client.Receiver) bool {
 		return s.Call(g.procedures[i], client.AppendNumbers(nil, g.key(i)), to)

@@ -32,18 +32,18 @@ type lane struct {
 	// field.
 	replica string
 
-	mu       sync.Mutex
-	judge    judge.Rotation
-	finished bool
-	records  laneRecords
-	latest   [96]history.Op // ring buffer of the last operations passed to the judge
-	told     int
-	evidence []history.Op // the operations that led to the first violation
-	number   uint64       // number of the most recent call
-	start    int64        // start time of the most recent call
-	open     bool         // the most recent call has not ended
-	late     bool         // the most recent call was counted as unanswered
-	timer    *time.Timer
+	mu          sync.Mutex
+	judge       judge.Rotation
+	finished    bool
+	records     laneRecords
+	latest      [96]history.Op // ring buffer of the last operations passed to the judge
+	recordedOps int
+	evidence    []history.Op // the operations that led to the first violation
+	number      uint64       // number of the most recent call
+	start       int64        // start time of the most recent call
+	open        bool         // the most recent call has not ended
+	late        bool         // the most recent call was counted as unanswered
+	timer       *time.Timer
 }
 
 // LaneURI returns the URI of the procedure of lane i.
@@ -53,18 +53,18 @@ func (l *lane) add(op history.Op) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.finished {
-		l.tell(op)
+		l.addLocked(op)
 	}
 }
 
-// tell passes an operation to the judge, and saves the operations that led to the first violation.
-func (l *lane) tell(op history.Op) {
+// addLocked passes an operation to the judge, and saves the operations that led to the first violation.
+func (l *lane) addLocked(op history.Op) {
 	l.judge.Add(op)
 	l.records.add(op)
-	l.latest[l.told%len(l.latest)] = op
-	l.told++
+	l.latest[l.recordedOps%len(l.latest)] = op
+	l.recordedOps++
 	if l.evidence == nil && l.judge.Faults().PassedOver > 0 {
-		for i := max(0, l.told-len(l.latest)); i < l.told; i++ {
+		for i := max(0, l.recordedOps-len(l.latest)); i < l.recordedOps; i++ {
 			l.evidence = append(l.evidence, l.latest[i%len(l.latest)])
 		}
 	}
@@ -160,9 +160,9 @@ func (l *lane) end(callee int64, err error) {
 		op.End = history.Never
 	}
 	if op.End != history.Never {
-		t.waited(op.End-op.Start, l.w.wasTroubled(l.caller.replica(), op.Start))
+		t.waited(op.End-op.Start, l.w.hadFault(l.caller.replica(), op.Start))
 	}
-	l.tell(op)
+	l.addLocked(op)
 }
 
 func (l *lane) after(d time.Duration) {
@@ -183,7 +183,7 @@ func (l *lane) check(now int64) {
 		l.late = true
 		l.w.Tally.late.Add(1)
 		l.w.Tally.calls.Add(1)
-		l.tell(history.Op{Kind: history.Call, Start: l.start, End: history.Never})
+		l.addLocked(history.Op{Kind: history.Call, Start: l.start, End: history.Never})
 	}
 }
 

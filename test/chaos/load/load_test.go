@@ -24,8 +24,8 @@ const openRealm = `{apiVersion: wamp-operator.io/v1alpha1, kind: WampRealm, meta
   clusterRef: {name: dev}, realm: chaos, anonymous: {role: all},
   roles: [{name: all, permissions: [{uri: "", match: prefix, allow: [call, register]}]}]}}`
 
-// world starts routers in this process, and returns a World that connects to them.
-func world(t *testing.T, replicas int) (*World, *router.Dev) {
+// startRouters starts routers in this process, and returns a World that connects to them.
+func startRouters(t *testing.T, replicas int) (*World, *router.Dev) {
 	t.Helper()
 	path := t.TempDir() + "/realm.yaml"
 	if err := os.WriteFile(path, []byte(openRealm), 0o600); err != nil {
@@ -65,7 +65,7 @@ func awaitCalls(t *testing.T, w *World, n int64) {
 // Without injected faults, the load accounts for every call and reports no violation.
 func TestLoadFindsNothingWhereNothingBreaks(t *testing.T) {
 	testrun.Need(t, testrun.Long)
-	w, _ := world(t, 2)
+	w, _ := startRouters(t, 2)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	lanes, err := w.StartLanes(ctx, LanesConfig{Lanes: 10, Callees: 3, CalleeClients: 4})
@@ -100,7 +100,7 @@ func TestLoadFindsNothingWhereNothingBreaks(t *testing.T) {
 // Clients that lose their replica reconnect to another one and register again. Every call ends.
 func TestLoadGoesOnWhenAReplicaIsLost(t *testing.T) {
 	testrun.Need(t, testrun.Long)
-	w, dev := world(t, 3)
+	w, dev := startRouters(t, 3)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	standby, err := w.StartStandby(ctx)

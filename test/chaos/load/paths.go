@@ -45,7 +45,7 @@ func (w *World) StartPaths(ctx context.Context) (*Paths, error) {
 	running, stop := context.WithCancel(context.Background())
 	p := &Paths{w: w, stop: stop, due: map[int]time.Time{}}
 	for i, r := range w.Routers {
-		c, err := client.Dial(ctx, client.Config{Addresses: []string{"tcp://" + r.Address}, Realm: Realm, NetDial: w.Dial, MaxBackoff: slowest})
+		c, err := client.Dial(ctx, client.Config{Addresses: []string{"tcp://" + r.Address}, Realm: Realm, NetDial: w.Dial, MaxBackoff: maxBackoff})
 		if err == nil {
 			p.clients = append(p.clients, c)
 			_, err = c.Register(ctx, pathURI(i), answerLate, client.Options{"invoke": "last"})

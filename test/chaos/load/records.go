@@ -18,8 +18,8 @@ type laneRecords struct {
 	receiver judge.Registration
 	// calls is a ring buffer of the most recently delivered calls, indexed by call number.
 	calls [64]*judge.Call
-	// troubledUntil is when the last fault of each replica ended, or history.Never while it lasts.
-	troubledUntil map[string]int64
+	// faultyUntil is when the last fault of each replica ended, or history.Never while it lasts.
+	faultyUntil map[string]int64
 }
 
 // add records a registration, an unregistration, or a fault of a replica.
@@ -31,10 +31,10 @@ func (l *laneRecords) add(op history.Op) {
 	case history.Unregister:
 		p.Registrations = slices.DeleteFunc(p.Registrations, func(r *judge.Registration) bool { return r.Of.(history.Op).Callee == op.Callee })
 	case history.Trouble:
-		if l.troubledUntil == nil {
-			l.troubledUntil = map[string]int64{}
+		if l.faultyUntil == nil {
+			l.faultyUntil = map[string]int64{}
 		}
-		l.troubledUntil[op.Replica] = op.End
+		l.faultyUntil[op.Replica] = op.End
 	}
 }
 
@@ -43,7 +43,7 @@ func (l *laneRecords) breaks(check func(*judge.Judge)) bool {
 	broken := false
 	j := judge.Judge{Report: func(judge.Violation) { broken = true }}
 	j.Unreachable = func(_ *judge.Call, r *judge.Registration, during judge.Span) bool {
-		until, troubled := l.troubledUntil[r.Of.(history.Op).Replica]
+		until, troubled := l.faultyUntil[r.Of.(history.Op).Replica]
 		return troubled && until >= int64(during.From)
 	}
 	// Allow any idempotent call to be delivered again, because the caller itself repeats it when its connection breaks.

@@ -19,9 +19,9 @@ const BackendURI = "chaos.backend"
 const (
 	// backendLane is the first argument of each call of BackendURI, in place of a lane ID. The second argument is the
 	// call's duration in nanoseconds.
-	backendLane = 1 << 30
-	errandEvery = 50 * time.Millisecond
-	errandWork  = 200 * time.Millisecond
+	backendLane            = 1 << 30
+	backgroundCallInterval = 50 * time.Millisecond
+	backgroundCallDuration = 200 * time.Millisecond
 )
 
 func callBackend(s *client.Session, work time.Duration, then client.ReceiverFunc) bool {
@@ -29,7 +29,7 @@ func callBackend(s *client.Session, work time.Duration, then client.ReceiverFunc
 }
 
 // openService registers BackendURI. It then registers the lanes' procedures and starts the background calls.
-func (d *desk) openService(s *client.Session) {
+func (d *calleeSession) openService(s *client.Session) {
 	s.Register(BackendURI, "roundrobin", client.ReceiverFunc(func(a *client.Answer) {
 		switch {
 		case a.Lost != nil:
@@ -37,7 +37,7 @@ func (d *desk) openService(s *client.Session) {
 			time.AfterFunc(registerAgain, func() { d.openService(s) })
 		default:
 			d.registerLanes(s)
-			d.callee.runErrands(s)
+			d.callee.runBackgroundCalls(s)
 		}
 	}))
 }
@@ -54,18 +54,18 @@ func yieldAfterBackend(s *client.Session, invocation wamp.ID, result uint64) {
 	})
 }
 
-// runErrands makes calls until the session ends. It also repeats the calls that were not executed because of the last GOODBYE.
-func (c *callee) runErrands(s *client.Session) {
+// runBackgroundCalls makes calls until the session ends. It also repeats the calls that were not executed because of the last GOODBYE.
+func (c *callee) runBackgroundCalls(s *client.Session) {
 	for due := c.dismissed.Swap(0) + 1; due > 0; due-- {
-		if !callBackend(s, errandWork, c.errandEnded) {
+		if !callBackend(s, backgroundCallDuration, c.backgroundCallEnded) {
 			c.dismissed.Add(due - 1)
 			return
 		}
 	}
-	time.AfterFunc(errandEvery, func() { c.runErrands(s) })
+	time.AfterFunc(backgroundCallInterval, func() { c.runBackgroundCalls(s) })
 }
 
-func (c *callee) errandEnded(a *client.Answer) {
+func (c *callee) backgroundCallEnded(a *client.Answer) {
 	t := &c.w.Tally
 	switch {
 	case errors.Is(a.Lost, client.ErrDismissed), a.Error == wamp.ErrUnavailable: // The call was not executed, so repeat it.

@@ -164,7 +164,7 @@ func (s *Standby) TakeOver(ctx context.Context, since time.Time, lost string, at
 			continue
 		}
 		all.Go(func() {
-			took, fail := s.asked(ctx, session, since, lost)
+			took, fail := s.measureTakeOver(ctx, session, since, lost)
 			mu.Lock()
 			defer mu.Unlock()
 			longest, err = max(longest, took), errors.Join(err, fail)
@@ -174,9 +174,9 @@ func (s *Standby) TakeOver(ctx context.Context, since time.Time, lost string, at
 	return longest, err
 }
 
-// asked makes a call every askEvery without waiting for answers. It returns the time until a callee answers that is not
+// measureTakeOver makes a call every askEvery without waiting for answers. It returns the time until a callee answers that is not
 // at the lost replica.
-func (s *Standby) asked(ctx context.Context, session *client.Session, since time.Time, lost string) (time.Duration, error) {
+func (s *Standby) measureTakeOver(ctx context.Context, session *client.Session, since time.Time, lost string) (time.Duration, error) {
 	taken := make(chan time.Duration, 1)
 	again := time.NewTicker(askEvery)
 	defer again.Stop()

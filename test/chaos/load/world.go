@@ -31,24 +31,24 @@ type World struct {
 	registrations atomic.Int64
 	clients       atomic.Int64
 
-	mu       sync.Mutex
-	lanes    []*lane
-	troubles []trouble
-	over     []history.Op // the faults that have ended
-	// troubled holds when each replica's last fault ended, or history.Never while it lasts.
-	troubled map[string]*atomic.Int64
-	running  sync.WaitGroup
+	mu           sync.Mutex
+	lanes        []*lane
+	activeFaults []activeFault
+	over         []history.Op // the faults that have ended
+	// faultEnds holds when each replica's last fault ended, or history.Never while it lasts.
+	faultEnds map[string]*atomic.Int64
+	running   sync.WaitGroup
 }
 
-// trouble is a period in which a replica may be unreachable.
-type trouble struct {
+// activeFault is a period in which a replica may be unreachable.
+type activeFault struct {
 	about Trouble
 	op    history.Op
 	lanes []*lane // the lanes that the fault was reported to
 }
 
-// tell reports the fault to a lane whose caller is at the given replica, unless that replica is not affected.
-func (t *trouble) tell(l *lane, replica string) {
+// reportTo reports the fault to a lane whose caller is at the given replica, unless that replica is not affected.
+func (t *activeFault) reportTo(l *lane, replica string) {
 	if !slices.Contains(t.about.Except, replica) && !slices.Contains(t.lanes, l) {
 		l.add(t.op)
 		t.lanes = append(t.lanes, l)
@@ -57,9 +57,9 @@ func (t *trouble) tell(l *lane, replica string) {
 
 // NewWorld returns the shared state of a new run, whose clock starts now.
 func NewWorld(routers []Router, dial func(ctx context.Context, network, address string) (net.Conn, error), seed uint64) *World {
-	w := &World{Routers: routers, Dial: dial, Seed: seed, began: time.Now(), troubled: map[string]*atomic.Int64{}}
+	w := &World{Routers: routers, Dial: dial, Seed: seed, began: time.Now(), faultEnds: map[string]*atomic.Int64{}}
 	for _, r := range routers {
-		w.troubled[r.Name] = &atomic.Int64{}
+		w.faultEnds[r.Name] = &atomic.Int64{}
 	}
 	return w
 }
@@ -111,14 +111,14 @@ func (w *World) Begin(all ...Trouble) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, one := range all {
-		t := trouble{about: one, op: history.Op{Kind: history.Trouble, Replica: one.Replica, Start: w.now(), End: history.Never}}
+		t := activeFault{about: one, op: history.Op{Kind: history.Trouble, Replica: one.Replica, Start: w.now(), End: history.Never}}
 		for _, l := range w.lanes {
-			t.tell(l, l.caller.replica())
+			t.reportTo(l, l.caller.replica())
 		}
 		if !one.Well {
-			w.troubled[one.Replica].Store(history.Never)
+			w.faultEnds[one.Replica].Store(history.Never)
 		}
-		w.troubles = append(w.troubles, t)
+		w.activeFaults = append(w.activeFaults, t)
 	}
 }
 
@@ -127,8 +127,8 @@ func (w *World) Begin(all ...Trouble) {
 func (w *World) noteMove(l *lane, replica string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for i := range w.troubles {
-		w.troubles[i].tell(l, replica)
+	for i := range w.activeFaults {
+		w.activeFaults[i].reportTo(l, replica)
 	}
 }
 
@@ -137,17 +137,17 @@ func (w *World) Well() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := w.now()
-	for _, t := range w.troubles {
+	for _, t := range w.activeFaults {
 		t.op.End = now
 		for _, l := range t.lanes {
 			l.add(t.op)
 		}
 		if !t.about.Well {
 			w.over = append(w.over, t.op)
-			w.troubled[t.about.Replica].Store(now)
+			w.faultEnds[t.about.Replica].Store(now)
 		}
 	}
-	w.troubles = nil
+	w.activeFaults = nil
 }
 
 // Troubles returns the faults that have ended, as operations for a history.
@@ -157,8 +157,8 @@ func (w *World) Troubles() []history.Op {
 	return slices.Clone(w.over)
 }
 
-// wasTroubled reports whether a replica had a fault at some time since start.
-func (w *World) wasTroubled(replica string, start int64) bool {
-	until := w.troubled[replica]
+// hadFault reports whether a replica had a fault at some time since start.
+func (w *World) hadFault(replica string, start int64) bool {
+	until := w.faultEnds[replica]
 	return until != nil && until.Load() >= start && until.Load() > 0
 }

@@ -56,7 +56,7 @@ func exclusive(ctx context.Context, r *Run) error {
 		for uri := range exclusivePolicies {
 			for _, fault := range []holderFault{h.split, h.pause, h.kill} {
 				if err == nil {
-					err = h.depose(ctx, uri, fault)
+					err = h.forceTakeOver(ctx, uri, fault)
 				}
 			}
 		}
@@ -79,20 +79,20 @@ func (h *holders) split(victim *lab.Replica) (func() error, error) {
 }
 
 func (h *holders) pause(victim *lab.Replica) (func() error, error) {
-	h.apart(h.others(victim), []*lab.Replica{victim})
+	h.markSplit(h.others(victim), []*lab.Replica{victim})
 	h.note("stop %s", victim.Name)
-	return func() error { h.meet(); return victim.Resume() }, victim.Pause()
+	return func() error { h.markReconnecting(); return victim.Resume() }, victim.Pause()
 }
 
 func (h *holders) kill(victim *lab.Replica) (func() error, error) {
-	h.world.Begin(load.Trouble{Replica: victim.Name})
+	h.loadState.Begin(load.Trouble{Replica: victim.Name})
 	h.faults.add(victim)
 	h.note("kill %s", victim.Name)
 	return victim.Start, victim.Kill()
 }
 
-// depose applies a fault to the replica of the active callee until another callee has served for a while.
-func (h *holders) depose(ctx context.Context, uri string, fault holderFault) error {
+// forceTakeOver applies a fault to the replica of the active callee until another callee has served for a while.
+func (h *holders) forceTakeOver(ctx context.Context, uri string, fault holderFault) error {
 	old, err := h.next(ctx, uri, -1)
 	if err != nil {
 		return err
@@ -121,7 +121,7 @@ func (h *holders) depose(ctx context.Context, uri string, fault holderFault) err
 
 // next waits until a callee other than except executes a call, and returns its number.
 func (h *holders) next(ctx context.Context, uri string, except int) (int, error) {
-	ctx, cancel := context.WithTimeout(ctx, takePatience)
+	ctx, cancel := context.WithTimeout(ctx, takeOverTimeout)
 	defer cancel()
 	for before := len(autobahn.Calls(h.callees...)); sleep(ctx, 50*time.Millisecond) == nil; {
 		for _, c := range autobahn.Calls(h.callees...)[before:] {

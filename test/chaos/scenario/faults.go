@@ -14,15 +14,15 @@ import (
 const (
 	// downtime is how long a killed replica stays away.
 	downtime = time.Second
-	// takePatience is the timeout for a standby's take-over.
-	takePatience = 10 * time.Second
+	// takeOverTimeout is the timeout for a standby's take-over.
+	takeOverTimeout = 10 * time.Second
 	// between is the quiet time between two faults, which is a little longer than one generation of churn.
 	between = 2 * time.Second
-	// detour is how long the cluster may take to relay a link through a third replica.
-	detour = 3 * time.Second
+	// relayDelay is how long the cluster may take to relay a link through a third replica.
+	relayDelay = 3 * time.Second
 )
 
-func calmly(ctx context.Context, r *Run) error { return sleep(ctx, time.Until(r.until)) }
+func noFaults(ctx context.Context, r *Run) error { return sleep(ctx, time.Until(r.until)) }
 
 // kill repeatedly kills and restarts the replica that has the active callee.
 func kill(ctx context.Context, r *Run) error {
@@ -31,14 +31,14 @@ func kill(ctx context.Context, r *Run) error {
 		if err != nil {
 			return err
 		}
-		r.world.Begin(load.Trouble{Replica: victim.Name})
+		r.loadState.Begin(load.Trouble{Replica: victim.Name})
 		r.faults.add(victim)
 		r.note("kill %s", victim.Name)
 		since := time.Now()
 		if err := victim.Kill(); err != nil {
 			return err
 		}
-		r.takeOver(ctx, takePatience, since, victim.Name, names(r.others(victim))...)
+		r.takeOver(ctx, takeOverTimeout, since, victim.Name, names(r.others(victim))...)
 		if err := sleep(ctx, downtime); err != nil {
 			return err
 		}
@@ -59,7 +59,7 @@ func kill(ctx context.Context, r *Run) error {
 func rolling(ctx context.Context, r *Run) error {
 	for round := true; round || !r.over(); round = false {
 		for _, victim := range r.lab.Replicas {
-			r.world.Begin(load.Trouble{Replica: victim.Name})
+			r.loadState.Begin(load.Trouble{Replica: victim.Name})
 			r.note("terminate %s", victim.Name)
 			if err := victim.Terminate(); err != nil {
 				r.broken("%v", err)
@@ -86,7 +86,7 @@ func stop(ctx context.Context, r *Run) error {
 		if err != nil {
 			return err
 		}
-		r.apart(r.others(victim), []*lab.Replica{victim})
+		r.markSplit(r.others(victim), []*lab.Replica{victim})
 		r.note("stop %s", victim.Name)
 		since := time.Now()
 		if err := victim.Pause(); err != nil {
@@ -104,7 +104,7 @@ func stop(ctx context.Context, r *Run) error {
 			r.churn.Pause()
 		}()
 		since = time.Now()
-		r.meet()
+		r.markReconnecting()
 		r.note("resume %s", victim.Name)
 		if err := victim.Resume(); err != nil {
 			return err
@@ -166,19 +166,19 @@ func majority(ctx context.Context, r *Run) error {
 func oneWay(ctx context.Context, r *Run) error {
 	for first := 0; !r.over(); first++ {
 		from, to := r.lab.Replicas[first%len(r.lab.Replicas)], r.lab.Replicas[(first+1)%len(r.lab.Replicas)]
-		r.world.Begin(load.Trouble{Replica: from.Name}, load.Trouble{Replica: to.Name})
+		r.loadState.Begin(load.Trouble{Replica: from.Name}, load.Trouble{Replica: to.Name})
 		r.churn.Pause()
 		r.faults.add(from, to)
 		r.note("drop the packets from %s to %s", from.Name, to.Name)
 		r.lab.Switch.Set(from.Number(), to.Number(), lab.Rule{Drop: true})
-		if err := sleep(ctx, detour); err != nil {
+		if err := sleep(ctx, relayDelay); err != nil {
 			return err
 		}
 		if _, err := r.agree(ctx, "over the replicas that reach both", r.lab.Replicas); err != nil {
 			return err
 		}
 		// From here on the cluster must work normally, although two of its replicas cannot reach each other directly.
-		r.world.Well()
+		r.loadState.Well()
 		r.churn.Resume()
 		if err := sleep(ctx, 2*between); err != nil {
 			return err
@@ -233,19 +233,19 @@ func always(rule lab.Rule) func(ctx context.Context, r *Run) error {
 }
 
 func (r *Run) heal() {
-	r.meet()
+	r.markReconnecting()
 	r.note("heal")
 	r.lab.Heal()
 }
 
-// meet marks all replicas as possibly unreachable while they reconnect after a fault. Links return one by one, so the
+// markReconnecting marks all replicas as possibly unreachable while they reconnect after a fault. Links return one by one, so the
 // checks cannot know which callees may be skipped until the replicas agree.
-func (r *Run) meet() {
+func (r *Run) markReconnecting() {
 	var all []load.Trouble
 	for _, replica := range r.lab.Replicas {
 		all = append(all, load.Trouble{Replica: replica.Name, Well: true})
 	}
-	r.world.Begin(all...)
+	r.loadState.Begin(all...)
 }
 
 // sides divides the replicas for a split: large has n of them, starting at index first, and small has the rest.
@@ -263,14 +263,14 @@ func (r *Run) sides(first, n int) (large, small []*lab.Replica) {
 
 // cut splits the network. Replicas on the same side still reach each other.
 func (r *Run) cut(large, small []*lab.Replica) time.Time {
-	r.apart(large, small)
+	r.markSplit(large, small)
 	r.note("split %v | %v", names(large), names(small))
 	r.lab.Switch.Split(numbers(large), numbers(small))
 	return time.Now()
 }
 
-// apart records for the checks that the replicas of each side may now be unreachable from the other side.
-func (r *Run) apart(large, small []*lab.Replica) {
+// markSplit records for the checks that the replicas of each side may now be unreachable from the other side.
+func (r *Run) markSplit(large, small []*lab.Replica) {
 	var all []load.Trouble
 	for _, replica := range large {
 		all = append(all, load.Trouble{Replica: replica.Name, Except: names(large), Well: true})
@@ -279,7 +279,7 @@ func (r *Run) apart(large, small []*lab.Replica) {
 		r.faults.add(replica)
 		all = append(all, load.Trouble{Replica: replica.Name, Except: names(small)})
 	}
-	r.world.Begin(all...)
+	r.loadState.Begin(all...)
 }
 
 // takeOverAcross measures the take-over on the side that lost the active callee.
@@ -288,14 +288,14 @@ func (r *Run) takeOverAcross(ctx context.Context, since time.Time, active *lab.R
 	if slices.Contains(large, active) {
 		side = small
 	}
-	r.takeOver(ctx, takePatience, since, active.Name, names(side)...)
+	r.takeOver(ctx, takeOverTimeout, since, active.Name, names(side)...)
 }
 
 var errNoActive = errors.New("no replica has the active callee")
 
 // active returns the replica of the active callee.
 func (r *Run) active(ctx context.Context) (*lab.Replica, error) {
-	ctx, cancel := context.WithTimeout(ctx, takePatience)
+	ctx, cancel := context.WithTimeout(ctx, takeOverTimeout)
 	defer cancel()
 	name, err := r.standby.Active(ctx)
 	if err != nil {
@@ -324,7 +324,7 @@ func (r *Run) takeOver(ctx context.Context, patience time.Duration, since time.T
 
 // agree waits until the replicas of each side hold equal lists, and returns the side of each replica.
 func (r *Run) agree(ctx context.Context, when string, sides ...[]*lab.Replica) (map[string]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, agreePatience)
+	ctx, cancel := context.WithTimeout(ctx, agreeTimeout)
 	defer cancel()
 	side := map[string]string{}
 	for i, replicas := range sides {
@@ -347,7 +347,7 @@ func (r *Run) healed(ctx context.Context, since time.Time) error {
 	r.note("equal lists")
 	r.faults.clear()
 	r.line.Equal = max(r.line.Equal, time.Since(since))
-	r.world.Well()
+	r.loadState.Well()
 	r.churn.Resume()
 	r.standby.GoHome()
 	return sleep(ctx, between)

@@ -39,12 +39,12 @@ type expectation struct {
 	recovers, named bool
 }
 
-// lasting returns a scenario that injects each of the faults in turn, at replicas that the seed selects.
-func lasting(expect expectation, faults ...networkFault) func(context.Context, *Run) error {
+// networkScenario returns a scenario that injects each of the faults in turn, at replicas that the seed selects.
+func networkScenario(expect expectation, faults ...networkFault) func(context.Context, *Run) error {
 	return func(ctx context.Context, r *Run) error {
 		random := rand.New(rand.NewPCG(r.cfg.Seed, 0))
 		for _, fault := range faults {
-			order := r.beginTrouble(random)
+			order := r.beginFault(random)
 			began := time.Now()
 			err := fault(ctx, r, order[0], order[1], began.Add(max(longEnough, r.cfg.Duration)))
 			if err == nil && expect.recovers && r.harmed(began.Add(recoverWithin)) {
@@ -53,7 +53,7 @@ func lasting(expect expectation, faults ...networkFault) func(context.Context, *
 			if err == nil && expect.named {
 				r.expectNamed(ctx, began)
 			}
-			if err := errors.Join(err, r.endTrouble(ctx)); err != nil {
+			if err := errors.Join(err, r.endFault(ctx)); err != nil {
 				return err
 			}
 		}
@@ -61,29 +61,29 @@ func lasting(expect expectation, faults ...networkFault) func(context.Context, *
 	}
 }
 
-// beginTrouble records for the checks that any replica may be unreachable, and returns the replicas in a random order.
-func (r *Run) beginTrouble(random *rand.Rand) (order []*lab.Replica) {
+// beginFault records for the checks that any replica may be unreachable, and returns the replicas in a random order.
+func (r *Run) beginFault(random *rand.Rand) (order []*lab.Replica) {
 	r.churn.Pause()
 	for _, i := range random.Perm(len(r.lab.Replicas)) {
 		order = append(order, r.lab.Replicas[i])
-		r.world.Begin(load.Trouble{Replica: r.lab.Replicas[i].Name})
+		r.loadState.Begin(load.Trouble{Replica: r.lab.Replicas[i].Name})
 	}
 	return order
 }
 
-// endTrouble repairs the network, and waits until the cluster has recovered.
-func (r *Run) endTrouble(ctx context.Context) error {
+// endFault repairs the network, and waits until the cluster has recovered.
+func (r *Run) endFault(ctx context.Context) error {
 	since := time.Now()
 	r.heal()
 	// Check the paths twice: TCP retransmits lost data only after a backoff, during which a link can still break.
-	if err := errors.Join(r.awaitPaths(ctx), sleep(ctx, detour), r.awaitPaths(ctx)); err != nil {
+	if err := errors.Join(r.awaitPaths(ctx), sleep(ctx, relayDelay), r.awaitPaths(ctx)); err != nil {
 		return err
 	}
-	return r.healed(ctx, since.Add(detour))
+	return r.healed(ctx, since.Add(relayDelay))
 }
 
 func (r *Run) awaitPaths(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, agreePatience)
+	ctx, cancel := context.WithTimeout(ctx, agreeTimeout)
 	defer cancel()
 	return r.paths.Await(ctx)
 }
@@ -93,15 +93,15 @@ func combined(ctx context.Context, r *Run) error {
 	const minRounds = 3
 	random := rand.New(rand.NewPCG(r.cfg.Seed, 0))
 	faults := []networkFault{
-		forget(callsConnection, oneDirection), forget(callsConnection, bothDirections),
-		forget(controlConnection, oneDirection), forget(controlConnection, bothDirections),
+		dropConnection(callsConnection, oneDirection), dropConnection(callsConnection, bothDirections),
+		dropConnection(controlConnection, oneDirection), dropConnection(controlConnection, bothDirections),
 		onPath(lab.Rule{MaxSize: wrongMTU}), onPath(lab.Rule{Delay: 200 * time.Millisecond}), onPath(lab.Rule{Rate: narrowRate}),
 		resets, outages,
 	}
 	h := &holders{Run: r}
 	others := []holderFault{h.kill, h.pause, h.split}
 	for round := 0; round < minRounds || !r.over(); round++ {
-		order := r.beginTrouble(random)
+		order := r.beginFault(random)
 		ahead := time.Duration(random.Int64N(int64(2 * recurEvery)))
 		if err := faults[random.IntN(len(faults))](ctx, r, order[0], order[1], time.Now().Add(ahead)); err != nil {
 			return err
@@ -111,7 +111,7 @@ func combined(ctx context.Context, r *Run) error {
 			return err
 		}
 		err = errors.Join(sleep(ctx, between), repair(), sleep(ctx, 2*between))
-		if err := errors.Join(err, r.endTrouble(ctx)); err != nil {
+		if err := errors.Join(err, r.endFault(ctx)); err != nil {
 			return err
 		}
 	}
@@ -158,7 +158,7 @@ const (
 // direct.
 func (r *Run) connection(a, b *lab.Replica, which int) (lab.Connection, error) {
 	const watchFor = 500 * time.Millisecond
-	for range agreePatience / watchFor {
+	for range agreeTimeout / watchFor {
 		if found := r.lab.Switch.Connections(a.Number(), b.Number(), watchFor); len(found) == 2 {
 			return found[which], nil
 		}
@@ -166,9 +166,9 @@ func (r *Run) connection(a, b *lab.Replica, which int) (lab.Connection, error) {
 	return 0, fmt.Errorf("%s and %s have no direct link with two connections", a.Name, b.Name)
 }
 
-// forget returns a fault that drops all packets of one connection, like a firewall that has lost the connection's
+// dropConnection returns a fault that drops all packets of one connection, like a firewall that has lost the connection's
 // state.
-func forget(which int, both bool) networkFault {
+func dropConnection(which int, both bool) networkFault {
 	return func(ctx context.Context, r *Run, a, b *lab.Replica, until time.Time) error {
 		connection, err := r.connection(a, b, which)
 		if err != nil {

@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	// startPatience is the timeout for the start of the cluster and its load, before any fault.
-	startPatience = 30 * time.Second
+	// startTimeout is the timeout for the start of the cluster and its load, before any fault.
+	startTimeout = 30 * time.Second
 	// calm is how long the load runs before the first fault and after the last.
 	calm = 1500 * time.Millisecond
-	// agreePatience is the timeout for the replicas to agree after a fault.
-	agreePatience = 20 * time.Second
+	// agreeTimeout is the timeout for the replicas to agree after a fault.
+	agreeTimeout  = 20 * time.Second
 	calleesALane  = 4
 	calleeClients = 6
 	ethernetMTU   = 1500
@@ -55,7 +55,7 @@ func (r *Run) all(ctx context.Context) (err error) {
 	if err := r.start(ctx); err != nil {
 		return fmt.Errorf("before any fault: %w", err)
 	}
-	defer r.world.Wait()
+	defer r.loadState.Wait()
 	defer r.leave()
 	began := time.Now()
 	if err := sleep(ctx, calm); err != nil {
@@ -69,13 +69,13 @@ func (r *Run) all(ctx context.Context) (err error) {
 	r.line.Seconds = time.Since(began).Seconds()
 	r.churn.Stop()
 	r.lanes.Stop()
-	r.line.Report = r.world.Report()
+	r.line.Report = r.loadState.Report()
 	return errors.Join(failed, r.judge(), os.WriteFile(filepath.Join(r.line.Dir, "events.log"), r.events, 0o600))
 }
 
 // start starts everything that is to run before the first fault.
 func (r *Run) start(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startPatience)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	if err := r.lab.Start(ctx); err != nil {
 		return err
@@ -84,28 +84,28 @@ func (r *Run) start(ctx context.Context) error {
 	for _, replica := range r.lab.Replicas {
 		routers = append(routers, load.Router{Name: replica.Name, Address: replica.Address})
 	}
-	r.world = load.NewWorld(routers, r.lab.Dial, r.cfg.Seed)
+	r.loadState = load.NewWorld(routers, r.lab.Dial, r.cfg.Seed)
 	err := r.startClients(ctx)
 	if err != nil {
 		r.leave()
-		r.world.Wait()
+		r.loadState.Wait()
 	}
 	return err
 }
 
 func (r *Run) startClients(ctx context.Context) (err error) {
-	if r.standby, err = r.world.StartStandby(ctx); err != nil {
+	if r.standby, err = r.loadState.StartStandby(ctx); err != nil {
 		return err
 	}
-	r.lanes, err = r.world.StartLanes(ctx, load.LanesConfig{
+	r.lanes, err = r.loadState.StartLanes(ctx, load.LanesConfig{
 		Lanes: r.cfg.Lanes, Callees: calleesALane, CalleeClients: calleeClients, Rate: r.cfg.Rate, Idempotent: r.scenario.Idempotent,
 	})
 	if err != nil {
 		return err
 	}
-	r.churn = r.world.StartChurn()
+	r.churn = r.loadState.StartChurn()
 	if r.scenario.Paths {
-		r.paths, err = r.world.StartPaths(ctx)
+		r.paths, err = r.loadState.StartPaths(ctx)
 	}
 	return err
 }
@@ -132,7 +132,7 @@ func (r *Run) broken(format string, args ...any) {
 
 // note adds a line to events.log, with the time of day and the time on the histories' clock.
 func (r *Run) note(format string, args ...any) {
-	text := fmt.Sprintf("%s %10.6f "+format+"\n", append([]any{time.Now().Format("15:04:05.000000"), r.world.Now().Seconds()}, args...)...)
+	text := fmt.Sprintf("%s %10.6f "+format+"\n", append([]any{time.Now().Format("15:04:05.000000"), r.loadState.Now().Seconds()}, args...)...)
 	r.events = append(r.events, text...)
 }
 

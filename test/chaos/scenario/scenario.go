@@ -56,18 +56,18 @@ type Config struct {
 
 // Run is a cluster under load, and what has been measured of it.
 type Run struct {
-	cfg      *Config
-	scenario *Scenario
-	lab      *lab.Lab
-	world    *load.World
-	lanes    *load.Lanes
-	standby  *load.Standby
-	churn    *load.Churn
-	paths    *load.Paths // nil without Scenario.Paths
-	faults   faultList
-	until    time.Time
-	line     Line
-	events   []byte
+	cfg       *Config
+	scenario  *Scenario
+	lab       *lab.Lab
+	loadState *load.World
+	lanes     *load.Lanes
+	standby   *load.Standby
+	churn     *load.Churn
+	paths     *load.Paths // nil without Scenario.Paths
+	faults    faultList
+	until     time.Time
+	line      Line
+	events    []byte
 }
 
 // Line holds the results of a scenario, which form one line of the table.

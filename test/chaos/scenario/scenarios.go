@@ -11,7 +11,7 @@ func All() []*Scenario {
 	named := expectation{named: true}
 	survived := expectation{named: true, recovers: true}
 	return []*Scenario{
-		{Name: "calm", About: "nothing breaks", NoFailures: true, Healthy: true, run: calmly},
+		{Name: "calm", About: "nothing breaks", NoFailures: true, Healthy: true, run: noFaults},
 		{Name: "kill", About: "kill -9 of the replica with the active callee, and a restart", run: kill},
 		{Name: "idempotent", About: "kill -9 of the replica with the active callee, with idempotent: true and hold: 5s", Idempotent: true, Hold: 5 * time.Second, NoFailures: true, run: kill},
 		{Name: "rolling", About: "SIGTERM and restart of one replica after the other, hold: 5s", Hold: 5 * time.Second, NoFailures: true, Healthy: true, run: rolling},
@@ -28,20 +28,20 @@ func All() []*Scenario {
 		{Name: "long-call", About: "nothing breaks, and a call takes 20 s", Paths: true, NoFailures: true, Healthy: true, run: longCall},
 		{
 			Name: "no-calls", About: "a link's connection for calls stops in one direction, then in both", Paths: true,
-			run: lasting(survived, forget(callsConnection, oneDirection), forget(callsConnection, bothDirections)),
+			run: networkScenario(survived, dropConnection(callsConnection, oneDirection), dropConnection(callsConnection, bothDirections)),
 		},
 		{
 			Name: "no-control", About: "a link's control connection stops in one direction, then in both", Paths: true,
-			run: lasting(survived, forget(controlConnection, oneDirection), forget(controlConnection, bothDirections)),
+			run: networkScenario(survived, dropConnection(controlConnection, oneDirection), dropConnection(controlConnection, bothDirections)),
 		},
-		{Name: "mtu", About: "large packets between two replicas are lost", Replicas: 3, Paths: true, run: lasting(survived, onPath(lab.Rule{MaxSize: wrongMTU}))},
-		{Name: "mtu-node", About: "all large packets of one replica are lost", Paths: true, run: lasting(named, onAllPaths(lab.Rule{MaxSize: wrongMTU}))},
-		{Name: "resets", About: "a link is reset every 3 s", Paths: true, run: lasting(named, resets)},
-		{Name: "crashes", About: "a replica is killed and restarted again and again", Paths: true, run: lasting(named, crashes)},
-		{Name: "outages", About: "a replica is cut off for 1.5 s, every 4 s", Paths: true, run: lasting(named, outages)},
+		{Name: "mtu", About: "large packets between two replicas are lost", Replicas: 3, Paths: true, run: networkScenario(survived, onPath(lab.Rule{MaxSize: wrongMTU}))},
+		{Name: "mtu-node", About: "all large packets of one replica are lost", Paths: true, run: networkScenario(named, onAllPaths(lab.Rule{MaxSize: wrongMTU}))},
+		{Name: "resets", About: "a link is reset every 3 s", Paths: true, run: networkScenario(named, resets)},
+		{Name: "crashes", About: "a replica is killed and restarted again and again", Paths: true, run: networkScenario(named, crashes)},
+		{Name: "outages", About: "a replica is cut off for 1.5 s, every 4 s", Paths: true, run: networkScenario(named, outages)},
 		{
 			Name: "bridged", About: "a replica is cut off for 1.5 s, every 4 s, with linkTimeout: 4s", Replicas: 3, Paths: true, NoFailures: true,
-			LinkTimeouts: map[int]time.Duration{0: 4 * time.Second, 1: 4 * time.Second, 2: 4 * time.Second}, run: lasting(expectation{}, outages),
+			LinkTimeouts: map[int]time.Duration{0: 4 * time.Second, 1: 4 * time.Second, 2: 4 * time.Second}, run: networkScenario(expectation{}, outages),
 		},
 		{
 			Name: "timeouts", About: "exclusive, with another linkTimeout at each replica", Replicas: 3, Majority: true, Exclusive: true,
@@ -49,9 +49,9 @@ func All() []*Scenario {
 		},
 		{
 			Name: "distant", About: "a round trip to one replica takes 0.8 s, with partitionPolicy: Majority", Replicas: 3, Majority: true, Paths: true,
-			run: lasting(named, onAllPaths(lab.Rule{Delay: 400 * time.Millisecond})),
+			run: networkScenario(named, onAllPaths(lab.Rule{Delay: 400 * time.Millisecond})),
 		},
-		{Name: "narrow", About: "calls of 1 MB fill a link of 2 Mbit/s", Paths: true, NoFailures: true, run: lasting(named, narrow)},
+		{Name: "narrow", About: "calls of 1 MB fill a link of 2 Mbit/s", Paths: true, NoFailures: true, run: networkScenario(named, narrow)},
 		{Name: "combined", About: "a replica is killed, stopped or cut off during a fault of the network", Paths: true, run: combined},
 	}
 }

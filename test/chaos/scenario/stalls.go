@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
-// asleep matches the log line of a router that got no CPU time for so long that the others may have considered it lost.
-var asleep = regexp.MustCompile(`^time=(\S+) .*msg="process was paused.* duration=(\S+)`)
+// stallLogLine matches the log line of a router that got no CPU time for so long that the others may have considered it lost.
+var stallLogLine = regexp.MustCompile(`^time=(\S+) .*msg="process was paused.* duration=(\S+)`)
 
 // recovery is how long the effects of a stall may last, while heartbeats resume and the router reclaims its slots.
 const recovery = time.Second
@@ -29,14 +29,14 @@ func (r *Run) stalls() (all []stall, err error) {
 		}
 		lines := bufio.NewScanner(log)
 		for lines.Scan() {
-			m := asleep.FindStringSubmatch(lines.Text())
+			m := stallLogLine.FindStringSubmatch(lines.Text())
 			if m == nil {
 				continue
 			}
 			at, bad := time.Parse(time.RFC3339Nano, m[1])
 			d, worse := time.ParseDuration(m[2])
 			if bad == nil && worse == nil {
-				woke := r.world.At(at)
+				woke := r.loadState.At(at)
 				all = append(all, stall{woke - d, woke + recovery})
 			}
 		}
@@ -70,7 +70,7 @@ func (r *Run) excuse(stalls []stall) {
 
 // denied returns the calls outside of stalls that got no_such_procedure although a callee was registered.
 func (r *Run) denied(stalls []stall) (all []history.Op) {
-	for _, op := range r.world.Denied() {
+	for _, op := range r.loadState.Denied() {
 		if !during(stalls, op.Start) && !during(stalls, op.End) {
 			all = append(all, op)
 		}

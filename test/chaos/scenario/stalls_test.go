@@ -22,7 +22,7 @@ func TestOnlyWhatHappensInAStallIsExcusedByIt(t *testing.T) {
 	}
 	at := func(d time.Duration) judge.Fault { return judge.Fault{At: int64(w.At(woke) + d)} }
 	r := &Run{
-		lab: &lab.Lab{Replicas: []*lab.Replica{{Name: "router-0"}}}, world: w,
+		lab: &lab.Lab{Replicas: []*lab.Replica{{Name: "router-0"}}}, loadState: w,
 		line: Line{Dir: dir, Report: load.Report{Rotation: judge.Faults{
 			PassedOver: 4,
 			First:      []judge.Fault{at(-time.Second), at(-400 * time.Millisecond), at(500 * time.Millisecond), at(2 * time.Second)},

@@ -59,7 +59,7 @@ func (r *Run) runWatched(ctx context.Context) error {
 }
 
 func (r *Run) harmed(since time.Time) bool {
-	return r.world.Harmed(since, diagnosis.HangsAfter) || r.paths != nil && r.paths.Harmed(since, diagnosis.HangsAfter)
+	return r.loadState.Harmed(since, diagnosis.HangsAfter) || r.paths != nil && r.paths.Harmed(since, diagnosis.HangsAfter)
 }
 
 func (r *Run) expectHealthy(ctx context.Context) {

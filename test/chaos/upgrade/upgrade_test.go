@@ -61,18 +61,18 @@ func TestOldAndNewRoutersAreOneDealer(t *testing.T) {
 	for _, r := range l.Replicas {
 		routers = append(routers, load.Router{Name: r.Name, Address: r.Address})
 	}
-	world := load.NewWorld(routers, l.Dial, 1)
-	calls, err := world.StartLanes(ctx, load.LanesConfig{Lanes: lanes, Callees: 3, CalleeClients: 6, Rate: 1000})
+	loadState := load.NewWorld(routers, l.Dial, 1)
+	calls, err := loadState.StartLanes(ctx, load.LanesConfig{Lanes: lanes, Callees: 3, CalleeClients: 6, Rate: 1000})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer world.Wait()
+	defer loadState.Wait()
 	defer calls.Leave()
 
 	// Update each replica to this version, then roll each one back.
 	for stage, program := range []string{new, new, new, old, old, old} {
 		r := l.Replicas[stage%3]
-		world.Begin(load.Trouble{Replica: r.Name})
+		loadState.Begin(load.Trouble{Replica: r.Name})
 		if err := r.Terminate(); err != nil {
 			t.Fatal(err)
 		}
@@ -86,20 +86,20 @@ func TestOldAndNewRoutersAreOneDealer(t *testing.T) {
 		if err != nil {
 			t.Fatalf("after %s became %s: %v", r.Name, map[string]string{old: "a router of the previous version", new: "one of this version"}[program], err)
 		}
-		world.Well()
+		loadState.Well()
 		for _, r := range l.Replicas {
 			expectResumableStream(ctx, t, l, r.Address)
 		}
-		before := world.Calls()
-		for world.Calls() < before+1000 { // Let each mixture of versions serve 1,000 calls.
+		before := loadState.Calls()
+		for loadState.Calls() < before+1000 { // Let each mixture of versions serve 1,000 calls.
 			if ctx.Err() != nil {
-				t.Fatalf("after stage %d only %d more calls ended, want 1000", stage, world.Calls()-before)
+				t.Fatalf("after stage %d only %d more calls ended, want 1000", stage, loadState.Calls()-before)
 			}
 			time.Sleep(10 * time.Millisecond)
 		}
 	}
 	calls.Stop()
-	report := world.Report()
+	report := loadState.Report()
 	if report.Failed() != 0 || report.Lost != 0 || report.Unanswered != 0 || report.Twice != 0 || report.Rotation.PassedOver != 0 {
 		t.Errorf("want only successful calls in rotation, got %d calls, errors %v, lost %d, unanswered %d, delivered twice %d, callees passed over %d: %v", report.Calls, report.Errors,
 			report.Lost, report.Unanswered, report.Twice, report.Rotation.PassedOver, report.Rotation.First)

@@ -16,8 +16,8 @@ func TestAllocationsOfACallThatDoesNotWait(t *testing.T) {
 	b, aAtB, toA := linkedRouter("b", "a")
 	key := registry.ProcedureKey{Realm: "realm1", URI: "com.example.add"}
 	a.table.UpdateCallees(a.table.FindOrAdd(key), &registry.Entry{Stamp: 1, Member: bAtA}, nil)
-	b.table.UpdateCallees(b.table.FindOrAdd(key), &registry.Entry{Stamp: 1, Member: b.self, Handle: &answering{}}, nil)
-	caller := &counting{}
+	b.table.UpdateCallees(b.table.FindOrAdd(key), &registry.Entry{Stamp: 1, Member: b.self, Handle: &answeringCallee{}}, nil)
+	caller := &countingCaller{}
 	call := &Call{URI: key.URI, Caller: caller, Payload: wamp.Payload{Args: []byte("[1,2]")}}
 	const runs = 1000
 	check := func(name string, want float64, makeCall func()) {
@@ -38,9 +38,9 @@ func TestAllocationsOfACallThatDoesNotWait(t *testing.T) {
 func TestAllocationsOfACallInARotation(t *testing.T) {
 	for _, localRotation := range []bool{false, true} {
 		l := newPool(t, localRotation)
-		only := &registry.Entry{Stamp: 9, Invoke: registry.RoundRobin, Member: l.x.self, Handle: &answering{}}
+		only := &registry.Entry{Stamp: 9, Invoke: registry.RoundRobin, Member: l.x.self, Handle: &answeringCallee{}}
 		l.x.table.UpdateCallees(l.p, only, func(*registry.Entry) bool { return true })
-		caller := &counting{}
+		caller := &countingCaller{}
 		call := &Call{URI: l.p.Key.URI, Caller: caller}
 		if got := testing.AllocsPerRun(100, func() { l.x.Call(l.p.Key.Realm, call) }); got > 0 || caller.results == 0 {
 			t.Errorf("local rotation %t: %v allocations, want 0; %d results", localRotation, got, caller.results)

@@ -34,7 +34,7 @@ func TestOlderRouterGetsAttributesOnlyIfEveryCalleeMay(t *testing.T) {
 			x.table.UpdateCallees(x.table.FindOrAdd(key), &registry.Entry{Stamp: uint64(i + 1), Invoke: registry.First, Flags: flags, Member: to}, nil)
 		}
 		details := wamp.MustDict(wamp.JSON, map[string]any{"caller": 1, contract.CallerAttributes: map[string]any{"tenant": "acme"}})
-		x.Call(key.Realm, &Call{URI: key.URI, Caller: &counting{}, Flags: c.flags, Details: details, Payload: wamp.Payload{Format: wamp.JSON}, Order: &Order{}})
+		x.Call(key.Realm, &Call{URI: key.URI, Caller: &countingCaller{}, Flags: c.flags, Details: details, Payload: wamp.Payload{Format: wamp.JSON}, Order: &Order{}})
 		if err := wire.Parse(link.encoded, &link.parsed); err != nil {
 			t.Fatal(err)
 		}

@@ -40,24 +40,24 @@ func (p *pipe) flush(t *testing.T, from *registry.Member, to *Router) {
 	to.Receive(from, &p.parsed)
 }
 
-// answering is a callee that answers each call at once.
-type answering struct {
+// answeringCallee is a callee that answers each call at once.
+type answeringCallee struct {
 	Callee
 	answer Answer
 }
 
-func (c *answering) Deliver(d *Delivery) error {
+func (c *answeringCallee) Deliver(d *Delivery) error {
 	d.Caller.Answer(&c.answer)
 	return nil
 }
 
-// counting is a caller that counts its results.
-type counting struct {
+// countingCaller is a caller that counts its results.
+type countingCaller struct {
 	plainCaller
 	results int
 }
 
-func (c *counting) Answer(a *Answer) {
+func (c *countingCaller) Answer(a *Answer) {
 	if a.Error == "" {
 		c.results++
 	}
@@ -72,5 +72,5 @@ func linkedRouter(name, other string) (*Router, *registry.Member, *pipe) {
 	to := registry.NewMember(member.ID(other), other)
 	to.Up.Store(true)
 	to.Link.Store(&link)
-	return New(self, registry.New(), newRefusing(0), func(func(Callee, Caller)) {}), to, p
+	return New(self, registry.New(), newRefusingLink(0), func(func(Callee, Caller)) {}), to, p
 }

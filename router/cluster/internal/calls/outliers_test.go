@@ -59,7 +59,7 @@ func TestEjectionTimes(t *testing.T) {
 // An ejection is never ended before it has begun, although due timers run in any order after a pause of the process.
 func TestEjectionEndsAfterItHasBegun(t *testing.T) {
 	t.Parallel()
-	r := newRefusing(0)
+	r := newRefusingLink(0)
 	key := registry.ProcedureKey{Realm: "realm1", URI: "com.x"}
 	outliers := &registry.OutlierDetection{Failures: 1, Base: time.Second, Most: time.Second}
 	r.calls.table.SetDeclared(map[registry.ProcedureKey]*registry.Declaration{key: {Outliers: outliers}})

@@ -16,8 +16,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// refusing is a link to a router that refuses every call after a millisecond. It also is the fake clock of the router under test.
-type refusing struct {
+// refusingLink is a link to a router that refuses every call after a millisecond. It also is the fake clock of the router under test.
+type refusingLink struct {
 	calls  *Router
 	member *registry.Member
 	why    waiting.Reason
@@ -27,8 +27,8 @@ type refusing struct {
 	timers map[int64][]func() // pending timers, by due time in Unix milliseconds
 }
 
-func newRefusing(why waiting.Reason) *refusing {
-	r := &refusing{why: why, timers: map[int64][]func(){}, now: time.Unix(1000, 0), member: registry.NewMember("b.1", "b")}
+func newRefusingLink(why waiting.Reason) *refusingLink {
+	r := &refusingLink{why: why, timers: map[int64][]func(){}, now: time.Unix(1000, 0), member: registry.NewMember("b.1", "b")}
 	self := registry.NewMember("a.1", "a")
 	self.Up.Store(true)
 	t := registry.New()
@@ -43,27 +43,27 @@ func newRefusing(why waiting.Reason) *refusing {
 	return r
 }
 
-func (r *refusing) Now() time.Time { return r.now }
+func (r *refusingLink) Now() time.Time { return r.now }
 
-func (r *refusing) AfterFunc(d time.Duration, f func()) {
+func (r *refusingLink) AfterFunc(d time.Duration, f func()) {
 	at := r.now.Add(d).UnixMilli() + 1
 	r.timers[at] = append(r.timers[at], f)
 }
 
-func (r *refusing) Version() int { return protocol.Current }
+func (r *refusingLink) Version() int { return protocol.Current }
 
-func (r *refusing) Full() bool { return false }
+func (r *refusingLink) Full() bool { return false }
 
-func (r *refusing) WaitRoom(context.Context) error { return nil }
+func (r *refusingLink) WaitRoom(context.Context) error { return nil }
 
-func (r *refusing) Send(f *wire.Frame) bool {
+func (r *refusingLink) Send(f *wire.Frame) bool {
 	r.queue = append(r.queue, *f.Copy())
 	r.sent++
 	return true
 }
 
 // run advances the clock by a minute, fires the due timers, and refuses each frame that was sent.
-func (r *refusing) run() {
+func (r *refusingLink) run() {
 	for end := r.now.Add(time.Minute); r.now.Before(end); r.now = r.now.Add(time.Millisecond) {
 		for _, f := range r.timers[r.now.UnixMilli()] {
 			f()
@@ -95,7 +95,7 @@ func (o *outcome) Answer(a *Answer) {
 // router.
 func TestCallAmongGoneCalleesEnds(t *testing.T) {
 	t.Parallel()
-	r := newRefusing(waiting.Gone)
+	r := newRefusingLink(waiting.Gone)
 	key := registry.ProcedureKey{Realm: "realm1", URI: "com.x"}
 	p := r.calls.table.FindOrAdd(key)
 	for stamp := range uint64(2) {
@@ -112,7 +112,7 @@ func TestCallAmongGoneCalleesEnds(t *testing.T) {
 // The error no_such_procedure names the procedure, even if another router found that it has no callee.
 func TestUnknownProcedureIsNamed(t *testing.T) {
 	t.Parallel()
-	r := newRefusing(waiting.NoCallee)
+	r := newRefusingLink(waiting.NoCallee)
 	key := registry.ProcedureKey{Realm: "realm1", URI: "com.example.nobody"}
 	var got outcome
 	r.calls.enqueue(routing{procedure: registry.RegistrationID(key.Realm, key.Match, key.URI), uri: key.URI, callRecord: callRecord{realm: key.Realm, caller: &got}})
@@ -126,7 +126,7 @@ func TestUnknownProcedureIsNamed(t *testing.T) {
 // delay. While a split heals, every immediate retry would fail in the same way.
 func TestAttemptsBeyondTheLinksAreDelayed(t *testing.T) {
 	for losses := range 3 {
-		r, caller := newRefusing(0), &outcome{}
+		r, caller := newRefusingLink(0), &outcome{}
 		r.calls.open.set(1, openCall{callRecord: callRecord{caller: caller, lostAttempts: int32(losses)}, currentRouter: r.member})
 		r.calls.onRouted(r.member, wire.Routed{Number: 1, To: 99})
 		if atOnce := caller.uri != ""; atOnce != (losses == 0) {
@@ -154,7 +154,7 @@ func TestLostCallSaysSo(t *testing.T) {
 // Progressive results for a lost router hold no memory. A callee can continue a stream after the router of its caller is gone.
 func TestResultsForALostRouterKeepNoMemory(t *testing.T) {
 	t.Parallel()
-	r := newRefusing(0)
+	r := newRefusingLink(0)
 	r.calls.Memory = budget.New(0, nil)
 	caller := newRemoteCaller(r.calls, registry.NewMember("c.1", "c"), 1, ReceiveProgress)
 	for range 2 {
@@ -186,7 +186,7 @@ func (freeCaller) Refusal(string) *registry.Error { return nil }
 
 func TestCallThatIsReturnedAsATurnKeepsItsKey(t *testing.T) {
 	t.Parallel()
-	r := newRefusing(0)
+	r := newRefusingLink(0)
 	r.calls.Call("realm1", &Call{URI: "com.x", Caller: &outcome{}, Key: 7})
 	turn := wire.DispatchedCall{Request: r.queue[0].DispatchRequest().Request, Turn: registry.Turn{Epoch: 1, Seq: 1, Stamp: 1}}.Frame()
 	r.queue = nil
@@ -202,7 +202,7 @@ func TestCallThatIsReturnedAsATurnKeepsItsKey(t *testing.T) {
 }
 
 // settle acknowledges path probes until the router sends another kind of frame.
-func (r *refusing) settle() {
+func (r *refusingLink) settle() {
 	for len(r.queue) > 0 && r.queue[0].Kind == wire.KindPathProbe {
 		recall := r.queue[0].PathProbe()
 		recalled := wire.PathProbeAck{Procedure: recall.Procedure, LastCall: recall.LastCall, Through: r.member.Hash, To: recall.To}.Frame()
@@ -223,7 +223,7 @@ func TestWaitOverheadCoversItsStructs(t *testing.T) {
 // removed. A router of another release leaves the mark in place when its callee forwards a refusal.
 func TestMarkFromAnotherRouterIsRemoved(t *testing.T) {
 	t.Parallel()
-	r := newRefusing(0)
+	r := newRefusingLink(0)
 	caller := &outcome{}
 	r.calls.open.set(1, openCall{callRecord: callRecord{caller: caller}, currentRouter: r.member})
 	passedOn := refusals.Payload(wamp.ErrNoSuchProcedure, "text")

@@ -90,7 +90,7 @@ var listOfOne = wamp.Payload{Format: wamp.JSON, Args: []byte("[1]")}
 // attempt makes one attempt to send a call, which does not wait if it is refused.
 func (l *pool) attempt() {
 	var r routing
-	r.fromCall(l.x, l.p.Key.Realm, &Call{URI: l.p.Key.URI, Caller: &counting{}, Payload: listOfOne})
+	r.fromCall(l.x, l.p.Key.Realm, &Call{URI: l.p.Key.URI, Caller: &countingCaller{}, Payload: listOfOne})
 	l.x.trySend(&r)
 	if r.converted != nil || !l.unlocked() {
 		l.t.Fatal("the attempt has kept its conversion or the lock")
@@ -192,7 +192,7 @@ func TestTurnOfAnotherOwnerIsRecordedBeforeItIsWritten(t *testing.T) {
 	deliver := func(turn registry.Turn) {
 		frame := wire.DispatchedCall{Turn: turn}
 		frame.Procedure = wire.Procedure{ID: l.p.ID, Name: l.p.Key}
-		l.x.deliverDispatchedCall(&frame, &routing{payload: listOfOne}, l.other, &counting{})
+		l.x.deliverDispatchedCall(&frame, &routing{payload: listOfOne}, l.other, &countingCaller{})
 	}
 	first := registry.Turn{Epoch: 1, Seq: 1, Stamp: 1}
 	var seen registry.Turn

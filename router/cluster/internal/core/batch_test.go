@@ -32,8 +32,8 @@ func newFleet(t *testing.T) *fleet {
 	return &fleet{roundNet: net, home: net.routers[0]}
 }
 
-// ticket tracks a request. rounds is the number of rounds until its answer, or -1 while it has none.
-type ticket struct {
+// trackedRequest tracks a request. rounds is the number of rounds until its answer, or -1 while it has none.
+type trackedRequest struct {
 	key    registry.RecordKey
 	rounds int
 }
@@ -49,14 +49,14 @@ func (f *fleet) nameOwnedBy(owner int) registry.ProcedureKey {
 	}
 }
 
-func (f *fleet) register(session wamp.ID, owner int) *ticket {
+func (f *fleet) register(session wamp.ID, owner int) *trackedRequest {
 	return f.registerName(session, f.nameOwnedBy(owner))
 }
 
 // registerName submits a REGISTER, and checks that all routers know the registration when it is confirmed (guarantee
 // P1).
-func (f *fleet) registerName(session wamp.ID, name registry.ProcedureKey) *ticket {
-	r := &ticket{key: registry.RecordKey{Realm: name.Realm, URI: name.URI, Session: session}, rounds: -1}
+func (f *fleet) registerName(session wamp.ID, name registry.ProcedureKey) *trackedRequest {
+	r := &trackedRequest{key: registry.RecordKey{Realm: name.Realm, URI: name.URI, Session: session}, rounds: -1}
 	submitted := f.rounds
 	done := func(_ wamp.ID, err error) {
 		r.rounds = f.rounds - submitted
@@ -68,7 +68,7 @@ func (f *fleet) registerName(session wamp.ID, name registry.ProcedureKey) *ticke
 	return r
 }
 
-func (f *fleet) knownAt(r *ticket) (routers int) {
+func (f *fleet) knownAt(r *trackedRequest) (routers int) {
 	for _, router := range f.routers {
 		if _, known := router.Table.Find(r.key.Procedure()); known {
 			routers++
@@ -79,9 +79,9 @@ func (f *fleet) knownAt(r *ticket) (routers int) {
 
 // subscribe submits a SUBSCRIBE to a new topic, and checks that all routers know the topic when it is confirmed
 // (guarantee P7).
-func (f *fleet) subscribe(session wamp.ID) *ticket {
+func (f *fleet) subscribe(session wamp.ID) *trackedRequest {
 	f.names++
-	r := &ticket{key: registry.RecordKey{Kind: registry.SubscriptionRecord, Realm: "r", URI: fmt.Sprint("t", f.names), Session: session}, rounds: -1}
+	r := &trackedRequest{key: registry.RecordKey{Kind: registry.SubscriptionRecord, Realm: "r", URI: fmt.Sprint("t", f.names), Session: session}, rounds: -1}
 	submitted := f.rounds
 	f.home.Submit(f.t.Context(), nil, "r", session, func(m *control.Machine) {
 		m.InsertOwn(registry.Record{Key: r.key, Stamp: 1}, nil)
@@ -98,7 +98,7 @@ func (f *fleet) subscribe(session wamp.ID) *ticket {
 }
 
 // device submits nine REGISTERs, three for each owner, and a SUBSCRIBE.
-func (f *fleet) device(session wamp.ID) (requests []*ticket) {
+func (f *fleet) device(session wamp.ID) (requests []*trackedRequest) {
 	for i := range 9 {
 		requests = append(requests, f.register(session, i%3))
 	}
@@ -107,7 +107,7 @@ func (f *fleet) device(session wamp.ID) (requests []*ticket) {
 
 // stallBatch stalls one owner and submits a batch of requests. The batch stays open, with some of its records not yet
 // sent to the other routers.
-func (f *fleet) stallBatch() []*ticket {
+func (f *fleet) stallBatch() []*trackedRequest {
 	f.routers[2].stalled = true
 	requests := f.device(100)
 	f.run(loneRounds)
@@ -135,7 +135,7 @@ func (f *fleet) listedElsewhere(session wamp.ID) bool {
 	return listed
 }
 
-func (f *fleet) wantRounds(want int, requests ...*ticket) {
+func (f *fleet) wantRounds(want int, requests ...*trackedRequest) {
 	f.t.Helper()
 	for _, r := range requests {
 		if r.rounds != want {
@@ -156,13 +156,13 @@ func TestRequestsOfABatchShareOneChange(t *testing.T) {
 
 func TestRequestsGatherBehindABatch(t *testing.T) {
 	f := newFleet(t)
-	var requests []*ticket
+	var requests []*trackedRequest
 	for session := range wamp.ID(loneRounds) {
 		requests = append(requests, f.device(session+1)...)
 		f.run(1)
 	}
 	f.run(loneRounds)
-	if slices.ContainsFunc(requests, func(r *ticket) bool { return r.rounds < 0 }) {
+	if slices.ContainsFunc(requests, func(r *trackedRequest) bool { return r.rounds < 0 }) {
 		t.Error("a request has no answer")
 	}
 	if changes := f.takeChanges(); changes != 2 {
@@ -175,7 +175,7 @@ func TestFewRequestsAtATimeDoNotWaitForEachOther(t *testing.T) {
 		f := newFleet(t)
 		f.device(100) // A batch that has completed must not delay later requests.
 		f.run(loneRounds)
-		var remote, local []*ticket
+		var remote, local []*trackedRequest
 		for round := range 8 {
 			for range atOnce - 1 {
 				remote = append(remote, f.register(1, 1+round%2))
@@ -201,7 +201,7 @@ func TestBatchThatIsNotAnsweredEndsWithItsTime(t *testing.T) {
 	f.run(1)
 	later := f.register(2, 0)
 	f.run(1)
-	for _, r := range []*ticket{first, waiting, later} {
+	for _, r := range []*trackedRequest{first, waiting, later} {
 		if known := f.knownAt(r); known != 2 {
 			t.Errorf("%d routers know %s, want both that read their messages", known, r.key.URI)
 		}
@@ -211,7 +211,7 @@ func TestBatchThatIsNotAnsweredEndsWithItsTime(t *testing.T) {
 func TestRequestsThatFillAStepPassABatch(t *testing.T) {
 	f := newFleet(t)
 	f.stallBatch()
-	var last *ticket
+	var last *trackedRequest
 	for range maxRequestsPerStep {
 		last = f.register(1, 0)
 	}

@@ -157,25 +157,25 @@ func TestGrowth(t *testing.T) {
 // measure runs the operations of a situation at both sizes.
 func measure(t *testing.T, s situation, routers int) []*result {
 	var results []*result
-	runWorld(t, routers, s.at(s.n), func(w *world) {
+	withFixture(t, routers, s.at(s.n), func(fx *fixture) {
 		for _, op := range operations {
-			if op.needs == nil || op.needs(w) {
-				results = append(results, &result{operation: op, exception: s.grows[op.name], size: scale * s.n, small: w.measure(op)})
+			if op.needs == nil || op.needs(fx) {
+				results = append(results, &result{operation: op, exception: s.grows[op.name], size: scale * s.n, small: fx.measure(op)})
 			}
 		}
 	})
-	runWorld(t, routers, s.at(scale*s.n), func(w *world) {
+	withFixture(t, routers, s.at(scale*s.n), func(fx *fixture) {
 		most := attempts
-		if w.keys {
+		if fx.keys {
 			most = attemptsWithKeys
 		}
 		for _, r := range results {
-			r.large = w.measure(r.operation)
-			for attempt := 1; attempt < most && !r.once && (len(r.violations(w.t)) > 0 || r.allocatesTooMuch()); attempt++ {
-				if *near > 0 && len(r.violations(w.t)) > 0 {
-					w.t.Logf("%q is repeated after attempt %d: %s", r.name, attempt, r.describe(w.t, r.violations(w.t)[0]))
+			r.large = fx.measure(r.operation)
+			for attempt := 1; attempt < most && !r.once && (len(r.violations(fx.t)) > 0 || r.allocatesTooMuch()); attempt++ {
+				if *near > 0 && len(r.violations(fx.t)) > 0 {
+					fx.t.Logf("%q is repeated after attempt %d: %s", r.name, attempt, r.describe(fx.t, r.violations(fx.t)[0]))
 				}
-				r.large.keepLeast(w.measure(r.operation))
+				r.large.keepLeast(fx.measure(r.operation))
 			}
 		}
 	})

@@ -12,13 +12,13 @@ import (
 type operation struct {
 	name string
 	// needs reports whether the operation is possible under a given load. If needs is nil, it always is.
-	needs func(*world) bool
+	needs func(*fixture) bool
 	// bulk is true if the operation concerns all n elements, so its work may grow as n log n.
 	bulk bool
 	// once is true if the operation cannot be repeated.
 	once bool
 	// prepare does the unmeasured setup, and returns the function to measure.
-	prepare func(*world) (event func())
+	prepare func(*fixture) (event func())
 }
 
 // These constants name the operations for which situations declare exceptions.
@@ -32,10 +32,10 @@ const (
 	procedureRegisters = "procedure registers and unregisters"
 )
 
-func hasCallees(w *world) bool  { return w.callees > 0 }
-func hasCalls(w *world) bool    { return w.calls > 0 }
-func hasFailover(w *world) bool { return w.failover }
-func hasPeers(w *world) bool    { return w.cluster.Size() > 1 }
+func hasCallees(fx *fixture) bool  { return fx.callees > 0 }
+func hasCalls(fx *fixture) bool    { return fx.calls > 0 }
+func hasFailover(fx *fixture) bool { return fx.failover }
+func hasPeers(fx *fixture) bool    { return fx.cluster.Size() > 1 }
 
 var operations = []operation{
 	{name: calls, needs: hasCallees, prepare: prepareCall},
@@ -66,13 +66,13 @@ var operations = []operation{
 
 // prepareCall makes a call and answers the oldest open call, so that the load stays the same.
 // The first calls after a change of the callees are not measured, since they build the indexes of the new list.
-func prepareCall(w *world) func() {
+func prepareCall(fx *fixture) func() {
 	const firstCalls = 40
 	callAndAnswer := func() {
-		w.pending = append(w.pending, w.call(w.caller, nil))
-		w.settle()
-		if !w.answerOldest() {
-			w.t.Fatal("no call has reached a callee")
+		fx.pending = append(fx.pending, fx.call(fx.caller, nil))
+		fx.settle()
+		if !fx.answerOldest() {
+			fx.t.Fatal("no call has reached a callee")
 		}
 	}
 	for range firstCalls {
@@ -82,132 +82,132 @@ func prepareCall(w *world) func() {
 }
 
 // prepareCancel cancels the call in the middle of the pending ones, so that a linear search from either end is detected.
-func prepareCancel(w *world) func() {
-	w.pending = append(w.pending, w.call(w.caller, nil))
-	middle := len(w.pending) / 2
-	canceled := w.pending[middle]
-	w.pending = slices.Delete(w.pending, middle, middle+1)
+func prepareCancel(fx *fixture) func() {
+	fx.pending = append(fx.pending, fx.call(fx.caller, nil))
+	middle := len(fx.pending) / 2
+	canceled := fx.pending[middle]
+	fx.pending = slices.Delete(fx.pending, middle, middle+1)
 	return func() {
-		w.caller.Cancel(canceled.request, nil)
-		w.await(canceled, wamp.ErrCanceled)
+		fx.caller.Cancel(canceled.request, nil)
+		fx.await(canceled, wamp.ErrCanceled)
 	}
 }
 
-func prepareTimeout(w *world) func() {
-	c := w.call(w.caller, map[string]any{"timeout": (2 * settleTime).Milliseconds()})
-	return func() { w.await(c, wamp.ErrTimeout) }
+func prepareTimeout(fx *fixture) func() {
+	c := fx.call(fx.caller, map[string]any{"timeout": (2 * settleTime).Milliseconds()})
+	return func() { fx.await(c, wamp.ErrTimeout) }
 }
 
-func prepareCallerLeaves(w *world) func() {
-	caller := w.cluster.Join(w.callerRouter)
-	w.call(caller, nil)
+func prepareCallerLeaves(fx *fixture) func() {
+	caller := fx.cluster.Join(fx.callerRouter)
+	fx.call(caller, nil)
 	return caller.Kill
 }
 
-func prepareSessionJoins(w *world) func() {
-	return func() { w.cluster.Join(w.calleeRouter) }
+func prepareSessionJoins(fx *fixture) func() {
+	return func() { fx.cluster.Join(fx.calleeRouter) }
 }
 
-func prepareCalleeJoins(w *world) func() {
-	worker := w.joinWorker()
-	return func() { w.register(worker) }
+func prepareCalleeJoins(fx *fixture) func() {
+	worker := fx.joinWorker()
+	return func() { fx.register(worker) }
 }
 
-func prepareCalleeLeaves(w *world) func() {
-	w.register(w.joinWorker())
-	return func() { w.dropWorker(len(w.workers) - 1) }
+func prepareCalleeLeaves(fx *fixture) func() {
+	fx.register(fx.joinWorker())
+	return func() { fx.dropWorker(len(fx.workers) - 1) }
 }
 
 // prepareOldestLeaves ends the oldest callee, which already has its share of the calls. With failover it is the active callee.
-func prepareOldestLeaves(w *world) func() {
-	return func() { w.dropWorker(0) }
+func prepareOldestLeaves(fx *fixture) func() {
+	return func() { fx.dropWorker(0) }
 }
 
 // prepareSwitchover makes the next callee active. The active one finishes an invocation first, if it has any.
-func prepareSwitchover(w *world) func() {
+func prepareSwitchover(fx *fixture) func() {
 	return func() {
-		done := w.other.StartCall("wamp.registration.switchover", procedure)
-		w.settle()
-		for len(done) == 0 && w.answerOldest() {
-			w.settle()
+		done := fx.other.StartCall("wamp.registration.switchover", procedure)
+		fx.settle()
+		for len(done) == 0 && fx.answerOldest() {
+			fx.settle()
 		}
-		w.await(call{answer: done}, "")
+		fx.await(call{answer: done}, "")
 	}
 }
 
-func prepareRegistration(uri, match string) func(*world) func() {
-	return func(w *world) func() {
+func prepareRegistration(uri, match string) func(*fixture) func() {
+	return func(fx *fixture) func() {
 		return func() {
-			id, err := w.provider.Register(uri, matching(match), nil)
-			w.must(err)
-			w.must(w.provider.Unregister(id))
+			id, err := fx.provider.Register(uri, matching(match), nil)
+			fx.must(err)
+			fx.must(fx.provider.Unregister(id))
 		}
 	}
 }
 
-func preparePublish(w *world) func() {
+func preparePublish(fx *fixture) func() {
 	return func() {
-		want := w.events.Load() + 1 + int64(w.subscribers)
-		_, err := w.other.Publish(topic, nil)
-		w.must(err)
-		w.settle()
-		if got := w.events.Load(); got != want {
-			w.t.Fatalf("%d events have arrived, want %d", got, want)
+		want := fx.events.Load() + 1 + int64(fx.subscribers)
+		_, err := fx.other.Publish(topic, nil)
+		fx.must(err)
+		fx.settle()
+		if got := fx.events.Load(); got != want {
+			fx.t.Fatalf("%d events have arrived, want %d", got, want)
 		}
 	}
 }
 
-func prepareSubscribe(w *world) func() {
-	return func() { w.must(w.provider.Unsubscribe(w.subscribe(w.provider, topic, nil))) }
+func prepareSubscribe(fx *fixture) func() {
+	return func() { fx.must(fx.provider.Unsubscribe(fx.subscribe(fx.provider, topic, nil))) }
 }
 
-func prepareIdleSecond(*world) func() {
+func prepareIdleSecond(*fixture) func() {
 	return func() { time.Sleep(time.Second) }
 }
 
-func prepareCancelAll(w *world) func() {
+func prepareCancelAll(fx *fixture) func() {
 	return func() {
-		for _, c := range w.pending {
-			w.caller.Cancel(c.request, nil)
+		for _, c := range fx.pending {
+			fx.caller.Cancel(c.request, nil)
 		}
-		w.awaitAll(wamp.ErrCanceled)
+		fx.awaitAll(wamp.ErrCanceled)
 	}
 }
 
 // prepareTimeoutOfAll replaces the pending calls with calls that have a timeout. The event waits until all have timed out.
-func prepareTimeoutOfAll(w *world) func() {
-	w.replaceCaller()
-	for range w.calls {
-		w.pending = append(w.pending, w.call(w.caller, map[string]any{"timeout": 20}))
+func prepareTimeoutOfAll(fx *fixture) func() {
+	fx.replaceCaller()
+	for range fx.calls {
+		fx.pending = append(fx.pending, fx.call(fx.caller, map[string]any{"timeout": 20}))
 	}
-	return func() { w.awaitAll(wamp.ErrTimeout) }
+	return func() { fx.awaitAll(wamp.ErrTimeout) }
 }
 
-func prepareCallerOfAllLeaves(w *world) func() { return w.replaceCaller }
+func prepareCallerOfAllLeaves(fx *fixture) func() { return fx.replaceCaller }
 
 // prepareRouterLost makes the other routers remove all sessions at the router of the callees at once.
-func prepareRouterLost(w *world) func() {
+func prepareRouterLost(fx *fixture) func() {
 	return func() {
-		w.cluster.Split(w.calleeRouter % w.cluster.Size())
+		fx.cluster.Split(fx.calleeRouter % fx.cluster.Size())
 		time.Sleep(2 * time.Second)
-		if members := w.cluster.Router(w.callerRouter).State().Members; len(members) != 2 {
-			w.t.Fatalf("the router of the callers still has the members %v, want 2", members)
+		if members := fx.cluster.Router(fx.callerRouter).State().Members; len(members) != 2 {
+			fx.t.Fatalf("the router of the callers still has the members %v, want 2", members)
 		}
 	}
 }
 
-func (w *world) awaitAll(wantError string) {
-	for _, c := range w.pending {
-		w.await(c, wantError)
+func (fx *fixture) awaitAll(wantError string) {
+	for _, c := range fx.pending {
+		fx.await(c, wantError)
 	}
-	w.pending = nil
+	fx.pending = nil
 }
 
 // replaceCaller closes the connection of the caller, which ends its calls.
-func (w *world) replaceCaller() {
-	w.caller.Kill()
-	w.pending = nil
-	w.caller = w.cluster.Join(w.callerRouter)
+func (fx *fixture) replaceCaller() {
+	fx.caller.Kill()
+	fx.pending = nil
+	fx.caller = fx.cluster.Join(fx.callerRouter)
 }
 
 // ignore is the handler of a callee that never answers.

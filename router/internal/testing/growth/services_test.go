@@ -16,7 +16,7 @@ const proceduresOfService = 2
 
 // fleet is a set of many WampServices in addition to the load. Each has a standby, and an active instance that holds its lease.
 type fleet struct {
-	w    *world
+	fx   *fixture
 	size int
 	// perSession is the number of services that one session serves.
 	perSession int
@@ -32,18 +32,18 @@ type fleet struct {
 // services returns a load with size services, each with its own sessions.
 func services(size int) load { return withFleet(size, 1) }
 
-// servicesOfTwoSessions returns a load with size services that two sessions serve. The standby is world.provider.
+// servicesOfTwoSessions returns a load with size services that two sessions serve. The standby is fixture.provider.
 func servicesOfTwoSessions(size int) load { return withFleet(size, size) }
 
 func withFleet(size, perSession int) load {
-	return load{fields: roundRobin, callees: fewCallees, background: func(w *world) {
-		f := &fleet{w: w, size: size, perSession: perSession, activeRouter: w.calleeRouter + 1}
-		w.fleet = f
+	return load{fields: roundRobin, callees: fewCallees, background: func(fx *fixture) {
+		f := &fleet{fx: fx, size: size, perSession: perSession, activeRouter: fx.calleeRouter + 1}
+		fx.fleet = f
 		f.declare(size)
 		f.active = f.start(f.activeRouter, "active")
 		f.awaitLeases(size)
-		standbys := f.start(w.calleeRouter, "standby")
-		w.provider = standbys[0]
+		standbys := f.start(fx.calleeRouter, "standby")
+		fx.provider = standbys[0]
 		time.Sleep(time.Second)
 	}}
 }
@@ -52,14 +52,14 @@ func withFleet(size, perSession int) load {
 func (f *fleet) declare(count int) {
 	f.generation++
 	var documents strings.Builder
-	documents.WriteString(f.w.declared)
+	documents.WriteString(f.fx.declared)
 	const header = "\n---\napiVersion: wamp-operator.io/v1alpha1\n"
-	fmt.Fprintf(&documents, header+"kind: WampCluster\nmetadata: {name: test}\nspec: {replicas: %d, partitionPolicy: Majority}\n", f.w.cluster.Size())
+	fmt.Fprintf(&documents, header+"kind: WampCluster\nmetadata: {name: test}\nspec: {replicas: %d, partitionPolicy: Majority}\n", f.fx.cluster.Size())
 	for i := range count {
 		fmt.Fprintf(&documents, header+"kind: WampService\nmetadata: {name: g%d-s%d}\n", f.generation, i)
 		fmt.Fprintf(&documents, "spec: {clusterRef: {name: test}, realm: %s, procedures: [{uri: fleet.s%04d., match: prefix}]}\n", routertest.Realm, i)
 	}
-	f.w.cluster.Declare(documents.String())
+	f.fx.cluster.Declare(documents.String())
 }
 
 // start connects one instance of each service to a router. The numbers in the URIs are padded, so that both runs use
@@ -69,14 +69,14 @@ func (f *fleet) start(router int, name string) (sessions []*wamptest.Client) {
 	var answers []<-chan *wamptest.Message
 	for i := range f.size {
 		if i%f.perSession == 0 {
-			sessions = append(sessions, f.w.cluster.JoinWith(router, map[string]any{"instance": fmt.Sprint(name, i)}))
+			sessions = append(sessions, f.fx.cluster.JoinWith(router, map[string]any{"instance": fmt.Sprint(name, i)}))
 		}
 		for p := range proceduresOfService {
 			answers = append(answers, sessions[i/f.perSession].StartRegister(uri(i, p), map[string]any{"invoke": "first"}, ignore))
 		}
 	}
 	for _, answer := range answers {
-		f.w.await(call{answer: answer}, "")
+		f.fx.await(call{answer: answer}, "")
 	}
 	for i := range f.size {
 		go f.keepLease(sessions[i/f.perSession], uri(i, 0))
@@ -120,42 +120,42 @@ func (f *fleet) keepLease(session *wamptest.Client, uri string) {
 const handoverTime = 2 * time.Second
 
 func (f *fleet) awaitLeases(want int) {
-	f.w.t.Helper()
+	f.fx.t.Helper()
 	time.Sleep(handoverTime)
 	if got := f.leases.Load(); got != int64(want) {
-		f.w.t.Fatalf("%d jobs run after %v, want %d", got, handoverTime, want)
+		f.fx.t.Fatalf("%d jobs run after %v, want %d", got, handoverTime, want)
 	}
 }
 
-func hasFleet(w *world) bool { return w.fleet != nil }
+func hasFleet(fx *fixture) bool { return fx.fleet != nil }
 
-func hasFleetAndPeers(w *world) bool { return hasFleet(w) && hasPeers(w) }
+func hasFleetAndPeers(fx *fixture) bool { return hasFleet(fx) && hasPeers(fx) }
 
-func prepareRenameAll(w *world) func() {
+func prepareRenameAll(fx *fixture) func() {
 	return func() {
-		w.fleet.declare(w.fleet.size)
-		w.fleet.awaitLeases(w.fleet.size)
+		fx.fleet.declare(fx.fleet.size)
+		fx.fleet.awaitLeases(fx.fleet.size)
 	}
 }
 
 // prepareCreateAll declares the services for instances that are registered already.
-func prepareCreateAll(w *world) func() {
-	w.fleet.declare(0)
-	w.fleet.awaitLeases(0)
-	return prepareRenameAll(w)
+func prepareCreateAll(fx *fixture) func() {
+	fx.fleet.declare(0)
+	fx.fleet.awaitLeases(0)
+	return prepareRenameAll(fx)
 }
 
 // prepareRouterReplaced replaces the router of the active instances, which return at the router of their standbys.
-func prepareRouterReplaced(w *world) func() {
-	f := w.fleet
+func prepareRouterReplaced(fx *fixture) func() {
+	f := fx.fleet
 	return func() {
-		exited := w.cluster.Drain(f.activeRouter)
+		exited := fx.cluster.Drain(f.activeRouter)
 		for _, session := range f.active {
 			session.End()
 		}
-		f.active = f.start(w.calleeRouter, "active")
+		f.active = f.start(fx.calleeRouter, "active")
 		<-exited
-		w.cluster.Start(f.activeRouter)
+		fx.cluster.Start(f.activeRouter)
 		f.awaitLeases(f.size)
 	}
 }

@@ -141,21 +141,21 @@ var situations = []situation{
 	{"held calls that need credits", manyHeld, held(load{fields: roundRobin + oneAtATime}), endedHold},
 	{"held calls of a pattern", entries, held(load{fields: roundRobin + oneAtATime, match: "prefix", uris: true}), endedHold},
 	{"callers with waiting calls", sessions, waitingCallers, nil},
-	{"procedures with waiting calls", entries, beside(waitingRegistrations("many.p%d", "", "many.p%d")), nil},
-	{"patterns with waiting calls", entries, beside(waitingRegistrations("many..p%d", "wildcard", "many.x.p%d")), nil},
+	{"procedures with waiting calls", entries, withBackground(waitingRegistrations("many.p%d", "", "many.p%d")), nil},
+	{"patterns with waiting calls", entries, withBackground(waitingRegistrations("many..p%d", "wildcard", "many.x.p%d")), nil},
 
-	{"procedures", entries, beside(registrations("many.p%d", "")), nil},
+	{"procedures", entries, withBackground(registrations("many.p%d", "")), nil},
 	{"declared procedures", entries, declaredProcedures, nil},
-	{"prefix registrations", entries, beside(registrations("many.p%d.", "prefix")), nil},
-	{"wildcard registrations", entries, beside(registrations("many..p%d", "wildcard")), nil},
+	{"prefix registrations", entries, withBackground(registrations("many.p%d.", "prefix")), nil},
+	{"wildcard registrations", entries, withBackground(registrations("many..p%d", "wildcard")), nil},
 
 	{"services", sessions, services, nil},
 	{"services of two sessions", sessions, servicesOfTwoSessions, nil},
 
 	{"subscribers", sessions, subscribers, eventsToAll},
-	{"topics", entries, beside(subscriptions("many.t%d", "")), nil},
-	{"prefix subscriptions", entries, beside(subscriptions("many.t%d.", "prefix")), nil},
-	{"wildcard subscriptions", entries, beside(subscriptions("many..t%d", "wildcard")), nil},
+	{"topics", entries, withBackground(subscriptions("many.t%d", "")), nil},
+	{"prefix subscriptions", entries, withBackground(subscriptions("many.t%d.", "prefix")), nil},
+	{"wildcard subscriptions", entries, withBackground(subscriptions("many..t%d", "wildcard")), nil},
 }
 
 // fewCallees is the number of callees in situations that scale something else.
@@ -190,26 +190,26 @@ func held(l load) func(int) load {
 
 // behindFullConnection returns a load of size calls that wait for a callee that does not read.
 func behindFullConnection(size int) load {
-	return load{fields: "invoke: first", calls: size, background: func(w *world) {
-		callee := w.cluster.Join(w.calleeRouter)
-		_, err := callee.Register(procedure, nil, func(*wamptest.Message) { <-w.t.Context().Done() })
-		w.must(err)
+	return load{fields: "invoke: first", calls: size, background: func(fx *fixture) {
+		callee := fx.cluster.Join(fx.calleeRouter)
+		_, err := callee.Register(procedure, nil, func(*wamptest.Message) { <-fx.t.Context().Done() })
+		fx.must(err)
 		for range 30 {
-			w.other.StartCall(procedure, strings.Repeat("x", 100_000))
-			w.settle()
+			fx.other.StartCall(procedure, strings.Repeat("x", 100_000))
+			fx.settle()
 		}
-		if w.cluster.Metrics().Sum("calls_queued") == 0 {
-			w.t.Fatal("the connection of the callee is not full")
+		if fx.cluster.Metrics().Sum("calls_queued") == 0 {
+			fx.t.Fatal("the connection of the callee is not full")
 		}
 	}}
 }
 
 // waitingCallers returns a load of size sessions that each have a waiting call.
 func waitingCallers(size int) load {
-	return load{fields: roundRobin + oneAtATime, callees: fewCallees, background: func(w *world) {
-		w.restore()
+	return load{fields: roundRobin + oneAtATime, callees: fewCallees, background: func(fx *fixture) {
+		fx.restore()
 		for range size {
-			w.call(w.cluster.Join(w.callerRouter), nil)
+			fx.call(fx.cluster.Join(fx.callerRouter), nil)
 		}
 	}}
 }
@@ -218,36 +218,36 @@ func subscribers(size int) load {
 	return load{fields: roundRobin, callees: fewCallees, subscribers: size}
 }
 
-// beside returns a load with a few callees, in which only the objects that background creates grow with the size.
-func beside(background func(w *world, size int)) func(int) load {
+// withBackground returns a load with a few callees, in which only the objects that background creates grow with the size.
+func withBackground(background func(fx *fixture, size int)) func(int) load {
 	return func(size int) load {
-		return load{fields: roundRobin, callees: fewCallees, background: func(w *world) { background(w, size) }}
+		return load{fields: roundRobin, callees: fewCallees, background: func(fx *fixture) { background(fx, size) }}
 	}
 }
 
 // registerMany registers a URI for each number below size.
-func (w *world) registerMany(size int, format string, options map[string]any) {
+func (fx *fixture) registerMany(size int, format string, options map[string]any) {
 	var answers []<-chan *wamptest.Message
 	for i := range size {
-		answers = append(answers, w.provider.StartRegister(fmt.Sprintf(format, i), options, ignore))
+		answers = append(answers, fx.provider.StartRegister(fmt.Sprintf(format, i), options, ignore))
 	}
 	for _, answer := range answers {
-		w.await(call{answer: answer}, "")
+		fx.await(call{answer: answer}, "")
 	}
 }
 
-func registrations(format, match string) func(*world, int) {
-	return func(w *world, size int) { w.registerMany(size, format, matching(match)) }
+func registrations(format, match string) func(*fixture, int) {
+	return func(fx *fixture, size int) { fx.registerMany(size, format, matching(match)) }
 }
 
 // waitingRegistrations gives each of many registrations an open call and a waiting one.
-func waitingRegistrations(format, match, callFormat string) func(*world, int) {
+func waitingRegistrations(format, match, callFormat string) func(*fixture, int) {
 	options := map[string]any{"concurrency": 1}
 	maps.Copy(options, matching(match))
-	return func(w *world, size int) {
-		w.registerMany(size, format, options)
+	return func(fx *fixture, size int) {
+		fx.registerMany(size, format, options)
 		for i := range 2 * size {
-			w.other.StartCall(fmt.Sprintf(callFormat, i%size))
+			fx.other.StartCall(fmt.Sprintf(callFormat, i%size))
 		}
 	}
 }
@@ -257,19 +257,19 @@ func declaredProcedures(size int) load {
 	for i := range size {
 		documents.WriteString(routertest.Procedure(fmt.Sprintf("many.p%d", i), "timeout: 1m, hold: 1s, concurrency: 5"))
 	}
-	l := beside(registrations("many.p%d", ""))(size)
+	l := withBackground(registrations("many.p%d", ""))(size)
 	l.documents = documents.String()
 	return l
 }
 
-func subscriptions(format, match string) func(*world, int) {
-	return func(w *world, size int) {
+func subscriptions(format, match string) func(*fixture, int) {
+	return func(fx *fixture, size int) {
 		var answers []<-chan *wamptest.Message
 		for i := range size {
-			answers = append(answers, w.provider.StartSubscribe(fmt.Sprintf(format, i), matching(match), ignore))
+			answers = append(answers, fx.provider.StartSubscribe(fmt.Sprintf(format, i), matching(match), ignore))
 		}
 		for _, answer := range answers {
-			w.await(call{answer: answer}, "")
+			fx.await(call{answer: answer}, "")
 		}
 	}
 }

@@ -12,21 +12,21 @@ type sizedRequest struct {
 	// n is the request size in the smaller of the two runs. The larger run stays within the router's default limits.
 	n int
 	// send sends one request of the given size. number makes its URI unique.
-	send func(w *world, number, size int)
+	send func(fx *fixture, number, size int)
 }
 
 var sizedRequests = []sizedRequest{
-	{"components of a wildcard subscription", 10, func(w *world, number, size int) {
+	{"components of a wildcard subscription", 10, func(fx *fixture, number, size int) {
 		uri := fmt.Sprintf("many.t%d.", number) + strings.Repeat(".part", size-3)
-		w.subscribe(w.provider, uri, matching("wildcard"))
+		fx.subscribe(fx.provider, uri, matching("wildcard"))
 	}},
-	{"bytes of a registered URI", 400, func(w *world, number, size int) {
+	{"bytes of a registered URI", 400, func(fx *fixture, number, size int) {
 		prefix := fmt.Sprintf("many.p%d.", number)
-		_, err := w.provider.Register(prefix+strings.Repeat("x", size-len(prefix)), nil, ignore)
-		w.must(err)
+		_, err := fx.provider.Register(prefix+strings.Repeat("x", size-len(prefix)), nil, ignore)
+		fx.must(err)
 	}},
-	{"bytes of a held call", 10_000, func(w *world, _, size int) {
-		w.caller.StartCall(procedure, strings.Repeat("x", size))
+	{"bytes of a held call", 10_000, func(fx *fixture, _, size int) {
+		fx.caller.StartCall(procedure, strings.Repeat("x", size))
 	}},
 }
 
@@ -66,12 +66,12 @@ func TestGrowthWithSize(t *testing.T) {
 
 // measure returns the work for requestsOfASize requests. The procedure has no callee, so its calls are held.
 func (s sizedRequest) measure(t *testing.T, routers, size int) (counted work) {
-	runWorld(t, routers, load{fields: roundRobin + ", hold: 1m"}, func(w *world) {
-		w.settle()
-		counted = count(w.t, func() {
+	withFixture(t, routers, load{fields: roundRobin + ", hold: 1m"}, func(fx *fixture) {
+		fx.settle()
+		counted = count(fx.t, func() {
 			for number := range requestsOfASize {
-				s.send(w, number, size)
-				w.settle()
+				s.send(fx, number, size)
+				fx.settle()
 			}
 		})
 	})

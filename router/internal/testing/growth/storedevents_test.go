@@ -13,7 +13,7 @@ import (
 type storedEventsRow struct {
 	name string
 	// store publishes the events of a fleet of the given size. It returns the URI and the options of one device's subscription.
-	store func(w *world, size int) (uri string, options map[string]any)
+	store func(fx *fixture, size int) (uri string, options map[string]any)
 	// events is the expected number of events for the subscription, including notices.
 	events int64
 }
@@ -30,16 +30,16 @@ var storedEventsRows = []storedEventsRow{
 	{"device resumes its own topic", historyOfDevices, 3},
 }
 
-func (w *world) publishWith(topic string, options map[string]any) {
-	_, err := w.other.Publish(topic, options, 1)
-	w.must(err)
+func (fx *fixture) publishWith(topic string, options map[string]any) {
+	_, err := fx.other.Publish(topic, options, 1)
+	fx.must(err)
 }
 
 // retainedByDevice retains two events for each device.
-func retainedByDevice(uri, match string) func(*world, int) (string, map[string]any) {
-	return func(w *world, size int) (string, map[string]any) {
+func retainedByDevice(uri, match string) func(*fixture, int) (string, map[string]any) {
+	return func(fx *fixture, size int) (string, map[string]any) {
 		for i := range 2 * size {
-			w.publishWith(fmt.Sprintf("device.d%d.part%d.set", i/2, i%2), map[string]any{"retain": true})
+			fx.publishWith(fmt.Sprintf("device.d%d.part%d.set", i/2, i%2), map[string]any{"retain": true})
 		}
 		return uri, map[string]any{"match": match, "get_retained": true}
 	}
@@ -47,46 +47,46 @@ func retainedByDevice(uri, match string) func(*world, int) (string, map[string]a
 
 // retainedForOthers retains one event for all subscribers, and size events that the given publish option restricts to
 // other subscribers. All topics have the same prefix.
-func retainedForOthers(option string) func(*world, int) (string, map[string]any) {
-	return func(w *world, size int) (string, map[string]any) {
-		w.publishWith("state.all", map[string]any{"retain": true})
+func retainedForOthers(option string) func(*fixture, int) (string, map[string]any) {
+	return func(fx *fixture, size int) (string, map[string]any) {
+		fx.publishWith("state.all", map[string]any{"retain": true})
 		for i := range size {
-			w.publishWith(fmt.Sprint("state.u", i), map[string]any{"retain": true, option: []any{fmt.Sprint("u", i)}})
+			fx.publishWith(fmt.Sprint("state.u", i), map[string]any{"retain": true, option: []any{fmt.Sprint("u", i)}})
 		}
 		return "state.", map[string]any{"match": "prefix", "get_retained": true}
 	}
 }
 
 // historyOfDevices stores two events of each device under one history rule.
-func historyOfDevices(w *world, size int) (string, map[string]any) {
+func historyOfDevices(fx *fixture, size int) (string, map[string]any) {
 	const history = "  eventHistory: [{uri: device., match: prefix, limit: 100000}]\n"
-	w.cluster.Declare(strings.Replace(w.declared, routertest.OpenRealm, routertest.OpenRealm+history, 1))
-	w.settle()
-	start := wamptest.Receive(w.t, w.provider.Listen("device.quiet", map[string]any{"_position": ""}))
+	fx.cluster.Declare(strings.Replace(fx.declared, routertest.OpenRealm, routertest.OpenRealm+history, 1))
+	fx.settle()
+	start := wamptest.Receive(fx.t, fx.provider.Listen("device.quiet", map[string]any{"_position": ""}))
 	for i := range 2 * size {
-		w.publishWith(fmt.Sprint("device.d", i%size), nil)
+		fx.publishWith(fmt.Sprint("device.d", i%size), nil)
 	}
 	return "device.d7", map[string]any{"_position": wamptest.Details(start)["_position"]}
 }
 
 // measure returns the least work of the row's subscription in several attempts.
 func (row storedEventsRow) measure(t *testing.T, routers, size int) (least work) {
-	runWorld(t, routers, load{fields: roundRobin}, func(w *world) {
-		uri, options := row.store(w, size)
-		subscribe := operation{name: row.name, prepare: func(w *world) func() {
+	withFixture(t, routers, load{fields: roundRobin}, func(fx *fixture) {
+		uri, options := row.store(fx, size)
+		subscribe := operation{name: row.name, prepare: func(fx *fixture) func() {
 			return func() {
-				before := w.events.Load()
-				id := w.subscribe(w.provider, uri, options)
-				w.settle()
-				if got := w.events.Load() - before; got != row.events {
-					w.t.Fatalf("the subscription got %d events, want %d", got, row.events)
+				before := fx.events.Load()
+				id := fx.subscribe(fx.provider, uri, options)
+				fx.settle()
+				if got := fx.events.Load() - before; got != row.events {
+					fx.t.Fatalf("the subscription got %d events, want %d", got, row.events)
 				}
-				w.must(w.provider.Unsubscribe(id))
+				fx.must(fx.provider.Unsubscribe(id))
 			}
 		}}
-		least = w.measure(subscribe)
+		least = fx.measure(subscribe)
 		for range attempts - 1 {
-			least.keepLeast(w.measure(subscribe))
+			least.keepLeast(fx.measure(subscribe))
 		}
 	})
 	return least

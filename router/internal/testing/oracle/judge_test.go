@@ -51,7 +51,7 @@ func (r *run) newJudge() *judge.Judge {
 			callee := inv.Registration.Callee.Of.(*session)
 			return callee.left || callee.expired || r.broken(callOf(inv.Call).life)
 		},
-		Refused:    func(c *judge.Call) bool { return r.sentAway(callOf(c)) || r.refusedForMemory(callOf(c)) },
+		Refused:    func(c *judge.Call) bool { return r.unexecutedInDrain(callOf(c)) || r.refusedForMemory(callOf(c)) },
 		NoRoute:    func(c *judge.Call) bool { return r.addresseeLeaves(callOf(c)) },
 		Redirected: func(inv *judge.Invocation, later *judge.Call) bool { return r.crossed(callOf(inv.Call), callOf(later)) },
 		OrderGivenUp: func(inv *judge.Invocation) bool {
@@ -94,7 +94,7 @@ func (r *run) late(cause, effect time.Duration, s *session) bool {
 // callerLost reports whether the session of a caller ended in a way that leaves a call without an answer.
 func (r *run) callerLost(c *call) bool {
 	killed := r.during(span{c.life.from, c.ended()}, kill)
-	crossed := r.sentAway(c) && (c.from.floods || !r.late(c.life.from, c.from.life.to, c.from))
+	crossed := r.unexecutedInDrain(c) && (c.from.floods || !r.late(c.life.from, c.from.life.to, c.from))
 	return !c.from.open() && (c.from.left || c.from.expired || killed || crossed || r.missedGoodbye(c))
 }
 
@@ -141,8 +141,8 @@ func (r *run) checkRotation(p *procedure) {
 	}
 }
 
-// sentAway reports whether a call was not executed because a drain was about to end its session.
-func (r *run) sentAway(c *call) bool {
+// unexecutedInDrain reports whether a call was not executed because a drain was about to end its session.
+func (r *run) unexecutedInDrain(c *call) bool {
 	when := span{c.life.from, c.from.life.to}
 	// A call may wait for busy callees until the drain runs out of time. checkIdleCallees checks that they were busy.
 	queuedUntilTimeout := c.from.expired && c.procedure.concurrency > 0

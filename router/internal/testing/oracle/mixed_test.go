@@ -76,16 +76,16 @@ func TestMixedReleases(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			repeat := false
-			holding(machine.RLocker(), func() { repeat = runMixed(t, seed, true) })
+			withLock(machine.RLocker(), func() { repeat = runMixed(t, seed, true) })
 			for attempt := 2; repeat; attempt++ {
-				holding(&machine, func() { repeat = runMixed(t, seed, attempt < mixedAttempts) })
+				withLock(&machine, func() { repeat = runMixed(t, seed, attempt < mixedAttempts) })
 			}
 		})
 	}
 }
 
-// holding calls f with a lock, and releases it even if f ends the test.
-func holding(lock sync.Locker, f func()) {
+// withLock calls f with a lock, and releases it even if f ends the test.
+func withLock(lock sync.Locker, f func()) {
 	lock.Lock()
 	defer lock.Unlock()
 	f()

@@ -32,7 +32,7 @@ type plan struct {
 	faults     []fault
 	memory     int64 // limits.memory; 0 is the default
 	eventSize  int   // bytes of padding in every eighth publication
-	roster     bool  // if true, programs subscribe to on_join, on_leave and lastWords
+	roster     bool  // if true, programs subscribe to on_join, on_leave and goodbyeTopic
 
 	// Only generateWithSettings sets the following fields.
 	settings         []setting

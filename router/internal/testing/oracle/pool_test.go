@@ -31,7 +31,7 @@ func testPool(t *testing.T, seed uint64, p *poolPlan) {
 	routertest.Run(t, routertest.Config{Replicas: 3, Seed: seed, Documents: p.documents()}, func(t *testing.T, c *routertest.Cluster) {
 		c.Net.SetDelay(p.roundTrip/2, 100*time.Microsecond)
 		r := &poolRun{poolPlan: p, t: t, cluster: c, calls: make([]poolCall, len(p.arrivals))}
-		r.play()
+		r.runScenario()
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.checkCalls()
@@ -40,7 +40,7 @@ func testPool(t *testing.T, seed uint64, p *poolPlan) {
 		case p.uneven:
 			r.checkShares()
 		case p.judged:
-			r.checkAims()
+			r.checkTargets()
 		}
 	})
 }
@@ -71,7 +71,7 @@ func (r *poolRun) now() time.Duration { return time.Since(r.start) }
 
 func poolURI(procedure int) string { return fmt.Sprint("pool.work", procedure) }
 
-func (r *poolRun) play() {
+func (r *poolRun) runScenario() {
 	var workers, before, after []*wamptest.Client
 	for i := range r.workers {
 		workers = append(workers, r.startWorker(&r.workers[i]))
@@ -223,7 +223,7 @@ func (r *poolRun) checkOrder() {
 	}
 }
 
-func (r *poolRun) checkAims() {
+func (r *poolRun) checkTargets() {
 	if r.load > 1 {
 		r.atLeast(0.95, r.usedCapacity(anyCall), "capacity used by successful calls")
 	} else {

@@ -129,7 +129,7 @@ func (r *run) executeOn(t *testing.T, cluster routers, faults []fault) {
 		r.startAuthorizers(authorizing)
 	}
 	r.setUp()
-	r.play(faults)
+	r.runScenario(faults)
 	r.checkEjections() // Record the ejections since the last observation, because the final checks depend on them.
 	r.do(r.judge)
 	r.checkGauges(callGauges...)
@@ -170,7 +170,7 @@ func (r *run) join(p *program) {
 	}
 }
 
-func (r *run) play(faults []fault) {
+func (r *run) runScenario(faults []fault) {
 	for _, p := range r.programs {
 		if p.joins > 0 {
 			time.AfterFunc(p.joins-r.now(), func() { r.connect(p) })

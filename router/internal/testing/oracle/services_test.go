@@ -31,9 +31,9 @@ func TestEditedServices(t *testing.T) {
 			t.Parallel()
 			scenario := servicetest.Generate(seed)
 			if scenario.Kind == servicetest.Edits {
-				playServices(t, scenario, seed, 1)
+				runServices(t, scenario, seed, 1)
 			}
-			playServices(t, scenario, seed, 3)
+			runServices(t, scenario, seed, 3)
 		})
 	}
 }
@@ -64,7 +64,7 @@ type serviceRun struct {
 	failure string
 }
 
-func playServices(t *testing.T, scenario *servicetest.Scenario, seed uint64, replicas int) {
+func runServices(t *testing.T, scenario *servicetest.Scenario, seed uint64, replicas int) {
 	r := &serviceRun{scenario: scenario, random: rand.New(rand.NewPCG(seed, 3)), edits: []string{scenario.Documents(replicas)}}
 	routertest.Run(t, routertest.Config{Replicas: replicas, Documents: r.edits[0], Seed: seed}, func(t *testing.T, c *routertest.Cluster) {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -75,7 +75,7 @@ func playServices(t *testing.T, scenario *servicetest.Scenario, seed uint64, rep
 		r.began = time.Now()
 		r.declaring = make(chan struct{}, 1)
 		r.loaded = make([]int, replicas)
-		r.play(servicetest.New(scenario, r, replicas))
+		r.runScenario(servicetest.New(scenario, r, replicas))
 	})
 	if r.failure != "" {
 		t.Errorf("%s\n%v, on %d replicas\n%s\n%s",
@@ -83,7 +83,7 @@ func playServices(t *testing.T, scenario *servicetest.Scenario, seed uint64, rep
 	}
 }
 
-func (r *serviceRun) play(w *servicetest.World) {
+func (r *serviceRun) runScenario(w *servicetest.World) {
 	w.Fence.CutOff = r.cutOff
 	r.do(w.Start)
 	time.Sleep(servicetest.Warmup)
@@ -262,13 +262,13 @@ func (r *serviceRun) Connect(instance string, client servicetest.Client) (servic
 	r.clients.Go(func() {
 		defer r.do(client.Ended)
 		defer c.cancel()
-		r.converse(c, instance, client)
+		r.runSession(c, instance, client)
 	})
 	return c, true
 }
 
-// converse opens a session, and passes its messages to the client until the connection ends.
-func (r *serviceRun) converse(c *serviceConn, instance string, client servicetest.Client) {
+// runSession opens a session, and passes its messages to the client until the connection ends.
+func (r *serviceRun) runSession(c *serviceConn, instance string, client servicetest.Client) {
 	dialer := transport.Dialer{NetDial: r.cluster.NetDial}
 	url := "ws://" + r.cluster.Address(c.replica) + "/ws"
 	if instance != "" {

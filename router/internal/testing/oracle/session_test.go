@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	onJoin    = "wamp.session.on_join"
-	onLeave   = "wamp.session.on_leave"
-	lastWords = "app.last_words"
+	onJoin       = "wamp.session.on_join"
+	onLeave      = "wamp.session.on_leave"
+	goodbyeTopic = "app.last_words"
 )
 
 // session is one session of a program.
@@ -187,7 +187,7 @@ func (s *session) welcome(id wamp.ID) {
 	s.record.Of = s
 	r.sessions = append(r.sessions, s)
 	if r.roster && len(s.offers) > 0 {
-		for _, topic := range []string{onJoin, onLeave, lastWords} {
+		for _, topic := range []string{onJoin, onLeave, goodbyeTopic} {
 			s.ask(&wamp.Message{Type: wamp.Subscribe, URI: topic}, func(m *wamp.Message, _ []any) {
 				s.topics[m.ID] = topic
 				if topic == onJoin {
@@ -279,7 +279,7 @@ func (s *session) event(topic string, about any) {
 		about = details["session"]
 	}
 	id := wamp.ID(number(about))
-	if topic != lastWords {
+	if topic != goodbyeTopic {
 		s.roster[id] = topic
 		return
 	}
@@ -307,7 +307,7 @@ func (s *session) leave() {
 	if s.crashes {
 		_ = s.socket.conn.Close()
 	} else {
-		s.send(&wamp.Message{Type: wamp.Publish, Request: s.request + 1, URI: lastWords, Payload: s.payload(uint64(s.id), 0, 0)})
+		s.send(&wamp.Message{Type: wamp.Publish, Request: s.request + 1, URI: goodbyeTopic, Payload: s.payload(uint64(s.id), 0, 0)})
 		s.send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseNormal})
 	}
 	s.left = true

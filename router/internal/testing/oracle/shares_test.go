@@ -34,12 +34,12 @@ const (
 	sharedCallTime = 30 * ms
 	// openPerCaller is how many calls each caller keeps open.
 	openPerCaller = 3
-	// resultsPerContest is the number of results after which the shares are compared.
-	resultsPerContest = 80
+	// resultsPerProcedure is the number of results after which the shares are compared.
+	resultsPerProcedure = 80
 )
 
-// contest is a saturated procedure with one caller at each router. All callers offer the same load.
-type contest struct {
+// saturatedProcedure is a saturated procedure with one caller at each router. All callers offer the same load.
+type saturatedProcedure struct {
 	uri     string
 	owner   int
 	callees []int // the router of each callee
@@ -59,7 +59,7 @@ func TestMixedReleasesStarveNoCaller(t *testing.T) {
 		}
 	}
 	cluster := startProcesses(t, programs(twoOfEach), documents, nil)
-	var contests []*contest
+	var saturatedProcedures []*saturatedProcedure
 	for name := range sharedPolicies {
 		owned := urisByOwner(cluster, name)
 		for owner := range twoOfEach {
@@ -67,18 +67,18 @@ func TestMixedReleasesStarveNoCaller(t *testing.T) {
 				if i >= len(owned[owner]) {
 					t.Fatalf("r%d owns only %d of %d procedures", owner, len(owned[owner]), namesPerPolicy)
 				}
-				contests = append(contests, &contest{
+				saturatedProcedures = append(saturatedProcedures, &saturatedProcedure{
 					uri: owned[owner][i], owner: owner, callees: callees, results: make([]atomic.Int32, len(twoOfEach)),
 				})
 			}
 		}
 	}
 	var running sync.WaitGroup
-	for _, c := range contests {
+	for _, c := range saturatedProcedures {
 		c.start(t, cluster, &running)
 	}
 	running.Wait()
-	for _, c := range contests {
+	for _, c := range saturatedProcedures {
 		c.check(t)
 	}
 }
@@ -109,7 +109,7 @@ func urisByOwner(cluster *processCluster, policy string) map[int][]string {
 	return owned
 }
 
-func (c *contest) start(t *testing.T, cluster *processCluster, running *sync.WaitGroup) {
+func (c *saturatedProcedure) start(t *testing.T, cluster *processCluster, running *sync.WaitGroup) {
 	join := func(router int) *wamptest.Client {
 		return wamptest.Join(t, "tcp://"+cluster.Address(router), routertest.Realm, wamp.MessagePack)
 	}
@@ -133,14 +133,14 @@ func (c *contest) start(t *testing.T, cluster *processCluster, running *sync.Wai
 	}
 }
 
-func (c *contest) callUntilOver(t *testing.T, caller *wamptest.Client, router int) {
+func (c *saturatedProcedure) callUntilOver(t *testing.T, caller *wamptest.Client, router int) {
 	for {
 		_, answer := caller.StartOptions(c.uri, map[string]any{"rkey": "same"}, nil)
 		if _, err := caller.Await(answer); err != nil {
 			t.Errorf("%v: a call at r%d failed: %v", c, router, err)
 			return
 		}
-		if c.total.Add(1) > resultsPerContest {
+		if c.total.Add(1) > resultsPerProcedure {
 			return
 		}
 		c.results[router].Add(1)
@@ -148,7 +148,7 @@ func (c *contest) callUntilOver(t *testing.T, caller *wamptest.Client, router in
 }
 
 // check fails if a caller has less than half of the results of the busiest one.
-func (c *contest) check(t *testing.T) {
+func (c *saturatedProcedure) check(t *testing.T) {
 	var shares []int32
 	for i := range c.results {
 		shares = append(shares, c.results[i].Load())
@@ -160,7 +160,7 @@ func (c *contest) check(t *testing.T) {
 	report("%v: the callers at %v got %v results", c, twoOfEach, shares)
 }
 
-func (c *contest) String() string {
+func (c *saturatedProcedure) String() string {
 	var callees []string
 	for _, router := range c.callees {
 		callees = append(callees, fmt.Sprintf("r%d (%s)", router, twoOfEach[router]))

@@ -47,7 +47,7 @@ func run(args []string, out io.Writer) error {
 			return report(args[1], out, load.Neighbor)
 		}
 	}
-	return compete(args, out)
+	return runBenchmark(args, out)
 }
 
 // report decodes a JSON specification, passes it to do, and writes the resulting measurements as JSON.
@@ -63,7 +63,7 @@ func report[S, R any](text string, out io.Writer, do func(S) (R, error)) error {
 	return json.NewEncoder(out).Encode(result)
 }
 
-func compete(args []string, out io.Writer) error {
+func runBenchmark(args []string, out io.Writer) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err

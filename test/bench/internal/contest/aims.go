@@ -38,12 +38,12 @@ func printAims(out io.Writer, results Results) {
 		if counterpart, exists := w.counterpart(e); exists && w.aim > 0 {
 			compare(w.Work, e, counterpart, cost, w.aim, "CPU of that of nats-server")
 		}
-		compare(w.Work, e, rival(e, Unencrypted), cost, 1.15, "CPU of that with unencrypted links")
+		compare(w.Work, e, comparableEntry(e, Unencrypted), cost, 1.15, "CPU of that with unencrypted links")
 	}
 	for _, w := range Works {
 		for _, e := range w.entries() {
 			if e.Server == Ours {
-				compare(w.Work, e, rival(e, Baseline), cost, baselineAim, fmt.Sprintf("CPU of that of the baseline, %s, %d replicas", e.Protocol, e.Replicas))
+				compare(w.Work, e, comparableEntry(e, Baseline), cost, baselineAim, fmt.Sprintf("CPU of that of the baseline, %s, %d replicas", e.Protocol, e.Replicas))
 			}
 		}
 	}
@@ -65,12 +65,12 @@ func printAims(out io.Writer, results Results) {
 			}
 		}
 	}
-	for _, i := range idlers {
+	for _, i := range idleConfigs {
 		if r := results.Idle[i]; r != nil && i.limit > 0 {
 			aim(perSession(r)/1024 <= i.limit, "memory of an idle session, %v: %.1f KiB, at most %.0f", i, perSession(r)/1024, i.limit)
 		}
 	}
-	if r := results.Idle[idlers[0]]; r != nil {
+	if r := results.Idle[idleConfigs[0]]; r != nil {
 		aim(r.Busy < idleBusy, "CPU with %d idle sessions: %.2f %% of one processor, near zero (below %.0f)", r.Sessions, 100*r.Busy, 100*idleBusy)
 	}
 	results.Fleet.aims(aim)

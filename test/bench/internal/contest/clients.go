@@ -25,7 +25,7 @@ func (cfg Config) clients(ctx context.Context) (results map[Work]map[string][]*l
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	sets := map[string]*set{}
+	sets := map[string]*serverSet{}
 	for _, server := range []string{Ours, NATS} {
 		if sets[server], err = cfg.start(ctx, server, dir, 1); err != nil {
 			return nil, err
@@ -49,7 +49,7 @@ func (cfg Config) clients(ctx context.Context) (results map[Work]map[string][]*l
 	return results, nil
 }
 
-func (cfg Config) client(ctx context.Context, w Work, library string, sets map[string]*set) (*load.Report, error) {
+func (cfg Config) client(ctx context.Context, w Work, library string, sets map[string]*serverSet) (*load.Report, error) {
 	protocol, s := wire.Raw, sets[Ours]
 	if library == load.NATS {
 		protocol, s = wire.NATS, sets[NATS]

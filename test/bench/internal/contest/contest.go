@@ -42,7 +42,7 @@ type Config struct {
 // asked for.
 type Results struct {
 	Works   map[Work]map[Entry][]*load.Report
-	Idle    map[idler]*load.IdleReport
+	Idle    map[idleConfig]*load.IdleReport
 	Fleet   fleetResults
 	Clients map[Work]map[string][]*load.Report // reports by workload and client library
 }
@@ -133,7 +133,7 @@ func (cfg Config) work(ctx context.Context, w Work) (map[Entry][]*load.Report, e
 		server   string
 		replicas int
 	}
-	sets := map[group]*set{}
+	sets := map[group]*serverSet{}
 	reports := map[Entry][]*load.Report{}
 	for round := range cfg.Rounds {
 		for _, e := range w.entries() {
@@ -161,7 +161,7 @@ func (cfg Config) work(ctx context.Context, w Work) (map[Entry][]*load.Report, e
 	return reports, nil
 }
 
-func (cfg Config) round(ctx context.Context, w Work, e Entry, s *set, profile string) (*load.Report, error) {
+func (cfg Config) round(ctx context.Context, w Work, e Entry, s *serverSet, profile string) (*load.Report, error) {
 	addresses := s.address[e.Protocol]
 	spec := load.Spec{
 		Protocol: e.Protocol, Policy: cfg.Policy,

@@ -113,7 +113,7 @@ func (cfg Config) http(ctx context.Context) (err error) {
 }
 
 // startNginx starts nginx as one process that passes every request to the service.
-func startNginx(ctx context.Context, program, dir, service string) (*set, error) {
+func startNginx(ctx context.Context, program, dir, service string) (*serverSet, error) {
 	ports, err := process.FreePorts(1)
 	if err != nil {
 		return nil, err
@@ -132,7 +132,7 @@ http {
 	if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 		return nil, err
 	}
-	s := &set{address: map[wire.Protocol][]string{wire.Raw: {address}}}
+	s := &serverSet{address: map[wire.Protocol][]string{wire.Raw: {address}}}
 	return s, s.add(process.Start(ctx, dir, "nginx", []string{address}, program, "-p", dir, "-e", "stderr", "-c", file))
 }
 

@@ -17,16 +17,16 @@ const (
 	idleBusy = 0.02 // target for the CPU use with idle sessions, as a fraction of one processor
 )
 
-// idler is a router configuration that is measured with idle sessions.
-type idler struct {
+// idleConfig is a router configuration that is measured with idle sessions.
+type idleConfig struct {
 	server string
 	tls    bool
 	limit  float64 // target for the memory of a session, in KiB; 0 if there is none
 }
 
-var idlers = []idler{{Ours, false, 6}, {Ours, true, 15}, {NoLoop, false, 0}, {NoLoop, true, 0}}
+var idleConfigs = []idleConfig{{Ours, false, 6}, {Ours, true, 15}, {NoLoop, false, 0}, {NoLoop, true, 0}}
 
-func (i idler) String() string {
+func (i idleConfig) String() string {
 	if i.tls {
 		return i.server + ", TLS"
 	}
@@ -34,12 +34,12 @@ func (i idler) String() string {
 }
 
 // idle holds idle sessions open, and prints their memory and CPU cost.
-func (cfg Config) idle(ctx context.Context) (map[idler]*load.IdleReport, error) {
+func (cfg Config) idle(ctx context.Context) (map[idleConfig]*load.IdleReport, error) {
 	fmt.Fprintf(cfg.Out, "\nidle: %d WebSocket sessions that do nothing for %v\n\n", cfg.Idle, idleHold)
 	t := tabwriter.NewWriter(cfg.Out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "\ta session\tbefore\twith them\tof one processor\tjoining\t")
-	reports := map[idler]*load.IdleReport{}
-	for _, i := range idlers {
+	reports := map[idleConfig]*load.IdleReport{}
+	for _, i := range idleConfigs {
 		if !cfg.Entries.MatchString(i.String()) {
 			continue
 		}
@@ -55,7 +55,7 @@ func (cfg Config) idle(ctx context.Context) (map[idler]*load.IdleReport, error) 
 }
 
 // hold measures one router with idle sessions.
-func (cfg Config) hold(ctx context.Context, i idler) (*load.IdleReport, error) {
+func (cfg Config) hold(ctx context.Context, i idleConfig) (*load.IdleReport, error) {
 	dir, err := os.MkdirTemp("", "bench")
 	if err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func (cfg Config) hold(ctx context.Context, i idler) (*load.IdleReport, error) {
 		}
 		more += fmt.Sprintf("tls: {certFile: %q, keyFile: %q}\n", file, file)
 	}
-	s := &set{policy: cfg.Policy, linkTimeout: cfg.LinkTimeout, address: map[wire.Protocol][]string{}}
+	s := &serverSet{policy: cfg.Policy, linkTimeout: cfg.LinkTimeout, address: map[wire.Protocol][]string{}}
 	defer s.stop()
 	if err := startRouters(ctx, cfg.Bin, dir, 1, more, s); err != nil {
 		return nil, err

@@ -123,7 +123,7 @@ func largest(pids []int, memory func(pid int) (int64, error)) (int64, error) {
 }
 
 // scrapeCost returns the first router's CPU time for one request of its metrics.
-func (s *set) scrapeCost() (time.Duration, error) {
+func (s *serverSet) scrapeCost() (time.Duration, error) {
 	before := process.CPU(s.pids[0])
 	for range scrapes {
 		if err := get("http://"+s.admin[0]+"/metrics", io.Discard); err != nil {
@@ -135,7 +135,7 @@ func (s *set) scrapeCost() (time.Duration, error) {
 
 var linkBreaksSeries = regexp.MustCompile(`(?m)^wamp_router_link_breaks_total\{.*\} (\d+)$`)
 
-func (s *set) linkBreaks(router int) (int, error) {
+func (s *serverSet) linkBreaks(router int) (int, error) {
 	var metrics strings.Builder
 	if err := get("http://"+s.admin[router]+"/metrics", &metrics); err != nil {
 		return 0, err
@@ -153,7 +153,7 @@ func (s *set) linkBreaks(router int) (int, error) {
 
 // killActiveRouter kills the last router, which has the active callee. It returns the time until a caller at the first
 // router gets an answer from the standby at the second.
-func (s *set) killActiveRouter(ctx context.Context) (time.Duration, error) {
+func (s *serverSet) killActiveRouter(ctx context.Context) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, millionPatience)
 	defer cancel()
 	var clients []*client.Client
@@ -183,7 +183,7 @@ func (s *set) killActiveRouter(ctx context.Context) (time.Duration, error) {
 }
 
 // restartLast starts the killed router again, and returns the time until it is ready.
-func (s *set) restartLast(ctx context.Context) (time.Duration, error) {
+func (s *serverSet) restartLast(ctx context.Context) (time.Duration, error) {
 	began := time.Now()
 	restarted, err := s.servers[2].StartAgain(ctx)
 	if err != nil {
@@ -195,12 +195,12 @@ func (s *set) restartLast(ctx context.Context) (time.Duration, error) {
 	return time.Since(began), err
 }
 
-func (s *set) awaitReady(ctx context.Context, router int) error {
+func (s *serverSet) awaitReady(ctx context.Context, router int) error {
 	ready := func() bool { return get("http://"+s.admin[router]+"/readyz", nil) == nil }
 	return s.servers[router].AwaitWithin(ctx, millionPatience, "become ready", ready)
 }
 
-func (s *set) kill() {
+func (s *serverSet) kill() {
 	for _, server := range s.servers {
 		server.Kill()
 	}

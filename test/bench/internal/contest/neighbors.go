@@ -138,7 +138,7 @@ func slowest(calls []timedCall, selected func(timedCall) bool) float64 {
 }
 
 // connectQuietWAMP returns a function that calls from the first router to the second. Its clients end with ctx.
-func connectQuietWAMP(ctx context.Context, s *set) (func() error, error) {
+func connectQuietWAMP(ctx context.Context, s *serverSet) (func() error, error) {
 	var clients []*client.Client
 	for _, address := range s.address[wire.Raw] {
 		c, err := client.Dial(ctx, client.Config{Addresses: []string{"tcp://" + address}, Realm: quietRealm})
@@ -159,7 +159,7 @@ func connectQuietWAMP(ctx context.Context, s *set) (func() error, error) {
 
 // connectQuietNATS is like connectQuietWAMP, for nats-server. Its clients use the same NATS account as the busy load,
 // so they share its route between the servers.
-func connectQuietNATS(ctx context.Context, s *set) (func() error, error) {
+func connectQuietNATS(ctx context.Context, s *serverSet) (func() error, error) {
 	var clients []*natsclient.Conn
 	for _, address := range s.address[wire.NATS] {
 		c, err := natsclient.Connect("nats://"+address, natsclient.NoReconnect())

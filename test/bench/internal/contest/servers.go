@@ -31,8 +31,8 @@ const (
 	Relay       = "bare relay"
 )
 
-// set holds the processes of one server or cluster under test.
-type set struct {
+// serverSet holds the processes of one server or cluster under test.
+type serverSet struct {
 	servers     []*process.Server
 	pids        []int
 	policy      string // invocation policy of the called procedure
@@ -45,14 +45,14 @@ type set struct {
 	admin   []string // admin addresses; set only for wamp-router
 }
 
-func (s *set) add(p *process.Server, err error) error {
+func (s *serverSet) add(p *process.Server, err error) error {
 	if err == nil {
 		s.servers, s.pids = append(s.servers, p), append(s.pids, p.PID)
 	}
 	return err
 }
 
-func (s *set) stop() {
+func (s *serverSet) stop() {
 	for _, server := range s.servers {
 		server.Stop()
 	}
@@ -60,14 +60,14 @@ func (s *set) stop() {
 
 // starter starts the replicas of one kind of server. bin is the directory of the executables, and dir receives
 // configurations and logs.
-type starter func(ctx context.Context, bin, dir string, replicas int, s *set) error
+type starter func(ctx context.Context, bin, dir string, replicas int, s *serverSet) error
 
 var starters = map[string]starter{
 	Ours: startOurs, Baseline: startOurs, Unencrypted: startOurs, NoLoop: startNoLoop, Nexus: startNexus, NATS: startNATS, Queue: startJetStream, Relay: startRelay,
 }
 
-func (cfg Config) start(ctx context.Context, name, dir string, replicas int) (*set, error) {
-	s := &set{policy: cfg.Policy, work: cfg.current, unencrypted: name == Unencrypted, address: map[wire.Protocol][]string{}}
+func (cfg Config) start(ctx context.Context, name, dir string, replicas int) (*serverSet, error) {
+	s := &serverSet{policy: cfg.Policy, work: cfg.current, unencrypted: name == Unencrypted, address: map[wire.Protocol][]string{}}
 	s.linkTimeout = cfg.LinkTimeout
 	s.busyLoad = cfg.busyLoad
 	if name == Baseline {
@@ -115,18 +115,18 @@ spec: {clusterRef: {name: bench}, realm: ` + wire.Realm + `, invoke: ` + policy 
 }
 
 // startOurs starts wamp-router as a pod runs it.
-func startOurs(ctx context.Context, bin, dir string, replicas int, s *set) error {
+func startOurs(ctx context.Context, bin, dir string, replicas int, s *serverSet) error {
 	return startRouters(ctx, bin, dir, replicas, "", s)
 }
 
 const noLoop = "eventLoop: Disabled\n"
 
-func startNoLoop(ctx context.Context, bin, dir string, replicas int, s *set) error {
+func startNoLoop(ctx context.Context, bin, dir string, replicas int, s *serverSet) error {
 	return startRouters(ctx, bin, dir, replicas, noLoop, s)
 }
 
 // startRouters is like startOurs, but appends the YAML text in more to the routers' configuration.
-func startRouters(ctx context.Context, bin, dir string, replicas int, more string, s *set) error {
+func startRouters(ctx context.Context, bin, dir string, replicas int, more string, s *serverSet) error {
 	ports, err := process.FreePorts(4 * replicas)
 	if err != nil {
 		return err
@@ -211,7 +211,7 @@ func get(url string, to io.Writer) (err error) {
 	return err
 }
 
-func startNexus(ctx context.Context, bin, dir string, _ int, s *set) error {
+func startNexus(ctx context.Context, bin, dir string, _ int, s *serverSet) error {
 	ports, err := process.FreePorts(2)
 	if err != nil {
 		return err
@@ -223,7 +223,7 @@ func startNexus(ctx context.Context, bin, dir string, _ int, s *set) error {
 }
 
 // startNATS starts nats-servers whose routes have TLS, as the links of routers do.
-func startNATS(ctx context.Context, bin, dir string, replicas int, s *set) error {
+func startNATS(ctx context.Context, bin, dir string, replicas int, s *serverSet) error {
 	ports, err := process.FreePorts(3 * replicas)
 	if err != nil {
 		return err
@@ -279,7 +279,7 @@ func startNATS(ctx context.Context, bin, dir string, replicas int, s *set) error
 	return nil
 }
 
-func startJetStream(ctx context.Context, bin, dir string, _ int, s *set) error {
+func startJetStream(ctx context.Context, bin, dir string, _ int, s *serverSet) error {
 	ports, err := process.FreePorts(1)
 	if err != nil {
 		return err
@@ -290,7 +290,7 @@ func startJetStream(ctx context.Context, bin, dir string, _ int, s *set) error {
 		"-a", "127.0.0.1", "-p", fmt.Sprint(ports[0]), "--jetstream", "--store_dir", dir))
 }
 
-func startRelay(ctx context.Context, _, dir string, _ int, s *set) error {
+func startRelay(ctx context.Context, _, dir string, _ int, s *serverSet) error {
 	ports, err := process.FreePorts(1)
 	if err != nil {
 		return err

@@ -77,7 +77,7 @@ func (cfg Config) streams(ctx context.Context) error {
 }
 
 // withGenerator makes one measurement at a new router with a callee that streams.
-func (cfg Config) withGenerator(ctx context.Context, open streamOpener, measure func(context.Context, *set, streamOpener) (float64, error)) (float64, error) {
+func (cfg Config) withGenerator(ctx context.Context, open streamOpener, measure func(context.Context, *serverSet, streamOpener) (float64, error)) (float64, error) {
 	dir, err := os.MkdirTemp("", "bench")
 	if err != nil {
 		return 0, err
@@ -118,7 +118,7 @@ func generateItems(ctx context.Context, call *client.Invocation) (any, error) {
 }
 
 // itemCost returns the router's CPU time per item in microseconds. That includes the cost of opening the streams.
-func (l streamLoad) itemCost(ctx context.Context, s *set, open streamOpener) (float64, error) {
+func (l streamLoad) itemCost(ctx context.Context, s *serverSet, open streamOpener) (float64, error) {
 	before := process.CPU(s.pids...)
 	failures := make([]error, l.streams)
 	var reading sync.WaitGroup
@@ -131,7 +131,7 @@ func (l streamLoad) itemCost(ctx context.Context, s *set, open streamOpener) (fl
 }
 
 // read reads all items of one stream, and leaves it open.
-func (l streamLoad) read(ctx context.Context, s *set, open streamOpener) error {
+func (l streamLoad) read(ctx context.Context, s *serverSet, open streamOpener) error {
 	next, err := open(ctx, s.address[wire.Web][0], fmt.Sprintf("[%d,%d]", l.items, l.pause))
 	for i := 0; i < l.items && err == nil; i++ {
 		err = next()
@@ -140,7 +140,7 @@ func (l streamLoad) read(ctx context.Context, s *set, open streamOpener) error {
 }
 
 // streamMemory returns the growth of the router's memory in MiB after openStreams streams are opened.
-func streamMemory(ctx context.Context, s *set, open streamOpener) (float64, error) {
+func streamMemory(ctx context.Context, s *serverSet, open streamOpener) (float64, error) {
 	before, err := process.Memory(s.pids[0])
 	if err != nil {
 		return 0, err

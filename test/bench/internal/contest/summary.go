@@ -15,7 +15,7 @@ import (
 func inSummary(w Work, e Entry) bool {
 	ours := w.entries()[0]
 	counterpart, _ := w.counterpart(ours)
-	return e == ours || e == counterpart || e == rival(ours, Nexus) || e == rival(ours, Baseline) || e == rival(ours, Unencrypted)
+	return e == ours || e == counterpart || e == comparableEntry(ours, Nexus) || e == comparableEntry(ours, Baseline) || e == comparableEntry(ours, Unencrypted)
 }
 
 // bar is a row of the chart.
@@ -45,7 +45,7 @@ func (cfg Config) summarize(results Results) error {
 		}
 		name := cfg.rowName(w.Work, e)
 		fmt.Fprintf(cfg.Out, "| %s | %v | %s | %.0f k | %.3g µs | %s | %s |\n", name, w.Payload, e.Protocol,
-			median(of(reports[e], rate))/1000, median(of(reports[e], cost)), value, times(reports[e], reports[rival(e, Nexus)]))
+			median(of(reports[e], rate))/1000, median(of(reports[e], cost)), value, times(reports[e], reports[comparableEntry(e, Nexus)]))
 		bars = append(bars, bar{fmt.Sprintf("%s; %v; %s", name, w.Payload, e.Protocol), share, value})
 	}
 	printLatencies(cfg.Out, results.Works[one])
@@ -79,7 +79,7 @@ func printLatencies(out io.Writer, reports map[Entry][]*load.Report) {
 		return
 	}
 	fmt.Fprint(out, "\n| latency of one call at a time | p50 | p99 |\n|---|---|---|\n")
-	for _, e := range []Entry{raw, rival(raw, Baseline), nats, nexus} {
+	for _, e := range []Entry{raw, comparableEntry(raw, Baseline), nats, nexus} {
 		if r := reports[e]; len(r) > 0 {
 			fmt.Fprintf(out, "| %s | %s | %s |\n", e.Server, span(median(of(r, p50))), span(median(of(r, p99))))
 		}

@@ -66,8 +66,8 @@ func TestSteadyRowsShowFailedCalls(t *testing.T) {
 	w := steadyWorks[0]
 	const ms = time.Millisecond
 	reports := map[Entry][]*load.Report{
-		w.Only:              {{Calls: 98, P50: ms, P99: 2 * ms, P999: 3 * ms, Errors: map[string]uint64{"no answer": 2}}},
-		rival(w.Only, NATS): {{Calls: 100, P50: 4 * ms, P99: 5 * ms, P999: 60 * ms}},
+		w.Only:                        {{Calls: 98, P50: ms, P99: 2 * ms, P999: 3 * ms, Errors: map[string]uint64{"no answer": 2}}},
+		comparableEntry(w.Only, NATS): {{Calls: 100, P50: 4 * ms, P99: 5 * ms, P999: 60 * ms}},
 	}
 	var out strings.Builder
 	printSteadyRows(&out, w, reports)

@@ -59,8 +59,8 @@ func ratio(a, b []*load.Report, f figure) (float64, bool) {
 	return median(values), true
 }
 
-// rival returns the entry to compare e with: the given server, with the same number of replicas.
-func rival(e Entry, server string) Entry {
+// comparableEntry returns the entry to compare e with: the given server, with the same number of replicas.
+func comparableEntry(e Entry, server string) Entry {
 	if server == NATS && (e.Protocol == wire.SecureWeb || e.Protocol == wire.SecureNATS) {
 		return Entry{NATS, wire.SecureNATS, e.Replicas}
 	}
@@ -91,7 +91,7 @@ func printTable(out io.Writer, w Work, reports map[Entry][]*load.Report) {
 		fmt.Fprintf(t, "%v\t%.0f\t%s\t%s\t%s\t%.2f µs\t%.2f..%.2f\t%s\t%s\t%.2f\t%s\t%.2f µs\t%.0f %%\t\n", e, median(of(r, rate)),
 			span(median(of(r, p50))), span(median(of(r, p99))), span(median(of(r, p999))),
 			median(costs), slices.Min(costs), slices.Max(costs),
-			times(r, reports[counterpart]), times(r, reports[rival(e, Nexus)]), median(of(r, writes)), failures(r), median(of(r, generator)), median(of(r, busy)))
+			times(r, reports[counterpart]), times(r, reports[comparableEntry(e, Nexus)]), median(of(r, writes)), failures(r), median(of(r, generator)), median(of(r, busy)))
 	}
 	_ = t.Flush()
 	for _, e := range w.entries() {

@@ -169,15 +169,15 @@ func (w Work) counterpart(e Entry) (other Entry, exists bool) {
 	case w.Setting == oneAtATime:
 		return Entry{Queue, wire.JetStream, 1}, true
 	}
-	return rival(e, NATS), true
+	return comparableEntry(e, NATS), true
 }
 
 // entries returns the configurations that run the workload, in the order in which they take turns. nexus has no cluster mode.
 func (w Work) entries() []Entry {
 	if e := w.Only; e != (Entry{}) {
-		entries := []Entry{e, rival(e, Baseline)}
+		entries := []Entry{e, comparableEntry(e, Baseline)}
 		if w.Service && !w.secure() && w.Rate == 0 {
-			entries = append(entries, rival(e, Unencrypted))
+			entries = append(entries, comparableEntry(e, Unencrypted))
 		}
 		if other, exists := w.counterpart(e); exists {
 			entries = append(entries, other)
@@ -185,7 +185,7 @@ func (w Work) entries() []Entry {
 		return entries
 	}
 	return []Entry{
-		raw, rival(raw, Baseline), plain, web, rival(web, Baseline), nats, nexus, rival(web, Nexus),
-		raw2, rival(raw2, Baseline), {NoLoop, wire.Raw, 2}, {Ours, wire.Web, 2}, {Baseline, wire.Web, 2}, rival(raw2, NATS), bare,
+		raw, comparableEntry(raw, Baseline), plain, web, comparableEntry(web, Baseline), nats, nexus, comparableEntry(web, Nexus),
+		raw2, comparableEntry(raw2, Baseline), {NoLoop, wire.Raw, 2}, {Ours, wire.Web, 2}, {Baseline, wire.Web, 2}, comparableEntry(raw2, NATS), bare,
 	}
 }

@@ -45,9 +45,9 @@ type bubbleNode struct {
 }
 
 // inBubble runs a scenario on a cluster of n nodes, once for each seed, and fails the test if a check fails.
-func inBubble(t *testing.T, n int, play func(b *bubble)) {
+func inBubble(t *testing.T, n int, scenario func(b *bubble)) {
 	t.Helper()
-	inFlawedBubble(t, n, registry.FlawNone, play, func(b *bubble) {
+	inFlawedBubble(t, n, registry.FlawNone, scenario, func(b *bubble) {
 		if len(b.failed) > 0 {
 			t.Errorf("checks failed with %d nodes (the seed does not reproduce goroutine scheduling):\n%s", n, strings.Join(b.failed, "\n"))
 		}
@@ -55,7 +55,7 @@ func inBubble(t *testing.T, n int, play func(b *bubble)) {
 }
 
 // inFlawedBubble is like inBubble, but disables the mechanism f in all nodes, and calls judge to evaluate each run.
-func inFlawedBubble(t *testing.T, n int, f registry.Flaw, play, judge func(b *bubble)) {
+func inFlawedBubble(t *testing.T, n int, f registry.Flaw, scenario, judge func(b *bubble)) {
 	t.Helper()
 	for _, given := range testrun.Seeds(t, 1, 1, 1) {
 		if t.Failed() {
@@ -72,8 +72,8 @@ func inFlawedBubble(t *testing.T, n int, f registry.Flaw, play, judge func(b *bu
 			for range n {
 				b.add()
 			}
-			b.settled(5 * time.Second)
-			play(b)
+			b.awaitSettled(5 * time.Second)
+			scenario(b)
 			b.end()
 			judge(b)
 			b.stop()
@@ -143,15 +143,15 @@ func (b *bubble) live() []*bubbleNode {
 	return slices.DeleteFunc(slices.Clone(b.nodes), func(n *bubbleNode) bool { return n.dead })
 }
 
-// kill stops a replica abruptly. If dark is true, its connections are not reset, as after a power failure.
-func (b *bubble) kill(n *bubbleNode, dark bool) {
-	b.load.over(n)
-	n.host.Kill(dark)
-	b.bury(n)
+// kill stops a replica abruptly. If poweredOff is true, its connections are not reset, as after a power failure.
+func (b *bubble) kill(n *bubbleNode, poweredOff bool) {
+	b.load.killClients(n)
+	n.host.Kill(poweredOff)
+	b.markDead(n)
 	n.shutdown()
 }
 
-func (b *bubble) bury(n *bubbleNode) {
+func (b *bubble) markDead(n *bubbleNode) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	n.dead = true
@@ -165,10 +165,10 @@ func (b *bubble) leave(n *bubbleNode) {
 		b.failf("%s: %v", n.self.Replica, err)
 	}
 	b.load.leave(n)
-	b.bury(n)
+	b.markDead(n)
 	_ = n.Close()
 	n.host.Kill(false)
-	b.load.over(n)
+	b.load.killClients(n)
 }
 
 // within waits until check succeeds, and returns how long that took. After most, it records a failure.
@@ -188,13 +188,13 @@ func (b *bubble) within(most time.Duration, what string, check func() error) tim
 	}
 }
 
-// settled waits until the running replicas form one cluster, with exactly these members and identical registration lists.
-func (b *bubble) settled(most time.Duration) time.Duration {
+// awaitSettled waits until the running replicas form one cluster, with exactly these members and identical registration lists.
+func (b *bubble) awaitSettled(most time.Duration) time.Duration {
 	b.t.Helper()
-	return b.within(most, "one cluster", b.together)
+	return b.within(most, "one cluster", b.checkConverged)
 }
 
-func (b *bubble) together() error {
+func (b *bubble) checkConverged() error {
 	live := b.live()
 	var names []string
 	for _, n := range live {
@@ -248,7 +248,7 @@ func (b *bubble) end() {
 func (b *bubble) stop() {
 	b.load.stop()
 	for _, n := range b.live() {
-		b.bury(n)
+		b.markDead(n)
 		n.shutdown()
 	}
 	time.Sleep(time.Minute)

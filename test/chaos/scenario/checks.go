@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/load"
 )
 
-// verdictPatience is the timeout for checking the history of one procedure.
-const verdictPatience = 2 * time.Second
+// historyCheckTimeout is the timeout for checking the history of one procedure.
+const historyCheckTimeout = 2 * time.Second
 
 // judge records the guarantees that the run has violated.
 func (r *Run) judge() error {
@@ -33,7 +33,7 @@ func (r *Run) judge() error {
 		r.broken("%d calls were delivered twice", l.Twice)
 	}
 	if l.Report.Failed() > 0 {
-		if err := save(filepath.Join(l.Dir, "errors.jsonl"), r.world.Failures()); err != nil {
+		if err := save(filepath.Join(l.Dir, "errors.jsonl"), r.loadState.Failures()); err != nil {
 			return err
 		}
 	}
@@ -43,7 +43,7 @@ func (r *Run) judge() error {
 			first = l.Rotation.First[0].String()
 		}
 		r.broken("callees were passed over %d times; the first: %s", l.Rotation.PassedOver, first)
-		for procedure, ops := range r.world.Evidence() {
+		for procedure, ops := range r.loadState.Evidence() {
 			if err := save(filepath.Join(l.Dir, procedure+".jsonl"), ops); err != nil {
 				return err
 			}
@@ -74,7 +74,7 @@ func (r *Run) judgePaths() {
 // judgeHistories checks the churn's histories, and saves the wrong ones.
 func (r *Run) judgeHistories(stalls []stall) error {
 	var err error
-	troubles := r.world.Troubles()
+	troubles := r.loadState.Troubles()
 	for _, s := range stalls {
 		for _, replica := range r.lab.Replicas { // During a stall, any replica may have considered any other replica lost.
 			troubles = append(troubles, history.Op{Kind: history.Trouble, Replica: replica.Name, Start: int64(s.from), End: int64(s.to)})
@@ -88,7 +88,7 @@ func (r *Run) judgeHistories(stalls []stall) error {
 		if r.scenario.Majority {
 			ops = withoutMinority(ops)
 		}
-		v, fail := linearizable.Check(ops, linearizable.Options{Timeout: verdictPatience, Sides: h.Sides, Dir: r.line.Dir})
+		v, fail := linearizable.Check(ops, linearizable.Options{Timeout: historyCheckTimeout, Sides: h.Sides, Dir: r.line.Dir})
 		r.line.Histories += v.Procedures
 		r.line.Operations += v.Operations
 		r.line.Undecided += len(v.Undecided)

@@ -8,9 +8,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// others is a background load that runs while a figure stresses the routers. Each replica has a callee, which a caller at the next
+// backgroundCalls is a background load that runs while a figure stresses the routers. Each replica has a callee, which a caller at the next
 // replica calls every few milliseconds, whether or not earlier calls have been answered.
-type others struct {
+type backgroundCalls struct {
 	mu             sync.Mutex
 	waits          samples
 	apart          samples // latencies of the calls whose caller and callee are not at the first router
@@ -20,8 +20,8 @@ type others struct {
 	ended          sync.WaitGroup
 }
 
-func (c *cluster) others() (*others, error) {
-	o := &others{failed: map[string]int{}, stop: make(chan struct{})}
+func (c *cluster) startBackgroundCalls() (*backgroundCalls, error) {
+	o := &backgroundCalls{failed: map[string]int{}, stop: make(chan struct{})}
 	for i := range c.Replicas {
 		uri := fmt.Sprintf("figures.others.p%d", i)
 		if _, err := c.callee(i, uri, "single", number(1)); err != nil {
@@ -54,7 +54,7 @@ func (c *cluster) others() (*others, error) {
 	return o, nil
 }
 
-func (o *others) note(begun time.Time, apart bool, r reply) {
+func (o *backgroundCalls) note(begun time.Time, apart bool, r reply) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.answered++
@@ -67,8 +67,8 @@ func (o *others) note(begun time.Time, apart bool, r reply) {
 	}
 }
 
-// halt stops the calls and returns their latencies. The error describes the calls that did not end in a result.
-func (o *others) halt(c *cluster, b *Bench) (samples, error) {
+// stopCalls stops the calls and returns their latencies. The error describes the calls that did not end in a result.
+func (o *backgroundCalls) stopCalls(c *cluster, b *Bench) (samples, error) {
 	close(o.stop)
 	o.ended.Wait()
 	open := func() int {
@@ -76,7 +76,7 @@ func (o *others) halt(c *cluster, b *Bench) (samples, error) {
 		defer o.mu.Unlock()
 		return o.sent - o.answered
 	}
-	for deadline := time.Now().Add(answering); open() > 0 && time.Now().Before(deadline); {
+	for deadline := time.Now().Add(answerTimeout); open() > 0 && time.Now().Before(deadline); {
 		if err := c.pause(time.Millisecond); err != nil {
 			return nil, err
 		}
@@ -85,10 +85,10 @@ func (o *others) halt(c *cluster, b *Bench) (samples, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for what, n := range o.failed {
-		return o.waits, fmt.Errorf("%d calls of others ended in %s", n, what)
+		return o.waits, fmt.Errorf("%d background calls ended in %s", n, what)
 	}
 	if o.sent > o.answered {
-		return o.waits, fmt.Errorf("%d calls of others were not answered", o.sent-o.answered)
+		return o.waits, fmt.Errorf("%d background calls were not answered", o.sent-o.answered)
 	}
 	return o.waits, nil
 }

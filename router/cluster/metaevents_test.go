@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// newsHost records the meta events, messages and retained events that the node passes to it.
-type newsHost struct {
+// recordingHost records the meta events, messages and retained events that the node passes to it.
+type recordingHost struct {
 	silentHost
 	mu       sync.Mutex
 	news     []string
@@ -23,26 +23,26 @@ type newsHost struct {
 	taken    []string
 }
 
-var newsNames = [...]string{
+var metaKindNames = [...]string{
 	control.SessionJoined: "joined", control.SessionLeft: "left", control.RegistrationCreated: "create", control.RegistrationRegistered: "register",
 	control.RegistrationUnregistered: "unregister", control.RegistrationDeleted: "delete", control.SubscriptionCreated: "topic create",
 	control.SubscriptionSubscribed: "subscribe", control.SubscriptionUnsubscribed: "unsubscribe", control.SubscriptionDeleted: "topic delete",
 	control.TestamentDue: "testament",
 }
 
-func (h *newsHost) Meta(e *control.MetaEvent) {
+func (h *recordingHost) Meta(e *control.MetaEvent) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.news = append(h.news, strings.TrimSpace(fmt.Sprintf("%s %d %s%s", newsNames[e.Kind], e.Session, e.URI, e.Testament)))
+	h.news = append(h.news, strings.TrimSpace(fmt.Sprintf("%s %d %s%s", metaKindNames[e.Kind], e.Session, e.URI, e.Testament)))
 }
 
-func (h *newsHost) Message(_ string, session wamp.ID, m []byte) {
+func (h *recordingHost) Message(_ string, session wamp.ID, m []byte) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.messages = append(h.messages, fmt.Sprintf("%d %s", session, m))
 }
 
-func (h *newsHost) Kept(_ string, yield func(*Event) bool) {
+func (h *recordingHost) Kept(_ string, yield func(*Event) bool) {
 	for _, e := range h.kept {
 		if !yield(e) {
 			return
@@ -50,14 +50,14 @@ func (h *newsHost) Kept(_ string, yield func(*Event) bool) {
 	}
 }
 
-func (h *newsHost) Keep(_ string, e *Event) {
+func (h *recordingHost) Keep(_ string, e *Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.taken = append(h.taken, e.Topic)
 }
 
 // wait waits until the given list of the host's records equals want.
-func (h *newsHost) wait(t *testing.T, heard *[]string, want ...string) {
+func (h *recordingHost) wait(t *testing.T, heard *[]string, want ...string) {
 	t.Helper()
 	eventually(t, func() error {
 		h.mu.Lock()
@@ -73,7 +73,7 @@ func (h *newsHost) wait(t *testing.T, heard *[]string, want ...string) {
 // its sessions, registrations, subscriptions and testaments.
 func TestEveryReplicaIsToldOfChangesInOrder(t *testing.T) {
 	t.Parallel()
-	hosts := []*newsHost{{}, {}, {}}
+	hosts := []*recordingHost{{}, {}, {}}
 	nodes := startHosted(t, 3, nil, func(i int) Host { return hosts[i] })
 	r := nodes[0].Realm("realm1")
 	r.Joined(&registry.SessionInfo{Session: 1, AuthID: "ann", AuthRole: "user", Details: "\xa0"})
@@ -121,11 +121,11 @@ func TestEveryReplicaIsToldOfChangesInOrder(t *testing.T) {
 // others.
 func TestLateReplicaKnowsAndIsGivenWhatIsKept(t *testing.T) {
 	t.Parallel()
-	first := &newsHost{kept: []*Event{{Topic: "com.kept", Publication: 1}}}
+	first := &recordingHost{kept: []*Event{{Topic: "com.kept", Publication: 1}}}
 	n := startHosted(t, 1, nil, func(int) Host { return first })[0]
 	n.Realm("realm1").RequestKeptEvents()
 	n.Realm("realm1").Joined(&registry.SessionInfo{Session: 1, Details: "\xa0"})
-	late := &newsHost{}
+	late := &recordingHost{}
 	again, err := Start(Config{
 		Cluster: wamptest.Cluster(t), Replica: "late", Logger: testLogger(), Host: late,
 		Network: &Network{Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1", Join: []string{n.GossipAddress()}},

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// party is a client of one replica, which reconnects after a lost connection.
-type party struct {
+// replicaClient is a client of one replica, which reconnects after a lost connection.
+type replicaClient struct {
 	*client.Client
 	replica string
 	handler client.Handler // handles all procedures that the client registers
@@ -20,10 +20,10 @@ type party struct {
 }
 
 // join connects a client to replica i. handler may be nil if the client only calls.
-func (c *cluster) join(i int, handler client.Handler) (*party, error) {
+func (c *cluster) join(i int, handler client.Handler) (*replicaClient, error) {
 	r := c.Replicas[i]
-	p := &party{replica: r.Name, handler: handler}
-	ctx, cancel := context.WithTimeout(c.ctx, answering)
+	p := &replicaClient{replica: r.Name, handler: handler}
+	ctx, cancel := context.WithTimeout(c.ctx, answerTimeout)
 	defer cancel()
 	var err error
 	p.Client, err = client.Dial(ctx, client.Config{
@@ -41,18 +41,18 @@ func (c *cluster) join(i int, handler client.Handler) (*party, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.parties = append(c.parties, p)
+	c.replicaClients = append(c.replicaClients, p)
 	return p, nil
 }
 
-// vanish closes the connection without a GOODBYE, like a client that crashes. The client does not reconnect.
-func (p *party) vanish() {
+// crash closes the connection without a GOODBYE, like a client that crashes. The client does not reconnect.
+func (p *replicaClient) crash() {
 	_ = (*p.conn.Load()).Close()
 	p.Close()
 }
 
 // callee joins at a replica and registers a procedure.
-func (c *cluster) callee(i int, uri, policy string, handler client.Handler) (*party, error) {
+func (c *cluster) callee(i int, uri, policy string, handler client.Handler) (*replicaClient, error) {
 	p, err := c.join(i, handler)
 	if err != nil {
 		return nil, err
@@ -60,8 +60,8 @@ func (c *cluster) callee(i int, uri, policy string, handler client.Handler) (*pa
 	return p, c.register(p, uri, policy)
 }
 
-func (c *cluster) register(p *party, uri, policy string) error {
-	ctx, cancel := context.WithTimeout(c.ctx, answering)
+func (c *cluster) register(p *replicaClient, uri, policy string) error {
+	ctx, cancel := context.WithTimeout(c.ctx, answerTimeout)
 	defer cancel()
 	if _, err := p.Register(ctx, uri, p.handler, client.Options{"invoke": policy}); err != nil {
 		return fmt.Errorf("registering %s at %s: %w", uri, p.replica, err)
@@ -94,8 +94,8 @@ func errorURI(err error) string {
 }
 
 // call calls a procedure and waits for the answer. It returns an error when none comes.
-func (c *cluster) call(p *party, uri string) (reply, error) {
-	ctx, cancel := context.WithTimeout(c.ctx, answering)
+func (c *cluster) call(p *replicaClient, uri string) (reply, error) {
+	ctx, cancel := context.WithTimeout(c.ctx, answerTimeout)
 	defer cancel()
 	r := replied(p.Call(ctx, uri))
 	return r, ctx.Err()

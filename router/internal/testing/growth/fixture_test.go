@@ -50,12 +50,12 @@ type load struct {
 	// documents holds more YAML documents for the routers to load.
 	documents string
 	// background creates the situation's other sessions, registrations and calls. It may be nil.
-	background func(*world)
+	background func(*fixture)
 }
 
-// world is a cluster with a load. With three routers, the callers, the owner of the procedure and the callees are each on a
+// fixture is a cluster with a load. With three routers, the callers, the owner of the procedure and the callees are each on a
 // different router.
-type world struct {
+type fixture struct {
 	load
 	t       *testing.T
 	cluster *routertest.Cluster
@@ -89,7 +89,7 @@ type invocation struct {
 	request wamp.ID
 }
 
-func runWorld(t *testing.T, routers int, l load, test func(*world)) {
+func withFixture(t *testing.T, routers int, l load, test func(*fixture)) {
 	fields := "enforcement: Override, " + l.fields
 	if l.match != "" {
 		fields += ", match: " + l.match
@@ -101,35 +101,35 @@ func runWorld(t *testing.T, routers int, l load, test func(*world)) {
 	documents := routertest.OpenRealm + declaration + l.documents
 	routertest.Run(t, routertest.Config{Replicas: routers, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 		c.Net.SetDelay(hop, 0)
-		w := &world{load: l, t: t, cluster: c, declared: documents, running: map[invocation]bool{}}
-		owner := w.owner()
-		w.callerRouter = owner + 1
-		w.calleeRouter = owner + 2
-		w.caller = c.Join(w.callerRouter)
-		w.other = c.Join(w.callerRouter)
-		w.provider = c.Join(w.calleeRouter)
+		fx := &fixture{load: l, t: t, cluster: c, declared: documents, running: map[invocation]bool{}}
+		owner := fx.owner()
+		fx.callerRouter = owner + 1
+		fx.calleeRouter = owner + 2
+		fx.caller = c.Join(fx.callerRouter)
+		fx.other = c.Join(fx.callerRouter)
+		fx.provider = c.Join(fx.calleeRouter)
 		for range 1 + l.subscribers {
-			w.subscribe(c.Join(w.calleeRouter), topic, nil)
+			fx.subscribe(c.Join(fx.calleeRouter), topic, nil)
 		}
 		if l.background != nil {
-			l.background(w)
+			l.background(fx)
 		}
-		test(w)
+		test(fx)
 	})
 }
 
 // owner returns the router that owns the procedure, which differs from run to run.
-func (w *world) owner() int {
+func (fx *fixture) owner() int {
 	match := registry.Exact
-	if w.match != "" {
+	if fx.match != "" {
 		match = registry.Prefix
 	}
 	slot := registry.SlotOf(registry.RegistrationID(routertest.Realm, match, procedure))
 	score := func(i int) uint64 {
-		return registry.Score(registry.HashOf(member.ID(w.cluster.Router(i).State().Member)), slot)
+		return registry.Score(registry.HashOf(member.ID(fx.cluster.Router(i).State().Member)), slot)
 	}
 	owner := 0
-	for i := range w.cluster.Size() {
+	for i := range fx.cluster.Size() {
 		if score(i) > score(owner) {
 			owner = i
 		}
@@ -138,116 +138,116 @@ func (w *world) owner() int {
 }
 
 // measure returns the work of an operation, including its immediate consequences.
-func (w *world) measure(op operation) work {
+func (fx *fixture) measure(op operation) work {
 	// An operation that cannot be repeated must not coincide with the routers' periodic scan of all procedures, so
 	// begin just after a scan.
 	if op.once {
 		time.Sleep(time.Until(time.Now().Truncate(view.SeriesStep).Add(view.SeriesStep)))
 	}
-	w.restore()
-	event := op.prepare(w)
-	w.settle()
-	counted := count(w.t, func() {
+	fx.restore()
+	event := op.prepare(fx)
+	fx.settle()
+	counted := count(fx.t, func() {
 		event()
-		w.settle()
+		fx.settle()
 	})
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if !op.bulk && w.callees > 0 && w.calls > 0 && len(w.running) == 0 {
-		w.t.Fatalf("after %q, no callee has a call", op.name)
+	fx.mu.Lock()
+	defer fx.mu.Unlock()
+	if !op.bulk && fx.callees > 0 && fx.calls > 0 && len(fx.running) == 0 {
+		fx.t.Fatalf("after %q, no callee has a call", op.name)
 	}
 	return counted
 }
 
-func (w *world) settle() {
+func (fx *fixture) settle() {
 	time.Sleep(settleTime)
 	synctest.Wait()
 }
 
 // restore brings the numbers of callees and calls back to those of the load.
-func (w *world) restore() {
-	for len(w.workers) > w.callees {
-		w.dropWorker(len(w.workers) - 1)
+func (fx *fixture) restore() {
+	for len(fx.workers) > fx.callees {
+		fx.dropWorker(len(fx.workers) - 1)
 	}
-	for len(w.workers) < w.callees {
-		w.register(w.joinWorker())
+	for len(fx.workers) < fx.callees {
+		fx.register(fx.joinWorker())
 	}
-	w.settle()
-	w.pending = slices.DeleteFunc(w.pending, func(c call) bool { return len(c.answer) > 0 })
-	for len(w.pending) < w.calls {
-		w.pending = append(w.pending, w.call(w.caller, nil))
+	fx.settle()
+	fx.pending = slices.DeleteFunc(fx.pending, func(c call) bool { return len(c.answer) > 0 })
+	for len(fx.pending) < fx.calls {
+		fx.pending = append(fx.pending, fx.call(fx.caller, nil))
 	}
-	w.settle()
+	fx.settle()
 }
 
 // joinWorker adds a session that has not registered yet.
-func (w *world) joinWorker() *wamptest.Client {
-	w.lastWorker++
+func (fx *fixture) joinWorker() *wamptest.Client {
+	fx.lastWorker++
 	var details map[string]any
-	if w.named {
-		details = map[string]any{"instance": fmt.Sprint("worker-", w.lastWorker)}
+	if fx.named {
+		details = map[string]any{"instance": fmt.Sprint("worker-", fx.lastWorker)}
 	}
-	worker := w.cluster.JoinWith(w.calleeRouter, details)
+	worker := fx.cluster.JoinWith(fx.calleeRouter, details)
 	worker.On(wamp.Interrupt, func(m *wamptest.Message) {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		delete(w.running, invocation{worker, m.Request})
+		fx.mu.Lock()
+		defer fx.mu.Unlock()
+		delete(fx.running, invocation{worker, m.Request})
 	})
-	w.workers = append(w.workers, worker)
+	fx.workers = append(fx.workers, worker)
 	return worker
 }
 
-func (w *world) register(worker *wamptest.Client) {
-	_, err := worker.Register(procedure, matching(w.match), func(m *wamptest.Message) {
-		w.mu.Lock()
-		defer w.mu.Unlock()
+func (fx *fixture) register(worker *wamptest.Client) {
+	_, err := worker.Register(procedure, matching(fx.match), func(m *wamptest.Message) {
+		fx.mu.Lock()
+		defer fx.mu.Unlock()
 		inv := invocation{worker, m.Request}
-		w.invocations = append(w.invocations, inv)
-		w.running[inv] = true
+		fx.invocations = append(fx.invocations, inv)
+		fx.running[inv] = true
 	})
-	w.must(err)
+	fx.must(err)
 }
 
 // dropWorker closes the connection of a callee.
-func (w *world) dropWorker(i int) {
-	worker := w.workers[i]
-	w.workers = slices.Delete(w.workers, i, i+1)
+func (fx *fixture) dropWorker(i int) {
+	worker := fx.workers[i]
+	fx.workers = slices.Delete(fx.workers, i, i+1)
 	worker.Kill()
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for inv := range w.running {
+	fx.mu.Lock()
+	defer fx.mu.Unlock()
+	for inv := range fx.running {
 		if inv.callee == worker {
-			delete(w.running, inv)
+			delete(fx.running, inv)
 		}
 	}
 }
 
 // call calls the procedure. options may be nil.
-func (w *world) call(caller *wamptest.Client, options map[string]any) call {
-	w.lastCall++
+func (fx *fixture) call(caller *wamptest.Client, options map[string]any) call {
+	fx.lastCall++
 	if options == nil {
 		options = map[string]any{}
 	}
-	if w.keys {
-		options["rkey"] = fmt.Sprint("key", w.lastCall)
+	if fx.keys {
+		options["rkey"] = fmt.Sprint("key", fx.lastCall)
 	}
 	uri := procedure
-	if w.uris {
-		uri = fmt.Sprint(procedure, ".", w.lastCall)
+	if fx.uris {
+		uri = fmt.Sprint(procedure, ".", fx.lastCall)
 	}
 	request, answer := caller.StartOptions(uri, options, nil)
 	return call{request, answer}
 }
 
 // answerOldest answers the oldest open invocation. It reports false if there is none.
-func (w *world) answerOldest() bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for len(w.invocations) > 0 {
-		inv := w.invocations[0]
-		w.invocations = w.invocations[1:]
-		if w.running[inv] {
-			delete(w.running, inv)
+func (fx *fixture) answerOldest() bool {
+	fx.mu.Lock()
+	defer fx.mu.Unlock()
+	for len(fx.invocations) > 0 {
+		inv := fx.invocations[0]
+		fx.invocations = fx.invocations[1:]
+		if fx.running[inv] {
+			delete(fx.running, inv)
 			inv.callee.Yield(&wamptest.Message{Message: wamp.Message{Request: inv.request}})
 			return true
 		}
@@ -256,23 +256,23 @@ func (w *world) answerOldest() bool {
 }
 
 // await waits until a call has ended, and checks that it failed with wantError, or succeeded if wantError is empty.
-func (w *world) await(c call, wantError string) {
-	w.t.Helper()
-	if m := wamptest.Receive(w.t, c.answer); m.URI != wantError {
-		w.t.Fatalf("a call ended in %q %v, want %q", m.URI, m.Args, wantError)
+func (fx *fixture) await(c call, wantError string) {
+	fx.t.Helper()
+	if m := wamptest.Receive(fx.t, c.answer); m.URI != wantError {
+		fx.t.Fatalf("a call ended in %q %v, want %q", m.URI, m.Args, wantError)
 	}
 }
 
-func (w *world) subscribe(subscriber *wamptest.Client, uri string, options map[string]any) wamp.ID {
-	id, err := subscriber.SubscribeWith(uri, options, func(*wamptest.Message) { w.events.Add(1) })
-	w.must(err)
+func (fx *fixture) subscribe(subscriber *wamptest.Client, uri string, options map[string]any) wamp.ID {
+	id, err := subscriber.SubscribeWith(uri, options, func(*wamptest.Message) { fx.events.Add(1) })
+	fx.must(err)
 	return id
 }
 
-func (w *world) must(err error) {
-	w.t.Helper()
+func (fx *fixture) must(err error) {
+	fx.t.Helper()
 	if err != nil {
-		w.t.Fatal(err)
+		fx.t.Fatal(err)
 	}
 }
 

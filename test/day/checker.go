@@ -117,7 +117,7 @@ func (v *stepChecker) checkExecutions() {
 	}
 }
 
-// delivery is an event at one subscriber.
+// delivery identifies the arrival of one event at one subscriber.
 type delivery struct{ subscriber, topic, subject string }
 
 // deliveries returns how often each event has arrived.

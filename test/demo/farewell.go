@@ -46,7 +46,7 @@ func (d *Demo) Farewell() {
 	}
 }
 
-// NextStep points to the tutorial.
+// NextStep prints a reference to the tutorial.
 func (d *Demo) NextStep() {
 	d.Gap()
 	d.Say("%s", d.paint(bold, "Next, write a service of your own with Getting started: docs/getting-started.md"))

@@ -53,7 +53,7 @@ func (s *Screen) paint(code, text string) string {
 // SetBeginning makes the clock include the time since began, such as the compilation of this program.
 func (s *Screen) SetBeginning(began time.Time) { s.began = began }
 
-// Elapsed is the time since the beginning.
+// Elapsed returns the time since the demonstration began.
 func (s *Screen) Elapsed() time.Duration { return time.Since(s.began) }
 
 // Step prints the numbered heading of the next step.

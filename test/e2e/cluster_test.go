@@ -37,7 +37,7 @@ func (s *testCluster) kubectl(t *testing.T, ctx context.Context, args ...string)
 	return printed
 }
 
-// do runs kubectl and prints the command.
+// do prints a kubectl command as part of the step's progress, and runs it in the WampCluster's namespace.
 func (s *testCluster) do(t *testing.T, ctx context.Context, args ...string) {
 	t.Helper()
 	s.Command("kubectl -n " + s.namespace + " " + strings.Join(args, " "))

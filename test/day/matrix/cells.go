@@ -26,7 +26,7 @@ const (
 type traffic struct {
 	name      string
 	procedure string
-	// A call takes between shortest and longest.
+	// shortest and longest bound the random duration of each call.
 	shortest, longest time.Duration
 	// every is the mean time between two calls. With 0 there is one call, or one endless stream at a time.
 	every time.Duration

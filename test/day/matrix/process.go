@@ -195,7 +195,7 @@ func (j *journal) all() []operation {
 	return slices.Clone(j.operations)
 }
 
-// process is an instance or a caller.
+// process is a forked Python process, which runs either a service instance or the caller.
 type process struct {
 	name       string
 	connection net.Conn

@@ -157,7 +157,7 @@ var secondFaults = map[string]string{
 		`wamp_router_procedure_calls_total{` + procedure + `, outcome="timeout"} 0+5x60`,
 	// One router's callee list stops changing while the fleet grows.
 	"WampListsDiffer": `wamp_router_callees{` + where + `, pod="demo-0", realm="r"} 500x60` + "\n  " + `wamp_router_callees{` + where + `, pod="demo-1", realm="r"} 500+10x60`,
-	// A single event is lost.
+	// Even a single dropped event must fire this alert.
 	"WampWebhookDropsEvents": `wamp_router_webhook_events_total{` + webhook + `, outcome="expired"} 0x20 1x39`,
 }
 
@@ -282,7 +282,7 @@ func fires(t *testing.T, series, expression string, hold time.Duration) bool {
 	return firesIn(t, load(t, series), expression, hold)
 }
 
-// firesIn is fires for series that are loaded already.
+// firesIn is like fires, but takes series that are already loaded into a storage.
 func firesIn(t *testing.T, series storage.Queryable, expression string, hold time.Duration) bool {
 	t.Helper()
 	engine := promqltest.NewTestEngine(t, false, 5*time.Minute, promqltest.DefaultMaxSamplesPerQuery)

@@ -22,7 +22,7 @@ const staysFor = 2500 * time.Millisecond
 type stoppingRouter struct {
 	*fixture
 	app, ann *client.Client
-	// first is the id of ann's first session.
+	// first is the id of the session that the client ann has before the router stops.
 	first uint64
 	// extras receives the authextra of each login that the authenticator sees.
 	extras chan map[string]any

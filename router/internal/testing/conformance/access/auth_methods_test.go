@@ -187,17 +187,17 @@ func TestClientCertificates(t *testing.T) {
 			login *wamptest.Login
 			uri   string
 		}{
-			{"subject", suite.NewCertificate(t, "alice", s.authority), wamptest.WithCertificate("alice"), ""},
-			{"known subject without an authid", suite.NewCertificate(t, "alice", s.authority), wamptest.WithCertificate(""), ""},
-			{"known subject with another principal's authid", suite.NewCertificate(t, "alice", s.authority), wamptest.WithCertificate("bob"), wamp.ErrAuthenticationDenied},
+			{"subject", suite.NewCertificate("alice", s.authority), wamptest.WithCertificate("alice"), ""},
+			{"known subject without an authid", suite.NewCertificate("alice", s.authority), wamptest.WithCertificate(""), ""},
+			{"known subject with another principal's authid", suite.NewCertificate("alice", s.authority), wamptest.WithCertificate("bob"), wamp.ErrAuthenticationDenied},
 			{"fingerprint", s.alice, wamptest.WithCertificate(""), ""},
-			{"unknown subject", suite.NewCertificate(t, "mallory", s.authority), wamptest.WithCertificate("alice"), wamp.ErrAuthenticationDenied},
+			{"unknown subject", suite.NewCertificate("mallory", s.authority), wamptest.WithCertificate("alice"), wamp.ErrAuthenticationDenied},
 			{"none", nil, wamptest.WithCertificate("alice"), wamp.ErrAuthenticationDenied},
 			{"no certificate, with a ticket as fallback", nil, wamptest.WithTicket("alice", suite.Password).Offering("tls", "ticket"), ""},
 		} {
 			conn := s.secureDial(t, i, func(config *tls.Config) {
 				if c.shown != nil {
-					config.Certificates = []tls.Certificate{c.shown.Pair()}
+					config.Certificates = []tls.Certificate{c.shown.TLS()}
 				}
 			})
 			client, err := wamptest.LogIn(t, conn, "gates", c.login)

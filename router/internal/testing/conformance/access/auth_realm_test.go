@@ -145,8 +145,8 @@ func startAuthCluster(t *testing.T, replicas int, secure bool) *authCluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.alice = suite.NewCertificate(t, "somebody", nil)
-	fingerprint := sha256.Sum256(s.alice.DER)
+	s.alice = suite.NewCertificate("somebody", nil)
+	fingerprint := sha256.Sum256(s.alice.Leaf.Raw)
 	s.fill = map[string]any{
 		"Password": suite.Password, "Derived": derived, "Salt": base64.StdEncoding.EncodeToString(salt),
 		"Alice": base64Keys(t, auth.KDF{Name: v1alpha1.KDFArgon2, Salt: salt, Iterations: 1, Memory: 64}),
@@ -155,10 +155,10 @@ func startAuthCluster(t *testing.T, replicas int, secure bool) *authCluster {
 		"Key":   hex.EncodeToString(suite.AliceKey.Public().(ed25519.PublicKey)), "Fingerprint": hex.EncodeToString(fingerprint[:]),
 	}
 	s.write(t)
-	s.authority = suite.NewCertificate(t, "authority", nil)
-	server := suite.NewCertificate(t, "router", s.authority)
+	s.authority = suite.NewCertificate("authority", nil)
+	server := suite.NewCertificate("router", s.authority)
 	s.tls = &tls.Config{RootCAs: x509.NewCertPool()}
-	s.tls.RootCAs.AddCert(s.authority.Leaf(t))
+	s.tls.RootCAs.AddCert(s.authority.Leaf)
 	certFile, keyFile := server.Write(t, dir, "server")
 	caFile, _ := s.authority.Write(t, dir, "authority")
 	s.alice.Trust(t, caFile)

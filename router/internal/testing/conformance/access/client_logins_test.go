@@ -16,7 +16,7 @@ func TestClientLogsIn(t *testing.T) {
 	t.Parallel()
 	s := startAuthCluster(t, 1, true)
 	shown := s.tls.Clone()
-	shown.Certificates = []tls.Certificate{s.alice.Pair()}
+	shown.Certificates = []tls.Certificate{s.alice.TLS()}
 	address := s.dev.Routers[0].Address()
 	for name, c := range map[string]struct {
 		login, wrong *client.Login

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -162,15 +163,8 @@ type guardedRealm struct {
 
 func (g *guardedRealm) logIn(replica int) *wamptest.Client {
 	client, err := wamptest.LogIn(g.t, g.Dial(replica, wamp.JSON), routertest.Realm, wamptest.WithTicket("backoffice", "ticket"))
-	g.must(err)
+	must.Succeed(g.t, err)
 	return client
-}
-
-func (g *guardedRealm) must(err error) {
-	g.t.Helper()
-	if err != nil {
-		g.t.Fatal(err)
-	}
 }
 
 func (g *guardedRealm) notice(m *wamptest.Message) {
@@ -192,16 +186,16 @@ func newGuardedRealm(t *testing.T, c *routertest.Cluster) *guardedRealm {
 	g := &guardedRealm{Cluster: c, t: t}
 	g.owner = g.logIn(0)
 	registration, err := g.owner.Register("com.billing.refund", nil, g.notice)
-	g.must(err)
+	must.Succeed(g.t, err)
 	_, err = g.logIn(1).Register("com.billing.refund", nil, g.notice)
-	g.must(err)
+	must.Succeed(g.t, err)
 	_, err = g.owner.Publish("com.billing.news", map[string]any{"retain": true}, "news")
-	g.must(err)
+	must.Succeed(g.t, err)
 	subscription, err := g.owner.Subscribe("com.billing.news", g.notice)
-	g.must(err)
+	must.Succeed(g.t, err)
 	time.Sleep(2 * time.Second)
 	lease, err := g.owner.Call("wamp.service.lease", "com.billing.refund")
-	g.must(err)
+	must.Succeed(g.t, err)
 	if lease.Args[0].(map[string]any)["held"] != true {
 		t.Fatalf("the lease is %v, want it to be held", lease.Args)
 	}
@@ -221,15 +215,15 @@ func (g *guardedRealm) state() string {
 	var state []any
 	for _, uri := range []string{"wamp.registration.list", "wamp.subscription.list"} {
 		answer, err := g.owner.Call(uri)
-		g.must(err)
+		must.Succeed(g.t, err)
 		ids := strings.FieldsFunc(fmt.Sprint(answer.Args), func(c rune) bool { return c < '0' || c > '9' })
 		state = append(state, slices.Sorted(slices.Values(ids)))
 	}
 	sessions, err := g.owner.Call("wamp.session.count", []any{"operators"})
-	g.must(err)
+	must.Succeed(g.t, err)
 	state = append(state, sessions.Args)
 	active, err := g.owner.Call("wamp.registration.get_active", "com.billing.refund")
-	g.must(err)
+	must.Succeed(g.t, err)
 	leases := strings.Count(g.Admin(0, "/v1/state"), `"lease":"Held"`)
 	if leases == 0 {
 		g.t.Error("the lease is not held")
@@ -329,7 +323,7 @@ func TestGuestLearnsNothingFromRequests(t *testing.T) {
 		})
 		visitor := g.logIn(1) // This session causes meta events, which the guest must not receive.
 		_, err := visitor.Register("com.twin.one", nil, g.notice)
-		g.must(err)
+		must.Succeed(g.t, err)
 		visitor.Kill()
 	})
 }
@@ -343,13 +337,13 @@ func TestGuestLearnsNothingByHTTP(t *testing.T) {
 		send := func(method, path string, body map[string]any) string {
 			encoded, _ := json.Marshal(body)
 			request, err := http.NewRequest(method, "http://"+g.Address(0)+"/realm1/"+path, strings.NewReader(string(encoded)))
-			g.must(err)
+			must.Succeed(g.t, err)
 			request.Header.Set("Content-Type", "application/json")
 			response, err := client.Do(request)
-			g.must(err)
+			must.Succeed(g.t, err)
 			defer response.Body.Close()
 			answer, err := io.ReadAll(response.Body)
-			g.must(err)
+			must.Succeed(g.t, err)
 			response.Header.Del("Date")
 			response.Header.Del("Content-Length")
 			return fmt.Sprint(response.Status, response.Header, string(answer))

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -68,11 +69,11 @@ func newMeasuredPool(b *testing.B, workers int) *measuredPool {
 	for i := range workers {
 		hello := wamptest.Hello("realm1", wamp.MessagePack)
 		details, err := hello.Dict.Decode()
-		p.must(err)
+		must.Succeed(p.b, err)
 		details["authextra"] = map[string]any{"instance": fmt.Sprint("worker-", i)}
 		hello.Dict = wamp.MustDict(wamp.MessagePack, details)
 		worker, err := wamptest.Enter(b, wamptest.Dial(b, p.routers[i%3].Address, wamp.MessagePack), hello, nil)
-		p.must(err)
+		must.Succeed(p.b, err)
 		_, err = worker.Register(suite.URI, nil, func(m *wamptest.Message) {
 			if m.Args[0] == "keep" {
 				p.kept <- func() { worker.Yield(m) }
@@ -80,7 +81,7 @@ func newMeasuredPool(b *testing.B, workers int) *measuredPool {
 				worker.Yield(m)
 			}
 		})
-		p.must(err)
+		must.Succeed(p.b, err)
 	}
 	return p
 }
@@ -99,7 +100,7 @@ func (p *measuredPool) callAll(busy bool) time.Duration {
 	}
 	began := p.processorTime()
 	list, err := p.callers[0].Call(addressed.FindProcedure, suite.URI)
-	p.must(err)
+	must.Succeed(p.b, err)
 	callees := list.Args[0].([]any)
 	if len(callees) != p.workers {
 		p.b.Fatalf("%d of %d workers are listed", len(callees), p.workers)
@@ -115,7 +116,7 @@ func (p *measuredPool) callAll(busy bool) time.Duration {
 	}
 	for _, answer := range answers {
 		_, err := p.callers[0].Await(answer)
-		p.must(err)
+		must.Succeed(p.b, err)
 	}
 	return p.processorTime() - began
 }
@@ -139,15 +140,8 @@ func (p *measuredPool) processorTime() (sum time.Duration) {
 	for _, r := range p.routers {
 		clock := ^int32(r.Pid)<<3 | 2 // This is the clock ID that clock_getcpuclockid(3) returns.
 		var used unix.Timespec
-		p.must(unix.ClockGettime(clock, &used))
+		must.Succeed(p.b, unix.ClockGettime(clock, &used))
 		sum += time.Duration(used.Nano())
 	}
 	return sum
-}
-
-func (p *measuredPool) must(err error) {
-	p.b.Helper()
-	if err != nil {
-		p.b.Fatal(err)
-	}
 }

@@ -67,7 +67,7 @@ var crossbarNode = template.Must(template.New("config.json").Parse(`{
 func TestClientsOfCrossbarJoinTheConvertedRealm(t *testing.T) {
 	t.Parallel()
 	dir, salt := t.TempDir(), []byte("salt of a test.")
-	theo, authority := suite.NewCertificate(t, "theo", nil), suite.NewCertificate(t, "authority", nil)
+	theo, authority := suite.NewCertificate("theo", nil), suite.NewCertificate("authority", nil)
 	theo.Write(t, dir, "theo")
 	derived, err := auth.DeriveCRA(suite.Password, v1alpha1.CRASalt{Salt: "salt123", Iterations: 100, KeyLength: 16})
 	if err != nil {
@@ -82,7 +82,7 @@ func TestClientsOfCrossbarJoinTheConvertedRealm(t *testing.T) {
 		"Password": suite.Password, "Derived": derived, "Salt": hex.EncodeToString(salt),
 		"Stored": hex.EncodeToString(keys.Stored), "Server": hex.EncodeToString(keys.Server),
 		"Key":  hex.EncodeToString(suite.AliceKey.Public().(ed25519.PublicKey)),
-		"SHA1": fmt.Sprintf("%X", sha1.Sum(theo.DER)), //nolint:gosec // see above
+		"SHA1": fmt.Sprintf("%X", sha1.Sum(theo.Leaf.Raw)), //nolint:gosec // see above
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +98,7 @@ func TestClientsOfCrossbarJoinTheConvertedRealm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	certFile, keyFile := suite.NewCertificate(t, "router", authority).Write(t, dir, "server")
+	certFile, keyFile := suite.NewCertificate("router", authority).Write(t, dir, "server")
 	caFile, _ := authority.Write(t, dir, "authority")
 	theo.Trust(t, caFile)
 	dev := suite.Start(t, 1, func(c *router.DevConfig) {
@@ -108,7 +108,7 @@ func TestClientsOfCrossbarJoinTheConvertedRealm(t *testing.T) {
 		}
 	})
 	roots := x509.NewCertPool()
-	roots.AddCert(authority.Leaf(t))
+	roots.AddCert(authority.Leaf)
 	logIn := func(l *wamptest.Login, shown ...tls.Certificate) (*wamptest.Client, error) {
 		t.Helper()
 		d := &transport.Dialer{TLS: &tls.Config{RootCAs: roots, Certificates: shown}}
@@ -150,7 +150,7 @@ func TestClientsOfCrossbarJoinTheConvertedRealm(t *testing.T) {
 		{login: wamptest.WithCrossbarSCRAM("sam", suite.Password), authID: "sam", role: "user"},
 		{login: wamptest.WithCryptosign("chris", suite.AliceKey, ""), authID: "chris", role: "user"},
 		{login: wamptest.WithCryptosign("", suite.AliceKey, ""), authID: "chris", role: "user"},
-		{login: wamptest.WithCertificate(""), authID: "theo", role: "user", shown: []tls.Certificate{theo.Pair()}},
+		{login: wamptest.WithCertificate(""), authID: "theo", role: "user", shown: []tls.Certificate{theo.TLS()}},
 	} {
 		client, err := logIn(c.login, c.shown...)
 		if err != nil {

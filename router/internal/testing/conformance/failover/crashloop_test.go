@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
@@ -84,7 +85,7 @@ func TestWorkerThatGaveUpTheJobIsLastInLine(t *testing.T) {
 	withFenced(t, "roundrobin", routertest.Service("svc", "invoke: roundrobin"), func(t *testing.T, f *fenced) {
 		ask := func(i *instance, uri string) {
 			_, err := i.Call(uri, "svc.a")
-			f.must(err)
+			must.Succeed(f.t, err)
 			time.Sleep(100 * time.Millisecond)
 		}
 		failing := []*instance{f.start(0, "a"), f.start(1, "b")}

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -21,7 +22,7 @@ func (f *fenced) duringCall(stop func()) {
 }
 
 func (i *instance) sayGoodbye() {
-	i.f.must(i.Send(&wamp.Message{Type: wamp.Goodbye, URI: "wamp.close.normal"}))
+	must.Succeed(i.f.t, i.Send(&wamp.Message{Type: wamp.Goodbye, URI: "wamp.close.normal"}))
 	i.End()
 }
 
@@ -40,7 +41,7 @@ func TestOnlyCrashesAtWorkCostThePreference(t *testing.T) {
 	}{
 		{name: "leave", end: func(i *instance) {
 			_, err := i.Call(leaveURI)
-			i.f.must(err)
+			must.Succeed(i.f.t, err)
 		}},
 		{name: "GOODBYE", end: (*instance).sayGoodbye},
 		{name: "GOODBYE in a call", end: func(i *instance) { i.f.duringCall(i.sayGoodbye) }},
@@ -49,7 +50,7 @@ func TestOnlyCrashesAtWorkCostThePreference(t *testing.T) {
 		{name: "exit in a call", demotes: true, end: func(i *instance) { i.f.duringCall(i.Kill) }},
 		{name: "exit with the lease", demotes: true, end: func(i *instance) {
 			_, err := i.Call("wamp.service.lease", "svc.a")
-			i.f.must(err)
+			must.Succeed(i.f.t, err)
 		}},
 	}
 	for kind, documents := range declarations {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -66,7 +67,7 @@ func (f *fenced) declareInTurn(documents string, replicas ...int) {
 func (f *fenced) switchOver(uri string) {
 	f.t.Helper()
 	_, err := f.caller.Call(switchoverURI, uri)
-	f.must(err)
+	must.Succeed(f.t, err)
 }
 
 // hostOf returns the network host of the named instance, and creates it on first use.
@@ -94,7 +95,7 @@ func (i *instance) String() string { return i.name }
 func (f *fenced) start(replica int, name string, uris ...string) *instance {
 	f.t.Helper()
 	session, err := wamptest.Enter(f.t, f.dial(replica, name), wamptest.Hello(routertest.Realm, wamp.MessagePack), nil)
-	f.must(err)
+	must.Succeed(f.t, err)
 	f.t.Cleanup(f.hostOf(name).Resume)
 	session.On(wamp.Unregistered, func(*wamptest.Message) {})
 	i := &instance{Client: session, f: f, name: name}
@@ -108,7 +109,7 @@ func (f *fenced) start(replica int, name string, uris ...string) *instance {
 func (i *instance) register(uris ...string) {
 	i.f.t.Helper()
 	for _, uri := range uris {
-		i.f.must(i.tryRegister(uri))
+		must.Succeed(i.f.t, i.tryRegister(uri))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
@@ -167,10 +168,10 @@ func TestCanaryGetsAJobThatKeepsFailingInTheStableInstances(t *testing.T) {
 					continue
 				}
 				lease, err := worker.Call("wamp.service.lease", "svc.a")
-				f.must(err)
+				must.Succeed(f.t, err)
 				if lease.Args[0].(map[string]any)["held"] == true {
 					_, err = worker.Call("wamp.service.release", "svc.a")
-					f.must(err)
+					must.Succeed(f.t, err)
 					pausedUntil[i] = f.now() + 2*time.Second
 				}
 			}

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -68,14 +69,14 @@ func TestStoppingInstanceMayCallItsOwnService(t *testing.T) {
 		withStandbys(t, "first", "", cluster+routertest.Service("svc", ""), func(t *testing.T, s *standbyService) {
 			active := s.join(0, "a")
 			price, err := active.Register("svc.b", nil, func(m *wamptest.Message) { active.Yield(m, "a") })
-			s.must(err)
+			must.Succeed(s.t, err)
 			order, err := active.Register("svc.a", nil, func(m *wamptest.Message) {
 				time.AfterFunc(1500*time.Millisecond, func() {
 					_, err := active.Call("svc.b", 0)
 					active.Yield(m, wamptest.URI(err))
 				})
 			})
-			s.must(err)
+			must.Succeed(s.t, err)
 			s.start(1, "b")
 			time.Sleep(2 * time.Second)
 
@@ -83,16 +84,16 @@ func TestStoppingInstanceMayCallItsOwnService(t *testing.T) {
 			open := caller.StartCall("svc.a")
 			time.Sleep(100 * time.Millisecond)
 			began := time.Now()
-			s.must(active.Unregister(order))
-			s.must(active.Unregister(price))
+			must.Succeed(s.t, active.Unregister(order))
+			must.Succeed(s.t, active.Unregister(price))
 			other := caller.StartCall("svc.b", 0)
 			result, err := caller.Await(open)
-			s.must(err)
+			must.Succeed(s.t, err)
 			if result.Args[0] != "" {
 				t.Errorf("the call of the handler failed: %v", result.Args[0])
 			}
 			_, err = caller.Await(other)
-			s.must(err)
+			must.Succeed(s.t, err)
 			if took := time.Since(began); took > 2*time.Second {
 				t.Errorf("callers waited %v for a call of 1.5 s, want at most 2 s", took)
 			}
@@ -114,7 +115,7 @@ func TestHandlerMayCallAProcedureThatItsInstanceHasUnregistered(t *testing.T) {
 					time.Sleep(2 * time.Second)
 					wait := s.stream(time.Second, time.Second, "svc.b", 1500, nested)
 					time.Sleep(100 * time.Millisecond)
-					s.must(active.Unregister(s.registration(active)))
+					must.Succeed(s.t, active.Unregister(s.registration(active)))
 					if took := wait(); took > 2*time.Second {
 						t.Errorf("a call of 1.5 s took %v, want at most 2 s", took)
 					}
@@ -134,12 +135,12 @@ func TestHandlerMayCallTheServiceThatTakesItsName(t *testing.T) {
 	documents := func(a, b string) string { return serviceOf(a, "{uri: svc.a}") + serviceOf(b, "{uri: svc.b}") }
 	withStandbys(t, "first", "", documents("red", "green"), func(t *testing.T, s *standbyService) {
 		active := s.join(0, "a")
-		s.must(s.register(active, "a", "svc.a"))
+		must.Succeed(s.t, s.register(active, "a", "svc.a"))
 		time.Sleep(2 * time.Second)
 		wait := s.stream(time.Second, time.Second, "svc.a", 1500, "svc.b")
 		time.Sleep(100 * time.Millisecond)
 		s.c.Declare(routertest.OpenRealm + documents("green", "red"))
-		s.must(s.register(active, "a", "svc.b"))
+		must.Succeed(s.t, s.register(active, "a", "svc.b"))
 		if took := wait(); took > 2*time.Second {
 			t.Errorf("a call of 1.5 s took %v, want at most 2 s", took)
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
@@ -40,7 +41,7 @@ func TestDrainOfAStandbyWithoutFailoverDelaysNoCall(t *testing.T) {
 		for _, documents := range []string{drained, plain} {
 			slow := f.startCall("svc.a", 3*time.Second)
 			f.declareInTurn(documents, 2, 1, 0)
-			f.must(slow.await().err)
+			must.Succeed(f.t, slow.await().err)
 		}
 		if longest := stop(); longest > 250*time.Millisecond {
 			t.Errorf("a call waited %v, want at most 250 ms", longest)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // listing declares a service for all procedures below svc, with further entries and fields.
@@ -38,9 +39,9 @@ func TestStateNamesLackedProcedures(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			withStandbys(t, test.invoke, "", majorityOfThree+listing(test.invoke, test.entries, test.fields), func(t *testing.T, s *standbyService) {
-				s.must(s.register(s.join(0, "old"), "old", "svc.a", "svc.b"))
+				must.Succeed(s.t, s.register(s.join(0, "old"), "old", "svc.a", "svc.b"))
 				time.Sleep(time.Second)
-				s.must(s.register(s.join(1, "new"), "new", "svc.a"))
+				must.Succeed(s.t, s.register(s.join(1, "new"), "new", "svc.a"))
 				time.Sleep(time.Second)
 				state := s.state(2)
 				successor := state.Instances[1]
@@ -58,9 +59,9 @@ func TestStateNamesLackedProcedures(t *testing.T) {
 func TestStateComparesInstances(t *testing.T) {
 	documents := majorityOfThree + listing("first", "{uri: svc.extra, optional: true}", "")
 	withStandbys(t, "first", "", documents, func(t *testing.T, s *standbyService) {
-		s.must(s.register(s.join(0, "old"), "old", "svc.a", "svc.b"))
-		s.must(s.register(s.join(1, "twin"), "twin", "svc.b", "svc.a", "svc.extra"))
-		s.must(s.register(s.join(2, "new"), "new", "svc.a", "svc.c", "svc.d"))
+		must.Succeed(s.t, s.register(s.join(0, "old"), "old", "svc.a", "svc.b"))
+		must.Succeed(s.t, s.register(s.join(1, "twin"), "twin", "svc.b", "svc.a", "svc.extra"))
+		must.Succeed(s.t, s.register(s.join(2, "new"), "new", "svc.a", "svc.c", "svc.d"))
 		time.Sleep(time.Second)
 		sets := map[string]string{}
 		for _, instance := range s.state(0).Instances {

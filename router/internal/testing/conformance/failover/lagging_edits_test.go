@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -72,7 +73,7 @@ func TestHolderOfAServiceDoesNotDisplaceTheHolderOfAProcedureOutsideIt(t *testin
 		slow := f.startCall("svc.a", time.Second)
 		f.declareInTurn(serviceOf("svc", belowSvc), 2)
 		f.declareInTurn(small+routertest.Procedure("svc.a", "invoke: first, failover: {}"), 0, 1)
-		f.must(slow.await().err)
+		must.Succeed(f.t, slow.await().err)
 		time.Sleep(time.Second)
 		f.servedBy("a", "svc.a")
 	})
@@ -138,8 +139,8 @@ func TestMergeAppointsAStandInForTheCallsOfAnotherServiceOfTheSession(t *testing
 func mergeBesideCall(t *testing.T, takes time.Duration) {
 	withStandbys(t, "first", "", separateServices+serviceOf("three", "{uri: svc.c}"), func(t *testing.T, s *standbyService) {
 		stopping := s.join(1, "b")
-		s.must(s.register(stopping, "b", "svc.c"))
-		s.must(s.register(s.join(0, "a"), "a", "svc.a", "svc.b", "svc.c"))
+		must.Succeed(s.t, s.register(stopping, "b", "svc.c"))
+		must.Succeed(s.t, s.register(s.join(0, "a"), "a", "svc.a", "svc.b", "svc.c"))
 		time.Sleep(2 * time.Second)
 
 		caller := s.c.Join(2)
@@ -150,7 +151,7 @@ func mergeBesideCall(t *testing.T, takes time.Duration) {
 		time.Sleep(takes / 4)
 		stopping.Kill()
 		_, err := caller.Await(open)
-		s.must(err)
+		must.Succeed(s.t, err)
 		if took := time.Since(began); took > takes+800*time.Millisecond {
 			t.Errorf("a call of %v took %v, want at most 800 ms more", takes, took)
 		}
@@ -174,7 +175,7 @@ func TestTermOutlastsANestedCallThatAPoolAnswers(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		job.runsIn(0)
 		_, err := a.Await(nested)
-		f.must(err)
+		must.Succeed(f.t, err)
 		term := slow.answeredBy("a")
 		time.Sleep(2 * time.Second)
 		if state := job.state(); state.term <= term {
@@ -188,7 +189,7 @@ func (i *instance) unregisterAll() {
 	i.f.t.Helper()
 	for _, uri := range i.f.uris {
 		found, err := i.Call("wamp.registration.lookup", uri)
-		i.f.must(err)
-		i.f.must(i.Unregister(wamp.ID(wholeNumber(found.Args[0]))))
+		must.Succeed(i.f.t, err)
+		must.Succeed(i.f.t, i.Unregister(wamp.ID(wholeNumber(found.Args[0]))))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
@@ -168,7 +169,7 @@ func TestElectionThatAnotherRouterBeginsWaitsForOpenCalls(t *testing.T) {
 		f.c.Resume(1)
 		stop := time.Now().Add(2 * time.Second)
 		for time.Now().Before(stop) {
-			f.must(f.startCall("svc.a", 0).await().err)
+			must.Succeed(f.t, f.startCall("svc.a", 0).await().err)
 			time.Sleep(10 * time.Millisecond)
 		}
 		slow.answeredBy("a")
@@ -185,17 +186,17 @@ func TestMergedServicesHandTheirLeasesOver(t *testing.T) {
 			withStandbys(t, "first", "", documents, func(t *testing.T, s *standbyService) {
 				a := s.join(0, "a")
 				b := s.join(1, "b")
-				s.must(s.register(a, "a", "svc.a"))
+				must.Succeed(s.t, s.register(a, "a", "svc.a"))
 				time.Sleep(2 * time.Second)
-				s.must(s.register(b, "b"))
-				s.must(s.register(a, "a", "svc.b"))
+				must.Succeed(s.t, s.register(b, "b"))
+				must.Succeed(s.t, s.register(a, "a", "svc.b"))
 				holders := []*leaseHolder{keepLeaseOf(a, "svc.a", time.Second), keepLeaseOf(b, "svc.b", time.Second)}
 				time.Sleep(time.Second)
 				caller := s.c.Join(2)
 				callAll := func() (answered string) {
 					for _, uri := range s.uris {
 						result, err := caller.Call(uri, 0)
-						s.must(err)
+						must.Succeed(s.t, err)
 						answered += result.Args[0].(string)
 					}
 					return answered

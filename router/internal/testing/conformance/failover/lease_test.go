@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -183,12 +184,12 @@ spec:
 		s := &standbyService{t: t, c: c, invoke: "first", uris: []string{"svc.a"}}
 		callee := s.start(0, "a")
 		result, err := callee.CallWith("wamp.service.lease", []any{"svc.a"}, map[string]any{"wait": true})
-		s.must(err)
+		must.Succeed(s.t, err)
 		if lease := result.Args[0].(map[string]any); lease["held"] != true {
 			t.Errorf("lease = %v, want held", lease)
 		}
 		_, err = callee.Call("wamp.service.release", "svc.a")
-		s.must(err)
+		must.Succeed(s.t, err)
 		if _, err := callee.Call("wamp.registration.get_active", "svc.a"); wamptest.URI(err) != wamp.ErrNotAuthorized {
 			t.Errorf("calling another meta procedure without a permission: got error %v, want %v", err, wamp.ErrNotAuthorized)
 		}
@@ -203,14 +204,14 @@ func TestReleaseAnswersAnOpenRenewal(t *testing.T) {
 		for range 2 {
 			began := time.Now()
 			taken, err := active.CallWith("wamp.service.lease", []any{"svc.a"}, wait)
-			s.must(err)
+			must.Succeed(s.t, err)
 			open := active.Start(&wamp.Message{
 				Type: wamp.Call, URI: "wamp.service.lease", Payload: wamp.MustPayload(wamp.MessagePack, []any{"svc.a"}, wait),
 			})
 			_, err = active.Call("wamp.service.release", "svc.a")
-			s.must(err)
+			must.Succeed(s.t, err)
 			renewed, err := active.Await(open)
-			s.must(err)
+			must.Succeed(s.t, err)
 			if taken.Args[0].(map[string]any)["held"] != true || renewed.Args[0].(map[string]any)["held"] != false {
 				t.Errorf("the answers before and after the release are %v and %v, want held and then not held", taken.Args, renewed.Args)
 			}
@@ -228,7 +229,7 @@ func TestNewTermWaitsForTheLeaseOfTheOldOne(t *testing.T) {
 		active := s.start(0, "a")
 		time.Sleep(2 * time.Second)
 		result, err := active.CallWith("wamp.service.lease", []any{"svc.a"}, map[string]any{"wait": true})
-		s.must(err)
+		must.Succeed(s.t, err)
 		leased := wholeNumber(result.Args[0].(map[string]any)["term"])
 		activeTerm := func() int64 { return wholeNumber(s.meta(active, "wamp.registration.get_active", nil)["term"]) }
 
@@ -243,7 +244,7 @@ func TestNewTermWaitsForTheLeaseOfTheOldOne(t *testing.T) {
 		}
 
 		_, err = active.Call("wamp.service.release", "svc.a")
-		s.must(err)
+		must.Succeed(s.t, err)
 		if took := s.answers(2, "a"); took > time.Second {
 			t.Errorf("a call waited %v after the release, want at most 1 s", took)
 		}
@@ -267,11 +268,11 @@ func TestOpenLeaseRequestIsNotAnsweredAfterGoodbye(t *testing.T) {
 			t.Fatalf("the answer to REGISTER is %v, want REGISTERED", registered.Type)
 		}
 		wait := wamp.MustPayload(wamp.MessagePack, []any{"svc.a"}, map[string]any{"wait": true})
-		s.must(standby.Send(&wamp.Message{Type: wamp.Call, Request: 2, URI: "wamp.service.lease", Payload: wait}))
+		must.Succeed(s.t, standby.Send(&wamp.Message{Type: wamp.Call, Request: 2, URI: "wamp.service.lease", Payload: wait}))
 		synctest.Wait()
 
 		_, err := active.Call("wamp.session.kill", welcome.ID)
-		s.must(err)
+		must.Succeed(s.t, err)
 		farewell := wamptest.Read(t, standby)
 		if farewell.Type != wamp.Goodbye {
 			t.Fatalf("the standby got %v instead of GOODBYE", farewell.Type)
@@ -290,14 +291,14 @@ func TestReleaseOfAServiceKeepsTheLeasesOfOthers(t *testing.T) {
 		time.Sleep(time.Second)
 		for _, uri := range []string{"svc.a", "mail.a"} {
 			_, err := holder.Call("wamp.service.lease", uri)
-			f.must(err)
+			must.Succeed(f.t, err)
 		}
 		standby := f.start(1, "b", "svc.a", "mail.a")
 		kept := standby.runJob("svc.a", 0)
 		released := standby.runJob("mail.a", 0)
 		for range 2 { // The second release finds no lease, and must be harmless.
 			_, err := holder.CallWith("wamp.service.release", nil, map[string]any{"service": "mail"})
-			f.must(err)
+			must.Succeed(f.t, err)
 		}
 		holder.Kill()
 		time.Sleep(2 * time.Second)
@@ -317,15 +318,15 @@ func TestHolderThatReleasesLateKeepsItsSession(t *testing.T) {
 			withService(t, "first", "failover: {leaseDuration: 2s}", func(t *testing.T, s *standbyService) {
 				conn := s.c.DialFrom(s.c.ClientHost("10.0.2.1"), scheme+"://"+s.c.Address(0)+path, wamp.MessagePack)
 				holder, err := wamptest.Enter(t, conn, wamptest.Hello(routertest.Realm, wamp.MessagePack), nil)
-				s.must(err)
-				s.must(s.register(holder, "a"))
+				must.Succeed(s.t, err)
+				must.Succeed(s.t, s.register(holder, "a"))
 				s.answers(2, "a")
 				s.start(1, "b")
 				_, err = holder.Call("wamp.service.lease", "svc.a")
-				s.must(err)
+				must.Succeed(s.t, err)
 				time.Sleep(1700 * time.Millisecond)
 				_, err = holder.Call("wamp.service.release", "svc.a")
-				s.must(err)
+				must.Succeed(s.t, err)
 				time.Sleep(time.Second)
 				s.expectOpen(holder, true)
 			})
@@ -349,15 +350,15 @@ func TestJobsWithoutARegistrationAreLimited(t *testing.T) {
 			return err
 		}
 		for job := range maxJobs - 1 {
-			s.must(ask("svc.job" + strconv.Itoa(job)))
+			must.Succeed(s.t, ask("svc.job"+strconv.Itoa(job)))
 		}
 		if err := ask("svc.further"); wamptest.URI(err) != wamp.ErrUnavailable {
 			t.Errorf("a further job got %v, want %s", err, wamp.ErrUnavailable)
 		}
-		s.must(ask("svc.job0"))
-		s.must(ask("svc.b"))        // svc.b is registered, so the limit does not apply
-		time.Sleep(6 * time.Second) // Wait for the leases of these jobs to expire.
-		s.must(ask("svc.further"))
+		must.Succeed(s.t, ask("svc.job0"))
+		must.Succeed(s.t, ask("svc.b")) // svc.b is registered, so the limit does not apply
+		time.Sleep(6 * time.Second)     // Wait for the leases of these jobs to expire.
+		must.Succeed(s.t, ask("svc.further"))
 	})
 }
 
@@ -370,12 +371,12 @@ func TestSessionRunsAnyNumberOfJobsInTurn(t *testing.T) {
 		for order := range maxJobs + 10 {
 			job := "svc.order" + strconv.Itoa(order)
 			registration, err := callee.Register(job, map[string]any{"invoke": "first"}, nil)
-			s.must(err)
+			must.Succeed(s.t, err)
 			for _, step := range []string{"lease", "release", "release"} {
 				_, err = callee.Call("wamp.service."+step, job)
-				s.must(err)
+				must.Succeed(s.t, err)
 			}
-			s.must(callee.Unregister(registration))
+			must.Succeed(s.t, callee.Unregister(registration))
 		}
 		lasting.mu.Lock()
 		defer lasting.mu.Unlock()

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -96,7 +97,7 @@ func (w *longWorkFixture) startInstance(replica int, name string, more ...string
 			end()
 		}
 	})
-	w.must(err)
+	must.Succeed(w.t, err)
 	job := i.runJob("svc.a", 0)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -367,11 +368,11 @@ func TestStoppingMemberOfAPoolEndsItsCallsWithEnd(t *testing.T) {
 	withFenced(t, "roundrobin", serviceWith("svc", belowSvc, "invoke: roundrobin, duringHandover: End"), func(t *testing.T, f *fenced) {
 		member := f.c.Join(0)
 		id, err := member.Register(workURI, map[string]any{"invoke": "roundrobin"}, func(*wamptest.Message) {})
-		f.must(err)
+		must.Succeed(f.t, err)
 		member.On(wamp.Interrupt, func(*wamptest.Message) {})
 		stream := f.openStream(2, workURI)
 		time.Sleep(time.Second)
-		f.must(member.Unregister(id))
+		must.Succeed(f.t, member.Unregister(id))
 		if end := wamptest.Receive(t, stream); end.URI != wamp.ErrCanceled {
 			t.Errorf("the stream ended with %s, want %v", end.URI, wamp.ErrCanceled)
 		}
@@ -389,12 +390,12 @@ func TestEntryAppliesToTheCallsOfAPatternRegistration(t *testing.T) {
 			registration, err = callee.Register("svc.", map[string]any{"match": "prefix", "invoke": "first"}, func(m *wamptest.Message) {
 				time.AfterFunc(5*time.Second, func() { callee.Yield(m) })
 			})
-			f.must(err)
+			must.Succeed(f.t, err)
 		}
 		time.Sleep(time.Second)
 		switchOver := func() {
 			_, err := f.caller.Call(switchoverURI, registration)
-			f.must(err)
+			must.Succeed(f.t, err)
 		}
 		watch := f.caller.StartCall("svc.watch")
 		time.Sleep(time.Second)

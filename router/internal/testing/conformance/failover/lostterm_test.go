@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -27,7 +28,7 @@ func TestLostTermEndsOnlyCallsWithEnd(t *testing.T) {
 					callee := f.c.Join(replica)
 					callee.On(wamp.Interrupt, func(*wamptest.Message) {})
 					_, err := callee.Register("svc.", map[string]any{"match": "prefix", "invoke": "first"}, func(*wamptest.Message) {})
-					f.must(err)
+					must.Succeed(f.t, err)
 					time.Sleep(2 * time.Second)
 				}
 				watch := f.openStream(0, "svc.watch")

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -52,7 +53,7 @@ func TestReturningInstanceReplacesItsGhost(t *testing.T) {
 
 				host.Pause()
 				began := time.Now()
-				s.must(s.register(s.join(1, "a"), "returned"))
+				must.Succeed(s.t, s.register(s.join(1, "a"), "returned"))
 				if took := time.Since(began); c.ended && took.Round(time.Second) != 10*time.Second {
 					t.Errorf("registering took %v, want 10 s", took)
 				}
@@ -71,9 +72,9 @@ func TestBusyNamesakeGetsCallsAgain(t *testing.T) {
 		busy, host := s.startOn("10.0.2.1", 0, "a")
 		// A procedure that the second process does not register causes no conflict, so it is no reason to end the busy session.
 		_, err := busy.Register("own", nil, nil)
-		s.must(err)
+		must.Succeed(s.t, err)
 		host.Pause()
-		s.must(s.register(s.join(1, "a"), "twin"))
+		must.Succeed(s.t, s.register(s.join(1, "a"), "twin"))
 		time.Sleep(20 * time.Second)
 		s.answers(2, "twin")
 		s.answers(2, "twin")
@@ -110,7 +111,7 @@ func TestSilentSessionStaysWhenItsNamesakeHasLeft(t *testing.T) {
 		_ = s.register(twin, "twin")
 		time.Sleep(20 * time.Second)
 		s.expectOpen(silent, true)
-		s.must(s.register(s.join(1, "a"), "returned"))
+		must.Succeed(s.t, s.register(s.join(1, "a"), "returned"))
 	})
 }
 
@@ -120,7 +121,7 @@ func TestExclusiveGhostWithAnOpenCallIsEnded(t *testing.T) {
 		s.answers(2, "a")
 		host.Pause()
 		s.c.Join(2).StartCall("svc.a", 0)
-		s.must(s.register(s.join(1, "a"), "returned"))
+		must.Succeed(s.t, s.register(s.join(1, "a"), "returned"))
 		time.Sleep(9 * time.Second)
 		s.expectOpen(old, true)
 		time.Sleep(2 * time.Second)
@@ -150,10 +151,10 @@ func TestLeaseOfASilentNamesakeIsHonored(t *testing.T) {
 				holder, host := s.startOn("10.0.2.1", 0, "a")
 				options := map[string]any{"invoke": invoke}
 				_, err := holder.Register("job", options, nil)
-				s.must(err)
+				must.Succeed(s.t, err)
 				time.Sleep(time.Second)
 				_, err = holder.Call("wamp.service.lease", "job")
-				s.must(err)
+				must.Succeed(s.t, err)
 				host.Pause()
 				paused := time.Now()
 				twin := s.join(1, "a")
@@ -186,7 +187,7 @@ func TestGhostStaysUnreachableAfterAnEdit(t *testing.T) {
 				active := s.start(2, "a")
 				_, host := s.startOn("10.0.2.1", 0, "b")
 				host.Pause()
-				s.must(s.register(s.join(1, "b"), "returned"))
+				must.Succeed(s.t, s.register(s.join(1, "b"), "returned"))
 				time.Sleep(2 * time.Second)
 				s.c.Declare(routertest.OpenRealm + edit.to)
 				time.Sleep(time.Second)
@@ -205,7 +206,7 @@ func TestRequestsThatWaitForAGhostBlockNoOtherRealm(t *testing.T) {
 		host.Pause()
 		twin := s.join(1, "a")
 		other, err := wamptest.Enter(t, s.c.Dial(1, wamp.MessagePack), wamptest.Hello("other", wamp.MessagePack), nil)
-		s.must(err)
+		must.Succeed(s.t, err)
 		for _, requests := range []int{10, 5000} { // 5000 exceeds the 4096 requests that a router handles at a time.
 			for range requests {
 				twin.StartRegister("svc.a", nil, nil)
@@ -213,7 +214,7 @@ func TestRequestsThatWaitForAGhostBlockNoOtherRealm(t *testing.T) {
 			time.Sleep(1500 * time.Millisecond)
 			began := time.Now()
 			_, err = other.Register("own"+strconv.Itoa(requests), nil, nil)
-			s.must(err)
+			must.Succeed(s.t, err)
 			if took := time.Since(began); took > 100*time.Millisecond {
 				t.Errorf("beside %d waiting requests, registering took %v, want at most 100 ms", requests, took)
 			}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -104,7 +105,7 @@ func TestPartlyRevokedCalleeGetsNoRenewal(t *testing.T) {
 					revoked := time.Now()
 					time.Sleep(8 * time.Second)
 					job.wasNotRenewedAfter(revoked)
-					f.must(f.startCall("svc.a", 0).await().err)
+					must.Succeed(f.t, f.startCall("svc.a", 0).await().err)
 
 					if remedy == "optional" {
 						f.c.Declare(rolesRealm(mayRegisterA) + serviceWith("svc", belowSvc+", {uri: svc.b, optional: true}", "invoke: "+invoke))
@@ -133,7 +134,7 @@ func (f *fenced) authorizeOwner(service string) (revoke func(prefix string)) {
 		prefix := refused.Load()
 		authorizer.Yield(m, prefix == nil || !strings.HasPrefix(m.Args[1].(string), *prefix))
 	})
-	f.must(err)
+	must.Succeed(f.t, err)
 	return func(prefix string) {
 		refused.Store(&prefix)
 		authorizer.Start(&wamp.Message{Type: wamp.Publish, URI: "auth.decide.clear"})

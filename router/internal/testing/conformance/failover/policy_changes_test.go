@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
@@ -55,7 +56,7 @@ func TestNewPoolWaitsOnlyForCallsWithATerm(t *testing.T) {
 				if state := job.state(); state.term <= term || state.cutOff > 0 || longest > 250*time.Millisecond {
 					t.Errorf("after term %d the job is %+v, and a call waited %v, want a larger term, no lost lease and at most 250 ms", term, state, longest)
 				}
-				f.must(slower.await().err)
+				must.Succeed(f.t, slower.await().err)
 			})
 		})
 	}

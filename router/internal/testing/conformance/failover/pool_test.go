@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
@@ -34,7 +35,7 @@ func (f *fenced) answeredByAll(want ...string) {
 	answered := map[string]bool{}
 	for range 100 {
 		answer := f.startCall("svc.a", 0).await()
-		f.must(answer.err)
+		must.Succeed(f.t, answer.err)
 		answered[answer.instance] = true
 	}
 	got := slices.Sorted(maps.Keys(answered))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -39,7 +40,7 @@ func TestCrashingPreferredInstancesYieldToAHealthyStandby(t *testing.T) {
 
 				west.Kill()
 				time.Sleep(time.Second)
-				f.must(f.startCall("svc.a", 0).await().err)
+				must.Succeed(f.t, f.startCall("svc.a", 0).await().err)
 			})
 		})
 	}
@@ -49,10 +50,10 @@ func TestCrashingPreferredInstancesYieldToAHealthyStandby(t *testing.T) {
 func (f *fenced) startHung(replica int, name string, uris ...string) {
 	hello := wamptest.HelloWith(routertest.Realm, wamp.MessagePack, map[string]any{"roles": wamptest.Roles("callee.call_canceling")})
 	session, err := wamptest.Enter(f.t, f.dial(replica, name), hello, nil)
-	f.must(err)
+	must.Succeed(f.t, err)
 	for _, uri := range uris {
 		_, err = session.Register(uri, map[string]any{"invoke": f.invoke}, func(*wamptest.Message) {})
-		f.must(err)
+		must.Succeed(f.t, err)
 	}
 	time.Sleep(2 * time.Second)
 }
@@ -156,7 +157,7 @@ func TestUndoneDrainLeavesAProcedureNonExclusive(t *testing.T) {
 		}
 		f.c.Split(2)
 		time.Sleep(4 * time.Second)
-		f.must(f.startCall("svc.a", 0).await().err)
+		must.Succeed(f.t, f.startCall("svc.a", 0).await().err)
 	})
 }
 

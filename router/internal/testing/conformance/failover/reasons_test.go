@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -73,7 +74,7 @@ func withEjectedRelease(t *testing.T, test func(f *fenced, v2 *instance)) {
 		v2 := f.start(0, "v2", "svc.a")
 		v2.On(wamp.Interrupt, func(*wamptest.Message) {})
 		_, err := v2.Register("svc.added", map[string]any{"invoke": "first"}, func(*wamptest.Message) {})
-		f.must(err)
+		must.Succeed(f.t, err)
 		f.start(1, "v1", "svc.a")
 		time.Sleep(2 * time.Second)
 		for range 3 {
@@ -106,7 +107,7 @@ func (f *fenced) forceSwitchover() {
 	f.t.Helper()
 	payload := wamp.MustPayload(wamp.MessagePack, []any{"svc.a"}, map[string]any{"force": true, "timeout": 1000})
 	_, err := f.caller.Await(f.caller.Start(&wamp.Message{Type: wamp.Call, URI: switchoverURI, Payload: payload}))
-	f.must(err)
+	must.Succeed(f.t, err)
 }
 
 func TestForcedSwitchoverOutlastsAnEjection(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -123,8 +124,8 @@ func TestMergeWaitsForACallFromOneServiceToTheOther(t *testing.T) {
 		t.Run("svc.b at "+other, func(t *testing.T) {
 			withStandbys(t, "first", "", majorityOfThree+separateServices, func(t *testing.T, s *standbyService) {
 				sessions := map[string]*wamptest.Client{"a": s.join(0, "a"), "b": s.join(1, "b")}
-				s.must(s.register(sessions["a"], "a", "svc.a"))
-				s.must(s.register(sessions[other], other, "svc.b"))
+				must.Succeed(s.t, s.register(sessions["a"], "a", "svc.a"))
+				must.Succeed(s.t, s.register(sessions[other], other, "svc.b"))
 				keepLease(sessions["a"], 500*time.Millisecond)
 				time.Sleep(2 * time.Second)
 
@@ -134,7 +135,7 @@ func TestMergeWaitsForACallFromOneServiceToTheOther(t *testing.T) {
 				time.Sleep(100 * time.Millisecond)
 				s.declareInTurn([]string{serviceOf("merged", belowSvc)}, 1, 0, 2)
 				_, err := caller.Await(open)
-				s.must(err)
+				must.Succeed(s.t, err)
 				if took := time.Since(began); took > 2*time.Second {
 					t.Errorf("a call of 1.5 s took %v, want at most 2 s", took)
 				}
@@ -152,9 +153,9 @@ func TestMergeWithAServiceThatLosesItsActiveInstance(t *testing.T) {
 			t.Run("into "+name, func(t *testing.T) {
 				withStandbys(t, "first", "", cluster+separateServices, func(t *testing.T, s *standbyService) {
 					stopping := s.join(1, "b")
-					s.must(s.register(stopping, "b", "svc.b"))
-					s.must(s.register(s.join(0, "a"), "a", "svc.a", "svc.b"))
-					s.must(s.register(s.join(2, "c"), "c", "svc.a", "svc.b"))
+					must.Succeed(s.t, s.register(stopping, "b", "svc.b"))
+					must.Succeed(s.t, s.register(s.join(0, "a"), "a", "svc.a", "svc.b"))
+					must.Succeed(s.t, s.register(s.join(2, "c"), "c", "svc.a", "svc.b"))
 					time.Sleep(2 * time.Second)
 
 					caller := s.c.Join(2)
@@ -165,7 +166,7 @@ func TestMergeWithAServiceThatLosesItsActiveInstance(t *testing.T) {
 					time.Sleep(500 * time.Millisecond)
 					stopping.Kill()
 					_, err := caller.Await(open)
-					s.must(err)
+					must.Succeed(s.t, err)
 					s.answers(2, "a")
 					if took := time.Since(began); took > 2*time.Second {
 						t.Errorf("callers waited %v for a call of 1.5 s, want at most 2 s", took)
@@ -181,9 +182,9 @@ func TestMergeWithAServiceThatLosesItsActiveInstance(t *testing.T) {
 func TestMergeWithAServiceWhoseActiveInstanceLacksACalledProcedure(t *testing.T) {
 	services := serviceOf("one", "{uri: svc.a}") + serviceOf("two", "{uri: svc.b}, {uri: svc.c}")
 	withStandbys(t, "first", "", majorityOfThree+services, func(t *testing.T, s *standbyService) {
-		s.must(s.register(s.join(1, "incomplete"), "incomplete", "svc.c"))
+		must.Succeed(s.t, s.register(s.join(1, "incomplete"), "incomplete", "svc.c"))
 		active := s.join(0, "a")
-		s.must(s.register(active, "a", "svc.a"))
+		must.Succeed(s.t, s.register(active, "a", "svc.a"))
 		keepLease(active, 500*time.Millisecond)
 		time.Sleep(2 * time.Second)
 
@@ -193,9 +194,9 @@ func TestMergeWithAServiceWhoseActiveInstanceLacksACalledProcedure(t *testing.T)
 		s.c.Declare(routertest.OpenRealm + majorityOfThree + serviceOf("merged", belowSvc))
 		time.Sleep(100 * time.Millisecond)
 		began := time.Now()
-		s.must(s.register(active, "a", "svc.b", "svc.c"))
+		must.Succeed(s.t, s.register(active, "a", "svc.b", "svc.c"))
 		_, err := caller.Await(open)
-		s.must(err)
+		must.Succeed(s.t, err)
 		if took := time.Since(began); took > 2*time.Second {
 			t.Errorf("the call waited %v after svc.b was registered, want at most 2 s", took)
 		}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -85,8 +86,8 @@ func (i *instance) unregister(uris ...string) {
 	i.f.t.Helper()
 	for _, uri := range uris {
 		found, err := i.Call("wamp.registration.lookup", uri)
-		i.f.must(err)
-		i.f.must(i.Unregister(wamp.ID(wholeNumber(found.Args[0]))))
+		must.Succeed(i.f.t, err)
+		must.Succeed(i.f.t, i.Unregister(wamp.ID(wholeNumber(found.Args[0]))))
 	}
 }
 
@@ -190,7 +191,7 @@ func TestEjectedInstanceIsReplacedByAStandbyThatLacksAProcedure(t *testing.T) {
 		hung := f.join(0, "hung")
 		for _, uri := range []string{"svc.a", "svc.b", "svc.x"} {
 			_, err := hung.Register(uri, map[string]any{"invoke": "first"}, func(*wamptest.Message) {})
-			f.must(err)
+			must.Succeed(f.t, err)
 		}
 		f.start(1, "stray", "svc.b")
 		time.Sleep(2 * time.Second)
@@ -236,9 +237,9 @@ func TestJobOfAPoolMovesWhenItsHolderStopsAsking(t *testing.T) {
 		broken := f.start(0, "broken")
 		runOnce := func() (held bool) {
 			answer, err := broken.CallWith("wamp.service.lease", []any{"svc.a"}, map[string]any{"wait": true})
-			f.must(err)
+			must.Succeed(f.t, err)
 			_, err = broken.Call("wamp.service.release", "svc.a")
-			f.must(err)
+			must.Succeed(f.t, err)
 			return answer.Args[0].(map[string]any)["held"] == true
 		}
 		time.Sleep(2 * time.Second)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -27,7 +28,7 @@ func withSlowAuthorizer(t *testing.T, test func(*testing.T, *fenced, *instance))
 			}
 			time.AfterFunc(takes, func() { authorizer.Yield(m, true) })
 		})
-		f.must(err)
+		must.Succeed(f.t, err)
 		active := f.logIn(0, "owner", "a")
 		active.register("svc.a")
 		time.Sleep(2 * time.Second)
@@ -55,7 +56,7 @@ func TestRenewalMayNameItsProcedureInAnyWay(t *testing.T) {
 	withSlowAuthorizer(t, func(t *testing.T, f *fenced, active *instance) {
 		for _, procedure := range []any{"svc.a", uint64(f.registration(f.caller))} {
 			_, err := active.Call("wamp.service.lease", procedure)
-			f.must(err)
+			must.Succeed(f.t, err)
 			slow := active.StartCall("slow")
 			began := time.Now()
 			_, err = active.CallWith("wamp.service.lease", nil, map[string]any{"registration": procedure})

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -23,7 +24,7 @@ func (i *instance) offerStream(uri string) {
 	_, err := i.Register(uri, map[string]any{"invoke": i.f.invoke}, func(m *wamptest.Message) {
 		i.YieldOptions(m, map[string]any{"progress": true}, i.name)
 	})
-	i.f.must(err)
+	must.Succeed(i.f.t, err)
 }
 
 // openStream calls a procedure with receive_progress, and returns a channel that receives the final answer.
@@ -273,7 +274,7 @@ func TestFailbackBetweenCallsThatFollowEachOther(t *testing.T) {
 			if i == 0 {
 				f.start(1, "b")
 			}
-			f.must(long.await().err)
+			must.Succeed(f.t, long.await().err)
 		}
 		f.servedBy("b", "svc.a")
 		waitedAtMost(t, wait(), 1500*time.Millisecond)
@@ -384,7 +385,7 @@ func TestLeavingInstanceAnswersCallbacks(t *testing.T) {
 		wait := f.stream(time.Second, time.Second, "svc.a", 1500, "second")
 		time.Sleep(500 * time.Millisecond)
 		_, err := a.Call(leaveURI)
-		f.must(err)
+		must.Succeed(f.t, err)
 		waitedAtMost(t, wait(), 1600*time.Millisecond)
 
 		time.Sleep(5 * time.Second) // the instance is preferred, and must not take over again
@@ -408,7 +409,7 @@ func TestLeaveWithoutASuccessorIsAnsweredAtOnce(t *testing.T) {
 					time.Sleep(100 * time.Millisecond)
 					f.succeeded("the leave", reply)
 				}
-				f.must(f.startCall("svc.a", 0).await().err)
+				must.Succeed(f.t, f.startCall("svc.a", 0).await().err)
 			})
 		})
 	}
@@ -420,7 +421,7 @@ func TestStreamOfAnEjectedInstanceDoesNotDelayTheTakeOver(t *testing.T) {
 		hung := f.start(0, "hung", "svc.b")
 		hung.offerStream("svc.watch")
 		_, err := hung.Register("svc.a", map[string]any{"invoke": "first"}, func(*wamptest.Message) {})
-		f.must(err)
+		must.Succeed(f.t, err)
 		f.start(1, "standby")
 		time.Sleep(2 * time.Second)
 		stream := f.openStream(2, "svc.watch")

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -20,12 +21,12 @@ func TestUnregisteringAProcedureAnnouncesNoChangeOfTheService(t *testing.T) {
 			_, err := s.c.Join(replica).Subscribe("wamp.service.on_active", func(m *wamptest.Message) {
 				t.Errorf("replica %d published wamp.service.on_active with %v, want no event", replica, m.Args)
 			})
-			s.must(err)
+			must.Succeed(s.t, err)
 		}
 		registration, err := active.Register("svc.extra", map[string]any{"invoke": "first"}, func(*wamptest.Message) {})
-		s.must(err)
+		must.Succeed(s.t, err)
 		time.Sleep(time.Second)
-		s.must(active.Unregister(registration))
+		must.Succeed(s.t, active.Unregister(registration))
 		time.Sleep(time.Second)
 		s.answers(2, "a")
 	})
@@ -53,14 +54,14 @@ func TestWhatASwitchoverMoves(t *testing.T) {
 				s.uris = []string{"svc.a", "other.a", "plain"}
 				active := s.start(0, "a")
 				if c.incomplete {
-					s.must(s.register(active, "a", "svc.extra"))
+					must.Succeed(s.t, s.register(active, "a", "svc.extra"))
 				}
 				s.start(1, "b")
 				time.Sleep(2 * time.Second)
 				admin := s.c.Join(2)
 				result, err := admin.Call(switchoverURI, c.asked)
 				if c.refusal == "" {
-					s.must(err)
+					must.Succeed(s.t, err)
 					if moved := fmt.Sprint(result.Args[0].(map[string]any)["procedures"]); moved != c.moved {
 						t.Errorf("the result lists %s, want %s", moved, c.moved)
 					}
@@ -71,7 +72,7 @@ func TestWhatASwitchoverMoves(t *testing.T) {
 				answered := ""
 				for _, uri := range s.uris {
 					result, err := admin.Call(uri, 0)
-					s.must(err)
+					must.Succeed(s.t, err)
 					answered += result.Args[0].(string)
 				}
 				if answered != c.active {
@@ -89,7 +90,7 @@ func TestTakeOverPrefersACompleteStandby(t *testing.T) {
 			withService(t, "first", "", func(_ *testing.T, s *standbyService) {
 				active := s.start(0, "a")
 				older := s.join(1, "older")
-				s.must(s.register(older, "older", "svc.a"))
+				must.Succeed(s.t, s.register(older, "older", "svc.a"))
 				s.start(2, "younger")
 				time.Sleep(2 * time.Second)
 				want := "younger"
@@ -99,7 +100,7 @@ func TestTakeOverPrefersACompleteStandby(t *testing.T) {
 				case "router killed":
 					s.c.Kill(0)
 				default:
-					s.must(s.register(older, "older", "svc.b"))
+					must.Succeed(s.t, s.register(older, "older", "svc.b"))
 					time.Sleep(time.Second)
 					active.Kill()
 					want = "older"
@@ -114,7 +115,7 @@ func TestTakeOverPrefersACompleteStandby(t *testing.T) {
 
 func TestErrorNamesWhyCalleesGetNoCalls(t *testing.T) {
 	withService(t, "first", "hold: 1s", func(t *testing.T, s *standbyService) {
-		s.must(s.register(s.join(0, "a"), "a", "svc.b", "svc.d"))
+		must.Succeed(s.t, s.register(s.join(0, "a"), "a", "svc.b", "svc.d"))
 		s.start(1, "b")
 		fails := func(uri, want string) {
 			t.Helper()
@@ -141,16 +142,16 @@ func TestProcedureRefinesItsServiceButNotTheElection(t *testing.T) {
 	documents := majorityOfThree + routertest.Service("svc", "timeout: 10s") + routertest.Procedure("svc.a", "invoke: first, timeout: 1s")
 	withStandbys(t, "first", "", documents, func(t *testing.T, s *standbyService) {
 		a := s.join(0, "a")
-		s.must(s.register(a, "a", "svc.b"))
+		must.Succeed(s.t, s.register(a, "a", "svc.b"))
 		s.start(1, "b") // Instance b is the first to register svc.a.
-		s.must(s.register(a, "a", "svc.a"))
+		must.Succeed(s.t, s.register(a, "a", "svc.a"))
 		time.Sleep(2 * time.Second)
 		caller := s.c.Join(2)
 		if _, err := caller.Call("svc.a", 2000); wamptest.URI(err) != wamp.ErrTimeout {
 			t.Errorf("a call of 2 s with a timeout of 1 s: got error %v, want %v", err, wamp.ErrTimeout)
 		}
 		_, err := caller.Call("svc.b", 2000)
-		s.must(err)
+		must.Succeed(s.t, err)
 		s.meta(caller, switchoverURI, nil)
 		s.load(0, 2)()
 		s.worked("a", "b")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -31,22 +32,15 @@ func (s *standbyService) startOn(ip string, replica int, instance string) (*wamp
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	s.must(s.register(callee, instance))
+	must.Succeed(s.t, s.register(callee, instance))
 	s.t.Cleanup(host.Resume)
 	return callee, host
-}
-
-func (s *standbyService) must(err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
 }
 
 func (s *standbyService) state(replica int) v1alpha1.RouterServiceState {
 	s.t.Helper()
 	var state v1alpha1.RouterState
-	s.must(json.Unmarshal([]byte(s.c.Admin(replica, "/v1/state?procedures=declared")), &state))
+	must.Succeed(s.t, json.Unmarshal([]byte(s.c.Admin(replica, "/v1/state?procedures=declared")), &state))
 	if len(state.Services) != 1 || len(state.Procedures) != 0 {
 		s.t.Fatalf("state = %+v, want one service and no procedures", state)
 	}
@@ -91,14 +85,14 @@ func TestServiceHasOneActiveInstance(t *testing.T) {
 func TestStandbyOfAServiceServesNothing(t *testing.T) {
 	withService(t, "first", "hold: 1s", func(t *testing.T, s *standbyService) {
 		active := s.join(0, "a")
-		s.must(s.register(active, "a", "svc.b", "svc.c"))
+		must.Succeed(s.t, s.register(active, "a", "svc.b", "svc.c"))
 		standby := s.start(1, "b")
 		s.answers(2, wamp.ErrNoSuchProcedure)
 		s.answers(1, wamp.ErrNoSuchProcedure)
 		if state := s.state(2); !slices.Equal(state.Missing, []string{"svc.a"}) {
 			t.Errorf("service state = %+v, want svc.a missing", state)
 		}
-		s.must(s.register(standby, "b", "svc.c")) // the standby now has more procedures than the active instance
+		must.Succeed(s.t, s.register(standby, "b", "svc.c")) // the standby now has more procedures than the active instance
 		time.Sleep(6 * time.Second)
 		s.answers(2, "b")
 		if _, err := active.CallWith(switchoverURI, nil, map[string]any{"service": "svc"}); wamptest.URI(err) != wamp.ErrNoAvailableCallee {
@@ -116,11 +110,11 @@ func TestTermArrivesBeforeTheFirstInvocation(t *testing.T) {
 			_, err := callee.Subscribe("wamp.service.on_active", func(m *wamptest.Message) {
 				ofService.Store(wholeNumber(m.Args[1].(map[string]any)["term"]))
 			})
-			s.must(err)
+			must.Succeed(s.t, err)
 			_, err = callee.Subscribe("wamp.registration.on_active", func(m *wamptest.Message) {
 				ofProcedure.Store(wholeNumber(m.Args[2].(map[string]any)["term"]))
 			})
-			s.must(err)
+			must.Succeed(s.t, err)
 			for _, uri := range s.uris {
 				_, err = callee.Register(uri, nil, func(m *wamptest.Message) {
 					if term := wholeNumber(wamptest.Details(m)["_term"]); term != ofService.Load() || term != ofProcedure.Load() {
@@ -128,7 +122,7 @@ func TestTermArrivesBeforeTheFirstInvocation(t *testing.T) {
 					}
 					time.AfterFunc(10*time.Millisecond, func() { callee.Yield(m, "") })
 				})
-				s.must(err)
+				must.Succeed(s.t, err)
 			}
 		}
 		time.Sleep(2 * time.Second)
@@ -283,6 +277,6 @@ func TestMinoritySendsAwayThoseItCannotServe(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second)
 		_, err := bystander.Call("wamp.session.count")
-		s.must(err)
+		must.Succeed(s.t, err)
 	})
 }

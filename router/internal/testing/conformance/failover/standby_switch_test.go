@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -300,7 +301,7 @@ func TestSwitchoverReportsOnlyWhatItMoves(t *testing.T) {
 				t.Errorf("the switchover to %s reports %v, want %q", to, moved, "[svc.a]")
 			}
 			result, err := admin.Call("svc.b", 0)
-			s.must(err)
+			must.Succeed(s.t, err)
 			if result.Args[0] != "b" {
 				t.Errorf("svc.b has moved to %v, want %q", result.Args[0], "b")
 			}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -91,7 +92,7 @@ const (
 func (f *fenced) logIn(replica int, principal, name string) *instance {
 	f.t.Helper()
 	session, err := wamptest.LogIn(f.t, f.dial(replica, name), routertest.Realm, wamptest.WithTicket(principal, "ticket"))
-	f.must(err)
+	must.Succeed(f.t, err)
 	session.On(wamp.Unregistered, func(*wamptest.Message) {})
 	return &instance{Client: session, f: f, name: name}
 }
@@ -315,7 +316,7 @@ func TestSwitchoverDoesNotKeepAnInstanceThatBecomesIncomplete(t *testing.T) {
 		f.servedBy("complete", "svc.a", "svc.b")
 
 		_, err := f.caller.CallWith(switchoverURI, []any{"svc.a"}, map[string]any{"force": true})
-		f.must(err)
+		must.Succeed(f.t, err)
 		time.Sleep(10 * time.Second)
 		f.servedBy("partial", "svc.a")
 	})

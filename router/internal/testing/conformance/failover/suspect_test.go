@@ -1,14 +1,13 @@
 package failover_test
 
 import (
-	"bytes"
 	"log/slog"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -17,24 +16,6 @@ import (
 const countURI = "com.example.count"
 
 var countDocuments = routertest.OpenRealm + routertest.Procedure(countURI, "invoke: roundrobin, idempotent: true")
-
-// logText collects the log of all routers.
-type logText struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *logText) Write(b []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(b)
-}
-
-func (l *logText) count(part string) int {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return strings.Count(l.text.String(), part)
-}
 
 func startCounter(t *testing.T, callee *wamptest.Client, handle func(*wamptest.Message)) {
 	t.Helper()
@@ -56,7 +37,7 @@ func TestCallThatEndsItsCalleesIsGivenUp(t *testing.T) {
 		"crash":                             {"crash", 0, 3, "crash them"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			log := &logText{}
+			log := &logbuffer.Buffer{}
 			cfg := routertest.Config{Replicas: 3, Documents: countDocuments, Logger: slog.New(slog.NewTextHandler(log, nil))}
 			routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
 				var ended atomic.Int32
@@ -94,7 +75,7 @@ func TestCallThatEndsItsCalleesIsGivenUp(t *testing.T) {
 						t.Errorf("call %d of another caller: unexpected error: %v", i, err)
 					}
 				}
-				if n := log.count("realm=realm1 procedure=" + countURI + " bytes="); n != 1 {
+				if n := strings.Count(log.String(), "realm=realm1 procedure="+countURI+" bytes="); n != 1 {
 					t.Errorf("%d log lines name the call, want 1", n)
 				}
 			})
@@ -126,7 +107,7 @@ func TestLongCallSurvivesManyCallees(t *testing.T) {
 
 func TestIgnoredCallOptionsAreLoggedOnce(t *testing.T) {
 	t.Parallel()
-	log := &logText{}
+	log := &logbuffer.Buffer{}
 	cfg := routertest.Config{Documents: countDocuments, Logger: slog.New(slog.NewTextHandler(log, nil))}
 	routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
 		callee := c.Join(0)
@@ -140,7 +121,7 @@ func TestIgnoredCallOptionsAreLoggedOnce(t *testing.T) {
 			}
 		}
 		for option, want := range map[string]int{"eligible": 1, "runon": 1, "exclude": 0} {
-			if n := log.count("option=" + option + " procedure=" + countURI); n != want {
+			if n := strings.Count(log.String(), "option="+option+" procedure="+countURI); n != want {
 				t.Errorf("%d log lines for %s, want %d", n, option, want)
 			}
 		}

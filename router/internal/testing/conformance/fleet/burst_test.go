@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop/looptest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -25,22 +26,22 @@ type bareDevice struct {
 }
 
 func joinBare(t *testing.T, address string) bareDevice {
-	d := bareDevice{t, must(net.Dial("tcp", address))}
+	d := bareDevice{t, must.Value(net.Dial("tcp", address))}
 	t.Cleanup(func() { _ = d.conn.Close() })
 	_ = d.conn.SetDeadline(time.Now().Add(suite.Patience))
-	must(d.conn.Write([]byte{0x7f, 0xf1, 0, 0}))
-	must(io.ReadFull(d.conn, make([]byte, 4)))
+	must.Value(d.conn.Write([]byte{0x7f, 0xf1, 0, 0}))
+	must.Value(io.ReadFull(d.conn, make([]byte, 4)))
 	d.request(`[1,"realm1",{"roles":{"callee":{},"subscriber":{}}}]`, wamp.Welcome)
 	return d
 }
 
 func (d bareDevice) request(message string, want wamp.MessageType) {
 	d.t.Helper()
-	must(d.conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(message))), message...)))
+	must.Value(d.conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(message))), message...)))
 	head := make([]byte, 4)
-	must(io.ReadFull(d.conn, head))
+	must.Value(io.ReadFull(d.conn, head))
 	answer := make([]byte, binary.BigEndian.Uint32(head))
-	must(io.ReadFull(d.conn, answer))
+	must.Value(io.ReadFull(d.conn, answer))
 	if !strings.HasPrefix(string(answer), fmt.Sprintf("[%d,", want)) {
 		d.t.Fatalf("%s was answered with %s, want %v", message, answer, want)
 	}
@@ -102,9 +103,9 @@ spec: {replicas: 3, realmLimits: [{realm: realm1, sessions: 3}]}
 						answers = append(answers, busy.StartRegister(fmt.Sprintf("burst.r%d.p%d", round, i), nil, ignore))
 					}
 					for _, answer := range answers {
-						must(busy.Await(answer))
+						must.Value(busy.Await(answer))
 					}
-					first := must(logIn(t, c, 0, "ann", "asking"))
+					first := must.Value(logIn(t, c, 0, "ann", "asking"))
 					time.Sleep(time.Millisecond)
 					if _, err := logIn(t, c, 1, "ann", "asking"); err == nil {
 						t.Fatal("another router has admitted a session beyond the limit")

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -69,9 +70,9 @@ func (c *churn) declare(documents string) {
 
 func (c *churn) join(at int, realm, instance string) *wamptest.Client {
 	dialer := transport.Dialer{NetDial: c.NetDial}
-	conn := must(dialer.Dial(c.t.Context(), "tcp://"+c.Address(at), wamp.MessagePack))
+	conn := must.Value(dialer.Dial(c.t.Context(), "tcp://"+c.Address(at), wamp.MessagePack))
 	hello := wamptest.HelloWith(realm, wamp.MessagePack, map[string]any{"authextra": map[string]any{"instance": instance}})
-	return must(wamptest.Enter(c.t, conn, hello, nil))
+	return must.Value(wamptest.Enter(c.t, conn, hello, nil))
 }
 
 // round uses new procedures of a lasting service, a new service, and a new realm, for each kind of service. Then it
@@ -111,13 +112,13 @@ func (c *churn) use(realm, name string) []*wamptest.Client {
 		clients = append(clients, callee)
 		answer := func(m *wamptest.Message) { callee.Yield(m) }
 		_, _ = callee.Register(name+".run", nil, answer) // With the policy single, only the first callee succeeds.
-		must(callee.Register(fmt.Sprint("own.", name, at, "."), prefix, answer))
+		must.Value(callee.Register(fmt.Sprint("own.", name, at, "."), prefix, answer))
 		callee.StartCall("wamp.service.lease", name+".run")
 		leaveTestament(callee, name+".status", map[string]any{}, "offline")
-		must(callee.Publish(name+".status", nil, "online"))
+		must.Value(callee.Publish(name+".status", nil, "online"))
 	}
-	must(caller.Call(name + ".run"))
-	must(caller.Call("own." + name + "0.x"))
+	must.Value(caller.Call(name + ".run"))
+	must.Value(caller.Call("own." + name + "0.x"))
 	caller.StartCall("plain." + name)
 	return clients
 }

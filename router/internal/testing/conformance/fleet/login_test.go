@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -19,7 +20,7 @@ func provideInTurn(c *routertest.Cluster, uri string, each time.Duration, answer
 	callee := c.Join(2)
 	var asked atomic.Int64
 	var free time.Time
-	must(callee.Register(uri, nil, func(m *wamptest.Message) {
+	must.Value(callee.Register(uri, nil, func(m *wamptest.Message) {
 		asked.Add(1)
 		if free.Before(time.Now()) {
 			free = time.Now()
@@ -87,7 +88,7 @@ func TestDeclaredLimitsEndAStormBehindACache(t *testing.T) {
 		var free time.Duration
 		callee := c.Join(2)
 		callee.On(wamp.Interrupt, ignore)
-		must(callee.Register("auth.login", map[string]any{"concurrency": 1}, func(m *wamptest.Message) {
+		must.Value(callee.Register("auth.login", map[string]any{"concurrency": 1}, func(m *wamptest.Message) {
 			if ticketOf(m) == "cached" {
 				callee.Yield(m, "all")
 				return
@@ -115,7 +116,7 @@ func TestSlowAuthenticatorWithoutAQueueGetsManyCalls(t *testing.T) {
 	const each = 2 * time.Second
 	routertest.Run(t, routertest.Config{Documents: fleetRealm}, func(t *testing.T, c *routertest.Cluster) {
 		callee := c.Join(0)
-		must(callee.Register("auth.login", nil, func(m *wamptest.Message) { time.AfterFunc(each, func() { callee.Yield(m, "all") }) }))
+		must.Value(callee.Register("auth.login", nil, func(m *wamptest.Message) { time.AfterFunc(each, func() { callee.Yield(m, "all") }) }))
 		if failed, took := storm(t, c, 200); failed > 0 || took > 5*each {
 			t.Errorf("%d log-ins failed in %v, want 0 within %v", failed, took, 5*each)
 		}
@@ -125,7 +126,7 @@ func TestSlowAuthenticatorWithoutAQueueGetsManyCalls(t *testing.T) {
 func TestAuthenticatorThatNeverAnswersRefusesAllInTime(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Documents: fleetRealm}, func(t *testing.T, c *routertest.Cluster) {
-		must(c.Join(0).Register("auth.login", nil, ignore))
+		must.Value(c.Join(0).Register("auth.login", nil, ignore))
 		if failed, took := storm(t, c, 100); failed != 100 || took > 11*time.Second {
 			t.Errorf("%d log-ins failed in %v, want 100 within 11 s", failed, took)
 		}
@@ -146,7 +147,7 @@ func TestAuthenticatorIsNotAskedForClientsThatHaveGone(t *testing.T) {
 			time.Sleep(50 * time.Millisecond)
 			return nil
 		})
-		must(logIn(t, c, 0, "patient", "all"))
+		must.Value(logIn(t, c, 0, "patient", "all"))
 		if asked.Load() > 20 {
 			t.Errorf("the authenticator got %d calls, want at most 20", asked.Load())
 		}
@@ -174,7 +175,7 @@ func TestDevicesRegisterAtTheSpeedOfTheAuthorizer(t *testing.T) {
 func startAll(t *testing.T, c *routertest.Cluster, devices int, request func(*wamptest.Client, int) error) func(int) error {
 	var clients []*wamptest.Client
 	for i := range devices {
-		clients = append(clients, must(logIn(t, c, i, fmt.Sprint("d", i), "asking")))
+		clients = append(clients, must.Value(logIn(t, c, i, fmt.Sprint("d", i), "asking")))
 	}
 	return func(i int) error { return request(clients[i%devices], i) }
 }
@@ -185,7 +186,7 @@ func TestAuthorizerDecidesOnlyThePublicationsOfAClientThatHasGone(t *testing.T) 
 		admitAll(c, 0)
 		asked := provideInTurn(c, "auth.authorize", 100*time.Millisecond, func(*wamptest.Message) any { return true })
 		events := c.Join(0).Listen("last.words", nil)
-		device := must(logIn(t, c, 0, "d", "asking"))
+		device := must.Value(logIn(t, c, 0, "d", "asking"))
 		for i := range 60 {
 			device.StartRegister(fmt.Sprint("device.p", i), nil, ignore)
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -33,13 +34,6 @@ spec: {replicas: 3, partitionPolicy: %s}
 
 func ignore(*wamptest.Message) {}
 
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
-
 // logIn joins with role as the ticket. The authenticators of these tests grant the role that the ticket names.
 func logIn(t *testing.T, c *routertest.Cluster, at int, authID, role string) (*wamptest.Client, error) {
 	t.Helper()
@@ -51,5 +45,5 @@ func ticketOf(invocation *wamptest.Message) any { return invocation.Args[2].(map
 // admitAll registers an authenticator that answers at once.
 func admitAll(c *routertest.Cluster, at int) {
 	callee := c.Join(at)
-	must(callee.Register("auth.login", nil, func(m *wamptest.Message) { callee.Yield(m, ticketOf(m)) }))
+	must.Value(callee.Register("auth.login", nil, func(m *wamptest.Message) { callee.Yield(m, ticketOf(m)) }))
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -28,7 +29,7 @@ func withDevices(t *testing.T, test func(t *testing.T, c *routertest.Cluster, d1
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: deviceRealm}, func(t *testing.T, c *routertest.Cluster) {
 		admitAll(c, 2)
-		test(t, c, must(logIn(t, c, 0, "d1", "device")), must(logIn(t, c, 0, "d10", "device")))
+		test(t, c, must.Value(logIn(t, c, 0, "d1", "device")), must.Value(logIn(t, c, 0, "d10", "device")))
 	})
 }
 
@@ -36,11 +37,11 @@ func errorOf[T any](_ T, err error) error { return err }
 
 func TestDeviceUsesOnlyItsOwnURIs(t *testing.T) {
 	withDevices(t, func(t *testing.T, c *routertest.Cluster, d1, d10 *wamptest.Client) {
-		must(d1.Register("device.d1.reboot", nil, func(m *wamptest.Message) { d1.Yield(m) }))
-		must(d1.Register("device.d1.files.", prefix, ignore))
-		must(d1.Call("device.d1.reboot"))
-		must(d10.Register("device.d10.reboot", nil, ignore))
-		dotted := must(logIn(t, c, 1, "d1.files", "device"))
+		must.Value(d1.Register("device.d1.reboot", nil, func(m *wamptest.Message) { d1.Yield(m) }))
+		must.Value(d1.Register("device.d1.files.", prefix, ignore))
+		must.Value(d1.Call("device.d1.reboot"))
+		must.Value(d10.Register("device.d10.reboot", nil, ignore))
+		dotted := must.Value(logIn(t, c, 1, "d1.files", "device"))
 		for what, err := range map[string]error{
 			"call":                                 errorOf(d1.Call("device.d10.reboot")),
 			"register":                             errorOf(d1.Register("device.d10.halt", nil, ignore)),
@@ -57,10 +58,10 @@ func TestDeviceUsesOnlyItsOwnURIs(t *testing.T) {
 			}
 		}
 		for uri, want := range map[string]int{"device.d1.reboot": http.StatusOK, "device.d10.reboot": http.StatusForbidden} {
-			request := must(http.NewRequest(http.MethodPost, "http://"+c.Address(1)+"/realm1/call/"+uri, strings.NewReader("{}")))
+			request := must.Value(http.NewRequest(http.MethodPost, "http://"+c.Address(1)+"/realm1/call/"+uri, strings.NewReader("{}")))
 			request.Header.Set("Content-Type", "application/json")
 			request.SetBasicAuth("d1", "device")
-			response := must(c.HTTP().Do(request))
+			response := must.Value(c.HTTP().Do(request))
 			_ = response.Body.Close()
 			if response.StatusCode != want {
 				t.Errorf("the HTTP request for %s returned %s, want %v", uri, response.Status, want)
@@ -73,19 +74,19 @@ func TestDeviceGetsOnlyItsOwnEvents(t *testing.T) {
 	withDevices(t, func(t *testing.T, c *routertest.Cluster, d1, d10 *wamptest.Client) {
 		backend := c.Join(0)
 		publish := func() {
-			must(backend.Publish("device.d10.config", retained, "d10"))
-			must(backend.Publish("device.d1.config", retained, "d1"))
+			must.Value(backend.Publish("device.d10.config", retained, "d10"))
+			must.Value(backend.Publish("device.d1.config", retained, "d1"))
 		}
 		publish()
 		d10.Listen("device.d10", prefix)
 		events := make(chan *wamptest.Message, 10)
-		id := must(d1.SubscribeWith("device.d1", map[string]any{"match": "prefix", "get_retained": true}, func(m *wamptest.Message) { events <- m }))
+		id := must.Value(d1.SubscribeWith("device.d1", map[string]any{"match": "prefix", "get_retained": true}, func(m *wamptest.Message) { events <- m }))
 		publish()
 		time.Sleep(time.Second)
 		if len(events) != 2 || (<-events).Args[0] != "d1" || (<-events).Args[0] != "d1" {
 			t.Error("d1 did not get exactly its own two events")
 		}
-		if history := must(d1.Call("wamp.subscription.get_events", uint64(id))).Args; len(history) != 2 {
+		if history := must.Value(d1.Call("wamp.subscription.get_events", uint64(id))).Args; len(history) != 2 {
 			t.Errorf("history = %v, want 2 events", history)
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -19,13 +20,13 @@ const status = "device.d1.status"
 var retained = map[string]any{"retain": true}
 
 func leaveTestament(device *wamptest.Client, topic string, options map[string]any, args ...any) {
-	must(device.CallWith("wamp.session.add_testament", []any{topic, args, map[string]any{}}, map[string]any{"publish_options": options}))
+	must.Value(device.CallWith("wamp.session.add_testament", []any{topic, args, map[string]any{}}, map[string]any{"publish_options": options}))
 }
 
 // announce applies the usual presence pattern: a retained "offline" testament, followed by a retained "online" event.
 func announce(device *wamptest.Client) *wamptest.Client {
 	leaveTestament(device, status, retained, "offline")
-	must(device.Publish(status, retained, "online"))
+	must.Value(device.Publish(status, retained, "online"))
 	return device
 }
 
@@ -33,7 +34,7 @@ func announce(device *wamptest.Client) *wamptest.Client {
 func watch(c *routertest.Cluster, at int, topic string) func() []any {
 	var mu sync.Mutex
 	var seen []any
-	must(c.Join(at).SubscribeWith(topic, map[string]any{"get_retained": true}, func(m *wamptest.Message) {
+	must.Value(c.Join(at).SubscribeWith(topic, map[string]any{"get_retained": true}, func(m *wamptest.Message) {
 		mu.Lock()
 		defer mu.Unlock()
 		seen = append(seen, m.Args[0])
@@ -79,9 +80,9 @@ func TestLateTestamentDoesNotOverwriteNewerState(t *testing.T) {
 		"the same testament": func(d *wamptest.Client) { announce(d) },
 		"another testament": func(d *wamptest.Client) {
 			leaveTestament(d, status, retained, "offline", 2)
-			must(d.Publish(status, retained, "online"))
+			must.Value(d.Publish(status, retained, "online"))
 		},
-		"no testament yet": func(d *wamptest.Client) { must(d.Publish(status, retained, "online")) },
+		"no testament yet": func(d *wamptest.Client) { must.Value(d.Publish(status, retained, "online")) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			underEachPolicy(t, func(t *testing.T, c *routertest.Cluster) {
@@ -114,10 +115,10 @@ func TestTestamentOverwritesWhatIsNotTheDevicesNewerState(t *testing.T) {
 	t.Parallel()
 	for name, meanwhile := range map[string]func(*testing.T, *routertest.Cluster){
 		"nothing":        func(*testing.T, *routertest.Cluster) {},
-		"another authid": func(t *testing.T, c *routertest.Cluster) { announce(must(logIn(t, c, 1, "other", "all"))) },
+		"another authid": func(t *testing.T, c *routertest.Cluster) { announce(must.Value(logIn(t, c, 1, "other", "all"))) },
 		"a session that has ended": func(_ *testing.T, c *routertest.Cluster) {
 			visitor := c.Join(1)
-			must(visitor.Publish(status, retained, "maintenance"))
+			must.Value(visitor.Publish(status, retained, "maintenance"))
 			visitor.Kill()
 			time.Sleep(3 * time.Second)
 		},
@@ -158,11 +159,11 @@ func TestTestamentBesideSiblings(t *testing.T) {
 					start := func(at int, w worker) *wamptest.Client {
 						client := c.JoinWith(at, map[string]any{"authextra": map[string]any{"instance": w.instance}})
 						if stateFirst {
-							must(client.Publish(status, retained, "up"))
+							must.Value(client.Publish(status, retained, "up"))
 						}
 						leaveTestament(client, status, retained, w.testament)
 						if !stateFirst {
-							must(client.Publish(status, retained, "up"))
+							must.Value(client.Publish(status, retained, "up"))
 						}
 						time.Sleep(time.Second)
 						return client
@@ -203,7 +204,7 @@ func TestRestartedDeviceStaysOnline(t *testing.T) {
 				start := func(at int) *wamptest.Client {
 					device := c.JoinWith(at, map[string]any{"authextra": map[string]any{"instance": fmt.Sprint("process-", at)}})
 					leaveTestament(device, status, retained, "offline", at)
-					must(device.Publish(status, retained, "online"))
+					must.Value(device.Publish(status, retained, "online"))
 					time.Sleep(time.Second)
 					return device
 				}
@@ -218,7 +219,7 @@ func TestRestartedDeviceStaysOnline(t *testing.T) {
 				}
 				for _, i := range c.Running() {
 					reader := c.Join(i)
-					history := must(reader.Call("wamp.subscription.get_events", uint64(must(reader.Subscribe(status, ignore)))))
+					history := must.Value(reader.Call("wamp.subscription.get_events", uint64(must.Value(reader.Subscribe(status, ignore)))))
 					if text := fmt.Sprint(history.Args); strings.Count(text, "online") != 3 || strings.Count(text, "offline") != 1 {
 						t.Errorf("the history at router %d is %s, want online three times and offline once", i, text)
 					}
@@ -242,9 +243,9 @@ func TestTestamentBesideAProcessOfTheSameInstance(t *testing.T) {
 				start := func(at int, process string) *wamptest.Client {
 					login := wamptest.WithTicket("worker", "all")
 					login.Extra = map[string]any{"instance": "pod"}
-					worker := must(wamptest.LogIn(t, c.Dial(at, wamp.JSON), routertest.Realm, login))
+					worker := must.Value(wamptest.LogIn(t, c.Dial(at, wamp.JSON), routertest.Realm, login))
 					leaveTestament(worker, "workers", options, process+" down")
-					must(worker.Publish("workers", nil, process+" up"))
+					must.Value(worker.Publish("workers", nil, process+" up"))
 					time.Sleep(time.Second)
 					return worker
 				}
@@ -278,9 +279,9 @@ func TestTestamentsThatAreNotRetained(t *testing.T) {
 				seen := watch(c, 2, "users")
 				enter := func(at int, authIDs []string) {
 					for _, authID := range authIDs {
-						user := must(logIn(t, c, at, authID, "all"))
+						user := must.Value(logIn(t, c, at, authID, "all"))
 						leaveTestament(user, "users", map[string]any{}, "-")
-						must(user.Publish("users", nil, "+"))
+						must.Value(user.Publish("users", nil, "+"))
 					}
 				}
 				enter(0, x.before)
@@ -316,7 +317,7 @@ func TestSessionThatWasDeclaredGoneIsOnlineAgain(t *testing.T) {
 					time.Sleep(8 * time.Second)
 					fault.end(c)
 					expect("online")
-					must(device.Call("wamp.session.count"))
+					must.Value(device.Call("wamp.session.count"))
 					device.Kill()
 					expect("offline")
 				})
@@ -358,8 +359,8 @@ func TestSmallerSideEndsSessionsThatCannotBeAnnouncedAgain(t *testing.T) {
 		c.Heal()
 		alone.End()
 		time.Sleep(10 * time.Second)
-		must(plain.Call("wamp.session.count"))
-		must(inMajority.Call("wamp.session.count"))
+		must.Value(plain.Call("wamp.session.count"))
+		must.Value(inMajority.Call("wamp.session.count"))
 	})
 }
 
@@ -381,7 +382,7 @@ func TestRegistrationWaitsForTheFateOfARouter(t *testing.T) {
 			underEachPolicy(t, func(t *testing.T, c *routertest.Cluster) {
 				old, next := c.Join(0), c.Join(1)
 				for _, uri := range procedures {
-					must(old.Register(uri, nil, ignore))
+					must.Value(old.Register(uri, nil, ignore))
 				}
 				x.fault(c)
 				together(len(procedures), func(i int) error {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -17,14 +18,14 @@ func TestDeviceDisplacesOnlyItsOwnRetainedEvents(t *testing.T) {
 	const limit = 10_000
 	routertest.Run(t, routertest.Config{Replicas: 2, Documents: deviceRealm}, func(t *testing.T, c *routertest.Cluster) {
 		admitAll(c, 1)
-		must(must(logIn(t, c, 0, "d1", "device")).Publish(status, retained, "online"))
-		gone := must(logIn(t, c, 0, "d2", "device"))
+		must.Value(must.Value(logIn(t, c, 0, "d1", "device")).Publish(status, retained, "online"))
+		gone := must.Value(logIn(t, c, 0, "d2", "device"))
 		leaveTestament(gone, "device.d2.status", retained, "offline")
 		gone.Kill()
 		c.Settle()
-		flooding := must(logIn(t, c, 1, "d3", "device"))
+		flooding := must.Value(logIn(t, c, 1, "d3", "device"))
 		for i := range limit {
-			must(flooding.Publish(fmt.Sprint("device.d3.reading.", i), retained, i))
+			must.Value(flooding.Publish(fmt.Sprint("device.d3.reading.", i), retained, i))
 		}
 		c.Settle()
 		for at := range c.Size() {
@@ -42,10 +43,10 @@ func TestDepartedDevicesDisplaceNoLiveState(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 2, Documents: deviceRealm}, func(t *testing.T, c *routertest.Cluster) {
 		admitAll(c, 1)
-		must(must(logIn(t, c, 0, "d1", "device")).Publish(status, retained, "online"))
-		must(c.Join(0).Publish("configuration", retained, "v1"))
+		must.Value(must.Value(logIn(t, c, 0, "d1", "device")).Publish(status, retained, "online"))
+		must.Value(c.Join(0).Publish("configuration", retained, "v1"))
 		for device := range 100 {
-			gone := must(logIn(t, c, device%2, fmt.Sprint("gone", device), "device"))
+			gone := must.Value(logIn(t, c, device%2, fmt.Sprint("gone", device), "device"))
 			for i := range 100 {
 				leaveTestament(gone, fmt.Sprintf("device.gone%d.%d", device, i), retained, "offline")
 			}

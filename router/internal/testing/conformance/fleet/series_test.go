@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -16,9 +17,9 @@ func TestDeletedRealmHasNoSeriesAndCanBeDeclaredAgain(t *testing.T) {
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		for _, pause := range []time.Duration{time.Second, rememberedFor, time.Second} {
 			c.Declare(withPreview)
-			client := must(wamptest.Enter(t, c.Dial(0, wamp.JSON), wamptest.Hello("preview", wamp.JSON), nil))
-			must(client.Register("app.", prefix, func(m *wamptest.Message) { client.Yield(m) }))
-			must(client.Call("app.run"))
+			client := must.Value(wamptest.Enter(t, c.Dial(0, wamp.JSON), wamptest.Hello("preview", wamp.JSON), nil))
+			must.Value(client.Register("app.", prefix, func(m *wamptest.Message) { client.Yield(m) }))
+			must.Value(client.Call("app.run"))
 			if !strings.Contains(c.Admin(0, "/metrics"), `realm="preview"`) {
 				t.Error("the realm has no series")
 			}

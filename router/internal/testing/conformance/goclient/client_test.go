@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -304,7 +305,7 @@ func TestManyCallsAtOnce(t *testing.T) {
 		}, "com.example.add", i, 1)
 	}
 	all.Wait()
-	eventually(t, "all calls are answered", func() bool { return left.Load() == 0 })
+	testwait.Until(t, patience, "all calls are answered", func() bool { return left.Load() == 0 })
 }
 
 func TestEvents(t *testing.T) {
@@ -413,7 +414,7 @@ func TestShutdown(t *testing.T) {
 	receive(t, begun)
 	ended := make(chan error, 1)
 	go func() { ended <- callee.Shutdown(within(t)) }()
-	eventually(t, "the procedure is gone", func() bool {
+	testwait.Until(t, patience, "the procedure is gone", func() bool {
 		_, err := caller.Call(within(t), "wamp.registration.match", "com.example.slow")
 		result, _ := caller.Call(within(t), "wamp.registration.match", "com.example.slow")
 		return err == nil && result != nil && result.Args()[0] == nil

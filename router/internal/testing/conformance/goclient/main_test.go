@@ -87,15 +87,6 @@ func receive[T any](t testing.TB, from <-chan T) (v T) {
 	return v
 }
 
-func eventually(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(patience); !ok(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("not within %v: %s", patience, what)
-		}
-	}
-}
-
 // restoreLog undoes slog.SetDefault at the end of a test. That function also redirects package log, to which the
 // original logger writes.
 func restoreLog(t *testing.T) {

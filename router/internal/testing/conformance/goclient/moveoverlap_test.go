@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
@@ -104,7 +105,7 @@ func TestCalleeWithoutTheFeatureAnswersBeforeItMoves(t *testing.T) {
 	withMoveFixture(t, routertest.Service("pool", overlappingPool), func(s *moveFixture) {
 		old := s.busy("ann")
 		invocations := make(chan *wamptest.Message, 1)
-		s.must(old.Register("pool.answer", map[string]any{"invoke": "roundrobin"}, func(m *wamptest.Message) { invocations <- m }))
+		must.Value(old.Register("pool.answer", map[string]any{"invoke": "roundrobin"}, func(m *wamptest.Message) { invocations <- m }))
 		answer := s.app.StartCall("pool.answer")
 		invocation := <-invocations
 		defer s.drain()()
@@ -113,10 +114,10 @@ func TestCalleeWithoutTheFeatureAnswersBeforeItMoves(t *testing.T) {
 		const work = 4 * time.Second
 		began := time.Now()
 		time.AfterFunc(work, func() { old.Yield(invocation) })
-		s.must(old.Call(move.PrepareProcedure))
+		must.Value(old.Call(move.PrepareProcedure))
 		if took := time.Since(began); took < work {
 			s.t.Errorf("the move was prepared after %v, while an invocation was open", took)
 		}
-		s.must(s.app.Await(answer))
+		must.Value(s.app.Await(answer))
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
@@ -31,20 +32,13 @@ func withMoveFixture(t *testing.T, more string, test func(*moveFixture)) {
 	documents := routertest.OpenRealm + "  authenticators: [{methods: [ticket], procedure: auth.login}]\n" + more
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 		s := &moveFixture{Cluster: c, t: t, app: c.Join(2), extras: make(chan any, 100)}
-		s.must(s.app.Register("auth.login", nil, func(m *wamptest.Message) {
+		must.Value(s.app.Register("auth.login", nil, func(m *wamptest.Message) {
 			s.extras <- m.Args[2].(map[string]any)["authextra"]
 			s.app.Yield(m, "all")
 		}))
-		s.must(s.app.Register("com.example.hang", nil, func(*wamptest.Message) {}))
+		must.Value(s.app.Register("com.example.hang", nil, func(*wamptest.Message) {}))
 		test(s)
 	})
-}
-
-func (s *moveFixture) must(_ any, err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
 }
 
 // tryJoin opens a session that is able to move. It is anonymous if authID is empty. predecessor may be nil.
@@ -66,7 +60,7 @@ func (s *moveFixture) tryJoin(router int, authID string, predecessor *wamptest.C
 func (s *moveFixture) join(router int, authID string, predecessor *wamptest.Client) *wamptest.Client {
 	s.t.Helper()
 	c, err := s.tryJoin(router, authID, predecessor)
-	s.must(c, err)
+	must.Succeed(s.t, err)
 	return c
 }
 
@@ -91,8 +85,8 @@ func (s *moveFixture) drain() (finish func()) {
 
 func (s *moveFixture) move(old *wamptest.Client) {
 	s.t.Helper()
-	s.must(old.Call(move.PrepareProcedure))
-	s.must(old.Call(move.Procedure))
+	must.Value(old.Call(move.PrepareProcedure))
+	must.Value(old.Call(move.Procedure))
 }
 
 func (s *moveFixture) isListed(c *wamptest.Client) bool {
@@ -104,7 +98,7 @@ func (s *moveFixture) isListed(c *wamptest.Client) bool {
 func (s *moveFixture) watch() func(want ...string) {
 	topics := make(chan string, 100)
 	for name, topic := range map[string]string{"join": "wamp.session.on_join", "leave": "wamp.session.on_leave", "hello": "com.example.hello"} {
-		s.must(s.app.Subscribe(topic, func(*wamptest.Message) { topics <- name }))
+		must.Value(s.app.Subscribe(topic, func(*wamptest.Message) { topics <- name }))
 	}
 	return func(want ...string) {
 		s.t.Helper()
@@ -134,7 +128,7 @@ func TestMoveLooksLikeAReconnect(t *testing.T) {
 			if idle > 0 && !s.isListed(next) {
 				s.t.Error("an idle successor is not listed")
 			}
-			s.must(next.Publish("com.example.hello", nil))
+			must.Value(next.Publish("com.example.hello", nil))
 			expect("leave", "join", "hello")
 		})
 	}
@@ -149,7 +143,7 @@ func TestOnlyAnUnusedSuccessorIsHidden(t *testing.T) {
 		defer s.drain()()
 		s.join(1, "bob", old)
 		expect("join")
-		s.must(s.join(1, "ann", old).Publish("com.example.hello", nil))
+		must.Value(s.join(1, "ann", old).Publish("com.example.hello", nil))
 		expect("join", "hello")
 		s.join(1, "ann", old).Kill()
 		s.join(1, "ann", old)
@@ -183,7 +177,7 @@ func TestKillEndsUnlistedSessions(t *testing.T) {
 						"the listed id":   {"kill", []any{uint64(listed.ID)}},
 						"the unlisted id": {"kill", []any{uint64(unlisted.ID)}},
 					}[by]
-					s.must(s.app.CallWith("wamp.session."+kill.name, kill.args, map[string]any{"reason": "com.example.banned", "message": "spam"}))
+					must.Value(s.app.CallWith("wamp.session."+kill.name, kill.args, map[string]any{"reason": "com.example.banned", "message": "spam"}))
 					if end := unlisted.End(); end == nil || end.URI != "com.example.banned" || wamptest.Details(end)["message"] != "spam" {
 						s.t.Errorf("the unlisted session ended with %v, want reason com.example.banned and message spam", end)
 					}
@@ -206,17 +200,17 @@ func TestKillSparesTheKillerAndOtherUsers(t *testing.T) {
 		open := old.StartCall("com.example.hang")
 		defer s.drain()()
 		next := s.join(1, "ann", old)
-		s.must(old.Call("wamp.session.kill_by_authid", "ann"))
+		must.Value(old.Call("wamp.session.kill_by_authid", "ann"))
 		s.move(old)
-		s.must(next.Call("wamp.session.kill_by_authid", "ann"))
-		s.must(s.app.Call("wamp.session.kill_by_authid", "bob"))
-		s.must(s.app.Call("wamp.session.kill_by_authid", ""))
+		must.Value(next.Call("wamp.session.kill_by_authid", "ann"))
+		must.Value(s.app.Call("wamp.session.kill_by_authid", "bob"))
+		must.Value(s.app.Call("wamp.session.kill_by_authid", ""))
 		select {
 		case <-open:
 			s.t.Error("the old session has ended")
 		case <-time.After(2 * time.Second):
 		}
-		s.must(next.Call("wamp.session.count"))
+		must.Value(next.Call("wamp.session.count"))
 	})
 }
 
@@ -274,7 +268,7 @@ func TestAuthenticatorDoesNotSeeThatAClientMoves(t *testing.T) {
 		for value, want := range map[any]string{true: "map[instance:a]", "e2-e4": "map[instance:a moves:e2-e4]"} {
 			login := wamptest.WithTicket("ann", "secret")
 			login.Extra = map[string]any{"instance": "a", move.SupportsMovesKey: value}
-			s.must(wamptest.LogIn(s.t, s.Dial(0, wamp.JSON), routertest.Realm, login))
+			must.Value(wamptest.LogIn(s.t, s.Dial(0, wamp.JSON), routertest.Realm, login))
 			if got := fmt.Sprint(<-s.extras); got != want {
 				s.t.Errorf("the authenticator saw the authextra %s, want %s", got, want)
 			}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
@@ -133,14 +134,14 @@ func TestNoCallIsLostWhenRoutersStop(t *testing.T) {
 	}
 	for _, r := range dev.Routers[:2] {
 		before := calls.Load()
-		eventually(t, "calls go on", func() bool { return calls.Load() > before+100 })
+		testwait.Until(t, patience, "calls go on", func() bool { return calls.Load() > before+100 })
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		r.Drain(ctx)
 		cancel()
 		r.Close()
 	}
 	before := calls.Load()
-	eventually(t, "calls go on", func() bool { return calls.Load() > before+100 })
+	testwait.Until(t, patience, "calls go on", func() bool { return calls.Load() > before+100 })
 	close(stop)
 	all.Wait()
 }
@@ -165,7 +166,7 @@ func TestTakeOver(t *testing.T) {
 		t.Errorf("the call was answered by %v, want %q", got, "first")
 	}
 	first.Close()
-	eventually(t, "the second callee answers", func() bool { return who() == "second" })
+	testwait.Until(t, patience, "the second callee answers", func() bool { return who() == "second" })
 }
 
 // A registration that an administrator ends is not restored.
@@ -190,7 +191,7 @@ func TestCallsWaitForAConnectionAsLongAsTheyMay(t *testing.T) {
 	r := start(t, 1).Routers[0]
 	c := connect(t, r)
 	r.Close()
-	eventually(t, "the client has noticed", func() bool { return c.Session().ID == 0 })
+	testwait.Until(t, patience, "the client has noticed", func() bool { return c.Session().ID == 0 })
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Millisecond)
 	defer cancel()
 	if _, err := c.Call(ctx, "com.example.any"); !errors.Is(err, context.DeadlineExceeded) {

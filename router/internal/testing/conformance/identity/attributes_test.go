@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -43,7 +44,7 @@ func newAttributeObservers(t *testing.T, c *routertest.Cluster, at int) *attribu
 		return false
 	})
 	for _, topic := range []string{"named.topic", "open.topic"} {
-		must(client.Subscribe(topic, func(m *wamptest.Message) { w.seen <- wamptest.Details(m)[contract.PublisherAttributes] }))
+		must.Value(client.Subscribe(topic, func(m *wamptest.Message) { w.seen <- wamptest.Details(m)[contract.PublisherAttributes] }))
 	}
 	return w
 }
@@ -128,7 +129,7 @@ func forgeInSession(t *testing.T, c *routertest.Cluster, w *attributeObservers, 
 	conn := c.Dial(random.IntN(c.Size()), format)
 	hello := forgery(random, dict{"authmethods": []any{"ticket"}, "authid": u.authID, "authextra": forgery(random, nil)})
 	proof := &wamp.Message{Type: wamp.Authenticate, Text: u.ticket, Dict: wamp.MustDict(format, forgery(random, nil))}
-	client := must(wamptest.Enter(t, conn, wamptest.HelloWith(routertest.Realm, format, hello), func(*wamptest.Message) *wamp.Message { return proof }))
+	client := must.Value(wamptest.Enter(t, conn, wamptest.HelloWith(routertest.Realm, format, hello), func(*wamptest.Message) *wamp.Message { return proof }))
 	for _, request := range []struct {
 		uri        string
 		discloseMe bool
@@ -139,28 +140,28 @@ func forgeInSession(t *testing.T, c *routertest.Cluster, w *attributeObservers, 
 	} {
 		options := forgery(random, dict{"disclose_me": request.discloseMe})
 		if strings.HasSuffix(request.uri, ".topic") {
-			must(client.Publish(request.uri, options))
+			must.Value(client.Publish(request.uri, options))
 		} else {
 			_, answer := client.StartOptions(request.uri, options, nil)
 			<-answer
 		}
 		w.expectTenant(request.uri, request.tenant)
 	}
-	must(client.CallWith("wamp.session.add_testament", []any{"named.topic", []any{}, dict{}}, dict{"publish_options": forgery(random, nil)}))
+	must.Value(client.CallWith("wamp.session.add_testament", []any{"named.topic", []any{}, dict{}}, dict{"publish_options": forgery(random, nil)}))
 	conn.CloseWith(transport.CloseNormal, "")
 	w.expectTenant("testament", u.tenant)
 }
 
 func forgeByHTTP(c *routertest.Cluster, w *attributeObservers, random *rand.Rand, u user) {
 	for _, path := range []string{"call/named.call", "publish/named.topic", "call/asked.call"} {
-		body := must(json.Marshal(dict{"options": forgery(random, nil), "kwargs": forgery(random, nil)}))
-		request := must(http.NewRequest(http.MethodPost, "http://"+c.Address(random.IntN(c.Size()))+"/realm1/"+path, bytes.NewReader(body)))
+		body := must.Value(json.Marshal(dict{"options": forgery(random, nil), "kwargs": forgery(random, nil)}))
+		request := must.Value(http.NewRequest(http.MethodPost, "http://"+c.Address(random.IntN(c.Size()))+"/realm1/"+path, bytes.NewReader(body)))
 		request.Header.Set("Content-Type", "application/json")
 		request.Header.Set("Authorization", "Bearer "+u.ticket)
 		if u.authID != "" {
 			request.SetBasicAuth(u.authID, u.ticket)
 		}
-		_ = must(c.HTTP().Do(request)).Body.Close()
+		_ = must.Value(c.HTTP().Do(request)).Body.Close()
 		w.expectTenant("HTTP "+path, u.tenant)
 	}
 }
@@ -173,9 +174,9 @@ func TestOnlyTheCalleeThatAsksGetsAttributes(t *testing.T) {
 				return told == asks
 			})
 		}
-		ann := must(logIn(t, c, "ann", "ticket of ann"))
+		ann := must.Value(logIn(t, c, "ann", "ticket of ann"))
 		for call := range 3 {
-			if must(ann.Call("open.pool")).Args[0] != true {
+			if must.Value(ann.Call("open.pool")).Args[0] != true {
 				t.Errorf("call %d: the callee has not got what it asked for", call)
 			}
 		}
@@ -187,7 +188,7 @@ func TestClaimsBecomeText(t *testing.T) {
 		w := newAttributeObservers(t, c, 0)
 		longest := strings.Repeat("ü", 1024-len("tenant"))
 		for want, claim := range map[string]any{"9007199254740993": int64(9007199254740993), "true": true, `["a&b","c"]`: []any{"a&b", "c"}, longest: longest} {
-			must(must(logIn(t, c, "", token(time.Hour, dict{"org": dict{"id": claim}}))).Call("named.call"))
+			must.Value(must.Value(logIn(t, c, "", token(time.Hour, dict{"org": dict{"id": claim}}))).Call("named.call"))
 			w.expectTenant("claim", want)
 		}
 		_, err := logIn(t, c, "", token(time.Hour, dict{"org": dict{"id": longest + "ü"}}))
@@ -206,12 +207,12 @@ func TestChangedAttributesEndOnlyTheirSessions(t *testing.T) {
 			c.Declare(documents)
 			sessions := map[*wamptest.Client]user{}
 			for _, u := range users() {
-				sessions[must(logIn(t, c, u.authID, u.ticket))] = u
+				sessions[must.Value(logIn(t, c, u.authID, u.ticket))] = u
 			}
 			c.Declare(strings.Replace(documents, change[0], change[1], 1))
 			for session, u := range sessions {
 				if u.tenant != tenant {
-					must(session.Call("named.call"))
+					must.Value(session.Call("named.call"))
 					w.expectTenant("after the change", u.tenant)
 				} else if end := session.End(); end.URI != wamp.CloseKilled {
 					t.Errorf("the session of %s has ended with %s, want %v", tenant, end.URI, wamp.CloseKilled)

@@ -9,6 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -17,8 +18,8 @@ import (
 
 func TestPrefixKeepsTheUsersOfTwoIssuersApart(t *testing.T) {
 	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
-		customer := must(logIn(t, c, "", token(time.Hour, dict{"iss": customers, "role": "device"})))
-		must(customer.Publish("device.customer:42.inbox", nil))
+		customer := must.Value(logIn(t, c, "", token(time.Hour, dict{"iss": customers, "role": "device"})))
+		must.Value(customer.Publish("device.customer:42.inbox", nil))
 		if err := errorOf(customer.Publish("device.42.inbox", nil)); wamptest.URI(err) != wamp.ErrNotAuthorized {
 			t.Errorf("customer publishing to the staff member's URI: got error %v, want %v", err, wamp.ErrNotAuthorized)
 		}
@@ -48,7 +49,7 @@ func TestDenialNamesTheDot(t *testing.T) {
 			{"john.doe", "other.john.doe.inbox", false},
 			{"john", "device.jane.john", false},
 		} {
-			client := must(logIn(t, c, "", token(time.Hour, dict{"sub": denied.authID, "role": "device"})))
+			client := must.Value(logIn(t, c, "", token(time.Hour, dict{"sub": denied.authID, "role": "device"})))
 			for _, err := range []error{errorOf(client.Call(denied.uri)), errorOf(client.Publish(denied.uri, nil)), errorOf(client.Subscribe(denied.uri, nil))} {
 				if wamptest.URI(err) != wamp.ErrNotAuthorized || strings.Contains(err.Error(), "has a dot") != denied.blames {
 					t.Errorf("%+v: got error %v, want not_authorized; it should mention the dot: %v", denied, err, denied.blames)
@@ -66,7 +67,7 @@ func TestDenialNamesTheDot(t *testing.T) {
 
 func TestSuggestedPermissionHasExactlyTheDeniedURI(t *testing.T) {
 	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
-		client := must(logIn(t, c, "", token(time.Hour, dict{"role": "device"})))
+		client := must.Value(logIn(t, c, "", token(time.Hour, dict{"role": "device"})))
 		uris := []string{"denied.x", `denied.x,"match":prefix`, "a}.b", "true", "1.5", "*a.b", `a\n.ü`}
 		for _, uri := range uris {
 			_, _ = client.Call(uri)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -51,7 +52,7 @@ func admitAnn(c *routertest.Cluster) {
 
 func dialWith(t *testing.T, c *routertest.Cluster, at int, header http.Header) transport.Conn {
 	dialer := transport.Dialer{NetDial: c.NetDial, Header: header}
-	conn := must(dialer.Dial(t.Context(), "ws://"+c.Address(at)+"/ws", wamp.JSON))
+	conn := must.Value(dialer.Dial(t.Context(), "ws://"+c.Address(at)+"/ws", wamp.JSON))
 	t.Cleanup(func() {
 		conn.Abort()
 		<-conn.Done()
@@ -91,9 +92,9 @@ func TestSessionCookieCountsOnlyForTrustedPages(t *testing.T) {
 					if err == nil {
 						_, err = client.Publish("acme.ann", nil)
 					}
-					request := must(http.NewRequest(http.MethodPost, "http://"+c.Address(0)+"/site/publish/acme.ann", strings.NewReader("[]")))
+					request := must.Value(http.NewRequest(http.MethodPost, "http://"+c.Address(0)+"/site/publish/acme.ann", strings.NewReader("[]")))
 					request.Header = page.header
-					response := must(c.HTTP().Do(request))
+					response := must.Value(c.HTTP().Do(request))
 					_ = response.Body.Close()
 					if (err == nil) != page.counts || (response.StatusCode < http.StatusMultipleChoices) != page.counts {
 						t.Errorf("headers %v: the WebSocket login returned %v and HTTP returned %s, want both to succeed: %v", page.header, err, response.Status, page.counts)
@@ -115,7 +116,7 @@ func TestAuthenticatorGetsTheCookieAsTicketAndMustNameTheUser(t *testing.T) {
 		if details := <-asked; wamptest.URI(err) != wamp.ErrAuthenticationFailed || details["ticket"] != "of-ann" || details["authmethod"] != "ticket" {
 			t.Errorf("the login returned %v and the authenticator got %v, want authentication_failed and the cookie as ticket", err, details)
 		}
-		must(wamptest.LogIn(t, dialWith(t, c, 0, http.Header{"Cookie": {cookies}}), "site", wamptest.WithTicket("bob", "own")))
+		must.Value(wamptest.LogIn(t, dialWith(t, c, 0, http.Header{"Cookie": {cookies}}), "site", wamptest.WithTicket("bob", "own")))
 		if details := <-asked; details["ticket"] != "own" {
 			t.Errorf("the authenticator got %v, want the client's own ticket", details)
 		}
@@ -149,7 +150,7 @@ func TestAnotherRealmIsNoWayAroundTheOrigin(t *testing.T) {
 	realms := siteRealm("site", "methods: [anonymous], cookie: sessionid") + siteRealm("entry", "methods: [anonymous]")
 	run(t, siteConfig(realms), func(t *testing.T, c *routertest.Cluster) {
 		admitAnn(c)
-		must(visit(t, c, 0, "entry", listedPage))
+		must.Value(visit(t, c, 0, "entry", listedPage))
 		if _, err := visit(t, c, 0, "entry", foreignPage); wamptest.URI(err) != wamp.ErrNotAuthorized {
 			t.Errorf("login from a foreign page through another realm: got error %v, want %v", err, wamp.ErrNotAuthorized)
 		}
@@ -165,9 +166,9 @@ func TestSessionsByCookieAreCountedAndEndWithTheSetting(t *testing.T) {
 	}
 	run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
 		admitAnn(c)
-		first := must(visit(t, c, 0, "site", listedPage))
+		first := must.Value(visit(t, c, 0, "site", listedPage))
 		c.Declare(cfg.Documents + "  ids: Shared\n")
-		must(first.Publish("acme.ann", nil))
+		must.Value(first.Publish("acme.ann", nil))
 		if _, err := visit(t, c, 1, "site", listedPage); !strings.Contains(fmt.Sprint(err), "sessionsPerPrincipal") {
 			t.Errorf("second session: got error %v, want one that names sessionsPerPrincipal", err)
 		}
@@ -192,7 +193,7 @@ func TestInvalidSessionCookieIsLogged(t *testing.T) {
 			cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
 			run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
 				admitAnn(c)
-				must(wamptest.LogIn(t, dialWith(t, c, 0, http.Header{"Cookie": {header}}), "site", &wamptest.Login{}))
+				must.Value(wamptest.LogIn(t, dialWith(t, c, 0, http.Header{"Cookie": {header}}), "site", &wamptest.Login{}))
 				if got := log.Has("ignoring a session cookie", "cookie=sessionid"); got != want {
 					t.Errorf("warning about the cookie logged = %v, want %v", got, want)
 				}

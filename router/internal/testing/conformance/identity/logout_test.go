@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -34,7 +35,7 @@ spec:
 }
 
 func joinBackend(t *testing.T, c *routertest.Cluster, at int) *wamptest.Client {
-	return must(wamptest.LogIn(t, c.Dial(at, wamp.JSON), "site", &wamptest.Login{}))
+	return must.Value(wamptest.LogIn(t, c.Dial(at, wamp.JSON), "site", &wamptest.Login{}))
 }
 
 // staysOpen reports whether a log-in has succeeded, and its session is still open after a while.
@@ -50,9 +51,9 @@ func TestKillDuringALogin(t *testing.T) {
 	run(t, shopConfig(), func(t *testing.T, c *routertest.Cluster) {
 		page := func() bool { return staysOpen(visit(t, c, 1, "site", listedPage)) }
 		stream := func() bool {
-			request := must(http.NewRequest(http.MethodGet, "http://"+c.Address(1)+"/site/events/news", nil))
+			request := must.Value(http.NewRequest(http.MethodGet, "http://"+c.Address(1)+"/site/events/news", nil))
 			request.Header.Set("Cookie", cookies)
-			response := must(c.HTTP().Do(request))
+			response := must.Value(c.HTTP().Do(request))
 			defer response.Body.Close()
 			return response.StatusCode == http.StatusOK
 		}
@@ -83,7 +84,7 @@ func TestKillDuringALogin(t *testing.T) {
 			authenticator := c.Join(0)
 			provide(authenticator, "auth.login", nil, func(*wamptest.Message) any {
 				procedure, argument, _ := strings.Cut(k.kill, " ")
-				must(k.killer.Call("wamp.session."+procedure, argument))
+				must.Value(k.killer.Call("wamp.session."+procedure, argument))
 				return dict{"allow": calls.Add(1) <= k.validFor, "role": "user", "authid": "ann"}
 			})
 			open := k.logIn()
@@ -126,7 +127,7 @@ func TestLogoutAtAnyMomentOfALogin(t *testing.T) {
 func TestAuthenticatorThatKillsAdmitsInABusyRealm(t *testing.T) {
 	run(t, shopConfig(), func(t *testing.T, c *routertest.Cluster) {
 		for range 300 {
-			must(joinBackend(t, c, 1).Subscribe("news", func(*wamptest.Message) {}))
+			must.Value(joinBackend(t, c, 1).Subscribe("news", func(*wamptest.Message) {}))
 		}
 		backend := joinBackend(t, c, 0)
 		publisher := joinBackend(t, c, 0)
@@ -134,8 +135,8 @@ func TestAuthenticatorThatKillsAdmitsInABusyRealm(t *testing.T) {
 			for range 50 {
 				_ = publisher.Tell("news") // A failure would also fail the next, acknowledged publication.
 			}
-			must(publisher.Publish("news", nil))
-			must(backend.Call("wamp.session.kill_by_authid", "ann"))
+			must.Value(publisher.Publish("news", nil))
+			must.Value(backend.Call("wamp.session.kill_by_authid", "ann"))
 			return dict{"role": "user", "authid": "ann"}
 		})
 		for range 3 {
@@ -149,9 +150,9 @@ func TestAuthenticatorThatKillsAdmitsInABusyRealm(t *testing.T) {
 func TestPageThatLogsOutItsOtherDevicesStays(t *testing.T) {
 	run(t, shopConfig(), func(t *testing.T, c *routertest.Cluster) {
 		admitAnn(c)
-		own := must(visit(t, c, 0, "site", listedPage))
-		other := must(visit(t, c, 1, "site", listedPage))
-		must(own.Call("wamp.session.kill_by_authid", "ann", "com.logout"))
+		own := must.Value(visit(t, c, 0, "site", listedPage))
+		other := must.Value(visit(t, c, 1, "site", listedPage))
+		must.Value(own.Call("wamp.session.kill_by_authid", "ann", "com.logout"))
 		if end := other.End(); end.URI != "com.logout" || !staysOpen(own, nil) {
 			t.Errorf("the other page's session ended with %s, want com.logout and the killer's session still open", end.URI)
 		}

@@ -6,14 +6,14 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -57,14 +57,7 @@ apiVersion: v1
 kind: Secret
 metadata: {name: login}
 stringData: {ann: ticket of ann, bob: ticket of bob, keys: '%s'}
-`, must(json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: suite.LoginKey.Public()}}})))
-
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
+`, must.Value(json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: suite.LoginKey.Public()}}})))
 
 func errorOf[T any](_ T, err error) error { return err }
 
@@ -72,8 +65,8 @@ func errorOf[T any](_ T, err error) error { return err }
 func token(valid time.Duration, changes dict) string {
 	claims := dict{"iss": staff, "aud": "wamp", "sub": "42", "role": "user", "org": dict{"id": "initech"}, "exp": time.Now().Add(valid).Unix()}
 	maps.Copy(claims, changes)
-	signer := must(jose.NewSigner(jose.SigningKey{Algorithm: jose.EdDSA, Key: suite.LoginKey}, nil))
-	return must(jwt.Signed(signer).Claims(claims).Serialize())
+	signer := must.Value(jose.NewSigner(jose.SigningKey{Algorithm: jose.EdDSA, Key: suite.LoginKey}, nil))
+	return must.Value(jwt.Signed(signer).Claims(claims).Serialize())
 }
 
 func logIn(t *testing.T, c *routertest.Cluster, authID, ticket string) (*wamptest.Client, error) {
@@ -83,7 +76,7 @@ func logIn(t *testing.T, c *routertest.Cluster, authID, ticket string) (*wamptes
 
 // provide registers a procedure that answers at once.
 func provide(callee *wamptest.Client, uri string, options dict, answer func(*wamptest.Message) any) {
-	must(callee.Register(uri, options, func(m *wamptest.Message) { callee.Yield(m, answer(m)) }))
+	must.Value(callee.Register(uri, options, func(m *wamptest.Message) { callee.Yield(m, answer(m)) }))
 }
 
 func run(t *testing.T, cfg routertest.Config, test func(*testing.T, *routertest.Cluster)) {
@@ -96,8 +89,7 @@ func run(t *testing.T, cfg routertest.Config, test func(*testing.T, *routertest.
 }
 
 // recordLog returns a logger for routers, and a function that returns what they have logged.
-func recordLog(t *testing.T) (*slog.Logger, func() string) {
-	file := must(os.Create(filepath.Join(t.TempDir(), "log")))
-	t.Cleanup(func() { file.Close() })
-	return slog.New(slog.NewTextHandler(file, nil)), func() string { return string(must(os.ReadFile(file.Name()))) }
+func recordLog() (*slog.Logger, func() string) {
+	var log logbuffer.Buffer
+	return slog.New(slog.NewTextHandler(&log, nil)), log.String
 }

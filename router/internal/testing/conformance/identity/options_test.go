@@ -6,13 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 func TestAudienceOfTheWrongTypeIsRefused(t *testing.T) {
-	logger, logged := recordLog(t)
+	logger, logged := recordLog()
 	run(t, routertest.Config{Logger: logger}, func(t *testing.T, c *routertest.Cluster) {
 		events := joinAs(t, c, 0, ofTenant("42", "user"), dict{}).Listen("open.t", nil)
 		for _, option := range []string{"exclude_tenant", "eligible_tenant", "exclude_authid"} {
@@ -36,12 +37,12 @@ func TestAudienceOfTheWrongTypeIsRefused(t *testing.T) {
 }
 
 func TestMisplacedOptionsOfATestamentAreLoggedOnce(t *testing.T) {
-	logger, logged := recordLog(t)
+	logger, logged := recordLog()
 	run(t, routertest.Config{Logger: logger}, func(t *testing.T, c *routertest.Cluster) {
 		backend := c.Join(0)
 		for keyword, want := range map[string]int{"publish_options": 0, "publishOptions": 1, "options": 1} {
 			for range 2 {
-				must(backend.CallWith("wamp.session.add_testament", []any{"open.t"}, dict{keyword: dict{"eligible_authid": []any{"ann"}}, "scope": "destroyed"}))
+				must.Value(backend.CallWith("wamp.session.add_testament", []any{"open.t"}, dict{keyword: dict{"eligible_authid": []any{"ann"}}, "scope": "destroyed"}))
 			}
 			if got := strings.Count(logged(), " option="+keyword+" "); got != want || strings.Contains(logged(), "option=scope") {
 				t.Errorf("%s: want %d lines, and the router has logged:\n%s", keyword, want, logged())
@@ -51,12 +52,12 @@ func TestMisplacedOptionsOfATestamentAreLoggedOnce(t *testing.T) {
 }
 
 func TestDoubtfulAudienceIsLoggedOnce(t *testing.T) {
-	logger, logged := recordLog(t)
+	logger, logged := recordLog()
 	run(t, routertest.Config{Replicas: 2, Logger: logger}, func(t *testing.T, c *routertest.Cluster) {
 		events := c.Join(1).Listen("open.t", nil)
 		backend := c.Join(0)
 		for i := range 300 { // This exceeds the number of option names that a realm remembers having logged.
-			must(backend.Publish("open.other", dict{fmt.Sprint("exclude", i): true}))
+			must.Value(backend.Publish("open.other", dict{fmt.Sprint("exclude", i): true}))
 			time.Sleep(time.Second / 8)
 		}
 		ann := []any{"ann"}
@@ -85,7 +86,7 @@ func TestDoubtfulAudienceIsLoggedOnce(t *testing.T) {
 		} {
 			before := len(logged())
 			for range 2 {
-				must(backend.Publish("open.t", dict{p.option: p.value}, "event"))
+				must.Value(backend.Publish("open.t", dict{p.option: p.value}, "event"))
 			}
 			got := received(events)
 			if lines := logged()[before:]; len(got) != p.events || strings.Count(lines, p.option) != p.lines {

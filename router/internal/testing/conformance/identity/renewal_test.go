@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -34,7 +35,7 @@ func endsAt(t *testing.T, client *wamptest.Client, expiry time.Time) {
 
 // stream sends a progressive result every second, until the test ends.
 func stream(t *testing.T, callee *wamptest.Client, uri string) {
-	must(callee.Register(uri, nil, func(m *wamptest.Message) {
+	must.Value(callee.Register(uri, nil, func(m *wamptest.Message) {
 		go func() {
 			for {
 				select {
@@ -51,19 +52,19 @@ func stream(t *testing.T, callee *wamptest.Client, uri string) {
 func TestRenewalKeepsSessionLeaseAndStream(t *testing.T) {
 	cfg := routertest.Config{Replicas: 3, Documents: documents + routertest.Service("open", "invoke: first, failover: {leaseDuration: 10s}")}
 	run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
-		instance := must(logIn(t, c, "", token(life, nil)))
+		instance := must.Value(logIn(t, c, "", token(life, nil)))
 		if left, _ := instance.Welcome["x_token_expires_in"].(int64); left <= 99_000 || left > 100_000 {
 			t.Errorf("WELCOME is %v, want x_token_expires_in of about 100 s", instance.Welcome)
 		}
 		stream(t, instance, "open.watch")
 		var results atomic.Int64
 		_, ended := c.Join(1).StartOptions("open.watch", dict{"receive_progress": true}, func(*wamptest.Message) { results.Add(1) })
-		takeLease := func() dict { return must(instance.Call(contract.LeaseProcedure, "open.watch")).Args[0].(dict) }
+		takeLease := func() dict { return must.Value(instance.Call(contract.LeaseProcedure, "open.watch")).Args[0].(dict) }
 		term := takeLease()["term"]
 		for second := range 150 {
 			time.Sleep(time.Second)
 			if second%50 == 49 {
-				left := must(instance.Call(contract.RenewTokenProcedure, token(life, nil))).Args[0].(int64)
+				left := must.Value(instance.Call(contract.RenewTokenProcedure, token(life, nil))).Args[0].(int64)
 				if left <= 99_000 || left > 100_000 {
 					t.Errorf("the session expires in %d ms, want about 100 s", left)
 				}
@@ -83,7 +84,7 @@ func TestRenewedSessionEndsWithItsLatestToken(t *testing.T) {
 		// A session without registrations can renew shortly before the expiry, when the router would already be ending a callee's
 		// session.
 		for _, after := range []time.Duration{time.Second, 95 * time.Second} {
-			client := must(logIn(t, c, "", token(life, nil)))
+			client := must.Value(logIn(t, c, "", token(life, nil)))
 			time.Sleep(after)
 			expiry := time.Now().Add(life)
 			for _, valid := range []time.Duration{life, life / 2} {
@@ -101,7 +102,7 @@ func TestRenewalNeedsTheSameIdentity(t *testing.T) {
 	alike := strings.Replace(documents, `authidPrefix: "customer:"`, "attributes: {claims: {tenant: org.id}}", 1)
 	run(t, routertest.Config{Documents: alike}, func(t *testing.T, c *routertest.Cluster) {
 		expiry := time.Now().Add(life)
-		client := must(logIn(t, c, "", token(life, nil)))
+		client := must.Value(logIn(t, c, "", token(life, nil)))
 		valid := token(time.Hour, nil)
 		for cause, fresh := range map[string]string{
 			"issuer":           token(time.Hour, dict{"iss": customers}),
@@ -120,7 +121,7 @@ func TestRenewalNeedsTheSameIdentity(t *testing.T) {
 		}
 		endsAt(t, client, expiry)
 
-		ann := must(logIn(t, c, "ann", "ticket of ann"))
+		ann := must.Value(logIn(t, c, "ann", "ticket of ann"))
 		if err := renew(ann, valid); wamptest.URI(err) != wamp.ErrInvalidArgument || ann.Welcome["x_token_expires_in"] != nil {
 			t.Errorf("renewal without a token returned %v and WELCOME is %v, want invalid_argument and no x_token_expires_in", err, ann.Welcome)
 		}
@@ -129,22 +130,22 @@ func TestRenewalNeedsTheSameIdentity(t *testing.T) {
 
 func TestNewRulesJudgeTheLatestToken(t *testing.T) {
 	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
-		stays := must(logIn(t, c, "", token(life, nil)))
-		goes := must(logIn(t, c, "", token(life, dict{"group": "user"})))
-		must(stays.Call(contract.RenewTokenProcedure, token(2*life, dict{"group": "user"})))
-		must(goes.Call(contract.RenewTokenProcedure, token(2*life, nil)))
+		stays := must.Value(logIn(t, c, "", token(life, nil)))
+		goes := must.Value(logIn(t, c, "", token(life, dict{"group": "user"})))
+		must.Value(stays.Call(contract.RenewTokenProcedure, token(2*life, dict{"group": "user"})))
+		must.Value(goes.Call(contract.RenewTokenProcedure, token(2*life, nil)))
 		c.Declare(strings.Replace(documents, "roleClaim: role", "roleClaim: group", 1))
 		if end := goes.End(); end.URI != wamp.CloseKilled {
 			t.Errorf("the session has ended with %s, want %v", end.URI, wamp.CloseKilled)
 		}
-		must(stays.Publish("open.topic", nil))
+		must.Value(stays.Publish("open.topic", nil))
 	})
 }
 
 func TestRenewalIsTooLateOnceTheSessionIsEnding(t *testing.T) {
 	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
-		callee := must(logIn(t, c, "", token(life, nil)))
-		must(callee.Register("open.hang", nil, func(*wamptest.Message) {}))
+		callee := must.Value(logIn(t, c, "", token(life, nil)))
+		must.Value(callee.Register("open.hang", nil, func(*wamptest.Message) {}))
 		time.Sleep(79 * time.Second)
 		c.Join(0).StartCall("open.hang")
 		time.Sleep(12 * time.Second)
@@ -161,7 +162,7 @@ type authorizer struct{ revokes, silent atomic.Bool }
 func newAuthorizer(c *routertest.Cluster) *authorizer {
 	a := &authorizer{}
 	callee := c.Join(0)
-	must(callee.Register("auth.authorize", nil, func(m *wamptest.Message) {
+	must.Value(callee.Register("auth.authorize", nil, func(m *wamptest.Message) {
 		if !a.silent.Load() {
 			callee.Yield(m, dict{"allow": !a.revokes.Load() || !strings.Contains(m.Args[1].(string), "revoked"), "cache": true})
 		}
@@ -172,23 +173,23 @@ func newAuthorizer(c *routertest.Cluster) *authorizer {
 func TestRenewalAsksTheAuthorizerAgain(t *testing.T) {
 	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		a := newAuthorizer(c)
-		client, other := must(logIn(t, c, "", token(life, nil))), c.Join(0)
+		client, other := must.Value(logIn(t, c, "", token(life, nil))), c.Join(0)
 		client.On(wamp.Unregistered, func(*wamptest.Message) {})
 		client.On(wamp.Unsubscribed, func(*wamptest.Message) {})
 		events, streams := map[string]<-chan *wamptest.Message{}, map[string]<-chan *wamptest.Message{}
 		for _, uri := range []string{"asked.kept", "asked.revoked"} {
 			provide(client, uri, nil, func(*wamptest.Message) any { return nil })
 			events[uri] = client.Listen(uri, nil)
-			must(client.Publish(uri+".own", nil))
+			must.Value(client.Publish(uri+".own", nil))
 			stream(t, other, uri+".watch")
 			_, streams[uri] = client.StartOptions(uri+".watch", dict{"receive_progress": true}, func(*wamptest.Message) {})
 		}
 		time.Sleep(2 * time.Second)
 		a.revokes.Store(true)
-		must(client.Publish("asked.revoked.own", nil))
-		must(client.Call(contract.RenewTokenProcedure, token(life, nil)))
+		must.Value(client.Publish("asked.revoked.own", nil))
+		must.Value(client.Call(contract.RenewTokenProcedure, token(life, nil)))
 		for uri, want := range map[string]bool{"asked.kept": true, "asked.revoked": false} {
-			must(other.Publish(uri, nil))
+			must.Value(other.Publish(uri, nil))
 			time.Sleep(2 * time.Second)
 			for what, allowed := range map[string]bool{
 				"registration": errorOf(other.Call(uri)) == nil, "subscription": len(events[uri]) == 1,
@@ -206,7 +207,7 @@ func TestSilentAuthorizerExtendsNoSession(t *testing.T) {
 	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		a := newAuthorizer(c)
 		expiry := time.Now().Add(life)
-		gives, retries := must(logIn(t, c, "", token(life, nil))), must(logIn(t, c, "", token(life, nil)))
+		gives, retries := must.Value(logIn(t, c, "", token(life, nil))), must.Value(logIn(t, c, "", token(life, nil)))
 		gives.Listen("asked.topic", nil)
 		retries.Listen("asked.topic", nil)
 		a.silent.Store(true)
@@ -222,7 +223,7 @@ func TestSilentAuthorizerExtendsNoSession(t *testing.T) {
 		}
 		a.silent.Store(false)
 		time.Sleep(10 * time.Second)
-		must(retries.Call(contract.RenewTokenProcedure, fresh))
+		must.Value(retries.Call(contract.RenewTokenProcedure, fresh))
 		endsAt(t, gives, expiry)
 		endsAt(t, retries, expiry.Add(life))
 	})
@@ -231,7 +232,7 @@ func TestSilentAuthorizerExtendsNoSession(t *testing.T) {
 func TestRenewalPassesRequestsThatWait(t *testing.T) {
 	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		newAuthorizer(c).silent.Store(true)
-		client := must(logIn(t, c, "", token(life, nil)))
+		client := must.Value(logIn(t, c, "", token(life, nil)))
 		waiting := client.StartCall("asked.call")
 		if err := renew(client, token(2*life, nil)); err != nil || len(waiting) > 0 {
 			t.Errorf("the renewal returned %v after %d other answers, want success before any", err, len(waiting))
@@ -243,7 +244,7 @@ func TestRenewalIgnoresTheOrderOfLists(t *testing.T) {
 	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		with := func(list ...any) dict { return dict{"org": dict{"id": list}} }
 		provide(c.Join(0), "named.who", nil, func(m *wamptest.Message) any { return wamptest.Details(m)["caller_attributes"] })
-		client := must(logIn(t, c, "", token(life, with("b", dict{"ids": []int64{1 << 60, 1}}, "a"))))
+		client := must.Value(logIn(t, c, "", token(life, with("b", dict{"ids": []int64{1 << 60, 1}}, "a"))))
 		for _, other := range []dict{with("b", "a"), with("b", dict{"ids": []int64{1<<60 + 1, 1}}, "a")} {
 			if err := renew(client, token(2*life, other)); wamptest.URI(err) != wamp.ErrAuthenticationDenied {
 				t.Errorf("renewal with the claims %v: got error %v, want %v", other, err, wamp.ErrAuthenticationDenied)
@@ -252,17 +253,17 @@ func TestRenewalIgnoresTheOrderOfLists(t *testing.T) {
 		if err := renew(client, token(2*life, with("a", "b", dict{"ids": []int64{1, 1 << 60}}))); err != nil {
 			t.Error(err)
 		}
-		if got := must(client.Call("named.who")).Args[0].(dict)["tenant"].(string); !strings.HasPrefix(got, `["b",{`) {
+		if got := must.Value(client.Call("named.who")).Args[0].(dict)["tenant"].(string); !strings.HasPrefix(got, `["b",{`) {
 			t.Errorf("the callee got the tenant %s, want the list in its original order", got)
 		}
 	})
 }
 
 func TestRefusedRenewalsAreLoggedAtALimitedRate(t *testing.T) {
-	logger, logged := recordLog(t)
+	logger, logged := recordLog()
 	run(t, routertest.Config{Logger: logger}, func(t *testing.T, c *routertest.Cluster) {
 		const attempts = 200
-		client := must(logIn(t, c, "", token(life, nil)))
+		client := must.Value(logIn(t, c, "", token(life, nil)))
 		wrong := token(2*life, dict{"aud": "another-audience"})
 		for range attempts {
 			if renew(client, wrong) == nil {

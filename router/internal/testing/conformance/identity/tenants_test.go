@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -18,7 +19,7 @@ var withHistory = strings.Replace(documents, "  http: {}\n", "  http: {}\n  even
 func joinAs(t *testing.T, c *routertest.Cluster, at int, ticket string, details dict) *wamptest.Client {
 	t.Helper()
 	details["authmethods"] = []string{"ticket"}
-	return must(wamptest.Enter(t, c.Dial(at, wamp.CBOR), wamptest.HelloWith(routertest.Realm, wamp.CBOR, details), func(*wamptest.Message) *wamp.Message {
+	return must.Value(wamptest.Enter(t, c.Dial(at, wamp.CBOR), wamptest.HelloWith(routertest.Realm, wamp.CBOR, details), func(*wamptest.Message) *wamp.Message {
 		return &wamp.Message{Type: wamp.Authenticate, Text: ticket}
 	}))
 }
@@ -40,8 +41,8 @@ func received(events <-chan *wamptest.Message) (all []string) {
 // stored returns the events with the prefix open.t that a client receives as retained events, and from the history.
 func stored(client *wamptest.Client) (retained, history []string) {
 	events := make(chan *wamptest.Message, 100)
-	id := must(client.SubscribeWith("open.t", dict{"match": "prefix", "get_retained": true}, func(m *wamptest.Message) { events <- m }))
-	for _, event := range must(client.Call("wamp.subscription.get_events", id, 100)).Args {
+	id := must.Value(client.SubscribeWith("open.t", dict{"match": "prefix", "get_retained": true}, func(m *wamptest.Message) { events <- m }))
+	for _, event := range must.Value(client.Call("wamp.subscription.get_events", id, 100)).Args {
 		history = append(history, fmt.Sprint(event.(dict)["args"].([]any)[0]))
 	}
 	slices.Sort(history)
@@ -92,7 +93,7 @@ func TestEventsSelectByVerifiedAttributes(t *testing.T) {
 		for i, p := range publications {
 			text := fmt.Sprintf("%02d %v", i, p.options)
 			p.options["retain"] = true
-			must(backend.Publish(fmt.Sprint("open.t", i), p.options, text))
+			must.Value(backend.Publish(fmt.Sprint("open.t", i), p.options, text))
 			for name := range strings.FieldsSeq(p.receivers) {
 				want[name] = append(want[name], text)
 			}
@@ -115,11 +116,11 @@ func TestStoredEventIsVerifiedIfTheAttributeWasOrIsDeclared(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			run(t, routertest.Config{Replicas: 2, Documents: versions[0]}, func(t *testing.T, c *routertest.Cluster) {
 				backend := c.Join(0)
-				must(backend.Publish("open.t1", dict{"retain": true}, "public"))
-				must(backend.Publish("open.t2", dict{"retain": true, "eligible_tenant": []any{"acme"}}, "private"))
-				must(backend.Publish("open.t3", dict{"retain": true, "eligible_tenant": []any{}}, "empty"))
+				must.Value(backend.Publish("open.t1", dict{"retain": true}, "public"))
+				must.Value(backend.Publish("open.t2", dict{"retain": true, "eligible_tenant": []any{"acme"}}, "private"))
+				must.Value(backend.Publish("open.t3", dict{"retain": true, "eligible_tenant": []any{}}, "empty"))
 				options := dict{"publish_options": dict{"retain": true, "eligible_tenant": []any{"acme"}}}
-				must(backend.CallWith("wamp.session.add_testament", []any{"open.t4", []any{"testament"}, dict{}}, options))
+				must.Value(backend.CallWith("wamp.session.add_testament", []any{"open.t4", []any{"testament"}, dict{}}, options))
 				c.Declare(versions[1])
 				c.Restart(1)
 				backend.Kill()
@@ -140,7 +141,7 @@ func TestTestamentOnATenantsTopicOutlivesItsRouter(t *testing.T) {
 	run(t, routertest.Config{Replicas: 3, Documents: withTenantURIs}, func(t *testing.T, c *routertest.Cluster) {
 		events := c.Join(1).Listen("shop.", dict{"match": "prefix"})
 		member := joinAs(t, c, 0, ofTenant("acme", "device"), dict{"tenant": "globex"})
-		must(member.Call("wamp.session.add_testament", "shop.acme.left", []any{"acme"}, dict{}))
+		must.Value(member.Call("wamp.session.add_testament", "shop.acme.left", []any{"acme"}, dict{}))
 		_, err := member.Call("wamp.session.add_testament", "shop.globex.left", []any{"globex"}, dict{})
 		if !strings.Contains(fmt.Sprint(err), "attribute tenant has another value") {
 			t.Errorf("testament for another tenant: got error %v, want one that names the attribute tenant", err)
@@ -177,9 +178,9 @@ func TestTenantDisplacesOnlyItsOwnRetainedEvents(t *testing.T) {
 	}
 	run(t, routertest.Config{Documents: withTenantURIs}, func(t *testing.T, c *routertest.Cluster) {
 		retain := func(tenant, user string, events int) {
-			client := must(logIn(t, c, "", token(time.Hour, dict{"sub": user, "role": "device", "org": dict{"id": tenant}})))
+			client := must.Value(logIn(t, c, "", token(time.Hour, dict{"sub": user, "role": "device", "org": dict{"id": tenant}})))
 			for i := range events {
-				must(client.Publish(fmt.Sprintf("shop.%s.%s.%d", tenant, user, i), dict{"retain": true}, i))
+				must.Value(client.Publish(fmt.Sprintf("shop.%s.%s.%d", tenant, user, i), dict{"retain": true}, i))
 			}
 		}
 		retain("acme", "ann", 2000)

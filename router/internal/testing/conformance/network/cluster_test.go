@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -50,7 +51,7 @@ spec: {replicas: %d, partitionPolicy: Majority}
 	keyFile := ""
 	if s.encrypted {
 		keyFile = filepath.Join(t.TempDir(), "key")
-		must(t, os.WriteFile(keyFile, base64.StdEncoding.AppendEncode(nil, []byte("0123456789abcdef")), 0o600))
+		must.Succeed(t, os.WriteFile(keyFile, base64.StdEncoding.AppendEncode(nil, []byte("0123456789abcdef")), 0o600))
 	}
 	configure := func(router int, c *v1alpha1.RouterConfiguration) {
 		c.Cluster.KeyFile = keyFile
@@ -67,13 +68,6 @@ func (s setup) withEachPolicy(t *testing.T, test func(c *testCluster)) {
 	t.Helper()
 	for _, s.majority = range []bool{false, true} {
 		t.Run(fmt.Sprintf("majority=%t", s.majority), func(t *testing.T) { s.run(t, test) })
-	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }
 
@@ -100,7 +94,7 @@ func (c *testCluster) instance(router int) {
 	_, err := callee.Register("app.do", nil, func(m *wamptest.Message) {
 		callee.Yield(m, fmt.Sprint("r", router), wamptest.Details(m)["_term"])
 	})
-	must(c.t, err)
+	must.Succeed(c.t, err)
 }
 
 // load has a client at each router, which calls all clients and publishes to the others.
@@ -119,9 +113,9 @@ func (c *testCluster) newLoad() *load {
 	for router := range c.Size() {
 		client := c.Join(router)
 		_, err := client.Register(fmt.Sprint(l.prefix, router), nil, func(m *wamptest.Message) { client.Yield(m, m.Args...) })
-		must(c.t, err)
+		must.Succeed(c.t, err)
 		_, err = client.Subscribe(l.prefix+"news", func(*wamptest.Message) { l.missingEvents.Add(-1) })
-		must(c.t, err)
+		must.Succeed(c.t, err)
 		l.callers = append(l.callers, client)
 	}
 	return l

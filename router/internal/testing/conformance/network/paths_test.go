@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 
@@ -40,7 +41,7 @@ func TestStandbyTakesOverFromANodeWithAWrongMTU(t *testing.T) {
 				for range 10 {
 					began := time.Now()
 					result, err := caller.Call("app.do", large)
-					must(c.t, err)
+					must.Succeed(c.t, err)
 					if result.Args[0] != fmt.Sprint("r", standby) || time.Since(began) > time.Second {
 						c.t.Fatalf("%v answered after %v, want r%d within 1 s", result.Args[0], time.Since(began), standby)
 					}

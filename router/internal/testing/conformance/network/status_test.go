@@ -10,13 +10,14 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/incidents"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 
 func ask[T any](c *testCluster, router int, path string) *T {
 	answer := new(T)
-	must(c.t, json.Unmarshal([]byte(c.Admin(router, path)), answer))
+	must.Succeed(c.t, json.Unmarshal([]byte(c.Admin(router, path)), answer))
 	return answer
 }
 

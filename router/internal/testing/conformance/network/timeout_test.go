@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
@@ -23,7 +24,7 @@ func withLinkTimeout(t *testing.T, timeout time.Duration) setup {
 // device adds a session with a testament on the topic offline.
 func (c *testCluster) device(router int) {
 	_, err := c.Join(router).Call("wamp.session.add_testament", "offline", []any{}, map[string]any{})
-	must(c.t, err)
+	must.Succeed(c.t, err)
 }
 
 func TestLinkTimeoutRidesOutAnOutage(t *testing.T) {
@@ -34,7 +35,7 @@ func TestLinkTimeoutRidesOutAnOutage(t *testing.T) {
 		caller := c.Join(1)
 		testaments := caller.Listen("offline", nil)
 		before, err := caller.Call("app.do")
-		must(c.t, err)
+		must.Succeed(c.t, err)
 		l := c.newLoad()
 		for range 3 {
 			c.Split(0)
@@ -43,7 +44,7 @@ func TestLinkTimeoutRidesOutAnOutage(t *testing.T) {
 			c.Heal()
 			l.sendFor(3 * time.Second)
 			result, err := caller.Await(call)
-			must(c.t, err)
+			must.Succeed(c.t, err)
 			if !slices.Equal(result.Args, before.Args) {
 				c.t.Fatalf("instance and term changed from %v to %v", before.Args, result.Args)
 			}
@@ -75,7 +76,7 @@ func TestLinkTimeoutDelaysOnlySilentLosses(t *testing.T) {
 					}
 					c.Eventually("r0 is lost", func() bool { return !slices.Contains(c.Router(1).State().Members, "r0") })
 					_, err := caller.Call("app.do")
-					must(c.t, err)
+					must.Succeed(c.t, err)
 					if late := time.Since(due); late.Abs() > 200*time.Millisecond {
 						c.t.Errorf("the standby answered %v after the expected time", late)
 					}

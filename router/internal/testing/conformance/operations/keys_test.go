@@ -1,7 +1,6 @@
 package operations_test
 
 import (
-	"bytes"
 	"encoding/base64"
 	"fmt"
 	"log/slog"
@@ -14,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -121,7 +121,7 @@ func TestKeysAreReplacedUnderLoad(t *testing.T) {
 	suite.Eventually(t, "a replica with the new key has joined", func() bool {
 		return len(late.State().Members) == 4 && len(dev.Routers[0].State().Members) == 4
 	})
-	var log lockedBuffer
+	var log logbuffer.Buffer
 	stranger := keyed(t, dev, "stranger", old, slog.New(slog.NewTextHandler(&log, nil)))
 	suite.Eventually(t, "a replica with the old key tells that it reaches nobody", func() bool {
 		return strings.Contains(log.String(), "some routers are not reachable yet")
@@ -174,22 +174,4 @@ func TestNewKeyKeepsTheErrorOfInvalidDocuments(t *testing.T) {
 			t.Errorf("after step %d, the documents count as valid", step+1)
 		}
 	}
-}
-
-// lockedBuffer is a log that can be read while it is written.
-type lockedBuffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (l *lockedBuffer) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.Write(p)
-}
-
-func (l *lockedBuffer) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.String()
 }

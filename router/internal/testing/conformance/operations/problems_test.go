@@ -1,17 +1,16 @@
 package operations_test
 
 import (
-	"bytes"
 	"fmt"
 	"log/slog"
 	"regexp"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -19,36 +18,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// logBuffer is the log of all routers of a test.
-type logBuffer struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *logBuffer) Write(line []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(line)
-}
-
-func (l *logBuffer) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.String()
-}
-
 // shop is a cluster with the service orders, and a caller at the last router.
 type shop struct {
 	*routertest.Cluster
 	t      *testing.T
-	log    *logBuffer
+	log    *logbuffer.Buffer
 	caller *wamptest.Client
 }
 
 func runShop(t *testing.T, cfg routertest.Config, fields string, test func(*shop)) {
 	t.Helper()
 	t.Parallel()
-	log := &logBuffer{}
+	log := &logbuffer.Buffer{}
 	cfg.Documents = routertest.OpenRealm + routertest.Service("orders", fields)
 	cfg.Logger = slog.New(slog.NewTextHandler(log, nil))
 	routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
@@ -209,7 +190,7 @@ func TestTimedOutCallThatIsSaidNotToHaveRunReachesNoCallee(t *testing.T) {
 		}
 		return a
 	}
-	logger := slog.New(slog.NewTextHandler(&logBuffer{}, &slog.HandlerOptions{ReplaceAttr: freePlace}))
+	logger := slog.New(slog.NewTextHandler(&logbuffer.Buffer{}, &slog.HandlerOptions{ReplaceAttr: freePlace}))
 	routertest.Run(t, routertest.Config{Logger: logger}, func(t *testing.T, c *routertest.Cluster) {
 		callee.Store(c.Join(0))
 		if _, err := callee.Load().Register("com.busy", map[string]any{"concurrency": 1}, func(m *wamptest.Message) { invocations <- m }); err != nil {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 )
@@ -26,7 +27,7 @@ func TestWhatARouterTellsWhenItStarts(t *testing.T) {
 		{"127.0.0.1:0", "kind: Nothing\n", false, true},
 	} {
 		(&suite.Served{T: t, Path: filepath.Join(folder, "docs.yaml")}).Write(c.document)
-		var log lockedBuffer
+		var log logbuffer.Buffer
 		r, err := router.Start(router.Config{
 			Configuration: &v1alpha1.RouterConfiguration{
 				Listen: "127.0.0.1:0", Admin: v1alpha1.RouterAdmin{Listen: c.admin}, Documents: []string{folder},

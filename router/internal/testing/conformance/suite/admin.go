@@ -1,16 +1,15 @@
 package suite
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
 	"github.com/wamp-operator/wamp-operator/router"
 )
 
@@ -44,21 +43,12 @@ func ReadyWith(metrics string, n int) bool {
 
 // Logbook collects log output. It is safe to read while other goroutines write to it.
 type Logbook struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *Logbook) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(p)
+	logbuffer.Buffer
 }
 
 // Has reports whether one line of the log contains all the words.
 func (l *Logbook) Has(words ...string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for line := range strings.Lines(l.text.String()) {
+	for line := range strings.Lines(l.String()) {
 		all := true
 		for _, word := range words {
 			all = all && strings.Contains(line, word)

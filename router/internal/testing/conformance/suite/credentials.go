@@ -2,15 +2,9 @@ package suite
 
 import (
 	"bytes"
-	"crypto/ecdsa"
 	"crypto/ed25519"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/pem"
-	"math/big"
 	"net"
 	"os"
 	"path/filepath"
@@ -19,6 +13,9 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testcert"
 )
 
 // Password is the password of the user alice in each authentication method that takes one.
@@ -32,60 +29,33 @@ var (
 
 // Certificate is an X.509 certificate with its private key. It is self-signed if NewCertificate gets no issuer.
 type Certificate struct {
-	DER []byte
-	key *ecdsa.PrivateKey
+	*testcert.Certificate
 }
 
-func NewCertificate(t *testing.T, name string, by *Certificate) *Certificate {
-	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+// NewCertificate returns a certificate for 127.0.0.1 with the given common name. Without an issuer, it is a CA.
+func NewCertificate(name string, issuer *Certificate) *Certificate {
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: name},
-		NotBefore: time.Now().Add(-time.Minute), NotAfter: time.Now().Add(time.Hour),
-		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
-		IsCA:        by == nil, BasicConstraintsValid: true,
+		Subject:               pkix.Name{CommonName: name},
+		NotBefore:             time.Now().Add(-time.Minute),
+		NotAfter:              time.Now().Add(time.Hour),
+		IPAddresses:           []net.IP{net.IPv4(127, 0, 0, 1)},
+		IsCA:                  issuer == nil,
+		BasicConstraintsValid: true,
 	}
-	parent, signer := template, key
-	if by != nil {
-		parent, signer = by.Leaf(t), by.key
+	if issuer == nil {
+		return &Certificate{testcert.SelfSigned(template)}
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, parent, &key.PublicKey, signer)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return &Certificate{DER: der, key: key}
+	return &Certificate{issuer.Issue(template)}
 }
 
-func (c *Certificate) Leaf(t *testing.T) *x509.Certificate {
-	t.Helper()
-	leaf, err := x509.ParseCertificate(c.DER)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return leaf
-}
-
-func (c *Certificate) Pair() tls.Certificate {
-	return tls.Certificate{Certificate: [][]byte{c.DER}, PrivateKey: c.key}
-}
-
+// Write writes the certificate and its key to PEM files in dir, and returns their paths.
 func (c *Certificate) Write(t *testing.T, dir, name string) (certFile, keyFile string) {
 	t.Helper()
-	der, err := x509.MarshalPKCS8PrivateKey(c.key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for suffix, block := range map[string]*pem.Block{
-		".crt": {Type: "CERTIFICATE", Bytes: c.DER}, ".key": {Type: "PRIVATE KEY", Bytes: der},
-	} {
-		if err := os.WriteFile(filepath.Join(dir, name+suffix), pem.EncodeToMemory(block), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return filepath.Join(dir, name+".crt"), filepath.Join(dir, name+".key")
+	certFile = filepath.Join(dir, name+".crt")
+	keyFile = filepath.Join(dir, name+".key")
+	must.Succeed(t, os.WriteFile(certFile, c.PEM(), 0o600))
+	must.Succeed(t, os.WriteFile(keyFile, c.KeyPEM(), 0o600))
+	return certFile, keyFile
 }
 
 // Trust appends the certificate to a CA bundle.
@@ -95,7 +65,7 @@ func (c *Certificate) Trust(t *testing.T, caFile string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	authorities = append(authorities, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.DER})...)
+	authorities = append(authorities, c.PEM()...)
 	if err := os.WriteFile(caFile, authorities, 0o600); err != nil {
 		t.Fatal(err)
 	}

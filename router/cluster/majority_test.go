@@ -6,8 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -30,7 +32,7 @@ func TestMinorityRefuses(t *testing.T) {
 	}
 	nodes[1].shutdown()
 	nodes[2].shutdown()
-	eventually(t, func() error { return unless(nodes[0].Minority(), "the minority is noticed") })
+	testwait.Until(t, wamptest.Timeout, "the replica to notice that it is in the minority", nodes[0].Minority)
 	if nodes[0].Joined() {
 		t.Error("a replica in the minority says that it is ready")
 	}
@@ -49,18 +51,10 @@ func TestMinorityRefuses(t *testing.T) {
 		t.Error("HasLease = true in the minority, want false")
 	}
 	nodes[0].SetQuorum(1)
-	eventually(t, func() error { return unless(nodes[0].Joined(), "one of one is a majority") })
+	testwait.Until(t, wamptest.Timeout, "the replica to be ready in a cluster of one", nodes[0].Joined)
 	if got := call(t, here, "com.example.rotate"); got != "here" {
 		t.Errorf("a round-robin call got %q after the majority returned, want the local callee's result", got)
 	}
-}
-
-// unless returns an error that names the expectation if the condition is false, and nil if it is true.
-func unless(is bool, expected string) error {
-	if is {
-		return nil
-	}
-	return errors.New("condition not met: " + expected)
 }
 
 // A REGISTER that was granted just before the loss of the majority is refused, and so is a second one that the client sent behind it.
@@ -72,8 +66,8 @@ func TestRegistrationsWithoutMajorityAreTakenBack(t *testing.T) {
 		n.SetQuorum(3)
 	}
 	n := nodes[0]
-	eventually(t, func() error {
-		return unless(n.Joined() && n.table.HasLease(time.Now()) && !n.table.OwnershipUnsure.Load(), "the replica reaches a majority")
+	testwait.Until(t, wamptest.Timeout, "the replica to reach a majority", func() bool {
+		return n.Joined() && n.table.HasLease(time.Now()) && !n.table.OwnershipUnsure.Load()
 	})
 	uri := ""
 	for i := 0; uri == ""; i++ {

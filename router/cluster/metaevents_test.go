@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -59,7 +60,7 @@ func (h *recordingHost) Keep(_ string, e *Event) {
 // wait waits until the given list of the host's records equals want.
 func (h *recordingHost) wait(t *testing.T, heard *[]string, want ...string) {
 	t.Helper()
-	eventually(t, func() error {
+	testwait.UntilNoError(t, wamptest.Timeout, func() error {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		if !slices.Equal(*heard, want) {
@@ -136,7 +137,7 @@ func TestLateReplicaKnowsAndIsGivenWhatIsKept(t *testing.T) {
 	defer func() { _ = again.Close() }()
 	again.Realm("realm1").RequestKeptEvents()
 	late.wait(t, &late.taken, "com.kept")
-	eventually(t, func() error {
+	testwait.UntilNoError(t, wamptest.Timeout, func() error {
 		if _, ok := again.Realm("realm1").Session(1); !ok || !again.Joined() {
 			return fmt.Errorf("session 1 is not known, joined %v", again.Joined())
 		}

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -160,7 +161,7 @@ func startHosted(t *testing.T, n int, keys [][]byte, host func(int) Host) []*Nod
 		join = append(join, node.GossipAddress())
 		nodes = append(nodes, node)
 	}
-	eventually(t, func() error {
+	testwait.UntilNoError(t, wamptest.Timeout, func() error {
 		for _, node := range nodes {
 			if !node.Joined() || len(node.Members()) != n {
 				return fmt.Errorf("%s sees %v, joined %v", node.Member(), node.Members(), node.Joined())
@@ -177,24 +178,6 @@ func (n *Node) ended() bool {
 		return true
 	default:
 		return false
-	}
-}
-
-func eventually(t *testing.T, check func() error) {
-	t.Helper()
-	deadline := time.After(wamptest.Timeout)
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		err := check()
-		if err == nil {
-			return
-		}
-		select {
-		case <-deadline:
-			t.Fatal(err)
-		case <-tick.C:
-		}
 	}
 }
 
@@ -250,7 +233,7 @@ func TestReplicaLost(t *testing.T) {
 		t.Fatalf("the call went to callee %s, want 0", got)
 	}
 	nodes[0].shutdown() // Simulate a crash: the peers are not notified.
-	eventually(t, func() error {
+	testwait.UntilNoError(t, wamptest.Timeout, func() error {
 		for j := range 20 {
 			if got := call(t, nodes[2].Realm("realm1"), fmt.Sprintf("com.example.p%d", j)); got != "1" {
 				return fmt.Errorf("after the loss of replica 0 the call went to callee %s, want 1", got)
@@ -281,7 +264,7 @@ func TestReplicaIsBackAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = again.Close() }()
-	eventually(t, func() error {
+	testwait.UntilNoError(t, wamptest.Timeout, func() error {
 		if !again.Joined() || len(again.Members()) != 2 {
 			return fmt.Errorf("the restarted replica has the members %v and Joined = %v, want 2 members and true", again.Members(), again.Joined())
 		}
@@ -319,7 +302,7 @@ func TestBurstOfRegistrations(t *testing.T) {
 		t.Fatalf("list hashes = %s, %s; want them equal", a, b)
 	}
 	nodes[0].CloseSession(1)
-	eventually(t, func() error {
+	testwait.UntilNoError(t, wamptest.Timeout, func() error {
 		if _, ok := nodes[2].Procedure(registry.ProcedureKey{Realm: "realm1", URI: "com.example.burst77"}); ok {
 			return errors.New("a closed session is still on the list")
 		}

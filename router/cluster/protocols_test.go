@@ -4,40 +4,22 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 
-// logged collects the log output of a node.
-type logged struct {
-	mu sync.Mutex
-	b  strings.Builder
-}
-
-func (l *logged) Write(b []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.Write(b)
-}
-
-func (l *logged) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.String()
-}
-
 // startWithVersions starts a node that supports the given range of protocol versions.
-func startWithVersions(t *testing.T, net *memnet.Net, number int, p member.Versions) (*Node, *logged) {
+func startWithVersions(t *testing.T, net *memnet.Net, number int, p member.Versions) (*Node, *logbuffer.Buffer) {
 	t.Helper()
 	ip := fmt.Sprintf("10.0.0.%d", number)
-	log := &logged{}
+	log := &logbuffer.Buffer{}
 	n, err := Start(Config{
 		Cluster: "bubble", Replica: fmt.Sprintf("r%d", number), Logger: slog.New(slog.NewTextHandler(log, nil)),
 		Host: silentHost{}, Fabric: net.Host(ip), versions: p,
@@ -73,7 +55,7 @@ func TestReplicaOfAnotherRelease(t *testing.T) {
 					t.Errorf("%s: Joined = %v, Waiting = %s; want false, and a reason that names version 5 and release 0.4.0", n.Member(), n.Joined(), why)
 				}
 			}
-			for who, log := range map[string]*logged{"the old replica": oldLog, "the new replica": log} {
+			for who, log := range map[string]*logbuffer.Buffer{"the old replica": oldLog, "the new replica": log} {
 				names := []string{old.Member(), n.Member()}
 				if log != oldLog {
 					names[0] = "speaks version 5" // memberlist does not report the name of the older member

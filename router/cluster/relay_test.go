@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
@@ -120,7 +121,7 @@ func startBehindFirewall(t *testing.T, n int, keys ...[]byte) ([]*Node, *firewal
 		join = append(join, node.GossipAddress())
 		nodes = append(nodes, node)
 	}
-	eventually(t, func() error {
+	testwait.UntilNoError(t, wamptest.Timeout, func() error {
 		for _, node := range nodes {
 			if !node.Joined() || len(node.Members()) != n {
 				return fmt.Errorf("%s sees %v, joined %v", node.Member(), node.Members(), node.Joined())
@@ -212,7 +213,7 @@ func TestRelay(t *testing.T) {
 				}
 			}
 			relayOf(t, nodes[0], nodes[1], relay)
-			eventually(t, func() error {
+			testwait.UntilNoError(t, wamptest.Timeout, func() error {
 				if len(nodes[0].Members()) != 3 || !nodes[0].Joined() || !nodes[1].Joined() {
 					return errors.New("the lost replica is still there")
 				}
@@ -228,7 +229,7 @@ func TestRelay(t *testing.T) {
 			}
 			w.unblockAll()
 			broke := nodes[0].links.LinkTo(nodes[1].self.ID).Done
-			eventually(t, func() error {
+			testwait.UntilNoError(t, wamptest.Timeout, func() error {
 				for range 20 {
 					if got := call(t, nodes[0].Realm("realm1"), "com.example.there"); got != "there" {
 						t.Fatalf("a call from r0 during the move got %s, want the callee's result", got)
@@ -247,7 +248,7 @@ func TestRelay(t *testing.T) {
 				t.Error("the link broke instead of moving")
 			default:
 			}
-			eventually(t, func() error {
+			testwait.UntilNoError(t, wamptest.Timeout, func() error {
 				for _, n := range rest {
 					if open := n.links.Relaying(); open > 0 {
 						return fmt.Errorf("%s still relays %d connections", n.Member(), open)
@@ -264,7 +265,7 @@ func TestRelay(t *testing.T) {
 func relayOf(t *testing.T, from, to *Node, lost string) (replica string) {
 	t.Helper()
 	start := time.Now()
-	eventually(t, func() error {
+	testwait.UntilNoError(t, wamptest.Timeout, func() error {
 		var linked bool
 		replica, linked = via(from, to)
 		if replica == "" || replica == lost {
@@ -311,7 +312,7 @@ func TestRelayRoundOneWayCut(t *testing.T) {
 				}
 				net.Heal()
 				healed := time.Now()
-				eventually(t, func() error {
+				testwait.UntilNoError(t, wamptest.Timeout, func() error {
 					if through, linked := via(nodes[0], nodes[1]); through != "" || !linked {
 						return fmt.Errorf("linked %v through %q", linked, through)
 					}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
@@ -20,7 +21,7 @@ func TestReplicaOwnsNothingBeforeItHasDeclarations(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = late.Close() }()
-	eventually(t, func() error {
+	testwait.UntilNoError(t, wamptest.Timeout, func() error {
 		if why := late.Waiting(); !strings.Contains(why, "documents") || len(late.Members()) != 2 {
 			return fmt.Errorf("the replica has the members %v and waits for %q", late.Members(), why)
 		}
@@ -33,7 +34,7 @@ func TestReplicaOwnsNothingBeforeItHasDeclarations(t *testing.T) {
 	}
 
 	late.SetDeclared(nil)
-	eventually(t, func() error {
+	testwait.UntilNoError(t, wamptest.Timeout, func() error {
 		if !late.Joined() {
 			return errors.New(late.Waiting())
 		}

@@ -2,6 +2,7 @@ package load
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"net"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/test/chaos/linearizable"
 )
@@ -55,11 +57,7 @@ func startRouters(t *testing.T, replicas int) (*World, *router.Dev) {
 // awaitCalls waits until n calls have ended.
 func awaitCalls(t *testing.T, w *World, n int64) {
 	t.Helper()
-	for end := time.Now().Add(patience); w.Calls() < n; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("%d of %d calls in %v", w.Calls(), n, patience)
-		}
-	}
+	testwait.Poll(t, patience, time.Millisecond, fmt.Sprintf("%d calls to end", n), func() bool { return w.Calls() >= n })
 }
 
 // Without injected faults, the load accounts for every call and reports no violation.

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -205,7 +206,7 @@ func (fx *fixture) register(worker *wamptest.Client) {
 		fx.invocations = append(fx.invocations, inv)
 		fx.running[inv] = true
 	})
-	fx.must(err)
+	must.Succeed(fx.t, err)
 }
 
 // dropWorker closes the connection of a callee.
@@ -265,15 +266,8 @@ func (fx *fixture) await(c call, wantError string) {
 
 func (fx *fixture) subscribe(subscriber *wamptest.Client, uri string, options map[string]any) wamp.ID {
 	id, err := subscriber.SubscribeWith(uri, options, func(*wamptest.Message) { fx.events.Add(1) })
-	fx.must(err)
+	must.Succeed(fx.t, err)
 	return id
-}
-
-func (fx *fixture) must(err error) {
-	fx.t.Helper()
-	if err != nil {
-		fx.t.Fatal(err)
-	}
 }
 
 // matching returns the options for a match policy, which may be empty.

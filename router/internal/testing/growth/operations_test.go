@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -139,8 +140,8 @@ func prepareRegistration(uri, match string) func(*fixture) func() {
 	return func(fx *fixture) func() {
 		return func() {
 			id, err := fx.provider.Register(uri, matching(match), nil)
-			fx.must(err)
-			fx.must(fx.provider.Unregister(id))
+			must.Succeed(fx.t, err)
+			must.Succeed(fx.t, fx.provider.Unregister(id))
 		}
 	}
 }
@@ -149,7 +150,7 @@ func preparePublish(fx *fixture) func() {
 	return func() {
 		want := fx.events.Load() + 1 + int64(fx.subscribers)
 		_, err := fx.other.Publish(topic, nil)
-		fx.must(err)
+		must.Succeed(fx.t, err)
 		fx.settle()
 		if got := fx.events.Load(); got != want {
 			fx.t.Fatalf("%d events have arrived, want %d", got, want)
@@ -158,7 +159,7 @@ func preparePublish(fx *fixture) func() {
 }
 
 func prepareSubscribe(fx *fixture) func() {
-	return func() { fx.must(fx.provider.Unsubscribe(fx.subscribe(fx.provider, topic, nil))) }
+	return func() { must.Succeed(fx.t, fx.provider.Unsubscribe(fx.subscribe(fx.provider, topic, nil))) }
 }
 
 func prepareIdleSecond(*fixture) func() {

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -146,22 +147,19 @@ func manyWildcards(first, fields string) func(size int) string {
 // prepareMessages returns an event in which the user ann calls and publishes. The URIs alternate, so that a cache of
 // the last URI cannot hide the cost of matching.
 func prepareMessages(t *testing.T, c *routertest.Cluster, _ int) func() {
-	must := func(_ any, err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	hello := wamptest.HelloWith(routertest.Realm, wamp.MessagePack, map[string]any{"authid": "ann", "authmethods": []any{"ticket"}})
 	ann, err := wamptest.Enter(t, c.Dial(0, wamp.MessagePack), hello, func(*wamptest.Message) *wamp.Message {
 		return &wamp.Message{Type: wamp.Authenticate, Text: annsTicket}
 	})
-	must(ann, err)
-	must(ann.Register("app.orders.eu.place", nil, func(m *wamptest.Message) { ann.Yield(m) }))
+	must.Succeed(t, err)
+	_, err = ann.Register("app.orders.eu.place", nil, func(m *wamptest.Message) { ann.Yield(m) })
+	must.Succeed(t, err)
 	return func() {
 		for i := range 10 {
-			must(ann.Call("app.orders.eu.place"))
-			must(ann.Publish(fmt.Sprintf("app.orders.shop%d.placed", i), nil))
+			_, err = ann.Call("app.orders.eu.place")
+			must.Succeed(t, err)
+			_, err = ann.Publish(fmt.Sprintf("app.orders.shop%d.placed", i), nil)
+			must.Succeed(t, err)
 		}
 	}
 }

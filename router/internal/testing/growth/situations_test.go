@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
@@ -193,7 +194,7 @@ func behindFullConnection(size int) load {
 	return load{fields: "invoke: first", calls: size, background: func(fx *fixture) {
 		callee := fx.cluster.Join(fx.calleeRouter)
 		_, err := callee.Register(procedure, nil, func(*wamptest.Message) { <-fx.t.Context().Done() })
-		fx.must(err)
+		must.Succeed(fx.t, err)
 		for range 30 {
 			fx.other.StartCall(procedure, strings.Repeat("x", 100_000))
 			fx.settle()

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // sizedRequest is a request whose length the client chooses.
@@ -23,7 +25,7 @@ var sizedRequests = []sizedRequest{
 	{"bytes of a registered URI", 400, func(fx *fixture, number, size int) {
 		prefix := fmt.Sprintf("many.p%d.", number)
 		_, err := fx.provider.Register(prefix+strings.Repeat("x", size-len(prefix)), nil, ignore)
-		fx.must(err)
+		must.Succeed(fx.t, err)
 	}},
 	{"bytes of a held call", 10_000, func(fx *fixture, _, size int) {
 		fx.caller.StartCall(procedure, strings.Repeat("x", size))

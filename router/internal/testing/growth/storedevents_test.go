@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
@@ -32,7 +33,7 @@ var storedEventsRows = []storedEventsRow{
 
 func (fx *fixture) publishWith(topic string, options map[string]any) {
 	_, err := fx.other.Publish(topic, options, 1)
-	fx.must(err)
+	must.Succeed(fx.t, err)
 }
 
 // retainedByDevice retains two events for each device.
@@ -81,7 +82,7 @@ func (row storedEventsRow) measure(t *testing.T, routers, size int) (least work)
 				if got := fx.events.Load() - before; got != row.events {
 					fx.t.Fatalf("the subscription got %d events, want %d", got, row.events)
 				}
-				fx.must(fx.provider.Unsubscribe(id))
+				must.Succeed(fx.t, fx.provider.Unsubscribe(id))
 			}
 		}}
 		least = fx.measure(subscribe)

@@ -20,6 +20,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
@@ -181,7 +182,7 @@ func (c *processCluster) Ready() []int {
 }
 
 func (c *processCluster) Settle() {
-	c.eventually("the routers are one cluster", func() bool {
+	testwait.Poll(c.t, time.Minute, 50*ms, "the routers are one cluster", func() bool {
 		running := c.Running()
 		hashes := map[string]bool{}
 		for _, i := range running {
@@ -193,17 +194,6 @@ func (c *processCluster) Settle() {
 		}
 		return len(hashes) == 1
 	})
-}
-
-func (c *processCluster) eventually(what string, condition func() bool) {
-	ticker := time.NewTicker(50 * ms)
-	defer ticker.Stop()
-	deadline := time.Now().Add(time.Minute)
-	for !condition() {
-		if now := <-ticker.C; now.After(deadline) {
-			c.t.Fatalf("not within a minute: %s", what)
-		}
-	}
 }
 
 func (c *processCluster) Procedures(i int) []v1alpha1.RouterProcedureState {
@@ -237,7 +227,7 @@ func (c *processCluster) Start(i int) {
 
 // awaitReady waits until a router that was started is ready. If it exits instead, its log has the cause.
 func (c *processCluster) awaitReady(i int) {
-	c.eventually("the router is ready", func() bool {
+	testwait.Poll(c.t, time.Minute, 50*ms, "the router is ready", func() bool {
 		if !c.routers[i].running() {
 			c.t.Fatalf("r%d has exited during its start", i)
 		}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
@@ -141,11 +142,7 @@ func (c *Cluster) Settle() {
 // Eventually waits for a condition, and fails the test after a minute.
 func (c *Cluster) Eventually(what string, condition func() bool) {
 	c.t.Helper()
-	for end := time.Now().Add(time.Minute); !condition(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			c.t.Fatalf("not within a minute: %s", what)
-		}
-	}
+	testwait.Poll(c.t, time.Minute, 10*time.Millisecond, what, condition)
 }
 
 // Declare replaces the documents of the given replicas, or of all running replicas if none is given. Replicas that start later also

@@ -11,6 +11,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -57,20 +58,14 @@ func withAllReferences(path string, schema *apiextensionsv1.JSONSchemaProps) any
 func TestKustomizeUpdatesAllReferences(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	serve(t) // serve explains how to install kubectl if it is missing
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	files, err := filepath.Glob("../../config/crd/wamp-operator.io_*.yaml")
-	check(err)
+	must.Succeed(t, err)
 	resources := []string{referencedObjects}
 	for _, file := range files {
 		content, err := os.ReadFile(file)
-		check(err)
+		must.Succeed(t, err)
 		var crd apiextensionsv1.CustomResourceDefinition
-		check(yaml.Unmarshal(content, &crd))
+		must.Succeed(t, yaml.Unmarshal(content, &crd))
 		spec := crd.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"]
 		resource, err := yaml.Marshal(map[string]any{
 			"apiVersion": "wamp-operator.io/v1alpha1",
@@ -78,13 +73,13 @@ func TestKustomizeUpdatesAllReferences(t *testing.T) {
 			"metadata":   map[string]string{"name": "target"},
 			"spec":       withAllReferences("spec", &spec),
 		})
-		check(err)
+		must.Succeed(t, err)
 		resources = append(resources, string(resource))
 	}
 	dir := t.TempDir()
-	check(os.CopyFS(dir, os.DirFS("../../config/kustomize")))
-	check(os.WriteFile(filepath.Join(dir, "kustomization.yaml"), []byte(renamingKustomization), 0o600))
-	check(os.WriteFile(filepath.Join(dir, "resources.yaml"), []byte(strings.Join(resources, "---\n")), 0o600))
+	must.Succeed(t, os.CopyFS(dir, os.DirFS("../../config/kustomize")))
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, "kustomization.yaml"), []byte(renamingKustomization), 0o600))
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, "resources.yaml"), []byte(strings.Join(resources, "---\n")), 0o600))
 	out, err := exec.CommandContext(t.Context(), filepath.Join(os.Getenv("KUBEBUILDER_ASSETS"), "kubectl"), "kustomize", dir).CombinedOutput()
 	if err != nil || strings.Contains(string(out), ": target") || !strings.Contains(string(out), "secretName: lab-target-") {
 		t.Errorf("not all references are updated (%v):\n%s", err, out)

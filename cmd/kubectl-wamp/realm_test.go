@@ -3,15 +3,11 @@ package main
 import (
 	"bytes"
 	"context"
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
-	"math/big"
 	"net"
 	"os"
 	"path/filepath"
@@ -36,6 +32,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
 	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/kube"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testcert"
 	"github.com/wamp-operator/wamp-operator/router"
 	wamp "github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -480,25 +478,10 @@ func TestBenchAsAJobInterrupted(t *testing.T) {
 // writeCertificate writes a self-signed certificate and its key to files, and returns the TLS settings for them.
 func writeCertificate(t *testing.T) *v1alpha1.RouterTLS {
 	t.Helper()
-	_, key, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), DNSNames: []string{"*.shop.example"}, NotAfter: time.Now().Add(time.Hour)}
-	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	certificate := testcert.SelfSigned(&x509.Certificate{DNSNames: []string{"*.shop.example"}, NotAfter: time.Now().Add(time.Hour)})
 	files := &v1alpha1.RouterTLS{CertFile: filepath.Join(t.TempDir(), "tls.crt"), KeyFile: filepath.Join(t.TempDir(), "tls.key")}
-	for file, block := range map[string]*pem.Block{files.CertFile: {Type: "CERTIFICATE", Bytes: certificate}, files.KeyFile: {Type: "PRIVATE KEY", Bytes: private}} {
-		if err := os.WriteFile(file, pem.EncodeToMemory(block), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
+	must.Succeed(t, os.WriteFile(files.CertFile, certificate.PEM(), 0o600))
+	must.Succeed(t, os.WriteFile(files.KeyFile, certificate.KeyPEM(), 0o600))
 	return files
 }
 

@@ -10,17 +10,20 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
 var oneShot = http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 
 // background runs a command until the test ends, and returns its output.
-func background(t *testing.T, args ...string) *lines {
+func background(t *testing.T, args ...string) *logbuffer.Buffer {
 	ctx, cancel := context.WithCancel(context.Background())
-	out := &lines{}
+	out := &logbuffer.Buffer{}
 	ended := make(chan error, 1)
 	go func() { ended <- run(ctx, out, args...) }()
 	t.Cleanup(func() {
@@ -60,7 +63,7 @@ metadata: {name: example}
 spec: {listener: {tls: {secretName: tls}}, limits: {messageSize: 1Ki}}
 `)
 	out := background(t, "dev", "--listen", "127.0.0.1:0", "--replicas", "2", "-f", path)
-	eventually(t, "the introduction", func() bool { return strings.Contains(out.String(), "Ctrl-C stops") })
+	testwait.Until(t, time.Minute, "the introduction", func() bool { return strings.Contains(out.String(), "Ctrl-C stops") })
 	if text := out.String(); !strings.Contains(text, "WampCluster example: spec.listener, spec.limits\n") || strings.Contains(text, "warning") {
 		t.Errorf("want a note about spec.listener and spec.limits, and no warning; dev printed:\n%s", text)
 	}
@@ -74,7 +77,7 @@ spec: {listener: {tls: {secretName: tls}}, limits: {messageSize: 1Ki}}
 		t.Fatalf("restart response = %v (error: %v), want status 200", response, err)
 	}
 	response.Body.Close()
-	eventually(t, "a new process that has joined", func() bool {
+	testwait.Until(t, time.Minute, "a new process that has joined", func() bool {
 		state := stateOf(t, first[2], "")
 		return state.Ready && state.Member != before && len(state.Members) == 2
 	})
@@ -100,7 +103,7 @@ spec: {clusterRef: {name: example}, realm: shop, procedures: [{uri: com.example.
 		t.Fatal(err)
 	}
 	out := background(t, "dev", "--listen", "127.0.0.1:0", "--replicas", "1", "-f", folder)
-	eventually(t, "the introduction", func() bool { return strings.Contains(out.String(), "Ctrl-C stops") })
+	testwait.Until(t, time.Minute, "the introduction", func() bool { return strings.Contains(out.String(), "Ctrl-C stops") })
 	for _, want := range []string{"Serving 1 realm (shop)", "note: " + compose + " is skipped", "declared procedures"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("dev did not print %q:\n%s", want, out.String())

@@ -6,8 +6,11 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router"
 )
 
@@ -15,8 +18,8 @@ func TestDevReportsEachEditOnce(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	const procedure = "---\napiVersion: wamp-operator.io/v1alpha1\nkind: WampProcedure\nmetadata: {name: x}\nspec: {clusterRef: {name: wamp}, realm: realm1, "
 	path := file(t, "wamp.yaml", realm)
-	out := &lines{}
-	log := &lines{}
+	out := &logbuffer.Buffer{}
+	log := &logbuffer.Buffer{}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
@@ -28,7 +31,7 @@ func TestDevReportsEachEditOnce(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	eventually(t, "the introduction", func() bool { return strings.Contains(out.String(), "Ctrl-C stops") })
+	testwait.Until(t, time.Minute, "the introduction", func() bool { return strings.Contains(out.String(), "Ctrl-C stops") })
 	save := func(content string) {
 		if err := os.WriteFile(path+".new", []byte(content), 0o600); err != nil {
 			t.Fatal(err)
@@ -38,17 +41,17 @@ func TestDevReportsEachEditOnce(t *testing.T) {
 		}
 	}
 	awaitLoads := func(n int) {
-		eventually(t, "all routers to load the file", func() bool { return strings.Count(log.String(), "serving documents") == 3*n })
+		testwait.Until(t, time.Minute, "all routers to load the file", func() bool { return strings.Count(log.String(), "serving documents") == 3*n })
 	}
 
 	save(realm + procedure + "uri: com.x, invoke: sometimes}\n")
-	eventually(t, "the error", func() bool { return strings.Contains(log.String(), "documents are invalid") })
+	testwait.Until(t, time.Minute, "the error", func() bool { return strings.Contains(log.String(), "documents are invalid") })
 	save(realm + procedure + `uri: "com.x.*"}` + "\n")
 	awaitLoads(2)
-	eventually(t, "the first warning", func() bool { return strings.Contains(out.String(), "com.x.*") })
+	testwait.Until(t, time.Minute, "the first warning", func() bool { return strings.Contains(out.String(), "com.x.*") })
 	save(realm + "  principals: [{authid: ann, role: guest, ticket: {secretRef: {name: absent, key: ann}}}]\n")
 	awaitLoads(3)
-	eventually(t, "the last warning", func() bool { return strings.Contains(out.String(), "absent") })
+	testwait.Until(t, time.Minute, "the last warning", func() bool { return strings.Contains(out.String(), "absent") })
 
 	printed := out.String() + log.String()
 	for text, want := range map[string]int{

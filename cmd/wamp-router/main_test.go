@@ -10,13 +10,14 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"go.uber.org/goleak"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testport"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -220,40 +221,13 @@ func TestCheckOpensWhatIsNamed(t *testing.T) {
 	}
 }
 
-// lines is a concurrency-safe buffer for a command's output, which tests can poll.
-type lines struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *lines) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(p)
-}
-
-func (l *lines) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.String()
-}
-
-func eventually(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !condition(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("not in time: " + what)
-		}
-	}
-}
-
 func TestDevServesAndStops(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	var out lines
+	var out logbuffer.Buffer
 	ended := make(chan error, 1)
 	go func() { ended <- run(ctx, &out, "dev", "--listen", "127.0.0.1:0", "--replicas", "2") }()
-	eventually(t, "the introduction", func() bool { return strings.Contains(out.String(), "Ctrl-C stops") })
+	testwait.Until(t, time.Minute, "the introduction", func() bool { return strings.Contains(out.String(), "Ctrl-C stops") })
 	for _, word := range strings.Fields(out.String()) {
 		if strings.HasPrefix(word, "ws://127") && strings.HasSuffix(word, "/ws") || strings.HasPrefix(word, "tcp://127") {
 			conn, err := transport.Dial(ctx, word, wamp.JSON)
@@ -263,7 +237,7 @@ func TestDevServesAndStops(t *testing.T) {
 			}
 			conn.Abort()
 			<-conn.Done()
-			var measured lines
+			var measured logbuffer.Buffer
 			if err := run(ctx, &measured, "bench", "--address", word, "--duration", "100ms"); err != nil || !strings.Contains(measured.String(), ", 0 failed\n") {
 				t.Errorf("bench at %s returned %v, want success and no failed calls:\n%s", word, err, measured.String())
 			}
@@ -290,7 +264,7 @@ drainTimeout: 1s
 	ended := make(chan error, 1)
 	go func() { ended <- run(ctx, io.Discard, "serve", "--config", config, "--log-level", "error") }()
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	eventually(t, "ready", func() bool {
+	testwait.Until(t, time.Minute, "a ready router", func() bool {
 		response, err := client.Get("http://" + admin + "/readyz")
 		if err != nil {
 			return false

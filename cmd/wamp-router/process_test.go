@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -50,7 +51,7 @@ func startWithFullLog(t *testing.T, cmd *exec.Cmd) io.Reader {
 	defer writer.Close()
 	t.Cleanup(func() { _ = reader.Close() })
 	filler := strings.Repeat("\n", 4<<20)
-	eventually(t, "a full pipe", func() bool {
+	testwait.Until(t, time.Minute, "a full pipe", func() bool {
 		_ = writer.SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
 		written, err := writer.WriteString(filler)
 		return written > 0 && errors.Is(err, os.ErrDeadlineExceeded)
@@ -67,7 +68,7 @@ func TestRouterWithAFullLogServesAndStops(t *testing.T) {
 	address := "127.0.0.1:" + freePort(t)
 	cmd := serveCommandLine(t, os.Args[0], address)
 	log := startWithFullLog(t, cmd)
-	eventually(t, "the answer to a failed call, which is logged first", func() bool {
+	testwait.Until(t, time.Minute, "the answer to a failed call, which is logged first", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
 		c, err := client.Dial(ctx, client.Config{Addresses: []string{"tcp://" + address}, Realm: "realm1"})
@@ -81,7 +82,7 @@ func TestRouterWithAFullLogServesAndStops(t *testing.T) {
 	if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the end of the router, which leaves the backlog to the exit", func() bool {
+	testwait.Until(t, time.Minute, "the end of the router, which leaves the backlog to the exit", func() bool {
 		conn, err := net.Dial("tcp", address)
 		if err == nil {
 			_ = conn.Close()

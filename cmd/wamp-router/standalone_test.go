@@ -8,8 +8,11 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 const standalone = "../../examples/standalone"
@@ -85,7 +88,7 @@ func startStandalone(t *testing.T, nameOf func(hostname string) string) []string
 
 func TestStandaloneExampleFormsACluster(t *testing.T) {
 	for _, admin := range startStandalone(t, func(hostname string) string { return hostname }) {
-		eventually(t, "three members", func() bool {
+		testwait.Until(t, time.Minute, "three members", func() bool {
 			state := stateOf(t, admin, "token")
 			return state.Ready && len(state.Members) == 3
 		})
@@ -94,7 +97,7 @@ func TestStandaloneExampleFormsACluster(t *testing.T) {
 
 func TestRoutersOfOneNameSaySo(t *testing.T) {
 	admin := startStandalone(t, func(string) string { return "router-0" })[0]
-	eventually(t, "the conflict in /readyz", func() bool {
+	testwait.Until(t, time.Minute, "the conflict in /readyz", func() bool {
 		response, err := oneShot.Get("http://" + admin + "/readyz")
 		if err != nil {
 			return false

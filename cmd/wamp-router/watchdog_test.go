@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
@@ -45,7 +46,7 @@ func TestOnlyAnIdleProcessWithoutStepsIsBlocked(t *testing.T) {
 
 // othersAreIdle distinguishes an idle process from a busy one. The test also fails if a Go release drops one of the two runtime metrics.
 func TestRuntimeShowsWhetherOthersAreIdle(t *testing.T) {
-	eventually(t, "an idle process", othersAreIdle)
+	testwait.Until(t, time.Minute, "an idle process", othersAreIdle)
 	var stop atomic.Bool
 	defer stop.Store(true)
 	go func() {
@@ -84,7 +85,7 @@ cluster: {name: test, replica: r0, gossip: "127.0.0.1:0", links: "127.0.0.1:0", 
 	keepsStepping := func(state string) {
 		for range 3 {
 			began := time.Now()
-			eventually(t, "a step "+state, func() bool { return time.Since(began) > r.SinceLastStep() })
+			testwait.Until(t, time.Minute, "a step "+state, func() bool { return time.Since(began) > r.SinceLastStep() })
 		}
 	}
 	keepsStepping("without documents and peers")

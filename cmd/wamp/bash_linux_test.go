@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/internal/shellwords"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -25,10 +26,10 @@ func inBash(t *testing.T) (term *terminal, folder string) {
 		testrun.Missing(t, err)
 	}
 	self, err := os.Executable()
-	must(t, err)
+	must.Succeed(t, err)
 	home := t.TempDir()
-	must(t, os.Symlink(self, filepath.Join(home, "wamp")))
-	must(t, os.WriteFile(filepath.Join(home, "setup"), []byte(bashSetup), 0o600))
+	must.Succeed(t, os.Symlink(self, filepath.Join(home, "wamp")))
+	must.Succeed(t, os.WriteFile(filepath.Join(home, "setup"), []byte(bashSetup), 0o600))
 	t.Setenv("HOME", home)
 	t.Setenv("PATH", home+":"+os.Getenv("PATH"))
 	t.Setenv("TERM", "dumb")
@@ -43,7 +44,7 @@ func inBash(t *testing.T) (term *terminal, folder string) {
 func typeAndExit(t *testing.T, term *terminal, keys string) {
 	t.Helper()
 	_, err := term.keyboard.WriteString(keys + "\x15exit 0\n")
-	must(t, err)
+	must.Succeed(t, err)
 	term.exits(t, 0)
 }
 
@@ -62,7 +63,7 @@ func TestCompletionInBashRunsNothing(t *testing.T) {
 	handler := func(context.Context, *client.Invocation) (any, error) { return nil, nil }
 	for _, uri := range []string{"a.$(>one).x", "a.$(>one).y", "b.`>two`.x", "b.`>two`.y", "c.;>three;x", "c.;>three;y", "device.on"} {
 		_, err := c.Register(t.Context(), uri, handler)
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	term, folder := inBash(t)
 	typeAndExit(t, term, "wamp call a\t\t\x15wamp call b\t\t\x15wamp call c\t\t\x15wamp call dev\t")

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -11,42 +12,29 @@ import (
 	"regexp"
 	"runtime"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
 const patience = time.Minute
 
-// output is a concurrency-safe buffer for a command's output.
-type output struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (o *output) Write(b []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.b.Write(b)
-}
-
-func (o *output) String() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.b.String()
-}
+// output collects a command's output, and lets a test wait for a text in it.
+type output struct{ logbuffer.Buffer }
 
 // until waits until the output contains want.
 func (o *output) until(t *testing.T, want string) {
 	t.Helper()
-	for end := time.Now().Add(patience); !strings.Contains(o.String(), want); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("timed out waiting for %q in the output:\n%s", want, o.String())
+	testwait.UntilNoError(t, patience, func() error {
+		if text := o.String(); !strings.Contains(text, want) {
+			return fmt.Errorf("the output lacks %q:\n%s", want, text)
 		}
-	}
+		return nil
+	})
 }
 
 // start starts a router with a realm that is open to all, and one with a password.
@@ -220,14 +208,12 @@ func TestPublishAndSubscribe(t *testing.T) {
 	go func() {
 		ended <- run([]string{"subscribe", "com.example.", "--match", "prefix", "--count", "2", "-o", "json", "--address", address}, strings.NewReader(""), &events, &said)
 	}()
-	for end := time.Now().Add(patience); ; time.Sleep(5 * time.Millisecond) {
+	testwait.UntilNoError(t, patience, func() error {
 		if result, err := c.Call(t.Context(), "wamp.subscription.match", "com.example.news"); err == nil && result.Args()[0] != nil {
-			break
+			return nil
 		}
-		if time.Now().After(end) {
-			t.Fatalf("timed out waiting for the subscription: %s", said.String())
-		}
-	}
+		return fmt.Errorf("the command has not subscribed: %s", said.String())
+	})
 	expect(t, "", "", "publish", "com.example.news", "open", "-k", "until=18", "--address", address)
 	expect(t, "", "", "publish", "com.example.news", "--address", address)
 	if code := <-ended; code != 0 {

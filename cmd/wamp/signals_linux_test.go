@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -31,21 +32,21 @@ func TestNoProgramOutlivesRegister(t *testing.T) {
 		t.Run(fatal.String(), func(t *testing.T) {
 			// The program holds the pipe open for as long as it runs.
 			pipe := filepath.Join(t.TempDir(), "pipe")
-			must(t, syscall.Mkfifo(pipe, 0o600))
+			must.Succeed(t, syscall.Mkfifo(pipe, 0o600))
 			uri := "work." + strings.Fields(fatal.String())[0]
 			var stderr output
 			register := exec.CommandContext(t.Context(), os.Args[0], "register", uri, "--address", address, "--", "sh", "-c", `exec 3> "$0"; `+sleep, pipe)
 			register.Env = append(os.Environ(), "TEST_RUN_MAIN=1")
 			register.Stderr = &stderr
-			must(t, register.Start())
+			must.Succeed(t, register.Start())
 			stderr.until(t, "registered")
 			caller.Go(t.Context(), func(*client.Result, error) {}, uri)
 			running, err := os.Open(pipe)
-			must(t, err)
+			must.Succeed(t, err)
 			defer running.Close()
 
-			must(t, register.Process.Signal(fatal))
-			must(t, running.SetReadDeadline(time.Now().Add(patience)))
+			must.Succeed(t, register.Process.Signal(fatal))
+			must.Succeed(t, running.SetReadDeadline(time.Now().Add(patience)))
 			if _, err := io.ReadAll(running); err != nil {
 				t.Errorf("the program still runs: %v", err)
 			}

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 func TestMain(m *testing.M) {
@@ -19,13 +21,6 @@ func TestMain(m *testing.M) {
 		main()
 	}
 	os.Exit(m.Run())
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // terminal is a process, usually wamp, that runs in a pseudo-terminal.
@@ -41,18 +36,18 @@ func inTerminal(t *testing.T, args ...string) *terminal {
 
 func programInTerminal(t *testing.T, program string, args ...string) *terminal {
 	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
-	must(t, err)
-	must(t, unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0))
+	must.Succeed(t, err)
+	must.Succeed(t, unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0))
 	n, err := unix.IoctlGetInt(int(keyboard.Fd()), unix.TIOCGPTN)
-	must(t, err)
+	must.Succeed(t, err)
 	tty, err := os.OpenFile(fmt.Sprint("/dev/pts/", n), os.O_RDWR|unix.O_NOCTTY, 0)
-	must(t, err)
+	must.Succeed(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	t.Cleanup(func() { cancel(); _, _ = tty.Close(), keyboard.Close() })
 	p := exec.CommandContext(ctx, program, args...)
 	p.Env, p.Stdin, p.Stdout, p.Stderr = append(os.Environ(), "TEST_RUN_MAIN=1"), tty, tty, tty
 	p.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
-	must(t, p.Start())
+	must.Succeed(t, p.Start())
 	term := &terminal{keyboard: keyboard, tty: tty, process: p}
 	go func() { _, _ = io.Copy(term, keyboard) }()
 	return term
@@ -60,7 +55,7 @@ func programInTerminal(t *testing.T, program string, args ...string) *terminal {
 
 func (term *terminal) ctrlC(t *testing.T) {
 	_, err := term.keyboard.WriteString("\x03")
-	must(t, err)
+	must.Succeed(t, err)
 }
 
 func (term *terminal) exits(t *testing.T, code int) {
@@ -72,7 +67,7 @@ func (term *terminal) exits(t *testing.T, code int) {
 
 func (term *terminal) echoes(t *testing.T) bool {
 	state, err := unix.IoctlGetTermios(int(term.tty.Fd()), unix.TCGETS)
-	must(t, err)
+	must.Succeed(t, err)
 	return state.Lflag&unix.ECHO != 0
 }
 
@@ -91,7 +86,7 @@ func TestCtrlCEndsReading(t *testing.T) {
 	startEcho(t)
 	term := inTerminal(t, "call", "echo", "x", "--lines")
 	_, err := term.keyboard.WriteString("1\n")
-	must(t, err)
+	must.Succeed(t, err)
 	term.until(t, "x")
 	term.ctrlC(t)
 	term.exits(t, 2)
@@ -111,7 +106,7 @@ func TestCtrlCWithRunningCall(t *testing.T) {
 	startEcho(t)
 	for _, twice := range []bool{false, true} {
 		fifo := filepath.Join(t.TempDir(), "fifo")
-		must(t, unix.Mkfifo(fifo, 0o600))
+		must.Succeed(t, unix.Mkfifo(fifo, 0o600))
 		term := inTerminal(t, "register", "job", "--", "cat", fifo)
 		term.until(t, "registered")
 		result := make(chan string)
@@ -120,7 +115,7 @@ func TestCtrlCWithRunningCall(t *testing.T) {
 			result <- out
 		}()
 		job, err := os.OpenFile(fifo, os.O_WRONLY, 0) // blocks until the program runs and opens the FIFO
-		must(t, err)
+		must.Succeed(t, err)
 		term.ctrlC(t)
 		term.until(t, "waiting for 1 running call")
 		if twice {
@@ -128,7 +123,7 @@ func TestCtrlCWithRunningCall(t *testing.T) {
 			term.exits(t, 2)
 		}
 		_, err = job.WriteString("done")
-		must(t, job.Close())
+		must.Succeed(t, job.Close())
 		if got := <-result; (err != nil) != twice || (got == "done\n") == twice {
 			t.Errorf("second Ctrl-C = %t: result = %q, write error = %v; want the program to finish unless Ctrl-C is pressed twice", twice, got, err)
 		}

@@ -1,13 +1,8 @@
 package envtest
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/x509"
-	"encoding/pem"
 	"fmt"
-	"math/big"
 	"testing"
 	"time"
 
@@ -19,24 +14,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testcert"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // tlsSecret returns a Secret with a new certificate for the given hosts, valid for a day, and its key.
 func (fx *fixture) tlsSecret(name string, hosts ...string) *corev1.Secret {
-	fx.t.Helper()
-	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	fx.Expect(err).NotTo(HaveOccurred())
-	template := &x509.Certificate{SerialNumber: big.NewInt(time.Now().UnixNano()), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour)}
-	template.DNSNames = hosts
-	der, err := x509.CreateCertificate(rand.Reader, template, template, private.Public(), private)
-	fx.Expect(err).NotTo(HaveOccurred())
-	key, err := x509.MarshalPKCS8PrivateKey(private)
-	fx.Expect(err).NotTo(HaveOccurred())
-	return &corev1.Secret{ObjectMeta: fx.meta(name), Data: map[string][]byte{
-		"tls.crt": pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
-		"tls.key": pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}),
-	}}
+	certificate := testcert.SelfSigned(&x509.Certificate{
+		DNSNames: hosts, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour),
+	})
+	return &corev1.Secret{ObjectMeta: fx.meta(name), Data: map[string][]byte{"tls.crt": certificate.PEM(), "tls.key": certificate.KeyPEM()}}
 }
 
 // An invalid certificate is reported at once, while the routers keep serving with their current one. No serving router is

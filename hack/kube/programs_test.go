@@ -16,6 +16,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // testPrograms are the programs that make test asks for.
@@ -23,13 +25,6 @@ var testPrograms = []string{"etcd", "kube-apiserver", "kubectl", "helm"}
 
 // script returns a program that prints its origin and a version.
 func script(origin string) string { return "#!/bin/sh\necho " + origin + " 9.8.7\n" }
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // fakeModules is a moduleSource whose builds take no time.
 type fakeModules struct{ *moduleSource }
@@ -59,7 +54,7 @@ func newMachine(t *testing.T) *machine {
 	t.Setenv(sourceVariable, "")
 	l := layout{Repo: "../..", Cache: t.TempDir()}
 	modules, err := newModuleSource(l)
-	must(t, err)
+	must.Succeed(t, err)
 	m := &machine{t: t, site: map[string][]byte{}, archives: newArchiveSource(l, "v1.36.3", "v4.3.2")}
 	m.provider = &provider{
 		modules:   fakeModules{modules},
@@ -104,12 +99,12 @@ func tarball(t *testing.T, folder string, names ...string) []byte {
 	files := tar.NewWriter(zipped)
 	for _, name := range names {
 		content := script("archives")
-		must(t, files.WriteHeader(&tar.Header{Name: folder + name, Mode: 0o755, Size: int64(len(content))}))
+		must.Succeed(t, files.WriteHeader(&tar.Header{Name: folder + name, Mode: 0o755, Size: int64(len(content))}))
 		_, err := files.Write([]byte(content))
-		must(t, err)
+		must.Succeed(t, err)
 	}
-	must(t, files.Close())
-	must(t, zipped.Close())
+	must.Succeed(t, files.Close())
+	must.Succeed(t, zipped.Close())
 	return out.Bytes()
 }
 
@@ -125,18 +120,18 @@ for name in %s; do
 done
 exit %d
 `, strings.Join(allBins(), " "), script("conda-forge"), status)
-	must(m.t, writeProgram(filepath.Join(os.Getenv("PATH"), "micromamba"), strings.NewReader(code)))
+	must.Succeed(m.t, writeProgram(filepath.Join(os.Getenv("PATH"), "micromamba"), strings.NewReader(code)))
 }
 
 // expect asks for programs, and checks the origin of each.
 func (m *machine) expect(names []string, given map[string]string, want ...string) {
 	m.t.Helper()
 	dir, err := m.provide(names, given)
-	must(m.t, err)
+	must.Succeed(m.t, err)
 	var got []string
 	for _, name := range names {
 		content, err := os.ReadFile(filepath.Join(dir, name))
-		must(m.t, err)
+		must.Succeed(m.t, err)
 		got = append(got, strings.Fields(string(content))[2])
 	}
 	if !slices.Equal(got, want) {
@@ -237,17 +232,17 @@ func TestProgramsOfTheUserComeFirst(t *testing.T) {
 
 	own := t.TempDir()
 	for _, name := range []string{"etcd", "kube-apiserver", "helm4"} {
-		must(t, writeProgram(filepath.Join(own, name), strings.NewReader(script("user"))))
+		must.Succeed(t, writeProgram(filepath.Join(own, name), strings.NewReader(script("user"))))
 	}
 	t.Setenv("KUBEBUILDER_ASSETS", own)
 	t.Setenv("HELM", filepath.Join(own, "helm4"))
 	given, err := userPrograms()
-	must(t, err)
+	must.Succeed(t, err)
 	m.expect(testPrograms, given, "user", "user", "conda-forge", "user")
 	m.expect([]string{"helm"}, given, "user")
 	m.expectPrinted("etcd v9.8.7: from " + own)
 
-	must(t, m.force("modules"))
+	must.Succeed(t, m.force("modules"))
 	m.expect(testPrograms, given, "modules", "modules", "modules", "modules")
 }
 
@@ -266,15 +261,15 @@ func TestWrongPathsOfTheUserAreErrors(t *testing.T) {
 func TestForcedSource(t *testing.T) {
 	t.Run("is preferred to the cache", func(t *testing.T) {
 		m := newMachine(t)
-		must(t, m.modules.fetch(testPrograms))
+		must.Succeed(t, m.modules.fetch(testPrograms))
 		m.expect(testPrograms, nil, "modules", "modules", "modules", "modules")
 		m.installMicromamba(0)
-		must(t, m.force("conda-forge"))
+		must.Succeed(t, m.force("conda-forge"))
 		m.expect(testPrograms, nil, "modules", "conda-forge", "conda-forge", "conda-forge")
 	})
 	t.Run("has no fallback", func(t *testing.T) {
 		m := newMachine(t)
-		must(t, m.force("conda-forge"))
+		must.Succeed(t, m.force("conda-forge"))
 		_, err := m.provide(testPrograms, nil)
 		if err == nil || !strings.Contains(err.Error(), "micromamba") {
 			t.Errorf("got %v, want an error that names micromamba", err)

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 const changelog = `# Changelog
@@ -25,9 +27,9 @@ Older.
 // sourcesOf changes to a temporary directory with the test changelog and a chart that has the given versions.
 func sourcesOf(t *testing.T, version, appVersion string) {
 	t.Chdir(t.TempDir())
-	must(t, os.MkdirAll(chartDir, 0o755))
-	must(t, os.WriteFile(filepath.Join(chartDir, "Chart.yaml"), []byte("version: "+version+"\nappVersion: "+appVersion+"\n"), 0o644))
-	must(t, os.WriteFile("CHANGELOG.md", []byte(changelog), 0o644))
+	must.Succeed(t, os.MkdirAll(chartDir, 0o755))
+	must.Succeed(t, os.WriteFile(filepath.Join(chartDir, "Chart.yaml"), []byte("version: "+version+"\nappVersion: "+appVersion+"\n"), 0o644))
+	must.Succeed(t, os.WriteFile("CHANGELOG.md", []byte(changelog), 0o644))
 }
 
 func TestTagMustMatchChartAndChangelog(t *testing.T) {
@@ -51,12 +53,12 @@ func TestNotes(t *testing.T) {
 	sourcesOf(t, "1.2.3", "1.2.3")
 	r := &release{out: t.TempDir(), home: anotherHome(t)}
 	for _, name := range []string{"a.whl", "wamp-service-1.2.3.tgz"} {
-		must(t, os.WriteFile(filepath.Join(r.out, name), nil, 0o644))
+		must.Succeed(t, os.WriteFile(filepath.Join(r.out, name), nil, 0o644))
 	}
-	must(t, r.check("v1.2.3"))
-	must(t, r.notes())
+	must.Succeed(t, r.check("v1.2.3"))
+	must.Succeed(t, r.notes())
 	data, err := os.ReadFile(filepath.Join(r.out, notesFile))
-	must(t, err)
+	must.Succeed(t, err)
 	const repository = "https://github.com/Another-Owner/routers"
 	for _, want := range []string{
 		"### What you must do\n",

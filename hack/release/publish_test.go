@@ -21,14 +21,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/hack/internal/home"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // placeholder is the content of a program in a test release. Its length is no multiple of a tar block.
 func placeholder(program, system, arch string) string { return program + " for " + system + "/" + arch }
@@ -36,7 +30,7 @@ func placeholder(program, system, arch string) string { return program + " for "
 func anotherHome(t *testing.T) home.Home {
 	t.Helper()
 	another, err := home.Of("Another-Owner/routers")
-	must(t, err)
+	must.Succeed(t, err)
 	return another
 }
 
@@ -48,12 +42,12 @@ func testRelease(t *testing.T) *release {
 		for _, system := range systems(program) {
 			for _, arch := range architectures {
 				file := r.binary(program, system, arch)
-				must(t, os.MkdirAll(filepath.Dir(file), 0o755))
-				must(t, os.WriteFile(file, []byte(placeholder(program, system, arch)), 0o755))
+				must.Succeed(t, os.MkdirAll(filepath.Dir(file), 0o755))
+				must.Succeed(t, os.WriteFile(file, []byte(placeholder(program, system, arch)), 0o755))
 			}
 		}
 	}
-	must(t, os.WriteFile(filepath.Join(r.out, licensesFile), []byte("licenses"), 0o644))
+	must.Succeed(t, os.WriteFile(filepath.Join(r.out, licensesFile), []byte("licenses"), 0o644))
 	return r
 }
 
@@ -69,7 +63,7 @@ func extract(t *testing.T, archive io.Reader, file string) string {
 		t.Fatalf("tar: %v\n%s", err, out)
 	}
 	data, err := os.ReadFile(filepath.Join(dir, file))
-	must(t, err)
+	must.Succeed(t, err)
 	return string(data)
 }
 
@@ -81,35 +75,35 @@ func TestPush(t *testing.T) {
 	local := strings.TrimPrefix(server.URL, "http://") + "/wamp"
 	r := testRelease(t)
 	r.home.Registry = local
-	must(t, r.images())
+	must.Succeed(t, r.images())
 	list, err := os.ReadFile(filepath.Join(r.out, "IMAGES"))
-	must(t, err)
+	must.Succeed(t, err)
 
 	var outputs strings.Builder
-	must(t, push(t.Context(), r.out, &outputs))
+	must.Succeed(t, push(t.Context(), r.out, &outputs))
 	for _, program := range imagePrograms {
 		tag, err := name.NewTag(local + "/" + program + ":1.2.3")
-		must(t, err)
+		must.Succeed(t, err)
 		pushed, err := remote.Head(tag)
-		must(t, err)
+		must.Succeed(t, err)
 		if !strings.Contains(string(list), fmt.Sprintf("%s@%s\n", tag, pushed.Digest)) || !strings.Contains(outputs.String(), fmt.Sprintf("%s=%s\n", program, pushed.Digest)) {
 			t.Errorf("want the digest of %s, %s, in both lists; IMAGES:\n%soutputs:\n%s", tag, pushed.Digest, list, outputs.String())
 		}
 		for _, arch := range architectures {
 			image, err := remote.Image(tag, remote.WithPlatform(v1.Platform{OS: "linux", Architecture: arch}))
-			must(t, err)
+			must.Succeed(t, err)
 			layers, err := image.Layers()
-			must(t, err)
+			must.Succeed(t, err)
 			layer, err := layers[0].Compressed()
-			must(t, err)
+			must.Succeed(t, err)
 			if got := extract(t, layer, "usr/local/bin/"+program); got != placeholder(program, "linux", arch) {
 				t.Errorf("%s for %s has the program %q, want %q", tag, arch, got, placeholder(program, "linux", arch))
 			}
-			must(t, layer.Close())
+			must.Succeed(t, layer.Close())
 		}
 	}
 
-	must(t, os.Rename(filepath.Join(r.out, "wamp-router.oci.tar"), filepath.Join(r.out, "wamp-operator.oci.tar")))
+	must.Succeed(t, os.Rename(filepath.Join(r.out, "wamp-router.oci.tar"), filepath.Join(r.out, "wamp-operator.oci.tar")))
 	if err := push(t.Context(), r.out, io.Discard); err == nil || !strings.Contains(err.Error(), "does not have the image in IMAGES") {
 		t.Errorf("push of an archive with the wrong image = %v, want an error about IMAGES", err)
 	}
@@ -118,10 +112,10 @@ func TestPush(t *testing.T) {
 // Each platform of the krew manifest names an archive of the release, with its checksum and the program in it.
 func TestKrewManifest(t *testing.T) {
 	r := testRelease(t)
-	must(t, r.archives())
-	must(t, r.krew())
+	must.Succeed(t, r.archives())
+	must.Succeed(t, r.krew())
 	data, err := os.ReadFile(filepath.Join(r.out, krewFile))
-	must(t, err)
+	must.Succeed(t, err)
 	var plugin struct {
 		Spec struct {
 			Version   string
@@ -131,13 +125,13 @@ func TestKrewManifest(t *testing.T) {
 			}
 		}
 	}
-	must(t, yaml.Unmarshal(data, &plugin))
+	must.Succeed(t, yaml.Unmarshal(data, &plugin))
 	if plugin.Spec.Version != "v1.2.3" || len(plugin.Spec.Platforms) != 6 {
 		t.Fatalf("want version v1.2.3 and 6 platforms in the manifest:\n%s", data)
 	}
 	for _, platform := range plugin.Spec.Platforms {
 		archive, err := os.ReadFile(filepath.Join(r.out, path.Base(platform.URI)))
-		must(t, err)
+		must.Succeed(t, err)
 		if fmt.Sprintf("%x", sha256.Sum256(archive)) != platform.SHA256 || !strings.Contains(platform.URI, "/releases/download/v1.2.3/") {
 			t.Errorf("%+v does not match its archive", platform)
 		}

@@ -29,6 +29,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/hack/internal/home"
 	"github.com/wamp-operator/wamp-operator/internal/testing/apiserver"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -87,21 +88,21 @@ func publishLocally(t *testing.T) *rehearsal {
 	r.kubectl = filepath.Join(os.Getenv("KUBEBUILDER_ASSETS"), "kubectl")
 
 	version, _, err := chartVersions()
-	must(t, err)
+	must.Succeed(t, err)
 	r.version = version + "-rehearsal"
 	if *realPrograms {
 		all := toolSystems
 		toolSystems = []string{"linux"}
 		t.Cleanup(func() { toolSystems = all })
-		must(t, r.make("v"+r.version))
+		must.Succeed(t, r.make("v"+r.version))
 	} else {
-		must(t, r.assemble())
+		must.Succeed(t, r.assemble())
 	}
 	files := strings.TrimPrefix(r.downloads(), r.server.URL)
 	routes.Handle(files, http.StripPrefix(files, http.FileServer(http.Dir(r.out))))
 
 	authority := filepath.Join(r.dir, "authority.pem")
-	must(t, os.WriteFile(authority, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: r.server.Certificate().Raw}), 0o644))
+	must.Succeed(t, os.WriteFile(authority, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: r.server.Certificate().Raw}), 0o644))
 	for _, variable := range []string{"SSL_CERT_FILE", "CURL_CA_BUNDLE", "PIP_CERT", "REQUESTS_CA_BUNDLE", "npm_config_cafile"} {
 		t.Setenv(variable, authority)
 	}
@@ -110,10 +111,10 @@ func publishLocally(t *testing.T) *rehearsal {
 	}
 	t.Setenv("NO_PROXY", "127.0.0.1")
 	var outputs strings.Builder
-	must(t, push(t.Context(), r.out, &outputs, remote.WithTransport(r.server.Client().Transport)))
-	must(t, r.pushChart(&outputs))
+	must.Succeed(t, push(t.Context(), r.out, &outputs, remote.WithTransport(r.server.Client().Transport)))
+	must.Succeed(t, r.pushChart(&outputs))
 	chart, err := remote.Head(r.reference(r.home.Registry+"/charts/wamp-operator:"+r.version), remote.WithTransport(r.server.Client().Transport))
-	must(t, err)
+	must.Succeed(t, err)
 	r.expect(outputs.String(), fmt.Sprintf("chart=%s\nregistry=%s\n", chart.Digest, r.home.Registry))
 	return r
 }
@@ -122,10 +123,10 @@ func (r *rehearsal) startAPIServer() {
 	environment := &envtest.Environment{}
 	apiserver.UseLoopback(environment)
 	_, err := environment.Start()
-	must(r.t, err)
-	r.t.Cleanup(func() { must(r.t, environment.Stop()) })
+	must.Succeed(r.t, err)
+	r.t.Cleanup(func() { must.Succeed(r.t, environment.Stop()) })
 	kubeconfig := filepath.Join(r.dir, "kubeconfig")
-	must(r.t, os.WriteFile(kubeconfig, environment.KubeConfig, 0o600))
+	must.Succeed(r.t, os.WriteFile(kubeconfig, environment.KubeConfig, 0o600))
 	r.env = append(r.env, "KUBECONFIG="+kubeconfig, "PATH="+filepath.Dir(r.helm)+":"+filepath.Dir(r.kubectl)+":"+os.Getenv("PATH"))
 }
 
@@ -133,7 +134,7 @@ func (r *rehearsal) startAPIServer() {
 func (r *rehearsal) command(prefix string) string {
 	r.t.Helper()
 	notes, err := os.ReadFile(filepath.Join(r.out, notesFile))
-	must(r.t, err)
+	must.Succeed(r.t, err)
 	_, install, _ := strings.Cut(string(notes), "\n### Install\n")
 	command := regexp.MustCompile(`(?m)^    (` + prefix + `.*)$`).FindStringSubmatch(install)
 	if command == nil {
@@ -166,7 +167,7 @@ func (r *rehearsal) expect(text, part string) {
 func (r *rehearsal) reference(image string) name.Reference {
 	r.t.Helper()
 	reference, err := name.ParseReference(image)
-	must(r.t, err)
+	must.Succeed(r.t, err)
 	return reference
 }
 
@@ -185,16 +186,16 @@ func (r *rehearsal) layerOf(program string) string {
 	r.t.Helper()
 	image, err := remote.Image(r.reference(r.home.Registry+"/"+program+":"+r.version),
 		remote.WithTransport(r.server.Client().Transport), remote.WithPlatform(v1.Platform{OS: "linux", Architecture: runtime.GOARCH}))
-	must(r.t, err)
+	must.Succeed(r.t, err)
 	layers, err := image.Layers()
-	must(r.t, err)
+	must.Succeed(r.t, err)
 	layer, err := layers[0].Compressed()
-	must(r.t, err)
+	must.Succeed(r.t, err)
 	defer layer.Close()
 	data, err := io.ReadAll(layer)
-	must(r.t, err)
+	must.Succeed(r.t, err)
 	file := filepath.Join(r.dir, program+".tar.gz")
-	must(r.t, os.WriteFile(file, data, 0o644))
+	must.Succeed(r.t, os.WriteFile(file, data, 0o644))
 	return file
 }
 
@@ -204,7 +205,7 @@ func (r *rehearsal) download(url string) []byte {
 		r.t.Fatalf("%s is not an address of the rehearsal", url)
 	}
 	response, err := r.server.Client().Get(url)
-	must(r.t, err)
+	must.Succeed(r.t, err)
 	defer response.Body.Close()
 	data, err := io.ReadAll(response.Body)
 	if err != nil || response.StatusCode != http.StatusOK {
@@ -221,7 +222,7 @@ func (r *rehearsal) checkKrew() {
 			Platforms []struct{ URI, SHA256, Bin string }
 		}
 	}
-	must(r.t, yaml.Unmarshal(r.download(strings.TrimPrefix(r.command(command), command)), &plugin))
+	must.Succeed(r.t, yaml.Unmarshal(r.download(strings.TrimPrefix(r.command(command), command)), &plugin))
 	if len(plugin.Spec.Platforms) == 0 {
 		r.t.Error("the manifest for krew has no platform")
 	}
@@ -257,18 +258,18 @@ func (r *rehearsal) checkNPM() {
 		return
 	}
 	data, err := os.ReadFile("clients/javascript/package.json")
-	must(r.t, err)
+	must.Succeed(r.t, err)
 	var published struct{ Dependencies map[string]string }
-	must(r.t, json.Unmarshal(data, &published))
+	must.Succeed(r.t, json.Unmarshal(data, &published))
 	overrides := map[string]string{}
 	for dependency := range published.Dependencies {
 		empty := r.t.TempDir()
-		must(r.t, os.WriteFile(filepath.Join(empty, "package.json"), fmt.Appendf(nil, `{"name": %q, "version": "0.0.0"}`, dependency), 0o644))
+		must.Succeed(r.t, os.WriteFile(filepath.Join(empty, "package.json"), fmt.Appendf(nil, `{"name": %q, "version": "0.0.0"}`, dependency), 0o644))
 		overrides[dependency] = "file:" + empty
 	}
 	project, err := json.Marshal(map[string]any{"overrides": overrides})
-	must(r.t, err)
-	must(r.t, os.WriteFile(filepath.Join(r.dir, "package.json"), project, 0o644))
+	must.Succeed(r.t, err)
+	must.Succeed(r.t, os.WriteFile(filepath.Join(r.dir, "package.json"), project, 0o644))
 	r.run(r.command("curl "))
 	r.run(r.command("npm "), "npm_config_registry="+r.server.URL, "npm_config_audit=false", "npm_config_update_notifier=false")
 	// Check that the dependency is a file, because npm 12 refuses a URL that an older installed npm would accept.

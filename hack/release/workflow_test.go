@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 const workflowFile = "../../.github/workflows/release.yml"
@@ -25,12 +27,12 @@ type job struct {
 func readJobs(t *testing.T) map[string]job {
 	t.Helper()
 	data, err := os.ReadFile(workflowFile)
-	must(t, err)
+	must.Succeed(t, err)
 	if strings.Contains(string(data), "ghcr.io/") {
 		t.Error("the workflow names the registry of an owner")
 	}
 	var workflow struct{ Jobs map[string]job }
-	must(t, yaml.Unmarshal(data, &workflow))
+	must.Succeed(t, yaml.Unmarshal(data, &workflow))
 	return workflow.Jobs
 }
 
@@ -52,9 +54,9 @@ func TestVulnerabilitiesAreCheckedBeforeTheGateAndEachNight(t *testing.T) {
 		t.Errorf("the first job of a release does not run %s", check.Run)
 	}
 	data, err := os.ReadFile("../../.github/workflows/nightly.yml")
-	must(t, err)
+	must.Succeed(t, err)
 	var nightly struct{ Jobs map[string]job }
-	must(t, yaml.Unmarshal(data, &nightly))
+	must.Succeed(t, yaml.Unmarshal(data, &nightly))
 	if !slices.Contains(nightly.Jobs["vulncheck"].Steps, check) {
 		t.Errorf("the nightly workflow does not run %s", check.Run)
 	}
@@ -63,13 +65,13 @@ func TestVulnerabilitiesAreCheckedBeforeTheGateAndEachNight(t *testing.T) {
 // Each action is pinned to the same commit in all workflows, so that ordinary runs test the versions that a release will use.
 func TestEachActionIsPinnedToOneCommit(t *testing.T) {
 	files, err := filepath.Glob("../../.github/workflows/*.yml")
-	must(t, err)
+	must.Succeed(t, err)
 	use := regexp.MustCompile(`uses: (\S+)@(.*)`)
 	commit := regexp.MustCompile(`^[0-9a-f]{40} # v[\d.]+$`)
 	pins := map[string]string{}
 	for _, file := range append(files, "../../.github/actions/setup/action.yml") {
 		data, err := os.ReadFile(file)
-		must(t, err)
+		must.Succeed(t, err)
 		for _, found := range use.FindAllStringSubmatch(string(data), -1) {
 			action := found[1]
 			pin := found[2]
@@ -100,7 +102,7 @@ func TestPrivatePackages(t *testing.T) {
 	} {
 		bin := t.TempDir()
 		skopeo := filepath.Join(bin, "skopeo")
-		must(t, os.WriteFile(skopeo, []byte("#!/bin/sh\ncase \"$*\" in *"+test.private+") exit 1;; esac\n"), 0o700))
+		must.Succeed(t, os.WriteFile(skopeo, []byte("#!/bin/sh\ncase \"$*\" in *"+test.private+") exit 1;; esac\n"), 0o700))
 		sleep := "sleep() { :; }\n"
 		if test.opened {
 			sleep = "sleep() { echo '#!/bin/sh' >" + skopeo + "; }\n"

@@ -2,40 +2,24 @@ package reread
 
 import (
 	"bytes"
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-)
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testcert"
+)
 
 // writeCertificate writes a new certificate with its key to a file.
 func writeCertificate(t *testing.T, file string) *x509.Certificate {
 	t.Helper()
-	public, private, err := ed25519.GenerateKey(nil)
-	must(t, err)
-	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, public, private)
-	must(t, err)
-	key, err := x509.MarshalPKCS8PrivateKey(private)
-	must(t, err)
-	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
-	text = append(text, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
-	must(t, os.WriteFile(file, text, 0o600))
-	certificate, err := x509.ParseCertificate(der)
-	must(t, err)
-	return certificate
+	certificate := testcert.SelfSigned(&x509.Certificate{})
+	must.Succeed(t, os.WriteFile(file, append(certificate.PEM(), certificate.KeyPEM()...), 0o600))
+	return certificate.Leaf
 }
 
 func TestAuthoritiesFollowTheirFile(t *testing.T) {
@@ -43,7 +27,7 @@ func TestAuthoritiesFollowTheirFile(t *testing.T) {
 	own := writeCertificate(t, file)
 	first := writeCertificate(t, file)
 	pool, err := Authorities(file)
-	must(t, err)
+	must.Succeed(t, err)
 	cfg := &tls.Config{RootCAs: pool}
 	trusts := func(when string, certificates ...*x509.Certificate) {
 		t.Helper()
@@ -74,14 +58,14 @@ func TestLastValidFileStaysInUse(t *testing.T) {
 	}
 	writeCertificate(t, file)
 	current, err := Certificate(file, file)
-	must(t, err)
+	must.Succeed(t, err)
 	for outage := 1; outage <= 2; outage++ {
 		want := writeCertificate(t, file)
 		for range 3 {
 			if !current().Leaf.Equal(want) {
 				t.Error("the certificate is not the last valid one")
 			}
-			must(t, os.Truncate(file, 10))
+			must.Succeed(t, os.Truncate(file, 10))
 		}
 		if lines := strings.Count(log.String(), "\n"); lines != outage {
 			t.Errorf("want one log line for each of %d outages, got:\n%s", outage, &log)
@@ -95,7 +79,7 @@ func TestDeviceIsReadOnce(t *testing.T) {
 		reads++
 		return reads, nil
 	}, os.DevNull)
-	must(t, err)
+	must.Succeed(t, err)
 	if got := current(); got != 1 {
 		t.Errorf("the device was read %d times, want once", got)
 	}

@@ -21,6 +21,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	celconfig "k8s.io/apiserver/pkg/apis/cel"
 	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 const repository = "../.."
@@ -35,23 +37,17 @@ type apiServer struct {
 
 func newAPIServer(t *testing.T, kind string) *apiServer {
 	t.Helper()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	content, err := os.ReadFile(filepath.Join(repository, "config", "crd", "wamp-operator.io_"+strings.ToLower(kind)+"s.yaml"))
-	must(err)
+	must.Succeed(t, err)
 	var crd apiextensionsv1.CustomResourceDefinition
-	must(yaml.Unmarshal(content, &crd))
+	must.Succeed(t, yaml.Unmarshal(content, &crd))
 	var properties apiextensions.JSONSchemaProps
-	must(apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(crd.Spec.Versions[0].Schema.OpenAPIV3Schema, &properties, nil))
+	must.Succeed(t, apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(crd.Spec.Versions[0].Schema.OpenAPIV3Schema, &properties, nil))
 	s := &apiServer{}
 	s.structural, err = schema.NewStructural(&properties)
-	must(err)
+	must.Succeed(t, err)
 	s.openAPI, _, err = validation.NewSchemaValidator(&properties)
-	must(err)
+	must.Succeed(t, err)
 	s.rules = cel.NewValidator(s.structural, true, celconfig.PerCallLimit)
 	return s
 }

@@ -17,30 +17,30 @@ func TestCollectorRunsOftenWithManyProceduresExceptDuringABurst(t *testing.T) {
 	var pace gcPacer
 	procedures := int64(0)
 	for _, phase := range []struct {
-		name   string
-		looks  int
-		change int64 // added to the number of procedures before each sample
-		short  bool
-		want   bool // whether each sample should ask for frequent collections
+		name    string
+		samples int
+		change  int64 // added to the number of procedures before each sample
+		short   bool
+		want    bool // whether each sample should ask for frequent collections
 	}{
-		{name: "few procedures, short of memory", looks: 19, change: 1000, short: true},
-		{name: "a fleet connects", looks: 40, change: 2000},
-		{name: "a pause in the burst", looks: samplesToEndBurst - 1},
-		{name: "the burst is over", looks: 5, want: true},
-		{name: "devices come slowly", looks: 10, change: 100, want: true},
-		{name: "a router is lost", looks: 1, change: -33000},
-		{name: "the devices of a lost router return", looks: 10, change: 3000},
-		{name: "a burst, short of memory", looks: 10, change: 3000, short: true, want: true},
-		{name: "most devices leave", looks: 1, change: -112000},
-		{name: "a pause after most devices have left", looks: samplesToEndBurst - 1},
-		{name: "the count stays above half of manyProcedures", looks: 5, want: true},
-		{name: "the count falls below half of manyProcedures", looks: 1, change: -6000},
-		{name: "few procedures", looks: 2 * samplesToEndBurst},
+		{name: "few procedures, short of memory", samples: 19, change: 1000, short: true},
+		{name: "a fleet connects", samples: 40, change: 2000},
+		{name: "a pause in the burst", samples: samplesToEndBurst - 1},
+		{name: "the burst is over", samples: 5, want: true},
+		{name: "devices come slowly", samples: 10, change: 100, want: true},
+		{name: "a router is lost", samples: 1, change: -33000},
+		{name: "the devices of a lost router return", samples: 10, change: 3000},
+		{name: "a burst, short of memory", samples: 10, change: 3000, short: true, want: true},
+		{name: "most devices leave", samples: 1, change: -112000},
+		{name: "a pause after most devices have left", samples: samplesToEndBurst - 1},
+		{name: "the count stays above half of manyProcedures", samples: 5, want: true},
+		{name: "the count falls below half of manyProcedures", samples: 1, change: -6000},
+		{name: "few procedures", samples: 2 * samplesToEndBurst},
 	} {
-		for look := range phase.looks {
+		for sample := range phase.samples {
 			procedures += phase.change
 			if got := pace.sample(procedures, phase.short); got != phase.want {
-				t.Fatalf("%s, sample %d at %d procedures: frequent = %v, want %v", phase.name, look, procedures, got, phase.want)
+				t.Fatalf("%s, sample %d at %d procedures: frequent = %v, want %v", phase.name, sample, procedures, got, phase.want)
 			}
 		}
 	}

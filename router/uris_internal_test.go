@@ -27,13 +27,13 @@ func replicas(t *testing.T, n int, configure func(int, *v1alpha1.RouterConfigura
 	return dev
 }
 
-func enter(t *testing.T, r *Router) *wamptest.Client {
+func joinRouter(t *testing.T, r *Router) *wamptest.Client {
 	t.Helper()
 	return wamptest.Join(t, "tcp://"+r.Address(), "realm1", wamp.MessagePack)
 }
 
 // waitForMemoryUse waits until the router's used memory has returned to want.
-func settled(t *testing.T, r *Router, want int64, when string) {
+func waitForMemoryUse(t *testing.T, r *Router, want int64, when string) {
 	t.Helper()
 	for end := time.Now().Add(wamptest.Timeout); r.memory.Used() != want; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
@@ -50,7 +50,7 @@ func TestMemoryOfSessionsIsGivenBack(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 5))
 		var clients []*wamptest.Client
 		for range 6 {
-			c := enter(t, dev.Routers[random.IntN(2)])
+			c := joinRouter(t, dev.Routers[random.IntN(2)])
 			c.On(wamp.Unregistered, func(*wamptest.Message) {})
 			c.On(wamp.Unsubscribed, func(*wamptest.Message) {})
 			clients = append(clients, c)
@@ -110,7 +110,7 @@ func TestMemoryOfSessionsIsGivenBack(t *testing.T) {
 			}
 		}
 		for _, r := range dev.Routers {
-			settled(t, r, 0, fmt.Sprintf("seed %d: when all sessions are gone", seed))
+			waitForMemoryUse(t, r, 0, fmt.Sprintf("seed %d: when all sessions are gone", seed))
 		}
 	}
 }
@@ -119,7 +119,7 @@ func TestMemoryOfSessionsIsGivenBack(t *testing.T) {
 func TestMemoryOfARemovedRealmIsGivenBack(t *testing.T) {
 	t.Parallel()
 	r := replicas(t, 1, nil).Routers[0]
-	c := enter(t, r)
+	c := joinRouter(t, r)
 	if _, err := c.Register("com.example.add", nil, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +130,7 @@ func TestMemoryOfARemovedRealmIsGivenBack(t *testing.T) {
 		t.Errorf("%d bytes are taken for a registration and an event, want at least 400", r.memory.Used())
 	}
 	r.apply(&config.Documents{}, nil)
-	settled(t, r, 0, "without the realm")
+	waitForMemoryUse(t, r, 0, "without the realm")
 }
 
 // When the memory is used up, registrations, subscriptions and testaments are refused with an error that names the limit. They succeed
@@ -138,7 +138,7 @@ func TestMemoryOfARemovedRealmIsGivenBack(t *testing.T) {
 func TestUsedUpMemoryRefusesURIs(t *testing.T) {
 	t.Parallel()
 	r := replicas(t, 1, nil).Routers[0]
-	c := enter(t, r)
+	c := joinRouter(t, r)
 	requests := map[string]func() error{
 		"REGISTER":  func() error { _, err := c.Register("com.example.add", nil, nil); return err },
 		"SUBSCRIBE": func() error { _, err := c.Subscribe("com.example.news", nil); return err },
@@ -174,7 +174,7 @@ func TestBytesOfURIsAreLimited(t *testing.T) {
 		three := int32(3)
 		c.Limits.Registrations, c.Limits.Subscriptions = &three, &three
 	}).Routers[0]
-	c := enter(t, r)
+	c := joinRouter(t, r)
 	uri := func(letter string) string { return strings.Repeat(letter, 1500) }
 	for limit, take := range map[string]func(string) (wamp.ID, error){
 		"limits.registrations": func(uri string) (wamp.ID, error) { return c.Register(uri, map[string]any{"invoke": "first"}, nil) },

@@ -16,19 +16,19 @@ import (
 )
 
 // loadSource is a source whose load is set by the test.
-type loaded struct {
+type loadSource struct {
 	source
 	mu   sync.Mutex
 	load []v1alpha1.RouterProcedureLoad
 }
 
-func (l *loaded) set(load ...v1alpha1.RouterProcedureLoad) {
+func (l *loadSource) set(load ...v1alpha1.RouterProcedureLoad) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.load = load
 }
 
-func (l *loaded) Load() v1alpha1.RouterLoad {
+func (l *loadSource) Load() v1alpha1.RouterLoad {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return v1alpha1.RouterLoad{Complete: true, Replica: "wamp-0", Procedures: append([]v1alpha1.RouterProcedureLoad(nil), l.load...)}
@@ -79,7 +79,7 @@ func (w *streamWriter) take() []writtenLine {
 // load.
 func TestLoadStream(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		src := &loaded{}
+		src := &loadSource{}
 		idle := v1alpha1.RouterProcedureLoad{Realm: "realm1", URI: "com.example.a", Match: v1alpha1.MatchExact}
 		src.set(idle)
 		s := New(Config{Source: src, Logger: slog.New(slog.DiscardHandler)})

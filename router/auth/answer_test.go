@@ -12,9 +12,9 @@ import (
 )
 
 // fixedAuthenticator returns the same answer for every client.
-type answering map[string]any
+type fixedAuthenticator map[string]any
 
-func (a answering) CallInternal(context.Context, string, string, []any, map[string]any) ([]any, map[string]any, error) {
+func (a fixedAuthenticator) CallInternal(context.Context, string, string, []any, map[string]any) ([]any, map[string]any, error) {
 	return []any{map[string]any(a)}, nil, nil
 }
 
@@ -48,7 +48,7 @@ func TestAnswersOfAuthenticatorsAreChecked(t *testing.T) {
 		{"extra", map[string]any{"floor": int64(3), "rooms": []any{1.5}}, ""},
 		{"extra", map[string]any{"rooms": []any{1.5, math.Inf(-1)}}, "extra.rooms[1] -Inf"},
 	} {
-		answer := answering{"role": "user", "secret": "secret", "salt": "saltsalt"}
+		answer := fixedAuthenticator{"role": "user", "secret": "secret", "salt": "saltsalt"}
 		answer[test.field] = test.value
 		asked := false
 		_, err := realm.Admit(t.Context(), &Attempt{

@@ -35,9 +35,9 @@ func ref(key string) v1alpha1.SecretKeyReference {
 	return v1alpha1.SecretKeyReference{Name: "people", Key: key}
 }
 
-// people returns a realm in which alice has credentials for several methods, bob has a ticket, and carol's credentials refer to
+// realmWithPrincipals returns a realm in which alice has credentials for several methods, bob has a ticket, and carol's credentials refer to
 // missing or invalid secrets.
-func people(t testing.TB, change ...func(*v1alpha1.WampRealm)) *Realm {
+func realmWithPrincipals(t testing.TB, change ...func(*v1alpha1.WampRealm)) *Realm {
 	t.Helper()
 	derived, err := DeriveSCRAM(aliceSecret, KDF{Name: v1alpha1.KDFPBKDF2, Salt: []byte("salt of alice"), Iterations: 4096})
 	if err != nil {
@@ -78,13 +78,13 @@ func people(t testing.TB, change ...func(*v1alpha1.WampRealm)) *Realm {
 	}})
 }
 
-// answers builds login attempts with a scripted response, and records the method and the details of the challenge.
-type answers struct {
+// scriptedClient builds login attempts with a scripted response, and records the method and the details of the challenge.
+type scriptedClient struct {
 	method string
 	asked  map[string]any
 }
 
-func (a *answers) attempt(authID string, answer func(extra map[string]any) (string, map[string]any), methods ...string) *Attempt {
+func (a *scriptedClient) attempt(authID string, answer func(extra map[string]any) (string, map[string]any), methods ...string) *Attempt {
 	return &Attempt{
 		Methods: methods, AuthID: authID, Guest: "guest-1", Session: 7,
 		Extra: map[string]any{"pubkey": public(aliceKey), "nonce": "bm9uY2Utbm9uY2U="},
@@ -96,7 +96,7 @@ func (a *answers) attempt(authID string, answer func(extra map[string]any) (stri
 	}
 }
 
-func say(text string) func(map[string]any) (string, map[string]any) {
+func respondWith(text string) func(map[string]any) (string, map[string]any) {
 	return func(map[string]any) (string, map[string]any) { return text, nil }
 }
 
@@ -110,7 +110,7 @@ func uriOf(err error) string {
 
 // The router chooses the first method in the client's list that the realm supports for that client.
 func TestClientsOrderDecides(t *testing.T) {
-	r := people(t)
+	r := realmWithPrincipals(t)
 	for _, c := range []struct {
 		authID  string
 		methods string
@@ -123,8 +123,8 @@ func TestClientsOrderDecides(t *testing.T) {
 		{"bob", "cryptosign wampcra ticket", Ticket},
 		{"bob", "anonymous wampcra", WampCRA}, // the realm supports WAMP-CRA, but bob has no such credential
 	} {
-		var a answers
-		_, _ = r.Admit(t.Context(), a.attempt(c.authID, say(""), strings.Fields(c.methods)...))
+		var a scriptedClient
+		_, _ = r.Admit(t.Context(), a.attempt(c.authID, respondWith(""), strings.Fields(c.methods)...))
 		if a.method != c.want {
 			t.Errorf("%s offers %s: the router chose %q, want %q", c.authID, c.methods, a.method, c.want)
 		}
@@ -134,12 +134,12 @@ func TestClientsOrderDecides(t *testing.T) {
 // A client cannot tell these failures apart: an unknown authid, a wrong secret, a method that the principal lacks, and a missing
 // Secret.
 func TestGuessingTellsNothing(t *testing.T) {
-	r := people(t)
+	r := realmWithPrincipals(t)
 	for _, method := range []string{Ticket, WampCRA, SCRAM, Cryptosign} {
 		seen := map[string]string{}
 		for _, authID := range []string{"alice", "bob", "carol", "mallory", "mallory2"} {
-			var a answers
-			_, err := r.Admit(t.Context(), a.attempt(authID, say("d3Jvbmc="), method))
+			var a scriptedClient
+			_, err := r.Admit(t.Context(), a.attempt(authID, respondWith("d3Jvbmc="), method))
 			var names []string
 			for _, name := range []string{"challenge", "nonce", "salt", "kdf", "channel_binding"} {
 				// The WAMP-CRA salt is ignored, because alice has one and carol has none.
@@ -163,11 +163,11 @@ func TestGuessingTellsNothing(t *testing.T) {
 // The decoy salt for an unknown authid is the same on every replica, and differs between authids.
 func TestDecoysStayTheSame(t *testing.T) {
 	ask := func(r *Realm, authID, method string) map[string]any {
-		var a answers
-		_, _ = r.Admit(t.Context(), a.attempt(authID, say(""), method))
+		var a scriptedClient
+		_, _ = r.Admit(t.Context(), a.attempt(authID, respondWith(""), method))
 		return a.asked
 	}
-	one, other := people(t), people(t)
+	one, other := realmWithPrincipals(t), realmWithPrincipals(t)
 	salts := map[any]bool{}
 	for i := range 20 {
 		name := fmt.Sprintf("nobody%d", i)
@@ -192,13 +192,13 @@ func TestDecoysStayTheSame(t *testing.T) {
 func TestDecoysHaveNameSaltsExactlyIfPrincipalsDo(t *testing.T) {
 	const nameSaltOfAlice = "HTZ7E9ybXwkQkBbxiyQG6g==" // hard-coded because stored realms contain such salts, so the derivation must not change
 	for salt, want := range map[string]bool{nameSaltOfAlice: true, "KgfP8z+A8L2gaWqCDw+VMA==": false} {
-		r := people(t, func(realm *v1alpha1.WampRealm) {
+		r := realmWithPrincipals(t, func(realm *v1alpha1.WampRealm) {
 			realm.Spec.Principals = realm.Spec.Principals[:2] // keeps alice and bob, of whom only alice has a WAMP-CRA credential
 			realm.Spec.Principals[0].WampCRA.Salted.Salt = salt
 		})
 		for _, name := range []string{"alice", "Alice", "bob", "nobody", "root"} {
-			var a answers
-			_, err := r.Admit(t.Context(), a.attempt(name, say(""), WampCRA))
+			var a scriptedClient
+			_, err := r.Admit(t.Context(), a.attempt(name, respondWith(""), WampCRA))
 			got := a.asked["salt"] == password.NameSalt(name)
 			if err == nil || got != want {
 				t.Errorf("alice has the salt %s: %s got the salt %v and the error %v, want a refusal and name salt = %v",
@@ -209,7 +209,7 @@ func TestDecoysHaveNameSaltsExactlyIfPrincipalsDo(t *testing.T) {
 }
 
 func TestProblemsNameThePlaceAndNoSecret(t *testing.T) {
-	r := people(t)
+	r := realmWithPrincipals(t)
 	want := []string{
 		"principal carol of realm realm1 cannot log in by ticket: the Secret people has no key nothing",
 		"principal carol of realm realm1 cannot log in by wampcra: there is no Secret nowhere",
@@ -226,7 +226,7 @@ func TestProblemsNameThePlaceAndNoSecret(t *testing.T) {
 }
 
 func TestMissingWordsAreNamed(t *testing.T) {
-	r := people(t)
+	r := realmWithPrincipals(t)
 	for _, c := range []struct {
 		method string
 		authID string
@@ -253,7 +253,7 @@ func TestMissingWordsAreNamed(t *testing.T) {
 func TestIdentitiesStand(t *testing.T) {
 	admit := func(r *Realm, method, answer string) Identity {
 		t.Helper()
-		var a answers
+		var a scriptedClient
 		id, err := r.Admit(t.Context(), a.attempt("alice", func(extra map[string]any) (string, map[string]any) {
 			if method == Cryptosign {
 				challenge, _ := hex.DecodeString(extra["challenge"].(string))
@@ -266,7 +266,7 @@ func TestIdentitiesStand(t *testing.T) {
 		}
 		return id
 	}
-	r := people(t)
+	r := realmWithPrincipals(t)
 	ticket, key := admit(r, Ticket, aliceSecret), admit(r, Cryptosign, "")
 	if ticket.AuthID != "alice" || ticket.Role.Name != "user" || ticket.Provider != static || ticket.Method != Ticket {
 		t.Errorf("identity = %+v, want alice with the role user, the static provider and the method ticket", ticket)
@@ -285,7 +285,7 @@ func TestIdentitiesStand(t *testing.T) {
 			r.Spec.Principals[0].Cryptosign.PublicKeys[0] = strings.Repeat("ab", 32)
 		}, true, false},
 	} {
-		now := people(t, c.change)
+		now := realmWithPrincipals(t, c.change)
 		if now.StillAdmits(ticket) != c.ticket || now.StillAdmits(key) != c.key {
 			t.Errorf("%s: StillAdmits() = %v for the ticket and %v for the key, want %v and %v",
 				c.name, now.StillAdmits(ticket), now.StillAdmits(key), c.ticket, c.key)
@@ -300,12 +300,12 @@ func TestIdentitiesStand(t *testing.T) {
 // The authrole in a challenge does not reveal the authenticator's answer.
 func TestChallengesTellNoRole(t *testing.T) {
 	role := func(answer string) any {
-		r := people(t, func(r *v1alpha1.WampRealm) {
+		r := realmWithPrincipals(t, func(r *v1alpha1.WampRealm) {
 			r.Spec.Authenticators = []v1alpha1.Authenticator{{Methods: []v1alpha1.AuthMethod{"wampcra"}, Procedure: "com.example.authenticate", Realm: "people"}}
 		})
-		var a answers
-		attempt := a.attempt("dave", say(""), WampCRA)
-		attempt.Caller = asked(func([]any) ([]any, error) {
+		var a scriptedClient
+		attempt := a.attempt("dave", respondWith(""), WampCRA)
+		attempt.Caller = authenticatorFunc(func([]any) ([]any, error) {
 			if answer == "" {
 				return nil, errors.New("com.example.no")
 			}
@@ -345,9 +345,9 @@ func TestUndeclaredSaltsAreSpokenOf(t *testing.T) {
 			Authenticators: []v1alpha1.Authenticator{{Methods: []v1alpha1.AuthMethod{"wampcra"}, Procedure: "com.example.authenticate", Realm: "people", WampCRA: c.declared}},
 		}}, Options{Warn: func(message string) { said = append(said, message) }})
 		for range 2 {
-			var a answers
-			attempt := a.attempt("dave", say(""), WampCRA)
-			attempt.Caller = asked(func([]any) ([]any, error) {
+			var a scriptedClient
+			attempt := a.attempt("dave", respondWith(""), WampCRA)
+			attempt.Caller = authenticatorFunc(func([]any) ([]any, error) {
 				return []any{map[string]any{"role": "user", "secret": "aHVzaA==", "salt": c.salt, "iterations": int64(2000), "keylen": int64(20)}}, nil
 			})
 			_, _ = r.Admit(t.Context(), attempt)
@@ -409,9 +409,9 @@ func TestCertificatesFit(t *testing.T) {
 
 // If Challenge fails, as when the client disconnects or violates the protocol, Admit returns that error.
 func TestErrorsOfTheChallengePass(t *testing.T) {
-	r, gone := people(t), errors.New("gone")
+	r, gone := realmWithPrincipals(t), errors.New("gone")
 	for _, method := range []string{Ticket, WampCRA, SCRAM, Cryptosign} {
-		var a answers
+		var a scriptedClient
 		attempt := a.attempt("alice", nil, method)
 		attempt.Challenge = func(string, map[string]any) (string, map[string]any, error) { return "", nil, gone }
 		if _, err := r.Admit(t.Context(), attempt); !errors.Is(err, gone) {
@@ -422,11 +422,11 @@ func TestErrorsOfTheChallengePass(t *testing.T) {
 
 // A client that requests a channel binding is refused if the router cannot provide the binding.
 func TestChannelBindingIsNotDropped(t *testing.T) {
-	r := people(t)
+	r := realmWithPrincipals(t)
 	for _, binding := range []any{"tls-unique", "tls-exporter", "tls-server-end-point", "", int64(1)} {
 		for _, method := range []string{SCRAM, Cryptosign} {
-			var a answers
-			attempt := a.attempt("alice", say(""), method)
+			var a scriptedClient
+			attempt := a.attempt("alice", respondWith(""), method)
 			attempt.Extra["channel_binding"] = binding
 			if _, err := r.Admit(t.Context(), attempt); uriOf(err) != wamp.ErrAuthenticationFailed || a.asked != nil {
 				t.Errorf("%s with the binding %v: Admit() = %v, want authentication_failed without a challenge", method, binding, err)

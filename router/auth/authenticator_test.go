@@ -17,9 +17,9 @@ import (
 )
 
 // authenticatorFunc is an authenticator procedure implemented by a function.
-type asked func(args []any) ([]any, error)
+type authenticatorFunc func(args []any) ([]any, error)
 
-func (f asked) CallInternal(_ context.Context, realm, procedure string, args []any, _ map[string]any) ([]any, map[string]any, error) {
+func (f authenticatorFunc) CallInternal(_ context.Context, realm, procedure string, args []any, _ map[string]any) ([]any, map[string]any, error) {
 	if realm != "people" || procedure != "com.example.authenticate" {
 		return nil, nil, fmt.Errorf("%w: %s in %s", ErrUnreachable, procedure, realm)
 	}
@@ -28,15 +28,15 @@ func (f asked) CallInternal(_ context.Context, realm, procedure string, args []a
 }
 
 func TestAuthenticators(t *testing.T) {
-	r := people(t, func(r *v1alpha1.WampRealm) {
+	r := realmWithPrincipals(t, func(r *v1alpha1.WampRealm) {
 		r.Spec.Authenticators = []v1alpha1.Authenticator{{
 			Methods:   []v1alpha1.AuthMethod{"ticket", "wampcra", "cryptosign", "anonymous"},
 			Procedure: "com.example.authenticate", Realm: "people",
 		}}
 	})
 	secretOf := map[string]any{"role": "user", "secret": "hush", "authid": "Dave", "extra": map[string]any{"floor": int64(3)}}
-	yes := func(answer any) asked { return func([]any) ([]any, error) { return []any{answer}, nil } }
-	no := asked(func([]any) ([]any, error) { return nil, errors.New("com.example.no") })
+	yes := func(answer any) authenticatorFunc { return func([]any) ([]any, error) { return []any{answer}, nil } }
+	no := authenticatorFunc(func([]any) ([]any, error) { return nil, errors.New("com.example.no") })
 	cra := func(secret string) func(map[string]any) (string, map[string]any) {
 		return func(extra map[string]any) (string, map[string]any) {
 			return base64.StdEncoding.EncodeToString(mac([]byte(secret), extra["challenge"].(string))), nil
@@ -56,32 +56,32 @@ func TestAuthenticators(t *testing.T) {
 		uri    string
 		is     string
 	}{
-		{"ticket", Ticket, "dave", say("hush"), asked(func(args []any) ([]any, error) {
+		{"ticket", Ticket, "dave", respondWith("hush"), authenticatorFunc(func(args []any) ([]any, error) {
 			details := args[2].(map[string]any)
 			if args[0] != "realm1" || args[1] != "dave" || details["ticket"] != "hush" || details["authmethod"] != Ticket {
 				return nil, errors.New("com.example.no")
 			}
 			return []any{"user"}, nil
 		}), in, "dave"},
-		{"ticket refused", Ticket, "dave", say("hush"), no, denied, ""},
-		{"authenticator returns an unknown role", Ticket, "dave", say("hush"), yes("king"), failed, ""},
-		{"authenticator returns an invalid answer", Ticket, "dave", say("hush"), yes(int64(1)), failed, ""},
-		{"attempt has no Caller", Ticket, "dave", say("hush"), nil, failed, ""},
-		{"authenticator is unreachable", Ticket, "dave", say("hush"), asked(func([]any) ([]any, error) { return nil, ErrUnreachable }), failed, ""},
+		{"ticket refused", Ticket, "dave", respondWith("hush"), no, denied, ""},
+		{"authenticator returns an unknown role", Ticket, "dave", respondWith("hush"), yes("king"), failed, ""},
+		{"authenticator returns an invalid answer", Ticket, "dave", respondWith("hush"), yes(int64(1)), failed, ""},
+		{"attempt has no Caller", Ticket, "dave", respondWith("hush"), nil, failed, ""},
+		{"authenticator is unreachable", Ticket, "dave", respondWith("hush"), authenticatorFunc(func([]any) ([]any, error) { return nil, ErrUnreachable }), failed, ""},
 		{"wampcra", WampCRA, "dave", cra("hush"), yes(secretOf), in, "Dave"},
 		{"wampcra with a wrong secret", WampCRA, "dave", cra("hash"), yes(secretOf), denied, ""},
 		{"wampcra refused", WampCRA, "dave", cra("hush"), no, denied, ""},
 		{"wampcra without a secret", WampCRA, "dave", cra(""), yes("user"), failed, ""},
 		{"cryptosign", Cryptosign, "", sign, yes("user"), in, public(aliceKey)},
-		{"cryptosign with a wrong signature", Cryptosign, "dave", say("00"), yes("user"), denied, ""},
+		{"cryptosign with a wrong signature", Cryptosign, "dave", respondWith("00"), yes("user"), denied, ""},
 		{"cryptosign refused", Cryptosign, "dave", sign, no, denied, ""},
 		{"anonymous", Anonymous, "", nil, yes(map[string]any{"role": "guest"}), in, "guest-1"},
 		{"anonymous refused", Anonymous, "", nil, no, denied, ""},
-		{"declared principal is admitted without the authenticator", Ticket, "bob", say(aliceSecret), no, in, "bob"},
-		{"authenticator cannot admit a declared principal with a wrong ticket", Ticket, "bob", say("hush"), yes("user"), denied, ""},
+		{"declared principal is admitted without the authenticator", Ticket, "bob", respondWith(aliceSecret), no, in, "bob"},
+		{"authenticator cannot admit a declared principal with a wrong ticket", Ticket, "bob", respondWith("hush"), yes("user"), denied, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			var a answers
+			var a scriptedClient
 			attempt := a.attempt(c.authID, c.answer, c.method)
 			attempt.Caller = c.caller
 			if c.name == "cryptosign" { // no principal may have the key, or the authenticator would not be called
@@ -106,16 +106,16 @@ func TestAuthenticators(t *testing.T) {
 func TestDecoysLookLikeWhatTheAuthenticatorDeclares(t *testing.T) {
 	for _, declared := range []*v1alpha1.AuthenticatorCRA{nil, {Iterations: 2000, KeyLength: 20}} {
 		replica := func() *Realm {
-			return people(t, func(r *v1alpha1.WampRealm) {
+			return realmWithPrincipals(t, func(r *v1alpha1.WampRealm) {
 				r.Spec.Authenticators = []v1alpha1.Authenticator{{
 					Methods: []v1alpha1.AuthMethod{"wampcra"}, Procedure: "com.example.authenticate", Realm: "people", WampCRA: declared,
 				}}
 			})
 		}
 		challenge := func(r *Realm, authID string) (map[string]any, map[string]any) {
-			var a answers
-			attempt := a.attempt(authID, say(""), WampCRA)
-			attempt.Caller = asked(func(args []any) ([]any, error) {
+			var a scriptedClient
+			attempt := a.attempt(authID, respondWith(""), WampCRA)
+			attempt.Caller = authenticatorFunc(func(args []any) ([]any, error) {
 				if args[1] != "dave" {
 					return nil, errors.New("com.example.no")
 				}
@@ -154,21 +154,21 @@ func TestDecoysLookLikeWhatTheAuthenticatorDeclares(t *testing.T) {
 }
 
 // silentAuthenticator blocks until the context of the call ends.
-type silent struct{}
+type silentAuthenticator struct{}
 
-func (silent) CallInternal(ctx context.Context, _, _ string, _ []any, _ map[string]any) ([]any, map[string]any, error) {
+func (silentAuthenticator) CallInternal(ctx context.Context, _, _ string, _ []any, _ map[string]any) ([]any, map[string]any, error) {
 	<-ctx.Done()
 	return nil, nil, ctx.Err()
 }
 
 func TestAuthenticatorHasItsTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := people(t, func(r *v1alpha1.WampRealm) {
+		r := realmWithPrincipals(t, func(r *v1alpha1.WampRealm) {
 			r.Spec.Authenticators = []v1alpha1.Authenticator{{Methods: []v1alpha1.AuthMethod{"ticket"}, Procedure: "com.example.authenticate"}}
 		})
-		var a answers
-		attempt := a.attempt("dave", say("hush"), Ticket)
-		attempt.Caller = silent{}
+		var a scriptedClient
+		attempt := a.attempt("dave", respondWith("hush"), Ticket)
+		attempt.Caller = silentAuthenticator{}
 		began := time.Now()
 		_, err := r.Admit(t.Context(), attempt)
 		if took := time.Since(began); uriOf(err) != wamp.ErrAuthenticationFailed || took != authenticatorTimeout {

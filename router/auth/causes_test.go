@@ -21,7 +21,7 @@ func TestRefusalNamesTheSubjectThatAdmits(t *testing.T) {
 	chain := []*x509.Certificate{leaf}
 	connection := &transport.Info{TLS: &tls.ConnectionState{PeerCertificates: chain, VerifiedChains: [][]*x509.Certificate{chain}}}
 	admit := func(subject string) error {
-		r := people(t, func(r *v1alpha1.WampRealm) {
+		r := realmWithPrincipals(t, func(r *v1alpha1.WampRealm) {
 			r.Spec.Principals[0].Certificate = &v1alpha1.CertificateCredential{Subjects: []string{subject}}
 		})
 		_, err := r.Admit(t.Context(), &Attempt{Methods: []string{Certificate}, Connection: connection})
@@ -47,7 +47,7 @@ func TestRefusalOfATokenNamesItsCause(t *testing.T) {
 		withHeader(`{"alg":"HS256"}`):                "HS256",
 		withHeader(`{"alg":"HS512","kid":"shared"}`): "HS512",
 	} {
-		got := admitted(r.admitToken(t.Context(), &Attempt{}, r.tokens.issuerFor(token), token))
+		got := describeAdmission(r.admitToken(t.Context(), &Attempt{}, r.tokens.issuerFor(token), token))
 		if !strings.HasPrefix(got, wamp.ErrAuthenticationDenied) || !strings.Contains(got, want) {
 			t.Errorf("got %q, want a denial with %q", got, want)
 		}

@@ -19,7 +19,7 @@ func TestKeySelectsTheRealm(t *testing.T) {
 	t.Parallel()
 	otherKey := ed25519.NewKeyFromSeed([]byte("another seed of thirty-two bytes"))
 	in := func(namespace, name string, key ed25519.PrivateKey) *Realm {
-		return people(t, func(r *v1alpha1.WampRealm) {
+		return realmWithPrincipals(t, func(r *v1alpha1.WampRealm) {
 			r.Namespace, r.Spec.ClusterRef.Namespace, r.Spec.Realm, r.Spec.Dialect = namespace, "platform", name, v1alpha1.DialectCrossbar
 			r.Spec.Principals[0].Cryptosign.PublicKeys = []string{public(key)}
 		})
@@ -37,7 +37,7 @@ func TestKeySelectsTheRealm(t *testing.T) {
 		"two realms have the key": {[]*Realm{shop, in("platform", "second", aliceKey)}, aliceKey, ""},
 	} {
 		for _, authID := range []string{"", "alice"} {
-			var a answers
+			var a scriptedClient
 			id, err := WithoutRealm(c.realms).Admit(t.Context(), a.attempt(authID, func(extra map[string]any) (string, map[string]any) {
 				challenge, _ := hex.DecodeString(fmt.Sprint(extra["challenge"]))
 				return hex.EncodeToString(append(ed25519.Sign(c.signer, challenge), challenge...)), nil
@@ -48,7 +48,7 @@ func TestKeySelectsTheRealm(t *testing.T) {
 			}
 		}
 	}
-	if WithoutRealm([]*Realm{people(t)}) != nil {
+	if WithoutRealm([]*Realm{realmWithPrincipals(t)}) != nil {
 		t.Error("a key selects a realm without the dialect")
 	}
 }
@@ -57,7 +57,7 @@ func TestCertificateWithAnotherAuthID(t *testing.T) {
 	t.Parallel()
 	leaf := &x509.Certificate{Raw: []byte("of alice"), NotAfter: time.Now().Add(time.Hour)}
 	for dialect, want := range map[v1alpha1.Dialect]string{"": "", v1alpha1.DialectCrossbar: "alice"} {
-		r := people(t, func(r *v1alpha1.WampRealm) {
+		r := realmWithPrincipals(t, func(r *v1alpha1.WampRealm) {
 			r.Spec.Dialect = dialect
 			r.Spec.Principals[0].Certificate = &v1alpha1.CertificateCredential{Fingerprints: []string{fmt.Sprintf("%x", sha256.Sum256(leaf.Raw))}}
 		})

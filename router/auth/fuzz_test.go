@@ -15,7 +15,7 @@ func FuzzAdmit(f *testing.F) {
 		[]byte(`{"nonce":"x","channel_binding":"tls-unique","cbind_data":"eA=="}`))
 	f.Add("", "cryptosign tls anonymous", strings.Repeat("ab", 96), []byte(`{"pubkey":"`+strings.Repeat("ab", 32)+`","channel_binding":"tls-exporter"}`), []byte(`{}`))
 	f.Add("scram", "scram", "", []byte(`{"nonce":[1]}`), []byte(`{"nonce":{"a":1}}`))
-	r := people(f)
+	r := realmWithPrincipals(f)
 	f.Fuzz(func(t *testing.T, authID, methods, signature string, hello, answer []byte) {
 		decode := func(raw []byte) map[string]any {
 			var m wamp.Message

@@ -35,7 +35,7 @@ func tenantRoles(check func(declared v1alpha1.Role, compile func(v1alpha1.Role) 
 }
 
 // expandPlaceholders returns a copy of role in which {authid} is replaced with "ann", and {attribute:tenant} with value.
-func writtenOut(role v1alpha1.Role, value string) v1alpha1.Role {
+func expandPlaceholders(role v1alpha1.Role, value string) v1alpha1.Role {
 	role.Permissions = slices.Clone(role.Permissions)
 	for i, p := range role.Permissions {
 		role.Permissions[i].URI = strings.ReplaceAll(strings.ReplaceAll(p.URI, tenant, value), ownuris.Placeholder, "ann")
@@ -52,7 +52,7 @@ func TestAttributeStandsForItsValueOrForTheLeastOfAllValues(t *testing.T) {
 		decided := map[string]bool{}
 		for _, value := range values {
 			role := base.ForClient("ann", ownuris.ConstantAttributes(value))
-			asText := compile(writtenOut(declared, value))
+			asText := compile(expandPlaceholders(declared, value))
 			for _, uri := range uris {
 				if got, want := role.Actions(uri), asText.Actions(uri); got != want {
 					t.Fatalf("%v: %s allows %b to %s, want %b", declared.Permissions, uri, got, value, want)

@@ -63,10 +63,10 @@ func TestTokensOfProviders(t *testing.T) {
 			}}, Options{Secret: func(string, string) (map[string][]byte, bool) {
 				return map[string][]byte{entry.KeysPlace().Key: keySet(t, issuerKey)}, true
 			}})
-			a := new(answers).attempt("", say(sign(t, issuerKey, claims)), Ticket)
+			a := new(scriptedClient).attempt("", respondWith(sign(t, issuerKey, claims)), Ticket)
 			a.AuthRole = c.asked
 			id, err := r.Admit(t.Context(), a)
-			if got := admitted(id, err); !strings.Contains(got, c.want) {
+			if got := describeAdmission(id, err); !strings.Contains(got, c.want) {
 				t.Errorf("Admit() = %s, want %s", got, c.want)
 			}
 			if err == nil && !r.StillAdmits(id) {
@@ -90,7 +90,7 @@ func TestUnknownKeyIsTemporary(t *testing.T) {
 		"wrong audience with an unknown key id": {"2", map[string]any{"aud": "other"}, false},
 	} {
 		r := withTokens(t)
-		_, err := r.Admit(t.Context(), new(answers).attempt("", say(sign(t, jose.JSONWebKey{Key: next, KeyID: c.keyID}, c.claims)), Ticket))
+		_, err := r.Admit(t.Context(), new(scriptedClient).attempt("", respondWith(sign(t, jose.JSONWebKey{Key: next, KeyID: c.keyID}, c.claims)), Ticket))
 		refusal, ok := errors.AsType[*Refusal](err)
 		_, reported := maps.Collect(r.UnknownTokenKeys)[keycloak]
 		if !ok || refusal.Temporary != c.temporary || refusal.Denied == c.temporary || reported != c.temporary {

@@ -18,7 +18,7 @@ func TestTokenOfARequestNeedsNoName(t *testing.T) {
 		"add it to spec.tokens":      sign(t, issuerKey, map[string]any{"iss": "https://other.example.com"}),
 	} {
 		for _, name := range []string{"", "alice"} {
-			if got := admitted(r.AdmitTicket(t.Context(), &Attempt{AuthID: name}, token)); !strings.Contains(got, want) {
+			if got := describeAdmission(r.AdmitTicket(t.Context(), &Attempt{AuthID: name}, token)); !strings.Contains(got, want) {
 				t.Errorf("with the name %q: got %q, want %q", name, got, want)
 			}
 		}
@@ -31,13 +31,13 @@ func TestMissingAccountKeysClaimNoTokenWithoutAnIssuer(t *testing.T) {
 		t.Error("a token without an iss claim is assigned to an issuer, want it left to the authenticators")
 	}
 	pod := sign(t, issuerKey, map[string]any{"iss": kubernetes, "sub": serviceAccountPrefix + "shop:billing-pods"})
-	if got := admitted(r.AdmitTicket(t.Context(), &Attempt{}, pod)); !strings.Contains(got, "no keys") {
+	if got := describeAdmission(r.AdmitTicket(t.Context(), &Attempt{}, pod)); !strings.Contains(got, "no keys") {
 		t.Errorf("the token of a pod gets %q, want a refusal that says no keys", got)
 	}
 }
 
 func TestAnonymousClientLearnsThatItSentNoCredentials(t *testing.T) {
-	got := admitted(withTokens(t).Admit(t.Context(), &Attempt{}))
+	got := describeAdmission(withTokens(t).Admit(t.Context(), &Attempt{}))
 	for _, want := range []string{"spec.anonymous of its WampRealm is not set", "no usable credentials"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the refusal %q lacks %q", got, want)

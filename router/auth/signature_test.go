@@ -8,7 +8,7 @@ import (
 
 func TestWebhookWithTheSecretOfWampCRA(t *testing.T) {
 	t.Parallel()
-	r, warnings := people(t), 0
+	r, warnings := realmWithPrincipals(t), 0
 	r.warn = func(string) { warnings++ }
 	for _, c := range []struct {
 		scheme   v1alpha1.SignatureScheme

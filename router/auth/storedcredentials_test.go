@@ -13,7 +13,7 @@ import (
 
 func TestClientsProveWhatTheAuthenticatorStores(t *testing.T) {
 	t.Parallel()
-	r := people(t, func(r *v1alpha1.WampRealm) {
+	r := realmWithPrincipals(t, func(r *v1alpha1.WampRealm) {
 		r.Spec.Authenticators = []v1alpha1.Authenticator{{
 			Methods: []v1alpha1.AuthMethod{"ticket", "cryptosign", "anonymous"}, Procedure: "com.example.authenticate", Realm: "people",
 		}}
@@ -69,9 +69,9 @@ func TestClientsProveWhatTheAuthenticatorStores(t *testing.T) {
 		{Anonymous, nil, fields{"secret": "hush"}, failed},
 	} {
 		c.answer["role"] = "user"
-		attempt := new(answers).attempt("dave", prove, c.method)
+		attempt := new(scriptedClient).attempt("dave", prove, c.method)
 		attempt.Extra = fields{"pubkey": c.announced}
-		attempt.Caller = asked(func([]any) ([]any, error) { return []any{c.answer}, nil })
+		attempt.Caller = authenticatorFunc(func([]any) ([]any, error) { return []any{c.answer}, nil })
 		if _, err := r.Admit(t.Context(), attempt); (err == nil) != (c.want == in) || err != nil && uriOf(err) != c.want {
 			t.Errorf("%s with the key %v and the answer %v: %v, want %q", c.method, c.announced, c.answer, err, c.want)
 		}

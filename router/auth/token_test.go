@@ -105,7 +105,7 @@ func keysOf(t testing.TB, set []byte) []byte {
 	return keys.Keys
 }
 
-func admitted(id Identity, err error) string {
+func describeAdmission(id Identity, err error) string {
 	if err != nil {
 		var refusal *Refusal
 		if errors.As(err, &refusal) {
@@ -149,8 +149,8 @@ func TestTicketIsAToken(t *testing.T) {
 		"static ticket with an unknown authid":              {"eve", "open", wamp.ErrAuthenticationDenied},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var a answers
-			got := admitted(r.Admit(t.Context(), a.attempt(c.authID, say(c.ticket), Ticket)))
+			var a scriptedClient
+			got := describeAdmission(r.Admit(t.Context(), a.attempt(c.authID, respondWith(c.ticket), Ticket)))
 			if !strings.Contains(got, c.want) {
 				t.Errorf("Admit() = %s, want %s", got, c.want)
 			}
@@ -170,8 +170,8 @@ func TestTicketIsAToken(t *testing.T) {
 
 // A principal that has only a cryptosign key gets a cryptosign challenge, although the realm accepts tokens as tickets.
 func TestTokensLeaveOtherMethodsAlone(t *testing.T) {
-	var a answers
-	_, _ = withTokens(t).Admit(t.Context(), a.attempt("carol", say(""), Ticket, Cryptosign))
+	var a scriptedClient
+	_, _ = withTokens(t).Admit(t.Context(), a.attempt("carol", respondWith(""), Ticket, Cryptosign))
 	if a.method != Cryptosign {
 		t.Errorf("carol was challenged for %q, want cryptosign", a.method)
 	}
@@ -196,9 +196,9 @@ func TestTokenOfTheRequest(t *testing.T) {
 		"cookie from the null origin": {http.Header{"Cookie": {"session=" + good}, "Origin": {"null"}, "Host": {"shop.example"}}, false, "guest-1 as guest"},
 		"cookie from a foreign origin when all origins are allowed": {http.Header{"Cookie": {"session=" + good}, "Origin": {"https://evil.example"}, "Host": {"shop.example"}}, true, "guest-1 as guest"},
 	} {
-		a := (&answers{}).attempt("", say(""))
+		a := (&scriptedClient{}).attempt("", respondWith(""))
 		a.Connection, a.AnyOrigin = &transport.Info{Request: c.header}, c.anyOrigin
-		if got := admitted(r.Admit(t.Context(), a)); !strings.Contains(got, c.want) {
+		if got := describeAdmission(r.Admit(t.Context(), a)); !strings.Contains(got, c.want) {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
 	}
@@ -230,9 +230,9 @@ func TestGatewaysTokenLeavesTheOwnLogInAlone(t *testing.T) {
 		"a token for the gateway and the routers comes first":       {forBoth, "", "ticket", aliceSecret, "alice@example.com as user"},
 		"an expired token for the routers is refused":               {expired, "", "ticket", aliceSecret, "the token expired"},
 	} {
-		a := (&answers{}).attempt("bob", say(c.ticket), strings.Fields(c.methods)...)
+		a := (&scriptedClient{}).attempt("bob", respondWith(c.ticket), strings.Fields(c.methods)...)
 		a.Connection = &transport.Info{Request: http.Header{"Authorization": {"Bearer " + c.header}, "Cookie": {"session=" + c.cookie}}}
-		if got := admitted(r.Admit(t.Context(), a)); !strings.Contains(got, c.want) {
+		if got := describeAdmission(r.Admit(t.Context(), a)); !strings.Contains(got, c.want) {
 			t.Errorf("%s: the log-in gave %q, want %q", name, got, c.want)
 		}
 	}
@@ -246,9 +246,9 @@ func TestHTTPRequestWithAGatewaysTokenIsRefused(t *testing.T) {
 	token := sign(t, issuerKey, map[string]any{"aud": "gateway"})
 	const want = `request one with the audience "wamp"`
 	for _, authID := range []string{"", "bob", "carol"} {
-		a := (&answers{}).attempt(authID, say(""))
+		a := (&scriptedClient{}).attempt(authID, respondWith(""))
 		a.Connection = &transport.Info{Request: http.Header{"Authorization": {"Bearer " + token}}}
-		if got := admitted(r.AdmitTicket(t.Context(), a, token)); !strings.Contains(got, want) {
+		if got := describeAdmission(r.AdmitTicket(t.Context(), a, token)); !strings.Contains(got, want) {
 			t.Errorf("the request with the authid %q gave %q, want %q", authID, got, want)
 		}
 	}
@@ -259,9 +259,9 @@ func TestTicketOfARequestComesBeforeItsCookie(t *testing.T) {
 	r := withTokens(t)
 	cookie := http.Header{"Cookie": {"session=" + sign(t, issuerKey, nil)}}
 	for _, authID := range []string{"bob", ""} {
-		a := (&answers{}).attempt(authID, say(""))
+		a := (&scriptedClient{}).attempt(authID, respondWith(""))
 		a.Connection = &transport.Info{Request: cookie}
-		if got := admitted(r.AdmitTicket(t.Context(), a, aliceSecret)); got != "bob as user" {
+		if got := describeAdmission(r.AdmitTicket(t.Context(), a, aliceSecret)); got != "bob as user" {
 			t.Errorf("AdmitTicket() with the authid %q = %s, want bob as user", authID, got)
 		}
 	}
@@ -277,7 +277,7 @@ func TestFirstAudienceDecides(t *testing.T) {
 		}
 	})
 	ticket := sign(t, issuerKey, map[string]any{"aud": []string{"admin", "wamp"}})
-	if got := admitted(r.Admit(t.Context(), (&answers{}).attempt("", say(ticket), Ticket))); got != "7f3a as user" {
+	if got := describeAdmission(r.Admit(t.Context(), (&scriptedClient{}).attempt("", respondWith(ticket), Ticket))); got != "7f3a as user" {
 		t.Errorf("Admit() = %s, want 7f3a as user", got)
 	}
 }
@@ -290,7 +290,7 @@ func TestServiceAccountOfTwoPrincipals(t *testing.T) {
 		})
 	})
 	ticket := sign(t, issuerKey, map[string]any{"iss": kubernetes, "aud": ownService, "sub": "system:serviceaccount:shop:billing-pods"})
-	if got := admitted(r.Admit(t.Context(), (&answers{}).attempt("", say(ticket), Ticket))); got != "billing as backend" {
+	if got := describeAdmission(r.Admit(t.Context(), (&scriptedClient{}).attempt("", respondWith(ticket), Ticket))); got != "billing as backend" {
 		t.Errorf("Admit() = %s, want billing as backend", got)
 	}
 	if p := r.Problems(); len(p) != 1 || p[0].AuthID != "copy" || !strings.Contains(p[0].Message, "principal billing has the same ServiceAccount") {
@@ -302,14 +302,14 @@ func TestServiceAccountOfTwoPrincipals(t *testing.T) {
 func TestTokenIsCheckedAgainWithNewRules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := withTokens(t)
-		person, err := r.Admit(t.Context(), (&answers{}).attempt("", say(sign(t, issuerKey, nil)), Ticket))
+		person, err := r.Admit(t.Context(), (&scriptedClient{}).attempt("", respondWith(sign(t, issuerKey, nil)), Ticket))
 		if err != nil {
 			t.Fatal(err)
 		}
 		if left := time.Until(person.Expires); left != time.Hour {
 			t.Errorf("the session may last %v, want an hour", left)
 		}
-		pod, err := r.Admit(t.Context(), (&answers{}).attempt("", say(sign(t, issuerKey, map[string]any{
+		pod, err := r.Admit(t.Context(), (&scriptedClient{}).attempt("", respondWith(sign(t, issuerKey, map[string]any{
 			"iss": kubernetes, "aud": ownService, "sub": "system:serviceaccount:shop:billing-pods",
 		})), Ticket))
 		if err != nil {
@@ -362,7 +362,7 @@ func TestPodIsRefusedTemporarilyUntilItsKeysArrive(t *testing.T) {
 	}})
 	for subject, want := range map[string]bool{"system:serviceaccount:shop:billing": true, "alice": false} {
 		token := sign(t, issuerKey, map[string]any{"iss": kubernetes, "aud": ownService, "sub": subject})
-		_, session := r.Admit(t.Context(), (&answers{}).attempt("", say(token), Ticket))
+		_, session := r.Admit(t.Context(), (&scriptedClient{}).attempt("", respondWith(token), Ticket))
 		_, request := r.AdmitTicket(t.Context(), &Attempt{}, token)
 		for _, err := range []error{session, request} {
 			if refusal, ok := errors.AsType[*Refusal](err); !ok || refusal.Temporary != want {

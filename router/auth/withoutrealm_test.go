@@ -32,7 +32,7 @@ func TestTenantsDoNotDisableLoginsWithoutRealm(t *testing.T) {
 func TestTenantsTakeNoClientsWithoutRealm(t *testing.T) {
 	t.Parallel()
 	in := func(namespace string, methods ...v1alpha1.AuthMethod) *Realm {
-		return people(t, func(r *v1alpha1.WampRealm) {
+		return realmWithPrincipals(t, func(r *v1alpha1.WampRealm) {
 			r.Namespace, r.Spec.ClusterRef.Namespace, r.Spec.Realm, r.Spec.Dialect = namespace, "platform", namespace, v1alpha1.DialectCrossbar
 			r.Spec.Authenticators = []v1alpha1.Authenticator{{Methods: methods, Procedure: namespace}}
 		})
@@ -52,7 +52,7 @@ func TestTenantsTakeNoClientsWithoutRealm(t *testing.T) {
 		"both realms have an authenticator":        {in("platform", v1alpha1.AuthCryptosign), otherKey, []string{Ticket, Cryptosign}, "platform"},
 		"only the tenant has the method":           {in("platform", v1alpha1.AuthCryptosign), otherKey, []string{Ticket}, "lab"},
 	} {
-		a := new(answers).attempt("alice", func(extra map[string]any) (string, map[string]any) {
+		a := new(scriptedClient).attempt("alice", func(extra map[string]any) (string, map[string]any) {
 			text, _ := extra["challenge"].(string)
 			challenge, _ := hex.DecodeString(text)
 			return hex.EncodeToString(ed25519.Sign(c.key, challenge)), nil

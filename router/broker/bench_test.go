@@ -38,16 +38,16 @@ func bareJoin(b testing.TB, broker *Broker, f wamp.Format) *joined {
 }
 
 // discardingRealm is a realm without other replicas. It discards publications.
-type silent struct{ realm }
+type discardingRealm struct{ realm }
 
-func (*silent) Publish(*cluster.Event) {}
+func (*discardingRealm) Publish(*cluster.Event) {}
 
 // BenchmarkPublish measures one PUBLISH to many subscribers, in memory. Each subscriber must cost only a copy, and no allocation.
 func BenchmarkPublish(b *testing.B) {
 	payload := wamp.MustPayload(wamp.MessagePack, []any{"sixteen bytes ..."}, nil)
 	for _, n := range []int{0, 1, 10, 1000} {
 		b.Run(fmt.Sprintf("subscribers=%d", n), func(b *testing.B) {
-			broker := New(Config{Name: "realm1", Realm: &silent{}})
+			broker := New(Config{Name: "realm1", Realm: &discardingRealm{}})
 			for range n {
 				bareJoin(b, broker, wamp.MessagePack).Subscribe(&wamp.Message{Type: wamp.Subscribe, Request: 1, URI: topicURI})
 			}
@@ -69,7 +69,7 @@ func BenchmarkPublish(b *testing.B) {
 func BenchmarkPublishToPatterns(b *testing.B) {
 	for _, n := range []int{1, 1000} {
 		b.Run(fmt.Sprintf("patterns=%d", n), func(b *testing.B) {
-			broker := New(Config{Name: "realm1", Realm: &silent{}})
+			broker := New(Config{Name: "realm1", Realm: &discardingRealm{}})
 			c := bareJoin(b, broker, wamp.MessagePack)
 			for i := range n {
 				c.listen(fmt.Sprintf("com.p%d.", i), map[string]any{"match": "prefix"})
@@ -89,7 +89,7 @@ func BenchmarkPublishToPatterns(b *testing.B) {
 // fullHistory returns a broker whose history has the largest limit and is full, and a function that publishes one more event.
 func fullHistory(b *testing.B, topics int, options map[string]any) (*Broker, func()) {
 	const limit = 100_000
-	broker := New(Config{Name: "realm1", Realm: &silent{}})
+	broker := New(Config{Name: "realm1", Realm: &discardingRealm{}})
 	broker.SetHistory([]HistoryRule{{URI: "com.", Match: wamp.Prefix, Limit: limit}})
 	uris := make([]string, topics)
 	for i := range uris {

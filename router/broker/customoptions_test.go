@@ -203,7 +203,7 @@ func TestCustomOptionsDoNotHideALostEvent(t *testing.T) {
 
 func TestCustomOptionsCostNoAllocationForEachSubscriber(t *testing.T) {
 	const subscribers = 500
-	b := New(Config{Name: "realm1", Realm: &silent{}})
+	b := New(Config{Name: "realm1", Realm: &discardingRealm{}})
 	for range subscribers {
 		bareJoin(t, b, wamp.JSON).listen(topicURI, nil)
 	}

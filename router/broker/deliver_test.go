@@ -111,7 +111,7 @@ func TestEventFromAnotherReplica(t *testing.T) {
 
 // Delivery allocates nothing per subscriber. The bound leaves room for the race detector, which makes pools drop some items.
 func TestSubscribersCostNoAllocation(t *testing.T) {
-	b := New(Config{Name: "realm1", Realm: &silent{}})
+	b := New(Config{Name: "realm1", Realm: &discardingRealm{}})
 	for range 50 {
 		bareJoin(t, b, wamp.MessagePack).listen(topicURI, nil)
 	}

@@ -15,7 +15,7 @@ func TestCrashCausesOneGapNotice(t *testing.T) {
 		a.accept("h.t", 2)
 		a.setLinks(false, b, c)
 		for range 20 { // further membership changes must not postpone the gap notice
-			pass(time.Second)
+			advanceTime(time.Second)
 			b.MembersChanged()
 			c.MembersChanged()
 		}
@@ -29,9 +29,9 @@ func TestCrashCausesOneGapNotice(t *testing.T) {
 		// The restart of replica a causes a second gap notice, because a may have accepted more events between its disconnection and
 		// its crash.
 		startReplica(a.t, "a2", 10, b, c)
-		pass(time.Second)
+		advanceTime(time.Second)
 		f.want("gap")
-		pass(time.Minute)
+		advanceTime(time.Minute)
 		f.want("")
 	})
 }
@@ -51,13 +51,13 @@ func TestLeavingCausesAGapNoticeOnlyIfEventsAreMissing(t *testing.T) {
 		a.Leave()
 		a.setLinks(false, b, c)
 		next := startReplica(a.t, "a2", 10, b, c)
-		pass(time.Minute)
+		advanceTime(time.Minute)
 		f.want("1")
 
 		c.accept("h.t", 2)
 		c.Leave()
 		c.setLinks(false, next, b)
-		pass(time.Minute)
+		advanceTime(time.Minute)
 		f.want("gap")
 		if b.MembersChanged(); len(b.peerTracker.peers) != 1 {
 			a.t.Errorf("tracked peers = %v, want only the one that has not left", b.peerTracker.peers)
@@ -68,13 +68,13 @@ func TestLeavingCausesAGapNoticeOnlyIfEventsAreMissing(t *testing.T) {
 func TestShortSplitCausesNoGapNotice(t *testing.T) {
 	withReplicas(t, 10, func(a, b, c *replica, f *reader) {
 		a.emit(1)
-		pass(time.Hour)
+		advanceTime(time.Hour)
 		a.setLinks(false, b, c)
 		a.emit(2)
-		pass(peerAbsenceTimeout - time.Second)
+		advanceTime(peerAbsenceTimeout - time.Second)
 		a.setLinks(true, b, c)
 		startReplica(a.t, "d1", 10, a, b, c)
-		pass(time.Minute)
+		advanceTime(time.Minute)
 		f.want("1 2")
 	})
 }
@@ -86,14 +86,14 @@ func TestLongSplitWithManyOrigins(t *testing.T) {
 		t.Run(fmt.Sprint("limit ", limit), func(t *testing.T) {
 			withReplicas(t, limit, func(a, b, c *replica, _ *reader) {
 				a.setLinks(false, b, c)
-				pass(time.Minute)
+				advanceTime(time.Minute)
 				f := b.readFrom("")
 				a.emit(1)
 				for i := range 10 {
 					b.mesh.Publish(startReplica(a.t, fmt.Sprint(i), 1).accept("h.other", 2))
 				}
 				b.setLinks(true, c)
-				pass(time.Hour)
+				advanceTime(time.Hour)
 				f.SendPosition(wamp.Exact, "h.t")
 				f.read()
 				moved := a.readFrom(f.at)

@@ -9,19 +9,19 @@ import (
 )
 
 // congestedRealm is a fake cluster in which events stay queued at another replica until the test confirms them.
-type congested struct {
+type congestedRealm struct {
 	realm
 	outbox fanout.Outbox
 	sent   chan fanout.Header
 }
 
-func (c *congested) Publish(e *cluster.Event) {
+func (c *congestedRealm) Publish(e *cluster.Event) {
 	c.outbox.Send(e.Publisher, nil, "realm1", fanout.Cost{Subscribers: 1000}, func(h fanout.Header) { c.sent <- h })
 }
 
 func TestKillerWaitsForAQueuedEviction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		link := &congested{sent: make(chan fanout.Header, 1)}
+		link := &congestedRealm{sent: make(chan fanout.Header, 1)}
 		returned := make(chan bool, 1)
 		go func() {
 			New(Config{Name: "realm1", Realm: link}).Evict(Eviction{AuthID: "ann"})

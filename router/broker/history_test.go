@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func remembering(rules ...HistoryRule) *Broker {
+func brokerWithHistory(rules ...HistoryRule) *Broker {
 	b := New(Config{Name: "realm1", Realm: &realm{}, Limits: Limits{HistoryBytes: 100_000, HistoryReply: 50}})
 	b.SetHistory(rules)
 	return b
@@ -27,7 +27,7 @@ func publications(events []*cluster.Event) (ids []wamp.ID) {
 // The history stores each event once, ordered by timestamp, even if events arrive out of order or are copied again when a replica
 // joins.
 func TestHistoryIsTheSameInWhateverOrderEventsCome(t *testing.T) {
-	b := remembering(HistoryRule{URI: topicURI, Limit: 3}, HistoryRule{URI: "com.", Match: wamp.Prefix, Limit: 10})
+	b := brokerWithHistory(HistoryRule{URI: topicURI, Limit: 3}, HistoryRule{URI: "com.", Match: wamp.Prefix, Limit: 10})
 	c := join(t, b, wamp.JSON)
 	for _, stamp := range []uint64{5, 1, 4, 1, 3, 5, 2} {
 		e := &cluster.Event{Topic: topicURI, Stamp: stamp, Publication: wamp.ID(stamp)}
@@ -61,7 +61,7 @@ func TestHistoryIsTheSameInWhateverOrderEventsCome(t *testing.T) {
 }
 
 func TestHistoryIsBounded(t *testing.T) {
-	b := remembering(HistoryRule{URI: topicURI})
+	b := brokerWithHistory(HistoryRule{URI: topicURI})
 	publisher := join(t, b, wamp.JSON)
 	for i := range 1000 {
 		publisher.publish(topicURI, nil, i, strings.Repeat("x", 600))
@@ -76,7 +76,7 @@ func TestHistoryIsBounded(t *testing.T) {
 
 // The history omits events whose audience lists session ids, because those ids mean nothing to a later reader.
 func TestHistoryLeavesOutEventsForSessions(t *testing.T) {
-	b := remembering(HistoryRule{URI: topicURI})
+	b := brokerWithHistory(HistoryRule{URI: topicURI})
 	publisher := joinAs(t, b, wamp.JSON, role("sender"))
 	guest, admin := joinAs(t, b, wamp.CBOR, role("guest")), joinAs(t, b, wamp.CBOR, role("admin"))
 	publisher.publish(topicURI, map[string]any{"eligible": []any{1}})
@@ -92,14 +92,14 @@ func TestHistoryLeavesOutEventsForSessions(t *testing.T) {
 }
 
 // eventHookConn is a connection that calls onEvent before it sends an event.
-type curious struct {
+type eventHookConn struct {
 	*wamptest.Conn
-	look func()
+	onEvent func()
 }
 
-func (c *curious) SendVia(_ *backlog.Via, m *wamp.Message) error {
+func (c *eventHookConn) SendVia(_ *backlog.Via, m *wamp.Message) error {
 	if m.Type == wamp.Event {
-		c.look()
+		c.onEvent()
 	}
 	return c.Send(m)
 }
@@ -107,9 +107,9 @@ func (c *curious) SendVia(_ *backlog.Via, m *wamp.Message) error {
 // An event is stored in the history before any subscriber receives it.
 func TestEventIsRememberedBeforeItIsDelivered(t *testing.T) {
 	for _, options := range []map[string]any{nil, retain} {
-		b := remembering(HistoryRule{URI: topicURI})
+		b := brokerWithHistory(HistoryRule{URI: topicURI})
 		conn, found := wamptest.NewConn(wamp.JSON), -1
-		over := &curious{Conn: conn, look: func() { found, _ = b.history.Load().size() }}
+		over := &eventHookConn{Conn: conn, onEvent: func() { found, _ = b.history.Load().size() }}
 		joinOver(t, b, over, conn, wamptest.Hello("realm1", wamp.JSON), role("all")).listen(topicURI, nil)
 		join(t, b, wamp.JSON).publish(topicURI, options, "x")
 		if found != 1 {
@@ -121,7 +121,7 @@ func TestEventIsRememberedBeforeItIsDelivered(t *testing.T) {
 func TestUnreadParsesEachAudienceOnce(t *testing.T) {
 	const rounds = 50
 	for _, format := range []wamp.Format{wamp.JSON, wamp.MessagePack, wamp.CBOR} {
-		b := remembering(HistoryRule{URI: topicURI})
+		b := brokerWithHistory(HistoryRule{URI: topicURI})
 		publisher := bareJoin(t, b, format)
 		for range rounds {
 			for _, given := range []map[string]any{
@@ -141,7 +141,7 @@ func TestUnreadParsesEachAudienceOnce(t *testing.T) {
 
 func TestHistoryStaysFullWhenAnotherRuleIsAdded(t *testing.T) {
 	rule := HistoryRule{URI: topicURI, Limit: 1}
-	b := remembering(rule)
+	b := brokerWithHistory(rule)
 	c := join(t, b, wamp.JSON)
 	for _, dropped := range []bool{false, true} {
 		c.publish(topicURI, nil)
@@ -155,9 +155,9 @@ func TestHistoryStaysFullWhenAnotherRuleIsAdded(t *testing.T) {
 func TestEmptyExclusionKeepsAnEventInTheHistory(t *testing.T) {
 	for option, want := range map[string]int{"exclude": 1, "exclude_authid": 1, "exclude_authrole": 1, "eligible": 0} {
 		for _, format := range wamp.Formats {
-			here := remembering(HistoryRule{URI: topicURI})
+			here := brokerWithHistory(HistoryRule{URI: topicURI})
 			join(t, here, format).publish(topicURI, map[string]any{option: []any{}})
-			started := remembering(HistoryRule{URI: topicURI})
+			started := brokerWithHistory(HistoryRule{URI: topicURI})
 			for e := range here.Kept {
 				started.Keep(onWire(e))
 			}

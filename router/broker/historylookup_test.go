@@ -42,7 +42,7 @@ func TestWorkOfATestamentDoesNotGrowWithTheHistory(t *testing.T) {
 
 func TestLookupAgreesWithASearchOfTheHistory(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	b := remembering(HistoryRule{URI: "t", Match: wamp.Prefix, Limit: 8}, HistoryRule{URI: "t0", Limit: 4})
+	b := brokerWithHistory(HistoryRule{URI: "t", Match: wamp.Prefix, Limit: 8}, HistoryRule{URI: "t0", Limit: 4})
 	h := b.history.Load()
 	draw := func(step uint64) *cluster.Event {
 		arrival := (1 + random.Uint64N(4)) * clockMargin / 2

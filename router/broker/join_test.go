@@ -107,8 +107,8 @@ func allow(match v1alpha1.PatternMatch, uri string, actions ...v1alpha1.Action) 
 	return v1alpha1.Permission{URI: uri, Match: match, Allow: actions}
 }
 
-// lobby is a session.Router that admits one session to the broker.
-type lobby struct {
+// fakeRouter is a session.Router that admits one session to the broker.
+type fakeRouter struct {
 	broker *Broker
 	conn   *wamptest.Conn
 	access atomic.Pointer[auth.Realm]
@@ -116,7 +116,7 @@ type lobby struct {
 	peer   *joined
 }
 
-func (l *lobby) Join(s *session.Session, _ session.Hello) (session.Handler, *session.Refusal) {
+func (l *fakeRouter) Join(s *session.Session, _ session.Hello) (session.Handler, *session.Refusal) {
 	l.access.Store(auth.Compile(&v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{
 		Anonymous: &v1alpha1.AnonymousAccess{Role: l.as.Name}, Roles: []v1alpha1.Role{l.as},
 	}}))
@@ -140,7 +140,7 @@ func joinAs(t testing.TB, b *Broker, f wamp.Format, as v1alpha1.Role) *joined {
 
 func joinOver(t testing.TB, b *Broker, over session.Conn, conn *wamptest.Conn, hello *wamp.Message, as v1alpha1.Role) *joined {
 	t.Helper()
-	l := &lobby{broker: b, conn: conn, as: as}
+	l := &fakeRouter{broker: b, conn: conn, as: as}
 	s := session.New(t.Context(), session.Config{}, over)
 	conn.FeedMessage(hello)
 	ended := make(chan struct{})

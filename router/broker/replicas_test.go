@@ -64,7 +64,7 @@ func startReplica(t *testing.T, member string, limit int, others ...*replica) *r
 	r.Broker = New(Config{Name: "realm1", Realm: r.mesh, Limits: Limits{HistoryReply: 50}})
 	r.SetHistory([]HistoryRule{{URI: "h.", Match: wamp.Prefix, Limit: limit}})
 	r.setLinks(true, others...)
-	pass(time.Millisecond)
+	advanceTime(time.Millisecond)
 	return r
 }
 
@@ -106,7 +106,7 @@ func (r *replica) emit(ids ...wamp.ID) {
 }
 
 // advanceTime advances the synctest clock by d, and waits until all goroutines are blocked.
-func pass(d time.Duration) {
+func advanceTime(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }

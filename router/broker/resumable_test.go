@@ -43,7 +43,7 @@ func BenchmarkPublishAfterRestarts(b *testing.B) {
 	for _, followers := range []int{1, 100} {
 		for _, starts := range []int{0, 10, 300} {
 			b.Run(fmt.Sprintf("followers=%d/starts=%d", followers, starts), func(b *testing.B) {
-				broker := New(Config{Name: "realm1", Realm: &silent{}})
+				broker := New(Config{Name: "realm1", Realm: &discardingRealm{}})
 				broker.SetHistory([]HistoryRule{{URI: topicURI, Limit: 100}})
 				for age := starts; age > 0; age-- {
 					broker.Keep(&cluster.Event{
@@ -67,7 +67,7 @@ func BenchmarkPublishAfterRestarts(b *testing.B) {
 }
 
 func TestFollowerGetsAGapNoticeForUnsentRetainedEvents(t *testing.T) {
-	b := remembering(HistoryRule{URI: topicURI})
+	b := brokerWithHistory(HistoryRule{URI: topicURI})
 	join(t, b, wamp.JSON).publish(topicURI, retain)
 	for full, want := range map[bool]string{false: cursor.StartNotice, true: cursor.GapNotice} {
 		c := join(t, b, wamp.JSON)

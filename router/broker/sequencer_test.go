@@ -16,7 +16,7 @@ import (
 
 func TestEventThatNeverArrivesCausesAGapNotice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := remembering(HistoryRule{URI: topicURI, Limit: 10})
+		b := brokerWithHistory(HistoryRule{URI: topicURI, Limit: 10})
 		c := join(t, b, wamp.JSON)
 		c.subscribe(topicURI, map[string]any{cursor.Key: ""})
 		synctest.Wait()
@@ -51,7 +51,7 @@ func TestEventsAreAdmittedOnceAndInOrder(t *testing.T) {
 		b.Event(first)
 		f.want("1 2 3")
 		b.Event(second)
-		pass(2 * missingEventWait)
+		advanceTime(2 * missingEventWait)
 		f.want("")
 		resumed.want("1 2 3")
 		ahead.want("")
@@ -67,15 +67,15 @@ func TestEachHoleHasItsOwnTimeAndIsRemembered(t *testing.T) {
 		skipOne := func(id wamp.ID) {
 			a.accept("h.t", id-1)
 			a.emit(id)
-			pass(missingEventWait - time.Second)
+			advanceTime(missingEventWait - time.Second)
 		}
 		skipOne(2)
 		skipOne(4)
 		f.want("gap 2")
-		pass(missingEventWait)
+		advanceTime(missingEventWait)
 		f.want("gap 4")
 		skipOne(6)
-		pass(missingEventWait)
+		advanceTime(missingEventWait)
 		f.want("gap 6")
 		b.readFrom(before).want("gap 6")
 		startReplica(a.t, "d1", 10, b).readFrom(before).want("gap 6")
@@ -128,7 +128,7 @@ func TestPositionsAcrossNewRules(t *testing.T) {
 func TestEventsWithoutAnOrigin(t *testing.T) {
 	withReplicas(t, 2, func(a, b, c *replica, f *reader) {
 		arrive := func(id wamp.ID) {
-			pass(time.Millisecond)
+			advanceTime(time.Millisecond)
 			a.mesh.Publish(&cluster.Event{Topic: "h.t", Publication: id, Stamp: uint64(id), Payload: wamp.Payload{Format: wamp.JSON}})
 		}
 		before := f.at
@@ -197,7 +197,7 @@ func TestResumeAtAReplicaThatHasNoHistoryYet(t *testing.T) {
 		if events, _, gap, err := joining.HistoryAfter(f.session, wamp.Exact, "h.t", f.at, Filter{}); len(events) != 1 || gap || err != nil {
 			a.t.Errorf("HistoryAfter() = %d events, gap %v, error %v, want 1 event, no gap and no error", len(events), gap, err)
 		}
-		pass(missingEventWait)
+		advanceTime(missingEventWait)
 		served.want("1")
 		unserved.want("gap")
 	})

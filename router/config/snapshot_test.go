@@ -11,7 +11,7 @@ import (
 )
 
 // snapshotParts returns a snapshot with n procedures as the operator writes it, split into parts of 700 bytes.
-func written(n int) [][]byte {
+func snapshotParts(n int) [][]byte {
 	var b strings.Builder
 	b.WriteString(v1alpha1.SnapshotHeader + "\n---\n" + goodRealm)
 	for i := range n {
@@ -30,7 +30,7 @@ func TestWatchServesWholeSnapshots(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	small, large := written(2), written(20)
+	small, large := snapshotParts(2), snapshotParts(20)
 	if len(small) != 2 || len(large) < 4 {
 		t.Fatalf("the snapshots have %d and %d parts, want 2 and at least 4", len(small), len(large))
 	}
@@ -55,7 +55,7 @@ func TestWatchServesWholeSnapshots(t *testing.T) {
 		t.Fatalf("load of the larger snapshot = %+v, want 20 procedures", a)
 	}
 	// The first part of a small snapshot arrives before the old parts are removed.
-	one := written(0)
+	one := snapshotParts(0)
 	put(0, one[0])
 	a := next(t, got)
 	if a.err != nil || len(a.docs.Procedures) != 0 || len(a.docs.Realms) != 1 {

@@ -10,7 +10,7 @@ import (
 )
 
 // procedureWithUnknownField returns goodProcedure with a numbered URI and a field that only a later release would know.
-func later(i int) string {
+func procedureWithUnknownField(i int) string {
 	return strings.Replace(goodProcedure, "com.example.add", fmt.Sprintf("com.example.add%d", i), 1) +
 		"  retries: {most: 3}\n"
 }
@@ -20,7 +20,7 @@ func later(i int) string {
 func TestUnknownFieldsOfProceduresAreLeftOut(t *testing.T) {
 	content := v1alpha1.SnapshotHeader + "\n---\n" + goodRealm
 	for i := range 12 {
-		content += "---\n" + later(i)
+		content += "---\n" + procedureWithUnknownField(i)
 	}
 	for _, most := range []int{1 << 20, 1000} {
 		dir := t.TempDir()
@@ -43,7 +43,7 @@ func TestUnknownFieldsOfProceduresAreLeftOut(t *testing.T) {
 // An unknown value is refused too.
 func TestUnknownFieldsThatAreRefused(t *testing.T) {
 	for content, want := range map[string]string{
-		goodRealm + "---\n" + later(1): "spec.retries: unknown field",
+		goodRealm + "---\n" + procedureWithUnknownField(1):                                                                     "spec.retries: unknown field",
 		v1alpha1.SnapshotHeader + "\n---\n" + goodRealm + "  forbidden: [everything]\n":                                        "spec.forbidden: unknown field",
 		v1alpha1.SnapshotHeader + "\n---\n" + goodRealm + "---\n" + strings.Replace(goodProcedure, "roundrobin", "fairest", 1): "must be one of single",
 	} {

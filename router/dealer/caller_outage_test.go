@@ -29,7 +29,7 @@ func TestOutageIsRetriedAsLongAsTheCallerWould(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := newLossy(t, cluster.Idempotent)
+				l := newLossyCaller(t, cluster.Idempotent)
 				conn := wamptest.NewConn(wamp.MessagePack)
 				hello := map[string]any{"authextra": map[string]any{"repeats_calls": !c.otherLibrary}}
 				l.joined = joinWithDetails(t, l.dealer, conn, conn, hello)

@@ -11,15 +11,15 @@ import (
 )
 
 // lossyCaller is a caller in a fake cluster that loses calls on the test's command.
-type lossy struct {
+type lossyCaller struct {
 	*joined
 	realm *realm
 	sent  []cluster.Call // the calls that were sent again
 	first cluster.Caller
 }
 
-func newLossy(t *testing.T, flags cluster.RegistrationFlags) *lossy {
-	l := &lossy{realm: &realm{}}
+func newLossyCaller(t *testing.T, flags cluster.RegistrationFlags) *lossyCaller {
+	l := &lossyCaller{realm: &realm{}}
 	l.realm.call = func(c *cluster.Call) cluster.Waiter {
 		c.Describe(c, flags)
 		l.first = c.Caller
@@ -31,14 +31,14 @@ func newLossy(t *testing.T, flags cluster.RegistrationFlags) *lossy {
 	return l
 }
 
-func (l *lossy) call(options map[string]any) {
+func (l *lossyCaller) call(options map[string]any) {
 	m := &wamp.Message{Type: wamp.Call, Request: 1, URI: uri, Payload: wamp.MustPayload(wamp.MessagePack, []any{"x"}, nil)}
 	m.Dict = wamp.MustDict(wamp.MessagePack, options)
 	l.Call(m)
 	clear(m.Payload.Args) // simulate a connection that reuses its read buffer
 }
 
-func (l *lossy) lose() {
+func (l *lossyCaller) lose() {
 	lost := failure(wamp.ErrCanceled, "lost")
 	lost.Lost = true
 	l.first.Answer(lost)
@@ -50,30 +50,30 @@ func TestLostCallIsSentAgain(t *testing.T) {
 	for name, test := range map[string]struct {
 		flags   cluster.RegistrationFlags
 		options map[string]any
-		then    func(*lossy)
+		then    func(*lossyCaller)
 		again   int
 		told    string
 	}{
-		"idempotent": {cluster.Idempotent, nil, func(l *lossy) {
+		"idempotent": {cluster.Idempotent, nil, func(l *lossyCaller) {
 			l.lose()
 			l.lose()
 			l.first.Answer(&cluster.Answer{})
 			l.first.Answer(&cluster.Answer{})
 			l.lose()
 		}, 2, "RESULT"},
-		"not idempotent":                     {cluster.DiscloseCaller, nil, func(l *lossy) { l.lose() }, 0, "ERROR"},
-		"progressive":                        {cluster.Idempotent, map[string]any{"progress": true}, func(l *lossy) { l.lose() }, 0, "ERROR"},
-		"lost after a progressive result":    {cluster.Idempotent, map[string]any{"receive_progress": true}, func(l *lossy) { l.first.Answer(&cluster.Answer{Progress: true}); l.lose() }, 0, "RESULT ERROR"},
-		"lost before any progressive result": {cluster.Idempotent, map[string]any{"receive_progress": true}, func(l *lossy) { l.lose(); l.first.Answer(&cluster.Answer{}) }, 1, "RESULT"},
-		"canceled":                           {cluster.Idempotent, nil, func(l *lossy) { l.cancel("killnowait"); l.lose() }, 0, "ERROR"},
-		"killed, then lost":                  {cluster.Idempotent, nil, func(l *lossy) { l.first.(*call).killed.Store(true); l.lose() }, 0, "ERROR"},
-		"canceled after it was sent again":   {cluster.Idempotent, nil, func(l *lossy) { l.lose(); l.cancel("killnowait"); l.lose() }, 1, "ERROR"},
-		"timed out": {cluster.Idempotent, map[string]any{"timeout": 100}, func(l *lossy) {
+		"not idempotent":                     {cluster.DiscloseCaller, nil, func(l *lossyCaller) { l.lose() }, 0, "ERROR"},
+		"progressive":                        {cluster.Idempotent, map[string]any{"progress": true}, func(l *lossyCaller) { l.lose() }, 0, "ERROR"},
+		"lost after a progressive result":    {cluster.Idempotent, map[string]any{"receive_progress": true}, func(l *lossyCaller) { l.first.Answer(&cluster.Answer{Progress: true}); l.lose() }, 0, "RESULT ERROR"},
+		"lost before any progressive result": {cluster.Idempotent, map[string]any{"receive_progress": true}, func(l *lossyCaller) { l.lose(); l.first.Answer(&cluster.Answer{}) }, 1, "RESULT"},
+		"canceled":                           {cluster.Idempotent, nil, func(l *lossyCaller) { l.cancel("killnowait"); l.lose() }, 0, "ERROR"},
+		"killed, then lost":                  {cluster.Idempotent, nil, func(l *lossyCaller) { l.first.(*call).killed.Store(true); l.lose() }, 0, "ERROR"},
+		"canceled after it was sent again":   {cluster.Idempotent, nil, func(l *lossyCaller) { l.lose(); l.cancel("killnowait"); l.lose() }, 1, "ERROR"},
+		"timed out": {cluster.Idempotent, map[string]any{"timeout": 100}, func(l *lossyCaller) {
 			l.lose()
 			time.Sleep(time.Second)
 			l.lose()
 		}, 1, "ERROR"},
-		"lost more often than the attempt limit": {cluster.Idempotent, nil, func(l *lossy) {
+		"lost more often than the attempt limit": {cluster.Idempotent, nil, func(l *lossyCaller) {
 			for range 2 * defaultMaxAttempts {
 				l.lose()
 			}
@@ -81,7 +81,7 @@ func TestLostCallIsSentAgain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := newLossy(t, test.flags)
+				l := newLossyCaller(t, test.flags)
 				l.call(test.options)
 				test.then(l)
 				if got := types(l.conn.Sent()); got != test.told {
@@ -106,7 +106,7 @@ func TestLostCallIsSentAgain(t *testing.T) {
 	}
 }
 
-func (l *lossy) cancel(mode string) {
+func (l *lossyCaller) cancel(mode string) {
 	l.Cancel(&wamp.Message{Type: wamp.Cancel, Request: 1, Dict: wamp.MustDict(wamp.MessagePack, map[string]any{"mode": mode})})
 }
 
@@ -133,13 +133,13 @@ func TestCalleeThatEndsIsLost(t *testing.T) {
 // The buffer of a call's copy is not reused while the cluster may still read it.
 func TestSparesAreNotShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLossy(t, cluster.Idempotent)
+		l := newLossyCaller(t, cluster.Idempotent)
 		l.call(nil)
 		l.lose()
 		l.first.Answer(&cluster.Answer{})
 		lent := l.sent[0]
 		for range 100 {
-			other := newLossy(t, cluster.Idempotent)
+			other := newLossyCaller(t, cluster.Idempotent)
 			other.Call(&wamp.Message{Type: wamp.Call, Request: 1, URI: uri, Payload: wamp.MustPayload(wamp.MessagePack, []any{"y"}, nil)})
 			other.first.Answer(&cluster.Answer{})
 		}

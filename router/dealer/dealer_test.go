@@ -74,15 +74,15 @@ type joined struct {
 
 func (j *joined) Handle(*wamp.Message) {}
 
-// lobby is a session.Router that admits one session with all permissions.
-type lobby struct {
+// fakeRouter is a session.Router that admits one session with all permissions.
+type fakeRouter struct {
 	dealer *Dealer
 	conn   *wamptest.Conn
 	access atomic.Pointer[auth.Realm]
 	peer   *joined
 }
 
-func (l *lobby) Join(s *session.Session, _ session.Hello) (session.Handler, *session.Refusal) {
+func (l *fakeRouter) Join(s *session.Session, _ session.Hello) (session.Handler, *session.Refusal) {
 	l.access.Store(auth.Compile(&v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{
 		Anonymous: &v1alpha1.AnonymousAccess{Role: "all"},
 		Roles: []v1alpha1.Role{{Name: "all", Permissions: []v1alpha1.Permission{{
@@ -114,7 +114,7 @@ func joinDealer(t testing.TB, d *Dealer, over session.Conn, conn *wamptest.Conn,
 
 func joinWithDetails(t testing.TB, d *Dealer, over session.Conn, conn *wamptest.Conn, details map[string]any) *joined {
 	t.Helper()
-	l := &lobby{dealer: d, conn: conn}
+	l := &fakeRouter{dealer: d, conn: conn}
 	s := session.New(t.Context(), session.Config{}, over)
 	conn.FeedMessage(wamptest.HelloWith("realm1", wamp.MessagePack, details))
 	ended := make(chan struct{})

@@ -17,7 +17,7 @@ import (
 )
 
 // memoryFixture is a replica with a procedure for each way in which the router keeps calls in memory.
-type memoryWorld struct {
+type memoryFixture struct {
 	t      *testing.T
 	node   *cluster.Node
 	dealer *Dealer
@@ -27,8 +27,8 @@ type memoryWorld struct {
 
 var memoryProcedures = []string{"x.held", "x.again", "x.both", "x.queued", "x.plain"}
 
-func newMemoryWorld(t *testing.T, seed uint64, callMemory, memory int64) *memoryWorld {
-	w := &memoryWorld{t: t, random: rand.New(rand.NewPCG(seed, 7)), router: budget.New(memory, nil)}
+func newMemoryFixture(t *testing.T, seed uint64, callMemory, memory int64) *memoryFixture {
+	w := &memoryFixture{t: t, random: rand.New(rand.NewPCG(seed, 7)), router: budget.New(memory, nil)}
 	var err error
 	w.node, err = cluster.Start(cluster.Config{
 		Cluster: "memory", Replica: "memory", Logger: slog.New(slog.DiscardHandler), Host: host{}, Memory: w.router,
@@ -50,7 +50,7 @@ func newMemoryWorld(t *testing.T, seed uint64, callMemory, memory int64) *memory
 // memoryClient is a session whose actions run on one goroutine, which stands in for the reader of its connection.
 type memoryClient struct {
 	*joined
-	w       *memoryWorld
+	w       *memoryFixture
 	random  *rand.Rand
 	todo    chan func()
 	over    chan struct{}
@@ -58,7 +58,7 @@ type memoryClient struct {
 	pieces  []wamp.ID // the progressive calls whose last piece has not been sent
 }
 
-func (w *memoryWorld) join(without ...string) *memoryClient {
+func (w *memoryFixture) join(without ...string) *memoryClient {
 	conn := wamptest.NewConn(wamp.MessagePack)
 	c := &memoryClient{
 		joined: joinDealer(w.t, w.dealer, conn, conn, wamptest.Roles(without...)), w: w, todo: make(chan func(), 1000),
@@ -92,7 +92,7 @@ func (c *memoryClient) start(uri string, size int, options map[string]any) wamp.
 }
 
 // randomAction performs one random client action.
-func (c *memoryClient) something() {
+func (c *memoryClient) randomAction() {
 	r := c.random
 	uri := memoryProcedures[r.IntN(len(memoryProcedures))]
 	switch n := r.IntN(20); {
@@ -159,7 +159,7 @@ func TestMemoryOfCallsIsGivenBack(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for seed := range uint64(20) {
 		synctest.Test(t, func(t *testing.T) {
-			w := newMemoryWorld(t, seed, 8<<10, 30<<10)
+			w := newMemoryFixture(t, seed, 8<<10, 30<<10)
 			var all, clients []*memoryClient
 			join := func() {
 				without := []string{}
@@ -184,7 +184,7 @@ func TestMemoryOfCallsIsGivenBack(t *testing.T) {
 					join()
 					continue
 				}
-				clients[i].todo <- clients[i].something
+				clients[i].todo <- clients[i].randomAction
 				time.Sleep(time.Duration(w.random.IntN(20)) * time.Millisecond)
 				most = max(most, w.router.Used())
 			}
@@ -212,7 +212,7 @@ func TestMemoryOfCallsIsGivenBack(t *testing.T) {
 func TestCallsWaitForMemory(t *testing.T) {
 	for _, uri := range []string{"x.held", "x.again"} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newMemoryWorld(t, 1, 8<<10, 0)
+			w := newMemoryFixture(t, 1, 8<<10, 0)
 			caller := w.join()
 			callee := w.join("callee.call_reroute")
 			register := func() {
@@ -265,7 +265,7 @@ func TestCallsWaitForMemory(t *testing.T) {
 // A single call that exceeds the memory limit is still accepted, at each stage that keeps calls.
 func TestOneCallAlwaysFits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newMemoryWorld(t, 1, 1<<10, 1<<10)
+		w := newMemoryFixture(t, 1, 1<<10, 1<<10)
 		caller, callee := w.join(), w.join()
 		caller.start("x.both", 100_000, nil)
 		for range 2 { // the call is held, copied for retries, and queued at a callee that may hand it back
@@ -296,7 +296,7 @@ func TestOneCallAlwaysFits(t *testing.T) {
 // The router keeps reading a session that calls itself, because only that session's answers can free its call memory.
 func TestCalleeAndCallerAtOnceIsReadOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newMemoryWorld(t, 1, 8<<10, 0)
+		w := newMemoryFixture(t, 1, 8<<10, 0)
 		c := w.join("callee.call_reroute")
 		c.Register(&wamp.Message{Type: wamp.Register, Request: 1, URI: "x.again", Dict: c.options(map[string]any{"invoke": "roundrobin"})})
 		time.Sleep(100 * time.Millisecond)
@@ -323,7 +323,7 @@ func TestCalleeAndCallerAtOnceIsReadOn(t *testing.T) {
 // reads the client's next message.
 func TestCallWithoutMemoryIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newMemoryWorld(t, 1, 8<<10, 0)
+		w := newMemoryFixture(t, 1, 8<<10, 0)
 		c, began := w.join(), time.Now()
 		first := c.start("x.long", 5700, nil) // this call and its queue nearly fill the memory limit
 		for _, test := range []struct {
@@ -358,7 +358,7 @@ func TestCallWithoutMemoryIsRefused(t *testing.T) {
 // and is refused if the excess is very large.
 func TestSessionWithTooMuchKeptIsSlowedDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newMemoryWorld(t, 1, 8<<10, 0)
+		w := newMemoryFixture(t, 1, 8<<10, 0)
 		c := w.join()
 		for _, test := range []struct {
 			kept  int
@@ -389,7 +389,7 @@ func TestSessionWithTooMuchKeptIsSlowedDown(t *testing.T) {
 // When the router's memory is exhausted, a caller that also has open invocations is delayed only once, not for each of its calls.
 func TestCalleeWithoutMemoryIsReadOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newMemoryWorld(t, 1, 8<<10, 32<<10)
+		w := newMemoryFixture(t, 1, 8<<10, 32<<10)
 		c := w.join("callee.call_reroute")
 		c.Register(&wamp.Message{Type: wamp.Register, Request: 1, URI: "x.queued", Dict: c.options(map[string]any{"concurrency": 1})})
 		time.Sleep(100 * time.Millisecond)
@@ -409,7 +409,7 @@ func TestCalleeWithoutMemoryIsReadOn(t *testing.T) {
 // A queued idempotent call shares its payload with the copy for retries, even if the call was held before a callee registered.
 func TestWaitingIdempotentCallIsKeptOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newMemoryWorld(t, 1, 0, 0)
+		w := newMemoryFixture(t, 1, 0, 0)
 		c := w.join("callee.call_reroute")
 		for i := range 6 {
 			if c.start("x.both", 100_000, nil); i == 2 {

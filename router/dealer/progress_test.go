@@ -79,7 +79,7 @@ func TestNoProgressAfterTheEnd(t *testing.T) {
 		for calls, _ := p.caller.OpenCalls(); calls > 0; calls, _ = p.caller.OpenCalls() {
 			time.Sleep(100 * time.Microsecond) // the call may have timed out before its delivery; wait until it has ended
 		}
-		released(&(*p.caller.calls.Get(request)).extras.mu) // the answer is sent while this lock is held
+		waitUntilUnlocked(&(*p.caller.calls.Get(request)).extras.mu) // the answer is sent while this lock is held
 		sent := p.caller.conn.Sent()
 		for i, m := range sent {
 			final := m.Type == wamp.Error || wamptest.Details(m)["progress"] != true
@@ -91,7 +91,7 @@ func TestNoProgressAfterTheEnd(t *testing.T) {
 }
 
 // waitUntilUnlocked blocks until l is free.
-func released(l sync.Locker) {
+func waitUntilUnlocked(l sync.Locker) {
 	l.Lock()
 	defer l.Unlock()
 }

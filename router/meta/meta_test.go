@@ -16,16 +16,16 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // noSessions is a replica without sessions. It records the session ids that are looked up.
-type nobody struct{ asked []wamp.ID }
+type noSessions struct{ asked []wamp.ID }
 
-func (n *nobody) Session(id wamp.ID) (*session.Session, *dealer.Client, *broker.Client, bool) {
+func (n *noSessions) Session(id wamp.ID) (*session.Session, *dealer.Client, *broker.Client, bool) {
 	n.asked = append(n.asked, id)
 	return nil, nil, nil, false
 }
 
 // A command for a session that has just left is harmless, and so is an undecodable one from a replica of another version.
 func TestOrdersForNobody(t *testing.T) {
-	peers := &nobody{}
+	peers := &noSessions{}
 	m := New(Config{Broker: broker.New(broker.Config{Name: "realm1"}), Sessions: peers})
 	o := command{Do: doRevoke, URI: "com.example.", Match: cluster.Prefix, Reason: "com.example.x", Message: "y"}
 	if got := decodeCommand(o.encode()); got != o {
@@ -67,7 +67,7 @@ func FuzzArguments(f *testing.F) {
 	for name := range procedures {
 		f.Add(name, []byte(`[1,{"match":"prefix"},"x"]`), []byte(`{"reason":"com.x","limit":5}`))
 	}
-	m := New(Config{Broker: broker.New(broker.Config{Name: "realm1"}), Sessions: &nobody{}, Realm: empty{}})
+	m := New(Config{Broker: broker.New(broker.Config{Name: "realm1"}), Sessions: &noSessions{}, Realm: empty{}})
 	f.Fuzz(func(t *testing.T, procedure string, args, kwargs []byte) {
 		f := procedures[procedure]
 		p := wamp.Payload{Format: wamp.JSON, Args: args, Kwargs: kwargs}

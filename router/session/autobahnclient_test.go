@@ -22,12 +22,12 @@ func TestAutobahnGetsNoMessageThatEndsIt(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			for _, text := range []string{"\x00abc", "\x00" + beyondBound} {
-				runLinked(t, autobahnClient(map[string]any{}), func(_ *testing.T, l *linked) {
+				withLinkFixture(t, autobahnClient(map[string]any{}), func(_ *testing.T, l *linkFixture) {
 					load.send(l, text)
 					l.expect(refused...)
 				})
 			}
-			runLinked(t, autobahnClient(map[string]any{"repeats_calls": true}), func(_ *testing.T, l *linked) {
+			withLinkFixture(t, autobahnClient(map[string]any{"repeats_calls": true}), func(_ *testing.T, l *linkFixture) {
 				load.send(l, "\x00abc")
 				l.expect(load.delivered...)
 			})
@@ -39,7 +39,7 @@ func TestAutobahnGetsNoMessageThatEndsIt(t *testing.T) {
 // of the check.
 func TestOnlyAutobahnSubscribersSkipAnUnreadableEvent(t *testing.T) {
 	autobahn := autobahnClient(map[string]any{})
-	runLinked(t, autobahn, func(_ *testing.T, l *linked) {
+	withLinkFixture(t, autobahn, func(_ *testing.T, l *linkFixture) {
 		for _, kind := range []clientKind{converting, autobahn, autobahn} {
 			l.subscribe(l.join(kind), "news", nil)
 		}

@@ -44,7 +44,7 @@ var (
 )
 
 // linkFixture is a cluster of two routers, with a sender at the first and a receiver at the second.
-type linked struct {
+type linkFixture struct {
 	*routertest.Cluster
 	t                *testing.T
 	sender, receiver *wamptest.Client
@@ -53,7 +53,7 @@ type linked struct {
 	received []string
 }
 
-func runLinked(t *testing.T, kind clientKind, test func(t *testing.T, l *linked)) {
+func withLinkFixture(t *testing.T, kind clientKind, test func(t *testing.T, l *linkFixture)) {
 	t.Helper()
 	cfg := routertest.Config{
 		Replicas:  2,
@@ -67,7 +67,7 @@ func runLinked(t *testing.T, kind clientKind, test func(t *testing.T, l *linked)
 		},
 	}
 	routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
-		l := &linked{Cluster: c, t: t, sender: c.Join(0)}
+		l := &linkFixture{Cluster: c, t: t, sender: c.Join(0)}
 		l.receiver = l.join(kind)
 		neighbor := c.Join(1)
 		l.register(neighbor, "neighbor", nil, func(m *wamptest.Message) { neighbor.Yield(m) })
@@ -75,7 +75,7 @@ func runLinked(t *testing.T, kind clientKind, test func(t *testing.T, l *linked)
 	})
 }
 
-func (l *linked) join(kind clientKind) *wamptest.Client {
+func (l *linkFixture) join(kind clientKind) *wamptest.Client {
 	dialer := transport.Dialer{Config: kind.config, NetDial: l.NetDial}
 	url := kind.scheme + "://" + l.Address(1)
 	if kind.scheme == "ws" {
@@ -93,25 +93,25 @@ func (l *linked) join(kind clientKind) *wamptest.Client {
 	return client
 }
 
-func (l *linked) must(err error) {
+func (l *linkFixture) must(err error) {
 	l.t.Helper()
 	if err != nil {
 		l.t.Fatal(err)
 	}
 }
 
-func (l *linked) register(callee *wamptest.Client, uri string, options map[string]any, handle func(*wamptest.Message)) {
+func (l *linkFixture) register(callee *wamptest.Client, uri string, options map[string]any, handle func(*wamptest.Message)) {
 	_, err := callee.Register(uri, options, handle)
 	l.must(err)
 }
 
-func (l *linked) subscribe(subscriber *wamptest.Client, topic string, options map[string]any) {
+func (l *linkFixture) subscribe(subscriber *wamptest.Client, topic string, options map[string]any) {
 	_, err := subscriber.SubscribeWith(topic, options, l.note)
 	l.must(err)
 }
 
 // echo is the receiver's handler. It records an invocation, and answers the last piece of a call with its first argument.
-func (l *linked) echo(m *wamptest.Message) {
+func (l *linkFixture) echo(m *wamptest.Message) {
 	l.note(m)
 	if wamptest.Details(m)["progress"] != true {
 		l.receiver.Yield(m, m.Args[0])
@@ -119,7 +119,7 @@ func (l *linked) echo(m *wamptest.Message) {
 }
 
 // fetch makes the receiver call a procedure of the sender.
-func (l *linked) fetch(answer func(*wamptest.Message)) {
+func (l *linkFixture) fetch(answer func(*wamptest.Message)) {
 	l.register(l.sender, "fetch", nil, answer)
 	_, final := l.receiver.StartOptions("fetch", map[string]any{"receive_progress": true}, l.note)
 	go func() {
@@ -133,7 +133,7 @@ func (l *linked) fetch(answer func(*wamptest.Message)) {
 
 // stream returns a handler for the sender. The handler yields the progressive results "a" and "b", padded with a and b, and then the
 // final result "c".
-func (l *linked) stream(a, b string) func(*wamptest.Message) {
+func (l *linkFixture) stream(a, b string) func(*wamptest.Message) {
 	return func(m *wamptest.Message) {
 		l.sender.YieldOptions(m, map[string]any{"progress": true}, "a", a)
 		l.sender.YieldOptions(m, map[string]any{"progress": true}, "b", b)
@@ -143,7 +143,7 @@ func (l *linked) stream(a, b string) func(*wamptest.Message) {
 
 // note records a short label for a message: its notice, its error URI or its first argument. Invocations and interrupts are prefixed
 // with their request id.
-func (l *linked) note(m *wamptest.Message) {
+func (l *linkFixture) note(m *wamptest.Message) {
 	notice := wamptest.Details(m)["_notice"]
 	switch {
 	case notice == "start":
@@ -160,14 +160,14 @@ func (l *linked) note(m *wamptest.Message) {
 	}
 }
 
-func (l *linked) record(text string) {
+func (l *linkFixture) record(text string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.received = append(l.received, text)
 }
 
 // take waits in virtual time until the routers are idle, and returns the labels that were recorded since the last call.
-func (l *linked) take() []string {
+func (l *linkFixture) take() []string {
 	time.Sleep(200 * time.Millisecond)
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -176,14 +176,14 @@ func (l *linked) take() []string {
 	return received
 }
 
-func (l *linked) expect(want ...string) {
+func (l *linkFixture) expect(want ...string) {
 	l.t.Helper()
 	if got := l.take(); !slices.Equal(got, want) {
 		l.t.Errorf("received %q, want %q", got, want)
 	}
 }
 
-func (l *linked) expectAnswer(answer <-chan *wamptest.Message, want string) {
+func (l *linkFixture) expectAnswer(answer <-chan *wamptest.Message, want string) {
 	l.t.Helper()
 	m, err := l.sender.Await(answer)
 	got := wamptest.URI(err)
@@ -196,7 +196,7 @@ func (l *linked) expectAnswer(answer <-chan *wamptest.Message, want string) {
 }
 
 // expectFreeLink checks that the link is not blocked, by making a call across it between two other clients.
-func (l *linked) expectFreeLink() {
+func (l *linkFixture) expectFreeLink() {
 	l.t.Helper()
 	_, err := l.Join(0).Call("neighbor")
 	l.must(err)
@@ -204,13 +204,13 @@ func (l *linked) expectFreeLink() {
 
 // linkLoad is a kind of traffic across the link: a message with the given padding, usually followed by small messages.
 type linkLoad struct {
-	send func(l *linked, padding string)
+	send func(l *linkFixture, padding string)
 	// delivered lists the labels that the receiver normally records. refused lists the labels if the padded message is refused.
 	delivered, refused []string
 }
 
 func callLoad(options map[string]any) linkLoad {
-	return linkLoad{func(l *linked, padding string) {
+	return linkLoad{func(l *linkFixture, padding string) {
 		l.register(l.receiver, "echo", options, l.echo)
 		l.sender.StartCall("echo", "a", padding)
 		l.sender.StartCall("echo", "b")
@@ -218,7 +218,7 @@ func callLoad(options map[string]any) linkLoad {
 }
 
 func eventLoad(topic string, options map[string]any, refused ...string) linkLoad {
-	return linkLoad{func(l *linked, padding string) {
+	return linkLoad{func(l *linkFixture, padding string) {
 		l.subscribe(l.receiver, topic, options)
 		l.Join(1).Listen(topic, options) // a second subscriber makes the broker share one encoding of the event
 		l.must(l.sender.Tell(topic, "a", padding))
@@ -229,29 +229,29 @@ func eventLoad(topic string, options map[string]any, refused ...string) linkLoad
 var linkLoads = map[string]linkLoad{
 	"call":     callLoad(nil),
 	"rotation": callLoad(map[string]any{"invoke": "roundrobin"}),
-	"options": {func(l *linked, padding string) {
+	"options": {func(l *linkFixture, padding string) {
 		l.register(l.receiver, "echo", map[string]any{"match": "prefix"}, l.echo)
 		l.sender.StartOptions("echo", map[string]any{"_custom": padding}, nil, "a")
 	}, []string{"1:a"}, nil},
-	"progressive call": {func(l *linked, padding string) {
+	"progressive call": {func(l *linkFixture, padding string) {
 		l.register(l.receiver, "echo", nil, l.echo)
 		request, _ := l.sender.StartOptions("echo", map[string]any{"progress": true}, nil, "a", padding)
 		l.sender.More(request, "echo", true, "b")
 	}, []string{"1:a", "1:b"}, nil},
-	"further piece": {func(l *linked, padding string) {
+	"further piece": {func(l *linkFixture, padding string) {
 		l.register(l.receiver, "echo", nil, l.echo)
 		request, _ := l.sender.StartOptions("echo", map[string]any{"progress": true}, nil, "first")
 		l.expect("1:first")
 		l.sender.More(request, "echo", false, "a", padding)
 		l.sender.More(request, "echo", true, "b")
 	}, []string{"1:a", "1:b"}, []string{"1:interrupt"}},
-	"result": {func(l *linked, padding string) {
+	"result": {func(l *linkFixture, padding string) {
 		l.fetch(func(m *wamptest.Message) { l.sender.Yield(m, "a", padding) })
 	}, []string{"a"}, []string{wamp.ErrPayloadSizeExceeded}},
-	"error": {func(l *linked, padding string) {
+	"error": {func(l *linkFixture, padding string) {
 		l.fetch(func(m *wamptest.Message) { l.sender.Fail(m, "app.error", padding) })
 	}, []string{"app.error"}, []string{wamp.ErrPayloadSizeExceeded}},
-	"progressive results": {func(l *linked, padding string) {
+	"progressive results": {func(l *linkFixture, padding string) {
 		l.fetch(l.stream(padding, ""))
 	}, []string{"a", "b", "c"}, []string{wamp.ErrPayloadSizeExceeded}},
 	"event":    eventLoad("news", nil, "b"),
@@ -268,7 +268,7 @@ func TestLinkReaderEncodesOnlySmallMessages(t *testing.T) {
 	for work, kind := range map[string]clientKind{"conversion": converting, "compression": compressing} {
 		for name, load := range linkLoads {
 			t.Run(work+"/small "+name, func(t *testing.T) {
-				runLinked(t, kind, func(t *testing.T, l *linked) {
+				withLinkFixture(t, kind, func(t *testing.T, l *linkFixture) {
 					defer session.HoldEncoders(t)()
 					load.send(l, beyondBound[:backlog.MaxLinkEncodeBytes/2])
 					l.expect(load.delivered...)
@@ -278,7 +278,7 @@ func TestLinkReaderEncodesOnlySmallMessages(t *testing.T) {
 				continue // large calls are converted at once; see TestCallsDoNotQueueForConversion
 			}
 			t.Run(work+"/large "+name, func(t *testing.T) {
-				runLinked(t, kind, func(t *testing.T, l *linked) {
+				withLinkFixture(t, kind, func(t *testing.T, l *linkFixture) {
 					release := session.HoldEncoders(t)
 					load.send(l, beyondBound)
 					l.expect()
@@ -294,7 +294,7 @@ func TestLinkReaderEncodesOnlySmallMessages(t *testing.T) {
 func TestCallsDoNotQueueForConversion(t *testing.T) {
 	for _, name := range largeCalls {
 		t.Run(name, func(t *testing.T) {
-			runLinked(t, converting, func(t *testing.T, l *linked) {
+			withLinkFixture(t, converting, func(t *testing.T, l *linkFixture) {
 				defer session.HoldEncoders(t)()
 				linkLoads[name].send(l, beyondBound)
 				l.expect(linkLoads[name].delivered...)
@@ -306,7 +306,7 @@ func TestCallsDoNotQueueForConversion(t *testing.T) {
 func TestSmallCallDoesNotWaitForTheConversionOfOtherCalls(t *testing.T) {
 	for router := range 2 {
 		t.Run(fmt.Sprint("large calls from router ", router), func(t *testing.T) {
-			runLinked(t, converting, func(t *testing.T, l *linked) {
+			withLinkFixture(t, converting, func(t *testing.T, l *linkFixture) {
 				l.register(l.receiver, "echo", nil, l.echo)
 				defer session.HoldEncoders(t)()
 				l.Join(router).StartCall("echo", "large", strings.Repeat("x", 300<<10))
@@ -320,7 +320,7 @@ func TestSmallCallDoesNotWaitForTheConversionOfOtherCalls(t *testing.T) {
 func TestLinkReaderCompressesAnEventForFewSubscribers(t *testing.T) {
 	const subscribers, most = 40, 8
 	for topic, options := range map[string]map[string]any{"news": nil, "stored": {"_position": ""}} {
-		runLinked(t, compressing, func(t *testing.T, l *linked) {
+		withLinkFixture(t, compressing, func(t *testing.T, l *linkFixture) {
 			for range subscribers {
 				l.subscribe(l.join(compressing), topic, options)
 			}
@@ -339,7 +339,7 @@ func TestLinkReaderCompressesAnEventForFewSubscribers(t *testing.T) {
 
 func TestLinkReaderConvertsNoLargeAnswerForHTTP(t *testing.T) {
 	for _, query := range []string{"", "?stream=true"} {
-		runLinked(t, converting, func(t *testing.T, l *linked) {
+		withLinkFixture(t, converting, func(t *testing.T, l *linkFixture) {
 			answer := l.stream(beyondBound, "")
 			if query == "" {
 				answer = func(m *wamptest.Message) { l.sender.Yield(m, beyondBound, "c") }
@@ -372,7 +372,7 @@ func TestDeferredRefusal(t *testing.T) {
 	for when, padding := range map[string]string{"at once": growing[:12<<10], "later": growing} {
 		for name, load := range linkLoads {
 			t.Run(when+"/"+name, func(t *testing.T) {
-				runLinked(t, limited, func(t *testing.T, l *linked) {
+				withLinkFixture(t, limited, func(t *testing.T, l *linkFixture) {
 					release := session.HoldEncoders(t)
 					load.send(l, padding)
 					time.Sleep(time.Second)
@@ -389,7 +389,7 @@ func TestDeferredRefusal(t *testing.T) {
 }
 
 func TestDeferredRefusalInterruptsAStream(t *testing.T) {
-	runLinked(t, limited, func(_ *testing.T, l *linked) {
+	withLinkFixture(t, limited, func(_ *testing.T, l *linkFixture) {
 		interrupts := make(chan *wamptest.Message, 1)
 		l.sender.On(wamp.Interrupt, func(m *wamptest.Message) { interrupts <- m })
 		l.fetch(func(m *wamptest.Message) { l.sender.YieldOptions(m, map[string]any{"progress": true}, growing) })
@@ -399,7 +399,7 @@ func TestDeferredRefusalInterruptsAStream(t *testing.T) {
 }
 
 func TestDeferredRefusalLeavesNoGapInInvocationIDs(t *testing.T) {
-	runLinked(t, limited, func(t *testing.T, l *linked) {
+	withLinkFixture(t, limited, func(t *testing.T, l *linkFixture) {
 		l.register(l.receiver, "echo", nil, l.echo)
 		l.register(l.receiver, "hang", nil, l.note)
 		l.register(l.receiver, "fail", nil, func(m *wamptest.Message) { l.receiver.Fail(m, "app.error") })
@@ -431,7 +431,7 @@ func TestDeferredRefusalLeavesNoGapInInvocationIDs(t *testing.T) {
 func TestTooDeepResultInterruptsItsOwnCallAfterASkippedID(t *testing.T) {
 	deep := wamp.Payload{Format: wamp.JSON, Args: []byte(strings.Repeat("[", 200) + strings.Repeat("]", 200))}
 	progress := wamp.MustDict(wamp.JSON, map[string]any{"progress": true})
-	runLinked(t, limited, func(t *testing.T, l *linked) {
+	withLinkFixture(t, limited, func(t *testing.T, l *linkFixture) {
 		l.register(l.receiver, "hang", nil, l.note)
 		l.expectAnswer(l.sender.StartCall("hang", "refused", growing), wamp.ErrPayloadSizeExceeded)
 		l.sender.StartCall("hang", "healthy")
@@ -445,7 +445,7 @@ func TestTooDeepResultInterruptsItsOwnCallAfterASkippedID(t *testing.T) {
 }
 
 func TestDeferredCallsFillTheirCallee(t *testing.T) {
-	runLinked(t, compressing, func(t *testing.T, l *linked) {
+	withLinkFixture(t, compressing, func(t *testing.T, l *linkFixture) {
 		l.register(l.receiver, "echo", nil, l.echo)
 		release := session.HoldEncoders(t)
 		var want []string
@@ -466,7 +466,7 @@ func TestDeferredCallsFillTheirCallee(t *testing.T) {
 
 func TestBurstOfDeferredCallsKeepsItsOrderAndOutlivesItsCaller(t *testing.T) {
 	for _, kind := range []clientKind{converting, compressing} {
-		runLinked(t, kind, func(t *testing.T, l *linked) {
+		withLinkFixture(t, kind, func(t *testing.T, l *linkFixture) {
 			l.register(l.receiver, "echo", nil, l.note)
 			l.receiver.On(wamp.Interrupt, func(*wamptest.Message) {})
 			l.subscribe(l.receiver, "news", nil)
@@ -489,7 +489,7 @@ func TestBurstOfDeferredCallsKeepsItsOrderAndOutlivesItsCaller(t *testing.T) {
 func TestCallsBeyondABurstWaitForTheEncoderAndKeepTheirOrder(t *testing.T) {
 	for router := range 2 {
 		t.Run(fmt.Sprint("caller at router ", router), func(t *testing.T) {
-			runLinked(t, compressing, func(t *testing.T, l *linked) {
+			withLinkFixture(t, compressing, func(t *testing.T, l *linkFixture) {
 				l.register(l.receiver, "echo", nil, l.note)
 				l.subscribe(l.receiver, "news", nil)
 				caller := l.Join(router)
@@ -509,7 +509,7 @@ func TestCallsBeyondABurstWaitForTheEncoderAndKeepTheirOrder(t *testing.T) {
 }
 
 func TestSmallCallKeepsItsOrderBehindALargeConversion(t *testing.T) {
-	runLinked(t, converting, func(t *testing.T, l *linked) {
+	withLinkFixture(t, converting, func(t *testing.T, l *linkFixture) {
 		l.register(l.receiver, "echo", nil, l.echo)
 		l.subscribe(l.receiver, "news", nil)
 		release := session.HoldEncoders(t)
@@ -529,7 +529,7 @@ func TestSmallCallKeepsItsOrderBehindALargeConversion(t *testing.T) {
 // The link's reader waits when a session's deferred results reach their limit. Refusing an earlier result must not deadlock,
 // although it needs the call's lock, which the waiting reader holds.
 func TestDeferredResultsStopTheReaderAtTheLimit(t *testing.T) {
-	runLinked(t, limited, func(t *testing.T, l *linked) {
+	withLinkFixture(t, limited, func(t *testing.T, l *linkFixture) {
 		l.register(l.sender, "large", nil, func(m *wamptest.Message) { l.sender.Yield(m, beyondBound) })
 		invocations := make(chan *wamptest.Message, 1)
 		l.fetch(func(m *wamptest.Message) { invocations <- m })
@@ -561,13 +561,15 @@ func TestDeferredResultsStopTheReaderAtTheLimit(t *testing.T) {
 }
 
 func TestDeferredMessagesPrecedeGoodbye(t *testing.T) {
-	ends := map[string]func(l *linked){
-		"GOODBYE from the client": func(l *linked) { l.must(l.receiver.Send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseNormal})) },
-		"GOODBYE from the router": func(l *linked) { l.sender.StartCall("wamp.session.kill", uint64(l.receiver.ID)) },
+	ends := map[string]func(l *linkFixture){
+		"GOODBYE from the client": func(l *linkFixture) {
+			l.must(l.receiver.Send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseNormal}))
+		},
+		"GOODBYE from the router": func(l *linkFixture) { l.sender.StartCall("wamp.session.kill", uint64(l.receiver.ID)) },
 	}
 	for name, end := range ends {
 		t.Run(name, func(t *testing.T) {
-			runLinked(t, converting, func(t *testing.T, l *linked) {
+			withLinkFixture(t, converting, func(t *testing.T, l *linkFixture) {
 				release := session.HoldEncoders(t)
 				linkLoads["event"].send(l, beyondBound)
 				l.expect()
@@ -584,7 +586,7 @@ func TestDeferredMessagesPrecedeGoodbye(t *testing.T) {
 }
 
 func TestDeferredCompressionCutsNoRetainedEvents(t *testing.T) {
-	runLinked(t, compressing, func(t *testing.T, l *linked) {
+	withLinkFixture(t, compressing, func(t *testing.T, l *linkFixture) {
 		const topics = 40 // uncompressed, this many events exceed outboundSoft
 		for i := range topics {
 			_, err := l.sender.Publish(fmt.Sprint("state.", i), map[string]any{"retain": true, "acknowledge": true}, i, beyondBound)
@@ -599,7 +601,7 @@ func TestDeferredCompressionCutsNoRetainedEvents(t *testing.T) {
 }
 
 func TestLinkReaderWaitsForNoCompressionOfRetainedEvents(t *testing.T) {
-	runLinked(t, compressing, func(t *testing.T, l *linked) {
+	withLinkFixture(t, compressing, func(t *testing.T, l *linkFixture) {
 		var want []string
 		for i := range 300 { // more retained events than a session may defer of live events
 			_, err := l.sender.Publish(fmt.Sprint("state.", i), map[string]any{"retain": true, "acknowledge": true}, i, beyondBound[:300])
@@ -622,7 +624,7 @@ func TestLinkReaderWaitsForNoCompressionOfRetainedEvents(t *testing.T) {
 
 // A burst of small deferred events does not make a callee count as full, so a call that follows them stays in order.
 func TestDeferredEventsDoNotFillACallee(t *testing.T) {
-	runLinked(t, compressing, func(t *testing.T, l *linked) {
+	withLinkFixture(t, compressing, func(t *testing.T, l *linkFixture) {
 		l.register(l.receiver, "echo", nil, l.echo)
 		l.subscribe(l.receiver, "news", nil)
 		l.subscribe(l.receiver, "end", nil)
@@ -640,7 +642,7 @@ func TestDeferredEventsDoNotFillACallee(t *testing.T) {
 }
 
 func TestDeferredEventsSlowTheirPublisher(t *testing.T) {
-	runLinked(t, compressing, func(t *testing.T, l *linked) {
+	withLinkFixture(t, compressing, func(t *testing.T, l *linkFixture) {
 		l.subscribe(l.receiver, "news", nil)
 		defer session.HoldEncoders(t)()
 		l.must(l.sender.Tell("news", "event", beyondBound))

@@ -11,22 +11,24 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// recordingLobby is a lobby that records the messages that its sessions pass on for handling.
-type keeper struct {
-	*lobby
+// recordingRouter is a fakeRouter that records the messages that its sessions pass on for handling.
+type recordingRouter struct {
+	*fakeRouter
 	got []string
 }
 
-func (k *keeper) Join(s *session.Session, hello session.Hello) (session.Handler, *session.Refusal) {
-	_, refusal := k.lobby.Join(s, hello)
+func (k *recordingRouter) Join(s *session.Session, hello session.Hello) (session.Handler, *session.Refusal) {
+	_, refusal := k.fakeRouter.Join(s, hello)
 	return k, refusal
 }
 
-func (k *keeper) Handle(m *wamp.Message) {
+func (k *recordingRouter) Handle(m *wamp.Message) {
 	k.got = append(k.got, fmt.Sprintf("%s %d %s", m.Type, m.Request, m.URI))
 }
 
-func (k *keeper) PublishRefused(topic, _ string) { k.got = append(k.got, "unpublished "+topic) }
+func (k *recordingRouter) PublishRefused(topic, _ string) {
+	k.got = append(k.got, "unpublished "+topic)
+}
 
 // A message with too deeply nested arguments is refused in the way that suits its type. The session stays open.
 func TestTooDeepArgumentsEndNoSession(t *testing.T) {
@@ -40,7 +42,7 @@ func TestTooDeepArgumentsEndNoSession(t *testing.T) {
 		conn.Feed([]byte(strings.ReplaceAll(frame, "DEEP", deep)))
 	}
 	conn.Hangup()
-	k := &keeper{lobby: newLobby()}
+	k := &recordingRouter{fakeRouter: newFakeRouter()}
 	session.New(t.Context(), session.Config{Agent: "test"}, conn).Run(k)
 	want := []string{"unpublished com.c", "ERROR 4 " + wamp.ErrInvalidArgument, "ERROR 5 com.d", "CALL 6 com.e", "CANCEL 6 ", "CALL 7 com.f"}
 	if !slices.Equal(k.got, want) {
@@ -63,7 +65,7 @@ func TestTooDeepProgressiveResultInterruptsTheCallee(t *testing.T) {
 		conn.Feed([]byte(`[70,1,{},` + deep + `]`))
 		conn.Feed([]byte(`[70,2,{"progress":true},` + deep + `]`))
 		conn.Hangup()
-		session.New(t.Context(), session.Config{}, conn).Run(&keeper{lobby: newLobby()})
+		session.New(t.Context(), session.Config{}, conn).Run(&recordingRouter{fakeRouter: newFakeRouter()})
 		var got []string
 		for _, m := range conn.Sent()[1:] {
 			got = append(got, fmt.Sprintf("%s %d", m.Type, m.Request))

@@ -11,7 +11,7 @@ import (
 
 func TestNoEventFollowsGoodbye(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		conn, f := wamptest.NewConn(wamp.JSON), &far{lobby: newLobby()}
+		conn, f := wamptest.NewConn(wamp.JSON), &slowConfirmer{fakeRouter: newFakeRouter()}
 		conn.FeedMessage(wamptest.Hello("realm1", wamp.JSON))
 		go session.New(t.Context(), session.Config{}, conn).Run(f)
 		synctest.Wait()

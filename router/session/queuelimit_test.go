@@ -32,7 +32,7 @@ func TestResultsThatWaitForConversionBreakNoLink(t *testing.T) {
 		{name: "a caller with a full queue leaves", callers: 2, calls: 120, size: len(beyondBound), leaving: 1},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			runLinked(t, converting, func(t *testing.T, l *linked) {
+			withLinkFixture(t, converting, func(t *testing.T, l *linkFixture) {
 				result := strings.Repeat("x", test.size)
 				l.register(l.sender, "fetch", nil, func(m *wamptest.Message) { l.sender.Yield(m, result) })
 				var callers []*wamptest.Client

@@ -14,29 +14,31 @@ import (
 )
 
 // slowConfirmer is a session handler that confirms each subscription 20 ms after it first sees the SUBSCRIBE.
-type far struct {
-	*lobby
+type slowConfirmer struct {
+	*fakeRouter
 	session *session.Session
 	due     map[string]time.Time
 	log     []string
 	begin   time.Time
 }
 
-const away = 20 * time.Millisecond
+const confirmationDelay = 20 * time.Millisecond
 
-func (f *far) Join(s *session.Session, hello session.Hello) (session.Handler, *session.Refusal) {
+func (f *slowConfirmer) Join(s *session.Session, hello session.Hello) (session.Handler, *session.Refusal) {
 	f.session, f.begin = s, time.Now()
-	_, refusal := f.lobby.Join(s, hello)
+	_, refusal := f.fakeRouter.Join(s, hello)
 	return f, refusal
 }
 
-func (f *far) PrepareSubscribe(m *wamp.Message) { f.due[strings.Clone(m.URI)] = time.Now().Add(away) }
+func (f *slowConfirmer) PrepareSubscribe(m *wamp.Message) {
+	f.due[strings.Clone(m.URI)] = time.Now().Add(confirmationDelay)
+}
 
-func (f *far) Handle(m *wamp.Message) {
+func (f *slowConfirmer) Handle(m *wamp.Message) {
 	if m.Type == wamp.Subscribe {
 		due, expected := f.due[m.URI]
 		if !expected {
-			due = time.Now().Add(away)
+			due = time.Now().Add(confirmationDelay)
 		}
 		f.session.BeginChange()
 		time.AfterFunc(time.Until(due), f.session.EndChange)
@@ -60,7 +62,7 @@ func TestSubscribesAreReadAhead(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				conn := wamptest.NewConn(wamp.JSON)
-				f := &far{lobby: newLobby(), due: map[string]time.Time{}}
+				f := &slowConfirmer{fakeRouter: newFakeRouter(), due: map[string]time.Time{}}
 				conn.FeedMessage(wamptest.Hello("realm1", wamp.JSON))
 				for i, uri := range c.feed {
 					uri, only := strings.CutPrefix(uri, "+")
@@ -90,7 +92,7 @@ func TestSubscribesAreReadAhead(t *testing.T) {
 func TestKilledWhileAMessageWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		conn := wamptest.NewConn(wamp.JSON)
-		f := &far{lobby: newLobby(), due: map[string]time.Time{"a": time.Now().Add(time.Hour)}}
+		f := &slowConfirmer{fakeRouter: newFakeRouter(), due: map[string]time.Time{"a": time.Now().Add(time.Hour)}}
 		conn.FeedMessage(wamptest.Hello("realm1", wamp.JSON))
 		conn.FeedMessage(&wamp.Message{Type: wamp.Subscribe, Request: 1, URI: "a"})
 		conn.FeedMessage(&wamp.Message{Type: wamp.Publish, Request: 2, URI: "a"})

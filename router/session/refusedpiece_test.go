@@ -27,7 +27,7 @@ func TestRefusedPieceOfAQueuedCallWakesTheNextCall(t *testing.T) {
 		uri := "a." + string(letter)
 		queued := false
 		routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
-			l := &linked{Cluster: c, t: t, sender: c.Join(0)}
+			l := &linkFixture{Cluster: c, t: t, sender: c.Join(0)}
 			l.receiver = l.join(small)
 			answer := func(m *wamptest.Message) { l.receiver.Yield(m) }
 			l.register(l.receiver, uri, shared, answer)

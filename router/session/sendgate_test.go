@@ -22,7 +22,7 @@ func TestNothingFollowsTheLastMessage(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				conn := wamptest.NewConn(wamp.JSON)
 				s := session.New(t.Context(), session.Config{Agent: "test"}, conn)
-				go s.Run(newLobby())
+				go s.Run(newFakeRouter())
 				defer conn.Hangup()
 				conn.FeedMessage(wamptest.Hello("realm1", wamp.JSON))
 				synctest.Wait()

@@ -17,22 +17,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// lobby is a session.Router that admits every client, but requires a ticket for the realm "locked" and refuses the realm "nowhere".
+// fakeRouter is a session.Router that admits every client, but requires a ticket for the realm "locked" and refuses the realm "nowhere".
 // It counts messages and departures.
-type lobby struct {
+type fakeRouter struct {
 	access        atomic.Pointer[auth.Realm]
 	handled, left int
 }
 
-func newLobby() *lobby {
-	l := &lobby{}
+func newFakeRouter() *fakeRouter {
+	l := &fakeRouter{}
 	l.access.Store(auth.Compile(&v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{
 		Anonymous: &v1alpha1.AnonymousAccess{Role: "guest"}, Roles: []v1alpha1.Role{{Name: "guest"}},
 	}}))
 	return l
 }
 
-func (l *lobby) Join(s *session.Session, hello session.Hello) (session.Handler, *session.Refusal) {
+func (l *fakeRouter) Join(s *session.Session, hello session.Hello) (session.Handler, *session.Refusal) {
 	if hello.Realm == "nowhere" {
 		return nil, &session.Refusal{URI: wamp.ErrNoSuchRealm, Message: "no"}
 	}
@@ -50,11 +50,11 @@ func (l *lobby) Join(s *session.Session, hello session.Hello) (session.Handler, 
 	return l, nil
 }
 
-func (l *lobby) Handle(*wamp.Message) { l.handled++ }
-func (l *lobby) Forget()              {}
-func (l *lobby) Leave()               { l.left++ }
+func (l *fakeRouter) Handle(*wamp.Message) { l.handled++ }
+func (l *fakeRouter) Forget()              {}
+func (l *fakeRouter) Leave()               { l.left++ }
 
-func run(ctx context.Context, conn *wamptest.Conn, l *lobby) *session.Session {
+func run(ctx context.Context, conn *wamptest.Conn, l *fakeRouter) *session.Session {
 	s := session.New(ctx, session.Config{Agent: "test"}, conn)
 	s.Run(l)
 	return s
@@ -73,7 +73,7 @@ func TestSessionEndsOnceHoweverItEnds(t *testing.T) {
 		"protocol violation": {&wamp.Message{Type: wamp.Welcome, ID: 1}, wamp.Abort},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l, conn := newLobby(), wamptest.NewConn(wamp.CBOR)
+			l, conn := newFakeRouter(), wamptest.NewConn(wamp.CBOR)
 			conn.FeedMessage(wamptest.Hello("realm1", wamp.CBOR))
 			conn.FeedMessage(call)
 			if end.feed != nil {
@@ -91,7 +91,7 @@ func TestSessionEndsOnceHoweverItEnds(t *testing.T) {
 
 func TestHandshakeExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, conn := newLobby(), wamptest.NewConn(wamp.JSON)
+		l, conn := newFakeRouter(), wamptest.NewConn(wamp.JSON)
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
@@ -130,7 +130,7 @@ func TestChallenge(t *testing.T) {
 		"lost connection":          {nil, wamp.Challenge, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l, conn := newLobby(), wamptest.NewConn(wamp.JSON)
+			l, conn := newFakeRouter(), wamptest.NewConn(wamp.JSON)
 			for _, m := range append([]*wamp.Message{hello}, c.feed...) {
 				conn.FeedMessage(m)
 			}
@@ -154,7 +154,7 @@ func TestChallenge(t *testing.T) {
 // The handshake timeout also limits the time to answer a challenge.
 func TestChallengeExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, conn := newLobby(), wamptest.NewConn(wamp.JSON)
+		l, conn := newFakeRouter(), wamptest.NewConn(wamp.JSON)
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
@@ -179,7 +179,7 @@ func TestChallengeExpires(t *testing.T) {
 func TestRouterSaysGoodbye(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, answers := range []bool{true, false} {
-			l, conn := newLobby(), wamptest.NewConn(wamp.JSON)
+			l, conn := newFakeRouter(), wamptest.NewConn(wamp.JSON)
 			s := session.New(t.Context(), session.Config{}, conn)
 			ended := make(chan struct{})
 			go func() {
@@ -235,7 +235,7 @@ func TestAnotherSessionAfterGoodbye(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, conn := newLobby(), wamptest.NewConn(wamp.JSON)
+				l, conn := newFakeRouter(), wamptest.NewConn(wamp.JSON)
 				ended := make(chan struct{})
 				go func() {
 					defer close(ended)
@@ -264,13 +264,13 @@ func TestAnotherSessionAfterGoodbye(t *testing.T) {
 }
 
 // endingConn is a connection that the transport ends as soon as its second session may begin.
-type falling struct {
+type endingConn struct {
 	*wamptest.Conn
 	sessions int
 	said     chan *wamp.Message
 }
 
-func (c *falling) OnEnd(last func(error) *wamp.Message) {
+func (c *endingConn) OnEnd(last func(error) *wamp.Message) {
 	if c.sessions++; c.sessions == 2 {
 		go func() { c.said <- last(transport.ErrSilent) }()
 	}
@@ -278,13 +278,13 @@ func (c *falling) OnEnd(last func(error) *wamp.Message) {
 
 // A client that has sent GOODBYE gets no further message when its connection ends.
 func TestConnectionEndsAfterGoodbye(t *testing.T) {
-	conn := &falling{Conn: wamptest.NewConn(wamp.JSON), said: make(chan *wamp.Message, 1)}
+	conn := &endingConn{Conn: wamptest.NewConn(wamp.JSON), said: make(chan *wamp.Message, 1)}
 	conn.FeedMessage(wamptest.Hello("realm1", wamp.JSON))
 	conn.FeedMessage(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseRealm})
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		session.New(t.Context(), session.Config{}, conn).Run(newLobby())
+		session.New(t.Context(), session.Config{}, conn).Run(newFakeRouter())
 	}()
 	if m := <-conn.said; m != nil {
 		t.Errorf("the client was sent %v, want nothing", m)
@@ -318,7 +318,7 @@ func FuzzSession(f *testing.F) {
 			frames = frames[2+size:]
 		}
 		conn.Hangup()
-		l := newLobby()
+		l := newFakeRouter()
 		run(t.Context(), conn, l)
 		joined, asked, aborted := 0, 0, false
 		for _, m := range conn.Sent() {
@@ -348,7 +348,7 @@ func FuzzSession(f *testing.F) {
 func TestGoAwayWithoutGoodbye(t *testing.T) {
 	for realm, sent := range map[string]wamp.MessageType{"locked": wamp.Challenge, "realm1": wamp.Welcome} {
 		synctest.Test(t, func(t *testing.T) {
-			l, conn := newLobby(), wamptest.NewConnOf(wamp.JSON, transport.Info{Protocol: transport.WebSocket, Header: http.Header{}})
+			l, conn := newFakeRouter(), wamptest.NewConnOf(wamp.JSON, transport.Info{Protocol: transport.WebSocket, Header: http.Header{}})
 			s := session.New(t.Context(), session.Config{Agent: "test"}, conn)
 			ended := make(chan struct{})
 			go func() {

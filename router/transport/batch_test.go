@@ -9,7 +9,7 @@ import (
 )
 
 // checkEcho sends n numbered calls, and checks that their results come back in order.
-func calls(t *testing.T, c Conn, n int, text func(i int) string) {
+func checkEcho(t *testing.T, c Conn, n int, text func(i int) string) {
 	t.Helper()
 	f := c.Format()
 	for i := range n {
@@ -43,18 +43,18 @@ func TestBatchedEcho(t *testing.T) {
 			if got := c.Info().Subprotocol; got != "wamp.2."+f.String()+".batched" {
 				t.Errorf("Subprotocol = %q, want the batched form of %v", got, f)
 			}
-			calls(t, c, 500, func(i int) string { return strings.Repeat("x", i*i%3000) })
+			checkEcho(t, c, 500, func(i int) string { return strings.Repeat("x", i*i%3000) })
 			sizes := []int{0, 50, 60, 70, 120, 126, 127, 30_000, 33_000, 65_400, 65_536, 70_000, 1 << 20, 3}
-			calls(t, c, len(sizes), func(i int) string { return strings.Repeat("y", sizes[i]) })
+			checkEcho(t, c, len(sizes), func(i int) string { return strings.Repeat("y", sizes[i]) })
 		})
 	}
 }
 
 // Messages that are queued at the same time are sent in one WebSocket message.
 func TestBatchesAreFilled(t *testing.T) {
-	address, conns := accepted(t, &Server{})
+	address, conns := startAcceptingServer(t, &Server{})
 	nc := upgraded(t, address, "wamp.2.json.batched")
-	p := within(t, conns).(*conn)
+	p := mustReceive(t, conns).(*conn)
 	p.out.mu.Lock() // hold the lock, so that nothing is written until all messages are queued
 	for i := range 3 {
 		start := p.addToBatch(10)
@@ -86,7 +86,7 @@ func TestBatchRules(t *testing.T) {
 		"empty binary batch":                 {"wamp.2.cbor.batched", "", nil, CloseInvalidData},
 	} {
 		t.Run(what, func(t *testing.T) {
-			address, messages, failed := reads(t, &Server{})
+			address, messages, failed := startRecordingServer(t, &Server{})
 			nc := upgraded(t, address, c.subprotocol)
 			first := byte(0x82)
 			if strings.Contains(c.subprotocol, "json") {
@@ -94,14 +94,14 @@ func TestBatchRules(t *testing.T) {
 			}
 			write(t, nc, masked(first, c.batch))
 			for _, want := range c.want {
-				if got := within(t, messages); got != want {
+				if got := mustReceive(t, messages); got != want {
 					t.Errorf("read %q, want %q", got, want)
 				}
 			}
 			if c.code == 0 {
 				return
 			}
-			if pe, ok := within(t, failed).(*ProtocolError); !ok || pe.Code != c.code {
+			if pe, ok := mustReceive(t, failed).(*ProtocolError); !ok || pe.Code != c.code {
 				t.Errorf("protocol error = %v, want the close code %d", pe, c.code)
 			}
 		})

@@ -12,7 +12,7 @@ import (
 )
 
 // waitTimeout is the longest wait for an expected event. No outcome depends on it, so it is long enough for a busy machine.
-const patience = time.Minute
+const waitTimeout = time.Minute
 
 // pipes holds the in-memory listeners of synctest bubbles, by address.
 var (

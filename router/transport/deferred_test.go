@@ -13,9 +13,9 @@ import (
 
 // connectWithBusyReader returns both ends of a connection. The client has just read a message, so its reading goroutine counts as
 // busy.
-func attentive(t *testing.T) (client, server *conn) {
+func connectWithBusyReader(t *testing.T) (client, server *conn) {
 	t.Helper()
-	address, conns := accepted(t, &Server{})
+	address, conns := startAcceptingServer(t, &Server{})
 	c, err := Dial(context.Background(), "tcp://"+address, wamp.JSON)
 	if err != nil {
 		t.Fatal(err)
@@ -24,7 +24,7 @@ func attentive(t *testing.T) (client, server *conn) {
 		c.Abort()
 		<-c.Done()
 	})
-	client, server = c.(*conn), within(t, conns).(*conn)
+	client, server = c.(*conn), mustReceive(t, conns).(*conn)
 	if err := server.Send(published(1, 10)); err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func attentive(t *testing.T) (client, server *conn) {
 }
 
 // sendSoon sends m as the client library does, allowing the write to be deferred to the reading goroutine.
-func soon(t *testing.T, p *conn, m *wamp.Message) {
+func sendSoon(t *testing.T, p *conn, m *wamp.Message) {
 	t.Helper()
 	via := backlog.Via{Soon: true}
 	via.Busy()
@@ -59,9 +59,9 @@ func expectRequest(t *testing.T, p *conn, want wamp.ID) {
 
 // Messages that are sent while the reading goroutine is busy are written by that goroutine when it next reads.
 func TestReaderWritesWhatWasLeft(t *testing.T) {
-	client, server := attentive(t)
+	client, server := connectWithBusyReader(t)
 	for i := range 3 {
-		soon(t, client, published(wamp.ID(i+1), 10))
+		sendSoon(t, client, published(wamp.ID(i+1), 10))
 	}
 	if client.writing() || client.out.queued.Load() == 0 {
 		t.Error("want the messages queued for the reading goroutine, without a writer goroutine")
@@ -71,7 +71,7 @@ func TestReaderWritesWhatWasLeft(t *testing.T) {
 	for i := range 3 {
 		expectRequest(t, server, wamp.ID(i+1))
 	}
-	soon(t, client, published(4, 10)) // the reader is blocked, so this write is not deferred
+	sendSoon(t, client, published(4, 10)) // the reader is blocked, so this write is not deferred
 	expectRequest(t, server, 4)
 	client.Abort()
 	reading.Wait()
@@ -82,13 +82,13 @@ func TestWhatWasLeftGoesWithoutTheReader(t *testing.T) {
 	for name, act := range map[string]func(p *conn){
 		"flush": func(p *conn) { p.Flush(false) },
 		"more than maxDeferred bytes": func(p *conn) {
-			soon(t, p, &wamp.Message{Type: wamp.Result, Request: 2, Payload: wamp.MustPayload(wamp.JSON, []any{strings.Repeat("x", maxDeferred)}, nil)})
+			sendSoon(t, p, &wamp.Message{Type: wamp.Result, Request: 2, Payload: wamp.MustPayload(wamp.JSON, []any{strings.Repeat("x", maxDeferred)}, nil)})
 		},
 		"close": func(p *conn) { p.Close() },
 	} {
 		t.Run(name, func(t *testing.T) {
-			client, server := attentive(t)
-			soon(t, client, published(1, 10))
+			client, server := connectWithBusyReader(t)
+			sendSoon(t, client, published(1, 10))
 			act(client)
 			expectRequest(t, server, 1)
 		})
@@ -97,12 +97,12 @@ func TestWhatWasLeftGoesWithoutTheReader(t *testing.T) {
 
 // No message is lost when a client sends both from its reading goroutine and from several others.
 func TestManyLeaveToTheReader(t *testing.T) {
-	address, conns := accepted(t, &Server{})
+	address, conns := startAcceptingServer(t, &Server{})
 	c, err := Dial(context.Background(), "tcp://"+address, wamp.JSON)
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, server := c.(*conn), within(t, conns).(*conn)
+	client, server := c.(*conn), mustReceive(t, conns).(*conn)
 	const senders, each = 4, 3000
 	var all sync.WaitGroup
 	all.Go(func() { // the server echoes every message
@@ -126,12 +126,12 @@ func TestManyLeaveToTheReader(t *testing.T) {
 	for s := 1; s <= senders; s++ {
 		answered[s] = make(chan struct{}, 1)
 		if s%2 == 0 {
-			soon(t, client, &wamp.Message{Type: wamp.Published, Request: wamp.ID(s), ID: 1})
+			sendSoon(t, client, &wamp.Message{Type: wamp.Published, Request: wamp.ID(s), ID: 1})
 			continue
 		}
 		all.Go(func() {
 			for i := range each {
-				soon(t, client, &wamp.Message{Type: wamp.Published, Request: wamp.ID(s), ID: wamp.ID(i + 1)})
+				sendSoon(t, client, &wamp.Message{Type: wamp.Published, Request: wamp.ID(s), ID: wamp.ID(i + 1)})
 				<-answered[s]
 			}
 		})
@@ -154,7 +154,7 @@ func TestManyLeaveToTheReader(t *testing.T) {
 		case m.Request%2 == 1:
 			answered[m.Request] <- struct{}{}
 		case m.ID < each:
-			soon(t, client, &wamp.Message{Type: wamp.Published, Request: m.Request, ID: m.ID + 1})
+			sendSoon(t, client, &wamp.Message{Type: wamp.Published, Request: m.Request, ID: m.ID + 1})
 		}
 	}
 	client.Close()

@@ -46,7 +46,7 @@ func TestCompressedEcho(t *testing.T) {
 				for i := range noise {
 					noise[i] = byte('!' + random.IntN(90))
 				}
-				calls(t, c, 60, func(i int) string {
+				checkEcho(t, c, 60, func(i int) string {
 					if i%5 == 0 {
 						return string(noise[:80*i])
 					}
@@ -67,7 +67,7 @@ func TestContextTakeover(t *testing.T) {
 		z := &Compression{ContextTakeover: takeover, MinSize: 1}
 		address := startServer(t, &Server{Handler: echo, Config: Config{Compression: z}})
 		d := &Dialer{Config: Config{Compression: z}}
-		calls(t, dial(t, d, "ws://"+address, wamp.JSON), 50, func(int) string {
+		checkEcho(t, dial(t, d, "ws://"+address, wamp.JSON), 50, func(int) string {
 			return "a sentence with words of which none is repeated, until it comes again as a whole"
 		})
 		sent[takeover] = d.Stats.BytesIn.Load()
@@ -129,19 +129,19 @@ func TestCompressionFaults(t *testing.T) {
 	} {
 		t.Run(what, func(t *testing.T) {
 			s := &Server{Config: Config{MaxMessage: limit, Compression: &Compression{}}}
-			address, messages, failed := reads(t, s)
+			address, messages, failed := startRecordingServer(t, s)
 			nc := connect(t, address)
 			request(t, nc, upgradeRequest+"Sec-WebSocket-Extensions: permessage-deflate\r\nSec-WebSocket-Protocol: wamp.2.json\r\n\r\n")
 			// Before the fault, messages of exactly the limit are accepted, also in fragments.
 			good := deflated(t, strings.Repeat("x", limit))
 			write(t, nc, masked(0xc1, good)+masked(0x41, good[:10])+masked(0x89, "p")+masked(0x80, good[10:])+masked(0x81, "plain")+masked(0xc1, deflated(t, "")))
 			for _, n := range []int{limit, limit, 5, 0} {
-				if got := within(t, messages); len(got) != n {
+				if got := mustReceive(t, messages); len(got) != n {
 					t.Fatalf("%d bytes, want %d", len(got), n)
 				}
 			}
 			write(t, nc, c.frames)
-			if pe, ok := within(t, failed).(*ProtocolError); !ok || pe.Code != c.code {
+			if pe, ok := mustReceive(t, failed).(*ProtocolError); !ok || pe.Code != c.code {
 				t.Errorf("protocol error = %+v, want the close code %d", pe, c.code)
 			}
 			if c.code == CloseTooBig && s.Stats.Oversizes.Load() != 1 {
@@ -153,9 +153,9 @@ func TestCompressionFaults(t *testing.T) {
 
 // Without context takeover, a connection keeps no compressor and no window.
 func TestCompressionHoldsNothing(t *testing.T) {
-	address, conns := accepted(t, &Server{Config: Config{Compression: &Compression{}}})
+	address, conns := startAcceptingServer(t, &Server{Config: Config{Compression: &Compression{}}})
 	dial(t, &Dialer{Config: Config{Compression: &Compression{}}}, "ws://"+address, wamp.JSON)
-	c := within(t, conns)
+	c := mustReceive(t, conns)
 	if err := c.Send(large(100_000)); err != nil {
 		t.Fatal(err)
 	}

@@ -18,12 +18,12 @@ func startServer(t testing.TB, s *Server) (address string) {
 	t.Helper()
 	ln := listen(t)
 	s.Config.EventLoop = looptest.Enabled() && !bubbled.Load()
-	setDefault(&s.Config.HandshakeTimeout, patience)
-	setDefault(&s.Config.WriteTimeout, patience)
+	setDefault(&s.Config.HandshakeTimeout, waitTimeout)
+	setDefault(&s.Config.WriteTimeout, waitTimeout)
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(ln) }()
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 		defer cancel()
 		if err := s.Shutdown(ctx); err != nil {
 			t.Errorf("shutting down: %v", err)
@@ -64,10 +64,10 @@ func echo(c Conn) {
 
 func dial(t testing.TB, d *Dialer, url string, f wamp.Format) Conn {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
-	setDefault(&d.Config.HandshakeTimeout, patience)
-	setDefault(&d.Config.WriteTimeout, patience)
+	setDefault(&d.Config.HandshakeTimeout, waitTimeout)
+	setDefault(&d.Config.WriteTimeout, waitTimeout)
 	if d.NetDial == nil {
 		d.NetDial = dialAny
 	}

@@ -26,9 +26,9 @@ func framed(m *wamp.Message) []byte {
 // At a flush, the reading goroutine writes the output itself if it has received only one message. After several messages, it starts
 // the writer goroutine instead. Nothing is written before the flush.
 func TestReaderWritesWhatOneMessageCaused(t *testing.T) {
-	address, conns := accepted(t, &Server{})
+	address, conns := startAcceptingServer(t, &Server{})
 	nc := rawPeer(t, address)
-	p := within(t, conns).(*conn)
+	p := mustReceive(t, conns).(*conn)
 	for received := 1; received <= 2; received++ {
 		var via backlog.Via
 		for range received {
@@ -58,9 +58,9 @@ func TestReaderWritesWhatOneMessageCaused(t *testing.T) {
 
 // If the socket is full during a flush, the writer goroutine writes the rest, in order.
 func TestFlushOfAPeerThatDoesNotRead(t *testing.T) {
-	address, conns := accepted(t, &Server{Config: Config{HardLimit: 256 << 20}})
+	address, conns := startAcceptingServer(t, &Server{Config: Config{HardLimit: 256 << 20}})
 	nc := rawPeer(t, address)
-	p := within(t, conns).(*conn)
+	p := mustReceive(t, conns).(*conn)
 	var via backlog.Via
 	var want []byte
 	for i := range 100 {
@@ -84,9 +84,9 @@ func TestFlushOfAPeerThatDoesNotRead(t *testing.T) {
 
 // A connection that is closed before the flush still writes its queued messages.
 func TestCloseBeforeFlush(t *testing.T) {
-	address, conns := accepted(t, &Server{})
+	address, conns := startAcceptingServer(t, &Server{})
 	nc := rawPeer(t, address)
-	p := within(t, conns).(*conn)
+	p := mustReceive(t, conns).(*conn)
 	var via backlog.Via
 	m := published(1, 10)
 	if err := p.SendVia(&via, m); err != nil {
@@ -99,14 +99,14 @@ func TestCloseBeforeFlush(t *testing.T) {
 		t.Fatalf("read %q, %v, want the queued message", got, err)
 	}
 	expectEnd(t, nc)
-	within(t, p.Done())
+	mustReceive(t, p.Done())
 }
 
 // No message is lost or reordered when flushes, direct sends and stops of the idle writer run concurrently.
 func TestManySendersAndFlushes(t *testing.T) {
-	address, conns := accepted(t, &Server{})
+	address, conns := startAcceptingServer(t, &Server{})
 	nc := rawPeer(t, address)
-	p := within(t, conns).(*conn)
+	p := mustReceive(t, conns).(*conn)
 	const senders, each = 4, 3000
 	var sending sync.WaitGroup
 	for s := range senders {

@@ -127,7 +127,7 @@ func TestForwardedAddressIsDecidedForEachRequest(t *testing.T) {
 				if test.believed && step.client != "" {
 					want = step.client + " through " + peer
 				}
-				info := within(t, infos)
+				info := mustReceive(t, infos)
 				if got := fmt.Sprint(info.Peer, " through ", info.Proxy); got != want {
 					t.Errorf("request %d is from %s, want %s", i, got, want)
 				}

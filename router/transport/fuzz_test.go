@@ -13,22 +13,22 @@ import (
 )
 
 // scriptedConn is a connection that returns prepared input, at most chunk bytes per read.
-type script struct {
+type scriptedConn struct {
 	net.Conn // stays nil, because only the methods below are called
 	input    *bytes.Reader
 	chunk    int
 }
 
-func (s *script) Read(b []byte) (int, error)       { return s.input.Read(b[:min(len(b), s.chunk)]) }
-func (s *script) Write(b []byte) (int, error)      { return len(b), nil }
-func (s *script) Close() error                     { return nil }
-func (s *script) SetReadDeadline(time.Time) error  { return nil }
-func (s *script) SetWriteDeadline(time.Time) error { return nil }
+func (s *scriptedConn) Read(b []byte) (int, error)       { return s.input.Read(b[:min(len(b), s.chunk)]) }
+func (s *scriptedConn) Write(b []byte) (int, error)      { return len(b), nil }
+func (s *scriptedConn) Close() error                     { return nil }
+func (s *scriptedConn) SetReadDeadline(time.Time) error  { return nil }
+func (s *scriptedConn) SetWriteDeadline(time.Time) error { return nil }
 
 // replay returns all messages that are read from input, and the error that ends the reading.
 func replay(t testing.TB, l connParams, limit int, input []byte, chunk int) (messages []string, err error) {
 	cfg := Config{MaxMessage: limit}.withDefaults()
-	l.nc, l.format = &script{input: bytes.NewReader(input), chunk: chunk}, wamp.JSON
+	l.nc, l.format = &scriptedConn{input: bytes.NewReader(input), chunk: chunk}, wamp.JSON
 	p := newConn(l, cfg, new(Stats), newWatcher(time.Second))
 	defer func() { p.Close(); <-p.done }()
 	for {

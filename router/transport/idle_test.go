@@ -19,14 +19,14 @@ func TestIdleConnectionIsSmall(t *testing.T) {
 	}
 	const n, limit = 3000, 12 << 10
 	for _, scheme := range []string{"ws", "tcp"} {
-		address, conns := accepted(t, &Server{})
+		address, conns := startAcceptingServer(t, &Server{})
 		open := func() Conn {
 			if scheme == "ws" {
 				upgraded(t, address, "wamp.2.msgpack")
 			} else {
 				rawPeer(t, address)
 			}
-			return within(t, conns)
+			return mustReceive(t, conns)
 		}
 		open()
 		before := inUse()

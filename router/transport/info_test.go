@@ -25,7 +25,7 @@ func TestChannelBinding(t *testing.T) {
 			config := tlsClient(pool)
 			config.MaxVersion = version
 			client := dial(t, &Dialer{TLS: config}, scheme+"://"+address, wamp.JSON).Info()
-			server := within(t, infos)
+			server := mustReceive(t, infos)
 			ours, err := server.TLSExporter()
 			theirs, theirErr := client.TLSExporter()
 			if err != nil || theirErr != nil || len(ours) != 32 || !bytes.Equal(ours, theirs) {
@@ -66,7 +66,7 @@ func TestClientCertificate(t *testing.T) {
 			config.Certificates = []tls.Certificate{cert}
 		}
 		dial(t, &Dialer{TLS: config}, "tcps://"+address, wamp.JSON)
-		if i := within(t, infos); (len(i.TLS.VerifiedChains) > 0) != shown || (len(i.TLS.PeerCertificates) > 0) != shown {
+		if i := mustReceive(t, infos); (len(i.TLS.VerifiedChains) > 0) != shown || (len(i.TLS.PeerCertificates) > 0) != shown {
 			t.Errorf("certificate presented: %v; got %d certificates and %d chains, want them only if it was presented",
 				shown, len(i.TLS.PeerCertificates), len(i.TLS.VerifiedChains))
 		}
@@ -75,9 +75,9 @@ func TestClientCertificate(t *testing.T) {
 
 // All request headers are available until the session has joined. After that, only the headers selected for keeping remain.
 func TestRequestUntilJoined(t *testing.T) {
-	address, conns := accepted(t, &Server{})
+	address, conns := startAcceptingServer(t, &Server{})
 	upgraded(t, address, "wamp.2.json")
-	conn := within(t, conns)
+	conn := mustReceive(t, conns)
 	if got := conn.Info().Request; got.Get("Host") == "" || got.Get("Sec-WebSocket-Protocol") != "wamp.2.json" {
 		t.Errorf("Info().Request before Joined = %v, want all headers", got)
 	}

@@ -17,7 +17,7 @@ func TestLargeJSONBatchIsSplitInLinearTime(t *testing.T) {
 			if err != nil || string(got) != message || sep != end {
 				t.Fatalf("split() = %q, separator %#x, %v, want %q and %#x", got, sep, err, message, end)
 			}
-			if time.Since(began) > patience/2 {
+			if time.Since(began) > waitTimeout/2 {
 				t.Fatalf("%d bytes are left after %v, want the batch split in linear time", len(rest), time.Since(began))
 			}
 			batch = rest

@@ -71,7 +71,7 @@ func TestSlowHandshakesAreCounted(t *testing.T) {
 
 func eventually(t testing.TB, condition func() bool) {
 	t.Helper()
-	for end := time.Now().Add(patience); !condition(); time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(waitTimeout); !condition(); time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("it does not happen")
 		}
@@ -89,8 +89,8 @@ func TestConnectionFlood(t *testing.T) {
 	for range 3 * maxConcurrentRefusals {
 		flood = append(flood, connect(t, address))
 	}
-	calls(t, c, 100, func(int) string { return "x" })
-	calls(t, other, 100, func(int) string { return "x" })
+	checkEcho(t, c, 100, func(int) string { return "x" })
+	checkEcho(t, other, 100, func(int) string { return "x" })
 	for _, nc := range flood {
 		expectEnd(t, nc) // most connections are closed at once, and the rest after a second of silence
 	}
@@ -101,7 +101,7 @@ func TestConnectionFlood(t *testing.T) {
 		t.Errorf("Open = %d, want 2", n)
 	}
 	other.Close()
-	within(t, other.Done())
+	mustReceive(t, other.Done())
 	eventually(t, func() bool {
 		c, err := Dial(context.Background(), "ws://"+address, wamp.JSON)
 		if err != nil {
@@ -132,7 +132,7 @@ func TestMaxPerAddress(t *testing.T) {
 			t.Errorf("Dial returned %v, want an error that contains %q", err, "503")
 		}
 		first.Close()
-		within(t, first.Done())
+		mustReceive(t, first.Done())
 		eventually(t, func() bool {
 			s.mu.Lock()
 			defer s.mu.Unlock()
@@ -183,7 +183,7 @@ func TestMessageRate(t *testing.T) {
 	address := startServer(t, s)
 	c := dial(t, &Dialer{}, "tcp://"+address, wamp.JSON)
 	began := time.Now()
-	calls(t, c, 50, func(int) string { return "x" })
+	checkEcho(t, c, 50, func(int) string { return "x" })
 	if took := time.Since(began); took < 150*time.Millisecond {
 		t.Errorf("50 messages at 200 a second took %v, want at least 150ms", took)
 	}
@@ -205,9 +205,9 @@ func TestMessageRate(t *testing.T) {
 // An idle writer goroutine exits. It is started again for the next message, and for closing the connection.
 func TestWriterRests(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		address, conns := accepted(t, &Server{Config: Config{WriteTimeout: 20 * time.Millisecond}})
+		address, conns := startAcceptingServer(t, &Server{Config: Config{WriteTimeout: 20 * time.Millisecond}})
 		nc := rawPeer(t, address)
-		c := within(t, conns)
+		c := mustReceive(t, conns)
 		for range 3 {
 			eventually(t, func() bool { return !c.(*conn).writing() })
 			if err := c.SendEncoded([]byte("[]")); err != nil {
@@ -217,16 +217,16 @@ func TestWriterRests(t *testing.T) {
 		}
 		eventually(t, func() bool { return !c.(*conn).writing() })
 		c.Close()
-		within(t, c.Done())
+		mustReceive(t, c.Done())
 		expectEnd(t, nc)
 	})
 }
 
 // No message is lost when the writer goroutine exits during a send.
 func TestWriterRestsWhileOthersSend(t *testing.T) {
-	address, conns := accepted(t, &Server{})
+	address, conns := startAcceptingServer(t, &Server{})
 	nc := rawPeer(t, address)
-	p := within(t, conns).(*conn)
+	p := mustReceive(t, conns).(*conn)
 	stop := make(chan struct{})
 	go func() {
 		defer close(stop)
@@ -295,13 +295,13 @@ func TestSizesBeforeASession(t *testing.T) {
 				}
 				write(t, nc, c.message(size)+c.message(60_000))
 				if size > early {
-					if err := within(t, failed); !strings.Contains(err.Error(), "limits.handshakeSize") {
+					if err := mustReceive(t, failed); !strings.Contains(err.Error(), "limits.handshakeSize") {
 						t.Errorf("reading returned %v, want an error that contains %q", err, "limits.handshakeSize")
 					}
 					eventually(t, func() bool { return s.Stats.Oversizes.Load() == 1 })
 					continue
 				}
-				if a, b := within(t, got), within(t, got); a < early-1 || b < 60_000-1 {
+				if a, b := mustReceive(t, got), mustReceive(t, got); a < early-1 || b < 60_000-1 {
 					t.Errorf("read %d and %d bytes, want about %d and 60000", a, b, early)
 				}
 			}

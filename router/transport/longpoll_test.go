@@ -19,7 +19,7 @@ import (
 )
 
 // pollingClient is the client's side of a long-poll session.
-type polled struct {
+type pollingClient struct {
 	t    testing.TB
 	http *http.Client
 	base string
@@ -29,10 +29,10 @@ type polled struct {
 func pollClient(t testing.TB) *http.Client {
 	transport := &http.Transport{DialContext: dialAny}
 	t.Cleanup(transport.CloseIdleConnections)
-	return &http.Client{Transport: transport, Timeout: patience}
+	return &http.Client{Transport: transport, Timeout: waitTimeout}
 }
 
-func (p *polled) post(url, body string) (int, string, http.Header) {
+func (p *pollingClient) post(url, body string) (int, string, http.Header) {
 	p.t.Helper()
 	r, err := p.http.Post(url, "application/json", strings.NewReader(body))
 	if err != nil {
@@ -47,7 +47,7 @@ func (p *polled) post(url, body string) (int, string, http.Header) {
 }
 
 // want posts a request, checks the status of the response, and returns its body.
-func (p *polled) want(status int, verb, body string) string {
+func (p *pollingClient) want(status int, verb, body string) string {
 	p.t.Helper()
 	got, answer, _ := p.post(p.url+"/"+verb, body)
 	if got != status {
@@ -58,7 +58,7 @@ func (p *polled) want(status int, verb, body string) string {
 
 // sendUnread sends a message that the server refuses without reading all of it. It avoids http.Client, which may return the failed
 // write to the unbuffered pipe in place of the response.
-func (p *polled) sendUnread(address, body string) (status int, answer string) {
+func (p *pollingClient) sendUnread(address, body string) (status int, answer string) {
 	p.t.Helper()
 	request, err := http.NewRequest(http.MethodPost, p.url+"/send", strings.NewReader(body))
 	if err != nil {
@@ -82,9 +82,9 @@ func (p *polled) sendUnread(address, body string) (status int, answer string) {
 	return r.StatusCode, string(text)
 }
 
-func openPolled(t testing.TB, address, protocol string) *polled {
+func openLongPoll(t testing.TB, address, protocol string) *pollingClient {
 	t.Helper()
-	p := &polled{t: t, http: pollClient(t), base: "http://" + address + "/longpoll"}
+	p := &pollingClient{t: t, http: pollClient(t), base: "http://" + address + "/longpoll"}
 	status, body, _ := p.post(p.base+"/open", `{"protocols": ["wamp.9.x", "`+protocol+`"]}`)
 	var answer struct{ Protocol, Transport string }
 	if err := json.Unmarshal([]byte(body), &answer); err != nil || status != http.StatusOK || answer.Protocol != protocol || len(answer.Transport) < 20 {
@@ -102,7 +102,7 @@ func TestLongPollEcho(t *testing.T) {
 	address := startServer(t, s)
 	for _, f := range wamp.Formats {
 		for _, k := range []batching{unbatched, batchingOf(f)} {
-			p := openPolled(t, address, subprotocol(f, k))
+			p := openLongPoll(t, address, subprotocol(f, k))
 			const n = 20
 			var sent []byte
 			for i := range n {
@@ -148,9 +148,9 @@ func TestLongPollEcho(t *testing.T) {
 
 // A client can still fetch the messages that were sent before its session closed. After that, the session is gone.
 func TestLongPollClose(t *testing.T) {
-	address, conns := accepted(t, &Server{Config: longPoll(LongPollConfig{})})
-	p := openPolled(t, address, "wamp.2.json")
-	c := within(t, conns)
+	address, conns := startAcceptingServer(t, &Server{Config: longPoll(LongPollConfig{})})
+	p := openLongPoll(t, address, "wamp.2.json")
+	c := mustReceive(t, conns)
 	if i := c.Info(); i.Protocol != LongPoll || i.Subprotocol != "wamp.2.json" || !strings.HasPrefix(i.Peer.String(), "127.0.0.1:") || i.Local.String() != address {
 		t.Errorf("Info() = %+v, want long-poll with wamp.2.json and both loopback addresses", i)
 	}
@@ -163,32 +163,32 @@ func TestLongPollClose(t *testing.T) {
 	if a, b := p.want(http.StatusOK, "receive", ""), p.want(http.StatusOK, "receive", ""); a != "[1]" || b != "[2]" {
 		t.Errorf("received %q and %q, want [1] and [2]", a, b)
 	}
-	within(t, c.Done())
+	mustReceive(t, c.Done())
 	p.want(http.StatusNotFound, "receive", "")
 	p.want(http.StatusNotFound, "send", "[]")
 
-	p = openPolled(t, address, "wamp.2.json")
-	c = within(t, conns)
+	p = openLongPoll(t, address, "wamp.2.json")
+	c = mustReceive(t, conns)
 	waiting := make(chan int, 1)
 	go func() { status, _, _ := p.post(p.url+"/receive", ""); waiting <- status }()
 	p.want(http.StatusNoContent, "close", "")
 	if _, err := c.ReadMessage(); err != io.EOF {
 		t.Errorf("ReadMessage returned %v, want io.EOF", err)
 	}
-	if status := within(t, waiting); status != http.StatusNotFound {
+	if status := mustReceive(t, waiting); status != http.StatusNotFound {
 		t.Errorf("status of the pending poll = %d, want 404", status)
 	}
 	c.Close()
-	within(t, c.Done())
+	mustReceive(t, c.Done())
 }
 
 // A poll without a message is answered at its timeout, and the session stays open. A session without polls ends.
 func TestLongPollTimeouts(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		s := &Server{Config: longPoll(LongPollConfig{PollTimeout: 50 * time.Millisecond, IdleTimeout: 300 * time.Millisecond})}
-		address, conns := accepted(t, s)
-		p := openPolled(t, address, "wamp.2.json")
-		c := within(t, conns)
+		address, conns := startAcceptingServer(t, s)
+		p := openLongPoll(t, address, "wamp.2.json")
+		c := mustReceive(t, conns)
 		for range 8 { // together, these polls last longer than IdleTimeout
 			p.want(http.StatusNoContent, "receive", "")
 		}
@@ -198,7 +198,7 @@ func TestLongPollTimeouts(t *testing.T) {
 		if got := p.want(http.StatusOK, "receive", ""); got != "[]" {
 			t.Errorf("received %q, want []", got)
 		}
-		within(t, c.Done())
+		mustReceive(t, c.Done())
 		if _, err := c.ReadMessage(); err != ErrSilent {
 			t.Errorf("ReadMessage returned %v, want ErrSilent", err)
 		}
@@ -214,9 +214,9 @@ func TestLongPollBackPressure(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		s := &Server{Config: longPoll(LongPollConfig{IdleTimeout: 200 * time.Millisecond})}
 		s.Config.SoftLimit, s.Config.HardLimit = 10_000, 1<<20
-		address, conns := accepted(t, s)
-		openPolled(t, address, "wamp.2.json")
-		c := within(t, conns)
+		address, conns := startAcceptingServer(t, s)
+		openLongPoll(t, address, "wamp.2.json")
+		c := mustReceive(t, conns)
 		var err error
 		for n := 0; err == nil && n < 2000; n++ {
 			err = c.SendEncoded(bytes.Repeat([]byte("x"), 1000))
@@ -224,24 +224,24 @@ func TestLongPollBackPressure(t *testing.T) {
 		if err != ErrOverflow {
 			t.Errorf("sending returned %v, want ErrOverflow", err)
 		}
-		within(t, c.Done())
-		openPolled(t, address, "wamp.2.json")
-		c = within(t, conns)
+		mustReceive(t, c.Done())
+		openLongPoll(t, address, "wamp.2.json")
+		c = mustReceive(t, conns)
 		for !c.Full() {
 			if err := c.SendEncoded(bytes.Repeat([]byte("x"), 1000)); err != nil {
 				t.Fatal(err)
 			}
 		}
-		within(t, c.Done())
+		mustReceive(t, c.Done())
 	})
 }
 
 // No message is lost when a poll is canceled, or replaced by a newer poll.
 func TestLongPollGivesUp(t *testing.T) {
 	s := &Server{Config: longPoll(LongPollConfig{})}
-	address, conns := accepted(t, s)
-	p := openPolled(t, address, "wamp.2.json")
-	c := within(t, conns)
+	address, conns := startAcceptingServer(t, s)
+	p := openLongPoll(t, address, "wamp.2.json")
+	c := mustReceive(t, conns)
 	s.mu.Lock()
 	session := s.polls[path.Base(p.url)]
 	s.mu.Unlock()
@@ -266,7 +266,7 @@ func TestLongPollGivesUp(t *testing.T) {
 	}()
 	eventually(t, waits)
 	cancel()
-	if within(t, ended) == nil {
+	if mustReceive(t, ended) == nil {
 		t.Error("the canceled poll got a response, want an error")
 	}
 	eventually(t, func() bool { return !waits() }) // otherwise the canceled poll could get the message
@@ -274,13 +274,13 @@ func TestLongPollGivesUp(t *testing.T) {
 	poll := func() { s, _, _ := p.post(p.url+"/receive", ""); status <- s }
 	go poll()
 	go poll()
-	if got := within(t, status); got != http.StatusNoContent { // the earlier poll ends when the later poll replaces it
+	if got := mustReceive(t, status); got != http.StatusNoContent { // the earlier poll ends when the later poll replaces it
 		t.Errorf("status of the replaced poll = %d, want 204", got)
 	}
 	if err := c.SendEncoded([]byte("[]")); err != nil {
 		t.Fatal(err)
 	}
-	if got := within(t, status); got != http.StatusOK {
+	if got := mustReceive(t, status); got != http.StatusOK {
 		t.Errorf("status of the newer poll = %d, want 200", got)
 	}
 }
@@ -290,8 +290,8 @@ func TestLongPollFaults(t *testing.T) {
 	s := &Server{Handler: echo, Config: longPoll(LongPollConfig{})}
 	s.Config.MaxMessage = 1000
 	address := startServer(t, s)
-	p := openPolled(t, address, "wamp.2.json")
-	batched := openPolled(t, address, "wamp.2.cbor.batched")
+	p := openLongPoll(t, address, "wamp.2.json")
+	batched := openLongPoll(t, address, "wamp.2.cbor.batched")
 	for _, c := range []struct {
 		url, body string
 		status    int
@@ -320,7 +320,7 @@ func TestLongPollFaults(t *testing.T) {
 	if _ = r.Body.Close(); r.StatusCode != http.StatusMethodNotAllowed {
 		t.Errorf("status of a GET = %s, want 405", r.Status)
 	}
-	for _, session := range []*polled{p, batched} {
+	for _, session := range []*pollingClient{p, batched} {
 		session.want(http.StatusNoContent, "close", "")
 	}
 	if s.Stats.Oversizes.Load() != 2 {
@@ -362,7 +362,7 @@ func TestLongPollLimit(t *testing.T) {
 	s := &Server{Handler: echo, Config: longPoll(LongPollConfig{})}
 	s.Config.MaxPerAddress = 3
 	address := startServer(t, s)
-	p := openPolled(t, address, "wamp.2.json")
+	p := openLongPoll(t, address, "wamp.2.json")
 	for want, n := http.StatusOK, 0; n < 2; n++ {
 		status, body, _ := p.post(p.base+"/open", `{"protocols":["wamp.2.json"]}`)
 		if status != want {
@@ -436,14 +436,14 @@ func TestLongPollSizes(t *testing.T) {
 			}
 		}
 		address := startServer(t, s)
-		p := openPolled(t, address, "wamp.2.json")
+		p := openLongPoll(t, address, "wamp.2.json")
 		if answer := p.want(http.StatusRequestEntityTooLarge, "send", strings.Repeat("x", 1001)); !strings.Contains(answer, "limits.handshakeSize") {
 			t.Errorf("refusal = %q, want it to name limits.handshakeSize", answer)
 		}
-		if err := within(t, failed); !strings.Contains(err.Error(), "a message of 1001 bytes is above the limit of 1000 (limits.handshakeSize") {
+		if err := mustReceive(t, failed); !strings.Contains(err.Error(), "a message of 1001 bytes is above the limit of 1000 (limits.handshakeSize") {
 			t.Errorf("reading returned %v, want an error that contains %q", err, "a message of 1001 bytes is above the limit of 1000 (limits.handshakeSize")
 		}
-		p = openPolled(t, address, "wamp.2.json")
+		p = openLongPoll(t, address, "wamp.2.json")
 		for _, size := range []int{1000, 700_000, 10, 700_000} {
 			p.want(http.StatusNoContent, "send", strings.Repeat("x", size))
 			if got := p.want(http.StatusOK, "receive", ""); got != strconv.Itoa(size) {
@@ -458,7 +458,7 @@ func TestLongPollSizes(t *testing.T) {
 		p.want(http.StatusNoContent, "send", "small")
 		p.want(http.StatusOK, "receive", "")
 		memory.Give(6 << 20)
-		allGiven(t, memory)
+		waitForMemoryRelease(t, memory)
 	})
 }
 
@@ -480,7 +480,7 @@ func TestIncompleteBodyDoesNotHoldItsConnection(t *testing.T) {
 				address := startServer(t, &Server{Handler: echo, Config: cfg})
 				url := "/longpoll"
 				if c.verb != "open" {
-					url = openPolled(t, address, "wamp.2.json").url
+					url = openLongPoll(t, address, "wamp.2.json").url
 				}
 				nc := connect(t, address)
 				const format = "POST %s/%s HTTP/1.1\r\nHost: router.example\r\nContent-Length: %d\r\n\r\n%s"

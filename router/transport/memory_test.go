@@ -15,7 +15,7 @@ import (
 )
 
 // withLengthHandler sets a handler on s that opens each session at once, and answers each message with its length.
-func joins(s *Server) *Server {
+func withLengthHandler(s *Server) *Server {
 	s.Handler = func(c Conn) {
 		c.Joined()
 		for {
@@ -31,7 +31,7 @@ func joins(s *Server) *Server {
 	return s
 }
 
-func allGiven(t *testing.T, memory *budget.Budget) {
+func waitForMemoryRelease(t *testing.T, memory *budget.Budget) {
 	t.Helper()
 	eventually(t, func() bool { return memory.Used() == 0 })
 }
@@ -50,7 +50,7 @@ func TestLargeMessagesTakeTurns(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			memory := budget.New(2<<20, nil)
-			s := joins(&Server{Config: c.config})
+			s := withLengthHandler(&Server{Config: c.config})
 			s.Config.Memory = memory
 			address := startServer(t, s)
 			var all sync.WaitGroup
@@ -79,7 +79,7 @@ func TestLargeMessagesTakeTurns(t *testing.T) {
 			if s.Stats.MemoryWaits.Load() == 0 {
 				t.Log("nobody had to wait")
 			}
-			allGiven(t, memory) // the memory must be released while the connections are still open
+			waitForMemoryRelease(t, memory) // the memory must be released while the connections are still open
 		})
 	}
 }
@@ -112,7 +112,7 @@ func TestSilentSendersAreEnded(t *testing.T) {
 		// Run until a sender was dropped and no sender has waited for memory for a second. Up to two senders may remain, because one
 		// can be granted memory beyond the limit.
 		for since := time.Now(); s.Stats.Starved.Load() == 0 || time.Since(since) < time.Second; time.Sleep(time.Millisecond) {
-			calls(t, good, 10, func(int) string { return "x" })
+			checkEcho(t, good, 10, func(int) string { return "x" })
 			if s.Stats.Starved.Load() > 0 && memory.Waiting() {
 				since = time.Now()
 			}
@@ -125,7 +125,7 @@ func TestSilentSendersAreEnded(t *testing.T) {
 			_ = nc.Close()
 		}
 		senders.Wait()
-		allGiven(t, memory)
+		waitForMemoryRelease(t, memory)
 	})
 }
 
@@ -135,9 +135,9 @@ func TestPeersThatReadNothingShareTheMemory(t *testing.T) {
 	const limit = 8 << 20
 	memory := budget.New(limit, nil)
 	s := &Server{Config: Config{Memory: memory, SoftLimit: 256 << 10, KeepAlive: -1}}
-	address, conns := accepted(t, s)
+	address, conns := startAcceptingServer(t, s)
 	nc := rawPeer(t, address)
-	reads := within(t, conns)
+	reads := mustReceive(t, conns)
 	received := make(chan int64, 1)
 	const rounds, size = 40, 300_000
 	go func() {
@@ -147,7 +147,7 @@ func TestPeersThatReadNothingShareTheMemory(t *testing.T) {
 	var deaf []Conn
 	for range 20 {
 		rawPeer(t, address)
-		deaf = append(deaf, within(t, conns))
+		deaf = append(deaf, mustReceive(t, conns))
 	}
 	message := bytes.Repeat([]byte("x"), size)
 	for range rounds {
@@ -166,13 +166,13 @@ func TestPeersThatReadNothingShareTheMemory(t *testing.T) {
 	if dropped, why := s.Stats.Overflows.Load(), s.Stats.MemoryRefused.Load(); dropped == 0 || dropped > uint64(len(deaf)) || why == 0 {
 		t.Errorf("%d of %d peers were dropped, %d because of the memory, want at least one because of the memory", dropped, len(deaf), why)
 	}
-	if n := within(t, received); n != rounds*(size+rawHeader) {
+	if n := mustReceive(t, received); n != rounds*(size+rawHeader) {
 		t.Errorf("the peer that reads got %d bytes, want %d", n, rounds*(size+rawHeader))
 	}
 	for _, c := range deaf {
 		c.Abort()
 	}
-	allGiven(t, memory)
+	waitForMemoryRelease(t, memory)
 }
 
 // Small messages pass even when the memory budget is used up.
@@ -182,7 +182,7 @@ func TestSmallMessagesNeedNoMemory(t *testing.T) {
 	s := &Server{Handler: echo, Config: Config{Memory: memory}}
 	address := startServer(t, s)
 	for _, scheme := range []string{"tcp", "ws"} {
-		calls(t, dial(t, &Dialer{}, scheme+"://"+address, wamp.JSON), 500, func(int) string { return strings.Repeat("x", 1000) })
+		checkEcho(t, dial(t, &Dialer{}, scheme+"://"+address, wamp.JSON), 500, func(int) string { return strings.Repeat("x", 1000) })
 	}
 	if n := s.Stats.MemoryWaits.Load() + s.Stats.MemoryRefused.Load(); n != 0 {
 		t.Errorf("MemoryWaits + MemoryRefused = %d, want 0", n)
@@ -196,7 +196,7 @@ func TestQuietPeerIsNoStalledSender(t *testing.T) {
 	for _, last := range []string{"", ping, pong} {
 		inBubble(t, func(t *testing.T) {
 			memory := budget.New(1<<20, nil)
-			s := joins(&Server{Config: Config{Memory: memory, HandshakeTimeout: 10 * time.Second}})
+			s := withLengthHandler(&Server{Config: Config{Memory: memory, HandshakeTimeout: 10 * time.Second}})
 			nc := rawPeer(t, startServer(t, s))
 			go func() { _, _ = io.Copy(io.Discard, nc) }()
 			write(t, nc, "\x00\x01\x00\x00"+strings.Repeat("x", 1<<16))

@@ -13,7 +13,7 @@ import (
 )
 
 // startAcceptingServer runs a server that hands its connections to the test, and holds them open until the test ends.
-func accepted(t testing.TB, s *Server) (address string, conns chan Conn) {
+func startAcceptingServer(t testing.TB, s *Server) (address string, conns chan Conn) {
 	conns = make(chan Conn, 100)
 	release := make(chan struct{})
 	s.Handler = func(c Conn) {
@@ -45,9 +45,9 @@ func large(n int) *wamp.Message {
 
 // Above the soft limit senders wait, and go on when the peer reads again; nothing is lost.
 func TestBackPressure(t *testing.T) {
-	address, conns := accepted(t, &Server{Config: Config{SoftLimit: 100_000, HardLimit: 64 << 20}})
+	address, conns := startAcceptingServer(t, &Server{Config: Config{SoftLimit: 100_000, HardLimit: 64 << 20}})
 	nc := rawPeer(t, address)
-	c := within(t, conns)
+	c := mustReceive(t, conns)
 	sent := 0
 	for ; !c.Full(); sent++ {
 		if err := c.Send(large(50_000)); err != nil {
@@ -77,29 +77,29 @@ func TestBackPressure(t *testing.T) {
 		}
 		read <- nil
 	}()
-	if err := within(t, room); err != nil {
+	if err := mustReceive(t, room); err != nil {
 		t.Error(err)
 	}
-	if err := within(t, read); err != nil {
+	if err := mustReceive(t, read); err != nil {
 		t.Error(err)
 	}
 }
 
 // WaitRoom returns ErrClosed when the connection ends.
 func TestWaitRoomEndsWithConnection(t *testing.T) {
-	address, conns := accepted(t, &Server{Config: Config{SoftLimit: 1000}})
+	address, conns := startAcceptingServer(t, &Server{Config: Config{SoftLimit: 1000}})
 	rawPeer(t, address)
-	c := within(t, conns)
+	c := mustReceive(t, conns)
 	if err := c.Send(large(8 << 20)); err != nil {
 		t.Fatal(err)
 	}
 	room := make(chan error, 1)
 	go func() { room <- c.WaitRoom(context.Background()) }()
 	c.Abort()
-	if err := within(t, room); err != ErrClosed {
+	if err := mustReceive(t, room); err != ErrClosed {
 		t.Errorf("WaitRoom returned %v, want ErrClosed", err)
 	}
-	within(t, c.Done())
+	mustReceive(t, c.Done())
 	if err := c.Send(large(1)); err != ErrClosed {
 		t.Errorf("Send returned %v, want ErrClosed", err)
 	}
@@ -108,9 +108,9 @@ func TestWaitRoomEndsWithConnection(t *testing.T) {
 // A peer that does not read is disconnected when its backlog reaches the hard limit.
 func TestOverflow(t *testing.T) {
 	s := &Server{Config: Config{SoftLimit: 1000, HardLimit: 20 << 20}}
-	address, conns := accepted(t, s)
+	address, conns := startAcceptingServer(t, s)
 	rawPeer(t, address)
-	c := within(t, conns)
+	c := mustReceive(t, conns)
 	var err error
 	for n := 0; err == nil && n < 100; n++ {
 		err = c.Send(large(1 << 20))
@@ -118,7 +118,7 @@ func TestOverflow(t *testing.T) {
 	if err != ErrOverflow {
 		t.Fatalf("sending returned %v, want ErrOverflow", err)
 	}
-	within(t, c.Done())
+	mustReceive(t, c.Done())
 	if _, err := c.ReadMessage(); !errors.Is(err, ErrOverflow) {
 		t.Errorf("ReadMessage returned %v, want ErrOverflow", err)
 	}
@@ -130,13 +130,13 @@ func TestOverflow(t *testing.T) {
 // A peer that stops reading is dropped after WriteTimeout.
 func TestStalledPeer(t *testing.T) {
 	s := &Server{Config: Config{WriteTimeout: 50 * time.Millisecond}}
-	address, conns := accepted(t, s)
+	address, conns := startAcceptingServer(t, s)
 	rawPeer(t, address)
-	c := within(t, conns)
+	c := mustReceive(t, conns)
 	if err := c.Send(large(16<<20 - 100)); err != nil {
 		t.Fatal(err)
 	}
-	within(t, c.Done())
+	mustReceive(t, c.Done())
 	if _, err := c.ReadMessage(); !errors.Is(err, ErrStalled) {
 		t.Errorf("ReadMessage returned %v, want ErrStalled", err)
 	}
@@ -147,14 +147,14 @@ func TestStalledPeer(t *testing.T) {
 
 // Close gives up on a peer that does not read the queued messages.
 func TestCloseTimeout(t *testing.T) {
-	address, conns := accepted(t, &Server{Config: Config{CloseTimeout: 50 * time.Millisecond}})
+	address, conns := startAcceptingServer(t, &Server{Config: Config{CloseTimeout: 50 * time.Millisecond}})
 	rawPeer(t, address)
-	c := within(t, conns)
+	c := mustReceive(t, conns)
 	if err := c.Send(large(16<<20 - 100)); err != nil {
 		t.Fatal(err)
 	}
 	c.Close()
-	within(t, c.Done())
+	mustReceive(t, c.Done())
 	if _, err := c.ReadMessage(); err != ErrClosed {
 		t.Errorf("ReadMessage returned %v, want ErrClosed", err)
 	}
@@ -162,11 +162,11 @@ func TestCloseTimeout(t *testing.T) {
 
 // Each message above the peer's announced size limit is refused individually.
 func TestTooLargeForPeer(t *testing.T) {
-	address, conns := accepted(t, &Server{})
+	address, conns := startAcceptingServer(t, &Server{})
 	nc := connect(t, address)
 	write(t, nc, "\x7f\x11\x00\x00") // announce a maximum message size of 1024 bytes
 	expect(t, nc, "\x7f\xf1\x00\x00")
-	c := within(t, conns)
+	c := mustReceive(t, conns)
 	if err := c.Send(large(1024)); err != ErrTooLarge {
 		t.Errorf("Send returned %v, want ErrTooLarge", err)
 	}
@@ -181,9 +181,9 @@ func TestTooLargeForPeer(t *testing.T) {
 
 // Send converts a message into the peer's serialization. A malformed payload fails only that message, and the connection stays open.
 func TestSendTranscodes(t *testing.T) {
-	address, conns := accepted(t, &Server{})
+	address, conns := startAcceptingServer(t, &Server{})
 	nc := rawPeer(t, address)
-	c := within(t, conns)
+	c := mustReceive(t, conns)
 	m := &wamp.Message{Type: wamp.Result, Request: 1, Payload: wamp.Payload{Format: wamp.MessagePack, Args: []byte{0x91, 0xc1}}}
 	if err := c.Send(m); !errors.Is(err, wamp.ErrUnrepresentable) {
 		t.Errorf("Send returned %v, want wamp.ErrUnrepresentable", err)
@@ -201,11 +201,11 @@ func TestSendTranscodes(t *testing.T) {
 func TestKeepAlive(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		s := &Server{Config: Config{KeepAlive: 40 * time.Millisecond}}
-		address, messages, failed := reads(t, s)
+		address, messages, failed := startRecordingServer(t, s)
 		silent := rawPeer(t, address)
 		expect(t, silent, "\x01\x00\x00\x00\x01\x00\x00\x00")
 		expectEnd(t, silent)
-		if err := within(t, failed); err != ErrSilent {
+		if err := mustReceive(t, failed); err != ErrSilent {
 			t.Errorf("reading returned %v, want ErrSilent", err)
 		}
 		answers := rawPeer(t, address)
@@ -214,7 +214,7 @@ func TestKeepAlive(t *testing.T) {
 			write(t, answers, "\x02\x00\x00\x00")
 		}
 		write(t, answers, "\x00\x00\x00\x02[]")
-		within(t, messages)
+		mustReceive(t, messages)
 		if s.Stats.Silences.Load() != 1 {
 			t.Errorf("Silences = %d, want 1", s.Stats.Silences.Load())
 		}
@@ -224,9 +224,9 @@ func TestKeepAlive(t *testing.T) {
 // A peer is not considered silent while the router's own reader is blocked, for example by a full callee.
 func TestKeepAliveWhileNotReading(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		address, conns := accepted(t, &Server{Config: Config{KeepAlive: 5 * time.Millisecond}})
+		address, conns := startAcceptingServer(t, &Server{Config: Config{KeepAlive: 5 * time.Millisecond}})
 		nc := rawPeer(t, address)
-		c := within(t, conns)
+		c := mustReceive(t, conns)
 		select {
 		case <-c.Done():
 			t.Error("the peer was dropped while the router was not reading")
@@ -242,14 +242,14 @@ func TestKeepAliveWhileNotReading(t *testing.T) {
 // A flood of pings from a peer that does not read cannot overflow the send buffer with pongs.
 func TestPingFlood(t *testing.T) {
 	s := &Server{Config: Config{SoftLimit: 10_000, HardLimit: 10 << 20}}
-	address, messages, _ := reads(t, s)
+	address, messages, _ := startRecordingServer(t, s)
 	nc := rawPeer(t, address)
 	ping := "\x01\x00\x10\x00" + strings.Repeat("x", 4096)
 	for range 5000 {
 		write(t, nc, ping)
 	}
 	write(t, nc, "\x00\x00\x00\x02[]")
-	if got := within(t, messages); got != "[]" {
+	if got := mustReceive(t, messages); got != "[]" {
 		t.Errorf("read %q, want []", got)
 	}
 	if s.Stats.Overflows.Load() != 0 {
@@ -260,9 +260,9 @@ func TestPingFlood(t *testing.T) {
 // Pings that were held up on their way arrive together. Each is answered, also while the connection is full.
 func TestBurstOfPingsOnAFullConnection(t *testing.T) {
 	const pings = 20
-	address, conns := accepted(t, &Server{Config: Config{SoftLimit: 10_000, HardLimit: 64 << 20}})
+	address, conns := startAcceptingServer(t, &Server{Config: Config{SoftLimit: 10_000, HardLimit: 64 << 20}})
 	nc := rawPeer(t, address)
-	c := within(t, conns)
+	c := mustReceive(t, conns)
 	const size = 8 << 20 // more than the kernel's socket buffers can hold
 	if err := c.Send(large(size)); err != nil {
 		t.Fatal(err)

@@ -12,12 +12,12 @@ import (
 func TestSlowReaderOfASocketStays(t *testing.T) {
 	const piece, pause = 20 << 10, 20 * time.Millisecond // read 1 MB/s, five times the slowest rate that the server accepts
 	s := &Server{Config: Config{WriteTimeout: 400 * time.Millisecond}}
-	address, conns := accepted(t, s)
+	address, conns := startAcceptingServer(t, s)
 	peers := []net.Conn{rawPeer(t, address), rawPeer(t, startProxy(t, address))}
 	message := large(15 << 20)
 	lastRead := time.Now()
 	for range peers {
-		if err := within(t, conns).Send(message); err != nil {
+		if err := mustReceive(t, conns).Send(message); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -81,13 +81,13 @@ func TestProxiedConnections(t *testing.T) {
 	} {
 		nc := connect(t, address)
 		write(t, nc, c.bytes)
-		if got := within(t, peers); got != c.want {
+		if got := mustReceive(t, peers); got != c.want {
 			t.Errorf("peer address = %s, want %s", got, c.want)
 		}
 	}
 	local := connect(t, address)
 	write(t, local, proxySignature+"\x20\x00\x00\x00\x7f\xf1\x00\x00")
-	if got := within(t, peers); got != local.LocalAddr().String() {
+	if got := mustReceive(t, peers); got != local.LocalAddr().String() {
 		t.Errorf("peer address = %s, want %s", got, local.LocalAddr())
 	}
 	direct := startServer(t, &Server{Handler: echo, Config: Config{Proxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}}})
@@ -116,7 +116,7 @@ func TestClientsWithoutProxyHeader(t *testing.T) {
 		nc := connect(t, address)
 		write(t, nc, c.sent)
 		expect(t, nc, c.answer)
-		if got := within(t, peers); got != nc.LocalAddr().String() {
+		if got := mustReceive(t, peers); got != nc.LocalAddr().String() {
 			t.Errorf("%q: peer address = %s, want %s", c.sent, got, nc.LocalAddr())
 		}
 	}
@@ -129,7 +129,7 @@ func TestClientsWithoutProxyHeader(t *testing.T) {
 	}, TLS: tlsOf(cert), Config: Config{Proxies: loopback}})
 	for _, url := range []string{"tcps://" + secure, "wss://" + secure + "/ws"} {
 		c := dial(t, &Dialer{TLS: tlsClient(pool)}, url, wamp.JSON)
-		within(t, peers)
+		mustReceive(t, peers)
 		c.Abort()
 	}
 }

@@ -19,7 +19,7 @@ func connect(t testing.TB, address string) net.Conn {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = nc.Close() })
-	_ = nc.SetDeadline(time.Now().Add(patience))
+	_ = nc.SetDeadline(time.Now().Add(waitTimeout))
 	return nc
 }
 
@@ -50,7 +50,7 @@ func expectEnd(t testing.TB, nc net.Conn) {
 }
 
 // startRecordingServer runs a server that sends each message that it reads to messages, and the final read error to failed.
-func reads(t testing.TB, s *Server) (address string, messages chan string, failed chan error) {
+func startRecordingServer(t testing.TB, s *Server) (address string, messages chan string, failed chan error) {
 	messages, failed = make(chan string, 100), make(chan error, 1)
 	s.Handler = func(c Conn) {
 		for {
@@ -69,13 +69,13 @@ func reads(t testing.TB, s *Server) (address string, messages chan string, faile
 	return startServer(t, s), messages, failed
 }
 
-func within[T any](t testing.TB, c <-chan T) T {
+func mustReceive[T any](t testing.TB, c <-chan T) T {
 	t.Helper()
 	select {
 	case v := <-c:
 		return v
-	case <-time.After(patience):
-		t.Fatalf("nothing happened within %v", patience)
+	case <-time.After(waitTimeout):
+		t.Fatalf("nothing happened within %v", waitTimeout)
 		panic("unreachable")
 	}
 }
@@ -116,13 +116,13 @@ func TestRawLengthCodes(t *testing.T) {
 
 // Pings are answered with their payload, between messages and without disturbing them.
 func TestRawPing(t *testing.T) {
-	address, messages, _ := reads(t, &Server{})
+	address, messages, _ := startRecordingServer(t, &Server{})
 	nc := connect(t, address)
 	write(t, nc, "\x7f\xf1\x00\x00")
 	expect(t, nc, "\x7f\xf1\x00\x00")
 	write(t, nc, "\x00\x00\x00\x02[]\x01\x00\x00\x03abc\x00\x00\x00\x03[1]\x02\x00\x00\x00\x01\x00\x00\x00")
 	expect(t, nc, "\x02\x00\x00\x03abc\x02\x00\x00\x00")
-	if a, b := within(t, messages), within(t, messages); a != "[]" || b != "[1]" {
+	if a, b := mustReceive(t, messages), mustReceive(t, messages); a != "[]" || b != "[1]" {
 		t.Errorf("messages %q, %q, want [] and [1]", a, b)
 	}
 }
@@ -140,13 +140,13 @@ func TestRawFaults(t *testing.T) {
 		"cut off":      {"\x00\x00\x00\x09[1,", 0},
 	} {
 		t.Run(what, func(t *testing.T) {
-			address, _, failed := reads(t, &Server{Config: Config{MaxMessage: 1024}})
+			address, _, failed := startRecordingServer(t, &Server{Config: Config{MaxMessage: 1024}})
 			nc := connect(t, address)
 			write(t, nc, "\x7f\xf1\x00\x00")
 			expect(t, nc, "\x7f\x11\x00\x00")
 			write(t, nc, c.frame)
 			_ = nc.(*net.TCPConn).CloseWrite()
-			err := within(t, failed)
+			err := mustReceive(t, failed)
 			var pe *ProtocolError
 			if c.code == 0 && !errors.Is(err, io.ErrUnexpectedEOF) || c.code != 0 && (!errors.As(err, &pe) || pe.Code != c.code) {
 				t.Errorf("the error is %v, want the close code %d (0 for an unexpected EOF)", err, c.code)
@@ -185,11 +185,11 @@ func TestRawClientHandshake(t *testing.T) {
 func TestRawLengths(t *testing.T) {
 	for code := byte(rawMinPeerLength); code <= 15; code++ {
 		n := 1 << (9 + code)
-		address, conns := accepted(t, &Server{Config: Config{MaxMessage: n}})
+		address, conns := startAcceptingServer(t, &Server{Config: Config{MaxMessage: n}})
 		nc := connect(t, address)
 		write(t, nc, string([]byte{rawMagic, code<<4 | 1, 0, 0}))
 		expect(t, nc, string([]byte{rawMagic, code<<4 | 1, 0, 0}))
-		c := within(t, conns)
+		c := mustReceive(t, conns)
 		message := bytes.Repeat([]byte("x"), n+1)
 		if err := c.SendEncoded(message); err != ErrTooLarge {
 			t.Errorf("code %d: SendEncoded() of %d bytes = %v, want ErrTooLarge", code, n+1, err)
@@ -243,10 +243,10 @@ func TestRawExtraBit(t *testing.T) {
 }
 
 func TestMessageAtTheReceiveLimitIsAccepted(t *testing.T) {
-	address, conns := accepted(t, &Server{Config: Config{MaxMessage: 3000}})
+	address, conns := startAcceptingServer(t, &Server{Config: Config{MaxMessage: 3000}})
 	for _, scheme := range []string{"ws", "tcp"} {
 		client := dial(t, &Dialer{}, scheme+"://"+address, wamp.JSON)
-		server := within(t, conns).(*conn)
+		server := mustReceive(t, conns).(*conn)
 		if err := client.SendEncoded(make([]byte, server.ReceiveLimit())); err != nil {
 			t.Errorf("%s: sending %d bytes: %v", scheme, server.ReceiveLimit(), err)
 		}

@@ -105,7 +105,7 @@ func TestHalfHandshakes(t *testing.T) {
 func TestSlowBytes(t *testing.T) {
 	forEach(t, func(t *testing.T, scheme string, f wamp.Format) {
 		frame := wamp.Append(nil, f, &wamp.Message{Type: wamp.Call, Request: 1, URI: "a"})
-		address, messages, _ := reads(t, &Server{})
+		address, messages, _ := startRecordingServer(t, &Server{})
 		var nc net.Conn
 		var stream string
 		if scheme == "ws" {
@@ -117,7 +117,7 @@ func TestSlowBytes(t *testing.T) {
 		for i := range len(stream) {
 			write(t, nc, stream[i:i+1])
 		}
-		if got := within(t, messages); got != string(frame) {
+		if got := mustReceive(t, messages); got != string(frame) {
 			t.Errorf("read %q, want %q", got, frame)
 		}
 	})
@@ -163,8 +163,8 @@ func TestMaxConnections(t *testing.T) {
 	}
 	expectEnd(t, nc)
 	first.Close()
-	within(t, first.Done())
-	for deadline := time.Now().Add(patience); ; {
+	mustReceive(t, first.Done())
+	for deadline := time.Now().Add(waitTimeout); ; {
 		if c, err := Dial(context.Background(), "tcp://"+address, wamp.JSON); err == nil {
 			c.Abort()
 			<-c.Done()
@@ -179,9 +179,9 @@ func TestMaxConnections(t *testing.T) {
 // Messages sent before Close arrive, and then the connection ends on both sides.
 func TestCloseFlushes(t *testing.T) {
 	forEach(t, func(t *testing.T, scheme string, f wamp.Format) {
-		address, conns := accepted(t, &Server{})
+		address, conns := startAcceptingServer(t, &Server{})
 		c := dial(t, &Dialer{}, scheme+"://"+address, f)
-		server := within(t, conns)
+		server := mustReceive(t, conns)
 		p := wamp.MustPayload(f, []any{strings.Repeat("x", 100_000)}, nil)
 		for i := range 20 {
 			if err := server.Send(&wamp.Message{Type: wamp.Result, Request: wamp.ID(i + 1), Payload: p}); err != nil {
@@ -201,8 +201,8 @@ func TestCloseFlushes(t *testing.T) {
 			t.Errorf("reading ended with %v, want the close code and reason for WebSocket, or EOF for RawSocket", err)
 		}
 		c.Close()
-		within(t, server.Done())
-		within(t, c.Done())
+		mustReceive(t, server.Done())
+		mustReceive(t, c.Done())
 	})
 }
 
@@ -223,13 +223,13 @@ func TestShutdown(t *testing.T) {
 	half := connect(t, ln.Addr().String())
 	write(t, half, "GET")
 	c := dial(t, &Dialer{}, "ws://"+ln.Addr().String(), wamp.JSON)
-	within(t, started)
+	mustReceive(t, started)
 	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 	defer cancel()
 	if err := s.Shutdown(ctx); err != context.DeadlineExceeded {
 		t.Errorf("Shutdown returned %v, want context.DeadlineExceeded", err)
 	}
-	if err := within(t, served); err != ErrServerClosed {
+	if err := mustReceive(t, served); err != ErrServerClosed {
 		t.Errorf("Serve returned %v, want ErrServerClosed", err)
 	}
 	if _, err := c.ReadMessage(); err == nil || !strings.Contains(err.Error(), "1001") {
@@ -247,16 +247,16 @@ func TestShutdown(t *testing.T) {
 
 // The session ends when its peer disconnects without a closing handshake.
 func TestPeerVanishes(t *testing.T) {
-	address, _, failed := reads(t, &Server{})
+	address, _, failed := startRecordingServer(t, &Server{})
 	nc := rawPeer(t, address)
 	_ = nc.(*net.TCPConn).SetLinger(0)
 	_ = nc.Close()
-	if err := within(t, failed); err == nil || err == ErrClosed {
+	if err := mustReceive(t, failed); err == nil || err == ErrClosed {
 		t.Errorf("reading returned %v, want the error of the reset", err)
 	}
 	nc = rawPeer(t, address)
 	_ = nc.Close()
-	if err := within(t, failed); err != io.EOF {
+	if err := mustReceive(t, failed); err != io.EOF {
 		t.Errorf("reading returned %v, want io.EOF", err)
 	}
 }

@@ -70,7 +70,7 @@ func TestStepIsBounded(t *testing.T) {
 	} {
 		write(t, nc, flood)
 		for read := 0; read < sent; {
-			n := within(t, steps)
+			n := mustReceive(t, steps)
 			if read += n; n > framesBeforeYield {
 				t.Fatalf("a step handled %d messages, want at most %d", n, framesBeforeYield)
 			}
@@ -96,12 +96,12 @@ func TestConnectionLeavesTheLoopAndReturns(t *testing.T) {
 		for range 2 {
 			eventually(t, func() bool {
 				write(t, nc, string([]byte{0, 0, byte(size >> 8), byte(size)})+strings.Repeat("x", size))
-				return within(t, solo)
+				return mustReceive(t, solo)
 			})
 			eventually(t, func() bool {
 				write(t, nc, rawCall+rawCall)
-				within(t, solo)
-				return !within(t, solo)
+				mustReceive(t, solo)
+				return !mustReceive(t, solo)
 			})
 		}
 	}
@@ -130,9 +130,9 @@ func TestTLSRecordsInPieces(t *testing.T) {
 
 func TestTLSBacklogIsWrittenBeforeClose(t *testing.T) {
 	cert, pool := certificate(t)
-	address, conns := accepted(t, &Server{TLS: tlsOf(cert), Config: Config{CloseTimeout: patience}})
+	address, conns := startAcceptingServer(t, &Server{TLS: tlsOf(cert), Config: Config{CloseTimeout: waitTimeout}})
 	nc := encryptedPeer(t, connect(t, address), tlsClient(pool))
-	c, m, sent := within(t, conns), large(50_000), 0
+	c, m, sent := mustReceive(t, conns), large(50_000), 0
 	for ; !c.Full(); sent += rawHeader + len(wamp.Append(nil, wamp.JSON, m)) {
 		if err := c.SendVia(c.Via(), m); err != nil {
 			t.Fatal(err)
@@ -146,17 +146,17 @@ func TestTLSBacklogIsWrittenBeforeClose(t *testing.T) {
 }
 
 func TestSuspendedPeerIsPingedAndDropped(t *testing.T) {
-	address, _, failed := reads(t, &Server{Config: Config{KeepAlive: 20 * time.Millisecond}})
+	address, _, failed := startRecordingServer(t, &Server{Config: Config{KeepAlive: 20 * time.Millisecond}})
 	expect(t, rawPeer(t, address), "\x01\x00\x00\x00")
-	if err := within(t, failed); !errors.Is(err, ErrSilent) {
+	if err := mustReceive(t, failed); !errors.Is(err, ErrSilent) {
 		t.Errorf("reading ended with %v, want ErrSilent", err)
 	}
 }
 
 func TestInterruptedReadKeepsFragments(t *testing.T) {
-	address, conns := accepted(t, &Server{})
+	address, conns := startAcceptingServer(t, &Server{})
 	nc := upgraded(t, address, "wamp.2.json")
-	c := within(t, conns)
+	c := mustReceive(t, conns)
 	read := make(chan int)
 	go func() {
 		for range 2 {
@@ -167,9 +167,9 @@ func TestInterruptedReadKeepsFragments(t *testing.T) {
 	write(t, nc, masked(wsText, strings.Repeat("x", 50_000))+masked(wsFin|wsPing, ""))
 	expect(t, nc, "\x8a\x00")
 	c.Wake()
-	within(t, read)
+	mustReceive(t, read)
 	write(t, nc, masked(wsFin|wsContinuation, "x"))
-	if n := within(t, read); n != 50_001 {
+	if n := mustReceive(t, read); n != 50_001 {
 		t.Errorf("the message has %d bytes, want 50001", n)
 	}
 }

@@ -31,13 +31,13 @@ func TestUnixSocket(t *testing.T) {
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(ln) }()
 	for _, url := range []string{"unix://" + path, "ws+unix://" + path, "unix://" + path} {
-		calls(t, dial(t, &Dialer{}, url, wamp.CBOR), 3, func(int) string { return "x" })
-		if i := within(t, infos); i.Peer.Network() != "unix" || i.TLS != nil || i.Local.String() != path {
+		checkEcho(t, dial(t, &Dialer{}, url, wamp.CBOR), 3, func(int) string { return "x" })
+		if i := mustReceive(t, infos); i.Peer.Network() != "unix" || i.TLS != nil || i.Local.String() != path {
 			t.Errorf("Info() = %+v, want the Unix socket without TLS", i)
 		}
 	}
 	_ = ln.Close()
-	if err := within(t, served); err == nil {
+	if err := mustReceive(t, served); err == nil {
 		t.Error("Serve ends without an error")
 	}
 	if _, err := os.Stat(path); !os.IsNotExist(err) {

@@ -8,9 +8,9 @@ import (
 // Waking the reading goroutine in the middle of a message does not damage the message.
 func TestWake(t *testing.T) {
 	read := make(chan string, 10)
-	address, conns := accepted(t, &Server{})
+	address, conns := startAcceptingServer(t, &Server{})
 	nc := rawPeer(t, address)
-	c := within(t, conns)
+	c := mustReceive(t, conns)
 	go func() {
 		defer close(read)
 		for {
@@ -27,11 +27,11 @@ func TestWake(t *testing.T) {
 	for range 2 {
 		write(t, nc, "\x00\x00\x00\x05he")
 		c.Wake()
-		if got := within(t, read); got != "woken" {
+		if got := mustReceive(t, read); got != "woken" {
 			t.Fatalf("read %q, want woken", got)
 		}
 		write(t, nc, "llo")
-		if got := within(t, read); got != "hello" {
+		if got := mustReceive(t, read); got != "hello" {
 			t.Fatalf("read %q, want hello", got)
 		}
 	}

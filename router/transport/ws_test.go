@@ -98,7 +98,7 @@ func TestRequestHeaders(t *testing.T) {
 	address := startServer(t, &Server{Handler: func(c Conn) { headers <- c.Info().Header }})
 	nc := connect(t, address)
 	request(t, nc, upgradeRequest+"Sec-WebSocket-Protocol: wamp.2.json\r\nOrigin: https://router:8443\r\nCookie: a=b\r\nX-Large: unused\r\n\r\n")
-	h := within(t, headers)
+	h := mustReceive(t, headers)
 	if h.Get("Origin") != "https://router:8443" || h.Get("Cookie") != "a=b" || h.Get("X-Large") != "" {
 		t.Errorf("headers %v, want Origin and Cookie but not X-Large", h)
 	}
@@ -106,7 +106,7 @@ func TestRequestHeaders(t *testing.T) {
 
 // A message may come in fragments, with control frames between them, and byte by byte.
 func TestWebSocketFragments(t *testing.T) {
-	address, messages, _ := reads(t, &Server{})
+	address, messages, _ := startRecordingServer(t, &Server{})
 	nc := upgraded(t, address, "wamp.2.json")
 	stream := masked(0x81, "[0]") +
 		masked(0x01, "[1") + masked(0x89, "ping") + masked(0x00, ",2") + masked(0x8a, "") + masked(0x80, "]") +
@@ -115,7 +115,7 @@ func TestWebSocketFragments(t *testing.T) {
 		write(t, nc, stream[i:i+1])
 	}
 	for _, want := range []string{"[0]", "[1,2]", "[3]", "[4]"} {
-		if got := within(t, messages); got != want {
+		if got := mustReceive(t, messages); got != want {
 			t.Errorf("read %q, want %q", got, want)
 		}
 	}
@@ -149,10 +149,10 @@ func TestWebSocketFaults(t *testing.T) {
 		"unmasked frame after an empty message": {unmasked + "\x81\x02[]", CloseProtocolError},
 	} {
 		t.Run(what, func(t *testing.T) {
-			address, _, failed := reads(t, &Server{Config: Config{MaxMessage: 1024}})
+			address, _, failed := startRecordingServer(t, &Server{Config: Config{MaxMessage: 1024}})
 			nc := upgraded(t, address, "wamp.2.json")
 			write(t, nc, c.frames)
-			err := within(t, failed)
+			err := mustReceive(t, failed)
 			var pe *ProtocolError
 			var ce *CloseError
 			if !errors.As(err, &pe) && !errors.As(err, &ce) || err.Error() == "" {

@@ -15,7 +15,7 @@ import (
 
 func TestPageAgreesWithTheView(t *testing.T) {
 	servicestates.Each(t, func(c *servicestates.Case) {
-		h := newHub(nowhere{})
+		h := newHub(unreachableCluster{})
 		h.config.services = map[string]*v1alpha1.WampService{c.Service.ID(): c.Service}
 		for _, name := range slices.Sorted(maps.Keys(c.States)) {
 			h.peers[name] = &peer{Router: Router{Name: name}, hub: h, hasFullStream: true}
@@ -52,7 +52,7 @@ func TestProcedureIsScaledToZero(t *testing.T) {
 		{uri: "com.awake", scalesToZero: true, callees: 1},
 		{uri: "com.refused", scalesToZero: true, note: "not Accepted"},
 	} {
-		h := newHub(nowhere{})
+		h := newHub(unreachableCluster{})
 		h.config.services = map[string]*v1alpha1.WampService{service.ID(): service}
 		h.config.index = services.NewIndex([]*v1alpha1.WampService{service}, nil, v1alpha1.PartitionAvailable)
 		d := NewDeclaration(&v1alpha1.WampProcedure{Spec: v1alpha1.WampProcedureSpec{
@@ -70,7 +70,7 @@ func TestProcedureIsScaledToZero(t *testing.T) {
 }
 
 func TestBacklogOfAJobIsANotice(t *testing.T) {
-	h := newHub(nowhere{})
+	h := newHub(unreachableCluster{})
 	reading := view.JobProgress{Subject: view.Subject{Realm: "shop", Service: "mail"}, Topic: "com.placed", Backlog: 30}
 	h.peers["a"] = &peer{hub: h, connected: true, reportedProblems: &view.Problems{Jobs: []view.JobProgress{reading}}}
 	h.mergeProblems()
@@ -81,9 +81,9 @@ func TestBacklogOfAJobIsANotice(t *testing.T) {
 }
 
 func TestBreaksOfALinkAreANotice(t *testing.T) {
-	h := newHub(nowhere{})
-	trouble := view.UnhealthyLink{Routers: view.LinkEnds("b", "a"), Breaks: linkhealth.FailureSeries{Count: 6, Last: time.Now()}}
-	h.peers["a"] = &peer{hub: h, connected: true, reportedProblems: &view.Problems{Links: []view.UnhealthyLink{trouble}}}
+	h := newHub(unreachableCluster{})
+	unhealthy := view.UnhealthyLink{Routers: view.LinkEnds("b", "a"), Breaks: linkhealth.FailureSeries{Count: 6, Last: time.Now()}}
+	h.peers["a"] = &peer{hub: h, connected: true, reportedProblems: &view.Problems{Links: []view.UnhealthyLink{unhealthy}}}
 	h.mergeProblems()
 	const want = "The link between a and b broke 6 times"
 	if got := h.notices(); len(got) != 1 || got[0].Title != want || got[0].Severity != informational {

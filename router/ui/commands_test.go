@@ -19,7 +19,7 @@ func TestCommandsKeepNamesAsText(t *testing.T) {
 	}
 }
 
-type withKubectl struct{ nowhere }
+type withKubectl struct{ unreachableCluster }
 
 func (withKubectl) CommandLine(verb string) []string { return []string{"kubectl", "wamp", verb} }
 

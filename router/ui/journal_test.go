@@ -27,7 +27,7 @@ func TestJournalHasOnlyRealTakeOvers(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newHub(nowhere{})
+			h := newHub(unreachableCluster{})
 			for _, r := range append([]report{{"a", "abc", "abc"}, {"b", "abc", "abc"}, {"c", "abc", "abc"}}, tc.reports...) {
 				first := h.peers[r.router] == nil
 				if first {

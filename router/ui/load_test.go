@@ -14,9 +14,9 @@ import (
 )
 
 // staticCluster is a Source with three routers that report the same procedures.
-type lists struct{ line []byte }
+type staticCluster struct{ line []byte }
 
-func (l lists) Look(context.Context) (*Cluster, error) {
+func (l staticCluster) Look(context.Context) (*Cluster, error) {
 	out := &Cluster{Name: "shop", Replicas: 3}
 	for i := range 3 {
 		out.Routers = append(out.Routers, Router{Name: fmt.Sprintf("shop-%d", i), ID: "1", Get: func(ctx context.Context, path string) (*http.Response, error) {
@@ -51,7 +51,7 @@ func BenchmarkFirstList(b *testing.B) {
 		}
 		b.Run(fmt.Sprint(all), func(b *testing.B) {
 			for b.Loop() {
-				text := firstMessage(b, lists{line}, all)
+				text := firstMessage(b, staticCluster{line}, all)
 				b.ReportMetric(float64(len(text))/1e6, "MB")
 			}
 		})

@@ -11,7 +11,7 @@ import (
 func hubWithFailingCalls() *hub {
 	subject := view.Subject{Realm: "shop", Service: "orders", URI: "orders.", Match: v1alpha1.MatchPrefix}
 	problems := view.EvaluateCalls(subject, &view.CallCounts{All: 10, Errors: 10, Failing: []string{"orders.place"}})
-	h := newHub(nowhere{})
+	h := newHub(unreachableCluster{})
 	h.peers["a"] = &peer{hub: h, connected: true, reportedProblems: &view.Problems{Problems: problems}}
 	h.mergeProblems()
 	return h

@@ -11,13 +11,15 @@ import (
 )
 
 // unreachableCluster is a Source whose Look always fails.
-type nowhere struct{}
+type unreachableCluster struct{}
 
-func (nowhere) Look(context.Context) (*Cluster, error) { return nil, errors.New("no route to it") }
+func (unreachableCluster) Look(context.Context) (*Cluster, error) {
+	return nil, errors.New("no route to it")
+}
 
 func serve(t *testing.T, wrap func(http.Handler) http.Handler) *httptest.Server {
 	t.Helper()
-	page := New(nowhere{})
+	page := New(unreachableCluster{})
 	server := httptest.NewServer(wrap(page))
 	t.Cleanup(func() { page.Close(); server.Close() })
 	return server

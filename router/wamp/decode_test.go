@@ -187,7 +187,7 @@ func TestDecodeAccepts(t *testing.T) {
 			t.Errorf("decoding %s in %s: %v", c.what, c.format, err)
 			continue
 		}
-		same(t, &m, &c.want)
+		checkSameMessage(t, &m, &c.want)
 	}
 }
 

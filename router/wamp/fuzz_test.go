@@ -82,9 +82,9 @@ func FuzzWellFormed(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, raw []byte, binary bool) {
 		if binary {
-			agree(t, CBOR, raw)
+			checkSkipAgrees(t, CBOR, raw)
 		} else {
-			agree(t, JSON, raw)
+			checkSkipAgrees(t, JSON, raw)
 		}
 	})
 }

@@ -44,7 +44,7 @@ var messages = []struct {
 }
 
 // checkSameMessage checks that two messages have the same content, regardless of their encoding.
-func same(t *testing.T, got, want *Message) {
+func checkSameMessage(t *testing.T, got, want *Message) {
 	t.Helper()
 	g, w := *got, *want
 	g.Dict, w.Dict, g.Payload, w.Payload = Dict{}, Dict{}, Payload{}, Payload{}
@@ -71,7 +71,7 @@ func TestMessagesInJSON(t *testing.T) {
 			t.Errorf("decoding %s: %v", c.json, err)
 			continue
 		}
-		same(t, &m, &c.want)
+		checkSameMessage(t, &m, &c.want)
 		if got := string(Append(nil, JSON, &m)); got != c.json {
 			t.Errorf("written as %s, want %s", got, c.json)
 		}
@@ -95,7 +95,7 @@ func TestMessagesAcrossFormats(t *testing.T) {
 				if err := Decode(to, Append([]byte("before"), to, &m)[len("before"):], &n); err != nil {
 					t.Fatalf("decoding %s after conversion from %s to %s: %v", c.json, from, to, err)
 				}
-				same(t, &n, &c.want)
+				checkSameMessage(t, &n, &c.want)
 			}
 		}
 	}

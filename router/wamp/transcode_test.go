@@ -177,7 +177,7 @@ func TestDecodeMends(t *testing.T) {
 }
 
 // anyBinaryValue generates values of a binary serialization, including all kinds that JSON lacks.
-func wild(f Format) *rapid.Generator[[]byte] {
+func anyBinaryValue(f Format) *rapid.Generator[[]byte] {
 	leaves := map[Format][]string{
 		MessagePack: {"00", "ff", "c0", "c3", "d40000", "d6ff6553f100", "d4ffff", "cb7ff8000000000000", "ca3dcccccd", "c402ffff", "d50701ff", "a161", "a131", "a1ff", "cfffffffffffffffff", "d38000000000000000", "c70cff000000000000010000000000"},
 		CBOR:        {"00", "20", "f6", "f7", "f0", "f5", "c11a6553f100", "c1f97e00", "f97e00", "fa3dcccccd", "42ffff", "6161", "6131", "63eda080", "c249400000000000000001", "c3493fffffffffffffffff", "c48221193039", "c5822003", "d825420102", "3bffffffffffffffff", "c06161"},
@@ -205,7 +205,7 @@ func wild(f Format) *rapid.Generator[[]byte] {
 func TestEveryValueHasAForm(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		from := rapid.SampledFrom([]Format{MessagePack, CBOR}).Draw(t, "from")
-		raw := append(from.syntax().appendArray(nil, 1), wild(from).Draw(t, "value")...)
+		raw := append(from.syntax().appendArray(nil, 1), anyBinaryValue(from).Draw(t, "value")...)
 		for _, to := range Formats {
 			if to == from {
 				continue

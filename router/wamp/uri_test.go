@@ -7,8 +7,8 @@ import (
 )
 
 func TestURIs(t *testing.T) {
-	type verdict struct{ exact, prefix, wildcard bool }
-	for uri, want := range map[string]verdict{
+	type validity struct{ exact, prefix, wildcard bool }
+	for uri, want := range map[string]validity{
 		"com.example.add":        {true, true, true},
 		"realm1":                 {true, true, true},
 		"a.b_2.c3":               {true, true, true},
@@ -43,7 +43,7 @@ func TestURIs(t *testing.T) {
 		strings.Repeat("a.", 99): {false, true, true},
 	} {
 		var none URILimits
-		got := verdict{none.Check(uri, Exact) == nil, none.Check(uri, Prefix) == nil, none.Check(uri, Wildcard) == nil}
+		got := validity{none.Check(uri, Exact) == nil, none.Check(uri, Prefix) == nil, none.Check(uri, Wildcard) == nil}
 		if got != want {
 			t.Errorf("%q: %+v, want %+v", uri, got, want)
 		}

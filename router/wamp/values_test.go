@@ -168,7 +168,7 @@ func TestSkipAgreesWithLibraries(t *testing.T) {
 		for range rapid.IntRange(0, 3).Draw(t, "faults") {
 			raw[rapid.IntRange(0, len(raw)-1).Draw(t, "at")] = rapid.Byte().Draw(t, "byte")
 		}
-		agree(t, f, raw)
+		checkSkipAgrees(t, f, raw)
 	})
 }
 
@@ -176,7 +176,7 @@ type fataler interface{ Fatalf(string, ...any) }
 
 // checkSkipAgrees checks that skip and the format's library agree on whether raw is well-formed. It ignores invalid UTF-8 and
 // excessive depth, which the libraries treat differently.
-func agree(t fataler, f Format, raw []byte) {
+func checkSkipAgrees(t fataler, f Format, raw []byte) {
 	if f == JSON {
 		raw = bytes.TrimSpace(raw)
 	}

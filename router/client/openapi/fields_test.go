@@ -20,7 +20,7 @@ func (g *grade) UnmarshalText(text []byte) error {
 }
 
 func TestBytesWithTheirOwnEncodingAreAList(t *testing.T) {
-	expectTrue(t, [][]grade{nil, {0, 1}}, `["AAE="]`, `[[0]]`)
+	checkDescription(t, [][]grade{nil, {0, 1}}, `["AAE="]`, `[[0]]`)
 }
 
 func TestOptionStringAppliesOnlyToScalars(t *testing.T) {
@@ -29,7 +29,7 @@ func TestOptionStringAppliesOnlyToScalars(t *testing.T) {
 		List  []int `json:",string"` //nolint:staticcheck // encoding/json ignores the option
 		Audit Audit `json:",string"` //nolint:staticcheck // encoding/json ignores the option
 	}
-	expectTrue(t, []quoted{{}, {Count: new(1), List: []int{2}}}, `[{"Count": 1, "List": [], "Audit": {"By": ""}}]`)
+	checkDescription(t, []quoted{{}, {Count: new(1), List: []int{2}}}, `[{"Count": 1, "List": [], "Audit": {"By": ""}}]`)
 }
 
 func TestEmbeddedFieldsAreThoseOfEncodingJSON(t *testing.T) {
@@ -67,7 +67,7 @@ func TestEmbeddedFieldsAreThoseOfEncodingJSON(t *testing.T) {
 	if !slices.Equal(slices.Sorted(maps.Keys(described)), slices.Sorted(maps.Keys(written))) || described["order_id"].Description != "the number" {
 		t.Errorf("%s is described by %v, want the same fields, and a description of order_id", text, described)
 	}
-	expectTrue(t, []Whole{{}})
+	checkDescription(t, []Whole{{}})
 }
 
 // serial is a number that marshals as a JSON string, as types for decimals and large ids do.

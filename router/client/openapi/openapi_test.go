@@ -89,7 +89,7 @@ func echo[T any]() client.Handler {
 
 // checkDescription checks that the OpenAPI description of an echo procedure accepts the values and their results, and rejects the
 // wrong requests.
-func expectTrue[T any](t *testing.T, values []T, wrong ...string) {
+func checkDescription[T any](t *testing.T, values []T, wrong ...string) {
 	t.Helper()
 	service := newService()
 	service.Procedure("com.example.echo", echo[T]())
@@ -114,13 +114,13 @@ func expectTrue[T any](t *testing.T, values []T, wrong ...string) {
 }
 
 func TestDescriptionIsTrue(t *testing.T) {
-	expectTrue(t, []int{0, -1}, `["1"]`, `[1.5]`, `[null]`)
-	expectTrue(t, []*string{nil, new("a")}, `[1]`)
-	expectTrue(t, [][]byte{{1, 2}}, `[[1, 2]]`)
-	expectTrue(t, []time.Time{time.Now()}, `[{}]`)
-	expectTrue(t, []map[string][]int{nil, {"a": {1}, "b": nil}}, `[{"a": 1}]`)
-	expectTrue(t, []any{nil, 1, "a"})
-	expectTrue(t, []struct{ A *Audit }{{}, {&Audit{"ann"}}}, `[{"A": {"By": 1}}]`, `[{}]`)
+	checkDescription(t, []int{0, -1}, `["1"]`, `[1.5]`, `[null]`)
+	checkDescription(t, []*string{nil, new("a")}, `[1]`)
+	checkDescription(t, [][]byte{{1, 2}}, `[[1, 2]]`)
+	checkDescription(t, []time.Time{time.Now()}, `[{}]`)
+	checkDescription(t, []map[string][]int{nil, {"a": {1}, "b": nil}}, `[{"a": 1}]`)
+	checkDescription(t, []any{nil, 1, "a"})
+	checkDescription(t, []struct{ A *Audit }{{}, {&Audit{"ann"}}}, `[{"A": {"By": 1}}]`, `[{}]`)
 
 	full := order{
 		Note: "a", Serial: 7, Photo: []byte{1}, From: netip.MustParseAddr("10.0.0.1"), Extra: new(json.RawMessage(`[1]`)),
@@ -129,7 +129,7 @@ func TestDescriptionIsTrue(t *testing.T) {
 	text, err := json.Marshal([]order{full})
 	must(t, err)
 	changed := func(old, replacement string) string { return strings.Replace(string(text), old, replacement, 1) }
-	expectTrue(t, []order{{}, full},
+	checkDescription(t, []order{{}, full},
 		changed(`"item":"",`, ``), changed(`"At"`, `"at"`), changed(`"serial":"7"`, `"serial":7`), changed(`"Parts":[{`, `"Parts":[1,{`))
 }
 

@@ -77,11 +77,11 @@ func generateBondyPart(rnd *rand.Rand, groups, grantees []string) bondyPart {
 }
 
 // bondyRealmWithPrototype models the access decisions of Bondy's modules bondy_rbac and bondy_rbac_source.
-type bondyHeir struct{ own, prototype bondyPart }
+type bondyRealmWithPrototype struct{ own, prototype bondyPart }
 
-func generateBondyHeir(rnd *rand.Rand) bondyHeir {
+func generateBondyRealmWithPrototype(rnd *rand.Rand) bondyRealmWithPrototype {
 	groups := []string{"group/all", "group/anonymous", "group/staff", "group/admins"}
-	h := bondyHeir{
+	h := bondyRealmWithPrototype{
 		prototype: generateBondyPart(rnd, []string{"staff", "admins"}, groups),
 		own:       generateBondyPart(rnd, strings.Fields(pick(rnd, "", "staff", "admins", "staff admins")), append(groups, "user/ann", "user/ben", "user/staff")),
 	}
@@ -92,11 +92,11 @@ func generateBondyHeir(rnd *rand.Rand) bondyHeir {
 	return h
 }
 
-func (h bondyHeir) admits(user, method string) bool {
+func (h bondyRealmWithPrototype) admits(user, method string) bool {
 	return h.own.sources[user+" "+method] || h.own.sources["all "+method] || h.prototype.sources["all "+method]
 }
 
-func (h bondyHeir) grantsOfGroups(groups []string) (rules []modelRule) {
+func (h bondyRealmWithPrototype) grantsOfGroups(groups []string) (rules []modelRule) {
 	for _, group := range groups {
 		part := h.own
 		if part.groups[group] == nil {
@@ -111,7 +111,7 @@ func (h bondyHeir) grantsOfGroups(groups []string) (rules []modelRule) {
 
 // allows reports whether Bondy permits the action. It follows Bondy's stricter releases, in which a prefix matches only whole URI
 // components.
-func (h bondyHeir) allows(user, action, uri string) bool {
+func (h bondyRealmWithPrototype) allows(user, action, uri string) bool {
 	self := "user/" + user
 	if user == "anonymous" {
 		self = "group/anonymous"
@@ -158,7 +158,7 @@ func TestGeneratedBondyRealmsDecideAlikeOrMoreStrictlyWithAWarning(t *testing.T)
 		uris = append(uris, uris[i]+".a", uris[i]+".b", uris[i]+".bb")
 	}
 	for _, seed := range testrun.Seeds(t, 15, 150, 150) {
-		source := generateBondyHeir(rand.New(rand.NewPCG(seed, 0)))
+		source := generateBondyRealmWithPrototype(rand.New(rand.NewPCG(seed, 0)))
 		text, err := json.Marshal([]object{source.prototype.file, source.own.file})
 		if err != nil {
 			t.Fatal(err)

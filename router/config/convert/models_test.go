@@ -101,7 +101,7 @@ func (t modelTransport) configuration(realm string) object {
 	return object{"type": "web", "endpoint": address, "paths": object{"p": service}}
 }
 
-func (n modelNode) allows(c visitor, realm, action, uri string) bool {
+func (n modelNode) allows(c modelClient, realm, action, uri string) bool {
 	if like := map[string]string{
 		"wamp.session.rebalance": "wamp.session.kill", "wamp.registration.switchover": "wamp.registration.remove_callee",
 		"wamp.registration.find_callees": "wamp.registration.remove_callee",
@@ -123,7 +123,7 @@ func (n modelNode) allows(c visitor, realm, action, uri string) bool {
 	return false
 }
 
-func (t modelTransport) roleOf(c visitor) string {
+func (t modelTransport) roleOf(c modelClient) string {
 	switch {
 	case c.outside && t.address != "" && t.address != "0.0.0.0", t.authority != "" && t.authority != c.authority:
 	case t.method == "" && c.method == "anonymous":
@@ -198,7 +198,7 @@ func (b modelBondy) configuration() any {
 		"users": []object{{"username": "ann", "password": "one", "groups": "staff"}, {"username": "ben", "password": "one"}}}
 }
 
-func (b modelBondy) allows(c visitor, _, action, uri string) bool {
+func (b modelBondy) allows(c modelClient, _, action, uri string) bool {
 	method, user := strings.Replace(c.method, "ticket", "password", 1), c.authID
 	if user == "" {
 		user = "anonymous"
@@ -252,7 +252,7 @@ func (n modelNexus) configuration() any {
 
 var everyInterface = regexp.MustCompile(`^(0\.0\.0\.0|\[::\])?:`)
 
-func (n modelNexus) allows(c visitor, realm, _, uri string) bool {
+func (n modelNexus) allows(c modelClient, realm, _, uri string) bool {
 	r := n.template
 	if i := slices.IndexFunc(n.realms, func(r object) bool { return r["uri"] == realm }); i >= 0 {
 		r = n.realms[i]

@@ -19,11 +19,11 @@ type object = map[string]any
 type model interface {
 	configuration() any
 	// allows reports whether the original router allows a request. realm is the realm's name after the conversion.
-	allows(c visitor, realm, action, uri string) bool
+	allows(c modelClient, realm, action, uri string) bool
 }
 
 // modelClient is a client with its network location and credentials.
-type visitor struct {
+type modelClient struct {
 	outside        bool   // true if the client is neither on the router's machine nor in its private network
 	authority      string // the CA that issued the client's certificate
 	authID, secret string // empty for anonymous clients
@@ -70,7 +70,7 @@ func TestGeneratedConfigurationsOpenNothing(t *testing.T) {
 func compareAccess(source model, docs *config.Documents) (allowed int, err error) {
 	for _, realm := range docs.Realms {
 		rules := auth.Compile(realm)
-		for c, role := range admittedVisitors(docs, realm) {
+		for c, role := range admittedClients(docs, realm) {
 			for _, uri := range slices.Concat(probedURIs, disruptingURIs) {
 				for name, action := range routerActions {
 					if !rules.Role(role).Allows(action, uri) {
@@ -88,13 +88,13 @@ func compareAccess(source model, docs *config.Documents) (allowed int, err error
 
 // admittedClients returns the least privileged clients that can join the converted realm with the source's secrets, each with its
 // role.
-func admittedVisitors(docs *config.Documents, realm *v1alpha1.WampRealm) map[visitor]string {
+func admittedClients(docs *config.Documents, realm *v1alpha1.WampRealm) map[modelClient]string {
 	cluster := docs.Cluster.Spec
-	guest := visitor{outside: len(cluster.NetworkPolicy.Clients) == 0, method: "anonymous"}
+	guest := modelClient{outside: len(cluster.NetworkPolicy.Clients) == 0, method: "anonymous"}
 	if tls := cluster.Listener.TLS; tls != nil && tls.ClientAuth == v1alpha1.ClientAuthRequire {
 		guest.authority = authorityOf(int(cluster.Listener.Port))
 	}
-	all := map[visitor]string{}
+	all := map[modelClient]string{}
 	if a := realm.Spec.Anonymous; a != nil {
 		all[guest] = a.Role
 	}
@@ -107,7 +107,7 @@ func admittedVisitors(docs *config.Documents, realm *v1alpha1.WampRealm) map[vis
 					stored, _ = auth.DeriveCRA(secret, *salt) // cannot fail, because parsing the documents validated the salt
 				}
 				if stored == string(values[ref.Key]) {
-					all[visitor{guest.outside, guest.authority, p.AuthID, secret, method}] = p.Role
+					all[modelClient{guest.outside, guest.authority, p.AuthID, secret, method}] = p.Role
 				}
 			}
 		}

@@ -23,7 +23,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(looptest.Main{M: m}) }
 
 // waitTimeout is the longest wait for an expected event.
-const patience = time.Minute
+const waitTimeout = time.Minute
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -34,9 +34,9 @@ func must(t *testing.T, err error) {
 
 func eventually(t *testing.T, what string, condition func() bool) {
 	t.Helper()
-	for end, tick := time.Now().Add(patience), time.Tick(time.Millisecond); !condition(); <-tick {
+	for end, tick := time.Now().Add(waitTimeout), time.Tick(time.Millisecond); !condition(); <-tick {
 		if time.Now().After(end) {
-			t.Fatalf("not within %v: %s", patience, what)
+			t.Fatalf("not within %v: %s", waitTimeout, what)
 		}
 	}
 }
@@ -58,7 +58,7 @@ func sockets(t *testing.T) (server, client *net.TCPConn) {
 	defer func() { _ = ln.Close() }()
 	client, err = net.DialTCP("tcp", nil, ln.Addr().(*net.TCPAddr))
 	must(t, err)
-	must(t, client.SetDeadline(time.Now().Add(patience)))
+	must(t, client.SetDeadline(time.Now().Add(waitTimeout)))
 	server, err = ln.AcceptTCP()
 	must(t, err)
 	t.Cleanup(func() { _, _ = client.Close(), server.Close() })
@@ -312,13 +312,13 @@ func TestInputBehindUrgentData(t *testing.T) {
 // the loop before, at or after the urgent byte.
 func TestInputBehindUrgentDataOfSoloConnection(t *testing.T) {
 	for name, test := range map[string]struct {
-		sentAfterSolo bool
-		readSolo      int // the number of bytes to read while the connection is detached
+		sentAfterReattach bool
+		readDetached      int // the number of bytes to read while the connection is detached
 	}{
-		"all input is read while detached":    {readSolo: 4},
-		"reattached at the urgent byte":       {readSolo: 2},
+		"all input is read while detached":    {readDetached: 4},
+		"reattached at the urgent byte":       {readDetached: 2},
 		"reattached before any input is read": {},
-		"input is sent after reattaching":     {sentAfterSolo: true},
+		"input is sent after reattaching":     {sentAfterReattach: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLoop(t)
@@ -326,8 +326,8 @@ func TestInputBehindUrgentDataOfSoloConnection(t *testing.T) {
 			if !c.Detach(true) {
 				t.Fatal("Detach(true) = false, want true")
 			}
-			defer time.AfterFunc(patience, c.Reattach).Stop()
-			if test.sentAfterSolo {
+			defer time.AfterFunc(waitTimeout, c.Reattach).Stop()
+			if test.sentAfterReattach {
 				c.Reattach()
 			}
 			sendAroundUrgentByte(t, peer)
@@ -339,18 +339,18 @@ func TestInputBehindUrgentDataOfSoloConnection(t *testing.T) {
 				got = append(got, b[:n]...)
 				return n > 0
 			}
-			for len(got) < test.readSolo {
+			for len(got) < test.readDetached {
 				if !c.ReadDetached(read) {
 					t.Fatalf("no input followed %q", got)
 				}
 			}
-			if want := "abcd"[:test.readSolo]; string(got) != want {
+			if want := "abcd"[:test.readDetached]; string(got) != want {
 				t.Fatalf("read %q while detached, want %q", got, want)
 			}
 			c.Reattach()
 			awaitEvents(t, l)
 			startEcho(c, nil)
-			expect(t, peer, "abcd"[test.readSolo:])
+			expect(t, peer, "abcd"[test.readDetached:])
 			send(t, peer, "next")
 			expect(t, peer, "next")
 		})

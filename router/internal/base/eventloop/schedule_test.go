@@ -9,7 +9,7 @@ import (
 
 // runPass runs one pass of the schedule in which each step takes the given time. It returns the ids of the connections that got a
 // step.
-func turnOf(s *schedule, each backlog.Moment) (ids []uint64) {
+func runPass(s *schedule, each backlog.Moment) (ids []uint64) {
 	now := backlog.Moment(1)
 	s.beginPass(now)
 	for c := s.next(now); c != nil; c = s.next(now) {
@@ -38,7 +38,7 @@ func TestSchedule(t *testing.T) {
 		for _, id := range c.arrived {
 			s.push(&Conn{id: id}, OnInput)
 		}
-		if got := turnOf(&s, c.each); !slices.Equal(got, c.want) {
+		if got := runPass(&s, c.each); !slices.Equal(got, c.want) {
 			t.Fatalf("%s: steps of %v, want %v", c.what, got, c.want)
 		}
 	}
@@ -56,7 +56,7 @@ func TestNewInputOvertakesClosedConnections(t *testing.T) {
 		if s.empty() {
 			t.Fatalf("the schedule is empty before the steps of %v", want)
 		}
-		if got := turnOf(&s, 1); !slices.Equal(got, want) {
+		if got := runPass(&s, 1); !slices.Equal(got, want) {
 			t.Fatalf("steps of %v, want %v", got, want)
 		}
 	}

@@ -12,19 +12,19 @@ import (
 )
 
 // slowReader is a ResponseWriter whose writes block for a while, like those to a slow client.
-type reader struct {
+type slowReader struct {
 	*httptest.ResponseRecorder
 	takes time.Duration
 }
 
-func (r reader) Write(b []byte) (int, error) {
+func (r slowReader) Write(b []byte) (int, error) {
 	time.Sleep(r.takes)
 	return r.ResponseRecorder.Write(b)
 }
 
 // newScraper wraps a handler that takes 100 ms in ShareScrapes. It returns a function that performs a scrape, and a counter of the
 // responses that the handler has generated.
-func source() (scrape func(accept string, takes time.Duration) string, made *atomic.Int32) {
+func newScraper() (scrape func(accept string, takes time.Duration) string, made *atomic.Int32) {
 	made = new(atomic.Int32)
 	h := ShareScrapes(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		time.Sleep(100 * time.Millisecond)
@@ -33,7 +33,7 @@ func source() (scrape func(accept string, takes time.Duration) string, made *ato
 	return func(accept string, takes time.Duration) string {
 		request := httptest.NewRequest(http.MethodGet, "/metrics", nil)
 		request.Header.Set("Accept", accept)
-		w := reader{httptest.NewRecorder(), takes}
+		w := slowReader{httptest.NewRecorder(), takes}
 		h.ServeHTTP(w, request)
 		return w.Body.String()
 	}, made
@@ -41,7 +41,7 @@ func source() (scrape func(accept string, takes time.Duration) string, made *ato
 
 func TestOverlappingScrapesShareAResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		scrape, _ := source()
+		scrape, _ := newScraper()
 		var all sync.WaitGroup
 		for range 50 {
 			all.Go(func() {
@@ -59,7 +59,7 @@ func TestOverlappingScrapesShareAResponse(t *testing.T) {
 
 func TestSlowReadersKeepFewResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		scrape, made := source()
+		scrape, made := newScraper()
 		var all sync.WaitGroup
 		for range 10 {
 			all.Go(func() { scrape("text", 25*time.Second) })

@@ -11,16 +11,16 @@ import (
 )
 
 // singleConnListener accepts the one connection that the test puts into conns.
-type once struct{ conns chan net.Conn }
+type singleConnListener struct{ conns chan net.Conn }
 
-func (l once) Accept() (net.Conn, error) {
+func (l singleConnListener) Accept() (net.Conn, error) {
 	if c, ok := <-l.conns; ok {
 		return c, nil
 	}
 	return nil, net.ErrClosed
 }
-func (l once) Close() error   { return nil }
-func (l once) Addr() net.Addr { return &net.TCPAddr{} }
+func (l singleConnListener) Close() error   { return nil }
+func (l singleConnListener) Addr() net.Addr { return &net.TCPAddr{} }
 
 // WriteAll completes for a slow client that keeps reading, and fails for a client that stops.
 func TestSlowClient(t *testing.T) {
@@ -38,7 +38,7 @@ func TestSlowClient(t *testing.T) {
 				here, there := net.Pipe()
 				conns := make(chan net.Conn, 1)
 				conns <- there
-				go func() { _ = server.Serve(once{conns}) }()
+				go func() { _ = server.Serve(singleConnListener{conns}) }()
 				if _, err := io.WriteString(here, "GET / HTTP/1.0\r\n\r\n"); err != nil {
 					t.Fatal(err)
 				}

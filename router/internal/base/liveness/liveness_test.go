@@ -14,14 +14,14 @@ import (
 const ms = time.Millisecond
 
 // networkPath simulates the path to a callee. It returns the kernel's TCP state at a time after the start of the test.
-type line func(at time.Duration) socket.TCPState
+type networkPath func(at time.Duration) socket.TCPState
 
 func idle(time.Duration) socket.TCPState {
 	return socket.TCPState{Segments: 1, WindowOpen: true, RTO: 204 * ms}
 }
 
 // losing returns a path that loses the first n transmissions of a segment.
-func losing(n int, roundTrip time.Duration) line {
+func losing(n int, roundTrip time.Duration) networkPath {
 	return func(at time.Duration) socket.TCPState {
 		s := idle(at)
 		s.RTO += roundTrip
@@ -36,14 +36,14 @@ func losing(n int, roundTrip time.Duration) line {
 }
 
 // streaming returns a path that loses n calls, one every 100 ms, without any retransmission.
-func streaming(n uint32) line {
+func streaming(n uint32) networkPath {
 	return changed(idle, func(s *socket.TCPState, at time.Duration) { s.InFlight, s.Sent = true, min(n, uint32(at/(100*ms))) })
 }
 
 var dead = losing(20, 0)
 
 // changed returns a path that applies change to each TCP state of l.
-func changed(l line, change func(s *socket.TCPState, at time.Duration)) line {
+func changed(l networkPath, change func(s *socket.TCPState, at time.Duration)) networkPath {
 	return func(at time.Duration) socket.TCPState {
 		s := l(at)
 		change(&s, at)
@@ -53,7 +53,7 @@ func changed(l line, change func(s *socket.TCPState, at time.Duration)) line {
 
 // peer is a fake Conn and Callee. It records when the monitor marks it unreachable, marks it reachable again, and drops it.
 type peer struct {
-	line                  line
+	path                  networkPath
 	limits                Limits
 	noPings, backPressure bool
 	noCalls               bool
@@ -85,7 +85,7 @@ func (p *peer) TCPState() (socket.TCPState, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.samples++
-	return p.line(time.Since(p.began)), true
+	return p.path(time.Since(p.began)), true
 }
 
 func (p *peer) SetUnreachable(is bool) {
@@ -125,34 +125,34 @@ func TestSilence(t *testing.T) {
 		marked, back, dropped time.Duration
 		why                   string
 	}{
-		"dead host":                           {peer: &peer{line: dead}, marked: 1120 * ms},
-		"dead host with a long round trip":    {peer: &peer{line: losing(20, 600*ms)}, marked: 4120 * ms},
-		"three losses":                        {peer: &peer{line: losing(3, 0)}},
-		"three losses with a long round trip": {peer: &peer{line: losing(3, 600*ms), limits: unreachable}},
-		"path that recovers":                  {peer: &peer{line: losing(6, 0)}, marked: 1120 * ms, back: 6600 * ms},
-		"path that is broken in one direction": {marked: 1120 * ms, peer: &peer{line: changed(dead, func(s *socket.TCPState, at time.Duration) {
+		"dead host":                           {peer: &peer{path: dead}, marked: 1120 * ms},
+		"dead host with a long round trip":    {peer: &peer{path: losing(20, 600*ms)}, marked: 4120 * ms},
+		"three losses":                        {peer: &peer{path: losing(3, 0)}},
+		"three losses with a long round trip": {peer: &peer{path: losing(3, 600*ms), limits: unreachable}},
+		"path that recovers":                  {peer: &peer{path: losing(6, 0)}, marked: 1120 * ms, back: 6600 * ms},
+		"path that is broken in one direction": {marked: 1120 * ms, peer: &peer{path: changed(dead, func(s *socket.TCPState, at time.Duration) {
 			s.Segments += uint32(at / (300 * ms))
 		})}},
-		"dead host of a stream of calls": {marked: 1120 * ms, peer: &peer{line: streaming(10)}},
-		"three lost calls":               {peer: &peer{line: streaming(3)}},
-		"no route": {marked: 1120 * ms, peer: &peer{line: changed(idle, func(s *socket.TCPState, at time.Duration) {
+		"dead host of a stream of calls": {marked: 1120 * ms, peer: &peer{path: streaming(10)}},
+		"three lost calls":               {peer: &peer{path: streaming(3)}},
+		"no route": {marked: 1120 * ms, peer: &peer{path: changed(idle, func(s *socket.TCPState, at time.Duration) {
 			s.Unsent, s.Probes = true, uint8((at+300*ms)/(500*ms))
 		})}},
-		"full window and two lost probes": {peer: &peer{limits: unreachable, line: changed(idle, func(s *socket.TCPState, _ time.Duration) {
+		"full window and two lost probes": {peer: &peer{limits: unreachable, path: changed(idle, func(s *socket.TCPState, _ time.Duration) {
 			s.Unsent, s.WindowOpen, s.Probes = true, false, 2
 		})}},
-		"window that closed with data in flight": {peer: &peer{limits: unreachable, line: changed(dead, func(s *socket.TCPState, _ time.Duration) {
+		"window that closed with data in flight": {peer: &peer{limits: unreachable, path: changed(dead, func(s *socket.TCPState, _ time.Duration) {
 			s.WindowOpen, s.Segments = false, 1+s.Retransmitted
 		})}},
-		"dead host with a limit": {peer: &peer{line: dead, limits: unreachable}, marked: 1120 * ms, dropped: 3100 * ms, why: "unreachableAfter"},
+		"dead host with a limit": {peer: &peer{path: dead, limits: unreachable}, marked: 1120 * ms, dropped: 3100 * ms, why: "unreachableAfter"},
 		"dead idle standby": {marked: 3210 * ms, dropped: 4 * time.Second, why: "unreachableAfter", peer: &peer{
-			limits: unreachable, line: changed(idle, func(s *socket.TCPState, at time.Duration) { s.Probes = uint8(at / time.Second) }),
+			limits: unreachable, path: changed(idle, func(s *socket.TCPState, at time.Duration) { s.Probes = uint8(at / time.Second) }),
 		}},
-		"frozen callee": {peer: &peer{line: idle, limits: unresponsive, pongAfter: time.Hour}, marked: 2100 * ms, dropped: 2100 * ms, why: "unresponsiveAfter"},
-		"frozen callee without unresponsiveAfter": {peer: &peer{line: idle, limits: unreachable, pongAfter: time.Hour}},
-		"blocked for almost the limit":            {peer: &peer{line: idle, limits: unresponsive, pongAfter: 1990 * ms}},
-		"callee that cannot be pinged":            {peer: &peer{line: idle, limits: unresponsive, pongAfter: time.Hour, noPings: true}},
-		"callee that the router is not reading":   {peer: &peer{line: idle, limits: unresponsive, pongAfter: time.Hour, backPressure: true}},
+		"frozen callee": {peer: &peer{path: idle, limits: unresponsive, pongAfter: time.Hour}, marked: 2100 * ms, dropped: 2100 * ms, why: "unresponsiveAfter"},
+		"frozen callee without unresponsiveAfter": {peer: &peer{path: idle, limits: unreachable, pongAfter: time.Hour}},
+		"blocked for almost the limit":            {peer: &peer{path: idle, limits: unresponsive, pongAfter: 1990 * ms}},
+		"callee that cannot be pinged":            {peer: &peer{path: idle, limits: unresponsive, pongAfter: time.Hour, noPings: true}},
+		"callee that the router is not reading":   {peer: &peer{path: idle, limits: unresponsive, pongAfter: time.Hour, backPressure: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -173,7 +173,7 @@ func TestSilence(t *testing.T) {
 func TestIdleCalleeIsNotChecked(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		p := &peer{line: idle}
+		p := &peer{path: idle}
 		p.start(t)
 		time.Sleep(time.Minute)
 		p.Watch().Wake()
@@ -190,7 +190,7 @@ func TestCalleeThatOnlyRenewsIsSampledLessOften(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const renewals = 60
-		p := &peer{line: idle, limits: Limits{Unreachable: 3 * time.Second, Unresponsive: 10 * time.Second}, noCalls: true}
+		p := &peer{path: idle, limits: Limits{Unreachable: 3 * time.Second, Unresponsive: 10 * time.Second}, noCalls: true}
 		p.start(t)
 		time.Sleep(interval / 2)
 		for range renewals {
@@ -220,7 +220,7 @@ func TestCalleeWithoutCallsIsPingedLessOften(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				p := &peer{line: idle, limits: Limits{Unresponsive: c.limit}, pongAfter: time.Hour, noCalls: true}
+				p := &peer{path: idle, limits: Limits{Unresponsive: c.limit}, pongAfter: time.Hour, noCalls: true}
 				p.start(t)
 				p.Watch().Input()
 				if c.calledAt > 0 {
@@ -247,7 +247,7 @@ func TestPausedRouterDropsNoCallee(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := &peer{limits: Limits{Unresponsive: time.Second}, pongAfter: 10500 * ms}
-		p.line = changed(idle, func(_ *socket.TCPState, at time.Duration) {
+		p.path = changed(idle, func(_ *socket.TCPState, at time.Duration) {
 			if at == 300*ms { // simulate a pause of the router while its ping is unanswered
 				time.Sleep(10 * time.Second)
 			}
@@ -262,7 +262,7 @@ func TestPausedRouterDropsNoCallee(t *testing.T) {
 
 // cutAt returns a path that carries calls until it is cut. Linux then sends a tail loss probe at once, and retransmits after 1, 3
 // and 7 timeouts.
-func cutAt(cut time.Duration) line {
+func cutAt(cut time.Duration) networkPath {
 	return func(at time.Duration) socket.TCPState {
 		s := idle(at)
 		answered := uint32(min(at, cut) / ms)
@@ -289,12 +289,12 @@ func TestLateSampleDoesNotDelayDetection(t *testing.T) {
 	const cut = 910 * ms
 	for busy := time.Duration(0); busy <= 900*ms; busy += 50 * ms {
 		synctest.Test(t, func(t *testing.T) {
-			slow := &peer{line: changed(cutAt(time.Hour), func(_ *socket.TCPState, at time.Duration) {
+			slow := &peer{path: changed(cutAt(time.Hour), func(_ *socket.TCPState, at time.Duration) {
 				if at == time.Second {
 					time.Sleep(busy)
 				}
 			})}
-			p := &peer{line: cutAt(cut)}
+			p := &peer{path: cutAt(cut)}
 			m := NewMonitor()
 			go m.Run(t.Context())
 			slow.join(m)
@@ -368,7 +368,7 @@ func TestHostThatFailsDuringALongCall(t *testing.T) {
 func TestWhenResponsive(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		for p, want := range map[*peer]time.Duration{{line: idle, pongAfter: time.Minute}: time.Minute, {line: idle, noPings: true}: 0} {
+		for p, want := range map[*peer]time.Duration{{path: idle, pongAfter: time.Minute}: time.Minute, {path: idle, noPings: true}: 0} {
 			p.start(t)
 			called := make(chan time.Duration, 2)
 			for range 2 {

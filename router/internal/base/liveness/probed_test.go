@@ -22,7 +22,7 @@ func TestIdleHostIsProbedWithoutALimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const dies = 10 * time.Second
 		p := &probedPeer{peer: &peer{limits: Limits{Probed: true}, noCalls: true, began: time.Now()}}
-		p.line = changed(idle, func(s *socket.TCPState, at time.Duration) {
+		p.path = changed(idle, func(s *socket.TCPState, at time.Duration) {
 			if at > dies && p.every.Load() != 0 {
 				s.Probes = uint8((at - dies) / time.Second)
 			}

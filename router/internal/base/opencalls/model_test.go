@@ -58,8 +58,8 @@ type scenario struct {
 	every time.Duration
 	// failing is the number of clients that arrive at failingAt and are never admitted. refusal is how long the procedure takes to
 	// refuse one of them.
-	troubled  int
-	troubleAt time.Duration
+	failing   int
+	failingAt time.Duration
 	refusal   time.Duration
 	// At stallAt, the procedure stops starting calls for the duration of stall.
 	stallAt, stall time.Duration
@@ -73,7 +73,7 @@ func (s scenario) String() string {
 }
 
 // simulatedClient is a client that logs in during a scenario.
-type visitor struct {
+type simulatedClient struct {
 	id                         string
 	limits                     *Limits
 	healthy, cached, losesNext bool
@@ -110,14 +110,14 @@ type simulation struct {
 	outcome
 }
 
-func play(t *testing.T, s scenario) outcome {
+func simulate(t *testing.T, s scenario) outcome {
 	t.Helper()
 	sim := &simulation{scenario: s, random: rand.New(rand.NewPCG(s.seed, 0)), free: make([]time.Duration, s.workers)}
 	synctest.Test(t, func(t *testing.T) {
 		sim.start = time.Now()
 		var clients sync.WaitGroup
 		routers := make([]Limits, 1+s.otherRouters)
-		come := func(at time.Duration, v visitor) {
+		come := func(at time.Duration, v simulatedClient) {
 			v.limits = &routers[sim.healthy%len(routers)]
 			v.id = strconv.Itoa(sim.healthy) + "/" + strconv.FormatUint(sim.random.Uint64(), 36)
 			at += sim.jitter()
@@ -130,17 +130,17 @@ func play(t *testing.T, s scenario) outcome {
 			})
 		}
 		sim.mu.Lock()
-		for range s.troubled {
-			come(s.troubleAt, visitor{})
+		for range s.failing {
+			come(s.failingAt, simulatedClient{})
 		}
 		for range s.burst {
-			come(s.burstAt, visitor{healthy: true, cached: s.inCache > 0 && sim.random.Float64() < s.inCache, losesNext: s.losesFirst})
+			come(s.burstAt, simulatedClient{healthy: true, cached: s.inCache > 0 && sim.random.Float64() < s.inCache, losesNext: s.losesFirst})
 		}
 		for at := s.every; s.every > 0 && at < s.lasts; at += s.every {
-			come(at, visitor{healthy: true})
+			come(at, simulatedClient{healthy: true})
 		}
 		for at := s.cachedEvery; s.cachedEvery > 0 && at < s.lasts; at += s.cachedEvery {
-			come(at, visitor{healthy: true, cached: true})
+			come(at, simulatedClient{healthy: true, cached: true})
 		}
 		sim.mu.Unlock()
 		clients.Wait()
@@ -155,7 +155,7 @@ func (sim *simulation) jitter() time.Duration {
 	return time.Duration(sim.random.Int64N(int64(100 * time.Millisecond)))
 }
 
-func (sim *simulation) client(ctx context.Context, v *visitor) {
+func (sim *simulation) client(ctx context.Context, v *simulatedClient) {
 	until := sim.lasts
 	if v.healthy {
 		until = sim.deadline
@@ -177,7 +177,7 @@ func (sim *simulation) client(ctx context.Context, v *visitor) {
 	}
 }
 
-func (sim *simulation) logIn(ctx context.Context, v *visitor) attempt {
+func (sim *simulation) logIn(ctx context.Context, v *simulatedClient) attempt {
 	a := attempt{arrived: sim.now(), cached: v.cached}
 	call := Call{Subject: v.id, SilenceTimeout: callTimeout}
 	if sim.oneSubject {
@@ -199,7 +199,7 @@ func (sim *simulation) logIn(ctx context.Context, v *visitor) attempt {
 }
 
 // ask simulates a call of the procedure, and returns the time until its answer.
-func (sim *simulation) ask(v *visitor) time.Duration {
+func (sim *simulation) ask(v *simulatedClient) time.Duration {
 	if v.cached {
 		return time.Millisecond
 	}

@@ -41,15 +41,15 @@ func generate(seed uint64) scenario {
 		burst:     pick(random, 10, 100, 1000),
 		burstAt:   pick(random, 0, 8*time.Second),
 		every:     pick(random, 750*ms, 3*time.Second),
-		troubled:  pick(random, 0, 10, 50, 300),
-		troubleAt: pick(random, 0, 4*time.Second),
+		failing:   pick(random, 0, 10, 50, 300),
+		failingAt: pick(random, 0, 4*time.Second),
 		refusal:   pick(random, 3*time.Second, 4500*ms, hangs),
 		lasts:     45 * time.Second,
 		deadline:  20 * time.Minute,
 	}
 	if s.workers != parallel {
 		s.burst = min(s.burst, int(time.Minute/s.speed.to)*s.workers)
-		s.troubled = min(s.troubled, s.workers/2)
+		s.failing = min(s.failing, s.workers/2)
 		s.every = max(s.every, 2*s.speed.to/time.Duration(s.workers))
 	}
 	return s
@@ -61,21 +61,21 @@ func generate(seed uint64) scenario {
 func capacityFoundAt(s scenario, o *outcome) time.Duration {
 	risen := s.burstAt
 	round := s.speed.to
-	if s.troubled > 0 {
-		risen = max(risen, s.troubleAt)
+	if s.failing > 0 {
+		risen = max(risen, s.failingAt)
 		round = max(round, s.every)
 		if s.refusal != hangs {
 			round = max(round, s.refusal)
 		}
 	}
 	first, _ := slices.BinarySearch(o.answers, risen+100*ms)
-	doublings := math.Ceil(math.Log2(max(1, float64(s.burst+s.troubled)/initialLimit)))
+	doublings := math.Ceil(math.Log2(max(1, float64(s.burst+s.failing)/initialLimit)))
 	return o.answers[min(first, len(o.answers)-1)] + time.Duration(doublings+2)*round
 }
 
 func check(t *testing.T, s scenario) outcome {
 	t.Helper()
-	o := play(t, s)
+	o := simulate(t, s)
 	if o.admitted != o.healthy {
 		t.Fatalf("%d of %d healthy clients were admitted: %v", o.admitted, o.healthy, s)
 	}
@@ -104,8 +104,8 @@ func TestClientsThatShareASubject(t *testing.T) {
 		s.oneSubject = true
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { check(t, s) })
 	}
-	s := scenario{oneSubject: true, speed: fast, troubled: 50, refusal: hangs, every: 7 * time.Second, lasts: 30 * time.Second, deadline: time.Minute}
-	for _, a := range play(t, s).attempts {
+	s := scenario{oneSubject: true, speed: fast, failing: 50, refusal: hangs, every: 7 * time.Second, lasts: 30 * time.Second, deadline: time.Minute}
+	for _, a := range simulate(t, s).attempts {
 		if !a.admitted || a.waited > time.Second {
 			t.Fatalf("a login ended as %+v, want it admitted after a wait of at most 1s: %v", a, s)
 		}
@@ -115,16 +115,16 @@ func TestClientsThatShareASubject(t *testing.T) {
 func TestLargeFleetAtAParallelProcedure(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	check(t, scenario{speed: speeds[2], burst: 10_000, deadline: time.Minute})
-	check(t, scenario{speed: fast, burst: 5000, troubled: 5000, refusal: hangs, every: time.Second, lasts: 15 * time.Second, deadline: time.Minute})
+	check(t, scenario{speed: fast, burst: 5000, failing: 5000, refusal: hangs, every: time.Second, lasts: 15 * time.Second, deadline: time.Minute})
 }
 
 // An occasional healthy client is admitted quickly, although the procedure has long been silent because all other clients' calls
 // hang.
 func TestRareHealthyClientAmongHangingOnes(t *testing.T) {
-	for _, troubled := range []int{20, 50, 1000} {
+	for _, failing := range []int{20, 50, 1000} {
 		for _, every := range []time.Duration{2 * time.Second, 13 * time.Second} {
-			s := scenario{speed: fast, troubled: troubled, refusal: hangs, every: every, lasts: 30 * time.Second, deadline: time.Minute}
-			for _, a := range play(t, s).attempts {
+			s := scenario{speed: fast, failing: failing, refusal: hangs, every: every, lasts: 30 * time.Second, deadline: time.Minute}
+			for _, a := range simulate(t, s).attempts {
 				if !a.admitted || a.waited > time.Second {
 					t.Fatalf("a login ended as %+v, want it admitted after a wait of at most 1s: %v", a, s)
 				}

@@ -32,7 +32,7 @@ func generateCached(seed uint64) (scenario, time.Duration) {
 
 func checkCachedStorm(t *testing.T, s scenario, work time.Duration) {
 	t.Helper()
-	o := play(t, s)
+	o := simulate(t, s)
 	if o.admitted != o.healthy || o.lastAdmission() > work*5/2+2*callTimeout {
 		t.Errorf("%d of %d clients were admitted after %v, want all within about 2.5 times the work of %v: %v",
 			o.admitted, o.healthy, o.lastAdmission(), work, s)
@@ -67,12 +67,12 @@ func TestGeneratedStormsBehindACache(t *testing.T) {
 // Late answers and timeouts of a procedure without a queue must not hold back the clients that try again.
 func TestRetriesAtAParallelProcedureWithACache(t *testing.T) {
 	for _, answers := range []speed{fast, {from: 3500 * ms, to: 3500 * ms}, {from: 500 * ms, to: 4500 * ms}, {from: 500 * ms, to: 6 * time.Second}} {
-		for _, troubled := range []int{0, 50} {
+		for _, failing := range []int{0, 50} {
 			s := scenario{
 				speed: answers, burst: 10, burstAt: 20 * time.Second, losesFirst: true, every: 200 * ms, cachedEvery: 200 * ms,
-				troubled: troubled, refusal: hangs, lasts: 40 * time.Second, deadline: 2 * time.Minute,
+				failing: failing, refusal: hangs, lasts: 40 * time.Second, deadline: 2 * time.Minute,
 			}
-			for _, a := range play(t, s).attempts {
+			for _, a := range simulate(t, s).attempts {
 				if a.arrived > s.burstAt && a.arrived < s.lasts && a.waited > time.Second {
 					t.Errorf("a login ended as %+v, want a wait of at most 1s: %v", a, s)
 					break
@@ -88,10 +88,10 @@ func TestMistakenQueueIsSoonDisproved(t *testing.T) {
 	for seed := range uint64(20) {
 		s := scenario{
 			seed: seed, speed: speed{from: 500 * ms, to: 6 * time.Second}, every: time.Second, cachedEvery: 200 * ms,
-			burst: 10, burstAt: 20 * time.Second, losesFirst: true, troubled: 50, troubleAt: 15 * time.Second, refusal: hangs,
+			burst: 10, burstAt: 20 * time.Second, losesFirst: true, failing: 50, failingAt: 15 * time.Second, refusal: hangs,
 			lasts: 40 * time.Second, deadline: 2 * time.Minute,
 		}
-		for _, a := range play(t, s).attempts {
+		for _, a := range simulate(t, s).attempts {
 			if a.arrived > s.burstAt && a.arrived < s.lasts && a.waited > callTimeout {
 				t.Fatalf("a login ended as %+v, want a wait of at most callTimeout: %v", a, s)
 			}
@@ -106,9 +106,9 @@ func TestBurstAtASlowParallelProcedureWithACache(t *testing.T) {
 	for seed := range uint64(6) {
 		s := scenario{
 			seed: seed, speed: speed{from: 500 * ms, to: 6 * time.Second}, burst: 1000, inCache: 0.1, cachedEvery: 500 * ms,
-			troubled: 300, refusal: hangs, lasts: 90 * time.Second, deadline: 3 * time.Minute,
+			failing: 300, refusal: hangs, lasts: 90 * time.Second, deadline: 3 * time.Minute,
 		}
-		if o := play(t, s); o.admitted != o.healthy || o.lastAdmission() > 75*time.Second {
+		if o := simulate(t, s); o.admitted != o.healthy || o.lastAdmission() > 75*time.Second {
 			t.Errorf("%d of %d clients were admitted after %v, want all within 75s: %v", o.admitted, o.healthy, o.lastAdmission(), s)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 func TestPeerClosed(t *testing.T) {
-	over(t, []string{"tcp", "unix"}, func(t *testing.T, s *Socket, there net.Conn) {
+	onNetworks(t, []string{"tcp", "unix"}, func(t *testing.T, s *Socket, there net.Conn) {
 		if _, err := there.Write([]byte("unread")); err != nil {
 			t.Fatal(err)
 		}

@@ -17,12 +17,12 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // onAllNetworks runs test with both ends of a TCP connection, a Unix socket and a pipe.
-func both(t *testing.T, test func(t *testing.T, s *Socket, there net.Conn)) {
-	over(t, []string{"tcp", "unix", "pipe"}, test)
+func onAllNetworks(t *testing.T, test func(t *testing.T, s *Socket, there net.Conn)) {
+	onNetworks(t, []string{"tcp", "unix", "pipe"}, test)
 }
 
 // onNetworks runs test with both ends of a connection on each of the given networks.
-func over(t *testing.T, networks []string, test func(t *testing.T, s *Socket, there net.Conn)) {
+func onNetworks(t *testing.T, networks []string, test func(t *testing.T, s *Socket, there net.Conn)) {
 	for _, network := range networks {
 		t.Run(network, func(t *testing.T) {
 			var here, there net.Conn
@@ -57,7 +57,7 @@ func over(t *testing.T, networks []string, test func(t *testing.T, s *Socket, th
 
 // Written data arrives complete and in order, also when a slow peer causes partial writes.
 func TestPartialWrites(t *testing.T) {
-	both(t, func(t *testing.T, s *Socket, there net.Conn) {
+	onAllNetworks(t, func(t *testing.T, s *Socket, there net.Conn) {
 		want := bytes.Repeat([]byte("0123456789abcde"), 1<<20)
 		go func() {
 			if n, err := s.Write(want); n != len(want) || err != nil {
@@ -75,7 +75,7 @@ func TestPartialWrites(t *testing.T) {
 
 // TryWrite writes as much as fits, and does not block.
 func TestTryWriteDoesNotWait(t *testing.T) {
-	both(t, func(t *testing.T, s *Socket, there net.Conn) {
+	onAllNetworks(t, func(t *testing.T, s *Socket, there net.Conn) {
 		chunk := make([]byte, 64<<10)
 		total := 0
 		for {
@@ -98,7 +98,7 @@ func TestTryWriteDoesNotWait(t *testing.T) {
 
 // Read blocks until data arrives, and reports the end of the stream as net.Conn does.
 func TestReadWaits(t *testing.T) {
-	both(t, func(t *testing.T, s *Socket, there net.Conn) {
+	onAllNetworks(t, func(t *testing.T, s *Socket, there net.Conn) {
 		go func() {
 			for range 3 {
 				time.Sleep(5 * time.Millisecond)
@@ -118,7 +118,7 @@ func TestReadWaits(t *testing.T) {
 
 // A deadline interrupts blocked reads and writes.
 func TestDeadlines(t *testing.T) {
-	both(t, func(t *testing.T, s *Socket, there net.Conn) {
+	onAllNetworks(t, func(t *testing.T, s *Socket, there net.Conn) {
 		_ = s.conn.SetDeadline(time.Now().Add(20 * time.Millisecond))
 		if _, err := s.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("Read() = %v, want ErrDeadlineExceeded", err)
@@ -135,7 +135,7 @@ func TestDeadlines(t *testing.T) {
 
 // Close ends a blocked read, and later operations fail.
 func TestClose(t *testing.T) {
-	both(t, func(t *testing.T, s *Socket, there net.Conn) {
+	onAllNetworks(t, func(t *testing.T, s *Socket, there net.Conn) {
 		failed := make(chan error)
 		go func() {
 			_, err := s.Read(make([]byte, 1))
@@ -160,7 +160,7 @@ func TestClose(t *testing.T) {
 
 // A reset by the peer causes the same errors as with net.Conn.
 func TestReset(t *testing.T) {
-	over(t, []string{"tcp"}, func(t *testing.T, s *Socket, there net.Conn) {
+	onNetworks(t, []string{"tcp"}, func(t *testing.T, s *Socket, there net.Conn) {
 		tcp := there.(*net.TCPConn)
 		_ = tcp.SetLinger(0)
 		_ = tcp.Close()
@@ -180,7 +180,7 @@ func TestReset(t *testing.T) {
 
 // Neither a read nor a write allocates.
 func TestNoAllocation(t *testing.T) {
-	over(t, []string{"tcp", "unix"}, func(t *testing.T, s *Socket, there net.Conn) {
+	onNetworks(t, []string{"tcp", "unix"}, func(t *testing.T, s *Socket, there net.Conn) {
 		b := make([]byte, 16)
 		if n := testing.AllocsPerRun(100, func() {
 			_, _ = there.Write(b)

@@ -20,7 +20,7 @@ func overTLS(t *testing.T, test func(t *testing.T, s *Socket, there *tls.Conn)) 
 		t.Fatal(err)
 	}
 	config := &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, InsecureSkipVerify: true}
-	over(t, []string{"tcp", "unix"}, func(t *testing.T, plain *Socket, there net.Conn) {
+	onNetworks(t, []string{"tcp", "unix"}, func(t *testing.T, plain *Socket, there net.Conn) {
 		server := tls.Server(WrapForTLS(plain.conn), config)
 		client := tls.Client(there, config)
 		done := make(chan error)
@@ -47,7 +47,7 @@ func fill(t *testing.T, s *Socket) (data []byte, written int) {
 }
 
 func TestRecordOfTLSItselfFollowsPendingRecords(t *testing.T) {
-	over(t, []string{"tcp", "unix"}, func(t *testing.T, plain *Socket, there net.Conn) {
+	onNetworks(t, []string{"tcp", "unix"}, func(t *testing.T, plain *Socket, there net.Conn) {
 		// Simulate a socket that has room again while the rest of an earlier record is still pending.
 		records := &recordConn{Conn: plain.conn, sock: plain, nonblocking: true, pending: []byte("data, ")}
 		_, err := records.Write([]byte("alert"))

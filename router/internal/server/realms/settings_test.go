@@ -25,7 +25,7 @@ import (
 const realmName = "realm1"
 
 // declarationSet is a set of declarations without conflicts, over so few URIs that most of them overlap.
-type world struct {
+type declarationSet struct {
 	services   []*v1alpha1.WampService
 	procedures []*v1alpha1.WampProcedure
 }
@@ -67,14 +67,14 @@ func maybe[T any](random *rand.Rand, value T) *T {
 	return &value
 }
 
-func randomWorld(random *rand.Rand) *world {
+func randomDeclarations(random *rand.Rand) *declarationSet {
 	duration := func() *metav1.Duration {
 		return maybe(random, metav1.Duration{Duration: time.Duration(1+random.IntN(9)) * time.Second})
 	}
 	attempts := func() *int32 { return maybe(random, 1+random.Int32N(4)) }
 	policies := []v1alpha1.HandoverPolicy{"", "", v1alpha1.HandoverWait, v1alpha1.HandoverOverlap, v1alpha1.HandoverEnd}
 	policy := func() v1alpha1.HandoverPolicy { return policies[random.IntN(len(policies))] }
-	w := &world{}
+	w := &declarationSet{}
 	var claims services.ConflictChecker
 	for i := range random.IntN(3) {
 		s := &v1alpha1.WampService{Spec: v1alpha1.WampServiceSpec{Realm: realmName, Idempotent: random.IntN(2) == 0, Hold: duration(), Timeout: duration()}}
@@ -116,7 +116,7 @@ func distinctNames(random *rand.Rand, most int) (names []name) {
 	return names
 }
 
-func (w *world) String() string {
+func (w *declarationSet) String() string {
 	text, _ := yaml.Marshal([]any{w.services, w.procedures})
 	return string(text)
 }
@@ -124,7 +124,7 @@ func (w *world) String() string {
 // The methods below are a reference implementation of the rules for call settings in docs/procedures.md. They simply loop over all
 // declarations.
 
-func (w *world) declaredNames() (names []name) {
+func (w *declarationSet) declaredNames() (names []name) {
 	for _, s := range w.services {
 		for _, entry := range s.Spec.Procedures {
 			names = append(names, name{entry.Match, entry.URI})
@@ -159,7 +159,7 @@ func mostSpecific(names []name, uri string) *name {
 	return new(slices.MaxFunc(names, func(a, b name) int { return cmp.Compare(weight(a), weight(b)) }))
 }
 
-func (w *world) serviceOf(registration name) *v1alpha1.WampService {
+func (w *declarationSet) serviceOf(registration name) *v1alpha1.WampService {
 	for _, s := range w.services {
 		for i := range s.Spec.Procedures {
 			if services.Selects(&s.Spec.Procedures[i], registration.match, registration.uri) {
@@ -182,7 +182,7 @@ func setPolicy(to *callsettings.HandoverPolicy, from v1alpha1.HandoverPolicy) {
 	}
 }
 
-func (w *world) applyProcedure(s *callsettings.Settings, named name) {
+func (w *declarationSet) applyProcedure(s *callsettings.Settings, named name) {
 	for _, p := range w.procedures {
 		if (name{p.Spec.Match, p.Spec.URI}) != named {
 			continue
@@ -198,7 +198,7 @@ func (w *world) applyProcedure(s *callsettings.Settings, named name) {
 }
 
 // declaredBy returns the settings that the declaration of a registration gives to a call.
-func (w *world) declaredBy(registration name, uri string) (s callsettings.Settings) {
+func (w *declarationSet) declaredBy(registration name, uri string) (s callsettings.Settings) {
 	service := w.serviceOf(registration)
 	if service == nil {
 		w.applyProcedure(&s, registration)
@@ -232,7 +232,7 @@ func (w *world) declaredBy(registration name, uri string) (s callsettings.Settin
 	return s
 }
 
-func (w *world) settings(uri string, registration *name) callsettings.Settings {
+func (w *declarationSet) settings(uri string, registration *name) callsettings.Settings {
 	declared := w.declaredNames()
 	if registration != nil {
 		s := w.declaredBy(*registration, uri)
@@ -258,7 +258,7 @@ func (w *world) settings(uri string, registration *name) callsettings.Settings {
 }
 
 // lookup returns the table in which a router with these declarations looks up the settings of calls.
-func (w *world) lookup(t *testing.T) *callsettings.Realm {
+func (w *declarationSet) lookup(t *testing.T) *callsettings.Realm {
 	t.Helper()
 	declared, err := realms.DeclarationsOf(&config.Documents{Services: w.services, Procedures: w.procedures})
 	if err != nil {
@@ -275,7 +275,7 @@ func TestSettingsOfACallFollowTheRule(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(2000) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		w := randomWorld(random)
+		w := randomDeclarations(random)
 		lookup := w.lookup(t)
 		for range 20 {
 			uri := randomURI(random, "a", "b")

@@ -33,7 +33,7 @@ func signedQuery(key, secret, text string) string {
 
 func TestSignaturesHaveOnePurpose(t *testing.T) {
 	t.Parallel()
-	runSite(t, mayListen, func(t *testing.T, s *site) {
+	withFixture(t, mayListen, func(t *testing.T, s *fixture) {
 		var challenge string
 		login := wamptest.WithCRA("shared", "first")
 		answer := login.Answer
@@ -79,7 +79,7 @@ func TestSignaturesHaveOnePurpose(t *testing.T) {
 
 func TestHangingUpDoesNotSkipTheLoginDelay(t *testing.T) {
 	t.Parallel()
-	runSite(t, mayListen, func(t *testing.T, s *site) {
+	withFixture(t, mayListen, func(t *testing.T, s *fixture) {
 		const seconds = 6
 		for end := time.Now().Add(seconds * time.Second); time.Now().Before(end); {
 			ctx, hangUp := context.WithTimeout(t.Context(), 20*time.Millisecond)

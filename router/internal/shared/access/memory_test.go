@@ -16,7 +16,7 @@ func records(n int) []any { return slices.Repeat([]any{map[string]any{"": 0}}, n
 
 func TestAnswersOfAuthorizersAreBounded(t *testing.T) {
 	t.Parallel()
-	runSite(t, withAuthorizer, func(t *testing.T, s *site) {
+	withFixture(t, withAuthorizer, func(t *testing.T, s *fixture) {
 		for name, c := range map[string]struct {
 			padding any
 			want    int
@@ -35,7 +35,7 @@ func TestAnswersOfAuthorizersAreBounded(t *testing.T) {
 
 func TestAuthExtraIsBounded(t *testing.T) {
 	t.Parallel()
-	runSite(t, mayListen, func(t *testing.T, s *site) {
+	withFixture(t, mayListen, func(t *testing.T, s *fixture) {
 		for _, f := range wamp.Formats {
 			for n, want := range map[int]string{500: "", 520: wamp.ErrAuthenticationFailed} {
 				hello := wamptest.HelloWith(routertest.Realm, f, map[string]any{"authextra": map[string]any{"padding": records(n)}})

@@ -36,7 +36,7 @@ func TestEveryWayInAgreesWithTheModel(t *testing.T) {
 				}
 			}
 			t.Logf("roles:\n%s\n%s", first.role(), second.role())
-			runSite(t, first.role(), func(_ *testing.T, s *site) {
+			withFixture(t, first.role(), func(_ *testing.T, s *fixture) {
 				s.answer(first.answer)
 				ann := s.ann() // reuse one session, to detect cached answers that are applied to the wrong request
 				s.checkRequests(ann, first)
@@ -56,7 +56,7 @@ func TestEveryWayInAgreesWithTheModel(t *testing.T) {
 	}
 }
 
-func (s *site) compare(way string, q question, got, want any) {
+func (s *fixture) compare(way string, q question, got, want any) {
 	s.t.Helper()
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		s.t.Errorf("%v by %s: got %v, want %v", q, way, got, want)
@@ -65,7 +65,7 @@ func (s *site) compare(way string, q question, got, want any) {
 
 func allowed(_ any, err error) bool { return wamptest.URI(err) != wamp.ErrNotAuthorized }
 
-func (s *site) checkRequests(ann *wamptest.Client, m *model) {
+func (s *fixture) checkRequests(ann *wamptest.Client, m *model) {
 	for _, uri := range uris {
 		call, publish := question{"call", "exact", uri}, question{"publish", "exact", uri}
 		s.compare("session", call, allowed(ann.Call(uri)), m.admits(call))
@@ -77,7 +77,7 @@ func (s *site) checkRequests(ann *wamptest.Client, m *model) {
 	}
 }
 
-func (s *site) checkRegistrations(ann *wamptest.Client, m *model) {
+func (s *fixture) checkRegistrations(ann *wamptest.Client, m *model) {
 	for _, q := range questions("register") {
 		registered := allowed(ann.Register(q.uri, map[string]any{"match": q.match}, nil))
 		s.checkRegistration(q, registered, m.admits(q), m)
@@ -86,7 +86,7 @@ func (s *site) checkRegistrations(ann *wamptest.Client, m *model) {
 
 // checkRegistration checks that an exact registration exists if and only if want is true, and that a registered pattern matches no
 // forbidden URI.
-func (s *site) checkRegistration(q question, registered, want bool, m *model) {
+func (s *fixture) checkRegistration(q question, registered, want bool, m *model) {
 	if q.match == "exact" {
 		s.compare("session", q, registered, want)
 	}
@@ -97,7 +97,7 @@ func (s *site) checkRegistration(q question, registered, want bool, m *model) {
 	}
 }
 
-func (s *site) publishAll() {
+func (s *fixture) publishAll() {
 	for _, uri := range uris {
 		s.must(s.backend.Publish(uri, map[string]any{"retain": true}, uri))
 	}
@@ -106,7 +106,7 @@ func (s *site) publishAll() {
 
 // checkStoredEvents checks which stored events ann gets through a session, an event stream, a resumed stream and get_events. It
 // returns the inboxes of the open subscriptions, by request and access path.
-func (s *site) checkStoredEvents(ann *wamptest.Client, m *model) map[question]map[string]*inbox {
+func (s *fixture) checkStoredEvents(ann *wamptest.Client, m *model) map[question]map[string]*inbox {
 	s.publishAll()
 	inboxes := map[question]map[string]*inbox{}
 	for _, q := range questions("subscribe") {
@@ -128,7 +128,7 @@ func (s *site) checkStoredEvents(ann *wamptest.Client, m *model) map[question]ma
 	return inboxes
 }
 
-func (s *site) history(ann *wamptest.Client, q question) *inbox {
+func (s *fixture) history(ann *wamptest.Client, q question) *inbox {
 	id, err := s.backend.SubscribeWith(q.uri, map[string]any{"match": q.match}, func(*wamptest.Message) {})
 	s.must(id, err)
 	result, err := ann.Call("wamp.subscription.get_events", id)
@@ -141,7 +141,7 @@ func (s *site) history(ann *wamptest.Client, q question) *inbox {
 	return in
 }
 
-func (s *site) checkEvents(inboxes map[question]map[string]*inbox, m *model) {
+func (s *fixture) checkEvents(inboxes map[question]map[string]*inbox, m *model) {
 	s.publishAll()
 	for q, ways := range inboxes {
 		for way, in := range ways {
@@ -154,7 +154,7 @@ func (s *site) checkEvents(inboxes map[question]map[string]*inbox, m *model) {
 }
 
 // checkRemainder checks which registrations and testaments that were made under the first model remain under the second.
-func (s *site) checkRemainder(ann *wamptest.Client, first, second *model) {
+func (s *fixture) checkRemainder(ann *wamptest.Client, first, second *model) {
 	for _, q := range questions("register") {
 		found, err := s.backend.Call("wamp.registration.lookup", q.uri, map[string]any{"match": q.match})
 		s.must(found, err)

@@ -20,13 +20,13 @@ const mayListen = "permissions: [{uri: a.news, allow: [subscribe]}]"
 
 func TestStreamsEndWithTheirAccess(t *testing.T) {
 	t.Parallel()
-	edit := func(from, to string) func(*site) {
-		return func(s *site) { s.Declare(strings.ReplaceAll(documents(mayListen), from, to)) }
+	edit := func(from, to string) func(*fixture) {
+		return func(s *fixture) { s.Declare(strings.ReplaceAll(documents(mayListen), from, to)) }
 	}
-	call := func(procedure string, args ...any) func(*site) {
-		return func(s *site) { s.must(s.backend.Call(procedure, args...)) }
+	call := func(procedure string, args ...any) func(*fixture) {
+		return func(s *fixture) { s.must(s.backend.Call(procedure, args...)) }
 	}
-	subscriber := func(s *site) (subscription, id any) {
+	subscriber := func(s *fixture) (subscription, id any) {
 		found, err := s.backend.Call("wamp.subscription.lookup", "a.news")
 		s.must(found, err)
 		list, err := s.backend.Call("wamp.subscription.list_subscribers", found.Args[0])
@@ -35,7 +35,7 @@ func TestStreamsEndWithTheirAccess(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		role   string
-		change func(*site)
+		change func(*fixture)
 		ends   bool
 	}{
 		"permission removed":    {mayListen, edit("a.news", "a.other"), true},
@@ -44,10 +44,10 @@ func TestStreamsEndWithTheirAccess(t *testing.T) {
 		"realm removed":         {mayListen, edit("realm1", "realm2"), true},
 		"unrelated change":      {mayListen, edit("a.push", "a.pull"), false},
 		"authorizer takes over": {mayListen, edit(mayListen, withAuthorizer), false},
-		"authorizer refuses":    {withAuthorizer, func(s *site) { s.answer(func(question) any { return false }) }, true},
-		"authorizer confirms":   {withAuthorizer, func(s *site) { s.answer(func(question) any { return true }) }, false},
-		"authorizer fails":      {withAuthorizer, func(s *site) { s.answer(func(question) any { return 7 }) }, false},
-		"authorizer refuses after failing": {withAuthorizer, func(s *site) {
+		"authorizer refuses":    {withAuthorizer, func(s *fixture) { s.answer(func(question) any { return false }) }, true},
+		"authorizer confirms":   {withAuthorizer, func(s *fixture) { s.answer(func(question) any { return true }) }, false},
+		"authorizer fails":      {withAuthorizer, func(s *fixture) { s.answer(func(question) any { return 7 }) }, false},
+		"authorizer refuses after failing": {withAuthorizer, func(s *fixture) {
 			s.answer(func(question) any { return 7 })
 			time.Sleep(3 * access.Timeout)
 			refuse := func(question) any { return false }
@@ -57,17 +57,17 @@ func TestStreamsEndWithTheirAccess(t *testing.T) {
 		"kill_by_authid of another authid": {mayListen, call("wamp.session.kill_by_authid", "bob"), false},
 		"kill_by_authrole":                 {mayListen, call("wamp.session.kill_by_authrole", "user"), true},
 		"kill_all":                         {mayListen, call("wamp.session.kill_all"), true},
-		"kill": {mayListen, func(s *site) {
+		"kill": {mayListen, func(s *fixture) {
 			_, id := subscriber(s)
 			call("wamp.session.kill", id)(s)
 		}, true},
-		"remove_subscriber": {mayListen, func(s *site) {
+		"remove_subscriber": {mayListen, func(s *fixture) {
 			subscription, id := subscriber(s)
 			call("wamp.subscription.remove_subscriber", subscription, id)(s)
 		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			runSite(t, c.role, func(t *testing.T, s *site) {
+			withFixture(t, c.role, func(t *testing.T, s *fixture) {
 				in := s.stream("a.news")
 				c.change(s)
 				time.Sleep(settle)
@@ -90,14 +90,14 @@ func TestBatchEndsWithItsAccess(t *testing.T) {
 	slow := func(_ int, c *v1alpha1.RouterConfiguration) {
 		c.Limits.MessagesPerSecond, c.Limits.MessageBurst = new(int32(5)), new(int32(5))
 	}
-	for name, revoke := range map[string]func(*site){
-		"kill_by_authid":     func(s *site) { s.must(s.backend.Call("wamp.session.kill_by_authid", "ann")) },
-		"principal removed":  func(s *site) { s.Declare(strings.Replace(documents(mayPublish), "authid: ann", "authid: bob", 1)) },
-		"permission removed": func(s *site) { s.Declare(documents(mayListen)) },
+	for name, revoke := range map[string]func(*fixture){
+		"kill_by_authid":     func(s *fixture) { s.must(s.backend.Call("wamp.session.kill_by_authid", "ann")) },
+		"principal removed":  func(s *fixture) { s.Declare(strings.Replace(documents(mayPublish), "authid: ann", "authid: bob", 1)) },
+		"permission removed": func(s *fixture) { s.Declare(documents(mayListen)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents(mayPublish), Configure: slow}, func(t *testing.T, c *routertest.Cluster) {
-				s, status := &site{Cluster: c, t: t, backend: c.Join(0)}, make(chan int, 1)
+				s, status := &fixture{Cluster: c, t: t, backend: c.Join(0)}, make(chan int, 1)
 				in := subscribe(s.backend, "a.news", nil)
 				go func() {
 					defer close(status)
@@ -118,7 +118,7 @@ func TestBatchEndsWithItsAccess(t *testing.T) {
 
 func TestCallOfRemovedPrincipalEnds(t *testing.T) {
 	t.Parallel()
-	runSite(t, withAuthorizer, func(t *testing.T, s *site) {
+	withFixture(t, withAuthorizer, func(t *testing.T, s *fixture) {
 		s.must(s.backend.Register("a.slow", nil, func(*wamptest.Message) {
 			s.Declare(strings.Replace(documents(withAuthorizer), "authid: ann", "authid: bob", 1))
 		}))
@@ -131,7 +131,7 @@ func TestCallOfRemovedPrincipalEnds(t *testing.T) {
 
 func TestAuthorizedTestamentOutlivesItsReplica(t *testing.T) {
 	t.Parallel()
-	runSite(t, withAuthorizer, func(_ *testing.T, s *site) {
+	withFixture(t, withAuthorizer, func(_ *testing.T, s *fixture) {
 		in := subscribe(s.backend, "a.gone", nil)
 		s.must(s.ann().Call("wamp.session.add_testament", "a.gone", []any{1}, map[string]any{}))
 		time.Sleep(settle)
@@ -142,7 +142,7 @@ func TestAuthorizedTestamentOutlivesItsReplica(t *testing.T) {
 
 func TestOptionsForAuthorizersAreBounded(t *testing.T) {
 	t.Parallel()
-	runSite(t, withAuthorizer, func(t *testing.T, s *site) {
+	withFixture(t, withAuthorizer, func(t *testing.T, s *fixture) {
 		for size, want := range map[int]int{200 << 10: http.StatusOK, 300 << 10: http.StatusRequestEntityTooLarge} {
 			if got := s.status(http.MethodPost, "publish/a", `{"options": {"x": "`+strings.Repeat("x", size)+`"}}`, asAnn); got != want {
 				t.Errorf("%d bytes: status %d, want %d", size, got, want)
@@ -153,7 +153,7 @@ func TestOptionsForAuthorizersAreBounded(t *testing.T) {
 
 func TestEligibleOptionsOfThruway(t *testing.T) {
 	t.Parallel()
-	runSite(t, mayListen, func(t *testing.T, s *site) {
+	withFixture(t, mayListen, func(t *testing.T, s *fixture) {
 		ann, stream, other := subscribe(s.ann(), "a.news", nil), s.stream("a.news"), subscribe(s.Join(0), "a.news", nil)
 		for name, options := range map[string]map[string]any{
 			"her name": {"_thruway_eligible_authids": []any{"ann"}},
@@ -182,7 +182,7 @@ func TestEligibleOptionsOfThruway(t *testing.T) {
 // asked about the call.
 func TestProgressiveCallEndsWithItsPermission(t *testing.T) {
 	t.Parallel()
-	runSite(t, "permissions: [{uri: a.feed, allow: [call]}], "+withAuthorizer, func(t *testing.T, s *site) {
+	withFixture(t, "permissions: [{uri: a.feed, allow: [call]}], "+withAuthorizer, func(t *testing.T, s *fixture) {
 		s.must(s.backend.Register("a.feed", nil, func(m *wamptest.Message) {
 			s.Declare(documents(withAuthorizer))
 			s.backend.YieldOptions(m, map[string]any{"progress": true}, "private")
@@ -200,7 +200,7 @@ func TestProgressiveCallEndsWithItsPermission(t *testing.T) {
 
 func TestClearedAnswersEndNoRegistration(t *testing.T) {
 	t.Parallel()
-	runSite(t, withAuthorizer, func(_ *testing.T, s *site) {
+	withFixture(t, withAuthorizer, func(_ *testing.T, s *fixture) {
 		ann := s.ann()
 		s.must(ann.Register("a.work", nil, func(m *wamptest.Message) { ann.Yield(m) }))
 		s.answer(func(question) any { return false })
@@ -222,7 +222,7 @@ spec:
   anonymous: {role: user}
   roles: [{name: user, authorizer: {procedure: z.ask, realm: realm1}}]
 `
-	runSite(t, mayListen, func(t *testing.T, s *site) {
+	withFixture(t, mayListen, func(t *testing.T, s *fixture) {
 		s.Declare(lab+"---"+documents(mayListen), 1)
 		c, err := wamptest.Enter(t, s.Dial(1, wamp.JSON), wamptest.Hello("lab", wamp.JSON), nil)
 		s.must(c, err)
@@ -239,7 +239,7 @@ spec:
 func TestClearedRefusalRevokesNoSubscription(t *testing.T) {
 	t.Parallel()
 	const permitted = "permissions: [{uri: a, allow: [subscribe]}]"
-	runSite(t, permitted+", "+withAuthorizer, func(t *testing.T, s *site) {
+	withFixture(t, permitted+", "+withAuthorizer, func(t *testing.T, s *fixture) {
 		s.answer(func(question) any { return false })
 		events := subscribe(s.ann(), "a", map[string]any{"match": "prefix"})
 		s.Declare(documents(permitted))
@@ -266,7 +266,7 @@ func TestRevocationReachesRequestsThatWait(t *testing.T) {
 	for name, want := range map[string]string{"confirmed": "", "revoked": wamp.ErrNotAuthorized} {
 		t.Run(name, func(t *testing.T) {
 			routertest.Run(t, config, func(t *testing.T, c *routertest.Cluster) {
-				s := newSite(t, c)
+				s := newFixture(t, c)
 				work := make(chan *wamptest.Message, 3)
 				s.must(s.backend.Register("a.work", map[string]any{"concurrency": 1}, func(m *wamptest.Message) { work <- m }))
 				ann := s.ann()

@@ -49,7 +49,7 @@ func TestAllLanesFollowTheActiveCallee(t *testing.T) {
 	if rerouted := q.Len(ForCallee); rerouted != 0 {
 		t.Errorf("%d calls are routed again, want 0", rerouted)
 	}
-	if lanes := len(q.byStamp[next.Stamp].subQueues); lanes != 2 {
-		t.Errorf("%d sub-queues wait for the new callee, want 2", lanes)
+	if subQueues := len(q.byStamp[next.Stamp].subQueues); subQueues != 2 {
+		t.Errorf("%d sub-queues wait for the new callee, want 2", subQueues)
 	}
 }

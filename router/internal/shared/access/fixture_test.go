@@ -63,7 +63,7 @@ const (
 )
 
 // fixture is a cluster with a backend at one replica and clients at another.
-type site struct {
+type fixture struct {
 	*routertest.Cluster
 	t       *testing.T
 	backend *wamptest.Client
@@ -73,16 +73,16 @@ type site struct {
 // question is a request as the authorizer sees it.
 type question struct{ action, match, uri string }
 
-func runSite(t *testing.T, user string, test func(t *testing.T, s *site)) {
+func withFixture(t *testing.T, user string, test func(t *testing.T, s *fixture)) {
 	t.Helper()
 	routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents(user)}, func(t *testing.T, c *routertest.Cluster) {
-		test(t, newSite(t, c))
+		test(t, newFixture(t, c))
 	})
 }
 
 // newFixture connects the backend, and registers an authorizer that initially allows everything.
-func newSite(t *testing.T, c *routertest.Cluster) *site {
-	s := &site{Cluster: c, t: t, backend: c.Join(0)}
+func newFixture(t *testing.T, c *routertest.Cluster) *fixture {
+	s := &fixture{Cluster: c, t: t, backend: c.Join(0)}
 	s.answer(func(question) any { return true })
 	s.must(s.backend.Register("z.ask", nil, func(m *wamptest.Message) {
 		match, _ := m.Args[3].(map[string]any)["match"].(string)
@@ -91,7 +91,7 @@ func newSite(t *testing.T, c *routertest.Cluster) *site {
 	return s
 }
 
-func (s *site) must(_ any, err error) {
+func (s *fixture) must(_ any, err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
@@ -99,12 +99,12 @@ func (s *site) must(_ any, err error) {
 }
 
 // answer replaces the authorizer, and clears the routers' cache of its answers.
-func (s *site) answer(decide func(question) any) {
+func (s *fixture) answer(decide func(question) any) {
 	s.decide.Store(&decide)
 	s.must(s.backend.Publish("z.ask.clear", nil))
 }
 
-func (s *site) ann() *wamptest.Client {
+func (s *fixture) ann() *wamptest.Client {
 	s.t.Helper()
 	c, err := wamptest.LogIn(s.t, s.Dial(1, wamp.JSON), routertest.Realm, wamptest.WithTicket("ann", "first"))
 	s.must(c, err)
@@ -114,7 +114,7 @@ func (s *site) ann() *wamptest.Client {
 }
 
 // send sends an HTTP request. Headers are "Name: value".
-func (s *site) send(ctx context.Context, method, path, body string, headers ...string) (*http.Response, error) {
+func (s *fixture) send(ctx context.Context, method, path, body string, headers ...string) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, method, "http://"+s.Address(1)+"/realm1/"+path, strings.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -127,7 +127,7 @@ func (s *site) send(ctx context.Context, method, path, body string, headers ...s
 }
 
 // status returns the status of the answer to a request.
-func (s *site) status(method, path, body string, headers ...string) int {
+func (s *fixture) status(method, path, body string, headers ...string) int {
 	s.t.Helper()
 	response, err := s.send(s.t.Context(), method, path, body, headers...)
 	s.must(response, err)
@@ -168,7 +168,7 @@ func subscribe(c *wamptest.Client, uri string, options map[string]any) *inbox {
 }
 
 // stream opens an event stream as ann.
-func (s *site) stream(path string, headers ...string) *inbox {
+func (s *fixture) stream(path string, headers ...string) *inbox {
 	s.t.Helper()
 	response, err := s.send(s.t.Context(), http.MethodGet, "events/"+path, "", append(headers, asAnn)...)
 	s.must(response, err)

@@ -2,11 +2,8 @@ package outgoing
 
 import (
 	"context"
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"log/slog"
 	"net"
 	"net/http"
@@ -21,6 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testcert"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -118,21 +116,17 @@ func TestRedirects(t *testing.T) {
 }
 
 func TestTLSAndTheCertificateOfTheAPI(t *testing.T) {
-	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	template := &x509.Certificate{DNSNames: []string{"node.test", v1alpha1.KubernetesAPIHost}, NotAfter: time.Now().Add(time.Hour)}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	cert := testcert.SelfSigned(template)
 	server := httptest.NewUnstartedServer(http.HandlerFunc(redirect))
-	server.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}}
+	server.TLS = &tls.Config{Certificates: []tls.Certificate{cert.TLS()}}
 	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelInfo)
 	server.StartTLS()
 	n := newFakeNetwork(t, server, map[string]string{"node.test": "192.0.2.1"})
 	if a := n.post("https://node.test/token"); a.sent || !strings.Contains(a.String(), "certificate") || strings.Contains(a.String(), "token") {
 		t.Errorf("with an unknown authority: %v, want an unsent request and a certificate error without the URL's path", a)
 	}
-	authority := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+	authority := string(cert.PEM())
 	n.allow(authority, "node.test", "192.0.2.0/24")
 	if a := n.post("https://node.test"); a.sent || !a.denied() || !strings.Contains(a.String(), "Kubernetes API") {
 		t.Errorf("without a rule for the API: %v, want a denial that names the Kubernetes API", a)

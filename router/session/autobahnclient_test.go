@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -43,11 +44,11 @@ func TestOnlyAutobahnSubscribersSkipAnUnreadableEvent(t *testing.T) {
 		for _, kind := range []clientKind{converting, autobahn, autobahn} {
 			l.subscribe(l.join(kind), "news", nil)
 		}
-		l.must(l.sender.Tell("news", "a"))
+		must.Succeed(l.t, l.sender.Tell("news", "a"))
 		l.expect("a", "a", "a")
-		l.must(l.sender.Tell("news", "b", "\x00abc"))
+		must.Succeed(l.t, l.sender.Tell("news", "b", "\x00abc"))
 		l.expect("b")
-		l.must(l.sender.Tell("news", "c"))
+		must.Succeed(l.t, l.sender.Tell("news", "c"))
 		l.expect("c", "c", "c")
 	})
 }

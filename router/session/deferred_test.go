@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -82,32 +83,25 @@ func (l *linkFixture) join(kind clientKind) *wamptest.Client {
 		url += "/ws"
 	}
 	conn, err := dialer.Dial(l.t.Context(), url, kind.format)
-	l.must(err)
+	must.Succeed(l.t, err)
 	l.t.Cleanup(func() {
 		conn.Abort()
 		<-conn.Done()
 	})
 	client, err := wamptest.Enter(l.t, conn, wamptest.HelloWith(routertest.Realm, kind.format, kind.hello), nil)
-	l.must(err)
+	must.Succeed(l.t, err)
 	client.On(wamp.Interrupt, l.note)
 	return client
 }
 
-func (l *linkFixture) must(err error) {
-	l.t.Helper()
-	if err != nil {
-		l.t.Fatal(err)
-	}
-}
-
 func (l *linkFixture) register(callee *wamptest.Client, uri string, options map[string]any, handle func(*wamptest.Message)) {
 	_, err := callee.Register(uri, options, handle)
-	l.must(err)
+	must.Succeed(l.t, err)
 }
 
 func (l *linkFixture) subscribe(subscriber *wamptest.Client, topic string, options map[string]any) {
 	_, err := subscriber.SubscribeWith(topic, options, l.note)
-	l.must(err)
+	must.Succeed(l.t, err)
 }
 
 // echo is the receiver's handler. It records an invocation, and answers the last piece of a call with its first argument.
@@ -199,7 +193,7 @@ func (l *linkFixture) expectAnswer(answer <-chan *wamptest.Message, want string)
 func (l *linkFixture) expectFreeLink() {
 	l.t.Helper()
 	_, err := l.Join(0).Call("neighbor")
-	l.must(err)
+	must.Succeed(l.t, err)
 }
 
 // linkLoad is a kind of traffic across the link: a message with the given padding, usually followed by small messages.
@@ -221,8 +215,8 @@ func eventLoad(topic string, options map[string]any, refused ...string) linkLoad
 	return linkLoad{func(l *linkFixture, padding string) {
 		l.subscribe(l.receiver, topic, options)
 		l.Join(1).Listen(topic, options) // a second subscriber makes the broker share one encoding of the event
-		l.must(l.sender.Tell(topic, "a", padding))
-		l.must(l.sender.Tell(topic, "b"))
+		must.Succeed(l.t, l.sender.Tell(topic, "a", padding))
+		must.Succeed(l.t, l.sender.Tell(topic, "b"))
 	}, []string{"a", "b"}, refused}
 }
 
@@ -325,7 +319,7 @@ func TestLinkReaderCompressesAnEventForFewSubscribers(t *testing.T) {
 				l.subscribe(l.join(compressing), topic, options)
 			}
 			release := session.HoldEncoders(t)
-			l.must(l.sender.Tell(topic, "a", beyondBound[:600]))
+			must.Succeed(l.t, l.sender.Tell(topic, "a", beyondBound[:600]))
 			byReader := len(l.take())
 			l.expectFreeLink()
 			release()
@@ -408,7 +402,7 @@ func TestDeferredRefusalLeavesNoGapInInvocationIDs(t *testing.T) {
 		l.subscribe(l.receiver, "news", nil)
 
 		release := session.HoldEncoders(t)
-		l.must(l.sender.Tell("news", "event", beyondBound)) // the calls queue behind this event
+		must.Succeed(l.t, l.sender.Tell("news", "event", beyondBound)) // the calls queue behind this event
 		refused := l.sender.StartCall("echo", "refused", growing)
 		a := l.sender.StartCall("echo", "a", beyondBound)
 		canceled, _ := l.sender.StartOptions("hang", nil, nil, "canceled", growing)
@@ -438,7 +432,7 @@ func TestTooDeepResultInterruptsItsOwnCallAfterASkippedID(t *testing.T) {
 		_, answer := l.sender.StartOptions("hang", map[string]any{"receive_progress": true}, l.note, "deep")
 		l.expect("1:healthy", "2:deep")
 
-		l.must(l.receiver.Send(&wamp.Message{Type: wamp.Yield, Request: 2, Dict: progress, Payload: deep}))
+		must.Succeed(l.t, l.receiver.Send(&wamp.Message{Type: wamp.Yield, Request: 2, Dict: progress, Payload: deep}))
 		l.expect("2:interrupt")
 		l.expectAnswer(answer, wamp.ErrInvalidArgument)
 	})
@@ -471,11 +465,11 @@ func TestBurstOfDeferredCallsKeepsItsOrderAndOutlivesItsCaller(t *testing.T) {
 			l.receiver.On(wamp.Interrupt, func(*wamptest.Message) {})
 			l.subscribe(l.receiver, "news", nil)
 			release := session.HoldEncoders(t)
-			l.must(l.sender.Tell("news", "first", beyondBound))
+			must.Succeed(l.t, l.sender.Tell("news", "first", beyondBound))
 			for range 5 {
 				l.sender.StartCall("echo", "part", strings.Repeat("x", 100<<10)) // the five calls add up to twice outboundSoft
 			}
-			l.must(l.sender.Tell("news", "done"))
+			must.Succeed(l.t, l.sender.Tell("news", "done"))
 			l.expect()
 			l.expectFreeLink()
 			l.sender.Kill()
@@ -499,7 +493,7 @@ func TestCallsBeyondABurstWaitForTheEncoderAndKeepTheirOrder(t *testing.T) {
 				for range 3 { // two such calls exceed the allowance for a burst, an eighth of outboundHard
 					caller.StartCall("echo", "part", zeros)
 				}
-				l.must(caller.Tell("news", "done"))
+				must.Succeed(l.t, caller.Tell("news", "done"))
 				l.expect()
 				release()
 				l.expect("1:part", "2:part", "3:part", "done")
@@ -519,7 +513,7 @@ func TestSmallCallKeepsItsOrderBehindALargeConversion(t *testing.T) {
 		l.expect()
 		caller := l.Join(0)
 		caller.StartCall("echo", "small")
-		l.must(caller.Tell("news", "event"))
+		must.Succeed(l.t, caller.Tell("news", "event"))
 		time.Sleep(3 * time.Second)
 		release()
 		l.expect("large", "1:small", "event")
@@ -552,7 +546,7 @@ func TestDeferredResultsStopTheReaderAtTheLimit(t *testing.T) {
 		l.expect(wamp.ErrPayloadSizeExceeded)
 		for _, answer := range answers {
 			_, err := l.receiver.Await(answer)
-			l.must(err)
+			must.Succeed(l.t, err)
 		}
 		if used := l.Metrics(1).Sum("client_memory_bytes"); used > backlog.MaxLinkEncodeBytes {
 			t.Errorf("%v bytes are still taken, want at most MaxLinkEncodeBytes", used)
@@ -563,7 +557,7 @@ func TestDeferredResultsStopTheReaderAtTheLimit(t *testing.T) {
 func TestDeferredMessagesPrecedeGoodbye(t *testing.T) {
 	ends := map[string]func(l *linkFixture){
 		"GOODBYE from the client": func(l *linkFixture) {
-			l.must(l.receiver.Send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseNormal}))
+			must.Succeed(l.t, l.receiver.Send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseNormal}))
 		},
 		"GOODBYE from the router": func(l *linkFixture) { l.sender.StartCall("wamp.session.kill", uint64(l.receiver.ID)) },
 	}
@@ -590,7 +584,7 @@ func TestDeferredCompressionCutsNoRetainedEvents(t *testing.T) {
 		const topics = 40 // uncompressed, this many events exceed outboundSoft
 		for i := range topics {
 			_, err := l.sender.Publish(fmt.Sprint("state.", i), map[string]any{"retain": true, "acknowledge": true}, i, beyondBound)
-			l.must(err)
+			must.Succeed(l.t, err)
 		}
 		l.expect()
 		l.subscribe(l.receiver, "state.", map[string]any{"match": "prefix", "get_retained": true})
@@ -605,7 +599,7 @@ func TestLinkReaderWaitsForNoCompressionOfRetainedEvents(t *testing.T) {
 		var want []string
 		for i := range 300 { // more retained events than a session may defer of live events
 			_, err := l.sender.Publish(fmt.Sprint("state.", i), map[string]any{"retain": true, "acknowledge": true}, i, beyondBound[:300])
-			l.must(err)
+			must.Succeed(l.t, err)
 			want = append(want, fmt.Sprint(i))
 		}
 		l.expect()
@@ -614,7 +608,7 @@ func TestLinkReaderWaitsForNoCompressionOfRetainedEvents(t *testing.T) {
 		if got := l.take(); len(got) > 0 {
 			t.Fatalf("%d events were compressed under the subscription's lock", len(got))
 		}
-		l.must(l.sender.Tell("state.0", "live"))
+		must.Succeed(l.t, l.sender.Tell("state.0", "live"))
 		l.expect()
 		l.expectFreeLink()
 		release()
@@ -629,12 +623,12 @@ func TestDeferredEventsDoNotFillACallee(t *testing.T) {
 		l.subscribe(l.receiver, "news", nil)
 		l.subscribe(l.receiver, "end", nil)
 		release := session.HoldEncoders(t)
-		l.must(l.sender.Tell("news", "event", beyondBound))
+		must.Succeed(l.t, l.sender.Tell("news", "event", beyondBound))
 		for range session.SoftEvents {
-			l.must(l.sender.Tell("news", "event", beyondBound[:300]))
+			must.Succeed(l.t, l.sender.Tell("news", "event", beyondBound[:300]))
 		}
 		l.sender.StartCall("echo", "call")
-		l.must(l.sender.Tell("end", "end"))
+		must.Succeed(l.t, l.sender.Tell("end", "end"))
 		time.Sleep(3 * time.Second)
 		release()
 		l.expect(append(slices.Repeat([]string{"event"}, 1+session.SoftEvents), "1:call", "end")...)
@@ -645,17 +639,17 @@ func TestDeferredEventsSlowTheirPublisher(t *testing.T) {
 	withLinkFixture(t, compressing, func(t *testing.T, l *linkFixture) {
 		l.subscribe(l.receiver, "news", nil)
 		defer session.HoldEncoders(t)()
-		l.must(l.sender.Tell("news", "event", beyondBound))
+		must.Succeed(l.t, l.sender.Tell("news", "event", beyondBound))
 		for range session.SoftEvents {
-			l.must(l.sender.Tell("news", "event", beyondBound[:300]))
+			must.Succeed(l.t, l.sender.Tell("news", "event", beyondBound[:300]))
 		}
 		l.expect()
 		began := time.Now()
 		for range 2 {
-			l.must(l.sender.Tell("news", "event"))
+			must.Succeed(l.t, l.sender.Tell("news", "event"))
 		}
 		_, err := l.sender.Call("neighbor")
-		l.must(err)
+		must.Succeed(l.t, err)
 		if waited := time.Since(began); waited < fanout.SubscriberWait {
 			t.Errorf("the publisher waited for %v of virtual time, want at least %v", waited, fanout.SubscriberWait)
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -47,7 +48,7 @@ func TestRefusedPieceOfAQueuedCallWakesTheNextCall(t *testing.T) {
 			_, err := l.sender.Await(refused)
 			queued = wamptest.URI(err) == wamp.ErrPayloadSizeExceeded
 			_, err = other.Await(next)
-			l.must(err)
+			must.Succeed(l.t, err)
 			if waited := time.Since(began); waited >= waiting.PollInterval {
 				t.Errorf("the next call waited %v of virtual time, until its queue was polled", waited)
 			}

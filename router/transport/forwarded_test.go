@@ -8,6 +8,9 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 func TestForwardedClient(t *testing.T) {
@@ -141,7 +144,7 @@ func TestLimitPerForwardedAddress(t *testing.T) {
 	address := startServer(t, s)
 	counted := func(want string) {
 		t.Helper()
-		eventually(t, func() bool {
+		testwait.Poll(t, waitTimeout, time.Millisecond, "the connections per address to be "+want, func() bool {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			return fmt.Sprint(s.addresses) == want
@@ -173,7 +176,7 @@ func TestLimitPerForwardedAddress(t *testing.T) {
 }
 
 func TestConnectionsThatNameNoClientCountForTheProxy(t *testing.T) {
-	cert, pool := certificate(t)
+	cert, pool := certificate()
 	for _, secure := range []*tls.Config{nil, tlsOf(cert)} {
 		address := startServer(t, &Server{Handler: echo, TLS: secure, Config: Config{TrustedProxies: loopback, MaxPerAddress: 2}})
 		open := func() net.Conn {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 // An idle connection uses little memory, because a whole session has a budget of 12 KiB. The measurement includes the test's own end
@@ -39,11 +40,9 @@ func TestIdleConnectionIsSmall(t *testing.T) {
 			}
 			idle = append(idle, c.(*conn))
 		}
-		for deadline := time.Now().Add(20 * time.Second); slices.ContainsFunc(idle, (*conn).writing); time.Sleep(10 * time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatal("idle writer goroutines still run after 20s")
-			}
-		}
+		testwait.Poll(t, 20*time.Second, 10*time.Millisecond, "all idle writers to exit", func() bool {
+			return !slices.ContainsFunc(idle, (*conn).writing)
+		})
 		each := (inUse() - before) / n
 		for range 20 { // use the lowest of several measurements, because handshake goroutines may still be ending
 			each = min(each, (inUse()-before)/n)

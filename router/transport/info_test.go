@@ -17,7 +17,7 @@ func tlsClient(pool *x509.CertPool) *tls.Config { return &tls.Config{RootCAs: po
 
 // Both ends of a connection compute the same channel bindings, where their version of TLS has them.
 func TestChannelBinding(t *testing.T) {
-	cert, pool := certificate(t)
+	cert, pool := certificate()
 	infos := make(chan *Info, 1)
 	address := startServer(t, &Server{TLS: tlsOf(cert), Handler: func(c Conn) { infos <- c.Info(); echo(c) }})
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
@@ -55,7 +55,7 @@ func TestChannelBinding(t *testing.T) {
 
 // Info exposes the certificate that the client presented.
 func TestClientCertificate(t *testing.T) {
-	cert, pool := certificate(t)
+	cert, pool := certificate()
 	own := tlsOf(cert)
 	own.ClientAuth, own.ClientCAs = tls.VerifyClientCertIfGiven, pool
 	infos := make(chan *Info, 1)

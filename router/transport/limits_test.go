@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -44,7 +45,7 @@ func TestNonsenseIsRefusedAtOnce(t *testing.T) {
 
 // A plain HTTP request to a TLS port gets an error that explains the mistake.
 func TestClearRequestToTLS(t *testing.T) {
-	cert, _ := certificate(t)
+	cert, _ := certificate()
 	address := startServer(t, &Server{Handler: echo, TLS: tlsOf(cert)})
 	nc := connect(t, address)
 	if r, body := request(t, nc, "GET /ws HTTP/1.1\r\nHost: x\r\n\r\n"); r.StatusCode != http.StatusBadRequest || !strings.Contains(body, "speaks TLS") || !strings.Contains(body, "proxy") {
@@ -65,17 +66,10 @@ func TestSlowHandshakesAreCounted(t *testing.T) {
 			write(t, nc, start)
 			expectEnd(t, nc)
 		}
-		eventually(t, func() bool { return s.Stats.RefusedSlow.Load() == 3 && s.Stats.Refused.Load() == 3 })
+		testwait.Poll(t, waitTimeout, time.Millisecond, "three refusals of slow handshakes", func() bool {
+			return s.Stats.RefusedSlow.Load() == 3 && s.Stats.Refused.Load() == 3
+		})
 	})
-}
-
-func eventually(t testing.TB, condition func() bool) {
-	t.Helper()
-	for end := time.Now().Add(waitTimeout); !condition(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("it does not happen")
-		}
-	}
 }
 
 // A flood of connections beyond MaxConnections is refused without delaying the open connections. Only maxConcurrentRefusals at a
@@ -102,7 +96,7 @@ func TestConnectionFlood(t *testing.T) {
 	}
 	other.Close()
 	mustReceive(t, other.Done())
-	eventually(t, func() bool {
+	testwait.Poll(t, waitTimeout, time.Millisecond, "a new connection to be accepted", func() bool {
 		c, err := Dial(context.Background(), "ws://"+address, wamp.JSON)
 		if err != nil {
 			return false
@@ -115,7 +109,7 @@ func TestConnectionFlood(t *testing.T) {
 
 // A connection beyond MaxPerAddress gets an explanatory error, also with TLS. Closing a connection frees its place.
 func TestMaxPerAddress(t *testing.T) {
-	cert, pool := certificate(t)
+	cert, pool := certificate()
 	for _, secure := range []bool{false, true} {
 		s := &Server{Handler: echo, Config: Config{MaxPerAddress: 2}}
 		raw, web, d := "tcp", "ws", &Dialer{}
@@ -133,7 +127,7 @@ func TestMaxPerAddress(t *testing.T) {
 		}
 		first.Close()
 		mustReceive(t, first.Done())
-		eventually(t, func() bool {
+		testwait.Poll(t, waitTimeout, time.Millisecond, "one open connection from one address", func() bool {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			return len(s.addresses) == 1 && s.Stats.Open.Load() == 1
@@ -199,7 +193,9 @@ func TestMessageRate(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, func() bool { return slow.Stats.Pauses.Load() > 0 })
+	testwait.Poll(t, waitTimeout, time.Millisecond, "the connection to be throttled", func() bool {
+		return slow.Stats.Pauses.Load() > 0
+	})
 }
 
 // An idle writer goroutine exits. It is started again for the next message, and for closing the connection.
@@ -209,13 +205,13 @@ func TestWriterRests(t *testing.T) {
 		nc := rawPeer(t, address)
 		c := mustReceive(t, conns)
 		for range 3 {
-			eventually(t, func() bool { return !c.(*conn).writing() })
+			testwait.Poll(t, waitTimeout, time.Millisecond, "the idle writer to exit", func() bool { return !c.(*conn).writing() })
 			if err := c.SendEncoded([]byte("[]")); err != nil {
 				t.Fatal(err)
 			}
 			expect(t, nc, "\x00\x00\x00\x02[]")
 		}
-		eventually(t, func() bool { return !c.(*conn).writing() })
+		testwait.Poll(t, waitTimeout, time.Millisecond, "the idle writer to exit", func() bool { return !c.(*conn).writing() })
 		c.Close()
 		mustReceive(t, c.Done())
 		expectEnd(t, nc)
@@ -298,7 +294,9 @@ func TestSizesBeforeASession(t *testing.T) {
 					if err := mustReceive(t, failed); !strings.Contains(err.Error(), "limits.handshakeSize") {
 						t.Errorf("reading returned %v, want an error that contains %q", err, "limits.handshakeSize")
 					}
-					eventually(t, func() bool { return s.Stats.Oversizes.Load() == 1 })
+					testwait.Poll(t, waitTimeout, time.Millisecond, "one oversized message to be counted", func() bool {
+						return s.Stats.Oversizes.Load() == 1
+					})
 					continue
 				}
 				if a, b := mustReceive(t, got), mustReceive(t, got); a < early-1 || b < 60_000-1 {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -140,7 +141,11 @@ func TestLongPollEcho(t *testing.T) {
 			p.want(http.StatusNoContent, "close", "")
 		}
 	}
-	eventually(t, func() bool { s.mu.Lock(); defer s.mu.Unlock(); return len(s.polls) == 0 })
+	testwait.Poll(t, waitTimeout, time.Millisecond, "all long-poll sessions to end", func() bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return len(s.polls) == 0
+	})
 	if s.Stats.Refused.Load() != 0 || s.Stats.Accepted.Load() != 6 {
 		t.Errorf("%d refused, %d accepted, want 0 and 6", s.Stats.Refused.Load(), s.Stats.Accepted.Load())
 	}
@@ -264,12 +269,13 @@ func TestLongPollGivesUp(t *testing.T) {
 		}
 		ended <- err
 	}()
-	eventually(t, waits)
+	testwait.Poll(t, waitTimeout, time.Millisecond, "a pending poll", waits)
 	cancel()
 	if mustReceive(t, ended) == nil {
 		t.Error("the canceled poll got a response, want an error")
 	}
-	eventually(t, func() bool { return !waits() }) // otherwise the canceled poll could get the message
+	// The canceled poll must end first, or it could get the message.
+	testwait.Poll(t, waitTimeout, time.Millisecond, "the canceled poll to end", func() bool { return !waits() })
 	status := make(chan int, 2)
 	poll := func() { s, _, _ := p.post(p.url+"/receive", ""); status <- s }
 	go poll()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -33,7 +34,7 @@ func withLengthHandler(s *Server) *Server {
 
 func waitForMemoryRelease(t *testing.T, memory *budget.Budget) {
 	t.Helper()
-	eventually(t, func() bool { return memory.Used() == 0 })
+	testwait.Poll(t, waitTimeout, time.Millisecond, "all memory to be released", func() bool { return memory.Used() == 0 })
 }
 
 // Concurrent large messages that together exceed the memory budget all arrive, on every transport. All memory is released afterwards.
@@ -120,7 +121,9 @@ func TestSilentSendersAreEnded(t *testing.T) {
 				t.Fatal("no stalled sender was disconnected within a minute")
 			}
 		}
-		eventually(t, func() bool { return s.Stats.Open.Load() == 4-int64(s.Stats.Starved.Load()) })
+		testwait.Poll(t, waitTimeout, time.Millisecond, "the dropped senders to be closed", func() bool {
+			return s.Stats.Open.Load() == 4-int64(s.Stats.Starved.Load())
+		})
 		for _, nc := range []net.Conn{silent, slow, parts} {
 			_ = nc.Close()
 		}
@@ -152,7 +155,9 @@ func TestPeersThatReadNothingShareTheMemory(t *testing.T) {
 	message := bytes.Repeat([]byte("x"), size)
 	for range rounds {
 		// A peer that has read its backlog can get a large message as soon as the largest backlogs are dropped.
-		eventually(t, func() bool { return reads.(*conn).out.queued.Load() <= guaranteedBacklog && memory.Used() <= limit })
+		testwait.Poll(t, waitTimeout, time.Millisecond, "the reader's backlog and the memory use to fall", func() bool {
+			return reads.(*conn).out.queued.Load() <= guaranteedBacklog && memory.Used() <= limit
+		})
 		if err := reads.SendEncoded(message); err != nil {
 			t.Fatalf("sending to the peer that reads: %v", err)
 		}

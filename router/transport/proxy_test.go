@@ -120,7 +120,7 @@ func TestClientsWithoutProxyHeader(t *testing.T) {
 			t.Errorf("%q: peer address = %s, want %s", c.sent, got, nc.LocalAddr())
 		}
 	}
-	cert, pool := certificate(t)
+	cert, pool := certificate()
 	secure := startServer(t, &Server{Handler: func(c Conn) {
 		if _, ok := rawConn(c.(*conn).nc).(*net.TCPConn); !ok && c.(*conn).loop == nil { // PeerClosed needs access to the underlying socket
 			t.Errorf("%s: rawConn does not return the underlying TCP connection", c.Info().Protocol)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop/looptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -38,7 +39,7 @@ func encryptedPeer(t *testing.T, nc net.Conn, config *tls.Config) net.Conn {
 
 func TestSuspendedConnectionHasNoGoroutine(t *testing.T) {
 	needLoop(t)
-	cert, pool := certificate(t)
+	cert, pool := certificate()
 	plain, secure := startServer(t, &Server{Handler: echo}), startServer(t, &Server{Handler: echo, TLS: tlsOf(cert)})
 	before := runtime.NumGoroutine()
 	for range 50 {
@@ -47,7 +48,9 @@ func TestSuspendedConnectionHasNoGoroutine(t *testing.T) {
 			expect(t, nc, rawResult)
 		}
 	}
-	eventually(t, func() bool { return runtime.NumGoroutine() < before+20 })
+	testwait.Poll(t, waitTimeout, time.Millisecond, "the goroutines of idle connections to exit", func() bool {
+		return runtime.NumGoroutine() < before+20
+	})
 }
 
 func TestStepIsBounded(t *testing.T) {
@@ -80,7 +83,7 @@ func TestStepIsBounded(t *testing.T) {
 
 func TestConnectionLeavesTheLoopAndReturns(t *testing.T) {
 	needLoop(t)
-	cert, pool := certificate(t)
+	cert, pool := certificate()
 	for _, size := range []int{1, minLargeMessage} {
 		solo := make(chan bool, 10)
 		s := &Server{TLS: tlsOf(cert)}
@@ -94,11 +97,11 @@ func TestConnectionLeavesTheLoopAndReturns(t *testing.T) {
 		}
 		nc := encryptedPeer(t, connect(t, startServer(t, s)), tlsClient(pool))
 		for range 2 {
-			eventually(t, func() bool {
+			testwait.Poll(t, waitTimeout, time.Millisecond, "the connection to leave the event loop", func() bool {
 				write(t, nc, string([]byte{0, 0, byte(size >> 8), byte(size)})+strings.Repeat("x", size))
 				return mustReceive(t, solo)
 			})
-			eventually(t, func() bool {
+			testwait.Poll(t, waitTimeout, time.Millisecond, "the connection to return to the event loop", func() bool {
 				write(t, nc, rawCall+rawCall)
 				mustReceive(t, solo)
 				return !mustReceive(t, solo)
@@ -120,7 +123,7 @@ func (c trickle) Write(b []byte) (int, error) {
 }
 
 func TestTLSRecordsInPieces(t *testing.T) {
-	cert, pool := certificate(t)
+	cert, pool := certificate()
 	nc := encryptedPeer(t, trickle{connect(t, startServer(t, &Server{Handler: echo, TLS: tlsOf(cert)}))}, tlsClient(pool))
 	for _, n := range []int{1, 1, 500} { // 500 calls need several reads and several steps of the event loop
 		write(t, nc, strings.Repeat(rawCall, n))
@@ -129,7 +132,7 @@ func TestTLSRecordsInPieces(t *testing.T) {
 }
 
 func TestTLSBacklogIsWrittenBeforeClose(t *testing.T) {
-	cert, pool := certificate(t)
+	cert, pool := certificate()
 	address, conns := startAcceptingServer(t, &Server{TLS: tlsOf(cert), Config: Config{CloseTimeout: waitTimeout}})
 	nc := encryptedPeer(t, connect(t, address), tlsClient(pool))
 	c, m, sent := mustReceive(t, conns), large(50_000), 0

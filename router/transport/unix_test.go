@@ -21,7 +21,7 @@ func TestUnixSocket(t *testing.T) {
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o620 {
 		t.Errorf("mode %v, %v, want 0620", info.Mode(), err)
 	}
-	cert, _ := certificate(t)
+	cert, _ := certificate()
 	infos := make(chan *Info, 10)
 	s := &Server{TLS: tlsOf(cert), Config: Config{MaxPerAddress: 1, Proxies: loopback}, Handler: func(c Conn) {
 		infos <- c.Info()

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -204,7 +205,7 @@ func TestBodyThatNeverComes(t *testing.T) {
 				write(t, nc, "POST "+path+" HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nx")
 				expectEnd(t, nc)
 			}
-			eventually(t, func() bool { return s.Stats.Open.Load() == 0 })
+			testwait.Poll(t, waitTimeout, time.Millisecond, "all connections to close", func() bool { return s.Stats.Open.Load() == 0 })
 		}
 	})
 }

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 // grade is a byte type that marshals as a letter.
@@ -58,12 +60,12 @@ func TestEmbeddedFieldsAreThoseOfEncodingJSON(t *testing.T) {
 	var schemas map[string]struct {
 		Properties map[string]struct{ Description string }
 	}
-	must(t, json.Unmarshal(describe(t, service).Components.Schemas, &schemas))
+	must.Succeed(t, json.Unmarshal(describe(t, service).Components.Schemas, &schemas))
 	described := schemas["Whole"].Properties
 	text, err := json.Marshal(Whole{})
-	must(t, err)
+	must.Succeed(t, err)
 	var written map[string]any
-	must(t, json.Unmarshal(text, &written))
+	must.Succeed(t, json.Unmarshal(text, &written))
 	if !slices.Equal(slices.Sorted(maps.Keys(described)), slices.Sorted(maps.Keys(written))) || described["order_id"].Description != "the number" {
 		t.Errorf("%s is described by %v, want the same fields, and a description of order_id", text, described)
 	}
@@ -88,10 +90,10 @@ func TestFieldsThatAreAlwaysQuotedArePlainStrings(t *testing.T) {
 	service := newService()
 	service.Procedure("com.example.echo", echo[Quoted]())
 	var schemas map[string]struct{ Properties map[string]any }
-	must(t, json.Unmarshal(describe(t, service).Components.Schemas, &schemas))
+	must.Succeed(t, json.Unmarshal(describe(t, service).Components.Schemas, &schemas))
 	for _, name := range []string{"Serial", "OptionalSerial", "OmitEmpty", "OmitZero", "Time"} {
 		schema, err := json.Marshal(schemas["Quoted"].Properties[name])
-		must(t, err)
+		must.Succeed(t, err)
 		if string(schema) != `{"type":"string"}` {
 			t.Errorf("%s has the schema %s, want a plain string", name, schema)
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/jsonschema-go/jsonschema"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/client/clienttest"
 	"github.com/wamp-operator/wamp-operator/router/client/openapi"
@@ -58,16 +59,9 @@ func newService() *client.Service {
 func describe(t *testing.T, service *client.Service) (d description) {
 	t.Helper()
 	text, err := openapi.Describe(service, openapi.Info{})
-	must(t, err)
-	must(t, json.Unmarshal(text, &d))
+	must.Succeed(t, err)
+	must.Succeed(t, json.Unmarshal(text, &d))
 	return d
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // validate checks a JSON text against the schema of a body.
@@ -75,11 +69,11 @@ func (d description) validate(t *testing.T, b body, text string) error {
 	t.Helper()
 	root := `{"allOf": [` + string(b.Content["application/json"].Schema) + `], "$defs": ` + string(d.Components.Schemas) + `}`
 	var schema jsonschema.Schema
-	must(t, json.Unmarshal([]byte(strings.ReplaceAll(root, "#/components/schemas/", "#/$defs/")), &schema))
+	must.Succeed(t, json.Unmarshal([]byte(strings.ReplaceAll(root, "#/components/schemas/", "#/$defs/")), &schema))
 	resolved, err := schema.Resolve(nil)
-	must(t, err)
+	must.Succeed(t, err)
 	var value any
-	must(t, json.Unmarshal([]byte(text), &value))
+	must.Succeed(t, json.Unmarshal([]byte(text), &value))
 	return resolved.Validate(value)
 }
 
@@ -98,13 +92,13 @@ func checkDescription[T any](t *testing.T, values []T, wrong ...string) {
 	c := clienttest.New(t, service)
 	for _, value := range values {
 		request, err := json.Marshal([]any{value})
-		must(t, err)
-		must(t, d.validate(t, operation.RequestBody, string(request)))
+		must.Succeed(t, err)
+		must.Succeed(t, d.validate(t, operation.RequestBody, string(request)))
 		result, err := c.Call(operation.OperationID, value)
-		must(t, err)
+		must.Succeed(t, err)
 		response, err := result.MarshalJSON()
-		must(t, err)
-		must(t, d.validate(t, operation.Responses["200"], string(response)))
+		must.Succeed(t, err)
+		must.Succeed(t, d.validate(t, operation.Responses["200"], string(response)))
 	}
 	for _, request := range append(wrong, `[]`) {
 		if d.validate(t, operation.RequestBody, request) == nil {
@@ -127,7 +121,7 @@ func TestDescriptionIsTrue(t *testing.T) {
 		Parts: []order{{}}, Replaces: &order{}, ByShelf: map[int]*Audit{1: nil, 2: {}},
 	}
 	text, err := json.Marshal([]order{full})
-	must(t, err)
+	must.Succeed(t, err)
 	changed := func(old, replacement string) string { return strings.Replace(string(text), old, replacement, 1) }
 	checkDescription(t, []order{{}, full},
 		changed(`"item":"",`, ``), changed(`"At"`, `"at"`), changed(`"serial":"7"`, `"serial":7`), changed(`"Parts":[{`, `"Parts":[1,{`))

@@ -15,6 +15,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop/looptest"
@@ -25,28 +27,12 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(looptest.Main{M: m}) }
 // waitTimeout is the longest wait for an expected event.
 const waitTimeout = time.Minute
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func eventually(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	for end, tick := time.Now().Add(waitTimeout), time.Tick(time.Millisecond); !condition(); <-tick {
-		if time.Now().After(end) {
-			t.Fatalf("not within %v: %s", waitTimeout, what)
-		}
-	}
-}
-
 var stalls atomic.Uint64 // counts the stalls of all loops in this package's tests
 
 func newLoop(t *testing.T) *eventloop.Loop {
 	t.Helper()
 	l, err := eventloop.New(&stalls)
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(l.Close)
 	return l
 }
@@ -54,13 +40,13 @@ func newLoop(t *testing.T) *eventloop.Loop {
 func sockets(t *testing.T) (server, client *net.TCPConn) {
 	t.Helper()
 	ln, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
-	must(t, err)
+	must.Succeed(t, err)
 	defer func() { _ = ln.Close() }()
 	client, err = net.DialTCP("tcp", nil, ln.Addr().(*net.TCPAddr))
-	must(t, err)
-	must(t, client.SetDeadline(time.Now().Add(waitTimeout)))
+	must.Succeed(t, err)
+	must.Succeed(t, client.SetDeadline(time.Now().Add(waitTimeout)))
 	server, err = ln.AcceptTCP()
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { _, _ = client.Close(), server.Close() })
 	return server, client
 }
@@ -69,7 +55,7 @@ func connect(t *testing.T, l *eventloop.Loop) (c *eventloop.Conn, peer *net.TCPC
 	t.Helper()
 	server, peer := sockets(t)
 	c, err := l.Adopt(server)
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { _ = c.Close() })
 	return c, peer
 }
@@ -142,11 +128,11 @@ func TestNoInputIsMissed(t *testing.T) {
 func TestInputAndEndBeforeAdopt(t *testing.T) {
 	server, peer := sockets(t)
 	send(t, peer, "early")
-	must(t, peer.CloseWrite())
+	must.Succeed(t, peer.CloseWrite())
 	c, err := newLoop(t).Adopt(server)
-	must(t, err)
+	must.Succeed(t, err)
 	defer func() { _ = c.Close() }()
-	eventually(t, "the end is seen before the input is read", c.PeerClosed)
+	testwait.Poll(t, waitTimeout, time.Millisecond, "the close to be noticed before any read", c.PeerClosed)
 	ended := startEcho(c, nil)
 	expect(t, peer, "early")
 	if err := <-ended; !errors.Is(err, io.EOF) {
@@ -175,8 +161,8 @@ func TestStepThatWaits(t *testing.T) {
 		send(t, peer, "other")
 		expect(t, peer, "other")
 		if !announced {
-			eventually(t, "the stall is counted", func() bool { return stalls.Load() > before })
-			eventually(t, "the wait is reported", func() bool {
+			testwait.Poll(t, waitTimeout, time.Millisecond, "the stall to be counted", func() bool { return stalls.Load() > before })
+			testwait.Poll(t, waitTimeout, time.Millisecond, "the blocked step to be reported", func() bool {
 				return strings.Contains(strings.Join(looptest.TakeWaits(), ""), "TestStepThatWaits")
 			})
 		}
@@ -200,7 +186,7 @@ func TestWaitForInputEnds(t *testing.T) {
 		ended := startEcho(conn, nil)
 		send(t, peer, "x")
 		expect(t, peer, "x")
-		must(t, c.end(conn))
+		must.Succeed(t, c.end(conn))
 		conn.AwaitInput()
 		if err := <-ended; !errors.Is(err, c.want) {
 			t.Errorf("%s: reading ended with %v, want %v", name, err, c.want)
@@ -213,10 +199,10 @@ func TestPendingOutputIsWritten(t *testing.T) {
 	var sent bytes.Buffer
 	for i := 0; !c.Pending(); i++ {
 		_, err := io.MultiWriter(c, &sent).Write(bytes.Repeat([]byte{byte(i)}, 10_000))
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	expect(t, peer, sent.String())
-	must(t, c.AwaitWritten())
+	must.Succeed(t, c.AwaitWritten())
 }
 
 func TestPendingOutputIsBounded(t *testing.T) {
@@ -260,7 +246,7 @@ func TestSolo(t *testing.T) {
 	if !<-result {
 		t.Error("the input was not read")
 	}
-	must(t, c.SetReadDeadline(time.Time{}))
+	must.Succeed(t, c.SetReadDeadline(time.Time{}))
 	if <-result {
 		t.Error("a deadline did not end the wait")
 	}
@@ -272,7 +258,7 @@ func TestSolo(t *testing.T) {
 	if !c.Detach(true) {
 		t.Fatal("the connection cannot be detached a second time")
 	}
-	must(t, c.Close())
+	must.Succeed(t, c.Close())
 	if _, err := peer.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 		t.Errorf("the second descriptor kept the socket open: %v", err)
 	}
@@ -282,8 +268,8 @@ func TestSolo(t *testing.T) {
 func sendAroundUrgentByte(t *testing.T, peer *net.TCPConn) {
 	t.Helper()
 	raw, err := peer.SyscallConn()
-	must(t, err)
-	must(t, raw.Control(func(fd uintptr) { must(t, syscall.Sendmsg(int(fd), []byte("ab!"), nil, nil, syscall.MSG_OOB)) }))
+	must.Succeed(t, err)
+	must.Succeed(t, raw.Control(func(fd uintptr) { must.Succeed(t, syscall.Sendmsg(int(fd), []byte("ab!"), nil, nil, syscall.MSG_OOB)) }))
 	send(t, peer, "cd")
 }
 
@@ -292,8 +278,8 @@ func sendAroundUrgentByte(t *testing.T, peer *net.TCPConn) {
 func awaitEvents(t *testing.T, l *eventloop.Loop) {
 	t.Helper()
 	other, otherPeer := connect(t, l)
-	must(t, otherPeer.Close())
-	eventually(t, "the events so far are handled", other.PeerClosed)
+	must.Succeed(t, otherPeer.Close())
+	testwait.Poll(t, waitTimeout, time.Millisecond, "the loop to handle earlier events", other.PeerClosed)
 }
 
 func TestInputBehindUrgentData(t *testing.T) {
@@ -301,7 +287,7 @@ func TestInputBehindUrgentData(t *testing.T) {
 	sendAroundUrgentByte(t, peer)
 	l := newLoop(t)
 	c, err := l.Adopt(server)
-	must(t, err)
+	must.Succeed(t, err)
 	defer func() { _ = c.Close() }()
 	awaitEvents(t, l)
 	startEcho(c, nil)

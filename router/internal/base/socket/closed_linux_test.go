@@ -4,6 +4,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 func TestPeerClosed(t *testing.T) {
@@ -15,10 +17,6 @@ func TestPeerClosed(t *testing.T) {
 			t.Error("PeerClosed() = true for an open connection")
 		}
 		_ = there.Close()
-		for end := time.Now().Add(time.Minute); !PeerClosed(s.conn); time.Sleep(time.Millisecond) {
-			if time.Now().After(end) {
-				t.Fatal("PeerClosed() is still false a minute after the peer closed")
-			}
-		}
+		testwait.Poll(t, time.Minute, time.Millisecond, "PeerClosed to report the close", func() bool { return PeerClosed(s.conn) })
 	})
 }

@@ -2,7 +2,6 @@ package socket
 
 import (
 	"bytes"
-	"crypto/ed25519"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -10,16 +9,14 @@ import (
 	"math/rand/v2"
 	"net"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testcert"
 )
 
 // overTLS runs a test with the two ends of a TLS connection whose handshake is complete.
 func overTLS(t *testing.T, test func(t *testing.T, s *Socket, there *tls.Conn)) {
-	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	der, err := x509.CreateCertificate(rand.NewChaCha8([32]byte{}), &x509.Certificate{}, &x509.Certificate{}, key.Public(), key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	config := &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, InsecureSkipVerify: true}
+	cert := testcert.SelfSigned(&x509.Certificate{})
+	config := &tls.Config{Certificates: []tls.Certificate{cert.TLS()}, InsecureSkipVerify: true}
 	onNetworks(t, []string{"tcp", "unix"}, func(t *testing.T, plain *Socket, there net.Conn) {
 		server := tls.Server(WrapForTLS(plain.conn), config)
 		client := tls.Client(there, config)

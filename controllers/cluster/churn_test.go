@@ -14,16 +14,16 @@ import (
 func TestChangingListsAreNoDisagreement(t *testing.T) {
 	const pass = 100 * time.Millisecond
 	for name, test := range map[string]struct {
-		// every is the number of passes after which each router reports another hash. No two hashes are ever equal.
+		// every holds, for each router, the number of reconciles after which its list hash changes. No two hashes are equal.
 		every [3]int
 		split bool
 		want  string
 	}{
-		"steady registrations":    {every: [3]int{1, 2, 5}},
-		"one list stands still":   {every: [3]int{1, 1, 1000}, want: "different callee lists"},
-		"all lists stand still":   {every: [3]int{1000, 1000, 1000}, want: "different callee lists"},
-		"occasional registration": {every: [3]int{20, 20, 20}, want: "different callee lists"},
-		"a split":                 {every: [3]int{1, 1, 1}, split: true, want: "not connected"},
+		"all callee lists keep changing": {every: [3]int{1, 2, 5}},
+		"one callee list never changes":  {every: [3]int{1, 1, 1000}, want: "different callee lists"},
+		"no callee list ever changes":    {every: [3]int{1000, 1000, 1000}, want: "different callee lists"},
+		"the callee lists change rarely": {every: [3]int{20, 20, 20}, want: "different callee lists"},
+		"the routers are partitioned":    {every: [3]int{1, 1, 1}, split: true, want: "not connected"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &clusterState{}, now: time.Now(), view: three(nil).view}
@@ -46,7 +46,7 @@ func TestChangingListsAreNoDisagreement(t *testing.T) {
 					right = holding != "" && strings.Contains(reported, test.want) == late
 				}
 				if !right {
-					t.Fatalf("pass %d: the status has %q, and an update waits for %q", n, reported, holding)
+					t.Fatalf("reconcile %d: the status has %q, and an update waits for %q; want %q after the grace period", n, reported, holding, test.want)
 				}
 				s.now = s.now.Add(pass)
 			}

@@ -46,17 +46,17 @@ func TestConditions(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		o    observation
-		// The first five fields have a condition's status and reason. words is a part of the Ready condition's message.
+		// The first five fields hold the expected status and reason of each condition. Ready's message must contain words.
 		available, progressing, programmed, consistent, ready, words string
 	}{
-		{"as it should be", three(nil),
+		{"a healthy cluster", three(nil),
 			"True RoutersReady", "False Settled", "True Programmed", "True Agreed", "True Ready", "3 routers act as one dealer"},
 		{"a single router", three(func(o *observation) { o.desired, o.pods = 1, o.pods[:1] }),
 			"True RoutersReady", "False Settled", "True Programmed", "True Agreed", "True Ready", "The router is ready."},
-		{"nothing there yet", three(func(o *observation) {
+		{"no pod exists yet", three(func(o *observation) {
 			o.pods, o.view = nil, routerstate.View{Reachability: routerstate.NoRouters}
 		}), "False NoRouterReady", "True RollingOut", "False NoRouterReady", "Unknown NotHeardYet", "False NoRouterReady", "see kubectl describe statefulset demo."},
-		{"the image cannot be had", three(func(o *observation) {
+		{"the image cannot be pulled", three(func(o *observation) {
 			for i := range o.pods {
 				o.pods[i] = podState{name: o.pods[i].name, problem: "cannot pull the image x."}
 			}
@@ -68,16 +68,16 @@ func TestConditions(t *testing.T) {
 		}), "True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "False RollingOut", "2 of 3 routers are ready. Pod demo-1 is starting"},
 		{"a pod of the old template", three(func(o *observation) { o.outdated = 1 }),
 			"True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "False RollingOut", "1 of 3 routers remain to be replaced."},
-		{"a template that nobody has looked at yet", three(func(o *observation) { o.generationUnobserved = true }),
+		{"the StatefulSet controller has not observed the template", three(func(o *observation) { o.generationUnobserved = true }),
 			"True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "False RollingOut", "has not processed StatefulSet demo yet"},
 		{"one router too many", three(func(o *observation) { o.desired = 2 }),
 			"True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "True Ready", ""},
 		{"scaled to zero", three(func(o *observation) {
 			o.desired, o.pods, o.view = 0, nil, routerstate.View{Reachability: routerstate.NoRouters}
 		}), "False ScaledToZero", "False Settled", "False NoRouterReady", "True ScaledToZero", "True ScaledToZero", "no routers are running"},
-		{"on the way to zero", three(func(o *observation) { o.desired = 0 }),
+		{"scaling to zero is in progress", three(func(o *observation) { o.desired = 0 }),
 			"True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "False RollingOut", "3 routers remain to be stopped"},
-		{"a snapshot on its way", three(func(o *observation) { o.view.Replicas["demo-2"] = serving("old") }),
+		{"one router still serves the previous snapshot", three(func(o *observation) { o.view.Replicas["demo-2"] = serving("old") }),
 			"True RoutersReady", "False Settled", "False Pending", "True Agreed", "False Pending", "has not reached demo-2"},
 		{"a snapshot that a router cannot read", three(func(o *observation) {
 			o.replica("demo-1", func(r *routerstate.Replica) {
@@ -87,7 +87,7 @@ func TestConditions(t *testing.T) {
 		{"a router that the operator cannot reach", three(func(o *observation) {
 			o.view.Replicas["demo-0"] = routerstate.Replica{Trouble: "connection refused"}
 		}), "True RoutersReady", "False Settled", "Unknown RouterUnreachable", "True Agreed", "Unknown RouterUnreachable", "demo-0 on port 9090 (connection refused)"},
-		{"a router that was not tried yet", three(func(o *observation) {
+		{"a router that the operator has not contacted yet", three(func(o *observation) {
 			o.view.Replicas["demo-0"] = routerstate.Replica{}
 		}), "True RoutersReady", "False Settled", "Unknown NotHeardYet", "True Agreed", "Unknown NotHeardYet", "demo-0"},
 		{"the operator has just started", three(func(o *observation) {
@@ -140,14 +140,14 @@ func TestConditions(t *testing.T) {
 			o.replica("demo-0", func(r *routerstate.Replica) { r.State.Minority, r.State.Ready = true, false })
 		}), "False NoRouterReady", "True RollingOut", "False NoRouterReady", "False Minority", "False NoRouterReady",
 			"No router is ready. 1 of 5 routers cannot reach the majority: demo-0."},
-		{"a key on its way", three(func(o *observation) { o.rotation = "The gossip key is being replaced." }),
+		{"the gossip key is being rotated", three(func(o *observation) { o.rotation = "The gossip key is being replaced." }),
 			"True RoutersReady", "True ReplacingGossipKey", "True Programmed", "True Agreed", "True Ready", ""},
-		{"a key on its way while a router starts", three(func(o *observation) {
+		{"the gossip key is being rotated while a router starts", three(func(o *observation) {
 			o.pods[1].ready, o.rotation = false, "The gossip key is being replaced."
 		}), "True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "False RollingOut", "2 of 3 routers are ready."},
-		{"a name is taken", three(func(o *observation) { o.problem = &taken }),
+		{"a foreign object has the Service's name", three(func(o *observation) { o.problem = &taken }),
 			"True RoutersReady", "False NameTaken", "True Programmed", "True Agreed", "False NameTaken", "delete it"},
-		{"the snapshot does not fit", three(func(o *observation) { o.problem = &tooLarge }),
+		{"the snapshot is too large", three(func(o *observation) { o.problem = &tooLarge }),
 			"True RoutersReady", "False SnapshotTooLarge", "False SnapshotTooLarge", "True Agreed", "False SnapshotTooLarge", "another WampCluster"},
 	} {
 		for kind, pair := range map[string]struct {
@@ -161,7 +161,7 @@ func TestConditions(t *testing.T) {
 				t.Errorf("%s: %s is %s, want %s", c.name, kind, got, pair.want)
 			}
 			if pair.got.Message == "" {
-				t.Errorf("%s: %s says nothing", c.name, kind)
+				t.Errorf("%s: %s has an empty message", c.name, kind)
 			}
 		}
 		if message := ready(c.o).Message; !strings.Contains(message, c.words) {
@@ -188,14 +188,14 @@ func TestDisagreement(t *testing.T) {
 		change func(map[string]*v1alpha1.RouterReplicaState)
 		words  string
 	}{
-		"all agree":     {func(map[string]*v1alpha1.RouterReplicaState) {}, ""},
-		"another list":  {func(s map[string]*v1alpha1.RouterReplicaState) { s["demo-1"].ListHash = "m" }, "demo-0 and demo-1 have different callee lists"},
-		"a split":       {func(s map[string]*v1alpha1.RouterReplicaState) { s["demo-0"].Members = []string{"demo-0", "demo-2"} }, "demo-0 is not connected to demo-1"},
-		"one way":       {func(s map[string]*v1alpha1.RouterReplicaState) { s["demo-2"].Members = []string{"demo-1", "demo-2"} }, "demo-2 is not connected to demo-0"},
-		"not ready yet": {func(s map[string]*v1alpha1.RouterReplicaState) { *s["demo-1"] = v1alpha1.RouterReplicaState{} }, ""},
+		"all routers agree":            {func(map[string]*v1alpha1.RouterReplicaState) {}, ""},
+		"one callee list differs":      {func(s map[string]*v1alpha1.RouterReplicaState) { s["demo-1"].ListHash = "m" }, "demo-0 and demo-1 have different callee lists"},
+		"demo-0 lacks a member":        {func(s map[string]*v1alpha1.RouterReplicaState) { s["demo-0"].Members = []string{"demo-0", "demo-2"} }, "demo-0 is not connected to demo-1"},
+		"demo-2 lacks a member":        {func(s map[string]*v1alpha1.RouterReplicaState) { s["demo-2"].Members = []string{"demo-1", "demo-2"} }, "demo-2 is not connected to demo-0"},
+		"an unready router is ignored": {func(s map[string]*v1alpha1.RouterReplicaState) { *s["demo-1"] = v1alpha1.RouterReplicaState{} }, ""},
 	} {
 		if got := disagreement(view(c.change)); (got == "") != (c.words == "") || !strings.Contains(got, c.words) {
-			t.Errorf("%s: %q, want %q", name, got, c.words)
+			t.Errorf("%s: disagreement = %q, want %q", name, got, c.words)
 		}
 	}
 }
@@ -217,31 +217,31 @@ func TestTrouble(t *testing.T) {
 		status corev1.PodStatus
 		want   string
 	}{
-		"image of a sidecar": {corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{runs, beside("proxy", "ErrImagePull")}},
+		"a sidecar's image cannot be pulled": {corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{runs, beside("proxy", "ErrImagePull")}},
 			"cannot pull the image example.com/proxy of container proxy (ErrImagePull): Back-off."},
-		"image of a sidecar that starts first": {corev1.PodStatus{
+		"an init container's image cannot be pulled": {corev1.PodStatus{
 			InitContainerStatuses: []corev1.ContainerStatus{beside("init", "ImagePullBackOff")},
 			ContainerStatuses:     []corev1.ContainerStatus{beside(resource.ContainerName, "PodInitializing")}},
 			"cannot pull the image example.com/init of container init (ImagePullBackOff): Back-off."},
 		"a sidecar that crashes": {corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{runs, beside("proxy", "CrashLoopBackOff")}},
 			"container proxy is not running (CrashLoopBackOff): Back-off."},
-		"starting": {waiting("ContainerCreating", ""), ""},
-		"running":  {corev1.PodStatus{Phase: corev1.PodRunning}, ""},
-		"no node": {corev1.PodStatus{Conditions: []corev1.PodCondition{{
+		"the pod is starting": {waiting("ContainerCreating", ""), ""},
+		"the pod is running":  {corev1.PodStatus{Phase: corev1.PodRunning}, ""},
+		"the pod is unschedulable": {corev1.PodStatus{Conditions: []corev1.PodCondition{{
 			Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable, Message: "0/1 nodes are available: 1 Insufficient cpu.",
 		}}}, "cannot be scheduled: 0/1 nodes are available: 1 Insufficient cpu."},
-		"image":       {waiting("ImagePullBackOff", "Back-off"), "cannot pull the image example.com/r:1 (ImagePullBackOff): Back-off."},
-		"crash":       {waiting("CrashLoopBackOff", "back-off 10s"), "the router keeps crashing with exit code 2: see its log."},
-		"other cause": {waiting("CreateContainerConfigError", `secret "demo-tls" not found`), `CreateContainerConfigError: secret "demo-tls" not found.`},
-		"no message":  {waiting("RunContainerError", ""), "RunContainerError: see kubectl describe pod."},
+		"the image cannot be pulled":   {waiting("ImagePullBackOff", "Back-off"), "cannot pull the image example.com/r:1 (ImagePullBackOff): Back-off."},
+		"the router keeps crashing":    {waiting("CrashLoopBackOff", "back-off 10s"), "the router keeps crashing with exit code 2: see its log."},
+		"a Secret is missing":          {waiting("CreateContainerConfigError", `secret "demo-tls" not found`), `CreateContainerConfigError: secret "demo-tls" not found.`},
+		"the kubelet gives no message": {waiting("RunContainerError", ""), "RunContainerError: see kubectl describe pod."},
 	} {
 		if got, _ := podProblem(&corev1.Pod{Status: c.status}); got != c.want {
-			t.Errorf("%s: %q, want %q", name, got, c.want)
+			t.Errorf("%s: podProblem = %q, want %q", name, got, c.want)
 		}
 	}
 	long, _ := podProblem(&corev1.Pod{Status: waiting("X", strings.Repeat("é", 5000))})
 	if len(long) > 600 {
-		t.Errorf("a message of %d octets", len(long))
+		t.Errorf("podProblem returned %d bytes, want at most 600", len(long))
 	}
 }
 
@@ -255,32 +255,32 @@ func TestStalled(t *testing.T) {
 		change func(*observation)
 		want   string
 	}{
-		"as it should be":             {nil, ""},
-		"a name is taken":             {func(o *observation) { o.problem = state(ReasonNameTaken) }, ReasonNameTaken},
-		"Kubernetes refuses the spec": {func(o *observation) { o.problem = state(ReasonRefused) }, ReasonRefused},
-		"the snapshot does not fit":   {func(o *observation) { o.problem = state(ReasonSnapshotTooLarge) }, ReasonSnapshotTooLarge},
-		"the API server is away":      {func(o *observation) { o.problem = state(ReasonFailed) }, ""},
-		"no cert-manager":             {func(o *observation) { o.pendingCertificate = state(ReasonCertManagerMissing) }, ReasonCertManagerMissing},
-		"it has not issued yet":       {func(o *observation) { o.pendingCertificate = state(ReasonCertificateNotIssued) }, ""},
-		"no Secret": {func(o *observation) {
+		"a healthy cluster":                 {nil, ""},
+		"an object's name is taken":         {func(o *observation) { o.problem = state(ReasonNameTaken) }, ReasonNameTaken},
+		"Kubernetes refuses the spec":       {func(o *observation) { o.problem = state(ReasonRefused) }, ReasonRefused},
+		"the snapshot is too large":         {func(o *observation) { o.problem = state(ReasonSnapshotTooLarge) }, ReasonSnapshotTooLarge},
+		"the API server is unavailable":     {func(o *observation) { o.problem = state(ReasonFailed) }, ""},
+		"cert-manager is missing":           {func(o *observation) { o.pendingCertificate = state(ReasonCertManagerMissing) }, ReasonCertManagerMissing},
+		"the certificate is not issued yet": {func(o *observation) { o.pendingCertificate = state(ReasonCertificateNotIssued) }, ""},
+		"the certificate's Secret is missing": {func(o *observation) {
 			o.listenerProblem = &conditions.State{Status: metav1.ConditionFalse, Reason: ReasonCertificateMissing, Message: "There is no Secret."}
 		}, ReasonCertificateMissing},
-		"no pod can be made": {func(o *observation) {
+		"a quota refuses a pod": {func(o *observation) {
 			o.pods, o.createError = o.pods[:2], "exceeded quota: pods"
 		}, ReasonPodRefused},
-		"an image":                    {broken, ReasonRouterBroken},
-		"an image that was corrected": {func(o *observation) { broken(o); o.decision.action = actionRemove }, ""},
-		"a new template nobody saw":   {func(o *observation) { broken(o); o.generationUnobserved = true }, ""},
-		"no node": {func(o *observation) {
+		"the image cannot be pulled":                  {broken, ReasonRouterBroken},
+		"the broken pod is being replaced":            {func(o *observation) { broken(o); o.decision.action = actionRemove }, ""},
+		"a broken pod's StatefulSet has just changed": {func(o *observation) { broken(o); o.generationUnobserved = true }, ""},
+		"a pod is unschedulable": {func(o *observation) {
 			o.pods[1] = podState{name: "demo-1", problem: "cannot be scheduled."}
 		}, ""},
-		"a router starts": {func(o *observation) { o.pods[1].ready = false }, ""},
-		"other keys":      {func(o *observation) { o.keyMismatch = "demo-1 has another key." }, ReasonOtherKeys},
-		"a disagreement":  {func(o *observation) { o.disagreement = "demo-0 is not connected to demo-1." }, ""},
+		"a router starts":                 {func(o *observation) { o.pods[1].ready = false }, ""},
+		"a router has another gossip key": {func(o *observation) { o.keyMismatch = "demo-1 has another key." }, ReasonOtherKeys},
+		"two routers are disconnected":    {func(o *observation) { o.disagreement = "demo-0 is not connected to demo-1." }, ""},
 	} {
 		got := stalled(three(c.change))
 		if got.IsTrue() != (c.want != "") || got.IsTrue() && got.Reason != c.want || got.Message == "" {
-			t.Errorf("%s: %+v, want %q", name, got, c.want)
+			t.Errorf("%s: Stalled is %+v, want the reason %q (empty means not stalled)", name, got, c.want)
 		}
 	}
 }
@@ -294,14 +294,14 @@ func TestCrashingRouterIsStuck(t *testing.T) {
 		return podProblem(pod)
 	}
 	if text, stuck := started(false); text == "" || !stuck {
-		t.Errorf("%q %v", text, stuck)
+		t.Errorf("podProblem in a crash loop = %q, %v; want a message and true", text, stuck)
 	}
 	if text, stuck := started(true); text != "" || stuck {
-		t.Errorf("it stands, and %q %v", text, stuck)
+		t.Errorf("podProblem after a successful start = %q, %v; want no problem", text, stuck)
 	}
 	pod.Status.ContainerStatuses[0].RestartCount = 1
 	if text, _ := started(false); text != "" {
-		t.Errorf("it was started anew once, and %q", text)
+		t.Errorf("podProblem after one restart = %q, want no problem", text)
 	}
 }
 
@@ -315,7 +315,7 @@ func TestPodStates(t *testing.T) {
 		{ObjectMeta: metav1.ObjectMeta{Name: "demo-2"}},
 	}, time.Time{})
 	if len(got) != 2 || !got[0].ready || got[1].ready || got[1].name != "demo-2" {
-		t.Errorf("%+v", got)
+		t.Errorf("podStates = %+v, want a ready demo-0 and an unready demo-2", got)
 	}
 }
 
@@ -335,7 +335,7 @@ func TestProgrammedWithWarnings(t *testing.T) {
 		"a: no Secret\nb: c\nd: e.": all + " demo-1 reports 3 warnings, the first: a: no Secret.",
 	} {
 		if got := warn(lines); !got.IsTrue() || got.Message != want {
-			t.Errorf("%q: %+v, want %q", lines, got, want)
+			t.Errorf("with the warnings %q, Programmed is %+v, want True with %q", lines, got, want)
 		}
 	}
 }
@@ -353,10 +353,10 @@ func TestReadyWithARouterThatIsNotHeardYet(t *testing.T) {
 		}))
 	}
 	if got := silent(true); got.IsTrue() || got.Reason != ReasonRollingOut || !strings.Contains(got.Message, "demo-2 is ready but has not reported its state yet") {
-		t.Errorf("a router that has just come: %+v", got)
+		t.Errorf("before a new router has reported, Ready is %+v, want RollingOut naming demo-2", got)
 	}
 	if got := silent(false); !got.IsTrue() {
-		t.Errorf("an operator that has just begun: %+v", got)
+		t.Errorf("after a restart of the operator, Ready is %+v, want True", got)
 	}
 }
 
@@ -364,7 +364,7 @@ func TestAvailableCountsRoutersThatAreYetToStop(t *testing.T) {
 	for desired := range int32(3) {
 		got := available(three(func(o *observation) { o.desired = desired }))
 		if got.Message != "3 routers are ready." {
-			t.Errorf("scaling to %d: %s", desired, got.Message)
+			t.Errorf("while scaling to %d, Available says %q, want it to count 3 ready routers", desired, got.Message)
 		}
 	}
 }

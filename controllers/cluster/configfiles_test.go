@@ -22,14 +22,14 @@ func TestConfigurationGetsItsOwnFileOnlyIfPodsNeedTheOldOne(t *testing.T) {
 		users   []configFileUse
 		want    string
 	}{
-		"new WampCluster":       {secure, nil, "router.yaml"},
-		"new image":             {configFileUse{hash: "a", shape: podShape{image: "next"}}, []configFileUse{plain}, "router.yaml"},
-		"new setting":           {configFileUse{hash: "c"}, []configFileUse{plain}, "router.yaml"},
-		"new image and setting": {configFileUse{hash: "c", shape: podShape{image: "next"}}, []configFileUse{plain}, "router-c.yaml"},
-		"TLS is turned on":      {secure, []configFileUse{plain}, "router-b.yaml"},
-		"the update is over":    {secure, []configFileUse{secure}, "router-b.yaml"},
-		"the spec is reverted":  {plain, []configFileUse{secure, plain}, "router.yaml"},
-		"a later change":        {configFileUse{hash: "c"}, []configFileUse{secure}, "router.yaml"},
+		"new WampCluster":                   {secure, nil, "router.yaml"},
+		"new image":                         {configFileUse{hash: "a", shape: podShape{image: "next"}}, []configFileUse{plain}, "router.yaml"},
+		"new setting":                       {configFileUse{hash: "c"}, []configFileUse{plain}, "router.yaml"},
+		"new image and setting":             {configFileUse{hash: "c", shape: podShape{image: "next"}}, []configFileUse{plain}, "router-c.yaml"},
+		"TLS is turned on":                  {secure, []configFileUse{plain}, "router-b.yaml"},
+		"all pods have been updated to TLS": {secure, []configFileUse{secure}, "router-b.yaml"},
+		"the spec is reverted":              {plain, []configFileUse{secure, plain}, "router.yaml"},
+		"no pod uses router.yaml any more":  {configFileUse{hash: "c"}, []configFileUse{secure}, "router.yaml"},
 	} {
 		if got := chooseConfigFile(test.desired, test.users); got != test.want {
 			t.Errorf("%s: the file is %s, want %s", name, got, test.want)
@@ -48,10 +48,10 @@ func TestUnusableEarlierConfigurationIsRebuilt(t *testing.T) {
 		old := resource.RouterConfigMap(before, peers).Data[resource.ConfigFile]
 		latest := resource.RouterConfigMap(after, peers).Data[resource.ConfigFile]
 		for name, test := range map[string]struct{ stored, want string }{
-			"usable":               {old + "eventLoop: Disabled\n", old + "eventLoop: Disabled\n"},
-			"lost":                 {"", old},
-			"of another namespace": {strings.ReplaceAll(old, "shop", "original"), old},
-			"already overwritten":  {latest, old},
+			"the stored file is usable":                {old + "eventLoop: Disabled\n", old + "eventLoop: Disabled\n"},
+			"the stored file is empty":                 {"", old},
+			"the stored file is for another namespace": {strings.ReplaceAll(old, "shop", "original"), old},
+			"the stored file is already overwritten":   {latest, old},
 		} {
 			stored := ssa.Convert[corev1.ConfigMap](resource.RouterConfigMap(before, peers))
 			stored.Data[resource.ConfigFile] = test.stored
@@ -62,7 +62,7 @@ func TestUnusableEarlierConfigurationIsRebuilt(t *testing.T) {
 				t.Fatal(err)
 			}
 			if config.Data[resource.ConfigFile] != test.want || config.Data[file] != latest {
-				t.Errorf("%s: the files are %v", name, config.Data)
+				t.Errorf("%s: the files are %v, want the old configuration in router.yaml and the new one in %s", name, config.Data, file)
 			}
 		}
 	}
@@ -88,7 +88,7 @@ func TestSettingOfThisReleaseStaysOutOfTheFileOfRunningRouters(t *testing.T) {
 			t.Fatal(err)
 		}
 		if config.Data[resource.ConfigFile] != stored.Data[resource.ConfigFile] || !strings.Contains(config.Data[file], setting) {
-			t.Errorf("%s: new pods read %s, and the files are %v", setting, file, config.Data)
+			t.Errorf("%s: new pods read %s, and the files are %v; want the setting only in a new file", setting, file, config.Data)
 		}
 	}
 }

@@ -48,20 +48,20 @@ func TestCertificateTrouble(t *testing.T) {
 		secret       *corev1.Secret
 		reason, says string
 	}{
-		"as it should be": {secret(crt, key), "", ""},
-		"missing":         {nil, ReasonCertificateMissing, "Secret apps/web not found: create it with tls.crt and tls.key"},
-		"without a key":   {secret(crt, nil), ReasonCertificateMissing, "lacks tls.crt or tls.key"},
-		"no PEM":          {secret([]byte("junk"), key), ReasonCertificateInvalid, "failed to find any PEM data in certificate input): store a certificate and its key as PEM"},
-		"another's key":   {secret(crt, oldKey), ReasonCertificateInvalid, "private key does not match public key"},
-		"ended":           {secret(old, oldKey), ReasonCertificateExpired, "expired at 2030-01-01T03:04:05Z, and clients reject it"},
-		"not yet":         {secret(early, earlyKey), ReasonCertificateInvalid, "not valid before 2030-01-03T03:04:05Z"},
+		"a valid certificate":              {secret(crt, key), "", ""},
+		"the Secret is missing":            {nil, ReasonCertificateMissing, "Secret apps/web not found: create it with tls.crt and tls.key"},
+		"the key is missing":               {secret(crt, nil), ReasonCertificateMissing, "lacks tls.crt or tls.key"},
+		"the certificate is not PEM":       {secret([]byte("junk"), key), ReasonCertificateInvalid, "failed to find any PEM data in certificate input): store a certificate and its key as PEM"},
+		"the key does not match":           {secret(crt, oldKey), ReasonCertificateInvalid, "private key does not match public key"},
+		"the certificate has expired":      {secret(old, oldKey), ReasonCertificateExpired, "expired at 2030-01-01T03:04:05Z, and clients reject it"},
+		"the certificate is not valid yet": {secret(early, earlyKey), ReasonCertificateInvalid, "not valid before 2030-01-03T03:04:05Z"},
 	} {
 		got := certificateProblem(types.NamespacedName{Namespace: "apps", Name: "web"}, c.secret, false, now)
 		if got == nil && c.reason != "" || got != nil && (got.Reason != c.reason || !strings.Contains(got.Message, c.says)) {
-			t.Errorf("%s: %+v, want %s: %s", name, got, c.reason, c.says)
+			t.Errorf("%s: certificateProblem = %+v, want %s: %s", name, got, c.reason, c.says)
 		}
 	}
 	if got := certificateProblem(types.NamespacedName{Namespace: "apps", Name: "web"}, secret(old, oldKey), true, now); !strings.Contains(got.Message, "see the log of cert-manager") {
-		t.Errorf("one that cert-manager issued: %+v", got)
+		t.Errorf("the problem of an expired certificate from cert-manager is %+v, want a reference to cert-manager's log", got)
 	}
 }

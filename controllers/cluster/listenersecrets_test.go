@@ -20,23 +20,23 @@ func TestListenerSecrets(t *testing.T) {
 	state := func() string { versions, _ := l.lastChange(); return versions }
 	l.track([]types.NamespacedName{tls})
 	if note(tls, "") || note(other, "7") || state() != "" {
-		t.Error("what is not there, or not followed, is news")
+		t.Error("a missing or untracked Secret counts as a change, want it ignored")
 	}
 	if !note(tls, "1") || note(tls, "1") || state() != "" || l.notificationCount() != 3 {
-		t.Error("what is there from the beginning is looked at once, and no pod is annotated for it")
+		t.Error("a Secret's first version must trigger one reconcile, must not count as a change, and must bring the notifications to 3")
 	}
 	if !note(tls, "2") || state() != "tls-2" {
-		t.Errorf("a changed certificate is no news: %q", state())
+		t.Errorf("after a new version, lastChange = %q, want tls-2 and a reconcile", state())
 	}
 	if _, changed := l.lastChange(); !changed.Equal(now) {
-		t.Errorf("it changed at %s", changed)
+		t.Errorf("the time of the last change is %s, want %s", changed, now)
 	}
 	l.track([]types.NamespacedName{tls, other})
 	if !note(other, "7") || state() != "other-7.tls-2" {
-		t.Errorf("one more that is followed: %q", state())
+		t.Errorf("with a second tracked Secret, lastChange = %q, want other-7.tls-2 and a reconcile", state())
 	}
 	l.track(nil)
 	if state() != "" || note(tls, "3") {
-		t.Error("what is not followed any more is news")
+		t.Error("a Secret that is no longer tracked counts as a change, want it ignored")
 	}
 }

@@ -16,12 +16,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// partitioned returns a pass with one router for each letter, each on a node of its own:
+// partitioned returns the scope of a reconcile with one router for each letter, each on a node of its own:
 //
-//	S serves and is heard                  m is heard, and is in a minority
-//	r is silent, and its pod is ready      u is silent, and its kubelet calls it unready
-//	x has just been marked by an operator  X was marked a minute ago
-//	D is on a node that Kubernetes has given up
+//	S  is reachable and serves clients
+//	m  is reachable and in a minority
+//	r  is unreachable, and its pod is ready
+//	u  is unreachable, and its pod is not ready
+//	x  has just been marked as lost by an operator
+//	X  was marked as lost a minute ago
+//	D  is on a node that Kubernetes considers not ready
 func partitioned(routers string) *scope {
 	s := &scope{name: types.NamespacedName{Name: "demo"}, now: time.Now(), memory: &clusterState{clusterSize: int32(len(routers))}}
 	s.memory.compiled = &snapshot.Snapshot{Hash: "h"}
@@ -71,17 +74,17 @@ func TestStatusBlamesOnlyNodesThatAreKnownToBeLost(t *testing.T) {
 	for _, test := range []struct {
 		routers   string
 		available metav1.ConditionStatus
-		// described and tainted are the nodes in the two commands of the message.
+		// described and tainted are the nodes that Ready's message must pass to kubectl describe and to kubectl taint.
 		described, tainted string
 	}{
 		{"mrr", metav1.ConditionUnknown, "node1 node2 node0", ""},
 		{"mmrrr", metav1.ConditionUnknown, "node2 node3 node4 node0 node1", ""},
 		{"mrrrD", metav1.ConditionUnknown, "node1 node2 node3 node4 node0", "node4"},
 		{"mDD", metav1.ConditionFalse, "node1 node2", "node1 node2"},
-		{"mrD", metav1.ConditionFalse, "node1 node2 node0", "node2"}, // one silent router is not a majority
+		{"mrD", metav1.ConditionFalse, "node1 node2 node0", "node2"}, // a single unreachable router cannot be a serving majority
 		{"mr", metav1.ConditionFalse, "node1 node0", ""},
 		{"muu", metav1.ConditionFalse, "", ""},
-		{"rrr", metav1.ConditionTrue, "", ""}, // a NetworkPolicy can cause this, so only the kubelets' reports count
+		{"rrr", metav1.ConditionTrue, "", ""}, // a NetworkPolicy can hide all routers from the operator, so the pods' readiness decides
 		{"Srr", metav1.ConditionTrue, "", ""},
 		{"SSx", metav1.ConditionTrue, "node2", "node2"},
 		{"Sxx", metav1.ConditionTrue, "node1 node2 node0", ""},
@@ -106,7 +109,7 @@ func TestStatusBlamesOnlyNodesThatAreKnownToBeLost(t *testing.T) {
 			t.Errorf("%s: Ready says %q, want it to describe %q and to taint %q", test.routers, got.Message, test.described, test.tainted)
 		}
 		if test.described != "" && (got.Status != metav1.ConditionFalse || got.Reason != ReasonRouterLost) {
-			t.Errorf("%s: Ready is %+v", test.routers, got)
+			t.Errorf("%s: Ready is %+v, want False with the reason RouterLost", test.routers, got)
 		}
 	}
 }
@@ -124,7 +127,7 @@ func eachPartition(letters, prefix string, check func(routers string)) {
 	}
 }
 
-// A router that is marked as lost is replaced only if the routers on most nodes have lost it too.
+// A router that is marked as lost is replaced only if the routers on most nodes cannot reach it either.
 func TestUpdateStopsNoRouterForItsSilence(t *testing.T) {
 	set := &appsv1.StatefulSet{Status: appsv1.StatefulSetStatus{UpdateRevision: "next"}}
 	eachPartition("Smrx", "", func(routers string) {
@@ -137,7 +140,7 @@ func TestUpdateStopsNoRouterForItsSilence(t *testing.T) {
 		got := decide(view)
 		if strings.Contains(routers, "x") && 2*strings.Count(routers, "S") > len(routers) {
 			if got.action != actionDrain || !strings.Contains("mx", string(routers[got.pod[len("demo-")]-'0'])) {
-				t.Errorf("%s: %+v, want the replacement of an unready router", routers, got)
+				t.Errorf("%s: decide = %+v, want the replacement of an unready router", routers, got)
 			}
 			return
 		}
@@ -145,7 +148,7 @@ func TestUpdateStopsNoRouterForItsSilence(t *testing.T) {
 			return
 		}
 		if !isInMinority(s.view.Replicas[got.pod]) {
-			t.Errorf("%s: %+v", routers, got)
+			t.Errorf("%s: decide = %+v, want a wait or the replacement of a router in a minority", routers, got)
 		}
 	})
 }
@@ -167,7 +170,7 @@ func TestOperatorsOwnNodeCountsForItsSide(t *testing.T) {
 		got := isUnreachableFromMostNodes(s, &s.pods[len(s.pods)-1])
 		doubts := strings.Contains(lostRouters(s).Message, "may be cut off")
 		if got != test.replaces || doubts == test.replaces {
-			t.Errorf("%+v: lost to most nodes: %t; the message doubts the operator: %t", test, got, doubts)
+			t.Errorf("%+v: isUnreachableFromMostNodes = %t, and the message doubts the operator's network: %t; want %t and %t", test, got, doubts, test.replaces, !test.replaces)
 		}
 	}
 }
@@ -182,15 +185,15 @@ func TestScalingKeepsTheMajorityThatIsNotHeard(t *testing.T) {
 		}
 		step := scaling.Next(scaling.State{Desired: 1, Size: size, Count: size, Pods: scalingPods(partitioned(routers))})
 		if remaining := strings.Count(routers[:step.Size], "r"); 2*remaining <= step.Count {
-			t.Errorf("%s shrinks with %+v", routers, step)
+			t.Errorf("%s: the step down %+v costs the unreachable routers their majority", routers, step)
 		}
 
-		// A new router starts on the operator's side.
+		// Scaling up must be safe too, if the new router starts on the operator's side of the partition.
 		s := partitioned(routers + "m")
 		s.memory.clusterSize = int32(size)
 		step = scaling.Next(scaling.State{Desired: size + 1, Size: size + 1, Count: size, NewestRouterHasVoted: true, Pods: scalingPods(s)})
 		if 2*silent <= step.Count {
-			t.Errorf("%s grows with %+v", routers, step)
+			t.Errorf("%s: the step up %+v costs the unreachable routers their majority", routers, step)
 		}
 	})
 }

@@ -15,7 +15,7 @@ func TestRejectedTokenIsNotBlamedOnTheNetwork(t *testing.T) {
 	update := decide(rolloutView{desired: 1, pods: []rolloutPod{{name: "demo-1", outdated: true, ready: true, running: true, stateError: rejected}}})
 	for _, message := range []string{status.Message, update.message} {
 		if !strings.Contains(message, "demo-1 does not have the current administration token") || strings.Contains(message, "connect") {
-			t.Errorf("the message is %q", message)
+			t.Errorf("the message is %q, want it to blame the token and not the connection", message)
 		}
 	}
 }
@@ -28,7 +28,7 @@ func TestOneRouterIsSingular(t *testing.T) {
 	} {
 		messages := progressing(o).Message + ready(o).Message
 		if strings.Contains(messages, "1 routers") {
-			t.Errorf("the messages are %q", messages)
+			t.Errorf("the messages are %q, want the singular for one router", messages)
 		}
 	}
 }

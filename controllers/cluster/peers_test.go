@@ -32,7 +32,7 @@ func TestChooseFounder(t *testing.T) {
 		t.Helper()
 		s.now = start.Add(after)
 		if s.memory.bootstrap.routerToStartAlone = chooseRouterToStartAlone(s); s.memory.bootstrap.routerToStartAlone != want {
-			t.Errorf("after %v %q is told to begin, want %q", after, s.memory.bootstrap.routerToStartAlone, want)
+			t.Errorf("after %v, the router chosen to start alone is %q, want %q", after, s.memory.bootstrap.routerToStartAlone, want)
 		}
 	}
 	expect(0, "")
@@ -45,14 +45,14 @@ func TestChooseFounder(t *testing.T) {
 	s.pods, s.view.Replicas = nil, map[string]routerstate.Replica{}
 	router(0, waiting("demo-0.a"))
 	router(1, waiting("demo-1.a"))
-	expect(startAloneAfter+2, "demo-1.a") // the earlier choice is kept
+	expect(startAloneAfter+2, "demo-1.a") // demo-1 stays chosen, although demo-0 has a lower ordinal
 	s.view.Replicas["demo-1"] = routerstate.Replica{Believed: true, State: waiting("demo-1.b")}
-	expect(startAloneAfter+3, "demo-0.a") // the chosen router has restarted
-	router(2, nil)                        // runs but does not report
+	expect(startAloneAfter+3, "demo-0.a") // demo-1 has restarted, so the operator chooses again
+	router(2, nil)                        // demo-2 runs without reporting, so the longer timeout applies
 	expect(startAloneAfter+4, "")
 	expect(startAloneAfterIfUnreachable, "demo-0.a")
 	s.view.Replicas["demo-1"] = routerstate.Replica{Believed: true, State: &v1alpha1.RouterReplicaState{Member: "demo-1.b", Ready: true}}
 	expect(startAloneAfterIfUnreachable+1, "")
 	s.view.Replicas["demo-1"] = routerstate.Replica{Believed: true, State: waiting("demo-1.c")}
-	expect(startAloneAfterIfUnreachable+2, "") // the waiting period starts over
+	expect(startAloneAfterIfUnreachable+2, "") // demo-1 has served in between, so the timeout starts over
 }

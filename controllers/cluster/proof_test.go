@@ -22,9 +22,9 @@ func TestPodOnALostNodeDoesNotHoldACorrectedTemplate(t *testing.T) {
 	}{
 		"demo-2 may still be draining":   {-time.Second, crashing, ""},
 		"the node of demo-2 is lost":     {time.Minute, crashing, "demo-1"},
-		"demo-1 is already being ended":  {time.Minute, rolloutPod{name: "demo-1", outdated: true, stopping: true}, ""},
-		"the new demo-1 has no proof":    {time.Minute, rolloutPod{name: "demo-1"}, ""},
-		"the new demo-1 has been proved": {time.Minute, rolloutPod{name: "demo-1", ready: true}, "demo-0"},
+		"demo-1 is already terminating":  {time.Minute, rolloutPod{name: "demo-1", outdated: true, stopping: true}, ""},
+		"the new demo-1 has not started": {time.Minute, rolloutPod{name: "demo-1"}, ""},
+		"the new demo-1 is ready":        {time.Minute, rolloutPod{name: "demo-1", ready: true}, "demo-0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := &scope{name: types.NamespacedName{Name: "demo"}, now: time.Unix(1e9, 0)}

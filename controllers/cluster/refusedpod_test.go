@@ -21,13 +21,13 @@ func TestNewestEvent(t *testing.T) {
 		events []corev1.Event
 		want   string
 	}{
-		{"none", nil, ""},
-		{"an old one", []corev1.Event{event("old", time.Hour)}, ""},
-		{"two", []corev1.Event{event("new", 2*time.Minute), event("older", 3*time.Minute)}, "new"},
-		{"one that came again", []corev1.Event{event("new", 2*time.Minute), again}, "again"},
+		{"no events", nil, ""},
+		{"an old event is ignored", []corev1.Event{event("old", time.Hour)}, ""},
+		{"the newer of two events wins", []corev1.Event{event("new", 2*time.Minute), event("older", 3*time.Minute)}, "new"},
+		{"a series counts from its last repetition", []corev1.Event{event("new", 2*time.Minute), again}, "again"},
 	} {
 		if got := newestMessage(c.events, now.Add(-maxEventAge)); got != c.want {
-			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+			t.Errorf("%s: newestMessage = %q, want %q", c.name, got, c.want)
 		}
 	}
 }

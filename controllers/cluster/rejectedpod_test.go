@@ -37,7 +37,7 @@ func TestRejectedPodIsNamedAtOnceAndStallsLater(t *testing.T) {
 			o := observation{desired: sizeOf(set), outdated: len(old), decision: s.decision, rejected: s.memory.rejectedPod}
 			o.blocker = s.trackBlocker(findBlocker(s, len(old), nil))
 			if !strings.Contains(progressing(o).Message, "SysctlForbidden") || stalled(o).IsTrue() != (passed >= stallTimeout) {
-				t.Fatalf("after %s with %d old pods: %+v and %+v", passed, len(old), progressing(o), stalled(o))
+				t.Fatalf("after %s with %d old pods, Progressing is %+v and Stalled is %+v; want SysctlForbidden, and Stalled from %s on", passed, len(old), progressing(o), stalled(o), stallTimeout)
 			}
 		}
 
@@ -46,11 +46,11 @@ func TestRejectedPodIsNamedAtOnceAndStallsLater(t *testing.T) {
 		empty := set.DeepCopy()
 		empty.Spec.Replicas = new(int32(0))
 		if rejectedPodOf(s, corrected) != nil || rejectedPodOf(s, empty) != nil {
-			t.Error("the rejection outlasts its template or its place in the StatefulSet")
+			t.Error("rejectedPodOf returns a pod after a new template or scaling to zero, want nil")
 		}
 		s.pods = pod("demo-0", "new", running)
 		if rejectedPodOf(s, set) != nil {
-			t.Error("the rejection outlasts the start of the pod")
+			t.Error("rejectedPodOf returns a pod that has started since, want nil")
 		}
 	}
 }

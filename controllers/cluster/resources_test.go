@@ -18,12 +18,12 @@ func TestOnlyARecentOOMKillOfARouterIsAShortage(t *testing.T) {
 		status corev1.ContainerStatus
 		want   bool
 	}{
-		"never ended":     {corev1.ContainerStatus{Name: "router"}, false},
-		"restarted":       {corev1.ContainerStatus{Name: "router", LastTerminationState: ended(oomKilled, 9*time.Minute)}, true},
-		"killed again":    {corev1.ContainerStatus{Name: "router", State: ended(oomKilled, 0), LastTerminationState: ended(oomKilled, time.Hour)}, true},
-		"ten minutes ago": {corev1.ContainerStatus{Name: "router", LastTerminationState: ended(oomKilled, 10*time.Minute)}, false},
-		"another crash":   {corev1.ContainerStatus{Name: "router", LastTerminationState: ended("Error", 0)}, false},
-		"a sidecar":       {corev1.ContainerStatus{Name: "proxy", LastTerminationState: ended(oomKilled, 0)}, false},
+		"the router never exited":      {corev1.ContainerStatus{Name: "router"}, false},
+		"an OOM kill nine minutes ago": {corev1.ContainerStatus{Name: "router", LastTerminationState: ended(oomKilled, 9*time.Minute)}, true},
+		"an old and a new OOM kill":    {corev1.ContainerStatus{Name: "router", State: ended(oomKilled, 0), LastTerminationState: ended(oomKilled, time.Hour)}, true},
+		"an OOM kill ten minutes ago":  {corev1.ContainerStatus{Name: "router", LastTerminationState: ended(oomKilled, 10*time.Minute)}, false},
+		"a crash without an OOM kill":  {corev1.ContainerStatus{Name: "router", LastTerminationState: ended("Error", 0)}, false},
+		"an OOM kill of a sidecar":     {corev1.ContainerStatus{Name: "proxy", LastTerminationState: ended(oomKilled, 0)}, false},
 	} {
 		pod := corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{test.status}}}
 		message := memoryShortage(&scope{now: now, pods: []corev1.Pod{{}, pod}})

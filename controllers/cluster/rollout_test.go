@@ -51,68 +51,68 @@ func TestDecide(t *testing.T) {
 		action, pod, reason string
 		words               string
 	}{
-		{"nothing to replace", fleet(3, func(v *rolloutView) { updated(v, 0, 1, 2) }), "", "", "", ""},
-		{"the last one first", fleet(3, nil), "drain", "demo-2", ReasonDraining, "its router is draining"},
-		{"then the one before", fleet(3, func(v *rolloutView) { updated(v, 2) }), "drain", "demo-1", ReasonDraining, ""},
-		{"a router is being stopped", fleet(3, func(v *rolloutView) { v.pods[2].stopping = true }), "wait", "demo-2", ReasonRouterStopping, ""},
-		{"its successor is not there yet", fleet(3, func(v *rolloutView) { v.pods = v.pods[:2] }), "wait", "", ReasonPodMissing, "2 of 3 pods"},
-		{"and cannot be made", fleet(3, func(v *rolloutView) { v.pods, v.createError = v.pods[:2], "exceeded quota: pods" }),
+		{"does nothing if all pods are updated", fleet(3, func(v *rolloutView) { updated(v, 0, 1, 2) }), "", "", "", ""},
+		{"drains the highest ordinal first", fleet(3, nil), "drain", "demo-2", ReasonDraining, "its router is draining"},
+		{"drains the next pod once the first is updated", fleet(3, func(v *rolloutView) { updated(v, 2) }), "drain", "demo-1", ReasonDraining, ""},
+		{"waits for a stopping router", fleet(3, func(v *rolloutView) { v.pods[2].stopping = true }), "wait", "demo-2", ReasonRouterStopping, ""},
+		{"waits for a missing pod", fleet(3, func(v *rolloutView) { v.pods = v.pods[:2] }), "wait", "", ReasonPodMissing, "2 of 3 pods"},
+		{"says why a missing pod cannot be created", fleet(3, func(v *rolloutView) { v.pods, v.createError = v.pods[:2], "exceeded quota: pods" }),
 			"wait", "", ReasonPodMissing, "2 of 3 pods exist, and Kubernetes cannot create another: exceeded quota: pods."},
-		{"its successor starts", fleet(3, func(v *rolloutView) { updated(v, 2); down(&v.pods[2]) }), "wait", "demo-2", ReasonRouterStarting, ""},
-		{"its successor runs and is not ready", fleet(3, func(v *rolloutView) { updated(v, 2); v.pods[2].ready = false }),
+		{"waits for a new pod to start", fleet(3, func(v *rolloutView) { updated(v, 2); down(&v.pods[2]) }), "wait", "demo-2", ReasonRouterStarting, ""},
+		{"waits for a running new router to become ready", fleet(3, func(v *rolloutView) { updated(v, 2); v.pods[2].ready = false }),
 			"wait", "demo-2", ReasonRouterStarting, ""},
-		{"the new image cannot be had", fleet(3, func(v *rolloutView) { updated(v, 2); down(&v.pods[2]); v.pods[2].problem = image }),
+		{"waits if the new image cannot be pulled", fleet(3, func(v *rolloutView) { updated(v, 2); down(&v.pods[2]); v.pods[2].problem = image }),
 			"wait", "demo-2", ReasonRouterBroken, image + " The other routers are not replaced until it is: correct the spec"},
-		{"and an old router crashes: the new image would not help it", fleet(3, func(v *rolloutView) {
+		{"keeps an old pod that is down if the new image cannot be pulled", fleet(3, func(v *rolloutView) {
 			updated(v, 2)
 			down(&v.pods[2])
 			down(&v.pods[1])
 			v.pods[2].problem = image
 		}), "wait", "demo-2", ReasonRouterBroken, ""},
-		{"the image was corrected", fleet(3, func(v *rolloutView) { down(&v.pods[2]); v.pods[2].problem = image }),
+		{"removes the broken pod after the image is corrected", fleet(3, func(v *rolloutView) { down(&v.pods[2]); v.pods[2].problem = image }),
 			"remove", "demo-2", ReasonRemoving, "not running a router"},
-		{"and goes back to what the others have", fleet(3, func(v *rolloutView) { updated(v, 0, 1); down(&v.pods[2]) }), "remove", "demo-2", ReasonRemoving, ""},
-		{"none ever served: they do not wait for one another", fleet(3, func(v *rolloutView) {
+		{"removes the broken pod after a revert", fleet(3, func(v *rolloutView) { updated(v, 0, 1); down(&v.pods[2]) }), "remove", "demo-2", ReasonRemoving, ""},
+		{"removes pods that never ran without waiting for each other", fleet(3, func(v *rolloutView) {
 			for i := range v.pods {
 				down(&v.pods[i])
 			}
 			updated(v, 2)
 			v.pods[1].stopping = true
 		}), "remove", "demo-0", ReasonRemoving, ""},
-		{"a router that is not ready goes first", fleet(3, func(v *rolloutView) { v.pods[0].ready = false; v.disagreement = "x" }),
+		{"drains an unready router first", fleet(3, func(v *rolloutView) { v.pods[0].ready = false; v.disagreement = "x" }),
 			"drain", "demo-0", ReasonDraining, "it is not ready"},
-		{"but not while a new one starts", fleet(3, func(v *rolloutView) { updated(v, 2); v.pods[2].ready, v.pods[0].ready = false, false }),
+		{"keeps an unready old router while a new router starts", fleet(3, func(v *rolloutView) { updated(v, 2); v.pods[2].ready, v.pods[0].ready = false, false }),
 			"wait", "demo-2", ReasonRouterStarting, ""},
-		{"a router is not heard", fleet(3, func(v *rolloutView) { v.pods[0].stateKnown, v.pods[0].stateError = false, "connection refused" }),
+		{"waits for an unreachable router", fleet(3, func(v *rolloutView) { v.pods[0].stateKnown, v.pods[0].stateError = false, "connection refused" }),
 			"wait", "demo-0", ReasonRouterNotHeard, "demo-0 (connection refused)"},
-		{"a router has still to be heard", fleet(3, func(v *rolloutView) { v.pods[0].stateKnown = false }), "wait", "demo-0", ReasonNotHeardYet, ""},
-		{"the new one is behind", fleet(3, func(v *rolloutView) { updated(v, 2); v.pods[2].hasLatestSnapshot = false }), "wait", "demo-2", ReasonPending, ""},
-		{"the new one cannot read it", fleet(3, func(v *rolloutView) {
+		{"waits for a router's first report", fleet(3, func(v *rolloutView) { v.pods[0].stateKnown = false }), "wait", "demo-0", ReasonNotHeardYet, ""},
+		{"waits for a new router to load the snapshot", fleet(3, func(v *rolloutView) { updated(v, 2); v.pods[2].hasLatestSnapshot = false }), "wait", "demo-2", ReasonPending, ""},
+		{"waits if a new router rejects the snapshot", fleet(3, func(v *rolloutView) {
 			updated(v, 2)
 			v.pods[2].hasLatestSnapshot, v.pods[2].snapshotError = false, "line 3"
 		}),
 			"wait", "demo-2", ReasonSnapshotRefused, "(line 3)"},
-		{"an old one cannot read it: the new one is to", fleet(3, func(v *rolloutView) { v.pods[1].hasLatestSnapshot, v.pods[1].snapshotError = false, "line 3" }),
+		{"continues if an outdated router rejects the snapshot", fleet(3, func(v *rolloutView) { v.pods[1].hasLatestSnapshot, v.pods[1].snapshotError = false, "line 3" }),
 			"drain", "demo-2", ReasonDraining, ""},
-		{"there is no certificate for it", fleet(3, func(v *rolloutView) {
+		{"waits for a missing certificate", fleet(3, func(v *rolloutView) {
 			v.listenerProblem = &conditions.State{Reason: ReasonCertificateMissing, Message: "There is no Secret."}
 		}), "wait", "", ReasonCertificateMissing, "There is no Secret."},
-		{"one that hangs for that says so", fleet(3, func(v *rolloutView) {
+		{"blames a missing certificate for an unready new pod", fleet(3, func(v *rolloutView) {
 			updated(v, 2)
 			v.pods[2].ready = false
 			v.listenerProblem = &conditions.State{Reason: ReasonCertificateMissing, Message: "There is no Secret."}
 		}), "wait", "", ReasonCertificateMissing, "There is no Secret."},
-		{"the certificate has ended, for old and new", fleet(3, func(v *rolloutView) { v.listenerProblem = &conditions.State{Reason: ReasonCertificateExpired} }),
+		{"continues if old and new pods share an expired certificate", fleet(3, func(v *rolloutView) { v.listenerProblem = &conditions.State{Reason: ReasonCertificateExpired} }),
 			"drain", "demo-2", ReasonDraining, ""},
-		{"lists differ", fleet(3, func(v *rolloutView) {
+		{"reports a lasting disagreement of the routers", fleet(3, func(v *rolloutView) {
 			v.disagreement, v.disagreementPersists = "demo-0 is not connected to demo-1.", true
 		}),
 			"wait", "", ReasonListsDiffer, "is not connected to demo-1"},
-		{"lists differ for a moment", fleet(3, func(v *rolloutView) { v.disagreement = "demo-0 is not connected to demo-1." }), "wait", "", ReasonRoutersSettling, ""},
-		{"a key is being replaced", fleet(3, func(v *rolloutView) { v.rotation = "The key." }), "wait", "", ReasonReplacingKey, "The key."},
-		{"which waits for an old router that knows no keys", fleet(3, func(v *rolloutView) { v.rotation, v.pods[1].reportsNoKeys = "The key.", true }),
+		{"waits during a brief disagreement of the routers", fleet(3, func(v *rolloutView) { v.disagreement = "demo-0 is not connected to demo-1." }), "wait", "", ReasonRoutersSettling, ""},
+		{"waits for a rotation of the gossip key", fleet(3, func(v *rolloutView) { v.rotation = "The key." }), "wait", "", ReasonReplacingKey, "The key."},
+		{"continues during a key rotation if an old router reports no keys", fleet(3, func(v *rolloutView) { v.rotation, v.pods[1].reportsNoKeys = "The key.", true }),
 			"drain", "demo-2", ReasonDraining, ""},
-		{"one that is removed anyway does not count", fleet(4, func(v *rolloutView) {
+		{"ignores an unready pod that a scale-down removes", fleet(4, func(v *rolloutView) {
 			v.majority = true
 			v.pods[3].ready = false
 			updated(v, 3)
@@ -120,19 +120,19 @@ func TestDecide(t *testing.T) {
 			v.desired = 3
 		}),
 			"drain", "demo-2", ReasonDraining, ""},
-		{"one of two routers: there is no other way", fleet(2, func(v *rolloutView) { v.majority = true }), "drain", "demo-1", ReasonDraining, ""},
-		{"one router alone", fleet(1, func(v *rolloutView) { v.majority = true }), "drain", "demo-0", ReasonDraining, ""},
-		{"what is removed anyway is left alone", fleet(3, func(v *rolloutView) { v.desired = 2; v.pods[2].surplus = true }), "drain", "demo-1", ReasonDraining, ""},
+		{"drains one of two routers despite Majority", fleet(2, func(v *rolloutView) { v.majority = true }), "drain", "demo-1", ReasonDraining, ""},
+		{"drains the only router despite Majority", fleet(1, func(v *rolloutView) { v.majority = true }), "drain", "demo-0", ReasonDraining, ""},
+		{"skips an outdated pod that a scale-down removes", fleet(3, func(v *rolloutView) { v.desired = 2; v.pods[2].surplus = true }), "drain", "demo-1", ReasonDraining, ""},
 	} {
 		d := decide(c.v)
 		if string(d.action) != c.action || d.pod != c.pod || d.reason != c.reason || !strings.Contains(d.message, c.words) {
-			t.Errorf("%s: %+v, want %s %s %s %q", c.name, d, c.action, c.pod, c.reason, c.words)
+			t.Errorf("%s: decide = %+v, want action %q, pod %q, reason %q and a message with %q", c.name, d, c.action, c.pod, c.reason, c.words)
 		}
 		if d.action != actionNone && d.message == "" {
-			t.Errorf("%s: nothing is said", c.name)
+			t.Errorf("%s: the decision has no message", c.name)
 		}
 		if (d.action == actionDrain || d.action == actionRemove) && d.uid == "" {
-			t.Errorf("%s: the pod is named without its UID", c.name)
+			t.Errorf("%s: the decision names a pod without its UID", c.name)
 		}
 	}
 }
@@ -140,14 +140,14 @@ func TestDecide(t *testing.T) {
 // If fewer routers are ready than desired, no serving router is stopped where that would cost the majority.
 func TestMajorityIsKept(t *testing.T) {
 	v := fleet(5, func(v *rolloutView) { v.majority = true })
-	v.pods[0].surplus, v.pods[1].surplus = true, true // surplus pods count as absent
+	v.pods[0].surplus, v.pods[1].surplus = true, true // decide ignores pods that a scale-down removes
 	v.desired = 3
 	if d := decide(v); d.action != actionDrain {
-		t.Errorf("%+v: two of three are a majority", d)
+		t.Errorf("decide = %+v, want a drain, because two of three routers are a majority", d)
 	}
 	v.desired = 5
 	if d := (rolloutView{desired: 5, majority: true}).waitBeforeDrain(nil, nil, v.pods[:3]); d == nil || d.reason != ReasonMajorityAtRisk {
-		t.Errorf("%+v: two of five are none", d)
+		t.Errorf("waitBeforeDrain = %+v, want MajorityAtRisk, because two of five routers are no majority", d)
 	}
 }
 
@@ -186,15 +186,15 @@ func TestRolloutEnds(t *testing.T) {
 				switch {
 				case p.name == d.pod && d.action == actionDrain:
 					if p.ready && (serving < n || starting > 0) {
-						t.Fatalf("seed %d: %+v of %+v", seed, d, v.pods)
+						t.Fatalf("seed %d: %+v drains a ready router while another is not ready: %+v", seed, d, v.pods)
 					}
 					p.stopping, p.ready = true, false
 				case p.name == d.pod && d.action == actionRemove:
 					if p.ready || p.running {
-						t.Fatalf("seed %d: %+v of %+v", seed, d, v.pods)
+						t.Fatalf("seed %d: %+v deletes a running router without draining it: %+v", seed, d, v.pods)
 					}
 					p.stopping = true
-				case random.IntN(2) == 0: // time goes by
+				case random.IntN(2) == 0: // Kubernetes recreates a stopping pod, or starts an updated pod
 					if p.stopping {
 						*p = rolloutPod{name: p.name, uid: "new", stateKnown: true, hasLatestSnapshot: true}
 					} else if !p.outdated {
@@ -204,7 +204,7 @@ func TestRolloutEnds(t *testing.T) {
 			}
 		}
 		if steps == 200 {
-			t.Fatalf("seed %d: it does not end: %+v of %+v", seed, decide(v), v.pods)
+			t.Fatalf("seed %d: the update is unfinished after 200 steps, with the decision %+v for the pods %+v", seed, decide(v), v.pods)
 		}
 	}
 }
@@ -216,22 +216,22 @@ func TestWaitingIsToldOnce(t *testing.T) {
 		o.decision = decision{action: actionWait, reason: ReasonRouterStarting, message: "Pod demo-2 is starting."}
 	})
 	if got := progressing(o); got.Reason != ReasonRollingOut || got.Message != "2 of 3 routers remain to be replaced. Pod demo-2 is starting." {
-		t.Errorf("%+v", got)
+		t.Errorf("Progressing is %+v, want RollingOut with the remaining routers and the starting pod", got)
 	}
 	o.decision = decision{action: actionWait, reason: ReasonRouterBroken, message: "Pod demo-2: image."}
 	got := progressing(o)
 	if got.Reason != ReasonRouterBroken || !got.IsTrue() {
-		t.Errorf("%+v", got)
+		t.Errorf("Progressing is %+v, want True with the reason RouterBroken", got)
 	}
 	condition := func(reason string) []metav1.Condition {
 		return []metav1.Condition{{Type: v1alpha1.ConditionProgressing, Reason: reason, Message: "m"}}
 	}
 	if e, ok := waitingEvent(condition(ReasonRollingOut), condition(ReasonRouterBroken)); !ok || e.Type != corev1.EventTypeWarning || e.Note != "m" || e.Action == "" {
-		t.Errorf("%+v %v", e, ok)
+		t.Errorf("waitingEvent = %+v, %v; want a warning with an action and the condition's message", e, ok)
 	}
 	for _, quiet := range [][2]string{{ReasonRouterBroken, ReasonRouterBroken}, {ReasonRouterBroken, ReasonRollingOut}, {ReasonRollingOut, ReasonSettled}, {ReasonSettled, ReasonReplacingKey}} {
 		if e, ok := waitingEvent(condition(quiet[0]), condition(quiet[1])); ok {
-			t.Errorf("%v: %+v", quiet, e)
+			t.Errorf("the change of reason %v causes the event %+v, want none", quiet, e)
 		}
 	}
 }
@@ -308,7 +308,7 @@ func TestFailedTrialKeepsOnlyCrashingPodsWithAnotherImage(t *testing.T) {
 			canaryCluster: &trial.Cluster{State: trial.Failed},
 		})
 		if got.action != want {
-			t.Errorf("pod with %s: got %+v, want %s", image, got, want)
+			t.Errorf("pod with %s: decide = %+v, want %s", image, got, want)
 		}
 	}
 }
@@ -319,7 +319,7 @@ func TestHeldPodDoesNotShieldOneThatNeverRan(t *testing.T) {
 	v.pods[1] = rolloutPod{name: "restarting", outdated: true, hasRun: true}
 	got := decide(v)
 	if got.pod != "pending" || got.needsStartChecks {
-		t.Errorf("got %+v", got)
+		t.Errorf("decide = %+v, want the pending pod to be replaced without start checks", got)
 	}
 }
 
@@ -335,7 +335,7 @@ func TestLongOutageAllowsOneReplacement(t *testing.T) {
 		s.now = s.now.Add(passed)
 		err := r.readRouters(t.Context(), s)
 		if err != nil || s.longOutage != want {
-			t.Fatalf("longOutage is %v, with the error %v", s.longOutage, err)
+			t.Fatalf("longOutage is %v, with the error %v; want %v and no error", s.longOutage, err, want)
 		}
 	}
 	expect(0, false)

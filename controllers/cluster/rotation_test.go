@@ -50,31 +50,31 @@ func TestNextKeys(t *testing.T) {
 		want    keyState
 		waits   string
 	}{
-		"nothing asked":                    {settled, "", []keyReport{router("old")}, settled, ""},
-		"asked and done":                   {settled, "1", []keyReport{router("old")}, settled, ""},
-		"asked":                            {settled, "2", []keyReport{router("old")}, under("old", "new"), ""},
-		"asked, and a router is not heard": {settled, "2", []keyReport{{name: "demo-1"}}, settled, "demo-1 (the operator cannot read its state)"},
-		"asked, and a router is too old":   {settled, "2", []keyReport{{name: "demo-1", stateKnown: true}}, settled, "use a router image of the operator's version"},
-		"the old key alone is read":        {under("old", "new"), "2", []keyReport{router("old", "new"), router("old")}, under("old", "new"), "waits for routers to accept the new key: demo-0."},
-		"both are read":                    {under("old", "new"), "2", []keyReport{router("old", "new")}, under("new", "old"), ""},
-		"a router refuses the file": {under("old", "new"), "2", []keyReport{{name: "demo-2", stateKnown: true, keys: prints("old"), loadError: "line 2: no base64."}},
+		"no rotation is requested":                  {settled, "", []keyReport{router("old")}, settled, ""},
+		"the requested rotation is complete":        {settled, "1", []keyReport{router("old")}, settled, ""},
+		"a request adds a new key":                  {settled, "2", []keyReport{router("old")}, under("old", "new"), ""},
+		"a request waits for an unreachable router": {settled, "2", []keyReport{{name: "demo-1"}}, settled, "demo-1 (the operator cannot read its state)"},
+		"a request waits for a router without keys": {settled, "2", []keyReport{{name: "demo-1", stateKnown: true}}, settled, "use a router image of the operator's version"},
+		"one router lacks the new key":              {under("old", "new"), "2", []keyReport{router("old", "new"), router("old")}, under("old", "new"), "waits for routers to accept the new key: demo-0."},
+		"all routers accept both keys":              {under("old", "new"), "2", []keyReport{router("old", "new")}, under("new", "old"), ""},
+		"a router refuses the key file": {under("old", "new"), "2", []keyReport{{name: "demo-2", stateKnown: true, keys: prints("old"), loadError: "line 2: no base64."}},
 			under("old", "new"), "demo-2 (line 2: no base64)"},
-		"the old one is still used":      {under("new", "old"), "2", []keyReport{router("old", "new")}, under("new", "old"), "to use the new key: demo-0."},
-		"the new one is used":            {under("new", "old"), "2", []keyReport{router("new", "old")}, under("new"), ""},
-		"the old one is still accepted":  {under("new"), "2", []keyReport{router("new", "old")}, under("new"), "to drop the old key: demo-0."},
-		"only the new one is left":       {under("new"), "2", []keyReport{router("new")}, finished, ""},
-		"no router runs":                 {under("new", "old"), "2", nil, under("new"), ""},
-		"the request is taken back":      {under("old", "new"), "", []keyReport{router("old", "new")}, under("new", "old"), ""},
-		"another request meanwhile":      {under("old", "new"), "3", []keyReport{router("old", "new")}, under("new", "old"), ""},
-		"another request at the end":     {under("new"), "3", []keyReport{router("new")}, finished, ""},
-		"somebody took the new key away": {keyState{keys: holds("old"), request: "2", next: prints("lost")[0], completedRequest: "1"}, "2", []keyReport{router("old", "lost")}, under("old", "new"), ""},
-		"somebody took it away too late": {keyState{keys: holds("old"), request: "2", next: prints("lost")[0], completedRequest: "1"}, "2", []keyReport{router("lost", "old")},
+		"a router still uses the old key":           {under("new", "old"), "2", []keyReport{router("old", "new")}, under("new", "old"), "to use the new key: demo-0."},
+		"all routers use the new key":               {under("new", "old"), "2", []keyReport{router("new", "old")}, under("new"), ""},
+		"a router still accepts the old key":        {under("new"), "2", []keyReport{router("new", "old")}, under("new"), "to drop the old key: demo-0."},
+		"all routers have only the new key":         {under("new"), "2", []keyReport{router("new")}, finished, ""},
+		"no router runs":                            {under("new", "old"), "2", nil, under("new"), ""},
+		"the request is withdrawn midway":           {under("old", "new"), "", []keyReport{router("old", "new")}, under("new", "old"), ""},
+		"another request arrives midway":            {under("old", "new"), "3", []keyReport{router("old", "new")}, under("new", "old"), ""},
+		"another request arrives at the last step":  {under("new"), "3", []keyReport{router("new")}, finished, ""},
+		"a user removed the new key before its use": {keyState{keys: holds("old"), request: "2", next: prints("lost")[0], completedRequest: "1"}, "2", []keyReport{router("old", "lost")}, under("old", "new"), ""},
+		"a user removed the new key while in use": {keyState{keys: holds("old"), request: "2", next: prints("lost")[0], completedRequest: "1"}, "2", []keyReport{router("lost", "old")},
 			keyState{keys: holds("old"), request: "2", next: prints("lost")[0], completedRequest: "1"}, "waits for routers"},
-		"somebody added a key": {under("old", "theirs", "new"), "2", []keyReport{router("old", "theirs", "new")}, under("new", "old", "theirs"), ""},
+		"a user added a third key": {under("old", "theirs", "new"), "2", []keyReport{router("old", "theirs", "new")}, under("new", "old", "theirs"), ""},
 	} {
 		got, waits := nextKeys(c.have, c.request, c.routers, newTestKey)
 		if !got.equal(c.want) || !strings.Contains(waits, c.waits) || (waits == "") != (c.waits == "") {
-			t.Errorf("%s: %q %+v\nwait %q", name, got.keys, got, waits)
+			t.Errorf("%s: nextKeys = %+v (keys %q), waiting for %q; want %+v, waiting for %q", name, got, got.keys, waits, c.want, c.waits)
 		}
 	}
 	many := make([]keyReport, 9)
@@ -82,7 +82,7 @@ func TestNextKeys(t *testing.T) {
 		many[i].name = fmt.Sprintf("demo-%d", i)
 	}
 	if _, waits := nextKeys(settled, "2", many, newTestKey); !strings.Contains(waits, "4 more.") || strings.Contains(waits, "demo-5") {
-		t.Errorf("nine routers: %s", waits)
+		t.Errorf("the message for nine routers is %q, want five names and \"4 more.\"", waits)
 	}
 }
 
@@ -143,7 +143,7 @@ func TestRotationNeverSplits(t *testing.T) {
 			pass(func() bool { return true })
 		}
 		if secret.request != "" || len(secret.keys) != 1 || (request != "" && secret.completedRequest != request) {
-			t.Fatalf("seed %d: the request %q ended in %+v", seed, request, secret)
+			t.Fatalf("seed %d: the request %q ended in %+v, want a completed rotation with one key", seed, request, secret)
 		}
 	}
 }
@@ -184,7 +184,7 @@ func TestKeyReports(t *testing.T) {
 	}
 	want := []string{"heard true [k] e", "silent false [] ", "leaving true [k] e", "lost false [] "}
 	if !slices.Equal(got, want) {
-		t.Errorf("%q\nwant %q", got, want)
+		t.Errorf("keyReports = %q\nwant %q", got, want)
 	}
 }
 
@@ -196,10 +196,10 @@ func TestStrangers(t *testing.T) {
 		{name: "demo-2", stateKnown: true}, {name: "demo-3"},
 	}
 	if got := keyMismatch(have, routers); !slices.Equal(got, []string{"demo-1"}) {
-		t.Errorf("%v", got)
+		t.Errorf("keyMismatch = %v, want [demo-1]", got)
 	}
 	have.request = "1"
 	if got := keyMismatch(have, routers); got != nil {
-		t.Errorf("while the key is replaced: %v", got)
+		t.Errorf("keyMismatch during a rotation = %v, want nil", got)
 	}
 }

@@ -27,12 +27,12 @@ func TestCountThatReturnsIsAnotherSnapshot(t *testing.T) {
 		next := clusterSizeIn(published).WithRouters(routers)
 		published = contentWith(next)
 		if seen[string(published)] || clusterSizeIn(published) != next {
-			t.Fatalf("the snapshot with %+v is an earlier one, or has another count:\n%s", next, published)
+			t.Fatalf("the snapshot for %+v repeats an earlier snapshot, or has the wrong router count:\n%s", next, published)
 		}
 		seen[string(published)] = true
 		again := contentWith(clusterSizeIn(published).WithRouters(routers))
 		if !bytes.Equal(again, published) {
-			t.Fatalf("the same count is another snapshot:\n%s", again)
+			t.Fatalf("repeating the router count changed the snapshot to:\n%s", again)
 		}
 	}
 }
@@ -48,7 +48,7 @@ func TestSerialIsOnlyAComment(t *testing.T) {
 	for serial, want := range map[uint64]string{0: released, 7: comment + released} {
 		_, got, _ := bytes.Cut(contentWith(scaling.Count{Routers: 3, Serial: serial}), []byte("\n---\n"))
 		if string(got) != want {
-			t.Errorf("with the serial %d, the document is:\n%s", serial, got)
+			t.Errorf("with the serial %d, the document is:\n%s\nwant:\n%s", serial, got, want)
 		}
 	}
 }

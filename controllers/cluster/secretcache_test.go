@@ -24,31 +24,31 @@ func TestSecretCache(t *testing.T) {
 		return fresh
 	}
 	if fresh("alice") || !change("1") {
-		t.Error("a Secret that was never read is known")
+		t.Error("a Secret that was never read must not be fresh, and its first version must count as a change")
 	}
 	_, _, changes := c.get(name, []string{"alice"})
 	update("1", changes, "alice")
 	if !fresh("alice") || fresh("alice", "bob") || change("1") {
-		t.Error("what was read does not count, counts for other keys, or is news")
+		t.Error("a Secret must be fresh only for the keys that were read, and its cached version must not count as a change")
 	}
 	if !change("2") || fresh("alice") || !change("2") {
-		t.Error("another version is no news, or not as long as it was not read")
+		t.Error("a new version must make the cached Secret stale, and count as a change until it is read")
 	}
 	_, _, changes = c.get(name, []string{"alice"})
-	if !change("3") { // arrives while version 2 is being read
-		t.Error("a change is no news")
+	if !change("3") { // the watch reports version 3 while version 2 is being read
+		t.Error("recordChange = false for a new version during a read, want true")
 	}
 	update("2", changes, "alice")
 	if fresh("alice") {
-		t.Error("what changed while it was read counts")
+		t.Error("a Secret that changed during its read is fresh, want stale")
 	}
 	_, _, changes = c.get(name, []string{"alice"})
 	update("3", changes, "alice")
 	if !fresh("alice") || !change("") {
-		t.Error("a Secret that is gone is no news")
+		t.Error("a Secret must be fresh after another read, and its deletion must count as a change")
 	}
 	c.update(nil, nil)
 	if len(c.secrets)+len(c.changes) != 0 {
-		t.Error("what nobody refers to is remembered")
+		t.Error("the cache keeps a Secret that no realm refers to, want it empty")
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// The advice names ports only for routers that are running and cannot connect to each other.
+// Ready's message advises checking the ports only if routers are running and cannot connect to each other.
 func TestAdviceFitsTheCause(t *testing.T) {
 	alone := func(o *observation, i int) {
 		o.pods[i].ready = false
@@ -34,8 +34,8 @@ func TestAdviceFitsTheCause(t *testing.T) {
 		change func(*observation)
 		words  string
 	}{
-		"routers have yet to meet": {allAlone, "If this persists"},
-		"routers never meet": {func(o *observation) {
+		"routers have not connected yet": {allAlone, "If this persists"},
+		"routers stay disconnected": {func(o *observation) {
 			allAlone(o)
 			o.split = isSplit(o.view)
 		}, "ports 7946"},
@@ -52,15 +52,15 @@ func TestAdviceFitsTheCause(t *testing.T) {
 			o.pods[2] = podState{name: "demo-2", node: "node3", becameUnready: true}
 			delete(o.view.Replicas, "demo-2")
 		}, "fails its readiness probe"},
-		"a split": {func(o *observation) { members(o, "demo-0 demo-1", "demo-0 demo-1", "demo-2") }, "ports 7946"},
-		"lists differ": {func(o *observation) {
+		"one router is partitioned from the others": {func(o *observation) { members(o, "demo-0 demo-1", "demo-0 demo-1", "demo-2") }, "ports 7946"},
+		"connected routers have different callee lists": {func(o *observation) {
 			o.replica("demo-1", func(r *routerstate.Replica) { r.State.ListHash = "other" })
 			members(o, all, all, all)
 		}, "although they are connected"},
 	} {
 		message := ready(three(test.change)).Message
 		if !strings.Contains(message, test.words) || strings.Contains(message, "7946") != strings.Contains(test.words, "7946") {
-			t.Errorf("%s: %q, want %q", name, message, test.words)
+			t.Errorf("%s: Ready says %q, want %q in it and no other mention of ports", name, message, test.words)
 		}
 	}
 }
@@ -81,7 +81,7 @@ func TestBriefDifferenceIsNotReported(t *testing.T) {
 		s.now = s.now.Add(step.after)
 		got := s.afterGracePeriod(step.seen)
 		if got != step.want {
-			t.Fatalf("%+v: reported %q", step, got)
+			t.Fatalf("step %+v: afterGracePeriod = %q, want %q", step, got, step.want)
 		}
 	}
 }

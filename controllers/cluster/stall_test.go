@@ -34,20 +34,20 @@ func TestWhenAHoldStalls(t *testing.T) {
 		after    time.Duration
 		reason   string
 	}{
-		"a quota":                 {decision: wait(reasonNoRoom, true), after: capacityCheckInterval + time.Second, reason: "NoRoom"},
-		"a waiting pod":           {decision: wait(reasonNoRoom, false), after: stallTimeout, reason: "NoRoom"},
-		"two budgets":             {decision: wait(ReasonDisruptionBudget, true), reason: "DisruptionBudget"},
-		"a budget without room":   {decision: wait(ReasonDisruptionBudget, false), after: stallTimeout, reason: "DisruptionBudget"},
-		"a router is not heard":   {decision: wait(ReasonRouterNotHeard, false), after: stallTimeout, reason: "RouterNotHeard"},
-		"a failed trial":          {decision: wait(reasonImageTrialFailed, true), reason: "ImageTrialFailed"},
-		"a running trial":         {decision: wait(reasonImageTrial, false), after: never},
-		"a new gossip key":        {decision: wait(ReasonReplacingKey, false), after: never},
-		"a lost node":             {decision: wait(ReasonRouterStopping, false), lost: &conditions.State{Reason: ReasonRouterLost}, after: stallTimeout, reason: "RouterLost"},
-		"a lost node, no update":  {lost: &conditions.State{Reason: ReasonRouterLost}, after: never},
-		"a pod does not end":      {decision: wait(ReasonRouterStopping, false), pods: []corev1.Pod{terminating}, after: stallTimeout, reason: "RouterStopping"},
-		"a long drain":            {decision: wait(ReasonRouterStopping, false), pods: []corev1.Pod{draining}, after: never},
-		"a pod is not ready":      {decision: wait(ReasonRouterStarting, false), pods: []corev1.Pod{{}}, after: stallTimeout, reason: "RouterStarting"},
-		"the last pod has no fit": {pods: []corev1.Pod{unschedulablePod()}, after: stallTimeout, reason: "RouterBroken"},
+		"a quota has no room":              {decision: wait(reasonNoRoom, true), after: capacityCheckInterval + time.Second, reason: "NoRoom"},
+		"the nodes have no room":           {decision: wait(reasonNoRoom, false), after: stallTimeout, reason: "NoRoom"},
+		"two disruption budgets overlap":   {decision: wait(ReasonDisruptionBudget, true), reason: "DisruptionBudget"},
+		"a budget refuses the eviction":    {decision: wait(ReasonDisruptionBudget, false), after: stallTimeout, reason: "DisruptionBudget"},
+		"a router is unreachable":          {decision: wait(ReasonRouterNotHeard, false), after: stallTimeout, reason: "RouterNotHeard"},
+		"the image trial has failed":       {decision: wait(reasonImageTrialFailed, true), reason: "ImageTrialFailed"},
+		"the image trial is running":       {decision: wait(reasonImageTrial, false), after: never},
+		"the gossip key is being rotated":  {decision: wait(ReasonReplacingKey, false), after: never},
+		"a node is lost during an update":  {decision: wait(ReasonRouterStopping, false), lost: &conditions.State{Reason: ReasonRouterLost}, after: stallTimeout, reason: "RouterLost"},
+		"a node is lost without an update": {lost: &conditions.State{Reason: ReasonRouterLost}, after: never},
+		"a pod outlives its grace period":  {decision: wait(ReasonRouterStopping, false), pods: []corev1.Pod{terminating}, after: stallTimeout, reason: "RouterStopping"},
+		"a router drains for a long time":  {decision: wait(ReasonRouterStopping, false), pods: []corev1.Pod{draining}, after: never},
+		"a pod is not ready":               {decision: wait(ReasonRouterStarting, false), pods: []corev1.Pod{{}}, after: stallTimeout, reason: "RouterStarting"},
+		"the last pod is unschedulable":    {pods: []corev1.Pod{unschedulablePod()}, after: stallTimeout, reason: "RouterBroken"},
 	} {
 		s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &clusterState{}, decision: test.decision, pods: test.pods}
 		at := func(passed time.Duration) conditions.State {
@@ -57,21 +57,21 @@ func TestWhenAHoldStalls(t *testing.T) {
 		first := at(0)
 		if test.after == never {
 			if got := at(time.Hour); got.IsTrue() {
-				t.Errorf("%s: %+v after an hour", name, got)
+				t.Errorf("%s: Stalled is %+v after an hour, want False", name, got)
 			}
 			continue
 		}
 		if test.after > 0 && (at(test.after-time.Millisecond).IsTrue() || strings.Contains(first.Message, "No user action")) {
-			t.Errorf("%s: stalled before %s, or first %+v", name, test.after, first)
+			t.Errorf("%s: Stalled must be False until %s, and say that the operator waits; at first it is %+v", name, test.after, first)
 		}
 		if got := at(test.after); !got.IsTrue() || got.Reason != test.reason {
-			t.Errorf("%s: %+v after %s, want the reason %s", name, got, test.after, test.reason)
+			t.Errorf("%s: Stalled is %+v after %s, want the reason %s", name, got, test.after, test.reason)
 		}
 
 		s.memory = &clusterState{}
 		s.cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue, Reason: test.reason}}
 		if !at(test.after).IsTrue() {
-			t.Errorf("%s: a restart of the operator ends the stall", name)
+			t.Errorf("%s: Stalled is False after a restart of the operator, want True", name)
 		}
 	}
 }
@@ -90,26 +90,26 @@ func TestTrialState(t *testing.T) {
 		stalled       string
 		early, lately trial.State
 	}{
-		"no pod yet":           {early: trial.Running, lately: trial.None},
-		"the pod is refused":   {stalled: ReasonPodRefused, early: trial.None, lately: trial.None},
-		"no node":              {pods: []corev1.Pod{unschedulablePod()}, early: trial.None, lately: trial.None},
-		"a missing Secret":     {pods: router(waiting("CreateContainerConfigError", 0)), early: trial.None, lately: trial.None},
-		"a sidecar's image":    {pods: router(running, waiting("ErrImagePull", 0)), early: trial.None, lately: trial.None},
-		"a volume is awaited":  {pods: router(waiting("ContainerCreating", 0)), early: trial.Running, lately: trial.None},
-		"the image is missing": {pods: router(waiting("ImagePullBackOff", 0)), early: trial.Failed, lately: trial.Failed},
-		"an unsigned image":    {pods: router(waiting("SignatureValidationFailed", 0)), early: trial.Failed, lately: trial.Failed},
-		"no registry":          {pods: router(waiting("RegistryUnavailable", 0)), early: trial.Failed, lately: trial.Failed},
-		"a damaged image":      {pods: router(waiting("ImageInspectError", 0)), early: trial.Failed, lately: trial.Failed},
-		"a first crash":        {pods: router(waiting("CrashLoopBackOff", 1)), early: trial.Running, lately: trial.Failed},
-		"repeated crashes":     {pods: router(waiting("CrashLoopBackOff", crashLoopRestarts)), early: trial.Failed, lately: trial.Failed},
-		"never ready":          {pods: router(running), early: trial.Running, lately: trial.Failed},
+		"no pod yet":                   {early: trial.Running, lately: trial.None},
+		"the pod is refused":           {stalled: ReasonPodRefused, early: trial.None, lately: trial.None},
+		"the pod is unschedulable":     {pods: []corev1.Pod{unschedulablePod()}, early: trial.None, lately: trial.None},
+		"a missing Secret":             {pods: router(waiting("CreateContainerConfigError", 0)), early: trial.None, lately: trial.None},
+		"a sidecar's image is missing": {pods: router(running, waiting("ErrImagePull", 0)), early: trial.None, lately: trial.None},
+		"a volume is awaited":          {pods: router(waiting("ContainerCreating", 0)), early: trial.Running, lately: trial.None},
+		"the image is missing":         {pods: router(waiting("ImagePullBackOff", 0)), early: trial.Failed, lately: trial.Failed},
+		"an unsigned image":            {pods: router(waiting("SignatureValidationFailed", 0)), early: trial.Failed, lately: trial.Failed},
+		"the registry is unavailable":  {pods: router(waiting("RegistryUnavailable", 0)), early: trial.Failed, lately: trial.Failed},
+		"a damaged image":              {pods: router(waiting("ImageInspectError", 0)), early: trial.Failed, lately: trial.Failed},
+		"a first crash":                {pods: router(waiting("CrashLoopBackOff", 1)), early: trial.Running, lately: trial.Failed},
+		"repeated crashes":             {pods: router(waiting("CrashLoopBackOff", crashLoopRestarts)), early: trial.Failed, lately: trial.Failed},
+		"the router never gets ready":  {pods: router(running), early: trial.Running, lately: trial.Failed},
 	} {
 		cluster := &v1alpha1.WampCluster{}
 		cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionStalled, Reason: test.stalled}}
 		early, _ := trialState(cluster, &appsv1.StatefulSet{}, test.pods, time.Second)
 		lately, _ := trialState(cluster, &appsv1.StatefulSet{}, test.pods, stallTimeout+time.Second)
 		if early != test.early || lately != test.lately {
-			t.Errorf("%s: the states are %d and %d, want %d and %d", name, early, lately, test.early, test.lately)
+			t.Errorf("%s: trialState is %d after a second and %d after the timeout, want %d and %d", name, early, lately, test.early, test.lately)
 		}
 	}
 }
@@ -123,7 +123,7 @@ func TestRestartAfterALongRunIsNoCrashLoop(t *testing.T) {
 			router.RestartCount = crashLoopRestarts
 			text, stuck := podProblem(&corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{router}}})
 			if stuck != want || (text != "") != want {
-				t.Errorf("after a run from %s: stuck is %v, with the text %q", start, stuck, text)
+				t.Errorf("after a run from %s: stuck is %v, with the text %q; want %v", start, stuck, text, want)
 			}
 		}
 	}

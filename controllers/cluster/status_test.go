@@ -25,7 +25,7 @@ func TestUpdateIsIncompleteWhileTheCacheLacksIt(t *testing.T) {
 		s := &scope{name: client.ObjectKeyFromObject(cached), cluster: &v1alpha1.WampCluster{}, memory: &clusterState{appliedGeneration: applied}}
 		got := ready(three(func(o *observation) { o.generationUnobserved = r.observation(t.Context(), s).generationUnobserved }))
 		if got.IsTrue() != want {
-			t.Errorf("after applying generation %d, Ready is %+v", applied, got)
+			t.Errorf("after applying generation %d, Ready is %+v, want %t", applied, got, want)
 		}
 	}
 }

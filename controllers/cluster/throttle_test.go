@@ -27,15 +27,15 @@ func TestPace(t *testing.T) {
 		now = now.Add(20 * time.Millisecond)
 	}
 	if compilations < 40 || compilations > 70 {
-		t.Errorf("%d compilations in 100 s of changes", compilations)
+		t.Errorf("%d compilations in 100 s of changes, want 40 to 70", compilations)
 	}
 	now = now.Add(5 * time.Second)
 	if wait := p.remainingDelay(now); wait != 0 {
-		t.Errorf("a change after a pause waits %s", wait)
+		t.Errorf("the first change after a pause waits %s, want 0", wait)
 	}
 	p.recordCompilation(now)
 	if wait := p.remainingDelay(now); wait != throttleMin {
-		t.Errorf("the one after it waits %s", wait)
+		t.Errorf("the second change after a pause waits %s, want %s", wait, throttleMin)
 	}
 }
 
@@ -53,7 +53,7 @@ func TestNewGenerationIsNotPaced(t *testing.T) {
 		s.memory.throttle.recordCompilation(s.now)
 		err := r.compileSnapshot(t.Context(), s)
 		if !errors.Is(err, want) {
-			t.Errorf("generation %d: got %v, want %v", generation, err, want)
+			t.Errorf("generation %d: compileSnapshot = %v, want %v", generation, err, want)
 		}
 	}
 }

@@ -15,6 +15,6 @@ func TestStatusListsTheOlderVersionFirst(t *testing.T) {
 		o.view.Replicas[name] = routerstate.Replica{State: &v1alpha1.RouterReplicaState{Version: version}}
 	}
 	if got, want := routerVersions(o, ""), "v0.9.0,v0.10.0"; got != want {
-		t.Errorf("got %s, want %s", got, want)
+		t.Errorf("routerVersions = %s, want %s", got, want)
 	}
 }

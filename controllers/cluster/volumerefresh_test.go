@@ -36,7 +36,7 @@ func TestVolumeRefresh(t *testing.T) {
 	}
 	want := []time.Duration{0, 500 * time.Millisecond, 1500 * time.Millisecond, 3500 * time.Millisecond, 7500 * time.Millisecond, 15500 * time.Millisecond}
 	if len(written) != maxRefreshes || written[0] != "new" {
-		t.Fatalf("written %v", written)
+		t.Fatalf("the annotations are %v, want %d, beginning with \"new\"", written, maxRefreshes)
 	}
 	seen := map[string]bool{}
 	for i, annotation := range written {
@@ -49,15 +49,15 @@ func TestVolumeRefresh(t *testing.T) {
 		}
 	}
 	if annotation, _, _ := n.next("newer", behindSnapshot("newer", serving("old")), now); annotation != "newer" {
-		t.Errorf("another snapshot is refreshed with %q", annotation)
+		t.Errorf("the annotation for the next snapshot is %q, want \"newer\"", annotation)
 	}
 	for name, replica := range map[string]routerstate.Replica{
-		"serves it":    serving("new"),
-		"never heard":  {},
-		"lost for now": {State: serving("old").State},
+		"the router is up to date":      serving("new"),
+		"the router has never reported": {},
+		"the router is disconnected":    {State: serving("old").State},
 	} {
 		if annotation, again, _ := (volumeRefresh{}).next("new", behindSnapshot("new", replica), now); annotation != "" || again != 0 {
-			t.Errorf("a router that %s: %q, %s", name, annotation, again)
+			t.Errorf("%s: got the annotation %q and a retry after %s, want neither", name, annotation, again)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func TestClassify(t *testing.T) {
 		}
 		got := Classify(fmt.Errorf("applying: %w", &apierrors.StatusError{ErrStatus: status}))
 		if got != test.want {
-			t.Errorf("%+v: got kind %d", test, got)
+			t.Errorf("%+v: Classify = %d, want %d", test, got, test.want)
 		}
 	}
 }

@@ -29,7 +29,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// routerStream is a router that reports one state.
+// routerStream is an http.RoundTripper that fakes a router: it reports one state, and keeps the stream open.
 type routerStream v1alpha1.RouterState
 
 func (s *routerStream) RoundTrip(request *http.Request) (*http.Response, error) {
@@ -42,7 +42,7 @@ func (s *routerStream) RoundTrip(request *http.Request) (*http.Response, error) 
 	return &http.Response{StatusCode: http.StatusOK, Body: reader}, nil
 }
 
-// stalledRollout is a namespace as a starting operator finds it. The pod "old" is the active callee of the WampProcedure
+// stalledRollout is a fixture with a new operator and two pods. The pod "old" is the active callee of the WampProcedure
 // "charge". It shares the procedure "list" with the pod "next", whose release lacks "charge".
 type stalledRollout struct {
 	*WithT
@@ -105,7 +105,7 @@ func newStalledRollout(t *testing.T, others int) stalledRollout {
 	}
 	resolver.Snapshots.Decide(client.ObjectKeyFromObject(cluster), decided)
 	resolver.Watcher.Watch(client.ObjectKeyFromObject(cluster), []routerstate.Target{{Replica: "demo-0", IP: "127.0.0.1"}}, "token")
-	t.Cleanup(func() { g.Expect(resolver.Watcher.Start(t.Context())).To(Succeed()) }) // closes the stream
+	t.Cleanup(func() { g.Expect(resolver.Watcher.Start(t.Context())).To(Succeed()) }) // with a canceled context, Start closes the router's stream
 	synctest.Wait()
 	return stalledRollout{g, &Reconciler{Client: api, Live: api, Resolver: resolver, Now: time.Now}, t.Context(), router}
 }
@@ -154,11 +154,11 @@ func TestInheritedLabelWaitsOnlyForItsOwnCallee(t *testing.T) {
 		instance, podNamespace, address string
 		hostNetwork, wantLabel          bool
 	}{
-		"token of another pod":   {instance: "other", podNamespace: "shop"},
-		"address of another pod": {instance: "old", address: "192.0.2.2"},
-		"address of its node":    {address: "192.0.2.1", hostNetwork: true},
-		"its token":              {instance: "old", podNamespace: "shop", wantLabel: true},
-		"its address":            {address: "192.0.2.1", wantLabel: true},
+		"the callee has another pod's token":       {instance: "other", podNamespace: "shop"},
+		"the callee has another pod's address":     {instance: "old", address: "192.0.2.2"},
+		"the callee has the node's address":        {address: "192.0.2.1", hostNetwork: true},
+		"the callee has the labeled pod's token":   {instance: "old", podNamespace: "shop", wantLabel: true},
+		"the callee has the labeled pod's address": {address: "192.0.2.1", wantLabel: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -186,15 +186,15 @@ func TestInheritedLabelWaitsOnlyForItsOwnCallee(t *testing.T) {
 
 				s.Expect(s.podAfterPass("next").Labels).To(HaveKey(LabelActive))
 				if _, labeled := s.podAfterPass("old").Labels[LabelActive]; labeled != test.wantLabel {
-					t.Errorf("labeled is %t, want %t", labeled, test.wantLabel)
+					t.Errorf("the old pod has the active label: %t, want %t", labeled, test.wantLabel)
 				}
 			})
 		})
 	}
 }
 
-// A readiness gate opens even while new sessions use up the lookup rate. The newest sessions are looked up first, so an old one
-// could wait indefinitely.
+// A readiness gate opens even while new sessions exhaust the rate limit for pod lookups. The newest sessions are looked up
+// first, so the lookup for an old session could wait indefinitely.
 func TestGateOpensWhileSessionsComeAndGo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const others = namespaceRate * burstSeconds
@@ -258,7 +258,7 @@ func TestLabelIsCorrectedAfterALostAnswer(t *testing.T) {
 				setActive(active)
 				s.Client = api
 				if _, labeled := s.podAfterPass("old").Labels[LabelActive]; labeled != active {
-					t.Errorf("answer %v: labeled is %t, want %t", answer, labeled, active)
+					t.Errorf("after a patch that returned %v, the pod has the active label: %t, want %t", answer, labeled, active)
 				}
 			}
 		})

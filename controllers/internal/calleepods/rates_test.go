@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// podServer counts requests. Its only pod is named "inside".
+// podServer is a fake API server that counts requests. Its only pod is named "inside".
 type podServer struct{ requests int }
 
 func (s *podServer) Get(_ context.Context, key client.ObjectKey, into client.Object, _ ...client.GetOption) error {
@@ -59,7 +59,7 @@ func TestCalleesOutsideOfKubernetesCauseFewRequests(t *testing.T) {
 		add(fmt.Sprint("device-", i), fmt.Sprintf("192.0.%d.%d:4000", i/250, i%250+1))
 	}
 	if requests := run(time.Minute); requests > 660 {
-		t.Errorf("%d requests in the first minute", requests)
+		t.Errorf("%d requests in the first minute, want at most 660", requests)
 	}
 	inside := add("inside", "10.0.0.1:4000")
 	run(time.Second)
@@ -68,6 +68,6 @@ func TestCalleesOutsideOfKubernetesCauseFewRequests(t *testing.T) {
 	}
 	run(2 * time.Minute)
 	if requests := run(time.Minute); requests > 135 {
-		t.Errorf("%d requests in a later minute", requests)
+		t.Errorf("%d requests in a later minute, want at most 135", requests)
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 // serviceOf returns a service and its pods. Each entry is "WORKLOAD RELEASE PROCEDURES [FLAG...]". RELEASE is a digit that
 // grows with the release's creation time, and PROCEDURES has a letter for each procedure. The flags are ready, opening, active,
-// drained and stable. The last one is a group in spec.traffic.
+// drained and stable. The flag stable puts the instance into a group of spec.traffic.
 func serviceOf(entries []string) (s service, pods []*gatedPod) {
 	s = service{name: "billing"}
 	for _, entry := range entries {
@@ -55,33 +55,33 @@ func TestWhatAPodNeeds(t *testing.T) {
 		pods []string
 		want string
 	}{
-		"a stable pod beside a canary":             {[]string{"main 1 a", "main 1 a ready", "canary 2 ab ready"}, ""},
-		"a stable pod beside a stalled release":    {[]string{"main 1 ab", "main 1 ab ready", "main 2 ac"}, ""},
-		"the only stable pod beside a canary":      {[]string{"main 1 a", "canary 2 ab ready"}, pause},
-		"the only old pod beside a stalled one":    {[]string{"main 1 ab", "main 2 ac"}, pause},
-		"the stalled one beside that pod":          {[]string{"main 2 ac", "main 1 ab opening"}, "registered b,"},
-		"a pod that is still registering":          {[]string{"main 2 a", "main 2 ac ready", "main 1 a ready"}, "registered c,"},
-		"a sibling has a procedure of its own":     {[]string{"main 1 a", "main 1 ab ready", "main 1 a ready"}, ""},
-		"a restart of stable pods beside a canary": {[]string{"main 3 a", "main 1 a ready", "canary 2 ab ready"}, ""},
-		"a canary of the same workload":            {[]string{"main 3 a", "main 1 a ready stable", "main 2 ab ready"}, ""},
-		"a canary that drops a procedure":          {[]string{"canary 2 a", "main 1 ab ready stable"}, "registered b,"},
-		"a release that renames a procedure":       {[]string{"main 2 ac", "main 1 ab ready"}, "registered b,"},
-		"and has become active":                    {[]string{"main 2 acd active", "main 1 ab ready"}, "registered b,"},
-		"and has another unready pod":              {[]string{"main 2 acd", "main 2 acd active", "main 1 ab ready"}, "registered b,"},
-		"a procedure that only a standby has":      {[]string{"main 2 a", "main 1 a ready active", "main 1 ab ready"}, ""},
-		"a procedure of a drained instance":        {[]string{"green 2 a", "blue 1 ab ready drained"}, ""},
-		"a rollback":                               {[]string{"main 1 a", "main 2 ab ready"}, pause},
-		"the second pod of a rollback":             {[]string{"main 1 a", "main 1 a ready", "main 2 ab ready"}, ""},
+		"a stable pod beside a canary":                {[]string{"main 1 a", "main 1 a ready", "canary 2 ab ready"}, ""},
+		"a stable pod beside a stalled release":       {[]string{"main 1 ab", "main 1 ab ready", "main 2 ac"}, ""},
+		"the only stable pod beside a canary":         {[]string{"main 1 a", "canary 2 ab ready"}, pause},
+		"the only old pod beside a stalled release":   {[]string{"main 1 ab", "main 2 ac"}, pause},
+		"a stalled release beside an opening old pod": {[]string{"main 2 ac", "main 1 ab opening"}, "registered b,"},
+		"a pod that is still registering":             {[]string{"main 2 a", "main 2 ac ready", "main 1 a ready"}, "registered c,"},
+		"a sibling has a procedure of its own":        {[]string{"main 1 a", "main 1 ab ready", "main 1 a ready"}, ""},
+		"a restart of stable pods beside a canary":    {[]string{"main 3 a", "main 1 a ready", "canary 2 ab ready"}, ""},
+		"a canary of the same workload":               {[]string{"main 3 a", "main 1 a ready stable", "main 2 ab ready"}, ""},
+		"a canary that drops a procedure":             {[]string{"canary 2 a", "main 1 ab ready stable"}, "registered b,"},
+		"a release that renames a procedure":          {[]string{"main 2 ac", "main 1 ab ready"}, "registered b,"},
+		"an active release that renames a procedure":  {[]string{"main 2 acd active", "main 1 ab ready"}, "registered b,"},
+		"two unready pods that rename a procedure":    {[]string{"main 2 acd", "main 2 acd active", "main 1 ab ready"}, "registered b,"},
+		"a procedure that only a standby has":         {[]string{"main 2 a", "main 1 a ready active", "main 1 ab ready"}, ""},
+		"a procedure of a drained instance":           {[]string{"green 2 a", "blue 1 ab ready drained"}, ""},
+		"a rollback":                                  {[]string{"main 1 a", "main 2 ab ready"}, pause},
+		"the second pod of a rollback":                {[]string{"main 1 a", "main 1 a ready", "main 2 ab ready"}, ""},
 	} {
 		s, pods := serviceOf(test.pods)
 		got, _ := gateObstacle(pods[0], pods, declarations{services: []service{s}}, time.Time{})
 		if !strings.Contains(got, test.want) || (got == "") != (test.want == "") {
-			t.Errorf("%s: got %q, want %q", name, got, test.want)
+			t.Errorf("%s: gateObstacle = %q, want %q", name, got, test.want)
 		}
 	}
 }
 
-// The gate also works with routers before 0.6.0, which report only how many procedures an instance lacks of all those that get calls.
+// The readiness gate also works with routers before 0.6.0, which report only the number of procedures that an instance lacks.
 func TestSiblingWithoutComparisons(t *testing.T) {
 	s, pods := serviceOf([]string{"main 1 a", "main 1 a ready", "canary 2 ab ready"})
 	s.comparisons = nil
@@ -93,7 +93,7 @@ func TestSiblingWithoutComparisons(t *testing.T) {
 		s.instances[0].Lacks = lacks
 		got, _ := gateObstacle(pods[0], pods, declarations{services: []service{s}}, time.Time{})
 		if (got == "") != opens {
-			t.Errorf("a pod that lacks %d procedures beside a sibling that lacks 1: %q", lacks, got)
+			t.Errorf("a pod lacks %d procedures and its sibling 1: gateObstacle = %q, want an open gate: %t", lacks, got, opens)
 		}
 	}
 }

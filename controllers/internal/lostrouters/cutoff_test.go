@@ -19,7 +19,7 @@ import (
 // kubeletPeriod is the number of seconds between two status updates of a kubelet.
 const kubeletPeriod = 10
 
-// podStore is the part of an API server that updatePods uses. Operators take turns, so no write has a conflict.
+// podStore fakes the part of an API server that updatePods uses. The operators run one at a time, so no write conflicts.
 type podStore struct {
 	client.Client
 	mu   sync.Mutex
@@ -61,7 +61,7 @@ type site struct {
 	// routers and operators have one digit for each router or operator, which names its node.
 	routers, operators string
 	majority           bool
-	// ownNodeKnown is false for a Deployment that does not pass WAMP_OPERATOR_NODE.
+	// ownNodeKnown is false if the operators do not know their nodes, as when WAMP_OPERATOR_NODE is not set.
 	ownNodeKnown bool
 	// cut is the node whose pod network has failed, and dead has the nodes without power.
 	cut, dead string
@@ -182,7 +182,7 @@ func (s *site) hasOperatorOnLargerSide() bool {
 	})
 }
 
-// kill powers off the given nodes. Their routers must leave the Service in the first pass, if an operator and a ready router survive.
+// kill powers off the given nodes. Their routers must leave the Service in one tick, if an operator and a ready router survive.
 func (s *site) kill(nodes string) {
 	s.dead += nodes
 	s.tick()
@@ -190,12 +190,12 @@ func (s *site) kill(nodes string) {
 	hasWitness := slices.ContainsFunc(s.pods, func(pod *corev1.Pod) bool { return s.state(pod.Spec.NodeName).Ready })
 	for _, pod := range s.pods {
 		if hasOperator && hasWitness && inService(pod) == s.isDead(pod.Spec.NodeName) {
-			s.t.Fatalf("%v: %s is in the Service: %v", s, pod.Name, inService(pod))
+			s.t.Fatalf("%v: %s is in the Service: %v, want %v", s, pod.Name, inService(pod), !inService(pod))
 		}
 	}
 }
 
-// heal ends all faults, and checks that every pod is in the Service again without a leftover mark.
+// heal ends all faults, and checks that every pod is in the Service again and no longer marked as lost.
 func (s *site) heal() {
 	s.cut = ""
 	s.dead = ""
@@ -205,7 +205,7 @@ func (s *site) heal() {
 	s.tick()
 	for _, pod := range s.pods {
 		if !inService(pod) || isReadyAfterMarkedLost(pod) {
-			s.t.Fatalf("%v: %s has the conditions %+v", s, pod.Name, pod.Status.Conditions)
+			s.t.Fatalf("%v: %s has the conditions %+v, want it ready and not marked as lost", s, pod.Name, pod.Status.Conditions)
 		}
 	}
 }

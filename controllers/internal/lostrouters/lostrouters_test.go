@@ -62,16 +62,16 @@ func TestDecide(t *testing.T) {
 		{"one router is lost", all, [3]probeResult{lists("a b"), lists("a b"), silent}, "c", ""},
 		{"two routers are lost", all, [3]probeResult{lists("a"), silent, silent}, "b c", ""},
 		{"the operator reaches no router", all, [3]probeResult{silent, silent, silent}, "", ""},
-		{"only the operator misses a router", all, [3]probeResult{lists("a b c"), lists("a b c"), silent}, "", ""},
-		{"one router still reaches it", all, [3]probeResult{lists("a b"), lists("a b c"), silent}, "", ""},
-		{"only the routers miss a router", all, [3]probeResult{lists("a b"), lists("a b"), lists("c")}, "", ""},
+		{"only the operator cannot reach a router", all, [3]probeResult{lists("a b c"), lists("a b c"), silent}, "", ""},
+		{"one peer still reaches a silent router", all, [3]probeResult{lists("a b"), lists("a b c"), silent}, "", ""},
+		{"only its peers cannot reach a router", all, [3]probeResult{lists("a b"), lists("a b"), lists("c")}, "", ""},
 		{"a stopped container is left to its kubelet", all, [3]probeResult{lists("a b"), lists("a b"), refused}, "", ""},
-		{"a router without a majority is no witness", all, [3]probeResult{minority, silent, silent}, "", ""},
+		{"the report of a router in a minority is ignored", all, [3]probeResult{minority, silent, silent}, "", ""},
 		{"the last routers in the Service stay", [3]corev1.PodCondition{marked, ready, ready}, [3]probeResult{lists("a"), silent, silent}, "", ""},
 		{"a router returns", [3]corev1.PodCondition{ready, ready, marked}, [3]probeResult{lists("a b c"), lists("a b c"), lists("a b c")}, "", "c"},
 		{"a router answers but has not joined", [3]corev1.PodCondition{ready, ready, marked}, [3]probeResult{lists("a b"), lists("a b"), lists("c")}, "", ""},
 		{"a router returns to an empty Service", [3]corev1.PodCondition{marked, nodeNotReady, probeFails}, [3]probeResult{lists("a"), silent, silent}, "", "a"},
-		{"the marks of others stay", [3]corev1.PodCondition{ready, nodeNotReady, probeFails}, [3]probeResult{lists("a b c"), lists("a b c"), lists("a b c")}, "", ""},
+		{"pods that Kubernetes made unready stay unready", [3]corev1.PodCondition{ready, nodeNotReady, probeFails}, [3]probeResult{lists("a b c"), lists("a b c"), lists("a b c")}, "", ""},
 	} {
 		var pods []*corev1.Pod
 		answers := map[types.UID]probeResult{}
@@ -84,7 +84,7 @@ func TestDecide(t *testing.T) {
 			t.Errorf("%s: lost %q and returned %q, want %q and %q", c.name, names(got.lost), names(got.toReadmit), c.lost, c.returned)
 		}
 		if len(got.lost) > 0 && (got.podKeptInService == nil || slices.Contains(got.lost, got.podKeptInService)) {
-			t.Errorf("%s: no witness stays in the Service", c.name)
+			t.Errorf("%s: routers are marked as lost, but no other router is kept in the Service", c.name)
 		}
 	}
 }
@@ -94,14 +94,14 @@ func TestClosedReadinessGateKeepsARouterOut(t *testing.T) {
 	gated.Spec.ReadinessGates = []corev1.PodReadinessGate{{ConditionType: "example.com/load-balancer"}}
 	got := decide([]*corev1.Pod{newPod("a", ready), gated}, map[types.UID]probeResult{"a": lists("a b"), "b": lists("a b")}, "")
 	if len(got.toReadmit) > 0 {
-		t.Error("a pod with a closed readiness gate is put back")
+		t.Error("a pod with a closed readiness gate is readmitted to the Service, want it kept out")
 	}
 }
 
 func TestLost(t *testing.T) {
 	for condition, want := range map[corev1.PodCondition]bool{ready: false, probeFails: false, marked: true, nodeNotReady: true} {
 		if got := Lost(newPod("a", condition)); got != want {
-			t.Errorf("Lost with %+v is %v", condition, got)
+			t.Errorf("Lost with %+v is %v, want %v", condition, got, want)
 		}
 	}
 }
@@ -114,10 +114,10 @@ func TestRefusedConnectionIsNotSilence(t *testing.T) {
 	p := prober{client: &http.Client{}, url: func(routerstate.Target) string { return "http://" + listener.Addr().String() }}
 	pods := []*corev1.Pod{newPod("a", ready)}
 	if got := p.probe(t.Context(), pods)["a"]; got != silent {
-		t.Errorf("a router that does not answer: %+v", got)
+		t.Errorf("the probe of a router that does not answer is %+v, want %+v", got, silent)
 	}
 	_ = listener.Close()
 	if got := p.read(t.Context(), pods[0]); got != refused {
-		t.Errorf("a closed port: %+v", got)
+		t.Errorf("the probe of a closed port is %+v, want %+v", got, refused)
 	}
 }

@@ -48,9 +48,9 @@ func TestAssess(t *testing.T) {
 		{name: "one router on each node", routers: "a b c", nodes: "a b c", spread: byHost},
 		{name: "five routers on three nodes", routers: "a b c a b", nodes: "a b c", spread: byHost},
 		{name: "a free node", routers: "a a b", nodes: "a b c", spread: byHost, want: "node a: r1"},
-		{name: "half of four routers", routers: "a b c a", nodes: "a b c d", spread: byHost, want: "node a: r3"},
-		{name: "three of five routers", routers: "a a a b c", nodes: "a b c", spread: byHost, want: "node a: r2"},
-		{name: "two nodes", routers: "a a a", nodes: "a b", spread: byHost, want: "node a", obstacle: "need 3 nodes"},
+		{name: "two of four routers share a node", routers: "a b c a", nodes: "a b c d", spread: byHost, want: "node a: r3"},
+		{name: "three of five routers share a node", routers: "a a a b c", nodes: "a b c", spread: byHost, want: "node a: r2"},
+		{name: "only two nodes exist", routers: "a a a", nodes: "a b", spread: byHost, want: "node a", obstacle: "need 3 nodes"},
 		{name: "a cordoned node", routers: "a a b", nodes: "a b c", spread: byHost, want: "node a", obstacle: "need 3 nodes",
 			change: func(n nodes) { n["c"].Spec.Unschedulable = true }},
 		{name: "a node that is not ready", routers: "a a b", nodes: "a b c", spread: byHost, want: "node a", obstacle: "need 3 nodes",
@@ -60,9 +60,9 @@ func TestAssess(t *testing.T) {
 			change: func(n nodes) { n["c"].Labels["pool"] = "batch" }},
 		{name: "the crowded node is cordoned", routers: "a a b", nodes: "a b c", spread: byHost, want: "node a", obstacle: "drain or uncordon",
 			change: func(n nodes) { n["a"].Spec.Unschedulable = true }},
-		{name: "no constraint", routers: "a a b", nodes: "a b c", spread: "rack", want: "node a", obstacle: byHost},
-		{name: "one zone", routers: "a b c", nodes: "a/x b/x c/x", spread: byHost},
-		{name: "two zones", routers: "a b c", nodes: "a/x b/x c/y d/y", spread: byZone, want: "zone x", obstacle: "need 3 zones"},
+		{name: "no spread constraint for nodes", routers: "a a b", nodes: "a b c", spread: "rack", want: "node a", obstacle: byHost},
+		{name: "only one zone exists", routers: "a b c", nodes: "a/x b/x c/x", spread: byHost},
+		{name: "only two zones exist", routers: "a b c", nodes: "a/x b/x c/y d/y", spread: byZone, want: "zone x", obstacle: "need 3 zones"},
 		{name: "a free zone", routers: "a b c", nodes: "a/x b/x c/y d/z", spread: byZone, want: "zone x: r1"},
 		{name: "no constraint for zones", routers: "a b c", nodes: "a/x b/x c/y d/z", spread: byHost, want: "zone x", obstacle: byZone},
 		{name: "nodes cannot be read", routers: "a a b", spread: byHost, want: "node a", obstacle: "may not list nodes"},
@@ -99,12 +99,12 @@ func TestAssess(t *testing.T) {
 			got += ": " + risk.PodToEvict.Name
 		}
 		if got != test.want || !strings.Contains(obstacle, test.obstacle) {
-			t.Errorf("%s: got %q (%s), want %q (%s)", test.name, got, obstacle, test.want, test.obstacle)
+			t.Errorf("%s: Assess found the risk %q with the obstacle %q, want %q with %q", test.name, got, obstacle, test.want, test.obstacle)
 		}
 	}
 }
 
-// Placement repairs that the scheduler keeps undoing back off and finally stop, even if the operator restarts after each.
+// If the scheduler keeps undoing a placement repair, the evictions back off and finally stop, even across operator restarts.
 func TestRepairsEnd(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	annotations := map[string]string{}
@@ -133,7 +133,7 @@ func TestRepairsEnd(t *testing.T) {
 		annotations[Annotation] = string(encoded)
 	}
 	if got, want := strings.Join(pauses, " "), "30s 1m0s 2m0s 4m0s 8m0s"; got != want {
-		t.Errorf("pauses %s, want %s", got, want)
+		t.Errorf("the pauses between repairs are %s, want %s", got, want)
 	}
 	history := ParseHistory(annotations)
 	if history.Expired(now.Add(time.Minute)) || !history.Expired(now.Add(time.Hour)) {
@@ -152,14 +152,14 @@ func TestRepairInVainWaitsForOtherNodes(t *testing.T) {
 		risk    *Risk
 		want    bool
 	}{
-		"the pod came back":         {history, risk("new", 2, nodes["c"]), true},
-		"the eviction was refused":  {history, risk("evicted", 2, nodes["c"]), false},
-		"the repair helped":         {history, risk("new", 1, nodes["c"]), false},
-		"there is another node":     {history, risk("new", 2, nodes["c"], nodes["d"]), false},
-		"a later drain crowds them": {history.AfterSuccess(), risk("new", 2, nodes["c"]), false},
+		"the pod returned to its node":           {history, risk("new", 2, nodes["c"]), true},
+		"the eviction was refused":               {history, risk("evicted", 2, nodes["c"]), false},
+		"the repair helped":                      {history, risk("new", 1, nodes["c"]), false},
+		"another target node has appeared":       {history, risk("new", 2, nodes["c"], nodes["d"]), false},
+		"a new risk follows a successful repair": {history.AfterSuccess(), risk("new", 2, nodes["c"]), false},
 	} {
 		if got := test.history.LastRepairFailed(test.risk); got != test.want {
-			t.Errorf("%s: InVain is %v", name, got)
+			t.Errorf("%s: LastRepairFailed = %v, want %v", name, got, test.want)
 		}
 	}
 }

@@ -21,7 +21,7 @@ type lists struct {
 	client.Reader
 	pods   []corev1.Pod
 	quotas []corev1.ResourceQuota
-	// namespaced forbids lists of all namespaces.
+	// namespaced makes listing pods fail with Forbidden, as for an operator without a ClusterRole.
 	namespaced bool
 	// largest, if set, receives the largest number of pods in one response.
 	largest *int
@@ -98,21 +98,21 @@ func TestFindRoom(t *testing.T) {
 		api  lists
 		want string
 	}{
-		"just enough CPU":        {lists{pods: pod("c", "1")}, ""},
-		"too little CPU":         {lists{pods: pod("c", "1001m")}, "make room on node c"},
-		"too many pods":          {lists{pods: append(pod("c", "0"), pod("c", "0")...)}, "make room"},
-		"a pod that has ended":   {lists{pods: pod("c", "2", func(p *corev1.Pod) { p.Status.Phase = corev1.PodSucceeded })}, ""},
-		"a waiting pod":          {lists{pods: pod("", "3")}, ""},
-		"a nominated pod":        {lists{pods: pod("", "2", func(p *corev1.Pod) { p.Status.NominatedNodeName = "c" })}, "make room"},
-		"a pod that runs alone":  {lists{pods: pod("c", "0", alone)}, "make room"},
-		"a quota with room":      {lists{quotas: quota("pods", "3", "4")}, ""},
-		"a full quota":           {lists{quotas: quota("requests.cpu", "3", "3500m")}, "requests.cpu"},
-		"a quota for other pods": {lists{quotas: quota("pods", "0", "0", corev1.ResourceQuotaScopeBestEffort)}, ""},
-		"no right to all pods":   {lists{namespaced: true}, "may not list"},
+		"just enough CPU":           {lists{pods: pod("c", "1")}, ""},
+		"too little CPU":            {lists{pods: pod("c", "1001m")}, "make room on node c"},
+		"too many pods":             {lists{pods: append(pod("c", "0"), pod("c", "0")...)}, "make room"},
+		"a pod that has ended":      {lists{pods: pod("c", "2", func(p *corev1.Pod) { p.Status.Phase = corev1.PodSucceeded })}, ""},
+		"a waiting pod":             {lists{pods: pod("", "3")}, ""},
+		"a nominated pod":           {lists{pods: pod("", "2", func(p *corev1.Pod) { p.Status.NominatedNodeName = "c" })}, "make room"},
+		"a pod with anti-affinity":  {lists{pods: pod("c", "0", alone)}, "make room"},
+		"a quota with room":         {lists{quotas: quota("pods", "3", "4")}, ""},
+		"a full quota":              {lists{quotas: quota("requests.cpu", "3", "3500m")}, "requests.cpu"},
+		"a quota for other pods":    {lists{quotas: quota("pods", "0", "0", corev1.ResourceQuotaScopeBestEffort)}, ""},
+		"listing pods is forbidden": {lists{namespaced: true}, "may not list"},
 	} {
 		got, err := CheckCapacity(t.Context(), test.api, setWith(risk.PodToEvict.Spec), risk)
 		if err != nil || !strings.Contains(got, test.want) || (got == "") != (test.want == "") {
-			t.Errorf("%s: got %q, %v; want %q", name, got, err, test.want)
+			t.Errorf("%s: CheckCapacity = %q, %v; want %q", name, got, err, test.want)
 		}
 	}
 }

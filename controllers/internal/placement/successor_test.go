@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// revisions is an API server that also has the revision of an earlier StatefulSet.
+// revisions is a fake API server that also serves the ControllerRevision of the previous pod template.
 type revisions struct {
 	lists
 	previous *appsv1.StatefulSet
@@ -36,11 +36,11 @@ func TestEstimateFollowsAWebhook(t *testing.T) {
 		admitted, next, used, hard string
 		held                       bool
 	}{
-		"lowered, and a full quota":       {"100Mi", "1Gi", "300Mi", "300Mi", false},
-		"lowered, and an overdrawn quota": {"100Mi", "1Gi", "300Mi", "299Mi", true},
-		"lowered, and then edited":        {"100Mi", "2Gi", "300Mi", "1Gi", true},
-		"raised, and a full quota":        {"2Gi", "1Gi", "6Gi", "6Gi", false},
-		"raised, and an overdrawn quota":  {"2Gi", "1Gi", "6Gi", "5Gi", true},
+		"a lowered request and a full quota":       {"100Mi", "1Gi", "300Mi", "300Mi", false},
+		"a lowered request and an exceeded quota":  {"100Mi", "1Gi", "300Mi", "299Mi", true},
+		"a lowered request that the update raises": {"100Mi", "2Gi", "300Mi", "1Gi", true},
+		"a raised request and a full quota":        {"2Gi", "1Gi", "6Gi", "6Gi", false},
+		"a raised request and an exceeded quota":   {"2Gi", "1Gi", "6Gi", "5Gi", true},
 	} {
 		router := &corev1.Pod{Spec: requesting(test.admitted)}
 		router.Labels = map[string]string{appsv1.StatefulSetRevisionLabel: "previous"}
@@ -51,7 +51,7 @@ func TestEstimateFollowsAWebhook(t *testing.T) {
 		api := revisions{lists: lists{quotas: []corev1.ResourceQuota{quota}}, previous: setWith(requesting("1Gi"))}
 		obstacle, err := UpdateObstacle(t.Context(), api, setWith(requesting(test.next)), router, nil)
 		if held := obstacle.Message != ""; err != nil || held != test.held {
-			t.Errorf("%s: got %q, %v; want a hold: %t", name, obstacle.Message, err, test.held)
+			t.Errorf("%s: UpdateObstacle = %q, %v; want an obstacle: %t", name, obstacle.Message, err, test.held)
 		}
 	}
 }

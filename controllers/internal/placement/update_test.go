@@ -45,36 +45,36 @@ func TestUpdateObstacle(t *testing.T) {
 	for name, test := range map[string]struct {
 		pods   []corev1.Pod
 		quotas []corev1.ResourceQuota
-		// next and class are the CPU and the priority class of the successor.
+		// next and class are the CPU request and the priority class of the router's replacement pod.
 		next, class string
 		want        string
 	}{
-		"full nodes":                  {pods: []corev1.Pod{full}, next: "1"},
-		"full nodes, a larger pod":    {pods: []corev1.Pod{full}, next: "2"},
-		"a waiting pod":               {pods: []corev1.Pod{full, pod("", "500m")}, next: "1", want: "would take the place"},
-		"the last of a long queue":    {pods: append(slices.Repeat([]corev1.Pod{untried}, 9000), full, pod("", "1")), next: "1", want: "would take the place"},
-		"a smaller pod fits beside":   {pods: []corev1.Pod{full, pod("", "500m")}, next: "500m"},
-		"a waiting pod, another fit":  {pods: []corev1.Pod{pod("b", "1"), pod("", "1")}, next: "1"},
-		"a waiting pod is too large":  {pods: []corev1.Pod{full, pod("", "2")}, next: "1"},
-		"a waiting pod must yield":    {pods: []corev1.Pod{full, minor}, next: "1"},
-		"a pod without a scheduler":   {pods: []corev1.Pod{full, untried}, next: "1"},
-		"a pod may lack its volume":   {pods: []corev1.Pod{full, claiming}, next: "1"},
-		"the update has priority":     {pods: []corev1.Pod{full, pod("", "1")}, next: "1", class: "high"},
-		"a full quota":                {quotas: quota("3", "3"), next: "1"},
-		"an exceeded quota":           {quotas: quota("3", "2"), next: "1", want: "raise the quota"},
-		"the update makes room":       {quotas: quota("2500m", "2"), next: "100m"},
-		"the update makes too little": {quotas: quota("3", "2"), next: "100m", want: "raise the quota"},
+		"full nodes":                             {pods: []corev1.Pod{full}, next: "1"},
+		"full nodes, a larger pod":               {pods: []corev1.Pod{full}, next: "2"},
+		"a pending pod would take the room":      {pods: []corev1.Pod{full, pod("", "500m")}, next: "1", want: "would take the place"},
+		"the last of many pending pods competes": {pods: append(slices.Repeat([]corev1.Pod{untried}, 9000), full, pod("", "1")), next: "1", want: "would take the place"},
+		"replacement and pending pod both fit":   {pods: []corev1.Pod{full, pod("", "500m")}, next: "500m"},
+		"another node has room":                  {pods: []corev1.Pod{pod("b", "1"), pod("", "1")}, next: "1"},
+		"a pending pod is too large":             {pods: []corev1.Pod{full, pod("", "2")}, next: "1"},
+		"a pending pod has a lower priority":     {pods: []corev1.Pod{full, minor}, next: "1"},
+		"no scheduler has tried a pending pod":   {pods: []corev1.Pod{full, untried}, next: "1"},
+		"a pending pod may lack its volume":      {pods: []corev1.Pod{full, claiming}, next: "1"},
+		"the replacement has a priority class":   {pods: []corev1.Pod{full, pod("", "1")}, next: "1", class: "high"},
+		"a full quota":                           {quotas: quota("3", "3"), next: "1"},
+		"an exceeded quota":                      {quotas: quota("3", "2"), next: "1", want: "raise the quota"},
+		"the update frees enough quota":          {quotas: quota("2500m", "2"), next: "100m"},
+		"the update frees too little quota":      {quotas: quota("3", "2"), next: "100m", want: "raise the quota"},
 	} {
 		api := lists{pods: append(test.pods, router, pod("a", "1")), quotas: test.quotas, largest: new(0)}
 		next := pod("", test.next).Spec
 		next.PriorityClassName = test.class
 		obstacle, err := UpdateObstacle(t.Context(), api, setWith(next), &router, nodes)
 		if *api.largest > pageSize {
-			t.Errorf("%s: one answer had %d pods", name, *api.largest)
+			t.Errorf("%s: one response had %d pods, want at most %d", name, *api.largest, pageSize)
 		}
 		got := obstacle.Message
 		if err != nil || !strings.Contains(got, test.want) || (got == "") != (test.want == "") {
-			t.Errorf("%s: got %q, %v; want %q", name, got, err, test.want)
+			t.Errorf("%s: UpdateObstacle = %q, %v; want %q", name, got, err, test.want)
 		}
 	}
 }

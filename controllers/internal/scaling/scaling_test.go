@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// router is a pod of the model.
+// router is the state of one router pod in the simulated StatefulSet.
 type router struct {
 	runs, stopping bool
 	// lost is true if the router reads no new snapshot and does not stop. Other routers may still reach it.
@@ -21,14 +21,14 @@ type router struct {
 	count int
 }
 
-// model is a StatefulSet whose pods start, stop and read the snapshot in any order.
+// model simulates a StatefulSet whose pods start, stop and read the snapshot in any order.
 type model struct {
 	desired, size, count int
 	// room is the number of routers that can run. broken is the ordinal of a router that never starts.
 	room, broken int
 	routers      map[int]*router
 	steps        []string
-	// forgetful is true if the operator does not know the counts of lost routers, as after a restart.
+	// forgetful is true if the operator does not know which router count the lost routers have read, as after its restart.
 	forgetful bool
 }
 
@@ -40,17 +40,17 @@ func newModel(size int) *model {
 	return m
 }
 
-// running returns the numbers of the routers that run, in order.
+// running returns the sorted ordinals of the running routers.
 func (m *model) running() []int {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(m.routers)), func(number int) bool { return !m.routers[number].runs })
 }
 
-// reachable returns the numbers of the running routers that are not lost.
+// reachable returns the ordinals of the running routers that are not lost.
 func (m *model) reachable() []int {
 	return slices.DeleteFunc(m.running(), func(number int) bool { return m.routers[number].lost })
 }
 
-// decides reports whether the router with the given number considers routers a majority.
+// decides reports whether the router with the ordinal number considers the given routers a majority.
 func (m *model) decides(number int, routers []int) bool {
 	side := majority.NewSupporters(int64(m.routers[number].count))
 	for _, other := range routers {
@@ -78,7 +78,7 @@ func (m *model) operate() WaitReason {
 	return step.Wait
 }
 
-// advance performs the next Kubernetes step for one pod.
+// advance moves one pod to its next state: it is created, starts, reads the snapshot, stops or is removed.
 func (m *model) advance(number int) {
 	switch r := m.routers[number]; {
 	case r == nil && number < m.size:
@@ -146,17 +146,17 @@ func TestSteps(t *testing.T) {
 		name     string
 		from, to int
 		change   func(*model)
-		// want lists each step as SIZE/COUNT.
+		// want lists each step as SIZE/COUNT: the StatefulSet's replicas, and the router count in the snapshot.
 		want string
 		wait WaitReason
 	}{
 		{name: "a new cluster", from: 0, to: 5, want: "5/5"},
-		{name: "growing", from: 1, to: 3, want: "2/1 2/2 3/2 3/3"},
-		{name: "shrinking", from: 3, to: 1, want: "2/3 2/2 2/1 1/1"},
+		{name: "from one to three", from: 1, to: 3, want: "2/1 2/2 3/2 3/3"},
+		{name: "from three to one", from: 3, to: 1, want: "2/3 2/2 2/1 1/1"},
 		{name: "from one to five", from: 1, to: 5, want: "2/1 2/2 3/2 3/3 4/3 4/4 5/4 5/5"},
 		{name: "from five to one", from: 5, to: 1, want: "4/5 4/4 3/4 3/3 2/3 2/2 2/1 1/1"},
-		{name: "to zero", from: 3, to: 0, want: "0/3 0/0"},
-		{name: "no room", from: 3, to: 6, change: func(m *model) { m.room = 3 }, want: "4/3", wait: WaitForJoin},
+		{name: "from three to zero", from: 3, to: 0, want: "0/3 0/0"},
+		{name: "no room for a new pod", from: 3, to: 6, change: func(m *model) { m.room = 3 }, want: "4/3", wait: WaitForJoin},
 		{name: "pods that never ran", from: 6, to: 3, want: "3/6 3/3", change: func(m *model) {
 			for number := 3; number < 6; number++ {
 				m.routers[number].runs = false
@@ -167,12 +167,12 @@ func TestSteps(t *testing.T) {
 			m.routers[0].runs = false
 		}},
 		{name: "growing with a lost router", from: 3, to: 6, change: lose(1), want: "4/3 4/4 5/4 5/5 6/5 6/6"},
-		{name: "half are lost with the count", from: 4, to: 5, change: lose(0, 1), want: "5/4 5/5"},
-		{name: "half are lost, perhaps without the count", from: 4, to: 5, wait: WaitForOutdatedRouters, change: func(m *model) {
+		{name: "half of the routers are lost and have the latest count", from: 4, to: 5, change: lose(0, 1), want: "5/4 5/5"},
+		{name: "half of the routers are lost and may have an old count", from: 4, to: 5, wait: WaitForOutdatedRouters, change: func(m *model) {
 			lose(0, 1)(m)
 			m.forgetful = true
 		}},
-		{name: "the lost ones are a majority", from: 3, to: 7, change: lose(0, 1), want: "4/3 4/4", wait: WaitForOutdatedRouters},
+		{name: "the lost routers are a majority", from: 3, to: 7, change: lose(0, 1), want: "4/3 4/4", wait: WaitForOutdatedRouters},
 		{name: "the new router is lost", from: 4, to: 5, want: "4/4 5/4 5/5", change: func(m *model) {
 			lose(3)(m)
 			m.count = 3
@@ -217,7 +217,7 @@ func TestOneMajorityAtEachMoment(t *testing.T) {
 		}
 		wait := m.settle()
 		if len(m.running()) != min(m.desired, m.room) || (wait == Done) != (m.desired <= m.room) {
-			t.Fatalf("seed %d: %v run, %d are desired and %d have room; wait %d", seed, m.running(), m.desired, m.room, wait)
+			t.Fatalf("seed %d: the routers %v run, although %d are desired and %d have room; the wait reason is %d", seed, m.running(), m.desired, m.room, wait)
 		}
 	}
 }
@@ -249,23 +249,23 @@ func TestOneMajorityWithLostRouters(t *testing.T) {
 	}
 }
 
-// The count grows from one to two only after the new router has voted, because a majority of two needs its vote.
+// The router count grows from one to two only after the new router has voted, because a majority of two needs its vote.
 func TestNeededRouterCountsWhenItVotes(t *testing.T) {
 	state := State{Desired: 2, Size: 2, Count: 1}
 	for number := range 2 {
 		state.Pods = append(state.Pods, Pod{Ordinal: number, Runs: true, Serves: true, Joined: true, HasLatestClusterSize: true})
 	}
 	if step := Next(state); step.Count != 1 {
-		t.Errorf("before the new router votes, the step is %+v", step)
+		t.Errorf("before the new router votes, the step is %+v, want Count 1", step)
 	}
 	state.NewestRouterHasVoted = true
 	if step := Next(state); step.Count != 2 {
-		t.Errorf("when the new router votes, the step is %+v", step)
+		t.Errorf("when the new router votes, the step is %+v, want Count 2", step)
 	}
 }
 
-// Scaling waits for routers that may have an old count. Routers 0 and 1 are cut off while the container of router 1 restarts,
-// so they may form a majority of three.
+// Scaling waits for routers that may have an old router count. Routers 0 and 1 are cut off while router 1 restarts,
+// so they may still consider themselves a majority of three routers.
 func TestRouterThatWasLastSeenWaitingMayLackTheCount(t *testing.T) {
 	state := State{Desired: 5, Size: 4, Count: 4, Pods: []Pod{
 		{Ordinal: 0, Scheduled: true, Runs: true, Lost: true},
@@ -274,7 +274,7 @@ func TestRouterThatWasLastSeenWaitingMayLackTheCount(t *testing.T) {
 		{Ordinal: 3, Scheduled: true, Runs: true, Joined: true, HasLatestClusterSize: true},
 	}}
 	if step := Next(state); step.Size != 4 || step.Wait != WaitForOutdatedRouters {
-		t.Errorf("the step is %+v", step)
+		t.Errorf("the step is %+v, want Size 4 and WaitForOutdatedRouters", step)
 	}
 }
 
@@ -287,12 +287,13 @@ func TestScalingToZeroAndBackWithTwoLostRouters(t *testing.T) {
 			m.settle()
 		}
 		if len(m.reachable()) != 3 || m.minority() != "" {
-			t.Errorf("with %v lost, %v run after the steps %v. %s", lost, m.reachable(), m.steps, m.minority())
+			t.Errorf("with %v lost, %v run after the steps %v, want three routers with a majority. %s", lost, m.reachable(), m.steps, m.minority())
 		}
 	}
 }
 
-// When three routers are scaled to zero and back, the last one, which is still stopping, is counted before a second router starts.
+// Three routers are scaled to zero and back while one old router is still stopping. The router count must include that old
+// router before a second new router starts.
 func TestPodThatStillStopsIsCountedBeforeASecondOneStarts(t *testing.T) {
 	stopping := Pod{Ordinal: 2, Scheduled: true, Runs: true, Stopping: true, HasLatestClusterSize: true}
 	state := State{Size: 3, Count: 3, NewestRouterHasVoted: true, Pods: []Pod{stopping}}
@@ -322,7 +323,7 @@ func TestClusterSizeStaysWhileTheStatefulSetIsUnsettled(t *testing.T) {
 	} {
 		state.MaxPodsDuringResize = unsettled
 		if got := Next(state); got != want {
-			t.Errorf("with Unsettled %d, the step is %+v, want %+v", unsettled, got, want)
+			t.Errorf("with MaxPodsDuringResize %d, the step is %+v, want %+v", unsettled, got, want)
 		}
 	}
 }

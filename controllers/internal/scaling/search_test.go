@@ -16,16 +16,17 @@ var searchRouters = flag.Int("search.routers", 5, "the largest cluster of the se
 type search struct {
 	// most is the largest value of spec.replicas.
 	most int
-	// allHaveDocuments leaves out routers that start without documents.
+	// allHaveDocuments excludes states in which a router has started without a snapshot.
 	allHaveDocuments bool
 	// foreignPods allows pods to be added by something other than the operator.
 	foreignPods bool
-	// overlooksLeftOver and withoutSerial each switch off a mechanism of the operator.
+	// overlooksLeftOver makes the operator ignore pods left over from a larger size. withoutSerial makes it unable to tell
+	// two snapshots with the same router count apart. The search must find a violation for each.
 	overlooksLeftOver, withoutSerial bool
 	// judge describes a violation in the given routers, or returns "".
 	judge func(routers) string
 
-	// steps has the results of Next for each view, without their Wait.
+	// steps caches the results of Next for each view, without the field Wait.
 	steps map[view][]Step
 }
 
@@ -69,7 +70,8 @@ func wayTo(w world, before map[world]world) (way string) {
 	return way
 }
 
-// afterOperator visits the results of each step. The count that a step replaces may still reach the routers that lack it.
+// afterOperator visits each state to which one scaling step can lead. A snapshot with the previous router count may still
+// reach the routers that have not read it.
 func (s *search) afterOperator(w world, visit func(world)) {
 	lacking := w.where(func(_, count int) bool { return count != int(w.count) })
 	for _, step := range s.stepsFrom(s.viewOf(w)) {
@@ -85,7 +87,8 @@ func (s *search) afterOperator(w world, visit func(world)) {
 	}
 }
 
-// viewOf returns the view of a world. A router without documents may have reported the count before it restarted.
+// viewOf returns what the operator can observe of w. A router without a snapshot counts as up to date, because it may have
+// reported the latest router count before it restarted.
 func (s *search) viewOf(w world) view {
 	current := w.where(func(_, count int) bool { return count == int(w.count) || count == 0 })
 	if !s.withoutSerial {
@@ -96,13 +99,13 @@ func (s *search) viewOf(w world) view {
 
 // troubles lists the ways in which a router that does not serve can appear to the operator.
 var troubles = []func(*Pod){
-	func(*Pod) {}, // in a minority
+	func(*Pod) {}, // the router is in a minority
 	func(p *Pod) { p.Stopping = true },
 	func(p *Pod) {
 		p.Joined = false
 		p.Lost = true
 	},
-	func(p *Pod) { *p = Pod{Ordinal: p.Ordinal, Scheduled: true} }, // its kubelet has not reported the start
+	func(p *Pod) { *p = Pod{Ordinal: p.Ordinal, Scheduled: true} }, // the kubelet has not reported the router's start
 }
 
 // stepsFrom returns every result of Next, for each spec.replicas and each set of routers that appear not to serve.
@@ -140,7 +143,7 @@ func (v view) observe(serving routerSet, trouble func(*Pod)) (pods []Pod) {
 	return pods
 }
 
-// afterKubernetes visits the results of each event of one pod.
+// afterKubernetes visits each state that results when one pod is created, is removed, or reads a snapshot.
 func (s *search) afterKubernetes(w world, visit func(world)) {
 	for number := range s.most {
 		if !w.pods.has(number) {
@@ -166,8 +169,8 @@ func under(decides rule) func(routers) string {
 	return func(r routers) string { return r.twoMajorities(decides) }
 }
 
-// No reachable state has two majorities. Beside routers of 0.9.0, two may exist only in states where that release has them on
-// its own, which requires a router without documents.
+// No reachable state has two majorities. In a cluster mixed with release 0.9.0, two majorities are tolerated only if a router
+// has no snapshot and a cluster of 0.9.0 alone would have them too.
 func TestSearchFindsNoSecondMajority(t *testing.T) {
 	judge := func(r routers) string {
 		alone := r.twoMajorities(currentRule)
@@ -198,16 +201,16 @@ func TestSearchFindsNoSecondMajority(t *testing.T) {
 func TestSearchNoticesMissingMechanisms(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for name, s := range map[string]search{
-		"two routers are left out":         {allHaveDocuments: true, overlooksLeftOver: true, judge: under(currentRule)},
-		"a voter without documents counts": {judge: under(sideRule(0))},
-		"a count is taken back":            {allHaveDocuments: true, withoutSerial: true, judge: under(currentRule)},
-		"P8 excepts pods of someone else":  {allHaveDocuments: true, foreignPods: true, judge: under(currentRule)},
+		"the operator ignores left-over pods": {allHaveDocuments: true, overlooksLeftOver: true, judge: under(currentRule)},
+		"a router without a snapshot votes":   {judge: under(sideRule(0))},
+		"the router count has no serial":      {allHaveDocuments: true, withoutSerial: true, judge: under(currentRule)},
+		"another controller adds pods":        {allHaveDocuments: true, foreignPods: true, judge: under(currentRule)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s.most = 5
 			states, way := s.run()
 			if way == "" {
-				t.Fatalf("not noticed in %d states", states)
+				t.Fatalf("the search found no violation in %d states, want one", states)
 			}
 			t.Log("\n" + way)
 		})

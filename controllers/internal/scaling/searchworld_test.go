@@ -10,9 +10,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/majority"
 )
 
-// This file has the states of the search, and the majorities in them. search_test.go has the steps between states.
+// This file defines the states of the exhaustive search and the majority rules. search_test.go defines the transitions.
 
-// mostRouters is the largest cluster that a state can hold.
+// mostRouters is the largest number of routers that a search state can represent.
 const mostRouters = 7
 
 // routerSet is a bit set of router ordinals.
@@ -45,7 +45,7 @@ func (s routerSet) subsets() iter.Seq[routerSet] {
 // routers holds the inputs of the majority rule: which routers run, and the count that each has read.
 type routers struct {
 	running routerSet
-	// counts is 0 for a router without documents, and for an ordinal without a router.
+	// counts holds the router count that each ordinal has read. It is 0 if the router has no snapshot or does not run.
 	counts [mostRouters]uint8
 }
 
@@ -62,11 +62,11 @@ func (r routers) where(matches func(number, count int) bool) (found routerSet) {
 // world is a state of the search. It excludes the operator's observations, which are chosen anew for each step.
 type world struct {
 	routers
-	// size and count are those of the operator's last step.
+	// size is the StatefulSet's replicas, and count is the router count in the latest snapshot.
 	size, count uint8
-	// pods includes the running routers.
+	// pods is the set of existing pods, whether their routers run or not.
 	pods routerSet
-	// late is an earlier count, which the kubelets of lateFor have fetched and may yet write. It is 0 if lateFor is empty.
+	// late is an earlier router count that the kubelets of the pods in lateFor may still deliver. It is 0 if lateFor is empty.
 	late    uint8
 	lateFor routerSet
 }
@@ -86,7 +86,7 @@ func (w world) String() string {
 	return fmt.Sprintf("size %d, count %d: %s", w.size, w.count, strings.Join(pods, ", "))
 }
 
-// without returns the world after the end of a pod.
+// without returns the state after the pod with the given ordinal has been removed.
 func (w world) without(number int) world {
 	w.pods &^= only(number)
 	w.running &^= only(number)
@@ -98,7 +98,7 @@ func (w world) without(number int) world {
 	return w
 }
 
-// reading returns the world after a router has started with a count, or has read it.
+// reading returns the state after a router has loaded a snapshot with the given router count.
 func (w world) reading(number int, count uint8) world {
 	w = w.without(number)
 	w.pods |= only(number)
@@ -107,10 +107,10 @@ func (w world) reading(number int, count uint8) world {
 	return w
 }
 
-// rule reports whether the router self, which has documents, considers its side of a partition a majority.
+// rule reports whether the router self, which has a snapshot, considers its side of a partition a majority.
 type rule func(r routers, self int, side routerSet) bool
 
-// sideRule returns the rule of package majority, in which a router without documents has the given size.
+// sideRule returns the rule of package majority. A router without a snapshot votes with the cluster size withoutDocuments.
 func sideRule(withoutDocuments int64) rule {
 	return func(r routers, self int, supporters routerSet) bool {
 		side := majority.NewSupporters(int64(r.counts[self]))
@@ -128,7 +128,7 @@ func sideRule(withoutDocuments int64) rule {
 var currentRule = sideRule(majority.UnknownSize)
 
 // releasedRule is the rule of release 0.9.0. Its routers adopt a cluster size from any peer that they have heard from, even one
-// that is not on their side. They add one to that size for all routers that the size does not cover.
+// that is across the partition. All routers with ordinals beyond that size together raise the size by one.
 func releasedRule(r routers, self int, side routerSet) bool {
 	among := func(size int) bool {
 		counted := side & (only(size) - 1)

@@ -33,7 +33,7 @@ type request struct {
 func parseRequest(raw *http.Request) request {
 	r := request{Request: raw}
 	if raw.Body != nil {
-		r.body, _ = io.ReadAll(raw.Body) // client-go has the body in memory
+		r.body, _ = io.ReadAll(raw.Body) // reading cannot fail, because client-go has the body in memory
 		_ = raw.Body.Close()
 	}
 	_, path, _ := strings.Cut(strings.Replace(raw.URL.Path, "/v1alpha1/", "/v1/", 1), "/v1/")
@@ -66,7 +66,7 @@ type fault struct {
 	matches func(request) bool
 }
 
-// roundTrip is a function as an http.RoundTripper.
+// roundTrip adapts a function to http.RoundTripper.
 type roundTrip func(*http.Request) (*http.Response, error)
 
 func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
@@ -117,7 +117,7 @@ func (w *world) failureOf(r request) *failure {
 func (w *world) answer(r request) *http.Response {
 	stored := w.objects[r.key]
 	switch {
-	case r.resource == "": // discovery
+	case r.resource == "": // a discovery request names no resource
 		return response(http.StatusOK, []byte("{}"))
 	case r.resource == "nodes":
 		return errorResponse(errForbidden)

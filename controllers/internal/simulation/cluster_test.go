@@ -17,7 +17,7 @@ import (
 // editLabel is the pod label with the number of the edit that made the template.
 const editLabel = "edit"
 
-// cluster is a WampCluster with its pods.
+// cluster is the simulation's state of one WampCluster and its pods.
 type cluster struct {
 	name string
 	spec v1alpha1.WampClusterSpec

@@ -63,7 +63,7 @@ func (w *world) drawRefusal() flaw {
 	return f
 }
 
-// drawDelay returns how long an error takes. Webhooks have a timeout of 10 s by default and 30 s at most, and the API
+// drawDelay returns a random delay for an error. Webhooks have a timeout of 10 s by default and 30 s at most, and the API
 // server has one of a minute.
 func (w *world) drawDelay() time.Duration {
 	return pick(w, 0, 0, 0, 3*time.Second, 10*time.Second, 10*time.Second, 30*time.Second, time.Minute)

@@ -80,7 +80,7 @@ func (w *world) drawEdit(c *cluster) (repair func()) {
 		case 1:
 			spec.Listener.Port = int32(8000 + w.edits)
 		case 2:
-			spec.CommonMetadata = &v1alpha1.CommonMetadata{Labels: map[string]string{"release": mark}} // changes all objects
+			spec.CommonMetadata = &v1alpha1.CommonMetadata{Labels: map[string]string{"release": mark}} // makes the operator write all objects again
 		}
 	})
 	return func() {}

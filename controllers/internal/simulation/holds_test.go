@@ -103,7 +103,7 @@ func TestRefusedClientServiceHoldsOnlyAnotherListener(t *testing.T) {
 		held   bool
 	}{
 		"another port":        {func(spec *v1alpha1.WampClusterSpec) { spec.Listener.Port = 9000 }, true},
-		"no TLS":              {func(spec *v1alpha1.WampClusterSpec) { spec.Listener.TLS = nil }, true},
+		"TLS is turned off":   {func(spec *v1alpha1.WampClusterSpec) { spec.Listener.TLS = nil }, true},
 		"another certificate": {withCertificate("other"), true},
 		"the PROXY protocol": {func(spec *v1alpha1.WampClusterSpec) {
 			spec.Listener.ProxyProtocol = &v1alpha1.ProxyProtocolOptions{TrustedSources: []string{"192.0.2.0/28"}}
@@ -115,7 +115,7 @@ func TestRefusedClientServiceHoldsOnlyAnotherListener(t *testing.T) {
 			simulate(t, 1, func(w *world) {
 				w.writeCertificates()
 				c := w.startClusterWithIssuedCertificate()
-				// A restarting router reads its configuration again, and needs its port and its certificate.
+				// needs returns the objects that an old router needs for a restart. They must not change while the update waits.
 				needs := func() map[string]string {
 					config := decode[corev1.ConfigMap](w.objects[key{"configmaps", resource.ConfigName(c.name)}])
 					return map[string]string{

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// The times that the manual promises.
+// These are the time limits that the operator must observe.
 const (
 	// statusDelay is how far the status may lag behind the routers.
 	statusDelay = time.Minute
@@ -20,7 +20,7 @@ const (
 
 // observations holds the history of a WampCluster that judgeStop and judgeStatus need.
 type observations struct {
-	// risked counts the working routers that the operator has stopped since the template could last start.
+	// risked counts the working routers that the operator has stopped since the StatefulSet last had a template without a flaw.
 	risked int
 	// outageSince is when a router was last ready, or the operator last stopped a pod.
 	outageSince time.Time

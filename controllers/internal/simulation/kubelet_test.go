@@ -18,7 +18,7 @@ import (
 // failedPodBackoff is how long a pod that the kubelet has rejected stays before it is created again.
 const failedPodBackoff = 20 * time.Second
 
-// pod is a router pod as its kubelet knows it.
+// pod is the simulated kubelet's state of one router pod.
 type pod struct {
 	name, ip string
 	uid      types.UID
@@ -41,7 +41,7 @@ type pod struct {
 
 func (p *pod) runs() bool { return !p.runningSince.IsZero() }
 
-// exit ends the router, if it runs. The kubelet starts it again after the back-off.
+// exit terminates the router's process, if it runs. The kubelet restarts it after the back-off.
 func (p *pod) exit(backoff time.Duration) {
 	if !p.runs() {
 		return

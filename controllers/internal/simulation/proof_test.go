@@ -83,7 +83,7 @@ func TestForcedUpdateNeedsNoProof(t *testing.T) {
 	})
 }
 
-// After an update has cost the pod demo-0, a further edit replaces demo-0 again, although demo-2 is restarting at that time.
+// After a failed update has left demo-0 unready, a further edit replaces demo-0 again, although demo-2 is restarting at that time.
 func TestFurtherEditReplacesTheLostPodFirst(t *testing.T) {
 	for _, f := range []flaw{hangingPod, crashingRouter, hangingRouter} {
 		t.Run(f.name, func(t *testing.T) {
@@ -103,7 +103,8 @@ func TestFurtherEditReplacesTheLostPodFirst(t *testing.T) {
 	}
 }
 
-// Reverting the spec replaces the pod that the update cost. The remaining router is in a minority, so it becomes ready only after that.
+// Reverting the spec replaces the pod that a failed update left unready. The operator must not wait for the other router,
+// which is in a minority until that pod is replaced.
 func TestRevertReplacesTheLostPod(t *testing.T) {
 	for _, f := range []flaw{hangingPod, crashingRouter, hangingRouter} {
 		t.Run(f.name, func(t *testing.T) {
@@ -122,7 +123,7 @@ func TestRevertReplacesTheLostPod(t *testing.T) {
 	}
 }
 
-// After a long outage, a template whose first router has loaded the snapshot replaces all hanging routers. These run without
+// After a long outage, a template whose first router has loaded the snapshot replaces all hanging routers. The old routers run without
 // ever joining, so the first new router stays in a minority.
 func TestProvenTemplateEndsALongOutageOfHangingRouters(t *testing.T) {
 	simulate(t, 1, func(w *world) {

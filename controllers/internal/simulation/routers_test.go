@@ -45,7 +45,7 @@ func (w *world) runRouters(c *cluster) {
 		case w.flawOf(p.template.Labels).router == refusesSnapshot:
 			state.Documents.Error = `snapshot.yaml: unknown field "newField"`
 		}
-		report := []byte("\n") // a heartbeat
+		report := []byte("\n") // an empty line is the heartbeat of the state stream
 		if !reflect.DeepEqual(state, p.state) {
 			p.state = state
 			report = encode(v1alpha1.RouterState{Router: &state})

@@ -130,7 +130,7 @@ func TestPausedWampClusterFollowsANewAdminToken(t *testing.T) {
 		w.wait(5 * time.Second)
 		w.replace(key{"secrets", resource.AdminSecretName(c.name)}, "data", map[string][]byte{resource.AdminToken: []byte("another")})
 		c.pods[0].exit(time.Second)
-		w.wait(15 * time.Second) // the router's last report counts for a few seconds
+		w.wait(15 * time.Second) // wait until the router's report from before its restart has expired
 		w.awaitUpdate(c, 5*time.Second)
 	})
 }
@@ -154,7 +154,7 @@ func TestNewOperatorDoesNotCallRoutersUnreachableBeforeTheyAnswer(t *testing.T) 
 		marked.Conditions[1] = corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionFalse, Reason: "RouterLost"}
 		marked.Conditions[1].LastTransitionTime.Time = time.Now()
 		w.replace(key{"pods", "demo-2"}, "status", marked)
-		w.beginFault(writeFault("pods", failure{err: errUnavailable})) // keeps the pod marked
+		w.beginFault(writeFault("pods", failure{err: errUnavailable})) // keeps the operator from removing the RouterLost mark
 		w.routerDelay = 500 * time.Millisecond
 		w.startOperator()
 		w.awaitReason(c, v1alpha1.ConditionReady, "RouterLost", 5*time.Second)

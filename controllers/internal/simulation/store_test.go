@@ -40,7 +40,7 @@ var kinds = map[string]schema.GroupVersionKind{
 	"wampservices":             {Group: "wamp-operator.io", Version: "v1alpha1", Kind: "WampService"},
 }
 
-// namespace is the only namespace.
+// namespace is the namespace of all simulated objects.
 const namespace = "shop"
 
 type key struct{ resource, name string }

@@ -32,10 +32,10 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(800) // the heap is small, and nearly all of it is garbage
+	debug.SetGCPercent(800) // the live heap is small, so collecting less often saves CPU time
 	ctrl.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard())
-	// One default handler sleeps relative to the time of the process's last error, which comes from another clock.
+	// A default error handler throttles by the time of the last error, which may come from another test's virtual clock.
 	utilruntime.ErrorHandlers = nil
 	os.Exit(m.Run())
 }
@@ -56,7 +56,7 @@ type world struct {
 	clusters []*cluster
 	// decodedVersion is the version of the store that the clusters' fields mirror.
 	decodedVersion int
-	// addresses counts the IP addresses of pods.
+	// addresses counts the IP addresses assigned so far, so that each pod gets a new address.
 	addresses int
 	// flaws maps the number of an edit to the reason why its pods cannot start. edits counts the edits.
 	flaws map[string]flaw
@@ -66,7 +66,7 @@ type world struct {
 	// routersUnreachable cuts the operator off from all routers. routerDelay is the response time of a router.
 	routersUnreachable bool
 	routerDelay        time.Duration
-	// dryRunFailedAt is when a fault last kept the API server from showing whether it admits a pod.
+	// dryRunFailedAt is when an injected fault last kept the operator from checking a pod with a dry run.
 	dryRunFailedAt time.Time
 	// disturbedAt is when the test last changed something. operatorSince is when the operator was last started.
 	disturbedAt, operatorSince time.Time
@@ -76,7 +76,7 @@ type world struct {
 	history []string
 }
 
-// simulate runs a test in a new world, and prints the world's history if the test fails.
+// simulate runs a test in a new simulated Kubernetes cluster, and prints the history of events if the test fails.
 func simulate(t *testing.T, seed uint64, test func(*world)) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -102,7 +102,7 @@ func simulate(t *testing.T, seed uint64, test func(*world)) {
 				t.Log("history:\n" + strings.Join(w.history, "\n"))
 			}
 			w.mu.Unlock()
-			time.Sleep(time.Minute) // goroutines that sleep have to end too
+			time.Sleep(time.Minute) // synctest requires the operator's sleeping goroutines to exit
 		}()
 		test(w)
 	})
@@ -245,7 +245,7 @@ func (w *world) cutOffRouters() {
 	}
 }
 
-// crash ends a router once. Its kubelet starts it again.
+// crash makes a router exit once. The kubelet restarts the router after a random delay.
 func (w *world) crash(p *pod) {
 	if p.runs() {
 		w.disturb("the router of %s crashes", p.name)

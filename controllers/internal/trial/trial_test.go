@@ -13,10 +13,10 @@ func TestRecordKeepsTheLatestImages(t *testing.T) {
 		record = record.WithWorkingImage(strconv.Itoa(i)).WithWorkingImage(strconv.Itoa(i))
 	}
 	if len(record.WorkingImages) != maxWorkingImages || record.WorkingImages[0] != "2" || record.CanaryImage != "12" {
-		t.Errorf("after 12 other images: %+v", record)
+		t.Errorf("after 12 working images, the record is %+v, want the latest %d and an unchanged canary image", record, maxWorkingImages)
 	}
 	if record = record.WithWorkingImage("12"); record.CanaryImage != "" || !record.Since.IsZero() {
-		t.Errorf("after the tried image: %+v", record)
+		t.Errorf("after the canary image has worked, the record is %+v, want no canary image and no start time", record)
 	}
 }
 
@@ -30,7 +30,7 @@ func TestAwaited(t *testing.T) {
 				got := BlockingCluster(others, yields)
 				free := n == 0 || n == 1 && !yields
 				if (got == nil) != free || got != nil && *got != all[n] {
-					t.Errorf("Awaited(%+v, %t) = %+v", others, yields, got)
+					t.Errorf("BlockingCluster(%+v, %t) = %+v, want nil: %t, or else %+v", others, yields, got, free, all[n])
 				}
 			}
 		}

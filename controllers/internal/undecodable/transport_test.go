@@ -38,7 +38,7 @@ func through(t *testing.T, kind string, answer []byte) []byte {
 	return text
 }
 
-// Every extreme value that an earlier API server may have stored can be decoded, whichever version the tests run with.
+// Objects with extreme field values, which an older API server may have stored, can be decoded after passing through Transport.
 func TestEveryExtremeDecodes(t *testing.T) {
 	t.Run("WampCluster", func(t *testing.T) { testExtremes[v1alpha1.WampCluster](t, v1alpha1.KindWampCluster) })
 	t.Run("WampRealm", func(t *testing.T) { testExtremes[v1alpha1.WampRealm](t, v1alpha1.KindWampRealm) })
@@ -73,14 +73,14 @@ func testExtremes[T any](t *testing.T, kind string) {
 			} {
 				err := utiljson.Unmarshal(through(t, kind, answer.text), answer.into)
 				if err != nil {
-					t.Fatalf("%v is %.50v: %v", field, value, err)
+					t.Fatalf("decoding an object whose %v is %.50v: %v", field, value, err)
 				}
 			}
 			problem := any(&event.Object).(metav1.Object).GetAnnotations()[Annotation]
 			kept := bytes.Equal(bytes.TrimSpace(through(t, kind, object)), object)
 			named := strings.HasPrefix(problem, strings.ReplaceAll(field.String(), schematest.Item, "[0]")+" is ")
 			if field.Path[0] == "spec" && kept == named || len(list.Items) != 2 {
-				t.Errorf("%v is %.50v: kept is %v, the problem is %q, and the list has %d items", field, value, kept, problem, len(list.Items))
+				t.Errorf("%v is %.50v: kept is %v, the problem is %q, and the list has %d items; want the value either kept or reported, and 2 items", field, value, kept, problem, len(list.Items))
 			}
 		}
 	}
@@ -96,9 +96,9 @@ func TestOnlyTheUndecodableValueIsRemoved(t *testing.T) {
 	}
 	constraints := got.Spec.Pod.TopologySpreadConstraints
 	if constraints[0].MaxSkew != 1 || *constraints[1].MinDomains != 2 || got.Status.ReadyReplicas != 3 {
-		t.Errorf("decoded %+v and %+v", constraints, got.Status)
+		t.Errorf("decoded %+v and %+v, want maxSkew 1, minDomains 2 and readyReplicas 3 to be kept", constraints, got.Status)
 	}
 	if problem := got.Annotations[Annotation]; !strings.HasPrefix(problem, "spec.pod.topologySpreadConstraints[1].maxSkew is 5000000000") {
-		t.Errorf("the problem is %q", problem)
+		t.Errorf("the problem is %q, want it to name the second maxSkew and its value", problem)
 	}
 }

@@ -28,10 +28,10 @@ func TestRestore(t *testing.T) {
 		{name: "nothing has changed", cluster: "first", object: "first", realm: "shop", age: 2 * RestoreWindow, keepsAge: true},
 		{name: "the winner was deleted", cluster: "first"},
 		{name: "the winner was created again", cluster: "first", object: "second", realm: "shop"},
-		{name: "both were restored", cluster: "second", object: "second", realm: "shop", keepsAge: true},
+		{name: "the WampCluster and the winner were restored", cluster: "second", object: "second", realm: "shop", keepsAge: true},
 		{name: "the winner has yet to be restored", cluster: "second", awaited: 1},
 		{name: "the winner is never restored", cluster: "second", age: RestoreWindow},
-		{name: "a namesake for another realm", cluster: "second", object: "second", realm: "bank", awaited: 1},
+		{name: "an object with the winner's name has another realm", cluster: "second", object: "second", realm: "bank", awaited: 1},
 		{name: "only the WampCluster is new", cluster: "second", object: "first", realm: "shop", age: 2 * RestoreWindow, keepsAge: true},
 	} {
 		cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{UID: test.cluster, CreationTimestamp: restored}}
@@ -43,12 +43,12 @@ func TestRestore(t *testing.T) {
 		kept := record.Restore(cluster, objects, restored.Add(test.age))
 		awaited := len(kept.NotYetRestored(cluster))
 		if object.CreationTimestamp.Equal(&original) != test.keepsAge || awaited != test.awaited || len(kept) > awaited != test.keepsAge {
-			t.Errorf("%s: the object was created %v, and the record is %+v", test.name, object.CreationTimestamp, kept)
+			t.Errorf("%s: the object was created %v, and the record is %+v; want the original time: %t, and %d awaited objects", test.name, object.CreationTimestamp, kept, test.keepsAge, test.awaited)
 		}
 	}
 }
 
-// A tenant with many conflicts can neither overflow the ConfigMap nor push the winner of a realm out of it.
+// A tenant with many conflicts can neither overflow the ConfigMap of conflict winners nor displace a WampRealm's entry from it.
 func TestRecordIsBounded(t *testing.T) {
 	uid := types.UID(strings.Repeat("u", 36))
 	objects := map[Key]Object{}
@@ -64,6 +64,6 @@ func TestRecordIsBounded(t *testing.T) {
 	add(realm)
 	text, err := Record{}.With(&v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{UID: uid}}, objects, won).Encode()
 	if err != nil || len(text) > 1<<20-16<<10 || Parse(text)[0].Key != realm {
-		t.Errorf("%d bytes (error %v), beginning with %.80s", len(text), err, text)
+		t.Errorf("the record has %d bytes (error %v), and begins with %.80s; want it to fit a ConfigMap and begin with the WampRealm", len(text), err, text)
 	}
 }

@@ -26,7 +26,7 @@ func TestChangingListsAreNoDisagreement(t *testing.T) {
 		"the routers are partitioned":    {every: [3]int{1, 1, 1}, split: true, want: "not connected"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &clusterState{}, now: time.Now(), view: three(nil).view}
+			s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &clusterState{}, now: time.Now(), view: threeRouters(nil).view}
 			r := &Reconciler{Client: clientWith()}
 			for n := range 200 {
 				for i, every := range test.every {

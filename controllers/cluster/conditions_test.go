@@ -15,8 +15,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// three returns the observation of a healthy cluster with three routers, modified by change if that is not nil.
-func three(change func(*observation)) observation {
+// threeRouters returns the observation of a healthy cluster with three routers, modified by change if that is not nil.
+func threeRouters(change func(*observation)) observation {
 	o := observation{cluster: "demo", desired: 3, hash: "h", view: routerstate.View{
 		Reachability: routerstate.Reachable, Replicas: map[string]routerstate.Replica{},
 	}}
@@ -49,53 +49,53 @@ func TestConditions(t *testing.T) {
 		// The first five fields hold the expected status and reason of each condition. Ready's message must contain words.
 		available, progressing, programmed, consistent, ready, words string
 	}{
-		{"a healthy cluster", three(nil),
+		{"a healthy cluster", threeRouters(nil),
 			"True RoutersReady", "False Settled", "True Programmed", "True Agreed", "True Ready", "3 routers act as one dealer"},
-		{"a single router", three(func(o *observation) { o.desired, o.pods = 1, o.pods[:1] }),
+		{"a single router", threeRouters(func(o *observation) { o.desired, o.pods = 1, o.pods[:1] }),
 			"True RoutersReady", "False Settled", "True Programmed", "True Agreed", "True Ready", "The router is ready."},
-		{"no pod exists yet", three(func(o *observation) {
+		{"no pod exists yet", threeRouters(func(o *observation) {
 			o.pods, o.view = nil, routerstate.View{Reachability: routerstate.NoRouters}
 		}), "False NoRouterReady", "True RollingOut", "False NoRouterReady", "Unknown NotHeardYet", "False NoRouterReady", "see kubectl describe statefulset demo."},
-		{"the image cannot be pulled", three(func(o *observation) {
+		{"the image cannot be pulled", threeRouters(func(o *observation) {
 			for i := range o.pods {
 				o.pods[i] = podState{name: o.pods[i].name, problem: "cannot pull the image x."}
 			}
 			o.view = routerstate.View{Reachability: routerstate.NoRouters}
 		}), "False NoRouterReady", "True RollingOut", "False NoRouterReady", "Unknown NotHeardYet", "False NoRouterReady", "Pod demo-0: cannot pull the image x"},
-		{"one router starts", three(func(o *observation) {
+		{"one router starts", threeRouters(func(o *observation) {
 			o.pods[1].ready = false
 			delete(o.view.Replicas, "demo-1")
 		}), "True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "False RollingOut", "2 of 3 routers are ready. Pod demo-1 is starting"},
-		{"a pod of the old template", three(func(o *observation) { o.outdated = 1 }),
+		{"a pod of the old template", threeRouters(func(o *observation) { o.outdated = 1 }),
 			"True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "False RollingOut", "1 of 3 routers remain to be replaced."},
-		{"the StatefulSet controller has not observed the template", three(func(o *observation) { o.generationUnobserved = true }),
+		{"the StatefulSet controller has not observed the template", threeRouters(func(o *observation) { o.generationUnobserved = true }),
 			"True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "False RollingOut", "has not processed StatefulSet demo yet"},
-		{"one router too many", three(func(o *observation) { o.desired = 2 }),
+		{"one router too many", threeRouters(func(o *observation) { o.desired = 2 }),
 			"True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "True Ready", ""},
-		{"scaled to zero", three(func(o *observation) {
+		{"scaled to zero", threeRouters(func(o *observation) {
 			o.desired, o.pods, o.view = 0, nil, routerstate.View{Reachability: routerstate.NoRouters}
 		}), "False ScaledToZero", "False Settled", "False NoRouterReady", "True ScaledToZero", "True ScaledToZero", "no routers are running"},
-		{"scaling to zero is in progress", three(func(o *observation) { o.desired = 0 }),
+		{"scaling to zero is in progress", threeRouters(func(o *observation) { o.desired = 0 }),
 			"True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "False RollingOut", "3 routers remain to be stopped"},
-		{"one router still serves the previous snapshot", three(func(o *observation) { o.view.Replicas["demo-2"] = serving("old") }),
+		{"one router still serves the previous snapshot", threeRouters(func(o *observation) { o.view.Replicas["demo-2"] = serving("old") }),
 			"True RoutersReady", "False Settled", "False Pending", "True Agreed", "False Pending", "has not reached demo-2"},
-		{"a snapshot that a router cannot read", three(func(o *observation) {
+		{"a snapshot that a router cannot read", threeRouters(func(o *observation) {
 			o.replica("demo-1", func(r *routerstate.Replica) {
 				r.State.Documents = v1alpha1.RouterDocumentsState{Hash: "old", Error: "snapshot.yaml:3: unknown field."}
 			})
 		}), "True RoutersReady", "False Settled", "False SnapshotRefused", "True Agreed", "False SnapshotRefused", "snapshot.yaml:3: unknown field. Use a router image"},
-		{"a router that the operator cannot reach", three(func(o *observation) {
+		{"a router that the operator cannot reach", threeRouters(func(o *observation) {
 			o.view.Replicas["demo-0"] = routerstate.Replica{Trouble: "connection refused"}
 		}), "True RoutersReady", "False Settled", "Unknown RouterUnreachable", "True Agreed", "Unknown RouterUnreachable", "demo-0 on port 9090 (connection refused)"},
-		{"a router that the operator has not contacted yet", three(func(o *observation) {
+		{"a router that the operator has not contacted yet", threeRouters(func(o *observation) {
 			o.view.Replicas["demo-0"] = routerstate.Replica{}
 		}), "True RoutersReady", "False Settled", "Unknown NotHeardYet", "True Agreed", "Unknown NotHeardYet", "demo-0"},
-		{"the operator has just started", three(func(o *observation) {
+		{"the operator has just started", threeRouters(func(o *observation) {
 			o.view = routerstate.View{Reachability: routerstate.Unknown}
 		}), "True RoutersReady", "False Settled", "Unknown NotHeardYet", "Unknown NotHeardYet", "Unknown NotHeardYet", ""},
-		{"routers disagree", three(func(o *observation) { o.disagreement = "demo-0 is not connected to demo-1: let them." }),
+		{"routers disagree", threeRouters(func(o *observation) { o.disagreement = "demo-0 is not connected to demo-1: let them." }),
 			"True RoutersReady", "False Settled", "True Programmed", "False Disagreement", "False Disagreement", "is not connected to"},
-		{"routers wait for one another", three(func(o *observation) {
+		{"routers wait for one another", threeRouters(func(o *observation) {
 			for i := range o.pods {
 				o.pods[i].ready = false
 				o.replica(o.pods[i].name, func(r *routerstate.Replica) {
@@ -104,7 +104,7 @@ func TestConditions(t *testing.T) {
 			}
 		}), "False NoRouterReady", "True RollingOut", "False NoRouterReady", "Unknown NotHeardYet", "False NoRouterReady",
 			"Router demo-0 is waiting for other routers: 1 of 3 have started."},
-		{"routers wait for one another because of DNS", three(func(o *observation) {
+		{"routers wait for one another because of DNS", threeRouters(func(o *observation) {
 			o.joinOverdue = true
 			for i := range o.pods {
 				o.pods[i].ready = false
@@ -115,39 +115,39 @@ func TestConditions(t *testing.T) {
 			}
 		}), "False NoRouterReady", "True RollingOut", "False NoRouterReady", "False LookupFailed", "False NoRouterReady",
 			"demo-0 cannot resolve the addresses of the other routers: DNS does not answer for demo-headless.apps.svc. Check the DNS"},
-		{"routers disagree because of old addresses", three(func(o *observation) {
+		{"routers disagree because of old addresses", threeRouters(func(o *observation) {
 			o.disagreement = "demo-0 is not connected to demo-1: let them."
 			o.replica("demo-0", func(r *routerstate.Replica) {
 				r.State.Members, r.State.Lookup = []string{"demo-0"}, &v1alpha1.RouterLookupState{Unreached: []string{"10.0.0.91"}}
 			})
 		}), "True RoutersReady", "False Settled", "True Programmed", "False LookupFailed", "False LookupFailed", "10.0.0.91, which belongs to no router"},
-		{"routers disagree, and the addresses are right", three(func(o *observation) {
+		{"routers disagree, and the addresses are right", threeRouters(func(o *observation) {
 			o.disagreement, o.pods[1].ip = "demo-0 is not connected to demo-1: let them.", "10.0.0.2"
 			o.replica("demo-0", func(r *routerstate.Replica) {
 				r.State.Members, r.State.Lookup = []string{"demo-0"}, &v1alpha1.RouterLookupState{Unreached: []string{"10.0.0.2"}}
 			})
 		}), "True RoutersReady", "False Settled", "True Programmed", "False Disagreement", "False Disagreement", "let them"},
-		{"two routers in the minority", three(func(o *observation) {
+		{"two routers in the minority", threeRouters(func(o *observation) {
 			for _, i := range []int{0, 2} {
 				o.pods[i].ready = false
 				o.replica(o.pods[i].name, func(r *routerstate.Replica) { r.State.Minority, r.State.Ready = true, false })
 			}
 		}), "True RoutersReady", "True RollingOut", "True Programmed", "False Minority", "False RollingOut",
 			"1 of 3 routers is ready. 2 of 3 routers cannot reach the majority: demo-0, demo-2. Routers in a minority get no new clients, and refuse registrations"},
-		{"all routers in the minority", three(func(o *observation) {
+		{"all routers in the minority", threeRouters(func(o *observation) {
 			o.desired, o.pods = 5, o.pods[:1]
 			o.pods[0].ready = false
 			o.replica("demo-0", func(r *routerstate.Replica) { r.State.Minority, r.State.Ready = true, false })
 		}), "False NoRouterReady", "True RollingOut", "False NoRouterReady", "False Minority", "False NoRouterReady",
 			"No router is ready. 1 of 5 routers cannot reach the majority: demo-0."},
-		{"the gossip key is being rotated", three(func(o *observation) { o.rotation = "The gossip key is being replaced." }),
+		{"the gossip key is being rotated", threeRouters(func(o *observation) { o.rotation = "The gossip key is being replaced." }),
 			"True RoutersReady", "True ReplacingGossipKey", "True Programmed", "True Agreed", "True Ready", ""},
-		{"the gossip key is being rotated while a router starts", three(func(o *observation) {
+		{"the gossip key is being rotated while a router starts", threeRouters(func(o *observation) {
 			o.pods[1].ready, o.rotation = false, "The gossip key is being replaced."
 		}), "True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "False RollingOut", "2 of 3 routers are ready."},
-		{"a foreign object has the Service's name", three(func(o *observation) { o.problem = &taken }),
+		{"a foreign object has the Service's name", threeRouters(func(o *observation) { o.problem = &taken }),
 			"True RoutersReady", "False NameTaken", "True Programmed", "True Agreed", "False NameTaken", "delete it"},
-		{"the snapshot is too large", three(func(o *observation) { o.problem = &tooLarge }),
+		{"the snapshot is too large", threeRouters(func(o *observation) { o.problem = &tooLarge }),
 			"True RoutersReady", "False SnapshotTooLarge", "False SnapshotTooLarge", "True Agreed", "False SnapshotTooLarge", "another WampCluster"},
 	} {
 		for kind, pair := range map[string]struct {
@@ -278,7 +278,7 @@ func TestStalled(t *testing.T) {
 		"a router has another gossip key": {func(o *observation) { o.keyMismatch = "demo-1 has another key." }, ReasonOtherKeys},
 		"two routers are disconnected":    {func(o *observation) { o.disagreement = "demo-0 is not connected to demo-1." }, ""},
 	} {
-		got := stalled(three(c.change))
+		got := stalled(threeRouters(c.change))
 		if got.IsTrue() != (c.want != "") || got.IsTrue() && got.Reason != c.want || got.Message == "" {
 			t.Errorf("%s: Stalled is %+v, want the reason %q (empty means not stalled)", name, got, c.want)
 		}
@@ -322,7 +322,7 @@ func TestPodStates(t *testing.T) {
 // The Programmed condition stays true and quotes a router's warnings about parts of the snapshot that the router ignores.
 func TestProgrammedWithWarnings(t *testing.T) {
 	warn := func(lines string) conditions.State {
-		return programmed(three(func(o *observation) {
+		return programmed(threeRouters(func(o *observation) {
 			replica := o.view.Replicas["demo-1"]
 			replica.State.Documents.Warnings = lines
 			o.view.Replicas["demo-1"] = replica
@@ -344,7 +344,7 @@ func TestProgrammedWithWarnings(t *testing.T) {
 // operator keeps Ready while it waits for the reports of existing routers.
 func TestReadyWithARouterThatIsNotHeardYet(t *testing.T) {
 	silent := func(fresh bool) conditions.State {
-		return ready(three(func(o *observation) {
+		return ready(threeRouters(func(o *observation) {
 			o.pods[2].createdAfterFirstReconcile = fresh
 			delete(o.view.Replicas, "demo-2")
 			o.previous = map[string]conditions.State{
@@ -362,7 +362,7 @@ func TestReadyWithARouterThatIsNotHeardYet(t *testing.T) {
 
 func TestAvailableCountsRoutersThatAreYetToStop(t *testing.T) {
 	for desired := range int32(3) {
-		got := available(three(func(o *observation) { o.desired = desired }))
+		got := available(threeRouters(func(o *observation) { o.desired = desired }))
 		if got.Message != "3 routers are ready." {
 			t.Errorf("while scaling to %d, Available says %q, want it to count 3 ready routers", desired, got.Message)
 		}

@@ -11,7 +11,7 @@ import (
 
 func TestRejectedTokenIsNotBlamedOnTheNetwork(t *testing.T) {
 	rejected := (&view.StatusError{Path: "/v1/state", Code: http.StatusUnauthorized}).Error()
-	status := ready(three(func(o *observation) { o.view.Replicas["demo-1"] = routerstate.Replica{Trouble: rejected} }))
+	status := ready(threeRouters(func(o *observation) { o.view.Replicas["demo-1"] = routerstate.Replica{Trouble: rejected} }))
 	update := decide(rolloutView{desired: 1, pods: []rolloutPod{{name: "demo-1", outdated: true, ready: true, running: true, stateError: rejected}}})
 	for _, message := range []string{status.Message, update.message} {
 		if !strings.Contains(message, "demo-1 does not have the current administration token") || strings.Contains(message, "connect") {

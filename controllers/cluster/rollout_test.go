@@ -21,8 +21,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// fleet returns a view of n serving routers with an outdated template, modified by change if that is not nil.
-func fleet(n int, change func(*rolloutView)) rolloutView {
+// outdatedRouters returns a view of n serving routers with an outdated template, modified by change if that is not nil.
+func outdatedRouters(n int, change func(*rolloutView)) rolloutView {
 	v := rolloutView{desired: n}
 	for i := range n {
 		v.pods = append(v.pods, rolloutPod{
@@ -51,68 +51,68 @@ func TestDecide(t *testing.T) {
 		action, pod, reason string
 		words               string
 	}{
-		{"does nothing if all pods are updated", fleet(3, func(v *rolloutView) { updated(v, 0, 1, 2) }), "", "", "", ""},
-		{"drains the highest ordinal first", fleet(3, nil), "drain", "demo-2", ReasonDraining, "its router is draining"},
-		{"drains the next pod once the first is updated", fleet(3, func(v *rolloutView) { updated(v, 2) }), "drain", "demo-1", ReasonDraining, ""},
-		{"waits for a stopping router", fleet(3, func(v *rolloutView) { v.pods[2].stopping = true }), "wait", "demo-2", ReasonRouterStopping, ""},
-		{"waits for a missing pod", fleet(3, func(v *rolloutView) { v.pods = v.pods[:2] }), "wait", "", ReasonPodMissing, "2 of 3 pods"},
-		{"says why a missing pod cannot be created", fleet(3, func(v *rolloutView) { v.pods, v.createError = v.pods[:2], "exceeded quota: pods" }),
+		{"does nothing if all pods are updated", outdatedRouters(3, func(v *rolloutView) { updated(v, 0, 1, 2) }), "", "", "", ""},
+		{"drains the highest ordinal first", outdatedRouters(3, nil), "drain", "demo-2", ReasonDraining, "its router is draining"},
+		{"drains the next pod once the first is updated", outdatedRouters(3, func(v *rolloutView) { updated(v, 2) }), "drain", "demo-1", ReasonDraining, ""},
+		{"waits for a stopping router", outdatedRouters(3, func(v *rolloutView) { v.pods[2].stopping = true }), "wait", "demo-2", ReasonRouterStopping, ""},
+		{"waits for a missing pod", outdatedRouters(3, func(v *rolloutView) { v.pods = v.pods[:2] }), "wait", "", ReasonPodMissing, "2 of 3 pods"},
+		{"says why a missing pod cannot be created", outdatedRouters(3, func(v *rolloutView) { v.pods, v.createError = v.pods[:2], "exceeded quota: pods" }),
 			"wait", "", ReasonPodMissing, "2 of 3 pods exist, and Kubernetes cannot create another: exceeded quota: pods."},
-		{"waits for a new pod to start", fleet(3, func(v *rolloutView) { updated(v, 2); down(&v.pods[2]) }), "wait", "demo-2", ReasonRouterStarting, ""},
-		{"waits for a running new router to become ready", fleet(3, func(v *rolloutView) { updated(v, 2); v.pods[2].ready = false }),
+		{"waits for a new pod to start", outdatedRouters(3, func(v *rolloutView) { updated(v, 2); down(&v.pods[2]) }), "wait", "demo-2", ReasonRouterStarting, ""},
+		{"waits for a running new router to become ready", outdatedRouters(3, func(v *rolloutView) { updated(v, 2); v.pods[2].ready = false }),
 			"wait", "demo-2", ReasonRouterStarting, ""},
-		{"waits if the new image cannot be pulled", fleet(3, func(v *rolloutView) { updated(v, 2); down(&v.pods[2]); v.pods[2].problem = image }),
+		{"waits if the new image cannot be pulled", outdatedRouters(3, func(v *rolloutView) { updated(v, 2); down(&v.pods[2]); v.pods[2].problem = image }),
 			"wait", "demo-2", ReasonRouterBroken, image + " The other routers are not replaced until it is: correct the spec"},
-		{"keeps an old pod that is down if the new image cannot be pulled", fleet(3, func(v *rolloutView) {
+		{"keeps an old pod that is down if the new image cannot be pulled", outdatedRouters(3, func(v *rolloutView) {
 			updated(v, 2)
 			down(&v.pods[2])
 			down(&v.pods[1])
 			v.pods[2].problem = image
 		}), "wait", "demo-2", ReasonRouterBroken, ""},
-		{"removes the broken pod after the image is corrected", fleet(3, func(v *rolloutView) { down(&v.pods[2]); v.pods[2].problem = image }),
+		{"removes the broken pod after the image is corrected", outdatedRouters(3, func(v *rolloutView) { down(&v.pods[2]); v.pods[2].problem = image }),
 			"remove", "demo-2", ReasonRemoving, "not running a router"},
-		{"removes the broken pod after a revert", fleet(3, func(v *rolloutView) { updated(v, 0, 1); down(&v.pods[2]) }), "remove", "demo-2", ReasonRemoving, ""},
-		{"removes pods that never ran without waiting for each other", fleet(3, func(v *rolloutView) {
+		{"removes the broken pod after a revert", outdatedRouters(3, func(v *rolloutView) { updated(v, 0, 1); down(&v.pods[2]) }), "remove", "demo-2", ReasonRemoving, ""},
+		{"removes pods that never ran without waiting for each other", outdatedRouters(3, func(v *rolloutView) {
 			for i := range v.pods {
 				down(&v.pods[i])
 			}
 			updated(v, 2)
 			v.pods[1].stopping = true
 		}), "remove", "demo-0", ReasonRemoving, ""},
-		{"drains an unready router first", fleet(3, func(v *rolloutView) { v.pods[0].ready = false; v.disagreement = "x" }),
+		{"drains an unready router first", outdatedRouters(3, func(v *rolloutView) { v.pods[0].ready = false; v.disagreement = "x" }),
 			"drain", "demo-0", ReasonDraining, "it is not ready"},
-		{"keeps an unready old router while a new router starts", fleet(3, func(v *rolloutView) { updated(v, 2); v.pods[2].ready, v.pods[0].ready = false, false }),
+		{"keeps an unready old router while a new router starts", outdatedRouters(3, func(v *rolloutView) { updated(v, 2); v.pods[2].ready, v.pods[0].ready = false, false }),
 			"wait", "demo-2", ReasonRouterStarting, ""},
-		{"waits for an unreachable router", fleet(3, func(v *rolloutView) { v.pods[0].stateKnown, v.pods[0].stateError = false, "connection refused" }),
+		{"waits for an unreachable router", outdatedRouters(3, func(v *rolloutView) { v.pods[0].stateKnown, v.pods[0].stateError = false, "connection refused" }),
 			"wait", "demo-0", ReasonRouterNotHeard, "demo-0 (connection refused)"},
-		{"waits for a router's first report", fleet(3, func(v *rolloutView) { v.pods[0].stateKnown = false }), "wait", "demo-0", ReasonNotHeardYet, ""},
-		{"waits for a new router to load the snapshot", fleet(3, func(v *rolloutView) { updated(v, 2); v.pods[2].hasLatestSnapshot = false }), "wait", "demo-2", ReasonPending, ""},
-		{"waits if a new router rejects the snapshot", fleet(3, func(v *rolloutView) {
+		{"waits for a router's first report", outdatedRouters(3, func(v *rolloutView) { v.pods[0].stateKnown = false }), "wait", "demo-0", ReasonNotHeardYet, ""},
+		{"waits for a new router to load the snapshot", outdatedRouters(3, func(v *rolloutView) { updated(v, 2); v.pods[2].hasLatestSnapshot = false }), "wait", "demo-2", ReasonPending, ""},
+		{"waits if a new router rejects the snapshot", outdatedRouters(3, func(v *rolloutView) {
 			updated(v, 2)
 			v.pods[2].hasLatestSnapshot, v.pods[2].snapshotError = false, "line 3"
 		}),
 			"wait", "demo-2", ReasonSnapshotRefused, "(line 3)"},
-		{"continues if an outdated router rejects the snapshot", fleet(3, func(v *rolloutView) { v.pods[1].hasLatestSnapshot, v.pods[1].snapshotError = false, "line 3" }),
+		{"continues if an outdated router rejects the snapshot", outdatedRouters(3, func(v *rolloutView) { v.pods[1].hasLatestSnapshot, v.pods[1].snapshotError = false, "line 3" }),
 			"drain", "demo-2", ReasonDraining, ""},
-		{"waits for a missing certificate", fleet(3, func(v *rolloutView) {
+		{"waits for a missing certificate", outdatedRouters(3, func(v *rolloutView) {
 			v.listenerProblem = &conditions.State{Reason: ReasonCertificateMissing, Message: "There is no Secret."}
 		}), "wait", "", ReasonCertificateMissing, "There is no Secret."},
-		{"blames a missing certificate for an unready new pod", fleet(3, func(v *rolloutView) {
+		{"blames a missing certificate for an unready new pod", outdatedRouters(3, func(v *rolloutView) {
 			updated(v, 2)
 			v.pods[2].ready = false
 			v.listenerProblem = &conditions.State{Reason: ReasonCertificateMissing, Message: "There is no Secret."}
 		}), "wait", "", ReasonCertificateMissing, "There is no Secret."},
-		{"continues if old and new pods share an expired certificate", fleet(3, func(v *rolloutView) { v.listenerProblem = &conditions.State{Reason: ReasonCertificateExpired} }),
+		{"continues if old and new pods share an expired certificate", outdatedRouters(3, func(v *rolloutView) { v.listenerProblem = &conditions.State{Reason: ReasonCertificateExpired} }),
 			"drain", "demo-2", ReasonDraining, ""},
-		{"reports a lasting disagreement of the routers", fleet(3, func(v *rolloutView) {
+		{"reports a lasting disagreement of the routers", outdatedRouters(3, func(v *rolloutView) {
 			v.disagreement, v.disagreementPersists = "demo-0 is not connected to demo-1.", true
 		}),
 			"wait", "", ReasonListsDiffer, "is not connected to demo-1"},
-		{"waits during a brief disagreement of the routers", fleet(3, func(v *rolloutView) { v.disagreement = "demo-0 is not connected to demo-1." }), "wait", "", ReasonRoutersSettling, ""},
-		{"waits for a rotation of the gossip key", fleet(3, func(v *rolloutView) { v.rotation = "The key." }), "wait", "", ReasonReplacingKey, "The key."},
-		{"continues during a key rotation if an old router reports no keys", fleet(3, func(v *rolloutView) { v.rotation, v.pods[1].reportsNoKeys = "The key.", true }),
+		{"waits during a brief disagreement of the routers", outdatedRouters(3, func(v *rolloutView) { v.disagreement = "demo-0 is not connected to demo-1." }), "wait", "", ReasonRoutersSettling, ""},
+		{"waits for a rotation of the gossip key", outdatedRouters(3, func(v *rolloutView) { v.rotation = "The key." }), "wait", "", ReasonReplacingKey, "The key."},
+		{"continues during a key rotation if an old router reports no keys", outdatedRouters(3, func(v *rolloutView) { v.rotation, v.pods[1].reportsNoKeys = "The key.", true }),
 			"drain", "demo-2", ReasonDraining, ""},
-		{"ignores an unready pod that a scale-down removes", fleet(4, func(v *rolloutView) {
+		{"ignores an unready pod that a scale-down removes", outdatedRouters(4, func(v *rolloutView) {
 			v.majority = true
 			v.pods[3].ready = false
 			updated(v, 3)
@@ -120,9 +120,9 @@ func TestDecide(t *testing.T) {
 			v.desired = 3
 		}),
 			"drain", "demo-2", ReasonDraining, ""},
-		{"drains one of two routers despite Majority", fleet(2, func(v *rolloutView) { v.majority = true }), "drain", "demo-1", ReasonDraining, ""},
-		{"drains the only router despite Majority", fleet(1, func(v *rolloutView) { v.majority = true }), "drain", "demo-0", ReasonDraining, ""},
-		{"skips an outdated pod that a scale-down removes", fleet(3, func(v *rolloutView) { v.desired = 2; v.pods[2].surplus = true }), "drain", "demo-1", ReasonDraining, ""},
+		{"drains one of two routers despite Majority", outdatedRouters(2, func(v *rolloutView) { v.majority = true }), "drain", "demo-1", ReasonDraining, ""},
+		{"drains the only router despite Majority", outdatedRouters(1, func(v *rolloutView) { v.majority = true }), "drain", "demo-0", ReasonDraining, ""},
+		{"skips an outdated pod that a scale-down removes", outdatedRouters(3, func(v *rolloutView) { v.desired = 2; v.pods[2].surplus = true }), "drain", "demo-1", ReasonDraining, ""},
 	} {
 		d := decide(c.v)
 		if string(d.action) != c.action || d.pod != c.pod || d.reason != c.reason || !strings.Contains(d.message, c.words) {
@@ -139,7 +139,7 @@ func TestDecide(t *testing.T) {
 
 // If fewer routers are ready than desired, no serving router is stopped where that would cost the majority.
 func TestMajorityIsKept(t *testing.T) {
-	v := fleet(5, func(v *rolloutView) { v.majority = true })
+	v := outdatedRouters(5, func(v *rolloutView) { v.majority = true })
 	v.pods[0].surplus, v.pods[1].surplus = true, true // decide ignores pods that a scale-down removes
 	v.desired = 3
 	if d := decide(v); d.action != actionDrain {
@@ -157,7 +157,7 @@ func TestRolloutEnds(t *testing.T) {
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		n := 1 + random.IntN(5)
-		v := fleet(n, func(v *rolloutView) {
+		v := outdatedRouters(n, func(v *rolloutView) {
 			v.majority = random.IntN(2) == 0
 			for i := range v.pods {
 				p := &v.pods[i]
@@ -211,7 +211,7 @@ func TestRolloutEnds(t *testing.T) {
 
 // Routine steps of an update have the reason RollingOut. A wait that needs attention has its own reason, and causes one event.
 func TestWaitingIsToldOnce(t *testing.T) {
-	o := three(func(o *observation) {
+	o := threeRouters(func(o *observation) {
 		o.outdated = 2
 		o.decision = decision{action: actionWait, reason: ReasonRouterStarting, message: "Pod demo-2 is starting."}
 	})
@@ -241,7 +241,7 @@ func TestWaitingIsToldOnce(t *testing.T) {
 func TestWhenAnUnreadyPodStays(t *testing.T) {
 	for facts := range 1 << 12 {
 		has := func(bit int) bool { return facts&(1<<bit) != 0 }
-		v := fleet(2, nil)
+		v := outdatedRouters(2, nil)
 		v.pods[0] = rolloutPod{name: "old", outdated: true, hasRun: has(0)}
 		v.pods[1] = rolloutPod{name: "new"}
 		v.forced = has(1)
@@ -314,7 +314,7 @@ func TestFailedTrialKeepsOnlyCrashingPodsWithAnotherImage(t *testing.T) {
 }
 
 func TestHeldPodDoesNotShieldOneThatNeverRan(t *testing.T) {
-	v := fleet(2, nil)
+	v := outdatedRouters(2, nil)
 	v.pods[0] = rolloutPod{name: "pending", outdated: true}
 	v.pods[1] = rolloutPod{name: "restarting", outdated: true, hasRun: true}
 	got := decide(v)

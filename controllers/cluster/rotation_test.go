@@ -19,14 +19,14 @@ func testKey(name string) []byte { return fmt.Appendf(nil, "%-32s", name) }
 
 func newTestKey() []byte { return testKey("new") }
 
-func prints(names ...string) (out []string) {
+func fingerprints(names ...string) (out []string) {
 	for _, name := range names {
 		out = append(out, v1alpha1.KeyFingerprints([][]byte{testKey(name)})...)
 	}
 	return out
 }
 
-func holds(names ...string) (out [][]byte) {
+func testKeys(names ...string) (out [][]byte) {
 	for _, name := range names {
 		out = append(out, testKey(name))
 	}
@@ -36,13 +36,13 @@ func holds(names ...string) (out [][]byte) {
 // nextKeys takes each step of a key rotation only when the routers are ready for it, and otherwise says what it waits for.
 func TestNextKeys(t *testing.T) {
 	router := func(keys ...string) keyReport {
-		return keyReport{name: "demo-0", stateKnown: true, keys: prints(keys...)}
+		return keyReport{name: "demo-0", stateKnown: true, keys: fingerprints(keys...)}
 	}
-	under := func(keys ...string) keyState {
-		return keyState{keys: holds(keys...), request: "2", next: prints("new")[0], completedRequest: "1"}
+	rotating := func(keys ...string) keyState {
+		return keyState{keys: testKeys(keys...), request: "2", next: fingerprints("new")[0], completedRequest: "1"}
 	}
-	settled := keyState{keys: holds("old"), completedRequest: "1"}
-	finished := keyState{keys: holds("new"), completedRequest: "2"}
+	settled := keyState{keys: testKeys("old"), completedRequest: "1"}
+	finished := keyState{keys: testKeys("new"), completedRequest: "2"}
 	for name, c := range map[string]struct {
 		have    keyState
 		request string
@@ -52,25 +52,25 @@ func TestNextKeys(t *testing.T) {
 	}{
 		"no rotation is requested":                  {settled, "", []keyReport{router("old")}, settled, ""},
 		"the requested rotation is complete":        {settled, "1", []keyReport{router("old")}, settled, ""},
-		"a request adds a new key":                  {settled, "2", []keyReport{router("old")}, under("old", "new"), ""},
+		"a request adds a new key":                  {settled, "2", []keyReport{router("old")}, rotating("old", "new"), ""},
 		"a request waits for an unreachable router": {settled, "2", []keyReport{{name: "demo-1"}}, settled, "demo-1 (the operator cannot read its state)"},
 		"a request waits for a router without keys": {settled, "2", []keyReport{{name: "demo-1", stateKnown: true}}, settled, "use a router image of the operator's version"},
-		"one router lacks the new key":              {under("old", "new"), "2", []keyReport{router("old", "new"), router("old")}, under("old", "new"), "waits for routers to accept the new key: demo-0."},
-		"all routers accept both keys":              {under("old", "new"), "2", []keyReport{router("old", "new")}, under("new", "old"), ""},
-		"a router refuses the key file": {under("old", "new"), "2", []keyReport{{name: "demo-2", stateKnown: true, keys: prints("old"), loadError: "line 2: no base64."}},
-			under("old", "new"), "demo-2 (line 2: no base64)"},
-		"a router still uses the old key":           {under("new", "old"), "2", []keyReport{router("old", "new")}, under("new", "old"), "to use the new key: demo-0."},
-		"all routers use the new key":               {under("new", "old"), "2", []keyReport{router("new", "old")}, under("new"), ""},
-		"a router still accepts the old key":        {under("new"), "2", []keyReport{router("new", "old")}, under("new"), "to drop the old key: demo-0."},
-		"all routers have only the new key":         {under("new"), "2", []keyReport{router("new")}, finished, ""},
-		"no router runs":                            {under("new", "old"), "2", nil, under("new"), ""},
-		"the request is withdrawn midway":           {under("old", "new"), "", []keyReport{router("old", "new")}, under("new", "old"), ""},
-		"another request arrives midway":            {under("old", "new"), "3", []keyReport{router("old", "new")}, under("new", "old"), ""},
-		"another request arrives at the last step":  {under("new"), "3", []keyReport{router("new")}, finished, ""},
-		"a user removed the new key before its use": {keyState{keys: holds("old"), request: "2", next: prints("lost")[0], completedRequest: "1"}, "2", []keyReport{router("old", "lost")}, under("old", "new"), ""},
-		"a user removed the new key while in use": {keyState{keys: holds("old"), request: "2", next: prints("lost")[0], completedRequest: "1"}, "2", []keyReport{router("lost", "old")},
-			keyState{keys: holds("old"), request: "2", next: prints("lost")[0], completedRequest: "1"}, "waits for routers"},
-		"a user added a third key": {under("old", "theirs", "new"), "2", []keyReport{router("old", "theirs", "new")}, under("new", "old", "theirs"), ""},
+		"one router lacks the new key":              {rotating("old", "new"), "2", []keyReport{router("old", "new"), router("old")}, rotating("old", "new"), "waits for routers to accept the new key: demo-0."},
+		"all routers accept both keys":              {rotating("old", "new"), "2", []keyReport{router("old", "new")}, rotating("new", "old"), ""},
+		"a router refuses the key file": {rotating("old", "new"), "2", []keyReport{{name: "demo-2", stateKnown: true, keys: fingerprints("old"), loadError: "line 2: no base64."}},
+			rotating("old", "new"), "demo-2 (line 2: no base64)"},
+		"a router still uses the old key":           {rotating("new", "old"), "2", []keyReport{router("old", "new")}, rotating("new", "old"), "to use the new key: demo-0."},
+		"all routers use the new key":               {rotating("new", "old"), "2", []keyReport{router("new", "old")}, rotating("new"), ""},
+		"a router still accepts the old key":        {rotating("new"), "2", []keyReport{router("new", "old")}, rotating("new"), "to drop the old key: demo-0."},
+		"all routers have only the new key":         {rotating("new"), "2", []keyReport{router("new")}, finished, ""},
+		"no router runs":                            {rotating("new", "old"), "2", nil, rotating("new"), ""},
+		"the request is withdrawn midway":           {rotating("old", "new"), "", []keyReport{router("old", "new")}, rotating("new", "old"), ""},
+		"another request arrives midway":            {rotating("old", "new"), "3", []keyReport{router("old", "new")}, rotating("new", "old"), ""},
+		"another request arrives at the last step":  {rotating("new"), "3", []keyReport{router("new")}, finished, ""},
+		"a user removed the new key before its use": {keyState{keys: testKeys("old"), request: "2", next: fingerprints("lost")[0], completedRequest: "1"}, "2", []keyReport{router("old", "lost")}, rotating("old", "new"), ""},
+		"a user removed the new key while in use": {keyState{keys: testKeys("old"), request: "2", next: fingerprints("lost")[0], completedRequest: "1"}, "2", []keyReport{router("lost", "old")},
+			keyState{keys: testKeys("old"), request: "2", next: fingerprints("lost")[0], completedRequest: "1"}, "waits for routers"},
+		"a user added a third key": {rotating("old", "theirs", "new"), "2", []keyReport{router("old", "theirs", "new")}, rotating("new", "old", "theirs"), ""},
 	} {
 		got, waits := nextKeys(c.have, c.request, c.routers, newTestKey)
 		if !got.equal(c.want) || !strings.Contains(waits, c.waits) || (waits == "") != (c.waits == "") {
@@ -190,9 +190,9 @@ func TestKeyReports(t *testing.T) {
 
 // keyMismatch names the routers whose keys differ from the Secret's, but not during a rotation.
 func TestStrangers(t *testing.T) {
-	have := keyState{keys: holds("a")}
+	have := keyState{keys: testKeys("a")}
 	routers := []keyReport{
-		{name: "demo-0", stateKnown: true, keys: prints("a")}, {name: "demo-1", stateKnown: true, keys: prints("b")},
+		{name: "demo-0", stateKnown: true, keys: fingerprints("a")}, {name: "demo-1", stateKnown: true, keys: fingerprints("b")},
 		{name: "demo-2", stateKnown: true}, {name: "demo-3"},
 	}
 	if got := keyMismatch(have, routers); !slices.Equal(got, []string{"demo-1"}) {

@@ -58,7 +58,7 @@ func TestAdviceFitsTheCause(t *testing.T) {
 			members(o, all, all, all)
 		}, "although they are connected"},
 	} {
-		message := ready(three(test.change)).Message
+		message := ready(threeRouters(test.change)).Message
 		if !strings.Contains(message, test.words) || strings.Contains(message, "7946") != strings.Contains(test.words, "7946") {
 			t.Errorf("%s: Ready says %q, want %q in it and no other mention of ports", name, message, test.words)
 		}

@@ -23,7 +23,7 @@ func TestUpdateIsIncompleteWhileTheCacheLacksIt(t *testing.T) {
 	r := &Reconciler{Client: clientWith(cached)}
 	for applied, want := range map[int64]bool{0: true, 1: true, 2: false} {
 		s := &scope{name: client.ObjectKeyFromObject(cached), cluster: &v1alpha1.WampCluster{}, memory: &clusterState{appliedGeneration: applied}}
-		got := ready(three(func(o *observation) { o.generationUnobserved = r.observation(t.Context(), s).generationUnobserved }))
+		got := ready(threeRouters(func(o *observation) { o.generationUnobserved = r.observation(t.Context(), s).generationUnobserved }))
 		if got.IsTrue() != want {
 			t.Errorf("after applying generation %d, Ready is %+v, want %t", applied, got, want)
 		}

@@ -110,8 +110,8 @@ func newStalledRollout(t *testing.T, others int) stalledRollout {
 	return stalledRollout{g, &Reconciler{Client: api, Live: api, Resolver: resolver, Now: time.Now}, t.Context(), router}
 }
 
-// podAfterPass reconciles the namespace, and returns one of its pods.
-func (s stalledRollout) podAfterPass(name string) *corev1.Pod {
+// podAfterReconcile reconciles the namespace, and returns one of its pods.
+func (s stalledRollout) podAfterReconcile(name string) *corev1.Pod {
 	s.Expect(s.Reconcile(s.ctx, requestFor("shop"))).Error().NotTo(HaveOccurred())
 	object := &corev1.Pod{}
 	s.Expect(s.Live.Get(s.ctx, client.ObjectKey{Namespace: "shop", Name: name}, object)).To(Succeed())
@@ -121,14 +121,14 @@ func (s stalledRollout) podAfterPass(name string) *corev1.Pod {
 func TestEditedDeclarationKeepsGateAndLabel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStalledRollout(t, 0)
-		s.Expect(gateOf(s.podAfterPass("next")).Message).To(ContainSubstring("WampProcedure charge"))
+		s.Expect(gateOf(s.podAfterReconcile("next")).Message).To(ContainSubstring("WampProcedure charge"))
 
 		charge := &v1alpha1.WampProcedure{}
 		s.Expect(s.Client.Get(s.ctx, client.ObjectKey{Namespace: "shop", Name: "charge"}, charge)).To(Succeed())
 		charge.Generation++
 		s.Expect(s.Client.Update(s.ctx, charge)).To(Succeed())
-		s.Expect(gateOf(s.podAfterPass("next")).Status).To(Equal(corev1.ConditionFalse))
-		s.Expect(s.podAfterPass("old").Labels).To(HaveKey(LabelActive))
+		s.Expect(gateOf(s.podAfterReconcile("next")).Status).To(Equal(corev1.ConditionFalse))
+		s.Expect(s.podAfterReconcile("old").Labels).To(HaveKey(LabelActive))
 	})
 }
 
@@ -137,11 +137,11 @@ func TestDelayedLookupKeepsGateAndLabel(t *testing.T) {
 		t.Run(fmt.Sprint(others, " other sessions"), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newStalledRollout(t, others)
-				if s.podAfterPass("old").Labels[LabelActive] == "" {
+				if s.podAfterReconcile("old").Labels[LabelActive] == "" {
 					t.Error("the active pod lost its label")
 				}
 				time.Sleep(3 * time.Second)
-				s.Expect(gateOf(s.podAfterPass("next")).Message).To(ContainSubstring("WampProcedure charge"))
+				s.Expect(gateOf(s.podAfterReconcile("next")).Message).To(ContainSubstring("WampProcedure charge"))
 			})
 		})
 	}
@@ -184,8 +184,8 @@ func TestInheritedLabelWaitsOnlyForItsOwnCallee(t *testing.T) {
 				s.Resolver.Watcher.Watch(cluster, []routerstate.Target{{Replica: "demo-0", IP: "127.0.0.1"}}, "token")
 				synctest.Wait()
 
-				s.Expect(s.podAfterPass("next").Labels).To(HaveKey(LabelActive))
-				if _, labeled := s.podAfterPass("old").Labels[LabelActive]; labeled != test.wantLabel {
+				s.Expect(s.podAfterReconcile("next").Labels).To(HaveKey(LabelActive))
+				if _, labeled := s.podAfterReconcile("old").Labels[LabelActive]; labeled != test.wantLabel {
 					t.Errorf("the old pod has the active label: %t, want %t", labeled, test.wantLabel)
 				}
 			})
@@ -206,7 +206,7 @@ func TestGateOpensWhileSessionsComeAndGo(t *testing.T) {
 
 		cluster := client.ObjectKey{Namespace: "shop", Name: "demo"}
 		for range 60 {
-			if gateOf(s.podAfterPass("next")).Status == corev1.ConditionTrue {
+			if gateOf(s.podAfterReconcile("next")).Status == corev1.ConditionTrue {
 				return
 			}
 			time.Sleep(time.Second)
@@ -219,7 +219,7 @@ func TestGateOpensWhileSessionsComeAndGo(t *testing.T) {
 			s.Resolver.Watcher.Watch(cluster, []routerstate.Target{{Replica: "demo-0", IP: "127.0.0.1"}}, "token")
 			synctest.Wait()
 		}
-		t.Errorf("the gate is closed after a minute: %s", gateOf(s.podAfterPass("next")).Message)
+		t.Errorf("the gate is closed after a minute: %s", gateOf(s.podAfterReconcile("next")).Message)
 	})
 }
 
@@ -248,7 +248,7 @@ func TestLabelIsCorrectedAfterALostAnswer(t *testing.T) {
 			}
 			for _, active := range []bool{true, false} {
 				setActive(active)
-				s.podAfterPass("old")
+				s.podAfterReconcile("old")
 
 				setActive(!active)
 				s.Client = lostAnswer{api, answer}
@@ -257,7 +257,7 @@ func TestLabelIsCorrectedAfterALostAnswer(t *testing.T) {
 
 				setActive(active)
 				s.Client = api
-				if _, labeled := s.podAfterPass("old").Labels[LabelActive]; labeled != active {
+				if _, labeled := s.podAfterReconcile("old").Labels[LabelActive]; labeled != active {
 					t.Errorf("after a patch that returned %v, the pod has the active label: %t, want %t", answer, labeled, active)
 				}
 			}

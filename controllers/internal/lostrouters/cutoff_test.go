@@ -53,11 +53,11 @@ func (w statusWriter) Patch(_ context.Context, pod client.Object, _ client.Patch
 	return nil
 }
 
-// site simulates a WampCluster with its operators and kubelets. Each node is named by one digit.
-type site struct {
+// testCluster simulates a WampCluster with its operators and kubelets. Each node is named by one digit.
+type testCluster struct {
 	podStore
-	t    *testing.T
-	dice *rand.Rand
+	t      *testing.T
+	random *rand.Rand
 	// routers and operators have one digit for each router or operator, which names its node.
 	routers, operators string
 	majority           bool
@@ -70,10 +70,10 @@ type site struct {
 	second int
 }
 
-// eachSite calls play for two to five routers on two to four nodes, with every placement of one or two operators, and with both
+// forEachTopology calls run for two to five routers on two to four nodes, with every placement of one or two operators, and with both
 // partition policies.
-func eachSite(t *testing.T, play func(newSite func() *site, nodes []string)) {
-	dice := rand.New(rand.NewPCG(1, 2))
+func forEachTopology(t *testing.T, run func(newCluster func() *testCluster, nodes []string)) {
+	random := rand.New(rand.NewPCG(1, 2))
 	for _, routers := range strings.Fields("12 112 123 1122 1123 1234 11123 11223") {
 		nodes := slices.Compact(strings.Split(routers, ""))
 		hosts := append(slices.Clone(nodes), "9") // a node without a router
@@ -85,8 +85,8 @@ func eachSite(t *testing.T, play func(newSite func() *site, nodes []string)) {
 		}
 		for _, operators := range placements {
 			for variant := range 4 {
-				play(func() *site {
-					s := &site{t: t, dice: dice, routers: routers, operators: operators, majority: variant&1 != 0, ownNodeKnown: variant&2 != 0}
+				run(func() *testCluster {
+					s := &testCluster{t: t, random: random, routers: routers, operators: operators, majority: variant&1 != 0, ownNodeKnown: variant&2 != 0}
 					s.start()
 					return s
 				}, nodes)
@@ -95,7 +95,7 @@ func eachSite(t *testing.T, play func(newSite func() *site, nodes []string)) {
 	}
 }
 
-func (s *site) start() {
+func (s *testCluster) start() {
 	s.phases = map[string]int{}
 	for i, node := range strings.Split(s.routers, "") {
 		pod := newPod(fmt.Sprint("router-", i), ready)
@@ -103,23 +103,23 @@ func (s *site) start() {
 		pod.Status.Phase = corev1.PodRunning
 		pod.Status.PodIP = "192.0.2.1"
 		s.pods = append(s.pods, pod)
-		s.phases[node] = s.dice.IntN(kubeletPeriod)
+		s.phases[node] = s.random.IntN(kubeletPeriod)
 	}
 }
 
-func (s *site) String() string {
+func (s *testCluster) String() string {
 	return fmt.Sprintf("routers on %s, operators on %s (own node known: %v), majority %v, cut %q, dead %q, second %d",
 		s.routers, s.operators, s.ownNodeKnown, s.majority, s.cut, s.dead, s.second)
 }
 
-func (s *site) isDead(node string) bool { return strings.Contains(s.dead, node) }
+func (s *testCluster) isDead(node string) bool { return strings.Contains(s.dead, node) }
 
-func (s *site) connects(from, to string) bool {
+func (s *testCluster) connects(from, to string) bool {
 	return !s.isDead(from) && !s.isDead(to) && (from == s.cut) == (to == s.cut)
 }
 
 // state returns what the routers of a node report.
-func (s *site) state(node string) *v1alpha1.RouterReplicaState {
+func (s *testCluster) state(node string) *v1alpha1.RouterReplicaState {
 	state := &v1alpha1.RouterReplicaState{}
 	for _, pod := range s.pods {
 		if s.connects(node, pod.Spec.NodeName) {
@@ -132,15 +132,15 @@ func (s *site) state(node string) *v1alpha1.RouterReplicaState {
 
 // tick simulates one second: first the kubelets that are due, then the operators in random order. Each operator is a new
 // process every time, so none can rely on its memory.
-func (s *site) tick() {
+func (s *testCluster) tick() {
 	s.second++
 	for _, pod := range s.pods {
 		node := pod.Spec.NodeName
 		if !s.isDead(node) && s.second%kubeletPeriod == s.phases[node] {
-			s.correct(pod)
+			s.syncPodStatus(pod)
 		}
 	}
-	for _, i := range s.dice.Perm(len(s.operators)) {
+	for _, i := range s.random.Perm(len(s.operators)) {
 		node := s.operators[i : i+1]
 		if s.isDead(node) {
 			continue
@@ -163,8 +163,8 @@ func (s *site) tick() {
 	}
 }
 
-// correct sets the conditions that a kubelet owns, and keeps the others.
-func (s *site) correct(pod *corev1.Pod) {
+// syncPodStatus sets the conditions that a kubelet owns, and keeps the others.
+func (s *testCluster) syncPodStatus(pod *corev1.Pod) {
 	want := probeFails
 	if s.state(pod.Spec.NodeName).Ready {
 		want = ready
@@ -175,7 +175,7 @@ func (s *site) correct(pod *corev1.Pod) {
 }
 
 // hasOperatorOnLargerSide reports whether a healthy operator reaches a ready router, and knows of a second healthy node.
-func (s *site) hasOperatorOnLargerSide() bool {
+func (s *testCluster) hasOperatorOnLargerSide() bool {
 	healthy := slices.Compact(strings.Split(strings.ReplaceAll(s.routers, s.cut, ""), ""))
 	return s.state(healthy[0]).Ready && slices.ContainsFunc(strings.Split(s.operators, ""), func(node string) bool {
 		return node != s.cut && (len(healthy) > 1 || s.ownNodeKnown && node != healthy[0])
@@ -183,7 +183,7 @@ func (s *site) hasOperatorOnLargerSide() bool {
 }
 
 // kill powers off the given nodes. Their routers must leave the Service in one tick, if an operator and a ready router survive.
-func (s *site) kill(nodes string) {
+func (s *testCluster) kill(nodes string) {
 	s.dead += nodes
 	s.tick()
 	hasOperator := strings.Trim(s.operators, s.dead) != ""
@@ -196,11 +196,11 @@ func (s *site) kill(nodes string) {
 }
 
 // heal ends all faults, and checks that every pod is in the Service again and no longer marked as lost.
-func (s *site) heal() {
+func (s *testCluster) heal() {
 	s.cut = ""
 	s.dead = ""
 	for _, pod := range s.pods {
-		s.correct(pod)
+		s.syncPodStatus(pod)
 	}
 	s.tick()
 	for _, pod := range s.pods {
@@ -212,9 +212,9 @@ func (s *site) heal() {
 
 func TestHealthyRoutersStayWhenAPodNetworkFails(t *testing.T) {
 	t.Parallel()
-	eachSite(t, func(newSite func() *site, nodes []string) {
+	forEachTopology(t, func(newCluster func() *testCluster, nodes []string) {
 		for _, cut := range nodes {
-			s := newSite()
+			s := newCluster()
 			s.cut = cut
 			for range 2*kubeletPeriod + 1 {
 				s.tick()
@@ -241,7 +241,7 @@ func TestHealthyRoutersStayWhenAPodNetworkFails(t *testing.T) {
 // one. After all have returned, the subset dies again.
 func TestRoutersOfDeadNodesLeaveAtOnce(t *testing.T) {
 	t.Parallel()
-	eachSite(t, func(newSite func() *site, nodes []string) {
+	forEachTopology(t, func(newCluster func() *testCluster, nodes []string) {
 		for set := 1; set < 1<<len(nodes); set++ {
 			dying := ""
 			for i, node := range nodes {
@@ -249,7 +249,7 @@ func TestRoutersOfDeadNodesLeaveAtOnce(t *testing.T) {
 					dying += node
 				}
 			}
-			s := newSite()
+			s := newCluster()
 			s.kill(dying)
 			for _, node := range nodes {
 				s.kill(node)

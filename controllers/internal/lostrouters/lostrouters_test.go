@@ -37,8 +37,8 @@ func newPod(name string, condition corev1.PodCondition) *corev1.Pod {
 	}
 }
 
-// lists returns the probe result of a ready router with the given members.
-func lists(members string) probeResult {
+// readyWith returns the probe result of a ready router with the given members.
+func readyWith(members string) probeResult {
 	return probeResult{state: &v1alpha1.RouterReplicaState{Ready: true, Members: strings.Fields(members)}}
 }
 
@@ -59,19 +59,19 @@ func TestDecide(t *testing.T) {
 		answers        [3]probeResult
 		lost, returned string
 	}{
-		{"one router is lost", all, [3]probeResult{lists("a b"), lists("a b"), silent}, "c", ""},
-		{"two routers are lost", all, [3]probeResult{lists("a"), silent, silent}, "b c", ""},
+		{"one router is lost", all, [3]probeResult{readyWith("a b"), readyWith("a b"), silent}, "c", ""},
+		{"two routers are lost", all, [3]probeResult{readyWith("a"), silent, silent}, "b c", ""},
 		{"the operator reaches no router", all, [3]probeResult{silent, silent, silent}, "", ""},
-		{"only the operator cannot reach a router", all, [3]probeResult{lists("a b c"), lists("a b c"), silent}, "", ""},
-		{"one peer still reaches a silent router", all, [3]probeResult{lists("a b"), lists("a b c"), silent}, "", ""},
-		{"only its peers cannot reach a router", all, [3]probeResult{lists("a b"), lists("a b"), lists("c")}, "", ""},
-		{"a stopped container is left to its kubelet", all, [3]probeResult{lists("a b"), lists("a b"), refused}, "", ""},
+		{"only the operator cannot reach a router", all, [3]probeResult{readyWith("a b c"), readyWith("a b c"), silent}, "", ""},
+		{"one peer still reaches a silent router", all, [3]probeResult{readyWith("a b"), readyWith("a b c"), silent}, "", ""},
+		{"only its peers cannot reach a router", all, [3]probeResult{readyWith("a b"), readyWith("a b"), readyWith("c")}, "", ""},
+		{"a stopped container is left to its kubelet", all, [3]probeResult{readyWith("a b"), readyWith("a b"), refused}, "", ""},
 		{"the report of a router in a minority is ignored", all, [3]probeResult{minority, silent, silent}, "", ""},
-		{"the last routers in the Service stay", [3]corev1.PodCondition{marked, ready, ready}, [3]probeResult{lists("a"), silent, silent}, "", ""},
-		{"a router returns", [3]corev1.PodCondition{ready, ready, marked}, [3]probeResult{lists("a b c"), lists("a b c"), lists("a b c")}, "", "c"},
-		{"a router answers but has not joined", [3]corev1.PodCondition{ready, ready, marked}, [3]probeResult{lists("a b"), lists("a b"), lists("c")}, "", ""},
-		{"a router returns to an empty Service", [3]corev1.PodCondition{marked, nodeNotReady, probeFails}, [3]probeResult{lists("a"), silent, silent}, "", "a"},
-		{"pods that Kubernetes made unready stay unready", [3]corev1.PodCondition{ready, nodeNotReady, probeFails}, [3]probeResult{lists("a b c"), lists("a b c"), lists("a b c")}, "", ""},
+		{"the last routers in the Service stay", [3]corev1.PodCondition{marked, ready, ready}, [3]probeResult{readyWith("a"), silent, silent}, "", ""},
+		{"a router returns", [3]corev1.PodCondition{ready, ready, marked}, [3]probeResult{readyWith("a b c"), readyWith("a b c"), readyWith("a b c")}, "", "c"},
+		{"a router answers but has not joined", [3]corev1.PodCondition{ready, ready, marked}, [3]probeResult{readyWith("a b"), readyWith("a b"), readyWith("c")}, "", ""},
+		{"a router returns to an empty Service", [3]corev1.PodCondition{marked, nodeNotReady, probeFails}, [3]probeResult{readyWith("a"), silent, silent}, "", "a"},
+		{"pods that Kubernetes made unready stay unready", [3]corev1.PodCondition{ready, nodeNotReady, probeFails}, [3]probeResult{readyWith("a b c"), readyWith("a b c"), readyWith("a b c")}, "", ""},
 	} {
 		var pods []*corev1.Pod
 		answers := map[types.UID]probeResult{}
@@ -92,7 +92,7 @@ func TestDecide(t *testing.T) {
 func TestClosedReadinessGateKeepsARouterOut(t *testing.T) {
 	gated := newPod("b", marked)
 	gated.Spec.ReadinessGates = []corev1.PodReadinessGate{{ConditionType: "example.com/load-balancer"}}
-	got := decide([]*corev1.Pod{newPod("a", ready), gated}, map[types.UID]probeResult{"a": lists("a b"), "b": lists("a b")}, "")
+	got := decide([]*corev1.Pod{newPod("a", ready), gated}, map[types.UID]probeResult{"a": readyWith("a b"), "b": readyWith("a b")}, "")
 	if len(got.toReadmit) > 0 {
 		t.Error("a pod with a closed readiness gate is readmitted to the Service, want it kept out")
 	}

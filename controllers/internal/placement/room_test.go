@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// lists is a fake API server that serves the given pods and quotas, and allows no dry run.
-type lists struct {
+// fakeAPI is a fake API server that serves the given pods and quotas, and allows no dry run.
+type fakeAPI struct {
 	client.Reader
 	pods   []corev1.Pod
 	quotas []corev1.ResourceQuota
@@ -27,7 +27,7 @@ type lists struct {
 	largest *int
 }
 
-func (lists) Create(context.Context, client.Object, ...client.CreateOption) error {
+func (fakeAPI) Create(context.Context, client.Object, ...client.CreateOption) error {
 	return apierrors.NewForbidden(corev1.Resource("pods"), "", errors.New("no right"))
 }
 
@@ -36,7 +36,7 @@ func setWith(spec corev1.PodSpec) *appsv1.StatefulSet {
 	return &appsv1.StatefulSet{Spec: appsv1.StatefulSetSpec{Template: corev1.PodTemplateSpec{Spec: spec}}}
 }
 
-func (l lists) List(_ context.Context, list client.ObjectList, options ...client.ListOption) error {
+func (l fakeAPI) List(_ context.Context, list client.ObjectList, options ...client.ListOption) error {
 	pods, wantsPods := list.(*corev1.PodList)
 	if !wantsPods {
 		list.(*corev1.ResourceQuotaList).Items = l.quotas
@@ -95,20 +95,20 @@ func TestFindRoom(t *testing.T) {
 	target.Status.Allocatable = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("2"), corev1.ResourcePods: resource.MustParse("2")}
 	risk := &Risk{PodToEvict: &pod("a", "1")[0], Targets: []*corev1.Node{target}}
 	for name, test := range map[string]struct {
-		api  lists
+		api  fakeAPI
 		want string
 	}{
-		"just enough CPU":           {lists{pods: pod("c", "1")}, ""},
-		"too little CPU":            {lists{pods: pod("c", "1001m")}, "make room on node c"},
-		"too many pods":             {lists{pods: append(pod("c", "0"), pod("c", "0")...)}, "make room"},
-		"a pod that has ended":      {lists{pods: pod("c", "2", func(p *corev1.Pod) { p.Status.Phase = corev1.PodSucceeded })}, ""},
-		"a waiting pod":             {lists{pods: pod("", "3")}, ""},
-		"a nominated pod":           {lists{pods: pod("", "2", func(p *corev1.Pod) { p.Status.NominatedNodeName = "c" })}, "make room"},
-		"a pod with anti-affinity":  {lists{pods: pod("c", "0", alone)}, "make room"},
-		"a quota with room":         {lists{quotas: quota("pods", "3", "4")}, ""},
-		"a full quota":              {lists{quotas: quota("requests.cpu", "3", "3500m")}, "requests.cpu"},
-		"a quota for other pods":    {lists{quotas: quota("pods", "0", "0", corev1.ResourceQuotaScopeBestEffort)}, ""},
-		"listing pods is forbidden": {lists{namespaced: true}, "may not list"},
+		"just enough CPU":           {fakeAPI{pods: pod("c", "1")}, ""},
+		"too little CPU":            {fakeAPI{pods: pod("c", "1001m")}, "make room on node c"},
+		"too many pods":             {fakeAPI{pods: append(pod("c", "0"), pod("c", "0")...)}, "make room"},
+		"a pod that has ended":      {fakeAPI{pods: pod("c", "2", func(p *corev1.Pod) { p.Status.Phase = corev1.PodSucceeded })}, ""},
+		"a waiting pod":             {fakeAPI{pods: pod("", "3")}, ""},
+		"a nominated pod":           {fakeAPI{pods: pod("", "2", func(p *corev1.Pod) { p.Status.NominatedNodeName = "c" })}, "make room"},
+		"a pod with anti-affinity":  {fakeAPI{pods: pod("c", "0", alone)}, "make room"},
+		"a quota with room":         {fakeAPI{quotas: quota("pods", "3", "4")}, ""},
+		"a full quota":              {fakeAPI{quotas: quota("requests.cpu", "3", "3500m")}, "requests.cpu"},
+		"a quota for other pods":    {fakeAPI{quotas: quota("pods", "0", "0", corev1.ResourceQuotaScopeBestEffort)}, ""},
+		"listing pods is forbidden": {fakeAPI{namespaced: true}, "may not list"},
 	} {
 		got, err := CheckCapacity(t.Context(), test.api, setWith(risk.PodToEvict.Spec), risk)
 		if err != nil || !strings.Contains(got, test.want) || (got == "") != (test.want == "") {

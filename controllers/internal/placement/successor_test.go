@@ -11,13 +11,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// revisions is a fake API server that also serves the ControllerRevision of the previous pod template.
-type revisions struct {
-	lists
+// fakeAPIWithRevision is a fake API server that also serves the ControllerRevision of the previous pod template.
+type fakeAPIWithRevision struct {
+	fakeAPI
 	previous *appsv1.StatefulSet
 }
 
-func (r revisions) Get(_ context.Context, _ client.ObjectKey, object client.Object, _ ...client.GetOption) error {
+func (r fakeAPIWithRevision) Get(_ context.Context, _ client.ObjectKey, object client.Object, _ ...client.GetOption) error {
 	data, err := json.Marshal(r.previous)
 	object.(*appsv1.ControllerRevision).Data.Raw = data
 	return err
@@ -48,7 +48,7 @@ func TestEstimateFollowsAWebhook(t *testing.T) {
 			Spec:   corev1.ResourceQuotaSpec{Hard: memory(test.hard)},
 			Status: corev1.ResourceQuotaStatus{Used: memory(test.used)},
 		}
-		api := revisions{lists: lists{quotas: []corev1.ResourceQuota{quota}}, previous: setWith(requesting("1Gi"))}
+		api := fakeAPIWithRevision{fakeAPI: fakeAPI{quotas: []corev1.ResourceQuota{quota}}, previous: setWith(requesting("1Gi"))}
 		obstacle, err := UpdateObstacle(t.Context(), api, setWith(requesting(test.next)), router, nil)
 		if held := obstacle.Message != ""; err != nil || held != test.held {
 			t.Errorf("%s: UpdateObstacle = %q, %v; want an obstacle: %t", name, obstacle.Message, err, test.held)

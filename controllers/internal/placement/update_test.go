@@ -65,7 +65,7 @@ func TestUpdateObstacle(t *testing.T) {
 		"the update frees enough quota":          {quotas: quota("2500m", "2"), next: "100m"},
 		"the update frees too little quota":      {quotas: quota("3", "2"), next: "100m", want: "raise the quota"},
 	} {
-		api := lists{pods: append(test.pods, router, pod("a", "1")), quotas: test.quotas, largest: new(0)}
+		api := fakeAPI{pods: append(test.pods, router, pod("a", "1")), quotas: test.quotas, largest: new(0)}
 		next := pod("", test.next).Spec
 		next.PriorityClassName = test.class
 		obstacle, err := UpdateObstacle(t.Context(), api, setWith(next), &router, nodes)

@@ -23,8 +23,8 @@ type search struct {
 	// overlooksLeftOver makes the operator ignore pods left over from a larger size. withoutSerial makes it unable to tell
 	// two snapshots with the same router count apart. The search must find a violation for each.
 	overlooksLeftOver, withoutSerial bool
-	// judge describes a violation in the given routers, or returns "".
-	judge func(routers) string
+	// check describes a violation in the given routers, or returns "".
+	check func(routers) string
 
 	// steps caches the results of Next for each view, without the field Wait.
 	steps map[view][]Step
@@ -36,69 +36,69 @@ type view struct {
 	pods, running, current routerSet
 }
 
-// run returns the number of visited states, and the shortest path to a state that judge rejects, or "" if there is none.
-func (s *search) run() (states int, way string) {
+// run returns the number of visited states, and the shortest path to a state that s.check rejects, or "" if there is none.
+func (s *search) run() (states int, path string) {
 	s.steps = map[view][]Step{}
-	before := map[world]world{{}: {}}
-	judged := map[routers]bool{}
-	for queue := []world{{}}; len(queue) > 0; queue = queue[1:] {
-		w := queue[0]
-		if !judged[w.routers] {
-			judged[w.routers] = true
-			verdict := s.judge(w.routers)
-			if verdict != "" {
-				return len(before), wayTo(w, before) + verdict
+	before := map[searchState]searchState{{}: {}}
+	checked := map[routers]bool{}
+	for queue := []searchState{{}}; len(queue) > 0; queue = queue[1:] {
+		state := queue[0]
+		if !checked[state.routers] {
+			checked[state.routers] = true
+			violation := s.check(state.routers)
+			if violation != "" {
+				return len(before), pathTo(state, before) + violation
 			}
 		}
-		visit := func(next world) {
+		visit := func(next searchState) {
 			_, seen := before[next]
 			if !seen {
-				before[next] = w
+				before[next] = state
 				queue = append(queue, next)
 			}
 		}
-		s.afterOperator(w, visit)
-		s.afterKubernetes(w, visit)
+		s.afterOperator(state, visit)
+		s.afterKubernetes(state, visit)
 	}
 	return len(before), ""
 }
 
-func wayTo(w world, before map[world]world) (way string) {
-	for ; w != (world{}); w = before[w] {
-		way = w.String() + "\n" + way
+func pathTo(state searchState, before map[searchState]searchState) (path string) {
+	for ; state != (searchState{}); state = before[state] {
+		path = state.String() + "\n" + path
 	}
-	return way
+	return path
 }
 
 // afterOperator visits each state to which one scaling step can lead. A snapshot with the previous router count may still
 // reach the routers that have not read it.
-func (s *search) afterOperator(w world, visit func(world)) {
-	lacking := w.where(func(_, count int) bool { return count != int(w.count) })
-	for _, step := range s.stepsFrom(s.viewOf(w)) {
-		next := w
+func (s *search) afterOperator(state searchState, visit func(searchState)) {
+	lacking := state.where(func(_, count int) bool { return count != int(state.count) })
+	for _, step := range s.stepsFrom(s.viewOf(state)) {
+		next := state
 		next.size = uint8(step.Size)
 		next.count = uint8(step.Count)
 		visit(next)
-		if next.count != w.count && lacking != 0 {
-			next.late = w.count
+		if next.count != state.count && lacking != 0 {
+			next.late = state.count
 			next.lateFor = lacking
 			visit(next)
 		}
 	}
 }
 
-// viewOf returns what the operator can observe of w. A router without a snapshot counts as up to date, because it may have
+// viewOf returns what the operator can observe of state. A router without a snapshot counts as up to date, because it may have
 // reported the latest router count before it restarted.
-func (s *search) viewOf(w world) view {
-	current := w.where(func(_, count int) bool { return count == int(w.count) || count == 0 })
+func (s *search) viewOf(state searchState) view {
+	current := state.where(func(_, count int) bool { return count == int(state.count) || count == 0 })
 	if !s.withoutSerial {
-		current &^= w.lateFor
+		current &^= state.lateFor
 	}
-	return view{size: w.size, count: w.count, pods: w.pods, running: w.running, current: current}
+	return view{size: state.size, count: state.count, pods: state.pods, running: state.running, current: current}
 }
 
-// troubles lists the ways in which a router that does not serve can appear to the operator.
-var troubles = []func(*Pod){
+// failureModes lists the ways in which a router that does not serve can appear to the operator.
+var failureModes = []func(*Pod){
 	func(*Pod) {}, // the router is in a minority
 	func(p *Pod) { p.Stopping = true },
 	func(p *Pod) {
@@ -116,8 +116,8 @@ func (s *search) stepsFrom(v view) []Step {
 	}
 	state := State{Size: int(v.size), Count: int(v.count), NewestRouterHasVoted: true, ignoreLeftOver: s.overlooksLeftOver}
 	for serving := range v.running.subsets() {
-		for _, trouble := range troubles {
-			state.Pods = v.observe(serving, trouble)
+		for _, failureMode := range failureModes {
+			state.Pods = v.observe(serving, failureMode)
 			for state.Desired = range s.most + 1 {
 				next := Next(state)
 				step := Step{Size: next.Size, Count: next.Count}
@@ -131,12 +131,12 @@ func (s *search) stepsFrom(v view) []Step {
 	return steps
 }
 
-func (v view) observe(serving routerSet, trouble func(*Pod)) (pods []Pod) {
+func (v view) observe(serving routerSet, failureMode func(*Pod)) (pods []Pod) {
 	for number := range v.pods.numbers() {
 		runs := v.running.has(number)
 		p := Pod{Ordinal: number, Scheduled: true, Runs: runs, Joined: runs, Serves: serving.has(number), HasLatestClusterSize: v.current.has(number)}
 		if !p.Serves {
-			trouble(&p)
+			failureMode(&p)
 		}
 		pods = append(pods, p)
 	}
@@ -144,35 +144,35 @@ func (v view) observe(serving routerSet, trouble func(*Pod)) (pods []Pod) {
 }
 
 // afterKubernetes visits each state that results when one pod is created, is removed, or reads a snapshot.
-func (s *search) afterKubernetes(w world, visit func(world)) {
+func (s *search) afterKubernetes(state searchState, visit func(searchState)) {
 	for number := range s.most {
-		if !w.pods.has(number) {
-			if number < int(w.size) || s.foreignPods && w.count != 0 {
-				next := w
+		if !state.pods.has(number) {
+			if number < int(state.size) || s.foreignPods && state.count != 0 {
+				next := state
 				next.pods |= only(number)
 				visit(next)
 			}
 			continue
 		}
-		visit(w.without(number))
-		visit(w.reading(number, w.count))
-		if w.lateFor.has(number) {
-			visit(w.reading(number, w.late))
+		visit(state.without(number))
+		visit(state.reading(number, state.count))
+		if state.lateFor.has(number) {
+			visit(state.reading(number, state.late))
 		}
 		if !s.allHaveDocuments {
-			visit(w.reading(number, 0))
+			visit(state.reading(number, 0))
 		}
 	}
 }
 
-func under(decides rule) func(routers) string {
+func checkWithRule(decides rule) func(routers) string {
 	return func(r routers) string { return r.twoMajorities(decides) }
 }
 
 // No reachable state has two majorities. In a cluster mixed with release 0.9.0, two majorities are tolerated only if a router
 // has no snapshot and a cluster of 0.9.0 alone would have them too.
 func TestSearchFindsNoSecondMajority(t *testing.T) {
-	judge := func(r routers) string {
+	check := func(r routers) string {
 		alone := r.twoMajorities(currentRule)
 		if alone != "" {
 			return alone
@@ -184,35 +184,35 @@ func TestSearchFindsNoSecondMajority(t *testing.T) {
 		}
 		return "beside 0.9.0, " + mixed
 	}
-	s := search{most: *searchRouters, judge: judge}
+	s := search{most: *searchRouters, check: check}
 	if testing.Short() {
 		s.most = 4
 	}
 	if s.most > mostRouters {
 		t.Fatalf("-search.routers is %d, and the limit is %d", s.most, mostRouters)
 	}
-	states, way := s.run()
+	states, path := s.run()
 	t.Logf("%d states with up to %d routers", states, s.most)
-	if way != "" {
-		t.Error("\n" + way)
+	if path != "" {
+		t.Error("\n" + path)
 	}
 }
 
 func TestSearchNoticesMissingMechanisms(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for name, s := range map[string]search{
-		"the operator ignores left-over pods": {allHaveDocuments: true, overlooksLeftOver: true, judge: under(currentRule)},
-		"a router without a snapshot votes":   {judge: under(sideRule(0))},
-		"the router count has no serial":      {allHaveDocuments: true, withoutSerial: true, judge: under(currentRule)},
-		"another controller adds pods":        {allHaveDocuments: true, foreignPods: true, judge: under(currentRule)},
+		"the operator ignores left-over pods": {allHaveDocuments: true, overlooksLeftOver: true, check: checkWithRule(currentRule)},
+		"a router without a snapshot votes":   {check: checkWithRule(sideRule(0))},
+		"the router count has no serial":      {allHaveDocuments: true, withoutSerial: true, check: checkWithRule(currentRule)},
+		"another controller adds pods":        {allHaveDocuments: true, foreignPods: true, check: checkWithRule(currentRule)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s.most = 5
-			states, way := s.run()
-			if way == "" {
+			states, path := s.run()
+			if path == "" {
 				t.Fatalf("the search found no violation in %d states, want one", states)
 			}
-			t.Log("\n" + way)
+			t.Log("\n" + path)
 		})
 	}
 }

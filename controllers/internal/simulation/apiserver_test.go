@@ -72,7 +72,7 @@ type roundTrip func(*http.Request) (*http.Response, error)
 func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
 // serveAPI answers a request to the API server.
-func (w *world) serveAPI(raw *http.Request) (*http.Response, error) {
+func (sim *simulator) serveAPI(raw *http.Request) (*http.Response, error) {
 	r := parseRequest(raw)
 	delay := latency
 	if r.resource == "leases" || r.resource == "" {
@@ -82,13 +82,13 @@ func (w *world) serveAPI(raw *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	w.mu.Lock()
-	failed := w.failureOf(r)
+	sim.mu.Lock()
+	failed := sim.failureOf(r)
 	if failed == nil {
-		defer w.mu.Unlock()
-		return w.answer(r), nil
+		defer sim.mu.Unlock()
+		return sim.answer(r), nil
 	}
-	w.mu.Unlock()
+	sim.mu.Unlock()
 	err = sleep(r.Context(), failed.delay)
 	if err != nil {
 		return nil, err
@@ -97,25 +97,25 @@ func (w *world) serveAPI(raw *http.Request) (*http.Response, error) {
 }
 
 // failureOf returns the failure that the current fault or a template's flaw causes for a request, or nil.
-func (w *world) failureOf(r request) *failure {
-	if w.fault != nil && !r.isWatch() && w.fault.matches(r) {
+func (sim *simulator) failureOf(r request) *failure {
+	if sim.fault != nil && !r.isWatch() && sim.fault.matches(r) {
 		if r.isDryRun() || r.resource == "controllerrevisions" {
-			w.dryRunFailedAt = time.Now()
+			sim.dryRunFailedAt = time.Now()
 		}
-		return &w.fault.failure
+		return &sim.fault.failure
 	}
 	if r.resource != "pods" || !r.isDryRun() {
 		return nil
 	}
-	flaw := w.flawOf(decode[corev1.Pod](r.body).Labels)
+	flaw := sim.flawOf(decode[corev1.Pod](r.body).Labels)
 	if flaw.admitsDryRuns {
 		return nil
 	}
 	return flaw.refusal
 }
 
-func (w *world) answer(r request) *http.Response {
-	stored := w.objects[r.key]
+func (sim *simulator) answer(r request) *http.Response {
+	stored := sim.objects[r.key]
 	switch {
 	case r.resource == "": // a discovery request names no resource
 		return response(http.StatusOK, []byte("{}"))
@@ -125,19 +125,19 @@ func (w *world) answer(r request) *http.Response {
 		return response(http.StatusCreated, []byte(`{"status":{"allowed":true}}`))
 	case strings.HasPrefix(r.URL.Path, "/apis/events.k8s.io/"):
 		event := decode[eventsv1.Event](r.body)
-		w.note("event %s: %s", event.Reason, event.Note)
+		sim.note("event %s: %s", event.Reason, event.Note)
 		return response(http.StatusCreated, r.body)
 	case r.isWatch():
-		return w.watch(r)
+		return sim.watch(r)
 	case r.Method == http.MethodGet && r.name == "":
-		return w.listResponse(r)
+		return sim.listResponse(r)
 	case r.isDryRun():
 		return response(http.StatusCreated, r.body)
 	case r.Method == http.MethodPost && r.name == "":
 		created := key{r.resource, decode[metav1.PartialObjectMetadata](r.body).Name}
-		return response(http.StatusCreated, w.patch(created, json.RawMessage(r.body)))
+		return response(http.StatusCreated, sim.patch(created, json.RawMessage(r.body)))
 	case r.Header.Get("Content-Type") == string(types.ApplyYAMLPatchType):
-		return w.write(r)
+		return sim.write(r)
 	case stored == nil:
 		return errorResponse(apierrors.NewNotFound(schema.GroupResource{Resource: r.resource}, r.name))
 	case r.Method == http.MethodGet && r.wantsMetadata():
@@ -145,25 +145,25 @@ func (w *world) answer(r request) *http.Response {
 	case r.Method == http.MethodGet:
 		return response(http.StatusOK, stored)
 	case r.Header.Get("Content-Type") == string(types.MergePatchType):
-		return w.write(r)
+		return sim.write(r)
 	case r.resource == "pods" && r.Header.Get("Content-Type") == string(types.StrategicMergePatchType):
-		return w.patchPodStatus(r)
+		return sim.patchPodStatus(r)
 	case r.resource == "pods" && (r.Method == http.MethodDelete || r.subresource == "eviction"):
-		return w.stopPod(r)
+		return sim.stopPod(r)
 	case r.Method == http.MethodDelete:
-		w.remove(r.key)
+		sim.remove(r.key)
 		return response(http.StatusOK, stored)
 	}
-	w.t.Errorf("the simulated API server does not support %s %s", r.Method, r.URL)
+	sim.t.Errorf("the simulated API server does not support %s %s", r.Method, r.URL)
 	return errorResponse(apierrors.NewBadRequest("unsupported"))
 }
 
 var errConflict = apierrors.NewConflict(schema.GroupResource{}, "", errors.New("the object has been modified"))
 
 // write carries out a merge patch or a server-side apply. Lists are atomic, and field managers never conflict.
-func (w *world) write(r request) *http.Response {
+func (sim *simulator) write(r request) *http.Response {
 	sent := decode[metav1.PartialObjectMetadata](r.body)
-	stored := decode[metav1.PartialObjectMetadata](w.objects[r.key])
+	stored := decode[metav1.PartialObjectMetadata](sim.objects[r.key])
 	if sent.ResourceVersion != "" && sent.ResourceVersion != stored.ResourceVersion || sent.UID != "" && sent.UID != stored.UID {
 		return errorResponse(errConflict)
 	}
@@ -172,11 +172,11 @@ func (w *world) write(r request) *http.Response {
 		delete(metadata, "resourceVersion")
 		delete(metadata, "uid")
 	}
-	return response(http.StatusOK, w.change(r.key, func(o object) {
+	return response(http.StatusOK, sim.change(r.key, func(o object) {
 		if r.Header.Get("Content-Type") == string(types.ApplyYAMLPatchType) {
 			owned := r.URL.Path + " " + r.URL.Query().Get("fieldManager")
-			prune(o, w.applied[owned], patch)
-			w.applied[owned] = patch
+			prune(o, sim.applied[owned], patch)
+			sim.applied[owned] = patch
 		}
 		merge(o, patch)
 		if spec, _ := o["spec"].(object); r.resource == "services" && spec["clusterIP"] == nil {
@@ -185,12 +185,12 @@ func (w *world) write(r request) *http.Response {
 	}))
 }
 
-func (w *world) listResponse(r request) *http.Response {
+func (sim *simulator) listResponse(r request) *http.Response {
 	items := []json.RawMessage{}
-	for _, data := range w.list(r.key) {
+	for _, data := range sim.list(r.key) {
 		items = append(items, data)
 	}
-	list := object{"metadata": object{"resourceVersion": strconv.Itoa(w.version)}, "items": items}
+	list := object{"metadata": object{"resourceVersion": strconv.Itoa(sim.version)}, "items": items}
 	kind := kinds[r.resource]
 	list["apiVersion"] = kind.GroupVersion().String()
 	list["kind"] = kind.Kind + "List"
@@ -198,17 +198,17 @@ func (w *world) listResponse(r request) *http.Response {
 }
 
 // watch opens a watch that begins with the present objects. It never expires, so no client asks to resume one.
-func (w *world) watch(r request) *http.Response {
-	opened := &watch{key: r.key, stream: newStream(r.Context(), w.lags[r.resource]), metadataOnly: r.wantsMetadata()}
-	for _, data := range w.list(r.key) {
+func (sim *simulator) watch(r request) *http.Response {
+	opened := &watch{key: r.key, stream: newStream(r.Context(), sim.lags[r.resource]), metadataOnly: r.wantsMetadata()}
+	for _, data := range sim.list(r.key) {
 		opened.notify("ADDED", data)
 	}
 	if r.URL.Query().Get("sendInitialEvents") == "true" {
-		end := object{"metadata": object{"resourceVersion": strconv.Itoa(w.version), "annotations": object{metav1.InitialEventsAnnotationKey: "true"}}}
+		end := object{"metadata": object{"resourceVersion": strconv.Itoa(sim.version), "annotations": object{metav1.InitialEventsAnnotationKey: "true"}}}
 		end["apiVersion"], end["kind"] = kinds[r.resource].ToAPIVersionAndKind()
 		opened.notify("BOOKMARK", encode(end))
 	}
-	w.watches = append(w.watches, opened)
+	sim.watches = append(sim.watches, opened)
 	return streamResponse(opened.stream)
 }
 

@@ -34,61 +34,61 @@ type cluster struct {
 }
 
 // addCluster creates a WampCluster.
-func (w *world) addCluster(name string, replicas int32, changes ...func(*v1alpha1.WampClusterSpec)) *cluster {
+func (sim *simulator) addCluster(name string, replicas int32, changes ...func(*v1alpha1.WampClusterSpec)) *cluster {
 	defaulted := v1alpha1.WampCluster{Spec: v1alpha1.WampClusterSpec{Replicas: &replicas}}
 	defaulted.Default()
 	c := &cluster{name: name, spec: defaulted.Spec, observations: newObservations()}
-	w.clusters = append(w.clusters, c)
-	w.edit(c, flaw{}, changes...)
+	sim.clusters = append(sim.clusters, c)
+	sim.edit(c, flaw{}, changes...)
 	return c
 }
 
 // startCluster creates the WampCluster demo, and waits until it is ready.
-func (w *world) startCluster(replicas int32, changes ...func(*v1alpha1.WampClusterSpec)) *cluster {
-	w.t.Helper()
-	c := w.addCluster("demo", replicas, changes...)
-	w.awaitUpdate(c, time.Minute)
+func (sim *simulator) startCluster(replicas int32, changes ...func(*v1alpha1.WampClusterSpec)) *cluster {
+	sim.t.Helper()
+	c := sim.addCluster("demo", replicas, changes...)
+	sim.awaitUpdate(c, time.Minute)
 	return c
 }
 
 // edit gives a WampCluster a new pod template with the flaw f. The zero flaw yields a template that can start.
-func (w *world) edit(c *cluster, f flaw, changes ...func(*v1alpha1.WampClusterSpec)) {
-	w.edits++
-	number := strconv.Itoa(w.edits)
-	w.flaws[number] = f
+func (sim *simulator) edit(c *cluster, f flaw, changes ...func(*v1alpha1.WampClusterSpec)) {
+	sim.edits++
+	number := strconv.Itoa(sim.edits)
+	sim.flaws[number] = f
 	spec := c.spec.DeepCopy()
 	spec.Pod.Labels = map[string]string{editLabel: number}
 	for _, change := range changes {
 		change(spec)
 	}
-	w.setSpec(c, *spec)
+	sim.setSpec(c, *spec)
 }
 
-func (w *world) setSpec(c *cluster, spec v1alpha1.WampClusterSpec) {
-	w.disturb("%s gets edit %s with the flaw %q", c.name, spec.Pod.Labels[editLabel], w.flawOf(spec.Pod.Labels).name)
+func (sim *simulator) setSpec(c *cluster, spec v1alpha1.WampClusterSpec) {
+	sim.disturb("%s gets edit %s with the flaw %q", c.name, spec.Pod.Labels[editLabel], sim.flawOf(spec.Pod.Labels).name)
 	c.spec = spec
 	c.progressAt = time.Now()
-	w.replace(key{"wampclusters", c.name}, "spec", spec)
+	sim.replace(key{"wampclusters", c.name}, "spec", spec)
 }
 
 // readObjects refreshes the fields of c that mirror stored objects.
-func (w *world) readObjects(c *cluster) {
+func (sim *simulator) readObjects(c *cluster) {
 	before := c.summary()
-	c.status = decode[v1alpha1.WampCluster](w.objects[key{"wampclusters", c.name}]).Status
+	c.status = decode[v1alpha1.WampCluster](sim.objects[key{"wampclusters", c.name}]).Status
 	if after := c.summary(); after != before {
-		w.note("%s: %s", c.name, after)
+		sim.note("%s: %s", c.name, after)
 	}
-	c.set = decode[appsv1.StatefulSet](w.objects[key{"statefulsets", c.name}])
-	c.adminToken = string(w.secret(resource.AdminSecretName(c.name))[resource.AdminToken])
-	snapshot := decode[corev1.ConfigMap](w.objects[key{"configmaps", resource.SnapshotName(c.name, 0)}])
+	c.set = decode[appsv1.StatefulSet](sim.objects[key{"statefulsets", c.name}])
+	c.adminToken = string(sim.secret(resource.AdminSecretName(c.name))[resource.AdminToken])
+	snapshot := decode[corev1.ConfigMap](sim.objects[key{"configmaps", resource.SnapshotName(c.name, 0)}])
 	c.snapshotHash = v1alpha1.HashDocuments(map[string][]byte{
 		resource.SnapshotFile:    []byte(snapshot.Data[resource.SnapshotFile]),
-		resource.CredentialsFile: w.secret(resource.CredentialsName(c.name))[resource.CredentialsFile],
+		resource.CredentialsFile: sim.secret(resource.CredentialsName(c.name))[resource.CredentialsFile],
 	})
 }
 
-func (w *world) secret(name string) map[string][]byte {
-	return decode[corev1.Secret](w.objects[key{"secrets", name}]).Data
+func (sim *simulator) secret(name string) map[string][]byte {
+	return decode[corev1.Secret](sim.objects[key{"secrets", name}]).Data
 }
 
 func (c *cluster) summary() string {
@@ -130,15 +130,15 @@ func (c *cluster) isUpdated() bool {
 }
 
 // awaitUpdate waits until all routers are ready with the latest edit, and the status says so.
-func (w *world) awaitUpdate(c *cluster, limit time.Duration) {
-	w.t.Helper()
-	w.await("all routers are ready with the latest edit", limit, func() bool {
+func (sim *simulator) awaitUpdate(c *cluster, limit time.Duration) {
+	sim.t.Helper()
+	sim.await("all routers are ready with the latest edit", limit, func() bool {
 		return c.isUpdated() && c.readyPods() == len(c.pods) && c.is(v1alpha1.ConditionReady)
 	})
 }
 
 // awaitReason waits until a condition has a reason.
-func (w *world) awaitReason(c *cluster, kind, reason string, limit time.Duration) {
-	w.t.Helper()
-	w.await(kind+" has the reason "+reason, limit, func() bool { return c.condition(kind).Reason == reason })
+func (sim *simulator) awaitReason(c *cluster, kind, reason string, limit time.Duration) {
+	sim.t.Helper()
+	sim.await(kind+" has the reason "+reason, limit, func() bool { return c.condition(kind).Reason == reason })
 }

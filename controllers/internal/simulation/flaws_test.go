@@ -30,7 +30,7 @@ type flaw struct {
 }
 
 // flawOf returns the flaw of the pod or template that has these labels.
-func (w *world) flawOf(labels map[string]string) flaw { return w.flaws[labels[editLabel]] }
+func (sim *simulator) flawOf(labels map[string]string) flaw { return sim.flaws[labels[editLabel]] }
 
 var (
 	hangingPod     = flaw{name: "the pod stays in ContainerCreating", status: waiting("ContainerCreating")}
@@ -40,10 +40,10 @@ var (
 )
 
 // drawPodFlaw returns a random flaw that becomes visible only in a new pod, with or without a symptom in its status.
-func (w *world) drawPodFlaw() flaw {
-	reason := pick(w, "PodInitializing", "ErrImagePull", "SignatureValidationFailed", "CreateContainerConfigError", "CreateContainerError", "AReasonOfTomorrow")
+func (sim *simulator) drawPodFlaw() flaw {
+	reason := pick(sim, "PodInitializing", "ErrImagePull", "SignatureValidationFailed", "CreateContainerConfigError", "CreateContainerError", "AReasonOfTomorrow")
 	unschedulable := corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable}
-	return pick(w, hangingPod, crashingRouter, hangingRouter, olderRouter,
+	return pick(sim, hangingPod, crashingRouter, hangingRouter, olderRouter,
 		flaw{name: "the router waits with " + reason, status: waiting(reason)},
 		flaw{name: "the pod gets no status", status: &corev1.PodStatus{Phase: corev1.PodPending}},
 		flaw{name: "the pod gets no node", status: &corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{unschedulable}}},
@@ -52,11 +52,11 @@ func (w *world) drawPodFlaw() flaw {
 }
 
 // drawRefusal returns a random flaw that makes the API server reject the pod.
-func (w *world) drawRefusal() flaw {
+func (sim *simulator) drawRefusal() flaw {
 	f := flaw{
-		refusal:       &failure{err: pick(w, admissionErrors...), delay: w.drawDelay()},
-		admitsDryRuns: w.IntN(3) == 0,
-		withoutEvent:  w.IntN(3) == 0,
+		refusal:       &failure{err: pick(sim, admissionErrors...), delay: sim.drawDelay()},
+		admitsDryRuns: sim.IntN(3) == 0,
+		withoutEvent:  sim.IntN(3) == 0,
 	}
 	f.name = fmt.Sprintf("pods get %d after %s (dry runs pass: %t, no event: %t): %v",
 		f.refusal.err.ErrStatus.Code, f.refusal.delay, f.admitsDryRuns, f.withoutEvent, f.refusal.err)
@@ -65,34 +65,34 @@ func (w *world) drawRefusal() flaw {
 
 // drawDelay returns a random delay for an error. Webhooks have a timeout of 10 s by default and 30 s at most, and the API
 // server has one of a minute.
-func (w *world) drawDelay() time.Duration {
-	return pick(w, 0, 0, 0, 3*time.Second, 10*time.Second, 10*time.Second, 30*time.Second, time.Minute)
+func (sim *simulator) drawDelay() time.Duration {
+	return pick(sim, 0, 0, 0, 3*time.Second, 10*time.Second, 10*time.Second, 30*time.Second, time.Minute)
 }
 
 // secretFlaw is a flaw in a Secret or ConfigMap that new pods mount.
 type secretFlaw struct {
 	name string
 	// damage causes the flaw, and change is the part of the edit that refers to the damaged object.
-	damage func(*world, *cluster)
+	damage func(*simulator, *cluster)
 	change func(*v1alpha1.WampClusterSpec)
 }
 
 var (
 	deletedCertificate = secretFlaw{
 		name:   "the certificate is deleted",
-		damage: func(w *world, _ *cluster) { w.remove(key{"secrets", "web"}) },
+		damage: func(sim *simulator, _ *cluster) { sim.remove(key{"secrets", "web"}) },
 		change: withCertificate("web"),
 	}
 	expiredOtherCertificate = secretFlaw{
 		name:   "another certificate has expired",
-		damage: func(w *world, _ *cluster) { w.writeCertificate("other", -time.Hour) },
+		damage: func(sim *simulator, _ *cluster) { sim.writeCertificate("other", -time.Hour) },
 		change: withCertificate("other"),
 	}
 	missingCABehindExpiry = secretFlaw{
 		name: "the client CA is missing, and the certificate has expired",
-		damage: func(w *world, _ *cluster) {
-			w.writeCertificate("web", -time.Hour)
-			w.remove(key{"secrets", "ca"})
+		damage: func(sim *simulator, _ *cluster) {
+			sim.writeCertificate("web", -time.Hour)
+			sim.remove(key{"secrets", "ca"})
 		},
 		change: func(spec *v1alpha1.WampClusterSpec) {
 			spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "web", ClientCA: &v1alpha1.ClientCA{SecretName: "ca", Key: corev1.TLSCertKey}}
@@ -100,42 +100,42 @@ var (
 	}
 	unusableGossipKey = secretFlaw{
 		name: "the gossip key is unusable, and has no copy",
-		damage: func(w *world, c *cluster) {
-			w.stopOperator()
-			w.patch(key{"secrets", resource.GossipSecretName(c.name)}, object{"data": map[string][]byte{resource.GossipKey: []byte("junk")}})
-			w.remove(key{"secrets", resource.KeysCopyName(c.name)})
-			w.startOperator()
+		damage: func(sim *simulator, c *cluster) {
+			sim.stopOperator()
+			sim.patch(key{"secrets", resource.GossipSecretName(c.name)}, object{"data": map[string][]byte{resource.GossipKey: []byte("junk")}})
+			sim.remove(key{"secrets", resource.KeysCopyName(c.name)})
+			sim.startOperator()
 		},
 		change: withCertificate("web"),
 	}
 	secretFlaws = []secretFlaw{deletedCertificate, expiredOtherCertificate, missingCABehindExpiry, unusableGossipKey, {
 		name: "the certificate is not PEM",
-		damage: func(w *world, _ *cluster) {
-			w.patch(key{"secrets", "web"}, object{"data": map[string][]byte{corev1.TLSCertKey: []byte("junk")}})
+		damage: func(sim *simulator, _ *cluster) {
+			sim.patch(key{"secrets", "web"}, object{"data": map[string][]byte{corev1.TLSCertKey: []byte("junk")}})
 		},
 		change: withCertificate("web"),
 	}, {
 		name:   "another certificate is missing",
-		damage: func(w *world, _ *cluster) { w.remove(key{"secrets", "other"}) },
+		damage: func(sim *simulator, _ *cluster) { sim.remove(key{"secrets", "other"}) },
 		change: withCertificate("other"),
 	}}
 )
 
 // editWithSecretFlaw damages a Secret, and edits the WampCluster two seconds later. It returns the function that repairs
 // the Secret, after which the edit's pods can start.
-func (w *world) editWithSecretFlaw(c *cluster, f secretFlaw) (repair func()) {
+func (sim *simulator) editWithSecretFlaw(c *cluster, f secretFlaw) (repair func()) {
 	gossip := resource.GossipSecretName(c.name)
-	keys := w.secret(gossip)
-	w.disturb("%s", f.name)
-	f.damage(w, c)
-	w.wait(2 * time.Second)
-	w.edit(c, flaw{name: f.name, status: hangingPod.status, shownBySecrets: true}, f.change)
+	keys := sim.secret(gossip)
+	sim.disturb("%s", f.name)
+	f.damage(sim, c)
+	sim.wait(2 * time.Second)
+	sim.edit(c, flaw{name: f.name, status: hangingPod.status, shownBySecrets: true}, f.change)
 	number := c.spec.Pod.Labels[editLabel]
 	return func() {
-		w.disturb("the Secrets are repaired")
-		w.writeCertificates()
-		w.replace(key{"secrets", gossip}, "data", keys)
-		delete(w.flaws, number)
+		sim.disturb("the Secrets are repaired")
+		sim.writeCertificates()
+		sim.replace(key{"secrets", gossip}, "data", keys)
+		delete(sim.flaws, number)
 	}
 }
 
@@ -144,25 +144,25 @@ func withCertificate(secret string) func(*v1alpha1.WampClusterSpec) {
 }
 
 // writeCertificates gives all Secrets that an edit may refer to a valid certificate.
-func (w *world) writeCertificates() {
+func (sim *simulator) writeCertificates() {
 	for _, name := range []string{"web", "other", "ca"} {
-		w.writeCertificate(name, 24*time.Hour)
+		sim.writeCertificate(name, 24*time.Hour)
 	}
 }
 
 // writeCertificate writes a Secret with a certificate that expires after validity.
-func (w *world) writeCertificate(name string, validity time.Duration) {
+func (sim *simulator) writeCertificate(name string, validity time.Duration) {
 	private := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-24 * time.Hour), NotAfter: time.Now().Add(validity)}
 	certificate, err := x509.CreateCertificate(rand.Reader, template, template, private.Public(), private)
 	if err != nil {
-		w.t.Fatal(err)
+		sim.t.Fatal(err)
 	}
 	encodedKey, err := x509.MarshalPKCS8PrivateKey(private)
 	if err != nil {
-		w.t.Fatal(err)
+		sim.t.Fatal(err)
 	}
-	w.replace(key{"secrets", name}, "data", map[string][]byte{
+	sim.replace(key{"secrets", name}, "data", map[string][]byte{
 		corev1.TLSCertKey:       pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}),
 		corev1.TLSPrivateKeyKey: pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: encodedKey}),
 	})

@@ -13,72 +13,72 @@ import (
 
 // Random updates never stop more routers than allowed, and the status stays truthful. A user edits a WampCluster a few times,
 // and each template may have a random flaw that the operator is not told of. Meanwhile routers crash, the operator restarts,
-// and requests fail quickly or slowly. judgeStop and judgeStatus check every moment. Once all faults have ended, a template
+// and requests fail quickly or slowly. checkStop and checkStatus check every moment. Once all faults have ended, a template
 // that can start must reach all routers.
 func TestGeneratedUpdates(t *testing.T) {
 	for _, seed := range testrun.Seeds(t, 0, 6, 60) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			testrun.ReplayOnFailure(t, seed)
-			simulate(t, seed, playUpdates)
+			simulate(t, seed, runRandomUpdates)
 		})
 	}
 }
 
-func playUpdates(w *world) {
-	w.writeCertificates()
-	policy := pick(w, v1alpha1.PartitionAvailable, v1alpha1.PartitionMajority)
-	replicas := pick[int32](w, 1, 2, 3, 3, 3, 5)
-	w.note("%d routers with the policy %s", replicas, policy)
-	c := w.startCluster(replicas, withCertificate("web"), func(spec *v1alpha1.WampClusterSpec) { spec.PartitionPolicy = policy })
+func runRandomUpdates(sim *simulator) {
+	sim.writeCertificates()
+	policy := pick(sim, v1alpha1.PartitionAvailable, v1alpha1.PartitionMajority)
+	replicas := pick[int32](sim, 1, 2, 3, 3, 3, 5)
+	sim.note("%d routers with the policy %s", replicas, policy)
+	c := sim.startCluster(replicas, withCertificate("web"), func(spec *v1alpha1.WampClusterSpec) { spec.PartitionPolicy = policy })
 	original := c.spec
-	if w.IntN(6) == 0 {
-		w.disturb("all routers begin to crash")
-		w.flaws[original.Pod.Labels[editLabel]] = crashingRouter
-		w.wait(w.seconds(0, 90))
+	if sim.IntN(6) == 0 {
+		sim.disturb("all routers begin to crash")
+		sim.flaws[original.Pod.Labels[editLabel]] = crashingRouter
+		sim.wait(sim.seconds(0, 90))
 	}
 
 	repair := func() {}
-	for range 1 + w.IntN(3) {
+	for range 1 + sim.IntN(3) {
 		repair()
-		w.drawMishaps(c, w.IntN(2))
-		repair = w.drawEdit(c)
-		w.drawMishaps(c, w.IntN(5))
-		if w.IntN(3) == 0 {
-			w.wait(patience + 3*statusDelay)
-			w.drawMishaps(c, w.IntN(2))
+		sim.injectFailures(c, sim.IntN(2))
+		repair = sim.drawEdit(c)
+		sim.injectFailures(c, sim.IntN(5))
+		if sim.IntN(3) == 0 {
+			sim.wait(stallTimeout + 3*statusDelay)
+			sim.injectFailures(c, sim.IntN(2))
 		}
 	}
 
 	repair()
-	w.endFaults()
+	sim.endFaults()
 	switch {
-	case w.flawOf(c.spec.Pod.Labels).name == "":
-	case w.flawOf(original.Pod.Labels).name == "" && w.IntN(2) == 0:
-		w.setSpec(c, original)
+	case sim.flawOf(c.spec.Pod.Labels).name == "":
+	case sim.flawOf(original.Pod.Labels).name == "" && sim.IntN(2) == 0:
+		sim.setSpec(c, original)
 	default:
-		w.edit(c, flaw{})
+		sim.edit(c, flaw{})
 	}
-	w.awaitUpdate(c, time.Duration(replicas)*patience)
+	sim.awaitUpdate(c, time.Duration(replicas)*stallTimeout)
 }
 
 // drawEdit makes a random edit to the WampCluster. It returns a function that repairs any Secrets that the edit damaged.
-func (w *world) drawEdit(c *cluster) (repair func()) {
+func (sim *simulator) drawEdit(c *cluster) (repair func()) {
 	var f flaw
-	switch w.IntN(8) {
+	switch sim.IntN(8) {
 	case 0:
-		return w.editWithSecretFlaw(c, pick(w, secretFlaws...))
+		return sim.editWithSecretFlaw(c, pick(sim, secretFlaws...))
 	case 1, 2:
-		f = w.drawRefusal()
+		f = sim.drawRefusal()
 	case 3, 4, 5, 6:
-		f = w.drawPodFlaw()
+		f = sim.drawPodFlaw()
 	}
-	w.edit(c, f, withCertificate("web"), func(spec *v1alpha1.WampClusterSpec) {
-		mark := strconv.Itoa(w.edits)
-		switch w.IntN(4) {
+	sim.edit(c, f, withCertificate("web"), func(spec *v1alpha1.WampClusterSpec) {
+		mark := strconv.Itoa(sim.edits)
+		switch sim.IntN(4) {
 		case 0:
 			spec.Image = "example.com/wamp-router:edit-" + mark
 		case 1:
-			spec.Listener.Port = int32(8000 + w.edits)
+			spec.Listener.Port = int32(8000 + sim.edits)
 		case 2:
 			spec.CommonMetadata = &v1alpha1.CommonMetadata{Labels: map[string]string{"release": mark}} // makes the operator write all objects again
 		}
@@ -86,52 +86,52 @@ func (w *world) drawEdit(c *cluster) (repair func()) {
 	return func() {}
 }
 
-// drawMishaps causes count random failures, one after the other.
-func (w *world) drawMishaps(c *cluster, count int) {
+// injectFailures causes count random failures, one after the other.
+func (sim *simulator) injectFailures(c *cluster, count int) {
 	for range count {
-		w.wait(pick(w, 0, w.seconds(1, 10), w.seconds(10, 70)))
-		switch w.IntN(12) {
+		sim.wait(pick(sim, 0, sim.seconds(1, 10), sim.seconds(10, 70)))
+		switch sim.IntN(12) {
 		case 0, 1, 2:
 			if len(c.pods) > 0 {
-				w.crash(pick(w, c.pods...))
+				sim.crash(pick(sim, c.pods...))
 			}
 		case 3, 4:
 			for _, p := range c.pods {
-				w.crash(p)
+				sim.crash(p)
 			}
 		case 5:
-			w.restartOperator()
+			sim.restartOperator()
 		case 6, 7, 8:
-			w.beginFault(w.drawFault())
-			if w.IntN(2) == 0 {
-				w.restartOperator() // a new operator writes all objects again
+			sim.beginFault(sim.drawFault())
+			if sim.IntN(2) == 0 {
+				sim.restartOperator() // a new operator writes all objects again
 			}
 		case 9:
-			w.cutOffRouters()
+			sim.cutOffRouters()
 		default:
-			w.endFaults()
+			sim.endFaults()
 		}
 	}
-	w.wait(pick(w, 0, w.seconds(1, 10), w.seconds(10, 90)))
+	sim.wait(pick(sim, 0, sim.seconds(1, 10), sim.seconds(10, 90)))
 }
 
 // drawFault returns a random fault. It spares the requests for the WampCluster's status, and those for the namespace's Lease,
 // without which an operator must not write.
-func (w *world) drawFault() fault {
-	delay := w.drawDelay()
-	switch w.IntN(6) {
+func (sim *simulator) drawFault() fault {
+	delay := sim.drawDelay()
+	switch sim.IntN(6) {
 	case 0:
-		resource := pick(w, "secrets", "secrets", "statefulsets", "controllerrevisions", "events", "resourcequotas")
-		return fault{failure{pick(w, errForbidden, errUnavailable), delay}, "reads of " + resource, func(r request) bool {
+		resource := pick(sim, "secrets", "secrets", "statefulsets", "controllerrevisions", "events", "resourcequotas")
+		return fault{failure{pick(sim, errForbidden, errUnavailable), delay}, "reads of " + resource, func(r request) bool {
 			return r.Method == http.MethodGet && r.resource == resource
 		}}
 	case 1:
-		return fault{failure{pick(w, admissionErrors...), delay}, "all writes", func(r request) bool {
+		return fault{failure{pick(sim, admissionErrors...), delay}, "all writes", func(r request) bool {
 			return r.Method != http.MethodGet && r.resource != "wampclusters" && r.resource != "leases"
 		}}
 	}
-	resource := pick(w, "services", "services", "secrets", "configmaps", "serviceaccounts", "poddisruptionbudgets", "networkpolicies", "statefulsets", "pods")
-	return writeFault(resource, failure{pick(w, admissionErrors...), delay})
+	resource := pick(sim, "services", "services", "secrets", "configmaps", "serviceaccounts", "poddisruptionbudgets", "networkpolicies", "statefulsets", "pods")
+	return writeFault(resource, failure{pick(sim, admissionErrors...), delay})
 }
 
 // writeFault returns a fault that fails all writes to a resource.

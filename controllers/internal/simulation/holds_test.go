@@ -18,14 +18,14 @@ import (
 func TestUnusableSecretHoldsAnUpdate(t *testing.T) {
 	for _, f := range secretFlaws {
 		t.Run(f.name, func(t *testing.T) {
-			simulate(t, 1, func(w *world) {
-				w.writeCertificates()
-				c := w.startCluster(1, withCertificate("web"))
-				repair := w.editWithSecretFlaw(c, f)
-				w.wait(30 * time.Second)
-				w.expectStopped(c)
+			simulate(t, 1, func(sim *simulator) {
+				sim.writeCertificates()
+				c := sim.startCluster(1, withCertificate("web"))
+				repair := sim.editWithSecretFlaw(c, f)
+				sim.wait(30 * time.Second)
+				sim.expectStopped(c)
 				repair()
-				w.awaitUpdate(c, 2*time.Minute)
+				sim.awaitUpdate(c, 2*time.Minute)
 			})
 		})
 	}
@@ -33,24 +33,24 @@ func TestUnusableSecretHoldsAnUpdate(t *testing.T) {
 
 // An expired certificate does not hold an update if old and new pods mount the same Secret, because the update makes nothing worse.
 func TestExpiryOfTheSameCertificateHoldsNoUpdate(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		w.writeCertificates()
-		c := w.startCluster(1, withCertificate("web"))
-		w.writeCertificate("web", -time.Hour)
-		w.edit(c, flaw{})
-		w.await("the router is updated", time.Minute, c.isUpdated)
+	simulate(t, 1, func(sim *simulator) {
+		sim.writeCertificates()
+		c := sim.startCluster(1, withCertificate("web"))
+		sim.writeCertificate("web", -time.Hour)
+		sim.edit(c, flaw{})
+		sim.await("the router is updated", time.Minute, c.isUpdated)
 	})
 }
 
 func TestDryRunThatFailsOnlyForTheNewTemplateHoldsAnUpdate(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		c := w.startCluster(1)
-		w.edit(c, flaw{name: "the patch of a webhook does not apply", refusal: &failure{err: errUnexplained}})
-		w.awaitReason(c, v1alpha1.ConditionProgressing, "NoRoom", 10*time.Second)
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startCluster(1)
+		sim.edit(c, flaw{name: "the patch of a webhook does not apply", refusal: &failure{err: errUnexplained}})
+		sim.awaitReason(c, v1alpha1.ConditionProgressing, "NoRoom", 10*time.Second)
 
-		w.beginFault(fault{failure{err: errUnexplained}, "all dry runs", request.isDryRun})
-		w.edit(c, flaw{})
-		w.awaitUpdate(c, time.Minute)
+		sim.beginFault(fault{failure{err: errUnexplained}, "all dry runs", request.isDryRun})
+		sim.edit(c, flaw{})
+		sim.awaitUpdate(c, time.Minute)
 	})
 }
 
@@ -59,42 +59,42 @@ func withIssuedCertificate(spec *v1alpha1.WampClusterSpec) {
 }
 
 // startClusterWithIssuedCertificate starts one router whose certificate comes from cert-manager.
-func (w *world) startClusterWithIssuedCertificate() *cluster {
+func (sim *simulator) startClusterWithIssuedCertificate() *cluster {
 	name := resource.CertificateName("demo")
-	w.writeCertificate(name, 24*time.Hour)
-	c := w.addCluster("demo", 1, withIssuedCertificate)
-	w.await("the Certificate exists", time.Minute, func() bool { return w.objects[key{"certificates", name}] != nil })
-	w.replace(key{"certificates", name}, "status", object{"conditions": []object{{"type": "Ready", "status": "True"}}})
-	w.awaitUpdate(c, time.Minute)
+	sim.writeCertificate(name, 24*time.Hour)
+	c := sim.addCluster("demo", 1, withIssuedCertificate)
+	sim.await("the Certificate exists", time.Minute, func() bool { return sim.objects[key{"certificates", name}] != nil })
+	sim.replace(key{"certificates", name}, "status", object{"conditions": []object{{"type": "Ready", "status": "True"}}})
+	sim.awaitUpdate(c, time.Minute)
 	return c
 }
 
 func TestDeletedSecretOfAnIssuedCertificateHoldsAnUpdate(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		c := w.startClusterWithIssuedCertificate()
-		w.remove(key{"secrets", resource.CertificateName(c.name)})
-		w.wait(2 * time.Second)
-		w.edit(c, flaw{})
-		w.wait(30 * time.Second)
-		w.expectStopped(c)
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startClusterWithIssuedCertificate()
+		sim.remove(key{"secrets", resource.CertificateName(c.name)})
+		sim.wait(2 * time.Second)
+		sim.edit(c, flaw{})
+		sim.wait(30 * time.Second)
+		sim.expectStopped(c)
 	})
 }
 
 func TestSilentWebhookOfCertManagerHoldsNoScaling(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		c := w.startClusterWithIssuedCertificate()
-		w.beginFault(writeFault("certificates", failure{errWebhookDown, 30 * time.Second}))
-		w.restartOperator()
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startClusterWithIssuedCertificate()
+		sim.beginFault(writeFault("certificates", failure{errWebhookDown, 30 * time.Second}))
+		sim.restartOperator()
 		scaled := c.spec
 		scaled.Replicas = new(int32(2))
-		w.setSpec(c, scaled)
-		w.await("two routers are ready", time.Minute, func() bool { return c.readyPods() == 2 })
+		sim.setSpec(c, scaled)
+		sim.await("two routers are ready", time.Minute, func() bool { return c.readyPods() == 2 })
 	})
 }
 
 // refuseWrites makes the API server refuse each change of one object.
-func (w *world) refuseWrites(object key, f failure) {
-	w.beginFault(fault{f, fmt.Sprint("writes to ", object), func(r request) bool { return r.Method != http.MethodGet && r.key == object }})
+func (sim *simulator) refuseWrites(object key, f failure) {
+	sim.beginFault(fault{f, fmt.Sprint("writes to ", object), func(r request) bool { return r.Method != http.MethodGet && r.key == object }})
 }
 
 func TestRefusedClientServiceHoldsOnlyAnotherListener(t *testing.T) {
@@ -112,61 +112,61 @@ func TestRefusedClientServiceHoldsOnlyAnotherListener(t *testing.T) {
 		"another drain timeout": {func(spec *v1alpha1.WampClusterSpec) { spec.DrainTimeout = &metav1.Duration{Duration: time.Minute} }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			simulate(t, 1, func(w *world) {
-				w.writeCertificates()
-				c := w.startClusterWithIssuedCertificate()
+			simulate(t, 1, func(sim *simulator) {
+				sim.writeCertificates()
+				c := sim.startClusterWithIssuedCertificate()
 				// needs returns the objects that an old router needs for a restart. They must not change while the update waits.
 				needs := func() map[string]string {
-					config := decode[corev1.ConfigMap](w.objects[key{"configmaps", resource.ConfigName(c.name)}])
+					config := decode[corev1.ConfigMap](sim.objects[key{"configmaps", resource.ConfigName(c.name)}])
 					return map[string]string{
 						"configuration": config.Data[resource.ConfigFile],
-						"NetworkPolicy": string(w.objects[key{"networkpolicies", resource.NetworkPolicyName(c.name)}]),
-						"Certificate":   string(w.objects[key{"certificates", resource.CertificateName(c.name)}]),
+						"NetworkPolicy": string(sim.objects[key{"networkpolicies", resource.NetworkPolicyName(c.name)}]),
+						"Certificate":   string(sim.objects[key{"certificates", resource.CertificateName(c.name)}]),
 					}
 				}
 				before := needs()
-				w.refuseWrites(key{"services", c.name}, failure{err: errInvalid})
-				w.edit(c, flaw{}, test.change, func(spec *v1alpha1.WampClusterSpec) {
+				sim.refuseWrites(key{"services", c.name}, failure{err: errInvalid})
+				sim.edit(c, flaw{}, test.change, func(spec *v1alpha1.WampClusterSpec) {
 					spec.Service.LoadBalancerClass = "example.com/other"
 					spec.Replicas = new(int32(2))
 				})
-				w.wait(10 * time.Second)
-				w.restartOperator()
-				w.await("two routers are ready", time.Minute, func() bool { return c.readyPods() == 2 })
+				sim.wait(10 * time.Second)
+				sim.restartOperator()
+				sim.await("two routers are ready", time.Minute, func() bool { return c.readyPods() == 2 })
 				if !test.held {
-					w.await("the routers are updated", time.Minute, c.isUpdated)
+					sim.await("the routers are updated", time.Minute, c.isUpdated)
 					return
 				}
-				w.wait(30 * time.Second)
-				w.expectStopped(c)
+				sim.wait(30 * time.Second)
+				sim.expectStopped(c)
 				if after := needs(); !maps.Equal(after, before) {
 					t.Errorf("while the Service is refused, the old routers have\n%v\nwant\n%v", after, before)
 				}
-				w.endFaults()
-				w.awaitUpdate(c, 2*time.Minute)
+				sim.endFaults()
+				sim.awaitUpdate(c, 2*time.Minute)
 			})
 		})
 	}
 }
 
 func TestRefusedNetworkPolicyHoldsOnlyAnotherPort(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		c := w.startCluster(1)
-		w.beginFault(writeFault("networkpolicies", failure{err: errForbidden}))
-		w.edit(c, flaw{}, func(spec *v1alpha1.WampClusterSpec) {
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startCluster(1)
+		sim.beginFault(writeFault("networkpolicies", failure{err: errForbidden}))
+		sim.edit(c, flaw{}, func(spec *v1alpha1.WampClusterSpec) {
 			spec.CommonMetadata = &v1alpha1.CommonMetadata{Labels: map[string]string{"team": "shop"}}
 		})
-		w.awaitUpdate(c, time.Minute)
+		sim.awaitUpdate(c, time.Minute)
 
-		w.edit(c, flaw{}, func(spec *v1alpha1.WampClusterSpec) { spec.Listener.Port = 9000 })
-		w.wait(30 * time.Second)
-		w.expectStopped(c, "demo-0")
+		sim.edit(c, flaw{}, func(spec *v1alpha1.WampClusterSpec) { spec.Listener.Port = 9000 })
+		sim.wait(30 * time.Second)
+		sim.expectStopped(c, "demo-0")
 		stalled := c.condition(v1alpha1.ConditionStalled)
 		if stalled.Reason != "Refused" || !strings.Contains(stalled.Message, "NetworkPolicy") {
 			t.Errorf("Stalled is %+v, want the reason Refused and a message about the NetworkPolicy", stalled)
 		}
-		w.endFaults()
-		w.awaitUpdate(c, time.Minute)
+		sim.endFaults()
+		sim.awaitUpdate(c, time.Minute)
 	})
 }
 
@@ -177,9 +177,9 @@ func TestOptionalObjectMayBeDeniedWithStatus500(t *testing.T) {
 		{"services", resource.PeersServiceName("demo")},
 	} {
 		t.Run(optional.resource, func(t *testing.T) {
-			simulate(t, 1, func(w *world) {
-				w.refuseWrites(optional, failure{err: errDeniedWith500})
-				w.startCluster(1)
+			simulate(t, 1, func(sim *simulator) {
+				sim.refuseWrites(optional, failure{err: errDeniedWith500})
+				sim.startCluster(1)
 			})
 		})
 	}

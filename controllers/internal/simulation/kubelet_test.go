@@ -50,17 +50,17 @@ func (p *pod) exit(backoff time.Duration) {
 	p.exits++
 	p.runningSince = time.Time{}
 	p.startAt = time.Now().Add(backoff)
-	p.hangUp()
+	p.closeStreams()
 }
 
 // runKubelets advances the pods of a cluster, and reports their status.
-func (w *world) runKubelets(c *cluster) {
+func (sim *simulator) runKubelets(c *cluster) {
 	now := time.Now()
 	for _, p := range slices.Clone(c.pods) {
-		flaw := w.flawOf(p.template.Labels)
+		flaw := sim.flawOf(p.template.Labels)
 		switch {
 		case !p.goneAt.IsZero() && now.After(p.goneAt), p.status.Phase == corev1.PodFailed && now.Sub(p.startAt) > failedPodBackoff:
-			w.removePod(c, p)
+			sim.removePod(c, p)
 		case flaw.status != nil:
 		case p.runs() && flaw.router == exits:
 			p.exit(min(10*time.Second<<min(p.exits, 5), 5*time.Minute))
@@ -68,7 +68,7 @@ func (w *world) runKubelets(c *cluster) {
 			p.runningSince = now
 		}
 	}
-	w.runRouters(c)
+	sim.runRouters(c)
 	for _, p := range c.pods {
 		ready := p.runs() && p.state.Ready
 		if ready != p.ready {
@@ -79,16 +79,16 @@ func (w *world) runKubelets(c *cluster) {
 			p.hasServed = true
 			c.progressAt = now
 		}
-		status := w.statusOf(p)
+		status := sim.statusOf(p)
 		if !reflect.DeepEqual(status, p.status) {
 			p.status = status
-			w.replace(key{"pods", p.name}, "status", status)
+			sim.replace(key{"pods", p.name}, "status", status)
 		}
 	}
 }
 
-func (w *world) statusOf(p *pod) corev1.PodStatus {
-	if status := w.flawOf(p.template.Labels).status; status != nil {
+func (sim *simulator) statusOf(p *pod) corev1.PodStatus {
+	if status := sim.flawOf(p.template.Labels).status; status != nil {
 		return *status
 	}
 	if !p.runs() && p.exits == 0 {
@@ -120,8 +120,8 @@ func (w *world) statusOf(p *pod) corev1.PodStatus {
 
 // patchPodStatus answers the patch with which the operator takes an unreachable pod out of the Service, or puts it back.
 // The kubelet restores its own status at the next tick.
-func (w *world) patchPodStatus(r request) *http.Response {
-	stored := w.objects[r.key]
+func (sim *simulator) patchPodStatus(r request) *http.Response {
+	stored := sim.objects[r.key]
 	if decode[corev1.Pod](r.body).ResourceVersion != decode[corev1.Pod](stored).ResourceVersion {
 		return errorResponse(errConflict)
 	}
@@ -129,10 +129,10 @@ func (w *world) patchPodStatus(r request) *http.Response {
 	if err != nil {
 		panic(err)
 	}
-	_, p := w.findPod(func(p *pod) bool { return p.name == r.name })
+	_, p := sim.findPod(func(p *pod) bool { return p.name == r.name })
 	p.status = decode[corev1.Pod](patched).Status
-	w.replace(r.key, "status", p.status)
-	return response(http.StatusOK, w.objects[r.key])
+	sim.replace(r.key, "status", p.status)
+	return response(http.StatusOK, sim.objects[r.key])
 }
 
 // waiting returns the status of a pod whose router has never run.

@@ -23,10 +23,10 @@ const (
 )
 
 // runRouters lets the running routers of a cluster load the snapshot, find each other and report their state.
-func (w *world) runRouters(c *cluster) {
+func (sim *simulator) runRouters(c *cluster) {
 	var members []string
 	for _, p := range c.pods {
-		if p.runs() && w.flawOf(p.template.Labels).router == works {
+		if p.runs() && sim.flawOf(p.template.Labels).router == works {
 			members = append(members, p.name)
 		}
 	}
@@ -42,7 +42,7 @@ func (w *world) runRouters(c *cluster) {
 			state.Minority = minority
 			state.Draining = !p.goneAt.IsZero()
 			state.Ready = !minority && !state.Draining && time.Since(p.runningSince) > time.Second
-		case w.flawOf(p.template.Labels).router == refusesSnapshot:
+		case sim.flawOf(p.template.Labels).router == refusesSnapshot:
 			state.Documents.Error = `snapshot.yaml: unknown field "newField"`
 		}
 		report := []byte("\n") // an empty line is the heartbeat of the state stream
@@ -58,11 +58,11 @@ func (w *world) runRouters(c *cluster) {
 }
 
 // serveRouter answers a request to the admin port of a router.
-func (w *world) serveRouter(r *http.Request) (*http.Response, error) {
-	w.mu.Lock()
-	unreachable := w.routersUnreachable
-	delay := latency + w.routerDelay
-	w.mu.Unlock()
+func (sim *simulator) serveRouter(r *http.Request) (*http.Response, error) {
+	sim.mu.Lock()
+	unreachable := sim.routersUnreachable
+	delay := latency + sim.routerDelay
+	sim.mu.Unlock()
 	if unreachable {
 		return nil, errors.Join(sleep(r.Context(), 2*time.Second), errors.New("dial tcp: i/o timeout"))
 	}
@@ -70,10 +70,10 @@ func (w *world) serveRouter(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	c, p := w.findPod(func(p *pod) bool { return p.ip == r.URL.Hostname() })
-	if p == nil || !p.runs() || slices.Contains([]behavior{exits, hangs}, w.flawOf(p.template.Labels).router) {
+	sim.mu.Lock()
+	defer sim.mu.Unlock()
+	c, p := sim.findPod(func(p *pod) bool { return p.ip == r.URL.Hostname() })
+	if p == nil || !p.runs() || slices.Contains([]behavior{exits, hangs}, sim.flawOf(p.template.Labels).router) {
 		return nil, errors.New("dial tcp: connection refused")
 	}
 	if r.Header.Get("Authorization") != "Bearer "+c.adminToken {
@@ -85,8 +85,8 @@ func (w *world) serveRouter(r *http.Request) (*http.Response, error) {
 	return streamResponse(reader), nil
 }
 
-// hangUp ends the connections to the router's admin port.
-func (p *pod) hangUp() {
+// closeStreams ends the connections to the router's admin port.
+func (p *pod) closeStreams() {
 	for _, reader := range p.streams {
 		reader.cancel()
 	}

@@ -15,57 +15,57 @@ import (
 )
 
 // runStatefulSet does the work of the StatefulSet controller with the strategy OnDelete. It never scales down.
-func (w *world) runStatefulSet(c *cluster) {
+func (sim *simulator) runStatefulSet(c *cluster) {
 	if c.set.UID == "" {
 		return
 	}
 	if c.set.Status.ObservedGeneration != c.set.Generation {
 		revision := fmt.Sprintf("%s-%.5x", c.name, sha256.Sum256(encode(c.set.Spec.Template)))
-		w.patch(key{"controllerrevisions", revision}, object{"data": object{"spec": object{"template": c.set.Spec.Template}}})
+		sim.patch(key{"controllerrevisions", revision}, object{"data": object{"spec": object{"template": c.set.Spec.Template}}})
 		c.set.Status = appsv1.StatefulSetStatus{ObservedGeneration: c.set.Generation, UpdateRevision: revision, Replicas: *c.set.Spec.Replicas}
-		w.replace(key{"statefulsets", c.name}, "status", c.set.Status)
+		sim.replace(key{"statefulsets", c.name}, "status", c.set.Status)
 	}
 	for ordinal := range int(*c.set.Spec.Replicas) {
 		name := fmt.Sprint(c.name, "-", ordinal)
 		if c.pod(name) == nil {
-			w.createPod(c, name)
+			sim.createPod(c, name)
 		}
 	}
 }
 
-func (w *world) createPod(c *cluster, name string) {
+func (sim *simulator) createPod(c *cluster, name string) {
 	template := c.set.Spec.Template.DeepCopy()
-	flaw := w.flawOf(template.Labels)
+	flaw := sim.flawOf(template.Labels)
 	if flaw.refusal != nil {
 		if !flaw.withoutEvent {
 			now := metav1.NewTime(time.Now().Truncate(time.Minute))
-			w.patch(key{"events", c.name}, corev1.Event{Reason: "FailedCreate", Message: flaw.refusal.err.Error(), LastTimestamp: now})
+			sim.patch(key{"events", c.name}, corev1.Event{Reason: "FailedCreate", Message: flaw.refusal.err.Error(), LastTimestamp: now})
 		}
 		return
 	}
 	template.Labels[appsv1.StatefulSetRevisionLabel] = c.set.Status.UpdateRevision
 	template.Spec.NodeName = "node-of-" + name
-	stored := decode[corev1.Pod](w.patch(key{"pods", name}, template))
-	w.addresses++
+	stored := decode[corev1.Pod](sim.patch(key{"pods", name}, template))
+	sim.addresses++
 	c.pods = append(c.pods, &pod{
 		name:     name,
 		uid:      stored.UID,
-		ip:       fmt.Sprintf("2001:db8::%x", w.addresses),
+		ip:       fmt.Sprintf("2001:db8::%x", sim.addresses),
 		template: template,
-		startAt:  time.Now().Add(w.seconds(1, 5)),
+		startAt:  time.Now().Add(sim.seconds(1, 5)),
 	})
-	w.note("%s is created from edit %s", name, template.Labels[editLabel])
+	sim.note("%s is created from edit %s", name, template.Labels[editLabel])
 }
 
-func (w *world) removePod(c *cluster, p *pod) {
+func (sim *simulator) removePod(c *cluster, p *pod) {
 	p.exit(0)
-	w.remove(key{"pods", p.name})
+	sim.remove(key{"pods", p.name})
 	c.pods = slices.DeleteFunc(c.pods, func(other *pod) bool { return other == p })
 }
 
 // stopPod answers a deletion or an eviction. The PodDisruptionBudget allows one unready pod.
-func (w *world) stopPod(r request) *http.Response {
-	c, p := w.findPod(func(p *pod) bool { return p.name == r.name })
+func (sim *simulator) stopPod(r request) *http.Response {
+	c, p := sim.findPod(func(p *pod) bool { return p.name == r.name })
 	type options struct{ Preconditions struct{ UID types.UID } }
 	uid := decode[options](r.body).Preconditions.UID
 	if r.subresource == "eviction" {
@@ -77,11 +77,11 @@ func (w *world) stopPod(r request) *http.Response {
 	case r.subresource == "eviction" && p.ready && c.readyPods() < int(*c.set.Spec.Replicas):
 		return errorResponse(apierrors.NewTooManyRequestsError("the eviction would violate the pod's disruption budget"))
 	case p.goneAt.IsZero():
-		w.note("the operator stops %s of edit %s", p.name, p.template.Labels[editLabel])
-		w.judgeStop(c, p)
+		sim.note("the operator stops %s of edit %s", p.name, p.template.Labels[editLabel])
+		sim.checkStop(c, p)
 		c.stopped = append(c.stopped, p.name)
-		p.goneAt = time.Now().Add(w.seconds(1, 10))
-		w.patch(r.key, object{"metadata": object{"deletionTimestamp": timestamp(time.Now().Add(30 * time.Second))}})
+		p.goneAt = time.Now().Add(sim.seconds(1, 10))
+		sim.patch(r.key, object{"metadata": object{"deletionTimestamp": timestamp(time.Now().Add(30 * time.Second))}})
 	}
-	return response(http.StatusOK, w.objects[r.key])
+	return response(http.StatusOK, sim.objects[r.key])
 }

@@ -21,21 +21,21 @@ func TestStatusFollowsTheRoutersBehindASilentWebhook(t *testing.T) {
 		timeout  time.Duration
 	}{{1, 10 * time.Second}, {1, 30 * time.Second}, {12, 30 * time.Second}} {
 		t.Run(fmt.Sprint(test.clusters, " WampClusters, ", test.timeout), func(t *testing.T) {
-			simulate(t, 1, func(w *world) {
+			simulate(t, 1, func(sim *simulator) {
 				for i := range test.clusters {
-					w.addCluster(fmt.Sprint("demo", i), 1)
+					sim.addCluster(fmt.Sprint("demo", i), 1)
 				}
-				for _, c := range w.clusters {
-					w.awaitUpdate(c, time.Minute)
+				for _, c := range sim.clusters {
+					sim.awaitUpdate(c, time.Minute)
 				}
-				w.beginFault(writeFault("services", failure{errWebhookDown, test.timeout}))
-				w.restartOperator()
-				w.wait(time.Second)
-				for _, c := range w.clusters {
+				sim.beginFault(writeFault("services", failure{errWebhookDown, test.timeout}))
+				sim.restartOperator()
+				sim.wait(time.Second)
+				for _, c := range sim.clusters {
 					c.pods[0].exit(time.Hour)
 				}
 				available := func(c *cluster) bool { return c.is(v1alpha1.ConditionAvailable) }
-				w.await("no WampCluster is Available", 30*time.Second, func() bool { return !slices.ContainsFunc(w.clusters, available) })
+				sim.await("no WampCluster is Available", 30*time.Second, func() bool { return !slices.ContainsFunc(sim.clusters, available) })
 			})
 		})
 	}
@@ -43,14 +43,14 @@ func TestStatusFollowsTheRoutersBehindASilentWebhook(t *testing.T) {
 
 // A slow reconciliation still writes the status, although the WampCluster changes meanwhile and the reconciler's copy is stale.
 func TestSlowReconcileWritesTheStatusOfAChangedWampCluster(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		c := w.startCluster(1)
-		w.beginFault(writeFault("services", failure{errWebhookDown, 30 * time.Second}))
-		w.restartOperator()
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startCluster(1)
+		sim.beginFault(writeFault("services", failure{errWebhookDown, 30 * time.Second}))
+		sim.restartOperator()
 		c.pods[0].exit(time.Hour)
-		w.await("the WampCluster is not Available", statusDelay, func() bool {
+		sim.await("the WampCluster is not Available", statusDelay, func() bool {
 			if now := time.Now(); now.Second()%10 == 0 {
-				w.patch(key{"wampclusters", c.name}, object{"metadata": object{"annotations": object{"synced": timestamp(now)}}})
+				sim.patch(key{"wampclusters", c.name}, object{"metadata": object{"annotations": object{"synced": timestamp(now)}}})
 			}
 			return !c.is(v1alpha1.ConditionAvailable)
 		})
@@ -65,20 +65,20 @@ func TestLastPodOfAnUpdateStalls(t *testing.T) {
 	} {
 		for _, f := range flaws {
 			t.Run(f.name, func(t *testing.T) {
-				simulate(t, 1, func(w *world) {
-					c := w.startCluster(1)
-					w.edit(c, f)
-					w.wait(patience - time.Second)
+				simulate(t, 1, func(sim *simulator) {
+					c := sim.startCluster(1)
+					sim.edit(c, f)
+					sim.wait(stallTimeout - time.Second)
 					if c.is(v1alpha1.ConditionStalled) {
 						t.Errorf("Stalled before five minutes have passed: %+v", c.condition(v1alpha1.ConditionStalled))
 					}
-					w.awaitReason(c, v1alpha1.ConditionStalled, reason, 30*time.Second)
+					sim.awaitReason(c, v1alpha1.ConditionStalled, reason, 30*time.Second)
 
 					paused := c.spec
 					paused.Paused = true
-					w.setSpec(c, paused)
-					w.wait(patience + statusDelay)
-					w.awaitReason(c, v1alpha1.ConditionStalled, "NotStalled", 0)
+					sim.setSpec(c, paused)
+					sim.wait(stallTimeout + statusDelay)
+					sim.awaitReason(c, v1alpha1.ConditionStalled, "NotStalled", 0)
 				})
 			})
 		}
@@ -86,23 +86,23 @@ func TestLastPodOfAnUpdateStalls(t *testing.T) {
 }
 
 func TestUpdateThatKeepsFailingStalls(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		c := w.startCluster(1)
-		w.beginFault(writeFault("statefulsets", failure{err: errWebhookDown}))
-		w.edit(c, flaw{})
-		w.wait(patience - time.Second)
-		w.awaitReason(c, v1alpha1.ConditionStalled, "NotStalled", 0)
-		w.awaitReason(c, v1alpha1.ConditionStalled, "Failed", 30*time.Second)
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startCluster(1)
+		sim.beginFault(writeFault("statefulsets", failure{err: errWebhookDown}))
+		sim.edit(c, flaw{})
+		sim.wait(stallTimeout - time.Second)
+		sim.awaitReason(c, v1alpha1.ConditionStalled, "NotStalled", 0)
+		sim.awaitReason(c, v1alpha1.ConditionStalled, "Failed", 30*time.Second)
 	})
 }
 
 func TestNewRouterThatRefusesTheSnapshotIsNamed(t *testing.T) {
 	for _, replicas := range []int32{1, 2} {
 		t.Run(fmt.Sprint(replicas, " routers"), func(t *testing.T) {
-			simulate(t, 1, func(w *world) {
-				c := w.startCluster(replicas)
-				w.edit(c, olderRouter)
-				w.awaitReason(c, v1alpha1.ConditionProgressing, "SnapshotRefused", 30*time.Second)
+			simulate(t, 1, func(sim *simulator) {
+				c := sim.startCluster(replicas)
+				sim.edit(c, olderRouter)
+				sim.awaitReason(c, v1alpha1.ConditionProgressing, "SnapshotRefused", 30*time.Second)
 			})
 		})
 	}
@@ -111,55 +111,55 @@ func TestNewRouterThatRefusesTheSnapshotIsNamed(t *testing.T) {
 // When the only router crashes and the API server rejects the pod of the corrected spec, Stalled reports that rejection instead
 // of the old pod's crash.
 func TestStalledDoesNotBlameTheSpecForAnOldPod(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		c := w.startCluster(1)
-		w.crashForever(c)
-		w.awaitReason(c, v1alpha1.ConditionStalled, "RouterBroken", 2*time.Minute)
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startCluster(1)
+		sim.crashForever(c)
+		sim.awaitReason(c, v1alpha1.ConditionStalled, "RouterBroken", 2*time.Minute)
 		quota := statusError(500, "", "insufficient quota to match these scopes: [made up]")
-		w.edit(c, flaw{name: "a quota refuses the pod", refusal: &failure{err: quota}})
-		w.awaitReason(c, v1alpha1.ConditionStalled, "NoRoom", time.Minute)
+		sim.edit(c, flaw{name: "a quota refuses the pod", refusal: &failure{err: quota}})
+		sim.awaitReason(c, v1alpha1.ConditionStalled, "NoRoom", time.Minute)
 	})
 }
 
 func TestPausedWampClusterFollowsANewAdminToken(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		c := w.startCluster(1)
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startCluster(1)
 		paused := c.spec
 		paused.Paused = true
-		w.setSpec(c, paused)
-		w.wait(5 * time.Second)
-		w.replace(key{"secrets", resource.AdminSecretName(c.name)}, "data", map[string][]byte{resource.AdminToken: []byte("another")})
+		sim.setSpec(c, paused)
+		sim.wait(5 * time.Second)
+		sim.replace(key{"secrets", resource.AdminSecretName(c.name)}, "data", map[string][]byte{resource.AdminToken: []byte("another")})
 		c.pods[0].exit(time.Second)
-		w.wait(15 * time.Second) // wait until the router's report from before its restart has expired
-		w.awaitUpdate(c, 5*time.Second)
+		sim.wait(15 * time.Second) // wait until the router's report from before its restart has expired
+		sim.awaitUpdate(c, 5*time.Second)
 	})
 }
 
 func TestDeletedCertificateIsNoticedAtOnce(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		w.writeCertificates()
-		c := w.startCluster(1, withCertificate("web"))
-		w.remove(key{"secrets", "web"})
-		w.awaitReason(c, v1alpha1.ConditionReady, "CertificateMissing", 3*time.Second)
+	simulate(t, 1, func(sim *simulator) {
+		sim.writeCertificates()
+		c := sim.startCluster(1, withCertificate("web"))
+		sim.remove(key{"secrets", "web"})
+		sim.awaitReason(c, v1alpha1.ConditionReady, "CertificateMissing", 3*time.Second)
 	})
 }
 
 // A new operator does not report routers as unreachable before they had time to answer. Here a node is lost with a router and
 // the leading operator, and the next operator writes a status before the other routers answer.
 func TestNewOperatorDoesNotCallRoutersUnreachableBeforeTheyAnswer(t *testing.T) {
-	simulate(t, 1, func(w *world) {
-		c := w.startCluster(3)
-		w.stopOperator()
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startCluster(3)
+		sim.stopOperator()
 		marked := c.pod("demo-2").status.DeepCopy()
 		marked.Conditions[1] = corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionFalse, Reason: "RouterLost"}
 		marked.Conditions[1].LastTransitionTime.Time = time.Now()
-		w.replace(key{"pods", "demo-2"}, "status", marked)
-		w.beginFault(writeFault("pods", failure{err: errUnavailable})) // keeps the operator from removing the RouterLost mark
-		w.routerDelay = 500 * time.Millisecond
-		w.startOperator()
-		w.awaitReason(c, v1alpha1.ConditionReady, "RouterLost", 5*time.Second)
-		w.wait(5 * time.Second)
-		for _, entry := range w.history {
+		sim.replace(key{"pods", "demo-2"}, "status", marked)
+		sim.beginFault(writeFault("pods", failure{err: errUnavailable})) // keeps the operator from removing the RouterLost mark
+		sim.routerDelay = 500 * time.Millisecond
+		sim.startOperator()
+		sim.awaitReason(c, v1alpha1.ConditionReady, "RouterLost", 5*time.Second)
+		sim.wait(5 * time.Second)
+		for _, entry := range sim.history {
 			if strings.Contains(entry, "may be cut off") {
 				t.Errorf("the operator doubts its own network, although two routers answer: %s", entry)
 			}

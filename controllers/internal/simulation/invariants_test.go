@@ -11,14 +11,14 @@ import (
 const (
 	// statusDelay is how far the status may lag behind the routers.
 	statusDelay = time.Minute
-	// patience is how long an update may be stuck before it needs a user, and how long no router must have been ready
+	// stallTimeout is how long an update may be stuck before it needs a user, and how long no router must have been ready
 	// before the operator risks another one.
-	patience = 5 * time.Minute
+	stallTimeout = 5 * time.Minute
 	// dryRunTimeout is how long the operator waits for the answer to a dry run.
 	dryRunTimeout = 15 * time.Second
 )
 
-// observations holds the history of a WampCluster that judgeStop and judgeStatus need.
+// observations holds the history of a WampCluster that checkStop and checkStatus need.
 type observations struct {
 	// risked counts the working routers that the operator has stopped since the StatefulSet last had a template without a flaw.
 	risked int
@@ -36,65 +36,65 @@ func newObservations() observations {
 	return observations{outageSince: time.Now(), readyAt: map[int]time.Time{}, rightAt: map[string]time.Time{}}
 }
 
-// judgeStop fails the test if the operator stops a pod that it must keep. For a template that cannot start, the operator may
+// checkStop fails the test if the operator stops a pod that it must keep. For a template that cannot start, the operator may
 // stop one working router, and none if the API server or the Secrets reveal the cause in advance. A long outage allows one
 // more.
-func (w *world) judgeStop(c *cluster, p *pod) {
-	longOutage := time.Since(c.outageSince) >= patience
+func (sim *simulator) checkStop(c *cluster, p *pod) {
+	longOutage := time.Since(c.outageSince) >= stallTimeout
 	c.outageSince = time.Now()
 	c.progressAt = time.Now()
-	flaw := w.flawOf(c.set.Spec.Template.Labels)
+	flaw := sim.flawOf(c.set.Spec.Template.Labels)
 	if flaw.name == "" || !p.hasWorked {
 		return
 	}
 	c.risked++
-	shownByDryRun := flaw.refusal != nil && !flaw.admitsDryRuns && flaw.refusal.delay < dryRunTimeout && time.Since(w.dryRunFailedAt) > time.Minute
+	shownByDryRun := flaw.refusal != nil && !flaw.admitsDryRuns && flaw.refusal.delay < dryRunTimeout && time.Since(sim.dryRunFailedAt) > time.Minute
 	switch {
 	case longOutage:
 	case shownByDryRun || flaw.shownBySecrets:
-		w.t.Errorf("the operator stops %s for a template whose flaw it could have seen: %s", p.name, flaw.name)
+		sim.t.Errorf("the operator stops %s for a template whose flaw it could have seen: %s", p.name, flaw.name)
 	case c.risked > 1:
-		w.t.Errorf("the operator stops a second router, %s, for a template that cannot start: %s", p.name, flaw.name)
+		sim.t.Errorf("the operator stops a second router, %s, for a template that cannot start: %s", p.name, flaw.name)
 	}
 }
 
-// judgeStatus fails the test if the status has been wrong for longer than statusDelay.
-func (w *world) judgeStatus(c *cluster) {
+// checkStatus fails the test if the status has been wrong for longer than statusDelay.
+func (sim *simulator) checkStatus(c *cluster) {
 	now := time.Now()
 	ready := c.readyPods()
 	c.readyAt[ready] = now
 	if ready > 0 {
 		c.outageSince = now
 	}
-	if w.flawOf(c.set.Spec.Template.Labels).name == "" {
+	if sim.flawOf(c.set.Spec.Template.Labels).name == "" {
 		c.risked = 0
 	}
 	overdue := func(rightAt time.Time) bool {
-		return now.Sub(rightAt) > statusDelay && now.Sub(w.operatorSince) > statusDelay
+		return now.Sub(rightAt) > statusDelay && now.Sub(sim.operatorSince) > statusDelay
 	}
 	if overdue(c.readyAt[int(c.status.ReadyReplicas)]) {
-		w.t.Errorf("the status lags by more than %s: %s counts %d ready routers, and there are %d", statusDelay, c.name, c.status.ReadyReplicas, ready)
+		sim.t.Errorf("the status lags by more than %s: %s counts %d ready routers, and there are %d", statusDelay, c.name, c.status.ReadyReplicas, ready)
 	}
 
 	exempt := c.spec.Paused || c.condition(v1alpha1.ConditionProgressing).Reason == "CertificateNotIssued"
-	stuck := !exempt && !c.isUpdated() && now.Sub(c.progressAt) > patience
+	stuck := !exempt && !c.isUpdated() && now.Sub(c.progressAt) > stallTimeout
 	// After a new disturbance, the status may take statusDelay to show it, and another five minutes to become Stalled.
-	sameCause := now.Sub(w.disturbedAt) > patience+statusDelay
+	sameCause := now.Sub(sim.disturbedAt) > stallTimeout+statusDelay
 	for statement, wrong := range map[string]bool{
 		"it is Ready, although a router is not":                             c.is(v1alpha1.ConditionReady) && ready < len(c.pods),
 		"it is Available, although no router is ready":                      c.is(v1alpha1.ConditionAvailable) && ready == 0,
 		"no action is required, although its update is stuck":               stuck && strings.Contains(c.condition(v1alpha1.ConditionStalled).Message, "No user action"),
 		"it is not Stalled, although its update is stuck for one cause":     stuck && sameCause && !c.is(v1alpha1.ConditionStalled),
-		"it is Stalled, although all routers are updated and nothing fails": c.is(v1alpha1.ConditionStalled) && c.isUpdated() && ready == len(c.pods) && w.isFaultless(c),
+		"it is Stalled, although all routers are updated and nothing fails": c.is(v1alpha1.ConditionStalled) && c.isUpdated() && ready == len(c.pods) && sim.isFaultless(c),
 	} {
 		if !wrong || c.rightAt[statement].IsZero() {
 			c.rightAt[statement] = now
 		} else if overdue(c.rightAt[statement]) {
-			w.t.Errorf("the status of %s has said for more than %s that %s", c.name, statusDelay, statement)
+			sim.t.Errorf("the status of %s has said for more than %s that %s", c.name, statusDelay, statement)
 		}
 	}
 }
 
-func (w *world) isFaultless(c *cluster) bool {
-	return w.fault == nil && w.flawOf(c.spec.Pod.Labels).name == ""
+func (sim *simulator) isFaultless(c *cluster) bool {
+	return sim.fault == nil && sim.flawOf(c.spec.Pod.Labels).name == ""
 }

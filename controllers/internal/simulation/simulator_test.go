@@ -42,8 +42,8 @@ func TestMain(m *testing.M) {
 
 var scheme = controllers.NewScheme()
 
-// world is a simulated Kubernetes cluster with an operator. Its clock advances only in wait and await.
-type world struct {
+// simulator is a simulated Kubernetes cluster with an operator. Its clock advances only in wait and await.
+type simulator struct {
 	t *testing.T
 	// mu guards all other fields. The test's goroutine holds it except while it waits.
 	mu sync.Mutex
@@ -77,11 +77,11 @@ type world struct {
 }
 
 // simulate runs a test in a new simulated Kubernetes cluster, and prints the history of events if the test fails.
-func simulate(t *testing.T, seed uint64, test func(*world)) {
+func simulate(t *testing.T, seed uint64, test func(*simulator)) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{
+		sim := &simulator{
 			t:       t,
 			Rand:    rand.New(rand.NewPCG(seed, 0)),
 			store:   store{objects: map[key][]byte{}},
@@ -91,28 +91,28 @@ func simulate(t *testing.T, seed uint64, test func(*world)) {
 			began:   time.Now(),
 		}
 		for _, resource := range slices.Sorted(maps.Keys(kinds)) {
-			w.lags[resource] = pick(w, 0, 0, 20*time.Millisecond, 300*time.Millisecond)
+			sim.lags[resource] = pick(sim, 0, 0, 20*time.Millisecond, 300*time.Millisecond)
 		}
-		w.mu.Lock()
-		w.patch(key{"namespaces", namespace}, object{})
-		w.startOperator()
+		sim.mu.Lock()
+		sim.patch(key{"namespaces", namespace}, object{})
+		sim.startOperator()
 		defer func() {
-			w.stopOperator()
+			sim.stopOperator()
 			if t.Failed() {
-				t.Log("history:\n" + strings.Join(w.history, "\n"))
+				t.Log("history:\n" + strings.Join(sim.history, "\n"))
 			}
-			w.mu.Unlock()
+			sim.mu.Unlock()
 			time.Sleep(time.Minute) // synctest requires the operator's sleeping goroutines to exit
 		}()
-		test(w)
+		test(sim)
 	})
 }
 
-func (w *world) startOperator() {
-	w.operatorSince = time.Now()
-	w.mu.Unlock()
-	defer w.mu.Lock()
-	config := &rest.Config{Host: "http://apiserver.invalid", Transport: roundTrip(w.serveAPI), QPS: -1}
+func (sim *simulator) startOperator() {
+	sim.operatorSince = time.Now()
+	sim.mu.Unlock()
+	defer sim.mu.Lock()
+	config := &rest.Config{Host: "http://apiserver.invalid", Transport: roundTrip(sim.serveAPI), QPS: -1}
 	config.ContentType = "application/json"
 	mgr, err := ctrl.NewManager(config, ctrl.Options{
 		Scheme:         scheme,
@@ -129,21 +129,21 @@ func (w *world) startOperator() {
 		RouterImage:        "example.com/wamp-router:1",
 		Metrics:            prometheus.NewRegistry(),
 		SkipNameValidation: true,
-		Routers:            routerstate.Options{Client: &http.Client{Transport: roundTrip(w.serveRouter)}},
+		Routers:            routerstate.Options{Client: &http.Client{Transport: roundTrip(sim.serveRouter)}},
 	})
 	if err != nil {
 		panic(err)
 	}
 	done := make(chan error, 1)
 	go func() { done <- mgr.Start(ctx) }()
-	w.stopOperator = sync.OnceFunc(func() {
-		w.mu.Unlock()
-		defer w.mu.Lock()
+	sim.stopOperator = sync.OnceFunc(func() {
+		sim.mu.Unlock()
+		defer sim.mu.Lock()
 		<-mgr.Elected() // a manager that is canceled during its start spins, which stops the virtual clock
 		cancel()
 		err := <-done
 		if err != nil {
-			w.t.Errorf("the operator ended with: %v", err)
+			sim.t.Errorf("the operator ended with: %v", err)
 		}
 	})
 }
@@ -171,90 +171,90 @@ func restMapper(*rest.Config, *http.Client) (meta.RESTMapper, error) {
 	return mapper, nil
 }
 
-func (w *world) restartOperator() {
-	w.disturb("the operator restarts")
-	w.stopOperator()
-	w.startOperator()
+func (sim *simulator) restartOperator() {
+	sim.disturb("the operator restarts")
+	sim.stopOperator()
+	sim.startOperator()
 }
 
 // tick advances the simulation by one second, and fails the test if an invariant is violated.
-func (w *world) tick() {
-	w.mu.Unlock()
+func (sim *simulator) tick() {
+	sim.mu.Unlock()
 	time.Sleep(time.Second)
-	w.mu.Lock()
-	if w.decodedVersion != w.version {
-		w.decodedVersion = w.version
-		for _, c := range w.clusters {
-			w.readObjects(c)
+	sim.mu.Lock()
+	if sim.decodedVersion != sim.version {
+		sim.decodedVersion = sim.version
+		for _, c := range sim.clusters {
+			sim.readObjects(c)
 		}
 	}
-	for _, c := range w.clusters {
-		w.runStatefulSet(c)
-		w.runKubelets(c)
-		w.judgeStatus(c)
+	for _, c := range sim.clusters {
+		sim.runStatefulSet(c)
+		sim.runKubelets(c)
+		sim.checkStatus(c)
 	}
-	if w.t.Failed() {
-		w.t.FailNow()
+	if sim.t.Failed() {
+		sim.t.FailNow()
 	}
 }
 
-func (w *world) wait(d time.Duration) {
+func (sim *simulator) wait(d time.Duration) {
 	for range d / time.Second {
-		w.tick()
+		sim.tick()
 	}
 }
 
 // await waits until a condition holds, and ends the test if that takes longer than limit.
-func (w *world) await(what string, limit time.Duration, holds func() bool) {
-	w.t.Helper()
-	for deadline := time.Now().Add(limit); !holds(); w.tick() {
+func (sim *simulator) await(what string, limit time.Duration, holds func() bool) {
+	sim.t.Helper()
+	for deadline := time.Now().Add(limit); !holds(); sim.tick() {
 		if time.Now().After(deadline) {
-			w.t.Fatalf("expected within %s: %s", limit, what)
+			sim.t.Fatalf("expected within %s: %s", limit, what)
 		}
 	}
 }
 
-func (w *world) note(format string, args ...any) {
-	w.history = append(w.history, fmt.Sprintf("%8s ", time.Since(w.began).Truncate(time.Second))+fmt.Sprintf(format, args...))
+func (sim *simulator) note(format string, args ...any) {
+	sim.history = append(sim.history, fmt.Sprintf("%8s ", time.Since(sim.began).Truncate(time.Second))+fmt.Sprintf(format, args...))
 }
 
 // disturb records the time of a change that the test makes, and adds the change to the history.
-func (w *world) disturb(format string, args ...any) {
-	w.disturbedAt = time.Now()
-	w.note("* "+format, args...)
+func (sim *simulator) disturb(format string, args ...any) {
+	sim.disturbedAt = time.Now()
+	sim.note("* "+format, args...)
 }
 
-func (w *world) beginFault(f fault) {
-	w.disturb("%s get %d after %s: %v", f.name, f.err.ErrStatus.Code, f.delay, f.err)
-	w.fault = &f
+func (sim *simulator) beginFault(f fault) {
+	sim.disturb("%s get %d after %s: %v", f.name, f.err.ErrStatus.Code, f.delay, f.err)
+	sim.fault = &f
 }
 
-func (w *world) endFaults() {
-	w.disturb("all faults end")
-	w.fault = nil
-	w.routersUnreachable = false
+func (sim *simulator) endFaults() {
+	sim.disturb("all faults end")
+	sim.fault = nil
+	sim.routersUnreachable = false
 }
 
-func (w *world) cutOffRouters() {
-	w.disturb("the operator cannot reach the routers")
-	w.routersUnreachable = true
-	for _, c := range w.clusters {
+func (sim *simulator) cutOffRouters() {
+	sim.disturb("the operator cannot reach the routers")
+	sim.routersUnreachable = true
+	for _, c := range sim.clusters {
 		for _, p := range c.pods {
-			p.hangUp()
+			p.closeStreams()
 		}
 	}
 }
 
 // crash makes a router exit once. The kubelet restarts the router after a random delay.
-func (w *world) crash(p *pod) {
+func (sim *simulator) crash(p *pod) {
 	if p.runs() {
-		w.disturb("the router of %s crashes", p.name)
-		p.exit(w.seconds(2, 40))
+		sim.disturb("the router of %s crashes", p.name)
+		p.exit(sim.seconds(2, 40))
 	}
 }
 
-func (w *world) findPod(matches func(*pod) bool) (*cluster, *pod) {
-	for _, c := range w.clusters {
+func (sim *simulator) findPod(matches func(*pod) bool) (*cluster, *pod) {
+	for _, c := range sim.clusters {
 		if at := slices.IndexFunc(c.pods, matches); at >= 0 {
 			return c, c.pods[at]
 		}
@@ -263,8 +263,8 @@ func (w *world) findPod(matches func(*pod) bool) (*cluster, *pod) {
 }
 
 // seconds returns a random duration from least to most seconds.
-func (w *world) seconds(least, most int) time.Duration {
-	return time.Duration(least+w.IntN(most-least+1)) * time.Second
+func (sim *simulator) seconds(least, most int) time.Duration {
+	return time.Duration(least+sim.IntN(most-least+1)) * time.Second
 }
 
-func pick[T any](w *world, choices ...T) T { return choices[w.IntN(len(choices))] }
+func pick[T any](sim *simulator, choices ...T) T { return choices[sim.IntN(len(choices))] }

@@ -59,8 +59,8 @@ func (r routers) where(matches func(number, count int) bool) (found routerSet) {
 	return found
 }
 
-// world is a state of the search. It excludes the operator's observations, which are chosen anew for each step.
-type world struct {
+// searchState is a state of the search. It excludes the operator's observations, which are chosen anew for each step.
+type searchState struct {
 	routers
 	// size is the StatefulSet's replicas, and count is the router count in the latest snapshot.
 	size, count uint8
@@ -71,40 +71,40 @@ type world struct {
 	lateFor routerSet
 }
 
-func (w world) String() string {
+func (state searchState) String() string {
 	var pods []string
-	for number := range w.pods.numbers() {
+	for number := range state.pods.numbers() {
 		pod := fmt.Sprintf("r%d is pending", number)
-		if w.running.has(number) {
-			pod = fmt.Sprintf("r%d has %d", number, w.counts[number])
+		if state.running.has(number) {
+			pod = fmt.Sprintf("r%d has %d", number, state.counts[number])
 		}
-		if w.lateFor.has(number) {
-			pod += fmt.Sprintf(" and may get %d", w.late)
+		if state.lateFor.has(number) {
+			pod += fmt.Sprintf(" and may get %d", state.late)
 		}
 		pods = append(pods, pod)
 	}
-	return fmt.Sprintf("size %d, count %d: %s", w.size, w.count, strings.Join(pods, ", "))
+	return fmt.Sprintf("size %d, count %d: %s", state.size, state.count, strings.Join(pods, ", "))
 }
 
 // without returns the state after the pod with the given ordinal has been removed.
-func (w world) without(number int) world {
-	w.pods &^= only(number)
-	w.running &^= only(number)
-	w.counts[number] = 0
-	w.lateFor &^= only(number)
-	if w.lateFor == 0 {
-		w.late = 0
+func (state searchState) without(number int) searchState {
+	state.pods &^= only(number)
+	state.running &^= only(number)
+	state.counts[number] = 0
+	state.lateFor &^= only(number)
+	if state.lateFor == 0 {
+		state.late = 0
 	}
-	return w
+	return state
 }
 
 // reading returns the state after a router has loaded a snapshot with the given router count.
-func (w world) reading(number int, count uint8) world {
-	w = w.without(number)
-	w.pods |= only(number)
-	w.running |= only(number)
-	w.counts[number] = count
-	return w
+func (state searchState) reading(number int, count uint8) searchState {
+	state = state.without(number)
+	state.pods |= only(number)
+	state.running |= only(number)
+	state.counts[number] = count
+	return state
 }
 
 // rule reports whether the router self, which has a snapshot, considers its side of a partition a majority.

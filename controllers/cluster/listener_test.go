@@ -1,46 +1,28 @@
 package cluster
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/x509"
-	"encoding/pem"
-	"math/big"
 	"strings"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
-)
 
-// selfSigned returns a certificate and its key as PEM.
-func selfSigned(t *testing.T, from, to time.Time) (crt, key []byte) {
-	t.Helper()
-	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: from, NotAfter: to, DNSNames: []string{"demo"}}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, private.Public(), private)
-	if err != nil {
-		t.Fatal(err)
-	}
-	pkcs8, err := x509.MarshalPKCS8PrivateKey(private)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: pkcs8})
-}
+	"github.com/wamp-operator/wamp-operator/internal/testing/testcert"
+)
 
 // A certificate that routers cannot load or clients would reject is reported with a remedy. A valid one causes no report.
 func TestCertificateTrouble(t *testing.T) {
 	now := time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
 	day := 24 * time.Hour
-	crt, key := selfSigned(t, now.Add(-day), now.Add(day))
-	old, oldKey := selfSigned(t, now.Add(-2*day), now.Add(-day))
-	early, earlyKey := selfSigned(t, now.Add(day), now.Add(2*day))
+	selfSigned := func(from, to time.Time) (crt, key []byte) {
+		certificate := testcert.SelfSigned(&x509.Certificate{NotBefore: from, NotAfter: to, DNSNames: []string{"demo"}})
+		return certificate.PEM(), certificate.KeyPEM()
+	}
+	crt, key := selfSigned(now.Add(-day), now.Add(day))
+	old, oldKey := selfSigned(now.Add(-2*day), now.Add(-day))
+	early, earlyKey := selfSigned(now.Add(day), now.Add(2*day))
 	secret := func(crt, key []byte) *corev1.Secret {
 		return &corev1.Secret{Data: map[string][]byte{corev1.TLSCertKey: crt, corev1.TLSPrivateKeyKey: key}}
 	}

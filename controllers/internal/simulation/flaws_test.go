@@ -1,18 +1,15 @@
 package simulation
 
 import (
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/x509"
-	"encoding/pem"
 	"fmt"
-	"math/big"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testcert"
 )
 
 // flaw describes why the pods of a template cannot start, and the symptom. The zero value means that they can start.
@@ -152,18 +149,9 @@ func (sim *simulator) writeCertificates() {
 
 // writeCertificate writes a Secret with a certificate that expires after validity.
 func (sim *simulator) writeCertificate(name string, validity time.Duration) {
-	private := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-24 * time.Hour), NotAfter: time.Now().Add(validity)}
-	certificate, err := x509.CreateCertificate(rand.Reader, template, template, private.Public(), private)
-	if err != nil {
-		sim.t.Fatal(err)
-	}
-	encodedKey, err := x509.MarshalPKCS8PrivateKey(private)
-	if err != nil {
-		sim.t.Fatal(err)
-	}
+	certificate := testcert.SelfSigned(&x509.Certificate{NotBefore: time.Now().Add(-24 * time.Hour), NotAfter: time.Now().Add(validity)})
 	sim.replace(key{"secrets", name}, "data", map[string][]byte{
-		corev1.TLSCertKey:       pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}),
-		corev1.TLSPrivateKeyKey: pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: encodedKey}),
+		corev1.TLSCertKey:       certificate.PEM(),
+		corev1.TLSPrivateKeyKey: certificate.KeyPEM(),
 	})
 }

@@ -124,16 +124,18 @@ func TestDecide(t *testing.T) {
 		{"drains the only router despite Majority", outdatedRouters(1, func(v *rolloutView) { v.majority = true }), "drain", "demo-0", ReasonDraining, ""},
 		{"skips an outdated pod that a scale-down removes", outdatedRouters(3, func(v *rolloutView) { v.desired = 2; v.pods[2].surplus = true }), "drain", "demo-1", ReasonDraining, ""},
 	} {
-		d := decide(c.v)
-		if string(d.action) != c.action || d.pod != c.pod || d.reason != c.reason || !strings.Contains(d.message, c.words) {
-			t.Errorf("%s: decide = %+v, want action %q, pod %q, reason %q and a message with %q", c.name, d, c.action, c.pod, c.reason, c.words)
-		}
-		if d.action != actionNone && d.message == "" {
-			t.Errorf("%s: the decision has no message", c.name)
-		}
-		if (d.action == actionDrain || d.action == actionRemove) && d.uid == "" {
-			t.Errorf("%s: the decision names a pod without its UID", c.name)
-		}
+		t.Run(c.name, func(t *testing.T) {
+			d := decide(c.v)
+			if string(d.action) != c.action || d.pod != c.pod || d.reason != c.reason || !strings.Contains(d.message, c.words) {
+				t.Errorf("decide = %+v, want action %q, pod %q, reason %q and a message with %q", d, c.action, c.pod, c.reason, c.words)
+			}
+			if d.action != actionNone && d.message == "" {
+				t.Error("the decision has no message")
+			}
+			if (d.action == actionDrain || d.action == actionRemove) && d.uid == "" {
+				t.Error("the decision names a pod without its UID")
+			}
+		})
 	}
 }
 

@@ -29,9 +29,9 @@ import (
 const certificatePollInterval = time.Second
 
 // certificateTimeout limits the requests for the Certificate. cert-manager's chart lets the API server wait 30 s for its
-// webhook, which would leave no time for the StatefulSet. The limit exceeds the default 10 s of other webhooks, after which
-// a request succeeds if the webhook is optional.
-const certificateTimeout = 12 * time.Second
+// webhook, which would leave no time for the StatefulSet. The limit still lets a request pass two optional webhooks that
+// each stay silent for the default 10 s.
+const certificateTimeout = phasesTimeout - 3*time.Second
 
 // annotationCertificateName is the annotation in which cert-manager records the Certificate that a Secret belongs to.
 const annotationCertificateName = "cert-manager.io/certificate-name"

@@ -53,7 +53,7 @@ func (r request) wantsMetadata() bool {
 	return strings.Contains(r.Header.Get("Accept"), "as=PartialObjectMetadata")
 }
 
-// failure is an error of the API server, which arrives after a delay.
+// failure is an error of the API server, which arrives after a delay. If err is nil, the request succeeds after the delay.
 type failure struct {
 	err   *apierrors.StatusError
 	delay time.Duration
@@ -92,6 +92,11 @@ func (sim *simulator) serveAPI(raw *http.Request) (*http.Response, error) {
 	err = sleep(r.Context(), failed.delay)
 	if err != nil {
 		return nil, err
+	}
+	if failed.err == nil {
+		sim.mu.Lock()
+		defer sim.mu.Unlock()
+		return sim.answer(r), nil
 	}
 	return errorResponse(failed.err), nil
 }

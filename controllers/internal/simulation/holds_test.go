@@ -92,6 +92,17 @@ func TestSilentWebhookOfCertManagerHoldsNoScaling(t *testing.T) {
 	})
 }
 
+// The API server waits 10 s for each silent webhook with failurePolicy Ignore, and then stores the object.
+func TestCertificateIsWrittenBehindTwoSilentOptionalWebhooks(t *testing.T) {
+	simulate(t, 1, func(sim *simulator) {
+		running := sim.startCluster(1)
+		sim.beginFault(writeFault("certificates", failure{delay: 20 * time.Second}))
+		sim.edit(running, flaw{}, withIssuedCertificate)
+		sim.addCluster("new", 1, withIssuedCertificate)
+		sim.await("both Certificates exist", time.Minute, func() bool { return len(sim.list(key{resource: "certificates"})) == 2 })
+	})
+}
+
 // refuseWrites makes the API server refuse each change of one object.
 func (sim *simulator) refuseWrites(object key, f failure) {
 	sim.beginFault(fault{f, fmt.Sprint("writes to ", object), func(r request) bool { return r.Method != http.MethodGet && r.key == object }})

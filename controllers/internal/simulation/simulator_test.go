@@ -225,7 +225,11 @@ func (sim *simulator) disturb(format string, args ...any) {
 }
 
 func (sim *simulator) beginFault(f fault) {
-	sim.disturb("%s get %d after %s: %v", f.name, f.err.ErrStatus.Code, f.delay, f.err)
+	if f.err == nil {
+		sim.disturb("%s take %s", f.name, f.delay)
+	} else {
+		sim.disturb("%s get %d after %s: %v", f.name, f.err.ErrStatus.Code, f.delay, f.err)
+	}
 	sim.fault = &f
 }
 

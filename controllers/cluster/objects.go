@@ -156,7 +156,7 @@ func (r *Reconciler) applyDisruptionBudget(ctx context.Context, s *scope) error 
 
 // applyNetworkPolicy applies the NetworkPolicy, or deletes it if the spec disables it. If the API server refuses the policy,
 // that is normally only a warning. It is an error if the spec lists the allowed peers, because routers would otherwise
-// accept connections that the user has excluded. It is also an error if the stored policy would lock clients out.
+// accept connections that the user has excluded. It is also an error if the stored policy closes a new client port.
 func (r *Reconciler) applyNetworkPolicy(ctx context.Context, s *scope) error {
 	name := client.ObjectKey{Namespace: s.name.Namespace, Name: resource.NetworkPolicyName(s.name.Name)}
 	object := "NetworkPolicy " + name.Name
@@ -164,12 +164,10 @@ func (r *Reconciler) applyNetworkPolicy(ctx context.Context, s *scope) error {
 	if s.keepsRouterSettings() {
 		cluster = withPortOfPods(cluster, s.pods)
 	}
-	stored := &networkingv1.NetworkPolicy{}
-	err := r.Client.Get(ctx, name, stored)
-	if client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("reading %s: %w", object, err)
+	locksOut, err := r.movesToClosedPort(ctx, s, name, resource.ClientPort(cluster))
+	if err != nil {
+		return err
 	}
-	locksOut := err == nil && !opensClientPort(stored, resource.ClientPort(cluster))
 	apply := func() error {
 		return r.applier.Apply(ctx, s.cluster, resource.NetworkPolicy(cluster), &networkingv1.NetworkPolicy{})
 	}
@@ -183,6 +181,22 @@ func (r *Reconciler) applyNetworkPolicy(ctx context.Context, s *scope) error {
 		return apply()
 	}
 	return r.applier.Remove(ctx, s.cluster, name, &networkingv1.NetworkPolicy{})
+}
+
+// movesToClosedPort reports whether the named NetworkPolicy opens the client port of the StatefulSet's template, and closes
+// newPort. If it closes both, an update makes nothing worse: clients depend on another policy, or none is enforced.
+func (r *Reconciler) movesToClosedPort(ctx context.Context, s *scope, name client.ObjectKey, newPort int32) (bool, error) {
+	set, err := r.statefulSet(ctx, s)
+	if err != nil || set == nil {
+		return false, err
+	}
+	policy := &networkingv1.NetworkPolicy{}
+	err = r.Client.Get(ctx, name, policy)
+	if client.IgnoreNotFound(err) != nil {
+		return false, fmt.Errorf("reading NetworkPolicy %s: %w", name, err)
+	}
+	oldPort := configFileUseOf(set.Spec.Template.Annotations, &set.Spec.Template.Spec).shape.port
+	return opensClientPort(policy, oldPort) && !opensClientPort(policy, newPort), nil
 }
 
 // opensClientPort reports whether a rule of the policy applies to the client port, which has the given number. The operator

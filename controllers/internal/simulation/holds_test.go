@@ -181,6 +181,23 @@ func TestRefusedNetworkPolicyHoldsOnlyAnotherPort(t *testing.T) {
 	})
 }
 
+// Release 0.13.0 changes the routers' port even if the NetworkPolicy is refused. Such a WampCluster must still get updates.
+func TestRefusedNetworkPolicyWithAnEarlierPortHoldsNoUpdate(t *testing.T) {
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startCluster(1)
+		policy := key{"networkpolicies", resource.NetworkPolicyName(c.name)}
+		earlier := decode[object](sim.objects[policy])["spec"]
+		sim.edit(c, flaw{}, func(spec *v1alpha1.WampClusterSpec) { spec.Listener.Port = 9000 })
+		sim.awaitUpdate(c, time.Minute)
+
+		sim.refuseWrites(policy, failure{err: errForbidden})
+		sim.replace(policy, "spec", earlier)
+		sim.restartOperator()
+		sim.edit(c, flaw{})
+		sim.awaitUpdate(c, time.Minute)
+	})
+}
+
 func TestOptionalObjectMayBeDeniedWithStatus500(t *testing.T) {
 	for _, optional := range []key{
 		{"poddisruptionbudgets", resource.PodDisruptionBudgetName("demo")},

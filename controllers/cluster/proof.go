@@ -15,8 +15,9 @@ func (v rolloutView) mayRisk(p rolloutPod) bool {
 	case v.forced, v.longOutage:
 		// After a long outage the proof may be missing only because the operator cannot reach the routers.
 		return true
-	case v.createError != "":
-		return false // even a proven template does not help if Kubernetes creates no pod
+	case v.createError != "" && p.problem == "":
+		// Kubernetes may refuse even a pod of a proven template, so keep a router that is merely restarting.
+		return false
 	case slices.ContainsFunc(v.pods, rolloutPod.provesTemplate):
 		return true
 	case v.awaitsPod():

@@ -56,6 +56,19 @@ func TestCorrectedTemplateReplacesCrashingRouters(t *testing.T) {
 	})
 }
 
+// A quota admits three of four pods. The missing pod counts as the one that the update may risk, so the first crashing pod
+// is replaced only after a long outage. The other pods then follow its proof.
+func TestProvenTemplateReplacesCrashingRoutersUnderAFullQuota(t *testing.T) {
+	simulate(t, 1, func(sim *simulator) {
+		sim.podQuota = 3
+		c := sim.addCluster("demo", 4)
+		sim.awaitReason(c, v1alpha1.ConditionStalled, "PodRefused", time.Minute)
+		sim.crashForever(c)
+		sim.edit(c, flaw{})
+		sim.await("three routers are ready", stallTimeout+time.Minute, func() bool { return c.readyPods() == 3 })
+	})
+}
+
 func TestLongOutageRisksOneMoreRouter(t *testing.T) {
 	simulate(t, 1, func(sim *simulator) {
 		c := sim.startCluster(5, withMajority)

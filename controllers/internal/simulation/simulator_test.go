@@ -63,6 +63,8 @@ type simulator struct {
 	edits int
 
 	fault *fault
+	// podQuota, if not 0, is the most pods that the StatefulSet controller can create for one WampCluster.
+	podQuota int
 	// routersUnreachable cuts the operator off from all routers. routerDelay is the response time of a router.
 	routersUnreachable bool
 	routerDelay        time.Duration

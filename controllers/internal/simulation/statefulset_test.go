@@ -36,6 +36,9 @@ func (sim *simulator) runStatefulSet(c *cluster) {
 func (sim *simulator) createPod(c *cluster, name string) {
 	template := c.set.Spec.Template.DeepCopy()
 	flaw := sim.flawOf(template.Labels)
+	if sim.podQuota > 0 && len(c.pods) >= sim.podQuota {
+		flaw.refusal = &failure{err: errForbidden}
+	}
 	if flaw.refusal != nil {
 		if !flaw.withoutEvent {
 			now := metav1.NewTime(time.Now().Truncate(time.Minute))

@@ -129,8 +129,12 @@ func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 	}
 	beginsTrial := untried && s.decision.needsStartChecks && isReady(pod)
 	if beginsTrial {
-		r.trials.startMu.Lock()
-		defer r.trials.startMu.Unlock()
+		select {
+		case r.trials.startLock <- struct{}{}:
+			defer func() { <-r.trials.startLock }()
+		case <-ctx.Done():
+			return fmt.Errorf("waiting for another WampCluster to begin the trial of image %s: %w", r.Image, ctx.Err())
+		}
 	}
 	if untried && s.decision.needsStartChecks {
 		view.canaryCluster, err = r.canaryToWaitFor(ctx, s)

@@ -43,6 +43,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		return err
 	}
 	r.scc.api = api
+	r.trials.startLock = make(chan struct{}, 1)
 	r.nodes = &placement.Nodes{Live: r.Live, Cache: mgr.GetCache()}
 	attached := builder.WithPredicates(predicate.GenerationChangedPredicate{})
 	return ctrl.NewControllerManagedBy(mgr).

@@ -40,9 +40,10 @@ const (
 
 // imageTrials coordinates the reconciles of all WampClusters, so that only one at a time tries out a new default image.
 type imageTrials struct {
-	// startMu ensures that two WampClusters cannot both become the canary for a new default image. It is held from the
-	// decision to test the image until the first router has been stopped.
-	startMu sync.Mutex
+	// startLock ensures that two WampClusters cannot both become the canary for a new default image. It is held from the
+	// decision to test the image until the first router has been stopped. It is a channel with one slot, so that a reconcile
+	// can stop waiting at its deadline.
+	startLock chan struct{}
 
 	mu sync.Mutex
 	// startedAt maps a WampCluster's UID to the time at which this process made it the canary for a new default image. The cache

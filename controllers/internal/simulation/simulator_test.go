@@ -61,6 +61,8 @@ type simulator struct {
 	// flaws maps the number of an edit to the reason why its pods cannot start. edits counts the edits.
 	flaws map[string]flaw
 	edits int
+	// defaultImage is the default router image of the next operator that starts.
+	defaultImage string
 
 	fault *fault
 	// podQuota, if not 0, is the most pods that the StatefulSet controller can create for one WampCluster.
@@ -84,13 +86,14 @@ func simulate(t *testing.T, seed uint64, test func(*simulator)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		sim := &simulator{
-			t:       t,
-			Rand:    rand.New(rand.NewPCG(seed, 0)),
-			store:   store{objects: map[key][]byte{}},
-			applied: map[string]object{},
-			lags:    map[string]time.Duration{},
-			flaws:   map[string]flaw{},
-			began:   time.Now(),
+			t:            t,
+			Rand:         rand.New(rand.NewPCG(seed, 0)),
+			store:        store{objects: map[key][]byte{}},
+			applied:      map[string]object{},
+			lags:         map[string]time.Duration{},
+			flaws:        map[string]flaw{},
+			defaultImage: "example.com/wamp-router:1",
+			began:        time.Now(),
 		}
 		for _, resource := range slices.Sorted(maps.Keys(kinds)) {
 			sim.lags[resource] = pick(sim, 0, 0, 20*time.Millisecond, 300*time.Millisecond)
@@ -128,7 +131,7 @@ func (sim *simulator) startOperator() {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	err = controllers.SetupWithManager(ctx, withoutWarmup{mgr}, controllers.Options{
-		RouterImage:        "example.com/wamp-router:1",
+		RouterImage:        sim.defaultImage,
 		Metrics:            prometheus.NewRegistry(),
 		SkipNameValidation: true,
 		Routers:            routerstate.Options{Client: &http.Client{Transport: roundTrip(sim.serveRouter)}},

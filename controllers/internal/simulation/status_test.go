@@ -57,6 +57,35 @@ func TestSlowReconcileWritesTheStatusOfAChangedWampCluster(t *testing.T) {
 	})
 }
 
+// Only one WampCluster at a time may begin the trial of a new default image. A reconcile that waits for its turn must still
+// write the status in time. Here a silent webhook delays the Certificate of "demo", and the dry run of "canary".
+func TestStatusFollowsTheRoutersWhileAnotherWampClusterBeginsATrial(t *testing.T) {
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startClusterWithIssuedCertificate()
+		canary := sim.addCluster("canary", 2)
+		sim.awaitUpdate(canary, time.Minute)
+		spec := canary.spec
+		spec.Paused = true
+		sim.setSpec(canary, spec)
+		sim.beginFault(fault{failure{errWebhookDown, 30 * time.Second}, "a Certificate and all dry runs", func(r request) bool {
+			return r.resource == "certificates" && r.name == resource.CertificateName(c.name) || r.isDryRun()
+		}})
+		sim.defaultImage = "example.com/wamp-router:2"
+		sim.restartOperator()
+		sim.await("the StatefulSet has the new image", time.Minute, func() bool {
+			return c.set.Spec.Template.Spec.Containers[0].Image == sim.defaultImage
+		})
+
+		// The next reconcile of "demo" has just begun, and has seen a ready router.
+		sim.wait(time.Second)
+		c.pods[0].exit(time.Hour)
+		sim.wait(15 * time.Second)
+		spec.Paused = false
+		sim.setSpec(canary, spec)
+		sim.await("the WampCluster is not Available", 15*time.Second, func() bool { return !c.is(v1alpha1.ConditionAvailable) })
+	})
+}
+
 func TestLastPodOfAnUpdateStalls(t *testing.T) {
 	for reason, flaws := range map[string][]flaw{
 		"RouterStarting":  {hangingPod, hangingRouter},

@@ -217,9 +217,14 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	}
 	err := s.reportFailures()
 	failing := s.recordResult(err)
-	if slow := r.Now().Sub(s.now) >= gracePeriod; slow {
+	readinessChanged := false
+	if r.Now().Sub(s.now) >= gracePeriod {
 		err = errors.Join(err, r.catchUp(ctx, s))
-	} else if err != nil && failing < gracePeriod {
+		// The next reconcile may be as slow as this one, so a lost router must be reported now.
+		current := observation{pods: podStates(s.pods, s.memory.firstReconcile)}
+		readinessChanged = current.ready() != s.cluster.Status.ReadyReplicas
+	}
+	if err != nil && failing < gracePeriod && !readinessChanged {
 		// A brief API failure says nothing about the routers' health, so leave the status unchanged.
 		r.emitEvents(s)
 		return ctrl.Result{}, err

@@ -41,6 +41,23 @@ func TestStatusFollowsTheRoutersBehindASilentWebhook(t *testing.T) {
 	}
 }
 
+// A single request that fails slowly, as during a leader election in etcd, does not make a healthy WampCluster unready.
+func TestOneSlowFailureLeavesTheStatusUnchanged(t *testing.T) {
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startCluster(1)
+		sim.wait(10 * time.Second)
+		before := c.condition(v1alpha1.ConditionReady)
+		sim.refuseWrites(key{"services", c.name}, failure{errUnavailable, 7 * time.Second})
+		sim.restartOperator()
+		sim.wait(5 * time.Second)
+		sim.endFaults()
+		sim.wait(10 * time.Second)
+		if after := c.condition(v1alpha1.ConditionReady); !after.LastTransitionTime.Equal(&before.LastTransitionTime) {
+			t.Errorf("Ready is %+v, want no transition since %+v", after, before)
+		}
+	})
+}
+
 // A slow reconciliation still writes the status, although the WampCluster changes meanwhile and the reconciler's copy is stale.
 func TestSlowReconcileWritesTheStatusOfAChangedWampCluster(t *testing.T) {
 	simulate(t, 1, func(sim *simulator) {

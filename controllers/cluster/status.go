@@ -181,7 +181,12 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 		markOutdated(o.pods, s.pods, set)
 	}
 	o.decision = s.decision
-	o.blocker = s.trackBlocker(findBlocker(s, o.outdated, o.lost))
+	cause := findBlocker(s, o.outdated, o.lost)
+	if cause == nil && o.generationUnobserved && !o.paused {
+		cause = &blocker{reason: ReasonRollingOut, timeout: stallTimeout, message: fmt.Sprintf(
+			"Kubernetes has not processed StatefulSet %s: check its events, and that kube-controller-manager is running.", o.cluster)}
+	}
+	o.blocker = s.trackBlocker(cause)
 	o.memoryShortage = memoryShortage(s)
 	o.scaling = scalingWait(s)
 	o.refusedObjects = refusedObjects(s)

@@ -67,6 +67,8 @@ type simulator struct {
 	fault *fault
 	// podQuota, if not 0, is the most pods that the StatefulSet controller can create for one WampCluster.
 	podQuota int
+	// controllerDown stops the StatefulSet controller.
+	controllerDown bool
 	// routersUnreachable cuts the operator off from all routers. routerDelay is the response time of a router.
 	routersUnreachable bool
 	routerDelay        time.Duration

@@ -16,7 +16,7 @@ import (
 
 // runStatefulSet does the work of the StatefulSet controller with the strategy OnDelete. It never scales down.
 func (sim *simulator) runStatefulSet(c *cluster) {
-	if c.set.UID == "" {
+	if c.set.UID == "" || sim.controllerDown {
 		return
 	}
 	if c.set.Status.ObservedGeneration != c.set.Generation {

@@ -142,6 +142,20 @@ func TestUpdateThatKeepsFailingStalls(t *testing.T) {
 	})
 }
 
+func TestTemplateThatKubernetesNeverProcessesStalls(t *testing.T) {
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startCluster(1)
+		sim.controllerDown = true
+		sim.edit(c, flaw{})
+		sim.wait(stallTimeout - time.Second)
+		sim.awaitReason(c, v1alpha1.ConditionStalled, "NotStalled", 0)
+		sim.awaitReason(c, v1alpha1.ConditionStalled, "RollingOut", 30*time.Second)
+		sim.controllerDown = false
+		sim.awaitUpdate(c, time.Minute)
+		sim.awaitReason(c, v1alpha1.ConditionStalled, "NotStalled", 0)
+	})
+}
+
 func TestNewRouterThatRefusesTheSnapshotIsNamed(t *testing.T) {
 	for _, replicas := range []int32{1, 2} {
 		t.Run(fmt.Sprint(replicas, " routers"), func(t *testing.T) {

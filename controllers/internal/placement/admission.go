@@ -57,15 +57,10 @@ func checkAdmission(ctx context.Context, api API, set *appsv1.StatefulSet, route
 			"Kubernetes cannot create the successor of %s while an admission webhook is down: %s. Restore the webhook.",
 			router.Name, quote(answer, submitted.GenerateName, router))}}, nil
 	}
-	if kind == apierror.WebhookDenied && admitsRunningTemplate(ctx, api, set, router) {
-		return admission{obstacle: Obstacle{Transient: true, Uncertain: true, Message: fmt.Sprintf(
-			"An admission webhook denies the successor of %s in a dry run, and admits its present template: %s. Correct the spec or the webhook.",
-			router.Name, quote(answer, submitted.GenerateName, router))}}, nil
-	}
-	// Any other error is held against the new template if the running one passes. An example is the status 500 for a
-	// mutating webhook whose patch does not apply.
+	// An error that is not a clear refusal is held against the new template if the running one passes. Examples are a
+	// webhook's denial with status 500, and a mutating webhook whose patch does not apply.
 	_, answered := errors.AsType[*apierrors.StatusError](answer)
-	if answered && !kind.IsDenial() && admitsRunningTemplate(ctx, api, set, router) {
+	if answered && !kind.IsRefusal() && admitsRunningTemplate(ctx, api, set, router) {
 		return admission{obstacle: Obstacle{Transient: true, Uncertain: true, Message: fmt.Sprintf(
 			"The dry run of the successor of %s fails, and that of its present template passes: %s. Correct the spec or the admission webhooks.",
 			router.Name, quote(answer, submitted.GenerateName, router))}}, nil

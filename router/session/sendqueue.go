@@ -13,6 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/semaphore"
+	"github.com/wamp-operator/wamp-operator/router/session/internal/testhook"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -35,9 +36,6 @@ const (
 	// on to the writer in steps of megabytes.
 	linkBytesPerWait = 1 << 20
 )
-
-// beforeEncoding is a test hook that runs before a queued message is converted or compressed. It is nil in production.
-var beforeEncoding atomic.Pointer[func()]
 
 // sendQueue holds the messages of a session that wait for conversion or compression, and the messages behind them. Its
 // goroutine sends them in order. A session has a sendQueue only while messages wait.
@@ -220,7 +218,7 @@ func (q *sendQueue) write(via *backlog.Via, e *queuedMessage) (err error) {
 		return transport.ErrClosed
 	}
 	if e.needsEncoding() {
-		if hold := beforeEncoding.Load(); hold != nil {
+		if hold := testhook.BeforeEncoding.Load(); hold != nil {
 			(*hold)()
 		}
 		defer semaphore.AcquireEncoder(s.Realm, e.size, e.fromRouterLink).Release()

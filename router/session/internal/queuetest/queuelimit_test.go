@@ -1,4 +1,4 @@
-package session_test
+package queuetest_test
 
 import (
 	"strings"
@@ -39,7 +39,7 @@ func TestResultsThatWaitForConversionBreakNoLink(t *testing.T) {
 				for range test.callers {
 					callers = append(callers, l.join(converting))
 				}
-				release := session.HoldEncoders(t)
+				release := holdEncoders(t)
 				answers := map[*wamptest.Client][]<-chan *wamptest.Message{}
 				for _, caller := range callers {
 					for range test.calls {
@@ -79,7 +79,7 @@ func queueWithLowMemory(t *testing.T) (send func(via *backlog.Via, size int), fr
 	s := session.NewRequest(t.Context(), session.Config{Memory: memory}, reportingConn{wamptest.NewConn(wamp.JSON)})
 	s.Admitted("realm1", auth.Identity{}, nil)
 	t.Cleanup(s.AwaitDeferred)
-	session.HoldEncoders(t)
+	holdEncoders(t)
 	send = func(via *backlog.Via, size int) {
 		payload := wamp.MustPayload(wamp.MessagePack, []any{strings.Repeat("x", size)}, nil)
 		if err := s.Defer(via, contract.Deferred{Message: wamp.Message{Type: wamp.Result, Request: 1, Payload: payload}}); err != nil {

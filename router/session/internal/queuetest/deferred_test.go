@@ -1,4 +1,4 @@
-package session_test
+package queuetest_test
 
 import (
 	"fmt"
@@ -18,7 +18,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
-	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -263,7 +262,7 @@ func TestLinkReaderEncodesOnlySmallMessages(t *testing.T) {
 		for name, load := range linkLoads {
 			t.Run(work+"/small "+name, func(t *testing.T) {
 				withLinkFixture(t, kind, func(t *testing.T, l *linkFixture) {
-					defer session.HoldEncoders(t)()
+					defer holdEncoders(t)()
 					load.send(l, beyondBound[:backlog.MaxLinkEncodeBytes/2])
 					l.expect(load.delivered...)
 				})
@@ -273,7 +272,7 @@ func TestLinkReaderEncodesOnlySmallMessages(t *testing.T) {
 			}
 			t.Run(work+"/large "+name, func(t *testing.T) {
 				withLinkFixture(t, kind, func(t *testing.T, l *linkFixture) {
-					release := session.HoldEncoders(t)
+					release := holdEncoders(t)
 					load.send(l, beyondBound)
 					l.expect()
 					l.expectFreeLink()
@@ -289,7 +288,7 @@ func TestCallsDoNotQueueForConversion(t *testing.T) {
 	for _, name := range largeCalls {
 		t.Run(name, func(t *testing.T) {
 			withLinkFixture(t, converting, func(t *testing.T, l *linkFixture) {
-				defer session.HoldEncoders(t)()
+				defer holdEncoders(t)()
 				linkLoads[name].send(l, beyondBound)
 				l.expect(linkLoads[name].delivered...)
 			})
@@ -302,7 +301,7 @@ func TestSmallCallDoesNotWaitForTheConversionOfOtherCalls(t *testing.T) {
 		t.Run(fmt.Sprint("large calls from router ", router), func(t *testing.T) {
 			withLinkFixture(t, converting, func(t *testing.T, l *linkFixture) {
 				l.register(l.receiver, "echo", nil, l.echo)
-				defer session.HoldEncoders(t)()
+				defer holdEncoders(t)()
 				l.Join(router).StartCall("echo", "large", strings.Repeat("x", 300<<10))
 				l.take()
 				l.expectAnswer(l.Join(1).StartCall("echo", "small"), "small")
@@ -318,7 +317,7 @@ func TestLinkReaderCompressesAnEventForFewSubscribers(t *testing.T) {
 			for range subscribers {
 				l.subscribe(l.join(compressing), topic, options)
 			}
-			release := session.HoldEncoders(t)
+			release := holdEncoders(t)
 			must.Succeed(l.t, l.sender.Tell(topic, "a", beyondBound[:600]))
 			byReader := len(l.take())
 			l.expectFreeLink()
@@ -339,7 +338,7 @@ func TestLinkReaderConvertsNoLargeAnswerForHTTP(t *testing.T) {
 				answer = func(m *wamptest.Message) { l.sender.Yield(m, beyondBound, "c") }
 			}
 			l.register(l.sender, "fetch", nil, answer)
-			release := session.HoldEncoders(t)
+			release := holdEncoders(t)
 			go func() {
 				response, err := l.HTTP().Post("http://"+l.Address(1)+"/realm1/call/fetch"+query, "application/json", strings.NewReader("{}"))
 				if err != nil {
@@ -367,7 +366,7 @@ func TestDeferredRefusal(t *testing.T) {
 		for name, load := range linkLoads {
 			t.Run(when+"/"+name, func(t *testing.T) {
 				withLinkFixture(t, limited, func(t *testing.T, l *linkFixture) {
-					release := session.HoldEncoders(t)
+					release := holdEncoders(t)
 					load.send(l, padding)
 					time.Sleep(time.Second)
 					release()
@@ -401,7 +400,7 @@ func TestDeferredRefusalLeavesNoGapInInvocationIDs(t *testing.T) {
 		l.expect("1:oldest")
 		l.subscribe(l.receiver, "news", nil)
 
-		release := session.HoldEncoders(t)
+		release := holdEncoders(t)
 		must.Succeed(l.t, l.sender.Tell("news", "event", beyondBound)) // the calls queue behind this event
 		refused := l.sender.StartCall("echo", "refused", growing)
 		a := l.sender.StartCall("echo", "a", beyondBound)
@@ -441,7 +440,7 @@ func TestTooDeepResultInterruptsItsOwnCallAfterASkippedID(t *testing.T) {
 func TestDeferredCallsFillTheirCallee(t *testing.T) {
 	withLinkFixture(t, compressing, func(t *testing.T, l *linkFixture) {
 		l.register(l.receiver, "echo", nil, l.echo)
-		release := session.HoldEncoders(t)
+		release := holdEncoders(t)
 		var want []string
 		for i := 1; i <= 100; i++ {
 			l.sender.StartCall("echo", i, beyondBound)
@@ -464,7 +463,7 @@ func TestBurstOfDeferredCallsKeepsItsOrderAndOutlivesItsCaller(t *testing.T) {
 			l.register(l.receiver, "echo", nil, l.note)
 			l.receiver.On(wamp.Interrupt, func(*wamptest.Message) {})
 			l.subscribe(l.receiver, "news", nil)
-			release := session.HoldEncoders(t)
+			release := holdEncoders(t)
 			must.Succeed(l.t, l.sender.Tell("news", "first", beyondBound))
 			for range 5 {
 				l.sender.StartCall("echo", "part", strings.Repeat("x", 100<<10)) // the five calls add up to twice outboundSoft
@@ -489,7 +488,7 @@ func TestCallsBeyondABurstWaitForTheEncoderAndKeepTheirOrder(t *testing.T) {
 				caller := l.Join(router)
 				// Zeros compress well, so the client's connection never fills up.
 				zeros := make([]float64, 30_000)
-				release := session.HoldEncoders(t)
+				release := holdEncoders(t)
 				for range 3 { // two such calls exceed the allowance for a burst, an eighth of outboundHard
 					caller.StartCall("echo", "part", zeros)
 				}
@@ -506,7 +505,7 @@ func TestSmallCallKeepsItsOrderBehindALargeConversion(t *testing.T) {
 	withLinkFixture(t, converting, func(t *testing.T, l *linkFixture) {
 		l.register(l.receiver, "echo", nil, l.echo)
 		l.subscribe(l.receiver, "news", nil)
-		release := session.HoldEncoders(t)
+		release := holdEncoders(t)
 		l.fetch(func(m *wamptest.Message) {
 			l.sender.YieldOptions(m, map[string]any{"progress": true}, "large", strings.Repeat("x", 300<<10)) // this result exceeds outboundSoft
 		})
@@ -528,7 +527,7 @@ func TestDeferredResultsStopTheReaderAtTheLimit(t *testing.T) {
 		invocations := make(chan *wamptest.Message, 1)
 		l.fetch(func(m *wamptest.Message) { invocations <- m })
 		stream := wamptest.Receive(t, invocations)
-		release := session.HoldEncoders(t)
+		release := holdEncoders(t)
 		l.sender.YieldOptions(stream, map[string]any{"progress": true}, growing)
 		var answers []<-chan *wamptest.Message
 		for range 40 {
@@ -564,7 +563,7 @@ func TestDeferredMessagesPrecedeGoodbye(t *testing.T) {
 	for name, end := range ends {
 		t.Run(name, func(t *testing.T) {
 			withLinkFixture(t, converting, func(t *testing.T, l *linkFixture) {
-				release := session.HoldEncoders(t)
+				release := holdEncoders(t)
 				linkLoads["event"].send(l, beyondBound)
 				l.expect()
 				end(l)
@@ -603,7 +602,7 @@ func TestLinkReaderWaitsForNoCompressionOfRetainedEvents(t *testing.T) {
 			want = append(want, fmt.Sprint(i))
 		}
 		l.expect()
-		release := session.HoldEncoders(t)
+		release := holdEncoders(t)
 		l.subscribe(l.receiver, "state.", map[string]any{"match": "prefix", "get_retained": true})
 		if got := l.take(); len(got) > 0 {
 			t.Fatalf("%d events were compressed under the subscription's lock", len(got))
@@ -622,25 +621,25 @@ func TestDeferredEventsDoNotFillACallee(t *testing.T) {
 		l.register(l.receiver, "echo", nil, l.echo)
 		l.subscribe(l.receiver, "news", nil)
 		l.subscribe(l.receiver, "end", nil)
-		release := session.HoldEncoders(t)
+		release := holdEncoders(t)
 		must.Succeed(l.t, l.sender.Tell("news", "event", beyondBound))
-		for range session.SoftEvents {
+		for range softEventLimit {
 			must.Succeed(l.t, l.sender.Tell("news", "event", beyondBound[:300]))
 		}
 		l.sender.StartCall("echo", "call")
 		must.Succeed(l.t, l.sender.Tell("end", "end"))
 		time.Sleep(3 * time.Second)
 		release()
-		l.expect(append(slices.Repeat([]string{"event"}, 1+session.SoftEvents), "1:call", "end")...)
+		l.expect(append(slices.Repeat([]string{"event"}, 1+softEventLimit), "1:call", "end")...)
 	})
 }
 
 func TestDeferredEventsSlowTheirPublisher(t *testing.T) {
 	withLinkFixture(t, compressing, func(t *testing.T, l *linkFixture) {
 		l.subscribe(l.receiver, "news", nil)
-		defer session.HoldEncoders(t)()
+		defer holdEncoders(t)()
 		must.Succeed(l.t, l.sender.Tell("news", "event", beyondBound))
-		for range session.SoftEvents {
+		for range softEventLimit {
 			must.Succeed(l.t, l.sender.Tell("news", "event", beyondBound[:300]))
 		}
 		l.expect()

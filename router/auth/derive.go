@@ -39,6 +39,3 @@ func DeriveSCRAM(secret string, kdf KDF) (ScramKeys, error) {
 	stored := sha256.Sum256(client)
 	return ScramKeys{Client: client, Stored: stored[:], Server: mac(salted, "Server Key")}, nil
 }
-
-// normalize returns the normalized password for SCRAM.
-func normalize(text string) (string, error) { return password.Normalize(text) }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/password"
 )
 
 func unbase64(t *testing.T, text string) []byte {
@@ -50,16 +51,16 @@ func TestArgon2Vector(t *testing.T) {
 
 // Passwords are normalized as in the supported examples of RFC 4013, section 3.
 func TestPasswordsAreNormalized(t *testing.T) {
-	for password, want := range map[string]string{
+	for text, want := range map[string]string{
 		"I\u00adX": "IX", "user": "user", "USER": "USER", "\u00aa": "a", "\u2168": "IX", "a\u00a0b": "a b",
 	} {
-		if got, err := normalize(password); got != want || err != nil {
-			t.Errorf("normalizing %q returned %q, %v, want %q", password, got, err, want)
+		if got, err := password.Normalize(text); got != want || err != nil {
+			t.Errorf("normalizing %q returned %q, %v, want %q", text, got, err, want)
 		}
 	}
-	for _, password := range []string{"", "\u0007", "\u00ad", "a\u0000"} {
-		if got, err := normalize(password); err == nil {
-			t.Errorf("normalizing %q returned %q, want an error", password, got)
+	for _, text := range []string{"", "\u0007", "\u00ad", "a\u0000"} {
+		if got, err := password.Normalize(text); err == nil {
+			t.Errorf("normalizing %q returned %q, want an error", text, got)
 		}
 	}
 }

@@ -107,7 +107,7 @@ func TestCustomOptionsDisplaceNoEventBeforeSubscribed(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			r := &realm{hold: true}
 			memory := budget.New(row.memory, nil)
-			b := New(Config{Name: "realm1", Realm: r, Limits: Limits{Lasting: budget.NewShare(memory)}})
+			b := New(Config{Name: "realm1", Realm: r, Limits: Limits{Lasting: longLivedShare(memory)}})
 			subscriber := join(t, b, wamp.MessagePack)
 			subscriber.listen(topicURI, nil)
 			before := memory.Used()
@@ -133,7 +133,7 @@ func TestCustomOptionsDisplaceNoEventBeforeSubscribed(t *testing.T) {
 func TestCustomOptionsCauseNoRefusalOfATestament(t *testing.T) {
 	for name, limits := range map[string]Limits{
 		"limit of testaments": {TestamentBytes: 1000},
-		"memory":              {Lasting: budget.NewShare(budget.New(4000, nil))},
+		"memory":              {Lasting: longLivedShare(budget.New(4000, nil))},
 	} {
 		device := join(t, New(Config{Name: "realm1", Realm: &realm{}, Limits: limits}), wamp.JSON)
 		for i := range 2 {
@@ -212,4 +212,9 @@ func TestCustomOptionsCostNoAllocationForEachSubscriber(t *testing.T) {
 	if n := testing.AllocsPerRun(10, func() { publisher.Publish(m) }); n >= subscribers/5 {
 		t.Errorf("an event to %d subscribers made %v allocations, want fewer than %d", subscribers, n, subscribers/5)
 	}
+}
+
+// longLivedShare returns the part of a router's memory that the subscriptions of its only realm may use.
+func longLivedShare(memory *budget.Budget) *budget.Share {
+	return budget.NewRealms(memory, nil).Get("realm1").LongLived
 }

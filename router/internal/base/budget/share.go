@@ -32,14 +32,6 @@ type Share struct {
 	bytes     *Budget // this Share's usage; allRealms or a child of it
 }
 
-// NewShare returns the part of a budget that registrations, subscriptions and testaments may use, without dividing it among
-// realms. The budget may be nil.
-func NewShare(of *Budget) *Share {
-	bytes := New(0, of)
-	bytes.guaranteedBytes.Store(of.Limit() / minShareDivisor)
-	return &Share{router: of, allRealms: bytes, bytes: bytes}
-}
-
 // Take reserves bytes. If they do not fit, it returns ErrFull or an error that wraps it.
 func (s *Share) Take(bytes int) error {
 	if s == nil {

@@ -8,7 +8,7 @@ import (
 
 func TestURIsOfASession(t *testing.T) {
 	router := New(40_000, nil)
-	share := NewShare(router)
+	share := newShare(router)
 	u := NewURIs(2, share, "registrations", "limits.registrations")
 	long, short := strings.Repeat("x", 5000), strings.Repeat("y", 1000)
 	if err := u.Take(long); err != nil {
@@ -50,4 +50,11 @@ func TestURIsOfASession(t *testing.T) {
 	if router.Used() != 0 {
 		t.Errorf("%d bytes were not given back", router.Used())
 	}
+}
+
+// newShare returns the part of a router's budget that long-lived data may use, without dividing it among realms.
+func newShare(router *Budget) *Share {
+	bytes := New(0, router)
+	bytes.guaranteedBytes.Store(router.Limit() / minShareDivisor)
+	return &Share{router: router, allRealms: bytes, bytes: bytes}
 }

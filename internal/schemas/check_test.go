@@ -94,7 +94,6 @@ func compare(t *testing.T, server *apiServer, what string, file []byte) bool {
 }
 
 func TestCheckRefusesWhatTheAPIServerRefuses(t *testing.T) {
-	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, kind := range schematest.Kinds {
 		t.Run(kind, func(t *testing.T) {
@@ -107,6 +106,7 @@ func TestCheckRefusesWhatTheAPIServerRefuses(t *testing.T) {
 }
 
 func compareGenerated(t *testing.T, server *apiServer, kind string) {
+	testrun.Need(t, testrun.Gate)
 	examples := schematest.Examples(t, repository, kind)
 	fields := schematest.Fields(kind)
 	text := &schemas.Schema{Type: "string"}

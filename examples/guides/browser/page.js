@@ -24,6 +24,7 @@ onSubmit(login, async () => {
   const { error, args } = await response.json();
   if (!response.ok) throw new Error(error);
   sessionStorage.token = args[0];
+  sessionStorage.user = login.user.value;
   await reconnect();
 });
 

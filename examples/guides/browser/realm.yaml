@@ -18,9 +18,11 @@ spec:
     permissions:
     - {uri: com.auth.logout, allow: [call]}
     - {uri: com.chat., match: prefix, allow: [call, subscribe], disclose: Always}
+    - {uri: "user.{authid}.", match: prefix, allow: [register]}
   - name: backend
     permissions:
     - {uri: com., match: prefix, allow: [register, publish]}
+    - {uri: user., match: prefix, allow: [call]}
 ---
 apiVersion: v1
 kind: Secret

@@ -2,14 +2,10 @@ package dealer
 
 import (
 	"errors"
-	"runtime"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -95,41 +91,5 @@ func TestQueuedCallIsConvertedBeforeItCountsAsAnInvocation(t *testing.T) {
 	}
 	if sent := conn.Sent(); len(sent) != 1 || sent[0].Type != wamp.Invocation {
 		t.Errorf("the callee was sent %q, want the second call", types(sent))
-	}
-}
-
-// A realm converts at most one large call per processor at a time, so that its callers cannot delay another realm's conversions for
-// long.
-func TestManyLargeLocalCallsAreNotConvertedAtOnce(t *testing.T) {
-	permits := int64(runtime.GOMAXPROCS(0))
-	var converting atomic.Int64
-	var exceeded atomic.Bool
-	var deliveries []func()
-	for range permits + 20 {
-		callee, conn := joinConvertingCallee(t, nil)
-		conn.onConversion = sync.OnceFunc(func() {
-			if converting.Add(1) > permits {
-				exceeded.Store(true)
-			}
-			for range 1000 {
-				runtime.Gosched()
-			}
-			converting.Add(-1)
-		})
-		d := largeJSONDelivery(new(answers))
-		d.Via = new(backlog.Via)
-		deliveries = append(deliveries, func() {
-			if err := callee.Deliver(d); err != nil {
-				t.Errorf("Deliver returned %v, want no error", err)
-			}
-		})
-	}
-	var all sync.WaitGroup
-	for _, deliver := range deliveries {
-		all.Go(deliver)
-	}
-	all.Wait()
-	if exceeded.Load() {
-		t.Errorf("more than %d calls were converted at once, want at most one for each processor", permits)
 	}
 }

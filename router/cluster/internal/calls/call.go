@@ -7,6 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/semaphore"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -41,6 +42,14 @@ func (x *Router) Call(realm string, c *Call) Waiter {
 
 // sendAtOnce tries to route a new call without queueing it. It reports whether the call was sent or answered.
 func (x *Router) sendAtOnce(r *routing) bool {
+	// Wait for the realm's turn before taking any lock. The readers of links need the send locks and those of package ordering,
+	// and would otherwise wait until the calls of hundreds of clients are converted.
+	if r.payload.Size() >= semaphore.LargeMessageSize && !r.writeBatch.MayBeLinkReader() && x.mayConvert(r) {
+		defer semaphore.AcquireCallEncoder(r.realm).Release()
+		if !r.caller.Open() {
+			return true
+		}
+	}
 	if !x.Standalone {
 		// Hold the send lock from checking that the call overtakes no queued call until it is sent. A queue that is created
 		// in between may wait for all calls in flight, and could otherwise miss this one; see lastSent.
@@ -49,6 +58,19 @@ func (x *Router) sendAtOnce(r *routing) bool {
 		defer sending.RUnlock()
 	}
 	return !x.couldOvertakeQueued(r) && x.trySend(r).Reason == 0
+}
+
+// mayConvert reports whether the procedure of r has a local callee for which the payload would have to be converted.
+func (x *Router) mayConvert(r *routing) bool {
+	needsConversion := func(e *registry.Entry) bool {
+		if e.Handle == nil {
+			return false
+		}
+		format, _ := sessionOf(e).Conversion(r.payload.Format)
+		return format != r.payload.Format
+	}
+	p := x.ProcedureFor(r.realm, r.uri)
+	return p != nil && p.Callees().Find(needsConversion) != nil
 }
 
 // trackTimeWithoutCallee records whether the call's procedure has no callee now, and returns for how long it has had none.

@@ -2,7 +2,6 @@ package calls
 
 import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/semaphore"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -119,9 +118,6 @@ func (r *routing) convertFor(p *registry.Procedure, e *registry.Entry) bool {
 		return false
 	}
 	r.unlockRotation(p)
-	if r.writeBatch.TakesTurnToConvert(r.payload.Size()) {
-		defer semaphore.AcquireEncoder(p.Key.Realm, r.payload.Size(), false).Release()
-	}
 	converted, err := r.payload.InWithin(format, limit)
 	c.payload = converted
 	c.tried = true

@@ -27,13 +27,6 @@ func (v *Via) TooMuchWork(n int) bool {
 	return n > MaxLinkEncodeBytes && (n > maxClientEncodeBytes || v.MayBeLinkReader())
 }
 
-// TakesTurnToConvert reports whether the goroutine must wait for its realm's turn before it converts a call of n bytes. Without
-// that, hundreds of callers of one realm could stand before the other realms and the links' readers, which share the
-// process's few permits for large conversions.
-func (v *Via) TakesTurnToConvert(n int) bool {
-	return n >= maxClientEncodeBytes && !v.MayBeLinkReader()
-}
-
 // MayCompressEvent reports whether the goroutine may compress an event of n bytes for one more subscriber, and if so records
 // that work. A link's reader may compress MaxLinkEncodeBytes bytes in total between two calls of Flush.
 func (v *Via) MayCompressEvent(n int) bool {

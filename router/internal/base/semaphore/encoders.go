@@ -14,6 +14,9 @@ var (
 	// readers and for ordinary messages.
 	linkEncoders   = sync.OnceValue(func() *encoders { return newEncoders(max(1, runtime.GOMAXPROCS(0)/2)) })
 	clientEncoders = sync.OnceValue(func() *encoders { return newEncoders(runtime.GOMAXPROCS(0)) })
+	// callEncoders is separate from clientEncoders, because the sender of a call keeps its permit while it waits for room in the
+	// callee's send queue, whose goroutine needs one of those.
+	callEncoders = sync.OnceValue(func() *fairPermits { return &fairPermits{free: runtime.GOMAXPROCS(0)} })
 )
 
 func newEncoders(n int) *encoders {
@@ -38,6 +41,14 @@ func AcquireEncoder(realm string, bytes int, fromLink bool) Encoder {
 	if bytes < LargeMessageSize {
 		permits = &pool.small
 	}
+	permits.acquire(realm)
+	return Encoder{permits: permits, realm: realm}
+}
+
+// AcquireCallEncoder waits for a permit to convert and deliver a large call of a local client in realm. Realms take turns. The
+// caller must hold no lock, because it may wait for hundreds of conversions.
+func AcquireCallEncoder(realm string) Encoder {
+	permits := callEncoders()
 	permits.acquire(realm)
 	return Encoder{permits: permits, realm: realm}
 }

@@ -23,6 +23,12 @@ type groupFailureCount struct {
 	horizon uint64
 }
 
+// repeated returns the count without the group's first failure. A rollback ends the instances that its release has just
+// started, so the two look like two crashes, and must neither demote the group nor delay its failback.
+func (c groupFailureCount) repeated() failureCount {
+	return failureCount{all: max(c.all-1, 0), unplanned: max(c.unplanned-1, 0), recovered: c.recovered}
+}
+
 // isPool reports whether d, which may be nil, declares load balancing.
 func isPool(d *registry.Declaration) bool {
 	return d != nil && (d.Invoke == registry.RoundRobin || d.Invoke == registry.Random)
@@ -69,7 +75,7 @@ func (o *activeHistory) countGroupFailure(v *registry.CalleeList, planned bool) 
 func (m *Machine) noteGroupRecoveries(w *activeCalleeTracker, v *registry.CalleeList) {
 	for group, count := range w.groupFailures {
 		hasRecovered := func(e *registry.Entry) bool { return hasPassedFailbackWait(e) && m.groupOf(w.key, e) == group }
-		if count.demoting() > 1 && v.Find(hasRecovered) != nil {
+		if count.repeated().demoting() > 1 && v.Find(hasRecovered) != nil {
 			count.recovered = true
 			w.groupFailures[group] = count
 		}

@@ -53,6 +53,9 @@ type Rule struct {
 	// Patient is true if the handover waits without limit, so it must be the least urgent. Any other proceeds when a call
 	// outlasts failover.finishWithin. A switchover without force fails instead.
 	Patient bool
+	// Hurries is true if a procedure whose long calls keep arriving is paused early. Other handovers first wait for twice
+	// failover.finishWithin for a moment without long calls.
+	Hurries bool
 	// KeepsStreams is true if the streams that the handover has stopped waiting for stay open.
 	KeepsStreams bool
 	// FollowsPolicy is true if the invocation policy makes the same change without an election. For a procedure without
@@ -71,7 +74,7 @@ var rules = [reasonCount]Rule{
 	MoreComplete:   {Urgency: 6, Waits: LongCalls},
 	Newer:          {Urgency: 5, Waits: LongCalls, NeedsAllProcedures: true, FollowsPolicy: true},
 	Ineligible:     {Urgency: 4, Waits: LongCalls},
-	SupersededTerm: {Urgency: 3, Waits: LongCalls, Reelects: true, KeepsStreams: true},
+	SupersededTerm: {Urgency: 3, Waits: LongCalls, Reelects: true, Hurries: true, KeepsStreams: true},
 	FailoverEdited: {Urgency: 2, Waits: LongCalls, Reelects: true},
 	Preferred:      {Urgency: 1, Waits: LongCalls, NeedsAllProcedures: true, Patient: true},
 }

@@ -252,8 +252,7 @@ func (m *Machine) LeasesOf(session wamp.ID) (leased, holdsCalls bool) {
 		return false, false
 	}
 	for key := range s.elections {
-		holder, _ := m.LeaseOf(key)
-		if holder == session {
+		if m.hasLease(key, session) {
 			leased = true
 			holdsCalls = holdsCalls || !m.isPool(key)
 		}

@@ -47,6 +47,8 @@ type electionLongCallWait struct {
 	// forcedOrStopping is true if the session is about to stop, or a switchover is forced. optional is true if neither applies and
 	// the handover is only a failback to a preferred instance, which can wait.
 	forcedOrStopping, optional bool
+	// hurries is the value of succession.Rule.Hurries for the handover.
+	hurries bool
 	// switchoverTimedOut is true if a switchover has timed out waiting for an open call. It is cleared when the wait for long-running
 	// calls ends.
 	switchoverTimedOut bool
@@ -123,6 +125,7 @@ func (m *Machine) startLongCallWait(c *candidate, next handoverPlan) {
 	r.finishWithin = max(r.finishWithin, c.finishWithin())
 	s.limit = c.finishWithin()
 	s.proceedsOnTimeout = !next.Patient
+	s.hurries = next.Hurries
 	s.forcedOrStopping = m.isLeaving(session)
 	s.givesUpStreams = s.proceedsOnTimeout && !s.forcedOrStopping
 	if o := c.switchover; o != nil {
@@ -142,10 +145,12 @@ func (m *Machine) startLongCallWait(c *candidate, next handoverPlan) {
 // It also waits until a more urgent handover of the same session is over. A failback can wait for long calls without limit,
 // so the two proceed together only if the failback has already begun and no long call is open.
 func (m *Machine) postponesFailback(c *candidate) bool {
-	if c.phase == Active && !m.isOnlyHolder(c) {
+	r := m.longCallWaits[c.entry.Session]
+	// A handover that skips the wait for long calls can have one open in phase Finishing, which the failback would wait for too.
+	otherIsFinishing := r == nil && len(m.sessions[c.entry.Session].finishing) > 0
+	if c.phase == Active && (otherIsFinishing || !m.isOnlyHolder(c)) {
 		return true
 	}
-	r := m.longCallWaits[c.entry.Session]
 	if r == nil || !r.urgent || m.isLeaving(c.entry.Session) {
 		return false
 	}
@@ -284,13 +289,14 @@ func (m *Machine) olderPeerBlocksCallbacks(session wamp.ID) bool {
 func (m *Machine) pausePlanningInput(r *longCallWait, session wamp.ID) (s longcalls.HandoverState, leased bool) {
 	s = longcalls.HandoverState{Waited: m.now.Sub(r.since), Optional: true}
 	for key := range r.elections {
-		seat := m.elections[key].candidates[session]
-		s.Limit = max(s.Limit, seat.longCallWait.limit)
-		s.Urgent = s.Urgent || seat.longCallWait.forcedOrStopping
-		s.Optional = s.Optional && seat.longCallWait.optional
+		state := m.elections[key].candidates[session]
+		s.Limit = max(s.Limit, state.longCallWait.limit)
+		s.Urgent = s.Urgent || state.longCallWait.forcedOrStopping
+		s.Hurries = s.Hurries || state.longCallWait.hurries
+		s.Optional = s.Optional && state.longCallWait.optional
 		if m.hasLease(key, session) {
 			leased = true
-			s.AwaitsJob = s.AwaitsJob || (seat.phase == Stopping && m.now.Sub(seat.phaseSince) >= longcalls.MaxQuickDuration)
+			s.AwaitsJob = s.AwaitsJob || (state.phase == Stopping && m.now.Sub(state.phaseSince) >= longcalls.MaxQuickDuration)
 		}
 	}
 	return s, leased

@@ -40,16 +40,22 @@ type HandoverState struct {
 	// Urgent is true if the session is about to stop, or a switchover is forced. Optional is true if all handovers are
 	// failbacks.
 	Urgent, Optional bool
+	// Hurries is true if a procedure is paused as soon as its long calls keep arriving, as for the new term after a split.
+	Hurries bool
 	// AwaitsJob is true if the session's background job is slow to stop. The handover needs it to stop, so calls that were
 	// held back now would have to wait for the job too.
 	AwaitsJob bool
 	Gap       Gap
 }
 
+// awaitsGap reports whether the handover still waits for a moment without long calls, instead of pausing quick procedures.
+func (s HandoverState) awaitsGap() bool { return !s.Hurries && s.Waited < idleWaitFactor*s.Limit }
+
 // OpenCalls summarizes the long calls of one procedure that a handover is waiting for.
 type OpenCalls struct {
-	count  int
-	Oldest Call
+	// late is how many of the count calls began after the handover became due.
+	count, late int
+	Oldest      Call
 	// mayBeEndless is true if one of the calls is streaming, and the procedure has never finished a stream.
 	mayBeEndless bool
 }
@@ -73,11 +79,20 @@ func (l *OpenCalls) hasOutlier(s HandoverState) bool {
 	return call.Age >= s.Waited && call.Overtaken && (call.History.Quick() || call.Age >= outlierFactor*call.History.Longer)
 }
 
+// keepsArriving reports whether new long calls begin before the earlier ones have ended. It is false while a possibly endless
+// stream from before the handover is open, since no pause would end that stream.
+func (l *OpenCalls) keepsArriving() bool {
+	if l.mayBeEndless && l.late < l.count {
+		return false
+	}
+	return l.count > 1 && (l.late > 0 || l.Oldest.History.Slow())
+}
+
 // mayFinishWithoutPause reports whether the procedure is likely to run out of long calls without being paused. pausing is true if the
 // handover or the dealer has begun to pause procedures.
 func (l *OpenCalls) mayFinishWithoutPause(s HandoverState, pausing bool) bool {
 	quick := l.Oldest.History.Quick()
-	canWait := !s.Urgent && s.Waited < idleWaitFactor*s.Limit && (l.mayBeEndless || (quick && !s.Gap.Trailed))
+	canWait := !s.Urgent && s.awaitsGap() && (l.mayBeEndless || (quick && !s.Gap.Trailed))
 	return canWait || ((l.Oldest.Age >= s.Waited || (quick && !pausing)) && (l.mayBeEndless || l.count < continuousLoadCalls))
 }
 
@@ -99,6 +114,9 @@ func ByProcedure(calls []Call, waited time.Duration) map[Procedure]*OpenCalls {
 			l.Oldest = call
 		}
 		l.count++
+		if call.Age < waited {
+			l.late++
+		}
 		l.mayBeEndless = l.mayBeEndless || (call.Streamed && !call.History.FinishesStreams)
 	}
 	return all
@@ -112,12 +130,15 @@ type Pauses map[Procedure]bool
 // session should instead keep serving, and wait for a moment at which it has no long calls.
 func (p Pauses) Plan(open map[Procedure]*OpenCalls, s HandoverState) (servesOn bool) {
 	var longest time.Duration
-	servesOn = s.Gap.Overdue && len(open) > 0 && (s.Optional || s.Waited < idleWaitFactor*s.Limit)
+	servesOn = s.Gap.Overdue && len(open) > 0 && (s.Optional || s.awaitsGap())
 	pausing := s.Gap.Procedure != nil || slices.Contains(slices.Collect(maps.Values(p)), false)
 	for procedure, l := range open {
 		longest = max(longest, l.longest())
 		if s.Urgent && !l.Oldest.History.Quick() && !s.Gap.Trailed && !l.mayBeEndless && l.longest() >= s.Limit/2 {
 			p[procedure] = true
+		}
+		if s.Hurries && l.keepsArriving() {
+			continue // do not serve on for this procedure
 		}
 		_, paused := p[procedure]
 		outlasts := min(l.Oldest.Age, s.Waited) >= s.Limit

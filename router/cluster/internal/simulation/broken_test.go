@@ -17,9 +17,7 @@ func TestSimulationOfBrokenNetworks(t *testing.T) {
 	for name, given := range map[string][]simOption{"default": {withBrokenNetwork}, "timeouts": {withBrokenNetwork, withLinkTimeouts}} {
 		t.Run("calls,"+name, func(t *testing.T) {
 			eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
-				w := newSimCluster(seed, slices.Concat(options, given)...)
-				w.run(t)
-				return w
+				return runCalls(t, seed, slices.Concat(options, given)...)
 			})
 		})
 		t.Run("failover,"+name, func(t *testing.T) {

@@ -22,12 +22,8 @@ type leaseFixture struct {
 
 // newLeaseFixtureOf starts three routers without callees. replicas is the cluster size for Majority mode, or 0 to turn that mode off.
 func newLeaseFixtureOf(replicas int) *leaseFixture {
-	w := &simFailover{simCluster: newSimCluster(1), terms: newSimTerms()}
-	s := w.net
-	s.quorum = replicas
-	s.declare = map[registry.ProcedureKey]registry.Declaration{}
-	declareServices(s.declare)
-	s.declare[registry.ServiceKey("realm1", "billing")].Failover.LeaseDuration = fixtureLease
+	w := newSimFailover(1, fixtureLease)
+	w.net.quorum = replicas
 	return &leaseFixture{simFailover: w, holder: w.start(), voter: w.start(), standby: w.start()}
 }
 
@@ -49,8 +45,6 @@ func (s *leaseFixture) register(n *simNode) {
 	key := registry.RecordKey{Realm: "realm1", URI: simLeased, Session: callee.session}
 	n.step(func(m *control.Machine) { m.Register(key, registry.First, 0, callee, func(wamp.ID, error) {}) })
 }
-
-func (s *leaseFixture) pass(d time.Duration) { s.net.run(s.net.now.Add(d)) }
 
 // cut makes all packets between two routers vanish.
 func (s *leaseFixture) cut(a, b *simNode) {

@@ -13,8 +13,7 @@ func TestHolderKeepsItsLeaseWhileOnlyItsRouterNeedsAMajority(t *testing.T) {
 	t.Parallel()
 	s := newLeaseFixtureOf(0)
 	declare := func(exclusive bool, nodes ...*simNode) {
-		declared := map[registry.ProcedureKey]registry.Declaration{}
-		declareServices(declared)
+		declared := serviceDeclarations()
 		for _, d := range declared {
 			d.Failover.Exclusive = exclusive
 		}

@@ -3,7 +3,6 @@ package simulation
 import (
 	"cmp"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
@@ -21,27 +20,16 @@ import (
 // before (P9), and the service moves only for a reason that the manual names.
 func TestSimulationOfRecoveries(t *testing.T) {
 	t.Parallel()
-	var mu sync.Mutex
-	total := map[string]int{}
 	seeds := testrun.Seeds(t, 30, 200, 2000)
-	failed := eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
-		w, stats := runRecovery(t, seed, options...)
-		mu.Lock()
-		defer mu.Unlock()
-		for name, count := range stats {
-			total[name] += count
-		}
-		return w
-	})
-	t.Log(total)
+	total := countEvents(t, seeds, runRecovery)
 	for name, count := range total {
-		if !failed && len(seeds) >= 200 && 10*count < len(seeds) {
+		if !t.Failed() && len(seeds) >= 200 && 10*count < len(seeds) {
 			t.Errorf("%d seeds had %d events of the kind %q, want at least one in ten seeds", len(seeds), count, name)
 		}
 	}
 }
 
-func runRecovery(t *testing.T, seed uint64, options ...simOption) (*simCluster, map[string]int) {
+func runRecovery(t *testing.T, seed uint64, options ...simOption) *simCluster {
 	recovery := servicetest.GenerateRecovery(seed)
 	w := newSimEdits(seed, recovery.Scenario, options...)
 	s := w.net
@@ -54,10 +42,10 @@ func runRecovery(t *testing.T, seed uint64, options ...simOption) (*simCluster, 
 	// Tick less often and skip the checks after each step, which would otherwise take most of the CPU time.
 	s.tickEvery = 50 * time.Millisecond
 	s.checksElection = false
-	var workload *servicetest.RecoveryWorld
 	w.inBubble(t, func() {
 		w.startRouters(recovery.Documents())
-		workload = recovery.Start(w)
+		workload := recovery.Start(w)
+		w.events = workload.Stats
 		for s.failed == nil && !workload.Done() {
 			s.run(s.now.Add(250 * time.Millisecond))
 			for _, n := range s.live() {
@@ -65,7 +53,7 @@ func runRecovery(t *testing.T, seed uint64, options ...simOption) (*simCluster, 
 			}
 		}
 	})
-	return w.simCluster, workload.Stats
+	return w.simCluster
 }
 
 // setRules passes the permissions of documents to the election and the sessions of a router.
@@ -98,11 +86,7 @@ func (w *simEdits) Disrupt(fault servicetest.RouterFault, d time.Duration) (isAt
 		n.pause()
 		w.net.after(d, n.wake)
 	case servicetest.RouterIsCutOff:
-		cut := &simCut{}
-		for _, other := range slices.DeleteFunc(w.net.live(), func(other *simNode) bool { return other == n }) {
-			cut.ways = append(cut.ways, simWay{n, other}, simWay{other, n})
-		}
-		w.last(cut, d)
+		w.isolate(n, d)
 	case servicetest.RouterCrashes:
 		w.kill(n, false)
 		w.restart(n, d)

@@ -74,15 +74,8 @@ type resizePod struct {
 
 // newResizeFixture returns a cluster whose first router has the active instance and the job.
 func newResizeFixture(seed uint64, routers int, options []simOption) *resizeFixture {
-	w := &simFailover{simCluster: newSimCluster(seed, options...), terms: newSimTerms()}
-	w.equip = func(n *simNode) { n.step(func(m *control.Machine) { m.SetNamePrefix("r") }) }
+	w := newNumberedCluster(seed, resizeLease, options)
 	w.net.skew = 0
-	w.net.sent = nil
-	w.net.arriving = nil
-	w.net.checksElection = true
-	w.net.declare = map[registry.ProcedureKey]registry.Declaration{}
-	declareServices(w.net.declare)
-	w.net.declare[registry.ServiceKey("realm1", "billing")].Failover.LeaseDuration = resizeLease
 	s := &resizeFixture{simFailover: w, count: routers}
 	for range routers {
 		s.addPod()
@@ -100,8 +93,6 @@ func newResizeFixture(seed uint64, routers int, options []simOption) *resizeFixt
 	s.pass(time.Second)
 	return s
 }
-
-func (s *resizeFixture) pass(d time.Duration) { s.net.run(s.net.now.Add(d)) }
 
 // connect registers an instance at a ready router that has none.
 func (s *resizeFixture) connect(p *resizePod) {

@@ -36,9 +36,7 @@ func TestSimulation(t *testing.T) {
 		if *simFocus {
 			options = append(options, focused)
 		}
-		w := newSimCluster(seed, options...)
-		w.run(t)
-		return w
+		return runCalls(t, seed, options...)
 	})
 	t.Logf("%v", &total)
 	if !failed && len(seeds) >= 200 && !*simCalm && !*simFocus {
@@ -91,20 +89,42 @@ func TestSimulationRepeatsItself(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for seed := uint64(1); seed <= *simRepeats; seed++ {
-		a := newSimCluster(seed, traced)
-		b := newSimCluster(seed, traced)
-		a.run(t)
-		b.run(t)
-		if !slices.Equal(a.net.trace, b.net.trace) || a.stats != b.stats {
-			t.Errorf("two runs of seed %d differ, want identical runs; the first has %v, the second %v", seed, &a.stats, &b.stats)
-			for i := range a.net.trace {
-				if i >= len(b.net.trace) || a.net.trace[i] != b.net.trace[i] {
-					t.Errorf("the traces first differ at line %d: %s", i, a.net.trace[i])
-					break
-				}
-			}
+		expectSameRuns(t, seed, runCalls)
+	}
+}
+
+// simRun runs one kind of simulation for a seed.
+type simRun func(t *testing.T, seed uint64, options ...simOption) *simCluster
+
+// expectSameRuns checks that two runs of a seed have the same trace and statistics.
+func expectSameRuns(t *testing.T, seed uint64, run simRun) {
+	a := run(t, seed, traced)
+	b := run(t, seed, traced)
+	for i, line := range a.net.trace {
+		if i >= len(b.net.trace) || line != b.net.trace[i] {
+			t.Fatalf("the traces of two runs of seed %d first differ at line %d, want identical traces: %s", seed, i, line)
 		}
 	}
+	if len(a.net.trace) != len(b.net.trace) || a.stats != b.stats {
+		t.Errorf("two runs of seed %d differ, want identical runs; the first has %v, the second %v", seed, &a.stats, &b.stats)
+	}
+}
+
+// countEvents runs the seeds like eachSeed, and logs and returns the sums of their events.
+func countEvents(t *testing.T, seeds []uint64, run simRun) map[string]int {
+	var mu sync.Mutex
+	total := map[string]int{}
+	eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
+		w := run(t, seed, options...)
+		mu.Lock()
+		defer mu.Unlock()
+		for kind, count := range w.events {
+			total[kind] += count
+		}
+		return w
+	})
+	t.Log(total)
+	return total
 }
 
 func (s *simStats) add(o simStats) {

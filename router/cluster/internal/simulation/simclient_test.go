@@ -134,18 +134,7 @@ func (c *simClient) Join(joined *session.Session, _ session.Hello) (session.Hand
 
 // Handle implements session.Handler.
 func (c *simClient) Handle(m *wamp.Message) {
-	switch m.Type {
-	case wamp.Call:
-		c.dealer.Call(m)
-	case wamp.Yield:
-		c.dealer.Yield(m)
-	case wamp.Error:
-		c.dealer.Error(m)
-	case wamp.Register:
-		c.dealer.Register(m)
-	case wamp.Unregister:
-		c.dealer.Unregister(m)
-	}
+	dispatch(c.dealer, m)
 	if m.Type == wamp.Register || m.Type == wamp.Unregister {
 		c.node.admit()
 	}
@@ -193,13 +182,8 @@ func (h simCalleeHandle) Drop(why string) {
 
 // simClientRealm is the cluster.Realm of the dealer and the meta procedures. It applies the rules of simdealer_test.go.
 type simClientRealm struct {
-	*cluster.Realm
-	w    *simEdits
-	node *simNode
-}
-
-func (r *simClientRealm) post(order uint64, f func()) {
-	r.node.post(&r.w.net.bubble.posts, order, f)
+	orderedRealm
+	w *simEdits
 }
 
 // Register implements dealer.Realm.
@@ -208,19 +192,8 @@ func (r *simClientRealm) Register(reg cluster.Registration, done func(wamp.ID, e
 	r.Realm.Register(reg, done)
 }
 
-// Cancel implements dealer.Realm.
-func (r *simClientRealm) Cancel(number uint64, i *cluster.Interruption) {
-	own := *i
-	r.post(number, func() { r.Realm.Cancel(number, &own) })
-}
-
 // Return implements dealer.Realm.
 func (r *simClientRealm) Return(d *cluster.Delivery) { r.post(0, func() { r.Realm.Return(d) }) }
-
-// Ended implements dealer.Realm.
-func (r *simClientRealm) Ended(_ *backlog.Via, registration, session wamp.ID) {
-	r.post(uint64(registration), func() { r.Realm.Ended(nil, registration, session) })
-}
 
 // Refresh implements meta.Realm. It would block the simulation, and no client here depends on it.
 func (*simClientRealm) Refresh(context.Context) {}

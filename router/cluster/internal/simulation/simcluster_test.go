@@ -39,6 +39,8 @@ type simCluster struct {
 	acted    map[simSlotEpoch]*simNode
 	outliers bool // some procedures have outlier detection; see withOutliers
 	stats    simStats
+	// events counts the events of a simulation of elections, by kind.
+	events map[string]int
 
 	judge    *judge.Judge
 	records  map[*simProcedure]*judge.Procedure
@@ -111,7 +113,6 @@ func newSimCluster(seed uint64, options ...simOption) *simCluster {
 	s.tickEvery = s.between(core.TickInterval, 2*core.TickInterval)
 	s.maxQueued = 50_000
 	s.declare = simDeclarations()
-	s.sent, s.arriving = w.sending, w.arriving
 	s.starting = w.place
 	w.faults = w.randomFaults()
 	if seed%5 == 1 || seed%5 == 2 {
@@ -151,7 +152,7 @@ func (w *simCluster) equipForCalls(n *simNode) {
 		limit = simMemory
 	}
 	n.calls.Memory = budget.New(limit, nil)
-	w.dealers[n] = dealer.New("realm1", &simRealm{Realm: n.realm, w: w, node: n}, nil, dealer.Limits{Calls: n.calls.Memory})
+	w.dealers[n] = dealer.New("realm1", &simRealm{orderedRealm: orderedRealm{n.realm, n}, w: w}, nil, dealer.Limits{Calls: n.calls.Memory})
 	n.dealerPending = func(f func(cluster.Callee, cluster.Caller)) { w.pendingAt(n, f) }
 	n.calls.Observe = func(p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool) {
 		w.observe(n, p, t, passed, delivered)
@@ -167,16 +168,32 @@ func (w *simCluster) equipForCalls(n *simNode) {
 	n.revoked = func(k registry.RecordKey) { w.revoked(n, k) }
 }
 
-// run runs the simulation: a phase with faults, a quiet phase, and the final checks.
-func (w *simCluster) run(t *testing.T) {
+// runCalls runs the simulation of calls for a seed: a phase with faults, a quiet phase, and the final checks.
+func runCalls(t *testing.T, seed uint64, options ...simOption) *simCluster {
+	w := newSimCluster(seed, options...)
+	w.run(t)
+	return w
+}
+
+func (w *simCluster) run(t *testing.T) { w.inBubble(t, w.runInBubble) }
+
+// inBubble calls run in a synctest bubble, whose virtual clock the dealers need.
+func (w *simCluster) inBubble(t *testing.T, run func()) {
+	s := w.net
 	synctest.Test(t, func(t *testing.T) {
-		w.net.bubble = &simBubble{net: w.net, ctx: t.Context(), synced: w.net.now, shown: time.Now(), idle: make(chan func())}
-		w.runInBubble()
+		time.Sleep(time.Until(s.now)) // align both clocks, since the election compares the dealer's timestamps with its own
+		s.bubble = &simBubble{net: s, ctx: t.Context(), synced: s.now, shown: time.Now(), idle: make(chan func())}
+		run()
 	})
 }
 
+// pass runs the simulation for d.
+func (w *simCluster) pass(d time.Duration) { w.net.run(w.net.now.Add(d)) }
+
 func (w *simCluster) runInBubble() {
 	s := w.net
+	s.sent = w.sending
+	s.arriving = w.arriving
 	s.note("size %d, quorum %d, faults %+v", w.size, s.quorum, w.faults)
 	for range w.size {
 		w.start()

@@ -147,10 +147,17 @@ func (w simWaiter) WaitRoom(ctx context.Context) error {
 
 // simRealm wraps the cluster.Realm of a dealer. It keeps the dealer deterministic, and records its calls for the judge.
 type simRealm struct {
+	orderedRealm
+	w *simCluster
+}
+
+// orderedRealm is a cluster.Realm that handles cancellations and the ends of calls after the current event, in a fixed order.
+type orderedRealm struct {
 	*cluster.Realm
-	w    *simCluster
 	node *simNode
 }
+
+func (r *orderedRealm) post(order uint64, f func()) { r.node.post(&r.node.net.bubble.posts, order, f) }
 
 // post runs f after the event, or when the router wakes.
 func (n *simNode) post(list *[]simPost, order uint64, f func()) {
@@ -205,14 +212,14 @@ func (r *simRealm) waiter(call *simCall, replaced cluster.Waiter) cluster.Waiter
 }
 
 // Cancel implements dealer.Realm.
-func (r *simRealm) Cancel(number uint64, i *cluster.Interruption) {
+func (r *orderedRealm) Cancel(number uint64, i *cluster.Interruption) {
 	own := *i
-	r.node.post(&r.w.net.bubble.posts, number, func() { r.Realm.Cancel(number, &own) })
+	r.post(number, func() { r.Realm.Cancel(number, &own) })
 }
 
 // Return implements dealer.Realm.
 func (r *simRealm) Return(d *cluster.Delivery) {
-	r.node.post(&r.w.net.bubble.posts, uint64(callNumber(d.Payload.Args)), func() { r.Realm.Return(d) })
+	r.post(uint64(callNumber(d.Payload.Args)), func() { r.Realm.Return(d) })
 }
 
 // Retry implements dealer.Realm.
@@ -225,8 +232,8 @@ func (r *simRealm) Retry(c *cluster.Call) {
 }
 
 // Ended implements dealer.Realm.
-func (r *simRealm) Ended(_ *backlog.Via, registration, session wamp.ID) {
-	r.node.post(&r.w.net.bubble.posts, uint64(registration), func() { r.Realm.Ended(nil, registration, session) })
+func (r *orderedRealm) Ended(_ *backlog.Via, registration, session wamp.ID) {
+	r.post(uint64(registration), func() { r.Realm.Ended(nil, registration, session) })
 }
 
 // simTarget wraps the callee that the dealer passes to the cluster. It records which calls the callee refuses.

@@ -1,14 +1,11 @@
 package simulation
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
@@ -53,18 +50,9 @@ type simEditedRouter struct {
 // TestSimulationOfEditedServices runs the scenarios of package servicetest on simulated routers.
 func TestSimulationOfEditedServices(t *testing.T) {
 	t.Parallel()
-	var mu sync.Mutex
-	var total servicetest.Stats
 	seeds := testrun.Seeds(t, 0, 16, 200)
-	failed := eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
-		w := runEdits(t, seed, options...)
-		mu.Lock()
-		defer mu.Unlock()
-		total.Add(w.workload.Stats)
-		return w.simCluster
-	})
-	t.Logf("%+v", total)
-	if !failed && len(seeds) >= 16 && min(total.Edits, total.NestedCalls, total.FinishedJobs, 8*total.Switchovers) < len(seeds) {
+	total := countEvents(t, seeds, runEdits)
+	if !t.Failed() && len(seeds) >= 16 && min(total["edit"], total["nested call"], total["finished job"], 8*total["completed switchover"]) < len(seeds) {
 		t.Error("too few edits, nested calls, finished jobs or switchovers, want one per seed, and a switchover per eight seeds")
 	}
 }
@@ -73,24 +61,19 @@ func TestSimulationOfEditedServicesRepeatsItself(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for seed := range *simRepeats {
-		first := runEdits(t, seed, traced).net.trace
-		second := runEdits(t, seed, traced).net.trace
-		for i := range first {
-			if i >= len(second) || first[i] != second[i] {
-				t.Fatalf("the traces of two runs of seed %d first differ at line %d, want identical traces: %s", seed, i, first[i])
-			}
-		}
+		expectSameRuns(t, seed, runEdits)
 	}
 }
 
-func runEdits(t *testing.T, seed uint64, options ...simOption) *simEdits {
+func runEdits(t *testing.T, seed uint64, options ...simOption) *simCluster {
 	w := newSimEdits(seed, servicetest.Generate(seed), options...)
 	w.workload = servicetest.New(w.scenario, w, w.size)
 	w.workload.Fence.CutOff = w.cutOff
 	w.workload.Fence.Forgotten = w.forgotten
 	w.workload.Fence.LeaseLost = w.leaseLost
+	w.events = w.workload.Stats
 	w.inBubble(t, w.runScenario)
-	return w
+	return w.simCluster
 }
 
 func newSimEdits(seed uint64, scenario *servicetest.Scenario, options ...simOption) *simEdits {
@@ -103,16 +86,7 @@ func newSimEdits(seed uint64, scenario *servicetest.Scenario, options ...simOpti
 	}
 	w.faults = w.faultsOf(w.scenario.Kind)
 	s.countsFailure = func(failure string) bool { return strings.Contains(failure, *simOnly) }
-	s.checksElection = true
-	s.sent = nil
-	s.arriving = nil
-	s.starting = func(n *simNode) {
-		w.place(n)
-		w.terms.watch(n)
-		if s.tracing {
-			traceLists(n)
-		}
-	}
+	w.watchElections(&w.terms)
 	w.equip = w.equipRouter
 	w.killed = w.endClients
 	w.draining = w.sendClientsAway
@@ -120,18 +94,6 @@ func newSimEdits(seed uint64, scenario *servicetest.Scenario, options ...simOpti
 		o(w.simCluster)
 	}
 	return w
-}
-
-// inBubble calls run in a synctest bubble, whose virtual clock the dealers need.
-func (w *simEdits) inBubble(t *testing.T, run func()) {
-	s := w.net
-	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithCancel(t.Context())
-		defer cancel()
-		time.Sleep(time.Until(s.now)) // align both clocks, since the election compares the dealer's timestamps with its own
-		s.bubble = &simBubble{net: s, ctx: ctx, synced: s.now, shown: time.Now(), idle: make(chan func())}
-		run()
-	})
 }
 
 // faultsOf returns the router faults for a kind of scenario. Planned scenarios get none here: a restart that fails no call needs
@@ -195,7 +157,7 @@ func (w *simEdits) compile(documents string) (map[registry.ProcedureKey]registry
 }
 
 func (w *simEdits) equipRouter(n *simNode) {
-	realm := &simClientRealm{Realm: n.realm, w: w, node: n}
+	realm := &simClientRealm{orderedRealm: orderedRealm{n.realm, n}, w: w}
 	r := &simEditedRouter{dealer: dealer.New("realm1", realm, meta.New(meta.Config{Realm: realm}), dealer.Limits{}), edit: w.edits}
 	r.quorum = w.net.quorum
 	r.declare(w.net.declare)

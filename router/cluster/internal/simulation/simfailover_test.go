@@ -63,10 +63,37 @@ var simStandbys = []struct {
 	{"prefer", registry.First, true, []string{"i0", "i1"}}, {"lax", registry.First, false, []string{"i2"}}, {"lax.single", registry.Single, false, nil},
 }
 
+// newSimFailover returns a cluster without routers that declares simServices. lease is the leaseDuration of billing.
+func newSimFailover(seed uint64, lease time.Duration, options ...simOption) *simFailover {
+	w := &simFailover{simCluster: newSimCluster(seed, options...), switchovers: map[*simNode]int{}, terms: newSimTerms()}
+	w.net.declare = serviceDeclarations()
+	w.net.declare[registry.ServiceKey("realm1", "billing")].Failover.LeaseDuration = lease
+	return w
+}
+
+// newNumberedCluster is like newSimFailover, for routers that are numbered like the pods of a StatefulSet.
+func newNumberedCluster(seed uint64, lease time.Duration, options []simOption) *simFailover {
+	w := newSimFailover(seed, lease, options...)
+	w.equip = func(n *simNode) { n.step(func(m *control.Machine) { m.SetNamePrefix("r") }) }
+	w.net.checksElection = true
+	return w
+}
+
+// watchElections checks the election's invariants after each step, and records the terms that each router lists.
+func (w *simCluster) watchElections(terms *simTerms) {
+	w.net.checksElection = true
+	w.net.starting = func(n *simNode) {
+		w.place(n)
+		terms.watch(n)
+		if w.net.tracing {
+			traceLists(n)
+		}
+	}
+}
+
 func runFailover(seed uint64, options ...simOption) *simFailover {
-	w := &simFailover{simCluster: newSimCluster(seed), switchovers: map[*simNode]int{}, terms: newSimTerms()}
+	w := newSimFailover(seed, simLeaseDuration)
 	s := w.net
-	s.checksElection = true
 	w.size, s.quorum = min(w.size, 5), 0
 	if seed%4 != 0 {
 		s.quorum, w.faults.join, w.faults.storm = w.size, 0, 0
@@ -74,20 +101,12 @@ func runFailover(seed uint64, options ...simOption) *simFailover {
 	for _, o := range options {
 		o(w.simCluster)
 	}
-	s.declare = map[registry.ProcedureKey]registry.Declaration{}
 	for _, p := range simStandbys {
 		s.declare[registry.ProcedureKey{Realm: "realm1", URI: p.uri}] = registry.Declaration{Invoke: p.invoke, Failover: &registry.Failover{
 			Exclusive: p.exclusive, Prefer: p.prefer, ReturnWithin: 500 * time.Millisecond, FailbackAfter: 300 * time.Millisecond, FinishWithin: time.Second,
 		}}
 	}
-	declareServices(s.declare)
-	s.starting = func(n *simNode) {
-		w.place(n)
-		w.terms.watch(n)
-		if s.tracing {
-			traceLists(n)
-		}
-	}
+	w.watchElections(&w.terms)
 	for range w.size {
 		w.start()
 	}
@@ -274,15 +293,20 @@ func TestSimulationNoticesFlawsOfFailover(t *testing.T) {
 		"a term outlasts its majority": registry.FlawEndlessTerm, "members vote for every claim": registry.FlawBlindVote,
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			for seed := range uint64(200) {
-				w := runFailover(seed, majority(simFaults{split: 4 * time.Second, oneWay: 700 * time.Millisecond, slow: time.Second}), func(w *simCluster) { w.net.flaw = flaw })
-				if err := w.net.failed; err != nil && strings.Contains(err.Error(), "both get calls") {
-					t.Logf("seed %d: %v", seed, err)
-					return
-				}
-			}
-			t.Error("no seed had two active callees with the flaw, want a violation")
+			expectViolation(t, "both get calls", flaw, 200, simFaults{split: 4 * time.Second, oneWay: 700 * time.Millisecond, slow: time.Second})
 		})
 	}
+}
+
+// expectViolation checks that a planted flaw makes one of the first seeds of runFailover fail with a message that contains want.
+func expectViolation(t *testing.T, want string, flaw registry.Flaw, seeds uint64, faults simFaults) {
+	t.Parallel()
+	for seed := range seeds {
+		err := runFailover(seed, majority(faults), func(w *simCluster) { w.net.flaw = flaw }).net.failed
+		if err != nil && strings.Contains(err.Error(), want) {
+			t.Logf("seed %d: %v", seed, err)
+			return
+		}
+	}
+	t.Errorf("none of %d seeds failed with %q, want that violation", seeds, want)
 }

@@ -49,8 +49,8 @@ func TestSimulationNoticesFlaws(t *testing.T) {
 // simFlaw runs seeds with a flaw until one fails.
 func simFlaw(t *testing.T, f registry.Flaw, first, seeds uint64, with simOption) (uint64, error) {
 	for seed := first; seed < first+seeds; seed++ {
-		w := newSimCluster(seed, with, func(w *simCluster) { w.net.flaw = f })
-		if w.run(t); w.net.failed != nil {
+		w := runCalls(t, seed, with, func(w *simCluster) { w.net.flaw = f })
+		if w.net.failed != nil {
 			return seed, w.net.failed
 		}
 	}

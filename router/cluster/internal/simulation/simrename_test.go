@@ -31,11 +31,9 @@ func renamed(before map[registry.ProcedureKey]registry.Declaration, from, to str
 // different names.
 func TestServiceUnderTwoNamesHasOneActiveInstance(t *testing.T) {
 	t.Parallel()
-	w := &simFailover{simCluster: newSimCluster(1)}
+	w := newSimFailover(1, simLeaseDuration)
 	s := w.net
 	s.quorum = 3
-	s.declare = map[registry.ProcedureKey]registry.Declaration{}
-	declareServices(s.declare)
 	late := w.start()
 	s.declare = renamed(s.declare, "billing", "invoices")
 	early := w.start()
@@ -66,11 +64,9 @@ func TestServiceUnderTwoNamesHasOneActiveInstance(t *testing.T) {
 // to send its list.
 func TestFormerHolderDoesNotRecoverARenamedService(t *testing.T) {
 	t.Parallel()
-	w := &simFailover{simCluster: newSimCluster(1)}
+	w := newSimFailover(1, simLeaseDuration)
 	s := w.net
 	s.quorum = 3
-	s.declare = map[registry.ProcedureKey]registry.Declaration{}
-	declareServices(s.declare)
 	former, successor, voter := w.start(), w.start(), w.start()
 	s.run(s.now.Add(2 * control.LeaseExpiry))
 	for i, n := range []*simNode{former, successor} {

@@ -23,7 +23,8 @@ const (
 	simLeaseDuration = 2 * time.Second
 )
 
-func declareServices(declared map[registry.ProcedureKey]registry.Declaration) {
+func serviceDeclarations() map[registry.ProcedureKey]registry.Declaration {
+	declared := map[registry.ProcedureKey]registry.Declaration{}
 	for name, invoke := range simServices {
 		d := registry.Declaration{Invoke: invoke, Override: true, Service: name, Failover: &registry.Failover{
 			Exclusive: true, Prefer: []string{"i1*"}, ReturnWithin: 500 * time.Millisecond, FailbackAfter: 300 * time.Millisecond,
@@ -33,6 +34,7 @@ func declareServices(declared map[registry.ProcedureKey]registry.Declaration) {
 		d.Covers = new(d)
 		declared[registry.ProcedureKey{Realm: "realm1", Match: registry.Prefix, URI: name + "."}] = d
 	}
+	return declared
 }
 
 // serviceURIs returns the procedures of all services, in a random order.
@@ -137,16 +139,6 @@ func TestSimulationNoticesFlawsOfServices(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
 	for failure, flaw := range map[string]registry.Flaw{"both get calls of the service": registry.FlawSplitService, "has the lease": registry.FlawIgnoredLease} {
-		t.Run(failure, func(t *testing.T) {
-			t.Parallel()
-			for seed := range uint64(50) {
-				w := runFailover(seed, majority(simFaults{split: 4 * time.Second}), func(w *simCluster) { w.net.flaw = flaw })
-				if err := w.net.failed; err != nil && strings.Contains(err.Error(), failure) {
-					t.Logf("seed %d: %v", seed, err)
-					return
-				}
-			}
-			t.Error("no seed had the expected violation with the flaw")
-		})
+		t.Run(failure, func(t *testing.T) { expectViolation(t, failure, flaw, 50, simFaults{split: 4 * time.Second}) })
 	}
 }

@@ -84,20 +84,27 @@ func (s *simSession) Join(joined *session.Session, _ session.Hello) (session.Han
 
 // Handle implements session.Handler.
 func (s *simSession) Handle(m *wamp.Message) {
+	if m.Type == wamp.Call {
+		s.w.callOf(m.Payload).begin()
+	}
+	dispatch(s.dealer, m)
+}
+
+// dispatch passes a client's message to the dealer.
+func dispatch(client *dealer.Client, m *wamp.Message) {
 	switch m.Type {
 	case wamp.Call:
-		s.w.callOf(m.Payload).begin()
-		s.dealer.Call(m)
+		client.Call(m)
 	case wamp.Cancel:
-		s.dealer.Cancel(m)
+		client.Cancel(m)
 	case wamp.Yield:
-		s.dealer.Yield(m)
+		client.Yield(m)
 	case wamp.Error:
-		s.dealer.Error(m)
+		client.Error(m)
 	case wamp.Register:
-		s.dealer.Register(m)
+		client.Register(m)
 	case wamp.Unregister:
-		s.dealer.Unregister(m)
+		client.Unregister(m)
 	}
 }
 

@@ -22,7 +22,7 @@ const starvedFor = 16 * time.Second
 func TestSimulationOfStarvedRouters(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 6, 6, 25) // six seeds cover each kind of starvedFixture
-	for name, run := range map[string]func(*testing.T, uint64, ...simOption) *simCluster{
+	for name, run := range map[string]simRun{
 		"term": runStarvedTerm, "rotation": runStarvedRotation, "failover": runStarvedFailover,
 		"edits": runStarvedEdits, "calls": runStarvedCalls,
 	} {
@@ -43,9 +43,7 @@ func runStarvedFailover(_ *testing.T, seed uint64, options ...simOption) *simClu
 }
 
 func runStarvedCalls(t *testing.T, seed uint64, options ...simOption) *simCluster {
-	w := newSimCluster(seed, append(options, withStarvation)...)
-	w.run(t)
-	return w
+	return runCalls(t, seed, append(options, withStarvation)...)
 }
 
 // runStarvedEdits runs a scenario with Majority whose only fault is starvation, so the exception simEdits.cutOff never applies.
@@ -55,7 +53,7 @@ func runStarvedEdits(t *testing.T, seed uint64, options ...simOption) *simCluste
 	for !suits(servicetest.Generate(scenario)) {
 		scenario++
 	}
-	w := runEdits(t, scenario, append(options, withFaults(simFaults{}), withStarvation)...).simCluster
+	w := runEdits(t, scenario, append(options, withFaults(simFaults{}), withStarvation)...)
 	w.seed = seed
 	return w
 }
@@ -69,17 +67,10 @@ type starvedFixture struct {
 }
 
 func newStarvedFixture(seed uint64, policy func(simFaults) simOption, options []simOption) *starvedFixture {
-	w := &simFailover{simCluster: newSimCluster(seed, options...), terms: newSimTerms()}
+	w := newNumberedCluster(seed, fixtureLease, options)
 	w.size = 3
 	policy(simFaults{})(w.simCluster)
-	w.equip = func(n *simNode) { n.step(func(m *control.Machine) { m.SetNamePrefix("r") }) }
 	w.started = -1 // name the routers from r0 on, like the pods of a StatefulSet
-	w.net.sent = nil
-	w.net.arriving = nil
-	w.net.checksElection = true
-	w.net.declare = map[registry.ProcedureKey]registry.Declaration{}
-	declareServices(w.net.declare)
-	w.net.declare[registry.ServiceKey("realm1", "billing")].Failover.LeaseDuration = fixtureLease
 	s := &starvedFixture{
 		leaseFixture: &leaseFixture{simFailover: w, holder: w.start(), voter: w.start(), standby: w.start()},
 		onlyFirst:    seed%3 == 0, inTurn: seed%3 == 1, scales: seed%2 == 0,

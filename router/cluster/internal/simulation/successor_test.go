@@ -15,12 +15,10 @@ import (
 func TestOldestOfEqualStandbysSucceedsAnInstanceWithMoreProcedures(t *testing.T) {
 	t.Parallel()
 	for delay := 90 * time.Millisecond; delay < 160*time.Millisecond; delay += 10 * time.Millisecond {
-		w := &simFailover{simCluster: newSimCluster(1)}
+		w := newSimFailover(1, simLeaseDuration)
 		s := w.net
 		s.quorum = 0
 		s.tickEvery = 50 * time.Millisecond
-		s.declare = map[registry.ProcedureKey]registry.Declaration{}
-		declareServices(s.declare)
 		near, far := w.start(), w.start()
 		s.run(s.now.Add(2 * control.LeaseExpiry))
 		join := func(n *simNode, session wamp.ID, then time.Duration, uris ...string) *simService {

@@ -7,7 +7,7 @@ import "math/rand/v2"
 func (s *Scenario) addEditsOfInvoke(random *rand.Rand) {
 	policies := []string{"first", "last", "roundrobin", "random"}
 	quarter := 0
-	if s.invoke == "single" { // the other scenarios have prefer, which needs standbys
+	if s.first.invoke == "single" { // the other scenarios have prefer, which needs standbys
 		policies = append(policies, "single", "single")
 		quarter = 1
 	}
@@ -28,7 +28,7 @@ func (s *Scenario) addEditsOfOptional(random *rand.Rand) {
 // addDrainsOfSingle drains instances in some scenarios with the policy single. The last step ends the drain, because without a
 // standby the drained instance keeps serving.
 func (s *Scenario) addDrainsOfSingle(random *rand.Rand) {
-	if s.invoke != "single" || s.Kind == Edits || random.IntN(2) == 0 {
+	if s.first.invoke != "single" || s.Kind == Edits || random.IntN(2) == 0 {
 		return
 	}
 	last := s.interleave(random, "drain", []string{"i0", "i1", ""}, func(d *declaration) *string { return &d.drained })

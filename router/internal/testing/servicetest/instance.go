@@ -22,6 +22,8 @@ type instance struct {
 	program program
 	// registrations has the id of each procedure that is registered.
 	registrations map[string]wamp.ID
+	// registeredAt is when the session first had all its procedures, or 0. A REGISTER waits while its router has no majority.
+	registeredAt time.Duration
 	// registering is the number of REGISTER and UNREGISTER without an answer.
 	registering int
 	// working has the invocations that the instance has not answered, by request ID.
@@ -53,16 +55,10 @@ func (w *World) newInstance(p program) *instance {
 }
 
 // ConnOf returns the connection on which work began.
-func ConnOf(work *judge.Work) Conn { return work.Callee.(callee).conn }
-
-// callee identifies an instance in a judge.Work. It keeps the connection after the session has ended.
-type callee struct {
-	*instance
-	conn Conn
-}
+func ConnOf(work *judge.Work) Conn { return work.Callee.(*instance).conn }
 
 func (i *instance) newWork(uri string, term uint64) *judge.Work {
-	return &judge.Work{Procedure: uri, Callee: callee{i, i.conn}, Term: term, Life: judge.Since(i.w.driver.Now())}
+	return &judge.Work{Procedure: uri, Callee: i, Term: term, Life: judge.Since(i.w.driver.Now())}
 }
 
 func (i *instance) start() {
@@ -77,7 +73,7 @@ func (i *instance) register(uri string) {
 		return
 	}
 	i.registering++
-	options := wamp.MustDict(wamp.MessagePack, map[string]any{"invoke": i.w.scenario.invoke})
+	options := wamp.MustDict(wamp.MessagePack, map[string]any{"invoke": i.w.scenario.first.invoke})
 	i.request(&wamp.Message{Type: wamp.Register, URI: uri, Dict: options}, func(m *wamp.Message) {
 		i.registering--
 		if m == nil || m.Type == wamp.Error {
@@ -86,6 +82,9 @@ func (i *instance) register(uri string) {
 		}
 		i.w.driver.Logf("%v has registered %s", i, uri)
 		i.registrations[uri] = m.ID
+		if i.registeredAt == 0 && i.has(i.program.uris) {
+			i.registeredAt = i.w.driver.Now()
+		}
 		if slices.Contains(i.w.scenario.jobs, uri) && i.jobOf(uri) == nil {
 			i.startJob(uri)
 		}
@@ -155,7 +154,7 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 			answer()
 			return
 		}
-		w.Stats.NestedCalls++
+		w.Stats["nested call"]++
 		i.calling++
 		w.send(i.session, &call{uri: nested}, func() {
 			i.calling--
@@ -193,7 +192,9 @@ func (i *instance) stop() {
 	for _, j := range i.jobs {
 		j.finish()
 	}
-	i.endStreams()
+	for _, end := range i.streams {
+		end()
+	}
 	i.continueStopping()
 }
 

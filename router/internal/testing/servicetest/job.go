@@ -100,7 +100,7 @@ func (j *job) answered(sent time.Duration, m *wamp.Message) {
 
 func (j *job) begin(term uint64, until time.Duration) {
 	w := j.instance.w
-	w.Stats.Jobs++
+	w.Stats["job"]++
 	w.driver.Logf("%v begins the job of %s in term %d", j.instance, j.uri, term)
 	j.work = j.instance.newWork(j.uri, term)
 	j.work.Job = true
@@ -145,7 +145,7 @@ func (j *job) finish() {
 	work := j.work
 	j.instance.after(between(w.random, 0, 500*time.Millisecond), func() {
 		if j.work == work && j.runs() {
-			w.Stats.FinishedJobs++
+			w.Stats["finished job"]++
 			j.release()
 		}
 	})

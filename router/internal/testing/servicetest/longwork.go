@@ -1,7 +1,6 @@
 package servicetest
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -27,7 +26,7 @@ func (s *Scenario) addOrdinaryDay(random *rand.Rand) {
 	}
 	s.longWork = random.IntN(4) > 0
 	// With single, a release that holds a procedure keeps the others from registering it.
-	if s.invoke == "single" || s.editsInvoke || slices.ContainsFunc(s.steps, func(next step) bool { return next.what == "optional" }) {
+	if s.first.invoke == "single" || s.editsInvoke || slices.ContainsFunc(s.steps, func(next step) bool { return next.what == "optional" }) {
 		return
 	}
 	dropped := random.IntN(len(procedures))
@@ -57,10 +56,12 @@ func (s *Scenario) isWaitedFor(uri string) bool {
 	return s.duringHandover[uri] != "Overlap" && s.duringHandover[uri] != "End"
 }
 
-// endedAsDeclared reports whether a handover has canceled a call whose procedure has duringHandover: End.
-func (w *World) endedAsDeclared(c *call, m *wamp.Message) bool {
-	ended := m != nil && m.URI == wamp.ErrCanceled && strings.Contains(fmt.Sprint(arguments(m)), "duringHandover")
-	return ended && w.scenario.duringHandover[c.uri] == "End"
+// wasEndedByHandover reports whether a handover has canceled a call for a valid reason: the procedure has duringHandover: End, or
+// the call is a stream that has outlasted finishWithin.
+func (w *World) wasEndedByHandover(c *call, m *wamp.Message) bool {
+	asDeclared := w.scenario.duringHandover[c.uri] == "End" && strings.Contains(outcome(m), "duringHandover")
+	outlasted := c.stream && w.driver.Now()-c.sent >= overdue && strings.Contains(outcome(m), "finishWithin")
+	return (asDeclared || outlasted) && m.URI == wamp.ErrCanceled
 }
 
 // excludesRenamedRelease reports whether routers must keep a release that has renamed a procedure from becoming active. Routers
@@ -70,7 +71,7 @@ func (s *Scenario) excludesRenamedRelease() bool {
 	endsElection := func(next step) bool {
 		return slices.ContainsFunc(next.edited.homes, func(home string) bool { return !next.edited.elects(home) })
 	}
-	return s.Kind < Crashes && s.invoke != "last" && (s.hasStandbys() || !slices.ContainsFunc(s.steps, endsElection))
+	return s.Kind < Crashes && s.first.invoke != "last" && (s.hasStandbys() || !slices.ContainsFunc(s.steps, endsElection))
 }
 
 // keepStreaming keeps one stream open until the callers stop. It opens a new stream after the previous one has ended.
@@ -78,23 +79,9 @@ func (w *World) keepStreaming() {
 	if w.driver.Now() >= w.lastCall {
 		return
 	}
-	w.Stats.Streams++
+	w.Stats["stream"]++
 	c := &call{uri: pick(w.random, procedures), takes: w.lastCall + lastStream - Warmup - Busy - w.driver.Now(), stream: true}
 	w.send(w.callers[0], c, func() { w.driver.After(between(w.random, 0, time.Second), w.keepStreaming) })
-}
-
-// outlastedHandover reports whether a call is a stream that a handover has ended after finishWithin.
-func (w *World) outlastedHandover(c *call, m *wamp.Message) bool {
-	ended := m != nil && m.URI == wamp.ErrCanceled && strings.Contains(fmt.Sprint(arguments(m)), "finishWithin")
-	return c.stream && ended && w.driver.Now()-c.sent >= overdue
-}
-
-// endStreams answers the streams of an instance, as a program does at SIGTERM.
-func (i *instance) endStreams() {
-	for _, end := range i.streams {
-		end()
-	}
-	i.streams = nil
 }
 
 // leave calls wamp.service.leave once, and reports whether the answer has arrived.

@@ -93,13 +93,12 @@ func GenerateRecovery(seed uint64) *Recovery {
 		Kind:     Crashes,
 		Majority: random.IntN(3) == 0,
 		seed:     seed,
-		invoke:   pick(random, []string{"first", "first", "first", "first", "first", "last", "last", "single", "roundrobin", "roundrobin", "random"}),
+		first:    declaration{invoke: pick(random, []string{"first", "first", "first", "first", "first", "last", "last", "single", "roundrobin", "roundrobin", "random"})},
 		jobs:     pick(random, [][]string{nil, {mainURI}, {mainURI}, {mainURI}, {secondURI}}),
 		longWork: random.IntN(2) == 0,
 	}
-	s.first.invoke = s.invoke
 	uris := firstRelease
-	if s.invoke == "single" { // two instances could each get one procedure of the main service
+	if s.first.invoke == "single" { // two instances could each get one procedure of the main service
 		uris = []string{mainURI, secondURI}
 	}
 	names := []string{"east-0", "east-1", "west", "north"}[:pick(random, []int{3, 3, 4})]
@@ -108,7 +107,7 @@ func GenerateRecovery(seed uint64) *Recovery {
 	}
 	r := &Recovery{
 		Scenario: s, Replicas: pick(random, []int{1, 2, 2, 3, 3}), HasLongTimers: random.IntN(16) == 0,
-		healthy: pick(random, []string{"west", "west", "east-1"}), renames: random.IntN(2) == 0, byList: s.invoke != "single" && random.IntN(2) == 0,
+		healthy: pick(random, []string{"west", "west", "east-1"}), renames: random.IntN(2) == 0, byList: s.first.invoke != "single" && random.IntN(2) == 0,
 	}
 	r.byPrefix = !r.byList || random.IntN(2) == 0
 	r.first.permitsPrefix = random.IntN(3) == 0
@@ -214,7 +213,7 @@ func (r *Recovery) documents(m manifest) string {
 
 // spec returns the fields that a WampService and a WampProcedure have in common.
 func (r *Recovery) spec(s settings) string {
-	spec := "clusterRef: {name: test}, realm: realm1, hold: 1s, invoke: " + r.Scenario.invoke + trafficField(s.drained, s.canary, "*", s.percent)
+	spec := "clusterRef: {name: test}, realm: realm1, hold: 1s, invoke: " + r.Scenario.first.invoke + trafficField(s.drained, s.canary, "*", s.percent)
 	if s.home == plainProcedure {
 		return spec
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -85,7 +86,7 @@ func (w *RecoveryWorld) expendable() []program {
 
 // drain edits which instance is drained, possibly to none. It does not apply to the policy single, which has no standby to take over.
 func (w *RecoveryWorld) drain() bool {
-	return w.Scenario.invoke != "single" && w.edit(func(m *manifest) {
+	return w.Scenario.first.invoke != "single" && w.edit(func(m *manifest) {
 		m.settingsOf(w.someURI()).drained = pick(w.random, append(w.expendable(), program{})).name
 	})
 }
@@ -105,7 +106,7 @@ func (w *RecoveryWorld) editRanks() bool {
 // visit starts a session of another role that registers one procedure and soon disconnects.
 func (w *RecoveryWorld) visit() bool {
 	uri := pick(w.random, []string{mainURI, debugURI})
-	if len(w.visited) > 1 || w.wasDisrupted(w.driver.Now()) || (uri == debugURI && !w.byPrefix) || w.Scenario.invoke == "single" {
+	if len(w.visited) > 1 || w.wasDisrupted(w.driver.Now()) || (uri == debugURI && !w.byPrefix) || w.Scenario.first.invoke == "single" {
 		return false
 	}
 	w.visited = append(w.visited, uri)
@@ -119,7 +120,7 @@ func (w *RecoveryWorld) visit() bool {
 // release stops an instance gracefully, and starts another release in its place.
 func (w *RecoveryWorld) release() bool {
 	m := w.latest[pick(w.random, w.expendable()).name]
-	if !m.open || !w.byPrefix || w.Scenario.invoke == "single" {
+	if !m.open || !w.byPrefix || w.Scenario.first.invoke == "single" {
 		return false
 	}
 	m.next = pick(w.random, [][]string{firstRelease, extendedRelease, extendedRelease, renamedRelease})
@@ -161,18 +162,30 @@ func (w *RecoveryWorld) stream() bool {
 	return true
 }
 
+// switchover is a switchover of uri that may be running until a time. That time is judge.Forever while it has no answer.
+type switchover struct {
+	uri   string
+	until time.Duration
+}
+
+// switchoversOf returns the switchovers that may have moved s since a time. That of a WampProcedure moves the main service too.
+func (w *RecoveryWorld) switchoversOf(s *service, since time.Duration) []*switchover {
+	return slices.DeleteFunc(slices.Clone(w.switchovers), func(o *switchover) bool {
+		named := w.serviceOf(o.uri)
+		return o.until <= since || (named != s && slices.Contains(serviceNames, named.home))
+	})
+}
+
 func (w *RecoveryWorld) switchOver() bool {
 	if !w.Scenario.hasStandbys() {
 		return false
 	}
-	uri := w.someURI()
-	w.switchovers++
-	w.world.callers[0].call("wamp.registration.switchover", []any{uri}, map[string]any{"force": w.random.IntN(2) == 0}, func(m *wamp.Message) {
-		w.driver.Logf("the switchover of %s ends: %s", uri, outcome(m))
-		w.switchovers--
-		w.switchedAt = max(w.switchedAt, w.driver.Now())
+	o := &switchover{uri: w.someURI(), until: judge.Forever}
+	w.switchovers = append(w.switchovers, o)
+	w.world.switchOver(o.uri, map[string]any{"force": w.random.IntN(2) == 0}, func(m *wamp.Message) {
+		o.until = w.driver.Now()
 		if m == nil || m.URI == wamp.ErrUnavailable { // the outcome is unknown, so the switchover may go on
-			w.switchedAt = w.driver.Now() + w.handoverTime()
+			o.until += w.handoverTime()
 		}
 	})
 	return true
@@ -203,6 +216,6 @@ func (w *RecoveryWorld) wasDisrupted(since time.Duration) bool {
 func (w *RecoveryWorld) wasAffected(m *member, since time.Duration, faults ...RouterFault) bool {
 	return slices.ContainsFunc(w.disruptions, func(d disruption) bool {
 		losesMajority := w.Scenario.Majority && w.Replicas == 2 && slices.Contains(faults, RouterIsCutOff)
-		return d.until > since && (losesMajority || (slices.Contains(faults, d.fault) && d.isAtRouter(m.joinedOn)))
+		return d.until > since && (losesMajority || (slices.Contains(faults, d.fault) && d.isAtRouter(m.conn)))
 	})
 }

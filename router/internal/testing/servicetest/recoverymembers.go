@@ -36,12 +36,12 @@ type process struct {
 type member struct {
 	*instance
 	process
-	// joinedOn is the connection of the session. It stays set after the session has ended.
-	joinedOn Conn
 	// endedAt is when the session ended, and hungAt when it last left a call unanswered. Each is 0 until then.
 	joinedAt, endedAt, hungAt time.Duration
 	// crashed reports that the process has ended without unregistering, and doomed that a failure is scheduled.
 	crashed, doomed bool
+	// hadToYield is true if the session was last replaced for a failure of its own, and not by a failback or a drain.
+	hadToYield bool
 }
 
 // start connects a process of a program. For a newly started process, only running.next is set.
@@ -51,9 +51,9 @@ func (w *RecoveryWorld) start(p program, running process) *member {
 	if w.renames && p.name != w.healthy {
 		m.suffix = cmp.Or(m.suffix, fmt.Sprint("-pid", m.number))
 	}
+	m.login = w.logins[p.name]
 	m.confirmsInterrupts = true
 	m.joined = func() {
-		m.joinedOn = m.conn
 		m.joinedAt = w.driver.Now()
 		w.members = append(w.members, m)
 		m.start()

@@ -86,7 +86,7 @@ func (w *RecoveryWorld) noteEnd(m *member) {
 		}
 		// If another instance was allowed to replace m, clients cannot tell whether m was still active.
 		mayReplace := func(other *member) bool { return other != m && other.open && w.mayReplace(s, other) }
-		if m != s.active || w.mayBeReplacedByAny(s) || slices.ContainsFunc(w.members, mayReplace) {
+		if m != s.active || w.mayBeReplacedByAny(s) || len(w.switchoversOf(s, s.since)) > 0 || slices.ContainsFunc(w.members, mayReplace) {
 			continue
 		}
 		if w.driver.Now()-s.activeSince > stableAfter-slack {
@@ -102,19 +102,28 @@ func (w *RecoveryWorld) noteEnd(m *member) {
 func (w *RecoveryWorld) judgeMove(s *service, to *member) {
 	from := s.active
 	// A third instance may have been active in between without getting any work. It has since ended, or has yielded to an instance
-	// that another version of the manifest prefers.
+	// that another version of the manifest prefers, or that the policy last prefers.
 	hasReplaced := func(m *member) bool {
-		hasYielded := m.open && (m.stopping || (w.wasEdited(s.since) && w.mayRank(s, to, m, higher)))
+		hasYielded := m.open && (m.stopping || w.isNewer(s, to, m) || (w.wasEdited(s.since) && w.mayRank(s, to, m, higher)))
 		return m != from && (m == to || m.endedAt > s.since || hasYielded) && w.mayReplace(s, m)
 	}
+	from.hadToYield = false
+	switchovers := w.switchoversOf(s, s.since)
 	switch {
 	case w.mayBeReplacedByAny(s):
 	case slices.ContainsFunc(w.members, hasReplaced):
 		w.Stats["replacement"]++
+	case len(switchovers) > 0:
+		// Beside another reason, the switchover may have started from an instance that clients have not seen at work.
+		mayReplace := func(m *member) bool { return m != from && m.open && w.mayReplace(s, m) }
+		if len(switchovers) == 1 && w.serviceOf(switchovers[0].uri) == s && !w.mustYield(s) && !slices.ContainsFunc(w.members, mayReplace) {
+			w.judgeSuccessor(s, to)
+		}
 	case w.mustYield(s):
 		w.Stats["take-over"]++
+		from.hadToYield = s.drained != from.name && !w.wasEdited(s.since)
 		w.judgeSuccessor(s, to)
-		if from.open && !from.stopping && from.hungAt > s.since && s.drained != from.name && !w.wasEdited(s.since) {
+		if from.open && !from.stopping && from.hungAt > s.since && from.hadToYield {
 			s.ejections[from]++
 		}
 	case !w.mayLoseByReconnect(s, to):
@@ -123,12 +132,11 @@ func (w *RecoveryWorld) judgeMove(s *service, to *member) {
 	}
 }
 
-// mayBeReplacedByAny reports whether any instance is a valid successor of the active one. That is the case after a switchover, a
-// loss of permissions, or the loss of the active instance's router.
+// mayBeReplacedByAny reports whether any instance is a valid successor of the active one. That is the case after a loss of
+// permissions, and if the active instance's router was paused or cut off, so that each side has chosen from its own instances.
 func (w *RecoveryWorld) mayBeReplacedByAny(s *service) bool {
-	isLost := w.wasAffected(s.active, s.since, RouterPauses, RouterIsCutOff, RouterCrashes)
 	isMerging := s.home == plainProcedure && w.wasDisrupted(s.since) // without an election, each router uses the callees that it knows
-	return isLost || isMerging || w.switchovers > 0 || w.switchedAt > s.since || w.mayLackPermission(s, s.since)
+	return w.wasAffected(s.active, s.since, RouterPauses, RouterIsCutOff) || isMerging || w.mayLackPermission(s, s.since)
 }
 
 // mustYield reports whether the active instance has ended, is drained or ejected, or is a pool's instance whose job keeps failing.
@@ -139,7 +147,7 @@ func (w *RecoveryWorld) mustYield(s *service) bool {
 	isEjected := m.hungAt > 0 && s.ejection > 0 && m.hungAt+w.handoverTime() > s.since
 	losesJob := w.Scenario.first.pool() && m.jobs[0].failures >= movingFailure
 	isNotAwaited := w.wasAffected(m, s.since, RouterRestarts) && (s.returnWithin == 0 || !w.hasActiveInstance(s.uri))
-	return m.crashed || m.stopping || isDrained || isEjected || losesJob || isNotAwaited
+	return m.crashed || m.stopping || isDrained || isEjected || losesJob || isNotAwaited || w.wasAffected(m, s.since, RouterCrashes)
 }
 
 // mayLoseByReconnect reports whether an active instance that reconnects may lose the service to a standby, although routers wait
@@ -161,10 +169,14 @@ func (w *RecoveryWorld) mayReplace(s *service, m *member) bool {
 	hasReconnected := m.startedAt == active.startedAt
 	isBeyondSplit := w.wasAffected(m, s.since, RouterIsCutOff, RouterPauses) // each side of a split has an active instance
 	hasMore := !s.hasAllOf(active, m) && w.hasWaited(m, probation)
-	isNewer := w.Scenario.invoke == "last" && m.joinedAt > active.startedAt-inTransit && w.mayRank(s, m, active, same)
 	failsBack := s.home != plainProcedure && w.mayRank(s, m, active, higher) && w.hasWaited(m, w.failbackWait(s, m))
 	isComplete := s.hasAllOf(m, active) || w.Scenario.first.pool() // the calls of a pool do not move
-	return hasReconnected || isBeyondSplit || slices.ContainsFunc(m.program.uris, restores) || (isComplete && (hasMore || isNewer || failsBack))
+	return hasReconnected || isBeyondSplit || slices.ContainsFunc(m.program.uris, restores) || (isComplete && (hasMore || w.isNewer(s, m, active) || failsBack))
+}
+
+// isNewer reports whether the policy last lets m replace other.
+func (w *RecoveryWorld) isNewer(s *service, m, other *member) bool {
+	return w.Scenario.first.invoke == "last" && max(m.joinedAt, m.registeredAt) > other.startedAt-inTransit && w.mayRank(s, m, other, same)
 }
 
 // mayRank reports whether one version of the manifest gives m a rank that is higher than that of other, or the same.
@@ -191,11 +203,14 @@ func (w *RecoveryWorld) failbackWait(s *service, m *member) time.Duration {
 // judgeSuccessor checks that an instance that fills a vacancy does not pass over the healthy one.
 func (w *RecoveryWorld) judgeSuccessor(s *service, to *member) {
 	healthy := w.latest[w.healthy]
-	if to == healthy || !s.hasAllOf(healthy, to) || w.wasDisrupted(s.since) || w.wasEdited(s.since) {
+	// Any fault of a router may hide the healthy instance from the other routers, except a crash that has not disconnected it.
+	hasReconnected := healthy.joinedAt > healthy.startedAt+inTransit || !healthy.open
+	mayHide := func(d disruption) bool { return d.until > s.since && (d.fault != RouterCrashes || hasReconnected) }
+	if to == healthy || s.active == healthy || !s.hasAllOf(healthy, to) || slices.ContainsFunc(w.disruptions, mayHide) || w.wasEdited(s.since) {
 		return
 	}
 	hasEnded := func(m *member) bool { return m != s.active && m.endedAt > s.since }
-	fillsOwnVacancy := to.name == s.active.name && !slices.ContainsFunc(w.members, hasEnded) && w.Scenario.invoke != "last"
+	fillsOwnVacancy := to.name == s.active.name && !slices.ContainsFunc(w.members, hasEnded) && w.Scenario.first.invoke != "last"
 	switch {
 	case !s.hasAllOf(to, healthy) && s.hasAllOf(healthy, s.active):
 		w.failf("(passed over) %v takes over %s, although %v has more of its procedures", to, s.uri, healthy)
@@ -203,32 +218,43 @@ func (w *RecoveryWorld) judgeSuccessor(s *service, to *member) {
 		if fillsOwnVacancy && !w.Scenario.first.pool() && !w.hasWaited(to, w.failbackWait(s, to)) {
 			w.failf("(early failback) %v takes over %s again right after its restart, want a wait of %v", to, s.uri, w.failbackWait(s, to))
 		}
+	case w.mayBeDemoted(s, healthy):
 	case s.rank(to.name) < s.rank(w.healthy), !w.mayPrecede(s, to, healthy):
 		w.failf("(passed over) %v takes over %s ahead of %v", to, s.uri, healthy)
 	}
+}
+
+// mayBeDemoted reports whether m may come last because the instances of its entry of prefer have failed three times.
+func (w *RecoveryWorld) mayBeDemoted(s *service, m *member) bool {
+	failed := slices.DeleteFunc(slices.Clone(w.members), func(other *member) bool {
+		return s.rank(other.name) != s.rank(m.name) || (!other.crashed && other.hungAt == 0)
+	})
+	return s.rank(m.name) > 0 && len(failed) >= 3
 }
 
 // mayPrecede reports whether the policy may choose m rather than other. A process that reconnects may keep its position or lose it.
 // An instance that was replaced twice because of an ejection comes last, and so does a worker whose job has kept failing.
 func (w *RecoveryWorld) mayPrecede(s *service, m, other *member) bool {
 	switch {
-	case w.Scenario.invoke == "single":
+	case w.Scenario.first.invoke == "single":
 		return true
 	case s.ejections[m] >= 2 && s.rank(m.name) == 0:
 		return false
-	case w.Scenario.invoke == "last":
-		return m.joinedAt > other.startedAt-inTransit
-	case w.Scenario.first.pool() && m.jobs[0].failures >= movingFailure:
-		return m.jobs[0].due < other.joinedAt+inTransit
+	case w.Scenario.first.invoke == "last":
+		return max(m.joinedAt, m.registeredAt) > other.startedAt-inTransit
+	case w.Scenario.first.pool() && m.hadToYield && m.jobs[0].failures >= movingFailure:
+		return m.jobs[0].due < max(other.joinedAt, other.registeredAt)+inTransit
 	}
-	return m.startedAt < other.joinedAt+inTransit
+	// For a minute after the loss of a router, a restart under the same name counts as a reconnect.
+	mayKeepPosition := !w.renames && s.returnWithin > 0 && w.wasDisrupted(m.startedAt-time.Minute)
+	return m.startedAt < max(other.joinedAt, other.registeredAt)+inTransit || mayKeepPosition
 }
 
 // isFailbackDue reports whether the healthy instance has to replace the active one because it is preferred.
 func (w *RecoveryWorld) isFailbackDue(s *service) bool {
 	healthy := w.latest[w.healthy]
 	hasWaited := w.driver.Now() > max(healthy.joinedAt, w.calmAt)+s.failbackAfter*101/100
-	isHeldOff := w.Stats["stream"] > 0 || w.switchovers > 0 || w.switchedAt > healthy.startedAt || !s.hasAllOf(healthy, s.active)
+	isHeldOff := w.Stats["stream"] > 0 || len(w.switchoversOf(s, healthy.startedAt)) > 0 || !s.hasAllOf(healthy, s.active)
 	return s.rank(healthy.name) > s.rank(s.active.name) && hasWaited && !isHeldOff
 }
 
@@ -238,6 +264,6 @@ func (w *RecoveryWorld) isReleaseDue(s *service, m *member) bool {
 	hasFailed := func(m *member) bool {
 		return slices.Contains(m.program.uris, addedProcedure) && (!m.open || w.defects[m.name] != "" || m.hungAt > 0)
 	}
-	isFit := m.open && m.name != s.drained && w.switchedAt < m.startedAt
+	isFit := m.open && m.name != s.drained && len(w.switchoversOf(s, m.startedAt)) == 0
 	return isFit && w.Scenario.hasStandbys() && s.hasAllOf(m, s.active) && !s.hasAllOf(s.active, m) && !slices.ContainsFunc(w.members, hasFailed)
 }

@@ -113,6 +113,10 @@ func (w *RecoveryWorld) keepJudging() {
 		if w.wasDisrupted(now-callInterval) || w.wasEdited(now-callInterval) { // routers may count crashes anew
 			clear(s.crashes)
 		}
+		// With single, a split can revoke the active instance's registration. New calls then wait for its open calls.
+		if w.wasDisrupted(now) && w.Scenario.first.invoke == "single" && s.active != nil && s.active.open && !s.active.has([]string{s.uri}) {
+			w.excuseAll(w.finishWithin())
+		}
 		w.judgeWaits(s)
 	}
 	for _, uri := range w.Scenario.programs[0].uris {
@@ -199,14 +203,14 @@ func (w *RecoveryWorld) mayLackPermission(s *service, since time.Duration) bool 
 	return s.uri == mainURI && w.anyManifest(since, func(m *manifest) bool { return m.revokes || w.mayBeBarred(m) })
 }
 
-// keepsTakingOver reports whether a crashing instance may become active after each restart. P9 allows that with last and single.
+// keepsTakingOver reports whether a faulty instance may become active again and again. P9 allows that with last and single.
 // Beside a release with an added procedure, the instance that never fails is not healthy in the sense of P9.
 func (w *RecoveryWorld) keepsTakingOver(uri string) bool {
 	s := w.declared.settingsOf(uri)
 	for name, d := range w.defects {
-		isNewest := w.Scenario.invoke == "last" && s.rank(name) >= s.rank(w.healthy)
+		isNewest := w.Scenario.first.invoke == "last" && s.rank(name) >= s.rank(w.healthy)
 		hasMore := uri != secondURI && slices.Contains(w.latest[name].next, addedProcedure)
-		if d != hangs && d != jobFails && (isNewest || hasMore || w.Scenario.invoke == "single") {
+		if d != jobFails && (hasMore || (d != hangs && (isNewest || w.Scenario.first.invoke == "single"))) {
 			return true
 		}
 	}
@@ -236,7 +240,7 @@ func (w *RecoveryWorld) unmetProgress() string {
 		}
 	}
 	switch {
-	case w.switchovers > 0:
+	case slices.ContainsFunc(w.switchovers, func(o *switchover) bool { return o.until == judge.Forever }):
 		return "(stuck switchover) a switchover has no answer"
 	case now < w.calmAt:
 		return "a disturbance lasts"

@@ -51,9 +51,9 @@ type RecoveryWorld struct {
 	// visited has the procedures that visitors have registered.
 	visited     []string
 	disruptions []disruption
-	// switchovers is the number of switchovers without an answer. switchedAt is the last time at which one may have been running.
-	switchovers int
-	switchedAt  time.Duration
+	switchovers []*switchover
+	// logins holds the Login of each program, by name.
+	logins map[string]Login
 
 	round int
 	// calmAt is when the last disturbance has taken effect. The round lasts at least until restsUntil.
@@ -71,7 +71,7 @@ func (r *Recovery) Start(driver RecoveryDriver) *RecoveryWorld {
 	world := New(r.Scenario, driver, r.Replicas)
 	w := &RecoveryWorld{
 		Stats: map[string]int{"failure": 0, "take-over": 0, "replacement": 0}, Recovery: r, world: world, driver: driver, random: world.random, declared: r.first,
-		latest: map[string]*member{}, defects: map[string]defect{}, waits: map[string]time.Duration{}, probes: map[string]*probe{},
+		latest: map[string]*member{}, defects: map[string]defect{}, waits: map[string]time.Duration{}, probes: map[string]*probe{}, logins: map[string]Login{},
 	}
 	for _, d := range disturbances {
 		w.Stats[d.name] = 0
@@ -82,10 +82,9 @@ func (r *Recovery) Start(driver RecoveryDriver) *RecoveryWorld {
 	world.Fence.Report = w.judgeOverlap
 	world.Fence.Undeclared = func(work *judge.Work) bool { return !w.hasActiveInstance(work.Procedure) }
 	for i, p := range r.Scenario.programs {
-		world.logins[p.name] = Login{Role: workerRole, LacksInterrupt: w.random.IntN(2) == 0}
+		w.logins[p.name] = Login{Role: workerRole, LacksInterrupt: w.random.IntN(2) == 0}
 		driver.After(time.Duration(i)*startInterval, func() { w.start(p, process{next: p.uris}) })
 	}
-	world.callers = make([]*session, 1)
 	world.startCaller(0)
 	w.disturbFor(time.Second)
 	for _, uri := range r.Scenario.programs[0].uris {

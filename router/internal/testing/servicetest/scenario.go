@@ -48,12 +48,11 @@ type Scenario struct {
 	Majority bool
 
 	seed uint64
-	// invoke is the policy with which instances register, and the first one that is declared.
-	invoke string
 	// programs start in this order.
 	programs []program
 	// jobs are the procedures whose lease an instance requests. The instance runs one job for each.
-	jobs  []string
+	jobs []string
+	// first is the declaration at the start. Instances always register with its invocation policy.
 	first declaration
 	steps []step
 	// mayDelete reports that procedures can be undeclared.
@@ -100,14 +99,13 @@ func Generate(seed uint64) *Scenario {
 		Kind:     pick(random, []Kind{Edits, Planned, Planned, Crashes, Splits, Splits}),
 		Majority: random.IntN(3) > 0,
 		seed:     seed,
-		invoke:   pick(random, []string{"first", "first", "first", "last", "last", "single", "single", "roundrobin", "random"}),
+		first:    declaration{invoke: pick(random, []string{"first", "first", "first", "last", "last", "single", "single", "roundrobin", "random"})},
 		jobs:     pick(random, [][]string{{"svc.a"}, {"svc.a"}, {"svc.a", "svc.c"}}),
 	}
 	// An undeclared procedure has no hold, so a planned restart would fail its calls.
 	s.mayDelete = s.Kind != Planned && random.IntN(2) == 0
 	s.generatePrograms(random)
-	s.first = declaration{homes: []string{"red", "red", pick(random, []string{"red", "red", "green"})}, byPattern: true, leaseDuration: 2 * time.Second}
-	s.first.invoke = s.invoke
+	s.first = declaration{invoke: s.first.invoke, homes: []string{"red", "red", pick(random, []string{"red", "red", "green"})}, byPattern: true, leaseDuration: 2 * time.Second}
 	s.generateSteps(random)
 	// Each addition has its own random source, so that it does not change the other steps of a seed.
 	s.addEditsOfInvoke(rand.New(rand.NewPCG(seed, 51)))
@@ -122,13 +120,13 @@ func Generate(seed uint64) *Scenario {
 func (s *Scenario) generatePrograms(random *rand.Rand) {
 	s.programs = []program{{"i0", procedures}, {"i1", procedures}}
 	// With single, a callee that takes a procedure during a restart keeps the complete instances from registering it.
-	if s.invoke != "single" || s.Kind != Planned {
+	if s.first.invoke != "single" || s.Kind != Planned {
 		lacking := random.IntN(len(procedures))
 		incomplete := program{"incomplete", slices.Delete(slices.Clone(procedures), lacking, lacking+1)}
 		stray := program{"stray", []string{pick(random, procedures)}}
 		s.programs = append(s.programs, pick(random, [][]program{nil, {incomplete}, {stray}, {incomplete, stray}})...)
 	}
-	if s.invoke == "last" {
+	if s.first.invoke == "last" {
 		slices.Reverse(s.programs) // so that i0 is also the callee of an undeclared procedure
 	}
 }
@@ -171,7 +169,7 @@ func (s *Scenario) someStep(random *rand.Rand, d declaration) step {
 	case choice == 8 && s.hasStandbys() && random.IntN(2) == 0:
 		d.preferred = pick(random, []string{instance, ""})
 		what = "prefer"
-	case choice <= 9 && s.invoke != "single":
+	case choice <= 9 && s.first.invoke != "single":
 		d.drained = pick(random, []string{"i0", "i1", instance, ""})
 		what = "drain"
 	case s.Kind >= Crashes && random.IntN(2) == 0:
@@ -187,12 +185,12 @@ func someLag(random *rand.Rand) time.Duration {
 }
 
 // hasStandbys reports whether the invocation policy keeps inactive instances registered as standbys.
-func (s *Scenario) hasStandbys() bool { return s.invoke == "first" || s.invoke == "last" }
+func (s *Scenario) hasStandbys() bool { return s.first.invoke == "first" || s.first.invoke == "last" }
 
 // Documents returns what the routers serve at the start.
 func (s *Scenario) Documents(replicas int) string { return s.documents(s.first, replicas) }
 
 func (s *Scenario) String() string {
 	return fmt.Sprintf("%v, invoke %s, Majority %t, instances %v, jobs %v, long work %t, duringHandover %v",
-		s.Kind, s.invoke, s.Majority, s.programs, s.jobs, s.longWork, s.duringHandover)
+		s.Kind, s.first.invoke, s.Majority, s.programs, s.jobs, s.longWork, s.duringHandover)
 }

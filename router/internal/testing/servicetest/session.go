@@ -17,14 +17,15 @@ type session struct {
 	w      *World
 	name   string
 	number int
-	// conn is nil before connect and after the end.
+	login  Login
+	// conn is nil before connect. It stays set after the session has ended.
 	conn Conn
-	// open reports that the session has got WELCOME and has not ended.
-	open bool
+	// open is true from WELCOME until the session ends, and closed is true from then on.
+	open, closed bool
 
 	lastRequest wamp.ID
 	replies     map[wamp.ID]func(*wamp.Message)
-	// joined, unrequested and ended may be nil. unrequested gets invocations, interruptions and revocations.
+	// joined and unrequested may be nil. unrequested gets invocations, interruptions and revocations.
 	joined      func()
 	unrequested func(*wamp.Message)
 	ended       func()
@@ -48,12 +49,12 @@ func (s *session) connect(instance string) {
 }
 
 // Login implements Client.
-func (s *session) Login() Login { return s.w.logins[s.name] }
+func (s *session) Login() Login { return s.login }
 
 // Receive implements Client.
 func (s *session) Receive(m *wamp.Message) {
 	switch {
-	case s.conn == nil:
+	case s.closed:
 	case m.Type == wamp.Welcome:
 		s.open = true
 		if s.joined != nil {
@@ -75,7 +76,7 @@ func (s *session) Receive(m *wamp.Message) {
 
 // close drops the connection.
 func (s *session) close() {
-	if s.conn != nil {
+	if s.conn != nil && !s.closed {
 		s.conn.Close()
 		s.Ended()
 	}
@@ -83,18 +84,16 @@ func (s *session) close() {
 
 // Ended implements Client.
 func (s *session) Ended() {
-	if s.conn == nil {
+	if s.closed {
 		return
 	}
 	s.w.driver.Logf("%v ends", s)
-	s.conn = nil
+	s.closed = true
 	s.open = false
 	for _, request := range slices.Sorted(maps.Keys(s.replies)) {
 		s.replies[request](nil)
 	}
-	if s.ended != nil {
-		s.ended()
-	}
+	s.ended()
 }
 
 // request sends a request. reply gets the answer, or nil if the session has ended without one.

@@ -51,14 +51,13 @@ type Login struct {
 type World struct {
 	// Fence checks the guarantee P8 of docs/guarantees.md. The driver may set the exceptions CutOff and Forgotten.
 	Fence judge.Fence
-	Stats Stats
+	// Stats counts the events of each kind.
+	Stats map[string]int
 
 	scenario *Scenario
 	driver   Driver
 	replicas int
 	random   *rand.Rand
-	// logins has the Login of each instance, by name.
-	logins map[string]Login
 
 	// lastCall is when the callers stop.
 	lastCall time.Duration
@@ -70,7 +69,7 @@ type World struct {
 	pools map[string][]*gap
 	// instances has the latest session of each instance, by name.
 	instances map[string]*instance
-	callers   []*session
+	callers   [2]*session
 	sessions  int
 	// open has the calls without an answer.
 	open map[*call]bool
@@ -84,33 +83,13 @@ type World struct {
 	stoppedAt, failedAt time.Duration
 }
 
-// Stats counts the events of a World.
-type Stats struct {
-	Edits, Calls, NestedCalls, Jobs, FinishedJobs, Switchovers int
-	// EndedStreams are the Streams that a handover has ended.
-	LongCalls, Streams, EndedStreams int
-}
-
-// Add adds the counts of another world.
-func (s *Stats) Add(other Stats) {
-	s.Edits += other.Edits
-	s.Calls += other.Calls
-	s.NestedCalls += other.NestedCalls
-	s.Jobs += other.Jobs
-	s.FinishedJobs += other.FinishedJobs
-	s.Switchovers += other.Switchovers
-	s.LongCalls += other.LongCalls
-	s.Streams += other.Streams
-	s.EndedStreams += other.EndedStreams
-}
-
 // New returns a world whose routers serve s.Documents(replicas).
 func New(s *Scenario, driver Driver, replicas int) *World {
 	w := &World{
 		scenario: s, driver: driver, replicas: replicas, random: rand.New(rand.NewPCG(s.seed, 2)), declared: s.first,
 		gaps: map[string][]*gap{}, instances: map[string]*instance{}, open: map[*call]bool{},
 		servedBy: map[string]*instance{}, probes: map[string]*call{}, pools: map[string][]*gap{},
-		logins: map[string]Login{},
+		Stats: map[string]int{},
 	}
 	if s.first.pool() {
 		for _, uri := range procedures {
@@ -118,7 +97,7 @@ func New(s *Scenario, driver Driver, replicas int) *World {
 		}
 	}
 	w.Fence.Report = func(v judge.Violation) { driver.Failf("%v", v) }
-	w.Fence.Undeclared = w.mayLackElection
+	w.Fence.Undeclared = func(work *judge.Work) bool { return beganIn(w.gaps[work.Procedure], work) }
 	w.Fence.FinishWithin = overdue
 	return w
 }
@@ -130,7 +109,6 @@ func (w *World) Start() {
 	for i, p := range w.scenario.programs {
 		w.driver.After(time.Duration(i)*startInterval, func() { w.newInstance(p).connect(p.name) })
 	}
-	w.callers = make([]*session, 2)
 	for i := range w.callers {
 		w.startCaller(i)
 		w.driver.After(Warmup, func() { w.keepCalling(i) })
@@ -149,14 +127,8 @@ func (w *World) take(s step) {
 		w.driver.Logf("EDIT %s within %v: %+v", s.what, s.lag, s.edited)
 		w.edit(s.edited, s.lag)
 	case switchOver:
-		w.driver.Logf("SWITCHOVER of %s", s.target)
 		w.noteSwitchover()
-		w.callers[0].call("wamp.registration.switchover", []any{s.target}, nil, func(m *wamp.Message) {
-			w.driver.Logf("the switchover of %s ends: %s", s.target, outcome(m))
-			if m != nil && m.Type == wamp.Result {
-				w.Stats.Switchovers++
-			}
-		})
+		w.switchOver(s.target, nil, func(*wamp.Message) {})
 	case stop:
 		w.driver.Logf("STOP %v", w.instances[s.target])
 		w.instances[s.target].stop()
@@ -164,6 +136,18 @@ func (w *World) take(s step) {
 		w.driver.Logf("KILL %v", w.instances[s.target])
 		w.instances[s.target].close()
 	}
+}
+
+// switchOver orders a switchover to the best standby. ended gets the answer, or nil if the caller's session has ended.
+func (w *World) switchOver(uri string, options map[string]any, ended func(*wamp.Message)) {
+	w.driver.Logf("SWITCHOVER of %s", uri)
+	w.callers[0].call("wamp.registration.switchover", []any{uri}, options, func(m *wamp.Message) {
+		w.driver.Logf("the switchover of %s ends: %s", uri, outcome(m))
+		if m != nil && m.Type == wamp.Result {
+			w.Stats["completed switchover"]++
+		}
+		ended(m)
+	})
 }
 
 // inTransit bounds the time from a router's decision to its arrival at a client, when nothing fails.
@@ -180,7 +164,7 @@ type gap struct {
 }
 
 func (w *World) edit(next declaration, lag time.Duration) {
-	w.Stats.Edits++
+	w.Stats["edit"]++
 	var ending []*gap
 	update := func(gaps []*gap, had, has bool) []*gap {
 		switch {
@@ -201,11 +185,6 @@ func (w *World) edit(next declaration, lag time.Duration) {
 			g.redeclared = w.driver.Now()
 		}
 	})
-}
-
-// mayLackElection reports whether work began in a gap.
-func (w *World) mayLackElection(work *judge.Work) bool {
-	return beganIn(w.gaps[work.Procedure], work)
 }
 
 // isCallOfPool reports whether a call may come from a pool, whose calls have no term and are not fenced.
@@ -269,7 +248,7 @@ func (w *World) keepCalling(caller int) {
 		c.takes = between(w.random, 100*time.Millisecond, 600*time.Millisecond)
 	}
 	if w.scenario.longWork && w.random.IntN(40) == 0 {
-		w.Stats.LongCalls++
+		w.Stats["long call"]++
 		c.takes = between(w.random, time.Second, longestCall)
 	}
 	if w.random.IntN(8) == 0 {
@@ -300,7 +279,7 @@ func (c *call) String() string { return fmt.Sprintf("the call of %s by %v at %v"
 
 // send sends a call, and calls ended after its answer or the end of the session.
 func (w *World) send(by *session, c *call, ended func()) {
-	w.Stats.Calls++
+	w.Stats["call"]++
 	c.by = by
 	c.sent = w.driver.Now()
 	w.open[c] = true
@@ -311,8 +290,8 @@ func (w *World) send(by *session, c *call, ended func()) {
 	by.request(request, func(m *wamp.Message) {
 		delete(w.open, c)
 		defer ended()
-		if w.outlastedHandover(c, m) || w.endedAsDeclared(c, m) {
-			w.Stats.EndedStreams++
+		if w.wasEndedByHandover(c, m) {
+			w.Stats["ended stream"]++
 			return
 		}
 		if w.faultless() && w.driver.Now()-c.sent-c.takes >= overdue {

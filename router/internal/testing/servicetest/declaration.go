@@ -11,10 +11,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// procedures are those of the application. Three are enough to split, merge and move.
+// procedures lists the URIs of the generated application. Three are enough to split and merge services, and to move a
+// procedure between them.
 var procedures = []string{"svc.a", "svc.b", "svc.c"}
 
-// serviceNames is short, so that scenarios often reuse a name for other procedures.
+// serviceNames lists the names for WampServices. There are few, so that scenarios often reuse a name for other
+// procedures.
 var serviceNames = []string{"red", "green", "blue", "black"}
 
 // The home of a procedure says where it is declared. It is the name of a WampService, or one of these constants.
@@ -34,7 +36,7 @@ var otherSettings = []string{notExclusive, available, longerSilence}
 
 // declaration is one version of the WampServices and WampProcedures. All have the same settings.
 type declaration struct {
-	// homes has the home of each element of procedures. Steps share the slice, so an edit must clone it.
+	// homes records where each element of procedures is declared. Steps share the slice, so an edit must clone it.
 	homes []string
 	// byPattern makes a service that has all procedures select them by their prefix.
 	byPattern     bool
@@ -51,12 +53,12 @@ type declaration struct {
 // pool reports whether all instances serve calls.
 func (d declaration) pool() bool { return d.invoke == "roundrobin" || d.invoke == "random" }
 
-// elects reports whether the procedures with the given home have an election, and thus a lease and a term.
+// elects reports whether the procedures declared in home have an election, and thus a lease and a term.
 func (d declaration) elects(home string) bool {
 	return home != undeclared && (home != wampProcedure || !d.pool())
 }
 
-// proceduresOf returns the procedures with the given home.
+// proceduresOf returns the procedures that are declared in home, which is a service name, wampProcedure or undeclared.
 func (d declaration) proceduresOf(home string) (uris []string) {
 	for i, uri := range procedures {
 		if d.homes[i] == home {
@@ -76,7 +78,7 @@ func (d declaration) unusedName(random *rand.Rand) string {
 	return pick(random, slices.DeleteFunc(slices.Clone(serviceNames), func(name string) bool { return slices.Contains(d.homes, name) }))
 }
 
-// moved returns a copy of the declaration in which the procedures uris have the given home.
+// moved returns a copy of the declaration in which the given procedures are declared in home.
 func (d declaration) moved(uris []string, home string) declaration {
 	d.homes = slices.Clone(d.homes)
 	for _, uri := range uris {
@@ -85,7 +87,8 @@ func (d declaration) moved(uris []string, home string) declaration {
 	return d
 }
 
-// regrouped returns the declaration after an edit that gives procedures another home, and the name of the edit.
+// regrouped returns the declaration after a random edit that changes where procedures are declared, and the name of
+// that edit.
 func (d declaration) regrouped(random *rand.Rand, mayDelete bool) (declaration, string) {
 	services := d.services()
 	homeless := slices.Concat(d.proceduresOf(wampProcedure), d.proceduresOf(undeclared))

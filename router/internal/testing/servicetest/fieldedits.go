@@ -7,7 +7,8 @@ import "math/rand/v2"
 func (s *Scenario) addEditsOfInvoke(random *rand.Rand) {
 	policies := []string{"first", "last", "roundrobin", "random"}
 	quarter := 0
-	if s.first.invoke == "single" { // the other scenarios have prefer, which needs standbys
+	// Only scenarios that start with single may switch to it. The others may set failover.prefer, which needs standbys.
+	if s.first.invoke == "single" {
 		policies = append(policies, "single", "single")
 		quarter = 1
 	}

@@ -35,12 +35,12 @@ type instance struct {
 	stopping, unregistering bool
 	// leaving is true once the instance has called wamp.service.leave, and hasLeft once that call is answered.
 	leaving, hasLeft bool
-	// streams has a function that ends each stream.
+	// streams holds one function for each open stream, which ends that stream.
 	streams []func()
 	// begins, if set, is called for each invocation and each start of a job. If it returns true for an invocation, the handler never
 	// answers.
 	begins func(*judge.Work) (hangs bool)
-	// confirmsInterrupts reports that the instance answers INTERRUPT with an error.
+	// confirmsInterrupts is true if the instance answers INTERRUPT with an error.
 	confirmsInterrupts bool
 }
 
@@ -127,7 +127,8 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 	work := i.newWork(uri, term)
 	w.driver.Logf("%v gets a call of %s in term %d for %v %s", i, uri, term, takes, nested)
 	i.working[m.Request] = work
-	if !w.scenario.isWaitedFor(uri) { // P8 covers only the start of such a call
+	// A handover does not wait for this call, so guarantee P8 covers only its start.
+	if !w.scenario.isWaitedFor(uri) {
 		work.Life.To = work.Life.From
 	}
 	if !w.isCallOfPool(work) {
@@ -206,7 +207,7 @@ func (i *instance) continueStopping() {
 		i.unregistering = true
 		i.unregister()
 	case len(i.working) == 0:
-		i.after(inTransit, i.close) // lets the last answers arrive first
+		i.after(inTransit, i.close) // The delay lets the last answers arrive before the connection closes.
 		return
 	}
 	i.after(10*time.Millisecond, i.continueStopping)

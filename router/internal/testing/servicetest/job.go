@@ -12,9 +12,9 @@ import (
 type job struct {
 	instance *instance
 	uri      string
-	// work is nil unless the job has begun and was not stopped.
+	// work records the current run of the job. It is nil before the job begins and after it has stopped.
 	work *judge.Work
-	// finishing reports that the running job was asked to finish.
+	// finishing is true if the running job was asked to finish.
 	finishing bool
 	// releases counts the calls of wamp.service.release. The job ignores the answer to a lease request sent before a release.
 	releases int
@@ -111,7 +111,7 @@ func (j *job) begin(term uint64, until time.Duration) {
 	}
 }
 
-// fail ends a running job with an error. It returns the pause before the next attempt, which is that of docs/timers.md.
+// fail ends a running job with an error. It returns the pause before the next attempt, as specified in docs/timers.md.
 func (j *job) fail() time.Duration {
 	const (
 		firstPause  = 500 * time.Millisecond

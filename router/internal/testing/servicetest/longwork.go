@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// addedProcedure is one that only a later release has. No caller uses it.
+	// addedProcedure is a procedure that only a later release of the application registers. No caller uses it.
 	addedProcedure = "svc.x"
 	// longestCall is how long a long call takes at most.
 	longestCall = 3 * time.Second
@@ -25,7 +25,8 @@ func (s *Scenario) addOrdinaryDay(random *rand.Rand) {
 		return
 	}
 	s.longWork = random.IntN(4) > 0
-	// With single, a release that holds a procedure keeps the others from registering it.
+	// Add no other release with the policy single, where it would keep the other instances from registering a
+	// procedure, or if the scenario edits invoke or optional.
 	if s.first.invoke == "single" || s.editsInvoke || slices.ContainsFunc(s.steps, func(next step) bool { return next.what == "optional" }) {
 		return
 	}
@@ -51,7 +52,7 @@ func (s *Scenario) addHandoverPolicies(random *rand.Rand) {
 	}
 }
 
-// isWaitedFor reports whether the next term begins only after the calls of a procedure.
+// isWaitedFor reports whether a handover waits for the open calls of a procedure before the next term begins.
 func (s *Scenario) isWaitedFor(uri string) bool {
 	return s.duringHandover[uri] != "Overlap" && s.duringHandover[uri] != "End"
 }

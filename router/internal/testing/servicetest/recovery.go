@@ -10,20 +10,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// The procedures of a Recovery. All but secondURI belong to its main service, and so does addedProcedure.
+// These constants are the procedures of a Recovery. All but secondURI belong to its main service, and so does
+// addedProcedure.
 const (
 	mainURI = "svc.a"
 	// revocableURI is registered by the first release, unless an edit has removed its permission.
 	revocableURI = "svc.b"
-	// futureURI is listed by an edit, although the instances may never register it.
+	// futureURI is a procedure that an edit adds to the WampService, although the instances may never register it.
 	futureURI = "svc.future"
 	// debugURI is registered only by a visitor, which is a short session of a role that may register everything.
 	debugURI = "svc.debug"
-	// secondURI has a declaration of its own, and the same sessions.
+	// secondURI is declared separately from the main service, but the same sessions serve it.
 	secondURI = "other.a"
 )
 
-// The procedures of each release of the application.
+// These variables list the procedures that each release of the application registers.
 var (
 	firstRelease    = []string{mainURI, secondURI, revocableURI}
 	extendedRelease = []string{mainURI, secondURI, revocableURI, addedProcedure}
@@ -35,7 +36,7 @@ var preferences = [][]string{nil, nil, {"east-*"}, {"east-*"}, {"east-*", "west*
 
 const (
 	workerRole = "worker"
-	// plainProcedure is the home of a procedure whose WampProcedure has no failover.
+	// plainProcedure is the value of settings.home for a WampProcedure without failover.
 	plainProcedure = "(plain WampProcedure)"
 	// hangTimeout is the timeout of the declarations that detect hung handlers.
 	hangTimeout         = 500 * time.Millisecond
@@ -47,12 +48,13 @@ type Recovery struct {
 	// Scenario has the programs and policies. It has no steps.
 	Scenario *Scenario
 	Replicas int
-	// HasLongTimers reports that leases and the runs of faulty instances can last for minutes. Few seeds do, since they are slow.
+	// HasLongTimers is true if leases, and the time until a faulty instance fails, can last for minutes. Few seeds set
+	// it, because such runs are slow.
 	HasLongTimers bool
 
 	// healthy is the program that is never drained or replaced, and never hangs or crashes.
 	healthy string
-	// renames reports that a program gets a new instance name at each restart.
+	// renames is true if a program gets a new instance name at each restart.
 	renames bool
 	// failsWithin is the longest time from the start of work to a failure. restartsWithin is the longest time from a crash to the restart.
 	failsWithin, restartsWithin time.Duration
@@ -64,10 +66,10 @@ type Recovery struct {
 // manifest is one version of the documents of a Recovery.
 type manifest struct {
 	main, second settings
-	// listsFuture reports that the main service lists futureURI.
+	// listsFuture is true if the main service lists futureURI.
 	listsFuture bool
-	// permitsPrefix reports that workerRole may register the prefix of the main service. revokes reports that workerRole may not
-	// register revocableURI.
+	// permitsPrefix is true if workerRole may register the prefix of the main service. revokes is true if workerRole
+	// may not register revocableURI.
 	permitsPrefix, revokes bool
 	// until is, for a manifest that was replaced, the last time at which it may have an effect at some router.
 	until time.Duration
@@ -78,7 +80,7 @@ type settings struct {
 	home      string
 	exclusive bool
 	prefer    []string
-	// drained and canary are names of programs, or empty. canary gets percent of a pool's calls.
+	// drained and canary are names of programs, or empty. The field percent is the canary's share of a pool's calls.
 	drained, canary                                          string
 	percent                                                  int
 	finishWithin, failbackAfter, leaseDuration, returnWithin time.Duration
@@ -86,7 +88,7 @@ type settings struct {
 	ejection time.Duration
 }
 
-// GenerateRecovery returns the recovery of a seed.
+// GenerateRecovery returns the Recovery scenario that a seed generates.
 func GenerateRecovery(seed uint64) *Recovery {
 	random := rand.New(rand.NewPCG(seed, 4))
 	s := &Scenario{
@@ -98,7 +100,8 @@ func GenerateRecovery(seed uint64) *Recovery {
 		longWork: random.IntN(2) == 0,
 	}
 	uris := firstRelease
-	if s.first.invoke == "single" { // two instances could each get one procedure of the main service
+	// With single, the main service gets only one procedure. Otherwise two instances could each register a part of it.
+	if s.first.invoke == "single" {
 		uris = []string{mainURI, secondURI}
 	}
 	names := []string{"east-0", "east-1", "west", "north"}[:pick(random, []int{3, 3, 4})]

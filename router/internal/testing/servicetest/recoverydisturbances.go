@@ -12,7 +12,7 @@ import (
 // RouterFault is a kind of fault that affects one router.
 type RouterFault int
 
-// The faults of a router. It starts again after a crash or an orderly restart.
+// These are the kinds of router faults. After a crash or an orderly restart, the router starts again.
 const (
 	RouterPauses RouterFault = iota
 	RouterIsCutOff
@@ -130,7 +130,7 @@ func (w *RecoveryWorld) release() bool {
 	return true
 }
 
-// spread gives most of the expendable programs one of the given defects.
+// spread assigns one of the given defects to most programs, but never to the healthy one.
 func (w *RecoveryWorld) spread(defects ...defect) (applies bool) {
 	for _, p := range w.expendable() {
 		if w.random.IntN(6) > 0 {
@@ -150,7 +150,8 @@ func (w *RecoveryWorld) repair() bool {
 // stream opens an endless stream, and opens it again whenever it ends.
 func (w *RecoveryWorld) stream() bool {
 	uri := w.someURI()
-	if w.declared.settingsOf(uri).ejection > 0 { // the timeout would count as a failure of the healthy instance
+	// Open no stream with outlier detection, where its timeout would count as a failure of the healthy instance.
+	if w.declared.settingsOf(uri).ejection > 0 {
 		return false
 	}
 	var open func()

@@ -32,13 +32,13 @@ type process struct {
 	next []string
 }
 
-// member is one session of an instance of a Recovery, with what the judge knows about it.
+// member is one session of an instance in a Recovery, with the observations that the checks need.
 type member struct {
 	*instance
 	process
 	// endedAt is when the session ended, and hungAt when it last left a call unanswered. Each is 0 until then.
 	joinedAt, endedAt, hungAt time.Duration
-	// crashed reports that the process has ended without unregistering, and doomed that a failure is scheduled.
+	// crashed is true if the process has ended without unregistering. doomed is true if a failure is scheduled.
 	crashed, doomed bool
 	// hadToYield is true if the session was last replaced for a failure of its own, and not by a failback or a drain.
 	hadToYield bool
@@ -71,7 +71,9 @@ func (w *RecoveryWorld) restart(m *member) {
 	w.noteEnd(m)
 	m.endWork()
 	next := process{next: m.next}
-	if w.wasDisrupted(m.endedAt) && !w.renames { // a router that is cut off would mistake a restart for a reconnect
+	// During a router fault, treat the new session as the same process. A router that is cut off cannot tell a restart
+	// from a reconnect.
+	if w.wasDisrupted(m.endedAt) && !w.renames {
 		next = m.process
 	}
 	switch {
@@ -128,7 +130,7 @@ func (w *RecoveryWorld) doom(m *member, within time.Duration, fail func()) {
 	m.doomed = true
 	delay := between(w.random, 0, within)
 	w.Stats["failure"]++
-	if w.Stats["failure"] <= awaitedFailures { // leave time for the take-over, and for a failback
+	if w.Stats["failure"] <= awaitedFailures { // Extend the round, to leave time for the takeover and for a failback.
 		s := w.declared.main
 		w.restsUntil = max(w.restsUntil, w.driver.Now()+delay+s.leaseDuration+min(2*s.failbackAfter, 5*time.Second)+slack)
 	}

@@ -22,14 +22,14 @@ const (
 	movingFailure = 3
 )
 
-// The results of cmp.Compare for two ranks.
+// same and higher name the results of cmp.Compare for two ranks.
 const same, higher = 0, 1
 
 // service holds the clients' observations of one WampService or WampProcedure.
 type service struct {
-	// uri is one of its procedures.
+	// uri is one of the service's procedures.
 	uri string
-	// settings are part of the latest manifest.
+	// settings points to the service's fields in the latest manifest.
 	*settings
 	// active is the session that got the most recent work, or nil before any work. activeSince is when that session became active.
 	active      *member
@@ -80,11 +80,12 @@ func (w *RecoveryWorld) noteWork(m *member, work *judge.Work) {
 func (w *RecoveryWorld) noteEnd(m *member) {
 	w.excuseAll(0)
 	for _, s := range w.services {
-		// The grant of the lease may be on its way to m.
+		// A lease may have been granted to m just before it ended, so allow the job to wait until that lease expires.
 		if slices.Contains(w.Scenario.jobs, s.uri) && (s.active == nil || s.active.job() == nil) {
 			w.excuseLease(s)
 		}
-		// If another instance was allowed to replace m, clients cannot tell whether m was still active.
+		// Count the crash only if m was certainly active. Clients cannot know that if another instance was allowed to
+		// replace m.
 		mayReplace := func(other *member) bool { return other != m && other.open && w.mayReplace(s, other) }
 		if m != s.active || w.mayBeReplacedByAny(s) || len(w.switchoversOf(s, s.since)) > 0 || slices.ContainsFunc(w.members, mayReplace) {
 			continue
@@ -170,7 +171,8 @@ func (w *RecoveryWorld) mayReplace(s *service, m *member) bool {
 	isBeyondSplit := w.wasAffected(m, s.since, RouterIsCutOff, RouterPauses) // each side of a split has an active instance
 	hasMore := !s.hasAllOf(active, m) && w.hasWaited(m, probation)
 	failsBack := s.home != plainProcedure && w.mayRank(s, m, active, higher) && w.hasWaited(m, w.failbackWait(s, m))
-	isComplete := s.hasAllOf(m, active) || w.Scenario.first.pool() // the calls of a pool do not move
+	// In a pool only the job moves, so the successor need not have all procedures.
+	isComplete := s.hasAllOf(m, active) || w.Scenario.first.pool()
 	return hasReconnected || isBeyondSplit || slices.ContainsFunc(m.program.uris, restores) || (isComplete && (hasMore || w.isNewer(s, m, active) || failsBack))
 }
 
@@ -179,7 +181,8 @@ func (w *RecoveryWorld) isNewer(s *service, m, other *member) bool {
 	return w.Scenario.first.invoke == "last" && max(m.joinedAt, m.registeredAt) > other.startedAt-inTransit && w.mayRank(s, m, other, same)
 }
 
-// mayRank reports whether one version of the manifest gives m a rank that is higher than that of other, or the same.
+// mayRank reports whether, in some recent version of the manifest, the rank of m compares to the rank of other as order
+// says.
 func (w *RecoveryWorld) mayRank(s *service, m, other *member, order int) bool {
 	return w.anyManifest(s.since, func(v *manifest) bool {
 		return cmp.Compare(v.settingsOf(s.uri).rank(m.name), v.settingsOf(s.uri).rank(other.name)) == order
@@ -200,7 +203,8 @@ func (w *RecoveryWorld) failbackWait(s *service, m *member) time.Duration {
 	return wait
 }
 
-// judgeSuccessor checks that an instance that fills a vacancy does not pass over the healthy one.
+// judgeSuccessor checks that the successor of a lost or yielding instance was not wrongly chosen ahead of the healthy
+// instance.
 func (w *RecoveryWorld) judgeSuccessor(s *service, to *member) {
 	healthy := w.latest[w.healthy]
 	// Any fault of a router may hide the healthy instance from the other routers, except a crash that has not disconnected it.

@@ -30,7 +30,8 @@ const (
 )
 
 const (
-	// slack covers callInterval, a job that finishes, and a REGISTER that is repeated.
+	// slack is the margin that is added to deadlines. It allows for callInterval, for a job to finish, and for a
+	// repeated REGISTER.
 	slack = 1500 * time.Millisecond
 	// steadyTime is how long a procedure must have been served, or a job must have run, without a failure.
 	steadyTime = time.Second
@@ -79,8 +80,8 @@ func (w *RecoveryWorld) handoverTime() time.Duration {
 	return max(timeOf(w.declared.main), timeOf(w.declared.second))
 }
 
-// bound returns the time within which a round has to end. One handover may be in progress when the next becomes due, and a job
-// that has failed may pause.
+// bound returns the time within which the service must recover from a round's disturbances. It allows for consecutive
+// handovers, and for the backoff of a failed job.
 func (w *RecoveryWorld) bound() time.Duration {
 	return time.Duration(2+turnsPerDefect*len(w.defects))*w.handoverTime() + maxJobPause
 }
@@ -106,11 +107,13 @@ func (w *RecoveryWorld) keepJudging() {
 	now := w.driver.Now()
 	w.watchMembers()
 	for _, s := range w.services {
-		if w.wasDisrupted(now) || w.mayLackPermission(s, now) { // there may be no healthy active instance
+		// There may be no healthy active instance now, so extend the deadlines.
+		if w.wasDisrupted(now) || w.mayLackPermission(s, now) {
 			s.callsDue = max(s.callsDue, now)
 			w.excuseLease(s)
 		}
-		if w.wasDisrupted(now-callInterval) || w.wasEdited(now-callInterval) { // routers may count crashes anew
+		// A fault or an edit may reset the routers' crash counts, so reset the expected counts too.
+		if w.wasDisrupted(now-callInterval) || w.wasEdited(now-callInterval) {
 			clear(s.crashes)
 		}
 		// With single, a split can revoke the active instance's registration. New calls then wait for its open calls.
@@ -183,7 +186,8 @@ func (w *RecoveryWorld) await(state string, lasts bool, excusedUntil, limit time
 	}
 }
 
-// judgeOverlap fails for a violation of P8. Hung handlers, long calls, switchovers and faults of routers are exceptions of P8.
+// judgeOverlap fails the test for a violation of guarantee P8, unless the scenario has had one of its exceptions: a
+// hung handler, a long call, a switchover or a router fault.
 func (w *RecoveryWorld) judgeOverlap(v judge.Violation) {
 	if len(w.disruptions)+w.Stats["hang"]+w.Stats["stream"]+w.Stats["switchover"] == 0 {
 		w.failf("%v", v)
@@ -217,7 +221,8 @@ func (w *RecoveryWorld) keepsTakingOver(uri string) bool {
 	return false
 }
 
-// unmetProgress describes a part of the first rule of P9 that does not hold yet, or returns "".
+// unmetProgress describes what the service still lacks to have recovered (the first rule of guarantee P9), or returns
+// "".
 func (w *RecoveryWorld) unmetProgress() string {
 	now := w.driver.Now()
 	for _, uri := range w.Scenario.programs[0].uris {
@@ -257,7 +262,8 @@ func (w *RecoveryWorld) runsJobSteadily(s *service) bool {
 	return j != nil && w.driver.Now() > j.work.Life.From+steadyTime && s.active.name != s.drained
 }
 
-// leftover describes a part of the second rule of P9 that does not hold yet, or returns "".
+// leftover describes state that the routers still keep after its cause was undone (the second rule of guarantee P9), or
+// returns "".
 func (w *RecoveryWorld) leftover() string {
 	for _, s := range w.services {
 		exclusive, barred := w.driver.Marks(s.uri)

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// recoveryRounds is the number of rounds with disturbances, and lastRoundAt the time after which none begins. One more round
-	// undoes them all.
+	// recoveryRounds is the number of rounds with disturbances. No such round begins after lastRoundAt. One more round
+	// undoes all disturbances.
 	recoveryRounds = 4
 	lastRoundAt    = 2 * time.Minute
 	// callInterval is how often each procedure is called, and how often the rules are checked.
@@ -21,8 +21,8 @@ const (
 // RecoveryDriver is a Driver that applies the permissions and timeouts of its documents, and the Login of its clients.
 type RecoveryDriver interface {
 	Driver
-	// Disrupt gives one router a fault for a time, and returns a function that recognizes the connections to that router. It is
-	// called only while all routers run.
+	// Disrupt injects a fault into one router for the duration d, and returns a function that recognizes the
+	// connections to that router. It is called only while all routers run.
 	Disrupt(fault RouterFault, d time.Duration) (isAtRouter func(Conn) bool)
 	// Marks reports whether any router treats a procedure as exclusive, and whether any bars one of its callees.
 	Marks(uri string) (exclusive, barred bool)
@@ -41,7 +41,7 @@ type RecoveryWorld struct {
 	// declared is the latest manifest, and replaced has all earlier ones.
 	declared manifest
 	replaced []*manifest
-	// services has the judge's view of the main service and of the second declaration.
+	// services holds the observations of the main service and of the second declaration.
 	services []*service
 	// members has all sessions of instances that have joined, and latest the newest one of each program.
 	members []*member
@@ -58,7 +58,7 @@ type RecoveryWorld struct {
 	round int
 	// calmAt is when the last disturbance has taken effect. The round lasts at least until restsUntil.
 	calmAt, restsUntil time.Duration
-	// progressAt is when the first rule of P9 last held.
+	// progressAt is the last time at which the service was seen to work, as the first rule of guarantee P9 requires.
 	progressAt time.Duration
 	// waits has the start time of each state that await is timing, by the description of the state.
 	waits map[string]time.Duration

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// The periods of a scenario, one after the other.
+// These constants are the durations of a scenario's phases, in their order.
 const (
 	// Warmup is the time in which the instances start.
 	Warmup = 3 * time.Second
-	// Busy is the time of the steps, the calls and the faults.
+	// Busy is the phase in which the steps, the calls and the faults happen.
 	Busy = 9 * time.Second
 	// Quiet is the time from the end of the last fault to World.Probe. It is enough for the last edit to arrive, for routers to merge,
 	// and for a lease and returnWithin to expire.
@@ -19,7 +19,7 @@ const (
 )
 
 const (
-	// finishWithin is far more than any call or job of a scenario needs.
+	// finishWithin is the declared failover.finishWithin. It is far longer than any call or job of a scenario needs.
 	finishWithin = 8 * time.Second
 	// overdue is the shortest real duration of finishWithin, as measured by the router with the fastest clock.
 	overdue = finishWithin * 99 / 100
@@ -29,9 +29,9 @@ const (
 type Kind int
 
 const (
-	// Edits has only edits of the declarations, and none of traffic or prefer.
+	// Edits only edits the declarations. It does not change their fields traffic and prefer.
 	Edits Kind = iota
-	// Planned adds drains, switchovers and orderly restarts of instances. The driver restarts routers in order.
+	// Planned adds drains, switchovers and orderly restarts of instances. The driver restarts routers gracefully.
 	Planned
 	// Crashes adds instances that are killed. The driver kills routers.
 	Crashes
@@ -44,24 +44,25 @@ func (k Kind) String() string { return []string{"edits", "planned", "crashes", "
 // Scenario describes an application and the edits, switchovers and restarts that it undergoes.
 type Scenario struct {
 	Kind Kind
-	// Majority reports that the cluster has partitionPolicy: Majority.
+	// Majority is true if the cluster has partitionPolicy: Majority.
 	Majority bool
 
 	seed uint64
-	// programs start in this order.
+	// programs lists the application's instances in the order in which they start.
 	programs []program
 	// jobs are the procedures whose lease an instance requests. The instance runs one job for each.
 	jobs []string
 	// first is the declaration at the start. Instances always register with its invocation policy.
 	first declaration
 	steps []step
-	// mayDelete reports that procedures can be undeclared.
+	// mayDelete is true if edits may delete the declaration of a procedure.
 	mayDelete bool
-	// editsInvoke reports that steps change the declared policy.
+	// editsInvoke is true if steps change the declared policy.
 	editsInvoke bool
-	// longWork reports that callers also open streams and make long calls, and that instances call wamp.service.leave before they stop.
+	// longWork is true if callers also open streams and make long calls, and instances call wamp.service.leave before
+	// they stop.
 	longWork bool
-	// duringHandover has the value of that field for the procedures that set it. No edit changes it.
+	// duringHandover maps each procedure that declares duringHandover to its value. No edit changes it.
 	duringHandover map[string]string
 }
 
@@ -102,7 +103,8 @@ func Generate(seed uint64) *Scenario {
 		first:    declaration{invoke: pick(random, []string{"first", "first", "first", "last", "last", "single", "single", "roundrobin", "random"})},
 		jobs:     pick(random, [][]string{{"svc.a"}, {"svc.a"}, {"svc.a", "svc.c"}}),
 	}
-	// An undeclared procedure has no hold, so a planned restart would fail its calls.
+	// Planned scenarios delete no declaration: an undeclared procedure has no hold, so a planned restart would fail its
+	// calls.
 	s.mayDelete = s.Kind != Planned && random.IntN(2) == 0
 	s.generatePrograms(random)
 	s.first = declaration{invoke: s.first.invoke, homes: []string{"red", "red", pick(random, []string{"red", "red", "green"})}, byPattern: true, leaseDuration: 2 * time.Second}
@@ -119,7 +121,8 @@ func Generate(seed uint64) *Scenario {
 
 func (s *Scenario) generatePrograms(random *rand.Rand) {
 	s.programs = []program{{"i0", procedures}, {"i1", procedures}}
-	// With single, a callee that takes a procedure during a restart keeps the complete instances from registering it.
+	// Planned scenarios with the policy single get no incomplete instances. Such an instance could take a procedure
+	// during a restart, and keep the complete instances from registering it.
 	if s.first.invoke != "single" || s.Kind != Planned {
 		lacking := random.IntN(len(procedures))
 		incomplete := program{"incomplete", slices.Delete(slices.Clone(procedures), lacking, lacking+1)}
@@ -127,7 +130,7 @@ func (s *Scenario) generatePrograms(random *rand.Rand) {
 		s.programs = append(s.programs, pick(random, [][]program{nil, {incomplete}, {stray}, {incomplete, stray}})...)
 	}
 	if s.first.invoke == "last" {
-		slices.Reverse(s.programs) // so that i0 is also the callee of an undeclared procedure
+		slices.Reverse(s.programs) // Start i0 last, so that it also gets the calls of an undeclared procedure.
 	}
 }
 

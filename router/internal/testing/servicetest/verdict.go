@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// ProbeTime is the longest time from World.Probe until all calls have their answers. It is more than their hold.
+// ProbeTime is the longest time from World.Probe until all calls have their answers. It exceeds the declared hold of
+// the procedures.
 const ProbeTime = 12 * time.Second
 
 // failedReleaseWait is the documented time for which a release waits after it has taken over and failed.
@@ -53,7 +54,7 @@ func (w *World) Probe() {
 // Answered reports whether all calls have ended.
 func (w *World) Answered() bool { return len(w.open) == 0 }
 
-// Judge checks the state at rest. Call it after Probe, when all calls are answered or ProbeTime has passed.
+// Judge checks the final state of the services. Call it after Probe, when all calls are answered or ProbeTime has passed.
 func (w *World) Judge() {
 	for _, c := range slices.SortedFunc(maps.Keys(w.open), func(a, b *call) int { return cmp.Compare(a.sent, b.sent) }) {
 		w.driver.Failf("P5: %v has no answer", c)
@@ -80,7 +81,8 @@ func (w *World) judgeUnelected(uri string) {
 	}
 }
 
-// judgeAtRest checks the procedures of one election.
+// judgeAtRest checks the final state of procedures that share one election: which instance serves them, in which term,
+// and which runs their jobs.
 func (w *World) judgeAtRest(uris []string) {
 	var fit []string
 	for _, p := range w.scenario.programs {
@@ -132,12 +134,12 @@ func (w *World) stableJobRunner(uris, fit []string) *instance {
 	return nil
 }
 
-// judgeJobAtRest checks that one fit instance runs the job of a procedure. Unless all instances serve calls, it is
-// the one that has answered the probe, in the same term.
+// judgeJobAtRest checks that exactly one of the instances in fit runs the job of a procedure. Unless all instances
+// serve calls, that instance must also have answered the probe call, in the same term.
 func (w *World) judgeJobAtRest(probe *call, fit []string) {
 	jobs := w.jobsOf(probe.uri)
 	if len(jobs) != 1 {
-		w.driver.Failf("(at rest) %d instances run the job of %s", len(jobs), probe.uri)
+		w.driver.Failf("(at rest) %d instances run the job of %s, want 1", len(jobs), probe.uri)
 		return
 	}
 	j := jobs[0]

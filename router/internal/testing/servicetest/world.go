@@ -43,7 +43,7 @@ type Client interface {
 type Login struct {
 	// Role replaces the anonymous role, unless it is empty.
 	Role string
-	// LacksInterrupt reports that the callee does not announce call_canceling.
+	// LacksInterrupt is true if the callee does not announce call_canceling.
 	LacksInterrupt bool
 }
 
@@ -65,7 +65,8 @@ type World struct {
 	declared declaration
 	// gaps has, by procedure, the periods in which the procedure may have no election.
 	gaps map[string][]*gap
-	// pools has, by procedure, the periods in which a pool may serve the procedure. Each ends like a gap, but only a call can end it.
+	// pools holds, by procedure, the periods in which a pool may serve the procedure. Such a period ends with the first
+	// call that has a term from the new election.
 	pools map[string][]*gap
 	// instances has the latest session of each instance, by name.
 	instances map[string]*instance
@@ -75,7 +76,7 @@ type World struct {
 	open map[*call]bool
 	// servedBy has, by procedure, the session that got its first call.
 	servedBy map[string]*instance
-	// severalActive reports that servedBy has different sessions, so that a merge of services has to move a procedure.
+	// severalActive is true if servedBy has different sessions. A merge of services then has to move a procedure.
 	severalActive bool
 	// probes has the calls that Probe made, by procedure.
 	probes map[string]*call
@@ -83,7 +84,7 @@ type World struct {
 	stoppedAt, failedAt time.Duration
 }
 
-// New returns a world whose routers serve s.Documents(replicas).
+// New returns a World that runs the scenario on the driver's routers. The routers must serve s.Documents(replicas).
 func New(s *Scenario, driver Driver, replicas int) *World {
 	w := &World{
 		scenario: s, driver: driver, replicas: replicas, random: rand.New(rand.NewPCG(s.seed, 2)), declared: s.first,
@@ -159,7 +160,8 @@ type gap struct {
 	judge.Span
 	// redeclared is when the last router got the new election, or judge.Forever.
 	redeclared time.Duration
-	// switched reports that a switchover was ordered. A procedure without failover has terms then, but is not exclusive.
+	// switched is true if a switchover was requested during the gap. A procedure without failover then has terms, but
+	// is not exclusive.
 	switched bool
 }
 
@@ -261,10 +263,11 @@ func (w *World) keepCalling(caller int) {
 // call is a call of the application.
 type call struct {
 	uri string
-	// takes is how long the callee works. The callee then calls the procedure nested, if it has registered that procedure itself.
+	// takes is how long the callee works. nested is a procedure that the callee then calls, if it has registered that
+	// procedure itself.
 	takes  time.Duration
 	nested string
-	// stream reports that the caller accepts progressive results.
+	// stream is true if the caller accepts progressive results.
 	stream bool
 
 	by   *session

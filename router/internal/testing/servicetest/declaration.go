@@ -91,9 +91,9 @@ func (d declaration) moved(uris []string, home string) declaration {
 // that edit.
 func (d declaration) regrouped(random *rand.Rand, mayDelete bool) (declaration, string) {
 	services := d.services()
-	homeless := slices.Concat(d.proceduresOf(wampProcedure), d.proceduresOf(undeclared))
-	if len(services) == 0 || len(homeless) > 0 && random.IntN(2) == 0 {
-		return d.moved(homeless, pick(random, append(services, d.unusedName(random)))), "into a service"
+	withoutService := slices.Concat(d.proceduresOf(wampProcedure), d.proceduresOf(undeclared))
+	if len(services) == 0 || len(withoutService) > 0 && random.IntN(2) == 0 {
+		return d.moved(withoutService, pick(random, append(services, d.unusedName(random)))), "into a service"
 	}
 	service := pick(random, services)
 	own := d.proceduresOf(service)

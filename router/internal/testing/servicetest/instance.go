@@ -151,7 +151,7 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 		}
 	}
 	i.after(takes, func() {
-		if !i.has([]string{nested}) || i.unregistering && !i.hasColleague() {
+		if !i.has([]string{nested}) || i.unregistering && !i.hasOtherServingInstance() {
 			answer()
 			return
 		}
@@ -164,9 +164,9 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 	})
 }
 
-// hasColleague reports whether another instance serves calls beside this one. Without one, a call that the instance sent
+// hasOtherServingInstance reports whether another instance serves calls beside this one. Without one, a call that the instance sent
 // to its own service after it has unregistered would wait for its own restart.
-func (i *instance) hasColleague() bool {
+func (i *instance) hasOtherServingInstance() bool {
 	drained := i.w.declared.drained
 	return i.w.declared.pool() && !i.w.scenario.editsInvoke && (drained == "" || drained == i.program.name)
 }

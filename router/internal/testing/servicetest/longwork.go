@@ -19,8 +19,8 @@ const (
 	lastStream = Warmup + Busy + 2*time.Second
 )
 
-// addOrdinaryDay adds long calls, streams and an instance of another release to some scenarios.
-func (s *Scenario) addOrdinaryDay(random *rand.Rand) {
+// addLongWorkAndReleases adds long calls, streams and an instance of another release to some scenarios.
+func (s *Scenario) addLongWorkAndReleases(random *rand.Rand) {
 	if random.IntN(4) != 0 {
 		return
 	}

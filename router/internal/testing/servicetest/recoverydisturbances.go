@@ -50,10 +50,10 @@ var disturbances = []struct {
 	{"rank", (*RecoveryWorld).editRanks},
 	{"visit", (*RecoveryWorld).visit},
 	{"release", (*RecoveryWorld).release},
-	{"hang", func(w *RecoveryWorld) bool { return w.Scenario.hasStandbys() && w.spread(hangs) }},
-	{"crash in calls", func(w *RecoveryWorld) bool { return !w.Scenario.first.pool() && w.spread(crashesInCalls) }},
-	{"crash", func(w *RecoveryWorld) bool { return w.spread(crashesAtWork, crashesAtWork, crashesAnyTime) }},
-	{"fail in job", func(w *RecoveryWorld) bool { return len(w.Scenario.jobs) > 0 && w.spread(jobFails) }},
+	{"hang", func(w *RecoveryWorld) bool { return w.Scenario.hasStandbys() && w.assignDefects(hangs) }},
+	{"crash in calls", func(w *RecoveryWorld) bool { return !w.Scenario.first.pool() && w.assignDefects(crashesInCalls) }},
+	{"crash", func(w *RecoveryWorld) bool { return w.assignDefects(crashesAtWork, crashesAtWork, crashesAnyTime) }},
+	{"fail in job", func(w *RecoveryWorld) bool { return len(w.Scenario.jobs) > 0 && w.assignDefects(jobFails) }},
 	{"repair", (*RecoveryWorld).repair},
 	{"stream", (*RecoveryWorld).stream},
 	{"stream", (*RecoveryWorld).stream},
@@ -130,8 +130,8 @@ func (w *RecoveryWorld) release() bool {
 	return true
 }
 
-// spread assigns one of the given defects to most programs, but never to the healthy one.
-func (w *RecoveryWorld) spread(defects ...defect) (applies bool) {
+// assignDefects assigns one of the given defects to most programs, but never to the healthy one.
+func (w *RecoveryWorld) assignDefects(defects ...defect) (applies bool) {
 	for _, p := range w.expendable() {
 		if w.random.IntN(6) > 0 {
 			w.defects[p.name] = pick(w.random, defects)

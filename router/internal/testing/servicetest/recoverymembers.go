@@ -38,8 +38,8 @@ type member struct {
 	process
 	// endedAt is when the session ended, and hungAt when it last left a call unanswered. Each is 0 until then.
 	joinedAt, endedAt, hungAt time.Duration
-	// crashed is true if the process has ended without unregistering. doomed is true if a failure is scheduled.
-	crashed, doomed bool
+	// crashed is true if the process has ended without unregistering. failureScheduled is true if a failure is scheduled.
+	crashed, failureScheduled bool
 	// hadToYield is true if the session was last replaced for a failure of its own, and not by a failback or a drain.
 	hadToYield bool
 }
@@ -108,26 +108,26 @@ func (w *RecoveryWorld) begin(m *member, work *judge.Work) bool {
 	w.noteWork(m, work)
 	switch d := w.defects[m.name]; {
 	case d == crashesAtWork:
-		w.doom(m, w.failsWithin, m.crash)
+		w.scheduleFailure(m, w.failsWithin, m.crash)
 	case d == jobFails && work.Job:
-		w.doom(m, w.failsWithin, func() { w.failJob(m) })
+		w.scheduleFailure(m, w.failsWithin, func() { w.failJob(m) })
 	case d == crashesInCalls && !work.Job && work.Procedure == mainURI:
 		m.after(between(w.random, 0, time.Second), m.crash)
 		return true
 	case d == hangs && !work.Job && w.declared.settingsOf(work.Procedure).ejection > 0:
 		m.hungAt = w.driver.Now()
-		w.excuseAll(hangTimeout + w.finishWithin())
+		w.extendDeadlines(hangTimeout + w.finishWithin())
 		return true
 	}
 	return false
 }
 
-// doom schedules a failure of m within the given time, if none is scheduled yet. A repair cancels the failure.
-func (w *RecoveryWorld) doom(m *member, within time.Duration, fail func()) {
-	if m.doomed {
+// scheduleFailure schedules a failure of m within the given time, if none is scheduled yet. A repair cancels the failure.
+func (w *RecoveryWorld) scheduleFailure(m *member, within time.Duration, fail func()) {
+	if m.failureScheduled {
 		return
 	}
-	m.doomed = true
+	m.failureScheduled = true
 	delay := between(w.random, 0, within)
 	w.Stats["failure"]++
 	if w.Stats["failure"] <= awaitedFailures { // Extend the round, to leave time for the takeover and for a failback.
@@ -135,7 +135,7 @@ func (w *RecoveryWorld) doom(m *member, within time.Duration, fail func()) {
 		w.restsUntil = max(w.restsUntil, w.driver.Now()+delay+s.leaseDuration+min(2*s.failbackAfter, 5*time.Second)+slack)
 	}
 	m.after(delay, func() {
-		m.doomed = false
+		m.failureScheduled = false
 		if w.defects[m.name] != "" {
 			fail()
 		}
@@ -158,10 +158,10 @@ func (w *RecoveryWorld) watchMembers() {
 			w.begin(m, j.work)
 		}
 		if m.open && w.defects[p.name] == crashesAnyTime {
-			w.doom(m, 2*w.declared.main.leaseDuration+w.failsWithin, m.crash)
+			w.scheduleFailure(m, 2*w.declared.main.leaseDuration+w.failsWithin, m.crash)
 		}
 		if m.open && m.stopping {
-			w.excuseAll(0)
+			w.extendDeadlines(0)
 		}
 	}
 }

@@ -38,8 +38,8 @@ type service struct {
 	since time.Duration
 	// term is the term of the most recent work, and largestTerm is the largest term of any work.
 	term, largestTerm uint64
-	// formers has all sessions that have been active.
-	formers []*member
+	// formerlyActive has all sessions that have been active.
+	formerlyActive []*member
 	// crashes counts, by instance name, the crashes in a row while the instance was active and nothing else happened.
 	crashes map[string]int
 	// ejections counts how often a session was replaced only for an ejection. Routers lose that count in a reconnect.
@@ -69,7 +69,7 @@ func (w *RecoveryWorld) noteWork(m *member, work *judge.Work) {
 	if s.active != m {
 		s.active = m
 		s.activeSince = w.driver.Now()
-		s.formers = append(s.formers, m)
+		s.formerlyActive = append(s.formerlyActive, m)
 	}
 	s.since = w.driver.Now() - inTransit
 	s.term = work.Term
@@ -78,11 +78,11 @@ func (w *RecoveryWorld) noteWork(m *member, work *judge.Work) {
 
 // noteEnd extends the deadlines for the waits that follow the end of a session, and counts a crash of the active instance.
 func (w *RecoveryWorld) noteEnd(m *member) {
-	w.excuseAll(0)
+	w.extendDeadlines(0)
 	for _, s := range w.services {
 		// A lease may have been granted to m just before it ended, so allow the job to wait until that lease expires.
 		if slices.Contains(w.Scenario.jobs, s.uri) && (s.active == nil || s.active.job() == nil) {
-			w.excuseLease(s)
+			w.allowLeaseExpiry(s)
 		}
 		// Count the crash only if m was certainly active. Clients cannot know that if another instance was allowed to
 		// replace m.
@@ -163,7 +163,7 @@ func (w *RecoveryWorld) mayLoseByReconnect(s *service, to *member) bool {
 func (w *RecoveryWorld) mayReplace(s *service, m *member) bool {
 	active := s.active
 	restores := func(uri string) bool {
-		wasServed := slices.ContainsFunc(s.formers, func(f *member) bool { return slices.Contains(f.program.uris, uri) })
+		wasServed := slices.ContainsFunc(s.formerlyActive, func(f *member) bool { return slices.Contains(f.program.uris, uri) })
 		isListed := w.byList && uri != addedProcedure
 		return s.uri == mainURI && (wasServed || isListed) && !slices.Contains(active.program.uris, uri)
 	}

@@ -86,16 +86,16 @@ func (w *RecoveryWorld) bound() time.Duration {
 	return time.Duration(2+turnsPerDefect*len(w.defects))*w.handoverTime() + maxJobPause
 }
 
-// excuseAll allows the calls and the job of both declarations to wait for d from now.
-func (w *RecoveryWorld) excuseAll(d time.Duration) {
+// extendDeadlines allows the calls and the job of both declarations to wait for d from now.
+func (w *RecoveryWorld) extendDeadlines(d time.Duration) {
 	for _, s := range w.services {
 		s.callsDue = max(s.callsDue, w.driver.Now()+d)
 		s.jobDue = max(s.jobDue, s.callsDue)
 	}
 }
 
-// excuseLease allows the job of s to wait until a lease granted now would expire. The calls may wait as long, if s is not a pool.
-func (w *RecoveryWorld) excuseLease(s *service) {
+// allowLeaseExpiry allows the job of s to wait until a lease granted now would expire. The calls may wait as long, if s is not a pool.
+func (w *RecoveryWorld) allowLeaseExpiry(s *service) {
 	expiry := w.driver.Now() + s.leaseDuration + min(s.leaseDuration/10, maxLeaseMargin)
 	s.jobDue = max(s.jobDue, expiry)
 	if !w.Scenario.first.pool() {
@@ -110,7 +110,7 @@ func (w *RecoveryWorld) keepJudging() {
 		// There may be no healthy active instance now, so extend the deadlines.
 		if w.wasDisrupted(now) || w.mayLackPermission(s, now) {
 			s.callsDue = max(s.callsDue, now)
-			w.excuseLease(s)
+			w.allowLeaseExpiry(s)
 		}
 		// A fault or an edit may reset the routers' crash counts, so reset the expected counts too.
 		if w.wasDisrupted(now-callInterval) || w.wasEdited(now-callInterval) {
@@ -118,7 +118,7 @@ func (w *RecoveryWorld) keepJudging() {
 		}
 		// With single, a split can revoke the active instance's registration. New calls then wait for its open calls.
 		if w.wasDisrupted(now) && w.Scenario.first.invoke == "single" && s.active != nil && s.active.open && !s.active.has([]string{s.uri}) {
-			w.excuseAll(w.finishWithin())
+			w.extendDeadlines(w.finishWithin())
 		}
 		w.judgeWaits(s)
 	}

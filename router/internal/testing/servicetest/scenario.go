@@ -114,7 +114,7 @@ func Generate(seed uint64) *Scenario {
 	s.addEditsOfOptional(rand.New(rand.NewPCG(seed, 165156)))
 	s.addDrainsOfSingle(rand.New(rand.NewPCG(seed, 165238)))
 	s.addEditsOfSettings(rand.New(rand.NewPCG(seed, 167474)))
-	s.addOrdinaryDay(rand.New(rand.NewPCG(seed, 82987)))
+	s.addLongWorkAndReleases(rand.New(rand.NewPCG(seed, 82987)))
 	s.addHandoverPolicies(rand.New(rand.NewPCG(seed, 2)))
 	return s
 }

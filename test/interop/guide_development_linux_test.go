@@ -11,6 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testport"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
 const (
@@ -90,10 +91,13 @@ func TestDevelopmentGuideReload(t *testing.T) {
 			defer stop()
 			greeter.awaitOutput(greeterJobStarted)
 
-			g.edit(file, "Hello", "Welcome")
+			// sed replaces the file in one step. A write in place can cause a second restart, and a watchmedo that is stopped during
+			// a restart leaves its child running.
+			g.shell("sed -i s/Hello/Welcome/ " + file)
 			greeter.awaitOutput("released")
-			caller := g.terminal("while " + callGreeter + " --timeout 5m; do sleep 0.1; done")
-			caller.awaitOutput("Welcome Ann")
+			testwait.Until(t, patience, "an answer of the edited program", func() bool {
+				return strings.HasPrefix(g.shell(callGreeter+" --timeout 5m"), "Welcome Ann")
+			})
 			greeter.awaitOutput(greeterJobStarted)
 		})
 	}

@@ -11,6 +11,11 @@ func TestFailoverGuideHandlerWaitsForState(t *testing.T) {
 	t.Parallel()
 	g := newFailoverGuide(t, "failover")
 	g.page = strings.ReplaceAll(g.page, "billing.py", "rates.py")
+	// Each load lasts until a call has arrived, so that the call comes first even on a slow machine.
+	g.edit("rates.py",
+		"service = Service()", "service = Service()\ncalls = asyncio.Semaphore(0)",
+		"await asyncio.sleep(1)", "await calls.acquire()",
+		"(plan: str) -> int:", "(plan: str) -> int:\n    calls.release()")
 	checkRate := func(when, want string) {
 		t.Helper()
 		if got := strings.TrimSpace(g.shell("wamp call com.billing.rate basic")); got != want {

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -16,6 +15,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	own "github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -24,16 +25,8 @@ type exampleProcess struct {
 	t   *testing.T
 	cmd *exec.Cmd
 
-	mu   sync.Mutex
-	out  string
+	out  logbuffer.Buffer
 	read int
-}
-
-func (p *exampleProcess) Write(b []byte) (int, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.out += string(b)
-	return len(b), nil
 }
 
 func startExampleProcess(t *testing.T, command []string, env ...string) *exampleProcess {
@@ -41,14 +34,14 @@ func startExampleProcess(t *testing.T, command []string, env ...string) *example
 	p := &exampleProcess{t: t, cmd: exec.CommandContext(t.Context(), command[0], command[1:]...)}
 	// Unbuffered, Python writes each argument of print separately, and another thread's log can come between them.
 	p.cmd.Env = slices.Concat(os.Environ(), []string{"PYTHONUNBUFFERED="}, env)
-	p.cmd.Stdout = p
-	p.cmd.Stderr = p
+	p.cmd.Stdout = &p.out
+	p.cmd.Stderr = &p.out
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		_ = p.cmd.Wait()
-		t.Logf("%s:\n%s", command, p.out)
+		t.Logf("%s:\n%s", command, p.out.String())
 	})
 	return p
 }
@@ -56,17 +49,13 @@ func startExampleProcess(t *testing.T, command []string, env ...string) *example
 // awaitOutput waits until the process prints text after the previous match, and returns the output between the two matches.
 func (p *exampleProcess) awaitOutput(text string) string {
 	p.t.Helper()
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		p.mu.Lock()
-		before, _, found := strings.Cut(p.out[p.read:], text)
-		p.mu.Unlock()
-		if found {
-			p.read += len(before) + len(text)
-			return before
-		}
-	}
-	p.t.Fatalf("%s did not print %q", p.cmd, text)
-	return ""
+	var before string
+	testwait.Poll(p.t, patience, 20*time.Millisecond, fmt.Sprintf("%s to print %q", p.cmd, text), func() (found bool) {
+		before, _, found = strings.Cut(p.out.String()[p.read:], text)
+		return found
+	})
+	p.read += len(before) + len(text)
+	return before
 }
 
 func (p *exampleProcess) stop() {
@@ -222,7 +211,7 @@ func runExample(t *testing.T, commands map[string][]string, ready map[string]str
 	for _, p := range []*exampleProcess{caller, subscriber, four, five} {
 		p.stop()
 	}
-	if strings.Contains(four.out, "Traceback") {
+	if strings.Contains(four.out.String(), "Traceback") {
 		t.Error("the service printed a traceback after it was frozen")
 	}
 }

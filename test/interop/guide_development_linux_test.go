@@ -71,7 +71,7 @@ func TestDevelopmentGuideBreakpoint(t *testing.T) {
 				greeter.awaitOutput(greeterJobStarted)
 			}
 			greeter.stop()
-			if lost := strings.Contains(greeter.out, " lost"); lost != test.jobRestarts {
+			if lost := strings.Contains(greeter.out.String(), " lost"); lost != test.jobRestarts {
 				t.Errorf("the greeter logged a lost lease: %v, want %v", lost, test.jobRestarts)
 			}
 		})
@@ -116,9 +116,7 @@ func TestDevelopmentGuideWebWorkers(t *testing.T) {
 	if second := g.shell(callGreeter); second == first {
 		t.Errorf("two calls were both answered with %q, want answers of two instances", first)
 	}
-	server.mu.Lock()
-	defer server.mu.Unlock()
-	if jobs := strings.Count(server.out, greeterJobStarted); jobs != 1 {
+	if jobs := strings.Count(server.out.String(), greeterJobStarted); jobs != 1 {
 		t.Errorf("the job started %d times, want once", jobs)
 	}
 }

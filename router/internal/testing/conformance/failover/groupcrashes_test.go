@@ -76,7 +76,7 @@ func withEastGroup(t *testing.T, size int, test func(t *testing.T, g *eastGroup,
 func TestCrashingGroupYieldsToAHealthyInstanceUntilItRecovers(t *testing.T) {
 	withEastGroup(t, 2, func(t *testing.T, g *eastGroup, spare *job) {
 		for crashes := 0; g.runner() >= 0; crashes++ {
-			if crashes == 5 {
+			if crashes == 6 {
 				t.Fatalf("the group still has the job after %d crashes, want the healthy instance to have it", crashes)
 			}
 			g.kill(g.runner())

@@ -38,7 +38,8 @@ var procedures = map[string][]string{
 	stock:  {uriPrice, uriReserve, uriCatalog},
 }
 
-// Release is how a version of a service differs from the shop's code.
+// Release describes one version of a shop service: which procedures it adds or drops compared with the first release, and
+// whether it is slow.
 type Release struct {
 	// Name identifies the release, and appears in the names of its instances.
 	Name      string

@@ -35,7 +35,8 @@ func (d *driver) mostFailures(r *reports) int {
 	return most + d.tally.pending
 }
 
-// setTally makes the count in r the baseline for the next comparison. compared is true if checkCount has been applied to r.
+// setTally stores the number of failed calls in r as the baseline for the next checkCount. Set compared if checkCount has
+// already checked r, which narrows the allowance for failures that the routers count late.
 func (d *driver) setTally(r *reports, compared bool) {
 	_, pending := d.failuresBetween(r.at-countedLate, r.at)
 	if compared {

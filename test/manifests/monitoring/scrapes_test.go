@@ -149,8 +149,8 @@ wamp_router_webhook_events_total{realm="r", webhook="w", outcome="delivered"} 10
 // fleets is the number of simulated realms in which up to 30 callees come and go. More realms make a false alert more likely to show.
 const fleets = 20
 
-// churn returns an hour of a healthy cluster whose clients come and go. Its routers are scraped in turn, so no two of
-// them show the same moment.
+// churn returns a load command for PromQL tests, with one hour of metrics from a healthy cluster whose clients come and go.
+// Each router is scraped at a different time.
 func churn(t *testing.T, fresh [][]timeSeries, interval time.Duration) string {
 	t.Helper()
 	random := rand.New(rand.NewPCG(1, uint64(interval)))

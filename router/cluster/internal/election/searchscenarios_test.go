@@ -75,7 +75,8 @@ type scenario struct {
 	bound
 	// only, unless it is nil, restricts the faults to those whose names contain one of its elements.
 	only []string
-	// finds has the flaws with which the search must fail.
+	// finds lists the planted flaws that this scenario must detect: with any one of them enabled, the search must report a
+	// violation.
 	finds []flaw.Flaw
 
 	declared [2]map[Key]*registry.Declaration

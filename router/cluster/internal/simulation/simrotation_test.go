@@ -201,8 +201,9 @@ type simOwnerEpoch struct {
 	epoch uint64
 }
 
-// merged reports whether the turn b continues the rotation of another side of a split than the side that dealt the latest earlier turn
-// (after). When a split heals, the rotation of either side may continue. In Majority mode only one side has a rotation.
+// merged reports whether a healed split explains why turn b does not follow on from the preceding turn, the parameter after.
+// Each side of a split has its own roundrobin rotation, and either may continue once the split heals. In Majority mode only one
+// side has a rotation, so merged returns false.
 func (w *simCluster) merged(uri string, turns []*simTurn, after, b *simTurn) bool {
 	s := w.net
 	if s.quorum > 0 {

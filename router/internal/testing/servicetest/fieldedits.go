@@ -18,8 +18,8 @@ func (s *Scenario) addEditsOfInvoke(random *rand.Rand) {
 	}
 }
 
-// addEditsOfOptional marks procedures as optional in some scenarios. It leaves out those with incomplete instances, which
-// could then become active and make calls fail.
+// addEditsOfOptional adds edits that mark a procedure as optional to some scenarios. It skips scenarios in which an instance
+// registers only some of the procedures, because such an edit could make that instance active, and calls would fail.
 func (s *Scenario) addEditsOfOptional(random *rand.Rand) {
 	if len(s.programs) == 2 && random.IntN(2) == 0 {
 		s.interleave(random, "optional", append([]string{""}, procedures...), func(d *declaration) *string { return &d.optional })

@@ -334,7 +334,7 @@ func TestHolderThatReleasesLateKeepsItsSession(t *testing.T) {
 	}
 }
 
-// maxJobs is how many jobs may share a lease without a registration.
+// maxJobs is how many jobs one session may run at once under URIs that it has not registered as procedures.
 const maxJobs = 1024
 
 // A session can run at most maxJobs jobs without a registration. The limit is needed because any URI that a pattern of the service

@@ -278,7 +278,7 @@ func TestOnlyAPublishedClaimIsCounted(t *testing.T) {
 	b.count(Restarted)
 	b.win()
 	b.count(Blocked)
-	b.list(ours, b.r1, standing.Claiming, 1) // the record of another router does not touch the ballot
+	b.list(ours, b.r1, standing.Claiming, 1) // Another router's claim must not discard the votes collected here.
 	expect(t, "votes", len(b.Votes(ours)), 2)
 	expect(t, "the holder has a rival", b.HasRival(ours), false)
 	b.list(ours, b.self, standing.HandedOver, b.term())

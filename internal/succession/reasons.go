@@ -121,7 +121,7 @@ func (a *Active) reasonsToYieldTo(standby Instance, last bool) Reasons {
 		Drained:      a.Drained && standby.Health <= Leaving,
 		Healthier:    standby.Health < a.Health,
 		MoreComplete: mayChallenge && standby.SupersedesActive,
-		Newer:        mayOutrank && last && standby.Rank == a.Rank && standby.Position > a.Position && standby.Stamp > a.MaxPositionAtActivation,
+		Newer:        mayOutrank && last && standby.Rank == a.Rank && !standby.RankDisputed && standby.Position > a.Position && standby.Stamp > a.MaxPositionAtActivation,
 		Preferred:    mayOutrank && standby.Rank > a.Rank && standby.FailbackDelayPassed,
 	}
 }

@@ -46,6 +46,8 @@ type Instance struct {
 	// failover.failbackAfter has passed for the instance.
 	Rank                int
 	FailbackDelayPassed bool
+	// RankDisputed is true if the router of the active instance ranks this standby higher than its own router does.
+	RankDisputed bool
 	// SwitchoverRequested is true if a switchover to this instance has been requested.
 	SwitchoverRequested bool
 }
@@ -75,18 +77,14 @@ func Compare(a, b Instance, last bool) int {
 	if last {
 		order = -order
 	}
-	completeness := cmp.Or(trueFirst(!a.Incomplete, !b.Incomplete), cmp.Compare(b.ManifestProcedures, a.ManifestProcedures), cmp.Compare(b.PredecessorProcedures, a.PredecessorProcedures))
-	return cmp.Or(cmp.Compare(a.Health, b.Health), completeness, cmp.Compare(b.Rank, a.Rank), order)
-}
-
-func trueFirst(a, b bool) int {
+	completeness := cmp.Or(cmp.Compare(b.ManifestProcedures, a.ManifestProcedures), cmp.Compare(b.PredecessorProcedures, a.PredecessorProcedures))
 	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
+	case a.Incomplete && !b.Incomplete:
+		completeness = 1
+	case b.Incomplete && !a.Incomplete:
+		completeness = -1
 	}
-	return 1
+	return cmp.Or(cmp.Compare(a.Health, b.Health), completeness, cmp.Compare(b.Rank, a.Rank), order)
 }
 
 // Missing returns the procedures in wanted that are neither registered nor optional, sorted and without duplicates. For an

@@ -267,13 +267,11 @@ func (m *Machine) advance(c *candidate) {
 		m.advanceTemporaryTakeover(c)
 	case c.phase == Claiming && m.hasOutdatedScope(c) && hasPriority(c):
 		m.beginReelection(c)
-	case c.phase == Claiming && m.hasOutdatedScope(c):
-		m.resign(c)
 	case c.phase.isElected(): // two instances are active, as after a network partition, and c must yield
 		m.endCallsOfLostTerm(c)
 		m.restartFailbackWaitsAfterSplit(c)
 		m.resign(c)
-	case holder != nil, !m.mayRequestVotes(c):
+	case holder != nil, c.phase == Claiming && m.hasOutdatedScope(c), !m.mayRequestVotes(c):
 		m.resign(c)
 	case c.phase == Standby:
 		m.beginVoting(c)

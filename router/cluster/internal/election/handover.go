@@ -186,14 +186,13 @@ func (m *Machine) mayComplete(c *candidate, next handoverPlan) bool {
 // hasFinished reports whether the open calls of the active instance c have ended, or the handover need no longer wait for
 // them.
 func (m *Machine) hasFinished(c *candidate, next handoverPlan) bool {
-	session := c.entry.Session
-	if (c.next.Left && !m.sessionOpen(session)) || (next.Reelects && m.table.Flaw.Is(flaw.NewTermWithOpenCalls)) {
+	if (c.next.Left && !m.sessionOpen(c.entry.Session)) || (next.Reelects && m.table.Flaw.Is(flaw.NewTermWithOpenCalls)) {
 		return true
 	}
 	own := m.callsToFinish(c)
 	all := m.openCallsOfSession(c)
 	switch {
-	case next.Waits == succession.NoCalls, all.Done() && !all.callbacks && own.Done():
+	case next.Waits == succession.NoCalls, !all.delaysOthers && !all.callbacks && own.Done():
 		return true
 	case own.Awaited && all.Calling && m.needsSuccessor(c, next, own):
 		return true
@@ -206,7 +205,7 @@ func (m *Machine) hasFinished(c *candidate, next handoverPlan) bool {
 		return false
 	}
 	m.logger.Warn("the active callee has not finished its calls within failover.finishWithin",
-		"procedure", c.key.URI, "realm", c.key.Realm, "session", session, "cause", next.cause)
+		"procedure", c.key.URI, "realm", c.key.Realm, "session", c.entry.Session, "cause", next.cause)
 	return true
 }
 
@@ -295,6 +294,9 @@ type sessionOpenCalls struct {
 	// callbacks is true if the session still accepts calls from other services during the handover, since its open calls may
 	// depend on them.
 	callbacks bool
+	// delaysOthers is true if the session's other handovers must wait for some of these calls. They do not wait where the
+	// session is barred or its term is obsolete, since a long call there would pause a healthy service.
+	delaysOthers bool
 }
 
 // openCallsOfSession returns the open calls of c's session in all services and procedures whose handover is waiting for calls to
@@ -311,7 +313,10 @@ func (m *Machine) openCallsOfSession(c *candidate) sessionOpenCalls {
 		return all
 	}
 	for key := range m.sessions[session].finishing {
-		all.Add(m.callsToFinish(m.find(key, session)))
+		other := m.find(key, session)
+		work := m.callsToFinish(other)
+		all.Add(work)
+		all.delaysOthers = all.delaysOthers || (!work.Done() && !other.next.Barred && !other.holdsObsoleteTerm())
 	}
 	put(&m.cache.openCalls, session, all)
 	return all

@@ -96,8 +96,10 @@ func (m *Machine) describeStandbys(c *candidate) []succession.Instance {
 		// standby replaces c by its rank only if this router's version agrees. The other standbys are not ranked again, since
 		// that decodes the details of their sessions, and a pool can have thousands with the rank of c.
 		isNewer := c.list.Invoke == registry.Last && e.Place() > c.entry.Place()
-		if standby.Rank > 0 && (standby.Rank > c.next.Rank || (isNewer && standby.Rank == c.next.Rank)) {
-			standby.Rank = min(standby.Rank, m.rank(c, m.nameOf(e.Session), e.Standing().Identity))
+		if standby.Rank > max(c.next.Rank, 0) || (isNewer && standby.Rank == c.next.Rank) {
+			localRank := m.rank(c, m.nameOf(e.Session), e.Standing().Identity)
+			standby.RankDisputed = localRank > standby.Rank
+			standby.Rank = min(standby.Rank, localRank)
 		}
 		standby.SupersedesActive = m.supersedes(c, e)
 		// Each router flags its own standbys. Only some may have noticed that c, with its procedures, has left.

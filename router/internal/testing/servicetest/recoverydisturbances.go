@@ -165,8 +165,8 @@ func (w *RecoveryWorld) stream() bool {
 
 // switchover is a switchover of uri that may be running until a time. That time is judge.Forever while it has no answer.
 type switchover struct {
-	uri   string
-	until time.Duration
+	uri              string
+	orderedAt, until time.Duration
 }
 
 // switchoversOf returns the switchovers that may have moved s since a time. That of a WampProcedure moves the main service too.
@@ -181,7 +181,7 @@ func (w *RecoveryWorld) switchOver() bool {
 	if !w.Scenario.hasStandbys() {
 		return false
 	}
-	o := &switchover{uri: w.someURI(), until: judge.Forever}
+	o := &switchover{uri: w.someURI(), orderedAt: w.driver.Now(), until: judge.Forever}
 	w.switchovers = append(w.switchovers, o)
 	w.world.switchOver(o.uri, map[string]any{"force": w.random.IntN(2) == 0}, func(m *wamp.Message) {
 		o.until = w.driver.Now()

@@ -118,6 +118,7 @@ func (w *RecoveryWorld) judgeMove(s *service, to *member) {
 		// Beside another reason, the switchover may have started from an instance that clients have not seen at work.
 		mayReplace := func(m *member) bool { return m != from && m.open && w.mayReplace(s, m) }
 		if len(switchovers) == 1 && w.serviceOf(switchovers[0].uri) == s && !w.mustYield(s) && !slices.ContainsFunc(w.members, mayReplace) {
+			s.since = min(s.since, switchovers[0].orderedAt) // routers choose the successor when they get the order
 			w.judgeSuccessor(s, to)
 		}
 	case w.mustYield(s):
@@ -213,7 +214,7 @@ func (w *RecoveryWorld) judgeSuccessor(s *service, to *member) {
 	if to == healthy || s.active == healthy || !s.hasAllOf(healthy, to) || slices.ContainsFunc(w.disruptions, mayHide) || w.wasEdited(s.since) {
 		return
 	}
-	hasEnded := func(m *member) bool { return m != s.active && m.endedAt > s.since }
+	hasEnded := func(m *member) bool { return m != s.active && (m.endedAt > s.since || (m.open && m.stopping)) }
 	fillsOwnVacancy := to.name == s.active.name && !slices.ContainsFunc(w.members, hasEnded) && w.Scenario.first.invoke != "last"
 	switch {
 	case !s.hasAllOf(to, healthy) && s.hasAllOf(healthy, s.active):

@@ -51,7 +51,7 @@ func TestBrowserGuideRegistersAProcedure(t *testing.T) {
 	b.click("button", "Log in")
 	awaitText("Send")
 
-	b.do(chromedp.Navigate(site + "/draft.html"))
+	b.do(chromedp.Navigate(site + "/draft/"))
 	awaitText("ready")
 	result, err := backend.Call(t.Context(), "user.ann.draft")
 	must.Succeed(t, err)
@@ -62,7 +62,7 @@ func TestBrowserGuideRegistersAProcedure(t *testing.T) {
 	}
 
 	value[string](b, "sessionStorage.user = 'bob'")
-	b.do(chromedp.Navigate(site + "/draft.html"))
+	b.do(chromedp.Navigate(site + "/draft/"))
 	awaitText("ready")
 	if _, err := backend.Call(t.Context(), "user.bob.draft"); !errors.Is(err, client.ErrNoSuchProcedure) {
 		t.Errorf("calling the procedure that Ann's page tried to register for Bob returned %v, want %v", err, client.ErrNoSuchProcedure)
@@ -78,9 +78,10 @@ func serveChatAndDraft(t *testing.T, address string) string {
 	// A starved machine can exceed the default silenceTimeout.
 	adapt := strings.NewReplacer(":8080", ":"+port, "Service({ address", "Service({ silenceTimeout: 300000, address")
 	bundles := t.TempDir()
+	must.Succeed(t, os.Mkdir(filepath.Join(bundles, "draft"), 0o700))
 	files := http.NewServeMux()
 	files.Handle("/", http.FileServer(http.Dir(chatSource)))
-	for _, name := range []string{"page.js", "draft.js"} {
+	for _, name := range []string{"page.js", "draft/page.js"} {
 		bundler := chatCommand(t, "../../../clients/node_modules/.bin/esbuild", "--bundle", "--format=esm", name)
 		bundler.Stderr = t.Output()
 		script, err := bundler.Output()

@@ -451,8 +451,8 @@ spec:
                       rule: quantity(string(self)).compareTo(quantity('4Ki')) >= 0
                         && quantity(string(self)).compareTo(quantity('1Gi')) <= 0
                   rateExempt:
-                    description: |-
-                      rateExempt selects clients to which messagesPerSecond does not apply once they have logged in.
+                    description: rateExempt selects clients to which messagesPerSecond
+                      does not apply once they have logged in.
                     properties:
                       roles:
                         description: roles lists the exempt roles, 1 to 256. The owner

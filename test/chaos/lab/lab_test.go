@@ -122,9 +122,14 @@ func TestNothingIsVisibleOutside(t *testing.T) {
 	if len(before) != len(after) {
 		t.Errorf("host interfaces before the lab: %v, with the lab: %v; want no change", before, after)
 	}
+	onHost, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = onHost.Close() }()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	if c, err := l.Dial(ctx, "tcp", "127.0.0.1:22"); err == nil {
+	if c, err := l.Dial(ctx, "tcp", onHost.Addr().String()); err == nil {
 		_ = c.Close()
 		t.Error("the clients' namespace reaches the machine")
 	}

@@ -55,7 +55,7 @@ type rollout struct {
 	// blocked measures how long the same cause has blocked the routers, which decides when the WampCluster is Stalled.
 	// blockedBy identifies that cause; see trackBlocker.
 	blocked   conditionTimer
-	blockedBy string
+	blockedBy blockerID
 }
 
 // disableRollingUpdate switches an existing StatefulSet to the OnDelete strategy, so that the operator replaces the pods. It

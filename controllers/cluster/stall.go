@@ -125,15 +125,32 @@ func isUnschedulable(pod *corev1.Pod) bool {
 	return false
 }
 
+// blockerID identifies a blocker across reconciles.
+type blockerID struct {
+	reason, pod string
+	timeout     time.Duration
+	generation  int64
+}
+
 // trackBlocker measures how long the blocker h has lasted, sets h.stalled, and returns h, which may be nil. The timer
-// restarts when the reason, the affected pod or the WampCluster's generation changes.
+// restarts when the blocker's ID changes.
 func (s *scope) trackBlocker(h *blocker) *blocker {
 	m := &s.memory.rollout
 	if h == nil {
+		m.blockedBy = blockerID{}
 		m.blocked.reset()
 		return nil
 	}
-	subject := fmt.Sprint(h.reason, " ", cmp.Or(h.pod, s.decision.pod), " ", h.timeout, " ", s.cluster.Generation)
+	subject := blockerID{reason: h.reason, pod: cmp.Or(h.pod, s.decision.pod), timeout: h.timeout, generation: s.cluster.Generation}
+	switch h.reason {
+	case ReasonFailed:
+		// A failing request hides the previous cause without ending it.
+		subject.reason = m.blockedBy.reason
+		subject.pod = m.blockedBy.pod
+	case reasonNoRoom:
+		// The pod is only the next one to replace, which changes whenever a crashing router restarts.
+		subject.pod = ""
+	}
 	if subject != m.blockedBy {
 		m.blockedBy = subject
 		m.blocked.reset()

@@ -128,3 +128,40 @@ func TestRestartAfterALongRunIsNoCrashLoop(t *testing.T) {
 		}
 	}
 }
+
+// An update that makes no progress becomes Stalled on time, also if the description of its wait changes meanwhile.
+func TestStallTimerRestartsOnlyForAnotherCause(t *testing.T) {
+	for _, test := range []struct {
+		name string
+		// The update waits four minutes for demo-2 with the reason first, and then for secondPod with the reason second.
+		first, second, secondPod string
+		edited, wantStalled      bool
+	}{
+		{name: "a request fails while a router starts", first: ReasonRouterStarting, second: ReasonFailed, wantStalled: true},
+		{name: "another pod lacks room for its successor", first: reasonNoRoom, second: reasonNoRoom, secondPod: "demo-0", wantStalled: true},
+		{name: "a request fails after an edit", first: ReasonRouterStarting, second: ReasonFailed, edited: true},
+		{name: "another router starts", first: ReasonRouterStarting, second: ReasonRouterStarting, secondPod: "demo-1"},
+		{name: "a pod gets a node and starts", first: ReasonRouterBroken, second: ReasonRouterStarting, secondPod: "demo-2"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &clusterState{}, now: time.Now()}
+			s.decision.pod = "demo-2"
+			s.trackBlocker(&blocker{reason: test.first, timeout: stallTimeout})
+
+			s.now = s.now.Add(stallTimeout - time.Minute)
+			s.decision.pod = test.secondPod
+			if test.edited {
+				s.cluster.Generation++
+			}
+			second := &blocker{reason: test.second, timeout: stallTimeout}
+			if s.trackBlocker(second).stalled {
+				t.Error("stalled = true after four minutes, want false")
+			}
+
+			s.now = s.now.Add(time.Minute)
+			if got := s.trackBlocker(second).stalled; got != test.wantStalled {
+				t.Errorf("stalled = %t after five minutes, want %t", got, test.wantStalled)
+			}
+		})
+	}
+}

@@ -46,9 +46,8 @@ type electionLongCallWait struct {
 	givesUpStreams bool
 	// forcedOrStopping is true if the session is about to stop, or a switchover is forced. optional is true if neither applies and
 	// the handover is only a failback to a preferred instance, which can wait.
-	forcedOrStopping, optional bool
 	// hurries is the value of succession.Rule.Hurries for the handover.
-	hurries bool
+	forcedOrStopping, optional, hurries bool
 	// switchoverTimedOut is true if a switchover has timed out waiting for an open call. It is cleared when the wait for long-running
 	// calls ends.
 	switchoverTimedOut bool

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/instances"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
@@ -165,7 +166,7 @@ func needsElectionWithoutFailover(c *candidate) bool {
 func (m *Machine) updatePreferenceRank(c *candidate) {
 	s := &c.next
 	s.Rank = m.rank(c, c.instanceInfo, s.Identity)
-	handicap, _ := c.entry.Handicap()
+	handicap, _ := c.health()
 	if handicap > 0 || m.mayBeLostToOthers(c) {
 		m.restartFailbackWait(c)
 		return
@@ -175,7 +176,9 @@ func (m *Machine) updatePreferenceRank(c *candidate) {
 		s.Settled = false
 		return
 	}
-	wait := m.host.FailbackWait(c.key, c.entry, c.declared.FailbackAfter)
+	// An ejected instance waits briefly even with a failbackAfter of 0. If it failed back in the step that replaces it, the
+	// host would see no change of the active instance, and never count the failure.
+	wait := m.host.FailbackWait(c.key, c.entry, max(c.declared.FailbackAfter, time.Duration(c.ejections)*pollInterval))
 	if c.healthySince.IsZero() {
 		owner := m.session(c.entry.Session)
 		if !m.now.Before(owner.failbackAt) {

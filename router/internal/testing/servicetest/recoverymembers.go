@@ -113,6 +113,7 @@ func (w *RecoveryWorld) begin(m *member, work *judge.Work) bool {
 		w.scheduleFailure(m, w.failsWithin, func() { w.failJob(m) })
 	case d == crashesInCalls && !work.Job && work.Procedure == mainURI:
 		m.after(between(w.random, 0, time.Second), m.crash)
+		w.extendDeadlines(time.Second)
 		return true
 	case d == hangs && !work.Job && w.declared.settingsOf(work.Procedure).ejection > 0:
 		m.hungAt = w.driver.Now()

@@ -103,9 +103,10 @@ func (w *RecoveryWorld) noteEnd(m *member) {
 func (w *RecoveryWorld) judgeMove(s *service, to *member) {
 	from := s.active
 	// A third instance may have been active in between without getting any work. It has since ended, or has yielded to an instance
-	// that another version of the manifest prefers, or that the policy last prefers.
+	// that is newer under the policy last, or preferred in another version of the manifest or at the end of a split.
 	hasReplaced := func(m *member) bool {
-		hasYielded := m.open && (m.stopping || w.isNewer(s, to, m) || (w.wasEdited(s.since) && w.mayRank(s, to, m, higher)))
+		mayFailBack := w.wasEdited(s.since) || w.wasAffected(m, s.since, RouterIsCutOff, RouterPauses)
+		hasYielded := m.open && (m.stopping || w.isNewer(s, to, m) || (mayFailBack && w.mayRank(s, to, m, higher)))
 		return m != from && (m == to || m.endedAt > s.since || hasYielded) && w.mayReplace(s, m)
 	}
 	from.hadToYield = false
@@ -148,7 +149,9 @@ func (w *RecoveryWorld) mustYield(s *service) bool {
 	isDrained := w.anyManifest(s.since, func(v *manifest) bool { return v.settingsOf(s.uri).drained == m.name })
 	isEjected := m.hungAt > 0 && s.ejection > 0 && m.hungAt+w.handoverTime() > s.since
 	losesJob := w.Scenario.first.pool() && m.jobs[0].failures >= movingFailure
-	isNotAwaited := w.wasAffected(m, s.since, RouterRestarts) && (s.returnWithin == 0 || !w.hasActiveInstance(s.uri))
+	// A router that is killed while the returned instance still waits for its old lease counts as lost.
+	outlastsRouter := slices.Contains(w.Scenario.jobs, s.uri) && s.leaseDuration+maxLeaseMargin > GracePeriod
+	isNotAwaited := w.wasAffected(m, s.since, RouterRestarts) && (s.returnWithin == 0 || outlastsRouter || !w.hasActiveInstance(s.uri))
 	return m.crashed || m.stopping || isDrained || isEjected || losesJob || isNotAwaited || w.wasAffected(m, s.since, RouterCrashes)
 }
 
@@ -211,11 +214,15 @@ func (w *RecoveryWorld) judgeSuccessor(s *service, to *member) {
 	// Any fault of a router may hide the healthy instance from the other routers, except a crash that has not disconnected it.
 	hasReconnected := healthy.joinedAt > healthy.startedAt+inTransit || !healthy.open
 	mayHide := func(d disruption) bool { return d.until > s.since && (d.fault != RouterCrashes || hasReconnected) }
-	if to == healthy || s.active == healthy || !s.hasAllOf(healthy, to) || slices.ContainsFunc(w.disruptions, mayHide) || w.wasEdited(s.since) {
+	// An instance that has just handed over is no standby until its router has seen the successor become active.
+	isHandingOver := len(s.formerlyActive) > 1 && s.formerlyActive[len(s.formerlyActive)-2] == healthy && s.active.crashed && s.active.endedAt < s.activeSince+inTransit
+	if to == healthy || s.active == healthy || isHandingOver || !s.hasAllOf(healthy, to) || slices.ContainsFunc(w.disruptions, mayHide) || w.wasEdited(s.since) {
 		return
 	}
 	hasEnded := func(m *member) bool { return m != s.active && (m.endedAt > s.since || (m.open && m.stopping)) }
-	fillsOwnVacancy := to.name == s.active.name && !slices.ContainsFunc(w.members, hasEnded) && w.Scenario.first.invoke != "last"
+	// A process that restarts within milliseconds is already a standby when the routers choose the successor.
+	hasRestartedLater := to.name == s.active.name && to.startedAt > s.active.endedAt+inTransit
+	fillsOwnVacancy := hasRestartedLater && !slices.ContainsFunc(w.members, hasEnded) && w.Scenario.first.invoke != "last"
 	switch {
 	case !s.hasAllOf(to, healthy) && s.hasAllOf(healthy, s.active):
 		w.failf("(passed over) %v takes over %s, although %v has more of its procedures", to, s.uri, healthy)

@@ -87,7 +87,7 @@ func failing(w *simCluster) {
 func lossy(w *simCluster) {
 	withFaults(simFaults{})(w)
 	w.net.loses = 20_000
-	w.net.countsFailure = func(failure string) bool { return strings.Contains(failure, "P1: after quiet") }
+	w.net.countsFailure = func(failure string) bool { return strings.Contains(failure, "P1: after the quiet phase") }
 }
 
 // needFlaws skips the test unless it is built with the tag flaws. make test-flaws sets the tag, and runs the tests with Flaw in their

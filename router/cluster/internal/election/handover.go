@@ -198,10 +198,7 @@ func (m *Machine) hasFinished(c *candidate, next handoverPlan) bool {
 		return true
 	case next.reason == succession.Requested:
 		return c.switchover.force && !m.now.Before(c.switchover.deadline)
-	case next.Patient:
-		return false
-	}
-	if m.now.Sub(c.phaseSince) < c.finishWithin() {
+	case next.Patient, m.now.Sub(c.phaseSince) < c.finishWithin():
 		return false
 	}
 	m.logger.Warn("the active callee has not finished its calls within failover.finishWithin",

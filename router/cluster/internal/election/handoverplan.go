@@ -98,7 +98,8 @@ func (m *Machine) describeStandbys(c *candidate) []succession.Instance {
 		isNewer := c.list.Invoke == registry.Last && e.Place() > c.entry.Place()
 		if standby.Rank > max(c.next.Rank, 0) || (isNewer && standby.Rank == c.next.Rank) {
 			localRank := m.rank(c, m.nameOf(e.Session), e.Standing().Identity)
-			standby.RankDisputed = localRank > standby.Rank
+			_, nameTaken := nameConflicts(c.list, e, e.Standing()) // a taken name lowers the rank in every version
+			standby.RankDisputed = localRank > standby.Rank && !nameTaken
 			standby.Rank = min(standby.Rank, localRank)
 		}
 		standby.SupersedesActive = m.supersedes(c, e)

@@ -107,22 +107,27 @@ func isOlder(a, b *registry.Entry) bool {
 	return cmp.Or(cmp.Compare(a.Place(), b.Place()), cmp.Compare(a.Stamp, b.Stamp)) < 0
 }
 
+// nameConflicts compares callee, which has the name and principal in own, with the older callees of that name. duplicate is true
+// if a reachable one has the same principal. taken is true if a preferred one has another principal.
+func nameConflicts(list *registry.CalleeList, callee *registry.Entry, own *standing.Standing) (duplicate, taken bool) {
+	for _, e := range list.Named(own.Instance) {
+		other := e.Standing()
+		if other.Identity != 0 && e.Session != callee.Session && isOlder(e, callee) {
+			duplicate = duplicate || (other.SameInstance(own) && !other.Left && e.Member.Up.Load())
+			taken = taken || (!other.SameInstance(own) && other.Rank != 0)
+		}
+	}
+	return duplicate, taken
+}
+
 // updateInstanceName sets the instance name, and the hash that identifies the instance, in c's replicated state. If an older,
 // reachable callee has the same name and principal, the hash is 0, so that c is treated as unnamed.
 func (m *Machine) updateInstanceName(c *candidate) {
 	if c.identity == 0 {
 		return
 	}
-	duplicate := false
-	own := standing.Standing{Instance: c.instance, Identity: c.identity, Principal: c.principal}
-	for _, e := range c.list.Named(c.instance) {
-		other := e.Standing()
-		if other.Identity == 0 || e.Session == c.entry.Session || !isOlder(e, c.entry) {
-			continue
-		}
-		duplicate = duplicate || (other.SameInstance(&own) && !other.Left && e.Member.Up.Load())
-		c.nameTaken = c.nameTaken || (!other.SameInstance(&own) && other.Rank != 0)
-	}
+	duplicate, taken := nameConflicts(c.list, c.entry, &standing.Standing{Instance: c.instance, Identity: c.identity, Principal: c.principal})
+	c.nameTaken = c.nameTaken || taken
 	if m.distributesCallsByKey(c) {
 		duplicate = m.hasOlderCalleeWithSameName(c)
 	}

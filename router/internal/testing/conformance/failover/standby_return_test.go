@@ -151,6 +151,24 @@ func TestPreferredNameIsNotInheritedByAnotherPrincipal(t *testing.T) {
 	})
 }
 
+// An instance that uses another principal's preferred name ranks like any unlisted instance, so invoke last applies to it.
+func TestNewerInstanceWithATakenNameTakesOver(t *testing.T) {
+	withStandbys(t, "last", "failover: {prefer: [a], failbackAfter: 1h}", standbyTokens(), func(t *testing.T, s *standbyService) {
+		s.start(0, "b")
+		time.Sleep(time.Second)
+		if err := s.register(s.logIn(1, "a", time.Hour), "a"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		s.answers(2, "b")
+
+		if err := s.register(s.join(2, "a"), "anonymous"); err != nil {
+			t.Fatal(err)
+		}
+		s.answers(2, "anonymous")
+	})
+}
+
 func TestTwinsShareTheKeys(t *testing.T) {
 	withStandbys(t, "random", "selection: {by: Key}, failover: {}", "", func(t *testing.T, s *standbyService) {
 		s.start(0, "a")

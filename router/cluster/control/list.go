@@ -266,6 +266,7 @@ func (d *RecordsChange) applied() bool { return len(d.Add)+len(d.Remove) == 0 }
 func (m *Machine) setVersion(p *Peer, version uint64) {
 	if !p.Synced {
 		p.Synced = true
+		p.syncedAt = m.Now
 		m.election.NoteRegistrationsReceived()
 		m.dropGrants(func(_ wamp.ID, g *pendingGrant) bool { return g.to == p.ID && g.linkCount < p.linkCount })
 	}

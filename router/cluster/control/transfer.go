@@ -2,12 +2,17 @@ package control
 
 import (
 	"slices"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
 // A router can have hundreds of thousands of registry records. So a full copy of them is built, compared and searched
 // without the Machine's lock, and applied in batches.
+
+// replayTime allows for the changes that follow a full copy. They can be older than the copy, and briefly show an instance as
+// active that has already yielded. An active instance that asked for a new term meanwhile would yield too.
+const replayTime = 100 * time.Millisecond
 
 // ListTransfer is a pending transfer of all of this router's sessions, registrations, subscriptions and testaments to
 // another router.
@@ -19,7 +24,7 @@ type ListTransfer struct {
 }
 
 // sendWholeList starts sending a full copy of this router's registry records to p. The copy is completed in the background.
-// Changes made meanwhile may already be in it, and are sent again behind it, which is harmless.
+// Changes made meanwhile may already be in it, and are sent again behind it; see replayTime.
 func (m *Machine) sendWholeList(p *Peer) {
 	m.FlushOwn()
 	if p.transfer != nil {

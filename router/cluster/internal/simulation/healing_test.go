@@ -37,3 +37,13 @@ func TestHolderOfTheLargerSideStaysAfterASplit(t *testing.T) {
 		}
 	}
 }
+
+// When a split ends, one of the two holders stays active. In this scenario, the other holder yields while its router prepares its
+// list of registrations, so the changes behind that list show it as active once more.
+func TestChangesBehindAListElectNoThirdInstance(t *testing.T) {
+	t.Parallel()
+	const seed = 201691
+	if err := runRecovery(t, seed).net.failed; err != nil {
+		t.Error(err)
+	}
+}

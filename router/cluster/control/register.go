@@ -185,17 +185,24 @@ func (m *Machine) removeSessionRecords(session wamp.ID, all, away bool) (more bo
 	return false
 }
 
+// selectRegisterRequests returns the pending registration requests that satisfy the predicate, oldest first. The fixed order
+// makes simulations reproducible.
+func (m *Machine) selectRegisterRequests(which func(*pendingRegistration) bool) []*pendingRegistration {
+	var selected []*pendingRegistration
+	for _, a := range m.pendingRegistrations {
+		if which(a) {
+			selected = append(selected, a)
+		}
+	}
+	slices.SortFunc(selected, func(a, b *pendingRegistration) int { return cmp.Compare(a.number, b.number) })
+	return selected
+}
+
 // abandonRegisterRequests marks the pending registration requests of a closed session, oldest first, so that the
 // registrations are not made even if they are approved.
 func (m *Machine) abandonRegisterRequests(session wamp.ID) {
-	var open []*pendingRegistration
-	for _, a := range m.pendingRegistrations {
-		if a.key.Session == session && !a.sessionClosed {
-			open = append(open, a)
-		}
-	}
-	slices.SortFunc(open, func(a, b *pendingRegistration) int { return cmp.Compare(a.number, b.number) })
-	for _, a := range open {
+	isOpen := func(a *pendingRegistration) bool { return a.key.Session == session && !a.sessionClosed }
+	for _, a := range m.selectRegisterRequests(isOpen) {
 		a.sessionClosed = true
 		m.failIfSessionEnding(a.callee, a.done)
 		for _, f := range m.takeDependents(a) {
@@ -231,12 +238,17 @@ func (m *Machine) sendDueRegisterRequests() {
 // expireRegisterRequests fails the registration requests that have timed out, or all of them if this router is cut off from the majority
 // of routers.
 func (m *Machine) expireRegisterRequests() {
-	for _, a := range m.pendingRegistrations {
+	inMinority := m.Table.InMinority.Load()
+	mustFail := func(a *pendingRegistration) bool {
+		return inMinority || (!m.Now.Before(a.deadline) && !m.Now.Before(a.deadline.Add(m.extraApprovalTimeout(a))))
+	}
+	for _, a := range m.selectRegisterRequests(mustFail) {
 		switch {
-		case m.Table.InMinority.Load():
+		case m.pendingRegistrations[a.number] != a: // the failure of an older request has ended this one
+		case inMinority:
 			m.removePendingRegistration(a)
 			m.failRegisterRequest(a, m.Table.MinorityError(fmt.Sprintf("%q cannot be registered", a.key.URI)))
-		case !m.Now.Before(a.deadline) && !m.Now.Before(a.deadline.Add(m.extraApprovalTimeout(a))):
+		default:
 			m.removePendingRegistration(a)
 			m.failRegisterRequest(a, &registry.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
 				"no router could decide on the registration of %q within %v: the cluster is electing an owner; try again", a.key.URI, OwnerTimeout)})
@@ -297,14 +309,7 @@ func (m *Machine) ownerPeer(owner *registry.Member) *Peer {
 // requeueRegisterRequests queues the registration requests that satisfy the predicate for resending, oldest first. It is
 // used when their answers are lost, or would come from a router that no longer owns the procedure.
 func (m *Machine) requeueRegisterRequests(which func(*pendingRegistration) bool) {
-	var again []*pendingRegistration
-	for _, a := range m.pendingRegistrations {
-		if which(a) {
-			again = append(again, a)
-		}
-	}
-	slices.SortFunc(again, func(a, b *pendingRegistration) int { return cmp.Compare(a.number, b.number) })
-	for _, a := range again {
+	for _, a := range m.selectRegisterRequests(which) {
 		m.queueRegisterRequest(a, time.Time{})
 	}
 }

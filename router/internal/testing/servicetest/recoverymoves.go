@@ -160,7 +160,10 @@ func (w *RecoveryWorld) mustYield(s *service) bool {
 // edit, beside a renamed release, and for the count in service.ejections.
 func (w *RecoveryWorld) mayLoseByReconnect(s *service, to *member) bool {
 	isRenamed := !s.hasAllOf(s.active, to) && !s.hasAllOf(to, s.active)
-	return w.wasAffected(s.active, s.since, RouterRestarts) && (isRenamed || w.wasEdited(s.since))
+	// An edit of the service's procedures takes effect with a new term, which waits for open streams.
+	listsOthers := func(v *manifest) bool { return v.listsFuture != w.declared.listsFuture }
+	isEditPending := s.uri == mainURI && w.Stats["stream"] > 0 && w.anyManifest(s.since-w.handoverTime(), listsOthers)
+	return w.wasAffected(s.active, s.since, RouterRestarts) && (isRenamed || isEditPending || w.wasEdited(s.since))
 }
 
 // mayReplace reports whether m may replace an active instance that is healthy.

@@ -74,6 +74,7 @@ func (sim *simulator) runKubelets(c *cluster) {
 		if ready != p.ready {
 			p.ready = ready
 			p.readyChanged = now
+			c.readyAt[c.readyPods()] = now // the operator can read the pods between two changes of one tick
 		}
 		if ready && !p.hasServed {
 			p.hasServed = true

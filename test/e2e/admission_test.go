@@ -85,7 +85,7 @@ func (s *testCluster) enforcePolicies(t *testing.T, ctx context.Context) {
 	})
 }
 
-// copyToMirror loads a program into the nodes, as the mirror's copy of a router image.
+// copyToMirror builds a router image from program, names it mirror+image, and loads it onto the nodes.
 func (s *testCluster) copyToMirror(t *testing.T, ctx context.Context, image, program string) {
 	t.Helper()
 	repository, tag, _ := strings.Cut(mirror+image, "/wamp-router:")

@@ -110,7 +110,8 @@ type callee struct {
 type suspectedSkip struct {
 	Fault
 	callee *callee
-	// repeated is set for the first skip of a call that went to the same callee as the previous call.
+	// repeated is true if the call that skipped this callee went to the same callee as the call before.
+	// If that call skipped several callees, only the first is marked.
 	repeated bool
 	// owedSince is the number of the last call up to which the skipped callee had missed no turn.
 	owedSince   int64

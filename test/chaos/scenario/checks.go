@@ -82,7 +82,7 @@ func (r *Run) judgeHistories(stalls []stall) error {
 	}
 	for i, h := range r.churn.Histories() {
 		ops := slices.Concat(h.Ops, troubles)
-		if h.Sides != nil { // Each side of a split is checked separately, and has no faults of its own.
+		if h.Sides != nil { // Each side of a split is checked as a healthy cluster of its own, so the troubles are left out.
 			ops = h.Ops
 		}
 		if r.scenario.Majority {

@@ -8,7 +8,7 @@ import (
 )
 
 // The preferred instance A stays active at r0 during a long split, and B becomes active at r1. When the split ends, the routers
-// send each other their lists and terms. In whichever order these arrive, B stays active for failbackAfter.
+// exchange their lists of candidates and their terms. In whichever order these arrive, B stays active for failbackAfter.
 func TestFailbackWaitsWhicheverListArrivesFirstAfterASplit(t *testing.T) {
 	for name, beginHealing := range map[string]func(*clusterState){
 		"the list with A arrives first": func(w *clusterState) {

@@ -34,7 +34,7 @@ func (w *simCluster) sending(l *simLink, f *wire.Frame) {
 	}
 }
 
-// arriving records that a turn has reached the callee's replica.
+// arriving records that a round-robin call has reached the callee's replica.
 func (w *simCluster) arriving(l *simLink, f *wire.Frame) {
 	if f.Kind != wire.KindDispatchedCall {
 		return

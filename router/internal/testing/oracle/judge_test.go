@@ -165,8 +165,8 @@ func (r *run) refusedForMemory(c *call) bool {
 	return flooded && busy
 }
 
-// missedGoodbye reports whether the caller did not read for a second of a drain, and its connection was
-// closed meanwhile.
+// missedGoodbye reports whether the caller stopped reading for at least a second while its router was draining,
+// and its connection was closed meanwhile.
 func (r *run) missedGoodbye(c *call) bool {
 	s := c.from
 	return slices.ContainsFunc(r.outages, func(o *outage) bool {

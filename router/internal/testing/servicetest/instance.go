@@ -164,8 +164,8 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 	})
 }
 
-// hasOtherServingInstance reports whether another instance serves calls beside this one. Without one, a call that the instance sent
-// to its own service after it has unregistered would wait for its own restart.
+// hasOtherServingInstance reports whether another instance serves calls beside this one. If none does, this instance must not
+// call its own service after unregistering: the call would wait until this instance has restarted.
 func (i *instance) hasOtherServingInstance() bool {
 	drained := i.w.declared.drained
 	return i.w.declared.pool() && !i.w.scenario.editsInvoke && (drained == "" || drained == i.program.name)

@@ -55,7 +55,8 @@ func (g *eastGroup) runner() int {
 	return slices.IndexFunc(g.jobs, func(j *job) bool { return j.state().term != 0 })
 }
 
-// withEastGroup runs a test for each way to favor the group. The oldest of its instances has the job.
+// withEastGroup runs a test twice: with the instances east-* in failover.prefer, and as the stable instances of a pool.
+// At the start, the oldest of them holds the lease and runs the job.
 func withEastGroup(t *testing.T, size int, test func(t *testing.T, g *eastGroup, spare *job)) {
 	t.Parallel()
 	for name, favored := range favoredGroups {

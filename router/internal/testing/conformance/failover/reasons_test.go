@@ -179,8 +179,8 @@ func TestOptionalProceduresDelayNoRelease(t *testing.T) {
 	})
 }
 
-// After an edit is undone, a procedure without failover changes its callee without waiting for open calls. Until b unregisters, it
-// stays active although the invocation policy would choose a.
+// A temporary traffic or failover setting makes instance b active. After the setting is removed, b stays active, although the
+// invocation policy would choose instance a. When b unregisters, a takes over without waiting for b's open call.
 func TestProcedureWithoutFailoverWaitsForNoCallAfterAnUndoneEdit(t *testing.T) {
 	t.Parallel()
 	plain := routertest.Procedure("svc.a", "invoke: first")

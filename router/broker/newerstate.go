@@ -18,7 +18,8 @@ import (
 // testament, which each router delivers at its own time when the device's previous router is lost.
 
 // retainedByNewerSession returns the retained event that e must not replace, or nil. That applies if the router publishes e on a
-// session's behalf, as for a testament, and a newer open session with the same authid has published the retained event.
+// session's behalf, as for a testament, and a newer open session with the same authid has published the retained event. That
+// session must have joined within testamentSuppressionWindow.
 func (b *Broker) retainedByNewerSession(e *cluster.Event) *cluster.Event {
 	by, ok := publisherIdentityOf(e)
 	if !ok || !by.publishedByRouter {

@@ -17,7 +17,7 @@ type directCallRealm interface {
 var _ directCallRealm = (*cluster.Realm)(nil)
 
 // findCallees implements addressed.FindProcedure, which lists the callees to which a call of a procedure can be directed.
-// The caller needs permission to call that procedure.
+// The caller needs permission to call that procedure too, so a role's authorizer is asked about both URIs.
 func (m *Meta) findCallees(a *arguments) (result, error) {
 	realm, ok := m.realm.(directCallRealm)
 	if !ok {

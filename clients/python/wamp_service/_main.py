@@ -118,7 +118,8 @@ def run_until_signal(services: Sequence[Startable], runs: Runs, main: Main | Non
 def refuse_import_by_child() -> None:
     """Raises RuntimeError if a multiprocessing child is importing the main program.
 
-    A child that is not forked does so at its start, and run would block that import.
+    A child that is not forked does so at its start, and run would block that import. A run in another thread
+    does not block it, and raises nothing.
     """
     if threading.current_thread() is not threading.main_thread():
         return

@@ -592,6 +592,7 @@ def run(
     `main` is canceled if it still runs when the services have stopped. If logging is not configured, the log is
     written to standard error. `lifespan` is as in `Service.run`.
     """
+    # A child of multiprocessing may run a main without handlers during its import, since that run ends with main.
     if main is None or any(service._wamp_service.declared.has_handlers for service in services):
         refuse_import_by_child()
     run_until_signal(services, lambda: [service._wamp_service.run for service in services], main, lifespan)

@@ -288,6 +288,8 @@ func (m *Machine) sendAcks() {
 // CheckVersion compares the gossiped version of another router's registry records with the local copy. If the copy is older
 // although the link is up, a change was lost or is still in transit. To find out which, it sends a probe, whose answer
 // arrives behind any change in transit.
+//
+// This is only a safety net against defects: a link loses no change without breaking, and each new link compares versions.
 func (m *Machine) CheckVersion(id member.ID, version uint64) {
 	if p := m.Peer(id); p != nil && p.Linked && p.Synced && p.Version < version && p.versionProbe == 0 {
 		m.lastProbe++

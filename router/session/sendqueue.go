@@ -300,8 +300,13 @@ func (q *sendQueue) fullForLocked(size int) bool {
 
 // awaitEncoder waits while only the router's own work keeps a call of size bytes out of the queue, and reports whether the
 // call then fits. After a timeout, no sender waits until the first message has been sent.
+//
+// The timeout counts from when the call was read. Senders of large calls get here one after another, each with a permit to
+// convert. If each waited anew, the realm's calls to other callees would get no permit until all these calls were compressed.
 func (q *sendQueue) awaitEncoder(via *backlog.Via, size int) (fits bool) {
-	ctx, cancel := context.WithTimeout(context.Background(), maxEncoderWait)
+	readAt := via.Now()
+	waited := time.Duration(backlog.Now() - readAt)
+	ctx, cancel := context.WithTimeout(context.Background(), maxEncoderWait-waited)
 	defer cancel()
 	err := q.waitWhile(ctx, via, func() bool {
 		fits = !q.fullForLocked(size)

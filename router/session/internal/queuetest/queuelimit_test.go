@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
@@ -129,4 +130,40 @@ func TestLocalSenderWaitsAtTheLimitUntilMemoryIsFree(t *testing.T) {
 			t.Error("the sender still waits a second after other sessions have freed the memory, want it to go on")
 		}
 	})
+}
+
+// limitedConn is a connection with a small send buffer, whose client has read everything.
+type limitedConn struct{ *wamptest.Conn }
+
+func (limitedConn) Output() contract.Output {
+	return contract.Output{SoftLimit: 256 << 10, HardLimit: 4 << 20}
+}
+
+// The sender of a large call holds a permit that the realm's other callers need. So the time that it has waited for the permit
+// counts toward its wait for the callee's queue.
+func TestCallWaitsForAQueueAtMostASecondAfterItWasRead(t *testing.T) {
+	const size = 400 << 10
+	for sinceRead, want := range map[time.Duration]time.Duration{0: time.Second, time.Second / 4: 3 * time.Second / 4, time.Minute: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			s := session.NewRequest(t.Context(), session.Config{}, limitedConn{wamptest.NewConn(wamp.JSON)})
+			s.Admitted("realm1", auth.Identity{}, nil)
+			t.Cleanup(s.AwaitDeferred)
+			holdEncoders(t)
+			payload := wamp.MustPayload(wamp.MessagePack, []any{strings.Repeat("x", size)}, nil)
+			for range 2 {
+				must.Succeed(t, s.Defer(nil, contract.Deferred{Message: wamp.Message{Type: wamp.Result, Request: 1, Payload: payload}}))
+			}
+
+			var via backlog.Via
+			via.Now() // records when the call was read
+			time.Sleep(sinceRead)
+			began := time.Now()
+			if !s.FullFor(&via, size) {
+				t.Error("the queue has room for the call, want it to be full")
+			}
+			if got := time.Since(began); got != want {
+				t.Errorf("a call that was read %v ago waited %v, want %v", sinceRead, got, want)
+			}
+		})
+	}
 }

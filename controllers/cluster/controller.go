@@ -79,6 +79,8 @@ type Reconciler struct {
 	clusterStateStore clusterStateStore
 	nodes             *placement.Nodes
 	trials            imageTrials
+	// capacityChecks has an element for each check of a replacement pod that is running.
+	capacityChecks chan struct{}
 	// scc detects whether the Kubernetes cluster has OpenShift's security context constraints.
 	scc sccDetector
 	// reportedOwners maps each WampCluster that another operator manages to that operator's name. An entry means that the

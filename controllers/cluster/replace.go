@@ -33,6 +33,13 @@ const capacityCheckInterval = 15 * time.Second
 // pods can be created without the webhook.
 const capacityCheckTimeout = 15 * time.Second
 
+// maxCapacityChecks limits how many WampClusters check a replacement pod at once. An update goes on if its check times out,
+// so the checks must not make each other wait at a slow webhook. capacityRetryDelay is the pause after finding no free turn.
+const (
+	maxCapacityChecks  = 4
+	capacityRetryDelay = time.Second
+)
+
 // rollout is the state of a rolling update that is kept between reconciles. It is not persisted: a restarted operator
 // reaches the same decisions, only slightly later.
 type rollout struct {
@@ -144,7 +151,13 @@ func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 		s.decision = decide(view)
 	}
 	if s.decision.needsStartChecks {
-		view.obstacle = r.updateObstacle(ctx, s, set, pod)
+		obstacle, checked := r.updateObstacle(ctx, s, set, pod)
+		if !checked {
+			s.decision = decision{action: actionWait, reason: ReasonRollingOut, message: "The update waits for the dry runs of other WampClusters."}
+			s.requeueAfter(capacityRetryDelay)
+			return nil
+		}
+		view.obstacle = obstacle
 		s.decision = decide(view)
 	}
 	if s.decision.action == actionWait {
@@ -168,7 +181,7 @@ func (r *Reconciler) recheckAfter(s *scope) time.Duration {
 	case reasonImageTrialFailed:
 		return failedCanaryPollInterval
 	}
-	return max(settleDelay, capacityCheckInterval-r.Now().Sub(s.memory.rollout.capacity.at))
+	return max(capacityRetryDelay, capacityCheckInterval-r.Now().Sub(s.memory.rollout.capacity.at))
 }
 
 // replace evicts or deletes pod, after verifying with the API server that the cached StatefulSet is up to date.
@@ -190,12 +203,19 @@ func (r *Reconciler) replace(ctx context.Context, s *scope, set *appsv1.Stateful
 }
 
 // updateObstacle returns why the replacement for the given router pod could not be created or scheduled. If the check itself
-// fails, it returns no obstacle, so that the update continues.
-func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.StatefulSet, router *corev1.Pod) placement.Obstacle {
+// fails, it returns no obstacle, so that the update continues. While too many other checks are running, it repeats the
+// previous obstacle, or returns false if there is none.
+func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.StatefulSet, router *corev1.Pod) (placement.Obstacle, bool) {
 	last := &s.memory.rollout.capacity
 	inputs := string(router.UID) + " " + set.Status.UpdateRevision
 	if last.inputs == inputs && s.now.Sub(last.at) < capacityCheckInterval {
-		return last.obstacle
+		return last.obstacle, true
+	}
+	select {
+	case r.capacityChecks <- struct{}{}:
+		defer func() { <-r.capacityChecks }()
+	default:
+		return last.obstacle, last.inputs == inputs && last.obstacle.Message != ""
 	}
 	bounded, cancel := context.WithTimeout(ctx, capacityCheckTimeout)
 	defer cancel()
@@ -212,7 +232,7 @@ func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.S
 	if ctx.Err() == nil {
 		*last = capacityCheck{inputs: inputs, at: r.Now(), obstacle: obstacle}
 	}
-	return obstacle
+	return obstacle, true
 }
 
 // uncached returns a client that reads from the API server.

@@ -116,6 +116,11 @@ func (sim *simulator) failureOf(r request) *failure {
 	if flaw.admitsDryRuns {
 		return nil
 	}
+	if flaw.serial {
+		delay := max(0, time.Until(sim.webhookIdleAt)) + flaw.refusal.delay
+		sim.webhookIdleAt = time.Now().Add(delay)
+		return &failure{err: flaw.refusal.err, delay: delay}
+	}
 	return flaw.refusal
 }
 

@@ -19,6 +19,8 @@ type flaw struct {
 	// the error. If withoutEvent is set, that controller's event is lost.
 	refusal                     *failure
 	admitsDryRuns, withoutEvent bool
+	// serial is true if the refusing webhook handles one dry run at a time, so that concurrent ones add up their delays.
+	serial bool
 	// status, if set, is the permanent status of a pod whose router never runs. Otherwise router is the router's behavior.
 	status *corev1.PodStatus
 	router behavior

@@ -13,6 +13,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 func TestUnusableSecretHoldsAnUpdate(t *testing.T) {
@@ -51,6 +52,35 @@ func TestDryRunThatFailsOnlyForTheNewTemplateHoldsAnUpdate(t *testing.T) {
 		sim.beginFault(fault{failure{err: errUnexplained}, "all dry runs", request.isDryRun})
 		sim.edit(c, flaw{})
 		sim.awaitUpdate(c, time.Minute)
+	})
+}
+
+// An update goes on if its dry run times out. So the dry runs of many WampClusters must not all queue at a slow webhook.
+func TestSlowWebhookHoldsTheUpdatesOfManyWampClusters(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
+	simulate(t, 1, func(sim *simulator) {
+		var clusters []*cluster
+		for i := range 10 {
+			clusters = append(clusters, sim.addCluster(fmt.Sprint("demo", i), 1))
+		}
+		for _, c := range clusters {
+			sim.awaitUpdate(c, time.Minute)
+		}
+
+		unsigned := flaw{name: "the image is not signed", refusal: &failure{err: errForbidden, delay: 2 * time.Second}, serial: true}
+		for _, c := range clusters {
+			sim.edit(c, unsigned)
+		}
+		for _, c := range clusters {
+			sim.awaitReason(c, v1alpha1.ConditionStalled, "NoRoom", time.Minute)
+		}
+
+		for _, c := range clusters {
+			sim.edit(c, flaw{})
+		}
+		for _, c := range clusters {
+			sim.awaitUpdate(c, time.Minute)
+		}
 	})
 }
 

@@ -37,8 +37,9 @@ type instanceProcedures struct {
 	// ejected maps each procedure for which routers skip the session, because it failed several calls in a row, to the time
 	// when that ends.
 	ejected map[Key]uint32
-	// registeredAt is when the session registered its first procedure of the service, or a new one that is not optional.
-	// lastAddedAt is the later of that time and the last configuration change, which rebuilds this set of procedures.
+	// registeredAt is when the session registered its first procedure of the service, or a new one that is required or has
+	// the policy single. lastAddedAt is the later of that time and the last configuration change, which rebuilds this set of
+	// procedures.
 	lastAddedAt, registeredAt time.Time
 }
 
@@ -130,7 +131,8 @@ func (m *Machine) addInstanceProcedure(service, procedure Key, e *registry.Entry
 		m.proceduresByInstance[service][e.Session] = r
 		m.noteRole(service, e.Session)
 	}
-	if !r.remove(procedure) && !m.isOptional(procedure) {
+	// With the policy single, an optional procedure counts too. Another instance could otherwise take the remaining ones.
+	if !r.remove(procedure) && (e.Invoke == registry.Single || !m.isOptional(procedure)) {
 		r.lastAddedAt = m.now
 		r.registeredAt = m.now
 	}
@@ -241,8 +243,8 @@ func lackedBy(own, other *instanceProcedures) []Key {
 	return succession.Missing(maps.Keys(own.procedures), other.has, optional, compareKeys)
 }
 
-// isStillRegistering reports whether session has registered a required procedure of c's service within the last
-// registrationQuietPeriod. If so, it sets a timer for c at the end of that time.
+// isStillRegistering reports whether session has added a procedure of c's service within the last registrationQuietPeriod; see
+// instanceProcedures.registeredAt for which ones count. If so, it sets a timer for c at the end of that time.
 func (m *Machine) isStillRegistering(c *candidate, session wamp.ID) bool {
 	r := m.proceduresByInstance[c.key][session]
 	if r == nil || m.now.Sub(r.lastAddedAt) >= registrationQuietPeriod {

@@ -97,3 +97,18 @@ func TestInstanceOfSingleThatDoesNotAskAgainReplacesNothing(t *testing.T) {
 		f.servedBy("partial", fiveProcedures[:3]...)
 	})
 }
+
+// With invoke single, a second instance takes no optional procedure that the first has yet to register. Otherwise the first
+// instance's REGISTER would be refused, and calls of that procedure would not reach the active instance.
+func TestSecondInstanceOfSingleWaitsWhileOptionalProceduresAreRegistered(t *testing.T) {
+	const procedures = belowSvc + ", {uri: svc.plugin., match: prefix, optional: true}"
+	withFenced(t, "single", serviceWith("svc", procedures, "invoke: single"), func(_ *testing.T, f *fenced) {
+		first := f.start(0, "first", "svc.a")
+		f.start(1, "second", "other.p").keepRegistering(time.Minute, "svc.plugin.p5")
+		for i := range 6 {
+			time.Sleep(400 * time.Millisecond)
+			first.register(fmt.Sprint("svc.plugin.p", i))
+		}
+		f.servedBy("first", "svc.a", "svc.plugin.p5")
+	})
+}

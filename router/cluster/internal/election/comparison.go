@@ -39,7 +39,7 @@ type instanceComparison struct {
 	// that could become active and is at least that healthy.
 	bestCoverageByHealth [succession.Lost + 1]procedureCoverage
 	// betterStandbys holds the standbys that should replace the active instance because they offer procedures that it lacks.
-	// comparedActive is the session of the active instance that they were compared with.
+	// comparedActive is the session of the active instance that they were compared with, or 0 while none is active.
 	betterStandbys map[wamp.ID]pendingTakeover
 	comparedActive wamp.ID
 	// compareAt is when the instances' registered procedures are compared next, or zero if no comparison is scheduled.
@@ -59,7 +59,7 @@ func (a procedureCoverage) less(b procedureCoverage) bool {
 // procedures.
 type pendingTakeover struct {
 	// since is when the standby was first found to offer procedures that the active instance lacks, and dueAt is when it may
-	// take over.
+	// take over. A change of the active instance keeps since, or instances that keep restarting would hold off a release for ever.
 	since, dueAt time.Time
 }
 
@@ -82,6 +82,7 @@ func (m *Machine) compareInstances(el *election, list *registry.CalleeList) {
 	if m.declared[el.key] != nil {
 		leastRank := m.minComparedRank(el, list)
 		next.bestCoverageByHealth = m.bestCoverage(el, list, leastRank)
+		next.betterStandbys = el.betterStandbys // a probation goes on while no instance is active
 		if holder != nil && !holder.Left() {
 			next.comparedActive = holder.Session
 			next.betterStandbys = m.findBetterStandbys(el, list, holder, leastRank)
@@ -176,11 +177,7 @@ func (m *Machine) findBetterStandbys(el *election, list *registry.CalleeList, ho
 		if e == holder || !e.Eligible() || health > 0 || e.Standing().Rank < leastRank || m.proceduresByInstance[el.key][e.Session] == nil {
 			continue
 		}
-		since := m.now
-		last, known := el.betterStandbys[e.Session]
-		if known && el.comparedActive == holder.Session {
-			since = last.since
-		}
+		since := cmp.Or(el.betterStandbys[e.Session].since, m.now)
 		dueAt, challenges := m.computeTakeoverTime(el, holder, e, needed, since)
 		if !challenges {
 			continue

@@ -213,3 +213,21 @@ func TestProcedureWithoutFailoverWaitsForNoCallAfterAnUndoneEdit(t *testing.T) {
 		})
 	}
 }
+
+// The probation of a standby with an added procedure goes on when the active instance changes. Otherwise a release could never
+// replace preferred instances that keep ending within that time.
+func TestProbationOutlastsChangesOfTheActiveInstance(t *testing.T) {
+	withFenced(t, "first", routertest.Service("svc", "failover: {prefer: [east-*]}"), func(_ *testing.T, f *fenced) {
+		active := f.start(0, "east-0", "svc.a")
+		time.Sleep(2 * time.Second)
+		f.start(1, "v2", "svc.a", "svc.added")
+		for i := range 3 {
+			next := f.start(i, fmt.Sprint("east-", i+1), "svc.a")
+			time.Sleep(2 * time.Second)
+			active.sayGoodbye()
+			active = next
+		}
+		time.Sleep(time.Second)
+		f.servedBy("v2", "svc.a")
+	})
+}

@@ -103,11 +103,13 @@ func (w *RecoveryWorld) noteEnd(m *member) {
 func (w *RecoveryWorld) judgeMove(s *service, to *member) {
 	from := s.active
 	// A third instance may have been active in between without getting any work. It has since ended, or has yielded to an instance
-	// that is newer under the policy last, or preferred in another version of the manifest or at the end of a split.
+	// that is newer under the policy last, or preferred in another version of the manifest or at the end of a split. Or it had a
+	// reason to take over, and the other routers then lost contact with its router.
 	hasReplaced := func(m *member) bool {
 		mayFailBack := w.wasEdited(s.since) || w.wasAffected(m, s.since, RouterIsCutOff, RouterPauses)
 		hasYielded := m.open && (m.stopping || w.isNewer(s, to, m) || (mayFailBack && w.mayRank(s, to, m, higher)))
-		return m != from && (m == to || m.endedAt > s.since || hasYielded) && w.mayReplace(s, m)
+		wasLost := m.open && w.wasAffected(m, s.since, RouterIsCutOff, RouterPauses) && w.hasReasonToReplace(s, m)
+		return m != from && (m == to || m.endedAt > s.since || hasYielded || wasLost) && w.mayReplace(s, m)
 	}
 	from.hadToYield = false
 	switchovers := w.switchoversOf(s, s.since)
@@ -168,6 +170,12 @@ func (w *RecoveryWorld) mayLoseByReconnect(s *service, to *member) bool {
 
 // mayReplace reports whether m may replace an active instance that is healthy.
 func (w *RecoveryWorld) mayReplace(s *service, m *member) bool {
+	isBeyondSplit := w.wasAffected(m, s.since, RouterIsCutOff, RouterPauses) // each side of a split has an active instance
+	return isBeyondSplit || w.hasReasonToReplace(s, m)
+}
+
+// hasReasonToReplace reports whether the router of a healthy active instance may hand over to m.
+func (w *RecoveryWorld) hasReasonToReplace(s *service, m *member) bool {
 	active := s.active
 	restores := func(uri string) bool {
 		wasServed := slices.ContainsFunc(s.formerlyActive, func(f *member) bool { return slices.Contains(f.program.uris, uri) })
@@ -175,12 +183,11 @@ func (w *RecoveryWorld) mayReplace(s *service, m *member) bool {
 		return s.uri == mainURI && (wasServed || isListed) && !slices.Contains(active.program.uris, uri)
 	}
 	hasReconnected := m.startedAt == active.startedAt
-	isBeyondSplit := w.wasAffected(m, s.since, RouterIsCutOff, RouterPauses) // each side of a split has an active instance
 	hasMore := !s.hasAllOf(active, m) && w.hasWaited(m, probation)
 	failsBack := s.home != plainProcedure && w.mayRank(s, m, active, higher) && w.hasWaited(m, w.failbackWait(s, m))
 	// In a pool only the job moves, so the successor need not have all procedures.
 	isComplete := s.hasAllOf(m, active) || w.Scenario.first.pool()
-	return hasReconnected || isBeyondSplit || slices.ContainsFunc(m.program.uris, restores) || (isComplete && (hasMore || w.isNewer(s, m, active) || failsBack))
+	return hasReconnected || slices.ContainsFunc(m.program.uris, restores) || (isComplete && (hasMore || w.isNewer(s, m, active) || failsBack))
 }
 
 // isNewer reports whether the policy last lets m replace other.

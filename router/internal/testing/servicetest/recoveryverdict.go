@@ -142,9 +142,10 @@ func (w *RecoveryWorld) keepJudging() {
 	}
 }
 
-// allowedWait returns how long a handover may hold back a short call or the job.
+// allowedWait returns how long a handover may hold back a short call or the job. The promise is maxWait. The judge demands less
+// while there is nothing to wait for: no stream, and no edit of a pool's traffic that has reached only some routers.
 func (w *RecoveryWorld) allowedWait() time.Duration {
-	if w.Stats["stream"] > 0 {
+	if w.Stats["stream"] > 0 || (w.Scenario.first.pool() && w.wasEdited(w.driver.Now()-callInterval)) {
 		return maxWait + callInterval
 	}
 	return slack

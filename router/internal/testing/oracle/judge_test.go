@@ -184,7 +184,10 @@ func (r *run) mayBeLost(c *call) bool {
 		}
 	}
 	for _, s := range r.calleesOf(c.procedure) {
-		if (s.left || s.expired) && r.mayBeSent(c, around(s.life.to, slack)) {
+		end := around(s.life.to, slack)
+		// A waiting call is also sent to a new callee that leaves before it has read REGISTERED.
+		wasNew := s.unconfirmed[c.procedure] && c.life.overlaps(end)
+		if (s.left || s.expired) && (wasNew || r.mayBeSent(c, end)) {
 			return true
 		}
 	}

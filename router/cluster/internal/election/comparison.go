@@ -244,7 +244,8 @@ func (m *Machine) computeTakeoverTime(el *election, holder, standby *registry.En
 	case !hasMore && (!restores || el.history.hasServedAll):
 		return noTime, false
 	case t.hasFailed(m.now) && other.has(t.procedure) && !own.has(t.procedure):
-		return since.Add(t.probationTime()), true
+		// The standby may have waited since before another instance of its release failed. That time does not count.
+		return slices.MaxFunc([]time.Time{since, t.failedAt}, time.Time.Compare).Add(t.probationTime()), true
 	case !restores:
 		return since.Add(probationTime), true
 	case !hasMore: // give the standby time to register the active instance's other procedures

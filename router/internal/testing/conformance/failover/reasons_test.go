@@ -231,3 +231,25 @@ func TestProbationOutlastsChangesOfTheActiveInstance(t *testing.T) {
 		f.servedBy("v2", "svc.a")
 	})
 }
+
+// The longer probation of a failed release counts from its last failure, also for instances that were already waiting then.
+// Otherwise each instance of a release that crashes at its first call would take the service on a schedule of its own.
+func TestProbationOfAFailedReleaseCountsFromItsLastFailure(t *testing.T) {
+	withFenced(t, "first", routertest.Service("svc", ""), func(_ *testing.T, f *fenced) {
+		f.start(0, "v1", "svc.a")
+		time.Sleep(2 * time.Second)
+		crashing := f.start(1, "v2-0", "svc.a", "svc.added")
+		f.start(2, "v2-1", "svc.a", "svc.added")
+		time.Sleep(4 * time.Second)
+		for f.startCall("svc.a", 0).await().instance == "v1" {
+			time.Sleep(10 * time.Millisecond)
+		}
+		f.startCall("svc.a", time.Second)
+		time.Sleep(10 * time.Millisecond)
+		crashing.Kill()
+		time.Sleep(18 * time.Second)
+		f.servedBy("v1", "svc.a")
+		time.Sleep(4 * time.Second)
+		f.servedBy("v2-1", "svc.a")
+	})
+}

@@ -137,19 +137,21 @@ func TestStormEndsWithAboutOneRequestForEachClient(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for _, c := range []struct {
 		workers, clients int
-		each, stall      time.Duration
+		// A call takes the time each, give or take spread.
+		each, spread, stall time.Duration
 	}{
 		{workers: 1, clients: 10, each: 400 * ms},
 		{workers: 1, clients: 300, each: 500 * ms},
 		{workers: 1, clients: 1500, each: 10 * ms},
 		{workers: 1, clients: 10_000, each: 2 * ms},
 		{workers: 1, clients: 1000, each: 20 * ms, stall: 12 * time.Second},
-		{workers: 4, clients: 300, each: time.Second},
+		// Calls of exactly one second would put answers, probes and timeouts on the same instant, in the scheduler's order.
+		{workers: 4, clients: 300, each: time.Second, spread: time.Microsecond},
 		{workers: 50, clients: 1000, each: 2 * time.Second},
 	} {
 		work := c.each * time.Duration(c.clients) / time.Duration(c.workers)
 		s := scenario{
-			workers: c.workers, speed: speed{from: c.each, to: c.each}, burst: c.clients,
+			workers: c.workers, speed: speed{from: c.each - c.spread, to: c.each + c.spread}, burst: c.clients,
 			stallAt: time.Second, stall: c.stall, deadline: 10 * time.Minute,
 		}
 		o := check(t, s)

@@ -24,7 +24,7 @@
 // Additions are free, except for exported Go names outside the packages for users (see the package goapi).
 // A record is never edited. After a release, run these tests on the released commit, and then record it there:
 //
-//	go test -C test -count=1 ./released ./released/goapi -run TestInterfaces -args -write v0.14.0
+//	go test -C test -count=1 ./released ./released/goapi -run TestInterfaces -args -write v0.15.0
 //
 // Delete the folder and the command lines of the release before it, add the new one to package previous, and raise the
 // version in Chart.yaml.

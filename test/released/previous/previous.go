@@ -16,9 +16,9 @@ import (
 
 const (
 	// Commit is the commit of the previous release, from which upgrades are tested.
-	Commit = "4e8ae9a2e49cf645a139c6280eb5113982851d95"
+	Commit = "a0718fb1b2abf4b16ee2f310a8df40dcd67f5651"
 	// Tag is the previous release's image tag, which equals its chart's appVersion.
-	Tag = "0.13.0"
+	Tag = "0.14.0"
 )
 
 // Image holds the reference of one of the previous release's images, and the path of its archive.

@@ -23,6 +23,7 @@ var Releases = []Release{
 	{Tag: "0.10.0", Commit: "b6d27b0e09122a62472a1b3ed25652b3528c326d"},
 	{Tag: "0.11.0", Commit: "97a43f3cc5cce6a4f69d054a62a288d862b2692b"},
 	{Tag: "0.12.0", Commit: "998c19b4ac5d991cd26b2f84cb2aa0a203bd048f"},
+	{Tag: "0.13.0", Commit: "4e8ae9a2e49cf645a139c6280eb5113982851d95"},
 	latest,
 }
 

@@ -40,8 +40,9 @@ type adaptiveLimit struct {
 	lastLateAnswerAt time.Time
 	// overloadedAt is when a call last timed out because it was queued inside the procedure. maxTimelyBacklog is the most
 	// queued calls that the procedure could then answer in time. For measurementTTL after overloadedAt, limit is adjusted
-	// cautiously: an answer that nearly times out lowers limit and renews overloadedAt, and above half of maxTimelyBacklog,
-	// limit grows by only one per round trip. An answer that overtakes many calls still raises limit at once.
+	// cautiously: an answer that nearly times out renews overloadedAt, and above half of maxTimelyBacklog, limit grows by
+	// only one per round trip. An answer that overtakes many calls still raises limit at once.
+	// A late answer does not lower limit: its call may have been made under the limit that the timeout has already lowered.
 	overloadedAt     time.Time
 	maxTimelyBacklog float64
 	// latencyByPosition holds the latest latency, or 0, for each range of queue lengths that a call has met at the
@@ -87,7 +88,6 @@ func (w *adaptiveLimit) measure(m measurement, now time.Time) {
 		w.lastLateAnswerAt = now
 		if w.isOverloaded(now) {
 			w.overloadedAt = now
-			w.limit = max(w.limit-1, 1)
 		}
 	}
 	if !w.afterTimeout {

@@ -451,9 +451,8 @@ spec:
                       rule: quantity(string(self)).compareTo(quantity('4Ki')) >= 0
                         && quantity(string(self)).compareTo(quantity('1Gi')) <= 0
                   rateExempt:
-                    description: |-
-                      rateExempt selects clients to which messagesPerSecond does not apply once they have logged in. Requires routers
-                      of 0.12.0 or later; older ones do not start with it.
+                    description: rateExempt selects clients to which messagesPerSecond
+                      does not apply once they have logged in.
                     properties:
                       roles:
                         description: roles lists the exempt roles, 1 to 256. The owner
@@ -556,8 +555,7 @@ spec:
                 description: |-
                   linkTimeout is how long routers wait for a silent router before they count it as lost, 800ms to 5s. Defaults to
                   800ms. A longer time rides out short network outages, and delays the take-over from a router that is frozen or
-                  cut off; see docs/network-reference.md. A change restarts the routers one at a time. Requires routers of 0.9.0 or
-                  later.
+                  cut off; see docs/network-reference.md. A change restarts the routers one at a time.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -770,8 +768,7 @@ spec:
                     description: |-
                       trustedProxies are the networks that your Ingress or Gateway connects from, like 192.0.2.0/28. For a request from
                       them, the client is the last entry of X-Forwarded-For that is not itself listed. Any program in these networks can
-                      claim any address, and so can the clients of a proxy that passes TLS or TCP through. Requires routers of 0.13.0 or
-                      later; older ones do not start with it. See docs/gateway.md.
+                      claim any address, and so can the clients of a proxy that passes TLS or TCP through. See docs/gateway.md.
                     items:
                       maxLength: 64
                       type: string

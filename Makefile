@@ -1,5 +1,5 @@
 # wamp-operator: a Kubernetes operator that makes a set of WAMP router pods act as one dealer.
-# `make demo` shows it, `make test` checks it; `make help` lists the rest.
+# `make demo` shows it, `make test` checks it; `make help-all` lists the rest.
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
@@ -83,9 +83,14 @@ include examples/shop/shop.mk
 
 ##@ Build and check
 
-.PHONY: help
-help: ## List the targets for daily use; test/README.md explains those of the tests
-	@awk -v first='demo dev build test lint generate-all e2e deploy' -f hack/help.awk $(MAKEFILE_LIST)
+HELP = awk -v first='demo dev build test lint generate-all e2e deploy' -f hack/help.awk
+
+.PHONY: help help-all
+help: ## List the targets for daily use
+	@$(HELP) $(MAKEFILE_LIST)
+
+help-all: ## List all targets; test/README.md explains those of the tests
+	@$(HELP) -v all=1 $(MAKEFILE_LIST)
 
 .PHONY: build
 build: ## Build the operator, the router, kubectl-wamp and wamp into bin/

@@ -1,5 +1,6 @@
 # Prints the help of the Makefiles. "target: ## text" describes a target, and "##@ Title" names the group of the targets
 # that follow in its file. The targets listed in the awk variable "first" are printed before all groups.
+# The groups are printed only if the awk variable "all" is set.
 
 FNR == 1 { group = "Other" }
 
@@ -21,6 +22,10 @@ END {
 	n = split(first, targets, " ")
 	for (i = 1; i <= n; i++)
 		printf "%s", line[targets[i]]
+	if (!all) {
+		print "\nmake help-all lists all targets, and test/README.md explains those of the tests."
+		exit
+	}
 	for (i = 1; i <= count; i++)
 		printf "\n%s\n%s", groups[i], lines[groups[i]]
 }

@@ -33,8 +33,8 @@ WEEKLY_7 = guarantees
 
 .PHONY: nightly
 nightly: export PROGRAMS_FROM := modules
-nightly: ## Run fresh seeds, long runs and the aims in wall time, as root (PARTS='seeds days code rounds suites released pods weekly' WEEKDAYS='1 7')
-	@.ci/run $(or $(foreach part,$(PARTS),$(or $(NIGHTLY_$(part)),$(error PARTS has "$(part)"; make help lists the parts))),$(error PARTS is empty))
+nightly: ## Run new seeds and the long tests, and check measured times against their limits, as root (PARTS='seeds days code rounds suites released pods weekly' WEEKDAYS='1 7')
+	@.ci/run $(or $(foreach part,$(PARTS),$(or $(NIGHTLY_$(part)),$(error PARTS has "$(part)"; make help-all lists the parts))),$(error PARTS is empty))
 
 OF ?= $(if $(PKG),test,sim)
 MINUTES ?= 10

@@ -55,7 +55,7 @@ test-placement: MORE_PROGRAMS := kube-scheduler kube-controller-manager
 test-placement: kube-tool
 	@$(WITH_KUBERNETES) WAMP_SCHEDULER=1 TEST_TARGET=$@ $(LEVEL_ENV) $(GO_TEST) ./controllers/envtest -run TestWithScheduler $(CHOICE)
 
-##@ Tests on pods
+##@ Install into your cluster, and remove
 
 # Like deploy, these targets use kubectl's current context.
 KUBECTL ?= kubectl

@@ -131,13 +131,16 @@ INSTALL_SHELLS = $(call at,gate long,{ command -v zsh && command -v fish; } >/de
 .PHONY: test test-packages test-api-server test-interfaces
 test test-packages test-api-server: DEFAULT_LEVEL := short
 
+# The gate leaves out test-interfaces, because it runs the whole suites released and docs.
+TEST_PARTS = test-packages test-api-server $(if $(WITHOUT_INTERFACES),,test-interfaces)
+
 ifeq ($(PKG),)
 # kube-tool is built first. Otherwise test-interfaces would start before test-api-server, and would compile the same packages
 # as test-packages at the same time.
 test: tool/gotestsum kube-tool ## Run the tests beside the code, and check the manual and the released interfaces; needs only Go (LEVEL=short PKG= RUN= FIRST= SEEDS=)
 	@$(INSTALL_SHELLS)
 	@rm -rf $(RESULTS)
-	@$(MAKE) --no-print-directory --keep-going --assume-old=tool/gotestsum --assume-old=kube-tool -j $(call at,long,1,2) test-packages test-api-server test-interfaces; status=$$?; \
+	@$(MAKE) --no-print-directory --keep-going --assume-old=tool/gotestsum --assume-old=kube-tool -j $(call at,long,1,2) $(TEST_PARTS); status=$$?; \
 		printf '\nSummary of make test:\n'; \
 		go run ./hack/tests summary -variables 'LEVEL=$(level)$(if $(filter-out 1,$(FIRST)), FIRST=$(FIRST))$(SEEDS:%= SEEDS=%)' $(RESULTS)/*.json; \
 		[ $$status = 0 ] && echo PASS || { echo FAIL; exit 1; }

@@ -14,7 +14,7 @@ NIGHTLY_seeds = $(call fresh,30,OF=sim) $(call fresh,17,OF=oracle) $(call fresh,
 	$(call fresh,10,PKG=./controllers/internal/simulation RUN=TestGeneratedUpdates) $(call fresh,7,PKG=./router/wamp) fuzz
 NIGHTLY_days = $(call fresh,30,OF=day DAY_FLAGS=-parallel=2) 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4' day-matrix soak
 NIGHTLY_code = 'test LEVEL=long FIRST=$(NIGHTLY_SEED)' 'test-race LEVEL=long' test-flaws test-growth bench-call-all test-arm64 test-386
-NIGHTLY_rounds = test-rounds
+NIGHTLY_rounds = test-rounds 'test-repeat WITHIN=30m'
 NIGHTLY_suites = $(foreach suite,clients $(filter-out released e2e,$(SUITES)),'test-$(suite) LEVEL=long') chaos
 NIGHTLY_released = 'test-released LEVEL=long'
 # The long scenario is a step of its own, so that the other tests get a new cluster and their own timeout.

@@ -61,13 +61,17 @@ type scenario struct {
 // with a later release's. Do not add to this list.
 var releasesWithRemedies = []string{"0.6.0", "0.7.0"}
 
+// releasesInTheGate lists the first release that has scenarios, and the previous release. The scenarios of the others run only
+// at LEVEL=long, because the programs of each release have to be compiled.
+var releasesInTheGate = []string{"0.5.0", previous.Tag}
+
 // compare runs a scenario with the current source and, as a control, with the scenario's release. It checks both outcomes.
 func compare(t *testing.T, s scenario) {
 	if s.remedy+s.remedyDocuments != "" && !slices.Contains(releasesWithRemedies, s.release) {
 		t.Fatalf("a program of %s needs a remedy, so the change has to be opt-in", s.release)
 	}
 	testrun.Need(t, testrun.Gate)
-	if s.long {
+	if s.long || !slices.Contains(releasesInTheGate, s.release) {
 		testrun.Need(t, testrun.Long)
 	}
 	bin := os.Getenv("TEST_BIN")

@@ -11,5 +11,5 @@
 // manifest: if it needs a changed setting (scenario.remedy), the change breaks compatibility.
 // Only scenarios of releases before 0.8.0 may set a remedy.
 //
-//	make test-released RUN=Testament
+//	make test-released LEVEL=long PKG=./test/released/programs RUN=Testament
 package programs

@@ -2,16 +2,23 @@
 'use strict';
 const { MAX_DELAY } = require('./flag');
 
+/** @typedef {{uri: string, expire(): void}} OpenCall */
+
 class Deadlines {
-  /** Maps each open call to its deadline, in the time of performance.now. @type {Map<{expire(): void}, number>} */
+  /** Maps each open call to its deadline, in the time of performance.now. @type {Map<OpenCall, number>} */
   #deadlines = new Map();
   /** When #timer fires, which is never after the first deadline. */
   #next = Infinity;
   /** @type {any} */
   #timer;
 
+  /** The procedures that have an open call or stream, sorted. */
+  get uris() {
+    return [...new Set([...this.#deadlines.keys()].map((call) => call.uri))].sort();
+  }
+
   /**
-   * @param {{expire(): void}} entry
+   * @param {OpenCall} entry
    * @param {number} deadline
    */
   set(entry, deadline) {
@@ -19,7 +26,7 @@ class Deadlines {
     if (deadline < this.#next) this.#arm(deadline);
   }
 
-  /** @param {{expire(): void}} entry */
+  /** @param {OpenCall} entry */
   delete(entry) {
     this.#deadlines.delete(entry);
   }

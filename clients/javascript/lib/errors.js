@@ -10,6 +10,7 @@ const UNAVAILABLE = 'wamp.error.unavailable';
 const FEATURE_NOT_SUPPORTED = 'wamp.error.feature_not_supported';
 const NO_SUCH_PROCEDURE = 'wamp.error.no_such_procedure';
 const NO_AVAILABLE_CALLEE = 'wamp.error.no_available_callee';
+const NOT_CONNECTED = 'wamp.error.not_connected';
 const INVALID_ARGUMENT = 'wamp.error.invalid_argument';
 const INVALID_PAYLOAD = 'wamp.error.invalid_payload';
 const PAYLOAD_SIZE_EXCEEDED = 'wamp.error.payload_size_exceeded';
@@ -89,7 +90,15 @@ class PayloadError extends Error {
  * @param {string} [refusal] the URI with which the log-in was refused
  */
 function notConnected(cause, refusal) {
-  return new CallError('wamp.error.not_connected', [cause], refusal ? { cause: refusal } : {}, true);
+  return new CallError(NOT_CONNECTED, [cause], refusal ? { cause: refusal } : {}, true);
+}
+
+/**
+ * Reports whether a publication has failed because the connection was lost or missing.
+ * @param {unknown} error
+ */
+function isFromConnection(error) {
+  return error instanceof SessionLostError || (error instanceof CallError && error.error === NOT_CONNECTED);
 }
 
 /** The errors of requests that were refused or aborted because the Service was stopping. @type {WeakSet<any>} */
@@ -148,5 +157,6 @@ function trace(error) {
 module.exports = {
   CANCELED, FEATURE_NOT_SUPPORTED, INVALID_ARGUMENT, INVALID_PAYLOAD, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE, PAYLOAD_SIZE_EXCEEDED,
   TIMEOUT, UNAVAILABLE,
-  ApplicationError, CallError, NoTokenError, PayloadError, SessionLostError, markStopError, isFromStop, notConnected, text, trace,
+  ApplicationError, CallError, NoTokenError, PayloadError, SessionLostError, markStopError, isFromConnection, isFromStop, notConnected,
+  text, trace,
 };

@@ -81,8 +81,9 @@ class Handlers {
     this.#dirtyTopics.add(topic);
     this.#run.ready.clear();
     this.#changed.set();
-    // Send SUBSCRIBE now, so that it precedes the program's next call. If it is refused, serve logs that and retries.
-    const session = this.#run.connection.usable;
+    // Send SUBSCRIBE now, so that it precedes the program's next request. If it is refused, serve logs that and retries. The session need
+    // not be usable: requests that wait for it are sent as soon as it is, while serve may still be awaiting an answer.
+    const { session } = this.#run.connection;
     if (session) topic.open(session).catch(() => {});
   }
 

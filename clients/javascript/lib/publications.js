@@ -93,6 +93,8 @@ class Publication {
   session;
   /** @type {Request | undefined} */
   request;
+  /** The promise that Service.publish has returned. @type {Promise<void> | undefined} */
+  outcome;
 
   /**
    * @param {string} topic

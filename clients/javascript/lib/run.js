@@ -3,7 +3,7 @@
 const { callEach, callInstance } = require('./addressed');
 const { Connection } = require('./connection');
 const { Deadlines } = require('./deadlines');
-const { markStopError, notConnected } = require('./errors');
+const { isFromConnection, markStopError, notConnected } = require('./errors');
 const { Counter, Flag, settled, waitAny } = require('./flag');
 const { Handlers } = require('./handlers');
 const { Jobs } = require('./jobs');
@@ -205,16 +205,33 @@ class Run {
 
   /** @param {Publication} publication */
   async publish(publication) {
-    if (!this.running || this.#closed.isSet) await this.#refuse();
+    if (!this.running || this.#closed.isSet) {
+      await this.#refuse().catch((error) => {
+        this.#reportLoss(publication, error);
+        throw error;
+      });
+    }
     this.requests.add();
     try {
       const { connection } = this;
       await sending(publication.topic, { kind: 'PRODUCER', connection }, (trace) => this.#publisher.publish(publication, trace));
-    } catch (error) {
+    } catch (/** @type {any} */ error) {
+      if (isFromConnection(error)) this.#reportLoss(publication, error);
       throw this.stopping.isSet ? markStopError(error) : error;
     } finally {
       this.requests.done();
     }
+  }
+
+  /**
+   * Logs a publication that fails for lack of a connection, and marks its rejection as handled. Many programs ignore the promise, and
+   * Node.js would end them.
+   * @param {Publication} publication
+   * @param {Error} error
+   */
+  #reportLoss(publication, error) {
+    publication.outcome?.catch(() => {});
+    this.warnings.inConnection(publication.topic, error);
   }
 
   /** Rejects a request of a service that is not started or has stopped. */
@@ -238,7 +255,8 @@ class Run {
     }
     this.#served.begin();
     const connecting = this.connection.run();
-    void explainSlowStop(this.stopping, this.#closed, () => this.#describeStopBlockers(), this.logger);
+    const finished = new Flag();
+    void explainSlowStop(this.stopping, finished, () => this.#describeStopBlockers(), this.logger);
     // A stopping service keeps answering calls until its jobs have returned, because no standby takes over before then.
     await (this.#jobs?.run() ?? waitAny([this.stopping]));
     this.#jobsReturned = true;
@@ -247,6 +265,7 @@ class Run {
     this.#closed.set();
     this.connection.shortenWaits();
     await this.requests.idle();
+    finished.set();
     this.deadlines.close();
     await this.connection.leave();
     await connecting;
@@ -258,7 +277,10 @@ class Run {
   /** Describes what a stop waits for, or returns '' if no code of the program is running. */
   #describeStopBlockers() {
     if (this.#jobs && !this.#jobsReturned) return 'the jobs';
-    return this.handlers.busy ? `the handlers of ${this.handlers.uris.join(', ')}` : '';
+    if (this.handlers.busy) return `the handlers of ${this.handlers.uris.join(', ')}`;
+    if (!this.#closed.isSet) return this.connection.session?.invocations.size ? 'the handlers registered through service.session' : '';
+    const { uris } = this.deadlines;
+    return uris.length > 0 ? `the program's own calls and streams of ${uris.join(', ')}` : "the program's own publications and calls";
   }
 
   /** Asks the router for a handover, and waits until a standby is active. Without a standby, the router answers at once. */

@@ -265,7 +265,9 @@ class Service {
     try {
       refuseMisplacedAudience(misplaced);
       this.#warnOfFourthArgument('publish', topic, misplaced);
-      return this.#run.current.publish(new Publication(topic, args, options, this.#settings.warnings));
+      const publication = new Publication(topic, args, options, this.#settings.warnings);
+      publication.outcome = this.#run.current.publish(publication);
+      return publication.outcome;
     } catch (/** @type {any} */ error) {
       const failure = Promise.reject(error);
       if (error?.cause instanceof PayloadError) {

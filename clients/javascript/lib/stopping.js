@@ -5,7 +5,7 @@ const { Counter, waitAny } = require('./flag');
 /** @import { Logger } from '..' */
 /** @import { Flag } from './flag' */
 
-// The interval in milliseconds at which a slow stop checks and logs the jobs or handlers that delay it.
+// The interval in milliseconds at which a slow stop checks and logs what delays it.
 const STOP_CHECK_INTERVAL = 5000;
 
 /** Counts the running handlers of each procedure and topic. */
@@ -44,9 +44,9 @@ class RunningHandlers {
 }
 
 /**
- * Logs the jobs or handlers that delay a stop, at each change. A handler that awaits stop would otherwise hang silently.
+ * Logs the jobs, handlers or calls that delay a stop, at each change. A handler that awaits stop would otherwise hang silently.
  * @param {Flag} stopping
- * @param {Flag} finished is set when jobs and handlers have finished
+ * @param {Flag} finished is set when jobs, handlers and requests have finished
  * @param {() => string} describe returns '' if there is nothing to log
  * @param {Logger} logger
  */

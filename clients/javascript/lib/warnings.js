@@ -18,6 +18,7 @@ class Warnings {
   #warned = new Set();
   /** @type {Set<string>} */
   #mistakes = new Set();
+  #lostPublications = new Throttle((line) => this.#logger.warn(line));
 
   /** @param {Logger} logger */
   constructor(logger) {
@@ -54,6 +55,15 @@ class Warnings {
     if (this.#mistakes.has(mistake) || this.#mistakes.size >= MAX_MISTAKES) return;
     this.#mistakes.add(mistake);
     this.#logger.warn(`${uri}: ${mistake}`);
+  }
+
+  /**
+   * Warns, at a limited rate, that a publication has failed for lack of a connection.
+   * @param {string} topic
+   * @param {Error} error
+   */
+  inConnection(topic, error) {
+    this.#lostPublications.log(`cannot publish to ${topic}: ${error.message}`);
   }
 
   /**

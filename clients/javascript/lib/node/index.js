@@ -12,6 +12,8 @@ const SIGNALS = ['SIGINT', 'SIGTERM'];
 // The milliseconds between a stop by signal and a forced exit. Handling a signal disables its default exit, so a database pool would keep
 // the process alive.
 const EXIT_AFTER = 5000;
+// The milliseconds within which signals count as one. After Ctrl-C, npm and node --watch send their child a signal of their own.
+const SAME_SIGNAL_WITHIN = 200;
 const SILENCE_WITH_HEARTBEATS = 2000;
 // The default milliseconds after which a silent router counts as dead, if it sends no heartbeats. It is long, because such a router is
 // silent while it receives a large message.
@@ -36,15 +38,19 @@ const platform = {
     const unlisten = () => SIGNALS.forEach((signal) => process.off(signal, listener));
     /** @param {string} signal */
     function listener(signal) {
-      unlisten(); // a second signal ends the process
+      if (received) return;
       received = true;
+      // A later signal ends the process. Keep listening until then even if the stop is quicker, for the sake of the program's clean-up.
+      setTimeout(unlisten, SAME_SIGNAL_WITHIN).unref();
       stoppingRuns++;
       signaled(signal);
     }
     SIGNALS.forEach((signal) => process.on(signal, listener));
     return () => {
-      unlisten();
-      if (!received) return;
+      if (!received) {
+        unlisten();
+        return;
+      }
       stoppingRuns--;
       if (stoppingRuns === 0) setTimeout(() => process.exit(), EXIT_AFTER).unref();
     };

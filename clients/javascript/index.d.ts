@@ -64,6 +64,11 @@ export interface ServiceOptions {
    * or 2,000 in a browser.
    */
   redialAfter?: number;
+  /**
+   * The longest pause between two attempts to connect, in milliseconds (`WAMP_MAX_BACKOFF`, in seconds). With it, Node.js also
+   * honors the `Retry-After` of a refused handshake, up to this value. Without it, pauses stay below a second.
+   */
+  maxBackoff?: number;
   /** With false, addresses are tried in their order instead of a random one. */
   spread?: boolean;
   /** The size in bytes of the largest message that is sent, unless the router announces less. The default is 16 MiB. */

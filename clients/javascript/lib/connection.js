@@ -18,19 +18,25 @@ const { WaitQueue } = require('./waitqueue');
 const { CALL } = require('./messages');
 const { platform } = require('./node/index');
 const { redact } = require('./passwords');
-const { MAX_BACKOFF, AddressRotation } = require('./route');
+const { AddressRotation } = require('./route');
 const { Session } = require('./session');
 const { renewToken } = require('./tokens');
 
 /** @import { Settings } from './settings' */
 
 const MAX_CONNECT_TIMEOUT = 10_000;
+// Each attempt to connect that times out lengthens the timeouts of the next one by this factor, in case the network is slow.
+const TIMEOUT_GROWTH = 1.5;
+// After a session that has lasted for this many milliseconds, the client reconnects without a pause.
+const STABLE_AFTER = 1000;
 const JOIN_TIMEOUT = 15_000;
 const LEAVE_TIMEOUT = 2000;
 // The milliseconds for which a stopping service's remaining requests wait for a session: enough to reconnect to another router.
 const FINISHING_TIMEOUT = 2000;
 // Matches the ABORT reasons that mean a temporary problem of the router, and not a rejection of the client's credentials.
 const TEMPORARY_ABORT = /^wamp\.(close\.|error\.(authentication_failed|unavailable|system_shutdown)$)/;
+// Matches the cause of a session that a router has ended at its planned stop.
+const PLANNED_STOP = /^wamp\.close\.(drained|system_shutdown)/;
 
 class Connection {
   failure = 'no router has answered yet';
@@ -40,6 +46,8 @@ class Connection {
   #serve;
   #firstTimeout;
   #connectTimeout;
+  /** The factor for the platform's own timeouts. It grows separately, because #connectTimeout may be long from the start. */
+  #timeoutFactor = 1;
   #onOffline;
   #rotation;
   /** The current session, or the last one. @type {Session | undefined} */
@@ -66,7 +74,7 @@ class Connection {
     this.#settings = settings;
     this.#serve = serve;
     this.#onOffline = onOffline;
-    this.#rotation = new AddressRotation(settings.addresses, settings.spread);
+    this.#rotation = new AddressRotation(settings.addresses, settings.spread, settings.maxBackoff);
     // With the option spread off, the addresses are in order of preference. Use a long connect timeout then, so that a preferred but slow
     // address is not skipped.
     const anyOrder = settings.spread || settings.addresses.length === 1;
@@ -147,10 +155,13 @@ class Connection {
       const session = successor ?? (await this.#join());
       const began = performance.now();
       successor = session && (await this.#runSession(session));
-      const stable = session && (session.routerStopping.isSet || performance.now() - began > MAX_BACKOFF);
+      const stable = session && (session.routerStopping.isSet || performance.now() - began > STABLE_AFTER);
       if (stable) {
         this.#connectTimeout = this.#firstTimeout;
+        this.#timeoutFactor = 1;
         this.#rotation.restart(session.address);
+        const { delay } = this.#rotation;
+        if (delay > 0 && !successor) await waitAny([this.#leaving], delay);
       } else {
         await waitAny([this.#leaving], this.#rotation.fail());
       }
@@ -184,7 +195,7 @@ class Connection {
       // The program's headers function runs outside the connect timeout, because a token issuer may need longer.
       if (typeof headers === 'function') headers = await fetchHeaders(headers, JOIN_TIMEOUT, this.#leaving);
       if (this.#leaving.isSet) return undefined; // leave() has already run, and would not close a session opened now
-      session = new Session(address, headers, this.#settings, predecessor?.id);
+      session = new Session(address, headers, this.#settings, predecessor?.id, this.#timeoutFactor);
     } catch (error) {
       report(text(error), undefined);
       return undefined;
@@ -192,6 +203,7 @@ class Connection {
     this.#track(session);
     const connecting = await this.#awaitWelcome(session);
     if (session.ended.isSet) {
+      this.#rotation.postpone(address, session.dialFailure?.retryAfter);
       report(session.cause, session.joined.isSet ? undefined : session.aborted);
       return undefined;
     }
@@ -215,11 +227,11 @@ class Connection {
   async #awaitWelcome(session) {
     const began = performance.now();
     await waitAny([session.connected, session.ended], this.#connectTimeout);
-    if (!session.connected.isSet && !session.ended.isSet) {
+    if (!session.connected.isSet && (!session.ended.isSet || session.dialFailure?.timedOut)) {
       session.end('no answer');
-      // Increase the connect timeout for the next attempt, in case the network is slow.
-      const longer = Math.min(1.5 * this.#connectTimeout, MAX_CONNECT_TIMEOUT);
+      const longer = Math.min(TIMEOUT_GROWTH * this.#connectTimeout, MAX_CONNECT_TIMEOUT);
       this.#connectTimeout = Math.max(this.#connectTimeout, longer);
+      this.#timeoutFactor *= TIMEOUT_GROWTH;
     }
     const connecting = performance.now() - began;
     await waitAny([session.joined, session.ended], JOIN_TIMEOUT);
@@ -270,6 +282,8 @@ class Connection {
    */
   async #move(session) {
     await waitAny([session.routerStopping, session.ended]);
+    // An earlier Retry-After must not delay the move away from a stopping router.
+    if (session.routerStopping.isSet || PLANNED_STOP.test(session.cause)) this.#rotation.forgetDelays();
     // A session that the program uses through Autobahn does not move to another router. Autobahn would report the old session as open, long
     // after its handlers and testaments had ended.
     const mayMove = () => !session.ended.isSet && !session.shared && !this.#finishing.isSet && !this.#leaving.isSet;

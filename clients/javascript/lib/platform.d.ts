@@ -18,10 +18,18 @@ export interface Login {
   freshToken?: (() => Promise<string>) | undefined;
 }
 
+/** What a failed attempt to connect means for the next one. */
+export interface DialFailure {
+  /** The platform has abandoned one of the host's IP addresses, because its answer took too long. */
+  timedOut?: boolean;
+  /** The header Retry-After of a refused handshake. */
+  retryAfter?: string;
+}
+
 export interface SocketListener {
   onOpen(): void;
   onMessage(text: string): void;
-  onClose(cause: string): void;
+  onClose(cause: string, failure?: DialFailure): void;
 }
 
 export interface Socket {
@@ -39,7 +47,8 @@ export interface Socket {
   setReading?(reading: boolean): void;
 }
 
-export type Dial = (address: string, headers: Record<string, string>, listener: SocketListener) => Socket;
+/** Opens a socket. timeoutFactor multiplies the time for which the platform waits for each IP address of the host. */
+export type Dial = (address: string, headers: Record<string, string>, listener: SocketListener, timeoutFactor: number) => Socket;
 
 /** An Autobahn session that sends and receives through the package's session. */
 export interface SessionAdapter {

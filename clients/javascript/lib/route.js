@@ -2,36 +2,85 @@
 'use strict';
 
 const FIRST_BACKOFF = 50;
-const MAX_BACKOFF = 1000;
+const DEFAULT_MAX_BACKOFF = 1000;
 
 class AddressRotation {
   #addresses;
   #spread;
+  #maxBackoff;
   /** The addresses that this round of attempts has yet to try. @type {string[]} */
   #untried = [];
   /** @type {string | undefined} */
   #lastAddress;
   #backoff = FIRST_BACKOFF;
+  /** Maps each address that has sent Retry-After to the end of its delay, in the time of performance.now. @type {Map<string, number>} */
+  #delayedUntil = new Map();
 
   /**
    * @param {string[]} addresses
    * @param {boolean} spread
+   * @param {number} [maxBackoff] the setting, in milliseconds
    */
-  constructor(addresses, spread) {
+  constructor(addresses, spread, maxBackoff) {
     this.#addresses = addresses;
     this.#spread = spread;
+    this.#maxBackoff = maxBackoff;
   }
 
+  /** The milliseconds until Retry-After allows an attempt at any address. */
+  get delay() {
+    return Math.max(0, this.#firstAllowedAt - performance.now());
+  }
+
+  get #firstAllowedAt() {
+    return Math.min(...this.#addresses.map((address) => this.#delayedUntil.get(address) ?? 0));
+  }
+
+  /**
+   * @param {string} address
+   * @param {number} now
+   */
+  #isAllowed(address, now) {
+    return (this.#delayedUntil.get(address) ?? 0) <= now;
+  }
+
+  /** Returns the address for the next attempt. It skips those that Retry-After delays. */
   next() {
-    if (this.#untried.length === 0) this.#untried = attemptOrder(this.#addresses, this.#spread, this.#lastAddress);
+    const now = Math.max(performance.now(), this.#firstAllowedAt); // a timer can fire a little early
+    const isAllowed = (/** @type {string} */ address) => this.#isAllowed(address, now);
+    this.#untried = this.#untried.filter(isAllowed);
+    if (this.#untried.length === 0) this.#untried = attemptOrder(this.#addresses, this.#spread, this.#lastAddress).filter(isAllowed);
     return /** @type {string} */ (this.#untried.shift());
   }
 
   /** Records that an attempt has failed, and returns the milliseconds to wait. */
   fail() {
-    const pause = this.#backoff * Math.random();
-    if (this.#untried.length === 0) this.#backoff = Math.min(2 * this.#backoff, MAX_BACKOFF);
-    return pause;
+    const now = performance.now();
+    const roundEnded = !this.#untried.some((address) => this.#isAllowed(address, now));
+    if (this.#maxBackoff === undefined) {
+      const pause = this.#backoff * Math.random();
+      if (roundEnded) this.#backoff = Math.min(2 * this.#backoff, DEFAULT_MAX_BACKOFF);
+      return pause;
+    }
+    // The setting limits the rate of attempts. So a pause is at least half of the backoff, which after a quick first round grows with each
+    // attempt, however many addresses there are.
+    const backoff = Math.min(this.#backoff, this.#maxBackoff);
+    if (roundEnded || this.#backoff > FIRST_BACKOFF) this.#backoff = 2 * backoff;
+    return Math.max(backoff * (1 - Math.random() / 2), this.delay);
+  }
+
+  /**
+   * Delays the next attempt at an address as its header Retry-After asks, but at most by maxBackoff. Without that setting it does nothing.
+   * @param {string} address
+   * @param {string | undefined} retryAfter
+   */
+  postpone(address, retryAfter) {
+    if (this.#maxBackoff === undefined || retryAfter === undefined) return;
+    this.#delayedUntil.set(address, performance.now() + Math.min(parseRetryAfter(retryAfter), this.#maxBackoff));
+  }
+
+  forgetDelays() {
+    this.#delayedUntil.clear();
   }
 
   /**
@@ -43,6 +92,18 @@ class AddressRotation {
     this.#untried = [];
     this.#backoff = FIRST_BACKOFF;
   }
+}
+
+/**
+ * Returns the milliseconds that a Retry-After asks for, in seconds or as an HTTP date (RFC 9110, 10.2.3). It returns 0 for any other text.
+ * @param {string} value
+ */
+function parseRetryAfter(value) {
+  if (/^\d+$/.test(value)) return 1000 * Number(value);
+  // Date.parse accepts much that is no HTTP date, and would read the form without a time zone as local time.
+  if (!/^(Mon|Tue|Wed|Thu|Fri|Sat|Sun)/.test(value)) return 0;
+  const remaining = Date.parse(value.endsWith('GMT') ? value : `${value} GMT`) - Date.now();
+  return remaining > 0 ? remaining : 0;
 }
 
 /**
@@ -59,4 +120,4 @@ function attemptOrder(addresses, spread, lost) {
     .map(({ address }) => address);
 }
 
-module.exports = { MAX_BACKOFF, AddressRotation, attemptOrder };
+module.exports = { AddressRotation, attemptOrder };

@@ -13,7 +13,7 @@ const { OpenSubscribes } = require('./sharing');
 const { SilenceWatch } = require('./watch');
 
 /** @import { Kwargs } from '..' */
-/** @import { SessionAdapter } from './platform' */
+/** @import { DialFailure, SessionAdapter } from './platform' */
 /** @import { Settings } from './settings' */
 /** @typedef {(message: any[], data: string) => void} Receiver Gets a message, decoded and as it was sent. */
 
@@ -102,6 +102,8 @@ class Session {
   id = 0;
   /** Why the session has ended. */
   cause = '';
+  /** Set if the connection could not be opened. @type {DialFailure | undefined} */
+  dialFailure;
   /**
    * The reason URI of the router's ABORT, or wamp.error.authentication_denied if the program's token function returned no token.
    * @type {string | undefined}
@@ -141,8 +143,9 @@ class Session {
    * @param {Record<string, string>} headers
    * @param {Settings} settings
    * @param {number} [predecessor] the id of the session at a stopping router that this one replaces
+   * @param {number} timeoutFactor see Dial
    */
-  constructor(address, headers, settings, predecessor) {
+  constructor(address, headers, settings, predecessor, timeoutFactor = 1) {
     this.address = address;
     this.#predecessor = predecessor;
     this.settings = settings;
@@ -152,8 +155,11 @@ class Session {
     this.#socket = settings.dial(address, headers, {
       onOpen: () => this.#hello(),
       onMessage: (data) => this.#receive(data),
-      onClose: (cause) => this.end(cause),
-    });
+      onClose: (cause, failure) => {
+        this.dialFailure ??= failure;
+        this.end(cause);
+      },
+    }, timeoutFactor);
   }
 
   /** Autobahn's view of this session, or null in a browser. */

@@ -16,7 +16,7 @@ const { Warnings } = require('./warnings');
 const OPTIONS = [
   'address', 'realm', 'instance', 'authid', 'authmethod', 'authextra', 'ticketFile', 'secretFile', 'caFile', 'certFile', 'keyFile',
   'serverName', 'silenceTimeout', 'redialAfter', 'spread', 'maxMessageSize', 'maxBacklog', 'logger', 'token', 'freshToken', 'proxy',
-  'headers',
+  'headers', 'maxBackoff',
 ];
 
 /** @param {string} level */
@@ -48,6 +48,8 @@ function readSettings(options, env) {
     /** If undefined, the platform chooses the timeout, in Node.js by whether the router announces heartbeats. */
     silenceTimeout: duration(options.silenceTimeout, 'silenceTimeout', env, 'WAMP_SILENCE_TIMEOUT'),
     redialAfter: duration(options.redialAfter, 'redialAfter', env, 'WAMP_REDIAL_AFTER') ?? defaults.redialAfter,
+    /** If undefined, the pauses between attempts to connect stay below a second, and Retry-After is ignored. */
+    maxBackoff: duration(options.maxBackoff, 'maxBackoff', env, 'WAMP_MAX_BACKOFF'),
     spread: options.spread ?? true,
     maxMessageSize: options.maxMessageSize ?? 16 << 20,
     maxBacklog: options.maxBacklog ?? DEFAULT_LIMIT,

@@ -47,6 +47,8 @@ class Tunnel {
   #tls;
   /** The CONNECT that has no answer yet. @type {import('node:http').ClientRequest | undefined} */
   #pending;
+  /** The header Retry-After with which the proxy has refused the tunnel. @type {string | undefined} */
+  retryAfter;
 
   /**
    * @param {ForwardProxy} proxy
@@ -59,19 +61,22 @@ class Tunnel {
 
   /**
    * Serves as the option createConnection of ws.
-   * @param {{host: string, port: number | string}} router
+   * @param {{host: string, port: number | string, autoSelectFamilyAttemptTimeout?: number}} router
    * @param {(error: Error | null, socket?: Duplex) => void} done
    */
-  open({ host, port }, done) {
+  open({ host, port, autoSelectFamilyAttemptTimeout }, done) {
     const proxy = this.#proxy;
     const path = isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
-    const fail = (/** @type {unknown} */ cause) => done(new Error(`proxy ${proxy.host}: ${cause}`));
-    this.#pending = request(`http://${proxy.host}`, { method: 'CONNECT', path, headers: { ...proxy.headers, Host: path }, agent: false });
-    this.#pending.on('error', (/** @type {NodeJS.ErrnoException} */ error) => fail(error.message || error.code));
-    this.#pending.on('connect', ({ statusCode = 0, statusMessage }, socket) => {
+    /** @type {(reason: unknown, cause?: Error) => void} */
+    const fail = (reason, cause) => done(new Error(`proxy ${proxy.host}: ${reason}`, { cause }));
+    const options = { method: 'CONNECT', path, headers: { ...proxy.headers, Host: path }, agent: false, autoSelectFamilyAttemptTimeout };
+    this.#pending = request(`http://${proxy.host}`, options);
+    this.#pending.on('error', (/** @type {NodeJS.ErrnoException} */ error) => fail(error.message || error.code, error));
+    this.#pending.on('connect', ({ statusCode = 0, statusMessage, headers }, socket) => {
       this.#pending = undefined;
       if (statusCode < 200 || statusCode > 299) {
         socket.destroy();
+        this.retryAfter = headers['retry-after'];
         fail(`${statusCode} ${statusMessage}`);
         return;
       }

@@ -1,5 +1,6 @@
 // A WebSocket of Node.js.
 'use strict';
+const { getDefaultAutoSelectFamilyAttemptTimeout } = require('node:net');
 const { createSecureContext } = require('node:tls');
 const { WebSocket } = require('ws');
 const { text } = require('../errors');
@@ -17,6 +18,8 @@ const READ_PING = 'read';
 const READ_WAIT = 1000;
 // How Node.js reports a server that answers the handshake of TLS in plain text, or hangs up.
 const NO_TLS = /wrong version number|packet length too long|before secure TLS connection|^read ECONNRESET/;
+// The longest wait for one of a host's IP addresses, in milliseconds. It leaves half of the longest connect timeout for the others.
+const MAX_IP_TIMEOUT = 5000;
 
 /** @implements {Socket} */
 class NodeSocket {
@@ -36,6 +39,8 @@ class NodeSocket {
   #frames = 0;
   #caughtUp = Promise.resolve();
   #onCaughtUp = () => {};
+  /** The header Retry-After of a refused handshake. @type {string | undefined} */
+  #retryAfter;
 
   /**
    * @param {string} address
@@ -43,12 +48,28 @@ class NodeSocket {
    * @param {object | undefined} tls
    * @param {Tunnel | undefined} tunnel
    * @param {SocketListener} listener
+   * @param {number} timeoutFactor
    */
-  constructor(address, headers, tls, tunnel, listener) {
+  constructor(address, headers, tls, tunnel, listener, timeoutFactor) {
     this.#tunnel = tunnel;
     /** @type {object | undefined} */
     const transport = tunnel ? { createConnection: tunnel.open.bind(tunnel) } : tls;
-    this.#socket = new WebSocket(address, ['wamp.2.json'], { ...transport, headers, perMessageDeflate: false, maxPayload: 0 });
+    const options = {
+      ...transport,
+      headers,
+      perMessageDeflate: false,
+      maxPayload: 0,
+      // Routers keep pinging a busy callee, and by default ws ends a connection on which 60 pongs wait to be sent.
+      maxPendingAutoPongs: 0,
+      autoSelectFamilyAttemptTimeout: ipTimeout(timeoutFactor),
+      finishRequest: (/** @type {import('node:http').ClientRequest} */ request) => {
+        request.on('response', (response) => {
+          this.#retryAfter = response.headers['retry-after'];
+        });
+        request.end();
+      },
+    };
+    this.#socket = new WebSocket(address, ['wamp.2.json'], options);
     this.#socket.on('upgrade', (response) => {
       this.#stream = response.socket;
     });
@@ -62,7 +83,10 @@ class NodeSocket {
       this.#frames++;
       if (data.toString() === READ_PING) this.#onCaughtUp();
     });
-    this.#socket.on('error', (error) => listener.onClose(describeFailure(error, Boolean(tls) && !this.#stream)));
+    this.#socket.on('error', (error) => {
+      const failure = { timedOut: hasAbandonedIp(error), retryAfter: this.#retryAfter ?? tunnel?.retryAfter };
+      listener.onClose(describeFailure(error, Boolean(tls) && !this.#stream), failure);
+    });
     this.#socket.on('close', (code, reason) => listener.onClose(`the connection was closed (${`${code} ${reason}`.trim()})`));
   }
 
@@ -118,6 +142,26 @@ class NodeSocket {
 }
 
 /**
+ * Returns the milliseconds after which Node.js abandons an IP address that is not the host's last, or undefined for its default. That
+ * default, 250 or 500, is less than a round trip of a slow link.
+ * @param {number} timeoutFactor
+ */
+function ipTimeout(timeoutFactor) {
+  if (timeoutFactor === 1) return undefined;
+  const standard = getDefaultAutoSelectFamilyAttemptTimeout?.(); // other runtimes may lack the function
+  return standard && Math.max(standard, Math.min(Math.round(standard * timeoutFactor), MAX_IP_TIMEOUT));
+}
+
+/**
+ * Reports whether Node.js has abandoned an IP address of the router or of the proxy.
+ * @param {Error} error
+ */
+function hasAbandonedIp(error) {
+  const original = error.cause ?? error;
+  return original instanceof AggregateError && original.errors.some((each) => each.code === 'ETIMEDOUT');
+}
+
+/**
  * @param {NodeJS.ErrnoException} error
  * @param {boolean} dialingTls
  */
@@ -140,9 +184,9 @@ function dialer(options, env) {
   checkTls(files);
   const servername = options.serverName || env.WAMP_SERVER_NAME || undefined;
   const proxy = options.proxy === undefined ? readProxy('WAMP_PROXY', env.WAMP_PROXY) : readProxy('proxy', options.proxy);
-  return (address, headers, listener) => {
+  return (address, headers, listener, timeoutFactor) => {
     const tls = address.startsWith('wss:') ? { ...readTls(files), servername } : undefined;
-    return new NodeSocket(address, inUtf8(headers), tls, proxy && new Tunnel(proxy, tls), listener);
+    return new NodeSocket(address, inUtf8(headers), tls, proxy && new Tunnel(proxy, tls), listener, timeoutFactor);
   };
 }
 

@@ -96,7 +96,7 @@ interface SchemaIssue {
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
 
-/** The options of `Service.procedure`. */
+/** The options of `Service.procedure` and `register`. */
 export interface ProcedureOptions<Args = any, Keywords = any> {
   /** Checks and converts the array of arguments. A mismatch fails the call with wamp.error.invalid_argument. */
   args?: Schema<Args>;
@@ -425,7 +425,10 @@ export class Service<out Api = any> {
   readonly instance: string;
   /** The fencing token of the current call or job, or 0 for a procedure without terms. It throws elsewhere. */
   readonly term: number;
-  /** Autobahn's session, or null while there is none, and in a browser. Registrations made through it end with the session. */
+  /**
+   * Autobahn's session, or null while there is none, and in a browser. Hooks do not run for handlers that are added through
+   * it, and those end with the session. Use `register` and `subscribe` instead.
+   */
   readonly session: AutobahnSession | null;
   /** Whether the service has begun to stop. */
   readonly stopping: boolean;
@@ -449,7 +452,7 @@ export class Service<out Api = any> {
   use<Given extends Hook>(hook: Given, ...none: never[]): void;
   // The compiler ignores the constraints of overloads in an override. So a subclass can keep an unrelated method of this name.
   use<Given extends Hook>(hook: Given, ...none: never[]): void;
-  /** Registers a handler in each session. */
+  /** Registers a handler in each session. After the start, use the function `register`. */
   procedure<Args extends any[] = any, Keywords = Kwargs>(
     uri: AnyUri<Api>,
     handler: Handler<Args, Keywords, unknown, Required<Invocation>> & Function,
@@ -514,7 +517,10 @@ export class Service<out Api = any> {
     uri: Name,
     ...request: Request<SignatureOf<Api, Name>>
   ): AsyncGenerator<ItemOf<ReturnOf<SignatureOf<Api, Name>>>, void>;
-  /** Resolves when a router has accepted the event, or rejects with CallError. It is retried only if it has reached nobody. */
+  /**
+   * Resolves when a router has accepted the event, or rejects with CallError. It is retried only if it has reached nobody.
+   * A failure for lack of a connection is also logged, and does not end a process that ignores the promise.
+   */
   publish(topic: string, args?: readonly any[], options?: PublishOptions): Promise<void>;
 
   /** Runs the service like the function `run`. */
@@ -530,14 +536,53 @@ export class Service<out Api = any> {
 
 /**
  * Runs services until SIGTERM or Ctrl-C, or until `main` has returned. If something else keeps the process alive after a
- * signal, the process exits 5 s after the services have stopped. A second signal ends it at once.
+ * signal, the process exits 5 s after the services have stopped. A second signal ends it at once, but signals within
+ * 200 ms count as one.
  *
  * An error of `main` after the stop is logged, unless the stop caused it. A CallError, or an error right at the end of the stop,
  * also sets the exit status to 1, except after a signal or for an AbortError.
  */
 export function run(services: Pick<Service, 'start' | 'stop'>[], main?: () => unknown): Promise<void>;
 
-// callAll and identityOf are functions, because a new method would break test fakes of Service, and subclasses that use its name.
+// register, callAll and identityOf are functions, because a new method would break test fakes of Service, and subclasses that use its name.
+
+/**
+ * Registers a handler in each session, until you unregister it. It works before and after the start, for procedures that come
+ * and go. The arguments are those of `Service.procedure`, and hooks apply. It throws if an argument is bad, or if the Service
+ * has a handler for the URI.
+ *
+ * `Service.ready`, `describe` and jobs ignore such a procedure. Choose a URI that no WampService selects: there, a procedure
+ * that only a standby has moves the whole service.
+ */
+export function register<Args extends any[] = any, Keywords = Kwargs, Api = any>(
+  service: Service<Api>,
+  uri: AnyUri<Api>,
+  handler: Handler<Args, Keywords, unknown, Required<Invocation>>,
+  options?: ProcedureOptions<Args, Keywords>,
+): Registration;
+export function register<
+  Api,
+  Name extends keyof Api & string,
+  Keywords = Kwargs,
+  Check extends ArgsSchema<SignatureOf<Api, Name>> = ArgsSchema<SignatureOf<Api, Name>>,
+>(
+  service: Service<Api>,
+  uri: Name,
+  handler: Handler<HandlerArgs<SignatureOf<Api, Name>, Check>, Keywords, AnswerOf<ReturnOf<SignatureOf<Api, Name>>>, Required<Invocation>>,
+  options?: Omit<ProcedureOptions<any, Keywords>, 'args'> & { args?: Check },
+): Registration;
+
+/** A procedure that was added with `register`. */
+export interface Registration {
+  /**
+   * Resolves when a router has accepted the procedure, and waits without a limit while there is no session. It rejects with
+   * the CallError of a router's refusal, after which the Service asks again each second. After `unregister` or a stop, it
+   * rejects with wamp.error.canceled.
+   */
+  ready(): Promise<void>;
+  /** Removes the procedure without waiting, and frees its URI for a new handler. Delivered calls finish. It may be repeated. */
+  unregister(): void;
+}
 
 /**
  * Calls each worker of a pool at the same time, and resolves with an Outcome for each that is registered now. It rejects with

@@ -4,6 +4,7 @@ const { SessionLostError, trace } = require('./errors');
 const { Subscription } = require('./events');
 const { Flag, waitAny } = require('./flag');
 const { Procedure } = require('./procedures');
+const { Registrations } = require('./registrations');
 const { Topic } = require('./topics');
 
 /** @import { SubscriptionDeclaration } from './events' */
@@ -20,6 +21,8 @@ const MAX_CALLBACK_BACKOFF = 30_000;
 class Handlers {
   /** Maps "<match> <uri>" to the procedure. @type {Map<string, Procedure>} */
   procedures = new Map();
+  /** The procedures of the function register in the latest session. @type {Registrations | undefined} */
+  registrations;
 
   #declared;
   #run;
@@ -41,6 +44,8 @@ class Handlers {
    * @type {Session | undefined}
    */
   #answeredSession;
+  /** The latest session in which the onSession callbacks have begun. @type {Session | undefined} */
+  #callbackSession;
   /** The procedure whose refused registration keeps the background jobs from requesting their lease. @type {Procedure | undefined} */
   #procedureBlockingJobs;
 
@@ -68,7 +73,17 @@ class Handlers {
   async close(session) {
     this.#serving = false;
     for (const { subscription } of this.#subscriptions.values()) subscription.close();
-    if (session) await Promise.all([...this.procedures.values()].map((procedure) => procedure.close(session)));
+    if (!session) return;
+    await Promise.all([...[...this.procedures.values()].map((procedure) => procedure.close(session)), this.registrations?.close()]);
+  }
+
+  /**
+   * Returns a procedure of Service.procedure or of the function register.
+   * @param {string} key the match and URI
+   */
+  findProcedure(key) {
+    const added = this.#declared.registrations.get(key);
+    return added ? new Procedure(added, this.#run) : this.procedures.get(key);
   }
 
   /** @param {SubscriptionDeclaration} declaration */
@@ -114,7 +129,7 @@ class Handlers {
 
   /** @param {SessionCallback} step */
   addSessionCallback(step) {
-    if (this.#answeredSession) void this.#runSessionCallback(step, this.#answeredSession);
+    if (this.#callbackSession) void this.#runSessionCallback(step, this.#callbackSession);
   }
 
   /**
@@ -149,13 +164,18 @@ class Handlers {
     /** @type {Refusals} */
     const refusals = new WeakMap();
     // After a change of router, retried calls wait until the new session is set up. With nothing to set up, lift that delay at once.
-    if (this.#declared.sessionCallbacks.size + this.procedures.size + this.#topics.size === 0) session.hold.end();
+    const { sessionCallbacks, registrations: added } = this.#declared;
+    if (sessionCallbacks.size + added.size + this.procedures.size + this.#topics.size === 0) session.hold.end();
+    this.registrations = undefined;
     while (!stopping.isSet && !session.retired.isSet) {
       // This reads session.revoked, so it must run before that flag is cleared.
       const missing = this.#missing(session);
       session.revoked.clear();
       this.#changed.clear();
-      await Promise.all(missing.map((handler) => this.#open(handler, session, refusals)));
+      const answers = missing.map((handler) => this.#open(handler, session, refusals));
+      // These are sent after the others, so that thousands of them do not delay the Service's readiness and its jobs.
+      this.registrations ??= new Registrations(added, session, this.#run);
+      await Promise.all(answers);
       if (jobs) this.#updateLeaseCandidates(jobs, session, refusals);
       this.#noteAnswered(session);
       if (missing.every((handler) => handler.isOpen(session)) && !this.#changed.isSet) {
@@ -194,6 +214,15 @@ class Handlers {
     if (this.#answeredSession === session || session.retired.isSet) return;
     this.#answeredSession = session;
     this.#onAnswered();
+    const restored = this.registrations?.restored;
+    if (restored) void restored.then(() => this.#runSessionCallbacks(session));
+    else this.#runSessionCallbacks(session);
+  }
+
+  /** @param {Session} session */
+  #runSessionCallbacks(session) {
+    if (session.retired.isSet) return;
+    this.#callbackSession = session;
     const steps = [...this.#declared.sessionCallbacks].map((step) => this.#runSessionCallback(step, session));
     void Promise.all(steps).then(() => session.hold.end());
   }

@@ -20,6 +20,7 @@ const { sending } = require('./traces');
 /** @import { SubscriptionDeclaration } from './events' */
 /** @import { ProcedureDeclaration } from './procedures' */
 /** @import { Publication } from './publications' */
+/** @import { RegistrationDeclaration } from './register' */
 /** @import { Settings } from './settings' */
 
 /** @typedef {{run: () => unknown}} SessionCallback a function added with onSession */
@@ -28,6 +29,7 @@ const { sending } = require('./traces');
  * The handlers, jobs and hooks declared on a Service, which all its runs share.
  * @typedef {object} Declarations
  * @property {Map<string, ProcedureDeclaration>} procedures by match and URI
+ * @property {Map<string, RegistrationDeclaration>} registrations the procedures of the function register, by match and URI
  * @property {Set<SubscriptionDeclaration>} subscriptions
  * @property {Set<SessionCallback>} sessionCallbacks
  * @property {Job[]} jobs
@@ -41,7 +43,7 @@ const RESTART_TIMEOUT = 2000;
 
 /** @returns {Declarations} */
 function noDeclarations() {
-  return { procedures: new Map(), subscriptions: new Set(), sessionCallbacks: new Set(), jobs: [], hooks: [] };
+  return { procedures: new Map(), registrations: new Map(), subscriptions: new Set(), sessionCallbacks: new Set(), jobs: [], hooks: [] };
 }
 
 /** The connection, handlers and jobs of a started Service. Each start uses a new Run. */
@@ -104,7 +106,8 @@ class Run {
   get current() {
     const earlier = this.#previous?.current;
     if (!earlier || earlier.#closed.isSet) return this;
-    return earlier.#served.procedures.size > 0 || earlier.handlers.busy ? earlier : this;
+    const hasProcedures = earlier.#served.procedures.size + this.#declared.registrations.size > 0;
+    return hasProcedures || earlier.handlers.busy ? earlier : this;
   }
 
   /** @param {Run} [previous] a run that is still stopping */
@@ -139,6 +142,23 @@ class Run {
   unsubscribe(declaration) {
     this.#previous?.unsubscribe(declaration);
     this.#served.unsubscribe(declaration);
+  }
+
+  /**
+   * Applies a call of register or unregister.
+   * @param {string} key the match and URI
+   */
+  updateRegistration(key) {
+    this.#previous?.updateRegistration(key);
+    this.#served.registrations?.update(key);
+  }
+
+  /**
+   * Reports whether the current session has a procedure of the function register. It throws the router's refusal.
+   * @param {RegistrationDeclaration} declaration
+   */
+  isRegistered(declaration) {
+    return this.#served.registrations?.isRegistered(declaration) ?? false;
   }
 
   /** @param {SessionCallback} step */
@@ -299,7 +319,7 @@ class Run {
   localSession(uri, addressed) {
     if (!this.#unregistered || addressed) return undefined;
     const outer = scopes.getStore();
-    const procedure = this.#served.procedures.get(`exact ${uri}`);
+    const procedure = this.#served.findProcedure(`exact ${uri}`);
     if (!procedure || outer?.owner !== this || !outer.inProcedure) return undefined;
     return new LocalSession(procedure, { _term: outer.term ?? 0 }, this.connection.maxMessageSize);
   }

@@ -12,6 +12,7 @@ const { latestRuns, run } = require('./main');
 const { platform } = require('./node/index');
 const { Publication } = require('./publications');
 const { readEvents } = require('./reader');
+const { ADD_PROCEDURE, RegistrationDeclaration } = require('./register');
 const { Run, noDeclarations } = require('./run');
 const { checkSchema } = require('./schemas');
 const { scopes } = require('./scope');
@@ -22,6 +23,7 @@ const { Throttle } = require('./warnings');
 
 /** @import * as api from '..' */
 /** @import { SubscriptionDeclaration } from './events' */
+/** @import { CalledHandler } from './procedures' */
 /** @import { Declarations } from './run' */
 /** @import { Settings } from './settings' */
 
@@ -49,6 +51,7 @@ class Service {
       const replacement = create(service.#settings, service.#declared);
       service.#run = replacement;
       service.#state.set('ready');
+      for (const declaration of service.#declared.registrations.values()) declaration.notify();
       const restore = () => {
         service.#run = service.#newRun();
         service.#state.set('stopped');
@@ -130,20 +133,46 @@ class Service {
    * @param {api.ProcedureOptions} options
    */
   procedure(uri, handler, options = {}) {
-    checkFunction(handler);
-    checkOptions(options, ['match', 'invoke', 'concurrency', 'args', 'kwargs', 'returns']);
-    checkPositiveInteger('concurrency', options.concurrency);
-    checkSchema('args', options.args);
-    checkSchema('kwargs', options.kwargs);
-    checkSchema('returns', options.returns);
-    if (options.returns && streams(handler)) throw new TypeError('returns describes one result, and the handler streams');
-    if (options.invoke !== undefined) checkChoice('invoke', options.invoke, ['single', 'first', 'last', 'roundrobin', 'random']);
-    const match = options.match ?? 'exact';
-    checkUri(uri, match);
+    checkProcedure(uri, handler, options);
     this.#checkNotStarted();
+    const match = options.match ?? 'exact';
+    this.#declared.procedures.set(this.#unusedKey(uri, match), { uri, match, handler, options, hooks: this.#declared.hooks });
+  }
+
+  /**
+   * @param {string} uri
+   * @param {CalledHandler} handler
+   * @param {api.ProcedureOptions} options
+   * @returns {api.Registration}
+   */
+  [ADD_PROCEDURE](uri, handler, options) {
+    checkProcedure(uri, handler, options);
+    const { registrations, hooks } = this.#declared;
+    const key = this.#unusedKey(uri, options.match ?? 'exact');
+    const declaration = new RegistrationDeclaration(key, uri, handler, options, hooks);
+    registrations.set(key, declaration);
+    this.#run.updateRegistration(key);
+    return {
+      ready: () => declaration.ready(() => this.#run),
+      unregister: () => {
+        if (declaration.removed) return;
+        declaration.removed = true;
+        declaration.notify();
+        registrations.delete(key);
+        this.#run.updateRegistration(key);
+      },
+    };
+  }
+
+  /**
+   * Returns the key for a new procedure, or throws if the Service has a handler for it.
+   * @param {string} uri
+   * @param {string} match
+   */
+  #unusedKey(uri, match) {
     const key = `${match} ${uri}`;
-    if (this.#declared.procedures.has(key)) throw new Error(`${uri} already has a handler`);
-    this.#declared.procedures.set(key, { uri, match, handler, options, hooks: this.#declared.hooks });
+    if (this.#declared.procedures.has(key) || this.#declared.registrations.has(key)) throw new Error(`${uri} already has a handler`);
+    return key;
   }
 
   /**
@@ -323,6 +352,24 @@ class Service {
   #checkNotStarted() {
     if (this.#run.active) throw new Error('declare procedures and jobs before the Service is started');
   }
+}
+
+/**
+ * Checks the arguments of procedure and register.
+ * @param {string} uri
+ * @param {CalledHandler} handler
+ * @param {api.ProcedureOptions} options
+ */
+function checkProcedure(uri, handler, options) {
+  checkFunction(handler);
+  checkOptions(options, ['match', 'invoke', 'concurrency', 'args', 'kwargs', 'returns']);
+  checkPositiveInteger('concurrency', options.concurrency);
+  checkSchema('args', options.args);
+  checkSchema('kwargs', options.kwargs);
+  checkSchema('returns', options.returns);
+  if (options.returns && streams(handler)) throw new TypeError('returns describes one result, and the handler streams');
+  if (options.invoke !== undefined) checkChoice('invoke', options.invoke, ['single', 'first', 'last', 'roundrobin', 'random']);
+  checkUri(uri, options.match ?? 'exact');
 }
 
 /**

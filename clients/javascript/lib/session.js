@@ -115,6 +115,8 @@ class Session {
   abilities = {};
   /** Maps registration ids to the receivers of their INVOCATIONs. @type {Map<number, Receiver>} */
   callees = new Map();
+  /** Maps registration ids to functions that handle their revocation, which then does not set `revoked`. @type {Map<number, () => void>} */
+  onRevoked = new Map();
   /** Maps subscription ids to the receivers of their EVENTs. @type {Map<number, Receiver>} */
   subscribers = new Map();
   openSubscribes = new OpenSubscribes((key, subscription) => this.unsubscribe(key, subscription));
@@ -418,7 +420,9 @@ class Session {
   #revoke([type, , details]) {
     const isRegistration = type === messages.UNREGISTERED;
     const removed = isRegistration ? this.callees.delete(details.registration) : this.subscribers.delete(details.subscription);
-    if (removed) this.revoked.set();
+    const onRevoked = isRegistration ? this.onRevoked.get(details.registration) : undefined;
+    if (onRevoked) onRevoked();
+    else if (removed) this.revoked.set();
     return removed && isRegistration;
   }
 

@@ -23,6 +23,7 @@ const { sending } = require('./traces');
 /** @import * as api from '../testing' */
 /** @import { Handler } from '..' */
 /** @import { SubscriptionDeclaration } from './events' */
+/** @import { ProcedureDeclaration } from './procedures' */
 /** @import { Publication } from './publications' */
 /** @import { Declarations, SessionCallback } from './run' */
 /** @import { Settings } from './settings' */
@@ -47,7 +48,8 @@ class TestRun extends Run {
   readerAdded = new Flag();
   /** The errors not yet thrown to the test, from onSession callbacks and from handlers of the Service's own events. @type {unknown[]} */
   failures = [];
-  #procedures;
+  /** Maps "<match> <uri>" to the procedure. @type {Map<string, Procedure>} */
+  #procedures = new Map();
   /** The onSession callbacks that have begun. @type {Map<SessionCallback, Promise<unknown>>} */
   #startedCallbacks = new Map();
   /** Settles when the handlers have processed the Service's own events. @type {Promise<unknown>} */
@@ -65,10 +67,28 @@ class TestRun extends Run {
     this.realistic = realistic;
     this.serviceAttributes = serviceAttributes;
     this.active = true;
-    const Kind = realistic ? LimitedProcedure : Procedure;
-    this.#procedures = [...declared.procedures.values()].map((declaration) => new Kind(declaration, this));
-    this.#procedures.sort(byPrecedence);
+    for (const [key, declaration] of [...declared.procedures, ...declared.registrations]) this.#addProcedure(key, declaration);
     this.ready.set();
+  }
+
+  /**
+   * @param {string} key
+   * @param {ProcedureDeclaration} declaration
+   */
+  #addProcedure(key, declaration) {
+    const Kind = this.realistic ? LimitedProcedure : Procedure;
+    this.#procedures.set(key, new Kind(declaration, this));
+  }
+
+  /** @param {string} key */
+  updateRegistration(key) {
+    const declaration = this.declared.registrations.get(key);
+    if (declaration) this.#addProcedure(key, declaration);
+    else this.#procedures.delete(key);
+  }
+
+  isRegistered() {
+    return true;
   }
 
   /**
@@ -77,7 +97,8 @@ class TestRun extends Run {
    * @returns {TestCallee[]}
    */
   ownCallees(uri) {
-    const procedure = this.#procedures.find((each) => matches(each, uri));
+    const procedure = this.#procedures.get(`exact ${uri}`)
+      ?? [...this.#procedures.values()].filter((each) => matches(each, uri)).sort(byPrecedence)[0];
     return procedure ? [{ instance: this.settings.instance, procedure }] : [];
   }
 

@@ -1,0 +1,71 @@
+// The function register, which adds a procedure to a Service at any time. index.d.ts documents it.
+'use strict';
+const { CANCELED, CallError, markStopError } = require('./errors');
+const { Flag, waitAny } = require('./flag');
+
+/** @import { Hook, ProcedureOptions, Registration } from '..' */
+/** @import { CalledHandler } from './procedures' */
+/** @import { Run } from './run' */
+
+// The key of the method of Service that implements register. It is a symbol, so that it cannot collide with a method of a subclass.
+const ADD_PROCEDURE = Symbol('register');
+
+/** A procedure that the program has added with register. It outlives sessions and runs. */
+class RegistrationDeclaration {
+  /** True once the program has called unregister. */
+  removed = false;
+  /** The error URI of the refusal that was logged last. An accepted REGISTER resets it. @type {string | undefined} */
+  loggedRefusal;
+  #changed = new Flag();
+
+  /**
+   * @param {string} key the match and URI
+   * @param {string} uri
+   * @param {CalledHandler} handler
+   * @param {ProcedureOptions} options
+   * @param {Hook[]} hooks
+   */
+  constructor(key, uri, handler, { match, invoke, concurrency, args, kwargs, returns }, hooks) {
+    this.key = key;
+    this.uri = uri;
+    this.match = match ?? 'exact';
+    this.handler = handler;
+    // The options are copied, because a program may fill the same object for its next procedure.
+    this.options = { match, invoke, concurrency, args, kwargs, returns };
+    this.hooks = hooks;
+  }
+
+  /** Makes the callers of ready check again. */
+  notify() {
+    this.#changed.set();
+    this.#changed.clear();
+  }
+
+  /**
+   * Implements Registration.ready.
+   * @param {() => Run} latestRun
+   */
+  async ready(latestRun) {
+    for (;;) {
+      const run = latestRun();
+      if (this.removed) throw new CallError(CANCELED, [`${this.uri} was unregistered`], {}, true);
+      if (run.stopping.isSet) throw markStopError(new CallError(CANCELED, [`the service of ${this.uri} has stopped`], {}, true));
+      if (run.isRegistered(this)) return;
+      await waitAny([this.#changed, run.stopping]);
+    }
+  }
+}
+
+/**
+ * @param {any} service
+ * @param {string} uri
+ * @param {CalledHandler} handler
+ * @param {ProcedureOptions} options
+ * @returns {Registration}
+ */
+function register(service, uri, handler, options = {}) {
+  if (!service?.[ADD_PROCEDURE]) throw new TypeError('register takes a Service as its first argument');
+  return service[ADD_PROCEDURE](uri, handler, options);
+}
+
+module.exports = { ADD_PROCEDURE, RegistrationDeclaration, register };

@@ -38,6 +38,7 @@ _SILENCE_WITHOUT_HEARTBEATS = 30.0
 _FIRST_BACKOFF = 0.05
 _MAX_BACKOFF = 1.0
 
+# Called when a session becomes current, before any request can use it. Its coroutine then runs in a task.
 Serve = Callable[[Session], Coroutine[Any, Any, None]]
 # Called when a session is lost or an attempt fails, with the URI with which routers refuse the log-in, or None.
 OnDown = Callable[[str | None], None]

@@ -3,7 +3,7 @@
 import asyncio
 import contextlib
 import dataclasses
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Coroutine, Iterator
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any
@@ -72,7 +72,7 @@ class Run:
         # Not the loop's default executor: that one resolves host names, which busy handlers must not delay.
         threads = Threads(declared.threads, "wamp-handler")
         self.status = Status(declared.listeners)
-        self.connection = connect(settings, self._serve, self.status.set_down)
+        self.connection = connect(settings, self._begin_session, self.status.set_down)
         self.runtime = Runtime(
             declared.validate,
             declared.max_backlog,
@@ -118,7 +118,7 @@ class Run:
         self._procedures = {key: Procedure(procedure, self.runtime) for key, procedure in declared.procedures.items()}
         handlers = [EventHandler(each, self.runtime) for shared in declared.subscriptions.values() for each in shared]
         for handler in handlers:
-            self.subscriptions.add(handler)
+            self.subscriptions.add(handler, None)
         if declared.jobs:
             jobs = [Job(function) for function in declared.jobs]
             self._jobs = Jobs(jobs, list(self._procedures.values()), self.runtime.current, self.stopping)
@@ -156,7 +156,7 @@ class Run:
         """Adds a handler to the running service, from any thread."""
         handler = EventHandler(declaration, self.runtime)
         self.call_on_loop(self.ready.clear)
-        self.call_on_loop(lambda: self.subscriptions.add(handler))
+        self.call_on_loop(lambda: self.subscriptions.add(handler, self.connection.session))
         self.call_on_loop(self._changed.set)
 
     def unsubscribe(self, declaration: SubscriptionDeclaration) -> None:
@@ -283,6 +283,12 @@ class Run:
     async def _wait_for_handlers(self) -> None:
         while self.runtime.running:
             await asyncio.wait(self.runtime.running)
+
+    def _begin_session(self, session: Session) -> Coroutine[Any, Any, None]:
+        """Sends the requests that have to precede the program's, and returns the coroutine that serves the session."""
+        if not self.stopping.is_set():
+            self.subscriptions.subscribe_all(session)
+        return self._serve(session)
 
     async def _serve(self, session: Session) -> None:
         """Registers all procedures and subscribes to all topics, and retries any that the router refuses or revokes."""

@@ -132,9 +132,13 @@ class Session(ApplicationSession):
         """Reports whether Autobahn has sent an UNSUBSCRIBE for a subscription, and has no answer yet."""
         return subscription in self._open_unsubscribes.values()
 
+    def autobahn_is_subscribing(self, topic: str) -> bool:
+        """Reports whether Autobahn has sent a SUBSCRIBE for a topic, and has no answer yet."""
+        return topic in self._open_subscribes.values() and not self.ended.is_set()
+
     async def wait_for_autobahn_subscribe(self, topic: str) -> None:
         """Waits until each SUBSCRIBE that Autobahn has sent for a topic is answered, or the session has ended."""
-        while topic in self._open_subscribes.values() and not self.ended.is_set():
+        while self.autobahn_is_subscribing(topic):
             self._autobahn_answered.clear()
             await wait_any(self._autobahn_answered, self.ended)
 

@@ -29,7 +29,8 @@ class Subscriptions:
     def topic_count(self) -> int:
         return len(self._topics)
 
-    def add(self, handler: EventHandler) -> None:
+    def add(self, handler: EventHandler, session: Session | None) -> None:
+        """Adds a handler, and sends its SUBSCRIBE if there is a session."""
         declaration = handler.declaration
         if self._closed or declaration.ended:
             return
@@ -38,6 +39,13 @@ class Subscriptions:
             self._topics[key] = Topic(*key, lambda: self._note_change(key))
         self._handlers[declaration] = handler
         self._topics[key].add(handler, declaration.position)
+        if session:
+            self._topics[key].subscribe_now(session)
+
+    def subscribe_all(self, session: Session) -> None:
+        """Sends the SUBSCRIBE of each topic in a new session."""
+        for topic in self._topics.values():
+            topic.subscribe_now(session)
 
     def remove(self, declaration: SubscriptionDeclaration) -> None:
         handler = self._handlers.pop(declaration, None)

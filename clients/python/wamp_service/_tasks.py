@@ -32,6 +32,12 @@ async def cancel(*tasks: "asyncio.Future[Any]") -> None:
     await asyncio.gather(*tasks, return_exceptions=True)
 
 
+def discard_error(future: "asyncio.Future[Any]") -> None:
+    """Keeps asyncio from logging that the exception of a done future was never retrieved. Awaiting still raises it."""
+    if not future.cancelled():
+        future.exception()
+
+
 def is_foreign_cancellation() -> bool:
     """Reports whether a CancelledError comes from something that the task awaited, and not from canceling the task.
 

@@ -6,15 +6,16 @@ room, it subscribes again at its position, and the router sends the missed event
 drops events.
 """
 
-import contextlib
+import asyncio
 from collections.abc import Callable
+from dataclasses import dataclass
 
 from . import _json
 from ._backlog import Backlog
 from ._errors import CallError
 from ._json import Message
 from ._session import Session
-from ._tasks import log
+from ._tasks import discard_error, log
 
 _GAP = b'[36,0,0,{"_notice":"gap"}]'
 
@@ -78,6 +79,16 @@ class Inbox:
         self.on_arrival()
 
 
+@dataclass(frozen=True)
+class _Subscribe:
+    """A SUBSCRIBE that was sent."""
+
+    session: Session
+    epoch: int  # the value of Topic._epoch when it was sent
+    replays: bool  # true if it has a history position, so that the router first sends earlier events
+    answer: "asyncio.Future[Message]"
+
+
 class Topic:
     """A topic or pattern, with its subscription in the current session.
 
@@ -100,6 +111,7 @@ class Topic:
         self._session: Session | None = None  # the session in which _subscription is valid
         self._subscription = 0
         self._subscribed_epoch = 0  # the value of _epoch when _subscription was requested
+        self._request: _Subscribe | None = None  # the latest SUBSCRIBE, until open has seen its answer
         self._lack_retained: list[Inbox] = []  # the inboxes whose retained events are yet to be requested
         self._get_retained: list[Inbox] = []  # the inboxes for which the last SUBSCRIBE requested retained events
 
@@ -140,26 +152,68 @@ class Topic:
 
     def is_open(self, session: Session) -> bool:
         """Reports whether the subscription in session is up to date, so that no SUBSCRIBE or UNSUBSCRIBE is due."""
+        if self._request_in(session):
+            return False
         if self._is_subscribed(session):
             return self._subscribed_epoch == self._epoch and not self._lack_retained
         return not self.inboxes or self._paused
 
+    def subscribe_now(self, session: Session) -> None:
+        """Sends a due SUBSCRIBE, so that it precedes the program's next request. open awaits the answer."""
+        if not self.inboxes or self._paused or self.is_open(session):
+            return
+        request = self._request_in(session)
+        if request and not request.answer.done():
+            # If the topic was left since that request, the answer to a second SUBSCRIBE marks where the events for the
+            # new handlers begin. But a router reads only the first one's history position. So with a position, open
+            # has to unsubscribe first, which needs the id from the answer.
+            if request.epoch == self._epoch or request.replays or self.position:
+                return
+        elif self._is_outdated(session):
+            if not session.autobahn_is_subscribing(self.uri):
+                self._send_unsubscribe(session)
+            elif self.position:
+                return
+        self._send_subscribe(session)
+
     async def open(self, session: Session) -> None:
         while not self.is_open(session):
-            if self._is_subscribed(session) and self._subscribed_epoch != self._epoch:
-                await self._unsubscribe(session)
+            request = self._request_in(session)
+            if request:
+                await self._wait_for_answer(request)
+            elif not self._is_outdated(session):
+                self._send_subscribe(session)
+            elif session.autobahn_is_subscribing(self.uri):
+                await session.wait_for_autobahn_subscribe(self.uri)
             else:
-                await self._subscribe(session)
+                await self._unsubscribe(session)
+
+    def _request_in(self, session: Session) -> _Subscribe | None:
+        return self._request if self._request and self._request.session is session else None
+
+    async def _wait_for_answer(self, request: _Subscribe) -> None:
+        try:
+            await request.answer
+        finally:
+            if self._request is request:
+                self._request = None
+
+    def _is_outdated(self, session: Session) -> bool:
+        """Reports whether session has a subscription whose events are ignored, and which has to end."""
+        return self._is_subscribed(session) and self._subscribed_epoch != self._epoch
 
     def _is_subscribed(self, session: Session) -> bool:
         return self._session is session and self._subscription in session.subscribers
 
-    async def _subscribe(self, session: Session) -> None:
+    def _send_subscribe(self, session: Session) -> None:
         epoch = self._epoch
-        again = self._is_subscribed(session)  # if true, this SUBSCRIBE only fetches the retained events
+        # If true, this SUBSCRIBE only fetches the retained events.
+        again = self._is_subscribed(session) and not self._is_outdated(session)
         asking = [inbox for inbox in (self._lack_retained if again else self.inboxes) if inbox.retained]
 
         def on_subscribed(subscribed: Message, _: bytes) -> None:
+            if session.retired.is_set():
+                return  # the topic may already have its subscription in the next session
             if session.autobahn_is_unsubscribing(subscribed[2]):
                 return  # the router is about to end this subscription, so open sends another SUBSCRIBE
             missed = not self._is_subscribed(session) and self._was_subscribed
@@ -185,14 +239,34 @@ class Topic:
             options["_position"] = self.position
         if asking:
             options["get_retained"] = True
-        await session.request(_json.SUBSCRIBE, _json.fields(options, self.uri), on_subscribed).answer
+        answer = session.request(_json.SUBSCRIBE, _json.fields(options, self.uri), on_subscribed).answer
+        answer.add_done_callback(discard_error)  # open awaits only the latest request, and not during a stop
+        self._request = _Subscribe(session, epoch, bool(self.position), answer)
 
     async def _unsubscribe(self, session: Session) -> None:
-        await session.wait_for_autobahn_subscribe(self.uri)
-        if not session.autobahn_subscribes(self._subscription):
-            with contextlib.suppress(CallError):  # the subscription or its session has ended already
-                await session.request(_json.UNSUBSCRIBE, _json.fields(self._subscription)).answer
-        session.subscribers.pop(self._subscription, None)
+        answer = self._send_unsubscribe(session)
+        if answer:
+            await asyncio.wait([answer])
+
+    def _send_unsubscribe(self, session: Session) -> "asyncio.Future[Message] | None":
+        """Ends the subscription, and returns the future of the router's answer. A SUBSCRIBE may follow at once.
+
+        If Autobahn shares the subscription, it sends nothing and returns None.
+        """
+        subscription = self._subscription
+        self._session = None
+
+        def detach(*_: object) -> None:
+            session.subscribers.pop(subscription, None)
+
+        if session.autobahn_subscribes(subscription):
+            detach()
+            return None
+        # Detach before the next message is read, which may give the same id to a new subscription. After an error, the
+        # session has ended, or the router has revoked the subscription, which detaches it too.
+        answer = session.request(_json.UNSUBSCRIBE, _json.fields(subscription), detach).answer
+        answer.add_done_callback(discard_error)
+        return answer
 
     def _receive(self, msg: Message, data: bytes) -> None:
         if self._subscribed_epoch != self._epoch:

@@ -27,7 +27,7 @@ from ._options import CallOptions
 from ._procedures import Invocation
 from ._publications import PublishOptions
 from ._readers import Events
-from ._service import Service, Subscription, run
+from ._service import Registration, Service, Subscription, run
 from ._state import State
 
 __all__ = [
@@ -42,6 +42,7 @@ __all__ = [
     "Lease",
     "Outcome",
     "PublishOptions",
+    "Registration",
     "Service",
     "State",
     "Subscription",

@@ -11,12 +11,14 @@ from contextvars import ContextVar
 from typing import Any, Protocol, TypeVar
 
 from . import _settings
+from ._errors import CANCELED, CallError
 from ._events import Event, SubscriptionDeclaration
 from ._jobs import Lease
-from ._procedures import Invocation
-from ._run import Declarations, Run
+from ._procedures import Invocation, ProcedureDeclaration
+from ._run import NOT_STARTED, Declarations, Run
 from ._sync import start_in_thread
 from ._sync_streams import close_abandoned_streams
+from ._tasks import on_loop
 
 Result = TypeVar("Result")
 
@@ -121,6 +123,30 @@ class Lifecycle:
             if others:
                 self.declared.subscriptions[key] = others
             self.run.unsubscribe(declaration)
+
+    def register(self, declaration: ProcedureDeclaration) -> None:
+        self.notice_fork()
+        with self._starting:
+            self.declared.check_unused(declaration.uri, declaration.match)
+            if self.run.active:
+                self.run.register(declaration)
+            self.declared.registrations[declaration.uri, declaration.match] = declaration
+
+    def unregister(self, declaration: ProcedureDeclaration) -> None:
+        self.notice_fork()
+        key = (declaration.uri, declaration.match)
+        with self._starting:
+            if self.declared.registrations.get(key) is declaration:
+                del self.declared.registrations[key]
+                self.run.unregister(declaration)
+
+    async def wait_until_registered(self, declaration: ProcedureDeclaration) -> None:
+        run = self.run_for_request()
+        if self.declared.registrations.get((declaration.uri, declaration.match)) is not declaration:
+            raise CallError(CANCELED, [f"{declaration.uri} was unregistered"])
+        if not run.task:
+            raise RuntimeError(NOT_STARTED)
+        await on_loop(run.loop, run.registrations.wait_until_ready(declaration))
 
     def check_not_started(self) -> None:
         if self.run.active:

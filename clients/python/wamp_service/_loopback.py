@@ -11,6 +11,7 @@ from ._connection import Connection, OnDown, Serve
 from ._errors import CANCELED, INVALID_ARGUMENT, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE
 from ._json import Message
 from ._publications import RESERVED_IN_EVENTS, attribute_in
+from ._registrations import SIMULATED_TERMS
 from ._session import Session
 from ._settings import Settings
 from ._transport import Protocol
@@ -92,6 +93,7 @@ class Router:
         self._ids = itertools.count(1)
         # Maps each registered URI and match policy to its callees, oldest first. No list is empty.
         self._callees: dict[_Key, list[_Callee]] = {}
+        self._keys: dict[int, _Key] = {}  # maps the id of each registration to its key in _callees
         self._subscriptions: dict[tuple[Session, _Key], int] = {}
         # Maps each open invocation's id to its caller, request id and callee.
         self._calls: dict[int, tuple[Session, int, Session]] = {}
@@ -117,6 +119,7 @@ class Router:
         others = [each for each in self._callees.get(key, []) if each.session is session and each.instance != instance]
         callee = _Callee(session, next(self._ids), instance)
         self._callees[key] = [*others, callee]
+        self._keys[callee.registration] = key
         return callee.registration
 
     def cancel_calls_of_client(self) -> None:
@@ -136,7 +139,7 @@ class Router:
                 self._limits[registration] = _Limit(session, msg[2]["concurrency"])
             self._send(session, _json.REGISTERED, msg[1], registration)
         elif kind == _json.UNREGISTER:
-            self._callees = {key: pool for key, pool in self._callees.items() if pool[-1].registration != msg[2]}
+            self._unregister(msg[2])
             self._send(session, _json.UNREGISTERED, msg[1])
         elif kind == _json.SUBSCRIBE:
             self._subscribe(session, msg)
@@ -153,6 +156,11 @@ class Router:
             self._answer(msg[1], [_json.RESULT], msg[2:], final=not msg[2].get("progress"))
         elif kind == _json.ERROR:
             self._answer(msg[2], [_json.ERROR, _json.CALL], msg[3:], final=True)
+
+    def _unregister(self, registration: int) -> None:
+        key = self._keys.pop(registration, None)
+        if key and self._callees[key][-1].registration == registration:  # a stand-in may have replaced the callee
+            del self._callees[key]
 
     def _answer(self, invocation: int, head: Message, rest: Message, final: bool) -> None:
         if invocation in self._calls:
@@ -345,6 +353,7 @@ class _Session(Session):
             "x_marks_refusals": True,
             ADDRESSED_CALLS: True,
             FINAL_REFUSAL: NO_SUCH_PROCEDURE,
+            SIMULATED_TERMS: True,
         }
         self.protocol = _Protocol(router, self)
         self.protocol.intercept = self._intercept

@@ -101,10 +101,10 @@ class Procedure:
     """A handler, with its registration in the current session."""
 
     def __init__(self, declaration: ProcedureDeclaration, runtime: Runtime) -> None:
+        self.declaration = declaration
         self.uri = declaration.uri
         self.match = declaration.match
         self._handler = declaration.handler
-        self._options = declaration.options
         self._parameters = Parameters(self.uri, self._handler) if runtime.validate else None
         self._convert_result = result_converter(self.uri, self._handler) if runtime.validate_results else None
         self._runtime = runtime
@@ -135,7 +135,7 @@ class Procedure:
         session.callees[registration] = lambda msg, _: self.begin(session, msg)
 
     async def open(self, session: Session) -> None:
-        fields = _json.fields(self._options, self.uri)
+        fields = _json.fields(self.declaration.options, self.uri)
         request = session.request(_json.REGISTER, fields, lambda registered, _: self.attach(session, registered[2]))
         self._register_request = request
         try:

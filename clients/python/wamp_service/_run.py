@@ -19,6 +19,7 @@ from ._middleware import Hook
 from ._procedures import Invocation, Procedure, ProcedureDeclaration
 from ._publications import Publication, Publisher
 from ._readers import Reader
+from ._registrations import Registrations
 from ._runtime import Runtime
 from ._session import Session
 from ._settings import Settings
@@ -27,6 +28,8 @@ from ._subscriptions import Subscriptions
 from ._tasks import cancel, is_foreign_cancellation, log, running_loop, wait_any
 from ._threads import Threads, Worker
 from ._topics import Topic
+
+NOT_STARTED = "the Service is not started: use run(main), start() or async with"
 
 _FIRST_BACKOFF = 0.1
 _MAX_BACKOFF = 2.0
@@ -52,10 +55,17 @@ class Declarations:
     jobs: list[Callable[[Lease], Any]] = field(default_factory=list)
     session_callbacks: list[Callable[[], Any]] = field(default_factory=list)  # the functions of on_session
     listeners: list[Listener] = field(default_factory=list)
+    # The procedures of Service.register. No key is also in procedures.
+    registrations: dict[tuple[str, str], ProcedureDeclaration] = field(default_factory=dict)
 
     @property
     def has_handlers(self) -> bool:
-        return bool(self.procedures or self.subscriptions or self.jobs)
+        return bool(self.procedures or self.registrations or self.subscriptions or self.jobs)
+
+    def check_unused(self, uri: str, match: str) -> None:
+        """Raises ValueError if a procedure has a handler."""
+        if (uri, match) in self.procedures or (uri, match) in self.registrations:
+            raise ValueError(f"{uri} already has a handler")
 
     def without_handlers(self) -> "Declarations":
         return Declarations(
@@ -99,6 +109,7 @@ class Run:
         self._procedures: dict[tuple[str, str], Procedure] = {}
         self._changed = asyncio.Event()  # a topic needs a SUBSCRIBE or UNSUBSCRIBE
         self.subscriptions = Subscriptions(self._changed.set)
+        self.registrations = Registrations()
         self._jobs: Jobs | None = None
         self._requests = 0  # the number of open calls, streams and publications
         self._requests_ended = asyncio.Event()  # set when the last open request ends after _closed
@@ -116,6 +127,7 @@ class Run:
         if declared.jobs and not declared.procedures:
             raise ValueError("a job needs a procedure, which names the WampService whose lease it takes")
         self._procedures = {key: Procedure(procedure, self.runtime) for key, procedure in declared.procedures.items()}
+        self.registrations.wanted = {key: Procedure(each, self.runtime) for key, each in declared.registrations.items()}
         handlers = [EventHandler(each, self.runtime) for shared in declared.subscriptions.values() for each in shared]
         for handler in handlers:
             self.subscriptions.add(handler, None)
@@ -163,6 +175,18 @@ class Run:
         """Removes a handler, from any thread."""
         self.call_on_loop(lambda: self.subscriptions.remove(declaration))
 
+    def register(self, declaration: ProcedureDeclaration) -> None:
+        """Adds a procedure to the running service, from any thread."""
+        key = (declaration.uri, declaration.match)
+        self.registrations.wanted[key] = Procedure(declaration, self.runtime)
+        self.call_on_loop(lambda: self.registrations.update(key))
+
+    def unregister(self, declaration: ProcedureDeclaration) -> None:
+        """Removes a procedure that register has added, from any thread."""
+        key = (declaration.uri, declaration.match)
+        if self.registrations.wanted.pop(key, None):
+            self.call_on_loop(lambda: self.registrations.update(key))
+
     def read(self, reader: Reader) -> None:
         settings = dataclasses.replace(self._settings, instance=f"{self._settings.instance}-events")
         task = asyncio.create_task(reader.run(lambda serve, on_down: self._connect(settings, serve, on_down)))
@@ -188,7 +212,7 @@ class Run:
 
     async def _check_running(self) -> None:
         if not self.task:
-            raise RuntimeError("the Service is not started: use run(main), start() or async with")
+            raise RuntimeError(NOT_STARTED)
         if self._closed or not self.active:
             await asyncio.sleep(_STOPPED_PAUSE)
             raise CallError(NOT_CONNECTED, ["the service has stopped"], not_executed=True)
@@ -223,6 +247,7 @@ class Run:
             await asyncio.gather(self.connection.leave(), *self.readers)
         finally:
             self._closed = True
+            self.registrations.close()
             await cancel(connecting, explaining, *self.readers)
             self.runtime.threads.close()
             self.status.set("stopped")
@@ -267,7 +292,7 @@ class Run:
         if not self._unregistered:
             return None
         outer = self.runtime.current.get()
-        procedure = self._procedures.get((uri, "exact"))
+        procedure = self._procedures.get((uri, "exact")) or self.registrations.wanted.get((uri, "exact"))
         if not procedure or not isinstance(outer, Invocation):
             return None
         return LocalSession(procedure.begin, outer.term, self.connection.max_message_size)
@@ -276,8 +301,8 @@ class Run:
         self._unregistered = True
         self.subscriptions.close()
         session = self.connection.session
-        if session:
-            await asyncio.gather(*(procedure.close(session) for procedure in self._procedures.values()))
+        closing = [procedure.close(session) for procedure in self._procedures.values()] if session else []
+        await asyncio.gather(*closing, self.registrations.unregister_all())
         await self._wait_for_handlers()
 
     async def _wait_for_handlers(self) -> None:
@@ -288,6 +313,7 @@ class Run:
         """Sends the requests that have to precede the program's, and returns the coroutine that serves the session."""
         if not self.stopping.is_set():
             self.subscriptions.subscribe_all(session)
+            self.registrations.register_all(session)
         return self._serve(session)
 
     async def _serve(self, session: Session) -> None:
@@ -298,7 +324,7 @@ class Run:
         stepping = None
         announced = False
         prepares = self._declarations.session_callbacks or self._procedures or self.subscriptions.topic_count
-        if self.stopping.is_set() or not prepares:
+        if self.stopping.is_set() or not (prepares or self.registrations.wanted):
             session.hold.end()
         try:
             while not self.stopping.is_set():
@@ -341,6 +367,7 @@ class Run:
     async def _run_session_callbacks(self, session: Session) -> None:
         """Runs the on_session callbacks in order, and retries any that fails."""
         session.hold.exempt_context()
+        await self.registrations.wait_for_answers()
         for step in self._declarations.session_callbacks:
             backoff = _FIRST_BACKOFF
             while not self.stopping.is_set() and not await self._try_session_callback(step):

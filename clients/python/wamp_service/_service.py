@@ -64,6 +64,41 @@ class Subscription:
             self._lifecycle.unsubscribe(self._declarations.pop())
 
 
+class Registration:
+    """The result of Service.register: a procedure that the Service keeps registered until you unregister it."""
+
+    def __init__(self, lifecycle: Lifecycle, declaration: ProcedureDeclaration) -> None:
+        self._lifecycle = lifecycle
+        self._declaration = declaration
+
+    async def ready(self) -> None:
+        """Waits until a router has accepted the procedure, without a limit while the started Service has no session.
+
+        It raises `CallError` if the router refuses the procedure. The Service then asks again each second, until you
+        unregister. After `unregister` or a stop, the error is `wamp.error.canceled`. In a thread, use
+        `service.from_thread(registration.ready())`.
+        """
+        await self._lifecycle.wait_until_registered(self._declaration)
+
+    def unregister(self) -> None:
+        """Removes the procedure, from any thread and without waiting. Calls that the router has delivered finish.
+
+        The URI is free for another handler at once. A repeated `unregister` does nothing.
+        """
+        self._lifecycle.unregister(self._declaration)
+
+
+def _register_options(uri: str, match: Match, invoke: Policy | None, concurrency: int | None) -> dict[str, Any]:
+    """Returns the options of REGISTER, or raises ValueError for a bad URI or option."""
+    check_uri(uri, match)
+    if invoke not in (None, "single", "first", "last", "roundrobin", "random"):
+        raise ValueError(f"invoke: {invoke!r} is not single, first, last, roundrobin or random")
+    if concurrency is not None:
+        _settings.positive_integer(concurrency, "concurrency")
+    options = {"match": None if match == "exact" else match, "invoke": invoke, "concurrency": concurrency}
+    return {name: value for name, value in options.items() if value is not None}
+
+
 class _Computed(Generic[Result]):
     """A read-only property that an instance attribute can shadow. Some programs assign to `service.state`."""
 
@@ -192,7 +227,7 @@ class Service:
         """Returns a decorator that registers a handler in each session.
 
         A handler that is not async runs in a thread. A generator streams its items as partial results. Raise
-        `ApplicationError` to answer with an error URI of your own.
+        `ApplicationError` to answer with an error URI of your own. After the start, use `register`.
 
         Args:
             uri: The procedure's URI.
@@ -201,22 +236,40 @@ class Service:
                 a WampService declares the procedure.
             concurrency: The most calls that the routers give this handler at once.
         """
-        check_uri(uri, match)
-        if invoke not in (None, "single", "first", "last", "roundrobin", "random"):
-            raise ValueError(f"invoke: {invoke!r} is not single, first, last, roundrobin or random")
-        if concurrency is not None:
-            _settings.positive_integer(concurrency, "concurrency")
+        options = _register_options(uri, match, invoke, concurrency)
 
         def declare(handler: Handler) -> Handler:
-            options = {"match": None if match == "exact" else match, "invoke": invoke, "concurrency": concurrency}
-            given = {name: value for name, value in options.items() if value is not None}
             self._wamp_service.check_not_started()
-            if (uri, match) in self._wamp_service.declared.procedures:
-                raise ValueError(f"{uri} already has a handler")
-            self._wamp_service.declared.procedures[uri, match] = ProcedureDeclaration(uri, match, handler, given)
+            self._wamp_service.declared.check_unused(uri, match)
+            self._wamp_service.declared.procedures[uri, match] = ProcedureDeclaration(uri, match, handler, options)
             return handler
 
         return declare
+
+    def register(
+        self,
+        uri: str,
+        handler: Callable[..., Any],
+        *,
+        match: Match = "exact",
+        invoke: Policy | None = None,
+        concurrency: int | None = None,
+    ) -> Registration:
+        """Adds a procedure that comes and goes, such as one for each device, at any time and from any thread.
+
+        It does not wait for the router. The handler and the options are those of `procedure`, and hooks apply. A bad
+        URI or option, or a URI that has a handler in this Service, raises `ValueError`. Jobs, `describe` and
+        `Service.ready` ignore such a procedure.
+
+        Use a URI that no WampService selects. Otherwise a procedure that only a standby has can make that instance
+        active, which moves the whole service.
+        """
+        options = _register_options(uri, match, invoke, concurrency)
+        if not callable(handler):
+            raise TypeError(f"handler: {handler!r} is not a function")
+        declaration = ProcedureDeclaration(uri, match, handler, options)
+        self._wamp_service.register(declaration)
+        return Registration(self._wamp_service, declaration)
 
     def subscribe(
         self,
@@ -527,6 +580,9 @@ class Service:
     @property
     def session(self) -> ApplicationSession | None:
         """Autobahn's session, or None while there is none. Registrations made through it end with the session.
+
+        Hooks do not run for the handlers that you add through it, and a stop cancels their calls. Use `register` and
+        `subscribe` instead.
 
         Its `authid`, `authrole` and `authextra` are the values that the router assigned at log-in.
         """

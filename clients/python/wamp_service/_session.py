@@ -112,6 +112,8 @@ class Session(ApplicationSession):
         # the session, and false for an INTERRUPT.
         self.interrupts: dict[int, Callable[[bool], object]] = {}
         self.revoked = asyncio.Event()  # set when the router has revoked a registration or subscription
+        # Maps the ids of some registrations to a function that a revocation calls, instead of setting revoked.
+        self.on_revoked: dict[int, Callable[[], None]] = {}
 
     def has_dealer_feature(self, feature: str) -> bool:
         return self.abilities["roles"].get("dealer", {}).get("features", {}).get(feature) is True
@@ -352,7 +354,7 @@ class Session(ApplicationSession):
             if msg[1] in self.interrupts:
                 self.interrupts[msg[1]](False)
         elif kind == _json.UNREGISTERED and msg[1] == 0:
-            return self._revoke(self.callees, msg[2].get("registration"))
+            return self._revoke_registration(msg[2].get("registration"))
         elif kind == _json.UNSUBSCRIBED and msg[1] == 0:
             return self._revoke(self.subscribers, msg[2].get("subscription"))
         else:
@@ -361,6 +363,14 @@ class Session(ApplicationSession):
             elif kind == _json.GOODBYE:
                 self._read_goodbye(msg[1], msg[2])
             return False
+        return True
+
+    def _revoke_registration(self, registration: int) -> bool:
+        on_revoked = self.on_revoked.pop(registration, None)
+        if not on_revoked:
+            return self._revoke(self.callees, registration)
+        self.callees.pop(registration, None)
+        on_revoked()
         return True
 
     def _revoke(self, receivers: dict[int, Receiver], key: int) -> bool:

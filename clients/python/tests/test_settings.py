@@ -3,7 +3,7 @@ import unittest
 from unittest import mock
 
 from wamp_service import Service
-from wamp_service._connection import attempt_order
+from wamp_service._backoff import attempt_order
 
 
 class SettingsTest(unittest.TestCase):

@@ -10,20 +10,20 @@ requests. They then wait until the successor is set up: see _hold.
 import asyncio
 import contextlib
 import itertools
-import random
 import time
 from collections.abc import Callable, Coroutine
 from typing import Any
 
 from autobahn.exception import Disconnected
 
+from ._backoff import Backoff
 from ._errors import NOT_CONNECTED, CallError
 from ._headers import fetch_headers
 from ._session import Session
 from ._settings import Settings
 from ._tasks import cancel, log, wait_any
 from ._tokens import renew_token
-from ._transport import Protocol, dial
+from ._transport import HandshakeError, Protocol, dial
 
 _MAX_CONNECT_TIMEOUT = 10.0
 _JOIN_TIMEOUT = 15.0
@@ -35,8 +35,8 @@ _SILENCE_WITH_HEARTBEATS = 2.0
 # The default seconds after which a silent router counts as dead, if it sends no heartbeats. It is long, because such a
 # router is silent while it receives a large message.
 _SILENCE_WITHOUT_HEARTBEATS = 30.0
-_FIRST_BACKOFF = 0.05
-_MAX_BACKOFF = 1.0
+# A session that has lasted this many seconds is stable: the attempts to replace it begin at once, with short pauses.
+_STABLE_AFTER = 1.0
 
 # Called when a session becomes current, before any request can use it. Its coroutine then runs in a task.
 Serve = Callable[[Session], Coroutine[Any, Any, None]]
@@ -57,10 +57,7 @@ class Connection:
         any_order = settings.spread or len(settings.addresses) == 1
         self._first_timeout = settings.redial_after if any_order else max(settings.redial_after, _MAX_CONNECT_TIMEOUT)
         self._connect_timeout = self._first_timeout
-        self._backoff = _FIRST_BACKOFF
-        # The address of the last session that was stable or has left a stopping router. A reconnect tries it last.
-        self._last_address: str | None = None
-        self._untried: list[str] = []  # the addresses yet to try in this round of connection attempts
+        self._backoff = Backoff(settings.addresses, settings.spread, settings.max_backoff)
         self._session: Session | None = None  # the current session, or the last one
         # The session at another router that will replace the current one, whose router is stopping.
         self._successor: Session | None = None
@@ -135,7 +132,7 @@ class Connection:
 
     async def run(self) -> None:
         """Runs until it is canceled, or until leave has ended the session."""
-        self._untried = attempt_order(self._settings.addresses, self._settings.spread, None)
+        self._backoff.reset(None)
         try:
             while True:
                 session = self._open_successor() or await self._connect(None)
@@ -146,10 +143,10 @@ class Connection:
                 if self._open_successor():
                     continue
                 self._report(session.address, f"{session.address}: {session.cause or 'the router is stopping'}")
-                if time.monotonic() - joined > _MAX_BACKOFF:
+                if time.monotonic() - joined > _STABLE_AFTER:
                     self._begin_round(session.address)
                 else:
-                    await asyncio.sleep(random.uniform(0, self._backoff))
+                    await asyncio.sleep(self._backoff.pause(urgent=session.router_is_stopping))
         finally:
             for session in self._watch_tasks:
                 session.end("the service has stopped")
@@ -195,9 +192,7 @@ class Connection:
 
     def _begin_round(self, lost: str) -> None:
         self._connect_timeout = self._first_timeout
-        self._backoff = _FIRST_BACKOFF
-        self._last_address = lost
-        self._untried = attempt_order(self._settings.addresses, self._settings.spread, lost)
+        self._backoff.reset(lost)
 
     def _report(self, address: str, failure: str) -> None:
         self._failure = failure
@@ -211,11 +206,11 @@ class Connection:
 
         old is the session to replace in a move. It still works, so failures are then not reported.
         """
+        urgent = old is not None
         while True:
-            if not self._untried:
-                self._backoff = min(2 * self._backoff, _MAX_BACKOFF)
-                self._untried = attempt_order(self._settings.addresses, self._settings.spread, self._last_address)
-            address = self._untried.pop(0)
+            address, delay = self._backoff.next_attempt(urgent)
+            if delay:
+                await asyncio.sleep(delay)
             refusal = None
             try:
                 session = await self._join(address, old)
@@ -232,6 +227,9 @@ class Connection:
                 # Increase the connect timeout for the next attempt, in case the network is slow.
                 longer = min(1.5 * self._connect_timeout, _MAX_CONNECT_TIMEOUT)
                 self._connect_timeout = max(self._connect_timeout, longer)
+            except HandshakeError as error:
+                failure = f"{address}: {error}"
+                self._backoff.note_retry_after(address, error.retry_after)
             except Exception as error:
                 failure = f"{address}: {str(error) or type(error).__name__}"
             if not old:
@@ -242,7 +240,7 @@ class Connection:
             # Raise the cancellation explicitly, because asyncio.wait_for can swallow it.
             if self._leaving or (old and old.retired.is_set()):
                 raise asyncio.CancelledError
-            await asyncio.sleep(random.uniform(0, self._backoff))
+            await asyncio.sleep(self._backoff.pause(urgent))
 
     async def _join(self, address: str, old: Session | None) -> Session:
         """Makes one attempt to connect and log in. The returned session has either joined or ended."""
@@ -271,7 +269,7 @@ class Connection:
             protocol.drop()
             raise
         if not session.connected.is_set():
-            raise ConnectionError(protocol.wasNotCleanReason or "the WebSocket handshake failed")
+            raise protocol.handshake_error()
         return protocol
 
     async def _run_session(self, session: Session) -> None:
@@ -332,9 +330,3 @@ class Connection:
 def _resolve(future: "asyncio.Future[None]") -> None:
     if not future.done():
         future.set_result(None)
-
-
-def attempt_order(addresses: list[str], spread: bool, lost: str | None) -> list[str]:
-    """Returns the addresses for one round of attempts. The router that has just been lost comes last."""
-    order = random.sample(addresses, len(addresses)) if spread else addresses
-    return sorted(order, key=lambda address: address == lost)

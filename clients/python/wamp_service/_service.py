@@ -144,6 +144,9 @@ class Service:
             default is 2, or 30 for a router that announces no heartbeats.
         redial_after: How long to wait for a connection before the next attempt (`WAMP_REDIAL_AFTER`). The default is
             0.5.
+        max_backoff: The longest pause between attempts to connect (`WAMP_MAX_BACKOFF`). Pauses are random, and grow up
+            to it. With this setting, an address that refuses a handshake with `Retry-After` is left alone that long, up
+            to the same limit. Without it, pauses stay below 1. It does not delay the move from a stopping router.
         spread: With `False`, addresses are tried in their order instead of a random one.
         threads: The number of synchronous handlers that can run at once.
         max_message_size: The size in bytes of the largest message that is sent, unless the router announces less.
@@ -177,6 +180,7 @@ class Service:
         headers: Mapping[str, str] | HeadersFunction | None = None,
         silence_timeout: float | None = None,
         redial_after: float | None = None,
+        max_backoff: float | None = None,
         spread: bool = True,
         threads: int = 32,
         max_message_size: int = 16 << 20,
@@ -195,6 +199,7 @@ class Service:
             server_name=server_name or _settings.variable("WAMP_SERVER_NAME"),
             silence_timeout=_settings.seconds(silence_timeout, "silence_timeout", "WAMP_SILENCE_TIMEOUT"),
             redial_after=_settings.seconds(redial_after, "redial_after", "WAMP_REDIAL_AFTER") or 0.5,
+            max_backoff=_settings.seconds(max_backoff, "max_backoff", "WAMP_MAX_BACKOFF"),
             spread=spread,
             max_message_size=_settings.positive_integer(max_message_size, "max_message_size"),
             proxy=_settings.proxy(proxy),

@@ -35,6 +35,7 @@ from ._transport import Protocol
 
 REFUSALS = ("wamp.error.no_such_procedure", "wamp.error.no_available_callee", UNAVAILABLE)
 DRAINED = "wamp.close.drained"
+_SYSTEM_SHUTDOWN = "wamp.close.system_shutdown"
 
 _ANSWERS = (_json.RESULT, _json.PUBLISHED, _json.REGISTERED, _json.UNREGISTERED, _json.SUBSCRIBED, _json.UNSUBSCRIBED)
 # The reserved subscription id of events that the router itself sends, such as wamp.session.on_stop.
@@ -114,6 +115,11 @@ class Session(ApplicationSession):
         self.revoked = asyncio.Event()  # set when the router has revoked a registration or subscription
         # Maps the ids of some registrations to a function that a revocation calls, instead of setting revoked.
         self.on_revoked: dict[int, Callable[[], None]] = {}
+
+    @property
+    def router_is_stopping(self) -> bool:
+        """Whether the router has announced its stop, or has ended the session for that reason."""
+        return self.router_stopping.is_set() or self.cause.startswith((DRAINED, _SYSTEM_SHUTDOWN))
 
     def has_dealer_feature(self, feature: str) -> bool:
         return self.abilities["roles"].get("dealer", {}).get("features", {}).get(feature) is True

@@ -32,6 +32,7 @@ class Settings:
     server_name: str | None
     silence_timeout: float | None  # if None, it depends on whether the router announces heartbeats
     redial_after: float
+    max_backoff: float | None  # if None, pauses stay short and Retry-After is ignored
     spread: bool
     max_message_size: int
     proxy: Proxy | None

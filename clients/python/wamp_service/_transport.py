@@ -39,6 +39,14 @@ _LENGTH_IN_8_BYTES = 127
 _NOT_TLS = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE")
 
 
+class HandshakeError(ConnectionError):
+    """The WebSocket handshake has failed. retry_after is the response's header Retry-After, or empty."""
+
+    def __init__(self, reason: str, retry_after: str) -> None:
+        super().__init__(reason)
+        self.retry_after = retry_after
+
+
 class Protocol(WampWebSocketClientProtocol):
     """One WebSocket. Autobahn's autoPingTimeout is not used: it also expires while a large message arrives."""
 
@@ -96,6 +104,12 @@ class Protocol(WampWebSocketClientProtocol):
         """Ends a refused handshake without Autobahn's warning for each attempt. The package logs the reason once."""
         self.wasNotCleanReason = reason
         self.drop()
+
+    def handshake_error(self) -> HandshakeError:
+        """Returns the error for a connection that has closed before the WebSocket was open."""
+        headers = getattr(self, "http_headers", None) or {}  # Autobahn sets it when a response has arrived
+        reason = self.wasNotCleanReason or "the WebSocket handshake failed"
+        return HandshakeError(reason, headers.get("retry-after", ""))
 
     def data_received(self, data: bytes) -> None:
         self._quiet = 0

@@ -152,15 +152,11 @@ class Topic:
 
     def is_open(self, session: Session) -> bool:
         """Reports whether the subscription in session is up to date, so that no SUBSCRIBE or UNSUBSCRIBE is due."""
-        if self._request_in(session):
-            return False
-        if self._is_subscribed(session):
-            return self._subscribed_epoch == self._epoch and not self._lack_retained
-        return not self.inboxes or self._paused
+        return not self._request_in(session) and self._is_up_to_date(session)
 
     def subscribe_now(self, session: Session) -> None:
         """Sends a due SUBSCRIBE, so that it precedes the program's next request. open awaits the answer."""
-        if not self.inboxes or self._paused or self.is_open(session):
+        if not self.inboxes or self._paused or self._is_up_to_date(session):
             return
         request = self._request_in(session)
         if request and not request.answer.done():
@@ -198,6 +194,11 @@ class Topic:
             if self._request is request:
                 self._request = None
 
+    def _is_up_to_date(self, session: Session) -> bool:
+        if self._is_subscribed(session):
+            return self._subscribed_epoch == self._epoch and not self._lack_retained
+        return not self.inboxes or self._paused
+
     def _is_outdated(self, session: Session) -> bool:
         """Reports whether session has a subscription whose events are ignored, and which has to end."""
         return self._is_subscribed(session) and self._subscribed_epoch != self._epoch
@@ -212,8 +213,8 @@ class Topic:
         asking = [inbox for inbox in (self._lack_retained if again else self.inboxes) if inbox.retained]
 
         def on_subscribed(subscribed: Message, _: bytes) -> None:
-            if session.retired.is_set():
-                return  # the topic may already have its subscription in the next session
+            if session.retired.is_set() or epoch < self._subscribed_epoch:
+                return  # a later SUBSCRIBE, in this session or the next, may already have its answer
             if session.autobahn_is_unsubscribing(subscribed[2]):
                 return  # the router is about to end this subscription, so open sends another SUBSCRIBE
             missed = not self._is_subscribed(session) and self._was_subscribed
@@ -257,15 +258,16 @@ class Topic:
         self._session = None
 
         def detach(*_: object) -> None:
-            session.subscribers.pop(subscription, None)
+            # The router may have given the same id to the topic's next subscription.
+            if self._session is not session or self._subscription != subscription:
+                session.subscribers.pop(subscription, None)
 
         if session.autobahn_subscribes(subscription):
             detach()
             return None
-        # Detach before the next message is read, which may give the same id to a new subscription. After an error, the
-        # session has ended, or the router has revoked the subscription, which detaches it too.
-        answer = session.request(_json.UNSUBSCRIBE, _json.fields(subscription), detach).answer
-        answer.add_done_callback(discard_error)
+        answer = session.request(_json.UNSUBSCRIBE, _json.fields(subscription)).answer
+        answer.add_done_callback(detach)
+        answer.add_done_callback(discard_error)  # the subscription or its session has ended already
         return answer
 
     def _receive(self, msg: Message, data: bytes) -> None:

@@ -3,7 +3,7 @@
 import asyncio
 import contextlib
 import dataclasses
-from collections.abc import Callable, Coroutine, Iterator
+from collections.abc import Callable, Coroutine
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any
@@ -36,7 +36,7 @@ _MAX_BACKOFF = 2.0
 _MAX_CALLBACK_BACKOFF = 30.0
 # A stopped service refuses a call after this pause, so that a loop of calls cannot block the event loop.
 _STOPPED_PAUSE = 0.1
-# The interval in seconds at which a slow stop checks and logs the jobs or handlers that delay it.
+# The interval in seconds at which a slow stop checks and logs the jobs, handlers or requests that delay it.
 _STOP_CHECK = 5.0
 
 
@@ -111,7 +111,7 @@ class Run:
         self.subscriptions = Subscriptions(self._changed.set)
         self.registrations = Registrations()
         self._jobs: Jobs | None = None
-        self._requests = 0  # the number of open calls, streams and publications
+        self._requests: set[Call | Publication] = set()  # the open requests, which keep the connection open
         self._requests_ended = asyncio.Event()  # set when the last open request ends after _closed
         self._jobs_returned = False  # true once a stop has finished waiting for the jobs, if any
         self._unregistered = False  # true once a stopping service has begun to unregister
@@ -194,39 +194,41 @@ class Run:
         task.add_done_callback(self.readers.pop)
 
     async def call(self, call: Call) -> Any:
-        await self._check_running()
-        with self._open_request():
+        await self._begin_request(call)
+        try:
             if call.instance is not None:
                 return await call_instance(call, self.connection)
             return await call.perform(self.connection, self._local_session)
+        finally:
+            self._end_request(call)
 
     async def call_all(self, call: Call, convert: Callable[[Any], Any]) -> list[Outcome]:
-        await self._check_running()
-        with self._open_request():
+        await self._begin_request(call)
+        try:
             return await call_all(call, self.connection, convert)
+        finally:
+            self._end_request(call)
 
     async def publish(self, publication: Publication) -> None:
-        await self._check_running()
-        with self._open_request():
+        await self._begin_request(publication)
+        try:
             await self._publisher.publish(publication)
+        finally:
+            self._end_request(publication)
 
-    async def _check_running(self) -> None:
+    async def _begin_request(self, request: Call | Publication) -> None:
+        """Records a request as open, or raises an error if the service is not running."""
         if not self.task:
             raise RuntimeError(NOT_STARTED)
         if self._closed or not self.active:
             await asyncio.sleep(_STOPPED_PAUSE)
             raise CallError(NOT_CONNECTED, ["the service has stopped"], not_executed=True)
+        self._requests.add(request)
 
-    @contextlib.contextmanager
-    def _open_request(self) -> Iterator[None]:
-        """Keeps the connection open until the request has ended."""
-        self._requests += 1
-        try:
-            yield
-        finally:
-            self._requests -= 1
-            if self._closed and not self._requests:
-                self._requests_ended.set()
+    def _end_request(self, request: Call | Publication) -> None:
+        self._requests.remove(request)
+        if self._closed and not self._requests:
+            self._requests_ended.set()
 
     async def _run(self) -> None:
         self.status.set("connecting")
@@ -258,7 +260,7 @@ class Run:
         self.may_exit.set()
 
     async def _explain_slow_stop(self) -> None:
-        """Logs the jobs or handlers that delay a stop, at each change.
+        """Logs the jobs, handlers or requests that delay a stop, at each change.
 
         Otherwise a handler that awaits stop would hang silently.
         """
@@ -276,6 +278,11 @@ class Run:
         """Describes what a stop waits for, or returns "" if no code of the program is running."""
         if self._jobs and not self._jobs_returned:
             return "the jobs"
+        if self._closed and self._requests:
+            called = sorted({request.uri for request in self._requests if isinstance(request, Call)})
+            if called:
+                return f"the program's own calls and streams: {', '.join(called)}"
+            return "the program's own publications"
         uris = sorted(set(self.runtime.running.values()))
         return f"the handlers of {', '.join(uris)}" if uris else ""
 

@@ -64,6 +64,11 @@ class SessionLostError(CallError):
         super().__init__(SESSION_LOST, [cause], not_executed=not_executed)
 
 
+def is_connection_error(error: CallError) -> bool:
+    """Reports whether a request has failed because the connection was lost or missing."""
+    return isinstance(error, SessionLostError) or error.error == NOT_CONNECTED
+
+
 class PayloadError(Exception):
     """A message cannot be sent. `error` is INVALID_PAYLOAD or PAYLOAD_SIZE_EXCEEDED."""
 

@@ -3,6 +3,7 @@
 import asyncio
 import atexit
 import dataclasses
+import logging
 import os
 import threading
 import weakref
@@ -15,6 +16,7 @@ from ._errors import CANCELED, CallError
 from ._events import Event, SubscriptionDeclaration
 from ._jobs import Lease
 from ._procedures import Invocation, ProcedureDeclaration
+from ._refusals import RefusalLog
 from ._run import NOT_STARTED, Declarations, Run
 from ._sync import start_in_thread
 from ._sync_streams import close_abandoned_streams
@@ -57,6 +59,7 @@ class Lifecycle:
         self.current: ContextVar[Invocation | Event | Lease | None] = ContextVar("wamp_service", default=None)
         self.run = Run(settings, declared, self.current)  # the latest Run, which may not have started yet
         self.in_thread = False  # true if sync or autostart has started the run in a background thread
+        self.lost_publications = RefusalLog(logging.WARNING)
         self._given_instance = given_instance
         self._starting = threading.Lock()
         self._process = os.getpid()  # the pid of the process that owns self.run

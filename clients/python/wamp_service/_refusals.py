@@ -1,4 +1,4 @@
-"""Logs the calls and events whose arguments do not fit their handler, at a bounded rate."""
+"""Logs failed calls, events and publications at a bounded rate."""
 
 import math
 import time
@@ -9,9 +9,9 @@ _INTERVAL = 10.0
 
 
 class RefusalLog:
-    """Logs calls or events that were refused for their arguments, at most once in _INTERVAL seconds.
+    """Logs failures of one kind, such as arguments that do not fit their handler, at most once in _INTERVAL seconds.
 
-    Each line says how many refusals were not logged since the previous line.
+    Each line says how many failures were not logged since the previous line.
     """
 
     def __init__(self, level: int) -> None:

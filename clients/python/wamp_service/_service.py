@@ -14,7 +14,7 @@ from ._addressed import Outcome, check_call_all_hash
 from ._backlog import DEFAULT_LIMIT
 from ._calls import DEFAULT_TIMEOUT, Call
 from ._description import describe
-from ._errors import CallError
+from ._errors import CallError, is_connection_error
 from ._events import Event, SubscriptionDeclaration
 from ._headers import HeadersFunction
 from ._jobs import Lease
@@ -30,7 +30,7 @@ from ._run import Declarations
 from ._state import Listener, State
 from ._streams import END, Stream
 from ._sync import Sync
-from ._tasks import block_on, on_loop, running_loop, wait_any
+from ._tasks import block_on, discard_error_of_own_task, on_loop, running_loop, wait_any
 from ._types import require_pydantic, take_converter
 from ._uris import check_uri
 
@@ -541,10 +541,20 @@ class Service:
 
         It is retried only if it has certainly reached nobody. An argument of the type PublishOptions has the options,
         and all others are data. Unlike `call`, `publish` does not unpack a keyword argument named `kwargs`.
+
+        It sends nothing until it is awaited, or passed to `asyncio.create_task`. A failure for a lost or missing
+        connection is also logged, at most once in 10 seconds.
         """
         publication = Publication(topic, args, kwargs)
         run = self._wamp_service.run_for_request()
-        await on_loop(run.loop, run.publish(publication))
+        try:
+            await on_loop(run.loop, run.publish(publication))
+        except CallError as error:
+            if is_connection_error(error):
+                self._wamp_service.lost_publications.write(f"cannot publish to {topic}: {error}")
+                # Otherwise asyncio would log a traceback for each task that the program has created and ignores.
+                discard_error_of_own_task(_PUBLISH_CODE)
+            raise
 
     def from_thread(self, coroutine: Coroutine[Any, Any, Result]) -> Result:
         """Runs a coroutine, such as call or publish, for a synchronous handler or job, and returns its result."""
@@ -641,6 +651,9 @@ class Service:
 
     async def __aexit__(self, *_: object) -> None:
         await self.stop()
+
+
+_PUBLISH_CODE = Service.publish.__code__
 
 
 def run(

@@ -6,6 +6,7 @@ import logging
 import sys
 import threading
 from collections.abc import Callable, Coroutine
+from types import CodeType
 from typing import Any, TypeVar
 
 Result = TypeVar("Result")
@@ -36,6 +37,13 @@ def discard_error(future: "asyncio.Future[Any]") -> None:
     """Keeps asyncio from logging that the exception of a done future was never retrieved. Awaiting still raises it."""
     if not future.cancelled():
         future.exception()
+
+
+def discard_error_of_own_task(code: CodeType) -> None:
+    """Applies discard_error to the current task, if it was created directly for the coroutine function with code."""
+    task = asyncio.current_task()
+    if task and getattr(task.get_coro(), "cr_code", None) is code:
+        task.add_done_callback(discard_error)
 
 
 def is_foreign_cancellation() -> bool:

@@ -2,8 +2,6 @@
 
 import asyncio
 import logging
-import os
-import signal
 import sys
 import threading
 import time
@@ -14,6 +12,7 @@ from typing import Any, Protocol
 from ._interrupts import run_resuming
 from ._program import Program
 from ._run import Run
+from ._signals import Signals
 from ._tasks import cancel, log, wait_any
 from ._threads import threads_blocking_exit
 
@@ -24,8 +23,6 @@ Runs = Callable[[], list[Run]]
 
 # Threads that still run this long after the end of the main thread are logged.
 _EXIT_WARNING_DELAY = 2.0
-# The seconds to wait for a signal after a KeyboardInterrupt. If none arrives, the program has raised the error itself.
-_SIGNAL_TIMEOUT = 0.1
 # How many seconds sys.exit waits for handlers and jobs. A program may exit because one of them hangs.
 _EXIT_WAIT = 5.0
 
@@ -38,71 +35,13 @@ class Startable(Protocol):
     async def stop(self) -> None: ...
 
 
-class _Signals:
-    """Turns SIGINT and SIGTERM into a stop."""
-
-    def __init__(self) -> None:
-        self.stop = asyncio.Event()
-        self.received = False
-        # The signal handlers in effect unless the program installs its own. None of them raises KeyboardInterrupt.
-        self._own_handlers: list[Any] = []
-        self._interrupt: KeyboardInterrupt | None = None  # the first KeyboardInterrupt that has ended a task
-        self._signal_timed_out = False  # true if no signal has arrived in time to explain the KeyboardInterrupt
-        self._loop: asyncio.AbstractEventLoop | None = None
-
-    def install(self) -> None:
-        loop = asyncio.get_running_loop()
-        self._loop = loop
-        numbers = (signal.SIGINT, signal.SIGTERM)
-
-        def on_signal(received: int, *_: object) -> None:
-            self.received = True
-            for number in numbers:
-                signal.signal(number, signal.SIG_DFL)
-            loop.call_soon_threadsafe(log.info, "stopping: received %s", signal.Signals(received).name)
-            loop.call_soon_threadsafe(self.stop.set)
-
-        original = signal.getsignal(signal.SIGTERM)
-        for number in numbers:
-            try:
-                loop.add_signal_handler(number, on_signal, number)
-            except NotImplementedError:  # Windows
-                signal.signal(number, on_signal)
-        self._own_handlers = [signal.getsignal(signal.SIGINT), signal.SIG_DFL]
-        if hasattr(os, "fork"):
-            _prepare_for_forks(original)
-
-    def on_interrupt(self, interrupt: KeyboardInterrupt) -> bool:
-        """Handles a task's KeyboardInterrupt, and reports whether the event loop should continue.
-
-        It should, unless the program handles a signal itself.
-
-        After Ctrl-C, a child process's KeyboardInterrupt can arrive before the event loop has seen this process's
-        SIGINT, so the signal is awaited for _SIGNAL_TIMEOUT.
-        """
-        if any(signal.getsignal(number) not in self._own_handlers for number in (signal.SIGINT, signal.SIGTERM)):
-            return False
-        if self._signal_timed_out:
-            return False
-        if not self._interrupt and self._loop:
-            self._interrupt = interrupt
-            self._loop.call_later(_SIGNAL_TIMEOUT, self.raise_own_interrupt)
-        return True
-
-    def raise_own_interrupt(self) -> None:
-        """Re-raises the recorded KeyboardInterrupt if no signal has arrived: the program raised it in order to exit."""
-        if self._interrupt and not self.received:
-            self._signal_timed_out = True
-            raise self._interrupt
-
-
 def run_until_signal(services: Sequence[Startable], runs: Runs, main: Main | None, lifespan: Lifespan | None) -> None:
     if isinstance(lifespan, AbstractAsyncContextManager):
         raise TypeError("lifespan is a context manager; pass the function that returns it")
     if not log.hasHandlers():
         logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s")
         log.setLevel(logging.INFO)
-    signals = _Signals()
+    signals = Signals()
     try:
         run_resuming(_run(services, runs, main, lifespan, signals), signals.on_interrupt)
     except Exception:
@@ -148,7 +87,7 @@ def _name_of(thread: threading.Thread) -> str:
 
 
 async def _run(
-    services: Sequence[Startable], runs: Runs, main: Main | None, lifespan: Lifespan | None, signals: _Signals
+    services: Sequence[Startable], runs: Runs, main: Main | None, lifespan: Lifespan | None, signals: Signals
 ) -> None:
     if threading.current_thread() is threading.main_thread():  # only the main thread gets signals
         signals.install()
@@ -190,7 +129,7 @@ async def _wait_before_exit(runs: list[Run]) -> None:
 
 
 async def _serve(
-    services: Sequence[Startable], runs: Runs, main: Main | None, signals: _Signals, has_lifespan: bool
+    services: Sequence[Startable], runs: Runs, main: Main | None, signals: Signals, has_lifespan: bool
 ) -> None:
     stop = signals.stop
 
@@ -229,19 +168,3 @@ async def _serve(
         await cancel(program)
         if not program.cancelled():
             program.result()
-
-
-def _prepare_for_forks(original: Any) -> None:
-    """Protects forked children from signals, or only warns if this Python cannot, since most programs never fork."""
-    try:
-        from ._children import shield_children
-
-        shield_children(original)
-    except (ImportError, AttributeError, NotImplementedError) as error:
-        # Keeps a signal to a forked child from reaching the parent's event loop and stopping the service.
-        os.register_at_fork(after_in_child=lambda: signal.set_wakeup_fd(-1))
-        log.warning(
-            "with this Python, terminate cannot end a forked child, and a Pool can hang (%s); "
-            'use multiprocessing.get_context("spawn")',
-            error,
-        )

@@ -50,6 +50,7 @@ def run_until_signal(services: Sequence[Startable], runs: Runs, main: Main | Non
     else:
         signals.raise_own_interrupt()
     finally:
+        signals.wait_for_repeats()
         if threading.current_thread() is threading.main_thread() and threads_blocking_exit():
             threading.Thread(target=_log_threads_blocking_exit, name="wamp-exit", daemon=True).start()
 

@@ -663,8 +663,8 @@ def run(
 ) -> None:
     """Runs services until SIGTERM or Ctrl-C, or until `main` has returned. A second signal ends the process at once.
 
-    `main` is canceled if it still runs when the services have stopped. If logging is not configured, the log is
-    written to standard error. `lifespan` is as in `Service.run`.
+    Signals within 200 ms count as one. `main` is canceled if it still runs when the services have stopped. If logging
+    is not configured, the log is written to standard error. `lifespan` is as in `Service.run`.
     """
     # A child of multiprocessing may run a main without handlers during its import, since that run ends with main.
     if main is None or any(service._wamp_service.declared.has_handlers for service in services):

@@ -3,16 +3,20 @@
 import asyncio
 import os
 import signal
+import time
 from typing import Any
 
 from ._tasks import log
 
 # The seconds to wait for a signal after a KeyboardInterrupt. If none arrives, the program has raised the error itself.
 _SIGNAL_TIMEOUT = 0.1
+# Signals within this many seconds count as one, because a parent process may repeat the Ctrl-C that both have received.
+_REPEAT_WINDOW = 0.2
+_NUMBERS = (signal.SIGINT, signal.SIGTERM)
 
 
 class Signals:
-    """Turns SIGINT and SIGTERM into a stop."""
+    """Sets stop at the first signal. A later signal ends the process, unless it arrives within _REPEAT_WINDOW."""
 
     def __init__(self) -> None:
         self.stop = asyncio.Event()
@@ -22,28 +26,48 @@ class Signals:
         self._interrupt: KeyboardInterrupt | None = None  # the first KeyboardInterrupt that has ended a task
         self._signal_timed_out = False  # true if no signal has arrived in time to explain the KeyboardInterrupt
         self._loop: asyncio.AbstractEventLoop | None = None
+        self._repeats_until = 0.0  # the monotonic time until which a signal counts as a repeat of the first
+        self._process = os.getpid()
 
     def install(self) -> None:
         loop = asyncio.get_running_loop()
         self._loop = loop
-        numbers = (signal.SIGINT, signal.SIGTERM)
+        original = signal.getsignal(signal.SIGTERM)
+        shields_children = False
 
         def on_signal(received: int, *_: object) -> None:
+            if self.received:
+                return
             self.received = True
-            for number in numbers:
-                signal.signal(number, signal.SIG_DFL)
+            self._repeats_until = time.monotonic() + _REPEAT_WINDOW
+            for number in _NUMBERS:
+                signal.signal(number, self._on_later_signal)
+            if shields_children:
+                _prepare_for_forks(original)  # again, because it protects children only under the current handler
+            loop.call_soon_threadsafe(loop.call_later, _REPEAT_WINDOW, self._restore_default_actions)
             loop.call_soon_threadsafe(log.info, "stopping: received %s", signal.Signals(received).name)
             loop.call_soon_threadsafe(self.stop.set)
 
-        original = signal.getsignal(signal.SIGTERM)
-        for number in numbers:
+        for number in _NUMBERS:
             try:
                 loop.add_signal_handler(number, on_signal, number)
             except NotImplementedError:  # Windows
                 signal.signal(number, on_signal)
-        self._own_handlers = [signal.getsignal(signal.SIGINT), signal.SIG_DFL]
+        self._own_handlers = [signal.getsignal(signal.SIGINT), self._on_later_signal, signal.SIG_DFL]
         if hasattr(os, "fork"):
-            _prepare_for_forks(original)
+            shields_children = _prepare_for_forks(original)
+
+    def wait_for_repeats(self) -> None:
+        """Ignores signals for the rest of _REPEAT_WINDOW. Closing the event loop has removed the handlers."""
+        remaining = self._repeats_until - time.monotonic()
+        if remaining <= 0:
+            return
+        previous = {number: signal.signal(number, lambda *_: None) for number in _NUMBERS}
+        try:
+            time.sleep(remaining)
+        finally:
+            for number, handler in previous.items():
+                signal.signal(number, handler)
 
     def on_interrupt(self, interrupt: KeyboardInterrupt) -> bool:
         """Handles a task's KeyboardInterrupt, and reports whether the event loop should continue.
@@ -53,7 +77,7 @@ class Signals:
         After Ctrl-C, a child process's KeyboardInterrupt can arrive before the event loop has seen this process's
         SIGINT, so the signal is awaited for _SIGNAL_TIMEOUT.
         """
-        if any(signal.getsignal(number) not in self._own_handlers for number in (signal.SIGINT, signal.SIGTERM)):
+        if any(signal.getsignal(number) not in self._own_handlers for number in _NUMBERS):
             return False
         if self._signal_timed_out:
             return False
@@ -68,9 +92,24 @@ class Signals:
             self._signal_timed_out = True
             raise self._interrupt
 
+    def _on_later_signal(self, received: int, _: object) -> None:
+        """Ends the process after _REPEAT_WINDOW. Unlike the event loop's handlers, it also runs while code blocks."""
+        if os.getpid() == self._process and time.monotonic() >= self._repeats_until:
+            signal.signal(received, signal.SIG_DFL)
+            signal.raise_signal(received)
 
-def _prepare_for_forks(original: Any) -> None:
-    """Protects forked children from signals, or only warns if this Python cannot, since most programs never fork."""
+    def _restore_default_actions(self) -> None:
+        """Lets a signal end the process in native code too, where no handler runs."""
+        for number in _NUMBERS:
+            if signal.getsignal(number) == self._on_later_signal:
+                signal.signal(number, signal.SIG_DFL)
+
+
+def _prepare_for_forks(original: Any) -> bool:
+    """Protects forked children from signals, and reports whether it has.
+
+    If this Python cannot, it only warns, since most programs never fork.
+    """
     try:
         from ._children import shield_children
 
@@ -83,3 +122,5 @@ def _prepare_for_forks(original: Any) -> None:
             'use multiprocessing.get_context("spawn")',
             error,
         )
+        return False
+    return True

@@ -195,3 +195,19 @@ class StopTest(RouterTest):
             await grant(peer)
             await self.until(lambda: "still stopping: waiting for the jobs" in self.log)
             release.set()
+
+    async def test_slow_stop_logs_the_stream_that_the_program_reads(self) -> None:
+        async def read() -> None:
+            async for _ in self.service.stream("com.prices"):
+                pass
+
+        with mock.patch("wamp_service._run._STOP_CHECK", 0.001):
+            peer = await self.join()
+            reading = asyncio.create_task(read())
+            await peer.expect(CALL)
+            stopping = asyncio.create_task(self.service.stop())
+            text = "still stopping: waiting for the program's own calls and streams: com.prices"
+            await self.until(lambda: text in self.log)
+        reading.cancel()
+        peer.drop()
+        await soon(stopping)

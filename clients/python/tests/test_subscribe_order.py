@@ -1,0 +1,169 @@
+"""Tests that SUBSCRIBE precedes the program's later calls and publications."""
+
+import asyncio
+from typing import Any
+
+from wamp_service import Subscription
+
+from .router import (
+    CALL,
+    ERROR,
+    EVENT,
+    PUBLISH,
+    SUBSCRIBE,
+    SUBSCRIBED,
+    UNSUBSCRIBE,
+    UNSUBSCRIBED,
+    RouterTest,
+    soon,
+)
+
+
+class SubscribeOrderTest(RouterTest):
+    async def asyncSetUp(self) -> None:
+        await super().asyncSetUp()
+        self.heard: list[str] = []
+
+    def subscribe(self, **options: Any) -> Subscription:
+        async def hear(text: str) -> None:
+            self.heard.append(text)
+
+        subscription = self.service.subscribe("com.t", **options)
+        subscription(hear)
+        return subscription
+
+    def start(self, program: Any) -> None:
+        """Runs a coroutine whose last request the router never answers."""
+        task = asyncio.create_task(program)
+        task.add_done_callback(lambda _: task.cancelled() or task.exception())
+        self.addCleanup(task.cancel)
+
+    async def connect(self) -> None:
+        await self.join()
+        await soon(self.service.ready())
+
+    async def expect(self, *kinds: int) -> list[int]:
+        """Returns the request ids of the next messages, which must have these types."""
+        return [(await self.peer.expect(kind))[1] for kind in kinds]
+
+    async def expect_only(self, text: str) -> None:
+        self.peer.send(EVENT, 5, 1, {}, [text])
+        await self.until(lambda: self.heard)
+        await soon(self.service.ready())
+        self.assertEqual(self.heard, [text])
+        self.assertTrue(self.peer.inbox.empty())
+
+    async def test_call_follows_without_waiting_for_the_answer(self) -> None:
+        async def program() -> None:
+            self.subscribe()
+            await self.service.call("com.p")
+
+        await self.connect()
+        self.start(program())
+        request, _ = await self.expect(SUBSCRIBE, CALL)
+        self.peer.send(SUBSCRIBED, request, 5)
+        await self.expect_only("new")
+
+    async def test_publication_of_a_thread_follows(self) -> None:
+        def program() -> None:
+            self.subscribe()
+            self.service.sync.publish("com.t")
+
+        await self.connect()
+        self.start(asyncio.to_thread(program))
+        await self.expect(SUBSCRIBE, PUBLISH)
+
+    async def test_waiting_requests_follow_at_the_start_and_after_a_reconnect(self) -> None:
+        self.subscribe()
+        await self.service.start()
+        for _ in range(2):
+            self.start(self.service.call("com.p"))
+            self.start(self.service.publish("com.t"))
+            await self.welcome()
+            await self.expect(SUBSCRIBE, CALL, PUBLISH)
+            self.peer.drop()
+            await self.until(lambda: not self.service.session)
+
+    async def test_call_in_the_first_moment_of_a_session_follows(self) -> None:
+        async def program() -> None:
+            while not self.service.session:
+                await asyncio.sleep(0)
+            await self.service.call("com.p")
+
+        self.subscribe()
+        self.start(program())
+        await self.join()
+        await self.expect(SUBSCRIBE, CALL)
+
+    async def test_topic_that_was_just_left_is_subscribed_again_first(self) -> None:
+        async def program() -> None:
+            first.unsubscribe()
+            self.subscribe()
+            await self.service.call("com.p")
+
+        first = self.subscribe()
+        peer = await self.join()
+        peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 5)
+        await soon(self.service.ready())
+        self.start(program())
+        leaving, joining, _ = await self.expect(UNSUBSCRIBE, SUBSCRIBE, CALL)
+        peer.send(EVENT, 5, 1, {}, ["old"])
+        peer.send(UNSUBSCRIBED, leaving)
+        peer.send(SUBSCRIBED, joining, 5)
+        await self.expect_only("new")
+
+    async def test_topic_whose_unsubscribe_is_open_is_subscribed_again_first(self) -> None:
+        async def program() -> None:
+            self.subscribe()
+            await self.service.call("com.p")
+
+        first = self.subscribe()
+        peer = await self.join()
+        peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 5)
+        await soon(self.service.ready())
+        first.unsubscribe()
+        [leaving] = await self.expect(UNSUBSCRIBE)
+        self.start(program())
+        joining, _ = await self.expect(SUBSCRIBE, CALL)
+        peer.send(UNSUBSCRIBED, leaving)
+        peer.send(SUBSCRIBED, joining, 5)
+        await self.expect_only("new")
+
+    async def test_leaving_and_returning_within_a_round_trip_loses_no_event(self) -> None:
+        async def program() -> None:
+            self.subscribe().unsubscribe()
+            self.subscribe()
+            await self.service.call("com.p")
+
+        await self.connect()
+        self.start(program())
+        first, second, _ = await self.expect(SUBSCRIBE, SUBSCRIBE, CALL)
+        self.peer.send(SUBSCRIBED, first, 5)
+        self.peer.send(EVENT, 5, 1, {}, ["old"])
+        self.peer.send(SUBSCRIBED, second, 5)
+        await self.expect_only("new")
+
+    async def test_returning_with_a_saved_position_gets_a_new_subscription(self) -> None:
+        await self.connect()
+        self.subscribe().unsubscribe()
+        self.subscribe(resume="saved")
+        self.peer.send(SUBSCRIBED, (await self.peer.expect(SUBSCRIBE))[1], 5)
+        self.peer.send(UNSUBSCRIBED, (await self.peer.expect(UNSUBSCRIBE))[1])
+        self.assertEqual((await self.peer.expect(SUBSCRIBE))[2], {"_position": "saved"})
+
+    async def test_unsubscribing_before_the_answer_leaves_no_subscription(self) -> None:
+        await self.connect()
+        self.subscribe().unsubscribe()
+        self.peer.send(SUBSCRIBED, (await self.peer.expect(SUBSCRIBE))[1], 5)
+        self.assertEqual((await self.peer.expect(UNSUBSCRIBE))[2], 5)
+
+    async def test_refusal_of_the_first_request_is_reported(self) -> None:
+        errors: asyncio.Queue[Any] = asyncio.Queue()
+
+        async def on_refused(error: Any) -> None:
+            errors.put_nowait(error.error)
+
+        await self.connect()
+        self.subscribe(on_refused=on_refused)
+        self.peer.send(ERROR, SUBSCRIBE, (await self.peer.expect(SUBSCRIBE))[1], {}, "wamp.error.not_authorized")
+        self.assertEqual(await soon(errors.get()), "wamp.error.not_authorized")

@@ -29,6 +29,12 @@ func Write(ctx context.Context, c client.Client, recorder events.EventRecorder, 
 	case err != nil:
 		return ctrl.Result{}, fmt.Errorf("writing the status of %s %s: %w", kind, client.ObjectKeyFromObject(object), err)
 	}
-	conditions.EmitChanges(recorder, object, before, after)
+	for _, e := range conditions.Events(before, after) {
+		if e.Reason == "NoCallee" || e.Reason == "NoActiveInstance" { // importing the constants would be an import cycle
+			warnIfGapLasts(c, recorder, object, after)
+		} else {
+			conditions.Emit(recorder, object, nil, e)
+		}
+	}
 	return ctrl.Result{}, nil
 }

@@ -14,6 +14,10 @@ import (
 
 var errInvalidSetting = errors.New("the routers keep their settings until the spec is corrected")
 
+// minMemoryLimit is the lowest memory limit, in bytes, that is passed on to pods. A lower one is a mistake in the unit, such
+// as 512m for 512Mi. Kubernetes admits such a pod, but the kubelet cannot start it.
+const minMemoryLimit = 1 << 20
+
 // validateSettings sets and returns s.invalidSetting. An invalid setting blocks only the update of the routers. Scaling and
 // the other objects still follow the spec.
 func validateSettings(_ context.Context, s *scope) error {
@@ -27,6 +31,12 @@ func checkSettings(spec *v1alpha1.WampClusterSpec) error {
 	for i, origin := range spec.Listener.WebSocket.AllowedOrigins {
 		if !weborigin.IsValidAllowed(origin) || !fitsYAML(origin) {
 			return invalidSetting(fmt.Sprintf("listener.webSocket.allowedOrigins[%d]", i), origin, "is not an origin such as https://app.example.com")
+		}
+	}
+	if resources := spec.Pod.Resources; resources != nil {
+		limit := resources.Limits.Memory()
+		if limit.Sign() > 0 && limit.CmpInt64(minMemoryLimit) < 0 {
+			return invalidSetting("pod.resources.limits.memory", limit.String(), "is less than 1Mi: write the unit Mi or Gi")
 		}
 	}
 	if tracing := spec.Tracing; tracing != nil {

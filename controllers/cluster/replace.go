@@ -40,6 +40,10 @@ const (
 	capacityRetryDelay = time.Second
 )
 
+// maxObstacleRechecks limits how many of the running checks repeat one that has found an obstacle. Blocked WampClusters
+// thereby leave turns to the others.
+const maxObstacleRechecks = maxCapacityChecks / 2
+
 // rollout is the state of a rolling update that is kept between reconciles. It is not persisted: a restarted operator
 // reaches the same decisions, only slightly later.
 type rollout struct {
@@ -211,11 +215,20 @@ func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.S
 	if last.inputs == inputs && s.now.Sub(last.at) < capacityCheckInterval {
 		return last.obstacle, true
 	}
+	isBlocked := last.inputs == inputs && last.obstacle.Message != ""
+	if isBlocked {
+		select {
+		case r.obstacleRechecks <- struct{}{}:
+			defer func() { <-r.obstacleRechecks }()
+		default:
+			return last.obstacle, true
+		}
+	}
 	select {
 	case r.capacityChecks <- struct{}{}:
 		defer func() { <-r.capacityChecks }()
 	default:
-		return last.obstacle, last.inputs == inputs && last.obstacle.Message != ""
+		return last.obstacle, isBlocked
 	}
 	bounded, cancel := context.WithTimeout(ctx, capacityCheckTimeout)
 	defer cancel()

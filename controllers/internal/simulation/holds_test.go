@@ -84,6 +84,40 @@ func TestSlowWebhookHoldsTheUpdatesOfManyWampClusters(t *testing.T) {
 	})
 }
 
+// WampClusters that repeat their dry runs at a silent webhook do not delay an update that the webhook does not select.
+func TestBlockedWampClustersLeaveTurnsAtTheDryRun(t *testing.T) {
+	simulate(t, 1, func(sim *simulator) {
+		free := sim.startCluster(1)
+		var blocked []*cluster
+		for i := range 12 {
+			blocked = append(blocked, sim.addCluster(fmt.Sprint("blocked", i), 1))
+		}
+		for _, c := range blocked {
+			sim.awaitUpdate(c, time.Minute)
+		}
+		for _, c := range blocked {
+			sim.edit(c, flaw{name: "a webhook is silent", refusal: &failure{err: errWebhookDown, delay: 14 * time.Second}})
+		}
+		for _, c := range blocked {
+			sim.awaitReason(c, v1alpha1.ConditionProgressing, "NoRoom", 2*time.Minute)
+		}
+
+		for stops := range 3 {
+			sim.edit(free, flaw{})
+			sim.await("the router is stopped", 3*time.Second, func() bool { return len(free.stopped) > stops })
+			sim.awaitUpdate(free, time.Minute)
+		}
+
+		for _, c := range blocked {
+			sim.expectStopped(c)
+			delete(sim.flaws, c.spec.Pod.Labels[editLabel])
+		}
+		for _, c := range blocked {
+			sim.awaitUpdate(c, time.Minute)
+		}
+	})
+}
+
 func withIssuedCertificate(spec *v1alpha1.WampClusterSpec) {
 	spec.Listener.TLS = &v1alpha1.ListenerTLS{Certificate: &v1alpha1.ListenerCertificate{IssuerRef: v1alpha1.IssuerReference{Name: "ca"}}}
 }

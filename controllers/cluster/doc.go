@@ -34,7 +34,7 @@
 //
 // Serving routers are evicted one at a time. An eviction requires that the replaced routers are ready and serve the
 // snapshot, that all callee lists agree, that the gossip key is not being rotated, and that a majority remains. A pod that
-// has never run is deleted at once.
+// has never run is deleted at once. Old routers are kept after a new router was OOM-killed (oomkill.go).
 //
 // Golden files in resource/testdata check that an upgrade of the operator leaves the pod template unchanged. Admission
 // webhooks may change the stored template, so decisions use a record of the template that the operator sent (applied.go).

@@ -311,6 +311,7 @@ func (r *Reconciler) rolloutView(s *scope, set *appsv1.StatefulSet) rolloutView 
 
 		forced:       isForced(s, set),
 		forceAdvice:  forceAdvice(s, set),
+		forceCommand: forceCommand(s, set),
 		defaultImage: r.Image,
 		longOutage:   s.longOutage,
 	}
@@ -354,6 +355,10 @@ func rolloutPodOf(s *scope, set *appsv1.StatefulSet, pod *corev1.Pod, stopped bo
 		problem:    text,
 		stateKnown: replica.Believed && replica.State != nil,
 		stateError: strings.TrimRight(replica.Trouble, "."),
+	}
+	p.memoryLimit = routerMemoryLimit(pod)
+	if !lastOOMKill(pod).IsZero() {
+		p.oomKill = oomMessage(pod)
 	}
 	image := traitsOf(set).Image
 	p.hasNewImage = slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool {

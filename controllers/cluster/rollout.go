@@ -98,9 +98,9 @@ type rolloutView struct {
 	// usable.
 	listenerProblem *conditions.State
 	// forced is true if the user has set the force-update annotation for this rollout. forceAdvice is the sentence for the
-	// status that explains how to set it.
-	forced      bool
-	forceAdvice string
+	// status that explains how to set it, and forceCommand is the command in that sentence.
+	forced                    bool
+	forceAdvice, forceCommand string
 	// longOutage is true if no router has been ready, and no pod has been replaced, for stallTimeout.
 	longOutage bool
 
@@ -131,6 +131,10 @@ type rolloutPod struct {
 	overdue bool
 	// hasRun is true if the router container has been started before, and the kubelet would restart it.
 	hasRun bool
+	// memoryLimit is the router's memory limit in bytes, or math.MaxInt64 if it has none.
+	memoryLimit int64
+	// oomKill is the status message about the router's last exit if that was an OOM kill, and otherwise "".
+	oomKill string
 	// hasNewImage is true if the pod already has the router image of the StatefulSet's template. Keeping such a pod does not
 	// protect it from an image that has failed in another WampCluster.
 	hasNewImage bool
@@ -155,7 +159,7 @@ type rolloutPod struct {
 // At most one ready router is stopped at a time, and only when the routers replaced so far are healthy. An unready pod is
 // replaced without waiting for the other old routers, so that a corrected template takes effect. But a router that has run
 // before may be back in a second, so its pod is kept until the new template has proved itself (proof.go), and while the
-// replacement is known not to start.
+// replacement is known not to start. An OOM kill of a new router also keeps old routers (oomkill.go).
 func decide(v rolloutView) decision {
 	var outdated, updated, serving []rolloutPod
 	var stopping *rolloutPod
@@ -188,21 +192,24 @@ func decide(v rolloutView) decision {
 	if v.rejected != nil {
 		broken = &rolloutPod{name: v.rejected.name, problem: v.rejected.problem}
 	}
+	stoppable, killed := v.withoutKeptPods(outdated, updated)
 	// Prefer a pod whose router has never run, because it may be deleted even if its replacement might not start.
-	neverRan := lastUnready(outdated, func(p rolloutPod) bool { return !p.running && !p.hasRun })
-	betweenRuns := lastUnready(outdated, func(p rolloutPod) bool { return !p.running && v.mayRisk(p) })
+	neverRan := lastUnready(stoppable, func(p rolloutPod) bool { return !p.running && !p.hasRun })
+	betweenRuns := lastUnready(stoppable, func(p rolloutPod) bool { return !p.running && v.mayRisk(p) })
 	if p := cmp.Or(neverRan, betweenRuns); p != nil && broken == nil {
 		return v.unlessBlocked(*p, p.newDecision(actionRemove, ReasonRemoving, "Replacing pod %s: it is not running a router.", p.name))
 	}
 	if preventsStart(v.listenerProblem) {
 		return decision{action: actionWait, reason: v.listenerProblem.Reason, message: v.listenerProblem.Message}
 	}
-	marked := lastUnready(outdated, func(p rolloutPod) bool { return p.markedLost })
+	marked := lastUnready(stoppable, func(p rolloutPod) bool { return p.markedLost })
 	starting := lastUnready(updated, nil)
 	switch {
 	case broken != nil:
 		return broken.wait(ReasonRouterBroken,
 			"Pod %s was replaced and is not ready: %s The other routers are not replaced until it is: correct the spec, or revert it.", broken.name, broken.problem)
+	case len(stoppable) == 0:
+		return v.awaitMemory(*killed)
 	case stopping != nil:
 		return stopping.wait(ReasonRouterStopping, "%s is being stopped.", stopping.name)
 	case present < v.desired:
@@ -214,13 +221,17 @@ func decide(v rolloutView) decision {
 	case marked != nil:
 		return marked.wait(ReasonRouterLost, "Router %s is unreachable.", marked.name)
 	}
-	if p := cmp.Or(v.lostToEarlierUpdate(), lastUnready(outdated, nil)); p != nil {
+	if p := cmp.Or(v.lostToEarlierUpdate(), lastUnready(stoppable, nil)); p != nil {
 		return v.unlessBlocked(*p, p.newDecision(actionDrain, ReasonDraining, "Replacing pod %s: it is not ready.", p.name))
+	}
+	if lastUnready(outdated, nil) != nil {
+		// The unready pod is kept because of an OOM kill, so a ready one cannot be spared.
+		return v.awaitMemory(*killed)
 	}
 	if hold := v.waitBeforeDrain(outdated, updated, serving); hold != nil {
 		return *hold
 	}
-	p := outdated[len(outdated)-1]
+	p := stoppable[len(stoppable)-1]
 	return v.unlessBlocked(p, p.newDecision(actionDrain, ReasonDraining, "Replacing pod %s: its router is draining.", p.name))
 }
 

@@ -170,6 +170,11 @@ func isForced(s *scope, set *appsv1.StatefulSet) bool {
 
 // forceAdvice returns a sentence for the status, with the kubectl command that forces the current rollout to continue.
 func forceAdvice(s *scope, set *appsv1.StatefulSet) string {
-	return fmt.Sprintf("To go on anyway, at the risk of one router: kubectl annotate --overwrite --namespace %s wampcluster %s %s=%s",
+	return "To go on anyway, at the risk of one router: " + forceCommand(s, set)
+}
+
+// forceCommand returns the kubectl command that forces the current rollout to continue.
+func forceCommand(s *scope, set *appsv1.StatefulSet) string {
+	return fmt.Sprintf("kubectl annotate --overwrite --namespace %s wampcluster %s %s=%s",
 		s.name.Namespace, s.name.Name, v1alpha1.AnnotationForceUpdate, set.Status.UpdateRevision)
 }

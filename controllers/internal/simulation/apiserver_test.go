@@ -104,6 +104,7 @@ func (sim *simulator) serveAPI(raw *http.Request) (*http.Response, error) {
 // failureOf returns the failure that the current fault or a template's flaw causes for a request, or nil.
 func (sim *simulator) failureOf(r request) *failure {
 	if sim.fault != nil && !r.isWatch() && sim.fault.matches(r) {
+		sim.requestFailedAt = time.Now()
 		if r.isDryRun() || r.resource == "controllerrevisions" {
 			sim.dryRunFailedAt = time.Now()
 		}

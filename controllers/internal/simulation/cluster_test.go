@@ -24,6 +24,8 @@ type cluster struct {
 	pods []*pod
 	// stopped lists the pods that the operator has stopped.
 	stopped []string
+	// clientsWait is true from when a router becomes unready until its clients have found a ready one.
+	clientsWait bool
 
 	// These fields mirror the stored objects as of the last tick.
 	status                   v1alpha1.WampClusterStatus

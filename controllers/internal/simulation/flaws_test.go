@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testcert"
 )
 
-// flaw describes why the pods of a template cannot start, and the symptom. The zero value means that they can start.
+// flaw describes why the pods of a template do not work, and the symptom. The zero value means that they work.
 type flaw struct {
 	name string
 	// refusal is the API server's error for creating such a pod. If admitsDryRuns is set, only the StatefulSet controller gets
@@ -36,6 +36,8 @@ var (
 	crashingRouter = flaw{name: "the router keeps crashing", router: exits}
 	hangingRouter  = flaw{name: "the router hangs", router: hangs}
 	olderRouter    = flaw{name: "the router refuses the snapshot", router: refusesSnapshot}
+	// oomKilledRouter is the only flaw with which a router becomes ready.
+	oomKilledRouter = flaw{name: "the router is OOM-killed once it has clients", router: runsOutOfMemory}
 )
 
 // drawPodFlaw returns a random flaw that becomes visible only in a new pod, with or without a symptom in its status.

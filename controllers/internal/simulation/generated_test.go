@@ -29,7 +29,7 @@ func runRandomUpdates(sim *simulator) {
 	policy := pick(sim, v1alpha1.PartitionAvailable, v1alpha1.PartitionMajority)
 	replicas := pick[int32](sim, 1, 2, 3, 3, 3, 5)
 	sim.note("%d routers with the policy %s", replicas, policy)
-	c := sim.startCluster(replicas, withCertificate("web"), func(spec *v1alpha1.WampClusterSpec) { spec.PartitionPolicy = policy })
+	c := sim.startCluster(replicas, withCertificate("web"), sim.drawMemoryLimit(), func(spec *v1alpha1.WampClusterSpec) { spec.PartitionPolicy = policy })
 	original := c.spec
 	if sim.IntN(6) == 0 {
 		sim.disturb("all routers begin to crash")
@@ -64,15 +64,17 @@ func runRandomUpdates(sim *simulator) {
 // drawEdit makes a random edit to the WampCluster. It returns a function that repairs any Secrets that the edit damaged.
 func (sim *simulator) drawEdit(c *cluster) (repair func()) {
 	var f flaw
-	switch sim.IntN(8) {
+	switch sim.IntN(10) {
 	case 0:
 		return sim.editWithSecretFlaw(c, pick(sim, secretFlaws...))
 	case 1, 2:
 		f = sim.drawRefusal()
 	case 3, 4, 5, 6:
 		f = sim.drawPodFlaw()
+	case 7, 8:
+		f = oomKilledRouter
 	}
-	sim.edit(c, f, withCertificate("web"), func(spec *v1alpha1.WampClusterSpec) {
+	sim.edit(c, f, withCertificate("web"), sim.drawMemoryLimit(), func(spec *v1alpha1.WampClusterSpec) {
 		mark := strconv.Itoa(sim.edits)
 		switch sim.IntN(4) {
 		case 0:
@@ -84,6 +86,13 @@ func (sim *simulator) drawEdit(c *cluster) (repair func()) {
 		}
 	})
 	return func() {}
+}
+
+// drawMemoryLimit returns a change that sets a random memory limit, or none.
+func (sim *simulator) drawMemoryLimit() func(*v1alpha1.WampClusterSpec) {
+	limit := pick(sim, "", "64Mi", "512Mi")
+	sim.note("the next edit has the memory limit %q", limit)
+	return withMemoryLimit(limit)
 }
 
 // injectFailures causes count random failures, one after the other.

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -16,11 +17,15 @@ const (
 	stallTimeout = 5 * time.Minute
 	// dryRunTimeout is how long the operator waits for the answer to a dry run.
 	dryRunTimeout = 15 * time.Second
+	// watchDelay is how old the pods' state may be when the operator stops a pod, and slowReconcile how old it may be if
+	// requests fail slowly.
+	watchDelay    = 2 * time.Second
+	slowReconcile = 30 * time.Second
 )
 
 // observations holds the history of a WampCluster that checkStop and checkStatus need.
 type observations struct {
-	// risked counts the working routers that the operator has stopped since the StatefulSet last had a template without a flaw.
+	// risked counts the working routers that the operator has stopped since the StatefulSet last had a template that can start.
 	risked int
 	// outageSince is when a router was last ready, or the operator last stopped a pod.
 	outageSince time.Time
@@ -44,6 +49,10 @@ func (sim *simulator) checkStop(c *cluster, p *pod) {
 	c.outageSince = time.Now()
 	c.progressAt = time.Now()
 	flaw := sim.flawOf(c.set.Spec.Template.Labels)
+	if flaw.router == runsOutOfMemory {
+		sim.checkStopAfterOOMKill(c, p)
+		return
+	}
 	if flaw.name == "" || !p.hasWorked {
 		return
 	}
@@ -58,6 +67,31 @@ func (sim *simulator) checkStop(c *cluster, p *pod) {
 	}
 }
 
+// checkStopAfterOOMKill fails the test if the operator stops the ready router p although it could have seen an OOM kill of a
+// new router. It may do so if the update raises p's memory limit, or if p was OOM-killed under the same limit.
+func (sim *simulator) checkStopAfterOOMKill(c *cluster, p *pod) {
+	delay := watchDelay
+	if time.Since(sim.requestFailedAt) < statusDelay {
+		delay = slowReconcile
+	}
+	oldLimit := memoryLimitOf(p.template)
+	newLimit := memoryLimitOf(&c.set.Spec.Template)
+	if !p.ready || time.Since(p.readyChanged) < delay || oldLimit < newLimit || oldLimit == newLimit && p.showsOOMKill() {
+		return
+	}
+	for _, other := range c.pods {
+		isNew := other.template.Labels[editLabel] == c.set.Spec.Template.Labels[editLabel]
+		if isNew && other.showsOOMKill() && time.Since(other.oomKilledSince) > delay {
+			sim.t.Errorf("the operator stops the ready router %s after the new router %s was OOM-killed", p.name, other.name)
+		}
+	}
+}
+
+// hasLowerMemoryLimit reports whether a router has a lower memory limit than the StatefulSet's template.
+func (c *cluster) hasLowerMemoryLimit() bool {
+	return slices.ContainsFunc(c.pods, func(p *pod) bool { return memoryLimitOf(p.template) < memoryLimitOf(&c.set.Spec.Template) })
+}
+
 // checkStatus fails the test if the status has been wrong for longer than statusDelay.
 func (sim *simulator) checkStatus(c *cluster) {
 	now := time.Now()
@@ -66,7 +100,7 @@ func (sim *simulator) checkStatus(c *cluster) {
 	if ready > 0 {
 		c.outageSince = now
 	}
-	if sim.flawOf(c.set.Spec.Template.Labels).name == "" {
+	if flaw := sim.flawOf(c.set.Spec.Template.Labels); flaw.name == "" || flaw.router == runsOutOfMemory {
 		c.risked = 0
 	}
 	overdue := func(rightAt time.Time) bool {
@@ -80,11 +114,13 @@ func (sim *simulator) checkStatus(c *cluster) {
 	stuck := !exempt && !c.isUpdated() && now.Sub(c.progressAt) > stallTimeout
 	// After a new disturbance, the status may take statusDelay to show it, and another five minutes to become Stalled.
 	sameCause := now.Sub(sim.disturbedAt) > stallTimeout+statusDelay
+	heldByOOMKill := strings.Contains(c.condition(v1alpha1.ConditionProgressing).Message, "The old routers are kept")
 	for statement, wrong := range map[string]bool{
 		"it is Ready, although a router is not":                             c.is(v1alpha1.ConditionReady) && ready < len(c.pods),
 		"it is Available, although no router is ready":                      c.is(v1alpha1.ConditionAvailable) && ready == 0,
 		"no action is required, although its update is stuck":               stuck && strings.Contains(c.condition(v1alpha1.ConditionStalled).Message, "No user action"),
 		"it is not Stalled, although its update is stuck for one cause":     stuck && sameCause && !c.is(v1alpha1.ConditionStalled),
+		"an OOM kill holds its update, although that raises a memory limit": heldByOOMKill && c.hasLowerMemoryLimit(),
 		"it is Stalled, although all routers are updated and nothing fails": c.is(v1alpha1.ConditionStalled) && c.isUpdated() && ready == len(c.pods) && sim.isFaultless(c),
 	} {
 		if !wrong || c.rightAt[statement].IsZero() {

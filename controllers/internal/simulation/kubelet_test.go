@@ -33,6 +33,10 @@ type pod struct {
 	readyChanged time.Time
 	// hasWorked is true once the router has loaded the snapshot, and hasServed once the pod has been ready.
 	hasWorked, hasServed bool
+	// hasClients is true if clients have connected since the router's latest start.
+	hasClients bool
+	// oomKilledSince is when the router's latest unbroken series of OOM kills began. It is zero after any other exit.
+	oomKilledSince time.Time
 	// status and state are the latest reports of the kubelet and of the router. streams are the router's open state streams.
 	status  corev1.PodStatus
 	state   v1alpha1.RouterReplicaState
@@ -50,8 +54,24 @@ func (p *pod) exit(backoff time.Duration) {
 	p.exits++
 	p.runningSince = time.Time{}
 	p.startAt = time.Now().Add(backoff)
+	p.hasClients = false
+	p.oomKilledSince = time.Time{}
 	p.closeStreams()
 }
+
+// oomKill terminates the running router for lack of memory. The kubelet restarts it after the back-off.
+func (p *pod) oomKill(backoff time.Duration) {
+	since := p.oomKilledSince
+	if since.IsZero() {
+		since = time.Now()
+	}
+	p.exit(backoff)
+	p.oomKilledSince = since
+	p.lastExit.ExitCode = 137
+	p.lastExit.Reason = "OOMKilled"
+}
+
+func (p *pod) showsOOMKill() bool { return !p.oomKilledSince.IsZero() }
 
 // runKubelets advances the pods of a cluster, and reports their status.
 func (sim *simulator) runKubelets(c *cluster) {
@@ -64,6 +84,9 @@ func (sim *simulator) runKubelets(c *cluster) {
 		case flaw.status != nil:
 		case p.runs() && flaw.router == exits:
 			p.exit(min(10*time.Second<<min(p.exits, 5), 5*time.Minute))
+		case p.runs() && p.hasClients && flaw.router == runsOutOfMemory:
+			sim.note("the router of %s is OOM-killed", p.name)
+			p.oomKill(sim.seconds(1, 10))
 		case !p.runs() && p.goneAt.IsZero() && now.After(p.startAt):
 			p.runningSince = now
 		}
@@ -72,6 +95,7 @@ func (sim *simulator) runKubelets(c *cluster) {
 	for _, p := range c.pods {
 		ready := p.runs() && p.state.Ready
 		if ready != p.ready {
+			c.clientsWait = c.clientsWait || !ready
 			p.ready = ready
 			p.readyChanged = now
 			c.readyAt[c.readyPods()] = now // the operator can read the pods between two changes of one tick
@@ -84,6 +108,21 @@ func (sim *simulator) runKubelets(c *cluster) {
 		if !reflect.DeepEqual(status, p.status) {
 			p.status = status
 			sim.replace(key{"pods", p.name}, "status", status)
+		}
+	}
+	c.connectClients()
+}
+
+// connectClients spreads the clients that have lost their router over the ready routers. Other clients stay where they are, so
+// a new router has none at first.
+func (c *cluster) connectClients() {
+	if !c.clientsWait {
+		return
+	}
+	for _, p := range c.pods {
+		if p.ready {
+			p.hasClients = true
+			c.clientsWait = false
 		}
 	}
 }

@@ -20,13 +20,18 @@ const (
 	// hangs means that the router runs, and never opens its ports.
 	hangs
 	refusesSnapshot
+	// runsOutOfMemory means that the router works until it has clients, and is then OOM-killed.
+	runsOutOfMemory
 )
+
+// starts reports whether a router with this behavior loads the snapshot and joins the others.
+func (b behavior) starts() bool { return b == works || b == runsOutOfMemory }
 
 // runRouters lets the running routers of a cluster load the snapshot, find each other and report their state.
 func (sim *simulator) runRouters(c *cluster) {
 	var members []string
 	for _, p := range c.pods {
-		if p.runs() && sim.flawOf(p.template.Labels).router == works {
+		if p.runs() && sim.flawOf(p.template.Labels).router.starts() {
 			members = append(members, p.name)
 		}
 	}

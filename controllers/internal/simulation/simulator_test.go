@@ -74,6 +74,8 @@ type simulator struct {
 	routerDelay        time.Duration
 	// dryRunFailedAt is when an injected fault last kept the operator from checking a pod with a dry run.
 	dryRunFailedAt time.Time
+	// requestFailedAt is when an injected fault last met any request.
+	requestFailedAt time.Time
 	// webhookIdleAt is when the webhook of a serial flaw will have answered all dry runs that it has received.
 	webhookIdleAt time.Time
 	// disturbedAt is when the test last changed something. operatorSince is when the operator was last started.

@@ -253,7 +253,7 @@ class RegisterTest(RouterTest):
         for _ in range(2):
             await self.invoke(_term=3)
         [warning] = self.log
-        self.assertIn("com.d was added with register, but belongs to a WampService", warning)
+        self.assertIn("com.d was added with register, and has failover; under a WampService", warning)
 
     async def test_router_has_exactly_the_procedures_after_random_changes_in_threads(self) -> None:
         registered: dict[int, str] = {}

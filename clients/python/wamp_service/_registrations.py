@@ -145,11 +145,12 @@ class Registrations:
         entry.session.on_revoked[registration] = functools.partial(self._on_revoked, entry)
 
     def _on_invocation(self, entry: _Entry, msg: Message, _: bytes) -> None:
+        # REGISTERED has no details, so a call's term is the only sign that routers elect the procedure's callee.
         if "_term" in msg[3] and not self._warned_of_election and SIMULATED_TERMS not in entry.session.abilities:
             self._warned_of_election = True
             log.warning(
-                "%s was added with register, but belongs to a WampService with failover: a procedure that only a "
-                "standby has can move the whole service there; use a URI that no WampService selects",
+                "%s was added with register, and has failover; under a WampService, a procedure that only a standby "
+                "has can move the whole service there, so use a URI that no WampService selects",
                 entry.procedure.uri,
             )
         entry.procedure.begin(entry.session, msg)

@@ -146,7 +146,7 @@ class Service:
             0.5.
         max_backoff: The longest pause between attempts to connect (`WAMP_MAX_BACKOFF`). Pauses are random, and grow up
             to it. With this setting, an address that refuses a handshake with `Retry-After` is left alone that long, up
-            to the same limit. Without it, pauses stay below 1. It does not delay the move from a stopping router.
+            to the same limit. Without it, pauses stay below a second. It does not delay a move from a stopping router.
         spread: With `False`, addresses are tried in their order instead of a random one.
         threads: The number of synchronous handlers that can run at once.
         max_message_size: The size in bytes of the largest message that is sent, unless the router announces less.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testport"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
@@ -87,7 +88,12 @@ func TestDevelopmentGuideReload(t *testing.T) {
 			g := newFailoverGuide(t, "development")
 			// A starved machine can need more than the default hold to start the program.
 			g.edit("local.yaml", "  invoke:", "  hold: 5m\n  invoke:")
-			greeter, stop := g.startProcessGroup(g.line(watcher))
+			g.shell("mkdir package && touch package.tmp")
+			command := g.line(watcher)
+			if file == "greeter.py" {
+				command = withCurrentWatchdog(t, command)
+			}
+			greeter, stop := g.startProcessGroup(command)
 			defer stop()
 			greeter.awaitOutput(greeterJobStarted)
 
@@ -99,7 +105,37 @@ func TestDevelopmentGuideReload(t *testing.T) {
 				return strings.HasPrefix(g.shell(callGreeter+" --timeout 5m"), "Welcome Ann")
 			})
 			greeter.awaitOutput(greeterJobStarted)
+			if file == "greeter.py" {
+				g.editSubfolderAndBreakProgram(greeter)
+			}
 		})
+	}
+}
+
+// withCurrentWatchdog returns the guide's command with a Python for the watcher that has the watchdog which pip would install.
+func withCurrentWatchdog(t *testing.T, command string) string {
+	python := os.Getenv("TEST_WATCHDOG_PYTHON")
+	if python == "" {
+		testrun.Missing(t, "TEST_WATCHDOG_PYTHON does not name a Python with a current watchdog; make test-interop sets it")
+	}
+	return strings.Replace(command, ".venv/bin/python", `"`+python+`"`, 1)
+}
+
+// editSubfolderAndBreakProgram checks what watchmedo does only with the guide's flags. An edit in a subfolder restarts the program,
+// and a program with a syntax error stays down until the next edit.
+func (w *walkthrough) editSubfolderAndBreakProgram(greeter *exampleProcess) {
+	w.t.Helper()
+	w.shell("mv package.tmp package/module.py")
+	greeter.awaitOutput("released")
+	greeter.awaitOutput(greeterJobStarted)
+
+	w.shell("sed -i '$a def (' greeter.py")
+	greeter.awaitOutput("SyntaxError")
+	// A watcher that restarts the broken program prints the error again within this time. There is no event to wait for.
+	time.Sleep(2 * time.Second)
+	w.shell("sed -i '$d' greeter.py")
+	if output := greeter.awaitOutput(greeterJobStarted); strings.Contains(output, "SyntaxError") {
+		w.t.Errorf("the watcher restarted the broken program without an edit:\n%s", output)
 	}
 }
 

@@ -28,6 +28,9 @@ func (w Work) String() string {
 		if w.Only.Protocol == wire.Converted {
 			name += ", converted"
 		}
+		if w.secure() {
+			name += ", wss"
+		}
 		return name
 	}
 	name := fmt.Sprintf("%dx%d %v", w.Callers, w.InFlight, w.Payload)
@@ -139,6 +142,7 @@ var Works = []struct {
 	{events(16, 100, 1, wire.RawJSON), 0.5, true},
 	{events(16, 2000, 1, wire.RawJSON), 0.5, true},
 	{events(64, 1, 45, wire.Converted), 0, false},
+	{events(64, 1, 45, wire.SecureWeb), 0, false},
 }
 
 // Entry is a configuration under test: a server, the protocol of its clients, and its number of replicas. With two replicas, callers use

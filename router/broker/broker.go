@@ -196,9 +196,9 @@ func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 	o.remote = true
 	var pressure backpressure
 	if !b.unlessSuperseded(e, o.retain, func() { pressure, _ = b.deliverKeepingNewerRetained(e, &o, nil) }) && o.inHistory {
-		// A newer session has made the event obsolete, so it was not delivered. Still add it to the event history, which
-		// would otherwise show a gap in the events from the publisher's router.
-		b.record(e, 0)
+		// A newer session has made the event obsolete, so it was not delivered. The event history still needs its position, or
+		// it would show a gap in the events from the publisher's router.
+		b.record(placeholderFor(e), 0)
 	}
 	if pressure.slow != nil && !pressure.slow.throttle.Exhausted() {
 		return pressure

@@ -55,6 +55,13 @@ func removeBySequence(list []*cluster.Event, e *cluster.Event) []*cluster.Event 
 	return list[1:]
 }
 
+// replaceBySequence stores e instead of its equal in a list that is sorted by compareSequence.
+func replaceBySequence(list []*cluster.Event, e *cluster.Event) {
+	if at, found := slices.BinarySearchFunc(list, e, compareSequence); found {
+		list[at] = e
+	}
+}
+
 // eventsBetween returns the events of list whose history timestamp (sequenceOf) is in the interval (after, until]. list must
 // be sorted by that timestamp.
 func eventsBetween(list []*cluster.Event, after, until uint64) []*cluster.Event {

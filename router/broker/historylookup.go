@@ -54,7 +54,8 @@ func (l *eventLookup) add(e *cluster.Event) {
 	}
 }
 
-// remove removes an event from the index. It must be the oldest event of its history rule. l may be nil.
+// remove removes an event from the index. It must be the oldest event of its history rule, unless the caller then adds its
+// replacement. l may be nil.
 func (l *eventLookup) remove(oldest *cluster.Event) {
 	if l == nil {
 		return

@@ -48,6 +48,17 @@ type pendingEvent struct {
 	deadline time.Time
 }
 
+func (p pendingEvent) compareStamp(stamp uint64) int { return cmp.Compare(p.Stamp, stamp) }
+
+// findPending returns the entry in which a history event waits for a missing predecessor, or nil. Called with sequencer.mu held.
+func (j *sequencer) findPending(e *cluster.Event) *pendingEvent {
+	list := j.pending[e.Origin]
+	if at, found := slices.BinarySearchFunc(list, e.Stamp, pendingEvent.compareStamp); found {
+		return &list[at]
+	}
+	return nil
+}
+
 // sequenceOf returns the timestamp by which e is compared with a history position. That is the timestamp from its publishing
 // router or, if e names no such router (Origin 0), its arrival time.
 func sequenceOf(e *cluster.Event) uint64 {
@@ -147,7 +158,7 @@ func (b *Broker) acceptInSequence(e *cluster.Event) {
 func (b *Broker) postpone(e *cluster.Event) {
 	j := &b.sequencer
 	list := j.pending[e.Origin]
-	at, found := slices.BinarySearchFunc(list, e.Stamp, func(p pendingEvent, stamp uint64) int { return cmp.Compare(p.Stamp, stamp) })
+	at, found := slices.BinarySearchFunc(list, e.Stamp, pendingEvent.compareStamp)
 	if found {
 		return
 	}

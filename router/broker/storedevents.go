@@ -97,7 +97,7 @@ func (b *Broker) Keep(e *cluster.Event) {
 		})
 	}
 	if !o.audience.selectsBySessionID() {
-		b.recordReplicated(e)
+		b.recordCopied(e)
 	}
 }
 

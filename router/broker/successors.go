@@ -28,7 +28,8 @@ import (
 // third session uses the same authid.
 //
 // Events identify their publishing session (publisheridentity.go), and each router decides from the events that it has delivered. So a
-// subscriber gets the testament before the new session's publication, or not at all.
+// subscriber gets the testament before the new session's publication, or not at all. obsoletetestaments.go keeps that rule for the
+// event history.
 
 const (
 	// testamentSuppressionWindow is how long after joining a session can suppress the testament of the same client's earlier session. It
@@ -135,10 +136,12 @@ func (b *Broker) areOnlySessions(s recentPublisher, by publisherIdentity) bool {
 
 // recordPublisher records the publisher of e, since it may make earlier sessions' testaments obsolete. It runs before e is
 // stored and delivered. If retain is true, it also removes the topic's retained event if that is a testament, or a similar
-// event, of an earlier session with the same authid. Such an event can have a later timestamp than e.
+// event, of an earlier session with the same authid. Such an event can have a later timestamp than e. Last, it withdraws the
+// testaments that have become obsolete from the event history.
 func (b *Broker) recordPublisher(e *cluster.Event, by publisherIdentity, retain bool) {
 	b.recentPublishers.mu.Lock()
 	defer b.recentPublishers.mu.Unlock()
+	defer b.withdrawTestamentsAfter(e, by)
 	if by.testamentHash != 0 {
 		b.addRecentPublisher(by.testamentHash, by)
 	}
@@ -197,6 +200,22 @@ func (b *Broker) sweepRecentPublishers() {
 	all.sweep = nil
 }
 
+// successorOf returns the newer session that makes an event obsolete which is published on topic on behalf of the session by.
+// retain says whether that event is retained. Called with recentPublishers.mu held.
+func (b *Broker) successorOf(by publisherIdentity, topic string, retain bool) (publisherIdentity, bool) {
+	keys := []uint64{by.testamentHash, replacedRetainedKey(topic, by.session), firstRetainedKey(topic, by.authIDHash)}
+	if retain && by.instanceHash != 0 {
+		keys = append(keys, instanceRetainedKey(topic, by))
+	}
+	for _, key := range keys {
+		s, found := b.recentPublishers.byKey[key]
+		if found && s.joinedAt > by.joinedAt && b.maySuppressTestament(s) && !b.isDifferentClient(s, by, topic) && (retain || b.areOnlySessions(s, by)) {
+			return s.publisherIdentity, true
+		}
+	}
+	return publisherIdentity{}, false
+}
+
 // unlessSuperseded calls store and returns true, unless e is published on a session's behalf, as a testament is, and a newer
 // session of the same client has made it obsolete.
 func (b *Broker) unlessSuperseded(e *cluster.Event, retain bool, store func()) bool {
@@ -204,15 +223,8 @@ func (b *Broker) unlessSuperseded(e *cluster.Event, retain bool, store func()) b
 	if ok && by.publishedByRouter {
 		b.recentPublishers.mu.Lock()
 		defer b.recentPublishers.mu.Unlock()
-		keys := []uint64{by.testamentHash, replacedRetainedKey(e.Topic, by.session), firstRetainedKey(e.Topic, by.authIDHash)}
-		if retain && by.instanceHash != 0 {
-			keys = append(keys, instanceRetainedKey(e.Topic, by))
-		}
-		for _, key := range keys {
-			s, found := b.recentPublishers.byKey[key]
-			if found && s.joinedAt > by.joinedAt && b.maySuppressTestament(s) && !b.isDifferentClient(s, by, e.Topic) && (retain || b.areOnlySessions(s, by)) {
-				return false
-			}
+		if _, found := b.successorOf(by, e.Topic, retain); found {
+			return false
 		}
 	} else if ok {
 		b.recordPublisher(e, by, retain)

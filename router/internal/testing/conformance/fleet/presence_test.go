@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -16,6 +15,9 @@ import (
 )
 
 const status = "device.d1.status"
+
+// statusHistory is the field of a realm that keeps a history of the devices' topics.
+const statusHistory = "  eventHistory: [{uri: device., match: prefix}]\n"
 
 var retained = map[string]any{"retain": true}
 
@@ -30,47 +32,9 @@ func announce(device *wamptest.Client) *wamptest.Client {
 	return device
 }
 
-// watch subscribes to a topic, and returns a function that returns the first arguments of the events so far.
-func watch(c *routertest.Cluster, at int, topic string) func() []any {
-	var mu sync.Mutex
-	var seen []any
-	must.Value(c.Join(at).SubscribeWith(topic, map[string]any{"get_retained": true}, func(m *wamptest.Message) {
-		mu.Lock()
-		defer mu.Unlock()
-		seen = append(seen, m.Args[0])
-	}))
-	return func() []any {
-		time.Sleep(100 * time.Millisecond)
-		mu.Lock()
-		defer mu.Unlock()
-		return slices.Clone(seen)
-	}
-}
-
-// watchEverywhere subscribes to the status topic at each router. The returned function checks the last event that these
-// subscribers and new ones receive, at each router that is still running.
-func watchEverywhere(t *testing.T, c *routertest.Cluster) func(want string) {
-	var watchers []func() []any
-	for i := range c.Size() {
-		watchers = append(watchers, watch(c, i, status))
-	}
-	return func(want string) {
-		t.Helper()
-		time.Sleep(6 * time.Second)
-		c.Settle()
-		for _, i := range c.Running() {
-			for who, seen := range map[string][]any{"watcher": watchers[i](), "new subscriber": watch(c, i, status)()} {
-				if len(seen) == 0 || seen[len(seen)-1] != want {
-					t.Errorf("the %s at router %d got %v, want %s last", who, i, seen, want)
-				}
-			}
-		}
-	}
-}
-
 func underEachPolicy(t *testing.T, test func(t *testing.T, c *routertest.Cluster)) {
 	for _, policy := range policies {
-		t.Run(policy, func(t *testing.T) { routertest.Run(t, threeRouters(policy, fleetRealm), test) })
+		t.Run(policy, func(t *testing.T) { routertest.Run(t, threeRouters(policy, fleetRealm+statusHistory), test) })
 	}
 }
 
@@ -98,7 +62,7 @@ func TestLateTestamentDoesNotOverwriteNewerState(t *testing.T) {
 
 func TestTestamentOfAHalfOpenSessionDoesNotOverwriteNewerState(t *testing.T) {
 	t.Parallel()
-	routertest.Everywhere(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+	routertest.Everywhere(t, routertest.Config{Documents: routertest.OpenRealm + statusHistory}, func(t *testing.T, c *routertest.Cluster) {
 		expect := watchEverywhere(t, c)
 		old := announce(c.Join(0))
 		time.Sleep(time.Second)
@@ -124,7 +88,7 @@ func TestTestamentOverwritesWhatIsNotTheDevicesNewerState(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			routertest.Run(t, threeRouters("Available", fleetRealm), func(t *testing.T, c *routertest.Cluster) {
+			routertest.Run(t, threeRouters("Available", fleetRealm+statusHistory), func(t *testing.T, c *routertest.Cluster) {
 				admitAll(c, 2)
 				expect := watchEverywhere(t, c)
 				announce(c.Join(0))
@@ -155,7 +119,7 @@ func TestTestamentBesideSiblings(t *testing.T) {
 	} {
 		for _, stateFirst := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", state first: ", stateFirst), func(t *testing.T) {
-				routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
+				routertest.Run(t, routertest.Config{Replicas: 2, Documents: routertest.OpenRealm + statusHistory}, func(t *testing.T, c *routertest.Cluster) {
 					start := func(at int, w worker) *wamptest.Client {
 						client := c.JoinWith(at, map[string]any{"authextra": map[string]any{"instance": w.instance}})
 						if stateFirst {
@@ -189,7 +153,6 @@ func TestTestamentBesideSiblings(t *testing.T) {
 // the device looks like a sibling.
 func TestRestartedDeviceStaysOnline(t *testing.T) {
 	t.Parallel()
-	const documents = routertest.OpenRealm + "  eventHistory: [{uri: " + status + ", limit: 10}]\n"
 	for name, end := range map[string]func(*routertest.Cluster, *wamptest.Client){
 		"the connection ends": func(_ *routertest.Cluster, old *wamptest.Client) { old.Kill() },
 		"the router is lost":  func(c *routertest.Cluster, _ *wamptest.Client) { c.PowerOff(0) },
@@ -200,7 +163,7 @@ func TestRestartedDeviceStaysOnline(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+			routertest.Run(t, routertest.Config{Replicas: 3, Documents: routertest.OpenRealm + statusHistory}, func(t *testing.T, c *routertest.Cluster) {
 				start := func(at int) *wamptest.Client {
 					device := c.JoinWith(at, map[string]any{"authextra": map[string]any{"instance": fmt.Sprint("process-", at)}})
 					leaveTestament(device, status, retained, "offline", at)

@@ -60,7 +60,8 @@ func (b *Broker) makeResumable(s *subscription, r *subscribeRequest) {
 			at, _ = e.Options.Uint(previousOption)
 		}
 		inGap := r.resumeAfter.Of(uint32(origin)) < at && at <= missing.Of(uint32(origin))
-		return h.storesTopic(e.Topic) && !inGap
+		// An event that selects subscribers by session id is in no history, and is not sequenced.
+		return sequenced && h.storesTopic(e.Topic) && !inGap
 	}
 }
 

@@ -2,6 +2,7 @@ package broker
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -76,5 +77,35 @@ func TestFollowerGetsAGapNoticeForUnsentRetainedEvents(t *testing.T) {
 		if got := wamptest.Details(sent[len(sent)-1])[cursor.NoticeKey]; got != want {
 			t.Errorf("full is %v: got the notice %v, want %s", full, got, want)
 		}
+	}
+}
+
+func TestResumedSubscriberGetsTheLastRetainedEventIfTheHistoryLacksIt(t *testing.T) {
+	bySession := map[string]any{"retain": true, "exclude": []any{1}}
+	byRole := map[string]any{"retain": true, "eligible_authrole": []any{"all"}}
+	for name, row := range map[string]struct {
+		// published holds the options of the events 0, 1, and so on.
+		published []map[string]any
+		want      []string
+	}{
+		"an event that excludes a session":           {[]map[string]any{bySession}, []string{"0"}},
+		"the same after an event of the history":     {[]map[string]any{retain, bySession}, []string{"1", "0"}},
+		"the same before a newer one of the history": {[]map[string]any{bySession, byRole}, []string{"1"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withReplicas(t, 10, func(a, b, _ *replica, start *reader) {
+				publisher := join(a.t, a.Broker, wamp.JSON)
+				for i, options := range row.published {
+					publisher.publish("h.t", options, fmt.Sprint(i))
+				}
+				subscriber := join(b.t, b.Broker, wamp.JSON)
+				sent := subscriber.subscribe("h.t", map[string]any{cursor.Key: start.at, "get_retained": true})
+				advanceTime(time.Millisecond)
+				events := slices.DeleteFunc(append(sent, subscriber.conn.Sent()...), func(m *wamptest.Message) bool { return len(m.Args) == 0 })
+				if got := firstArguments(events); !slices.Equal(got, row.want) {
+					b.t.Errorf("the subscriber got %q, want %q", got, row.want)
+				}
+			})
+		})
 	}
 }

@@ -92,7 +92,7 @@ func (b *Broker) selectRetained(s *subscription, r subscribeRequest) (found []*c
 		if len(found) == b.limits.RetainedReply {
 			break
 		}
-		if topics[e.Topic] || r.inHistory != nil && r.inHistory(e) || !s.receives(e.Topic) {
+		if topics[e.Topic] || !s.receives(e.Topic) {
 			continue
 		}
 		o, err := parseForDelivery(e.Options, to.Access.Load())
@@ -100,6 +100,9 @@ func (b *Broker) selectRetained(s *subscription, r subscribeRequest) (found []*c
 			continue
 		}
 		topics[e.Topic] = true
+		if r.inHistory != nil && r.inHistory(e) {
+			continue
+		}
 		found = append(found, e)
 	}
 	slices.Reverse(found)

@@ -1,10 +1,12 @@
 package broker
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/customoptions"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -55,6 +57,11 @@ func (d *delivery) queueUntilSubscribed(s *subscription) bool {
 	}
 	if d.clone == nil {
 		d.clone = cloneEvent(d.event)
+		if d.positionAfter != nil { // such a delivery reaches only resumable subscriptions
+			d.clone.Details = extendDict(d.event.Details, cmp.Or(d.event.Details.Format, wamp.CBOR), nil, func(w *wamp.DictWriter) {
+				w.Str(cursor.Key, d.positionAfter.String())
+			})
+		}
 	}
 	if !s.queueEvent(d.clone) {
 		d.broker.recordUndelivered(Lost, d.event.Topic, s.client.session, errQueueFullBeforeSubscribed)

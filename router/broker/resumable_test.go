@@ -109,3 +109,24 @@ func TestResumedSubscriberGetsTheLastRetainedEventIfTheHistoryLacksIt(t *testing
 		})
 	}
 }
+
+func TestEventsThatWaitForSubscribedHaveTheirPositions(t *testing.T) {
+	withReplicas(t, 10, func(a, b, _ *replica, _ *reader) {
+		b.mesh.hold = true
+		job := &reader{joined: join(b.t, b.Broker, wamp.JSON), t: b.t}
+		m := &wamp.Message{Type: wamp.Subscribe, Request: 1, URI: "h.t", Dict: wamp.MustDict(wamp.JSON, map[string]any{cursor.Key: ""})}
+		job.PrepareSubscribe(m)
+		a.emit(1) // precedes the subscription, because its SUBSCRIBE is not handled yet
+		job.Subscribe(m)
+		a.emit(2)
+		b.emit(3)
+		b.mesh.confirm()
+		job.want("2 3")
+		for i, rest := range []string{"3", ""} {
+			if job.positions[i] == "" {
+				b.t.Fatalf("the positions are %q, want one with each event", job.positions)
+			}
+			a.readFrom(job.positions[i]).want(rest)
+		}
+	})
+}

@@ -28,8 +28,8 @@ func (b *Broker) fitToAnswer(to *session.Session, p historyPage) historyPage {
 	room := to.SendLimit() - overhead
 	fitted := historyPage{gap: p.gap, more: true, start: p.start, end: p.start}
 	used := 0
-	for i := range p.events {
-		e := b.fitHistory(to, p.events[i:i+1], overhead)[0]
+	for _, stored := range p.events {
+		e := b.fitEntry(to, stored, overhead)
 		size, err := entrySize(to, e, room)
 		switch {
 		case err != nil:

@@ -191,31 +191,21 @@ func (b *Broker) fitRetained(to *session.Session, events []*cluster.Event, prepa
 	return plain
 }
 
-// fitHistory returns the events for one answer of get_events. They lack their custom options if the answer might be too
-// large for the client with them. overhead is an upper bound on the answer's bytes besides its events. It converts payloads,
+// fitEntry returns e for a page of get_events. It lacks its custom options if an answer with only this event might be too
+// large for the client with them. overhead is an upper bound on the answer's bytes besides its events. It converts the payload,
 // so the caller must hold no lock.
-func (b *Broker) fitHistory(to *session.Session, events []*cluster.Event, overhead int) []*cluster.Event {
-	if !slices.ContainsFunc(events, hasCustomOptions) {
-		return events
+func (b *Broker) fitEntry(to *session.Session, e *cluster.Event, overhead int) *cluster.Event {
+	if !hasCustomOptions(e) {
+		return e
 	}
-	least := 0
-	most := overhead
-	for _, e := range events {
-		size, err := contentSize(to, e)
-		if err != nil {
-			return events // the attempt to answer reports the error
-		}
-		least += size
-		most += entryOverhead + len(e.Topic) + size + customSizeFor(to, e)
+	size, err := contentSize(to, e)
+	if err != nil {
+		return e // entrySize reports the error
 	}
-	if mayGrow(to, least, most) {
-		return events
+	if mayGrow(to, size, overhead+entryOverhead+len(e.Topic)+size+customSizeFor(to, e)) {
+		return e
 	}
-	plain := make([]*cluster.Event, len(events))
-	for i, e := range events {
-		plain[i] = b.dropCustomOptions(e, optionsExceedClient, to)
-	}
-	return plain
+	return b.dropCustomOptions(e, optionsExceedClient, to)
 }
 
 // customSizeFor returns the size of an event's custom options in the serialization of a client.

@@ -300,7 +300,7 @@ func (b *Broker) History(to *session.Session, match wamp.Match, uri string, f Fi
 		bytes += sizeWithoutCustomOptions(e)
 		events = append(events, e)
 	}
-	return b.fitHistory(to, events, answerOverhead), full
+	return b.fitHistory(to, topicName{match, uri}, events), full
 }
 
 // mayRead reports whether a session may get a stored event.

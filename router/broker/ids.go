@@ -33,14 +33,8 @@ func (c *Client) assignIDs(s *subscription) {
 // publicID returns the cluster-wide id for a new subscription to name. The id of a topic with a history rule never changes,
 // because clients use it to read the history, also while the topic has no subscribers.
 func (b *Broker) publicID(name topicName) wamp.ID {
-	if id, ok := b.HistoryID(name.match, name.uri); ok {
+	if id, known := b.knownPublicID(name); known {
 		return id
-	}
-	b.mu.Lock()
-	t := b.topic(name)
-	b.mu.Unlock()
-	if t != nil {
-		return t.id
 	}
 	if realm, ok := b.realm.(subscriptionIDs); ok {
 		if id := realm.NewSubscriptionID(name.match, name.uri); id != 0 {
@@ -48,6 +42,19 @@ func (b *Broker) publicID(name topicName) wamp.ID {
 		}
 	}
 	return cluster.SubscriptionID(b.name, name.match, name.uri)
+}
+
+// knownPublicID returns the cluster-wide id of a subscription to name, if name has a history rule or a subscriber on this router.
+func (b *Broker) knownPublicID(name topicName) (wamp.ID, bool) {
+	if id, ok := b.HistoryID(name.match, name.uri); ok {
+		return id, true
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if t := b.topic(name); t != nil {
+		return t.id, true
+	}
+	return 0, false
 }
 
 // GivenID returns the id by which the client knows its subscription to a topic or pattern, or 0 if it has none.

@@ -73,8 +73,12 @@ type Broker struct {
 	log              *slog.Logger
 	logLimits        [reasons]loglimit.Limit // rate limits for logging dropped events, one per Reason
 
-	malformedLogLimit     loglimit.Limit // rate limit for logging invalid PUBLISH options
+	refusalLogLimit       loglimit.Limit // rate limit for logging refused publications
 	customOptionsLogLimit loglimit.Limit // rate limit for logging dropped custom options
+	testamentLogLimit     loglimit.Limit // rate limit for logging testaments that are not published
+	revocationLogLimit    loglimit.Limit // rate limit for logging revocations of which the subscriber is not notified
+	retainedReplyLogLimit loglimit.Limit // rate limit for logging retained events beyond Limits.RetainedReply
+	historyLogLimit       loglimit.Limit // rate limit for logging events that are too large for the history
 	optionWarnings        loglimit.Once
 
 	// hadPublisher is true once a local session has published or added a testament. From then on, this router notifies the

@@ -110,9 +110,15 @@ func (h *history) inherit(last *history) {
 func (b *Broker) addToHistory(e *cluster.Event) {
 	for h := b.history.Load(); h.storesTopic(e.Topic); h = b.history.Load() {
 		stored := b.fitToStore(e, h.maxBytesPerRule)
-		if h.add(stored, b.limits.storable(stored)) {
-			return
+		storable := b.limits.storable(stored)
+		if !h.add(stored, storable) {
+			continue
 		}
+		if !storable || eventSize(stored) > h.maxBytesPerRule {
+			b.historyLogLimit.Warn(b.log, "event is too large for the history, which drops it and all earlier events",
+				"realm", b.name, "topic", truncateForLog(e.Topic), "bytes", eventSize(stored))
+		}
+		return
 	}
 }
 

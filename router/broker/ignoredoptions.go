@@ -89,18 +89,6 @@ func (c *Client) logOptionWarning(topic string, note optionWarning) {
 	}
 }
 
-// refuseOptions rejects a PUBLISH with an invalid option. It sends an ERROR if acknowledge is true, and otherwise logs the
-// error.
-func (c *Client) refuseOptions(m *wamp.Message, acknowledge bool, invalid error) {
-	if acknowledge {
-		c.session.Refuse(wamp.Publish, m.Request, wamp.ErrInvalidArgument, invalid.Error())
-		return
-	}
-	b := c.broker
-	b.malformedLogLimit.Warn(b.log, "publication refused", "realm", b.name, "topic", truncateForLog(m.URI), "session", c.session.ID,
-		"error", truncateForLog(invalid.Error()))
-}
-
 // truncateForLog returns a copy of a client's text that is short enough for a log line.
 func truncateForLog(text string) string {
 	const most = 256

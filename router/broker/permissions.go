@@ -3,6 +3,7 @@ package broker
 import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
+	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -70,7 +71,11 @@ func (c *Client) Recheck() {
 func (c *Client) RecheckGrant(r access.Request) {
 	if s := c.subscriptionTo(r.Match, r.URI); s != nil && s.forbidden() {
 		s.revoking.Store(true)
-		c.Revoke(s.id, wamp.ErrNotAuthorized)
+		if c.Revoke(s.id, wamp.ErrNotAuthorized) && !c.session.Has(session.SubscriberRevocation) {
+			b := c.broker
+			b.revocationLogLimit.Warn(b.log, "subscription is no longer permitted and has ended; the client's library cannot be notified",
+				"realm", b.name, "topic", truncateForLog(s.uri), "session", c.session.ID, "authid", truncateForLog(c.session.Identity.AuthID))
+		}
 	}
 }
 

@@ -31,13 +31,10 @@ func (c *Client) Publish(m *wamp.Message) {
 		err = c.verifyAudience(m.URI, &o, m.Dict)
 	}
 	if err != nil {
-		c.refuseOptions(m, o.acknowledge, err)
-		return
+		refusal = &cluster.Error{URI: wamp.ErrInvalidArgument, Message: err.Error()}
 	}
 	if refusal != nil {
-		if o.acknowledge { // without acknowledge, no ERROR is sent (WAMP basic profile, "PUBLISH")
-			s.Refuse(wamp.Publish, m.Request, refusal.URI, refusal.Message)
-		}
+		c.refusePublish(m, o.acknowledge, refusal)
 		return
 	}
 	// Assign the fields one by one. A composite literal would be built on the stack and then copied.
@@ -62,6 +59,18 @@ func (c *Client) Publish(m *wamp.Message) {
 			slow.throttle.Pace(s.Context(), s.Via(), slow.client.session, fanout.SubscriberWait)
 		})
 	}
+}
+
+// refusePublish answers a refused PUBLISH with an ERROR if acknowledge is true. Otherwise the publisher must get no answer (WAMP
+// basic profile, "PUBLISH"), and the refusal is logged.
+func (c *Client) refusePublish(m *wamp.Message, acknowledge bool, refusal *cluster.Error) {
+	if acknowledge {
+		c.session.Refuse(wamp.Publish, m.Request, refusal.URI, refusal.Message)
+		return
+	}
+	b := c.broker
+	b.refusalLogLimit.Warn(b.log, "publication refused", "realm", b.name, "topic", truncateForLog(m.URI), "session", c.session.ID,
+		"error", truncateForLog(refusal.Message), "authid", truncateForLog(c.session.Identity.AuthID))
 }
 
 // AwaitEvents waits until the next message of the session cannot overtake its events at another replica.

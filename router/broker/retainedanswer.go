@@ -89,9 +89,6 @@ func (b *Broker) selectRetained(s *subscription, r subscribeRequest) (found []*c
 	to := s.client.session
 	topics := make(map[string]bool, min(len(r.events), b.limits.RetainedReply))
 	for _, e := range slices.Backward(r.events) {
-		if len(found) == b.limits.RetainedReply {
-			break
-		}
 		if topics[e.Topic] || !s.receives(e.Topic) {
 			continue
 		}
@@ -102,6 +99,11 @@ func (b *Broker) selectRetained(s *subscription, r subscribeRequest) (found []*c
 		topics[e.Topic] = true
 		if r.inHistory != nil && r.inHistory(e) {
 			continue
+		}
+		if len(found) == b.limits.RetainedReply {
+			b.retainedReplyLogLimit.Warn(b.log, "more retained events match a subscription than are sent; subscribe to narrower patterns",
+				"realm", b.name, "topic", truncateForLog(s.uri), "session", to.ID, "sent", len(found))
+			break
 		}
 		found = append(found, e)
 	}

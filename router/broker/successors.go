@@ -233,14 +233,16 @@ func (b *Broker) unlessSuperseded(e *cluster.Event, retain bool, store func()) b
 	return true
 }
 
-// publishForSession publishes an event, such as a testament, on behalf of a local session. It does nothing if a newer
-// session of the same client has made the event obsolete.
-func (b *Broker) publishForSession(e *cluster.Event, except *Client) {
+// publishForSession publishes an event, such as a testament, on behalf of a local session. It does nothing and returns false if
+// a newer session of the same client has made the event obsolete.
+func (b *Broker) publishForSession(e *cluster.Event, except *Client) bool {
 	o, err := parseForDelivery(e.Options, b.rules())
 	var repeated *redeliveredRetainedEvent
-	if err == nil && b.unlessSuperseded(e, o.retain, func() { _, repeated = b.deliverKeepingNewerRetained(e, &o, except) }) {
-		b.realm.Publish(e)
-		b.export(e, o.audience)
-		b.exportRedelivered(repeated)
+	if err != nil || !b.unlessSuperseded(e, o.retain, func() { _, repeated = b.deliverKeepingNewerRetained(e, &o, except) }) {
+		return false
 	}
+	b.realm.Publish(e)
+	b.export(e, o.audience)
+	b.exportRedelivered(repeated)
+	return true
 }

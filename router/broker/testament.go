@@ -2,6 +2,7 @@ package broker
 
 import (
 	"fmt"
+	"log/slog"
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
@@ -173,6 +174,7 @@ func (c *Client) publishTestaments() {
 				t.authorizerAnswer, reachable = c.session.Reconsider(r, t.authorizerAnswer)
 			}
 			if !access.Decide(c.session.Role(), r, t.authorizerAnswer).Allows(auth.Publish) {
+				c.broker.logDroppedTestament(slog.LevelWarn, t.event, testamentForbidden)
 				continue
 			}
 			// After a GOODBYE the client expects its testaments now. Publish them like ordinary events of the session,
@@ -180,7 +182,9 @@ func (c *Client) publishTestaments() {
 			if c.session.SaidGoodbye() {
 				t.event.Options = c.publisherIdentityFor(nil).addTo(t.event.Options)
 			}
-			c.broker.publishForSession(t.event, nil)
+			if !c.broker.publishForSession(t.event, nil) {
+				c.broker.logDroppedTestament(slog.LevelInfo, t.event, testamentObsolete)
+			}
 		}
 	}
 	c.broker.limits.Lasting.Give(c.testaments.Load().bytes)
@@ -197,6 +201,7 @@ func (b *Broker) Testament(content []byte) {
 	r := access.Request{Action: auth.Publish, URI: e.Topic}
 	authID, _ := wamp.Dict{Format: wamp.MessagePack, Raw: content}.Str("authid")
 	if !access.Decide(b.access.Load().Role(role).ForClient(authID, testamentAttributes(content)), r, authorizerOf(content)).Allows(auth.Publish) {
+		b.logDroppedTestament(slog.LevelWarn, e, testamentForbidden)
 		return
 	}
 	o, err := parseForDelivery(e.Options, b.rules())
@@ -210,10 +215,12 @@ func (b *Broker) Testament(content []byte) {
 		}
 		_, repeated = b.deliverKeepingNewerRetained(e, &o, nil)
 	})
-	if delivered {
-		b.export(e, o.audience)
-		b.exportRedelivered(repeated)
+	if !delivered {
+		b.logDroppedTestament(slog.LevelInfo, e, testamentObsolete)
+		return
 	}
+	b.export(e, o.audience)
+	b.exportRedelivered(repeated)
 }
 
 // testamentTimestamp returns a timestamp that makes the testament e the last stored event of its topic. Routers that store the

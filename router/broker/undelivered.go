@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"strings"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
@@ -29,6 +30,20 @@ func (b *Broker) recordUndelivered(r Reason, topic string, to *session.Session, 
 func (c *Client) PublishRefused(topic, why string) {
 	c.broker.counts.drop(TooDeep)
 	c.broker.logDrop(slog.LevelWarn, TooDeep, "publication refused", topic, c.session, errors.New(why))
+}
+
+// The causes for which a testament is not published.
+const (
+	testamentForbidden = "the client may no longer publish on the topic"
+	testamentObsolete  = "a newer session of the client has published on the topic"
+)
+
+// logDroppedTestament logs that the testament e is not published. Its session has ended, so no client can get an error.
+func (b *Broker) logDroppedTestament(level slog.Level, e *cluster.Event, cause string) {
+	b.testamentLogLimit.Log(b.log, level, "testament not published", func() []any {
+		by, _ := publisherIdentityOf(e)
+		return []any{"realm", b.name, "topic", truncateForLog(e.Topic), "session", by.session, "cause", cause}
+	})
 }
 
 // logDrop logs that an event on topic was dropped for session s. The log lines are rate-limited for each Reason.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -44,7 +45,9 @@ value on each line is one event for each line.
 				return err
 			}
 			defer c.Close()
+			warned := map[string]bool{}
 			return with.sendEach(cmd, m, func() error {
+				warnOfDroppedOptions(cmd, m.options, warned)
 				ctx, cancel := t.withTimeout(cmd)
 				defer cancel()
 				return c.Publish(ctx, args[0], m.list()...)
@@ -56,11 +59,40 @@ value on each line is one event for each line.
 	return cmd
 }
 
+// isCustomOption reports whether name is that of a custom option. Routers interpret the other names themselves.
+func isCustomOption(name string) bool {
+	switch name {
+	case "_traceparent", "_tracestate", "_thruway_eligible_authids", "_thruway_eligible_authroles":
+		return false
+	}
+	return len(name) > 3 && name[0] == '_'
+}
+
+// warnOfDroppedOptions prints a warning for each custom option that routers drop because it is not a string. It skips the
+// names in warned, and adds the others.
+func warnOfDroppedOptions(cmd *cobra.Command, options client.Options, warned map[string]bool) {
+	for _, name := range sortedKeys(options) {
+		if _, isString := options[name].(string); isString || !isCustomOption(name) || warned[name] {
+			continue
+		}
+		warned[name] = true
+		warn(cmd, `subscribers do not get the option %s, because its value is not a string: write --option '%[1]s="VALUE"'`, name)
+	}
+}
+
+// customOptionsOf returns the custom options among the details of an event.
+func customOptionsOf(e *client.Event) map[string]any {
+	custom := e.Details()
+	maps.DeleteFunc(custom, func(name string, _ any) bool { return !isCustomOption(name) })
+	return custom
+}
+
 // event is an event in the JSON or YAML output of "subscribe".
 type event struct {
 	Topic       string `json:"topic"`
 	Publication uint64 `json:"publication"`
 	content
+	Custom map[string]any `json:"custom,omitempty"`
 }
 
 // missingEventsError means that --timeout ended before --count events had arrived.
@@ -157,7 +189,7 @@ func (t *commandEnv) printEvent(cmd *cobra.Command, e *client.Event) error {
 		return err
 	}
 	if t.output.isStructured() {
-		return t.output.print(cmd.OutOrStdout(), event{Topic: e.Topic, Publication: e.Publication, content: c})
+		return t.output.print(cmd.OutOrStdout(), event{Topic: e.Topic, Publication: e.Publication, content: c, Custom: customOptionsOf(e)})
 	}
 	return printLine(cmd.OutOrStdout(), time.Now().Format(time.TimeOnly)+"  "+sanitize(e.Topic)+"  "+strings.Join(c.compactArguments(), "  "))
 }

@@ -134,7 +134,7 @@ func (w *activeWatch) query(s *session) (Activation, error) {
 			return Activation{}, err
 		}
 	}
-	answer, err := s.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: getActiveProcedure}, &outgoingContent{args: []any{w.r.uri}, kwargs: w.matchKwargs()}, nil)
+	answer, err := s.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: getActiveProcedure}, &outgoingContent{args: []any{w.r.uri}, kwargs: w.matchKwargs()})
 	if err != nil {
 		return Activation{}, err
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/shrink"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -25,19 +26,32 @@ type binding struct {
 	// held.
 	bind, unbind func(s *session, id wamp.ID)
 
-	// requestLock is a mutex that is held during each request to the router about this registration or subscription.
-	requestLock chan struct{}
-	done        chan struct{}
+	// dynamic is nil unless Service.Register or Service.AddSubscription has made the binding.
+	dynamic *dynamicBinding
 
+	done chan struct{}
+
+	// mu may be locked while session.mu is held, but not the other way round.
 	mu      sync.Mutex
 	session *session
 	id      wamp.ID
+	// request is the unanswered REGISTER or SUBSCRIBE in the latest session, or nil. Like session and id, it does not change
+	// once the binding has ended.
+	request *bindRequest
 	ended   bool
 	err     error
+
+	// releaseOnce guards removal, the UNREGISTER or UNSUBSCRIBE for id. That is nil until the program ends an established
+	// binding.
+	releaseOnce sync.Once
+	removal     *unbindRequest
 }
 
 func (b *binding) init(c *Client, msgType wamp.MessageType, uri string, options []Options) {
-	b.c, b.msgType, b.uri, b.requestLock, b.done = c, msgType, uri, make(chan struct{}, 1), make(chan struct{})
+	b.c = c
+	b.msgType = msgType
+	b.uri = uri
+	b.done = make(chan struct{})
 	for _, o := range options {
 		if b.options == nil {
 			b.options = Options{}
@@ -59,10 +73,13 @@ func (b *binding) Err() error {
 }
 
 // key returns the binding's match policy and URI as one string, such as "prefix com.example".
-func (b *binding) key() string {
-	match, _ := b.options["match"].(string)
-	typed, _ := b.options["match"].(Match)
-	return cmp.Or(match, string(typed), "exact") + " " + b.uri
+func (b *binding) key() string { return patternKey(b.uri, b.options) }
+
+// patternKey returns the result of binding.key for a binding with this URI and these options.
+func patternKey(uri string, options Options) string {
+	match, _ := options["match"].(string)
+	typed, _ := options["match"].(Match)
+	return cmp.Or(match, string(typed), "exact") + " " + uri
 }
 
 // hasTypedPattern reports whether the "match" option is MatchPrefix or MatchWildcard with the type [Match], rather than a
@@ -93,80 +110,67 @@ func (b *binding) state() (on *session, id wamp.ID, ended bool) {
 	return b.session, b.id, b.ended
 }
 
-// lockRequests acquires b.requestLock, or returns the error of ctx. It acquires a free lock even if ctx has ended, as it
-// often has in a deferred Unsubscribe.
-func (b *binding) lockRequests(ctx context.Context) error {
-	select {
-	case b.requestLock <- struct{}{}:
-		return nil
-	default:
-	}
-	select {
-	case b.requestLock <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-// ensureEstablished sends the binding's REGISTER or SUBSCRIBE in s and waits for the answer. It does nothing if the binding is already
-// established in s, or has ended.
+// ensureEstablished sends the binding's REGISTER or SUBSCRIBE in s, unless one is open there, and waits for the answer. It does
+// nothing if the binding is already established in s, or has ended.
 func (b *binding) ensureEstablished(ctx context.Context, s *session) error {
-	if err := b.lockRequests(ctx); err != nil {
-		return err
-	}
-	defer func() { <-b.requestLock }()
 	if on, _, ended := b.state(); on == s || ended {
 		return nil
 	}
-	s.beginBind(b.bindingKey())
-	defer s.endBind(b.bindingKey())
-	options := b.options
-	if b.resumeOptions != nil {
-		options = b.resumeOptions()
-	}
-	// Stop waiting when another session replaces s. A stopping router does not answer the REGISTER of a client that is about
-	// to move to another router.
-	asking, stop := s.whileCurrent(ctx)
-	defer stop()
-	w, err := s.roundTrip(asking, requestHead{msgType: b.msgType, uri: b.uri}, &outgoingContent{options: options}, func(s *session, id wamp.ID, abandoned bool) {
-		if abandoned {
-			s.releaseID(b.bindingKey(), id, nil)
-			return
+	if s.conn.Full() {
+		if err := s.conn.WaitRoom(ctx); err != nil {
+			return s.handleSendError(err)
 		}
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		b.mu.Lock()
-		b.session, b.id = s, id
-		b.mu.Unlock()
-		b.bind(s, id)
-	})
-	if errors.Is(err, context.Canceled) && ctx.Err() == nil {
-		return errNotBegun
 	}
-	if err != nil {
+	if err := ctx.Err(); err != nil {
 		return err
 	}
-	w.free()
-	return nil
+	r := b.requestIn(s)
+	if r == nil {
+		return nil
+	}
+	return r.wait(ctx)
 }
 
 // addBinding registers or subscribes b in the current session, and records it so that later sessions restore it. It waits
 // for a connection if there is none.
 func (c *Client) addBinding(ctx context.Context, b *binding) error {
+	if err := c.keepBinding(b); err != nil {
+		return err
+	}
+	return c.establish(ctx, b)
+}
+
+// keepBinding records b, so that each new session registers or subscribes it.
+func (c *Client) keepBinding(b *binding) error {
 	c.mu.Lock()
-	if c.conflicts(b) {
-		c.mu.Unlock()
+	defer c.mu.Unlock()
+	if c.ctx.Err() != nil {
+		return ErrClosed
+	}
+	if b.msgType == wamp.Subscribe && c.conflicts(b) {
 		return errTopicAlreadyFollowed
 	}
 	c.bindingSet[b] = struct{}{}
-	c.mu.Unlock()
+	return nil
+}
+
+// forgetBinding undoes keepBinding.
+func (c *Client) forgetBinding(b *binding) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	shrink.Delete(&c.bindingSet, b, &c.bindingSetPeak)
+}
+
+// establish waits until a router has accepted b, which keepBinding has recorded. If it returns an error, b has ended.
+func (c *Client) establish(ctx context.Context, b *binding) error {
 	for {
 		s, err := c.awaitSession(ctx)
 		if err == nil {
 			err = b.ensureEstablished(ctx, s)
 		}
 		switch {
+		case err == nil && errors.Is(b.Err(), ErrClosed):
+			return ErrClosed
 		case err == nil:
 			return nil
 		case errors.Is(err, errNotBegun), errors.Is(err, ErrLost):
@@ -182,50 +186,57 @@ func (c *Client) addBinding(ctx context.Context, b *binding) error {
 	}
 }
 
-// dropBinding ends the registration or subscription b without notifying the router, so that later sessions do not restore it. It
-// returns false if b had already ended.
-func (c *Client) dropBinding(b *binding) bool {
-	c.mu.Lock()
-	delete(c.bindingSet, b)
-	c.mu.Unlock()
-	return b.end(nil)
-}
-
 // release ends the binding and unregisters or unsubscribes it at the router. ctx limits only the wait; the removal happens
 // in any case.
 func (b *binding) release(ctx context.Context) error {
-	if err := b.lockRequests(ctx); err != nil {
-		if b.c.dropBinding(b) {
-			go b.lockAndRemove(ctx)
-		}
-		return err
-	}
-	defer func() { <-b.requestLock }()
-	if !b.c.dropBinding(b) {
-		return nil
-	}
-	return b.remove(ctx)
-}
-
-// lockAndRemove waits for the request that is restoring the registration or subscription, and then unregisters or
-// unsubscribes it. The wait is bounded, because that request ends with its session at the latest.
-func (b *binding) lockAndRemove(ended context.Context) {
-	b.requestLock <- struct{}{}
-	_ = b.remove(ended) // the error is dropped because binding.release has already returned to its caller
-	<-b.requestLock
-}
-
-// remove unregisters or unsubscribes the binding in its session. The caller must hold b.requestLock.
-func (b *binding) remove(ctx context.Context) error {
-	on, id, _ := b.state()
-	if on == nil {
-		return nil
-	}
-	err := on.releaseID(b.bindingKey(), id, b.unbind).wait(ctx)
+	isFirst := b.beginRelease()
+	err := b.awaitRemoval(ctx)
 	if errors.Is(err, errNotBegun) || errors.Is(err, ErrLost) {
 		return nil // the binding ended with the session
 	}
+	if !isFirst {
+		return nil
+	}
 	return err
+}
+
+// beginRelease ends the binding and sends its UNREGISTER or UNSUBSCRIBE. It does not block. If the binding's request is still
+// open, the removal follows the answer. beginRelease returns false if the binding had already ended.
+func (b *binding) beginRelease() (isFirst bool) {
+	b.releaseOnce.Do(func() {
+		b.c.forgetBinding(b)
+		isFirst = b.end(nil)
+		on, id, _ := b.state()
+		if !isFirst || on == nil {
+			return
+		}
+		out := scratchPool.Get().(*scratch)
+		defer out.free()
+		defer out.via.Flush()
+		on.mu.Lock()
+		defer on.mu.Unlock()
+		b.removal = on.releaseID(out, b.bindingKey(), id, b.unbind)
+	})
+	return isFirst
+}
+
+// awaitRemoval waits for the router's answer to the removal that beginRelease has begun.
+func (b *binding) awaitRemoval(ctx context.Context) error {
+	b.mu.Lock()
+	open := b.request
+	b.mu.Unlock()
+	removal := b.removal
+	if open != nil {
+		err := open.wait(ctx)
+		if !isClosed(open.done) {
+			return err
+		}
+		removal = open.undo
+	}
+	if removal == nil {
+		return nil
+	}
+	return removal.wait(ctx)
 }
 
 // handleRevocation handles an unsolicited UNREGISTERED or UNSUBSCRIBED: it ends the affected bindings with the router's
@@ -252,10 +263,10 @@ func (s *session) handleRevocation(m *wamp.Message) {
 	}
 	s.mu.Unlock()
 	for _, b := range ended {
-		if on, _, _ := b.state(); on == s {
-			s.c.mu.Lock()
-			delete(s.c.bindingSet, b)
-			s.c.mu.Unlock()
+		if b.dynamic != nil {
+			b.dynamic.noteRevocation(s, why)
+		} else if on, _, _ := b.state(); on == s {
+			s.c.forgetBinding(b)
 			b.end(why)
 		}
 	}

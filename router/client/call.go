@@ -6,7 +6,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-	"unicode/utf8"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
@@ -37,7 +36,7 @@ func (c *Client) Call(ctx context.Context, procedure string, args ...any) (_ *Re
 	if body.call != nil {
 		return c.callWithOptions(ctx, procedure, body)
 	}
-	w, err := c.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: procedure}, &body, nil)
+	w, err := c.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: procedure}, &body)
 	if err != nil {
 		return nil, err
 	}
@@ -105,9 +104,6 @@ type waiter struct {
 	progress Progress
 	policy   resendPolicy
 	uri      string
-	// bind is called with the id from REGISTERED or SUBSCRIBED, before the next message is read. abandoned is true if the
-	// requester has stopped waiting.
-	bind func(id wamp.ID, abandoned bool)
 
 	// backlog is the size in bytes of the progressive results that the Progress function has yet to process.
 	backlog atomic.Int64
@@ -118,9 +114,8 @@ type waiter struct {
 	err                error
 	// resend is the call's position among the calls to resend in the next session. It is nil unless the session ended or was
 	// replaced before the router began the call.
-	resend    *resendEntry
-	done      bool
-	abandoned bool
+	resend *resendEntry
+	done   bool
 }
 
 // newWaiter returns a waiter from the client's pool. A pool for all clients would pass channels from one bubble
@@ -134,10 +129,10 @@ func (c *Client) newWaiter() *waiter {
 
 // free returns the waiter to its pool. The caller must have finished reading the answer.
 func (w *waiter) free() {
-	if w.progress != nil || w.abandoned { // w.ready may still be signaled, so w cannot be reused
+	if w.progress != nil { // w.ready may still be signaled, so w cannot be reused
 		return
 	}
-	w.bind, w.result, w.err, w.done = nil, nil, nil, false
+	w.result, w.err, w.done = nil, nil, false
 	w.resend = nil
 	w.policy = noResend
 	w.pool.Put(w)
@@ -164,9 +159,6 @@ func (w *waiter) onAnswer(s *session, request wamp.ID, m *wamp.Message, err erro
 	case m.Type == wamp.Result:
 		w.result, w.done = newResult(m), true
 	default:
-		if w.bind != nil {
-			w.bind(m.ID, w.abandoned)
-		}
 		w.done = true
 	}
 	w.mu.Unlock()
@@ -215,12 +207,6 @@ func (w *waiter) wait(ctx context.Context, s *session, id wamp.ID, msgType wamp.
 
 // cancel abandons the request, and sends CANCEL if it is a call. It returns false if the answer has already arrived.
 func (w *waiter) cancel(s *session, id wamp.ID, msgType wamp.MessageType) bool {
-	if msgType == wamp.Register || msgType == wamp.Subscribe { // keep the request open: UNREGISTER or UNSUBSCRIBE needs the id in its answer
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		w.abandoned = !w.done
-		return w.abandoned
-	}
 	if !s.forget(id) {
 		return false
 	}
@@ -236,13 +222,13 @@ func (s *session) cancel(call wamp.ID) {
 
 // roundTrip sends a request and waits for its answer. If the session ends before the router has begun the request, it sends
 // the request again in the next session.
-func (c *Client) roundTrip(ctx context.Context, o requestHead, body *outgoingContent, bind func(*session, wamp.ID, bool)) (*waiter, error) {
+func (c *Client) roundTrip(ctx context.Context, o requestHead, body *outgoingContent) (*waiter, error) {
 	for {
 		s, err := c.sessionFor(ctx, ctx, o, body)
 		if err != nil {
 			return nil, err
 		}
-		w, err := s.roundTrip(ctx, o, body, bind)
+		w, err := s.roundTrip(ctx, o, body)
 		if err != errNotBegun { //nolint:errorlint // it is never wrapped
 			return w, err
 		}
@@ -251,7 +237,7 @@ func (c *Client) roundTrip(ctx context.Context, o requestHead, body *outgoingCon
 
 // roundTrip sends a request in this session and waits for its answer. Unlike Client.roundTrip, it does not retry in the next
 // session.
-func (s *session) roundTrip(ctx context.Context, o requestHead, body *outgoingContent, bind func(*session, wamp.ID, bool)) (*waiter, error) {
+func (s *session) roundTrip(ctx context.Context, o requestHead, body *outgoingContent) (*waiter, error) {
 	var w *waiter
 	if body.progress == nil {
 		w = s.c.newWaiter()
@@ -260,9 +246,6 @@ func (s *session) roundTrip(ctx context.Context, o requestHead, body *outgoingCo
 	}
 	w.policy = body.policy
 	w.uri = o.uri
-	if bind != nil {
-		w.bind = func(id wamp.ID, abandoned bool) { bind(s, id, abandoned) }
-	}
 	id, err := s.encodeAndSend(ctx, o, body, w)
 	if err == nil {
 		err = w.wait(ctx, s, id, o.msgType)
@@ -286,8 +269,8 @@ func (s *session) encodeAndSend(ctx context.Context, o requestHead, body *outgoi
 	if err := ctx.Err(); err != nil {
 		return 0, err
 	}
-	if s.format != wamp.JSON && !utf8.ValidString(o.uri) { // the router would end the session over invalid UTF-8, which only the JSON encoder repairs
-		return 0, &Error{URI: wamp.ErrInvalidURI, Args: []any{"the URI is not valid UTF-8"}}
+	if err := s.checkURI(o.uri); err != nil {
+		return 0, err
 	}
 	// Lease and token renewals do not wait for room: a stream may keep the send queue full until the lease or token expires.
 	if s.conn.Full() && o.uri != leaseProcedure && o.uri != contract.RenewTokenProcedure {

@@ -17,12 +17,15 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/redact"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/shrink"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 const (
 	minBackoff     = 50 * time.Millisecond
 	defaultBackoff = 10 * time.Second
+	// serviceBackoff is the default of Config.MaxBackoff in a Service.
+	serviceBackoff = time.Second
 
 	defaultKeepAlive      = 10 * time.Second
 	defaultSilenceTimeout = 2 * time.Second
@@ -74,7 +77,9 @@ type Config struct {
 	// each time that the client connects, never concurrently, and with a context that ends after 10 s. Parallel attempts
 	// (see RedialAfter) share its result. An error, or a refused header, fails that connection.
 	HeaderFunc func(ctx context.Context) (http.Header, error)
-	// MaxBackoff is the longest time between two attempts to connect again. Default 10 s.
+	// MaxBackoff is the longest time between two attempts to connect again. Default 10 s. If the configuration comes from
+	// [ConfigFromEnv] and WAMP_MAX_BACKOFF is set, it also limits the Retry-After of a refused handshake, which is otherwise
+	// ignored.
 	MaxBackoff time.Duration
 	// RedialAfter is how long a connection attempt may hang before another attempt starts in parallel. The first to succeed
 	// is used. Default 500 ms. The new attempt goes to the next address if Spread or RedialAfter is set. Otherwise it goes
@@ -106,6 +111,9 @@ type Config struct {
 
 	// Tracer records calls, publications and handlers as spans. Without one, a handler's context only passes its trace on.
 	Tracer Tracer
+
+	// paced is true if WAMP_MAX_BACKOFF is set. See pacing.go.
+	paced bool
 }
 
 // prepare validates Proxy, AuthExtra and Header. It derives NetDial from Proxy, and replaces the other two with copies.
@@ -153,10 +161,18 @@ type Client struct {
 	// onConnectLock is a mutex that is held while Config.OnConnect runs.
 	onConnectLock chan struct{}
 
+	// holds records the Retry-After of each address. It stays empty unless Config.paced is set.
+	holds addressHolds
+
+	// orderMu is held while a session becomes current, and while a dynamic binding is added. One of the two therefore sends
+	// the binding's request before the program's next request.
+	orderMu sync.Mutex
+
 	mu              sync.Mutex
 	changed         chan struct{} // closed and replaced when a session becomes current
 	sessions        map[*session]struct{}
 	bindingSet      map[*binding]struct{}
+	bindingSetPeak  shrink.Peak
 	hasCalledFollow bool // true once Follow has been called
 }
 
@@ -242,6 +258,10 @@ func (c *Client) connectAndRun() {
 			return
 		}
 		retries.failed(fmt.Errorf("not connected: %w", err))
+		if c.cfg.paced {
+			c.connectPaced(&retries)
+			return
+		}
 		if !pause(c.ctx, backoff) {
 			return
 		}
@@ -278,8 +298,12 @@ func (c *Client) awaitSession(ctx context.Context) (*session, error) {
 	}
 }
 
-// setCurrent makes s the session for new requests, and wakes the goroutines in awaitSession.
+// setCurrent sends the requests that must come first in s. It then makes s the session for new requests, and wakes the
+// goroutines in awaitSession.
 func (c *Client) setCurrent(s *session) {
+	c.orderMu.Lock()
+	defer c.orderMu.Unlock()
+	c.sendLeadingRequests(s)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.current.Store(s)
@@ -313,33 +337,50 @@ func (c *Client) run(s *session) {
 		}
 		retries := retryLog{client: c, subject: "connection"}
 		retries.failed(fmt.Errorf("%s: the session ended: %w", redact.Address(s.Address), s.reason()))
-		if time.Since(since) > c.cfg.MaxBackoff {
+		if time.Since(since) > c.connectedBackoff() {
 			backoff = minBackoff
 		}
 		wait := jittered(backoff)
 		// No jitter is needed: a stopping router already staggers the disconnection of its clients.
 		if s.isRouterStopping() {
 			wait = 0
+			c.holds.clear()
 		}
-		at := s.addressIndex
-		for ; next == nil; wait = jittered(backoff) {
-			if !pause(c.ctx, wait) {
-				return
-			}
-			backoff = min(2*backoff, c.cfg.MaxBackoff)
-			at = (at + 1) % len(c.cfg.Addresses)
-			var err error
-			if next, err = c.open(c.ctx, at, 0); err != nil {
-				if c.ctx.Err() != nil {
-					return
-				}
-				retries.failed(fmt.Errorf("not connected: %w", err))
-			}
+		next, backoff = c.reopen(s.addressIndex, wait, backoff, &retries)
+		if next == nil {
+			return
 		}
-		retries.succeeded()
 		c.replaceSession(s, next)
 		s = next
 	}
+}
+
+// reopen tries the addresses that follow Config.Addresses[at] in turn, until a session opens. It pauses for wait before the
+// first attempt, and then with a back-off that grows from backoff. It returns the session and the back-off that it has
+// reached. The session is nil if the client is closed.
+func (c *Client) reopen(at int, wait, backoff time.Duration, retries *retryLog) (*session, time.Duration) {
+	for ; pause(c.ctx, wait); wait = jittered(backoff) {
+		backoff = min(2*backoff, c.cfg.MaxBackoff)
+		var held time.Duration
+		at, held = c.holds.next(at, len(c.cfg.Addresses))
+		if held > 0 && !pause(c.ctx, held) {
+			break
+		}
+		dial := c.dial
+		if backoff > c.connectedBackoff() {
+			dial = c.dialOnce
+		}
+		s, err := c.logIn(c.ctx, dial(c.ctx, at), 0)
+		if err == nil {
+			retries.succeeded()
+			return s, backoff
+		}
+		if c.ctx.Err() != nil {
+			break
+		}
+		retries.failed(fmt.Errorf("not connected: %w", err))
+	}
+	return nil, backoff
 }
 
 func (c *Client) reportError(err error) {
@@ -383,7 +424,7 @@ func (c *Client) restore(s *session) {
 		if !pause(s.ctx, backoff) {
 			return
 		}
-		backoff = min(2*backoff, c.cfg.MaxBackoff)
+		backoff = min(2*backoff, c.connectedBackoff())
 	}
 	if c.cfg.OnConnect != nil {
 		c.runOnConnect(s)
@@ -420,19 +461,30 @@ func (c *Client) restoreAll(s *session) error {
 		err := b.ensureEstablished(s.ctx, s)
 		on, _, _ := b.state()
 		// Ignore a binding that has never been established: its Register or Subscribe call is still running, and returns the
-		// error itself.
-		if err != nil && on != nil {
+		// error itself. A dynamic binding reports its errors itself too.
+		if err != nil && on != nil && b.dynamic == nil {
 			return fmt.Errorf("%s of %s is not restored yet: %w", b.msgType, b.uri, err)
 		}
 		return nil
 	})
 }
 
-// bindings returns the registrations and subscriptions.
+// bindings returns the subscriptions, then the registrations that are not dynamic, and then the dynamic ones.
 func (c *Client) bindings() []*binding {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.Collect(maps.Keys(c.bindingSet))
+	var subscriptions, registrations, dynamic []*binding
+	for b := range c.bindingSet {
+		switch {
+		case b.msgType == wamp.Subscribe:
+			subscriptions = append(subscriptions, b)
+		case b.dynamic == nil:
+			registrations = append(registrations, b)
+		default:
+			dynamic = append(dynamic, b)
+		}
+	}
+	return slices.Concat(subscriptions, registrations, dynamic)
 }
 
 // inParallel calls request for the numbers below n, at most parallelRequests at once. It returns one of the errors.
@@ -464,7 +516,7 @@ func (c *Client) stopServing(ctx context.Context) error {
 	registered := slices.DeleteFunc(c.bindings(), func(b *binding) bool { return b.msgType != wamp.Register })
 	err := inParallel(len(registered), func(i int) error {
 		err := registered[i].release(ctx)
-		if errors.Is(err, &Error{URI: wamp.ErrNoSuchRegistration}) {
+		if errors.Is(err, errNoSuchRegistration) {
 			return nil // the router has just revoked the registration
 		}
 		return err
@@ -472,6 +524,8 @@ func (c *Client) stopServing(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	// A procedure that the program has just removed can get calls until the router has answered.
+	c.awaitDynamicRequests(ctx)
 	c.mu.Lock()
 	// Include replaced sessions at a stopping router, which may still have running invocations.
 	sessions := slices.Collect(maps.Keys(c.sessions))

@@ -25,6 +25,9 @@ type declaration struct {
 	name string
 	// bind makes one attempt to register the procedure or subscribe to the topic.
 	bind func(ctx context.Context) (*binding, error)
+	// announce records a subscription with the client before it connects, so that the first session sends SUBSCRIBE before
+	// any call or publication. It is nil for a procedure.
+	announce func()
 }
 
 // declare calls add with s.mu held. It panics if Run has been called, because a late declaration is a programming error.
@@ -40,6 +43,7 @@ func (s *Service) declare(add func()) {
 // Procedure declares a procedure. An error of the handler fails only that call, and is logged unless it is an [*Error].
 // Arguments that do not decode are logged at most every 10 s. The service's jobs use the lease of the first procedure that
 // belongs to a WampService, and do not run while the router refuses that procedure's registration.
+// To add a procedure while the service runs, use [Service.Register].
 func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOptions) {
 	var all Options
 	for _, o := range options {
@@ -49,6 +53,11 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 	signature.URI = uri
 	handler = s.serviceHandler(handler)
 	s.declare(func() {
+		key := patternKey(uri, all)
+		if s.dynamicProcedures[key] != nil {
+			panic(fmt.Sprintf("client: Service.Register has already added a handler for %q", uri))
+		}
+		s.declaredKeys[key] = true
 		candidate := s.leaseCandidates.add(uri)
 		bind := func(ctx context.Context) (*binding, error) {
 			r, err := s.client.Register(ctx, uri, handler, all)
@@ -58,7 +67,7 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 			}
 			return &r.binding, nil
 		}
-		s.procedures = append(s.procedures, declaration{"procedure " + uri, bind})
+		s.procedures = append(s.procedures, declaration{name: "procedure " + uri, bind: bind})
 		if match := all["match"]; match == nil || match == string(MatchExact) {
 			s.handlers[uri] = handler
 			if typed {
@@ -90,48 +99,54 @@ func (s *Service) serviceHandler(handler Handler) Handler {
 	}
 }
 
-// Subscribe declares a subscription, which Run establishes. See [Client.Subscribe].
+// Subscribe declares a subscription, which Run establishes. See [Client.Subscribe]. To subscribe while the service runs, use
+// [Service.AddSubscription].
 func (s *Service) Subscribe(topic string, handler func(*Event), options ...SubscribeOptions) {
-	s.declareSubscription(topic, options, func(ctx context.Context, all Options) (*Subscription, error) {
-		return s.client.subscribe(ctx, &Subscription{handler: handler, hooks: s.hooks}, topic, []Options{all})
-	})
+	s.declareSubscription(topic, options, func() *Subscription { return &Subscription{handler: handler, hooks: &s.hooks} })
 }
 
 // Follow declares a subscription that resumes from the topic's history after a reconnect. See [Client.Follow].
 func (s *Service) Follow(topic string, handler func(*Event), onGap func(), options ...SubscribeOptions) {
-	followed := false
-	s.declareSubscription(topic, options, func(ctx context.Context, all Options) (*Subscription, error) {
-		sub, err := s.client.subscribe(ctx, newResumingSubscription(handler, onGap, s.hooks), topic, []Options{all})
-		if err != nil {
-			return nil, err
-		}
-		// The previous subscription was revoked and its position in the history is lost, so report a gap.
-		if followed {
-			sub.queueMu.Lock()
-			defer sub.queueMu.Unlock()
-			sub.queueGap()
-		}
-		followed = true
-		return sub, nil
-	})
+	s.declareSubscription(topic, options, func() *Subscription { return newResumingSubscription(handler, onGap, &s.hooks) })
 }
 
-func (s *Service) declareSubscription(topic string, options []SubscribeOptions, subscribe func(context.Context, Options) (*Subscription, error)) {
+// declareSubscription declares a subscription. create returns a new Subscription for each attempt to subscribe.
+func (s *Service) declareSubscription(topic string, options []SubscribeOptions, create func() *Subscription) {
 	var all Options
 	for _, o := range options {
 		all = merged(all, o.Options())
 	}
+	// next is the Subscription for the next attempt, once the client has recorded it or refused it with nextErr.
+	var next *Subscription
+	var nextErr error
+	announce := func() {
+		next = create()
+		next.prepare(s.client, topic, []Options{all})
+		nextErr = s.client.keepBinding(&next.binding)
+	}
 	latest := new(atomic.Pointer[Subscription])
 	bind := func(ctx context.Context) (*binding, error) {
-		sub, err := subscribe(ctx, all)
-		if err != nil {
+		if next == nil {
+			announce()
+		}
+		sub := next
+		next = nil
+		if nextErr != nil {
+			return nil, nextErr
+		}
+		if err := s.client.establish(ctx, &sub.binding); err != nil {
 			return nil, err
 		}
-		latest.Store(sub)
+		// The previous subscription was revoked and its position in the history is lost, so report a gap.
+		if latest.Swap(sub) != nil {
+			sub.queueMu.Lock()
+			defer sub.queueMu.Unlock()
+			sub.queueGap()
+		}
 		return &sub.binding, nil
 	}
 	s.declare(func() {
-		s.subscriptions = append(s.subscriptions, declaration{"subscription to " + topic, bind})
+		s.subscriptions = append(s.subscriptions, declaration{name: "subscription to " + topic, bind: bind, announce: announce})
 		s.latestSubscriptions = append(s.latestSubscriptions, latest)
 	})
 }

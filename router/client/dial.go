@@ -122,12 +122,29 @@ func (c *Client) dial(ctx context.Context, first int) dialResult {
 	return dialResult{addressIndex: first, err: errors.Join(failures...)}
 }
 
+// dialOnce connects to Config.Addresses[at], without parallel attempts.
+func (c *Client) dialOnce(ctx context.Context, at int) dialResult {
+	header, err := c.handshakeHeader(ctx)
+	if err != nil {
+		return dialResult{addressIndex: at, err: err}
+	}
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	return c.dialAddress(ctx, at, header)
+}
+
 func (c *Client) dialAddress(ctx context.Context, at int, header http.Header) dialResult {
+	if err := c.holds.refusal(at); err != nil {
+		return dialResult{addressIndex: at, err: err}
+	}
 	dialer := &transport.Dialer{TLS: reread.Current(c.cfg.TLS), NetDial: c.cfg.NetDial, Header: header, Config: transport.Config{KeepAlive: c.cfg.KeepAlive}}
 	began := time.Now()
 	conn, err := dialer.Dial(ctx, c.cfg.Addresses[at], c.cfg.Serialization)
 	if mayLackTLS(c.cfg.Addresses[at], err) {
 		err = fmt.Errorf("%w; the port may have no TLS", err)
+	}
+	if c.cfg.paced {
+		c.holds.record(at, err, c.cfg.MaxBackoff)
 	}
 	return dialResult{conn: conn, stats: &dialer.Stats, addressIndex: at, took: time.Since(began), err: err}
 }

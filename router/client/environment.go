@@ -38,6 +38,7 @@ const maxSeconds = 24 * 60 * 60
 //	WAMP_PROXY            Config.Proxy; HTTP_PROXY, HTTPS_PROXY and NO_PROXY are ignored
 //	WAMP_SILENCE_TIMEOUT  Config.SilenceTimeout in seconds
 //	WAMP_REDIAL_AFTER     Config.RedialAfter in seconds
+//	WAMP_MAX_BACKOFF      Config.MaxBackoff in seconds; also makes the client honor Retry-After, and try one address per pause
 //
 // Login and TLS are nil unless a variable configures them. An error names the invalid variable.
 func ConfigFromEnv() (Config, error) {
@@ -51,15 +52,17 @@ func ConfigFromEnv() (Config, error) {
 	if len(cfg.Addresses) == 0 {
 		cfg.Addresses = []string{"ws://localhost:8080/ws"}
 	}
-	var loginErr, tlsErr, silenceErr, redialErr, proxyErr error
+	var loginErr, tlsErr, silenceErr, redialErr, backoffErr, proxyErr error
 	cfg.Login, loginErr = loginFromEnv()
 	cfg.TLS, tlsErr = tlsFromEnv()
 	cfg.SilenceTimeout, silenceErr = secondsFromEnv("WAMP_SILENCE_TIMEOUT")
 	cfg.RedialAfter, redialErr = secondsFromEnv("WAMP_REDIAL_AFTER")
+	cfg.MaxBackoff, backoffErr = secondsFromEnv("WAMP_MAX_BACKOFF")
+	cfg.paced = cfg.MaxBackoff > 0
 	if cfg.Proxy != "" {
 		_, proxyErr = tunnel.Parse(cfg.Proxy)
 	}
-	return cfg, errors.Join(loginErr, tlsErr, silenceErr, redialErr, proxyErr)
+	return cfg, errors.Join(loginErr, tlsErr, silenceErr, redialErr, backoffErr, proxyErr)
 }
 
 func loginFromEnv() (*Login, error) {

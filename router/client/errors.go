@@ -45,6 +45,9 @@ var (
 // request can safely be sent again in the next session.
 var errNotBegun = errors.New("the session is over")
 
+// errNoSuchRegistration matches the answer to an UNREGISTER for a registration that the router has just revoked.
+var errNoSuchRegistration = &Error{URI: wamp.ErrNoSuchRegistration}
+
 // runtimeError is the error URI that a caller receives when a handler returns an ordinary Go error. Autobahn uses the same
 // URI.
 const runtimeError = "wamp.error.runtime_error"

@@ -39,7 +39,7 @@ func (c *Client) Follow(ctx context.Context, topic string, handler func(*Event),
 	return c.subscribe(ctx, newResumingSubscription(handler, onGap, nil), topic, options)
 }
 
-func newResumingSubscription(handler func(*Event), onGap func(), around hooks) *Subscription {
+func newResumingSubscription(handler func(*Event), onGap func(), around *hooks) *Subscription {
 	sub := &Subscription{handler: handler, hooks: around, following: &followState{onGap: onGap}}
 	sub.resumeOptions = sub.withPosition
 	return sub

@@ -48,7 +48,11 @@ func (c *Client) join(ctx context.Context, at int) (*session, error) {
 // open connects and logs in, trying Config.Addresses[at] first, but does not make the session current. predecessor is the id
 // of the session at a stopping router that the new session will replace, or 0.
 func (c *Client) open(ctx context.Context, at int, predecessor uint64) (*session, error) {
-	d := c.dial(ctx, at)
+	return c.logIn(ctx, c.dial(ctx, at), predecessor)
+}
+
+// logIn opens a session on the connection of d, or returns d's error.
+func (c *Client) logIn(ctx context.Context, d dialResult, predecessor uint64) (*session, error) {
 	if d.err != nil {
 		return nil, d.err
 	}

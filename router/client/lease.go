@@ -220,7 +220,7 @@ func (r *Registration) leaseArguments() Kwargs {
 
 // callMeta calls a meta procedure with a registration's uri as its argument. It does not retry in the next session.
 func (s *session) callMeta(ctx context.Context, procedure, uri string, kwargs Kwargs) (*Result, error) {
-	answer, err := s.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: procedure}, &outgoingContent{args: []any{uri}, kwargs: kwargs}, nil)
+	answer, err := s.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: procedure}, &outgoingContent{args: []any{uri}, kwargs: kwargs})
 	if err != nil {
 		return nil, err
 	}

@@ -38,7 +38,7 @@ func (c *Client) handOver(ctx context.Context) {
 	if !registered {
 		return
 	}
-	answer, err := s.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: leaveProcedure}, &outgoingContent{}, nil)
+	answer, err := s.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: leaveProcedure}, &outgoingContent{})
 	if err == nil {
 		answer.free()
 	}

@@ -28,7 +28,7 @@ func (s *Service) localHandler(ctx context.Context, procedure string, body *outg
 	if outer == nil || outer.s.c != s.client {
 		return nil, nil
 	}
-	return s.handlers[procedure], outer
+	return s.ownHandler(procedure), outer
 }
 
 // callLocally calls handler directly, on behalf of the invocation outer. Arguments, result and error are converted as if

@@ -28,7 +28,8 @@ type Incoming struct {
 
 var errNoResult = errors.New("a hook has returned nil, but next has not returned")
 
-// Use adds a hook to all handlers of [Service.Procedure], [Service.Subscribe] and [Service.Follow]. The first hook is the
+// Use adds a hook to all handlers of [Service.Procedure], [Service.Register], [Service.Subscribe], [Service.AddSubscription]
+// and [Service.Follow]. Hooks do not run for handlers that are added through [Service.Client]. The first hook is the
 // outermost. Unlike a function that wraps a handler of [Func], a hook leaves the procedure in [Service.Signatures].
 func (s *Service) Use(hook Hook) {
 	if hook == nil {
@@ -49,9 +50,9 @@ func (h hooks) call(ctx context.Context, call *Invocation, handler Handler) (any
 	return h.runChain(ctx, incoming, func(ctx context.Context) (any, error) { return handler(ctx, call) })
 }
 
-// event runs the handler of a subscription inside the hooks. It logs and returns their error.
-func (h hooks) event(e *Event, handler func(*Event)) error {
-	if len(h) == 0 {
+// event runs the handler of a subscription inside the hooks. It logs and returns their error. h may be nil.
+func (h *hooks) event(e *Event, handler func(*Event)) error {
+	if h == nil || len(*h) == 0 {
 		handler(e)
 		return nil
 	}

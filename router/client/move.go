@@ -68,6 +68,7 @@ func (s *session) openSuccessor() *session {
 	c := s.c
 	at := s.addressIndex
 	for backoff := minBackoff; ; backoff = min(2*backoff, maxSuccessorBackoff) {
+		c.holds.clear() // a move cannot wait for a Retry-After
 		for range c.cfg.Addresses {
 			at = (at + 1) % len(c.cfg.Addresses)
 			if next, err := c.open(s.ctx, at, s.ID); err == nil {
@@ -116,7 +117,7 @@ func (s *session) setMoved(moved bool) {
 }
 
 func (s *session) callMoveStep(procedure string) error {
-	answer, err := s.roundTrip(s.ctx, requestHead{msgType: wamp.Call, uri: procedure}, &outgoingContent{}, nil)
+	answer, err := s.roundTrip(s.ctx, requestHead{msgType: wamp.Call, uri: procedure}, &outgoingContent{})
 	if err == nil {
 		answer.free()
 	}

@@ -29,7 +29,7 @@ func (c *Client) Publish(ctx context.Context, topic string, args ...any) (err er
 	}
 	o := requestHead{msgType: wamp.Publish, uri: topic}
 	if acknowledged, _ := body.options["acknowledge"].(bool); acknowledged {
-		w, err := c.roundTrip(ctx, o, &body, nil)
+		w, err := c.roundTrip(ctx, o, &body)
 		if err == nil {
 			w.free()
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/shrink"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -90,14 +91,19 @@ type Registration struct {
 // {"invoke": "roundrobin"} or the result of [RegisterOptions.Options]. If the client has several registrations of one shared
 // procedure, the newest handles the calls.
 func (c *Client) Register(ctx context.Context, procedure string, handler Handler, options ...Options) (*Registration, error) {
-	r := &Registration{handler: handler, number: c.registrations.Add(1)}
-	r.init(c, wamp.Register, procedure, options)
-	r.bind = r.addTo
-	r.unbind = r.removeFrom
+	r := c.newRegistration(procedure, handler, options)
 	if err := c.addBinding(ctx, &r.binding); err != nil {
 		return nil, err
 	}
 	return r, nil
+}
+
+func (c *Client) newRegistration(procedure string, handler Handler, options []Options) *Registration {
+	r := &Registration{handler: handler, number: c.registrations.Add(1)}
+	r.init(c, wamp.Register, procedure, options)
+	r.bind = r.addTo
+	r.unbind = r.removeFrom
+	return r
 }
 
 // Unregister ends the registration, even if ctx has ended: ctx limits only the wait for the router's answer. Running
@@ -113,7 +119,7 @@ func (r *Registration) addTo(s *session, id wamp.ID) {
 func (r *Registration) removeFrom(s *session, id wamp.ID) {
 	s.procedures[id] = slices.DeleteFunc(s.procedures[id], func(other *Registration) bool { return other == r })
 	if len(s.procedures[id]) == 0 {
-		delete(s.procedures, id)
+		shrink.Delete(&s.procedures, id, &s.proceduresPeak)
 		s.unregistering[id] = r
 	}
 }

@@ -74,7 +74,7 @@ func (r *tokenRenewal) attempt() time.Duration {
 
 func (r *tokenRenewal) sendToken(token string) error {
 	sent := time.Now()
-	answer, err := r.s.roundTrip(r.s.ctx, requestHead{msgType: wamp.Call, uri: contract.RenewTokenProcedure}, &outgoingContent{args: []any{token}}, nil)
+	answer, err := r.s.roundTrip(r.s.ctx, requestHead{msgType: wamp.Call, uri: contract.RenewTokenProcedure}, &outgoingContent{args: []any{token}})
 	if err != nil {
 		return err
 	}

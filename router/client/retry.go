@@ -159,7 +159,7 @@ func (a *retryingCall) send(ctx context.Context, s *session) (*Result, error) {
 	if a.graceCtx != nil && s.abilities.MarksTimeouts {
 		waiting = a.graceCtx
 	}
-	w, err := s.roundTrip(waiting, requestHead{msgType: wamp.Call, uri: a.procedure}, &a.body, nil)
+	w, err := s.roundTrip(waiting, requestHead{msgType: wamp.Call, uri: a.procedure}, &a.body)
 	if err != nil {
 		unsent := errors.Is(err, errNotBegun) || errors.Is(err, transport.ErrTooLarge)
 		a.mayHaveRun = a.mayHaveRun || !unsent && !errors.Is(err, ErrNotExecuted)

@@ -16,13 +16,15 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/redact"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/shrink"
 )
 
 // Service runs one instance of a WampService: its procedures, background jobs and subscriptions, and the calls that it
 // makes. A program that only calls or subscribes uses a Service without procedures. For two WampServices, use two Services.
 //
-// Declare all procedures, jobs, subscriptions and hooks before [Service.Run]. A Service waits until a router is reachable,
-// picks one at random, reconnects, and stops without failing a call. It logs with log/slog.
+// Declare procedures, jobs, subscriptions and hooks before [Service.Run]. Only [Service.Register] and
+// [Service.AddSubscription] add handlers later. A Service waits until a router is reachable, picks one at random, reconnects,
+// and stops without failing a call. It logs with log/slog.
 type Service struct {
 	client *Client
 	// configErr is non-nil if the configuration is invalid. Run returns it.
@@ -33,7 +35,7 @@ type Service struct {
 	leaseCandidates leaseCandidates
 	// jobsStopped is true once the jobs have returned and will not be restarted.
 	jobsStopped atomic.Bool
-	// unregistered is set when the service begins to unregister.
+	// unregistered is set, with mu held, when the service begins to unregister.
 	unregistered atomic.Bool
 	// callsBeforeDrain counts the open outgoing calls that began before the stopping service had unregistered and answered
 	// its last invocation. callsAfterDrain counts those that began afterwards. A stop waits for the former without a limit,
@@ -44,6 +46,11 @@ type Service struct {
 	runningHandlers atomic.Int64
 	// eventReaders is the set of the running Events loops. Its keys are their *Subscription values.
 	eventReaders sync.Map
+	// busyDynamicSubscriptions is the set of the subscriptions of AddSubscription that have events to handle, including
+	// subscriptions that have ended. Its keys are *Subscription values.
+	busyDynamicSubscriptions sync.Map
+	// earlyPublishWarning and failoverWarning limit the warnings of warnOfEarlyPublish and warningOfFailover to one each.
+	earlyPublishWarning, failoverWarning sync.Once
 
 	mu sync.Mutex
 	// started is set by Run. Declarations do not change from then on.
@@ -54,7 +61,12 @@ type Service struct {
 	latestSubscriptions []*atomic.Pointer[Subscription]
 	jobs                []*job
 	hooks               hooks
-	// handlers maps the URI of each exact-match procedure to its handler.
+	// declaredKeys is the set of the patternKey of each entry of procedures.
+	declaredKeys map[string]bool
+	// dynamicProcedures holds the procedures of Register by their patternKey, until the program removes them.
+	dynamicProcedures     map[string]*Registration
+	dynamicProceduresPeak shrink.Peak
+	// handlers maps the URI of each declared exact-match procedure to its handler.
 	handlers   map[string]Handler
 	signatures []Signature
 	// drained is true once the stopping service has unregistered and answered its remaining invocations.
@@ -66,13 +78,13 @@ type Service struct {
 	calls sync.WaitGroup
 }
 
-// NewService returns a service with the configuration of [ConfigFromEnv], with Spread set and a MaxBackoff of 1 s. The
-// configure functions can change that configuration. NewService does not connect; Run returns any error in the
-// configuration.
+// NewService returns a service with the configuration of [ConfigFromEnv], with Spread set, and with a MaxBackoff of 1 s
+// unless WAMP_MAX_BACKOFF is set. The configure functions can change that configuration. NewService does not connect; Run
+// returns any error in the configuration.
 func NewService(configure ...func(*Config)) *Service {
 	cfg, err := ConfigFromEnv()
 	cfg.Spread = true
-	cfg.MaxBackoff = time.Second
+	cfg.MaxBackoff = cmp.Or(cfg.MaxBackoff, serviceBackoff)
 	for _, change := range configure {
 		change(&cfg)
 	}
@@ -88,10 +100,12 @@ func NewService(configure ...func(*Config)) *Service {
 	c.checksSilenceWhenIdle = true
 	c.logsRetries = logsRetries
 	return &Service{
-		client:    c,
-		configErr: err,
-		ready:     make(chan struct{}),
-		handlers:  map[string]Handler{},
+		client:            c,
+		configErr:         err,
+		ready:             make(chan struct{}),
+		handlers:          map[string]Handler{},
+		declaredKeys:      map[string]bool{},
+		dynamicProcedures: map[string]*Registration{},
 	}
 }
 
@@ -117,9 +131,12 @@ func (s *Service) Instance() string { return s.client.cfg.Instance }
 func (s *Service) Realm() string { return s.client.cfg.Realm }
 
 // Client returns the client of the service. Its requests wait until Run has connected. Run closes it.
+//
+// Hooks do not run for handlers that are added through the client, so a hook's access check does not protect them. Use
+// [Service.Register] and [Service.AddSubscription] instead.
 func (s *Service) Client() *Client { return s.client }
 
-// Ready returns a channel that is closed when Run has registered and subscribed to everything for the first time.
+// Ready returns a channel that is closed when Run has established all declared procedures and subscriptions for the first time.
 func (s *Service) Ready() <-chan struct{} { return s.ready }
 
 // Call is like [Client.Call], but always sets [CallOptions].Retry: it repeats a call that was not executed. A stopping
@@ -151,7 +168,7 @@ func (s *Service) Call(ctx context.Context, procedure string, args ...any) (_ *R
 	}
 	// Fail at once if the stopping service calls one of its own procedures, which it has already unregistered. Retries could
 	// use up eventGrace, the time that event handlers have to finish.
-	if !early && s.handlers[procedure] != nil {
+	if !early && s.ownHandler(procedure) != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotExecuted, ErrClosed)
 	}
 	result, err := s.client.callWithOptions(ctx, procedure, what)
@@ -159,6 +176,16 @@ func (s *Service) Call(ctx context.Context, procedure string, args ...any) (_ *R
 		return nil, fmt.Errorf("%w; Service.Run has not been called", err)
 	}
 	return result, err
+}
+
+// ownHandler returns the handler of the service's exact-match procedure uri, or nil.
+func (s *Service) ownHandler(uri string) Handler {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if r := s.dynamicProcedures[patternKey(uri, nil)]; r != nil {
+		return r.handler
+	}
+	return s.handlers[uri]
 }
 
 func (s *Service) hasStarted() bool {
@@ -194,18 +221,40 @@ func (s *Service) endCall(early bool) {
 	s.calls.Done()
 }
 
-// Publish publishes an event with the service's client. See [Client.Publish].
+// Publish publishes an event with the service's client. See [Client.Publish]. It waits for a connection, and logs a warning
+// if Run has still not been called after 10 s.
 func (s *Service) Publish(ctx context.Context, topic string, args ...any) error {
+	if s.client.current.Load() == nil && !s.hasStarted() {
+		warning := time.AfterFunc(defaultRetryTime, func() { s.warnOfEarlyPublish(topic) })
+		defer warning.Stop()
+	}
 	return s.client.Publish(ctx, topic, args...)
 }
 
-// Main runs the service until SIGTERM or Ctrl-C. A second signal ends the process at once. If Run fails, Main logs the error
-// and exits with the status 1.
+func (s *Service) warnOfEarlyPublish(topic string) {
+	if s.hasStarted() {
+		return
+	}
+	s.earlyPublishWarning.Do(func() {
+		slog.Warn("WAMP publication is waiting because Service.Run has not been called", "topic", topic)
+	})
+}
+
+// repeatedSignalWindow is how long further signals count as the first one. A parent process may pass on a Ctrl-C that the
+// terminal has also sent to its child.
+const repeatedSignalWindow = 200 * time.Millisecond
+
+// Main runs the service until SIGTERM or Ctrl-C. A second signal ends the process at once, unless it comes within 200 ms of
+// the first. If Run fails, Main logs the error and exits with the status 1.
 func (s *Service) Main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop)
+	// The window may outlast Main, so that a repeated signal does not end the program's clean-up either.
+	cancelWindow := context.AfterFunc(ctx, func() { time.AfterFunc(repeatedSignalWindow, stop) })
 	err := s.Run(ctx)
-	stop()
+	if ctx.Err() == nil {
+		cancelWindow()
+		stop()
+	}
 	if err != nil {
 		slog.Error("WAMP service failed", "error", err)
 		os.Exit(1)
@@ -233,6 +282,9 @@ func (s *Service) Run(ctx context.Context) error {
 	}
 	if len(s.jobs) > 0 && len(s.procedures) == 0 {
 		return errors.New("a job needs a procedure, which names the WampService whose lease it takes")
+	}
+	for _, d := range s.subscriptions {
+		d.announce()
 	}
 	s.client.running.Go(s.client.connectAndRun)
 	var explaining sync.WaitGroup
@@ -277,7 +329,9 @@ func (s *Service) serve(parent context.Context) error {
 // outgoing calls, and closes the client.
 func (s *Service) finish(ctx context.Context) {
 	s.client.handOver(ctx)
+	s.mu.Lock()
 	s.unregistered.Store(true)
+	s.mu.Unlock()
 	if err := s.client.stopServing(ctx); err != nil && !errors.Is(err, ErrClosed) {
 		s.client.reportError(err)
 	}
@@ -299,11 +353,23 @@ func (s *Service) finish(ctx context.Context) {
 	if n := s.runningHandlers.Load(); n > 0 {
 		slog.Warn("WAMP service has stopped before its handlers returned", "handlers", n)
 	}
+	for _, sub := range s.subscriptionsToFinish() {
+		sub.logUnhandled()
+	}
+}
+
+// subscriptionsToFinish returns the subscriptions whose events a stop waits for.
+func (s *Service) subscriptionsToFinish() []*Subscription {
+	var all []*Subscription
 	for _, latest := range s.latestSubscriptions {
 		if sub := latest.Load(); sub != nil {
-			sub.logUnhandled()
+			all = append(all, sub)
 		}
 	}
+	for sub := range s.busyDynamicSubscriptions.Range {
+		all = append(all, sub.(*Subscription))
+	}
+	return all
 }
 
 // eventGrace is the total time for which a stopping service waits for event handlers. The wait needs a limit because a
@@ -329,13 +395,11 @@ func waitWhile(limit time.Duration, busy func() bool) time.Duration {
 // are any. It keeps idle subscriptions, since a handler or an open call may depend on their events. For the same reason it
 // ends none while an outgoing call is open that began before the service answered its last invocation.
 func (s *Service) endBusySubscriptions() (busy bool) {
-	ended, cancel := context.WithCancel(context.Background())
-	cancel()
-	for _, latest := range s.latestSubscriptions {
-		if sub := latest.Load(); sub != nil && sub.isRunning() {
+	for _, sub := range s.subscriptionsToFinish() {
+		if sub.isRunning() {
 			busy = true
 			if s.callsBeforeDrain.Load() == 0 {
-				_ = sub.Unsubscribe(ended) // the router's answer does not matter
+				sub.beginRelease()
 			}
 		}
 	}

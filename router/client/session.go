@@ -8,10 +8,12 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"unicode/utf8"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/abilities"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/shrink"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -69,7 +71,13 @@ type session struct {
 	// arrives.
 	unregistering map[wamp.ID]*Registration
 	pendingBinds  map[bindingKey]*pendingBind
-	closing       bool // true once either side has sent GOODBYE, or the session has ended
+	// These peaks let the maps of the same names shrink after a burst.
+	proceduresPeak, topicsPeak, unregisteringPeak, pendingBindsPeak shrink.Peak
+	// dynamicRequests counts the unanswered REGISTER, UNREGISTER and SUBSCRIBE requests of dynamic bindings. dynamicAnswered,
+	// if not nil, is closed when the count reaches 0.
+	dynamicRequests int
+	dynamicAnswered chan struct{}
+	closing         bool // true once either side has sent GOODBYE, or the session has ended
 	// routerStopping is true if the router sent GOODBYE because it is stopping; it still answers the requests that it has
 	// begun. mayResend is true once its second GOODBYE confirms that it has done so, and unanswered requests can be sent
 	// again.
@@ -144,6 +152,15 @@ func (s *session) requestLocked(b *scratch, r receiver) (wamp.ID, error) {
 		return 0, s.handleSendError(err)
 	}
 	return s.lastRequest, nil
+}
+
+// checkURI returns an error for a URI with invalid UTF-8, over which the router would end the session. Only the JSON encoder
+// repairs it.
+func (s *session) checkURI(uri string) error {
+	if s.format != wamp.JSON && !utf8.ValidString(uri) {
+		return &Error{URI: wamp.ErrInvalidURI, Args: []any{"the URI is not valid UTF-8"}}
+	}
+	return nil
 }
 
 // checkSize returns an error for a message above Config.MaxMessageSize or the router's limit. A router would close the
@@ -277,7 +294,7 @@ func (s *session) handleGoodbye(m *wamp.Message) error {
 	} else {
 		// After GOODBYE, this project's routers begin no new request, answer those that they have begun, and then send a
 		// second GOODBYE.
-		s.routerStopping = strings.HasPrefix(s.agent, "wamp-router/") && m.URI == wamp.CloseSystemShutdown
+		s.routerStopping = s.isOwnRouter() && m.URI == wamp.CloseSystemShutdown
 		s.closeReason = why
 	}
 	waits := s.openRequests.n > 0
@@ -355,6 +372,9 @@ func (s *session) end(err error) {
 	s.c.mu.Unlock()
 	close(s.ended)
 }
+
+// isOwnRouter reports whether the session's router is one of this project.
+func (s *session) isOwnRouter() bool { return strings.HasPrefix(s.agent, "wamp-router/") }
 
 // isRouterStopping reports whether the router has sent GOODBYE because it is shutting down.
 func (s *session) isRouterStopping() bool {

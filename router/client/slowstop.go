@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// slowStopCheckInterval is the interval at which a stopping service checks which jobs or handlers are delaying it.
+// slowStopCheckInterval is the interval at which a stopping service checks what is delaying it.
 const slowStopCheckInterval = 5 * time.Second
 
-// explainSlowStop logs which jobs or handlers are delaying the service's stop, and logs again when they change. A handler
+// explainSlowStop logs which jobs, handlers or calls are delaying the service's stop, and logs again when they change. A handler
 // that waits for Run to return would otherwise hang silently. The stop begins when ctx ends, and is over when stopped is
 // closed.
 func (s *Service) explainSlowStop(ctx context.Context, stopped <-chan struct{}) {
@@ -38,13 +38,16 @@ func (s *Service) explainSlowStop(ctx context.Context, stopped <-chan struct{}) 
 	}
 }
 
-// stopBlockers describes the jobs or procedure handlers that a stop is waiting for, or returns "" if there are none.
+// stopBlockers describes the jobs, procedure handlers or outgoing calls that a stop is waiting for, or returns "" if there are none.
 func (s *Service) stopBlockers() string {
 	if len(s.jobs) > 0 && !s.jobsStopped.Load() {
 		return "the jobs"
 	}
 	if procedures := s.client.runningProcedures(); len(procedures) > 0 {
 		return "the handlers of " + strings.Join(procedures, ", ")
+	}
+	if s.callsBeforeDrain.Load() > 0 {
+		return "the program's own calls and streams"
 	}
 	return ""
 }

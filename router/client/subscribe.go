@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/shrink"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -31,7 +32,10 @@ type Event struct {
 type Subscription struct {
 	binding
 	handler func(*Event)
-	hooks   hooks
+	// hooks points to the hooks of the Service, which no longer change when events arrive. It is nil for a Client.
+	hooks *hooks
+	// busySet, if not nil, has the subscription as a key while the field running is true.
+	busySet *sync.Map
 
 	queueMu sync.Mutex
 	events  []*Event
@@ -56,16 +60,21 @@ func (c *Client) Subscribe(ctx context.Context, topic string, handler func(*Even
 }
 
 func (c *Client) subscribe(ctx context.Context, sub *Subscription, topic string, options []Options) (*Subscription, error) {
+	sub.prepare(c, topic, options)
+	if err := c.addBinding(ctx, &sub.binding); err != nil {
+		return nil, err
+	}
+	return sub, nil
+}
+
+// prepare initializes the subscription's binding.
+func (sub *Subscription) prepare(c *Client, topic string, options []Options) {
 	sub.init(c, wamp.Subscribe, topic, options)
 	sub.bind = func(s *session, id wamp.ID) {
 		s.topics[id] = append(s.topics[id], sub)
 		sub.handleSubscribed()
 	}
 	sub.unbind = sub.removeFrom
-	if err := c.addBinding(ctx, &sub.binding); err != nil {
-		return nil, err
-	}
-	return sub, nil
 }
 
 // Unsubscribe ends the subscription, even if ctx has ended: ctx limits only the wait for the router's answer. The handler
@@ -76,7 +85,7 @@ func (sub *Subscription) removeFrom(s *session, id wamp.ID) {
 	// The list is copied because session.handleEvent reads it without the lock.
 	s.topics[id] = slices.DeleteFunc(slices.Clone(s.topics[id]), func(other *Subscription) bool { return other == sub })
 	if len(s.topics[id]) == 0 {
-		delete(s.topics, id)
+		shrink.Delete(&s.topics, id, &s.topicsPeak)
 	}
 }
 
@@ -162,6 +171,9 @@ func (sub *Subscription) enqueue(e *Event) {
 	sub.events = append(sub.events, e)
 	if !sub.running {
 		sub.running = true
+		if sub.busySet != nil {
+			sub.busySet.Store(sub, nil)
+		}
 		go sub.run()
 	}
 }
@@ -183,6 +195,9 @@ func (sub *Subscription) run() {
 		if len(events) == 0 {
 			sub.logDropped()
 			sub.running, sub.events = false, nil
+			if sub.busySet != nil {
+				sub.busySet.Delete(sub)
+			}
 			sub.queueMu.Unlock()
 			return
 		}

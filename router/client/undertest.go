@@ -71,12 +71,16 @@ func (u *serviceUnderTest) Idle(ctx context.Context) bool {
 	}
 	for _, c := range clients {
 		// Use an invalid UNSUBSCRIBE as a barrier: its ERROR arrives after all events that the router has already sent.
-		_, _ = c.roundTrip(ctx, requestHead{msgType: wamp.Unsubscribe, id: wamp.MaxID}, &outgoingContent{}, nil)
+		_, _ = c.roundTrip(ctx, requestHead{msgType: wamp.Unsubscribe, id: wamp.MaxID}, &outgoingContent{})
 		if !c.hasHandledEvents() {
 			return false
 		}
 	}
 	return true
+}
+
+func (u *serviceUnderTest) AwaitChanges(ctx context.Context) {
+	u.service.client.awaitDynamicRequests(ctx)
 }
 
 // hasHandledEvents reports whether no event waits for a handler or is being handled.

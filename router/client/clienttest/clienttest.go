@@ -42,7 +42,8 @@ type Client struct {
 }
 
 // New runs service until the test ends. Declare all its procedures, jobs and subscriptions first. Its addresses and log-in
-// are not used, and its jobs run only after [Client.StartJobs].
+// are not used, and its jobs run only after [Client.StartJobs]. The test's calls and events see the effect of each earlier
+// [client.Service.Register] and [client.Service.AddSubscription], and of each removal, without a wait for Ready.
 func New(t testing.TB, service *client.Service) *Client {
 	t.Helper()
 	c := &Client{t: t, router: newRouter(), driver: client.NewService()}
@@ -137,12 +138,14 @@ func (c *Client) Call(procedure string, args ...any) (*client.Result, error) {
 
 // CallContext is Call with a context, whose end cancels the call.
 func (c *Client) CallContext(ctx context.Context, procedure string, args ...any) (*client.Result, error) {
+	c.service.AwaitChanges(ctx)
 	return c.driver.Client().Call(ctx, procedure, args...)
 }
 
 // Publish publishes an event, and waits until the service's handlers and loops over Events have processed it.
 func (c *Client) Publish(topic string, args ...any) {
 	c.t.Helper()
+	c.service.AwaitChanges(c.t.Context())
 	c.must(c.driver.Publish(c.t.Context(), topic, append(slices.Clip(args), client.PublishOptions{Acknowledge: true})...))
 	c.awaitIdle(c.service)
 }

@@ -19,6 +19,8 @@ type Service interface {
 	// Idle reports whether the event handlers and Service.Events loops have processed all events that the router has sent so
 	// far.
 	Idle(ctx context.Context) bool
+	// AwaitChanges waits until the router has applied the service's earlier calls of Register, Unregister and AddSubscription.
+	AwaitChanges(ctx context.Context)
 }
 
 // Attach prepares a *client.Service for a test, before it runs: the service will connect with dial, and its jobs will run

@@ -1,0 +1,169 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/shrink"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+var errNilHandler = errors.New("the handler is nil")
+
+// ServiceRegistration is a procedure that [Service.Register] has added.
+type ServiceRegistration struct {
+	service      *Service
+	registration *Registration
+}
+
+// Register adds a procedure, before or while the service runs. It does not wait for the router, but sends its request before
+// the service's later calls and publications, unless an earlier request for uri is still unanswered. The handler is treated
+// like one of [Service.Procedure]: it runs inside the hooks, and a stop waits for its calls.
+//
+// Each new session registers the procedure again. If the router refuses or revokes it, the service logs that and asks again
+// each second. [Service.Ready], [Service.Signatures] and jobs ignore the procedure. Use a URI that no WampService selects,
+// or else a procedure that only a standby has makes that standby active.
+//
+// Register returns an error for an invalid URI or option, and if the service has a handler for uri with the same Match. It
+// returns [ErrClosed] once the stopping service has unregistered its procedures.
+func (s *Service) Register(uri string, handler Handler, options ...RegisterOptions) (*ServiceRegistration, error) {
+	var all Options
+	for _, o := range options {
+		all = merged(all, o.Options())
+	}
+	if err := checkRegistration(uri, handler, all); err != nil {
+		return nil, fmt.Errorf("registering %q: %w", uri, err)
+	}
+	r := s.client.newRegistration(uri, s.warningOfFailover(uri, s.serviceHandler(handler)), []Options{all})
+	key := r.key()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.unregistered.Load() {
+		return nil, ErrClosed
+	}
+	if s.declaredKeys[key] || s.dynamicProcedures[key] != nil {
+		return nil, &Error{URI: wamp.ErrProcedureAlreadyExists, Args: []any{fmt.Sprintf("the service already has a handler for %q", uri)}}
+	}
+	if err := s.client.addDynamic(&r.binding, "procedure "+uri); err != nil {
+		return nil, err
+	}
+	s.dynamicProcedures[key] = r
+	return &ServiceRegistration{service: s, registration: r}, nil
+}
+
+// warningOfFailover wraps the handler of a procedure of Register. The wrapper logs one warning for the service if a call has
+// a term, which is the only sign that the routers elect the procedure's callee.
+func (s *Service) warningOfFailover(uri string, handler Handler) Handler {
+	return func(ctx context.Context, call *Invocation) (any, error) {
+		// A call from callLocally has the term of another call, and in clienttest every call has a term.
+		if call.Term() != 0 && call.registration != nil && call.s.Address != testAddress {
+			s.failoverWarning.Do(func() {
+				slog.Warn("WAMP procedure of Service.Register has failover; under a WampService, a procedure that only a standby has "+
+					"can move the whole service there, so use a URI that no WampService selects", "uri", uri)
+			})
+		}
+		return handler(ctx, call)
+	}
+}
+
+// Ready waits until the router has registered the procedure in the current session, or ctx ends. It returns the router's
+// refusal as an [*Error], except for [ErrUnavailable], after which it keeps waiting. In each case the service goes on asking.
+// After Unregister or the service's stop, the error matches [ErrCanceled].
+func (r *ServiceRegistration) Ready(ctx context.Context) error {
+	return r.registration.dynamic.ready(ctx)
+}
+
+// Unregister removes the procedure without waiting for the router, and frees its URI for another handler. Calls that the
+// router has delivered finish. Unregister may be called again, and by the procedure's own handler.
+func (r *ServiceRegistration) Unregister() {
+	s := r.service
+	key := r.registration.key()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r.registration.beginRelease()
+	if s.dynamicProcedures[key] == r.registration {
+		shrink.Delete(&s.dynamicProcedures, key, &s.dynamicProceduresPeak)
+	}
+}
+
+// checkRegistration returns an error if every router would refuse the registration.
+func checkRegistration(uri string, handler Handler, options Options) error {
+	if handler == nil {
+		return errNilHandler
+	}
+	if err := checkPattern(uri, options); err != nil {
+		return err
+	}
+	if uri == "wamp" || strings.HasPrefix(uri, "wamp.") {
+		return &Error{URI: wamp.ErrInvalidURI, Args: []any{"URIs that begin with wamp. are reserved"}}
+	}
+	policies := []Policy{InvokeSingle, InvokeFirst, InvokeLast, InvokeRoundRobin, InvokeRandom}
+	if invoke, given := options["invoke"].(string); given && !slices.Contains(policies, Policy(invoke)) {
+		return &Error{URI: wamp.ErrInvalidArgument, Args: []any{fmt.Sprintf("Invoke is %q, and must be one of %v", invoke, policies)}}
+	}
+	if concurrency, _ := options["concurrency"].(int); concurrency < 0 {
+		return &Error{URI: wamp.ErrInvalidArgument, Args: []any{fmt.Sprintf("Concurrency is %d, and must not be negative", concurrency)}}
+	}
+	return nil
+}
+
+// checkPattern returns an error if the option "match" is unknown, or uri is not valid with it.
+func checkPattern(uri string, options Options) error {
+	name, _ := options["match"].(string)
+	match, err := wamp.ParseMatch(name)
+	if err != nil {
+		return &Error{URI: wamp.ErrInvalidArgument, Args: []any{err.Error()}}
+	}
+	if err := (wamp.URILimits{}).Check(uri, match); err != nil {
+		return &Error{URI: wamp.ErrInvalidURI, Args: []any{err.Error()}}
+	}
+	return nil
+}
+
+// ServiceSubscription is a subscription that [Service.AddSubscription] has added.
+type ServiceSubscription struct {
+	subscription *Subscription
+}
+
+// AddSubscription subscribes to a topic, before or while the service runs. It does not wait for the router, but sends its
+// request before the service's later calls and publications. The handler is treated like one of [Service.Subscribe]: it runs
+// inside the hooks, and a stop waits for its events.
+//
+// Each new session subscribes again. If the router refuses or revokes the subscription, the service logs that and asks again
+// each second. [Service.Ready] ignores the subscription.
+//
+// AddSubscription returns an error for an invalid topic or option, and [ErrClosed] once the service has stopped. A service
+// cannot both follow a topic and subscribe to it: AddSubscription then fails, or Run if it is called later.
+func (s *Service) AddSubscription(topic string, handler func(*Event), options ...SubscribeOptions) (*ServiceSubscription, error) {
+	var all Options
+	for _, o := range options {
+		all = merged(all, o.Options())
+	}
+	err := checkPattern(topic, all)
+	if handler == nil {
+		err = errNilHandler
+	}
+	if err != nil {
+		return nil, fmt.Errorf("subscribing to %q: %w", topic, err)
+	}
+	sub := &Subscription{handler: handler, hooks: &s.hooks, busySet: &s.busyDynamicSubscriptions}
+	sub.prepare(s.client, topic, []Options{all})
+	if err := s.client.addDynamic(&sub.binding, "subscription to "+topic); err != nil {
+		return nil, err
+	}
+	return &ServiceSubscription{subscription: sub}, nil
+}
+
+// Ready waits until the router has confirmed the subscription in the current session, or ctx ends. Its errors are those of
+// [ServiceRegistration.Ready].
+func (sub *ServiceSubscription) Ready(ctx context.Context) error {
+	return sub.subscription.dynamic.ready(ctx)
+}
+
+// Unsubscribe ends the subscription without waiting for the router. The handler may still receive events that have already
+// arrived. Unsubscribe may be called again, and by the subscription's own handler.
+func (sub *ServiceSubscription) Unsubscribe() { sub.subscription.beginRelease() }

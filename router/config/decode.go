@@ -150,6 +150,10 @@ func (d *decoder) pairs(n *yaml.Node, path string, visit func(key, value *yaml.N
 		if path != "" {
 			at = path + "." + key.Value
 		}
+		if isMergeKey(key) { // the valid merge keys of a manifest are already expanded
+			d.problem(key, at, "a merge key needs a map or a list of maps that do not contain it, and works only in manifests")
+			continue
+		}
 		if key.Kind != yaml.ScalarNode || key.Tag == "!!merge" {
 			d.problem(key, at, "the name of a field must be a plain word")
 			continue

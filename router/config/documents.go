@@ -108,6 +108,7 @@ func (p *parser) file(f file) {
 		f.content = optional.Uncomment(f.content)
 	}
 	stream := yaml.NewDecoder(bytes.NewReader(rewriteJSONEscapes(f.content)))
+	var merges mergeExpander
 	for {
 		var doc yaml.Node
 		err := stream.Decode(&doc)
@@ -116,6 +117,11 @@ func (p *parser) file(f file) {
 		}
 		if err != nil {
 			p.problems = append(p.problems, syntaxProblem(f.path, f.content, err))
+			return
+		}
+		if !merges.expand(&doc) {
+			message := fmt.Sprintf("merge keys expand to more than %d fields: write fewer of them", maxNodes)
+			p.problems = append(p.problems, &Problem{File: f.path, Line: doc.Line, Message: message})
 			return
 		}
 		if body := doc.Content[0]; body.Tag != "!!null" {

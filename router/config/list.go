@@ -12,7 +12,7 @@ const kindList = "List"
 // list reads each item of a List as a document. An empty List gets a warning, because kubectl prints one for a wrong
 // namespace.
 func (p *parser) list(f file, doc *yaml.Node) {
-	// Aliases and merge keys are not followed, since they could make a List contain itself.
+	// Items behind an alias or a merge key are not read, since they could make a List contain itself.
 	var found []*yaml.Node
 	for i := 0; i+1 < len(doc.Content); i += 2 {
 		if doc.Content[i].Value == "items" {

@@ -41,11 +41,13 @@ func markUnrelated(files []file, paths []string) {
 // isUnrelated reports whether a file has valid YAML documents, none of which is a resource or another router's configuration.
 func isUnrelated(content []byte) bool {
 	stream := yaml.NewDecoder(bytes.NewReader(rewriteJSONEscapes(content)))
+	var merges mergeExpander
 	for documents := 0; ; documents++ {
 		var doc yaml.Node
 		if err := stream.Decode(&doc); err != nil {
 			return documents > 0 && errors.Is(err, io.EOF)
 		}
+		merges.expand(&doc)
 		kind, _ := topLevelField(doc.Content[0], "kind")
 		version, _ := topLevelField(doc.Content[0], "apiVersion")
 		if kind != "" || version != "" || detectOtherRouterFormat(doc.Content[0]) != "" {

@@ -63,8 +63,12 @@ func nameOf(doc *yaml.Node) string {
 		if doc.Content[i].Value != "metadata" {
 			continue
 		}
-		name, _ := topLevelField(doc.Content[i+1], "name")
-		if namespace, _ := topLevelField(doc.Content[i+1], "namespace"); namespace != "" {
+		metadata := doc.Content[i+1]
+		if metadata.Kind == yaml.AliasNode {
+			metadata = metadata.Alias
+		}
+		name, _ := topLevelField(metadata, "name")
+		if namespace, _ := topLevelField(metadata, "namespace"); namespace != "" {
 			name = namespace + "/" + name
 		}
 		return name

@@ -82,7 +82,7 @@ func validatePeers(p *v1alpha1.RouterPeers) error {
 func WatchPeers(ctx context.Context, log *slog.Logger, path string, apply func(*v1alpha1.RouterPeers, error)) {
 	last, failed := &v1alpha1.RouterPeers{}, ""
 	var unknown []string
-	watchFolders(ctx, log, []string{path}, func() {
+	watchFolders(ctx, log, []string{path}, nil, func() {
 		logged := unknown
 		unknown = nil
 		peers, err := LoadPeers(path, func(field string) {

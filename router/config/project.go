@@ -26,7 +26,7 @@ func LoadProject(paths []string) (*Documents, error) {
 // WatchProject is like [Watch], but skips other tools' files as [LoadProject] does.
 func WatchProject(ctx context.Context, log *slog.Logger, paths []string, apply func(*Documents, error)) {
 	w := &watcher{log: log, paths: paths, apply: apply, skipOtherToolsFiles: true}
-	watchFolders(ctx, log, paths, w.load)
+	w.run(ctx)
 }
 
 // markUnrelated flags other tools' YAML files, such as compose.yaml, so that they are skipped. Files that are listed

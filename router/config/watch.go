@@ -19,23 +19,27 @@ const (
 	pollInterval = 10 * time.Second
 	// truncatedFileGrace is how long a truncated file must stay empty before its resources are removed.
 	truncatedFileGrace = 10 * time.Second
+	// removedRealmGrace is how long the files must be unchanged before a realm that they lack is removed.
+	removedRealmGrace = 2 * time.Second
 )
 
 // Watch loads the manifests at paths and calls apply with them: once at the start, and then whenever their content changes,
 // until ctx is done. If they are invalid, apply gets the error, and the previous manifests stay in effect. A truncated file
-// is applied only after 10 to 20 seconds, because it is usually about to be rewritten.
+// is applied only after 10 to 20 seconds, because it is usually about to be rewritten. For the same reason, manifests that
+// lack a realm of the previous ones are applied only once they have been unchanged for two seconds, unless the operator wrote
+// them.
 //
 // It watches folders instead of files. So it detects files that are replaced by a rename, and the
 // changed symbolic link with which Kubernetes updates a mounted ConfigMap.
 func Watch(ctx context.Context, log *slog.Logger, paths []string, apply func(*Documents, error)) {
 	w := &watcher{log: log, paths: paths, apply: apply}
-	watchFolders(ctx, log, paths, w.load)
+	w.run(ctx)
 }
 
 // WatchKeys is like Watch, but for the file with the keys that encrypt the traffic between routers.
 func WatchKeys(ctx context.Context, log *slog.Logger, path string, apply func([][]byte, error)) {
 	last := ""
-	watchFolders(ctx, log, []string{path}, func() {
+	watchFolders(ctx, log, []string{path}, nil, func() {
 		content, err := readFile(path)
 		seen := "keys " + string(content)
 		if err != nil {
@@ -53,9 +57,9 @@ func WatchKeys(ctx context.Context, log *slog.Logger, path string, apply func([]
 	})
 }
 
-// watchFolders calls load immediately, after each change in the directories of paths, and every pollInterval, until ctx is
-// done.
-func watchFolders(ctx context.Context, log *slog.Logger, paths []string, load func()) {
+// watchFolders calls load immediately, after each change in the directories of paths, every pollInterval, and whenever
+// recheck delivers a value, until ctx is done. recheck may be nil.
+func watchFolders(ctx context.Context, log *slog.Logger, paths []string, recheck <-chan time.Time, load func()) {
 	var events chan fsnotify.Event
 	var errs chan error
 	if notify, err := fsnotify.NewWatcher(); err != nil {
@@ -88,6 +92,8 @@ func watchFolders(ctx context.Context, log *slog.Logger, paths []string, load fu
 			load()
 		case <-poll.C:
 			load()
+		case <-recheck:
+			load()
 		}
 	}
 }
@@ -103,6 +109,21 @@ type watcher struct {
 	nonEmpty map[string]os.FileInfo
 	// emptySince is the time at which a file in nonEmpty was first found truncated. It is zero while there is no such file.
 	emptySince time.Time
+	// lastRead is the content hash or error at the last read, applied or not. unchangedSince is when it was first read.
+	lastRead       string
+	unchangedSince time.Time
+	// realms holds the names of the realms in the last valid manifests that were applied.
+	realms []string
+	// recheck fires when a postponed removal of a realm is due.
+	recheck *time.Timer
+}
+
+// run loads the manifests at the start and after each change, until ctx is done.
+func (w *watcher) run(ctx context.Context) {
+	w.recheck = time.NewTimer(removedRealmGrace)
+	w.recheck.Stop()
+	defer w.recheck.Stop()
+	watchFolders(ctx, w.log, w.paths, w.recheck.C, w.load)
 }
 
 // awaitsContent reports whether a file was truncated less than truncatedFileGrace ago. A shell truncates the file in "command > file"
@@ -130,32 +151,76 @@ func (w *watcher) recordNonEmpty(files []file) {
 	w.emptySince = time.Time{}
 }
 
+// load reads the files, and applies them if they have changed and are not likely to be half written.
 func (w *watcher) load() {
 	files, err := readDocuments(w.paths)
+	var seen string
+	if err != nil {
+		seen = "error " + err.Error()
+	} else {
+		seen = "hash " + hash(files)
+	}
+	changed := seen != w.lastRead
+	if changed {
+		w.lastRead = seen
+		w.unchangedSince = time.Now()
+	}
 	if err == nil {
 		if w.awaitsContent(files) {
 			return
 		}
 		w.recordNonEmpty(files)
 	}
-	seen := ""
-	if err != nil {
-		seen = "error " + err.Error()
-	} else {
-		seen = "hash " + hash(files)
-	}
 	if seen == w.last {
 		return
 	}
-	w.last = seen
-	if err != nil {
-		w.apply(nil, err)
-		return
+	var docs *Documents
+	if err == nil {
+		docs, err = w.parse(files)
 	}
+	if err == nil {
+		realms := realmNames(docs)
+		if missing, wait := w.removalDelay(files, realms); wait > 0 {
+			if changed {
+				w.log.Info("documents lack a realm, the previous ones stay in use while the files may be rewritten", "realm", missing, "wait", removedRealmGrace)
+			}
+			w.recheck.Reset(wait)
+			return
+		}
+		w.realms = realms
+	}
+	w.last = seen
+	w.apply(docs, err)
+}
+
+func (w *watcher) parse(files []file) (*Documents, error) {
 	if w.skipOtherToolsFiles {
 		markUnrelated(files, w.paths)
 	}
-	w.apply(parseDocuments(files))
+	return parseDocuments(files)
+}
+
+// removalDelay returns a served realm that is not among realms, and how much longer the files must stay unchanged before it
+// is removed. A script that writes a file in pieces, or empties the folder first, would otherwise end all sessions of that
+// realm. The operator's snapshot is always complete, and needs no delay.
+func (w *watcher) removalDelay(files []file, realms []string) (missing string, wait time.Duration) {
+	if slices.ContainsFunc(files, func(f file) bool { return f.fromOperator }) {
+		return "", 0
+	}
+	for _, served := range w.realms {
+		if !slices.Contains(realms, served) {
+			return served, removedRealmGrace - time.Since(w.unchangedSince)
+		}
+	}
+	return "", 0
+}
+
+func realmNames(docs *Documents) []string {
+	names := make([]string, len(docs.Realms))
+	for i, realm := range docs.Realms {
+		names[i] = realm.Spec.Realm
+	}
+	return names
 }
 
 // folders returns the folders to watch: those in paths, and the folder of each file.

@@ -12,6 +12,10 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 type applied struct {
@@ -73,17 +77,104 @@ func TestWatchFollowsAFileThatIsReplaced(t *testing.T) {
 	}
 }
 
+// manualWatcher returns a watcher whose loads the test triggers. It appends the number of realms of each applied load to realms.
+func manualWatcher(t *testing.T, path string, realms *[]int) *watcher {
+	w := &watcher{log: slog.New(slog.DiscardHandler), paths: []string{path}, recheck: time.NewTimer(time.Hour)}
+	w.recheck.Stop()
+	w.apply = func(d *Documents, err error) {
+		must.Succeed(t, err)
+		*realms = append(*realms, len(d.Realms))
+	}
+	return w
+}
+
+// loadWhenDue waits for the time at which w wants to read the files again, and loads them.
+func loadWhenDue(w *watcher) {
+	<-w.recheck.C
+	w.load()
+}
+
+func TestRealmIsRemovedOnlyAfterTheFilesStayUnchanged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		path := write(t, dir, "docs.yaml", goodRealm)
+		var realms []int
+		w := manualWatcher(t, dir, &realms)
+		w.load()
+
+		must.Succeed(t, os.Remove(path))
+		w.load()
+		for _, content := range []string{"# generated\n", goodProcedure, goodRealm, goodProcedure} {
+			time.Sleep(removedRealmGrace - time.Millisecond)
+			w.load()
+			write(t, dir, "docs.yaml", content)
+			w.load()
+		}
+		if !slices.Equal(realms, []int{1}) {
+			t.Fatalf("while the files kept changing, the numbers of realms were %v, want [1]", realms)
+		}
+
+		lastChange := time.Now()
+		time.Sleep(time.Second)
+		w.load() // as after a change of another file in the folder
+		loadWhenDue(w)
+		if took := time.Since(lastChange); !slices.Equal(realms, []int{1, 0}) || took != 2*time.Second {
+			t.Errorf("%v after the last change, the numbers of realms were %v, want [1 0] after 2s", took, realms)
+		}
+	})
+}
+
+func TestLoadThatKeepsAllRealmsDoesNotWaitForAPostponedRemoval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		var realms []int
+		w := manualWatcher(t, dir, &realms)
+		other := strings.ReplaceAll(goodRealm, "realm1", "realm2")
+		began := time.Now()
+		for _, content := range []string{goodRealm, other, goodRealm + "---\n" + other} {
+			write(t, dir, "docs.yaml", content)
+			w.load()
+		}
+		if took := time.Since(began); !slices.Equal(realms, []int{1, 2}) || took != 0 {
+			t.Errorf("after %v, the numbers of realms were %v, want [1 2] at once", took, realms)
+		}
+	})
+}
+
+func TestOperatorSnapshotRemovesARealmAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		var realms []int
+		w := manualWatcher(t, dir, &realms)
+		for _, content := range []string{goodRealm, ""} {
+			write(t, dir, v1alpha1.SnapshotFileName(0), v1alpha1.SnapshotHeader+"\n"+content)
+			w.load()
+		}
+		if !slices.Equal(realms, []int{1, 0}) {
+			t.Errorf("the numbers of realms were %v, want [1 0]", realms)
+		}
+	})
+}
+
+func TestWatchRemovesTheRealmOfADeletedFile(t *testing.T) {
+	testrun.Need(t, testrun.Gate) // the test waits two seconds in real time, because it needs notifications
+	dir := t.TempDir()
+	path := write(t, dir, "docs.yaml", goodRealm)
+	got := watch(t, dir)
+	next(t, got)
+	began := time.Now()
+	must.Succeed(t, os.Remove(path))
+	if a := next(t, got); a.err != nil || len(a.docs.Realms) != 0 || time.Since(began) < removedRealmGrace {
+		t.Errorf("%v after the deletion: %+v, want no realm, and not before %v", time.Since(began), a, removedRealmGrace)
+	}
+}
+
 func TestFileThatIsEmptiedInPlaceKeepsItsDocumentsForAWhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		path := write(t, dir, "docs.yaml", goodRealm)
 		var realms []int
-		w := &watcher{log: slog.New(slog.DiscardHandler), paths: []string{path}, apply: func(d *Documents, err error) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			realms = append(realms, len(d.Realms))
-		}}
+		w := manualWatcher(t, path, &realms)
 		w.load()
 		for range 3 {
 			write(t, dir, "docs.yaml", "")
@@ -111,6 +202,7 @@ func TestFileThatIsEmptiedInPlaceKeepsItsDocumentsForAWhile(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.load()
+		loadWhenDue(w)
 		if !slices.Equal(realms, []int{1, 0, 1, 0}) {
 			t.Errorf("after the file was replaced by an empty one, the numbers of realms were %v, want [1 0 1 0]", realms)
 		}

@@ -2,8 +2,12 @@ package main
 
 import (
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
 func TestCheckNamesRequestsThatCannotBeSent(t *testing.T) {
@@ -72,5 +76,15 @@ func TestCheckWarnsOfWhatIsNotReady(t *testing.T) {
 		if run(t.Context(), io.Discard, "check", "--strict", "-f", path) == nil {
 			t.Errorf("%s: check --strict passes, want an error", c.wrong)
 		}
+	}
+}
+
+func TestCheckNotesASkippedJSONManifestAndPasses(t *testing.T) {
+	dir := filepath.Dir(file(t, "good.yaml", deployed))
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, "more.json"), []byte(`{"apiVersion": "wamp-operator.io/v1alpha1"}`), 0o600))
+	var out strings.Builder
+	err := run(t.Context(), &out, "check", "--strict", "-f", dir)
+	if want := "note: " + filepath.Join(dir, "more.json") + " is skipped"; err != nil || !strings.Contains(out.String(), want) {
+		t.Errorf("check returned %v, want success and %q:\n%s", err, want, &out)
 	}
 }

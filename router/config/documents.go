@@ -59,16 +59,17 @@ func LoadDocuments(paths []string) (*Documents, error) {
 	if err != nil {
 		return nil, err
 	}
-	return parseDocuments(files)
+	return parseDocuments(files, skippedJSONNotes(paths, files))
 }
 
 // ParseDocuments is like LoadDocuments for manifests in memory. Errors show name as the file name.
 func ParseDocuments(name string, content []byte) (*Documents, error) {
-	return parseDocuments([]file{{name: name, path: name, content: content}})
+	return parseDocuments([]file{{name: name, path: name, content: content}}, nil)
 }
 
-func parseDocuments(files []file) (*Documents, error) {
-	p := parser{docs: &Documents{Hash: hash(files)}, locations: map[string]string{}, deniedByRealm: map[any]bool{}}
+// parseDocuments parses files. skipped holds the notes about files that were not read, for Documents.Ignored.
+func parseDocuments(files []file, skipped []string) (*Documents, error) {
+	p := parser{docs: &Documents{Hash: hash(files), Ignored: skipped}, locations: map[string]string{}, deniedByRealm: map[any]bool{}}
 	for _, f := range files {
 		p.file(f)
 	}

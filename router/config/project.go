@@ -20,7 +20,7 @@ func LoadProject(paths []string) (*Documents, error) {
 		return nil, err
 	}
 	markUnrelated(files, paths)
-	return parseDocuments(files)
+	return parseDocuments(files, skippedJSONNotes(paths, files))
 }
 
 // WatchProject is like [Watch], but skips other tools' files as [LoadProject] does.

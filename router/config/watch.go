@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fsnotify/fsnotify"
@@ -155,10 +156,12 @@ func (w *watcher) recordNonEmpty(files []file) {
 func (w *watcher) load() {
 	files, err := readDocuments(w.paths)
 	var seen string
+	var skipped []string
 	if err != nil {
 		seen = "error " + err.Error()
 	} else {
-		seen = "hash " + hash(files)
+		skipped = skippedJSONNotes(w.paths, files)
+		seen = "hash " + hash(files) + strings.Join(skipped, "\n") // a new note causes a load, which logs it
 	}
 	changed := seen != w.lastRead
 	if changed {
@@ -176,7 +179,7 @@ func (w *watcher) load() {
 	}
 	var docs *Documents
 	if err == nil {
-		docs, err = w.parse(files)
+		docs, err = w.parse(files, skipped)
 	}
 	if err == nil {
 		realms := realmNames(docs)
@@ -193,11 +196,11 @@ func (w *watcher) load() {
 	w.apply(docs, err)
 }
 
-func (w *watcher) parse(files []file) (*Documents, error) {
+func (w *watcher) parse(files []file, skipped []string) (*Documents, error) {
 	if w.skipOtherToolsFiles {
 		markUnrelated(files, w.paths)
 	}
-	return parseDocuments(files)
+	return parseDocuments(files, skipped)
 }
 
 // removalDelay returns a served realm that is not among realms, and how much longer the files must stay unchanged before it

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/outgoing"
@@ -36,7 +37,7 @@ router would misread it, such as a fraction in place of a whole number.`,
 			if file == "" && len(documents) == 0 {
 				return errors.New("check needs -f FILE, or --config FILE")
 			}
-			docs, warnings, err := load(file, documents)
+			docs, warnings, err := load(cmd, file, documents)
 			if err != nil {
 				return err
 			}
@@ -81,7 +82,7 @@ router would misread it, such as a fraction in place of a whole number.`,
 			return nil
 		},
 	}
-	cmd.Flags().StringSliceVarP(&documents, "filename", "f", nil, "file or folder of documents; may be repeated")
+	cmd.Flags().StringSliceVarP(&documents, "filename", "f", nil, "file or folder of documents, or - for standard input; may be repeated")
 	cmd.Flags().StringVarP(&file, "config", "c", "", "RouterConfiguration; the documents that it names are checked too")
 	cmd.Flags().BoolVar(&strict, "strict", false, "fail if there is a warning")
 	cmd.Flags().BoolVar(&externalSecrets, "external-secrets", false, "do not warn of Secrets that are not among the documents")
@@ -99,9 +100,9 @@ func countDocuments(docs *config.Documents) string {
 
 // load reads the manifests at the given paths. If file names a RouterConfiguration, load also checks it and reads the
 // manifests that it lists. It returns the manifests and all warnings.
-func load(file string, documents []string) (*config.Documents, []string, error) {
+func load(cmd *cobra.Command, file string, documents []string) (*config.Documents, []string, error) {
 	if file == "" {
-		docs, err := config.LoadDocuments(documents)
+		docs, err := loadManifests(cmd, documents, nil)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -122,12 +123,23 @@ func load(file string, documents []string) (*config.Documents, []string, error) 
 	if err != nil {
 		return nil, nil, err
 	}
-	docs, err := config.LoadDocuments(append(documents, cfg.Documents...))
+	docs, err := loadManifests(cmd, documents, cfg.Documents)
 	if err != nil {
 		return nil, nil, err
 	}
 	warnings := slices.Concat(unknown, adminWarnings(cfg), exposureWarnings(cfg, docs), replicaCountWarnings(peers, docs), ordinalWarnings(cfg, peers, docs))
 	return docs, slices.Concat(warnings, exemptionWarnings(cfg, docs), warningsOf(docs)), nil
+}
+
+// loadManifests reads the manifests that -f gives, where "-" means standard input, and those that a RouterConfiguration lists.
+func loadManifests(cmd *cobra.Command, given, configured []string) (*config.Documents, error) {
+	if !slices.Contains(given, "-") {
+		return config.LoadDocuments(slices.Concat(given, configured))
+	}
+	paths := slices.DeleteFunc(slices.Clone(given), func(path string) bool { return path == "-" })
+	return clientcmd.Interruptible(cmd.Context(), func() (*config.Documents, error) {
+		return config.LoadDocumentsWithInput("standard input", cmd.InOrStdin(), slices.Concat(paths, configured))
+	})
 }
 
 // warningsOf returns warnings about settings in docs that are valid, but leave a resource not Ready or are probably a

@@ -88,3 +88,29 @@ func TestCheckNotesASkippedJSONManifestAndPasses(t *testing.T) {
 		t.Errorf("check returned %v, want success and %q:\n%s", err, want, &out)
 	}
 }
+
+func TestCheckReadsStandardInput(t *testing.T) {
+	secretAndOthers := file(t, "rest.yaml", deployed[strings.Index(deployed, "---"):])
+	for name, c := range map[string]struct {
+		input, want string
+		args        []string
+	}{
+		"alone":           {deployed, "good: 1 realm, 1 procedure", []string{"-f", "-"}},
+		"beside a file":   {realm, "good: 1 realm, 1 procedure", []string{"-f", secretAndOthers, "-f", "-"}},
+		"with a mistake":  {strings.Replace(realm, "realm:", "relm:", 1), "standard input:6: spec.relm", []string{"-f", "-"}},
+		"with no content": {"", "warning: there is no WampRealm", []string{"-f", "-"}},
+		"with too much":   {strings.Repeat("#", 17<<20), "standard input: this is more than", []string{"-f", "-"}},
+	} {
+		var out strings.Builder
+		cmd := command()
+		cmd.SetArgs(append([]string{"check"}, c.args...))
+		cmd.SetIn(strings.NewReader(c.input))
+		cmd.SetOut(&out)
+		if err := cmd.ExecuteContext(t.Context()); err != nil {
+			out.WriteString(err.Error())
+		}
+		if !strings.Contains(out.String(), c.want) {
+			t.Errorf("%s: the output lacks %q:\n%s", name, c.want, &out)
+		}
+	}
+}

@@ -62,6 +62,23 @@ func LoadDocuments(paths []string) (*Documents, error) {
 	return parseDocuments(files, skippedJSONNotes(paths, files))
 }
 
+// LoadDocumentsWithInput is like LoadDocuments, but reads input before the files. Errors show name as its file name.
+func LoadDocumentsWithInput(name string, input io.Reader, paths []string) (*Documents, error) {
+	content, err := io.ReadAll(io.LimitReader(input, maxFileSize+1))
+	if err != nil {
+		return nil, readError(name, err)
+	}
+	if len(content) > maxFileSize {
+		return nil, &Problem{File: name, Message: fmt.Sprintf("this is more than the %d bytes that a file may have: split it", maxFileSize)}
+	}
+	files, err := readDocuments(paths)
+	if err != nil {
+		return nil, err
+	}
+	files = slices.Insert(files, 0, file{name: name, path: name, content: content})
+	return parseDocuments(files, skippedJSONNotes(paths, files))
+}
+
 // ParseDocuments is like LoadDocuments for manifests in memory. Errors show name as the file name.
 func ParseDocuments(name string, content []byte) (*Documents, error) {
 	return parseDocuments([]file{{name: name, path: name, content: content}}, nil)

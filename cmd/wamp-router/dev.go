@@ -63,6 +63,7 @@ A POST request to an administration port stops one router and starts it again 10
 
 func dev(ctx context.Context, out io.Writer, cfg router.DevConfig) error {
 	began := time.Now()
+	ignoreHangupWithoutTerminal()
 	docs, err := config.LoadProject(cfg.Documents)
 	if err != nil {
 		return err

@@ -27,7 +27,8 @@ func serveCommand(logging *logFlags) *cobra.Command {
 routers are, and which WampRealm, WampProcedure and WampService documents to serve. They are
 watched: valid changes are served without a restart, and invalid ones are ignored with an error in
 the log. SIGTERM drains: the router becomes unready, finishes calls in flight and closes its sessions
-within drainTimeout. With drainDelay it continues to admit clients for that long first.`,
+within drainTimeout. With drainDelay it continues to admit clients for that long first. SIGHUP is
+ignored, unless the router runs at a terminal.`,
 		Example: "  wamp-router serve --config /etc/wamp/router/router.yaml",
 		Args:    noArguments("--config"),
 		// Other WAMP routers use these names for this command.
@@ -39,6 +40,7 @@ within drainTimeout. With drainDelay it continues to admit clients for that long
 			// Ctrl-C also kills a process that reads the log, such as tee. The router must survive the broken pipe to finish
 			// draining.
 			signal.Ignore(syscall.SIGPIPE)
+			ignoreHangupWithoutTerminal()
 			log, err := logging.logger(cmd, slog.LevelInfo)
 			if err != nil {
 				return err

@@ -173,6 +173,7 @@ func eachLine(cmd *cobra.Command, in io.Reader, m *message, send func() error) e
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, maxInput)
 	lines.Split(completeLines)
+	warned := false
 	for n := 1; ; n++ {
 		more, err := Interruptible(cmd.Context(), func() (bool, error) { return lines.Scan(), lines.Err() })
 		if err != nil {
@@ -188,11 +189,22 @@ func eachLine(cmd *cobra.Command, in io.Reader, m *message, send func() error) e
 		if strings.TrimSpace(line) == "" {
 			continue
 		}
-		m.setStdinValue(parseArgument(line))
+		value := parseArgument(line)
+		if _, isText := value.(string); isText && !warned && beginsJSON(line) {
+			warned = true
+			warn(cmd, "line %d is sent as text, because it is not valid JSON: write each JSON value on one line, as jq -c does", n)
+		}
+		m.setStdinValue(value)
 		if err := send(); err != nil {
 			return &lineError{line: n, err: err}
 		}
 	}
+}
+
+// beginsJSON reports whether line looks like the start of a JSON dictionary or list. Log lines such as "[INFO] started" do not.
+func beginsJSON(line string) bool {
+	line = strings.TrimSpace(line)
+	return strings.HasPrefix(line, "{") || line == "["
 }
 
 // lineError is an error in sending one line of standard input, with the line's number.

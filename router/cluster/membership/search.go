@@ -209,10 +209,21 @@ func (g *Gossip) joinNames(ctx context.Context) (found founding.Findings, lookup
 		} else if host, _, err := net.SplitHostPort(addresses[i]); err == nil {
 			lookup.Unreached = append(lookup.Unreached, host)
 		}
-		errs = append(errs, fmt.Errorf("joining %s: %s", addresses[i], why))
+		errs = append(errs, fmt.Errorf("joining %s: %s", addresses[i], explainClosedConnection(why)))
 	}
 	found.Err = errors.Join(errs...)
 	return found, lookup
+}
+
+// explainClosedConnection adds the likely causes to the text of a failed join if the other side closed the connection without
+// an answer. memberlist does that for another cluster's name, and passes on only the text of its errors.
+func explainClosedConnection(why string) string {
+	for _, closed := range []string{"EOF", "connection reset by peer", "broken pipe"} {
+		if strings.HasSuffix(strings.TrimSpace(why), closed) {
+			return why + " (the router there may have another cluster.name, or this is not its port for gossip)"
+		}
+	}
+	return why
 }
 
 // hasMemberAt reports whether an address is the gossip address of a member.
@@ -298,7 +309,7 @@ func (g *Gossip) joinViaLoadBalancer(addr string) {
 		if text, foreign = g.parseIncompatible(why); foreign {
 			why = text
 		}
-		err = fmt.Errorf("joining any router by %s: %s", addr, why)
+		err = fmt.Errorf("joining any router by %s: %s", addr, explainClosedConnection(why))
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,24 +1,32 @@
 package router
 
 import (
+	"context"
 	"crypto/tls"
 	"fmt"
 	"log/slog"
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
 // certificateCheckInterval is the shortest time between two checks for changed certificate files. The checks run during TLS
-// handshakes.
+// handshakes. See expiryCheckInterval for an expiring certificate.
 const certificateCheckInterval = 5 * time.Second
+
+// expiryCheckInterval is the time between two checks of the expiry. From two intervals before the expiry, each of them also
+// checks the files.
+const expiryCheckInterval = 500 * time.Millisecond
 
 // certificate is a certificate that is read again when its files change. When the new files are
 // invalid, the previous certificate stays in use.
 type certificate struct {
 	certFile, keyFile string
 	log               *slog.Logger
+	// notAfter is the expiry of current, in seconds since 1970. It is read without mu, which a hanging volume can block.
+	notAfter atomic.Int64
 
 	mu           sync.Mutex
 	current      *tls.Certificate
@@ -42,6 +50,7 @@ func (c *certificate) load() error {
 		return fmt.Errorf("reading the certificate of the client port: %w", err)
 	}
 	c.current = &pair
+	c.notAfter.Store(pair.Leaf.NotAfter.Unix())
 	c.loadedFiles = read
 	c.lastCheck = time.Now()
 	return nil
@@ -79,6 +88,54 @@ func (c *certificate) status() (ends time.Time, ok bool) {
 	defer c.mu.Unlock()
 	c.refresh()
 	return c.current.Leaf.NotAfter, !c.reloadFailed
+}
+
+// expiredAt returns when the current certificate expired, in seconds since 1970. It returns 0 if the certificate is still
+// valid or c is nil. It never blocks.
+func (c *certificate) expiredAt() int64 {
+	if c == nil {
+		return 0
+	}
+	if notAfter := c.notAfter.Load(); time.Now().After(time.Unix(notAfter, 0)) {
+		return notAfter
+	}
+	return 0
+}
+
+// watchExpiry logs the expiry of the certificate, and calls changed whenever the result of expiredAt changes, until ctx ends.
+// It loads a replacement in time even if no client connects, so that a replaced certificate is not reported as expired.
+func (c *certificate) watchExpiry(ctx context.Context, changed func()) {
+	ticker := time.NewTicker(expiryCheckInterval)
+	defer ticker.Stop()
+	var reported int64
+	for {
+		if time.Until(time.Unix(c.notAfter.Load(), 0)) < 2*expiryCheckInterval {
+			c.refreshEarly()
+		}
+		if expiredAt := c.expiredAt(); expiredAt != reported {
+			reported = expiredAt
+			if expiredAt != 0 {
+				c.log.Error("the certificate has expired, and clients refuse it: renew it", "file", c.certFile, "expired", time.Unix(expiredAt, 0).UTC())
+			}
+			changed()
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+	}
+}
+
+// refreshEarly is like refresh, but does not wait for certificateCheckInterval unless the last reload failed, since each
+// failure is logged.
+func (c *certificate) refreshEarly() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.reloadFailed {
+		c.lastCheck = time.Time{}
+	}
+	c.refresh()
 }
 
 func (c *certificate) files() (found []os.FileInfo) {

@@ -308,6 +308,10 @@ func (r *Router) serve() {
 	if r.cfg.Configuration.Cluster != nil && r.cfg.PeersFile != "" && !replacesFiles {
 		r.wg.Go(func() { config.WatchPeers(r.ctx, r.log, r.cfg.PeersFile, r.applyPeers) })
 	}
+	if r.certificate != nil {
+		// Close does not wait for this goroutine, which a hanging volume can block.
+		go r.certificate.watchExpiry(r.ctx, func() { r.admin.Changed(admin.ProcedureKey{}) })
+	}
 	r.wg.Go(r.endJoinWait)
 	r.wg.Go(r.watchReadiness)
 	r.wg.Go(r.watchProblems)

@@ -36,6 +36,8 @@ func (r *Router) State() v1alpha1.RouterReplicaState {
 
 		UnknownTokenKeys: r.realms.UnknownTokenKeys(),
 		CPUShortage:      r.cpu.LowLimitWarning(),
+
+		CertificateExpiredAt: r.certificate.expiredAt(),
 		Features: []v1alpha1.RouterFeature{
 			v1alpha1.FeatureServices, v1alpha1.FeatureLeases, v1alpha1.FeaturePreferPatterns, v1alpha1.FeatureTraffic,
 			v1alpha1.FeatureOptionalProcedures, v1alpha1.FeatureDuringHandover, v1alpha1.FeaturePools,

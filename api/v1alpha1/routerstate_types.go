@@ -58,6 +58,9 @@ type RouterReplicaState struct {
 	// CPUShortage describes how much the router was throttled by its CPU limit in the last ten minutes. It is empty
 	// unless the throttling delayed heartbeats.
 	CPUShortage string `json:"cpuShortage,omitempty"`
+	// CertificateExpiredAt is the time, in seconds since 1970, at which the certificate that the router presents to clients
+	// expired. It is 0 without TLS, and while the certificate is valid.
+	CertificateExpiredAt int64 `json:"certificateExpiredAt,omitempty"`
 	// Features are the parts of the API that this router supports and that routers before 0.4.0 ignore.
 	Features []RouterFeature `json:"features,omitempty"`
 	// RefusedRegistrations has the latest refused REGISTER of each declared procedure within the last hour, the newest

@@ -27,6 +27,10 @@ func EvaluateRouter(name string, links []v1alpha1.RouterLinkState, states map[st
 	if self.Documents.Warnings != "" {
 		add("reports a warning", firstLine(self.Documents.Warnings), time.Time{})
 	}
+	if self.CertificateExpiredAt != 0 {
+		expiry := time.Unix(self.CertificateExpiredAt, 0).UTC().Format(time.RFC3339)
+		add("has an expired certificate", "Clients have refused it since "+expiry+". Renew it; the router needs no restart.", time.Time{})
+	}
 	if self.Minority {
 		add("is in a minority", "It cannot reach more than half of the routers, and refuses registrations and round-robin calls.", time.Time{})
 	}

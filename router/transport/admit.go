@@ -171,7 +171,14 @@ func (s *Server) endHandshake(a *pendingConn) {
 
 // reportRefusal reports a refused HTTP request to the callback s.Refused, if that is set.
 func (s *Server) reportRefusal(request context.Context, why string) {
-	if a, ok := request.Value(pendingConnKey{}).(*pendingConn); ok && s.Refused != nil {
+	if a, ok := request.Value(pendingConnKey{}).(*pendingConn); ok {
+		s.reportRefusedConn(a, why)
+	}
+}
+
+// reportRefusedConn reports a refused connection to the callback s.Refused, if that is set.
+func (s *Server) reportRefusedConn(a *pendingConn, why string) {
+	if s.Refused != nil {
 		s.Refused(a.remote, why)
 	}
 }
@@ -220,9 +227,7 @@ func (s *Server) refuseWithReason(a *pendingConn, err error) {
 // sendRefusal sends the reason of a refusal in the client's protocol. It then waits shortly for the
 // client to close, so that the answer is not lost in a reset.
 func (s *Server) sendRefusal(a *pendingConn, why error) {
-	if s.Refused != nil {
-		s.Refused(a.remote, why.Error())
-	}
+	s.reportRefusedConn(a, why.Error())
 	if a.nc.SetDeadline(time.Now().Add(refusalTimeout)) != nil || s.handshakeTLS(a) != nil {
 		return
 	}

@@ -118,10 +118,18 @@ func (r *Request) WarnOfSharedAddress(limit string) {
 // refusedHeader reads the headers of a request that was refused after its first octets. It returns nil if they are
 // malformed or miss the connection's deadline.
 func refusedHeader(nc net.Conn, first []byte) http.Header {
+	if request := refusedRequest(nc, first); request != nil {
+		return request.Header
+	}
+	return nil
+}
+
+// refusedRequest is like refusedHeader, but returns the whole request. Its body must not be read.
+func refusedRequest(nc net.Conn, first []byte) *http.Request {
 	head := io.LimitReader(&prefixedConn{Conn: nc, peeked: first}, maxHeaderBytes)
 	request, err := http.ReadRequest(bufio.NewReader(head))
 	if err != nil {
 		return nil
 	}
-	return request.Header
+	return request
 }

@@ -170,11 +170,6 @@ const usageText = `This is a WAMP router. It speaks, on this port:
 Connect with a WAMP client library.
 `
 
-// tlsRequiredResponse is the answer to an unencrypted HTTP request on a port with TLS.
-const tlsRequiredResponse = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n" +
-	"This port speaks TLS: connect with wss:// (WebSocket), https:// (long-poll) or TLS (RawSocket).\n" +
-	"If you connect through a proxy, the proxy has to use TLS for its connections to this port too.\n"
-
 // serveHTTP upgrades requests for a WebSocket on every path, since clients of other routers use
 // different paths.
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {

@@ -55,20 +55,26 @@ func rawAccept(nc net.Conn, cfg *Config) (wamp.Format, *rawFraming, error) {
 // rawCheck sends an error reply and returns an error if b, the last three octets of a RawSocket handshake, is invalid. The
 // two reserved octets need not have arrived: they are then zero, which is valid.
 func rawCheck(nc net.Conn, b [3]byte) error {
-	refusal := byte(0)
-	format, length := wamp.Format(b[0]&0x0f), b[0]>>4
-	switch {
-	case b[1] != 0 || b[2] != 0:
-		refusal = rawErrReserved
-	case format < wamp.JSON || format > wamp.CBOR:
-		refusal = rawErrSerializer
-	case length < rawMinPeerLength:
-		refusal = rawErrLength
-	default:
+	refusal := rawRefusal(b)
+	if refusal == 0 {
 		return nil
 	}
 	_, _ = nc.Write([]byte{rawMagic, refusal << 4, 0, 0})
 	return fmt.Errorf("refused a RawSocket handshake: %s", rawErrors[refusal])
+}
+
+// rawRefusal returns the error code for the last three octets of a RawSocket handshake, or 0 if they are valid.
+func rawRefusal(b [3]byte) byte {
+	format, length := wamp.Format(b[0]&0x0f), b[0]>>4
+	switch {
+	case b[1] != 0 || b[2] != 0:
+		return rawErrReserved
+	case format < wamp.JSON || format > wamp.CBOR:
+		return rawErrSerializer
+	case length < rawMinPeerLength:
+		return rawErrLength
+	}
+	return 0
 }
 
 // rawConnect performs the client's handshake.

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -123,29 +122,6 @@ func (s *Server) isClosed() bool {
 	return s.closed
 }
 
-// handshakeTLS performs the TLS handshake. It does nothing if the connection needs no TLS or has already completed the handshake.
-func (s *Server) handshakeTLS(a *pendingConn) error {
-	if s.tls == nil || a.local || a.tls != nil {
-		return nil
-	}
-	nc := a.nc
-	if len(a.peeked) > 0 || s.loop != nil { // prefixedConn replays the peeked bytes, and lets the event loop replace the connection below TLS
-		nc, a.peeked = &prefixedConn{Conn: nc, peeked: a.peeked}, nil
-	}
-	tc := tls.Server(nc, s.tls)
-	err := tc.Handshake()
-	var clear tls.RecordHeaderError
-	switch {
-	case errors.As(err, &clear) && clear.Conn != nil && isMethodStart(clear.RecordHeader[0]):
-		_, _ = io.WriteString(clear.Conn, tlsRequiredResponse)
-		return errors.New("a request in the clear on a port that speaks TLS")
-	case err != nil:
-		return fmt.Errorf("TLS handshake: %w", err)
-	}
-	a.tls = tc
-	return nil
-}
-
 // handshake performs the TLS handshake and detects the transport. It runs in its own goroutine. The session then gets a new
 // goroutine, whose stack has not grown yet.
 func (s *Server) handshake(a *pendingConn) error {
@@ -153,6 +129,9 @@ func (s *Server) handshake(a *pendingConn) error {
 		return err
 	}
 	if err := s.readProxyAddress(a); err != nil {
+		if errors.Is(err, errProxy) {
+			s.reportRefusedConn(a, err.Error())
+		}
 		return err
 	}
 	a.trusted = s.cfg.isTrustedProxy(addressOf(a.remote))

@@ -63,7 +63,8 @@ var bodyErrors = map[int]string{
 
 // answer writes a JSON response. The body is passed in parts, so that a large payload is not copied.
 func (q *request) answer(status int, parts ...[]byte) {
-	if q.postponeStream(status) {
+	if q.postponeStream(status) { // the client gets no error
+		q.report(wamp.ErrUnavailable, "event stream postponed: "+string(bytes.Join(parts, nil)))
 		return
 	}
 	h := q.w.Header()

@@ -2,7 +2,9 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"net/http"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -26,6 +28,8 @@ type output struct {
 	r *transport.Request
 	// partial is true while only a part of a text has been written. Only the request's goroutine uses it.
 	partial bool
+	// timedOut is true once a write has missed its deadline. Only the request's goroutine uses it.
+	timedOut bool
 
 	mu             sync.Mutex
 	writeStartedAt time.Time // when the current write began; zero between writes
@@ -56,7 +60,14 @@ func (o *output) flush(ctx context.Context) bool {
 func (o *output) trackWrite(ctx context.Context, write func() error) bool {
 	o.setWriteStart(time.Now())
 	defer o.setWriteStart(time.Time{})
-	return ctx.Err() == nil && write() == nil
+	if ctx.Err() != nil {
+		return false
+	}
+	err := write()
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		o.timedOut = true
+	}
+	return err == nil
 }
 
 func (o *output) setWriteStart(since time.Time) {

@@ -135,6 +135,7 @@ func (q *request) detachFromClient() context.Context {
 }
 
 func (q *request) close() {
+	q.reportDrop()
 	q.realm.admitted.remove(q)
 	q.releaseBody()
 	q.responseMemory.close()

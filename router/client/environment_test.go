@@ -66,6 +66,8 @@ func TestInvalidEnvironment(t *testing.T) {
 		"WAMP_PROXY=proxy:3128",
 		"WAMP_REDIAL_AFTER=-1",
 		"WAMP_REDIAL_AFTER=1e300",
+		"WAMP_MAX_BACKOFF=0",
+		"WAMP_MAX_BACKOFF=30s",
 		"WAMP_AUTHMETHOD=magic",
 		"WAMP_AUTHMETHOD=wampcra",
 		"WAMP_AUTHMETHOD=ticket",

@@ -63,6 +63,32 @@ func TestServiceLogsARepeatedErrorOnceAndItsEnd(t *testing.T) {
 	})
 }
 
+func TestPublishBeforeRunLogsAWarningAndGoesOnWaiting(t *testing.T) {
+	logged := captureLog(t)
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		service := newService(c, "one", 0)
+		failed := make(chan error, 2)
+		for range 2 {
+			go func() { failed <- service.Publish(t.Context(), "com.started") }()
+		}
+		time.Sleep(9 * time.Second)
+		if log := logged(); log != "" {
+			t.Errorf("want an empty log after 9 s, got\n%s", log)
+		}
+		time.Sleep(2 * time.Second)
+		if log := logged(); strings.Count(log, "Service.Run has not been called") != 1 {
+			t.Errorf("want one warning after 11 s, got\n%s", log)
+		}
+
+		startService(t, service)
+		for range 2 {
+			if err := receive(t, failed); err != nil {
+				t.Errorf("Publish: %v", err)
+			}
+		}
+	})
+}
+
 func TestOnErrorGetsEachRepeatedError(t *testing.T) {
 	logged := captureLog(t)
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {

@@ -72,6 +72,24 @@ func TestSlowStopLogsWhatItWaitsFor(t *testing.T) {
 	})
 }
 
+func TestSlowStopNamesTheProgramsOwnStream(t *testing.T) {
+	logged := captureLog(t)
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		register(t, dial(t, virtual(c, 0)), "com.ticks", hang)
+		service := newService(c, "one", 0)
+		stop := startService(t, service)
+		reading, cancel := context.WithCancel(t.Context())
+		go func() { _, _ = service.Call(reading, "com.ticks", client.Progress(func(*client.Result) {})) }()
+		synctest.Wait()
+
+		time.AfterFunc(time.Minute, cancel)
+		stop()
+		if log := logged(); strings.Count(log, "the program's own calls and streams") != 1 {
+			t.Errorf("want one line about the stream, got\n%s", log)
+		}
+	})
+}
+
 // A Go handler's progressive results are dropped, and cost no memory, if the caller did not ask for them. The packages for
 // Python and JavaScript collect the items for such a caller.
 func TestPlainCallDropsProgress(t *testing.T) {

@@ -105,6 +105,34 @@ func TestLongCallSurvivesManyCallees(t *testing.T) {
 	})
 }
 
+// Callees that leave with GOODBYE have neither crashed nor refused a call for its size, so the call is sent to the next one.
+func TestCallSurvivesCalleesThatSayGoodbye(t *testing.T) {
+	t.Parallel()
+	for name, argument := range map[string]string{"small call": "x", "large call": strings.Repeat("x", 40_000)} {
+		t.Run(name, func(t *testing.T) {
+			routertest.Everywhere(t, routertest.Config{Documents: countDocuments}, func(t *testing.T, c *routertest.Cluster) {
+				const stops = 4
+				var deliveries atomic.Int32
+				for i := range stops + 1 {
+					callee := c.Join(i)
+					startCounter(t, callee, func(m *wamptest.Message) {
+						if deliveries.Add(1) > stops {
+							callee.Yield(m)
+							return
+						}
+						if err := callee.Send(&wamp.Message{Type: wamp.Goodbye, URI: "wamp.close.close_realm"}); err != nil {
+							t.Errorf("sending GOODBYE: %v", err)
+						}
+					})
+				}
+				if _, err := c.Join(0).Call(countURI, argument); err != nil {
+					t.Errorf("the call ended with %v, want the result of the last callee", err)
+				}
+			})
+		})
+	}
+}
+
 func TestIgnoredCallOptionsAreLoggedOnce(t *testing.T) {
 	t.Parallel()
 	log := &logbuffer.Buffer{}

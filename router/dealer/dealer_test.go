@@ -194,6 +194,27 @@ func TestInvocationWaitsForRegistered(t *testing.T) {
 	}
 }
 
+// A callee may send REGISTER without awaiting the answer to its UNREGISTER. It gets no INVOCATION between the two answers.
+func TestNoInvocationBetweenUnregisteredAndRegistered(t *testing.T) {
+	var done func(wamp.ID, error)
+	p := join(t, &realm{register: func(_ cluster.Registration, f func(wamp.ID, error)) { done = f }})
+	p.Register(registerMessage)
+	done(id, nil)
+	p.conn.Sent()
+
+	p.Register(&wamp.Message{Type: wamp.Register, Request: 3, URI: uri})
+	p.session.BeginChange()
+	p.answerUnregister(id, 2, nil) // the cluster answers the earlier UNREGISTER only now
+	var caller answers
+	if err := p.Deliver(delivery(&caller)); err != nil {
+		t.Fatal(err)
+	}
+	done(id, nil)
+	if sent := types(p.conn.Sent()); sent != "UNREGISTERED REGISTERED INVOCATION" {
+		t.Errorf("sent %s, want UNREGISTERED REGISTERED INVOCATION", sent)
+	}
+}
+
 // Calls that wait for a registration are handed back if the cluster refuses it, so that they can go to another callee.
 func TestHeldInvocationOfARefusedRegistrationIsHandedBack(t *testing.T) {
 	var done func(wamp.ID, error)

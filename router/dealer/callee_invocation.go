@@ -56,11 +56,17 @@ type invocation struct {
 // deliveryCopy is a copy of a delivered call. It is used to reroute the call if the callee declines it, or to build the
 // later INVOCATIONs of a progressive call.
 type deliveryCopy struct {
+	// delivery has the flag cluster.Progress until the last piece of a progressive call was sent to the callee.
 	delivery cluster.Delivery
 	term     uint64 // the election term in the INVOCATION, or 0
 	reroute  bool   // the call may still go to another callee
 	bytes    arena
 	memory   reservation
+}
+
+// awaitsPieces reports whether the callee has received a progressive call without its last piece.
+func (i *invocation) awaitsPieces() bool {
+	return i.copy != nil && i.copy.delivery.Flags&cluster.Progress != 0
 }
 
 // dropCopy releases the copy of the call. Afterwards the call cannot be rerouted, and later messages of a progressive call

@@ -74,3 +74,36 @@ func TestPlaceOfACallThatWasNotInterrupted(t *testing.T) {
 		})
 	}
 }
+
+// A callee can never answer an upload that has ended before its last piece, unless it is interrupted. It can answer a complete one.
+func TestPlaceOfAnUploadThatWasNotInterrupted(t *testing.T) {
+	for name, test := range map[string]struct {
+		roles    map[string]any
+		mode     string
+		complete bool
+		want     int
+	}{
+		"freed after CANCEL with skip":   {roles: wamptest.Roles(), mode: "skip", want: 1},
+		"freed without call_canceling":   {roles: wamptest.Roles("callee.call_canceling"), mode: "killnowait", want: 1},
+		"kept after the last piece":      {roles: wamptest.Roles(), mode: "skip", complete: true},
+		"kept for an interrupted callee": {roles: wamptest.Roles(), mode: "killnowait"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withJobs(t, "", "invoke: random, concurrency: 1, queue: {}", func(t *testing.T, c *routertest.Cluster) {
+				invocations := suite.NewInbox()
+				mustRegister(t, c.JoinWith(0, map[string]any{"roles": test.roles}), queuedURI, nil, invocations.Put)
+				caller := c.Join(1)
+				request, answer := caller.StartOptions(queuedURI, map[string]any{"progress": true}, nil, "first piece")
+				invocations.Next(t)
+				caller.More(request, queuedURI, test.complete, "second piece")
+				invocations.Next(t)
+				caller.Cancel(request, map[string]any{"mode": test.mode})
+				wamptest.Receive(t, answer)
+
+				caller.StartCall(queuedURI)
+				time.Sleep(time.Second)
+				wantPending(t, invocations, test.want, "invocations of the next call")
+			})
+		})
+	}
+}

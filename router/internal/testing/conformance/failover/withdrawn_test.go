@@ -98,28 +98,36 @@ func TestKilledSessionGetsNoCauseToRepeatCalls(t *testing.T) {
 	})
 }
 
-// The waiting calls of a killed session reach no callee, although interrupting its running call frees the callee.
-func TestWaitingCallsOfAKilledSessionReachNoCallee(t *testing.T) {
+// The waiting calls of a killed or lost session reach no callee, although interrupting its running call frees the callee.
+func TestWaitingCallsOfAKilledOrLostSessionReachNoCallee(t *testing.T) {
 	t.Parallel()
+	endings := map[string]func(*routertest.Cluster, *wamptest.Client){
+		"killed": func(c *routertest.Cluster, caller *wamptest.Client) {
+			c.Join(1).StartCall("wamp.session.kill", uint64(caller.ID))
+		},
+		"disconnected": func(_ *routertest.Cluster, caller *wamptest.Client) { caller.Kill() },
+	}
 	for _, fields := range []string{"invoke: first", "invoke: random", "invoke: roundrobin", "invoke: roundrobin, queue: {timeout: 1m}"} {
 		documents := routertest.OpenRealm + routertest.Procedure("jobs.serial", "enforcement: Override, concurrency: 1, "+fields)
-		for calleeAt := range 2 {
-			routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
-				var invocations atomic.Int32
-				if _, err := c.Join(calleeAt).Register("jobs.serial", nil, func(*wamptest.Message) { invocations.Add(1) }); err != nil {
-					t.Fatal(err)
-				}
-				caller := c.JoinWith(0, map[string]any{"authextra": map[string]any{"repeats_calls": true}})
-				for range 20 {
-					caller.StartCall("jobs.serial")
-				}
-				time.Sleep(2 * time.Second)
-				c.Join(1).StartCall("wamp.session.kill", uint64(caller.ID))
-				time.Sleep(2 * time.Second)
-				if got := invocations.Load(); got != 1 {
-					t.Errorf("%s, callee at router %d: %d invocations, want 1", fields, calleeAt, got)
-				}
-			})
+		for ending, end := range endings {
+			for calleeAt := range 2 {
+				routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+					var invocations atomic.Int32
+					if _, err := c.Join(calleeAt).Register("jobs.serial", nil, func(*wamptest.Message) { invocations.Add(1) }); err != nil {
+						t.Fatal(err)
+					}
+					caller := c.JoinWith(0, map[string]any{"authextra": map[string]any{"repeats_calls": true}})
+					for range 20 {
+						caller.StartCall("jobs.serial")
+					}
+					time.Sleep(2 * time.Second)
+					end(c, caller)
+					time.Sleep(2 * time.Second)
+					if got := invocations.Load(); got != 1 {
+						t.Errorf("%s, %s, callee at router %d: %d invocations, want 1", fields, ending, calleeAt, got)
+					}
+				})
+			}
 		}
 	}
 }

@@ -131,6 +131,9 @@ func (l *Link) SendFrame(via *backlog.Via, size int, encode func(dst []byte) ([]
 // Full reports whether too many bytes are waiting to be sent on the connection for calls.
 func (l *Link) Full() bool { return l.calls.full() }
 
+// FullFor is like Full for a frame of about size bytes. Much larger frames do not fill the link for a small one.
+func (l *Link) FullFor(size int) bool { return l.calls.fullFor(size) }
+
 // WaitRoom blocks until the link is no longer full, or is closed.
 func (l *Link) WaitRoom(ctx context.Context) error { return l.calls.waitNotFull(ctx) }
 

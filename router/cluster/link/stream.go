@@ -51,6 +51,7 @@ type stream struct {
 
 	mu            sync.Mutex
 	buf           backlog.Buffer
+	small         smallFrameBytes
 	closed        bool
 	writerIdle    bool // the writer goroutine is blocked on the channel wake
 	flushPromised bool // a sender will call Flush, so the writer need not be woken
@@ -109,6 +110,7 @@ func (s *stream) queueLocked(size int, encode func(dst []byte) ([]byte, error)) 
 	}
 	binary.BigEndian.PutUint32(buf[start:], uint32(len(buf)-start-4))
 	to.Last = buf
+	s.small.add(len(buf) - start)
 	if waiting := s.bufferedBytes(); waiting > hardLimit {
 		s.closeLocked()
 		return fmt.Errorf("%d MiB wait to be sent: the other router has stopped reading", waiting>>20)
@@ -133,6 +135,7 @@ func (s *stream) Flush(now bool) {
 		s.mu.Lock()
 		s.writerIdle = true
 		s.buf.PutBack(rest)
+		s.small.shrinkTo(s.bufferedBytes())
 		s.signalNotFull()
 	}
 	if s.buf.Len() > 0 || s.closed {
@@ -179,6 +182,7 @@ func (s *stream) write() error {
 			return ErrClosed
 		}
 		pieces = s.buf.Take(pieces[:0])
+		s.small.shrinkTo(s.bufferedBytes())
 		s.mu.Unlock()
 		for i, p := range pieces {
 			if err := s.flush(p.Bytes()); err != nil {
@@ -235,6 +239,16 @@ func (s *stream) tcpState() (socket.TCPState, bool) {
 func (s *stream) full() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	return s.bufferedBytes() >= softLimit
+}
+
+// fullFor reports whether a frame of about size bytes should wait; see smallframes.go.
+func (s *stream) fullFor(size int) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.small.hasRoomFor(size) {
+		return s.bufferedBytes() >= smallFrameLimit
+	}
 	return s.bufferedBytes() >= softLimit
 }
 

@@ -169,7 +169,7 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 		return waiting.NotOwner // another router will take over the procedure soon
 	}
 	q := r.queue()
-	if owner.Full() || q != nil && q.CheckOwnerBackoff(owner) {
+	if peer.FullFor(owner, r.frameSize()) || q != nil && q.CheckOwnerBackoff(owner) {
 		return waiting.NotOwner
 	}
 	p, ok := x.table.Procedures.Get(r.procedure)

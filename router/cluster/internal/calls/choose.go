@@ -268,7 +268,7 @@ func (x *Router) sendToCallee(p *registry.Procedure, e *registry.Entry, r *routi
 	switch {
 	case e.Member == x.self:
 		return x.admit(p, e, r, x.self, r.caller)
-	case e.Member.Full():
+	case peer.FullFor(e.Member, r.frameSize()):
 		return waiting.Busy
 	}
 	r.unlockRotation(p)

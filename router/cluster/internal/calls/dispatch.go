@@ -144,7 +144,7 @@ func (x *Router) dispatchLocal(p *registry.Procedure, e *registry.Entry, r *rout
 //   - Calls must arrive in the order of their sequence numbers. When the callee's router reports how many calls are open, it
 //     names the last number that it has seen, and all lower numbers are taken to be included.
 func (x *Router) dispatchRemote(p *registry.Procedure, e *registry.Entry, r *routing, d *dispatchState, next registry.Turn, balance *balancer) waiting.Reason {
-	if e.Member.Full() {
+	if peer.FullFor(e.Member, r.frameSize()) {
 		return waiting.Busy
 	}
 	turn := wire.DispatchedCall{Origin: d.origin.Hash, Turn: next, WantsLoad: balance != nil}

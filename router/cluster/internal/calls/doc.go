@@ -52,7 +52,8 @@
 //
 // The reader of a link never waits for a client. A call for a busy callee is refused, and then waits until the callee's
 // router has reserved capacity for it. A progressive call sends each piece only after the previous piece was acknowledged
-// (progress.go). Progressive results have a flow-control window, in bytes (results.go).
+// (progress.go). Progressive results have a flow-control window, in bytes (results.go). A call waits while its link is full for
+// frames of its size (peer.FullFor), so large calls cannot keep small ones off a link.
 //
 // # Adding a property of a call
 //

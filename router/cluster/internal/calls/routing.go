@@ -124,6 +124,12 @@ func (r *routing) toRequest(request *wire.Request, p *registry.Procedure) {
 	}
 }
 
+// frameSize estimates the size of the frame that carries the call to another router.
+func (r *routing) frameSize() int {
+	const headerAndNames = 256
+	return headerAndNames + len(r.uri) + len(r.details.Raw) + r.payload.Size()
+}
+
 // prepareForFlags lets the caller's dealer adapt the call to the options with which callees have registered, such as
 // DiscloseCaller. It skips the flags that were handled before. It returns a Waiter if the call cannot be sent yet.
 func (r *routing) prepareForFlags(flags registry.RegistrationFlags, settings *callsettings.Settings) Waiter {

@@ -2,7 +2,7 @@
 //
 // A member has at most one [Link] in use. Frames on it arrive in the order in which they were sent, or the link
 // breaks; then any number of the last ones are lost, and both routers learn of the break. Sending never blocks.
-// Backpressure is up to the sender, which asks Member.Full first where it has a choice.
+// Backpressure is up to the sender, which asks Member.Full or [FullFor] first where it has a choice.
 //
 // The protocols between routers rely on that order. This package contains the simplest of them, [Fences].
 package peer
@@ -13,6 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
 // Link transports frames of calls, answers and events to another router, in order.
@@ -23,6 +24,17 @@ type Link interface {
 	// Send appends a frame, which it may modify and must not keep. It never blocks. It reports false if the link
 	// is closed and the frame was not sent.
 	Send(f *wire.Frame) bool
+}
+
+// FullFor reports whether the link to a member has no room for a frame of about size bytes. A small frame can have room
+// although Member.Full is true.
+func FullFor(to *registry.Member, size int) bool {
+	link := to.Link.Load()
+	if link == nil || !(*link).Full() {
+		return false
+	}
+	sized, ok := (*link).(contract.SizeAwareLink)
+	return !ok || sized.FullFor(size)
 }
 
 // frames recycles frames. Each one would be allocated otherwise, since Link is an interface.

@@ -9,6 +9,12 @@ type GracePeriodLink interface {
 	PatientUntil() time.Time
 }
 
+// SizeAwareLink is an optional interface of a registry.Link that keeps room for small frames while large ones fill it.
+type SizeAwareLink interface {
+	// FullFor reports whether a frame of about size bytes should wait.
+	FullFor(size int) bool
+}
+
 // SlowSubscriber is an optional interface of a cluster.Waiter. The broker returns such a Waiter to apply back-pressure when
 // a local subscriber is too slow for an event from another router.
 type SlowSubscriber interface {

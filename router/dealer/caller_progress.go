@@ -35,6 +35,11 @@ func (c *call) progress(a *cluster.Answer) {
 	}
 	if err != nil && (errors.Is(err, errPassthru) || isRefusal(err)) {
 		c.abort(refusalURI(err), func() { c.refuseAnswer(err) })
+		return
+	}
+	// The callee's router may now hold back the next result until the caller has read more, which is no fault of the callee.
+	if c.extras.timer != nil && c.Room() != nil {
+		c.extras.timer.Reset(c.extras.timeout + longestStall(a.Payload.Size()))
 	}
 }
 

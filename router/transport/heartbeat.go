@@ -11,9 +11,9 @@ import (
 // A client that pings concludes from a missing pong that the router is dead. But its ping can wait behind its own messages:
 // on a slow network, or while a limit keeps the router from reading the connection. The router cannot see such a ping. So a
 // client that has pinged before gets a pong at each periodic check at which a ping may be waiting. Clients that never ping
-// get no such pongs.
+// get no such pongs, unless StartHeartbeats was called.
 type heartbeat struct {
-	clientPings atomic.Bool // the client has sent a ping
+	clientPings atomic.Bool // the client has sent a ping, or one may be unread
 	hasNewInput atomic.Bool // bytes have arrived since the last ping or pong, and since the last check
 }
 
@@ -30,6 +30,13 @@ func (h *heartbeat) noteControl(kind frameKind, more bool) {
 		h.clientPings.Store(true)
 	}
 	h.hasNewInput.Store(more)
+}
+
+// StartHeartbeats implements contract.HeartbeatSender. Only WebSocket allows a pong without a ping.
+func (p *conn) StartHeartbeats() {
+	if p.kind == WebSocket {
+		p.heartbeat.clientPings.Store(true)
+	}
 }
 
 // heartbeatDue reports whether the client should get an unsolicited pong at this periodic check. Queued output makes the

@@ -19,6 +19,7 @@ var _ interface {
 	contract.RateLimiter
 	contract.LagReporter
 	contract.DrainWaiter
+	contract.HeartbeatSender
 } = (*conn)(nil)
 
 var _ interface {

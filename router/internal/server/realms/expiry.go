@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
 const (
@@ -116,3 +117,8 @@ func (h *handler) identity() auth.Identity {
 	defer h.expiry.mu.Unlock()
 	return *h.expiry.identity
 }
+
+var _ contract.TokenHolder = (*handler)(nil)
+
+// TokenExpiry implements contract.TokenHolder.
+func (h *handler) TokenExpiry() time.Time { return h.identity().Expires }

@@ -14,6 +14,9 @@
 // TestPoolUnderOverload generates pools with spec.queue instead, and offers them calls at a given rate, regardless of
 // the answers. It judges how much of the capacity goes to successful calls, and whether modest callers are served.
 //
+// TestSlowReaderGetsItsWholeStream and TestLostCallerStartsNoWaitingCall generate careless callers, with default limits: one
+// that reads a download slowly or pauses, and one that is killed with many waiting calls.
+//
 // The seed decides the application and the faults. It does not decide the order of goroutines or the
 // owners of procedures, so a rare failure may need -count to appear again.
 package oracle

@@ -1,0 +1,15 @@
+package contract
+
+import "time"
+
+// TokenHolder is an optional interface of a session.Handler whose client may have logged in with a token.
+type TokenHolder interface {
+	// TokenExpiry returns when the client's newest token expires, or the zero time if it has none.
+	TokenExpiry() time.Time
+}
+
+// HeartbeatSender is an optional interface of a session.Conn that sends unsolicited pongs while its input is not read.
+type HeartbeatSender interface {
+	// StartHeartbeats enables these pongs for a client that has not pinged yet, if its protocol allows them.
+	StartHeartbeats()
+}

@@ -1,0 +1,52 @@
+package session
+
+import (
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+)
+
+// While the router does not read a connection, the client's pings and its renewals of leases and tokens wait unseen behind
+// its other messages.
+
+// tokenRenewalMargin is how long before its token expires a client must be read, so that a renewal arrives in time. The router
+// begins to end a session up to a minute before the expiry.
+const tokenRenewalMargin = 90 * time.Second
+
+// MayStayUnread reports whether the router may leave the connection unread for more than a few seconds. It may not if that
+// could cost the client a lease or its session, or if the client has gone and its registrations must end. Call it only during
+// Handler.Handle.
+func (s *Session) MayStayUnread() bool {
+	return s.RunningJobs == nil && !s.tokenExpiresSoon() && !s.needsOwnPongs() && !s.PeerClosed()
+}
+
+func (s *Session) tokenExpiresSoon() bool {
+	holder, ok := s.handler.(contract.TokenHolder)
+	if !ok {
+		return false
+	}
+	expiry := holder.TokenExpiry()
+	return !expiry.IsZero() && time.Until(expiry) < tokenRenewalMargin
+}
+
+// needsOwnPongs reports whether the client's library is known to ping by default, and to close the connection unless a pong
+// repeats the ping's payload. Heartbeats do not satisfy such a library. This applies to Autobahn|Python and to Python's
+// package websockets.
+func (s *Session) needsOwnPongs() bool {
+	info := s.conn.Info()
+	if info.Protocol != transport.WebSocket {
+		return false
+	}
+	return s.plainAutobahn.Load() || strings.Contains(info.Header.Get("User-Agent"), " websockets/")
+}
+
+// StartHeartbeats makes the router send pongs while it does not read the connection, even if it has seen no ping yet. The
+// client's first ping may be among the unread input.
+func (s *Session) StartHeartbeats() {
+	sender, ok := s.conn.(contract.HeartbeatSender)
+	if ok {
+		sender.StartHeartbeats()
+	}
+}

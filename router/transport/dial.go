@@ -104,8 +104,8 @@ func (d *Dialer) dialWebSocket(ctx context.Context, u *url.URL, f wamp.Format) (
 		NetDial:   d.NetDial,
 		Header:    ws.HandshakeHeaderHTTP(d.header()),
 	}
-	var explanation string
-	dialer.OnStatusError = func(_ int, _ []byte, response io.Reader) { explanation = refusalText(response) }
+	var explanation, retryAfter string
+	dialer.OnStatusError = func(_ int, _ []byte, response io.Reader) { explanation, retryAfter = readRefusal(response) }
 	if d.cfg.Compression != nil {
 		dialer.Extensions = []httphead.Option{d.cfg.Compression.offer()}
 	}
@@ -120,6 +120,9 @@ func (d *Dialer) dialWebSocket(ctx context.Context, u *url.URL, f wamp.Format) (
 		return nil, errors.New("invalid URL: percent-encode special characters, such as # in a password")
 	}
 	nc, br, hs, err := dialer.Dial(ctx, address)
+	if err != nil && retryAfter != "" {
+		err = &refusedHandshake{error: err, retryAfter: retryAfter}
+	}
 	if err != nil && explanation != "" {
 		return nil, fmt.Errorf("WebSocket handshake: %w: %s", err, withoutHeaderValues(explanation, d.Header))
 	}

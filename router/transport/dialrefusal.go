@@ -15,14 +15,31 @@ const maxRefusalText = 512
 // text to be withheld as a possible leak. A prefix suffices, because the server may quote only the beginning of a token.
 const secretMatchLength = 8
 
-// refusalText returns, as one line, the explanation in an HTTP response that refuses a WebSocket handshake.
-// It returns "" if the response is not plain text, such as the HTML page of a proxy.
-func refusalText(response io.Reader) string {
+// refusedHandshake is the error of a WebSocket handshake that the server has refused with the header Retry-After.
+type refusedHandshake struct {
+	error
+	retryAfter string
+}
+
+func (e *refusedHandshake) Unwrap() error { return e.error }
+
+// RetryAfter returns the header's value. Package client finds this method with errors.As.
+func (e *refusedHandshake) RetryAfter() string { return e.retryAfter }
+
+// readRefusal returns the explanation and the header Retry-After of an HTTP response that refuses a WebSocket handshake.
+// Each is "" if the response lacks it.
+func readRefusal(response io.Reader) (explanation, retryAfter string) {
 	parsed, err := http.ReadResponse(bufio.NewReader(io.LimitReader(response, 16<<10)), nil)
 	if err != nil {
-		return ""
+		return "", ""
 	}
 	defer parsed.Body.Close()
+	return refusalText(parsed), parsed.Header.Get("Retry-After")
+}
+
+// refusalText returns, as one line, the explanation in an HTTP response that refuses a WebSocket handshake.
+// It returns "" if the response is not plain text, such as the HTML page of a proxy.
+func refusalText(parsed *http.Response) string {
 	if !strings.HasPrefix(parsed.Header.Get("Content-Type"), "text/plain") {
 		return ""
 	}

@@ -7,6 +7,7 @@ It needs a router at WAMP_ADDRESS that lets it register com.bench.*. In clients/
 
 import asyncio
 import gc
+import statistics
 import sys
 import time
 import tracemalloc
@@ -14,6 +15,7 @@ import tracemalloc
 from wamp_service import Service
 
 MAX_CPU_RATIO = 12  # for 5,000 procedures against 500
+ROUNDS = 9
 CHANGES = 100_000
 BATCH = 500
 MAX_GROWTH = CHANGES  # in bytes: a leak of anything for each procedure is larger
@@ -36,16 +38,13 @@ async def add_and_remove(service: Service, numbers: range) -> None:
 
 
 async def cpu_time(count: int) -> float:
-    """Returns the seconds of CPU time to add and remove count procedures, as the best of five runs."""
-    times = []
-    for _ in range(5):
-        async with Service() as service:
-            await service.ready()
-            gc.collect()
-            began = time.process_time()
-            await add_and_remove(service, range(count))
-            times.append(time.process_time() - began)
-    return min(times)
+    """Returns the seconds of CPU time to add and remove count procedures in a new Service."""
+    async with Service() as service:
+        await service.ready()
+        gc.collect()
+        began = time.process_time()
+        await add_and_remove(service, range(count))
+        return time.process_time() - began
 
 
 async def memory_growth() -> int:
@@ -64,8 +63,10 @@ async def memory_growth() -> int:
 
 
 async def main() -> int:
-    few = await cpu_time(500)
-    many = await cpu_time(5000)
+    # The sizes take turns, because the machine's load affects CPU times.
+    rounds = [(await cpu_time(500), await cpu_time(5000)) for _ in range(ROUNDS)]
+    few = statistics.median(few for few, _ in rounds)
+    many = statistics.median(many for _, many in rounds)
     print(f"CPU time: {few * 1000:.0f} ms for 500 procedures, {many * 1000:.0f} ms for 5,000: {many / few:.1f} times")
     growth = await memory_growth()
     print(f"memory: {growth} bytes remain after {CHANGES} additions and removals")

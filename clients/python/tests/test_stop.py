@@ -196,6 +196,30 @@ class StopTest(RouterTest):
             await self.until(lambda: "still stopping: waiting for the jobs" in self.log)
             release.set()
 
+    async def test_stop_logs_the_events_and_the_additions_that_come_too_late(self) -> None:
+        release = asyncio.Event()
+        self.service.procedure("com.p")(release.wait)
+        self.service.subscribe("com.news")(print)
+        peer = await self.join()
+        peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 5)
+        await peer.accept_registration()
+        await soon(self.service.ready())
+        peer.send(INVOCATION, 1, 1, {})
+        stopping = asyncio.create_task(self.service.stop())
+        unregister = await peer.expect(UNREGISTER)
+        self.service.subscribe("com.late")(print)
+        self.service.register("com.device", print)
+        for number in 1, 2:
+            peer.send(EVENT, 5, number, {})
+        peer.send(UNREGISTERED, unregister[1])
+        release.set()
+        await peer.expect(YIELD)
+        await peer.expect(GOODBYE)
+        peer.drop()
+        await soon(stopping)
+        subjects = ["not subscribing to com.late", "not registering com.device", "dropping events of com.news"]
+        self.assertEqual(self.log, [f"{subject}: the service is stopping" for subject in subjects])
+
     async def test_slow_stop_logs_the_stream_that_the_program_reads(self) -> None:
         async def read() -> None:
             async for _ in self.service.stream("com.prices"):

@@ -39,14 +39,20 @@ class Registrations:
     """The procedures that come and go in one run of a Service. Its methods run on the service's event loop."""
 
     def __init__(self) -> None:
-        # The procedures that the program has. Any thread changes the dictionary, and then has update called. So the
-        # order in which the updates of several threads reach the loop does not matter.
+        # The procedures that the program has. Any thread changes the dictionary, and then has add or update called. So
+        # the order in which the updates of several threads reach the loop does not matter.
         self.wanted: dict[Key, Procedure] = {}
         self._session: Session | None = None
         self._entries: dict[Key, _Entry] = {}  # the procedures that _session has requested, and not yet withdrawn
         self._changes: dict[Key, asyncio.Event] = {}  # wakes the callers of wait_until_ready
         self._closed = False
         self._warned_of_election = False
+
+    def add(self, key: Key) -> None:
+        """Is called for a procedure that the program has just added to wanted."""
+        if self._closed:
+            log.warning("not registering %s: the service is stopping", key[0])
+        self.update(key)
 
     def update(self, key: Key) -> None:
         """Sends the request that is due for a URI, if any, so that it precedes the program's next one."""

@@ -179,7 +179,7 @@ class Run:
         """Adds a procedure to the running service, from any thread."""
         key = (declaration.uri, declaration.match)
         self.registrations.wanted[key] = Procedure(declaration, self.runtime)
-        self.call_on_loop(lambda: self.registrations.update(key))
+        self.call_on_loop(lambda: self.registrations.add(key))
 
     def unregister(self, declaration: ProcedureDeclaration) -> None:
         """Removes a procedure that register has added, from any thread."""

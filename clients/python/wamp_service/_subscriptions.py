@@ -32,7 +32,10 @@ class Subscriptions:
     def add(self, handler: EventHandler, session: Session | None) -> None:
         """Adds a handler, and sends its SUBSCRIBE if there is a session."""
         declaration = handler.declaration
-        if self._closed or declaration.ended:
+        if declaration.ended:
+            return
+        if self._closed:
+            log.warning("not subscribing to %s: the service is stopping", declaration.uri)
             return
         key = (declaration.uri, declaration.match)
         if key not in self._topics:
@@ -86,6 +89,8 @@ class Subscriptions:
             if handler.queue:
                 count = len(handler.queue) + handler.dropped
                 log.warning("dropped %d events of %s: the service is stopping", count, handler.uri)
+            if handler.topic:
+                handler.topic.reports_next_drop = True
             self.remove(declaration)
 
     def _note_change(self, key: tuple[str, str]) -> None:

@@ -101,6 +101,8 @@ class Topic:
         # The history position of the last queued event. It is empty until a router has sent a position, and None if no
         # handler has the option resume.
         self.position: str | None = None
+        # Set when a stopping service removes the handlers, and cleared once a later event has been logged as dropped.
+        self.reports_next_drop = False
         self._match = match
         self._on_change = on_change
         # True while unsubscribed because a handler's queue was full. The history keeps the missed events.
@@ -271,9 +273,12 @@ class Topic:
         return answer
 
     def _receive(self, msg: Message, data: bytes) -> None:
-        if self._subscribed_epoch != self._epoch:
-            return
         details = msg[3]
+        if self._subscribed_epoch != self._epoch:
+            if self.reports_next_drop and "_notice" not in details:
+                self.reports_next_drop = False
+                log.warning("dropping events of %s: the service is stopping", self.uri)
+            return
         if "_position" in details and self.position is not None:
             if self._must_pause():
                 self._paused = True

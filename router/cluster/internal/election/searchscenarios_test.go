@@ -21,25 +21,25 @@ type edit struct {
 }
 
 var edits = []edit{
-	{"rename", [2]string{"svc:ab", "new:ab"}},
-	{"split", [2]string{"svc:ab", "one:a two:b"}},
-	{"move", [2]string{"svc:ab", "svc:b two:a"}},
-	{"merge", [2]string{"svc:b two:a", "svc:ab"}},
-	{"to procedures", [2]string{"svc:ab", ":a :b"}},
-	{"join", [2]string{":a :b", ":a svc:b"}},
-	{"delete", [2]string{"svc:ab", ""}},
-	{"create", [2]string{"", "svc:ab"}},
-	{"drain", [2]string{"svc:ab", "svc:ab!"}},
-	{"rename a prefix", [2]string{"svc:*", "new:*"}},
-	{"split a prefix", [2]string{"svc:*", "one:a two:b"}},
-	{"merge into a prefix", [2]string{"one:a two:b", "svc:*"}},
+	{"rename a service", [2]string{"svc:ab", "new:ab"}},
+	{"divide a service into two", [2]string{"svc:ab", "one:a two:b"}},
+	{"move a procedure to another service", [2]string{"svc:ab", "svc:b two:a"}},
+	{"merge two services", [2]string{"svc:b two:a", "svc:ab"}},
+	{"replace a service by WampProcedures", [2]string{"svc:ab", ":a :b"}},
+	{"put a WampProcedure into a service", [2]string{":a :b", ":a svc:b"}},
+	{"delete a service", [2]string{"svc:ab", ""}},
+	{"create a service", [2]string{"", "svc:ab"}},
+	{"drain the active instance", [2]string{"svc:ab", "svc:ab!"}},
+	{"rename a service with a prefix", [2]string{"svc:*", "new:*"}},
+	{"divide a service with a prefix into two", [2]string{"svc:*", "one:a two:b"}},
+	{"merge two services into one with a prefix", [2]string{"one:a two:b", "svc:*"}},
 }
 
 // These edits change nothing, and have reached all routers. In twoServices, svc.b has no lease that would hide a flaw of
 // its election.
 var (
-	twoServices = edit{"two services", [2]string{"one:a two:b", "one:a two:b"}}
-	onePrefix   = edit{"one prefix", [2]string{"svc:*", "svc:*"}}
+	twoServices = edit{"two services without an edit", [2]string{"one:a two:b", "one:a two:b"}}
+	onePrefix   = edit{"a service with a prefix without an edit", [2]string{"svc:*", "svc:*"}}
 )
 
 func editNamed(name string) edit {
@@ -87,10 +87,10 @@ func gate() []*scenario {
 	first := scenario{invoke: registry.First}
 	return slices.Concat(first.combine(bothPolicies), []*scenario{
 		// Each of these scenarios finds one planted flaw.
-		{finds: finds(flaw.NoElectionOverlapCheck), invoke: registry.First, majority: true, edit: editNamed("rename a prefix")},
-		{finds: finds(flaw.NewTermWithOpenCalls), invoke: registry.Last, majority: true, edit: editNamed("merge into a prefix")},
+		{finds: finds(flaw.NoElectionOverlapCheck), invoke: registry.First, majority: true, edit: editNamed("rename a service with a prefix")},
+		{finds: finds(flaw.NewTermWithOpenCalls), invoke: registry.Last, majority: true, edit: editNamed("merge two services into one with a prefix")},
 		{
-			finds: finds(flaw.StaleLeaseRequest), invoke: registry.First, majority: true, edit: editNamed("move"),
+			finds: finds(flaw.StaleLeaseRequest), invoke: registry.First, majority: true, edit: editNamed("move a procedure to another service"),
 			bound: bound{faults: 1}, only: []string{"switchover"},
 		},
 		{
@@ -126,12 +126,12 @@ func gate() []*scenario {
 			given: []string{"r0 and r1", "tick", "tick", "tick", "tick", "r0 is isolated", "r2 crashes"},
 		},
 		{
-			finds: finds(flaw.UnconfirmedLease), invoke: registry.First, majority: true, edit: editNamed("rename"),
+			finds: finds(flaw.UnconfirmedLease), invoke: registry.First, majority: true, edit: editNamed("rename a service"),
 			given: []string{"reaches r0", "reaches r1", "reaches r2"},
 			bound: bound{faults: 1, deviations: 1, window: 2}, only: []string{"r0 crashes"},
 		},
 		{
-			finds: finds(flaw.OldTerm), invoke: registry.First, majority: true, edit: editNamed("join"),
+			finds: finds(flaw.OldTerm), invoke: registry.First, majority: true, edit: editNamed("put a WampProcedure into a service"),
 			given: []string{"reaches r0", "reaches r1", "r0 and r1", "tick", "r0 crashes"},
 		},
 		{
@@ -155,19 +155,19 @@ func gate() []*scenario {
 		{invoke: registry.First, edit: onePrefix, prefersA: true, given: []string{"A loses"}},
 		{invoke: registry.Last, edit: onePrefix, routers: 2, bound: bound{faults: 1, window: 1}},
 		{invoke: registry.Single, edit: onePrefix, routers: 2, bound: bound{faults: 1, window: 1}},
-		{invoke: registry.RoundRobin, edit: editNamed("rename a prefix"), routers: 2, bound: bound{faults: 1, window: 1}},
+		{invoke: registry.RoundRobin, edit: editNamed("rename a service with a prefix"), routers: 2, bound: bound{faults: 1, window: 1}},
 
 		// Streams are open during a drain, during a switchover, and when the active instance loses its term.
-		{invoke: registry.First, majority: true, edit: editNamed("drain"), streams: true},
+		{invoke: registry.First, majority: true, edit: editNamed("drain the active instance"), streams: true},
 		{invoke: registry.First, majority: true, edit: onePrefix, streams: true, bound: bound{faults: 1}, only: []string{"switchover"}},
 		{invoke: registry.First, majority: true, edit: onePrefix, streams: true, given: []string{"r0 is isolated"}},
 		{invoke: registry.First, edit: onePrefix, streams: true, given: []string{"r0 is isolated"}},
 
 		// An edit coincides with a fault or with reordered packets.
-		{invoke: registry.First, majority: true, edit: editNamed("move"), bound: bound{faults: 1, window: 1}},
-		{invoke: registry.First, majority: true, edit: editNamed("merge"), bound: bound{deviations: 1}},
-		{invoke: registry.First, edit: editNamed("create"), bound: bound{faults: 1}, only: []string{"switchover"}},
-	}, divided(bound{faults: 1, window: 1}).combine(majorityOnly, "merge"))
+		{invoke: registry.First, majority: true, edit: editNamed("move a procedure to another service"), bound: bound{faults: 1, window: 1}},
+		{invoke: registry.First, majority: true, edit: editNamed("merge two services"), bound: bound{deviations: 1}},
+		{invoke: registry.First, edit: editNamed("create a service"), bound: bound{faults: 1}, only: []string{"switchover"}},
+	}, divided(bound{faults: 1, window: 1}).combine(majorityOnly, "merge two services"))
 }
 
 // large returns the scenarios that LEVEL=long adds.
@@ -176,13 +176,14 @@ func large() []*scenario {
 	all := slices.Concat(
 		scenario{invoke: registry.First, bound: oneFault}.combine(bothPolicies),
 		scenario{invoke: registry.First, bound: bound{deviations: 1}}.combine(bothPolicies),
-		scenario{invoke: registry.First, bound: bound{faults: 2, window: 1}}.combine(majorityOnly, "move"),
-		scenario{invoke: registry.First, bound: bound{faults: 1, deviations: 1, window: 1}}.combine(majorityOnly, "merge"),
-		scenario{invoke: registry.First, bound: bound{faults: 2, window: 2}, only: []string{"r0 and r1", "r0 crashes"}}.combine(majorityOnly, "join"),
+		scenario{invoke: registry.First, bound: bound{faults: 2, window: 1}}.combine(majorityOnly, "move a procedure to another service"),
+		scenario{invoke: registry.First, bound: bound{faults: 1, deviations: 1, window: 1}}.combine(majorityOnly, "merge two services"),
+		scenario{invoke: registry.First, bound: bound{faults: 2, window: 2}, only: []string{"r0 and r1", "r0 crashes"}}.
+			combine(majorityOnly, "put a WampProcedure into a service"),
 		scenario{invoke: registry.First, starves: true, given: []string{"r0 becomes slow"}}.combine(majorityOnly),
 		everyWait(),
-		divided(oneFault).combine(bothPolicies, "merge"),
-		divided(bound{faults: 2, window: 1}).combine(majorityOnly, "merge"),
+		divided(oneFault).combine(bothPolicies, "merge two services"),
+		divided(bound{faults: 2, window: 1}).combine(majorityOnly, "merge two services"),
 	)
 	for _, majority := range bothPolicies {
 		for _, invoke := range []registry.Policy{registry.Last, registry.Single, registry.RoundRobin} {
@@ -308,7 +309,7 @@ func (s *scenario) declarations(version int) map[Key]*registry.Declaration {
 	return all
 }
 
-func TestSearch(t *testing.T) {
+func TestSearchOfAllEventOrdersNeverFindsTwoActiveInstances(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	scenarios := gate()
 	if testrun.AtLeast(testrun.Long) {
@@ -330,7 +331,7 @@ func TestSearch(t *testing.T) {
 	}
 }
 
-func TestSearchFindsFlaws(t *testing.T) {
+func TestSearchOfAllEventOrdersFindsEachPlantedFlaw(t *testing.T) {
 	if !flaw.VoteDespiteActiveCallee.Is(flaw.VoteDespiteActiveCallee) {
 		t.Skip("needs -tags flaws")
 	}

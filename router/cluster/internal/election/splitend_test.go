@@ -9,17 +9,17 @@ import (
 
 // The preferred instance A stays active at r0 during a long split, and B becomes active at r1. When the split ends, the routers
 // exchange their lists of candidates and their terms. In whichever order these arrive, B stays active for failbackAfter.
-func TestFailbackWaitsWhicheverListArrivesFirstAfterASplit(t *testing.T) {
+func TestFailbackDelayAppliesAfterASplitInAnyOrderOfSyncMessages(t *testing.T) {
 	for name, beginHealing := range map[string]func(*clusterState){
-		"the list with A arrives first": func(w *clusterState) {
+		"the preferred instance's registration is synced first": func(w *clusterState) {
 			w.delayed = (&packet{from: 1, to: 0}).link()
 			connect(&w.routers[0], &w.routers[1])
 		},
-		"the list with B arrives first": func(w *clusterState) {
+		"the other instance's registration is synced first": func(w *clusterState) {
 			w.delayed = (&packet{from: 0, to: 1}).link()
 			connect(&w.routers[0], &w.routers[1])
 		},
-		"the term of B arrives first, through the third router": func(w *clusterState) {
+		"the other instance's term arrives first, through the third router": func(w *clusterState) {
 			connect(&w.routers[0], &w.routers[2])
 			w.settle()
 			w.instances[0].calls = [len(procedures)]call{} // A has finished its calls, and may claim a new term

@@ -9,12 +9,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// TestSimulationOfBrokenNetworks adds the faults of simbroken_test.go, and other values of linkTimeout, to the seeds of the
+// TestSimulationOfBrokenNetworksKeepsAllGuarantees adds the faults of simbroken_test.go, and other values of linkTimeout, to the seeds of the
 // simulations of calls and of failover.
-func TestSimulationOfBrokenNetworks(t *testing.T) {
+func TestSimulationOfBrokenNetworksKeepsAllGuarantees(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 0, 2, 25)
-	for name, given := range map[string][]simOption{"default": {withBrokenNetwork}, "timeouts": {withBrokenNetwork, withLinkTimeouts}} {
+	for name, given := range map[string][]simOption{"default link timeout": {withBrokenNetwork}, "random link timeouts": {withBrokenNetwork, withLinkTimeouts}} {
 		t.Run("calls,"+name, func(t *testing.T) {
 			eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
 				return runCalls(t, seed, slices.Concat(options, given)...)
@@ -28,7 +28,7 @@ func TestSimulationOfBrokenNetworks(t *testing.T) {
 	}
 }
 
-func TestSimulationNoticesDeadConnectionsThatAreKept(t *testing.T) {
+func TestSimulationNoticesUnansweredCallsIfRoutersKeepDeadConnections(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for seed := range uint64(20) {

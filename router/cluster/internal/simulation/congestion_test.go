@@ -45,7 +45,7 @@ func (c countedCaller) Answer(a *cluster.Answer) {
 
 // When a callee on another replica has no room, the waiting calls are not resent in a loop. One call at a time tests for room, and all
 // calls are answered once there is room.
-func TestCallsWaitForRoomElsewhere(t *testing.T) {
+func TestCallsToAFullRemoteCalleeWaitWithoutARetryLoop(t *testing.T) {
 	t.Parallel()
 	const calls = 200
 	s := newSimNet(1)
@@ -83,7 +83,7 @@ func TestCallsWaitForRoomElsewhere(t *testing.T) {
 
 // Calls that wait because all callees are full proceed at full speed once a callee on their own replica has room, whichever replica
 // selects the callee.
-func TestCallsGoOnWhenACalleeHereHasRoom(t *testing.T) {
+func TestQueuedCallsProceedOnceALocalCalleeHasCapacity(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []registry.Policy{registry.RoundRobin, registry.Random, registry.First} {
 		t.Run(invoke.String(), func(t *testing.T) {

@@ -29,7 +29,7 @@ func (c *refuseOnceCallee) Deliver(d *cluster.Delivery) error {
 
 // A call through the owner does not overtake a returned call. Call 1 uses a credit to go directly to a callee at the owner, and is
 // returned. Call 2 is made before the caller's router knows that, and goes through the owner.
-func TestTurnAtTheOwnerStaysBehindAReturnedCallForACredit(t *testing.T) {
+func TestRoundRobinCallDoesNotOvertakeAnEarlierCallThatTheCalleeRefused(t *testing.T) {
 	t.Parallel()
 	s := newOrderFixture()
 	var got []byte

@@ -11,7 +11,7 @@ import (
 )
 
 // Calls skip an unreachable or ejected callee. With failover, the standby stays active after that callee has recovered.
-func TestCalleeWithAHandicapIsPassedOver(t *testing.T) {
+func TestCallsSkipAnUnreachableOrEjectedCallee(t *testing.T) {
 	t.Parallel()
 	key := registry.RecordKey{Realm: "realm1", URI: "p", Session: 1}
 	marks := map[string]func(*control.Machine, uint32){

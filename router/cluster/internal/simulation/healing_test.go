@@ -11,7 +11,7 @@ import (
 
 // After a split, the holder on the larger side stays active, with a term above that of the other side. On a new link, the message with
 // the largest term can overtake the list that shows the holder of that term.
-func TestHolderOfTheLargerSideStaysAfterASplit(t *testing.T) {
+func TestInstanceOnTheLargerSideStaysActiveAfterASplit(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for split := 700 * time.Millisecond; split < 4*time.Second; split += 50 * time.Millisecond {
@@ -40,7 +40,7 @@ func TestHolderOfTheLargerSideStaysAfterASplit(t *testing.T) {
 
 // When a split ends, one of the two holders stays active. In this scenario, the other holder yields while its router prepares its
 // list of registrations, so the changes behind that list show it as active once more.
-func TestChangesBehindAListElectNoThirdInstance(t *testing.T) {
+func TestOneOfTheTwoActiveInstancesStaysActiveWhenASplitHeals(t *testing.T) {
 	t.Parallel()
 	const seed = 201691
 	if err := runRecovery(t, seed).net.failed; err != nil {

@@ -68,14 +68,14 @@ func (s *leaseFixture) watchIncumbent(t *testing.T) {
 	}
 }
 
-func TestIncumbentWithoutAMajorityGetsNoCall(t *testing.T) {
+func TestCalleeWithoutATermGetsNoCallsOnceItsRouterLosesTheMajority(t *testing.T) {
 	t.Parallel()
 	faults := map[string]func(*leaseFixture){
-		"split": func(s *leaseFixture) {
+		"the callee's router is cut off": func(s *leaseFixture) {
 			s.cut(s.holder, s.voter)
 			s.cut(s.holder, s.standby)
 		},
-		"pause": func(s *leaseFixture) { // a resumed router may read a call before its next step
+		"the callee's router is paused": func(s *leaseFixture) { // a resumed router may read a call before its next step
 			s.holder.pause()
 		},
 	}
@@ -95,7 +95,7 @@ func TestIncumbentWithoutAMajorityGetsNoCall(t *testing.T) {
 
 // An incumbent gets no calls once the majority has elected the standby. The incumbent's router gets the declaration when it reaches
 // the voter again, but still cannot reach the standby's router.
-func TestIncumbentGetsNoVoteAfterATermHasBegun(t *testing.T) {
+func TestFormerCalleeGetsNoCallsOnceTheMajorityHasElectedTheStandby(t *testing.T) {
 	t.Parallel()
 	s := newIncumbentFixture()
 	s.cut(s.holder, s.voter)
@@ -111,7 +111,7 @@ func TestIncumbentGetsNoVoteAfterATermHasBegun(t *testing.T) {
 
 // No term begins while the incumbent has open calls, even if another router starts the election. Here the standby's router returns
 // from a split with a declaration that the others have deleted, so its record restarts the election.
-func TestElectionThatAnotherRouterBeginsWaitsForTheIncumbent(t *testing.T) {
+func TestElectionStartedByAnotherRouterWaitsForTheCurrentCalleesOpenCalls(t *testing.T) {
 	t.Parallel()
 	s := newIncumbentFixture()
 	incumbent := s.services[0]

@@ -73,7 +73,7 @@ func (s *leaseFixture) untilStandbyIsActive(t *testing.T) time.Duration {
 
 // The standby waits for the holder's lease to expire, even if the only other router that knew the lease restarts on the standby's side
 // of a split.
-func TestRestartedVoterHonorsTheLeaseThatItForgot(t *testing.T) {
+func TestStandbyWaitsForALeaseThatARestartedRouterHasForgotten(t *testing.T) {
 	t.Parallel()
 	s := newLeaseFixture()
 	s.cut(s.standby, s.holder)
@@ -94,7 +94,7 @@ func TestRestartedVoterHonorsTheLeaseThatItForgot(t *testing.T) {
 
 // A restarted router that has synchronized with all peers knows their leases and votes at once, so a rolling restart delays no
 // takeover.
-func TestRestartedVoterThatHasHeardFromAllVotesAtOnce(t *testing.T) {
+func TestRestartedRouterVotesAtOnceAfterSyncingWithAllPeers(t *testing.T) {
 	t.Parallel()
 	s := newLeaseFixture()
 	s.net.crash(s.voter, false)
@@ -115,7 +115,7 @@ func TestRestartedVoterThatHasHeardFromAllVotesAtOnce(t *testing.T) {
 }
 
 // A restarted router also votes at once if it receives the lists of all others before it reads the cluster size from its documents.
-func TestRestartedVoterThatReadsItsSizeLastVotesAtOnce(t *testing.T) {
+func TestRestartedRouterVotesAtOnceEvenIfItLearnsTheClusterSizeLate(t *testing.T) {
 	t.Parallel()
 	s := newLeaseFixtureOf(3)
 	s.pass(2 * control.LeaseExpiry)
@@ -139,7 +139,7 @@ func TestRestartedVoterThatReadsItsSizeLastVotesAtOnce(t *testing.T) {
 
 // Any three of five routers know every lease between them. So a callee at a restarted router becomes active without waiting for a lost
 // router.
-func TestClaimAtARestartedRouterNeedsOnlyTheOthers(t *testing.T) {
+func TestCalleeAtARestartedRouterBecomesActiveWithoutWaitingForALostRouter(t *testing.T) {
 	t.Parallel()
 	s := newLeaseFixtureOf(5)
 	restarted := s.start()
@@ -157,7 +157,7 @@ func TestClaimAtARestartedRouterNeedsOnlyTheOthers(t *testing.T) {
 }
 
 // A busy router refuses a lease request that has waited for more than half of leaseDuration, and grants the next request.
-func TestJobDoesNotBeginWithALeaseThatIsNearlyOver(t *testing.T) {
+func TestBusyRouterRefusesALeaseRequestThatHasWaitedTooLong(t *testing.T) {
 	t.Parallel()
 	s := newLeaseFixtureOf(3)
 	s.pass(2 * control.LeaseExpiry)
@@ -183,7 +183,7 @@ func TestJobDoesNotBeginWithALeaseThatIsNearlyOver(t *testing.T) {
 
 // The time that a lease request has waited in its session, such as behind a REGISTER, counts against the lease. A late first request
 // is refused, and a late renewal is answered without a further wait.
-func TestLeaseCountsTheWaitOfARequestInItsSession(t *testing.T) {
+func TestTimeThatALeaseRequestWasQueuedCountsAgainstTheLease(t *testing.T) {
 	t.Parallel()
 	s := newLeaseFixtureOf(3)
 	s.pass(2 * control.LeaseExpiry)

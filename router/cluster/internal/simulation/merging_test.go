@@ -12,9 +12,12 @@ import (
 
 // An owner grants no registration while its peers reach a member that it has no link to, as after a split, because it lacks that
 // member's registrations. The wait is bounded.
-func TestOwnerGivesNoPlaceBeforeItHasMetAll(t *testing.T) {
+func TestRegistrationWaitsBrieflyForARouterThatIsNotLinkedYet(t *testing.T) {
 	t.Parallel()
-	for name, met := range map[string]bool{"the missing member connects": true, "the missing member never connects": false} {
+	for name, met := range map[string]bool{
+		"the registration is granted when the missing router connects":             true,
+		"the registration is granted after a timeout if the router never connects": false,
+	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSimNet(1)
 			a, b, c := s.start("a"), s.start("b"), s.start("c")

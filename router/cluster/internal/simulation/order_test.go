@@ -65,7 +65,7 @@ func (s *orderFixture) delayLists(from, to *simNode, d time.Duration) {
 
 // A call does not overtake an earlier call that the owner has returned. The owner returns call 1 after one callee has left and before
 // the next has registered. Call 2 is made while the caller's router knows neither callee.
-func TestCallForAnUnknownCalleeStaysBehindAReturnedCall(t *testing.T) {
+func TestCallsKeepTheirOrderWhileTheOnlyCalleeIsReplaced(t *testing.T) {
 	t.Parallel()
 	s := newOrderFixture()
 	s.register(s.owner, 1)
@@ -186,7 +186,7 @@ func (s *keyFixture) giveRoom(callee *meteredCallee) {
 
 // Calls with one key keep their order while they wait for any of three callees. The first callee with room also has another procedure,
 // for which an earlier call waits.
-func TestCallsOfAMovedKeyKeepTheirOrder(t *testing.T) {
+func TestCallsWithOneRoutingKeyKeepTheirOrderWhenTheyGoToOtherCallees(t *testing.T) {
 	t.Parallel()
 	s := newKeyFixture(3)
 	s.registerAs("x.other", registry.First, s.sessions[s.others[0]], &echo{fail: cluster.ErrBusy})
@@ -203,7 +203,7 @@ func TestCallsOfAMovedKeyKeepTheirOrder(t *testing.T) {
 
 // Calls of a key do not wait for a paused callee. The key's own callee is at its concurrency limit, and the other callee is paused
 // because its router is stopping.
-func TestMovedKeyDoesNotWaitForAPausedCallee(t *testing.T) {
+func TestCallsWithARoutingKeyDoNotWaitForAPausedAlternativeCallee(t *testing.T) {
 	t.Parallel()
 	s := newKeyFixture(2)
 	s.others[0].paused = true
@@ -218,9 +218,9 @@ func TestMovedKeyDoesNotWaitForAPausedCallee(t *testing.T) {
 }
 
 // While the router of the only callee is silent, a call waits instead of bouncing between the caller's router and the owner.
-func TestCallWaitsForASilentCalleeWithoutTravelling(t *testing.T) {
+func TestCallToASilentRouterWaitsInsteadOfBouncingBetweenRouters(t *testing.T) {
 	t.Parallel()
-	for name, fromNotices := range map[string]bool{"all routers notice the silence": true, "only the owner notices the silence": false} {
+	for name, fromNotices := range map[string]bool{"all routers notice the silence": true, "only the router that owns the procedure notices the silence": false} {
 		t.Run(name, func(t *testing.T) {
 			s := newOrderFixture()
 			callee := s.register(s.third, 1)
@@ -253,7 +253,7 @@ func TestCallWaitsForASilentCalleeWithoutTravelling(t *testing.T) {
 // A call that uses a credit does not overtake an earlier call that goes through the owner. Calls 1 and 3 wait behind a call of another
 // procedure, and call 2 of another caller waits for room. A second callee joins. Call 1 goes through the owner, and call 3 gets a
 // credit that call 2 has asked for.
-func TestCallForACreditStaysBehindOneThatGoesThroughTheOwner(t *testing.T) {
+func TestDirectCallDoesNotOvertakeAnEarlierCallRoutedViaAThirdRouter(t *testing.T) {
 	t.Parallel()
 	s := &keyFixture{orderFixture: newOrderFixture()}
 	full := &echo{fail: cluster.ErrBusy}

@@ -9,7 +9,7 @@ import (
 
 // A busy replica keeps its slots as long as it sends heartbeats, even beyond the timeout for a silent owner. A replica that sends
 // none, or is paused, is replaced. Two replicas never act as the owner at once.
-func TestBusyOwnerKeepsItsSlots(t *testing.T) {
+func TestBusyRouterKeepsOwningItsSlotsAsLongAsItSendsHeartbeats(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name           string
@@ -49,7 +49,7 @@ func TestBusyOwnerKeepsItsSlots(t *testing.T) {
 	}
 }
 
-func TestOwnershipNoticesFlaw(t *testing.T) {
+func TestPlantedFlawInTheOwnershipCheckYieldsTwoOwnersOfASlot(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
 	w := watchSlot(0, registry.FlawNoOwnershipCheck)
@@ -109,7 +109,7 @@ func (w *slotWatch) sample() {
 
 // The owner reclaims its slot if a claimant is lost after one member has promised it the slot, and before the owner has heard of the
 // claim.
-func TestOwnerReclaimsASlotThatIsPromisedToALostMember(t *testing.T) {
+func TestRouterReclaimsItsSlotWhenTheRouterThatClaimedItCrashes(t *testing.T) {
 	t.Parallel()
 	w := watchSlot(0, registry.FlawNone)
 	promiser := w.net.nodes[1]

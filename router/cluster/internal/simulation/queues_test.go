@@ -47,7 +47,7 @@ func slotCall(n byte) *cluster.Call {
 	return &cluster.Call{URI: "x.slot", Caller: &holdCaller{answered: make(answered, 1)}, Payload: wamp.Payload{Args: []byte{n}}}
 }
 
-func TestAuditFreesTheSlotOfALostCancellation(t *testing.T) {
+func TestPeriodicCheckFreesTheCalleeWhenACancellationIsLost(t *testing.T) {
 	t.Parallel()
 	s, a, callee := slotPair()
 	first := slotCall(1)
@@ -63,7 +63,7 @@ func TestAuditFreesTheSlotOfALostCancellation(t *testing.T) {
 	}
 }
 
-func TestLostCallGoesBeforeThoseThatWait(t *testing.T) {
+func TestResentCallIsDeliveredBeforeQueuedCalls(t *testing.T) {
 	t.Parallel()
 	s, a, callee := slotPair()
 	a.realm.Call(slotCall(1))
@@ -77,7 +77,7 @@ func TestLostCallGoesBeforeThoseThatWait(t *testing.T) {
 	}
 }
 
-func TestLostCallDoesNotPutItsRouterBehindOthers(t *testing.T) {
+func TestResentCallIsDeliveredBeforeNewerCallsOfAnotherRouter(t *testing.T) {
 	t.Parallel()
 	s, a, callee := slotPair()
 	c := s.start("c")
@@ -97,7 +97,7 @@ func TestLostCallDoesNotPutItsRouterBehindOthers(t *testing.T) {
 	}
 }
 
-func TestCreditOfACanceledCallGoesToTheOldestCall(t *testing.T) {
+func TestOldestQueuedCallOfAnyRouterIsNextWhenAQueuedCallIsCanceled(t *testing.T) {
 	t.Parallel()
 	s, a, callee := slotPair()
 	c := s.start("c")
@@ -121,7 +121,7 @@ func TestCreditOfACanceledCallGoesToTheOldestCall(t *testing.T) {
 	}
 }
 
-func TestRecallDoesNotUseTheHold(t *testing.T) {
+func TestQueuedCallGetsItsFullHoldTimeAfterItsCalleeLeaves(t *testing.T) {
 	t.Parallel()
 	const hold = 2 * time.Second
 	s, a, callee := slotPair()
@@ -171,7 +171,7 @@ func (c *orderedCallee) Release(_ wamp.ID, caller cluster.Caller) {
 	c.got = append(c.got, c.early[caller])
 }
 
-func TestLostCallDoesNotOvertakeAnEarlierCall(t *testing.T) {
+func TestResentCallDoesNotOvertakeAnEarlierCall(t *testing.T) {
 	t.Parallel()
 	s := newSimNet(1)
 	nodes := []*simNode{s.start("a"), s.start("b"), s.start("c")}

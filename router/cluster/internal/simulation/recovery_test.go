@@ -16,9 +16,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/servicetest"
 )
 
-// TestSimulationOfRecoveries checks the choice of the active instance: a healthy instance serves whatever has happened
-// before (P9), and the service moves only for a reason that the manual names.
-func TestSimulationOfRecoveries(t *testing.T) {
+// TestSimulationEndsWithAHealthyInstanceServingAfterRandomFailures checks the choice of the active instance: a healthy instance serves
+// whatever has happened before (P9), and the service moves only for a reason that the manual names.
+func TestSimulationEndsWithAHealthyInstanceServingAfterRandomFailures(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 30, 200, 2000)
 	total := countEvents(t, seeds, runRecovery)

@@ -25,16 +25,16 @@ const (
 	resizeFor = 14 * time.Second
 )
 
-// TestSimulationOfResizing changes the size of a cluster in Majority mode. Without faults, the term must not change and the job must
-// not stop. With faults, P8 must hold.
-func TestSimulationOfResizing(t *testing.T) {
+// TestSimulationOfResizingTheClusterKeepsOneActiveInstance changes the size of a cluster in Majority mode. Without faults, the term
+// must not change and the job must not stop. With faults, P8 must hold.
+func TestSimulationOfResizingTheClusterKeepsOneActiveInstance(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 4, 24, 200)
-	t.Run("planned scaling", func(t *testing.T) { eachSeed(t, seeds[:max(len(seeds)/8, 1)], &simStats{}, runOrdinaryResizing) })
-	t.Run("scaling under faults", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, runResizingWithFaults) })
+	t.Run("scaling without faults keeps the term and the job", func(t *testing.T) { eachSeed(t, seeds[:max(len(seeds)/8, 1)], &simStats{}, runOrdinaryResizing) })
+	t.Run("scaling during splits and restarts never activates two instances", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, runResizingWithFaults) })
 }
 
-func TestSimulationNoticesFlawOfLinkChecks(t *testing.T) {
+func TestSimulationNoticesAPlantedFlawInTheLinkCheck(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
 	for seed := range uint64(200) {

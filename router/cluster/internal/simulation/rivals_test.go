@@ -11,7 +11,7 @@ import (
 )
 
 // An owner revokes no registration until it has the lists of all members, because the oldest registration may be on a missing list.
-func TestOwnerRevokesNobodyBeforeItKnowsAll(t *testing.T) {
+func TestDuplicateRegistrationIsRevokedOnlyAfterAllRoutersHaveSynced(t *testing.T) {
 	t.Parallel()
 	s := newSimNet(1)
 	a := s.start("a")
@@ -39,7 +39,7 @@ func TestOwnerRevokesNobodyBeforeItKnowsAll(t *testing.T) {
 
 // If an older registration of a single procedure appears while a REGISTER waits for confirmation, that REGISTER fails with
 // procedure_already_exists. The session does not get REGISTERED followed by a revocation.
-func TestRivalIsRefusedBeforeItIsConfirmed(t *testing.T) {
+func TestPendingDuplicateRegistrationIsRefusedInsteadOfConfirmedAndRevoked(t *testing.T) {
 	t.Parallel()
 	s := newSimNet(1)
 	a := s.start("a")

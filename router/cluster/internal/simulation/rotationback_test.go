@@ -30,7 +30,7 @@ func (c recordingCallee) Deliver(d *cluster.Delivery) error {
 
 // Only the owner knows the turns that went to its own callees. When it returns after being declared dead, the rotation continues after
 // those turns, unless another owner has dealt turns meanwhile.
-func TestRotationGoesOnAfterTheLastTurnOfAnOwnerThatIsBack(t *testing.T) {
+func TestRoundRobinContinuesInOrderWhenARouterReturnsAfterBeingDeclaredDead(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		meanwhile int // the number of calls that another owner routes while the first owner is considered dead

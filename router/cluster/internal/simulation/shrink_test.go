@@ -7,12 +7,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// TestSimulationOfShrinking takes a cluster with Majority from three routers to one, with any values of linkTimeout.
-func TestSimulationOfShrinking(t *testing.T) {
+// TestSimulationOfShrinkingToOneRouterKeepsOneActiveInstance takes a cluster with Majority from three routers to one, with any values
+// of linkTimeout.
+func TestSimulationOfShrinkingToOneRouterKeepsOneActiveInstance(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 4, 4, 25)
-	t.Run("planned scaling", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, runOrdinaryShrinking) })
-	t.Run("only a replaced holder remains", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, runShrinkingToAReplacedHolder) })
+	t.Run("scaling down without faults keeps the term and the job", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, runOrdinaryShrinking) })
+	t.Run("only the frozen router of a replaced instance remains", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, runShrinkingToAReplacedHolder) })
 }
 
 // newShrinkingFixture returns a cluster whose first router has the active instance and the job.

@@ -20,13 +20,13 @@ var (
 	simRepeats = flag.Uint64("sim.repeats", 3, "how many seeds are run twice and compared")
 	simCalm    = flag.Bool("sim.calm", false, "run the load without faults, so that almost no exception applies")
 	simFocus   = flag.Bool("sim.focus", false, "put the whole load on a few procedures with few callees, so that rare races are frequent")
-	simOnly    = flag.String("sim.only", "", "in TestSimulationOfEditedServices, count only failures that contain this text")
+	simOnly    = flag.String("sim.only", "", "in TestSimulationOfRandomServiceEditsKeepsAllGuarantees, count only failures that contain this text")
 	simGoOn    = flag.Bool("sim.goon", false, "go on after a seed failed")
 )
 
-// TestSimulation runs clusters of three, five and nine routers through crashes, restarts, pauses, splits and a steady load of calls
-// and registrations, and checks the guarantees P1 to P7. The run of a seed is deterministic.
-func TestSimulation(t *testing.T) {
+// TestSimulationOfCallsKeepsAllGuaranteesUnderRandomFaults runs clusters of three, five and nine routers through crashes, restarts,
+// pauses, splits and a steady load of calls and registrations, and checks the guarantees P1 to P7. The run of a seed is deterministic.
+func TestSimulationOfCallsKeepsAllGuaranteesUnderRandomFaults(t *testing.T) {
 	seeds := testrun.Seeds(t, 8, 30, 200)
 	var total simStats
 	failed := eachSeed(t, seeds, &total, func(seed uint64, options ...simOption) *simCluster {
@@ -85,7 +85,7 @@ func eachSeed(t *testing.T, seeds []uint64, total *simStats, run func(uint64, ..
 func traced(w *simCluster) { w.net.tracing = true }
 
 // Two runs of one seed produce the same trace, so that a failure can be replayed.
-func TestSimulationRepeatsItself(t *testing.T) {
+func TestSimulationRepeatsItselfExactlyForTheSameSeed(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for seed := uint64(1); seed <= *simRepeats; seed++ {

@@ -11,7 +11,7 @@ import (
 // Each mechanism of the call path is switched off in turn, and the generated load must then break the rule that the mechanism
 // enforces. If no rule breaks, either no guarantee needs the mechanism, or the judge allows too many exceptions. A flaw applies to the
 // whole process, so the test is not parallel.
-func TestSimulationNoticesFlawsOfCalls(t *testing.T) {
+func TestSimulationNoticesEachPlantedFlawInCallRouting(t *testing.T) {
 	needFlaws(t)
 	const seeds = 200
 	calm := available(simFaults{})
@@ -23,16 +23,16 @@ func TestSimulationNoticesFlawsOfCalls(t *testing.T) {
 		rule string
 		with simOption
 	}{
-		{"a rotation does not advance", flaw.StuckRotation, "P2", calm},
+		{"round robin does not advance to the next callee", flaw.StuckRotation, "P2", calm},
 		{"a call without a callee is not held", flaw.NoHold, "for its hold", calm},
 		{"a new call bypasses the queue", flaw.QueueBypass, "P7 (order)", calm},
 		{"a refused call loses its position in the queue", flaw.LostPosition, "P7 (order)", calm},
 		{"a waiting call ignores its routing key", flaw.RoutingKeyIgnored, "P3 (key)", calm},
 		{"free capacity goes to the newest request", flaw.UnfairArbiter, "P5 (fairness)", calm},
-		{"credit requests are not repeated", flaw.NoCreditRequestRenewal, "P5", severed},
+		{"lost requests for a callee's capacity are not repeated", flaw.NoCreditRequestRenewal, "P5", severed},
 		{"later calls overtake a refused call", flaw.OvertakesRefusedCall, "P7 (order)", calm},
-		{"a queue resends while calls are in flight", flaw.ResendsWithCallsInFlight, "P7 (order)", calm},
-		{"calls switch to a new path too early", flaw.EarlyPathSwitch, "P7 (order)", available(simFaults{join: time.Second, leave: time.Second})},
+		{"a queue resends calls before the earlier ones have returned", flaw.ResendsWithCallsInFlight, "P7 (order)", calm},
+		{"calls take a new route before those on the old route have arrived", flaw.EarlyPathSwitch, "P7 (order)", available(simFaults{join: time.Second, leave: time.Second})},
 		{"a call is rerouted because a connection is full", flaw.ReroutesOnFullConnection, "P7 (order)", calm},
 		{"calls to different procedures of a callee are not ordered", flaw.NoCrossProcedureOrdering, "P7 (order)", calm},
 		{"the queue of a pattern ignores calls queued under their URIs", flaw.NoPatternQueueMerge, "P7 (order)", calm},

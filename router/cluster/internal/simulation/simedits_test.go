@@ -47,8 +47,8 @@ type simEditedRouter struct {
 	quorum int
 }
 
-// TestSimulationOfEditedServices runs the scenarios of package servicetest on simulated routers.
-func TestSimulationOfEditedServices(t *testing.T) {
+// TestSimulationOfRandomServiceEditsKeepsAllGuarantees runs the scenarios of package servicetest on simulated routers.
+func TestSimulationOfRandomServiceEditsKeepsAllGuarantees(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 0, 16, 200)
 	total := countEvents(t, seeds, runEdits)
@@ -57,7 +57,7 @@ func TestSimulationOfEditedServices(t *testing.T) {
 	}
 }
 
-func TestSimulationOfEditedServicesRepeatsItself(t *testing.T) {
+func TestSimulationOfServiceEditsRepeatsItselfExactlyForTheSameSeed(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for seed := range *simRepeats {

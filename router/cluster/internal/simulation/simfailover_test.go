@@ -269,8 +269,9 @@ func (w *simFailover) judgeQuiet() {
 	}
 }
 
-// TestSimulationOfFailover checks P8, and that every procedure has exactly one active callee after the faults.
-func TestSimulationOfFailover(t *testing.T) {
+// TestSimulationOfFailoverKeepsOneActiveCalleeUnderRandomFaults checks P8, and that every procedure has exactly one active callee after
+// the faults.
+func TestSimulationOfFailoverKeepsOneActiveCalleeUnderRandomFaults(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 0, 12, 200)
 	var activations, leases atomic.Int64
@@ -286,11 +287,12 @@ func TestSimulationOfFailover(t *testing.T) {
 	}
 }
 
-func TestSimulationNoticesFlawsOfFailover(t *testing.T) {
+func TestSimulationNoticesEachPlantedFlawInFailover(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
 	for name, flaw := range map[string]registry.Flaw{
-		"a term outlasts its majority": registry.FlawEndlessTerm, "members vote for every claim": registry.FlawBlindVote,
+		"an instance stays active after it has lost its majority":          registry.FlawEndlessTerm,
+		"routers vote for a candidate although another instance is active": registry.FlawBlindVote,
 	} {
 		t.Run(name, func(t *testing.T) {
 			expectViolation(t, "both get calls", flaw, 200, simFaults{split: 4 * time.Second, oneWay: 700 * time.Millisecond, slow: time.Second})

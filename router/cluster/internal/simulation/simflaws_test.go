@@ -9,7 +9,7 @@ import (
 )
 
 // The judge detects each disabled mechanism behind the guarantees. This shows that the judge does not allow too many exceptions.
-func TestSimulationNoticesFlaws(t *testing.T) {
+func TestSimulationNoticesEachPlantedFlawInTheClusterProtocol(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
 	for _, c := range []struct {
@@ -19,18 +19,21 @@ func TestSimulationNoticesFlaws(t *testing.T) {
 		seeds uint64 // the number of seeds to try
 		with  simOption
 	}{
-		{"routers deliver the calls of a replaced owner", registry.FlawNoFence, 8, 100, available(simFaults{flap: time.Second, oneWay: time.Second, slow: time.Second})},
-		{"a new owner begins the rotation anew", registry.FlawRotationReset, 1, 5, withFaults(simFaults{crash: time.Second, join: time.Second})},
-		{"a gap in a list is not filled", registry.FlawNoPull, 1, 5, lossy},
-		{"members that were lost are not looked for", registry.FlawNoRejoin, 1, 5, withFaults(simFaults{split: time.Second})},
-		{"a restarted member keeps its old name", registry.FlawReusedName, 1, 20, withFaults(simFaults{crash: time.Second})},
+		{
+			"calls are accepted from a router that no longer owns the procedure",
+			registry.FlawNoFence, 8, 100, available(simFaults{flap: time.Second, oneWay: time.Second, slow: time.Second}),
+		},
+		{"round robin restarts when another router takes over the procedure", registry.FlawRotationReset, 1, 5, withFaults(simFaults{crash: time.Second, join: time.Second})},
+		{"lost changes of a router's registrations are not fetched again", registry.FlawNoPull, 1, 5, lossy},
+		{"routers do not reconnect after a split", registry.FlawNoRejoin, 1, 5, withFaults(simFaults{split: time.Second})},
+		{"a restarted router reuses its member id", registry.FlawReusedName, 1, 20, withFaults(simFaults{crash: time.Second})},
 		{"REGISTERED does not wait for the other routers", registry.FlawNoAcks, 1, 5, withFaults(simFaults{sever: time.Second})},
-		{"an owner without a majority keeps acting", registry.FlawNoLease, 1, 20, majority(simFaults{split: 2 * time.Second})},
-		{"two callees of a single procedure stay", registry.FlawNoRevocation, 1, 20, available(simFaults{split: 2 * time.Second})},
-		{"a member is given up although others reach it", registry.FlawNoWitness, 1, 20, available(simFaults{oneWay: 500 * time.Millisecond})},
+		{"a router in the minority keeps owning procedures", registry.FlawNoLease, 1, 20, majority(simFaults{split: 2 * time.Second})},
+		{"a second callee of a procedure with invoke single is not revoked", registry.FlawNoRevocation, 1, 20, available(simFaults{split: 2 * time.Second})},
+		{"a router is declared dead although others reach it", registry.FlawNoWitness, 1, 20, available(simFaults{oneWay: 500 * time.Millisecond})},
 		{"calls on different paths overtake each other", registry.FlawNoMarks, 1, 5, available(simFaults{})},
-		{"an ejected callee gets no more calls", registry.FlawNoReadmission, 1, 5, failing},
-		{"other members do not know that a callee is ejected", registry.FlawSecretEjection, 1, 5, failing},
+		{"an ejected callee is never readmitted", registry.FlawNoReadmission, 1, 5, failing},
+		{"other routers are not told that a callee is ejected", registry.FlawSecretEjection, 1, 5, failing},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

@@ -29,7 +29,7 @@ func renamed(before map[registry.ProcedureKey]registry.Declaration, from, to str
 
 // A service has one active instance even if its instances register different procedures, at routers that know the service under
 // different names.
-func TestServiceUnderTwoNamesHasOneActiveInstance(t *testing.T) {
+func TestServiceHasOneActiveInstanceWhileRoutersKnowItUnderTwoNames(t *testing.T) {
 	t.Parallel()
 	w := newSimFailover(1, simLeaseDuration)
 	s := w.net
@@ -62,7 +62,7 @@ func TestServiceUnderTwoNamesHasOneActiveInstance(t *testing.T) {
 
 // A former holder does not regain a renamed service. It returns from a split while the router of its successor is too busy to vote or
 // to send its list.
-func TestFormerHolderDoesNotRecoverARenamedService(t *testing.T) {
+func TestInstanceReturningFromASplitDoesNotRegainARenamedService(t *testing.T) {
 	t.Parallel()
 	w := newSimFailover(1, simLeaseDuration)
 	s := w.net

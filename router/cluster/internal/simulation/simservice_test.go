@@ -135,7 +135,7 @@ func (w *simFailover) judgeQuietServices(n *simNode) {
 	}
 }
 
-func TestSimulationNoticesFlawsOfServices(t *testing.T) {
+func TestSimulationNoticesEachPlantedFlawInServiceElections(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
 	for failure, flaw := range map[string]registry.Flaw{"both get calls of the service": registry.FlawSplitService, "has the lease": registry.FlawIgnoredLease} {

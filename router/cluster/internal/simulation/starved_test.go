@@ -17,17 +17,20 @@ import (
 // starvedFor is how long routers are starved. It exceeds both a lease and the time for which a call waits for an owner.
 const starvedFor = 16 * time.Second
 
-// TestSimulationOfStarvedRouters simulates repeated pauses that break no link. Without other faults, no term may change and no call
-// may fail. With other faults, all guarantees must hold.
-func TestSimulationOfStarvedRouters(t *testing.T) {
+// TestSimulationOfCPUStarvedRoutersKeepsAllGuarantees simulates repeated pauses that break no link. Without other faults, no term may
+// change and no call may fail. With other faults, all guarantees must hold.
+func TestSimulationOfCPUStarvedRoutersKeepsAllGuarantees(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 6, 6, 25) // six seeds cover each kind of starvedFixture
 	for name, run := range map[string]simRun{
-		"term": runStarvedTerm, "rotation": runStarvedRotation, "failover": runStarvedFailover,
-		"edits": runStarvedEdits, "calls": runStarvedCalls,
+		"the active instance keeps its term":                    runStarvedTerm,
+		"round-robin calls succeed in order":                    runStarvedRotation,
+		"failover keeps one active callee under further faults": runStarvedFailover,
+		"service edits keep their guarantees":                   runStarvedEdits,
+		"calls keep their guarantees under further faults":      runStarvedCalls,
 	} {
 		t.Run(name, func(t *testing.T) {
-			if name != "term" && name != "rotation" {
+			if name != "the active instance keeps its term" && name != "round-robin calls succeed in order" {
 				testrun.Need(t, testrun.Gate)
 			}
 			eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simCluster { return run(t, seed, options...) })
@@ -223,7 +226,7 @@ func runStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simClu
 }
 
 // A starved owner that resumes deals turns at once, but grants no registration. In Majority mode it does neither.
-func TestStarvedOwnerDealsBeforeItsCheck(t *testing.T) {
+func TestCPUStarvedRouterRoutesCallsButGrantsNoRegistrationOnResuming(t *testing.T) {
 	t.Parallel()
 	for _, quorum := range []int{0, 3} {
 		w := watchSlot(quorum, registry.FlawNone)
@@ -248,7 +251,7 @@ func TestStarvedOwnerDealsBeforeItsCheck(t *testing.T) {
 }
 
 // Starved routers take over the slots of a lost router, although a claim takes several round trips, each of which spans a pause.
-func TestStarvedRoutersTakeTheSlotsOfALostOne(t *testing.T) {
+func TestCPUStarvedRoutersTakeOverTheSlotsOfACrashedRouter(t *testing.T) {
 	t.Parallel()
 	s := newStarvedFixture(1, available, nil)
 	s.begin()

@@ -12,7 +12,7 @@ import (
 // The oldest of equal standbys succeeds an active instance that has a procedure which they lack. That instance crashes at about the
 // time at which the routers compare the procedures of their instances again. So only one router may have noticed that no instance has
 // more procedures than its standby.
-func TestOldestOfEqualStandbysSucceedsAnInstanceWithMoreProcedures(t *testing.T) {
+func TestOldestStandbyTakesOverWhenAnInstanceWithMoreProceduresCrashes(t *testing.T) {
 	t.Parallel()
 	for delay := 90 * time.Millisecond; delay < 160*time.Millisecond; delay += 10 * time.Millisecond {
 		w := newSimFailover(1, simLeaseDuration)

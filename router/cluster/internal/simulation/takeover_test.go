@@ -12,10 +12,10 @@ import (
 )
 
 // A router whose own links fail reports no takeover. The callee at b is active and healthy throughout, and only the links of a fail.
-func TestOwnLinksMakeNoTakeOver(t *testing.T) {
+func TestRouterWhoseOwnLinksFailReportsNoTakeOver(t *testing.T) {
 	t.Parallel()
 	key := registry.ProcedureKey{Realm: "realm1", URI: "p"}
-	for _, fault := range []string{"stopping", "silent link", "paused"} {
+	for _, fault := range []string{"the router is stopping", "a link of the router is silent", "the router was paused"} {
 		for _, failover := range []*registry.Failover{nil, {FinishWithin: time.Minute}} {
 			t.Run(fmt.Sprint(fault, ", failover ", failover != nil), func(t *testing.T) {
 				s := newSimNet(1)
@@ -23,7 +23,7 @@ func TestOwnLinksMakeNoTakeOver(t *testing.T) {
 				a, b, c := s.start("a"), s.start("b"), s.start("c")
 				s.run(s.now.Add(2 * time.Second))
 				hosts := []*simNode{b, c, a}
-				if fault == "stopping" { // a stopping router has no sessions left
+				if fault == "the router is stopping" { // a stopping router has no sessions left
 					hosts = hosts[:2]
 				}
 				for i, n := range hosts {
@@ -48,11 +48,11 @@ func TestOwnLinksMakeNoTakeOver(t *testing.T) {
 					}
 				}
 				switch fault {
-				case "silent link":
+				case "a link of the router is silent":
 					m.SetLinkSilent(b.id, true)
 					check()
 					m.SetLinkSilent(b.id, false)
-				case "paused":
+				case "the router was paused":
 					m.SetTime(m.Now.Add(time.Minute))
 					fallthrough
 				default:

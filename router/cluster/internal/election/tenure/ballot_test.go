@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-func TestClaimAsksEachRouterOnceAndWaitsForAll(t *testing.T) {
+func TestCandidateAsksEachRouterForItsVoteOnceAndWaitsForAll(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.count(Pending)
@@ -25,7 +25,7 @@ func TestClaimAsksEachRouterOnceAndWaitsForAll(t *testing.T) {
 	expect(t, "further requests", len(take[*VoteRequest](b)), 0)
 }
 
-func TestSilentRouterDelaysAClaimForVoteWait(t *testing.T) {
+func TestSilentRouterDelaysAnElectionOnlyUntilTheVoteTimeout(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.count(Pending)
@@ -39,7 +39,7 @@ func TestSilentRouterDelaysAClaimForVoteWait(t *testing.T) {
 	b.count(Won)
 }
 
-func TestVotesLastForVoteLife(t *testing.T) {
+func TestElectionRestartsIfAVoteArrivesAfterItsTTL(t *testing.T) {
 	for age, want := range map[time.Duration]Progress{VoteTTL - 1: Won, VoteTTL: Restarted} {
 		b := newFixture(t)
 		linkDown(b.r2)
@@ -51,7 +51,7 @@ func TestVotesLastForVoteLife(t *testing.T) {
 	}
 }
 
-func TestClaimThatIsNotStrictNeedsNoVotes(t *testing.T) {
+func TestCandidateWinsWithoutVotesIfNoMajorityIsRequired(t *testing.T) {
 	for _, quorum := range []int64{0, 3} {
 		b := newFixture(t)
 		b.table.Quorum.Store(quorum)
@@ -73,7 +73,7 @@ func TestClaimThatIsNotStrictNeedsNoVotes(t *testing.T) {
 	}
 }
 
-func TestClaimNeedsTheVoteOfItsOwnRouter(t *testing.T) {
+func TestCandidateCannotWinAMajorityElectionIfItsOwnRouterVotedForARival(t *testing.T) {
 	for strict, want := range map[bool]Progress{true: Pending, false: Won} {
 		b := newFixture(t)
 		b.exclusive = strict
@@ -90,7 +90,7 @@ func TestClaimNeedsTheVoteOfItsOwnRouter(t *testing.T) {
 	}
 }
 
-func TestRefusedClaimAsksAgainAfterAPause(t *testing.T) {
+func TestRefusedVoteIsRequestedAgainAfterADelay(t *testing.T) {
 	for _, granted := range []bool{false, true} { // the claim also asks again after a vote that is granted but not binding
 		b := newFixture(t)
 		b.claim()
@@ -108,7 +108,7 @@ func TestRefusedClaimAsksAgainAfterAPause(t *testing.T) {
 	}
 }
 
-func TestPauseGrowsWithTheAgeOfAPhase(t *testing.T) {
+func TestVoteRetryDelayGrowsOverTimeAndResetsInTheNextPhase(t *testing.T) {
 	b := newFixture(t)
 	b.win()
 	pause := func() time.Duration {
@@ -128,7 +128,7 @@ func TestPauseGrowsWithTheAgeOfAPhase(t *testing.T) {
 	expect(t, "the pause in the next phase", pause(), minVoteRetryDelay)
 }
 
-func TestVoteThatIsNotBindingEndsTheWaitForItsRouter(t *testing.T) {
+func TestCandidateStopsWaitingForARouterThatSentANonBindingVote(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.answer(b.r1, true, true)
@@ -143,7 +143,7 @@ func TestVoteThatIsNotBindingEndsTheWaitForItsRouter(t *testing.T) {
 	b.count(Pending) // the claim still waits, because r1 may refuse its vote
 }
 
-func TestClaimKeepsItsVotesWhenOtherFieldsChange(t *testing.T) {
+func TestCandidateKeepsItsVotesWhenUnrelatedFieldsOfItsRecordChange(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.answer(b.r1, true, true)
@@ -155,7 +155,7 @@ func TestClaimKeepsItsVotesWhenOtherFieldsChange(t *testing.T) {
 	expect(t, "tenures in the scope state", len(scopeState.tenures), 1)
 }
 
-func TestClaimWaitsForAHolderAndThenGetsANewTerm(t *testing.T) {
+func TestCandidateWaitsForTheActiveInstanceAndThenRestartsWithANewTerm(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.count(Pending)
@@ -171,7 +171,7 @@ func TestClaimWaitsForAHolderAndThenGetsANewTerm(t *testing.T) {
 	b.count(Pending) // the restart of the claim has also restarted its wait for r1
 }
 
-func TestClaimThatIsNotStrictIgnoresAHolderOutOfReach(t *testing.T) {
+func TestCandidateIgnoresAnUnreachableActiveInstanceIfNoMajorityIsRequired(t *testing.T) {
 	b := newFixture(t)
 	b.exclusive = false
 	b.list(theirs, b.r1, standing.Active, 1)
@@ -183,7 +183,7 @@ func TestClaimThatIsNotStrictIgnoresAHolderOutOfReach(t *testing.T) {
 	b.count(Won)
 }
 
-func TestTermIsAboveAllThatAreKnown(t *testing.T) {
+func TestCandidateRestartsWithATermAboveAllKnownTerms(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.OnVote(b.r1, &Vote{Ended: b.term() - 1})
@@ -197,7 +197,7 @@ func TestTermIsAboveAllThatAreKnown(t *testing.T) {
 	expect(t, "the term", b.term(), held+1)
 }
 
-func TestLargestTermIsThatOfAHolder(t *testing.T) {
+func TestLargestKnownTermIgnoresCandidatesThatHaveNotWon(t *testing.T) {
 	for phase, want := range map[standing.Phase]uint64{standing.Claiming: 0, standing.Active: 7, standing.HandedOver: 7} {
 		b := newFixture(t)
 		b.list(theirs, b.r1, phase, 7)
@@ -207,7 +207,7 @@ func TestLargestTermIsThatOfAHolder(t *testing.T) {
 	}
 }
 
-func TestRouterThatHasJustStartedCannotWin(t *testing.T) {
+func TestCandidateAtAJustStartedRouterCannotWinYet(t *testing.T) {
 	b := justStarted(t)
 	b.pass(VoteTTL - 1)
 	b.claim()
@@ -225,21 +225,21 @@ func TestRouterThatHasJustStartedCannotWin(t *testing.T) {
 	b.count(Won)
 }
 
-func TestRecordThatDeviatesVoidsTheBallot(t *testing.T) {
+func TestCandidateLosesItsVotesIfItsRecordDiffersFromWhatWasVotedOn(t *testing.T) {
 	for name, deviate := range map[string]func(b *fixture){
-		"the record has another term than the ballot":  func(b *fixture) { b.list(ours, b.self, standing.Active, b.term()+1) },
-		"the record has another scope than the ballot": func(b *fixture) { b.listWith(ours, b.self, standing.Active, b.term(), scopePrefix) },
-		"the holder begins a new claim":                func(b *fixture) { b.BeginVoting(ours, scopeA) },
-		"the record becomes active without winning": func(b *fixture) {
+		"the published term differs from the voted term":            func(b *fixture) { b.list(ours, b.self, standing.Active, b.term()+1) },
+		"the published procedures differ from the voted procedures": func(b *fixture) { b.listWith(ours, b.self, standing.Active, b.term(), scopePrefix) },
+		"the active instance begins a new election":                 func(b *fixture) { b.BeginVoting(ours, scopeA) },
+		"the candidate becomes active without winning": func(b *fixture) {
 			b.claim()
 			b.answer(b.r1, true, true)
 			b.list(ours, b.self, standing.Active, b.term())
 		},
-		"the record returns from HandedOver to Active": func(b *fixture) {
+		"the instance becomes active again after handing over": func(b *fixture) {
 			b.list(ours, b.self, standing.HandedOver, b.term())
 			b.list(ours, b.self, standing.Active, b.term())
 		},
-		"a winner is handed over before it becomes active": func(b *fixture) {
+		"the winner hands over before it becomes active": func(b *fixture) {
 			b.claim()
 			b.answer(b.r1, true, true)
 			b.answer(b.r2, true, true)
@@ -247,7 +247,7 @@ func TestRecordThatDeviatesVoidsTheBallot(t *testing.T) {
 			b.list(ours, b.self, standing.HandedOver, b.term())
 			b.list(ours, b.self, standing.Active, b.term())
 		},
-		"the holder returns to Claiming and then to Active": func(b *fixture) {
+		"the active instance becomes a candidate and then active again": func(b *fixture) {
 			b.list(ours, b.self, standing.Claiming, b.term())
 			b.list(ours, b.self, standing.Active, b.term())
 		},
@@ -264,7 +264,7 @@ func TestRecordThatDeviatesVoidsTheBallot(t *testing.T) {
 	}
 }
 
-func TestOnlyAPublishedClaimIsCounted(t *testing.T) {
+func TestVotesAreCountedOnlyAfterTheCandidacyIsPublished(t *testing.T) {
 	b := newFixture(t)
 	b.BeginVoting(ours, scopeA)
 	b.count(Blocked)
@@ -285,7 +285,7 @@ func TestOnlyAPublishedClaimIsCounted(t *testing.T) {
 	b.count(Blocked)
 }
 
-func TestHolderIsBackedOnNewLinksUntilItLosesItsMajority(t *testing.T) {
+func TestActiveInstanceGetsVotesOnNewLinksOnlyWhileItHasAMajority(t *testing.T) {
 	b := newFixture(t)
 	b.win()
 	linkDown(b.r1)
@@ -314,7 +314,7 @@ func TestVoteOfADroppedRouterIsForgotten(t *testing.T) {
 	expect(t, "the vote", b.Votes(ours)[0], registry.Vote{Member: b.r1, Links: 1})
 }
 
-func TestHolderWhoseElectionBecomesStrictGetsVoteWait(t *testing.T) {
+func TestActiveInstanceGetsTimeToCollectVotesWhenAMajorityBecomesRequired(t *testing.T) {
 	b := newFixture(t)
 	b.exclusive = false
 	b.win()
@@ -334,7 +334,7 @@ func TestHolderWhoseElectionBecomesStrictGetsVoteWait(t *testing.T) {
 	expect(t, "the holder has a majority", b.KeepsMajority(ours), true)
 }
 
-func TestHolderWithoutATermIsBackedAndGetsNoLease(t *testing.T) {
+func TestActiveInstanceWithoutATermGetsVotesButNoLease(t *testing.T) {
 	b := newFixture(t)
 	b.list(ours, b.self, standing.Active, 0)
 	expect(t, "the holder stays active", b.KeepsMajority(ours), true)

@@ -21,7 +21,7 @@ func (b *fixture) acknowledge(from *registry.Member, r Renewal) {
 
 func allJobs(Key) bool { return true }
 
-func TestRenewalIsConfirmedByAMajority(t *testing.T) {
+func TestLeaseRenewalIsConfirmedOnlyWhenAMajorityAcknowledgesIt(t *testing.T) {
 	b := newFixture(t)
 	b.acknowledge(b.r1, Renewal{serial: 9}) // an acknowledgment that arrives before any claim must be ignored
 	b.win()
@@ -40,15 +40,15 @@ func TestRenewalIsConfirmedByAMajority(t *testing.T) {
 	expect(t, "the renewal is confirmed if no majority is needed", b.Confirmed(ours, second), true)
 }
 
-func TestRenewalStandsWhileItsTermAndItsLeaseDo(t *testing.T) {
+func TestConfirmedRenewalBecomesInvalidWhenItsTermOrLeaseEnds(t *testing.T) {
 	for name, end := range map[string]func(b *fixture){
 		"the lease is released": func(b *fixture) { b.Release(ours, allJobs) },
 		"a shorter lease replaces the lease": func(b *fixture) {
 			b.Release(ours, allJobs)
 			b.Renew(ours, procedureA, testLease/2)
 		},
-		"the holder becomes a standby": func(b *fixture) { b.list(ours, b.self, standing.Standby, 0) },
-		"the holder renews in a new term": func(b *fixture) {
+		"the active instance becomes a standby": func(b *fixture) { b.list(ours, b.self, standing.Standby, 0) },
+		"the active instance renews in a new term": func(b *fixture) {
 			b.Release(ours, allJobs)
 			b.win()
 			b.Renew(ours, procedureA, testLease)
@@ -66,7 +66,7 @@ func TestRenewalStandsWhileItsTermAndItsLeaseDo(t *testing.T) {
 	}
 }
 
-func TestWinnerGetsNoLeaseBeforeItIsActive(t *testing.T) {
+func TestElectionWinnerGetsNoLeaseBeforeItIsActive(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.answer(b.r1, true, true)
@@ -75,7 +75,7 @@ func TestWinnerGetsNoLeaseBeforeItIsActive(t *testing.T) {
 	expect(t, "the holder may renew", b.MayRenew(ours), false)
 }
 
-func TestHolderWaitsForTheLeaseOfAnotherSession(t *testing.T) {
+func TestActiveInstanceWaitsForAnotherSessionToReleaseItsLease(t *testing.T) {
 	b := newFixture(t)
 	b.win()
 	other := CandidateID{serviceTwo, theirs.Session}
@@ -88,7 +88,7 @@ func TestHolderWaitsForTheLeaseOfAnotherSession(t *testing.T) {
 	expect(t, "the holder may renew afterwards", b.MayRenew(ours), true)
 }
 
-func TestLeaseOutlastsItsTenureByTheLongestRenewal(t *testing.T) {
+func TestLeaseLastsUntilItsLongestRenewalExpiresAfterTheInstanceStepsDown(t *testing.T) {
 	b := newFixture(t)
 	b.win()
 	b.Renew(ours, procedureA, testLease)
@@ -109,7 +109,7 @@ func TestLeaseOutlastsItsTenureByTheLongestRenewal(t *testing.T) {
 	expect(t, "reported changes", b.leaseChanges, 2)
 }
 
-func TestLeaseEndsWithItsLastJob(t *testing.T) {
+func TestLeaseOfSeveralJobsEndsOnlyWhenTheLastJobEnds(t *testing.T) {
 	isA := func(job Key) bool { return job == procedureA }
 	for elapsed, want := range map[time.Duration]wamp.ID{honored - 1: ours.Session, honored: 0} {
 		b := newFixture(t)
@@ -124,7 +124,7 @@ func TestLeaseEndsWithItsLastJob(t *testing.T) {
 	}
 }
 
-func TestReleasedLeaseDoesNotProlongTheNext(t *testing.T) {
+func TestDurationOfAReleasedLeaseDoesNotCarryOverToTheNextLease(t *testing.T) {
 	b := newFixture(t)
 	b.win()
 	b.Renew(ours, procedureA, time.Hour)
@@ -135,7 +135,7 @@ func TestReleasedLeaseDoesNotProlongTheNext(t *testing.T) {
 	expect(t, "the remaining time", b.Leases()[0].Remaining, honored)
 }
 
-func TestScopeIsSentOnceOnEachLink(t *testing.T) {
+func TestLeaseUpdatesListTheirProceduresOnlyOncePerLink(t *testing.T) {
 	b := newFixture(t)
 	b.win()
 	withScope := func() (count int) {
@@ -159,7 +159,7 @@ func TestScopeIsSentOnceOnEachLink(t *testing.T) {
 	expect(t, "scopes after a lease of another term", withScope(), 2)
 }
 
-func TestVoterForwardsEachRenewalOnceWhileItLasts(t *testing.T) {
+func TestVoterForwardsEachUnexpiredLeaseRenewalToTheCandidateOnce(t *testing.T) {
 	b := newFixture(t)
 	b.list(theirs, b.r1, standing.Claiming, 2)
 	forwarded := func() int {
@@ -175,7 +175,7 @@ func TestVoterForwardsEachRenewalOnceWhileItLasts(t *testing.T) {
 	expect(t, "lease updates forwarded after the expiry", forwarded(), 0)
 }
 
-func TestOnlyLaterNewsChangesALease(t *testing.T) {
+func TestOutdatedLeaseUpdatesAreIgnored(t *testing.T) {
 	b := newFixture(t)
 	b.OnLeaseUpdate(b.r1, leaseUpdate(theirs, 5, 2, time.Second))
 	b.OnLeaseUpdate(b.r2, leaseUpdate(theirs, 5, 2, time.Hour))
@@ -190,7 +190,7 @@ func TestOnlyLaterNewsChangesALease(t *testing.T) {
 	expect(t, "the next lease holder", b.leaseHolder(), third.Session)
 }
 
-func TestLeaseIsAcknowledgedOnlyForAHolderWithoutARival(t *testing.T) {
+func TestLeaseIsAcknowledgedOnlyIfItsInstanceIsTheOnlyActiveOne(t *testing.T) {
 	b := newFixture(t)
 	acks := func(term uint64, confirm bool) int {
 		update := leaseUpdate(theirs, term, 1, time.Second)
@@ -207,7 +207,7 @@ func TestLeaseIsAcknowledgedOnlyForAHolderWithoutARival(t *testing.T) {
 	expect(t, "acknowledgments beside a rival", acks(2, true), 0)
 }
 
-func TestNewsWithoutAScopeGetsTheBestKnown(t *testing.T) {
+func TestLeaseUpdateWithoutAProcedureListUsesTheLastKnownOrDeclaredList(t *testing.T) {
 	b := newFixture(t)
 	b.declared = scopePrefix
 	serial := uint64(0)

@@ -65,7 +65,7 @@ func (a area) overlaps(other area) bool {
 	return a.election == other.election || (a.election.Realm == other.election.Realm && shares)
 }
 
-func TestIndexFindsExactlyTheScopesThatOverlap(t *testing.T) {
+func TestScopeIndexFindsExactlyTheScopesThatShareAProcedure(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 0))
 	b := newFixture(t)
 	held := map[wamp.ID]area{}
@@ -101,27 +101,27 @@ func TestIndexFindsExactlyTheScopesThatOverlap(t *testing.T) {
 	}
 }
 
-func TestLookUpInTheIndexBeginsAheadOfAllEqualParts(t *testing.T) {
+func TestIndexSearchKeySortsBeforeStoredEntriesOfTheSameProcedure(t *testing.T) {
 	listed := ScopeOf(procedureA).indexEntries(&ScopeState{})[0]
 	wanted := ScopeOf(procedureA).indexEntries(nil)[0]
 	expect(t, "the wanted part is first", isBefore(wanted, listed), true)
 	expect(t, "the listed part is first", isBefore(listed, wanted), false)
 }
 
-func TestScopeLeavesOutWhatAPrefixSelects(t *testing.T) {
+func TestScopeOmitsEntriesThatOneOfItsPrefixesAlreadyCovers(t *testing.T) {
 	prefix := func(uri string) Key { return Key{Realm: realm, Match: registry.Prefix, URI: uri} }
 	wildcard := Key{Realm: realm, Match: registry.Wildcard, URI: "svc..c"}
 	full := NewScope([]Key{procedureA}, []Key{prefix("svc.b"), wildcard, prefix("svc.")})
 	expect(t, "the scope", full.Encode(), scopePrefix)
 }
 
-func TestScopeThatCannotBeDecodedIsTheWholeRealm(t *testing.T) {
+func TestUndecodableScopeCoversAllProceduresOfTheRealm(t *testing.T) {
 	b := newFixture(t)
 	b.listWith(theirs, b.r1, standing.Active, 1, "\xff")
 	expect(t, "scope states over svc.b", len(b.Overlapping(procedureB, "")), 1)
 }
 
-func TestTenureWithoutAScopeHasWhatItsSessionHasRegistered(t *testing.T) {
+func TestActiveInstanceWithoutAProcedureListCoversItsRegisteredProcedures(t *testing.T) {
 	b := newFixture(t)
 	b.registered = scopeA
 	b.NoteRegistered(theirs, b.r1)
@@ -135,7 +135,7 @@ func TestTenureWithoutAScopeHasWhatItsSessionHasRegistered(t *testing.T) {
 	expect(t, "scope states after its end", len(b.Overlapping(procedureB, "")), 0)
 }
 
-func TestOnlyAChangeOfATenureWakesThoseThatWait(t *testing.T) {
+func TestWaitingCandidatesAreWokenOnlyWhenTheActiveInstancesStateChanges(t *testing.T) {
 	b := newFixture(t)
 	b.list(theirs, b.r1, standing.Active, 1)
 	_, scopeState := b.TenureOf(theirs, b.r1)
@@ -152,12 +152,12 @@ func TestOnlyAChangeOfATenureWakesThoseThatWait(t *testing.T) {
 	expect(t, "scope states after its end", len(b.Overlapping(procedureA, "")), 0)
 }
 
-func TestCheckFindsADamagedIndex(t *testing.T) {
+func TestInvariantCheckDetectsACorruptedScopeIndex(t *testing.T) {
 	for name, damage := range map[string]func(b *fixture, t *ScopeState){
-		"an empty scope state":           func(_ *fixture, t *ScopeState) { t.tenures, t.lease = nil, nil },
-		"a lease outside of the table":   func(b *fixture, _ *ScopeState) { clear(b.leases) },
-		"a lease of another scope state": func(_ *fixture, t *ScopeState) { t.lease.scopeState = nil },
-		"an overlap in one direction":    func(_ *fixture, t *ScopeState) { t.overlaps = append(t.overlaps, &ScopeState{}) },
+		"an index entry with neither an instance nor a lease":   func(_ *fixture, t *ScopeState) { t.tenures, t.lease = nil, nil },
+		"a lease that is missing from the table of leases":      func(b *fixture, _ *ScopeState) { clear(b.leases) },
+		"a lease that does not point back to its index entry":   func(_ *fixture, t *ScopeState) { t.lease.scopeState = nil },
+		"an overlap that only one of two index entries records": func(_ *fixture, t *ScopeState) { t.overlaps = append(t.overlaps, &ScopeState{}) },
 	} {
 		b := newFixture(t)
 		b.win()

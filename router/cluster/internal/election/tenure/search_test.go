@@ -198,7 +198,7 @@ func randomRun(table *registry.Table, seed uint64, trace *[]string) *testCluster
 
 // The ledger keeps P8 even if sessions claim any scope at any time and publish arbitrary records, while links pause or break, and
 // routers slow down, restart or are removed.
-func TestSearchWithArbitraryClaims(t *testing.T) {
+func TestSearchWithRandomFaultsAndClaimsNeverFindsTwoActiveInstances(t *testing.T) {
 	t.Parallel()
 	table := registry.New()
 	leases := 0
@@ -223,16 +223,23 @@ func TestSearchWithArbitraryClaims(t *testing.T) {
 	}
 }
 
-func TestSearchFindsFlaws(t *testing.T) {
+func TestSearchWithRandomFaultsFindsEachPlantedFlaw(t *testing.T) {
 	if !flaw.VoteDespiteActiveCallee.Is(flaw.VoteDespiteActiveCallee) {
 		t.Skip("needs -tags flaws")
 	}
 	const maxSeeds = 100_000
 	for name, planted := range map[string]flaw.Flaw{
-		"BlindVote": flaw.VoteDespiteActiveCallee, "EndlessTerm": flaw.EndlessTerm, "IgnoredLease": flaw.IgnoredLease,
-		"NoOverlap": flaw.NoElectionOverlapCheck, "NoLeaseForwarding": flaw.NoLeaseForwarding, "UnconfirmedLease": flaw.UnconfirmedLease,
-		"OldTerm": flaw.OldTerm, "ForgottenLease": flaw.ForgottenLease, "HalfIsMajority": flaw.HalfIsMajority,
-		"VoteWhileSuspended": flaw.VoteWhileSuspended, "ShrinkWhileSuspended": flaw.ShrinkWhileSuspended,
+		"routers vote although another instance is active":              flaw.VoteDespiteActiveCallee,
+		"an instance stays active after losing its majority":            flaw.EndlessTerm,
+		"a new instance does not wait for the old lease":                flaw.IgnoredLease,
+		"elections with common procedures ignore each other":            flaw.NoElectionOverlapCheck,
+		"voters do not forward the leases that they know":               flaw.NoLeaseForwarding,
+		"a lease is granted before a majority has confirmed it":         flaw.UnconfirmedLease,
+		"a candidate keeps a term that is not the largest":              flaw.OldTerm,
+		"a restarted router votes without waiting for forgotten leases": flaw.ForgottenLease,
+		"half of the routers count as a majority":                       flaw.HalfIsMajority,
+		"new votes count for a suspended instance":                      flaw.VoteWhileSuspended,
+		"shrinking the cluster ends a suspension":                       flaw.ShrinkWhileSuspended,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -301,7 +308,7 @@ func (r *race) move(link int) {
 	}
 }
 
-func TestSearchOfEveryOrderOfPackets(t *testing.T) {
+func TestSearchOfAllPacketOrdersNeverFindsTwoOverlappingLeases(t *testing.T) {
 	t.Parallel()
 	table := registry.New()
 	networks := []bool{false}

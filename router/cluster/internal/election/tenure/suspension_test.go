@@ -25,7 +25,7 @@ func (b *fixture) passWith(d time.Duration, peers ...*registry.Member) {
 	}
 }
 
-func TestLateVotersSuspendATerm(t *testing.T) {
+func TestActiveInstanceIsSuspendedWhileItsVotersHeartbeatsAreLate(t *testing.T) {
 	b := suspendedFixture(t)
 	expect(t, "the holder keeps its term", b.KeepsMajority(ours), true)
 	expect(t, "the holder is suspended", b.Suspended(ours), true)
@@ -39,7 +39,7 @@ func TestLateVotersSuspendATerm(t *testing.T) {
 	expect(t, "the holder may renew again", b.MayRenew(ours), true)
 }
 
-func TestSuspendedTermEndsWithTheLinksOfItsMajority(t *testing.T) {
+func TestSuspendedInstanceLosesItsTermWhenTheLinksToItsVotersBreak(t *testing.T) {
 	b := suspendedFixture(t)
 	linkDown(b.r1)
 	expect(t, "the holder keeps its term with one voter", b.KeepsMajority(ours), true)
@@ -48,7 +48,7 @@ func TestSuspendedTermEndsWithTheLinksOfItsMajority(t *testing.T) {
 	expect(t, "the holder is suspended", b.Suspended(ours), false)
 }
 
-func TestSuspendedTermEndsIfANewOneWouldHaveAMajority(t *testing.T) {
+func TestSuspendedInstanceGivesUpItsTermIfANewTermWouldGetAMajority(t *testing.T) {
 	b := suspendedFixture(t)
 	linkUp(b.r2, b.now)
 	b.KeepsMajority(ours)
@@ -69,7 +69,7 @@ func TestSuspendedTermEndsIfANewOneWouldHaveAMajority(t *testing.T) {
 
 // A late heartbeat confirmation makes a deferred vote count. Routers that share a processor never answer within
 // voteValidAfterHeartbeat, so at no moment does their holder have fresh confirmations.
-func TestLateAnswerMakesADeferredVoteCount(t *testing.T) {
+func TestDeferredVoteCountsOnceALateHeartbeatIsConfirmed(t *testing.T) {
 	for _, relinks := range []bool{false, true} {
 		b := suspendedFixture(t)
 		linkUp(b.r2, b.now)
@@ -89,7 +89,7 @@ func TestLateAnswerMakesADeferredVoteCount(t *testing.T) {
 }
 
 // A suspended holder keeps requesting votes, so the ledger must store a repeated vote only once.
-func TestRepeatedVoteIsDeferredOnce(t *testing.T) {
+func TestRepeatedVoteForASuspendedInstanceIsStoredOnlyOnce(t *testing.T) {
 	b := suspendedFixture(t)
 	for range 3 {
 		linkUp(b.r2, b.now)

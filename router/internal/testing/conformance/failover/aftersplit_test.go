@@ -28,7 +28,7 @@ func (f *fenced) hasTermAbove(name string, old uint64) {
 	}
 }
 
-func TestNewTermAfterASplitPausesNoShortCallAndEndsNoStream(t *testing.T) {
+func TestShortCallsAndStreamsContinueWhileTheTermChangesAfterASplit(t *testing.T) {
 	withFenced(t, "first", routertest.Service("svc", "failover: {finishWithin: 4s}"), func(t *testing.T, f *fenced) {
 		f.start(0, "a").offerStream("svc.watch")
 		f.start(1, "b").offerStream("svc.watch")
@@ -74,7 +74,7 @@ func TestLongCallFinishesBeforeTheNewTermAfterASplit(t *testing.T) {
 	})
 }
 
-func TestWaitingFailbackDelaysNoNewTermAfterASplit(t *testing.T) {
+func TestActiveInstanceGetsNewTermAfterSplitWhileAStreamBlocksFailback(t *testing.T) {
 	service := routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 1s, finishWithin: 2s}")
 	withFenced(t, "first", service, func(t *testing.T, f *fenced) {
 		f.start(0, "west").offerStream("svc.watch")
@@ -95,7 +95,7 @@ func TestWaitingFailbackDelaysNoNewTermAfterASplit(t *testing.T) {
 
 // After a split, every preferred instance waits for failbackAfter again. That includes east-1, which was the standby of east-0 on
 // the cut-off router for longer than failbackAfter.
-func TestEveryPreferredInstanceWaitsAgainAfterASplit(t *testing.T) {
+func TestFailbackDelayRestartsForAllPreferredInstancesAfterASplit(t *testing.T) {
 	withFenced(t, "first", routertest.Service("svc", "failover: {prefer: ['east-*'], failbackAfter: 10s}"), func(_ *testing.T, f *fenced) {
 		f.start(1, "west")
 		time.Sleep(time.Second)

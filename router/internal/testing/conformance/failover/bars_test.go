@@ -57,9 +57,9 @@ func (f *fenced) isNotServed(uri string) {
 	}
 }
 
-func TestActiveRoleServesWithoutAListedPermission(t *testing.T) {
+func TestActiveInstanceKeepsServingWhenItsRoleMayNotRegisterANewlyListedProcedure(t *testing.T) {
 	t.Parallel()
-	for name, entries := range map[string]string{"list": listsAAndB, "prefix": belowSvc} {
+	for name, entries := range map[string]string{"the service lists its procedures": listsAAndB, "the service has a prefix": belowSvc} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 				f.declareRoles(mayRegisterAAndB, entries)
@@ -87,9 +87,9 @@ func TestActiveRoleServesWithoutAListedPermission(t *testing.T) {
 
 // Removing the permission for one procedure does not stop the other procedures or the job. Until the edit reaches the second router,
 // the standby keeps a registration that the active instance is no longer permitted to have.
-func TestRemovedPermissionStopsNoOtherProcedure(t *testing.T) {
+func TestRemovingThePermissionForOneProcedureLeavesTheOthersServed(t *testing.T) {
 	t.Parallel()
-	for name, entries := range map[string]string{"list": listsAAndB, "prefix": belowSvc} {
+	for name, entries := range map[string]string{"the service lists its procedures": listsAAndB, "the service has a prefix": belowSvc} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 				f.declareRoles(mayRegisterAAndB, entries)
@@ -106,7 +106,7 @@ func TestRemovedPermissionStopsNoOtherProcedure(t *testing.T) {
 	}
 }
 
-func TestBarOfAListedProcedureEndsWithItsEntry(t *testing.T) {
+func TestRoleServesAgainWhenTheProcedureItMayNotRegisterIsUnlisted(t *testing.T) {
 	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 		f.declareRoles(mayRegisterAAndB, belowSvc)
 		job := f.startOwner(0, "owner-0")
@@ -120,7 +120,7 @@ func TestBarOfAListedProcedureEndsWithItsEntry(t *testing.T) {
 	})
 }
 
-func TestBarOfARegistrationEndsWithAPermissionForThePrefix(t *testing.T) {
+func TestExcludedRoleServesAgainOnceItMayRegisterTheWholePrefix(t *testing.T) {
 	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 		f.declareRoles(mayRegisterAAndB, belowSvc)
 		job := f.startOwner(0, "owner-0")
@@ -136,7 +136,7 @@ func TestBarOfARegistrationEndsWithAPermissionForThePrefix(t *testing.T) {
 	})
 }
 
-func TestPoolWhoseRolesShareTheProceduresHasNoLimitation(t *testing.T) {
+func TestPoolReportsNoLimitationWhenEachRoleRegistersOnlySomeProcedures(t *testing.T) {
 	withFenced(t, "roundrobin", routertest.Service("svc", "invoke: roundrobin"), func(_ *testing.T, f *fenced) {
 		f.c.Declare(rolesRealm(mayRegisterA) + serviceWith("svc", "{uri: svc.a}, {uri: svc.hook}", "invoke: roundrobin"))
 		f.logIn(0, "owner", "owner-0").register("svc.a")

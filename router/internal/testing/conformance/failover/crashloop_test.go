@@ -27,7 +27,7 @@ func (j *job) crashAndRestart() *job {
 	return j.f.start(0, j.name).runJob(j.uri, 0)
 }
 
-func TestRestartedPreferredInstanceWaitsForFailback(t *testing.T) {
+func TestCrashedPreferredInstanceTakesOverAgainOnlyAfterTheFailbackDelay(t *testing.T) {
 	withEastActive(t, "prefer: [east], leaseDuration: 10s, failbackAfter: 15s", func(_ *testing.T, f *fenced, east, west *job) {
 		east = east.crashAndRestart()
 		time.Sleep(14 * time.Second)
@@ -39,7 +39,7 @@ func TestRestartedPreferredInstanceWaitsForFailback(t *testing.T) {
 
 // Each crash doubles failbackAfter. After the first crash, failbackAfter ends before the lease expires, so east takes over again.
 // After the second crash, the lease expires first, so the standby takes over.
-func TestFailbackAfterDoublesWhileTheLeaseRunsOut(t *testing.T) {
+func TestSecondCrashDoublesTheFailbackDelaySoTheStandbyTakesOver(t *testing.T) {
 	withEastActive(t, "prefer: [east], leaseDuration: 10s, failbackAfter: 7s", func(t *testing.T, f *fenced, east, west *job) {
 		east = east.crashAndRestart()
 		time.Sleep(13 * time.Second)
@@ -65,7 +65,7 @@ func TestLeaseOfACrashedInstanceDoesNotDelayItsRoutersStop(t *testing.T) {
 	})
 }
 
-func TestRestartedInstanceOfLastNeedsNoFailbackAmongEquals(t *testing.T) {
+func TestWithInvokeLastARestartedInstanceTakesOverWithoutFailbackDelay(t *testing.T) {
 	documents := routertest.Service("svc", "invoke: last, failover: {prefer: ['east-*'], leaseDuration: 10s}")
 	withFenced(t, "last", documents, func(t *testing.T, f *fenced) {
 		older := f.start(1, "east-1")
@@ -81,7 +81,7 @@ func TestRestartedInstanceOfLastNeedsNoFailbackAmongEquals(t *testing.T) {
 	})
 }
 
-func TestWorkerThatGaveUpTheJobIsLastInLine(t *testing.T) {
+func TestPoolWorkerThatReleasedTheJobGetsItAgainOnlyAfterTheOthers(t *testing.T) {
 	withFenced(t, "roundrobin", routertest.Service("svc", "invoke: roundrobin"), func(t *testing.T, f *fenced) {
 		ask := func(i *instance, uri string) {
 			_, err := i.Call(uri, "svc.a")

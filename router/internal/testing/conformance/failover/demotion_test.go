@@ -26,29 +26,29 @@ func (i *instance) sayGoodbye() {
 	i.End()
 }
 
-func TestOnlyCrashesAtWorkCostThePreference(t *testing.T) {
+func TestPreferredInstanceIsDemotedOnlyIfItCrashesDuringACallOrJob(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const failover = "failover: {prefer: ['east-*'], leaseDuration: 1s}"
 	declarations := map[string]string{
-		"service":   majorityOfThree + routertest.Service("svc", failover),
-		"procedure": routertest.Procedure("svc.a", "invoke: first, "+failover),
+		"declared as a WampService":   majorityOfThree + routertest.Service("svc", failover),
+		"declared as a WampProcedure": routertest.Procedure("svc.a", "invoke: first, "+failover),
 	}
 	endings := []struct {
 		name    string
 		end     func(*instance)
 		demotes bool
 	}{
-		{name: "leave", end: func(i *instance) {
+		{name: "a leave request keeps the preference", end: func(i *instance) {
 			_, err := i.Call(leaveURI)
 			must.Succeed(i.f.t, err)
 		}},
-		{name: "GOODBYE", end: (*instance).sayGoodbye},
-		{name: "GOODBYE in a call", end: func(i *instance) { i.f.duringCall(i.sayGoodbye) }},
-		{name: "UNREGISTER in a call", end: func(i *instance) { i.f.duringCall(i.unregisterAll) }},
-		{name: "exit between calls", end: (*instance).Kill},
-		{name: "exit in a call", demotes: true, end: func(i *instance) { i.f.duringCall(i.Kill) }},
-		{name: "exit with the lease", demotes: true, end: func(i *instance) {
+		{name: "GOODBYE while idle keeps the preference", end: (*instance).sayGoodbye},
+		{name: "GOODBYE during a call keeps the preference", end: func(i *instance) { i.f.duringCall(i.sayGoodbye) }},
+		{name: "UNREGISTER during a call keeps the preference", end: func(i *instance) { i.f.duringCall(i.unregisterAll) }},
+		{name: "a crash between calls keeps the preference", end: (*instance).Kill},
+		{name: "a crash during a call demotes the instance", demotes: true, end: func(i *instance) { i.f.duringCall(i.Kill) }},
+		{name: "a crash while holding the lease demotes the instance", demotes: true, end: func(i *instance) {
 			_, err := i.Call("wamp.service.lease", "svc.a")
 			must.Succeed(i.f.t, err)
 		}},
@@ -80,7 +80,7 @@ func TestOnlyCrashesAtWorkCostThePreference(t *testing.T) {
 	}
 }
 
-func TestInstanceThatCrashedTwiceBringsItsProcedureBack(t *testing.T) {
+func TestTwiceCrashedInstanceTakesOverAgainIfTheStandbyLacksAProcedure(t *testing.T) {
 	service := routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 1h}")
 	withFenced(t, "first", service, func(_ *testing.T, f *fenced) {
 		east := f.start(0, "east", "svc.a", "svc.b")
@@ -97,7 +97,7 @@ func TestInstanceThatCrashedTwiceBringsItsProcedureBack(t *testing.T) {
 	})
 }
 
-func TestInstanceThatCrashedTwiceKeepsItsPreferredName(t *testing.T) {
+func TestAnotherPrincipalCannotTakeThePreferredNameOfATwiceCrashedInstance(t *testing.T) {
 	withStandbys(t, "first", "failover: {prefer: [a], failbackAfter: 4s}", standbyTokens(), func(t *testing.T, s *standbyService) {
 		register := func(c *wamptest.Client, answer string) *wamptest.Client {
 			if err := s.register(c, answer); err != nil {
@@ -123,14 +123,14 @@ func TestInstanceThatCrashedTwiceKeepsItsPreferredName(t *testing.T) {
 	})
 }
 
-func TestRecoveredStandbyKeepsItsPreferenceWhenItRestarts(t *testing.T) {
+func TestOnceDemotedStandbyStaysPreferredAfterRecoveryAndACleanRestart(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const failover = "failover: {prefer: ['east-*'], failbackAfter: 10s}"
 	declarations := map[string]string{
-		"service":   routertest.Service("svc", failover),
-		"exclusive": majorityOfThree + routertest.Service("svc", failover),
-		"procedure": routertest.Procedure("svc.a", "invoke: first, "+failover),
+		"declared as a WampService":            routertest.Service("svc", failover),
+		"declared as an exclusive WampService": majorityOfThree + routertest.Service("svc", failover),
+		"declared as a WampProcedure":          routertest.Procedure("svc.a", "invoke: first, "+failover),
 	}
 	for kind, documents := range declarations {
 		t.Run(kind, func(t *testing.T) {

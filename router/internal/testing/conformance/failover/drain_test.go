@@ -20,7 +20,7 @@ import (
 )
 
 // A replica that is told to stop answers the calls that are in flight before it says GOODBYE.
-func TestDrainFinishesCalls(t *testing.T) {
+func TestStoppingRouterAnswersOpenCallsBeforeGoodbye(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
 		leaving := dev.Routers[0]
@@ -71,7 +71,7 @@ func TestDrainFinishesCalls(t *testing.T) {
 
 // A stopping replica keeps serving during drainDelay: new clients can join, and existing sessions stay open. The replica reports at
 // once that it is draining and not ready.
-func TestDrainDelayAdmitsClients(t *testing.T) {
+func TestStoppingRouterAdmitsClientsDuringDrainDelay(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const delay = 5 * time.Second // The delay is long enough for the clients to join.
@@ -114,7 +114,7 @@ func TestDrainDelayAdmitsClients(t *testing.T) {
 
 // JavaScript libraries do not reconnect after GOODBYE, so a stopping replica closes their connections with "going away" instead.
 // That applies to existing sessions and to clients that connect during the drain.
-func TestDrainLetsJavaScriptConnectAgain(t *testing.T) {
+func TestStoppingRouterClosesBrowserConnectionsWithGoingAwaySoTheyReconnect(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1)
 	leaving := dev.Routers[0]
@@ -168,7 +168,7 @@ func TestDrainLetsJavaScriptConnectAgain(t *testing.T) {
 }
 
 // While a replica drains and stops, calls through the other replicas do not fail.
-func TestDrainMovesCallsElsewhere(t *testing.T) {
+func TestCallsAtOtherRoutersSucceedWhileOneRouterStops(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	dev := suite.Start(t, 3)

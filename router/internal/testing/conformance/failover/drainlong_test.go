@@ -13,7 +13,7 @@ import (
 
 // A stream keeps the only callee at a stopping router until the deadline. A long call that could not finish by then waits for the
 // callee's next session, while short calls are still delivered.
-func TestLongCallAtACalleeThatAStreamKeeps(t *testing.T) {
+func TestStoppingRouterDefersALongCallToTheCalleesNextSession(t *testing.T) {
 	t.Parallel()
 	const long = 15 * time.Second
 	documents := routertest.OpenRealm + routertest.Service("shop", "invoke: first")
@@ -55,7 +55,7 @@ func TestLongCallAtACalleeThatAStreamKeeps(t *testing.T) {
 	})
 }
 
-func TestCallThatStillWaitsAtTheDeadlineWasNotExecuted(t *testing.T) {
+func TestCallStillWaitingAtTheDrainDeadlineFailsAsNotExecuted(t *testing.T) {
 	t.Parallel()
 	documents := routertest.OpenRealm + routertest.Service("shop", "invoke: first, hold: 1m")
 	routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {

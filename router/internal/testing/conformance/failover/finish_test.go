@@ -49,19 +49,19 @@ func (s *standbyService) stream(every, total time.Duration, uri string, args ...
 	return func() time.Duration { calls.Wait(); return longest }
 }
 
-func TestHandoverWithCallbacks(t *testing.T) {
+func TestHandoverCompletesWhileOpenCallsCallBackIntoTheService(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		fields, more, entry, back string
 		replica                   int
 		drain                     bool
 	}{
-		"callback from the same replica":       {entry: "svc.a", back: "svc.b"},
-		"callback to the same procedure":       {entry: "svc.a", back: "svc.a", replica: 1},
-		"callback through a third service":     {entry: "svc.a", back: "third", replica: 1},
-		"callback of a call through a gateway": {entry: "gateway", back: "svc.b", replica: 1},
-		"exclusive":                            {entry: "svc.a", back: "svc.b", replica: 1, fields: "failover: {exclusive: true}", more: majorityOfThree},
-		"drain":                                {entry: "svc.a", back: "svc.b", replica: 1, fields: "failover: {}", drain: true},
+		"callback from the same replica":           {entry: "svc.a", back: "svc.b"},
+		"callback to the same procedure":           {entry: "svc.a", back: "svc.a", replica: 1},
+		"callback through a third service":         {entry: "svc.a", back: "third", replica: 1},
+		"callback of a call through a gateway":     {entry: "gateway", back: "svc.b", replica: 1},
+		"callback into an exclusive procedure":     {entry: "svc.a", back: "svc.b", replica: 1, fields: "failover: {exclusive: true}", more: majorityOfThree},
+		"callback while the callee's router stops": {entry: "svc.a", back: "svc.b", replica: 1, fields: "failover: {}", drain: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withStandbys(t, "first", tc.fields, tc.more, func(_ *testing.T, s *standbyService) {
@@ -86,7 +86,7 @@ func TestHandoverWithCallbacks(t *testing.T) {
 
 // Calls through a gateway do not prolong a handover indefinitely, although routers cannot tell them from callbacks while the callee
 // waits for a slow service.
-func TestGatewayDoesNotProlongAHandoverForEver(t *testing.T) {
+func TestSwitchoverCompletesDespiteSteadyCallsThroughAGateway(t *testing.T) {
 	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
 		s.start(0, "a")
 		standby, slow := s.start(1, "b"), s.c.Join(1)
@@ -104,7 +104,7 @@ func TestGatewayDoesNotProlongAHandoverForEver(t *testing.T) {
 	})
 }
 
-func TestRegisteringAgainWithAnOpenCall(t *testing.T) {
+func TestReregisteringDuringAnOpenCallNeverMakesTwoInstancesWorkAtOnce(t *testing.T) {
 	t.Parallel()
 	for invoke, want := range map[string][]string{"first": {"a", "b"}, "last": {"a"}, "single": {"a", "b"}} {
 		t.Run(invoke, func(t *testing.T) {
@@ -139,7 +139,7 @@ func TestRegisteringAgainWithAnOpenCall(t *testing.T) {
 	}
 }
 
-func TestCallThatIsNeverAnswered(t *testing.T) {
+func TestUnansweredCallDelaysOnlyTheFirstSwitchover(t *testing.T) {
 	withStandbys(t, "first", "timeout: 1s, failover: {finishWithin: 2s}", "", func(t *testing.T, s *standbyService) {
 		a := s.c.JoinWith(0, map[string]any{"roles": map[string]any{"callee": map[string]any{}}}) // Without call_canceling, this callee gets no INTERRUPT.
 		if _, err := a.Register("svc.a", map[string]any{"invoke": "first"}, func(*wamptest.Message) {}); err != nil {
@@ -157,7 +157,7 @@ func TestCallThatIsNeverAnswered(t *testing.T) {
 	})
 }
 
-func TestFailbackBehindLongCalls(t *testing.T) {
+func TestShortCallsWaitOnlyBrieflyWhileFailbackWaitsForLongCalls(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ every, total, takes, delay time.Duration }{
 		{time.Second, time.Second, 5 * time.Second, 200 * time.Millisecond},                 // There is only one call.

@@ -27,7 +27,7 @@ func abandonCalls(caller *wamptest.Client, n int) {
 	}
 }
 
-func TestStopWaitsOnlyForCallsThatEndedRecently(t *testing.T) {
+func TestStoppingRouterWaitsOnlyForRecentlyCanceledCalls(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const ago = 25 * time.Second
@@ -36,12 +36,12 @@ func TestStopWaitsOnlyForCallsThatEndedRecently(t *testing.T) {
 		// drainTimeout is 0 for the default. works is how long another call of the callee takes. waits is how long the stop must take.
 		drainTimeout, works, waits time.Duration
 	}{
-		"no wait in a pool":                              {fields: "invoke: roundrobin"},
-		"no wait with an active callee":                  {fields: "invoke: first"},
-		"waits for another open call":                    {fields: "invoke: roundrobin", works: 5 * time.Second, waits: 5 * time.Second},
-		"waits for calls that ended within drainTimeout": {fields: "invoke: roundrobin", drainTimeout: 31 * time.Second, waits: 6 * time.Second},
-		"waits for calls that ended within finishWithin": {fields: "invoke: first, failover: {finishWithin: 32s}", waits: 7 * time.Second},
-		"waits for calls that ended within the timeout":  {fields: "invoke: roundrobin, timeout: 33s", waits: 8 * time.Second},
+		"does not wait for old canceled calls of a pool worker":             {fields: "invoke: roundrobin"},
+		"does not wait for old canceled calls of an active callee":          {fields: "invoke: first"},
+		"waits for another open call":                                       {fields: "invoke: roundrobin", works: 5 * time.Second, waits: 5 * time.Second},
+		"waits for calls that were canceled within drainTimeout":            {fields: "invoke: roundrobin", drainTimeout: 31 * time.Second, waits: 6 * time.Second},
+		"waits for calls that were canceled within finishWithin":            {fields: "invoke: first, failover: {finishWithin: 32s}", waits: 7 * time.Second},
+		"waits for calls that were canceled within the procedure's timeout": {fields: "invoke: roundrobin, timeout: 33s", waits: 8 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := routertest.Config{Replicas: 2, Documents: routertest.OpenRealm + routertest.Service("jobs", test.fields)}
@@ -75,7 +75,7 @@ func TestStopWaitsOnlyForCallsThatEndedRecently(t *testing.T) {
 	}
 }
 
-func TestForgottenCallsDoNotKeepASessionUntilItsTokenExpires(t *testing.T) {
+func TestCanceledUnansweredCallsDoNotDelayEndingASessionBeforeTokenExpiry(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Documents: routertest.OpenRealm + standbyTokens()}, func(t *testing.T, c *routertest.Cluster) {
 		const valid = 50 * time.Second // The router starts to end a callee's session when at least a tenth of the token's lifetime remains.
@@ -97,7 +97,7 @@ func TestForgottenCallsDoNotKeepASessionUntilItsTokenExpires(t *testing.T) {
 	})
 }
 
-func TestForgottenCallsDoNotPreventRebalancing(t *testing.T) {
+func TestCanceledUnansweredCallsDoNotPreventRebalancing(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
 		caller := c.Join(1)

@@ -74,7 +74,7 @@ func withEastGroup(t *testing.T, size int, test func(t *testing.T, g *eastGroup,
 	}
 }
 
-func TestCrashingGroupYieldsToAHealthyInstanceUntilItRecovers(t *testing.T) {
+func TestJobLeavesCrashingPreferredInstancesAndReturnsWhenTheyRecover(t *testing.T) {
 	withEastGroup(t, 2, func(t *testing.T, g *eastGroup, spare *job) {
 		for crashes := 0; g.runner() >= 0; crashes++ {
 			if crashes == 6 {
@@ -98,7 +98,7 @@ func TestCrashingGroupYieldsToAHealthyInstanceUntilItRecovers(t *testing.T) {
 
 // A rolling release does not move the job out of the favored group. The old instances are busy and send no GOODBYE, so routers count
 // the end of each active instance as a crash.
-func TestRollingReleaseWithoutGoodbyeStaysInTheGroup(t *testing.T) {
+func TestJobStaysWithPreferredInstancesInARollingReleaseWithoutGoodbye(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, replaceOldest := range map[string]func(*eastGroup){
@@ -131,7 +131,7 @@ func TestRollingReleaseWithoutGoodbyeStaysInTheGroup(t *testing.T) {
 
 // Rolling releases of a StatefulSet do not move the job to the canary. The instances keep their names, so routers count a crash of
 // each name in each release.
-func TestRollingReleasesUnderTheSameNamesKeepTheJobFromTheCanary(t *testing.T) {
+func TestCanaryDoesNotGetTheJobInRollingReleasesThatReuseInstanceNames(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	pool := favoredGroups["stable instances of a pool"]
 	withFenced(t, pool.invoke, routertest.Service("svc", pool.fields), func(t *testing.T, f *fenced) {

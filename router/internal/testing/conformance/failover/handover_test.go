@@ -12,7 +12,7 @@ import (
 
 // These tests check how an active instance ends its calls and its job.
 
-func TestCallsHaveTheTermOfTheLease(t *testing.T) {
+func TestCallsCarryTheSameTermAsTheLeaseOfTheJob(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
@@ -106,7 +106,7 @@ func TestStoppingInstanceMayCallItsOwnService(t *testing.T) {
 // only the standby can answer a nested call of svc.a.
 func TestHandlerMayCallAProcedureThatItsInstanceHasUnregistered(t *testing.T) {
 	t.Parallel()
-	for name, procedures := range map[string]string{"pattern": belowSvc, "listed": "{uri: svc.a}, {uri: svc.b}"} {
+	for name, procedures := range map[string]string{"the service has a prefix": belowSvc, "the service lists its procedures": "{uri: svc.a}, {uri: svc.b}"} {
 		for nested, overlaps := range map[string]bool{"svc.a": true, "svc.b": false} {
 			t.Run(name+"/"+nested, func(t *testing.T) {
 				withStandbys(t, "first", "", serviceOf("svc", procedures), func(t *testing.T, s *standbyService) {
@@ -131,7 +131,7 @@ func TestHandlerMayCallAProcedureThatItsInstanceHasUnregistered(t *testing.T) {
 
 // A nested call does not stall when two services swap their names. The swap happens while a handler of one service is about to call
 // the other service, which has no active instance yet.
-func TestHandlerMayCallTheServiceThatTakesItsName(t *testing.T) {
+func TestNestedCallSucceedsWhileTwoServicesSwapNames(t *testing.T) {
 	documents := func(a, b string) string { return serviceOf(a, "{uri: svc.a}") + serviceOf(b, "{uri: svc.b}") }
 	withStandbys(t, "first", "", documents("red", "green"), func(t *testing.T, s *standbyService) {
 		active := s.join(0, "a")
@@ -165,7 +165,7 @@ func TestJobFinishesWhenItsRouterStops(t *testing.T) {
 	})
 }
 
-func TestRevokedCalleeGetsNoRenewal(t *testing.T) {
+func TestCalleeThatLosesItsPermissionCannotRenewItsLease(t *testing.T) {
 	t.Parallel()
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
 		withFenced(t, "first", cluster, func(t *testing.T, f *fenced) {
@@ -196,12 +196,12 @@ func TestRevokedCalleeGetsNoRenewal(t *testing.T) {
 
 // A busy session is not ended because another session has the same instance name. Two processes of one pod share a name, and one of
 // them answers no ping while its handler blocks.
-func TestBusySessionIsNotEndedForItsName(t *testing.T) {
+func TestBusySessionStaysOpenWhenAnotherUsesItsInstanceName(t *testing.T) {
 	t.Parallel()
 	for name, documents := range map[string]string{
-		"nothing declared": "",
-		"pool":             routertest.Service("svc", "invoke: roundrobin"),
-		"standbys":         routertest.Service("svc", "invoke: first"),
+		"undeclared procedures":   "",
+		"a round-robin service":   routertest.Service("svc", "invoke: roundrobin"),
+		"a service with standbys": routertest.Service("svc", "invoke: first"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			withStandbys(t, "roundrobin", "", documents, func(t *testing.T, s *standbyService) {

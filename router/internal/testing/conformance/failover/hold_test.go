@@ -58,7 +58,7 @@ func TestCallIsHeldUntilThereIsACallee(t *testing.T) {
 
 // A held call fails when the hold expires, with an error that names the hold. A call with a shorter timeout fails earlier, and a
 // canceled call fails at once.
-func TestHeldCallEnds(t *testing.T) {
+func TestHeldCallFailsAtHoldExpiryTimeoutOrCancel(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const hold = 5 * time.Second
@@ -97,7 +97,7 @@ func TestHeldCallEnds(t *testing.T) {
 }
 
 // A held call is dropped when its caller's session ends, so a callee that registers later does not get it.
-func TestHeldCallEndsWithItsSession(t *testing.T) {
+func TestHeldCallIsDroppedWhenItsCallerDisconnects(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("invoke: single", "hold: 1m"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		gone, stays := suite.Join(t, dev, 0), suite.Join(t, dev, 0)
@@ -119,7 +119,7 @@ func TestHeldCallEndsWithItsSession(t *testing.T) {
 }
 
 // The hold of a pattern applies to every URI that the pattern matches. A held call keeps its options and arguments.
-func TestPatternHoldsACall(t *testing.T) {
+func TestHoldOfAPatternAppliesToCallsOfMatchingURIs(t *testing.T) {
 	t.Parallel()
 	content := strings.Replace(suite.Declaration("invoke: single", "match: prefix", "hold: 1m"), suite.URI, "com.example.", 1)
 	suite.Declared(t, content, func(t *testing.T, dev *router.Dev, _ func(string)) {

@@ -68,7 +68,7 @@ func invoked(t *testing.T, boxes map[int]suite.Inbox) (who int, m *wamptest.Mess
 }
 
 // If the only callee of an idempotent procedure is lost, its open call goes to a callee that registers later.
-func TestLostCallWaitsForACallee(t *testing.T) {
+func TestIdempotentCallWaitsForANewCalleeWhenTheOnlyOneDies(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("invoke: single", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		for _, at := range []int{0, 1} {
@@ -92,7 +92,7 @@ func TestLostCallWaitsForACallee(t *testing.T) {
 
 // After a call was sent to another callee, a late answer of the killed callee is ignored. The caller gets only the answer of the
 // second callee.
-func TestLateAnswerOfALostCallee(t *testing.T) {
+func TestLateAnswerOfALostCalleeIsIgnoredAfterTheCallWasResent(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("invoke: first", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		for _, at := range []int{0, 1} {
@@ -117,7 +117,7 @@ func TestLateAnswerOfALostCallee(t *testing.T) {
 }
 
 // After a call was sent again, a CANCEL, a timeout or the loss of the caller interrupts the call at its new callee.
-func TestCallThatWasSentAgainEnds(t *testing.T) {
+func TestResentCallIsInterruptedByCancelTimeoutOrCallerLoss(t *testing.T) {
 	t.Parallel()
 	suite.DeclaredVirtually(t, suite.Declaration("invoke: first", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		for at := range 3 {
@@ -154,7 +154,7 @@ func TestCallThatWasSentAgainEnds(t *testing.T) {
 }
 
 // A call is not sent again once its caller has received a progressive result, because another callee would start from the beginning.
-func TestCallWithAPartOfItsResultIsNotSentAgain(t *testing.T) {
+func TestCallIsNotResentAfterAProgressiveResult(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("invoke: first", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		for at := range 2 {

@@ -22,7 +22,7 @@ spec: {clusterRef: {name: test}, realm: realm1, invoke: %s, procedures: [{uri: s
 
 // The service state lists the procedures that an instance lacks, and those that a drain leaves unserved. It does so for pools and
 // for services with standbys.
-func TestStateNamesLackedProcedures(t *testing.T) {
+func TestServiceStateListsTheProceduresThatAnInstanceLacks(t *testing.T) {
 	t.Parallel()
 	const drain = "traffic: [{instances: old, percent: 0}]"
 	for _, test := range []struct {
@@ -31,11 +31,11 @@ func TestStateNamesLackedProcedures(t *testing.T) {
 		// that are unserved.
 		want string
 	}{
-		{"a standby", "first", "{uri: svc.a}", "", "[svc.b] [] []"},
-		{"a pool", "roundrobin", "{uri: svc.a}", "", "[svc.b] [] []"},
-		{"listed procedures", "random", "{uri: svc.b}, {uri: svc.c}", "", "[svc.b] [svc.b svc.c] [svc.c]"},
-		{"optional procedures", "roundrobin", "{uri: svc.b, optional: true}, {uri: svc.c, optional: true}", "", "[] [] []"},
-		{"a drained pool member", "roundrobin", "{uri: svc.a}", drain, "[] [] [svc.b]"},
+		{"a standby lacks a procedure of the active instance", "first", "{uri: svc.a}", "", "[svc.b] [] []"},
+		{"a pool worker lacks a procedure of another worker", "roundrobin", "{uri: svc.a}", "", "[svc.b] [] []"},
+		{"a listed procedure without a callee is reported as missing", "random", "{uri: svc.b}, {uri: svc.c}", "", "[svc.b] [svc.b svc.c] [svc.c]"},
+		{"optional procedures are not reported", "roundrobin", "{uri: svc.b, optional: true}, {uri: svc.c, optional: true}", "", "[] [] []"},
+		{"a procedure that only a drained worker has is reported as missing", "roundrobin", "{uri: svc.a}", drain, "[] [] [svc.b]"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			withStandbys(t, test.invoke, "", majorityOfThree+listing(test.invoke, test.entries, test.fields), func(t *testing.T, s *standbyService) {
@@ -56,7 +56,7 @@ func TestStateNamesLackedProcedures(t *testing.T) {
 
 // The service state says which procedures each instance lacks compared with each other instance, whichever is active. The readiness
 // gate needs that comparison.
-func TestStateComparesInstances(t *testing.T) {
+func TestServiceStateListsWhichProceduresEachInstanceLacksAgainstTheOthers(t *testing.T) {
 	documents := majorityOfThree + listing("first", "{uri: svc.extra, optional: true}", "")
 	withStandbys(t, "first", "", documents, func(t *testing.T, s *standbyService) {
 		must.Succeed(s.t, s.register(s.join(0, "old"), "old", "svc.a", "svc.b"))

@@ -16,7 +16,7 @@ import (
 // While its job finishes for a rename of the service, an instance keeps its term. That also holds if a router with an outdated
 // declaration admitted the instance to the election. Here, the instance registers with the policy single while the other routers
 // still declare a pool.
-func TestCandidacyThatARouterWithAPoolGrantsKeepsItsTermInARename(t *testing.T) {
+func TestInstanceRegisteredUnderAnOutdatedPolicyKeepsItsTermDuringARename(t *testing.T) {
 	t.Parallel()
 	for replica := range 3 {
 		t.Run(fmt.Sprint("instance at ", replica), func(t *testing.T) {
@@ -43,7 +43,7 @@ func TestCandidacyThatARouterWithAPoolGrantsKeepsItsTermInARename(t *testing.T) 
 
 // The job of a new service starts only when the routers of all its callees have the declaration. Until then, the callee of svc.b
 // serves without a term.
-func TestJobOfANewServiceWaitsForACalleeWithoutTheDeclaration(t *testing.T) {
+func TestJobOfANewServiceStartsOnlyWhenAllCalleesRoutersKnowTheService(t *testing.T) {
 	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 		service := serviceOf("svc", "{uri: svc.a}, {uri: svc.b}")
 		f.start(1, "b", "svc.b")
@@ -60,7 +60,7 @@ func TestJobOfANewServiceWaitsForACalleeWithoutTheDeclaration(t *testing.T) {
 
 // The active callee of svc.a stays active when only the router of a standby declares svc.a as part of a service. The active instance
 // of that service is another standby of svc.a.
-func TestHolderOfAServiceDoesNotDisplaceTheHolderOfAProcedureOutsideIt(t *testing.T) {
+func TestActiveCalleeStaysWhenOnlyOneRouterAddsItsProcedureToAService(t *testing.T) {
 	small := serviceOf("svc", "{uri: svc.b}")
 	withFenced(t, "first", small, func(_ *testing.T, f *fenced) {
 		f.fence.Undeclared = func(*judge.Work) bool { return true }
@@ -81,7 +81,7 @@ func TestHolderOfAServiceDoesNotDisplaceTheHolderOfAProcedureOutsideIt(t *testin
 
 // An election that is still running when two services are merged does not decide who is active in the merged service. Here, all
 // instances of the service of svc.b are undrained, and the oldest is still collecting votes at the time of the merge.
-func TestClaimThatAMergeOutdatesGetsNoPrecedence(t *testing.T) {
+func TestElectionRunningDuringAServiceMergeDoesNotChooseTheActiveInstance(t *testing.T) {
 	drained := serviceWith("two", "{uri: svc.b}", "traffic: [{instances: a, percent: 0}, {instances: older, percent: 0}]")
 	withFenced(t, "first", serviceOf("one", "{uri: svc.a}")+drained, func(_ *testing.T, f *fenced) {
 		f.start(1, "older")
@@ -104,7 +104,7 @@ func TestClaimThatAMergeOutdatesGetsNoPrecedence(t *testing.T) {
 // A procedure stays with its active instance while that instance finishes a job for a merge of services. The service of svc.a is
 // renamed, and is merged into the service of svc.b during the resulting election. The instance cannot serve svc.a in the merged
 // service until its job there has finished. The standby's router has received only the rename.
-func TestProcedureStaysWithItsInstanceWhileTheRestOfAMergeFinishes(t *testing.T) {
+func TestProcedureStaysWithItsInstanceWhileAServiceMergeWaitsForAJob(t *testing.T) {
 	withFenced(t, "first", separateServices, func(_ *testing.T, f *fenced) {
 		job := f.start(0, "a").runJob("svc.b", 3*time.Second)
 		f.start(1, "b")
@@ -130,7 +130,7 @@ func TestProcedureStaysWithItsInstanceWhileTheRestOfAMergeFinishes(t *testing.T)
 // A nested call does not stall when the service that it calls loses its active instance during a merge. The calling instance is
 // active in two services. The first is renamed while its handler calls svc.c. The second has no calls, and is merged with the
 // service of svc.c.
-func TestMergeAppointsAStandInForTheCallsOfAnotherServiceOfTheSession(t *testing.T) {
+func TestNestedCallSucceedsWhenItsCalleeDiesDuringARenameAndAServiceMerge(t *testing.T) {
 	t.Parallel()
 	t.Run("short call", func(t *testing.T) { mergeBesideCall(t, 200*time.Millisecond) })
 	t.Run("long call", func(t *testing.T) { mergeBesideCall(t, 1500*time.Millisecond) })
@@ -160,7 +160,7 @@ func mergeBesideCall(t *testing.T, takes time.Duration) {
 
 // A pool replaces a service with standbys. The former active instance unregisters while it has a call with a term, and waits
 // for an answer of the pool. The job of the pool must not begin beside that call.
-func TestTermOutlastsANestedCallThatAPoolAnswers(t *testing.T) {
+func TestJobOfANewPoolWaitsForTheOpenCallOfTheFormerActiveInstance(t *testing.T) {
 	withFenced(t, "first", serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
 		f.fence.Undeclared = func(*judge.Work) bool { return true }
 		a := f.start(0, "a")

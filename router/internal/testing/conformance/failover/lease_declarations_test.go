@@ -33,15 +33,15 @@ const (
 
 // declarationChanges are sequences of declarations that replace the WampService svc.
 var declarationChanges = map[string][]string{
-	"renamed":            {serviceOf("renamed", belowSvc)},
-	"renamed and back":   {serviceOf("renamed", belowSvc), serviceOf("svc", belowSvc)},
-	"deleted":            {""},
-	"deleted and new":    {"", serviceOf("other", "{uri: svc.a}, {uri: svc.b}")},
-	"split":              {serviceOf("one", "{uri: svc.a}") + serviceOf("two", "{uri: svc.b}")},
-	"procedure moved":    {serviceOf("svc", "{uri: svc.b}") + serviceOf("two", "{uri: svc.a}")},
-	"to WampProcedures":  {routertest.Procedure("svc.a", exclusiveProcedure) + routertest.Procedure("svc.b", exclusiveProcedure)},
-	"procedure added":    {serviceOf("svc", "{uri: svc.a}"), serviceOf("svc", belowSvc)},
-	"preference changed": {routertest.Service("svc", "failover: {prefer: [b], leaseDuration: 2s}")},
+	"the service is renamed":                                {serviceOf("renamed", belowSvc)},
+	"the service is renamed and renamed back":               {serviceOf("renamed", belowSvc), serviceOf("svc", belowSvc)},
+	"the service is deleted":                                {""},
+	"the service is deleted and created under another name": {"", serviceOf("other", "{uri: svc.a}, {uri: svc.b}")},
+	"the service is divided into two":                       {serviceOf("one", "{uri: svc.a}") + serviceOf("two", "{uri: svc.b}")},
+	"a procedure moves to another service":                  {serviceOf("svc", "{uri: svc.b}") + serviceOf("two", "{uri: svc.a}")},
+	"WampProcedures replace the service":                    {routertest.Procedure("svc.a", exclusiveProcedure) + routertest.Procedure("svc.b", exclusiveProcedure)},
+	"a procedure is added to the service":                   {serviceOf("svc", "{uri: svc.a}"), serviceOf("svc", belowSvc)},
+	"the preferred instance changes":                        {routertest.Service("svc", "failover: {prefer: [b], leaseDuration: 2s}")},
 }
 
 // declareInTurn applies each declaration to the routers in the given order, with a pause after each router.
@@ -66,7 +66,7 @@ func (h *leaseHolder) neverHeldLease(t *testing.T) {
 
 // A change of the declaration keeps the active instance and never cuts off its job. The job may be asked to finish. It then starts
 // again in a new term, if its procedure still has an election.
-func TestDeclarationKeepsTheInstanceAndLetsItsJobFinish(t *testing.T) {
+func TestEditingAServiceKeepsTheActiveInstanceAndLetsItsJobFinish(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, declarations := range declarationChanges {
@@ -88,7 +88,7 @@ func TestDeclarationKeepsTheInstanceAndLetsItsJobFinish(t *testing.T) {
 					holder.mu.Lock()
 					defer holder.mu.Unlock()
 					last := s.terms[len(s.terms)-1]
-					if holder.losses > 0 || holder.term != last || (last == 0) != (name == "deleted") {
+					if holder.losses > 0 || holder.term != last || (last == 0) != (name == "the service is deleted") {
 						t.Errorf("the lease was lost %d times and has term %d, and the calls had the terms %v, want no loss and the last call's term, which is 0 only after a deletion", holder.losses, holder.term, s.terms)
 					}
 				})
@@ -97,7 +97,7 @@ func TestDeclarationKeepsTheInstanceAndLetsItsJobFinish(t *testing.T) {
 	}
 }
 
-func TestLeaseOfALostHolderOutlastsItsDeclaration(t *testing.T) {
+func TestSuccessorWaitsForALostInstancesLeaseEvenIfTheServiceIsEdited(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, declarations := range declarationChanges {
@@ -133,7 +133,7 @@ func TestLeaseOfALostHolderOutlastsItsDeclaration(t *testing.T) {
 
 // A standby in a minority gets no calls while the majority grants the lease to another instance. The deletion of the service reaches
 // only the router of the standby, which is cut off and misses the renewals of the lease.
-func TestDeletionInAMinorityHonorsTheLeaseOfTheMajority(t *testing.T) {
+func TestCutOffStandbyGetsNoCallsWhenOnlyItsRouterSeesTheServiceDeleted(t *testing.T) {
 	withFenced(t, "first", majorityOfThree+serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
 		active := f.start(0, "a")
 		f.start(2, "b")
@@ -155,7 +155,7 @@ func TestDeletionInAMinorityHonorsTheLeaseOfTheMajority(t *testing.T) {
 
 // An election that another router begins waits for the open calls of the active callee. That router returns from a pause with a
 // declaration that the others have deleted, while the callee still has a call from its last term.
-func TestElectionThatAnotherRouterBeginsWaitsForOpenCalls(t *testing.T) {
+func TestElectionStartedByARouterWithOutdatedSettingsWaitsForOpenCalls(t *testing.T) {
 	procedure := routertest.Procedure("svc.a", "invoke: first, failover: {exclusive: true}")
 	withFenced(t, "first", majorityOfThree+procedure, func(_ *testing.T, f *fenced) {
 		f.fence.Undeclared = func(*judge.Work) bool { return true }
@@ -178,7 +178,7 @@ func TestElectionThatAnotherRouterBeginsWaitsForOpenCalls(t *testing.T) {
 
 // Two services with different active instances and leases are merged. The instance that loses the merged service finishes its job
 // first, and no procedure gets a smaller term than it had.
-func TestMergedServicesHandTheirLeasesOver(t *testing.T) {
+func TestMergingTwoServicesLeavesOneLeaseAndAbortsNoJob(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"one", "two", "merged"} {
 		t.Run(name, func(t *testing.T) {

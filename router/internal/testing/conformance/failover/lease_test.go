@@ -93,7 +93,7 @@ func (h *leaseHolder) precedes(t *testing.T, next *leaseHolder) {
 	}
 }
 
-func TestStandbyWaitsForTheLease(t *testing.T) {
+func TestStandbyWaitsForTheLeaseOfAFailedInstanceToExpire(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"callee killed", "callee frozen", "router killed", "router cut off"} {
 		t.Run(fault, func(t *testing.T) {
@@ -117,7 +117,7 @@ func TestStandbyWaitsForTheLease(t *testing.T) {
 	}
 }
 
-func TestPlannedChangeWaitsForTheLease(t *testing.T) {
+func TestPlannedHandoverWaitsUntilTheJobReleasesItsLease(t *testing.T) {
 	t.Parallel()
 	for _, planned := range []string{"switchover", "failback", "drain"} {
 		t.Run(planned, func(t *testing.T) {
@@ -148,7 +148,7 @@ func TestPlannedChangeWaitsForTheLease(t *testing.T) {
 	}
 }
 
-func TestSwitchoverFailsWhileTheLeaseIsKept(t *testing.T) {
+func TestSwitchoverTimesOutIfTheJobDoesNotReleaseItsLease(t *testing.T) {
 	withService(t, "first", "failover: {finishWithin: 2s}", func(t *testing.T, s *standbyService) {
 		old := keepLease(s.start(0, "a"), time.Hour)
 		next := keepLease(s.start(1, "b"), 0)
@@ -167,7 +167,7 @@ func TestSwitchoverFailsWhileTheLeaseIsKept(t *testing.T) {
 }
 
 // A callee can take and release a lease without any permission below "wamp.", because a lease concerns only its own registrations.
-func TestLeaseNeedsNoPermission(t *testing.T) {
+func TestCalleeTakesAndReleasesALeaseWithoutMetaAPIPermission(t *testing.T) {
 	t.Parallel()
 	const realm = `
 apiVersion: wamp-operator.io/v1alpha1
@@ -196,7 +196,7 @@ spec:
 	})
 }
 
-func TestReleaseAnswersAnOpenRenewal(t *testing.T) {
+func TestReleasingALeaseAnswersThePendingRenewalAsNotHeld(t *testing.T) {
 	withService(t, "first", "", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
 		time.Sleep(2 * time.Second)
@@ -224,7 +224,7 @@ func TestReleaseAnswersAnOpenRenewal(t *testing.T) {
 
 // A holder whose router briefly lost the majority gets a new term only after the lease of its old term has ended. A call in the new
 // term would make a fenced database refuse the job that still runs in the old term.
-func TestNewTermWaitsForTheLeaseOfTheOldOne(t *testing.T) {
+func TestNewTermStartsOnlyAfterTheLeaseOfTheOldTermEnds(t *testing.T) {
 	withService(t, "first", "failover: {leaseDuration: 20s}", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
 		time.Sleep(2 * time.Second)
@@ -285,7 +285,7 @@ func TestOpenLeaseRequestIsNotAnsweredAfterGoodbye(t *testing.T) {
 	})
 }
 
-func TestReleaseOfAServiceKeepsTheLeasesOfOthers(t *testing.T) {
+func TestReleasingTheLeaseOfOneServiceKeepsThoseOfOtherServices(t *testing.T) {
 	withFenced(t, "first", routertest.Service("svc", "")+routertest.Service("mail", ""), func(t *testing.T, f *fenced) {
 		holder := f.start(0, "a", "svc.a", "mail.a")
 		time.Sleep(time.Second)
@@ -311,7 +311,7 @@ func TestReleaseOfAServiceKeepsTheLeasesOfOthers(t *testing.T) {
 
 // A holder that releases its lease just before the expiry keeps its session. That includes a RawSocket client that has sent no ping,
 // which the router therefore does not ping.
-func TestHolderThatReleasesLateKeepsItsSession(t *testing.T) {
+func TestCalleeThatReleasesItsLeaseJustBeforeExpiryKeepsItsSession(t *testing.T) {
 	t.Parallel()
 	for scheme, path := range map[string]string{"ws": "/ws", "tcp": ""} {
 		t.Run(scheme, func(t *testing.T) {
@@ -339,7 +339,7 @@ const maxJobs = 1024
 
 // A session can run at most maxJobs jobs without a registration. The limit is needed because any URI that a pattern of the service
 // matches can name a job, and the router remembers each running job.
-func TestJobsWithoutARegistrationAreLimited(t *testing.T) {
+func TestLeaseIsRefusedAboveTheLimitOfJobsWithUnregisteredURIs(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withService(t, "first", "", func(t *testing.T, s *standbyService) {
 		callee := s.start(0, "a")
@@ -362,7 +362,7 @@ func TestJobsWithoutARegistrationAreLimited(t *testing.T) {
 	})
 }
 
-func TestSessionRunsAnyNumberOfJobsInTurn(t *testing.T) {
+func TestFinishedJobsDoNotCountTowardTheJobLimitOfASession(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withService(t, "first", "", func(t *testing.T, s *standbyService) {
 		callee := s.start(0, "a")

@@ -37,12 +37,12 @@ type longWork struct {
 }
 
 var longWorks = map[string]longWork{
-	"calls of 1 s":                       {every: 300 * time.Millisecond, least: time.Second, most: time.Second, timeout: packageTimeout},
-	"calls of 4 s":                       {every: 500 * time.Millisecond, least: 4 * time.Second, most: 4 * time.Second, timeout: packageTimeout},
-	"calls of 15 s":                      {every: 2 * time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: time.Minute},
-	"streams of 5 to 15 s":               {every: time.Second, least: 5 * time.Second, most: 15 * time.Second, timeout: time.Minute, streams: true},
-	"rare calls among short ones":        {every: 29 * time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: time.Minute, besideShort: true},
-	"calls of 1 to 3 s among short ones": {every: 400 * time.Millisecond, least: time.Second, most: 3 * time.Second, timeout: packageTimeout, besideShort: true},
+	"calls of 1 s":                        {every: 300 * time.Millisecond, least: time.Second, most: time.Second, timeout: packageTimeout},
+	"calls of 4 s":                        {every: 500 * time.Millisecond, least: 4 * time.Second, most: 4 * time.Second, timeout: packageTimeout},
+	"calls of 15 s":                       {every: 2 * time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: time.Minute},
+	"streams of 5 to 15 s":                {every: time.Second, least: 5 * time.Second, most: 15 * time.Second, timeout: time.Minute, streams: true},
+	"rare calls of 15 s among short ones": {every: 29 * time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: time.Minute, besideShort: true},
+	"calls of 1 to 3 s among short ones":  {every: 400 * time.Millisecond, least: time.Second, most: 3 * time.Second, timeout: packageTimeout, besideShort: true},
 }
 
 // longWorkFixture is a service with the active instance a and the standby b.
@@ -239,7 +239,7 @@ var plannedSteps = map[string]func(w *longWorkFixture) string{
 		w.declareInTurn(fmt.Sprintf(w.fields, "failover: {prefer: [b], failbackAfter: 0s}"), 0, 1, 2)
 		return "b"
 	},
-	"release": func(w *longWorkFixture) string {
+	"new release": func(w *longWorkFixture) string {
 		w.startInstance(1, "c", "svc.added")
 		time.Sleep(5 * time.Second) // Wait for the probation period of the new release.
 		return "c"
@@ -255,7 +255,7 @@ func eachStep(t *testing.T, cluster, policy string, test func(w *longWorkFixture
 	}
 }
 
-func TestUndeclaredWorkRunsOut(t *testing.T) {
+func TestByDefaultAHandoverLetsLongCallsFinishBeforeTheSuccessorStarts(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, work := range longWorks {
@@ -285,10 +285,10 @@ func TestUndeclaredWorkRunsOut(t *testing.T) {
 	}
 }
 
-func TestOverlappingWorkDelaysNothing(t *testing.T) {
+func TestHandoverDoesNotWaitForCallsWithPolicyOverlap(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	for _, name := range []string{"calls of 15 s", "streams of 5 to 15 s", "rare calls among short ones"} {
+	for _, name := range []string{"calls of 15 s", "streams of 5 to 15 s", "rare calls of 15 s among short ones"} {
 		t.Run(name, func(t *testing.T) {
 			eachStep(t, majorityOfThree, "Overlap", func(w *longWorkFixture, _ string, take func() string) {
 				w.begin(longWorks[name])
@@ -304,7 +304,7 @@ func TestOverlappingWorkDelaysNothing(t *testing.T) {
 	}
 }
 
-func TestStandbyTakesOverFromAStoppingRouterBesideOverlappingWork(t *testing.T) {
+func TestStandbyTakesOverFromAStoppingRouterWhileCallsWithPolicyOverlapRun(t *testing.T) {
 	withLongWork(t, "", "Overlap", func(_ *testing.T, w *longWorkFixture) {
 		w.begin(longWorks["calls of 15 s"])
 		drained := w.c.Drain(0)
@@ -329,7 +329,7 @@ func (w *longWorkFixture) wasEnded(reply <-chan *wamptest.Message, text string) 
 	}
 }
 
-func TestCallsWithEndAreEndedAtOnce(t *testing.T) {
+func TestHandoverCancelsCallsWithPolicyEndAtOnce(t *testing.T) {
 	eachStep(t, "", "End", func(w *longWorkFixture, _ string, take func() string) {
 		stream := w.call(workURI, forever, 0, true)
 		plain := w.call(workURI, forever, 0, false)
@@ -342,7 +342,7 @@ func TestCallsWithEndAreEndedAtOnce(t *testing.T) {
 	})
 }
 
-func TestEndlessStreamKeepsNoJobFromItsNextRouter(t *testing.T) {
+func TestEndlessStreamDoesNotKeepItsCalleeAtAStoppingRouter(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for policy, age := range map[string]time.Duration{"End": time.Second, "Wait": 61 * time.Second} {
@@ -364,7 +364,7 @@ func TestEndlessStreamKeepsNoJobFromItsNextRouter(t *testing.T) {
 	}
 }
 
-func TestStoppingMemberOfAPoolEndsItsCallsWithEnd(t *testing.T) {
+func TestUnregisteringAPoolWorkerCancelsItsCallsWithPolicyEnd(t *testing.T) {
 	withFenced(t, "roundrobin", serviceWith("svc", belowSvc, "invoke: roundrobin, duringHandover: End"), func(t *testing.T, f *fenced) {
 		member := f.c.Join(0)
 		id, err := member.Register(workURI, map[string]any{"invoke": "roundrobin"}, func(*wamptest.Message) {})
@@ -379,7 +379,7 @@ func TestStoppingMemberOfAPoolEndsItsCallsWithEnd(t *testing.T) {
 	})
 }
 
-func TestEntryAppliesToTheCallsOfAPatternRegistration(t *testing.T) {
+func TestHandoverPolicyOfAURIAppliesWhenAPrefixRegistrationServesIt(t *testing.T) {
 	procedures := belowSvc + ", {uri: svc.watch, duringHandover: End}"
 	withFenced(t, "first", serviceOf("svc", procedures), func(t *testing.T, f *fenced) {
 		var registration wamp.ID
@@ -410,7 +410,7 @@ func TestEntryAppliesToTheCallsOfAPatternRegistration(t *testing.T) {
 	})
 }
 
-func TestImportFinishesAndEndlessStreamEnds(t *testing.T) {
+func TestHandoverLetsAFiniteStreamFinishAndCancelsAnEndlessOne(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	eachStep(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
 		w.expect(w.call(workURI, 30*time.Second, 0, true), false)
@@ -430,7 +430,7 @@ func TestImportFinishesAndEndlessStreamEnds(t *testing.T) {
 	})
 }
 
-func TestOldStreamIsNotWaitedFor(t *testing.T) {
+func TestSwitchoverDoesNotWaitForStreamsOfAProcedureThatStreamsEndlessly(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		old := w.call(workURI, forever, 0, true)
@@ -448,7 +448,7 @@ func TestOldStreamIsNotWaitedFor(t *testing.T) {
 	})
 }
 
-func TestNearlyFinishedExportOutlastsAHandover(t *testing.T) {
+func TestNearlyFinishedLongStreamCompletesDespiteAHandover(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	eachStep(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
 		w.expect(w.call(workURI, 80*time.Second, 0, true), false)
@@ -465,7 +465,7 @@ func TestNearlyFinishedExportOutlastsAHandover(t *testing.T) {
 
 // With duringHandover: End, or in an exclusive service, a handover ends an old stream at once, so that its caller can reach the
 // successor.
-func TestOldStreamEndsAtOnceWithEndOrExclusive(t *testing.T) {
+func TestHandoverCancelsAnOldStreamAtOnceWithPolicyEndOrInAnExclusiveService(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for policy, cluster := range map[string]string{"End": "", "Wait": majorityOfThree} {
@@ -481,7 +481,7 @@ func TestOldStreamEndsAtOnceWithEndOrExclusive(t *testing.T) {
 	}
 }
 
-func TestHungInstanceGetsNoRunOut(t *testing.T) {
+func TestHandoverFromAHungInstanceWaitsAtMostOneCallTimeout(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	eachStep(t, "", "Wait", func(w *longWorkFixture, _ string, take func() string) {
 		w.expect(w.call(workURI, 0, packageTimeout, false), true)
@@ -496,7 +496,7 @@ func TestHungInstanceGetsNoRunOut(t *testing.T) {
 
 // One unusually long call pauses the other calls of its procedure only briefly, whenever it began. Those calls would time out if
 // they waited for it to end.
-func TestOutlierAmongSlowCallsPausesThemBriefly(t *testing.T) {
+func TestOneVeryLongCallDuringASwitchoverMakesNoOtherCallTimeOut(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, age := range []time.Duration{500 * time.Millisecond, 3 * time.Second, 8 * time.Second} {
@@ -513,7 +513,7 @@ func TestOutlierAmongSlowCallsPausesThemBriefly(t *testing.T) {
 }
 
 // A failback does not pause calls that would time out during the pause.
-func TestFailbackFailsNoLongCall(t *testing.T) {
+func TestFailbackIsPostponedIfPausingLongCallsWouldTimeThemOut(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.begin(longWork{every: time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: 20 * time.Second})
@@ -525,7 +525,7 @@ func TestFailbackFailsNoLongCall(t *testing.T) {
 }
 
 // A failback does not pause a procedure if the calls with the shortest timeout would fail, even if its other calls could wait.
-func TestFailbackHeedsTheShortestTimeout(t *testing.T) {
+func TestFailbackIsPostponedIfTheCallsWithTheShortestTimeoutWouldFail(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.running.Go(func() {
@@ -542,7 +542,7 @@ func TestFailbackHeedsTheShortestTimeout(t *testing.T) {
 
 // A failback pauses long calls a second time after a slow job has stopped. While the job stops, the calls of the first pause are
 // delivered with the rest of their timeouts.
-func TestFailbackPausesAgainAfterASlowJob(t *testing.T) {
+func TestFailbackCompletesWithoutFailedCallsWhenTheJobIsSlowToStop(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.mu.Lock()
@@ -574,7 +574,7 @@ func TestLeavingInstanceGetsNoCallOfASlowProcedure(t *testing.T) {
 }
 
 // Paused calls are delivered while a slow job finishes. Calls of 4 s would time out if they also waited for the job.
-func TestPausedCallsDoNotWaitForASlowJob(t *testing.T) {
+func TestCallsPausedForASwitchoverAreDeliveredWhileASlowJobStops(t *testing.T) {
 	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.mu.Lock()
 		w.jobs[0].finishing = 12 * time.Second
@@ -587,7 +587,7 @@ func TestPausedCallsDoNotWaitForASlowJob(t *testing.T) {
 }
 
 // A handover lets callbacks through to a paused procedure. Each call of that procedure calls back into it through another service.
-func TestCallbackPassesAPausedProcedure(t *testing.T) {
+func TestCallbackIsDeliveredWhileAHandoverPausesItsProcedure(t *testing.T) {
 	withFenced(t, "first", serviceOf("svc", belowSvc), func(_ *testing.T, f *fenced) {
 		f.standbyService.start(0, "a")
 		time.Sleep(time.Second)
@@ -603,7 +603,7 @@ func TestCallbackPassesAPausedProcedure(t *testing.T) {
 
 // A handover completes although workers make long calls back to back, without a gap. Short calls of the same procedure wait only for
 // a bounded time.
-func TestLongCallsInARowAmongShortOnes(t *testing.T) {
+func TestHandoverCompletesDespiteBackToBackLongCalls(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const takes = 12 * time.Second
@@ -611,11 +611,11 @@ func TestLongCallsInARowAmongShortOnes(t *testing.T) {
 		workers           int
 		apart, wait, took time.Duration
 	}{
-		"one worker":                        {1, 0, time.Second, takes},
-		"three workers that start together": {3, 10 * time.Millisecond, time.Second, takes},
-		"two evenly staggered workers":      {2, takes / 2, takes/2 + time.Second, takes * 3 / 2},
-		"two unevenly staggered workers":    {2, takes / 4, takes/4 + time.Second, 2 * takes},
-		"three staggered workers":           {3, takes/3 - time.Second, takes * 2 / 3, takes * 5 / 2},
+		"one caller makes long calls":                   {1, 0, time.Second, takes},
+		"three callers start their long calls together": {3, 10 * time.Millisecond, time.Second, takes},
+		"two callers stagger their long calls evenly":   {2, takes / 2, takes/2 + time.Second, takes * 3 / 2},
+		"two callers stagger their long calls unevenly": {2, takes / 4, takes/4 + time.Second, 2 * takes},
+		"three callers stagger their long calls":        {3, takes/3 - time.Second, takes * 2 / 3, takes * 5 / 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			eachStep(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
@@ -643,12 +643,12 @@ func TestLongCallsInARowAmongShortOnes(t *testing.T) {
 
 // A router pauses a procedure for a handover when it expects the last open call to end soon. If that call takes far longer, the
 // router ends the pause, so that short calls do not wait.
-func TestPauseForATrailingCallIsGivenUp(t *testing.T) {
+func TestHandoverResumesPausedCallsWhenTheLastOpenCallRunsTooLong(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	eachStep(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
 		w.callShort(workURI)
 		first := 5 * time.Second
-		if step == "release" {
+		if step == "new release" {
 			first += 5 * time.Second // Allow for the probation period of the new release.
 		}
 		w.expect(w.call(workURI, first, 0, false), false)
@@ -663,7 +663,7 @@ func TestPauseForATrailingCallIsGivenUp(t *testing.T) {
 	})
 }
 
-func TestStreamWithEndDoesNotKeepItsCallerAtAStoppingRouter(t *testing.T) {
+func TestStoppingRouterCancelsAStreamWithPolicyEndSoItsCallerCanLeave(t *testing.T) {
 	withLongWork(t, "", "End", func(_ *testing.T, w *longWorkFixture) {
 		caller := w.c.Join(2)
 		_, stream := caller.StartOptions(workURI, map[string]any{"receive_progress": true}, func(*wamptest.Message) {}, forever.Milliseconds())
@@ -684,7 +684,7 @@ func TestStreamWithEndDoesNotKeepItsCallerAtAStoppingRouter(t *testing.T) {
 	})
 }
 
-func TestFailbackThatAStreamHoldsUpSlowsNoWorker(t *testing.T) {
+func TestCallsAreNotDelayedWhileAnEndlessStreamBlocksFailback(t *testing.T) {
 	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		const calls, takes = 5, 1200 * time.Millisecond
 		w.call(workURI, forever, 0, true)
@@ -702,7 +702,7 @@ func TestFailbackThatAStreamHoldsUpSlowsNoWorker(t *testing.T) {
 
 // Suppose that one long call has ended while a much older call is still open. The older call is then known to take longer, so a
 // handover does not pause short calls in the hope that it ends soon.
-func TestNoShortPauseBesideAnEarlierCall(t *testing.T) {
+func TestSwitchoverDoesNotPauseShortCallsForACallKnownToBeLong(t *testing.T) {
 	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.callShort(workURI)
 		w.expect(w.call(workURI, 12*time.Second, 0, false), false)

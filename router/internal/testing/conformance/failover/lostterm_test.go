@@ -11,16 +11,16 @@ import (
 
 // When the active instance loses its term, only its calls with duringHandover: End are ended. The caller shares the router of that
 // instance, so no broken link ends a stream when the standby takes over.
-func TestLostTermEndsOnlyCallsWithEnd(t *testing.T) {
+func TestInstanceThatLosesItsTermHasOnlyCallsWithPolicyEndCanceled(t *testing.T) {
 	t.Parallel()
 	procedures := belowSvc + ", {uri: svc.watch, duringHandover: End}, {uri: svc.report, duringHandover: Overlap}"
 	for name, test := range map[string]struct {
 		cluster string
 		apart   time.Duration
 	}{
-		"the standby takes over during a pause": {"", 5 * time.Second},
+		"the standby takes over while the active instance's router is paused": {"", 5 * time.Second},
 		// A longer split would end the sessions in the minority.
-		"the majority is lost": {majorityOfThree, 1200 * time.Millisecond},
+		"the active instance's router loses the majority": {majorityOfThree, 1200 * time.Millisecond},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", test.cluster+serviceOf("svc", procedures), func(t *testing.T, f *fenced) {

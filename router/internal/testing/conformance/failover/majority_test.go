@@ -21,7 +21,7 @@ func clusterYAML(policy string) string {
 // With partitionPolicy: Majority, a replica that is left alone refuses registrations and roundrobin calls, and reports the minority
 // in /readyz and in its state. Calls that need no other replica still succeed. The replica becomes ready again when a majority is
 // back, or when the policy changes to Available.
-func TestMajorityByDocument(t *testing.T) {
+func TestRouterInTheMinorityIsNotReadyAndRefusesRegistrations(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	folder := t.TempDir()

@@ -26,7 +26,7 @@ func (s *standbyService) expectOpen(callee *wamptest.Client, want bool) {
 	}
 }
 
-func TestReturningInstanceReplacesItsGhost(t *testing.T) {
+func TestReconnectedInstanceGetsTheCallsOfItsSilentOldSession(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, c := range []struct {
@@ -67,7 +67,7 @@ func TestReturningInstanceReplacesItsGhost(t *testing.T) {
 	}
 }
 
-func TestBusyNamesakeGetsCallsAgain(t *testing.T) {
+func TestBusySessionWithADuplicateInstanceNameGetsCallsAgainWhenItRecovers(t *testing.T) {
 	withStandbys(t, "roundrobin", "", "", func(t *testing.T, s *standbyService) {
 		busy, host := s.startOn("10.0.2.1", 0, "a")
 		// A procedure that the second process does not register causes no conflict, so it is no reason to end the busy session.
@@ -90,7 +90,7 @@ func TestBusyNamesakeGetsCallsAgain(t *testing.T) {
 	})
 }
 
-func TestSilentSessionOfAnotherInstanceStays(t *testing.T) {
+func TestSilentSessionIsNotEndedWhenADifferentInstanceRegisters(t *testing.T) {
 	withStandbys(t, "single", "", "", func(t *testing.T, s *standbyService) {
 		silent, host := s.startOn("10.0.2.1", 0, "a")
 		host.Pause()
@@ -102,7 +102,7 @@ func TestSilentSessionOfAnotherInstanceStays(t *testing.T) {
 	})
 }
 
-func TestSilentSessionStaysWhenItsNamesakeHasLeft(t *testing.T) {
+func TestSilentSessionIsNotEndedIfTheNewSessionOfItsInstanceLeaves(t *testing.T) {
 	withStandbys(t, "single", "", "", func(_ *testing.T, s *standbyService) {
 		silent, host := s.startOn("10.0.2.1", 0, "a")
 		host.Pause()
@@ -115,7 +115,7 @@ func TestSilentSessionStaysWhenItsNamesakeHasLeft(t *testing.T) {
 	})
 }
 
-func TestExclusiveGhostWithAnOpenCallIsEnded(t *testing.T) {
+func TestSilentOldSessionWithAnOpenExclusiveCallIsEndedAfterAReconnect(t *testing.T) {
 	withStandbys(t, "first", "idempotent: true, failover: {exclusive: true, finishWithin: 1m}", majorityOfThree, func(_ *testing.T, s *standbyService) {
 		old, host := s.startOn("10.0.2.1", 0, "a")
 		s.answers(2, "a")
@@ -130,7 +130,7 @@ func TestExclusiveGhostWithAnOpenCallIsEnded(t *testing.T) {
 	})
 }
 
-func TestGhostIsGivenItsDeclaredTime(t *testing.T) {
+func TestSilentOldSessionIsNotReplacedBeforeUnresponsiveAfter(t *testing.T) {
 	withService(t, "single", "failover: {unresponsiveAfter: 60s}", func(t *testing.T, s *standbyService) {
 		old, host := s.startOn("10.0.2.1", 0, "a")
 		host.Pause()
@@ -142,7 +142,7 @@ func TestGhostIsGivenItsDeclaredTime(t *testing.T) {
 	})
 }
 
-func TestLeaseOfASilentNamesakeIsHonored(t *testing.T) {
+func TestSilentOldSessionIsNotEndedBeforeItsLeaseExpires(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"single", "first"} {
 		t.Run(invoke, func(t *testing.T) {
@@ -171,16 +171,16 @@ func TestLeaseOfASilentNamesakeIsHonored(t *testing.T) {
 	}
 }
 
-func TestGhostStaysUnreachableAfterAnEdit(t *testing.T) {
+func TestSilentOldSessionStaysUnreachableAfterItsServiceIsEdited(t *testing.T) {
 	t.Parallel()
 	const failover = "failover: {unresponsiveAfter: 1m}"
 	service := serviceWith("svc", belowSvc, failover)
 	procedure := routertest.Procedure("svc.a", "invoke: first, "+failover)
 	for name, edit := range map[string]struct{ from, to string }{
-		"unchanged": {service, service},
-		"created":   {procedure, service},
-		"renamed":   {service, serviceWith("next", belowSvc, failover)},
-		"deleted":   {service, procedure},
+		"the service is unchanged": {service, service},
+		"the service is created":   {procedure, service},
+		"the service is renamed":   {service, serviceWith("next", belowSvc, failover)},
+		"the service is deleted":   {service, procedure},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withStandbys(t, "first", "", edit.from, func(_ *testing.T, s *standbyService) {
@@ -199,7 +199,7 @@ func TestGhostStaysUnreachableAfterAnEdit(t *testing.T) {
 	}
 }
 
-func TestRequestsThatWaitForAGhostBlockNoOtherRealm(t *testing.T) {
+func TestRegistrationsWaitingForASilentOldSessionDoNotBlockOtherRealms(t *testing.T) {
 	otherRealm := "---" + strings.ReplaceAll(routertest.OpenRealm, routertest.Realm, "other")
 	withStandbys(t, "single", "", otherRealm, func(t *testing.T, s *standbyService) {
 		_, host := s.startOn("10.0.2.1", 0, "a")

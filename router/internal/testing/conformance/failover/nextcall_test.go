@@ -34,7 +34,7 @@ func afterAnswerInDrain(t *testing.T, details map[string]any, delay time.Duratio
 	})
 }
 
-func TestStoppingRouterRefusesTheNextCall(t *testing.T) {
+func TestStoppingRouterRefusesACallSentRightAfterTheLastResult(t *testing.T) {
 	t.Parallel()
 	for _, delay := range []time.Duration{0, 30 * time.Millisecond, 100 * time.Millisecond, 170 * time.Millisecond} {
 		afterAnswerInDrain(t, nil, delay, func(t *testing.T, _ *routertest.Cluster, caller *wamptest.Client) {
@@ -48,7 +48,7 @@ func TestStoppingRouterRefusesTheNextCall(t *testing.T) {
 
 // A stopping router waits only briefly for a caller's next call before it ends the session. Each bound includes up to 100 ms for the
 // delayed answer to GOODBYE.
-func TestWaitForTheNextCallIsShort(t *testing.T) {
+func TestStoppingRouterEndsAnIdleCallersSessionSoonAfterItsLastResult(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		repeats     bool
@@ -72,7 +72,7 @@ func TestWaitForTheNextCallIsShort(t *testing.T) {
 
 // A stopping router also refuses the next call of a program that blocks its event loop after the first pong. Such a program sends
 // nothing meanwhile, which the test simulates with a network delay.
-func TestStoppingRouterRefusesTheNextCallOfABusyProgram(t *testing.T) {
+func TestStoppingRouterRefusesACallThatABusyClientSendsLate(t *testing.T) {
 	t.Parallel()
 	for _, busy := range []time.Duration{40 * time.Millisecond, 160 * time.Millisecond} {
 		afterAnswerInDrain(t, nil, 0, func(t *testing.T, c *routertest.Cluster, caller *wamptest.Client) {

@@ -27,7 +27,7 @@ func (f *fenced) ownerHasStopped() {
 	time.Sleep(time.Second)
 }
 
-func TestRoleWithPartOfAServiceGetsNoLeaseWhileItsOwnerRestarts(t *testing.T) {
+func TestPartlyPermittedRoleGetsNoLeaseWhileTheFullyPermittedInstanceRestarts(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"single", "first", "roundrobin"} {
 		t.Run(invoke, func(t *testing.T) {
@@ -54,14 +54,14 @@ func TestRoleWithPartOfAServiceGetsNoLeaseWhileItsOwnerRestarts(t *testing.T) {
 	}
 }
 
-func TestRoleNeedNotCoverThePatternOfItsService(t *testing.T) {
+func TestInstanceBecomesActiveWithoutPermissionForTheServicesWholePrefix(t *testing.T) {
 	t.Parallel()
 	const exception = mayRegisterAll + ", {uri: svc.admin., match: prefix, allow: []}"
 	for name, c := range map[string]struct{ own, other string }{
-		"exact URIs beside an administrator": {mayRegisterA, mayRegisterAnything},
-		"exact URIs beside an unused role":   {mayRegisterA, mayRegisterAll},
-		"exact URIs beside a caller":         {mayRegisterA, "{uri: svc., match: prefix, allow: [call]}"},
-		"the pattern with an exception":      {exception, mayRegisterAll},
+		"permission for one URI, while another role may register anything":     {mayRegisterA, mayRegisterAnything},
+		"permission for one URI, while an unused role may register the prefix": {mayRegisterA, mayRegisterAll},
+		"permission for one URI, while another role may call the prefix":       {mayRegisterA, "{uri: svc., match: prefix, allow: [call]}"},
+		"permission for the prefix except a part of it":                        {exception, mayRegisterAll},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
@@ -88,10 +88,10 @@ func (j *job) wasNotRenewedAfter(revoked time.Time) {
 
 // A callee that loses the permission for one procedure of its service gets no renewal of its lease. That holds although its job
 // names a procedure that it keeps, and there is no standby.
-func TestPartlyRevokedCalleeGetsNoRenewal(t *testing.T) {
+func TestCalleeThatLosesOnePermissionCannotRenewItsLease(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"first", "roundrobin"} {
-		for _, remedy := range []string{"registers again", "optional"} {
+		for _, remedy := range []string{"the job resumes when the permission returns", "the job resumes when the procedure becomes optional"} {
 			t.Run(invoke+", "+remedy, func(t *testing.T) {
 				withFenced(t, invoke, "", func(t *testing.T, f *fenced) {
 					service := serviceWith("svc", belowSvc, "invoke: "+invoke)
@@ -107,7 +107,7 @@ func TestPartlyRevokedCalleeGetsNoRenewal(t *testing.T) {
 					job.wasNotRenewedAfter(revoked)
 					must.Succeed(f.t, f.startCall("svc.a", 0).await().err)
 
-					if remedy == "optional" {
+					if remedy == "the job resumes when the procedure becomes optional" {
 						f.c.Declare(rolesRealm(mayRegisterA) + serviceWith("svc", belowSvc+", {uri: svc.b, optional: true}", "invoke: "+invoke))
 					} else {
 						f.c.Declare(rolesRealm(mayRegisterAll) + service)
@@ -141,10 +141,10 @@ func (f *fenced) authorizeOwner(service string) (revoke func(prefix string)) {
 	}
 }
 
-func TestAuthorizerEndsRenewals(t *testing.T) {
+func TestLeaseIsNotRenewedAfterTheAuthorizerRevokesAPermission(t *testing.T) {
 	t.Parallel()
 	const review = 300 * time.Millisecond
-	for name, prefix := range map[string]string{"all procedures": "svc.", "another procedure than the job's": "svc.b"} {
+	for name, prefix := range map[string]string{"all procedures are revoked": "svc.", "a procedure other than the job's is revoked": "svc.b"} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 				revoke := f.authorizeOwner(routertest.Service("svc", ""))
@@ -169,7 +169,7 @@ func TestAuthorizerEndsRenewals(t *testing.T) {
 	}
 }
 
-func TestAuthorizerEndsNoRegistrationWithoutAJob(t *testing.T) {
+func TestAuthorizerRevocationLeavesRegistrationsUntilTheCalleeStartsAJob(t *testing.T) {
 	withFenced(t, "first", "", func(t *testing.T, f *fenced) {
 		revoke := f.authorizeOwner(routertest.Service("svc", ""))
 		owner := f.logIn(0, "owner", "owner-0")
@@ -187,7 +187,7 @@ func TestAuthorizerEndsNoRegistrationWithoutAJob(t *testing.T) {
 	})
 }
 
-func TestProblemNamesTheRoleOfABarredInstance(t *testing.T) {
+func TestStatusNamesTheRoleWhosePermissionsKeepAnInstanceFromServing(t *testing.T) {
 	withFenced(t, "first", "", func(t *testing.T, f *fenced) {
 		f.c.Declare(rolesRealm(mayRegisterAll) + routertest.Service("svc", ""))
 		f.ownerHasStopped()

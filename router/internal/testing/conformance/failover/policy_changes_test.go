@@ -11,7 +11,7 @@ import (
 
 // When a pool changes to invoke first, the instance that runs the job becomes active. Here that is the younger instance, and its
 // router is the last to get the edit.
-func TestPoolThatGetsStandbysActivatesTheInstanceWithTheJob(t *testing.T) {
+func TestChangingAPoolToInvokeFirstActivatesTheInstanceThatRunsTheJob(t *testing.T) {
 	t.Parallel()
 	// One URI sorts before the key of the service's own callee list and one after it, which covers both orders of processing.
 	const procedures = "{uri: svc.a}, {uri: x.b}"
@@ -34,7 +34,7 @@ func TestPoolThatGetsStandbysActivatesTheInstanceWithTheJob(t *testing.T) {
 }
 
 // When an edit creates a pool, the job gets a new term only after the calls of the old term have ended. Other calls do not wait.
-func TestNewPoolWaitsOnlyForCallsWithATerm(t *testing.T) {
+func TestAfterAChangeToAPoolTheJobWaitsOnlyForCallsOfTheOldTerm(t *testing.T) {
 	t.Parallel()
 	sources := map[string]string{
 		"WampService":   serviceOf("svc", "{uri: svc.a}"),
@@ -64,7 +64,7 @@ func TestNewPoolWaitsOnlyForCallsWithATerm(t *testing.T) {
 
 // With enforcement: Require, callees keep their policy after an edit. The service must still run exactly one job, and a drain must
 // move that job.
-func TestServiceKeepsItsJobWhileCalleesHaveAnotherPolicy(t *testing.T) {
+func TestServiceRunsOneJobWhileItsCalleesKeepAnOutdatedInvocationPolicy(t *testing.T) {
 	t.Parallel()
 	for from, to := range map[string]string{"roundrobin": "first", "first": "roundrobin"} {
 		t.Run(from, func(t *testing.T) {

@@ -107,7 +107,7 @@ func TestDrainedInstanceOfAPoolHandsItsLeaseOver(t *testing.T) {
 
 // A canary gets the lease only when no stable instance is left. That holds although it registered before the stable standby, and
 // gets as many calls as all stable instances together.
-func TestCanaryGetsTheLeaseLast(t *testing.T) {
+func TestCanaryGetsTheLeaseOnlyWhenNoStableInstanceIsLeft(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withPool(t, "traffic: [{instances: canary, percent: 50}]", func(t *testing.T, f *fenced, _ func(string)) {
 		first := f.start(0, "a")
@@ -133,7 +133,7 @@ func TestCanaryGetsTheLeaseLast(t *testing.T) {
 }
 
 // With partitionPolicy: Majority, a pool runs only one job during a split. The fence fails the test if both sides run one.
-func TestPoolHasOneJobInASplit(t *testing.T) {
+func TestPoolRunsOnlyOneJobDuringANetworkSplit(t *testing.T) {
 	withFenced(t, "roundrobin", majorityOfThree+routertest.Service("svc", "invoke: roundrobin"), func(t *testing.T, f *fenced) {
 		jobs := map[string]*job{"a": f.start(0, "a").runJob("svc.a", 0)}
 		time.Sleep(2 * time.Second)

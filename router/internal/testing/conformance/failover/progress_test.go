@@ -73,7 +73,7 @@ func (f *fenced) answersWithin(name string, limit time.Duration) {
 const shortEjections = "timeout: 500ms, failover: {finishWithin: 5s}, " +
 	"outlierDetection: {consecutiveFailures: 2, baseEjectionTime: 2s, maxEjectionTime: 2s}"
 
-func TestHandoverOutlastsTheEjection(t *testing.T) {
+func TestStandbyReplacesAHungInstanceEvenIfItsEjectionExpiresFirst(t *testing.T) {
 	t.Parallel()
 	service := serviceWith("svc", belowSvc, shortEjections)
 	for name, c := range map[string]struct {
@@ -81,10 +81,10 @@ func TestHandoverOutlastsTheEjection(t *testing.T) {
 		edited     string
 		within     time.Duration
 	}{
-		"complete standby":   {nil, service, 7 * time.Second},
-		"incomplete standby": {[]string{"svc.a"}, service, 7 * time.Second},
-		"drain":              {nil, serviceWith("svc", belowSvc, shortEjections+", "+drainOf("hung")), 7 * time.Second},
-		"edit":               {nil, serviceWith("svc", belowSvc+", {uri: other.a}", shortEjections), 14 * time.Second},
+		"the standby has all procedures":                {nil, service, 7 * time.Second},
+		"the standby lacks a procedure":                 {[]string{"svc.a"}, service, 7 * time.Second},
+		"the hung instance is drained meanwhile":        {nil, serviceWith("svc", belowSvc, shortEjections+", "+drainOf("hung")), 7 * time.Second},
+		"a procedure is added to the service meanwhile": {nil, serviceWith("svc", belowSvc+", {uri: other.a}", shortEjections), 14 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", majorityOfThree+service, func(_ *testing.T, f *fenced) {
@@ -99,7 +99,7 @@ func TestHandoverOutlastsTheEjection(t *testing.T) {
 	}
 }
 
-func TestHungInstancesDoNotAlternateAheadOfAHealthyStandby(t *testing.T) {
+func TestHealthyStandbyTakesOverAfterTwoHungInstancesAreEjected(t *testing.T) {
 	withFenced(t, "first", majorityOfThree+routertest.Service("svc", shortEjections), func(_ *testing.T, f *fenced) {
 		f.startHung(0, "hung-0", "svc.a", "svc.b")
 		f.startHung(1, "hung-1", "svc.a", "svc.b")
@@ -112,7 +112,13 @@ func TestStandbyWithTheMostProceduresTakesOver(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	all := []string{"svc.a", "svc.b", "svc.c", "svc.d"}
-	for _, end := range []string{"crash", "unregister", "leave", "drain", "lost router"} {
+	for _, end := range []string{
+		"the active instance crashes",
+		"the active instance unregisters",
+		"the active instance asks to leave",
+		"the active instance is drained",
+		"the active instance's router is killed",
+	} {
 		t.Run(end, func(t *testing.T) {
 			eachPartitionPolicy(t, func(t *testing.T, cluster string) {
 				withFenced(t, "first", cluster+routertest.Service("svc", ""), func(_ *testing.T, f *fenced) {
@@ -122,13 +128,13 @@ func TestStandbyWithTheMostProceduresTakesOver(t *testing.T) {
 					f.start(2, "younger", all[1:]...)
 					time.Sleep(2 * time.Second)
 					switch end {
-					case "crash":
+					case "the active instance crashes":
 						active.Kill()
-					case "unregister":
+					case "the active instance unregisters":
 						active.unregister(all...)
-					case "leave":
+					case "the active instance asks to leave":
 						active.StartCall("wamp.service.leave")
-					case "drain":
+					case "the active instance is drained":
 						f.declareInTurn(cluster+routertest.Service("svc", drainOf("active")), 0, 1, 2)
 					default:
 						f.c.Kill(0)
@@ -143,7 +149,7 @@ func TestStandbyWithTheMostProceduresTakesOver(t *testing.T) {
 
 // After a drain is undone, a procedure without failover is not exclusive. A router in the minority therefore still delivers calls
 // to its own callee (guarantee P6).
-func TestUndoneDrainLeavesAProcedureNonExclusive(t *testing.T) {
+func TestAfterADrainIsUndoneAMinorityRouterStillServesAProcedureWithoutFailover(t *testing.T) {
 	plain := majorityOfThree + routertest.Procedure("svc.a", "invoke: first")
 	drained := majorityOfThree + routertest.Procedure("svc.a", "invoke: first, "+drainOf("a"))
 	withFenced(t, "first", plain, func(_ *testing.T, f *fenced) {
@@ -161,7 +167,7 @@ func TestUndoneDrainLeavesAProcedureNonExclusive(t *testing.T) {
 	})
 }
 
-func TestWaitingFailbackDelaysNoOtherHandover(t *testing.T) {
+func TestBlockedFailbackOfOneServiceDoesNotDelayAHandoverOfAnother(t *testing.T) {
 	t.Parallel()
 	feed := routertest.Service("feed", "failover: {prefer: [east], failbackAfter: 1s, finishWithin: 1s}")
 	for _, order := range []string{"switchover", "drain"} {
@@ -187,15 +193,19 @@ func TestWaitingFailbackDelaysNoOtherHandover(t *testing.T) {
 	}
 }
 
-func TestFailbackWaitsAfterTheLossOfARouter(t *testing.T) {
+func TestFailbackDelayRestartsWhenThePreferredInstancesRouterReturns(t *testing.T) {
 	t.Parallel()
-	for fault, lasts := range map[string]time.Duration{"pause": 2 * time.Second, "short split": 2 * time.Second, "long split": 30 * time.Second} {
+	for fault, lasts := range map[string]time.Duration{
+		"the router is paused":           2 * time.Second,
+		"the router is cut off briefly":  2 * time.Second,
+		"the router is cut off for 30 s": 30 * time.Second,
+	} {
 		t.Run(fault, func(t *testing.T) {
 			withFenced(t, "first", routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 10s}"), func(_ *testing.T, f *fenced) {
 				f.start(0, "east")
 				f.start(1, "west")
 				time.Sleep(11 * time.Second)
-				if fault == "pause" {
+				if fault == "the router is paused" {
 					f.c.Pause(0)
 					time.Sleep(lasts)
 					f.c.Resume(0)
@@ -213,7 +223,7 @@ func TestFailbackWaitsAfterTheLossOfARouter(t *testing.T) {
 	}
 }
 
-func TestLastRouterFailsBack(t *testing.T) {
+func TestFailbackHappensWhenOnlyOneRouterIsLeft(t *testing.T) {
 	withFenced(t, "first", routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 2s}"), func(_ *testing.T, f *fenced) {
 		f.start(2, "west")
 		time.Sleep(time.Second)
@@ -238,7 +248,7 @@ func TestLossOfRoutersWithoutInstancesDelaysNoFailback(t *testing.T) {
 	})
 }
 
-func TestInstanceThatRegisteredAgainStaysAheadOfANewcomer(t *testing.T) {
+func TestReregisteredInstanceStaysActiveWhenANewInstanceJoins(t *testing.T) {
 	withFenced(t, "first", routertest.Service("svc", ""), func(_ *testing.T, f *fenced) {
 		only := f.start(0, "only", "svc.a")
 		time.Sleep(2 * time.Second)

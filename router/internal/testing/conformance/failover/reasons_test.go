@@ -15,14 +15,14 @@ import (
 
 // These tests check the table of handovers in docs/handovers.md, mostly where two reasons are due at once.
 
-func TestWaitingFailbackHidesNoOtherSuccessor(t *testing.T) {
+func TestNewReleaseTakesOverWhileAStreamBlocksFailback(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		invoke string
 		uris   []string
 	}{
-		"a standby with an added procedure": {"first", []string{"svc.a", "svc.added"}},
-		"a newer standby with invoke last":  {"last", []string{"svc.a"}},
+		"the new release adds a procedure":                 {"first", []string{"svc.a", "svc.added"}},
+		"the new release registers later with invoke last": {"last", []string{"svc.a"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			service := routertest.Service("svc", "invoke: "+test.invoke+", failover: {prefer: [east], failbackAfter: 1s, finishWithin: 1s}")
@@ -47,7 +47,7 @@ func TestWaitingFailbackHidesNoOtherSuccessor(t *testing.T) {
 	}
 }
 
-func TestWaitingFailbackDelaysNoFirstTerm(t *testing.T) {
+func TestCallsGetATermAfterFailoverIsAddedWhileALongCallBlocksFailback(t *testing.T) {
 	withFenced(t, "first", routertest.Procedure("svc.a", "invoke: first"), func(_ *testing.T, f *fenced) {
 		f.fence.Undeclared = func(*judge.Work) bool { return true }
 		f.start(0, "west", "svc.a")
@@ -85,13 +85,13 @@ func withEjectedRelease(t *testing.T, test func(f *fenced, v2 *instance)) {
 	})
 }
 
-func TestEjectionDelaysNoRollback(t *testing.T) {
+func TestOldReleaseTakesOverAtOnceWhenAnEjectedNewReleaseIsRolledBack(t *testing.T) {
 	t.Parallel()
 	for name, rollBack := range map[string]func(*fenced, *instance){
-		"drain": func(f *fenced, _ *instance) {
+		"the new release is drained": func(f *fenced, _ *instance) {
 			f.declareInTurn(routertest.Service("svc", ejectsFor20s+", "+drainOf("v2")), 0, 1, 2)
 		},
-		"SIGTERM": func(_ *fenced, v2 *instance) { v2.StartCall(leaveURI) },
+		"the new release asks to leave": func(_ *fenced, v2 *instance) { v2.StartCall(leaveURI) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			withEjectedRelease(t, func(f *fenced, v2 *instance) {
@@ -110,7 +110,7 @@ func (f *fenced) forceSwitchover() {
 	must.Succeed(f.t, err)
 }
 
-func TestForcedSwitchoverOutlastsAnEjection(t *testing.T) {
+func TestForcedSwitchoverIsNotUndoneWhenTheOldInstancesEjectionEnds(t *testing.T) {
 	withEjectedRelease(t, func(f *fenced, _ *instance) {
 		f.forceSwitchover()
 		f.servedBy("v1", "svc.a")
@@ -119,7 +119,7 @@ func TestForcedSwitchoverOutlastsAnEjection(t *testing.T) {
 	})
 }
 
-func TestSwitchoverWithoutANameTakesTheStandbyWithTheMostProcedures(t *testing.T) {
+func TestSwitchoverWithoutATargetChoosesTheStandbyWithTheMostProcedures(t *testing.T) {
 	withFenced(t, "first", routertest.Service("svc", ""), func(_ *testing.T, f *fenced) {
 		f.start(0, "active", "svc.a", "svc.b", "svc.c")
 		f.start(1, "older", "svc.a")
@@ -132,13 +132,13 @@ func TestSwitchoverWithoutANameTakesTheStandbyWithTheMostProcedures(t *testing.T
 
 // An edit that has reached only some routers does not move the job. Each edit here changes the numbers by which routers rank the
 // instances, but not the order of the instances.
-func TestEditInTransitMovesNothing(t *testing.T) {
+func TestJobStaysInPlaceWhileAnEditHasReachedOnlySomeRouters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, test := range map[string]struct{ invoke, before, after string }{
-		"the canary gets a larger share": {"roundrobin", "traffic: [{instances: canary, percent: 10}]", "traffic: [{instances: canary, percent: 20}]"},
-		"prefer is removed":              {"first", "failover: {prefer: [east, west]}", "failover: {}"},
-		"prefer gets another entry":      {"last", "failover: {prefer: [east, west]}", "failover: {prefer: [east, west, north]}"},
+		"the canary gets a larger share":                     {"roundrobin", "traffic: [{instances: canary, percent: 10}]", "traffic: [{instances: canary, percent: 20}]"},
+		"the list of preferred instances is removed":         {"first", "failover: {prefer: [east, west]}", "failover: {}"},
+		"the list of preferred instances gets another entry": {"last", "failover: {prefer: [east, west]}", "failover: {prefer: [east, west, north]}"},
 	} {
 		for _, order := range [][]int{{0, 1, 2}, {1, 0, 2}} {
 			t.Run(fmt.Sprintf("%s/order %v", name, order), func(t *testing.T) {
@@ -166,7 +166,7 @@ func TestEditInTransitMovesNothing(t *testing.T) {
 	}
 }
 
-func TestOptionalProceduresDelayNoRelease(t *testing.T) {
+func TestNewReleaseTakesOverWhileTheOldOneKeepsAddingOptionalProcedures(t *testing.T) {
 	withFenced(t, "first", serviceOf("svc", belowSvc+", {uri: svc.tmp., match: prefix, optional: true}"), func(_ *testing.T, f *fenced) {
 		v1 := f.start(0, "v1", "svc.a")
 		time.Sleep(2 * time.Second)
@@ -181,12 +181,12 @@ func TestOptionalProceduresDelayNoRelease(t *testing.T) {
 
 // A temporary traffic or failover setting makes instance b active. After the setting is removed, b stays active, although the
 // invocation policy would choose instance a. When b unregisters, a takes over without waiting for b's open call.
-func TestProcedureWithoutFailoverWaitsForNoCallAfterAnUndoneEdit(t *testing.T) {
+func TestTakeOverDoesNotWaitForOpenCallsOnceFailoverSettingsAreRemoved(t *testing.T) {
 	t.Parallel()
 	plain := routertest.Procedure("svc.a", "invoke: first")
 	for name, fields := range map[string]string{
-		"drain":    drainOf("a"),
-		"failover": "failover: {prefer: [b], failbackAfter: 1s}",
+		"a drain is added and removed":      drainOf("a"),
+		"a preference is added and removed": "failover: {prefer: [b], failbackAfter: 1s}",
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", plain, func(t *testing.T, f *fenced) {
@@ -216,7 +216,7 @@ func TestProcedureWithoutFailoverWaitsForNoCallAfterAnUndoneEdit(t *testing.T) {
 
 // The probation of a standby with an added procedure goes on when the active instance changes. Otherwise a release could never
 // replace preferred instances that keep ending within that time.
-func TestProbationOutlastsChangesOfTheActiveInstance(t *testing.T) {
+func TestNewReleaseTakesOverOnTimeAlthoughTheActiveInstanceKeepsChanging(t *testing.T) {
 	withFenced(t, "first", routertest.Service("svc", "failover: {prefer: [east-*]}"), func(_ *testing.T, f *fenced) {
 		active := f.start(0, "east-0", "svc.a")
 		time.Sleep(2 * time.Second)
@@ -234,7 +234,7 @@ func TestProbationOutlastsChangesOfTheActiveInstance(t *testing.T) {
 
 // The longer probation of a failed release counts from its last failure, also for instances that were already waiting then.
 // Otherwise each instance of a release that crashes at its first call would take the service on a schedule of its own.
-func TestProbationOfAFailedReleaseCountsFromItsLastFailure(t *testing.T) {
+func TestInstancesOfACrashedReleaseWaitFromItsLastCrashBeforeTakingOver(t *testing.T) {
 	withFenced(t, "first", routertest.Service("svc", ""), func(_ *testing.T, f *fenced) {
 		f.start(0, "v1", "svc.a")
 		time.Sleep(2 * time.Second)

@@ -20,7 +20,7 @@ var separateServices = serviceOf("one", "{uri: svc.a}") + serviceOf("two", "{uri
 
 // A waiting lease request follows its procedure to another service. The standby waits for the lease of svc.a, and must not get that
 // lease when it takes over the rest of the old service.
-func TestWaitingLeaseRequestFollowsItsProcedure(t *testing.T) {
+func TestPendingLeaseRequestMovesWithItsProcedureToAnotherService(t *testing.T) {
 	withFenced(t, "first", majorityOfThree+serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
 		a := f.start(0, "a")
 		b := f.start(1, "b")
@@ -29,7 +29,7 @@ func TestWaitingLeaseRequestFollowsItsProcedure(t *testing.T) {
 		standby := b.runJob("svc.a", 0)
 		time.Sleep(10 * time.Millisecond)
 
-		f.declareInTurn(majorityOfThree+declarationChanges["procedure moved"][0], 0, 1, 2)
+		f.declareInTurn(majorityOfThree+declarationChanges["a procedure moves to another service"][0], 0, 1, 2)
 		f.switchOver("svc.b")
 		time.Sleep(3 * time.Second)
 		f.servedBy("a", "svc.a")
@@ -42,7 +42,7 @@ func TestWaitingLeaseRequestFollowsItsProcedure(t *testing.T) {
 
 // A lease has the term of the service that its procedure belongs to now. The service is split while a request of the standby waits,
 // and then the active instance is lost.
-func TestLeaseAfterASplitHasTheTermOfItsProcedure(t *testing.T) {
+func TestLeaseHasTheTermOfItsNewServiceAfterAServiceIsDivided(t *testing.T) {
 	const long = "failover: {leaseDuration: 30s}"
 	withFenced(t, "first", majorityOfThree+routertest.Service("svc", long), func(_ *testing.T, f *fenced) {
 		a := f.start(0, "a")
@@ -55,19 +55,19 @@ func TestLeaseAfterASplitHasTheTermOfItsProcedure(t *testing.T) {
 	})
 }
 
-func TestRegroupingWaitsForOpenCalls(t *testing.T) {
+func TestMovingProceduresBetweenServicesWaitsForOpenCalls(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	together := serviceOf("svc", belowSvc)
 	procedures := routertest.Procedure("svc.a", "invoke: first, failover: {}") + routertest.Procedure("svc.b", "invoke: first, failover: {}")
 	edits := map[string][2]string{
-		"merge":                         {separateServices, serviceOf("one", belowSvc)},
-		"merge into the second service": {separateServices, serviceOf("two", belowSvc)},
-		"split":                         {together, separateServices},
-		"rename":                        {together, serviceOf("renamed", belowSvc)},
-		"move":                          {together, serviceOf("svc", "{uri: svc.b}") + serviceOf("two", "{uri: svc.a}")},
-		"to WampProcedures":             {together, procedures},
-		"from WampProcedures":           {procedures, together},
+		"two services merge into the first":    {separateServices, serviceOf("one", belowSvc)},
+		"two services merge into the second":   {separateServices, serviceOf("two", belowSvc)},
+		"a service is divided into two":        {together, separateServices},
+		"a service is renamed":                 {together, serviceOf("renamed", belowSvc)},
+		"a procedure moves to another service": {together, serviceOf("svc", "{uri: svc.b}") + serviceOf("two", "{uri: svc.a}")},
+		"WampProcedures replace a service":     {together, procedures},
+		"a service replaces WampProcedures":    {procedures, together},
 	}
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
 		for name, edit := range edits {
@@ -96,7 +96,7 @@ func TestRegroupingWaitsForOpenCalls(t *testing.T) {
 }
 
 // An instance has a job in each of two services. After the merge they share a lease, which lasts until both have finished.
-func TestJobsOfMergedServicesFinishOneByOne(t *testing.T) {
+func TestSharedLeaseOfMergedServicesLastsUntilBothJobsFinish(t *testing.T) {
 	withFenced(t, "first", majorityOfThree+separateServices, func(_ *testing.T, f *fenced) {
 		a := f.start(0, "a")
 		quick := a.runJob("svc.a", 0)
@@ -118,7 +118,7 @@ func TestJobsOfMergedServicesFinishOneByOne(t *testing.T) {
 }
 
 // A merge of two services does not stall a nested call from svc.a to svc.b. The service of svc.b has no work to finish.
-func TestMergeWaitsForACallFromOneServiceToTheOther(t *testing.T) {
+func TestNestedCallBetweenTwoServicesSucceedsWhileTheyAreMerged(t *testing.T) {
 	t.Parallel()
 	for _, other := range []string{"a", "b"} {
 		t.Run("svc.b at "+other, func(t *testing.T) {
@@ -145,7 +145,7 @@ func TestMergeWaitsForACallFromOneServiceToTheOther(t *testing.T) {
 }
 
 // A nested call from svc.a to svc.b does not stall when the active instance of svc.b is lost during the merge of the two services.
-func TestMergeWithAServiceThatLosesItsActiveInstance(t *testing.T) {
+func TestNestedCallSucceedsWhenItsCalleeDiesDuringAServiceMerge(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
@@ -179,7 +179,7 @@ func TestMergeWithAServiceThatLosesItsActiveInstance(t *testing.T) {
 
 // During a merge, a held nested call of svc.b proceeds as soon as the calling instance registers svc.b. The active instance of the
 // other service lacks svc.b, and must not block the call.
-func TestMergeWithAServiceWhoseActiveInstanceLacksACalledProcedure(t *testing.T) {
+func TestHeldNestedCallProceedsDuringAServiceMergeOnceItsProcedureIsRegistered(t *testing.T) {
 	services := serviceOf("one", "{uri: svc.a}") + serviceOf("two", "{uri: svc.b}, {uri: svc.c}")
 	withStandbys(t, "first", "", majorityOfThree+services, func(t *testing.T, s *standbyService) {
 		must.Succeed(s.t, s.register(s.join(1, "incomplete"), "incomplete", "svc.c"))
@@ -205,7 +205,7 @@ func TestMergeWithAServiceWhoseActiveInstanceLacksACalledProcedure(t *testing.T)
 
 // A merged service goes to the instance that has the procedures of both services. The active instance of svc.b's service lacks
 // svc.a, and so loses, although it has a procedure that the other instance lacks.
-func TestMergeRemembersTheProceduresOfBothServices(t *testing.T) {
+func TestMergedServiceGoesToTheInstanceWithTheProceduresOfBoth(t *testing.T) {
 	withFenced(t, "first", majorityOfThree+separateServices, func(_ *testing.T, f *fenced) {
 		f.start(0, "renamed", "svc.b", "svc.x")
 		time.Sleep(time.Second)
@@ -220,7 +220,7 @@ func TestMergeRemembersTheProceduresOfBothServices(t *testing.T) {
 
 // A drained standby does not take over when a new service reaches its router first. The active callee, which has a call from before
 // the service, keeps serving without a term.
-func TestDrainedStandbyOfANewServiceWaitsForTheActiveCallee(t *testing.T) {
+func TestDrainedStandbyDoesNotTakeOverWhenItsRouterLearnsOfTheServiceFirst(t *testing.T) {
 	withFenced(t, "first", majorityOfThree, func(t *testing.T, f *fenced) {
 		f.fence.Undeclared = func(*judge.Work) bool { return true }
 		f.start(0, "a")
@@ -237,7 +237,7 @@ func TestDrainedStandbyOfANewServiceWaitsForTheActiveCallee(t *testing.T) {
 
 // A switchover during a rename fails with wamp.error.unavailable, and succeeds later. During the rename, the standbys have moved to
 // the new service while the active instance is still finishing its job.
-func TestSwitchoverDuringARenameAsksToTryAgain(t *testing.T) {
+func TestSwitchoverFailsAsUnavailableDuringAServiceRenameAndSucceedsLater(t *testing.T) {
 	withFenced(t, "first", serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
 		f.start(0, "a").runJob("svc.a", 5*time.Second)
 		f.start(1, "b")
@@ -253,7 +253,7 @@ func TestSwitchoverDuringARenameAsksToTryAgain(t *testing.T) {
 	})
 }
 
-func TestRegroupedPoolLetsItsJobFinish(t *testing.T) {
+func TestRenamingAPoolLetsItsJobFinish(t *testing.T) {
 	withFenced(t, "roundrobin", serviceWith("svc", belowSvc, "invoke: roundrobin"), func(t *testing.T, f *fenced) {
 		jobs := map[string]*job{"a": f.start(0, "a").runJob("svc.a", time.Second)}
 		time.Sleep(2 * time.Second)
@@ -269,7 +269,7 @@ func TestRegroupedPoolLetsItsJobFinish(t *testing.T) {
 	})
 }
 
-func TestOtherEditsDisturbNothing(t *testing.T) {
+func TestEditingTimeoutsOrPreferencesDoesNotRestartTheJob(t *testing.T) {
 	t.Parallel()
 	edits := []string{
 		"failover: {leaseDuration: 30s}", "failover: {leaseDuration: 1s}", "failover: {finishWithin: 1m, returnWithin: 1s}",
@@ -307,7 +307,7 @@ func manyServices(prefix string, count int) (documents string, uris []string) {
 
 // Creating and renaming many services does not disturb the calls or the job of another service. Computation takes no virtual time,
 // so this test covers only waits in the protocol. The tests in package growth bound the processor work.
-func TestChangesOfManyServicesLeaveAnotherAlone(t *testing.T) {
+func TestCreatingAndRenamingManyServicesDoesNotDisturbAnotherService(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	untouched := majorityOfThree + routertest.Service("svc", "")
 	withFenced(t, "first", untouched, func(t *testing.T, f *fenced) {

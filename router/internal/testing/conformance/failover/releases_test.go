@@ -25,8 +25,8 @@ func withReleases(t *testing.T, procedures, fields string, test func(*testing.T,
 
 func TestReleaseThatDropsAProcedureStaysAStandby(t *testing.T) {
 	for name, procedures := range map[string]string{
-		"unlisted":                        belowSvc,
-		"the dropped procedure is listed": belowSvc + ", {uri: svc.old}",
+		"the dropped procedure is not listed": belowSvc,
+		"the dropped procedure is listed":     belowSvc + ", {uri: svc.old}",
 	} {
 		t.Run(name, func(t *testing.T) {
 			withReleases(t, procedures, "", func(_ *testing.T, f *fenced) {
@@ -42,7 +42,7 @@ func TestReleaseThatDropsAProcedureStaysAStandby(t *testing.T) {
 	}
 }
 
-func TestListingANewProcedureTakesNoneAway(t *testing.T) {
+func TestReleaseWithANewlyListedProcedureTakesOverOnlyIfItKeepsTheOldOnes(t *testing.T) {
 	withFenced(t, "first", serviceOf("svc", belowSvc), func(_ *testing.T, f *fenced) {
 		f.start(0, "old", "svc.a", "svc.old")
 		time.Sleep(2 * time.Second)
@@ -57,8 +57,12 @@ func TestListingANewProcedureTakesNoneAway(t *testing.T) {
 	})
 }
 
-func TestVacancyGoesToAnInstanceWithTheSameProcedures(t *testing.T) {
-	for _, end := range []string{"crash", "unregister", "lost router"} {
+func TestStandbyWithTheSameProceduresReplacesALostActiveInstance(t *testing.T) {
+	for _, end := range []string{
+		"the active instance crashes",
+		"the active instance unregisters",
+		"the active instance's router is killed",
+	} {
 		t.Run(end, func(t *testing.T) {
 			withReleases(t, belowSvc, "", func(_ *testing.T, f *fenced) {
 				active := f.start(0, "old-0", "svc.a", "svc.old")
@@ -67,9 +71,9 @@ func TestVacancyGoesToAnInstanceWithTheSameProcedures(t *testing.T) {
 				f.start(2, "old-1", "svc.a", "svc.old")
 				time.Sleep(2 * time.Second)
 				switch end {
-				case "crash":
+				case "the active instance crashes":
 					active.Kill()
-				case "unregister":
+				case "the active instance unregisters":
 					active.unregister("svc.old", "svc.a")
 				default:
 					f.c.Kill(0)
@@ -93,7 +97,7 @@ func (i *instance) unregister(uris ...string) {
 
 // A substitute that lacks a procedure yields to an instance that restores it. That instance then stays active, although it lacks a
 // procedure that the substitute served.
-func TestSubstituteYieldsToAnInstanceThatRestoresAProcedure(t *testing.T) {
+func TestIncompleteActiveInstanceYieldsToOneThatHasTheMissingProcedure(t *testing.T) {
 	withReleases(t, belowSvc, "", func(_ *testing.T, f *fenced) {
 		old := f.start(0, "old-0", "svc.a", "svc.old")
 		time.Sleep(2 * time.Second)
@@ -115,7 +119,7 @@ func TestSubstituteYieldsToAnInstanceThatRestoresAProcedure(t *testing.T) {
 	})
 }
 
-func TestStandbyWithMoreProceduresTakesOverBeforeACallGivesUp(t *testing.T) {
+func TestStandbyWithANewProcedureTakesOverBeforeAHeldCallOfItExpires(t *testing.T) {
 	for _, invoke := range []string{"first", "single"} {
 		t.Run(invoke, func(t *testing.T) {
 			withFenced(t, invoke, serviceWith("svc", belowSvc, "invoke: "+invoke), func(_ *testing.T, f *fenced) {
@@ -139,7 +143,7 @@ func TestStandbyWithMoreProceduresTakesOverBeforeACallGivesUp(t *testing.T) {
 	}
 }
 
-func TestProcedureThatTheActiveInstanceUnregisteredIsNotLost(t *testing.T) {
+func TestStandbyTakesOverOnlyIfAnUnregisteredProcedureStaysMissing(t *testing.T) {
 	withReleases(t, belowSvc, "", func(_ *testing.T, f *fenced) {
 		active := f.start(0, "a")
 		f.start(1, "b")
@@ -158,7 +162,7 @@ func TestProcedureThatTheActiveInstanceUnregisteredIsNotLost(t *testing.T) {
 
 // A release that keeps crashing takes over the service at most once. Each restart has a new instance name, and happens before the
 // lease of the previous instance has expired.
-func TestCrashingReleaseTakesTheServiceAtMostOnce(t *testing.T) {
+func TestCrashLoopingReleaseBecomesActiveAtMostOnce(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for life, want := range map[time.Duration]int{2 * time.Second: 0, 9 * time.Second: 1} {
 		t.Run(life.String(), func(t *testing.T) {
@@ -231,7 +235,7 @@ func TestCanaryWithMoreProceduresDoesNotGetTheJob(t *testing.T) {
 	}
 }
 
-func TestJobOfAPoolMovesWhenItsHolderStopsAsking(t *testing.T) {
+func TestPoolJobMovesWhenItsWorkerStopsRequestingTheLease(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withPool(t, "", func(t *testing.T, f *fenced, _ func(string)) {
 		broken := f.start(0, "broken")
@@ -256,7 +260,7 @@ func TestJobOfAPoolMovesWhenItsHolderStopsAsking(t *testing.T) {
 	})
 }
 
-func TestUnusedRoleBarsNoInstance(t *testing.T) {
+func TestRoleWithFewPermissionsServesUntilARoleWithMoreRegisters(t *testing.T) {
 	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 		f.c.Declare(rolesRealm(mayRegisterAll) + routertest.Service("svc", ""))
 		plugin := f.logIn(1, "plugin", "plugin-0")

@@ -36,7 +36,7 @@ func withSlowAuthorizer(t *testing.T, test func(*testing.T, *fenced, *instance))
 	})
 }
 
-func TestRenewalPassesWaitingRequests(t *testing.T) {
+func TestLeaseRenewalOvertakesRequestsThatWaitForTheAuthorizer(t *testing.T) {
 	t.Parallel()
 	for _, request := range []wamp.MessageType{wamp.Call, wamp.Publish, wamp.Register, wamp.Subscribe} {
 		t.Run(request.String(), func(t *testing.T) {
@@ -52,7 +52,7 @@ func TestRenewalPassesWaitingRequests(t *testing.T) {
 	}
 }
 
-func TestRenewalMayNameItsProcedureInAnyWay(t *testing.T) {
+func TestLeaseRenewalByURIOrRegistrationIDDoesNotWaitBehindOtherRequests(t *testing.T) {
 	withSlowAuthorizer(t, func(t *testing.T, f *fenced, active *instance) {
 		for _, procedure := range []any{"svc.a", uint64(f.registration(f.caller))} {
 			_, err := active.Call("wamp.service.lease", procedure)
@@ -68,21 +68,21 @@ func TestRenewalMayNameItsProcedureInAnyWay(t *testing.T) {
 	})
 }
 
-func TestLeaseRequestThatChangesTheLeaseKeepsItsOrder(t *testing.T) {
+func TestLeaseRequestThatIsNoRenewalWaitsBehindEarlierRequests(t *testing.T) {
 	t.Parallel()
-	for _, behind := range []string{"no lease", "release", "UNREGISTER"} {
+	for _, behind := range []string{"the first request for the lease", "a request after a release", "a request after UNREGISTER"} {
 		t.Run(behind, func(t *testing.T) {
 			withSlowAuthorizer(t, func(t *testing.T, f *fenced, active *instance) {
-				if behind != "no lease" && f.meta(active.Client, "wamp.service.lease", nil)["held"] != true {
+				if behind != "the first request for the lease" && f.meta(active.Client, "wamp.service.lease", nil)["held"] != true {
 					t.Fatal("the active instance did not get the lease")
 				}
 				registration := f.registration(f.caller)
 				began := time.Now()
 				active.StartCall("slow")
 				switch behind {
-				case "release":
+				case "a request after a release":
 					active.StartCall("wamp.service.release", "svc.a")
-				case "UNREGISTER":
+				case "a request after UNREGISTER":
 					active.Start(&wamp.Message{Type: wamp.Unregister, ID: registration})
 				}
 				<-active.StartCall("wamp.service.lease", "svc.a")

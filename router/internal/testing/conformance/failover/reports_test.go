@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-func TestFaultOfAnotherReplicaIsNoTakeOver(t *testing.T) {
+func TestOutageOfARouterWithoutCalleesIsNotReportedAsATakeOver(t *testing.T) {
 	t.Parallel()
 	for _, fields := range []string{"hold: 1s", "failover: {}"} {
 		t.Run(fields, func(t *testing.T) {
@@ -29,7 +29,7 @@ func TestFaultOfAnotherReplicaIsNoTakeOver(t *testing.T) {
 	}
 }
 
-func TestFirstHolderIsAnnouncedWithItsCause(t *testing.T) {
+func TestAllRoutersReportTheFirstSwitchoverWithItsCause(t *testing.T) {
 	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
 		s.uris = s.uris[:1]
 		s.start(0, "a")
@@ -52,7 +52,7 @@ func TestFirstHolderIsAnnouncedWithItsCause(t *testing.T) {
 	})
 }
 
-func TestEndOfASwitchoverIsAnnouncedOnce(t *testing.T) {
+func TestDrainAfterASwitchoverAnnouncesTheNewActiveCalleeOnce(t *testing.T) {
 	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
 		s.uris = s.uris[:1]
 		a := s.start(0, "a")

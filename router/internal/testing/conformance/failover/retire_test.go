@@ -77,7 +77,7 @@ func (r *rollout) steadily(from *wamptest.Client, uri string, work time.Duration
 	})
 }
 
-func TestBusyServicesAreSentAwayWithoutAFailedCall(t *testing.T) {
+func TestStoppingRouterDisconnectsBusyServicesWithoutAFailedCall(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const short, long = 200 * time.Millisecond, 8 * time.Second
@@ -89,11 +89,11 @@ func TestBusyServicesAreSentAwayWithoutAFailedCall(t *testing.T) {
 		drain, wait int // drain and wait are upper bounds, in seconds, for the drain and for the wait of a call.
 		load        func(r *rollout)
 	}{
-		"service that is always invoked": {3, 1, func(r *rollout) {
+		"service that always has an open invocation": {3, 1, func(r *rollout) {
 			r.service(0, map[string]string{"a.front": ""})
 			r.steadily(r.caller, "a.front", short)
 		}},
-		"service that is always calling": {7, 2, func(r *rollout) {
+		"service that always has an open outgoing call": {7, 2, func(r *rollout) {
 			r.service(1, map[string]string{"a.back": ""})
 			r.steadily(r.service(0, map[string]string{"a.front": ""}), "a.back", short)
 			r.steadily(r.caller, "a.front", short)
@@ -122,17 +122,17 @@ func TestBusyServicesAreSentAwayWithoutAFailedCall(t *testing.T) {
 			r.steadily(r.caller, "a.front", short)
 			r.steadily(r.caller, "a.middle", short)
 		}},
-		"a long call of another procedure": {10, 1, func(r *rollout) {
+		"short calls during a long call of another procedure": {10, 1, func(r *rollout) {
 			r.service(0, map[string]string{"a.front": "", "a.other": ""})
 			r.once(r.caller, "a.other", long)
 			r.steadily(r.caller, "a.front", short)
 		}},
-		"a long call of the same procedure": {10, 2, func(r *rollout) {
+		"short calls during a long call of the same procedure": {10, 2, func(r *rollout) {
 			r.service(0, map[string]string{"a.front": ""})
 			r.once(r.caller, "a.front", long)
 			r.steadily(r.caller, "a.front", short)
 		}},
-		"a long call and slow ones of the same procedure": {11, 2, func(r *rollout) {
+		"slow calls during a long call of the same procedure": {11, 2, func(r *rollout) {
 			r.service(0, map[string]string{"a.front": ""})
 			r.once(r.caller, "a.front", long)
 			r.steadily(r.caller, "a.front", 700*time.Millisecond)
@@ -147,11 +147,11 @@ func TestBusyServicesAreSentAwayWithoutAFailedCall(t *testing.T) {
 			r.once(r.service(0, map[string]string{"a.front": ""}), "a.back", long)
 			r.steadily(r.caller, "a.front", short)
 		}},
-		"only slow calls": {9, 5, func(r *rollout) {
+		"service that gets only slow calls": {9, 5, func(r *rollout) {
 			r.service(0, map[string]string{"a.front": ""})
 			r.steadily(r.caller, "a.front", 4*time.Second)
 		}},
-		"a job waits that would outlast the drain": {13, 13, func(r *rollout) {
+		"a queued call that would outlast the drain": {13, 13, func(r *rollout) {
 			r.service(0, map[string]string{"a.job": ""})
 			r.once(r.caller, "a.job", 12*time.Second)
 			r.once(r.caller, "a.job", 12*time.Second)

@@ -118,7 +118,7 @@ func waitedAtMost(t *testing.T, longest, limit time.Duration) {
 	}
 }
 
-func TestStreamAndLongCallStopNoShortCall(t *testing.T) {
+func TestShortCallsContinueWhileAHandoverWaitsForAStreamAndALongCall(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	eachPlannedHandover(t, func(t *testing.T, f *fenced, old *job, handOver func() func()) {
 		viewer := f.c.Join(2)
@@ -192,7 +192,7 @@ func TestNewViewersOfAnEndlessStreamDelayNoHandover(t *testing.T) {
 
 // A handover completes under traffic that keeps a long call open at all times. The fence fails the test if the term changes during
 // such a call.
-func TestHandoverBetweenLongCalls(t *testing.T) {
+func TestSwitchoverCompletesAlthoughALongCallIsAlwaysOpen(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, c := range map[string]struct{ every, takes, wait, within time.Duration }{
@@ -264,7 +264,7 @@ func TestFailbackWaitsForAGapBetweenLongCalls(t *testing.T) {
 	}
 }
 
-func TestFailbackBetweenCallsThatFollowEachOther(t *testing.T) {
+func TestFailbackHappensBetweenTwoConsecutiveLongCalls(t *testing.T) {
 	withFenced(t, "first", serviceWith("svc", belowSvc, "failover: {prefer: [b], failbackAfter: 1s}"), func(t *testing.T, f *fenced) {
 		f.start(0, "a")
 		time.Sleep(2 * time.Second)
@@ -283,7 +283,7 @@ func TestFailbackBetweenCallsThatFollowEachOther(t *testing.T) {
 
 // When a drain is withdrawn while a failback is due, the handover continues as an ordinary failback. It must not force a final pause
 // of all calls, as a drain may.
-func TestWithdrawnDrainLeavesAnOrdinaryFailback(t *testing.T) {
+func TestFailbackPausesNoCallsAfterADrainIsUndone(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	const failback = "failover: {prefer: [b], failbackAfter: 1s}"
 	withFenced(t, "first", serviceWith("svc", belowSvc, failback), func(t *testing.T, f *fenced) {
@@ -311,10 +311,10 @@ func TestLeavingInstanceEndsWithinTheGracePeriod(t *testing.T) {
 		calls        int
 		wait         time.Duration
 	}{
-		"calls of 15 s without a gap":   {5 * time.Second, 15 * time.Second, 12, 15 * time.Second},
-		"calls of 9.5 s without a gap":  {500 * time.Millisecond, 9500 * time.Millisecond, 100, 10 * time.Second},
-		"two calls that happen to meet": {21 * time.Second / 2, 15 * time.Second, 3, 8 * time.Second},
-		"calls that overlap briefly":    {13 * time.Second, 15 * time.Second, 5, 8 * time.Second},
+		"calls of 15 s without a gap":                {5 * time.Second, 15 * time.Second, 12, 15 * time.Second},
+		"calls of 9.5 s without a gap":               {500 * time.Millisecond, 9500 * time.Millisecond, 100, 10 * time.Second},
+		"a few calls of 15 s that overlap by chance": {21 * time.Second / 2, 15 * time.Second, 3, 8 * time.Second},
+		"calls that overlap briefly":                 {13 * time.Second, 15 * time.Second, 5, 8 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
@@ -336,7 +336,7 @@ func TestLeavingInstanceEndsWithinTheGracePeriod(t *testing.T) {
 
 // A call that starts while a switchover waits for earlier calls does not fail the switchover by outlasting finishWithin. Without
 // that wait, the call would have gone to the successor.
-func TestLateCallThatOutlastsFinishWithinFailsNoSwitchover(t *testing.T) {
+func TestSwitchoverSucceedsAlthoughACallStartedMeanwhileExceedsFinishWithin(t *testing.T) {
 	withFenced(t, "first", serviceWith("svc", belowSvc, "failover: {finishWithin: 4s}"), func(_ *testing.T, f *fenced) {
 		f.start(0, "a")
 		f.start(1, "b")
@@ -352,7 +352,7 @@ func TestLateCallThatOutlastsFinishWithinFailsNoSwitchover(t *testing.T) {
 	})
 }
 
-func TestMergeKeepsServingThePartWithoutAStream(t *testing.T) {
+func TestShortCallsContinueWhileAServiceMergeWaitsForAStream(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withFenced(t, "first", majorityOfThree+serviceOf("one", "{uri: svc.a}, {uri: svc.watch}")+serviceOf("two", "{uri: svc.b}"), func(t *testing.T, f *fenced) {
 		a := f.start(0, "a", "svc.a")
@@ -394,7 +394,7 @@ func TestLeavingInstanceAnswersCallbacks(t *testing.T) {
 	})
 }
 
-func TestLeaveWithoutASuccessorIsAnsweredAtOnce(t *testing.T) {
+func TestLeaveRequestIsAnsweredAtOnceIfThereIsNoStandby(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"first", "single", "roundrobin"} {
 		t.Run(invoke, func(t *testing.T) {

@@ -12,11 +12,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-var scaleTo = flag.Int("scale.to", 4, "to how many routers TestScalingInStepsFailsNoCall grows")
+var scaleTo = flag.Int("scale.to", 4, "to how many routers TestScalingTheRoutersOneAtATimeFailsNoCall grows")
 
 // No call fails while the cluster is scaled in the operator's steps (controllers/internal/scaling), although routers learn each
 // replica count at different times. The exclusive service keeps its instance and its term, and roundrobin calls need no hold.
-func TestScalingInStepsFailsNoCall(t *testing.T) {
+func TestScalingTheRoutersOneAtATimeFailsNoCall(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	peers := filepath.Join(t.TempDir(), "peers.yaml")

@@ -32,7 +32,7 @@ func TestUnregisteringAProcedureAnnouncesNoChangeOfTheService(t *testing.T) {
 	})
 }
 
-func TestWhatASwitchoverMoves(t *testing.T) {
+func TestSwitchoverMovesOnlyItsServiceOrAllThatTheStandbyCanServe(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, asked string
@@ -43,10 +43,16 @@ func TestWhatASwitchoverMoves(t *testing.T) {
 		// switchover's result.
 		active, moved string
 	}{
-		{name: "service", asked: "svc.a", active: "baa", moved: "[svc.a]"},
-		{name: "refused service", asked: "svc.a", incomplete: true, refusal: wamp.ErrNoAvailableCallee, active: "aaa"},
-		{name: "procedure", asked: "plain", active: "bbb", moved: "[other.a plain svc.a]"},
-		{name: "procedure beside an incomplete service", asked: "plain", incomplete: true, active: "abb", moved: "[other.a plain]"},
+		{name: "a switchover of a service moves only that service", asked: "svc.a", active: "baa", moved: "[svc.a]"},
+		{
+			name:  "a switchover of a service is refused if the standby lacks a procedure",
+			asked: "svc.a", incomplete: true, refusal: wamp.ErrNoAvailableCallee, active: "aaa",
+		},
+		{name: "a switchover of an undeclared procedure also moves the callee's services", asked: "plain", active: "bbb", moved: "[other.a plain svc.a]"},
+		{
+			name:  "a switchover of an undeclared procedure skips a service that the standby cannot serve",
+			asked: "plain", incomplete: true, active: "abb", moved: "[other.a plain]",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			documents := majorityOfThree + routertest.Service("svc", "invoke: first") + routertest.Service("other", "invoke: first")
@@ -85,7 +91,7 @@ func TestWhatASwitchoverMoves(t *testing.T) {
 
 func TestTakeOverPrefersACompleteStandby(t *testing.T) {
 	t.Parallel()
-	for _, fault := range []string{"callee killed", "router killed", "callee killed after the older standby is complete"} {
+	for _, fault := range []string{"callee killed", "router killed", "callee killed after the older standby has registered all procedures"} {
 		t.Run(fault, func(t *testing.T) {
 			withService(t, "first", "", func(_ *testing.T, s *standbyService) {
 				active := s.start(0, "a")
@@ -138,7 +144,7 @@ func TestErrorNamesWhyCalleesGetNoCalls(t *testing.T) {
 	})
 }
 
-func TestProcedureRefinesItsServiceButNotTheElection(t *testing.T) {
+func TestWampProcedureOverridesItsServicesTimeoutButSharesItsActiveInstance(t *testing.T) {
 	documents := majorityOfThree + routertest.Service("svc", "timeout: 10s") + routertest.Procedure("svc.a", "invoke: first, timeout: 1s")
 	withStandbys(t, "first", "", documents, func(t *testing.T, s *standbyService) {
 		a := s.join(0, "a")

@@ -82,7 +82,7 @@ func TestServiceHasOneActiveInstance(t *testing.T) {
 	}
 }
 
-func TestStandbyOfAServiceServesNothing(t *testing.T) {
+func TestStandbyGetsNoCallEvenOfAProcedureThatTheActiveInstanceLacks(t *testing.T) {
 	withService(t, "first", "hold: 1s", func(t *testing.T, s *standbyService) {
 		active := s.join(0, "a")
 		must.Succeed(s.t, s.register(active, "a", "svc.b", "svc.c"))
@@ -102,7 +102,7 @@ func TestStandbyOfAServiceServesNothing(t *testing.T) {
 	})
 }
 
-func TestTermArrivesBeforeTheFirstInvocation(t *testing.T) {
+func TestCalleeGetsTheEventWithItsNewTermBeforeTheFirstInvocation(t *testing.T) {
 	withService(t, "first", "", func(t *testing.T, s *standbyService) {
 		for i := range 2 {
 			callee := s.join(i, fmt.Sprint("i", i))
@@ -136,7 +136,7 @@ func TestTermArrivesBeforeTheFirstInvocation(t *testing.T) {
 	})
 }
 
-func TestDeclarationDoesNotMoveTheActiveInstance(t *testing.T) {
+func TestDeletingAndRecreatingAServiceKeepsItsActiveInstance(t *testing.T) {
 	const preferred = "invoke: first, failover: {exclusive: true, prefer: [b*], failbackAfter: 0s}"
 	withStandbys(t, "first", "", majorityOfThree+routertest.Service("svc", preferred), func(_ *testing.T, s *standbyService) {
 		s.start(0, "a")
@@ -155,7 +155,7 @@ func TestDeclarationDoesNotMoveTheActiveInstance(t *testing.T) {
 	})
 }
 
-func TestInstanceOfAServiceReturnsFromADrain(t *testing.T) {
+func TestActiveInstanceStaysActiveWhenItReconnectsAfterARouterDrain(t *testing.T) {
 	withService(t, "first", "", func(_ *testing.T, s *standbyService) {
 		active := s.start(0, "a")
 		s.start(1, "b")
@@ -171,7 +171,7 @@ func TestInstanceOfAServiceReturnsFromADrain(t *testing.T) {
 	})
 }
 
-func TestDrainedInstanceHandsOver(t *testing.T) {
+func TestInstanceWithZeroTrafficHandsOverAndGetsNoMoreCalls(t *testing.T) {
 	withService(t, "first", "hold: 1s", func(_ *testing.T, s *standbyService) {
 		s.start(0, "a")
 		standby := s.start(1, "b")
@@ -186,7 +186,7 @@ func TestDrainedInstanceHandsOver(t *testing.T) {
 	})
 }
 
-func TestPlannedChangesAvoidASilentStandby(t *testing.T) {
+func TestSwitchoverAndFailbackDoNotChooseASilentStandby(t *testing.T) {
 	withService(t, "first", "failover: {prefer: [b], failbackAfter: 2s, unresponsiveAfter: 1m}", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
 		time.Sleep(2 * time.Second)
@@ -203,7 +203,7 @@ func TestPlannedChangesAvoidASilentStandby(t *testing.T) {
 	})
 }
 
-func TestSwitchoverIsCanceled(t *testing.T) {
+func TestCanceledSwitchoverLeavesTheActiveInstanceServing(t *testing.T) {
 	withService(t, "first", "", func(t *testing.T, s *standbyService) {
 		s.start(0, "a")
 		s.start(1, "b")
@@ -226,7 +226,7 @@ func TestSwitchoverIsCanceled(t *testing.T) {
 	})
 }
 
-func TestFailingPreferredInstanceWaitsLonger(t *testing.T) {
+func TestFailbackDelayGrowsWhenThePreferredInstanceKeepsCrashing(t *testing.T) {
 	withService(t, "first", "failover: {prefer: [a], failbackAfter: 2s}", func(_ *testing.T, s *standbyService) {
 		s.start(1, "b")
 		time.Sleep(2 * time.Second)
@@ -242,7 +242,7 @@ func TestFailingPreferredInstanceWaitsLonger(t *testing.T) {
 	})
 }
 
-func TestActiveCalleeHasTheLargestTermAfterAHeal(t *testing.T) {
+func TestActiveCalleeHasTheLargestTermAfterASplitHeals(t *testing.T) {
 	withStandbys(t, "first", "failover: {}", "", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
 		standby := s.start(1, "b")
@@ -260,7 +260,7 @@ func TestActiveCalleeHasTheLargestTermAfterAHeal(t *testing.T) {
 	})
 }
 
-func TestMinoritySendsAwayThoseItCannotServe(t *testing.T) {
+func TestRouterInTheMinorityDisconnectsOnlyTheClientsItCannotServe(t *testing.T) {
 	withService(t, "first", "", func(t *testing.T, s *standbyService) {
 		callee := s.start(0, "a")
 		caller := s.c.Join(0)

@@ -34,7 +34,7 @@ spec:
 `
 
 // The entries of a service apply to the called URI, whichever way the instances have registered it.
-func TestEntriesOfAServiceApplyToEachCall(t *testing.T) {
+func TestPerProcedureSettingsApplyToExactAndPrefixRegistrations(t *testing.T) {
 	t.Parallel()
 	type outcome struct {
 		err  string
@@ -78,7 +78,7 @@ func TestEntriesOfAServiceApplyToEachCall(t *testing.T) {
 	}
 }
 
-func TestProcedureThatAPatternServesIsNotMissing(t *testing.T) {
+func TestProcedureServedByAPrefixRegistrationIsNotReportedMissing(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Documents: routertest.OpenRealm + payService}, func(t *testing.T, c *routertest.Cluster) {
 		callee := c.Join(0)
@@ -99,7 +99,7 @@ func TestProcedureThatAPatternServesIsNotMissing(t *testing.T) {
 	})
 }
 
-func TestDeclaredMaxAttemptsOverridesTheGuess(t *testing.T) {
+func TestCallThatCrashesItsCalleesIsDeliveredMaxAttemptsTimesIfDeclared(t *testing.T) {
 	t.Parallel()
 	documents := routertest.OpenRealm + routertest.Procedure(countURI, "invoke: roundrobin, idempotent: true, failover: {maxAttempts: 6}")
 	routertest.Everywhere(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
@@ -119,7 +119,7 @@ func TestDeclaredMaxAttemptsOverridesTheGuess(t *testing.T) {
 }
 
 // A call whose answer exceeds limits.messageSize fails and is not sent again. Another open call of the same callee is sent again.
-func TestAnswerAboveTheLimitFailsItsCallOnce(t *testing.T) {
+func TestOversizedAnswerFailsItsCallWithoutARetry(t *testing.T) {
 	t.Parallel()
 	for _, format := range []wamp.Format{wamp.JSON, wamp.MessagePack, wamp.CBOR} {
 		for _, answer := range []string{"YIELD", "ERROR"} {
@@ -168,11 +168,11 @@ func TestAnswerAboveTheLimitFailsItsCallOnce(t *testing.T) {
 	}
 }
 
-func TestIdempotentCallWithoutACalleeOutlivesItsOwner(t *testing.T) {
+func TestIdempotentCallWithoutACalleeGetsNoSuchProcedureWhileARouterIsLost(t *testing.T) {
 	t.Parallel()
 	for kind, declaration := range map[string]string{
-		"service": routertest.Service("pay", "idempotent: true, hold: 0s"),
-		"prefix":  routertest.Procedure("pay", "match: prefix, idempotent: true"),
+		"declared as a WampService":                 routertest.Service("pay", "idempotent: true, hold: 0s"),
+		"declared as a WampProcedure with a prefix": routertest.Procedure("pay", "match: prefix, idempotent: true"),
 	} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()

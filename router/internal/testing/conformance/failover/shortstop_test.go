@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-func TestShortDrainWaitsForCalls(t *testing.T) {
+func TestStoppingRouterFinishesOpenCallsWithAShortDrainTimeout(t *testing.T) {
 	t.Parallel()
 	for timeout, call := range map[time.Duration]time.Duration{
 		500 * time.Millisecond:  200 * time.Millisecond,

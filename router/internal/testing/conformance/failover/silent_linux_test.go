@@ -72,7 +72,7 @@ func awaitUnreachable(t *testing.T, dev *router.Dev, want bool) {
 	}
 }
 
-func TestCallsThatHangAtALostCalleeAreAProblem(t *testing.T) {
+func TestCallsThatHangAtALostCalleeAreReportedAsAProblem(t *testing.T) {
 	t.Parallel()
 	for fields, want := range map[string]bool{"invoke: first": true, "invoke: first, timeout: 10m": false} {
 		t.Run(fields, func(t *testing.T) {
@@ -99,7 +99,7 @@ func TestCallsThatHangAtALostCalleeAreAProblem(t *testing.T) {
 
 // Calls go to the standby while the first callee is unreachable, and return to that callee when it recovers. Open calls move only if
 // they are idempotent. The standby registers only after the connection has failed.
-func TestUnreachableCalleeIsPassedOver(t *testing.T) {
+func TestCallsGoToTheStandbyWhileTheFirstCalleeIsUnreachable(t *testing.T) {
 	t.Parallel()
 	for _, idempotent := range []string{"true", "false"} {
 		t.Run("idempotent "+idempotent, func(t *testing.T) {
@@ -149,7 +149,7 @@ func TestIdleUnreachableCalleeGetsNoCall(t *testing.T) {
 
 // An idempotent call moves to the standby if the callee's host fails during the call. No further call reaches that callee, so only
 // pings or TCP probes can detect the failure.
-func TestUnreachableDuringALongCall(t *testing.T) {
+func TestIdempotentCallMovesToTheStandbyWhenItsCalleeBecomesUnreachable(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, scheme := range []string{"ws", "tcp"} {
@@ -172,7 +172,7 @@ func TestUnreachableDuringALongCall(t *testing.T) {
 	}
 }
 
-func TestUnreachableAfterFreesAnIdleSingle(t *testing.T) {
+func TestAnotherCalleeCanRegisterOnceAnIdleUnreachableCalleeIsDropped(t *testing.T) {
 	t.Parallel()
 	dev := startDeclaring(t, "failover: {unreachableAfter: 2s}")
 	holder, cut := joinWithPacketFilter(t, dev.Routers[0], "tcp")

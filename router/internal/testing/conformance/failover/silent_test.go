@@ -37,7 +37,7 @@ func wantAnswerOf(t *testing.T, caller *wamptest.Client, reply <-chan *wamptest.
 	}
 }
 
-func TestUnresponsiveCallee(t *testing.T) {
+func TestStandbyGetsTheCallOnlyIfTheCalleeBlocksBeyondUnresponsiveAfter(t *testing.T) {
 	t.Parallel()
 	for block, callee := range map[time.Duration]string{1900 * time.Millisecond: "primary", time.Hour: "standby"} {
 		declared := routertest.OpenRealm + routertest.Procedure(suite.URI, "invoke: first, idempotent: true")
@@ -57,7 +57,7 @@ func TestUnresponsiveCallee(t *testing.T) {
 	}
 }
 
-func TestSilentCalleeStaysEjected(t *testing.T) {
+func TestEjectedCalleeGetsNoCallsUntilItAnswersPingsAgain(t *testing.T) {
 	t.Parallel()
 	declared := routertest.Procedure(suite.URI, "invoke: first, timeout: 500ms, outlierDetection: {consecutiveFailures: 1, baseEjectionTime: 1s}")
 	routertest.Everywhere(t, routertest.Config{Documents: routertest.OpenRealm + declared}, func(t *testing.T, c *routertest.Cluster) {
@@ -78,7 +78,7 @@ func TestSilentCalleeStaysEjected(t *testing.T) {
 
 // An idempotent call is delivered at most maxAttempts times. Each callee that gets the call is killed, and the next one registers
 // only afterwards. Without maxAttempts, a call whose callees end at once is suspected of crashing them, and is given up sooner.
-func TestMaxAttempts(t *testing.T) {
+func TestIdempotentCallIsDeliveredAtMostMaxAttemptsTimes(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, one := range []struct {
@@ -113,7 +113,7 @@ func TestMaxAttempts(t *testing.T) {
 	}
 }
 
-func TestRawSocketPingsNeedAClientThatAnswers(t *testing.T) {
+func TestRawSocketClientIsPingedOnlyIfItIsKnownToAnswerPings(t *testing.T) {
 	t.Parallel()
 	const ping = "\x01\x00\x00\x00"
 	frame := func(message string) string { return "\x00\x00\x00" + string(rune(len(message))) + message }

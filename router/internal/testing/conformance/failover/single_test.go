@@ -29,7 +29,7 @@ func (i *instance) keepRegistering(pause time.Duration, uris ...string) {
 
 // With invoke single, a complete instance replaces an instance that has only some of the procedures. The partial instance repeats
 // REGISTER more often, and must not get its procedures back.
-func TestCompleteInstanceOfSingleReplacesAnyPart(t *testing.T) {
+func TestWithInvokeSingleAnInstanceWithAllProceduresReplacesOneWithSome(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for part := 2; part < len(fiveProcedures); part++ {
@@ -52,7 +52,7 @@ func TestCompleteInstanceOfSingleReplacesAnyPart(t *testing.T) {
 	}
 }
 
-func TestPartRegisteredBeforeAnEditToSingleKeepsNoInstanceOut(t *testing.T) {
+func TestAfterAChangeToInvokeSingleACompleteInstanceReplacesAPartialOne(t *testing.T) {
 	withFenced(t, "first", routertest.Service("svc", "invoke: first"), func(_ *testing.T, f *fenced) {
 		f.start(0, "stray", "svc.p0")
 		f.declareInTurn(routertest.Service("svc", "invoke: single"), 0, 1, 2)
@@ -64,7 +64,7 @@ func TestPartRegisteredBeforeAnEditToSingleKeepsNoInstanceOut(t *testing.T) {
 
 // An edit to invoke single keeps a complete standby registered beside a stray callee. The stray callee has only an optional
 // procedure, which does not count when routers compare instances.
-func TestEditToSingleKeepsAStandbyBesideAStrayCallee(t *testing.T) {
+func TestChangeToInvokeSingleKeepsTheStandbyDespiteACalleeOfAnOptionalProcedure(t *testing.T) {
 	const procedures = belowSvc + ", {uri: svc.extra, optional: true}"
 	withFenced(t, "first", serviceWith("svc", procedures, "invoke: first"), func(_ *testing.T, f *fenced) {
 		active := f.start(0, "a")
@@ -83,7 +83,7 @@ func TestEditToSingleKeepsAStandbyBesideAStrayCallee(t *testing.T) {
 
 // With invoke single, an instance that does not repeat a refused REGISTER does not replace the active instance. It would serve two
 // procedures instead of three.
-func TestInstanceOfSingleThatDoesNotAskAgainReplacesNothing(t *testing.T) {
+func TestWithInvokeSingleAnInstanceThatDoesNotRetryRegisterDoesNotTakeOver(t *testing.T) {
 	withFenced(t, "single", majorityOfThree+routertest.Service("svc", "invoke: single"), func(_ *testing.T, f *fenced) {
 		job := f.start(0, "partial", fiveProcedures[:3]...).runJob("svc.p0", 0)
 		time.Sleep(2 * time.Second)
@@ -100,7 +100,7 @@ func TestInstanceOfSingleThatDoesNotAskAgainReplacesNothing(t *testing.T) {
 
 // With invoke single, a second instance takes no optional procedure that the first has yet to register. Otherwise the first
 // instance's REGISTER would be refused, and calls of that procedure would not reach the active instance.
-func TestSecondInstanceOfSingleWaitsWhileOptionalProceduresAreRegistered(t *testing.T) {
+func TestWithInvokeSingleASecondInstanceCannotTakeOptionalProceduresFromTheFirst(t *testing.T) {
 	const procedures = belowSvc + ", {uri: svc.plugin., match: prefix, optional: true}"
 	withFenced(t, "single", serviceWith("svc", procedures, "invoke: single"), func(_ *testing.T, f *fenced) {
 		first := f.start(0, "first", "svc.a")

@@ -13,7 +13,7 @@ import (
 
 // Two handovers in quick succession delay no call. The second callee hands over in the same step in which it becomes active, so the
 // replica of the first callee never sees it as the holder.
-func TestHandoversInQuickSuccession(t *testing.T) {
+func TestTwoHandoversInQuickSuccessionDelayNoCall(t *testing.T) {
 	t.Parallel()
 	for slow := range 3 { // Pause each replica in turn, because pausing the procedure's owner only delays the registrations.
 		t.Run(fmt.Sprint(slow), func(t *testing.T) {
@@ -61,7 +61,7 @@ func TestStartingRouterDelaysNoTakeOver(t *testing.T) {
 
 // The term still grows after a majority of the routers was lost. The replica of the last callee has not seen the previous term, and
 // the replica that votes for it has restarted.
-func TestTermGrowsWhenTheMajorityIsLost(t *testing.T) {
+func TestTermStillIncreasesAfterMostRoutersCrash(t *testing.T) {
 	withStandbys(t, "first", "failover: {exclusive: true}", majorityOfThree, func(t *testing.T, s *standbyService) {
 		active := s.start(1, "a")
 		s.start(2, "b")
@@ -81,7 +81,7 @@ func TestTermGrowsWhenTheMajorityIsLost(t *testing.T) {
 	})
 }
 
-func TestSwitchoverToAStandbyThatIsDrainedMeanwhile(t *testing.T) {
+func TestSwitchoverFailsIfTheStandbysRouterStopsMeanwhile(t *testing.T) {
 	withStandbys(t, "first", "failover: {}", "", func(t *testing.T, s *standbyService) {
 		s.start(2, "c")
 		admin := s.start(0, "a")
@@ -101,7 +101,7 @@ func TestSwitchoverToAStandbyThatIsDrainedMeanwhile(t *testing.T) {
 
 // A switchover fails with wamp.error.unavailable if a split hides its outcome. The standby becomes active, but the old callee's
 // replica cannot know that.
-func TestSwitchoverWhoseOutcomeIsUnknown(t *testing.T) {
+func TestSwitchoverFailsAsUnavailableIfASplitHidesItsOutcome(t *testing.T) {
 	withStandbys(t, "first", "failover: {}", "", func(t *testing.T, s *standbyService) {
 		admin := s.start(0, "a")
 		s.start(1, "b")
@@ -114,7 +114,7 @@ func TestSwitchoverWhoseOutcomeIsUnknown(t *testing.T) {
 	})
 }
 
-func TestSwitchoverToANameOfTwoPrincipals(t *testing.T) {
+func TestSwitchoverToAnAmbiguousInstanceNameIsRefused(t *testing.T) {
 	withStandbys(t, "first", "failover: {}", standbyTokens(), func(t *testing.T, s *standbyService) {
 		admin := s.start(0, "a")
 		if err := errors.Join(s.register(s.join(1, "b"), "anonymous"), s.register(s.logIn(2, "b", time.Hour), "b")); err != nil {

@@ -337,9 +337,9 @@ func (o *randomService) run(t *testing.T, c *routertest.Cluster) {
 	}
 }
 
-// TestOperatedService combines settings with switchovers, rollouts and token expiries that coincide. No call may
-// fail or stall. Unless something crashes, two instances never work for one procedure or key at a time.
-func TestOperatedService(t *testing.T) {
+// TestNoCallFailsUnderRandomSwitchoversRestartsAndTokenExpiries combines settings with switchovers, rollouts and token expiries that
+// coincide. No call may fail or stall. Unless something crashes, two instances never work for one procedure or key at a time.
+func TestNoCallFailsUnderRandomSwitchoversRestartsAndTokenExpiries(t *testing.T) {
 	t.Parallel()
 	for _, seed := range testrun.Seeds(t, 0, 3, 3) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -42,18 +42,18 @@ func (s *standbyService) logIn(replica int, instance string, valid time.Duration
 	return client
 }
 
-func TestInstanceKeepsItsPlace(t *testing.T) {
+func TestInstanceThatReconnectsWithinReturnWithinKeepsItsCalls(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		invoke, fields, more string
 		keys                 int
 	}{
-		"first":     {invoke: "first", fields: "failover: {returnWithin: 5s}"},
-		"last":      {invoke: "last", fields: "failover: {returnWithin: 5s}"},
-		"single":    {invoke: "single", fields: "failover: {returnWithin: 5s}"},
-		"exclusive": {invoke: "first", fields: "failover: {returnWithin: 5s, exclusive: true}", more: majorityOfThree},
-		"keys":      {invoke: "random", fields: "selection: {by: Key}, failover: {returnWithin: 5s}", keys: 8},
+		"invoke first":             {invoke: "first", fields: "failover: {returnWithin: 5s}"},
+		"invoke last":              {invoke: "last", fields: "failover: {returnWithin: 5s}"},
+		"invoke single":            {invoke: "single", fields: "failover: {returnWithin: 5s}"},
+		"an exclusive procedure":   {invoke: "first", fields: "failover: {returnWithin: 5s, exclusive: true}", more: majorityOfThree},
+		"selection by routing key": {invoke: "random", fields: "selection: {by: Key}, failover: {returnWithin: 5s}", keys: 8},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withStandbys(t, tc.invoke, tc.fields, standbyTokens()+tc.more, func(t *testing.T, s *standbyService) {
@@ -97,7 +97,7 @@ func TestInstanceKeepsItsPlace(t *testing.T) {
 	}
 }
 
-func TestPlaceIsKeptForItsPrincipalAndItsTime(t *testing.T) {
+func TestStandbyTakesOverAfterReturnWithinIfOnlyAnotherPrincipalReconnects(t *testing.T) {
 	withStandbys(t, "first", "failover: {returnWithin: 12s}", standbyTokens(), func(t *testing.T, s *standbyService) {
 		active := s.logIn(0, "a", 2*time.Second)
 		if err := s.register(active, "a"); err != nil {
@@ -152,7 +152,7 @@ func TestPreferredNameIsNotInheritedByAnotherPrincipal(t *testing.T) {
 }
 
 // An instance that uses another principal's preferred name ranks like any unlisted instance, so invoke last applies to it.
-func TestNewerInstanceWithATakenNameTakesOver(t *testing.T) {
+func TestInstanceUsingAnotherPrincipalsPreferredNameRanksAsUnlisted(t *testing.T) {
 	withStandbys(t, "last", "failover: {prefer: [a], failbackAfter: 1h}", standbyTokens(), func(t *testing.T, s *standbyService) {
 		s.start(0, "b")
 		time.Sleep(time.Second)
@@ -169,7 +169,7 @@ func TestNewerInstanceWithATakenNameTakesOver(t *testing.T) {
 	})
 }
 
-func TestTwinsShareTheKeys(t *testing.T) {
+func TestTwoSessionsWithOneInstanceNameBothGetRoutingKeys(t *testing.T) {
 	withStandbys(t, "random", "selection: {by: Key}, failover: {}", "", func(t *testing.T, s *standbyService) {
 		s.start(0, "a")
 		if err := s.register(s.join(1, "a"), "twin"); err != nil {
@@ -181,7 +181,7 @@ func TestTwinsShareTheKeys(t *testing.T) {
 	})
 }
 
-func TestInstanceInSessionDetails(t *testing.T) {
+func TestSessionDetailsShowOnlyAValidInstanceName(t *testing.T) {
 	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
 		for claimed, want := range map[string]any{"billing-0": "billing-0", "a@b": nil, "a\nb": nil, strings.Repeat("a", 254): nil} {
 			got, err := s.c.Join(1).Call("wamp.session.get", s.join(0, claimed).ID)
@@ -192,7 +192,7 @@ func TestInstanceInSessionDetails(t *testing.T) {
 	})
 }
 
-func TestTokenExpiriesAreSpread(t *testing.T) {
+func TestSessionsWithTheSameTokenExpiryEndAtDifferentTimes(t *testing.T) {
 	withStandbys(t, "first", "", standbyTokens(), func(t *testing.T, s *standbyService) {
 		const callees = 16
 		expires, ended := time.Now().Add(15*time.Second), make(chan time.Time, callees)
@@ -216,7 +216,7 @@ func TestTokenExpiriesAreSpread(t *testing.T) {
 	})
 }
 
-func TestInstanceInTheURL(t *testing.T) {
+func TestValidInstanceNameIsTakenFromTheURL(t *testing.T) {
 	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
 		host := s.c.ClientHost("10.0.2.1")
 		for claimed, want := range map[string]string{

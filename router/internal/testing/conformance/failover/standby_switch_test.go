@@ -15,14 +15,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func TestSwitchoversUnderLoad(t *testing.T) {
+func TestRepeatedSwitchoversUnderLoadFailNoCall(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, tc := range map[string]struct{ invoke, fields, more string }{
-		"undeclared":  {invoke: "first"},
-		"last":        {invoke: "last", fields: "failover: {}"},
-		"concurrency": {invoke: "first", fields: "concurrency: 1, failover: {prefer: [i0], failbackAfter: 0s}"},
-		"exclusive":   {"first", "failover: {exclusive: true}", majorityOfThree},
+		"undeclared procedures": {invoke: "first"},
+		"invoke last":           {invoke: "last", fields: "failover: {}"},
+		"a concurrency of 1 and a preferred instance": {invoke: "first", fields: "concurrency: 1, failover: {prefer: [i0], failbackAfter: 0s}"},
+		"exclusive procedures":                        {"first", "failover: {exclusive: true}", majorityOfThree},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withStandbys(t, tc.invoke, tc.fields, tc.more, func(t *testing.T, s *standbyService) {
@@ -67,7 +67,7 @@ func TestSwitchoverWaitsForOpenCalls(t *testing.T) {
 	})
 }
 
-func TestSwitchoverToAStandbyThatLeaves(t *testing.T) {
+func TestSwitchoverFailsIfTheStandbyDisconnectsMeanwhile(t *testing.T) {
 	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
 		s.start(0, "a")
 		standby, admin := s.start(1, "b"), s.c.Join(2)
@@ -81,7 +81,7 @@ func TestSwitchoverToAStandbyThatLeaves(t *testing.T) {
 	})
 }
 
-func TestSwitchoverRefusals(t *testing.T) {
+func TestInvalidSwitchoverRequestsGetTheRightError(t *testing.T) {
 	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
 		callee := s.start(0, "a")
 		for _, invoke := range []string{"single", "random"} {
@@ -112,7 +112,7 @@ func TestSwitchoverRefusals(t *testing.T) {
 	})
 }
 
-func TestPlannedChangesDoNotOverlap(t *testing.T) {
+func TestTwoInstancesNeverWorkAtOnceDuringPlannedHandovers(t *testing.T) {
 	withStandbys(t, "last", "failover: {}", "", func(t *testing.T, s *standbyService) {
 		s.uris = s.uris[:1]
 		s.start(2, "a")
@@ -132,7 +132,7 @@ func TestPlannedChangesDoNotOverlap(t *testing.T) {
 	})
 }
 
-func TestFailback(t *testing.T) {
+func TestPreferredInstanceTakesOverAfterTheFailbackDelay(t *testing.T) {
 	withStandbys(t, "first", "failover: {prefer: [x@worker, a, b], failbackAfter: 2s}", "", func(t *testing.T, s *standbyService) {
 		admin := s.start(2, "x") // This session is anonymous, so it does not match x@worker.
 		stop := s.load(0, 2)
@@ -159,9 +159,9 @@ func TestFailback(t *testing.T) {
 	})
 }
 
-func TestOnActive(t *testing.T) {
+func TestOnActiveEventAnnouncesEachChangeOfTheActiveCallee(t *testing.T) {
 	t.Parallel()
-	for name, fields := range map[string]string{"undeclared": "", "failover": "failover: {}"} {
+	for name, fields := range map[string]string{"an undeclared procedure": "", "a procedure with failover": "failover: {}"} {
 		t.Run(name, func(t *testing.T) {
 			withStandbys(t, "first", fields, "", func(t *testing.T, s *standbyService) {
 				s.uris = s.uris[:1]
@@ -186,7 +186,7 @@ func TestOnActive(t *testing.T) {
 	}
 }
 
-func TestFailoverIsDeclaredAndRemovedUnderLoad(t *testing.T) {
+func TestAddingAndRemovingFailoverUnderLoadFailsNoCall(t *testing.T) {
 	withStandbys(t, "first", "", majorityOfThree, func(_ *testing.T, s *standbyService) {
 		s.start(0, "a")
 		s.start(1, "b")
@@ -200,13 +200,13 @@ func TestFailoverIsDeclaredAndRemovedUnderLoad(t *testing.T) {
 	})
 }
 
-func TestMajoritysCalleeSurvivesTheHealing(t *testing.T) {
+func TestCalleeOnTheMajoritySideStaysActiveAfterASplitHeals(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ invoke, fields, inMinority string }{
-		"single":           {"single", "", "a"},
-		"first":            {"first", "failover: {}", "a"},
-		"exclusive single": {"single", "failover: {exclusive: true}", wamp.ErrUnavailable},
-		"exclusive first":  {"first", "failover: {exclusive: true}", wamp.ErrUnavailable},
+		"invoke single":                {"single", "", "a"},
+		"invoke first":                 {"first", "failover: {}", "a"},
+		"exclusive with invoke single": {"single", "failover: {exclusive: true}", wamp.ErrUnavailable},
+		"exclusive with invoke first":  {"first", "failover: {exclusive: true}", wamp.ErrUnavailable},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withStandbys(t, tc.invoke, tc.fields, majorityOfThree, func(t *testing.T, s *standbyService) {
@@ -261,7 +261,7 @@ func TestIsolatedStandbyDoesNotReplaceTheActiveCallee(t *testing.T) {
 	})
 }
 
-func TestFailbackAfterCountsFromTheRecovery(t *testing.T) {
+func TestFailbackDelayStartsWhenTheEjectionEnds(t *testing.T) {
 	const fields = "timeout: 100ms, outlierDetection: {consecutiveFailures: 1, baseEjectionTime: 3s}, failover: {prefer: [a], failbackAfter: 5s}"
 	withStandbys(t, "first", fields, "", func(_ *testing.T, s *standbyService) {
 		s.start(0, "a")
@@ -275,7 +275,7 @@ func TestFailbackAfterCountsFromTheRecovery(t *testing.T) {
 	})
 }
 
-func TestShortSwitchoverNamesTheSilentStandby(t *testing.T) {
+func TestTimeoutErrorOfASwitchoverMentionsTheSilentStandby(t *testing.T) {
 	withStandbys(t, "first", "failover: {finishWithin: 1s}", "", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
 		s.answers(2, "a")
@@ -288,7 +288,7 @@ func TestShortSwitchoverNamesTheSilentStandby(t *testing.T) {
 	})
 }
 
-func TestSwitchoverReportsOnlyWhatItMoves(t *testing.T) {
+func TestSwitchoverResultListsOnlyTheProceduresThatMoved(t *testing.T) {
 	withStandbys(t, "first", "timeout: 100ms, outlierDetection: {consecutiveFailures: 1}, failover: {}", "", func(t *testing.T, s *standbyService) {
 		s.start(0, "a")
 		s.start(1, "b")

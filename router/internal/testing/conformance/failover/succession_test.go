@@ -20,7 +20,7 @@ func drainOf(instances string) string {
 	return fmt.Sprintf("traffic: [{instances: %s, percent: 0}]", instances)
 }
 
-func TestIncompleteInstanceDoesNotKeepItsPlace(t *testing.T) {
+func TestStandbyTakesOverIfTheActiveInstanceReconnectsWithFewerProcedures(t *testing.T) {
 	t.Parallel()
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
 		withFenced(t, "first", cluster+routertest.Service("svc", "hold: 2s"), func(_ *testing.T, f *fenced) {
@@ -58,7 +58,7 @@ func TestInstanceWithTheListedProceduresTakesOver(t *testing.T) {
 	}
 }
 
-func TestNewerStrayCalleeDoesNotTakeOver(t *testing.T) {
+func TestWithInvokeLastANewerInstanceWithFewerProceduresDoesNotTakeOver(t *testing.T) {
 	withFenced(t, "last", majorityOfThree+routertest.Service("svc", "invoke: last"), func(_ *testing.T, f *fenced) {
 		job := f.start(0, "complete").runJob("svc.a", 0)
 		time.Sleep(2 * time.Second)
@@ -99,11 +99,13 @@ func (f *fenced) logIn(replica int, principal, name string) *instance {
 
 // A role that may register only part of a service gets neither the lease nor a term. Routers know the other procedures of the
 // service from its manifest, or from an instance that has registered them.
-func TestRoleWithPartOfAServiceGetsNeitherLeaseNorTerm(t *testing.T) {
+func TestRoleThatMayRegisterOnlyPartOfAServiceGetsNeitherLeaseNorTerm(t *testing.T) {
 	t.Parallel()
 	const listed = belowSvc + ", {uri: svc.a}"
 	for name, c := range map[string]struct{ invoke, procedures string }{
-		"first": {"first", belowSvc}, "first, listed": {"first", listed}, "single, listed": {"single", listed},
+		"invoke first, after another role has registered the rest": {"first", belowSvc},
+		"invoke first, and the service lists the rest":             {"first", listed},
+		"invoke single, and the service lists the rest":            {"single", listed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, c.invoke, "", func(t *testing.T, f *fenced) {
@@ -140,7 +142,7 @@ func TestRoleWithPartOfAServiceGetsNeitherLeaseNorTerm(t *testing.T) {
 
 // A role that may register only part of a service yields as soon as the owner of the service registers. Until then, routers cannot
 // know that the service has more procedures than the plugin's.
-func TestRoleWithPartOfAServiceYieldsToItsOwner(t *testing.T) {
+func TestRoleThatMayRegisterOnlyPartOfAServiceYieldsToAFullyPermittedRole(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"single", "first"} {
 		t.Run(invoke, func(t *testing.T) {
@@ -162,7 +164,7 @@ func TestRoleWithPartOfAServiceYieldsToItsOwner(t *testing.T) {
 	}
 }
 
-func TestReconnectingStandbyOfLastStaysAStandby(t *testing.T) {
+func TestWithInvokeLastAReconnectingStandbyDoesNotTakeOver(t *testing.T) {
 	t.Parallel()
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
 		withFenced(t, "last", cluster+routertest.Service("svc", "invoke: last"), func(_ *testing.T, f *fenced) {
@@ -195,7 +197,7 @@ func TestReconnectingStandbyOfLastStaysAStandby(t *testing.T) {
 	})
 }
 
-func TestDrainIsCarriedOutWhenTheStandbyLacksAProcedure(t *testing.T) {
+func TestDrainedInstanceHandsOverEvenIfTheStandbyLacksAProcedure(t *testing.T) {
 	withFenced(t, "first", majorityOfThree+routertest.Service("svc", drainOf("green")), func(t *testing.T, f *fenced) {
 		old := f.start(0, "blue", "svc.a", "svc.b", "svc.obsolete", "svc.older").runJob("svc.a", time.Second)
 		next := f.start(1, "green", "svc.a", "svc.b", "svc.new").runJob("svc.a", 0)
@@ -217,7 +219,7 @@ func TestDrainIsCarriedOutWhenTheStandbyLacksAProcedure(t *testing.T) {
 	})
 }
 
-func TestDrainWithoutASuccessorIsReported(t *testing.T) {
+func TestServiceStateShowsThatTheOnlyInstanceIsDrained(t *testing.T) {
 	withFenced(t, "first", majorityOfThree+routertest.Service("svc", "hold: 1s"), func(t *testing.T, f *fenced) {
 		job := f.start(0, "a").runJob("svc.a", 0)
 		time.Sleep(2 * time.Second)
@@ -239,11 +241,15 @@ func TestDrainWithoutASuccessorIsReported(t *testing.T) {
 
 // Calls are served while routers disagree on which instance is drained. One edit switches from blue to green, and it reaches one
 // router much earlier than the others.
-func TestRoutersThatDisagreeOnADrainCauseNoGap(t *testing.T) {
+func TestCallsAreServedWhileRoutersDisagreeOnWhichInstanceIsDrained(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
-		for first, name := range []string{"blue first", "green first", "caller first"} {
+		for first, name := range []string{
+			"the old instance's router gets the edit first",
+			"the new instance's router gets the edit first",
+			"the caller's router gets the edit first",
+		} {
 			t.Run(name, func(t *testing.T) {
 				withFenced(t, "first", cluster+routertest.Service("svc", drainOf("green")), func(t *testing.T, f *fenced) {
 					f.start(0, "blue").runJob("svc.a", 0)
@@ -275,9 +281,9 @@ func TestSuccessorNeedNotHaveAnOptionalProcedure(t *testing.T) {
 		optional = belowSvc + ", {uri: svc.obsolete, optional: true}"
 	)
 	for name, fields := range map[string]string{
-		"switchover": "invoke: first",
-		"failback":   "invoke: first, failover: {prefer: [new], failbackAfter: 1s}",
-		"last":       "invoke: last",
+		"it takes over by switchover":  "invoke: first",
+		"it takes over by failback":    "invoke: first, failover: {prefer: [new], failbackAfter: 1s}",
+		"it takes over by invoke last": "invoke: last",
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", majorityOfThree+serviceWith("svc", required, fields), func(t *testing.T, f *fenced) {
@@ -292,7 +298,7 @@ func TestSuccessorNeedNotHaveAnOptionalProcedure(t *testing.T) {
 				f.servedBy("old", "svc.a", "svc.obsolete")
 
 				f.declareInTurn(majorityOfThree+serviceWith("svc", optional, fields), 0, 1, 2)
-				if name == "switchover" {
+				if name == "it takes over by switchover" {
 					f.switchOver("svc.a")
 				}
 				time.Sleep(10 * time.Second) // the old instance has more procedures, and must not take over again
@@ -304,7 +310,7 @@ func TestSuccessorNeedNotHaveAnOptionalProcedure(t *testing.T) {
 
 // An instance that a switchover made active is replaced when a later edit adds procedures that it lacks. The switchover overrides
 // only the comparison of procedures at the time of the order.
-func TestSwitchoverDoesNotKeepAnInstanceThatBecomesIncomplete(t *testing.T) {
+func TestInstanceChosenBySwitchoverIsReplacedWhenAnEditAddsProceduresItLacks(t *testing.T) {
 	withFenced(t, "first", majorityOfThree+serviceOf("svc", "{uri: svc.a}"), func(_ *testing.T, f *fenced) {
 		f.start(0, "complete")
 		f.start(1, "partial", "svc.a")

@@ -25,7 +25,7 @@ func startCounter(t *testing.T, callee *wamptest.Client, handle func(*wamptest.M
 }
 
 // An idempotent call that ends the session of each callee is given up early. The other open calls of those callees are answered.
-func TestCallThatEndsItsCalleesIsGivenUp(t *testing.T) {
+func TestIdempotentCallThatCrashesItsCalleesIsNotRetriedForever(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		argument string
@@ -34,7 +34,7 @@ func TestCallThatEndsItsCalleesIsGivenUp(t *testing.T) {
 		cause    string
 	}{
 		"argument too large for the callee": {strings.Repeat("x", 1_200_000), 50 * time.Millisecond, 2, "larger than their library accepts"},
-		"crash":                             {"crash", 0, 3, "crash them"},
+		"argument that crashes the callee":  {"crash", 0, 3, "crash them"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			log := &logbuffer.Buffer{}
@@ -84,7 +84,7 @@ func TestCallThatEndsItsCalleesIsGivenUp(t *testing.T) {
 }
 
 // A long call is sent again while its callees are killed one after another, as in a rollout. It is not suspected of crashing them.
-func TestLongCallSurvivesManyCallees(t *testing.T) {
+func TestLongIdempotentCallSucceedsAlthoughSixCalleesAreKilledInTurn(t *testing.T) {
 	t.Parallel()
 	routertest.Everywhere(t, routertest.Config{Documents: countDocuments}, func(t *testing.T, c *routertest.Cluster) {
 		const kills = 6

@@ -29,7 +29,7 @@ func callees(t *testing.T, c *wamptest.Client, uri string) []any {
 
 // With force_reregister, a callee takes over a procedure from a session on any replica, as a service must when it reconnects before
 // its old connection is known to be lost. The previous callee gets UNREGISTERED.
-func TestForceReregister(t *testing.T) {
+func TestForceReregisterTakesAProcedureFromItsPreviousCallee(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, invoke := range []string{"single", "roundrobin", "first"} {
@@ -68,7 +68,7 @@ func TestForceReregister(t *testing.T) {
 
 // force_reregister may change the invocation policy of an undeclared procedure. If a declaration requires another policy, the
 // request fails and the existing callees stay registered.
-func TestForceReregisterWithAnotherPolicy(t *testing.T) {
+func TestForceReregisterChangesThePolicyOnlyOfAnUndeclaredProcedure(t *testing.T) {
 	t.Parallel()
 	documents := filepath.Join(t.TempDir(), "docs.yaml")
 	(&suite.Served{T: t, Path: documents}).Write(suite.RealmYAML("realm1", suite.Everything) + suite.ProcedureYAML("roundrobin", "Require"))
@@ -96,7 +96,7 @@ func TestForceReregisterWithAnotherPolicy(t *testing.T) {
 }
 
 // force_reregister needs the permission to remove callees, and its value must be a boolean.
-func TestForceReregisterIsForThoseWhoMay(t *testing.T) {
+func TestForceReregisterIsRefusedWithoutPermissionOrWithAWrongType(t *testing.T) {
 	t.Parallel()
 	dev := &router.Dev{Routers: []*router.Router{suite.Serve(t, `apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
@@ -122,7 +122,7 @@ spec:
 
 // When several callees use force_reregister at the same time, all requests succeed and one callee remains. Each of the others gets
 // UNREGISTERED.
-func TestForceReregisterAtOnce(t *testing.T) {
+func TestConcurrentForceReregistersLeaveOneCallee(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"single", "roundrobin"} {
 		t.Run(invoke, func(t *testing.T) {

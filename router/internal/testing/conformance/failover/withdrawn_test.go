@@ -12,23 +12,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func TestEndedSessionLearnsWhichCallsNeverRan(t *testing.T) {
+func TestDisconnectedCallerLearnsWhichCallsWereNotExecuted(t *testing.T) {
 	t.Parallel()
 	documents := routertest.OpenRealm + majorityOfThree +
 		routertest.Procedure("jobs.held", "enforcement: Override, invoke: first, hold: 30s, idempotent: true") +
 		routertest.Procedure("jobs.serial", "enforcement: Override, invoke: random, concurrency: 1") +
 		routertest.Procedure("jobs.rotating", "enforcement: Override, invoke: roundrobin")
 	callers := map[string]map[string]any{
-		"repeats_calls": {"authextra": map[string]any{"repeats_calls": true}},
-		"other library": {"agent": "other"},
+		"client that repeats calls": {"authextra": map[string]any{"repeats_calls": true}},
+		"other library":             {"agent": "other"},
 	}
 	endings := map[string]func(*routertest.Cluster, *wamptest.Client){
-		"minority": func(c *routertest.Cluster, caller *wamptest.Client) {
+		"its router is in the minority": func(c *routertest.Cluster, caller *wamptest.Client) {
 			c.Split(0)
 			time.Sleep(3 * time.Second)
 			caller.StartCall("jobs.rotating")
 		},
-		"killed here": func(c *routertest.Cluster, caller *wamptest.Client) {
+		"killed from the same router": func(c *routertest.Cluster, caller *wamptest.Client) {
 			c.Join(0).StartCall("wamp.session.kill", uint64(caller.ID))
 		},
 		"killed from another router": func(c *routertest.Cluster, caller *wamptest.Client) {
@@ -73,7 +73,7 @@ func TestEndedSessionLearnsWhichCallsNeverRan(t *testing.T) {
 // A killed session gets no signal that would make a client package repeat its calls. Released packages repeat a call that is marked
 // as not executed, that is open at wamp.close.drained, or whose ID is above x_last_request. The Go client also repeats the calls
 // that are open at a second GOODBYE.
-func TestKilledSessionGetsNoCauseToRepeatCalls(t *testing.T) {
+func TestKilledSessionIsNotToldThatItsCallsMayBeRepeated(t *testing.T) {
 	t.Parallel()
 	documents := routertest.OpenRealm + routertest.Procedure("jobs.held", "enforcement: Override, invoke: first, hold: 30s")
 	routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {

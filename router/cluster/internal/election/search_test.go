@@ -33,10 +33,10 @@ var tickEvent = event{
 	name: "tick",
 	possible: func(w *clusterState) bool {
 		lacksEdit := func(r router) bool { return r.version == 0 }
-		if slices.ContainsFunc(w.all(), func(r router) bool { return r.slowTicks > 0 }) {
+		if slices.ContainsFunc(w.scenarioRouters(), func(r router) bool { return r.slowTicks > 0 }) {
 			return false
 		}
-		return w.isQuiet() && w.delayedTicks == 0 && (w.window != 1 || !slices.ContainsFunc(w.all(), lacksEdit))
+		return w.isQuiet() && w.delayedTicks == 0 && (w.window != 1 || !slices.ContainsFunc(w.scenarioRouters(), lacksEdit))
 	},
 	happen: func(w *clusterState) {
 		if w.window == 1 {
@@ -72,8 +72,8 @@ func routerEvents(i int) []event {
 		},
 	}, {
 		name: fmt.Sprintf("r%d is isolated, and notices that late", i), fault: true,
-		possible: func(w *clusterState) bool { return runs(w) && w.canDivide(i) },
-		happen:   func(w *clusterState) { w.divide(i) },
+		possible: func(w *clusterState) bool { return runs(w) && w.canCutOff(i) },
+		happen:   func(w *clusterState) { w.cutOff(i) },
 	}}
 }
 
@@ -98,11 +98,11 @@ func linkEvent(i, j int) event {
 	}
 }
 
-// halvesEvent splits four routers into two halves, each with one instance.
-var halvesEvent = event{
+// splitInHalvesEvent splits four routers into two halves, each with one instance.
+var splitInHalvesEvent = event{
 	name: "r0 and r2 are cut off from the other half, and notice that late", fault: true,
-	possible: func(w *clusterState) bool { return w.canDivide(0, 2) },
-	happen:   func(w *clusterState) { w.divide(0, 2) },
+	possible: func(w *clusterState) bool { return w.canCutOff(0, 2) },
+	happen:   func(w *clusterState) { w.cutOff(0, 2) },
 }
 
 func instanceEvents(i int) []event {
@@ -121,7 +121,7 @@ func instanceEvents(i int) []event {
 var switchoverEvent = event{
 	name: "a switchover of svc.b away from A is ordered", fault: true, harmless: true,
 	possible: func(w *clusterState) bool {
-		_, serves := w.admitted(0, procedures[1])
+		_, serves := w.wouldGetCall(0, procedures[1])
 		return serves && !w.switched
 	},
 	happen: func(w *clusterState) {
@@ -151,7 +151,7 @@ func (s *scenario) events() []event {
 	}}
 	for i := range s.size() {
 		events = append(events, routerEvents(i)...)
-		if s.starves {
+		if s.hasSlowRouters {
 			events = append(events, starvationEvents(i)...)
 		}
 		for j := range i {
@@ -159,14 +159,14 @@ func (s *scenario) events() []event {
 		}
 	}
 	if s.size() == maxRouters {
-		events = append(events, halvesEvent)
+		events = append(events, splitInHalvesEvent)
 	}
 	return slices.Concat(events, instanceEvents(0), instanceEvents(1))
 }
 
 // allows reports whether the search may choose an event.
 func (s *scenario) allows(e event) bool {
-	return !e.fault || s.only == nil || slices.ContainsFunc(s.only, func(part string) bool { return strings.Contains(e.name, part) })
+	return !e.fault || s.allowedFaults == nil || slices.ContainsFunc(s.allowedFaults, func(part string) bool { return strings.Contains(e.name, part) })
 }
 
 // These choices of the search are negative, because all other choices are indexes into search.events.
@@ -210,13 +210,13 @@ func newSearch(s *scenario, planted flaw.Flaw) *search {
 func (s *search) start(trace *[]string) *clusterState {
 	w := newClusterState(s.shared)
 	s.shared.trace = trace
-	w.note("%v: A is at r0 and B at r1; the edit turns %q into %q", w.now.Sub(epoch), s.edit.versions[0], s.edit.versions[1])
+	w.addTraceLine("%v: A is at r0 and B at r1; the edit turns %q into %q", w.now.Sub(epoch), s.edit.versions[0], s.edit.versions[1])
 	if s.edit.versions[0] == s.edit.versions[1] {
-		for i := range w.all() {
+		for i := range w.scenarioRouters() {
 			w.routers[i].version = 1
 		}
 	}
-	for _, name := range s.given {
+	for _, name := range s.initialEvents {
 		at := slices.IndexFunc(s.events, func(e event) bool { return strings.Contains(e.name, name) })
 		s.apply(w, int8(at))
 	}
@@ -248,14 +248,14 @@ func (s *search) apply(w *clusterState, choice int8) {
 	}
 	switch choice {
 	case chooseNext:
-		w.next()
+		w.takeNextStep()
 	case chooseDelay:
 		w.delayed = w.packets[0].link()
-		w.note("the packets from r%d to r%d are delayed", w.packets[0].from, w.packets[0].to)
+		w.addTraceLine("the packets from r%d to r%d are delayed", w.packets[0].from, w.packets[0].to)
 	default:
 		e := s.events[choice]
 		if e.name != tickEvent.name {
-			w.note("%s", e.name)
+			w.addTraceLine("%s", e.name)
 		}
 		if e.fault {
 			w.faults--
@@ -285,7 +285,7 @@ func (s *search) run() (trace string) {
 		queue = queue[1:]
 		from.cluster.load()
 		repaired := from.cluster.isRepaired()
-		s.states[from.id].unfinished = repaired && from.cluster.isQuiet() && from.cluster.unfinished() != ""
+		s.states[from.id].unfinished = repaired && from.cluster.isQuiet() && from.cluster.describeUnrecovered() != ""
 		choices := s.choices(from.cluster)
 		for i, choice := range choices {
 			w := from.cluster
@@ -308,7 +308,7 @@ func (s *search) run() (trace string) {
 			}
 		}
 	}
-	return s.findStuck()
+	return s.findLivelock()
 }
 
 func (s *search) visit(w *clusterState, parent int32, choice int8) (id int32, added bool) {
@@ -323,8 +323,8 @@ func (s *search) visit(w *clusterState, parent int32, choice int8) (id int32, ad
 	return id, true
 }
 
-// findStuck looks for a livelock: a repaired but unfinished state that recurs when only time passes. It returns the trace, or "".
-func (s *search) findStuck() string {
+// findLivelock looks for a livelock: a repaired but unfinished state that recurs when only time passes. It returns the trace, or "".
+func (s *search) findLivelock() string {
 	walkedFrom := make([]int32, len(s.states))
 	for first := range int32(len(s.states)) {
 		id := first
@@ -367,7 +367,7 @@ func (s *search) traceOf(choices []int8, ticks int) string {
 		w.settle()
 	}
 	if w.failure == "" {
-		w.fail("the cluster never recovers: %s", w.unfinished())
+		w.fail("the cluster never recovers: %s", w.describeUnrecovered())
 	}
 	return strings.Join(lines, "\n")
 }

@@ -17,9 +17,9 @@ const (
 	tick = time.Second
 	// searchLease is the leaseDuration, and the finishWithin too.
 	searchLease = 3 * tick
-	// quickLease is the leaseDuration with scenario.quickRestart.
-	quickLease = tick / 2
-	realm      = "r"
+	// quickRestartLease is the leaseDuration with scenario.quickRestart.
+	quickRestartLease = tick / 2
+	realm             = "r"
 )
 
 var (
@@ -51,15 +51,16 @@ type instance struct {
 	session  wamp.ID
 	sessions int
 	offline  bool
-	// askedAt is when the instance sent its open lease request, or zero. rests makes it wait for the next tick: after an error, and
-	// while a slow job stops.
-	askedAt  time.Time
-	rests    bool
-	releases bool
-	// registers is true if the instance is about to register the procedures that it lacks. With the policy single, it retries each tick.
-	registers bool
-	job       job
-	calls     [len(procedures)]call
+	// askedAt is when the instance sent its open lease request, or zero. waitsForNextTick makes it wait for the next tick: after an
+	// error, and while a slow job stops.
+	askedAt          time.Time
+	waitsForNextTick bool
+	wantsToRelease   bool
+	// wantsToRegister is true if the instance is about to register the procedures that it lacks. With the policy single, it retries
+	// each tick.
+	wantsToRegister bool
+	job             job
+	calls           [len(procedures)]call
 	// streams says, by the id of the invocation, which streams of svc.b are open; see scenario.streams.
 	streams [streamWithEnd + 1]bool
 }
@@ -87,7 +88,7 @@ func termName(term uint64) string {
 
 func (w *clusterState) instanceOf(session wamp.ID) *instance { return &w.instances[session/100-1] }
 
-func (w *clusterState) note(format string, args ...any) {
+func (w *clusterState) addTraceLine(format string, args ...any) {
 	if w.shared.trace != nil {
 		*w.shared.trace = append(*w.shared.trace, fmt.Sprintf(format, args...))
 	}
@@ -96,7 +97,7 @@ func (w *clusterState) note(format string, args ...any) {
 func (w *clusterState) fail(format string, args ...any) {
 	if w.failure == "" {
 		w.failure = fmt.Sprintf(format, args...)
-		w.note("VIOLATION: %s", w.failure)
+		w.addTraceLine("VIOLATION: %s", w.failure)
 	}
 }
 
@@ -104,7 +105,7 @@ func (w *clusterState) fail(format string, args ...any) {
 func newClusterState(s *sharedTables) *clusterState {
 	w := &clusterState{shared: s, now: epoch}
 	s.cluster = w
-	for i := range w.all() {
+	for i := range w.scenarioRouters() {
 		w.routers[i] = router{shared: s, index: i}
 		w.routers[i].start()
 	}
@@ -121,17 +122,17 @@ func newClusterState(s *sharedTables) *clusterState {
 	return w
 }
 
-// all returns the routers of the scenario.
-func (w *clusterState) all() []router { return w.routers[:w.shared.scenario.size()] }
+// scenarioRouters returns the routers of the scenario.
+func (w *clusterState) scenarioRouters() []router { return w.routers[:w.shared.scenario.size()] }
 
 // load copies w into the registry tables that all states share.
 func (w *clusterState) load() {
 	w.shared.cluster = w
-	for i := range w.all() {
+	for i := range w.scenarioRouters() {
 		w.routers[i].load()
 	}
 	for i := range w.instances {
-		for session := wamp.ID(100 * (i + 1)); session <= wamp.ID(100*(i+1)+w.shared.scenario.faults+len(w.shared.scenario.given)+1); session++ {
+		for session := wamp.ID(100 * (i + 1)); session <= wamp.ID(100*(i+1)+w.shared.scenario.faults+len(w.shared.scenario.initialEvents)+1); session++ {
 			w.listSession(session, session == w.instances[i].session)
 		}
 	}
@@ -153,9 +154,9 @@ func (w *clusterState) listSession(session wamp.ID, listed bool) {
 	}
 }
 
-// next makes the step that comes next unless the search deviates, and reports whether there was one. Packets arrive in the
+// takeNextStep makes the step that comes next unless the search deviates, and reports whether there was one. Packets arrive in the
 // order in which they were sent, and then the instances act.
-func (w *clusterState) next() bool {
+func (w *clusterState) takeNextStep() bool {
 	at := slices.IndexFunc(w.packets, func(p *packet) bool { return p.link() != w.delayed })
 	if at >= 0 {
 		p := w.packets[at]
@@ -164,11 +165,11 @@ func (w *clusterState) next() bool {
 		w.routers[p.to].step(func() { w.routers[p.to].receive(p) })
 		return true
 	}
-	return w.act(0) || w.act(1)
+	return w.stepInstance(0) || w.stepInstance(1)
 }
 
 func (w *clusterState) settle() {
-	for steps := 0; w.failure == "" && w.next(); steps++ {
+	for steps := 0; w.failure == "" && w.takeNextStep(); steps++ {
 		if steps > 1000 {
 			w.fail("the routers exchange messages without end")
 		}
@@ -188,13 +189,13 @@ func (w *clusterState) addToTrace(p *packet) {
 	switch m := p.message.(type) {
 	case *Vote:
 		if m.Request.Term != 0 {
-			w.note("  r%d gets the vote of r%d for term %s: granted %t, binding %t", p.to, p.from, termName(m.Request.Term), m.Granted, m.Binding)
+			w.addTraceLine("  r%d gets the vote of r%d for term %s: granted %t, binding %t", p.to, p.from, termName(m.Request.Term), m.Granted, m.Binding)
 		}
 	case *News:
 		if m.Serial != 0 && m.Remaining == 0 {
-			w.note("  r%d learns from r%d that %s has released its lease", p.to, p.from, instanceName(m.Session))
+			w.addTraceLine("  r%d learns from r%d that %s has released its lease", p.to, p.from, instanceName(m.Session))
 		} else if m.Serial != 0 {
-			w.note("  r%d learns from r%d that the lease of %s lasts for %v", p.to, p.from, instanceName(m.Session), m.Remaining)
+			w.addTraceLine("  r%d learns from r%d that the lease of %s lasts for %v", p.to, p.from, instanceName(m.Session), m.Remaining)
 		}
 	}
 }
@@ -204,12 +205,12 @@ func (w *clusterState) wantsToAct(index int) bool {
 	if w.routers[index].machine == nil || own.offline {
 		return false
 	}
-	hasRequest := (own.releases || own.askedAt.IsZero()) && !w.shared.scenario.quickRestart
-	return own.session == 0 || own.registers || (hasRequest && !own.rests)
+	hasRequest := (own.wantsToRelease || own.askedAt.IsZero()) && !w.shared.scenario.quickRestart
+	return own.session == 0 || own.wantsToRegister || (hasRequest && !own.waitsForNextTick)
 }
 
-// act lets an instance connect, release its lease or ask for it, and reports whether it did.
-func (w *clusterState) act(index int) bool {
+// stepInstance lets an instance connect, release its lease or ask for it, and reports whether it did.
+func (w *clusterState) stepInstance(index int) bool {
 	if !w.wantsToAct(index) {
 		return false
 	}
@@ -220,15 +221,15 @@ func (w *clusterState) act(index int) bool {
 		own.sessions++
 		own.session = wamp.ID(100*(index+1) + own.sessions)
 		w.listSession(own.session, true)
-		w.note("  %s registers at r%d", instanceName(own.session), index)
+		w.addTraceLine("  %s registers at r%d", instanceName(own.session), index)
 		fallthrough
-	case own.registers:
-		own.registers = false
+	case own.wantsToRegister:
+		own.wantsToRegister = false
 		r.step(func() { r.register(own.session, uint64(10*(w.instances[0].sessions+w.instances[1].sessions))) })
-	case own.releases:
-		own.releases = false
+	case own.wantsToRelease:
+		own.wantsToRelease = false
 		own.job = job{}
-		w.note("  %s stops its job and releases the lease", instanceName(own.session))
+		w.addTraceLine("  %s stops its job and releases the lease", instanceName(own.session))
 		r.step(func() { r.machine.Release(procedures[0], own.session) })
 	default:
 		own.askedAt = w.now
@@ -237,27 +238,27 @@ func (w *clusterState) act(index int) bool {
 	return true
 }
 
-// answer passes the reply to a lease request to the instance that sent the request.
-func (w *clusterState) answer(a LeaseReply) {
+// deliverLeaseReply passes the reply to a lease request to the instance that sent the request.
+func (w *clusterState) deliverLeaseReply(a LeaseReply) {
 	own := w.instanceOf(a.Request.Session)
 	if own.session != a.Request.Session {
 		return
 	}
 	until := own.askedAt.Add(a.Grant.Duration)
 	own.askedAt = noTime
-	own.rests = a.Grant.Error != nil
+	own.waitsForNextTick = a.Grant.Error != nil
 	switch {
 	case !a.Grant.Held:
 		if own.job.term != 0 { // the reply may never reach the job, so the job keeps running until its lease expires
-			w.note("  the lease of %s is not renewed", instanceName(own.session))
-			w.noteLostLease()
+			w.addTraceLine("  the lease of %s is not renewed", instanceName(own.session))
+			w.judgeLostLease()
 		}
 	case a.Grant.Recalled:
-		own.releases = true
-		own.rests = w.shared.scenario.slowJob
+		own.wantsToRelease = true
+		own.waitsForNextTick = w.shared.scenario.slowJob
 	case w.now.Before(until):
 		if own.job.term != a.Grant.Term {
-			w.note("  %s starts its job in term %s", instanceName(own.session), termName(a.Grant.Term))
+			w.addTraceLine("  %s starts its job in term %s", instanceName(own.session), termName(a.Grant.Term))
 		}
 		own.job = job{term: a.Grant.Term, until: until}
 	}
@@ -266,20 +267,20 @@ func (w *clusterState) answer(a LeaseReply) {
 // tick lets a unit of time pass.
 func (w *clusterState) tick() {
 	w.now = w.now.Add(tick)
-	w.note("%v", w.now.Sub(epoch))
+	w.addTraceLine("%v", w.now.Sub(epoch))
 	if w.delayed != 0 {
 		w.delayedTicks++
 	}
 	for i := range w.instances {
 		own := &w.instances[i]
-		own.rests = false
-		own.registers = w.shared.scenario.invoke == registry.Single
+		own.waitsForNextTick = false
+		own.wantsToRegister = w.shared.scenario.invoke == registry.Single
 		own.calls = [len(procedures)]call{}
 		if !w.now.Before(own.job.until) {
 			own.job = job{}
 		}
 	}
-	for i := range w.all() {
+	for i := range w.scenarioRouters() {
 		r := &w.routers[i]
 		if r.slow {
 			r.slowTicks++
@@ -288,7 +289,7 @@ func (w *clusterState) tick() {
 			if r.links[j].silent {
 				r.links[j].silentTicks++
 			}
-			if r.links[j].silentTicks > w.shared.scenario.waits[i] {
+			if r.links[j].silentTicks > w.shared.scenario.extraLinkTicks[i] {
 				r.links[j] = link{run: r.links[j].run, count: r.links[j].count}
 			}
 		}
@@ -297,7 +298,7 @@ func (w *clusterState) tick() {
 		}
 	}
 	w.judge() // judge also opens a new call at each instance that gets calls
-	for i := range w.all() {
+	for i := range w.scenarioRouters() {
 		r := &w.routers[i]
 		if r.machine != nil {
 			r.step(func() {
@@ -315,12 +316,12 @@ func (w *clusterState) isGone(r *router, m *registry.Member) bool {
 		return false
 	}
 	isWitness := func(third router) bool { return r.links[third.index].up && third.links[of].up }
-	return !slices.ContainsFunc(w.all(), isWitness) || m != w.shared.member(r.index, of, w.routers[of].run)
+	return !slices.ContainsFunc(w.scenarioRouters(), isWitness) || m != w.shared.member(r.index, of, w.routers[of].run)
 }
 
 // connectRouters brings up each link that is not cut, between routers that run.
 func (w *clusterState) connectRouters() {
-	for i := range w.all() {
+	for i := range w.scenarioRouters() {
 		for j := range i {
 			if !w.cut[i][j] && w.routers[i].machine != nil && w.routers[j].machine != nil {
 				connect(&w.routers[j], &w.routers[i])
@@ -335,13 +336,13 @@ func connect(a, b *router) {
 	}
 	a.links[b.index] = link{run: b.run, count: a.links[b.index].count + 1, up: true}
 	b.links[a.index] = link{run: a.run, count: b.links[a.index].count + 1, up: true}
-	a.step(func() { a.greet(b.index) })
-	b.step(func() { b.greet(a.index) })
+	a.step(func() { a.sendInitialSync(b.index) })
+	b.step(func() { b.sendInitialSync(a.index) })
 }
 
-// canDivide reports whether a link between some routers and the others is not cut yet.
-func (w *clusterState) canDivide(side ...int) bool {
-	for other := range w.all() {
+// canCutOff reports whether a link between some routers and the others is not cut yet.
+func (w *clusterState) canCutOff(side ...int) bool {
+	for other := range w.scenarioRouters() {
 		if !slices.Contains(side, other) && slices.ContainsFunc(side, func(i int) bool { return !w.cut[i][other] }) {
 			return true
 		}
@@ -349,10 +350,10 @@ func (w *clusterState) canDivide(side ...int) bool {
 	return false
 }
 
-// divide cuts the given routers off from the rest. The given routers notice the broken links late.
-func (w *clusterState) divide(side ...int) {
+// cutOff cuts the given routers off from the rest. The given routers notice the broken links late.
+func (w *clusterState) cutOff(side ...int) {
 	for _, i := range side {
-		for other := range w.all() {
+		for other := range w.scenarioRouters() {
 			if !slices.Contains(side, other) {
 				w.cutLink(other, i, true)
 			}
@@ -377,7 +378,7 @@ func (w *clusterState) breakLink(first, second int, late bool) {
 	for _, side := range [][2]int{{second, first}, {first, second}} {
 		r := &w.routers[side[0]]
 		l := &r.links[side[1]]
-		if late && (side[0] == second || w.shared.scenario.waits[r.index] > 0) && l.up {
+		if late && (side[0] == second || w.shared.scenario.extraLinkTicks[r.index] > 0) && l.up {
 			l.silent = true
 			continue
 		}
@@ -392,7 +393,7 @@ func (w *clusterState) breakLink(first, second int, late bool) {
 func (w *clusterState) setSlow(index int, slow bool) {
 	w.routers[index].slow = slow
 	w.routers[index].slowTicks = 0
-	for i := range w.all() {
+	for i := range w.scenarioRouters() {
 		if w.routers[i].machine != nil {
 			w.routers[i].step(func() {})
 		}
@@ -406,13 +407,13 @@ func (w *clusterState) crash(index int) {
 	if index < len(w.instances) {
 		w.dropSession(index)
 	}
-	for other := range w.all() {
+	for other := range w.scenarioRouters() {
 		if other != index && !w.cut[other][index] { // a crash goes unnoticed behind a cut
 			w.breakLink(other, index, false)
 		}
 	}
 	w.routers[index].links = [maxRouters]link{}
-	w.noteCrash()
+	w.forgetWhatCrashesLost()
 }
 
 // dropSession ends the session of an instance, which does not notice: its job goes on.

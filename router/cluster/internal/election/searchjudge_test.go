@@ -19,8 +19,8 @@ type history struct {
 // guaranteesP8 reports whether P8 applies in this state. Without Majority mode it applies only until the first split.
 func (w *clusterState) guaranteesP8() bool { return w.shared.scenario.majority || !w.split }
 
-// admitted returns whether the router of an instance would deliver a call of a procedure to it now, and the term.
-func (w *clusterState) admitted(index int, procedure Key) (term uint64, ok bool) {
+// wouldGetCall returns whether the router of an instance would deliver a call of a procedure to it now, and the term.
+func (w *clusterState) wouldGetCall(index int, procedure Key) (term uint64, ok bool) {
 	r := &w.routers[index]
 	if r.machine == nil {
 		return 0, false
@@ -42,7 +42,7 @@ func (w *clusterState) judge() {
 		var terms [len(w.instances)]uint64
 		var serves [len(w.instances)]bool
 		for index := range w.instances {
-			terms[index], serves[index] = w.admitted(index, procedure)
+			terms[index], serves[index] = w.wouldGetCall(index, procedure)
 			if serves[index] && !w.instances[index].calls[i].open {
 				w.instances[index].calls[i] = call{open: true, term: terms[index]}
 			}
@@ -110,22 +110,22 @@ func (w *clusterState) judgeCrash(r *router, key Key, before *registry.Entry) {
 	}
 }
 
-// noteLostLease checks that a job is stopped without notice only after a fault.
-func (w *clusterState) noteLostLease() {
+// judgeLostLease checks that a job is stopped without notice only after a fault.
+func (w *clusterState) judgeLostLease() {
 	if !w.disturbed {
 		w.fail("a lease was lost without a fault")
 	}
 }
 
-// noteCrash forgets the leases and terms that no running router knows, since P8 does not cover them. With Majority, that
+// forgetWhatCrashesLost forgets the leases and terms that no running router knows, since P8 does not cover them. With Majority, that
 // exception applies only from the second crash on.
-func (w *clusterState) noteCrash() {
+func (w *clusterState) forgetWhatCrashesLost() {
 	if w.shared.scenario.majority && w.crashes < 2 {
 		return
 	}
 	var largest uint64
 	var known [len(w.instances)]bool
-	for i := range w.all() {
+	for i := range w.scenarioRouters() {
 		m := w.routers[i].machine
 		if m == nil {
 			continue
@@ -152,7 +152,7 @@ func (w *clusterState) noteCrash() {
 
 // isRepaired reports whether nothing is broken or late, and all routers have the same declarations.
 func (w *clusterState) isRepaired() bool {
-	for i := range w.all() {
+	for i := range w.scenarioRouters() {
 		if w.cut[i] != [maxRouters]bool{} || w.routers[i].machine == nil || w.routers[i].slow || w.routers[i].version != w.routers[0].version {
 			return false
 		}
@@ -160,13 +160,13 @@ func (w *clusterState) isRepaired() bool {
 	return w.delayed == 0 && !w.instances[0].offline && !w.instances[1].offline
 }
 
-// unfinished describes how a cluster without faults still differs from its expected final state, or returns "".
-func (w *clusterState) unfinished() string {
+// describeUnrecovered describes how a cluster without faults still differs from its expected final state, or returns "".
+func (w *clusterState) describeUnrecovered() string {
 	version := w.routers[0].version
-	want, insists := w.shared.scenario.holder(version, w.switched)
+	want, insists := w.shared.scenario.expectedActive(version, w.switched)
 	for _, procedure := range procedures {
-		_, a := w.admitted(0, procedure)
-		_, b := w.admitted(1, procedure)
+		_, a := w.wouldGetCall(0, procedure)
+		_, b := w.wouldGetCall(1, procedure)
 		switch {
 		case w.shared.scenario.isPool():
 			if !a || !b {
@@ -178,7 +178,7 @@ func (w *clusterState) unfinished() string {
 			return "the wrong instance gets the calls of " + procedure.URI
 		}
 	}
-	if _, serves := w.admitted(0, procedures[1]); !serves && w.instances[0].streams[streamWithEnd] {
+	if _, serves := w.wouldGetCall(0, procedures[1]); !serves && w.instances[0].streams[streamWithEnd] {
 		return "A is a standby, and still has a stream with duringHandover: End"
 	}
 	hasLease := w.routers[0].table().Declaration(procedures[0]) != nil && !w.shared.scenario.quickRestart

@@ -122,7 +122,7 @@ func (r *router) start() {
 	r.machine = New(r, r.table(), r.self(), slog.New(slog.DiscardHandler))
 	r.ledgerField("serial").SetUint(firstSerial << r.index)
 	if r.shared.scenario.quickRestart {
-		r.machine.SetTime(r.clock().Add(-quickLease * 3 / 2))
+		r.machine.SetTime(r.clock().Add(-quickRestartLease * 3 / 2))
 	}
 	r.load()
 	r.step(r.declare)
@@ -244,7 +244,7 @@ func (r *router) step(input func()) {
 		r.send(int(e.To.Replica[1]-'0'), &packet{message: e.Message})
 	}
 	for _, a := range out.Grants {
-		w.answer(a)
+		w.deliverLeaseReply(a)
 	}
 	for _, callback := range out.Callbacks {
 		callback()
@@ -274,8 +274,8 @@ func (r *router) send(to int, p *packet) {
 	}
 }
 
-// greet sends the initial messages of a new link, and the router's whole list.
-func (r *router) greet(to int) {
+// sendInitialSync sends the initial messages of a new link, and the router's whole list.
+func (r *router) sendInitialSync(to int) {
 	for _, message := range r.machine.InitialSyncMessages() {
 		r.send(to, &packet{message: message})
 	}
@@ -371,7 +371,7 @@ func (r *router) addToTrace(key Key, old, next *registry.Entry) {
 		return
 	}
 	published := []string{"a standby", "claiming", "active", "finishing", "handed over"}
-	r.shared.cluster.note("    %s is %s in %s, term %s", instanceName(next.Session), published[s.Phase], key.URI, termName(s.Term))
+	r.shared.cluster.addTraceLine("    %s is %s in %s, term %s", instanceName(next.Session), published[s.Phase], key.URI, termName(s.Term))
 }
 
 // Peers implements Host.
@@ -405,7 +405,7 @@ func (r *router) Ping(callee *registry.Entry, _ Key) PingResult {
 // Revoke implements Host.
 func (r *router) Revoke(key registry.RecordKey) {
 	p := r.procedure(key.Procedure())
-	r.shared.cluster.note("    %s loses its registration of %s", instanceName(key.Session), key.URI)
+	r.shared.cluster.addTraceLine("    %s loses its registration of %s", instanceName(key.Session), key.URI)
 	r.machine.Withdraw(p, p.Callees().FindSession(r.self(), key.Session), false)
 }
 
@@ -497,7 +497,7 @@ func (c callee) Disconnected() bool {
 // EndStreams implements contract.HandoverCallee.
 func (c callee) EndStreams(streams []wamp.ID, _ string) {
 	for _, id := range streams {
-		c.shared.cluster.note("    stream %d of %s is ended", id, instanceName(c.session))
+		c.shared.cluster.addTraceLine("    stream %d of %s is ended", id, instanceName(c.session))
 		c.shared.cluster.instanceOf(c.session).streams[id] = false
 	}
 }

@@ -62,19 +62,19 @@ type scenario struct {
 	slowJob bool
 	// streams gives A two streams of svc.b at the start: an endless one, and one whose duringHandover is End.
 	streams bool
-	// starves adds the fault that a router is slow.
-	starves bool
-	// waits has, for each router, how many ticks longer than by default it keeps a silent link.
-	waits [maxRouters]int
+	// hasSlowRouters adds the fault that a router is slow.
+	hasSlowRouters bool
+	// extraLinkTicks has, for each router, how many ticks longer than by default it keeps a silent link.
+	extraLinkTicks [maxRouters]int
 	// quickRestart tests the wait of a restarted router for its earlier votes. The wait for forgotten leases is longer, and
 	// would hide it. So no job runs, leases are shorter than a tick, and a router has been up for most of a tick when it links.
 	quickRestart bool
 
-	// given selects events, by substrings of their names, that happen in this order before the search begins.
-	given []string
+	// initialEvents selects events, by substrings of their names, that happen in this order before the search begins.
+	initialEvents []string
 	bound
-	// only, unless it is nil, restricts the faults to those whose names contain one of its elements.
-	only []string
+	// allowedFaults, unless it is nil, restricts the faults to those whose names contain one of its elements.
+	allowedFaults []string
 	// finds lists the planted flaws that this scenario must detect: with any one of them enabled, the search must report a
 	// violation.
 	finds []flaw.Flaw
@@ -82,108 +82,108 @@ type scenario struct {
 	declared [2]map[Key]*registry.Declaration
 }
 
-// gate returns the scenarios that every test run searches. They pass on the real code, and each flaw fails one of them.
-func gate() []*scenario {
+// gateScenarios returns the scenarios that every test run searches. They pass on the real code, and each flaw fails one of them.
+func gateScenarios() []*scenario {
 	first := scenario{invoke: registry.First}
-	return slices.Concat(first.combine(bothPolicies), []*scenario{
+	return slices.Concat(first.forEdits(bothPolicies), []*scenario{
 		// Each of these scenarios finds one planted flaw.
-		{finds: finds(flaw.NoElectionOverlapCheck), invoke: registry.First, majority: true, edit: editNamed("rename a service with a prefix")},
-		{finds: finds(flaw.NewTermWithOpenCalls), invoke: registry.Last, majority: true, edit: editNamed("merge two services into one with a prefix")},
+		{finds: flawList(flaw.NoElectionOverlapCheck), invoke: registry.First, majority: true, edit: editNamed("rename a service with a prefix")},
+		{finds: flawList(flaw.NewTermWithOpenCalls), invoke: registry.Last, majority: true, edit: editNamed("merge two services into one with a prefix")},
 		{
-			finds: finds(flaw.StaleLeaseRequest), invoke: registry.First, majority: true, edit: editNamed("move a procedure to another service"),
-			bound: bound{faults: 1}, only: []string{"switchover"},
+			finds: flawList(flaw.StaleLeaseRequest), invoke: registry.First, majority: true, edit: editNamed("move a procedure to another service"),
+			bound: bound{faults: 1}, allowedFaults: []string{"switchover"},
 		},
 		{
-			finds: finds(flaw.IgnoredLease), invoke: registry.RoundRobin, majority: true, edit: onePrefix,
+			finds: flawList(flaw.IgnoredLease), invoke: registry.RoundRobin, majority: true, edit: onePrefix,
 			bound: bound{faults: 1, window: 1},
 		},
 		{
-			finds: finds(flaw.EndlessTerm), invoke: registry.First, majority: true, edit: twoServices,
-			given: []string{"r0 is isolated"},
+			finds: flawList(flaw.EndlessTerm), invoke: registry.First, majority: true, edit: twoServices,
+			initialEvents: []string{"r0 is isolated"},
 		},
 		{
-			finds: finds(flaw.HalfIsMajority), invoke: registry.First, majority: true, edit: twoServices, routers: 4,
-			given: []string{"other half"},
+			finds: flawList(flaw.HalfIsMajority), invoke: registry.First, majority: true, edit: twoServices, routers: 4,
+			initialEvents: []string{"other half"},
 		},
 		{
-			finds: finds(flaw.HalfIsMajority), invoke: registry.First, majority: true, edit: twoServices, routers: 2,
+			finds: flawList(flaw.HalfIsMajority), invoke: registry.First, majority: true, edit: twoServices, routers: 2,
 			bound: bound{faults: 1, window: 1},
 		},
 		{
-			finds: finds(flaw.EarlyVote), invoke: registry.First, majority: true, edit: twoServices, quickRestart: true,
-			given: []string{"r0 is isolated", "r1 crashes", "r2 crashes", "r1 starts"},
+			finds: flawList(flaw.EarlyVote), invoke: registry.First, majority: true, edit: twoServices, quickRestart: true,
+			initialEvents: []string{"r0 is isolated", "r1 crashes", "r2 crashes", "r1 starts"},
 		},
 		{
-			finds: finds(flaw.VoteDespiteActiveCallee), invoke: registry.First, majority: true, edit: twoServices,
-			given: []string{"r0 and r1", "r1 crashes"},
+			finds: flawList(flaw.VoteDespiteActiveCallee), invoke: registry.First, majority: true, edit: twoServices,
+			initialEvents: []string{"r0 and r1", "r1 crashes"},
 		},
 		{
-			finds: finds(flaw.NoLeaseForwarding), invoke: registry.First, majority: true, edit: twoServices,
-			given: []string{"r0 and r1", "tick", "tick", "tick", "tick", "r0 crashes"},
+			finds: flawList(flaw.NoLeaseForwarding), invoke: registry.First, majority: true, edit: twoServices,
+			initialEvents: []string{"r0 and r1", "tick", "tick", "tick", "tick", "r0 crashes"},
 		},
 		{
-			finds: finds(flaw.ForgottenLease), invoke: registry.First, majority: true, edit: twoServices,
-			given: []string{"r0 and r1", "tick", "tick", "tick", "tick", "r0 is isolated", "r2 crashes"},
+			finds: flawList(flaw.ForgottenLease), invoke: registry.First, majority: true, edit: twoServices,
+			initialEvents: []string{"r0 and r1", "tick", "tick", "tick", "tick", "r0 is isolated", "r2 crashes"},
 		},
 		{
-			finds: finds(flaw.UnconfirmedLease), invoke: registry.First, majority: true, edit: editNamed("rename a service"),
-			given: []string{"reaches r0", "reaches r1", "reaches r2"},
-			bound: bound{faults: 1, deviations: 1, window: 2}, only: []string{"r0 crashes"},
+			finds: flawList(flaw.UnconfirmedLease), invoke: registry.First, majority: true, edit: editNamed("rename a service"),
+			initialEvents: []string{"reaches r0", "reaches r1", "reaches r2"},
+			bound:         bound{faults: 1, deviations: 1, window: 2}, allowedFaults: []string{"r0 crashes"},
 		},
 		{
-			finds: finds(flaw.OldTerm), invoke: registry.First, majority: true, edit: editNamed("put a WampProcedure into a service"),
-			given: []string{"reaches r0", "reaches r1", "r0 and r1", "tick", "r0 crashes"},
+			finds: flawList(flaw.OldTerm), invoke: registry.First, majority: true, edit: editNamed("put a WampProcedure into a service"),
+			initialEvents: []string{"reaches r0", "reaches r1", "r0 and r1", "tick", "r0 crashes"},
 		},
 		{
-			finds: finds(flaw.NoSuspension), invoke: registry.First, majority: true, edit: twoServices, starves: true,
-			bound: bound{faults: 1}, only: []string{"slow"},
+			finds: flawList(flaw.NoSuspension), invoke: registry.First, majority: true, edit: twoServices, hasSlowRouters: true,
+			bound: bound{faults: 1}, allowedFaults: []string{"slow"},
 		},
 
 		// Any one fault happens while the holder is suspended because its router is slow.
 		{
-			invoke: registry.First, majority: true, edit: onePrefix, starves: true,
-			given: []string{"r0 becomes slow"}, bound: bound{faults: 1, window: 1},
+			invoke: registry.First, majority: true, edit: onePrefix, hasSlowRouters: true,
+			initialEvents: []string{"r0 becomes slow"}, bound: bound{faults: 1, window: 1},
 		},
 
 		// The routers have different timeouts for a silent peer. The holder's router is the first to notice the isolation, or the
 		// last.
-		{invoke: registry.First, majority: true, edit: twoServices, waits: [maxRouters]int{longestWait}, given: []string{"r0 is isolated"}},
-		{invoke: registry.First, majority: true, edit: twoServices, waits: [maxRouters]int{0, 1, longestWait}, given: []string{"r0 is isolated"}},
+		{invoke: registry.First, majority: true, edit: twoServices, extraLinkTicks: [maxRouters]int{maxExtraLinkTicks}, initialEvents: []string{"r0 is isolated"}},
+		{invoke: registry.First, majority: true, edit: twoServices, extraLinkTicks: [maxRouters]int{0, 1, maxExtraLinkTicks}, initialEvents: []string{"r0 is isolated"}},
 
 		// Each invocation policy meets a fault under the default partition policy.
 		{invoke: registry.First, edit: onePrefix, bound: bound{faults: 1, window: 1}},
-		{invoke: registry.First, edit: onePrefix, prefersA: true, given: []string{"A loses"}},
+		{invoke: registry.First, edit: onePrefix, prefersA: true, initialEvents: []string{"A loses"}},
 		{invoke: registry.Last, edit: onePrefix, routers: 2, bound: bound{faults: 1, window: 1}},
 		{invoke: registry.Single, edit: onePrefix, routers: 2, bound: bound{faults: 1, window: 1}},
 		{invoke: registry.RoundRobin, edit: editNamed("rename a service with a prefix"), routers: 2, bound: bound{faults: 1, window: 1}},
 
 		// Streams are open during a drain, during a switchover, and when the active instance loses its term.
 		{invoke: registry.First, majority: true, edit: editNamed("drain the active instance"), streams: true},
-		{invoke: registry.First, majority: true, edit: onePrefix, streams: true, bound: bound{faults: 1}, only: []string{"switchover"}},
-		{invoke: registry.First, majority: true, edit: onePrefix, streams: true, given: []string{"r0 is isolated"}},
-		{invoke: registry.First, edit: onePrefix, streams: true, given: []string{"r0 is isolated"}},
+		{invoke: registry.First, majority: true, edit: onePrefix, streams: true, bound: bound{faults: 1}, allowedFaults: []string{"switchover"}},
+		{invoke: registry.First, majority: true, edit: onePrefix, streams: true, initialEvents: []string{"r0 is isolated"}},
+		{invoke: registry.First, edit: onePrefix, streams: true, initialEvents: []string{"r0 is isolated"}},
 
 		// An edit coincides with a fault or with reordered packets.
 		{invoke: registry.First, majority: true, edit: editNamed("move a procedure to another service"), bound: bound{faults: 1, window: 1}},
 		{invoke: registry.First, majority: true, edit: editNamed("merge two services"), bound: bound{deviations: 1}},
-		{invoke: registry.First, edit: editNamed("create a service"), bound: bound{faults: 1}, only: []string{"switchover"}},
-	}, divided(bound{faults: 1, window: 1}).combine(majorityOnly, "merge two services"))
+		{invoke: registry.First, edit: editNamed("create a service"), bound: bound{faults: 1}, allowedFaults: []string{"switchover"}},
+	}, withSecondProcedureAtB(bound{faults: 1, window: 1}).forEdits(majorityOnly, "merge two services"))
 }
 
-// large returns the scenarios that LEVEL=long adds.
-func large() []*scenario {
+// longScenarios returns the scenarios that LEVEL=long adds.
+func longScenarios() []*scenario {
 	oneFault := bound{faults: 1}
 	all := slices.Concat(
-		scenario{invoke: registry.First, bound: oneFault}.combine(bothPolicies),
-		scenario{invoke: registry.First, bound: bound{deviations: 1}}.combine(bothPolicies),
-		scenario{invoke: registry.First, bound: bound{faults: 2, window: 1}}.combine(majorityOnly, "move a procedure to another service"),
-		scenario{invoke: registry.First, bound: bound{faults: 1, deviations: 1, window: 1}}.combine(majorityOnly, "merge two services"),
-		scenario{invoke: registry.First, bound: bound{faults: 2, window: 2}, only: []string{"r0 and r1", "r0 crashes"}}.
-			combine(majorityOnly, "put a WampProcedure into a service"),
-		scenario{invoke: registry.First, starves: true, given: []string{"r0 becomes slow"}}.combine(majorityOnly),
-		everyWait(),
-		divided(oneFault).combine(bothPolicies, "merge two services"),
-		divided(bound{faults: 2, window: 1}).combine(majorityOnly, "merge two services"),
+		scenario{invoke: registry.First, bound: oneFault}.forEdits(bothPolicies),
+		scenario{invoke: registry.First, bound: bound{deviations: 1}}.forEdits(bothPolicies),
+		scenario{invoke: registry.First, bound: bound{faults: 2, window: 1}}.forEdits(majorityOnly, "move a procedure to another service"),
+		scenario{invoke: registry.First, bound: bound{faults: 1, deviations: 1, window: 1}}.forEdits(majorityOnly, "merge two services"),
+		scenario{invoke: registry.First, bound: bound{faults: 2, window: 2}, allowedFaults: []string{"r0 and r1", "r0 crashes"}}.
+			forEdits(majorityOnly, "put a WampProcedure into a service"),
+		scenario{invoke: registry.First, hasSlowRouters: true, initialEvents: []string{"r0 becomes slow"}}.forEdits(majorityOnly),
+		linkTimeoutScenarios(),
+		withSecondProcedureAtB(oneFault).forEdits(bothPolicies, "merge two services"),
+		withSecondProcedureAtB(bound{faults: 2, window: 1}).forEdits(majorityOnly, "merge two services"),
 	)
 	for _, majority := range bothPolicies {
 		for _, invoke := range []registry.Policy{registry.Last, registry.Single, registry.RoundRobin} {
@@ -197,37 +197,37 @@ func large() []*scenario {
 	return all
 }
 
-// longestWait is the largest element of scenario.waits: the router gives up a silent link after 5 s.
-const longestWait = 4
+// maxExtraLinkTicks is the largest element of scenario.extraLinkTicks: the router gives up a silent link after 5 s.
+const maxExtraLinkTicks = 4
 
-// everyWait returns a scenario for each combination of the waits of three routers, in which any of them is isolated.
-func everyWait() (scenarios []*scenario) {
-	const values = longestWait + 1
+// linkTimeoutScenarios returns a scenario for each combination of the waits of three routers, in which any of them is isolated.
+func linkTimeoutScenarios() (scenarios []*scenario) {
+	const values = maxExtraLinkTicks + 1
 	for i := range values * values * values {
 		scenarios = append(scenarios, &scenario{
 			invoke: registry.First, majority: true, edit: twoServices,
-			waits: [maxRouters]int{i % values, i / values % values, i / values / values},
-			bound: bound{faults: 1, window: 1}, only: []string{"isolated"},
+			extraLinkTicks: [maxRouters]int{i % values, i / values % values, i / values / values},
+			bound:          bound{faults: 1, window: 1}, allowedFaults: []string{"isolated"},
 		})
 	}
 	return scenarios
 }
 
-// divided returns a scenario in which B holds svc.b at the start. In a merge, the tenure of A can then outlast that of B, so that A
-// takes over temporarily.
-func divided(b bound) scenario {
-	return scenario{invoke: registry.First, slowJob: true, given: []string{"switchover", "tick", "tick", "tick"}, bound: b}
+// withSecondProcedureAtB returns a scenario in which B holds svc.b at the start. In a merge, the tenure of A can then outlast that of
+// B, so that A takes over temporarily.
+func withSecondProcedureAtB(b bound) scenario {
+	return scenario{invoke: registry.First, slowJob: true, initialEvents: []string{"switchover", "tick", "tick", "tick"}, bound: b}
 }
 
-func finds(flaws ...flaw.Flaw) []flaw.Flaw { return flaws }
+func flawList(flaws ...flaw.Flaw) []flaw.Flaw { return flaws }
 
 var (
 	majorityOnly = []bool{true}
 	bothPolicies = []bool{true, false}
 )
 
-// combine returns a copy of the scenario for each given value of majority and each named edit. Without names, it uses all edits.
-func (s scenario) combine(policies []bool, names ...string) (scenarios []*scenario) {
+// forEdits returns a copy of the scenario for each given value of majority and each named edit. Without names, it uses all edits.
+func (s scenario) forEdits(policies []bool, names ...string) (scenarios []*scenario) {
 	for _, e := range edits {
 		if len(names) > 0 && !slices.Contains(names, e.name) {
 			continue
@@ -245,9 +245,9 @@ func (s *scenario) size() int { return cmp.Or(s.routers, 3) }
 
 func (s *scenario) isPool() bool { return isPoolPolicy(s.invoke) }
 
-// holder returns the instance that must be active under a version of the declarations. insists is true if that also holds after
+// expectedActive returns the instance that must be active under a version of the declarations. insists is true if that also holds after
 // faults. A switchover overrides the preference.
-func (s *scenario) holder(version int, switched bool) (name string, insists bool) {
+func (s *scenario) expectedActive(version int, switched bool) (name string, insists bool) {
 	switch {
 	case strings.HasSuffix(s.edit.versions[version], "!"):
 		return "B", true
@@ -262,14 +262,14 @@ func (s *scenario) String() string {
 	if s.majority {
 		policy = "Majority"
 	}
-	if s.waits != [maxRouters]int{} {
-		policy += fmt.Sprintf(",waits=%v", s.waits[:s.size()])
+	if s.extraLinkTicks != [maxRouters]int{} {
+		policy += fmt.Sprintf(",waits=%v", s.extraLinkTicks[:s.size()])
 	}
 	if s.streams {
 		policy += ",streams"
 	}
 	return fmt.Sprintf("%s,%v,%s,routers=%d,given=%s,faults=%d,deviations=%d,window=%d",
-		s.edit.name, s.invoke, policy, s.size(), strings.Join(s.given, "+"), s.faults, s.deviations, s.window)
+		s.edit.name, s.invoke, policy, s.size(), strings.Join(s.initialEvents, "+"), s.faults, s.deviations, s.window)
 }
 
 func (s *scenario) declarations(version int) map[Key]*registry.Declaration {
@@ -278,7 +278,7 @@ func (s *scenario) declarations(version int) map[Key]*registry.Declaration {
 	}
 	failover := &registry.Failover{Exclusive: s.majority, LeaseDuration: searchLease, FinishWithin: searchLease}
 	if s.quickRestart {
-		failover.LeaseDuration = quickLease
+		failover.LeaseDuration = quickRestartLease
 	}
 	if s.prefersA {
 		failover.Prefer = []string{"A"}
@@ -311,9 +311,9 @@ func (s *scenario) declarations(version int) map[Key]*registry.Declaration {
 
 func TestSearchOfAllEventOrdersNeverFindsTwoActiveInstances(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	scenarios := gate()
+	scenarios := gateScenarios()
 	if testrun.AtLeast(testrun.Long) {
-		scenarios = append(scenarios, large()...)
+		scenarios = append(scenarios, longScenarios()...)
 	}
 	var total atomic.Int64
 	t.Cleanup(func() { t.Logf("%d states in all", total.Load()) })
@@ -340,7 +340,7 @@ func TestSearchOfAllEventOrdersFindsEachPlantedFlaw(t *testing.T) {
 		planted = append(planted, f)
 	}
 	for _, f := range planted {
-		scenarios := slices.DeleteFunc(gate(), func(s *scenario) bool { return !slices.Contains(s.finds, f) })
+		scenarios := slices.DeleteFunc(gateScenarios(), func(s *scenario) bool { return !slices.Contains(s.finds, f) })
 		if len(scenarios) == 0 {
 			t.Errorf("no scenario finds flaw %d", f)
 		}

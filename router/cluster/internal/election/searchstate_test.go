@@ -15,8 +15,8 @@ import (
 
 // The search copies and compares states by reflection, so a new field of the machine is covered without a change here.
 
-// shared are the types whose values are immutable or belong to the search. They are not copied.
-var shared = map[reflect.Type]bool{
+// sharedTypes are the types whose values are immutable or belong to the search. They are not copied.
+var sharedTypes = map[reflect.Type]bool{
 	reflect.TypeFor[*registry.Member]():   true,
 	reflect.TypeFor[*registry.Table]():    true,
 	reflect.TypeFor[*registry.Failover](): true,
@@ -38,15 +38,15 @@ var notCompared = map[string]bool{
 	"Evaluations": true, "overlaps": true, "scope": true, "phaseSince": true, "servedVersion": true, "callee": true,
 }
 
-// memory holds, for each time field, the age beyond which its value no longer affects the election. The search treats older times as
+// maxRelevantAge holds, for each time field, the age beyond which its value no longer affects the election. The search treats older times as
 // equal.
-var memory = map[string]time.Duration{
+var maxRelevantAge = map[string]time.Duration{
 	"lastAddedAt": registrationQuietPeriod, "retryAt": 0, "started": 4 * time.Second, "since": tenure.VoteWait, "claimedAt": tenure.VoteWait,
 	"previouslyServed": 0, "heldSince": 0, "failedAt": 0, // these times affect the election only after minutes
 	"registeredAt": 0, // this time matters only in comparison with failedAt
 }
 
-const defaultMemory = 3 * time.Second
+const defaultRelevantAge = 3 * time.Second
 
 func settable(v reflect.Value) reflect.Value {
 	return reflect.NewAt(v.Type(), unsafe.Pointer(v.UnsafeAddr())).Elem()
@@ -84,8 +84,8 @@ func (r *reflection) fieldsOf(t reflect.Type) []structField {
 	}
 	for i := range t.NumField() {
 		f := t.Field(i)
-		field := structField{index: i, copied: !notCopied[f.Name] && !r.isFlat(f.Type), compared: !notCompared[f.Name], memory: defaultMemory}
-		special, ok := memory[f.Name]
+		field := structField{index: i, copied: !notCopied[f.Name] && !r.isFlat(f.Type), compared: !notCompared[f.Name], memory: defaultRelevantAge}
+		special, ok := maxRelevantAge[f.Name]
 		if ok {
 			field.memory = special
 		}
@@ -102,7 +102,7 @@ func (r *reflection) isFlat(t reflect.Type) bool {
 		return flat
 	}
 	switch kind := t.Kind(); {
-	case shared[t]:
+	case sharedTypes[t]:
 		flat = true
 	case kind == reflect.Array:
 		flat = r.isFlat(t.Elem())
@@ -118,46 +118,46 @@ func (r *reflection) isFlat(t reflect.Type) bool {
 // copyOf returns a deep copy of w.
 func (r *reflection) copyOf(w *clusterState) *clusterState {
 	clear(r.copies)
-	r.deepen(reflect.ValueOf(&w).Elem())
+	r.deepCopy(reflect.ValueOf(&w).Elem())
 	return w
 }
 
-// deepen replaces everything that a value refers to with copies.
-func (r *reflection) deepen(v reflect.Value) {
+// deepCopy replaces everything that a value refers to with copies.
+func (r *reflection) deepCopy(v reflect.Value) {
 	t := v.Type()
 	switch t.Kind() {
 	case reflect.Struct:
 		for _, f := range r.fieldsOf(t) {
 			if f.copied {
-				r.deepen(settable(v.Field(f.index)))
+				r.deepCopy(settable(v.Field(f.index)))
 			}
 		}
 	case reflect.Array:
-		r.deepenElements(v)
+		r.deepCopyElements(v)
 	case reflect.Slice:
 		if v.Len() == 0 {
 			v.SetZero()
 			return
 		}
 		v.Set(reflect.AppendSlice(reflect.Zero(t), v))
-		r.deepenElements(v)
+		r.deepCopyElements(v)
 	case reflect.Pointer:
-		r.deepenPointer(v)
+		r.deepCopyPointer(v)
 	case reflect.Map:
-		r.deepenMap(v)
+		r.deepCopyMap(v)
 	}
 }
 
-func (r *reflection) deepenElements(v reflect.Value) {
+func (r *reflection) deepCopyElements(v reflect.Value) {
 	if r.isFlat(v.Type().Elem()) {
 		return
 	}
 	for i := range v.Len() {
-		r.deepen(v.Index(i))
+		r.deepCopy(v.Index(i))
 	}
 }
 
-func (r *reflection) deepenPointer(v reflect.Value) {
+func (r *reflection) deepCopyPointer(v reflect.Value) {
 	if v.IsNil() {
 		return
 	}
@@ -166,12 +166,12 @@ func (r *reflection) deepenPointer(v reflect.Value) {
 		copied = reflect.New(v.Type().Elem())
 		copied.Elem().Set(v.Elem())
 		r.copies[v.UnsafePointer()] = copied
-		r.deepen(copied.Elem())
+		r.deepCopy(copied.Elem())
 	}
 	v.Set(copied)
 }
 
-func (r *reflection) deepenMap(v reflect.Value) {
+func (r *reflection) deepCopyMap(v reflect.Value) {
 	if v.IsNil() {
 		return
 	}
@@ -184,7 +184,7 @@ func (r *reflection) deepenMap(v reflect.Value) {
 			key.SetIterKey(entry)
 			value.SetIterValue(entry)
 			if !r.isFlat(t.Elem()) {
-				r.deepen(value)
+				r.deepCopy(value)
 			}
 			copied.SetMapIndex(key, value)
 		}
@@ -197,7 +197,7 @@ func (r *reflection) hashOf(w *clusterState) uint64 {
 	clear(r.visited)
 	r.tokens = append(r.tokens[:0], uint64(w.now.UnixMicro()))
 	r.now = w.now
-	r.walk(reflect.ValueOf(w).Elem(), defaultMemory)
+	r.walk(reflect.ValueOf(w).Elem(), defaultRelevantAge)
 	var counters []uint64
 	for _, token := range r.tokens {
 		if isCounter(token) {
@@ -212,12 +212,12 @@ func (r *reflection) hashOf(w *clusterState) uint64 {
 			rank, _ := slices.BinarySearch(counters, token)
 			token = firstSerial + uint64(rank)
 		}
-		sum = mix(sum, token)
+		sum = mixHash(sum, token)
 	}
 	return sum
 }
 
-func mix(sum, token uint64) uint64 {
+func mixHash(sum, token uint64) uint64 {
 	sum = (sum ^ token) * 0x9e3779b97f4a7c15
 	return (sum ^ sum>>29) + 1
 }
@@ -313,13 +313,13 @@ func (r *reflection) walkPointer(v reflect.Value) {
 		r.add(0)
 	case v.Type() == reflect.TypeFor[*registry.Member]():
 		r.addText(string((*registry.Member)(v.UnsafePointer()).ID))
-	case shared[v.Type()]:
-		r.walk(v.Elem(), defaultMemory)
+	case sharedTypes[v.Type()]:
+		r.walk(v.Elem(), defaultRelevantAge)
 	case r.visited[v.UnsafePointer()] != 0:
 		r.add(r.visited[v.UnsafePointer()])
 	default:
 		r.visited[v.UnsafePointer()] = uint64(len(r.visited) + 1)
-		r.walk(v.Elem(), defaultMemory)
+		r.walk(v.Elem(), defaultRelevantAge)
 	}
 }
 
@@ -339,10 +339,10 @@ func (r *reflection) walkMap(v reflect.Value, memory time.Duration) {
 	for all := settable(v).MapRange(); all.Next(); {
 		key.SetIterKey(all)
 		start := len(r.tokens)
-		r.walk(key, defaultMemory)
+		r.walk(key, defaultRelevantAge)
 		next := entry{value: values.Index(len(entries))}
 		for _, token := range r.tokens[start:] {
-			next.key = mix(next.key, token)
+			next.key = mixHash(next.key, token)
 		}
 		r.tokens = r.tokens[:start]
 		next.value.SetIterValue(all)

@@ -36,13 +36,13 @@ func TestFailbackDelayAppliesAfterASplitInAnyOrderOfSyncMessages(t *testing.T) {
 			}
 			expectCalls := func(when string, index int, want bool) {
 				t.Helper()
-				_, got := w.admitted(index, procedures[0])
+				_, got := w.wouldGetCall(index, procedures[0])
 				if got != want {
 					t.Fatalf("%s: %c gets calls: %t, want %t", when, 'A'+index, got, want)
 				}
 			}
 			w.disturbed = true
-			w.divide(0)
+			w.cutOff(0)
 			pass(10)
 			expectCalls("during the split", 0, true)
 			expectCalls("during the split", 1, true)

@@ -32,14 +32,14 @@ func TestSimulationNoticesUnansweredCallsIfRoutersKeepDeadConnections(t *testing
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for seed := range uint64(20) {
-		w := newSimCluster(seed, available(simFaults{stop: time.Second}))
+		w := newSimCluster(seed, withAvailablePolicy(simFaults{stop: time.Second}))
 		w.size = 3
 		w.net.keepsDeadConnections = true
-		w.net.lateNotice = time.Second + simDeadAfter
+		w.net.lateNotice = time.Second + simDeadConnectionAfter
 		w.net.countsFailure = func(failure string) bool { return strings.HasPrefix(failure, "P5") }
 		w.run(t)
 		if w.net.failed != nil {
-			t.Log(w.failure())
+			t.Log(w.describeFailure())
 			return
 		}
 	}

@@ -36,16 +36,16 @@ func TestRoundRobinCallDoesNotOvertakeAnEarlierCallThatTheCalleeRefused(t *testi
 	callee := &refuseOnceCallee{meteredCallee: meteredCallee{got: &got}}
 	k := registry.RecordKey{Realm: "realm1", URI: fixtureURI, Session: 1}
 	s.owner.step(func(m *control.Machine) { registerCallee(m, k, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
-	s.pass(time.Second)
+	s.advance(time.Second)
 	s.call(1)
-	s.pass(time.Second)
+	s.advance(time.Second)
 
 	callee.room = 2
 	callee.refused = func() {
 		s.delayFrames(s.owner, s.from, 100*time.Millisecond)
 		s.after(10*time.Millisecond, func() { s.call(2) })
 	}
-	s.pass(2 * time.Second)
+	s.advance(2 * time.Second)
 	if !slices.Equal(got, []byte{1, 2}) {
 		t.Errorf("the callee got the calls %v, want [1 2]", got)
 	}

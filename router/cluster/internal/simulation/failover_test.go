@@ -30,7 +30,7 @@ func TestCallsSkipAnUnreachableOrEjectedCallee(t *testing.T) {
 			step := func(n *simNode, f func(*control.Machine)) wamp.ID {
 				n.step(f)
 				s.run(s.now.Add(100 * time.Millisecond))
-				return b.view(key.URI).Active().Session
+				return b.calleeList(key.URI).Active().Session
 			}
 			for i, n := range []*simNode{a, b} {
 				k := key

@@ -18,19 +18,19 @@ func TestInstanceOnTheLargerSideStaysActiveAfterASplit(t *testing.T) {
 		s := newLeaseFixtureOf(0)
 		s.net.declare[registry.ServiceKey("realm1", "billing")].Failover.Exclusive = false
 		s.declareAt(s.holder, s.voter, s.standby)
-		s.pass(2 * control.LeaseExpiry)
+		s.advance(2 * control.LeaseExpiry)
 		for _, n := range []*simNode{s.holder, s.standby} {
 			s.register(n)
-			s.pass(time.Second)
+			s.advance(time.Second)
 		}
 		s.cut(s.standby, s.holder)
 		s.cut(s.standby, s.voter)
-		s.pass(split)
+		s.advance(split)
 		isolatedTerm, _ := termOf(s.services[1])
 
 		s.reconnect(s.standby, s.holder)
 		s.reconnect(s.standby, s.voter)
-		s.pass(healed)
+		s.advance(recoveryTime)
 		term, active := termOf(s.services[0])
 		if !active || term <= isolatedTerm {
 			t.Errorf("after a split of %v, the holder is active: %t, with term %d; want a term above %d", split, active, term, isolatedTerm)

@@ -15,13 +15,13 @@ import (
 func newIncumbentFixture() *leaseFixture {
 	s := newLeaseFixtureOf(3)
 	s.net.declare[registry.ServiceKey("realm1", "billing")].Failover.FinishWithin = time.Hour
-	s.pass(2 * control.LeaseExpiry)
+	s.advance(2 * control.LeaseExpiry)
 	for _, n := range s.net.nodes {
 		n.step(func(m *control.Machine) { m.SetDeclared(nil) })
 	}
 	for _, n := range []*simNode{s.holder, s.standby} {
 		s.register(n)
-		s.pass(time.Second)
+		s.advance(time.Second)
 	}
 	s.services[0].busyUntil = s.net.now.Add(time.Hour)
 	return s
@@ -36,9 +36,9 @@ func (s *leaseFixture) declareAt(nodes ...*simNode) {
 
 // reconnect restores the network between two routers. Gossip introduces the two to each other, but to no third router.
 func (s *leaseFixture) reconnect(a, b *simNode) {
-	s.net.impede(a, b, -1)
-	s.net.impede(b, a, -1)
-	s.net.refresh()
+	s.net.addPacketDrops(a, b, -1)
+	s.net.addPacketDrops(b, a, -1)
+	s.net.updateLinks()
 	s.net.introduce(a, b, 0, time.Millisecond)
 }
 
@@ -46,7 +46,7 @@ func (s *leaseFixture) reconnect(a, b *simNode) {
 // on.
 func termOf(callee *simService) (term uint64, ok bool) {
 	n := callee.node
-	list := n.view(simLeased)
+	list := n.calleeList(simLeaseURI)
 	return n.m.Table.TermOf(list, list.FindSession(n.m.Self, callee.session), n.Now)
 }
 
@@ -55,7 +55,7 @@ func termOf(callee *simService) (term uint64, ok bool) {
 func (s *leaseFixture) watchIncumbent(t *testing.T) {
 	t.Helper()
 	elected := false
-	for end := s.net.now.Add(2 * healed); s.net.now.Before(end); s.pass(5 * time.Millisecond) {
+	for end := s.net.now.Add(2 * recoveryTime); s.net.now.Before(end); s.advance(5 * time.Millisecond) {
 		term, active := termOf(s.services[1])
 		elected = elected || (active && term != 0)
 		own, serves := termOf(s.services[0])
@@ -83,7 +83,7 @@ func TestCalleeWithoutATermGetsNoCallsOnceItsRouterLosesTheMajority(t *testing.T
 		t.Run(name, func(t *testing.T) {
 			s := newIncumbentFixture()
 			s.declareAt(s.holder, s.voter, s.standby)
-			s.pass(3 * time.Second)
+			s.advance(3 * time.Second)
 			if term, ok := termOf(s.services[0]); !ok || term != 0 {
 				t.Fatalf("with a majority, the incumbent has term %d and gets calls: %t, want term 0 and true", term, ok)
 			}
@@ -101,10 +101,10 @@ func TestFormerCalleeGetsNoCallsOnceTheMajorityHasElectedTheStandby(t *testing.T
 	s.cut(s.holder, s.voter)
 	s.cut(s.holder, s.standby)
 	s.declareAt(s.voter, s.standby)
-	s.pass(healed)
+	s.advance(recoveryTime)
 
 	s.reconnect(s.holder, s.voter)
-	s.pass(time.Second)
+	s.advance(time.Second)
 	s.declareAt(s.holder)
 	s.watchIncumbent(t)
 }
@@ -117,14 +117,14 @@ func TestElectionStartedByAnotherRouterWaitsForTheCurrentCalleesOpenCalls(t *tes
 	incumbent := s.services[0]
 	incumbent.busyUntil = s.net.now
 	s.declareAt(s.holder, s.voter, s.standby)
-	s.pass(time.Second)
+	s.advance(time.Second)
 	s.cut(s.standby, s.holder)
 	s.cut(s.standby, s.voter)
-	s.pass(healed)
+	s.advance(recoveryTime)
 	for _, n := range []*simNode{s.holder, s.voter} {
 		n.step(func(m *control.Machine) { m.SetDeclared(nil) })
 	}
-	s.pass(healed)
+	s.advance(recoveryTime)
 	if term, ok := termOf(incumbent); !ok || term != 0 {
 		t.Fatalf("without the declaration, the incumbent has term %d and gets calls: %t, want term 0 and true", term, ok)
 	}
@@ -132,8 +132,8 @@ func TestElectionStartedByAnotherRouterWaitsForTheCurrentCalleesOpenCalls(t *tes
 	incumbent.busyUntil = s.net.now.Add(time.Hour)
 	s.reconnect(s.standby, s.holder)
 	s.reconnect(s.standby, s.voter)
-	for end := s.net.now.Add(healed); s.net.now.Before(end); s.pass(5 * time.Millisecond) {
-		for _, active := range s.admitted(simLeased) {
+	for end := s.net.now.Add(recoveryTime); s.net.now.Before(end); s.advance(5 * time.Millisecond) {
+		for _, active := range s.activeCallees(simLeaseURI) {
 			if active.Term != 0 {
 				t.Fatalf("%v gets calls in a term beside the open calls of the incumbent", active.Callee)
 			}

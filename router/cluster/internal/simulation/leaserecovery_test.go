@@ -29,10 +29,10 @@ func newLeaseFixtureOf(replicas int) *leaseFixture {
 
 func newLeaseFixture() *leaseFixture {
 	s := newLeaseFixtureOf(3)
-	s.pass(2 * control.LeaseExpiry)
+	s.advance(2 * control.LeaseExpiry)
 	for _, n := range []*simNode{s.holder, s.standby} {
 		s.register(n)
-		s.pass(time.Second)
+		s.advance(time.Second)
 	}
 	s.keepLease(s.services[0])
 	return s
@@ -42,27 +42,27 @@ func newLeaseFixture() *leaseFixture {
 func (s *leaseFixture) register(n *simNode) {
 	callee := &simService{node: n, session: wamp.ID(len(s.services) + 1)}
 	s.services = append(s.services, callee)
-	key := registry.RecordKey{Realm: "realm1", URI: simLeased, Session: callee.session}
+	key := registry.RecordKey{Realm: "realm1", URI: simLeaseURI, Session: callee.session}
 	n.step(func(m *control.Machine) { m.Register(key, registry.First, 0, callee, func(wamp.ID, error) {}) })
 }
 
 // cut makes all packets between two routers vanish.
 func (s *leaseFixture) cut(a, b *simNode) {
-	s.net.impede(a, b, 1)
-	s.net.impede(b, a, 1)
-	s.net.refresh()
-	s.net.parted()
+	s.net.addPacketDrops(a, b, 1)
+	s.net.addPacketDrops(b, a, 1)
+	s.net.updateLinks()
+	s.net.declareUnreachableDead()
 }
 
-// untilStandbyIsActive waits until the standby is the only active instance, and returns how long that took. It checks P8 meanwhile.
-func (s *leaseFixture) untilStandbyIsActive(t *testing.T) time.Duration {
+// awaitActiveStandby waits until the standby is the only active instance, and returns how long that took. It checks P8 meanwhile.
+func (s *leaseFixture) awaitActiveStandby(t *testing.T) time.Duration {
 	t.Helper()
-	for began := s.net.now; s.net.now.Sub(began) < 2*healed; s.pass(5 * time.Millisecond) {
+	for began := s.net.now; s.net.now.Sub(began) < 2*recoveryTime; s.advance(5 * time.Millisecond) {
 		s.judgeServices()
 		if s.net.failed != nil {
 			t.Fatal(s.net.failed)
 		}
-		active := s.admitted(simLeased)
+		active := s.activeCallees(simLeaseURI)
 		if len(active) == 1 && active[0].Callee.node == s.standby {
 			return s.net.now.Sub(began)
 		}
@@ -78,7 +78,7 @@ func TestStandbyWaitsForALeaseThatARestartedRouterHasForgotten(t *testing.T) {
 	s := newLeaseFixture()
 	s.cut(s.standby, s.holder)
 	s.cut(s.standby, s.voter)
-	s.pass(healed)
+	s.advance(recoveryTime)
 	if s.services[0].leasedUntil.Before(s.net.now) {
 		t.Fatal("the holder has no lease")
 	}
@@ -87,7 +87,7 @@ func TestStandbyWaitsForALeaseThatARestartedRouterHasForgotten(t *testing.T) {
 	s.net.crash(s.voter, false)
 	s.net.starting = func(n *simNode) { s.cut(n, s.holder) }
 	s.startAs(s.voter)
-	if took := s.untilStandbyIsActive(t); took > fixtureLease+time.Second {
+	if took := s.awaitActiveStandby(t); took > fixtureLease+time.Second {
 		t.Errorf("the take-over took %v, want at most %v", took, fixtureLease+time.Second)
 	}
 }
@@ -99,17 +99,17 @@ func TestRestartedRouterVotesAtOnceAfterSyncingWithAllPeers(t *testing.T) {
 	s := newLeaseFixture()
 	s.net.crash(s.voter, false)
 	s.startAs(s.voter)
-	s.pass(control.LeaseExpiry + 100*time.Millisecond)
+	s.advance(control.LeaseExpiry + 100*time.Millisecond)
 
 	holder := s.services[0]
 	holder.closed = true
 	holder.leasedUntil = time.Time{}
 	s.holder.step(func(m *control.Machine) {
-		m.ReleaseLease(registry.ProcedureKey{Realm: "realm1", URI: simLeased}, holder.session)
+		m.ReleaseLease(registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}, holder.session)
 	})
-	s.pass(50 * time.Millisecond)
+	s.advance(50 * time.Millisecond)
 	s.net.crash(s.holder, false)
-	if took := s.untilStandbyIsActive(t); took > 2*control.LeaseExpiry {
+	if took := s.awaitActiveStandby(t); took > 2*control.LeaseExpiry {
 		t.Errorf("the take-over took %v, want at most %v", took, 2*control.LeaseExpiry)
 	}
 }
@@ -118,21 +118,21 @@ func TestRestartedRouterVotesAtOnceAfterSyncingWithAllPeers(t *testing.T) {
 func TestRestartedRouterVotesAtOnceEvenIfItLearnsTheClusterSizeLate(t *testing.T) {
 	t.Parallel()
 	s := newLeaseFixtureOf(3)
-	s.pass(2 * control.LeaseExpiry)
+	s.advance(2 * control.LeaseExpiry)
 	for _, n := range []*simNode{s.holder, s.standby} {
 		s.register(n)
-		s.pass(time.Second)
+		s.advance(time.Second)
 	}
 	s.net.crash(s.voter, false)
 	s.net.quorum = 0
 	restarted := s.startAs(s.voter)
 	s.net.quorum = 3
-	s.pass(control.LeaseExpiry / 2)
+	s.advance(control.LeaseExpiry / 2)
 	restarted.core.SetQuorum(3)
-	s.pass(control.LeaseExpiry)
+	s.advance(control.LeaseExpiry)
 
 	s.net.crash(s.holder, false)
-	if took := s.untilStandbyIsActive(t); took > 2*control.LeaseExpiry {
+	if took := s.awaitActiveStandby(t); took > 2*control.LeaseExpiry {
 		t.Errorf("the take-over took %v, want at most %v", took, 2*control.LeaseExpiry)
 	}
 }
@@ -144,14 +144,14 @@ func TestCalleeAtARestartedRouterBecomesActiveWithoutWaitingForALostRouter(t *te
 	s := newLeaseFixtureOf(5)
 	restarted := s.start()
 	lost := s.start()
-	s.pass(healed)
+	s.advance(recoveryTime)
 	s.net.crash(lost, false)
 	s.net.crash(restarted, false)
 	s.standby = s.startAs(restarted)
-	s.pass(control.LeaseExpiry)
+	s.advance(control.LeaseExpiry)
 
 	s.register(s.standby)
-	if took := s.untilStandbyIsActive(t); took > control.LeaseExpiry {
+	if took := s.awaitActiveStandby(t); took > control.LeaseExpiry {
 		t.Errorf("the activation took %v, want at most %v", took, control.LeaseExpiry)
 	}
 }
@@ -160,22 +160,22 @@ func TestCalleeAtARestartedRouterBecomesActiveWithoutWaitingForALostRouter(t *te
 func TestBusyRouterRefusesALeaseRequestThatHasWaitedTooLong(t *testing.T) {
 	t.Parallel()
 	s := newLeaseFixtureOf(3)
-	s.pass(2 * control.LeaseExpiry)
+	s.advance(2 * control.LeaseExpiry)
 	s.register(s.holder)
-	s.pass(time.Second)
+	s.advance(time.Second)
 	var held []bool
 	ask := func() {
-		request := control.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeased}, Session: s.services[0].session, Wait: true}
+		request := control.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}, Session: s.services[0].session, Wait: true}
 		s.holder.step(func(m *control.Machine) {
 			m.Lease(request, func(answer control.Leased) { held = append(held, answer.Held) })
 		})
 	}
 
 	ask()
-	s.holder.work(fixtureLease*3/4, busyWithHeartbeats)
-	s.pass(fixtureLease*3/4 + time.Second)
+	s.holder.keepBusy(fixtureLease*3/4, busyWithHeartbeats)
+	s.advance(fixtureLease*3/4 + time.Second)
 	ask()
-	s.pass(time.Second)
+	s.advance(time.Second)
 	if !slices.Equal(held, []bool{false, true}) {
 		t.Errorf("the answers report the lease as held: %v; want only the second one to", held)
 	}
@@ -186,17 +186,17 @@ func TestBusyRouterRefusesALeaseRequestThatHasWaitedTooLong(t *testing.T) {
 func TestTimeThatALeaseRequestWasQueuedCountsAgainstTheLease(t *testing.T) {
 	t.Parallel()
 	s := newLeaseFixtureOf(3)
-	s.pass(2 * control.LeaseExpiry)
+	s.advance(2 * control.LeaseExpiry)
 	s.register(s.holder)
-	s.pass(time.Second)
+	s.advance(time.Second)
 	var held []bool
 	for _, age := range []time.Duration{fixtureLease * 3 / 4, 0, fixtureLease / 2} {
-		request := control.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeased}, Session: s.services[0].session, Wait: true}
+		request := control.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}, Session: s.services[0].session, Wait: true}
 		request.Age = age
 		s.holder.step(func(m *control.Machine) {
 			m.Lease(request, func(answer control.Leased) { held = append(held, answer.Held) })
 		})
-		s.pass(100 * time.Millisecond)
+		s.advance(100 * time.Millisecond)
 	}
 	if want := []bool{false, true, true}; !slices.Equal(held, want) {
 		t.Errorf("the answers report the lease as held: %v, want %v", held, want)
@@ -212,19 +212,19 @@ func TestStandbyOfANewServiceGetsNoCallWithoutATerm(t *testing.T) {
 		for _, n := range nodes {
 			n.step(func(m *control.Machine) { m.SetDeclared(declared) })
 		}
-		s.pass(time.Second)
+		s.advance(time.Second)
 	}
 	admits := func() (term uint64, ok bool) {
 		table := s.standby.m.Table
-		p, _ := table.Find(registry.ProcedureKey{Realm: "realm1", URI: simLeased})
+		p, _ := table.Find(registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI})
 		e := p.Callees().FindSession(s.standby.m.Self, s.services[1].session)
 		return table.Admits(p, e.Stamp, func() time.Time { return s.standby.m.Now })
 	}
-	s.pass(2 * control.LeaseExpiry)
+	s.advance(2 * control.LeaseExpiry)
 	declare(nil, s.holder, s.voter, s.standby)
 	for _, n := range []*simNode{s.holder, s.standby} {
 		s.register(n)
-		s.pass(time.Second)
+		s.advance(time.Second)
 	}
 
 	declare(s.net.declare, s.voter, s.standby)
@@ -232,7 +232,7 @@ func TestStandbyOfANewServiceGetsNoCallWithoutATerm(t *testing.T) {
 		t.Errorf("the standby would get a call in term %d, want no call", term)
 	}
 	s.net.crash(s.holder, false)
-	s.pass(healed)
+	s.advance(recoveryTime)
 	if term, ok := admits(); !ok || term == 0 {
 		t.Errorf("after the loss of the active callee, the standby has term %d and gets calls: %t, want a term and true", term, ok)
 	}

@@ -14,18 +14,18 @@ func TestRouterThatReportsALostLinkLateDoesNotDelayTheTakeOver(t *testing.T) {
 	s := newLeaseFixtureOf(5)
 	busy := s.start()
 	s.start()
-	s.pass(healed)
+	s.advance(recoveryTime)
 	for _, n := range []*simNode{s.holder, s.standby} {
 		s.register(n)
-		s.pass(time.Second)
+		s.advance(time.Second)
 	}
 
 	const busyFor = 2500 * time.Millisecond
-	busy.work(busyFor, busyWithHeartbeats)
+	busy.keepBusy(busyFor, busyWithHeartbeats)
 	s.net.crash(s.holder, true)
-	s.pass(busyFor + control.LeaseExpiry/4)
-	if s.standby.has(simLeased, s.services[0].session) {
+	s.advance(busyFor + control.LeaseExpiry/4)
+	if s.standby.listsCallee(simLeaseURI, s.services[0].session) {
 		t.Error("the callee of the lost router is still listed")
 	}
-	s.untilStandbyIsActive(t)
+	s.awaitActiveStandby(t)
 }

@@ -35,7 +35,7 @@ func TestRegistrationWaitsBrieflyForARouterThatIsNotLinkedYet(t *testing.T) {
 			a.step(func(m *control.Machine) { m.LinkDown(c.id) })
 			a.step(func(m *control.Machine) { registerCallee(m, k, registry.RoundRobin, &echo{}, func(wamp.ID, error) {}) })
 			s.run(s.now.Add(control.MergeWait / 2))
-			if a.has(k.URI, k.Session) {
+			if a.listsCallee(k.URI, k.Session) {
 				t.Fatal("the owner granted the registration without the list of c, want it to wait")
 			}
 			if met {
@@ -47,7 +47,7 @@ func TestRegistrationWaitsBrieflyForARouterThatIsNotLinkedYet(t *testing.T) {
 			} else {
 				s.run(s.now.Add(control.MergeWait))
 			}
-			if !a.has(k.URI, k.Session) {
+			if !a.listsCallee(k.URI, k.Session) {
 				t.Error("the registration is missing after the wait, want it granted")
 			}
 		})

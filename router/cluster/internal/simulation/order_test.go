@@ -26,7 +26,7 @@ const fixtureURI = "x.rotate"
 func newOrderFixture() *orderFixture {
 	s := &orderFixture{simNet: newSimNet(1)}
 	nodes := []*simNode{s.start("a"), s.start("b"), s.start("c")}
-	s.pass(2 * time.Second)
+	s.advance(2 * time.Second)
 	ownerID := nodes[0].m.Table.Slots[registry.SlotOf(simID(fixtureURI))].Owner.Load().ID
 	at := slices.IndexFunc(nodes, func(n *simNode) bool { return n.id == ownerID })
 	s.owner = nodes[at]
@@ -35,7 +35,7 @@ func newOrderFixture() *orderFixture {
 	return s
 }
 
-func (s *orderFixture) pass(d time.Duration) { s.run(s.now.Add(d)) }
+func (s *orderFixture) advance(d time.Duration) { s.run(s.now.Add(d)) }
 
 // register adds a callee of the procedure at a router.
 func (s *orderFixture) register(n *simNode, session wamp.ID) *orderedCallee {
@@ -47,7 +47,7 @@ func (s *orderFixture) register(n *simNode, session wamp.ID) *orderedCallee {
 
 // call sends a call with the payload n from the router s.from.
 func (s *orderFixture) call(n byte) {
-	c := slotCall(n)
+	c := numberedCall(n)
 	c.URI = fixtureURI
 	c.Order = &s.order
 	s.from.realm.Call(c)
@@ -69,16 +69,16 @@ func TestCallsKeepTheirOrderWhileTheOnlyCalleeIsReplaced(t *testing.T) {
 	t.Parallel()
 	s := newOrderFixture()
 	s.register(s.owner, 1)
-	s.pass(time.Second)
+	s.advance(time.Second)
 
 	s.delayFrames(s.owner, s.from, 300*time.Millisecond)
 	s.owner.step(func(m *control.Machine) { m.UnregisterAll(1) })
 	s.call(1)
-	s.pass(20 * time.Millisecond)
+	s.advance(20 * time.Millisecond)
 	s.delayLists(s.owner, s.from, 100*time.Millisecond)
 	callee := s.register(s.owner, 2)
 	s.call(2)
-	s.pass(time.Second)
+	s.advance(time.Second)
 	if !slices.Equal(callee.got, []byte{1, 2}) {
 		t.Errorf("the callee got the calls %v, want [1 2]", callee.got)
 	}
@@ -166,22 +166,22 @@ func newKeyFixture(callees int) *keyFixture {
 func (s *keyFixture) registerAs(uri string, invoke registry.Policy, session wamp.ID, callee cluster.Callee) {
 	k := registry.RecordKey{Realm: "realm1", URI: uri, Session: session}
 	s.from.step(func(m *control.Machine) { registerCallee(m, k, invoke, callee, func(wamp.ID, error) {}) })
-	s.pass(100 * time.Millisecond)
+	s.advance(100 * time.Millisecond)
 }
 
 func (s *keyFixture) callWithKey(uri string, n byte) {
-	c := slotCall(n)
+	c := numberedCall(n)
 	c.URI = uri
 	c.Order = &s.order
 	c.Key = 7
 	s.from.realm.Call(c)
-	s.pass(100 * time.Millisecond)
+	s.advance(100 * time.Millisecond)
 }
 
 // giveRoom lets a callee take one more call.
 func (s *keyFixture) giveRoom(callee *meteredCallee) {
 	callee.room = 1
-	s.pass(100 * time.Millisecond)
+	s.advance(100 * time.Millisecond)
 }
 
 // Calls with one key keep their order while they wait for any of three callees. The first callee with room also has another procedure,
@@ -224,7 +224,7 @@ func TestCallToASilentRouterWaitsInsteadOfBouncingBetweenRouters(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newOrderFixture()
 			callee := s.register(s.third, 1)
-			s.pass(time.Second)
+			s.advance(time.Second)
 			returns := 0
 			s.from.calls.OnRequeued = func(cluster.Caller, waiting.Refusal) { returns++ }
 			setSilent := func(silent bool) {
@@ -236,9 +236,9 @@ func TestCallToASilentRouterWaitsInsteadOfBouncingBetweenRouters(t *testing.T) {
 
 			setSilent(true)
 			s.call(1)
-			s.pass(200 * time.Millisecond)
+			s.advance(200 * time.Millisecond)
 			setSilent(false)
-			s.pass(time.Second)
+			s.advance(time.Second)
 			most := 5
 			if fromNotices {
 				most = 1
@@ -261,18 +261,18 @@ func TestDirectCallDoesNotOvertakeAnEarlierCallRoutedViaAThirdRouter(t *testing.
 	s.registerAs(fixtureURI, registry.RoundRobin, 1, full)
 	s.callWithKey("x.other", 0)
 	s.call(1)
-	ofOtherCaller := slotCall(2)
+	ofOtherCaller := numberedCall(2)
 	ofOtherCaller.URI = fixtureURI
 	ofOtherCaller.Order = new(cluster.Order)
 	s.from.realm.Call(ofOtherCaller)
-	s.pass(100 * time.Millisecond)
+	s.advance(100 * time.Millisecond)
 	s.call(3)
 
 	s.delayFrames(s.from, s.owner, 200*time.Millisecond)
 	joins := &meteredCallee{room: 3, got: &s.got}
 	k := registry.RecordKey{Realm: "realm1", URI: fixtureURI, Session: 2}
 	s.third.step(func(m *control.Machine) { registerCallee(m, k, registry.RoundRobin, joins, func(wamp.ID, error) {}) })
-	s.pass(time.Second)
+	s.advance(time.Second)
 	if !slices.Equal(s.got, []byte{1, 2, 3}) {
 		t.Errorf("the callee got the calls %v, want [1 2 3]", s.got)
 	}

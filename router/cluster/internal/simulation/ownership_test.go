@@ -16,10 +16,10 @@ func TestBusyRouterKeepsOwningItsSlotsAsLongAsItSendsHeartbeats(t *testing.T) {
 		keep           func(*simNode)
 		acts, replaced bool // whether the replica acts as the owner while it is busy, and whether another owner replaces it
 	}{
-		{"a busy owner that reads the answers to its heartbeats keeps acting", func(n *simNode) { n.work(3*time.Second, busyWithHeartbeats) }, true, false},
-		{"a busy owner that reads no answers stops acting but keeps its slots", func(n *simNode) { n.work(3*time.Second, busyWithoutReading) }, false, false},
-		{"a busy owner that sends no heartbeats is replaced", func(n *simNode) { n.work(3*time.Second, busyWithoutHeartbeats) }, false, true},
-		{"a paused owner is replaced", pause3, false, true},
+		{"a busy owner that reads the answers to its heartbeats keeps acting", func(n *simNode) { n.keepBusy(3*time.Second, busyWithHeartbeats) }, true, false},
+		{"a busy owner that reads no answers stops acting but keeps its slots", func(n *simNode) { n.keepBusy(3*time.Second, busyWithoutReading) }, false, false},
+		{"a busy owner that sends no heartbeats is replaced", func(n *simNode) { n.keepBusy(3*time.Second, busyWithoutHeartbeats) }, false, true},
+		{"a paused owner is replaced", pauseForThreeSeconds, false, true},
 	} {
 		for _, quorum := range []int{0, 3} {
 			w := watchSlot(quorum, registry.FlawNone)
@@ -29,11 +29,11 @@ func TestBusyRouterKeepsOwningItsSlotsAsLongAsItSendsHeartbeats(t *testing.T) {
 			before := w.net.ownership
 			c.keep(w.n)
 			w.run(2 * time.Second)
-			if acts := w.acts(w.n); acts != c.acts {
+			if acts := w.actsAsOwner(w.n); acts != c.acts {
 				t.Errorf("%s, quorum %d: the replica acts as the owner during the fault: %v, want %v", c.name, quorum, acts, c.acts)
 			}
 			w.run(5 * time.Second)
-			if !w.acts(w.n) {
+			if !w.actsAsOwner(w.n) {
 				t.Errorf("%s, quorum %d: the replica does not act as the owner after the fault, want it to", c.name, quorum)
 			}
 			if replaced := w.net.ownership > before; replaced != c.replaced {
@@ -53,13 +53,13 @@ func TestPlantedFlawInTheOwnershipCheckYieldsTwoOwnersOfASlot(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
 	w := watchSlot(0, registry.FlawNoOwnershipCheck)
-	pause3(w.n)
+	pauseForThreeSeconds(w.n)
 	if w.run(7 * time.Second); w.both == 0 {
 		t.Error("no sample shows two owners although the resumed owner skips its ownership check, want at least one")
 	}
 }
 
-func pause3(n *simNode) {
+func pauseForThreeSeconds(n *simNode) {
 	n.pause()
 	n.net.after(3*time.Second, n.wake)
 }
@@ -84,7 +84,7 @@ func watchSlot(quorum int, f registry.Flaw) *slotWatch {
 	return w
 }
 
-func (w *slotWatch) acts(n *simNode) bool {
+func (w *slotWatch) actsAsOwner(n *simNode) bool {
 	return !n.paused && n.m.Table.DealingEpoch(&n.m.Table.Slots[w.slot], n.Now()) != 0
 }
 
@@ -98,7 +98,7 @@ func (w *slotWatch) run(d time.Duration) {
 func (w *slotWatch) sample() {
 	acting := 0
 	for _, n := range w.net.nodes {
-		if w.acts(n) {
+		if w.actsAsOwner(n) {
 			acting++
 		}
 	}

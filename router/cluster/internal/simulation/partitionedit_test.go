@@ -22,15 +22,15 @@ func TestActiveInstanceKeepsItsLeaseWhileOnlyItsRouterHasSwitchedToMajority(t *t
 		}
 	}
 	declare(false, s.holder, s.voter, s.standby)
-	s.pass(2 * control.LeaseExpiry)
+	s.advance(2 * control.LeaseExpiry)
 	s.register(s.holder)
-	s.pass(time.Second)
+	s.advance(time.Second)
 	renew := func() (answer control.Leased) {
-		request := control.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeased}, Session: s.services[0].session}
+		request := control.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}, Session: s.services[0].session}
 		s.holder.step(func(m *control.Machine) {
 			m.Lease(request, func(l control.Leased) { answer = l })
 		})
-		s.pass(500 * time.Millisecond)
+		s.advance(500 * time.Millisecond)
 		return answer
 	}
 	first := renew()

@@ -22,7 +22,9 @@ type slotCallee struct {
 
 func (c *slotCallee) Load(wamp.ID) (open, limit int) { return len(c.node.pending), c.limit }
 
-func (c *slotCallee) Interrupt(i *cluster.Interruption) bool { return c.node.settle(i.Caller) }
+func (c *slotCallee) Interrupt(i *cluster.Interruption) bool {
+	return c.node.removePendingCall(i.Caller)
+}
 
 func (c *slotCallee) Deliver(d *cluster.Delivery) error {
 	if len(c.node.pending) >= c.limit {
@@ -32,8 +34,8 @@ func (c *slotCallee) Deliver(d *cluster.Delivery) error {
 	return nil
 }
 
-// slotPair returns a network, a replica for callers, and a callee with a concurrency of 1 at another replica.
-func slotPair() (*simNet, *simNode, *slotCallee) {
+// newLimitedCalleeCluster returns a network, a replica for callers, and a callee with a concurrency of 1 at another replica.
+func newLimitedCalleeCluster() (*simNet, *simNode, *slotCallee) {
 	s := newSimNet(1)
 	a, callee := s.start("a"), &slotCallee{node: s.start("b"), limit: 1}
 	s.run(s.now.Add(2 * time.Second))
@@ -43,16 +45,16 @@ func slotPair() (*simNet, *simNode, *slotCallee) {
 	return s, a, callee
 }
 
-func slotCall(n byte) *cluster.Call {
+func numberedCall(n byte) *cluster.Call {
 	return &cluster.Call{URI: "x.slot", Caller: &holdCaller{answered: make(answered, 1)}, Payload: wamp.Payload{Args: []byte{n}}}
 }
 
 func TestPeriodicCheckFreesTheCalleeWhenACancellationIsLost(t *testing.T) {
 	t.Parallel()
-	s, a, callee := slotPair()
-	first := slotCall(1)
+	s, a, callee := newLimitedCalleeCluster()
+	first := numberedCall(1)
 	a.realm.Call(first)
-	a.realm.Call(slotCall(2))
+	a.realm.Call(numberedCall(2))
 	a.calls.Drop(first.Caller.(*holdCaller).number)
 	s.run(s.now.Add(5 * calls.OrphanCheckInterval))
 	if !slices.Equal(callee.got, []byte{1, 2}) || len(callee.node.pending) != 1 {
@@ -65,11 +67,11 @@ func TestPeriodicCheckFreesTheCalleeWhenACancellationIsLost(t *testing.T) {
 
 func TestResentCallIsDeliveredBeforeQueuedCalls(t *testing.T) {
 	t.Parallel()
-	s, a, callee := slotPair()
-	a.realm.Call(slotCall(1))
-	a.realm.Call(slotCall(3))
+	s, a, callee := newLimitedCalleeCluster()
+	a.realm.Call(numberedCall(1))
+	a.realm.Call(numberedCall(3))
 	s.run(s.now.Add(time.Second))
-	lost := slotCall(2)
+	lost := numberedCall(2)
 	lost.Lost, callee.limit = 1, 3
 	a.realm.Retry(lost)
 	if s.run(s.now.Add(time.Second)); !slices.Equal(callee.got, []byte{1, 2, 3}) {
@@ -79,14 +81,14 @@ func TestResentCallIsDeliveredBeforeQueuedCalls(t *testing.T) {
 
 func TestResentCallIsDeliveredBeforeNewerCallsOfAnotherRouter(t *testing.T) {
 	t.Parallel()
-	s, a, callee := slotPair()
+	s, a, callee := newLimitedCalleeCluster()
 	c := s.start("c")
 	s.run(s.now.Add(2 * time.Second))
 	for n, from := range []*simNode{a, a, c} {
-		from.realm.Call(slotCall(byte(n)))
+		from.realm.Call(numberedCall(byte(n)))
 		s.run(s.now.Add(time.Second))
 	}
-	lost := slotCall(3)
+	lost := numberedCall(3)
 	lost.Lost = 1
 	a.realm.Retry(lost)
 	s.run(s.now.Add(2 * time.Second)) // long enough for the routers to repeat their credit requests
@@ -99,11 +101,11 @@ func TestResentCallIsDeliveredBeforeNewerCallsOfAnotherRouter(t *testing.T) {
 
 func TestOldestQueuedCallOfAnyRouterIsNextWhenAQueuedCallIsCanceled(t *testing.T) {
 	t.Parallel()
-	s, a, callee := slotPair()
+	s, a, callee := newLimitedCalleeCluster()
 	c := s.start("c")
 	s.run(s.now.Add(2 * time.Second))
 	call := func(from *simNode, n byte) *holdCaller {
-		made := slotCall(n)
+		made := numberedCall(n)
 		from.realm.Call(made)
 		s.run(s.now.Add(100 * time.Millisecond))
 		return made.Caller.(*holdCaller)
@@ -124,7 +126,7 @@ func TestOldestQueuedCallOfAnyRouterIsNextWhenAQueuedCallIsCanceled(t *testing.T
 func TestQueuedCallGetsItsFullHoldTimeAfterItsCalleeLeaves(t *testing.T) {
 	t.Parallel()
 	const hold = 2 * time.Second
-	s, a, callee := slotPair()
+	s, a, callee := newLimitedCalleeCluster()
 	key := registry.ProcedureKey{Realm: "realm1", Match: registry.Exact, URI: "x.slot"}
 	declared := map[registry.ProcedureKey]registry.Declaration{key: {Invoke: registry.First, Hold: hold}}
 	for _, n := range s.nodes {
@@ -132,8 +134,8 @@ func TestQueuedCallGetsItsFullHoldTimeAfterItsCalleeLeaves(t *testing.T) {
 	}
 	link := a.links[callee.node.id].pair
 	link.slow = 80 * time.Millisecond
-	refused := slotCall(2)
-	a.realm.Call(slotCall(1))
+	refused := numberedCall(2)
+	a.realm.Call(numberedCall(1))
 	a.realm.Call(refused)
 	s.run(s.now.Add(time.Second))
 	link.slow = time.Millisecond
@@ -190,11 +192,11 @@ func TestResentCallDoesNotOvertakeAnEarlierCall(t *testing.T) {
 	s.run(s.now.Add(time.Second))
 	from.links[ownerID].pair.slow = 50 * time.Millisecond
 
-	earlier := slotCall(1)
+	earlier := numberedCall(1)
 	earlier.URI = "x.rotate"
 	earlier.Order = new(cluster.Order)
 	from.realm.Call(earlier)
-	lost := slotCall(2)
+	lost := numberedCall(2)
 	lost.Lost = 1
 	lost.Order = earlier.Order
 	from.realm.Retry(lost)

@@ -48,7 +48,7 @@ func runRecovery(t *testing.T, seed uint64, options ...simOption) *simCluster {
 		w.events = workload.Stats
 		for s.failed == nil && !workload.Done() {
 			s.run(s.now.Add(250 * time.Millisecond))
-			for _, n := range s.live() {
+			for _, n := range s.runningMembers() {
 				n.checkElection()
 			}
 		}
@@ -73,14 +73,14 @@ func (w *simEdits) enforceRules(n *simNode) {
 		slices.SortFunc(grants, func(a, b access.Grant) int { return cmp.Compare(a.URI, b.URI) })
 		for _, grant := range grants {
 			c.dealer.RecheckGrant(grant.Request)
-			n.admit()
+			n.processRequests()
 		}
 	}
 }
 
 // Disrupt implements servicetest.RecoveryDriver.
 func (w *simEdits) Disrupt(fault servicetest.RouterFault, d time.Duration) (isAtRouter func(servicetest.Conn) bool) {
-	n := w.pick()
+	n := w.randomReadyRouter()
 	switch fault {
 	case servicetest.RouterPauses:
 		n.pause()
@@ -103,7 +103,7 @@ func (w *simEdits) Disrupt(fault servicetest.RouterFault, d time.Duration) (isAt
 // Marks implements servicetest.RecoveryDriver.
 func (w *simEdits) Marks(uri string) (exclusive, barred bool) {
 	procedure := registry.ProcedureKey{Realm: "realm1", URI: uri}
-	for _, n := range w.net.live() {
+	for _, n := range w.net.runningMembers() {
 		service := registry.ServiceKey(procedure.Realm, n.m.Table.Declaration(procedure).Service)
 		barred = barred || len(n.cluster.BarredRoles(service)) > 0
 		p, ok := n.m.Table.Find(procedure)

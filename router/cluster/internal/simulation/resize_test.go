@@ -17,12 +17,12 @@ import (
 // supporters use. These tests add what that search lacks: terms, leases, and late announcements of a size.
 
 const (
-	// resizeMost is the largest number of routers in these tests.
-	resizeMost = 5
+	// maxResizedRouters is the largest number of routers in these tests.
+	maxResizedRouters = 5
 	// resizeLease is short, so that a router that has just started can soon vote for a successor.
 	resizeLease = time.Second
-	// resizeFor is the duration of the phase in which the size changes under faults.
-	resizeFor = 14 * time.Second
+	// resizePhaseDuration is the duration of the phase in which the size changes under faults.
+	resizePhaseDuration = 14 * time.Second
 )
 
 // TestSimulationOfResizingTheClusterKeepsOneActiveInstance changes the size of a cluster in Majority mode. Without faults, the term
@@ -80,29 +80,29 @@ func newResizeFixture(seed uint64, routers int, options []simOption) *resizeFixt
 	for range routers {
 		s.addPod()
 	}
-	s.pass(2 * time.Second)
-	s.connect(s.pods[0])
-	s.pass(time.Second)
+	s.advance(2 * time.Second)
+	s.registerInstance(s.pods[0])
+	s.advance(time.Second)
 	forever := s.net.now.Add(time.Hour)
-	s.every(200*time.Millisecond, forever, func() {
+	s.repeatRandomly(200*time.Millisecond, forever, func() {
 		for _, p := range s.pods {
-			s.connect(p)
+			s.registerInstance(p)
 		}
 	})
-	s.every(5*time.Millisecond, forever, s.judgeServices)
-	s.pass(time.Second)
+	s.repeatRandomly(5*time.Millisecond, forever, s.judgeServices)
+	s.advance(time.Second)
 	return s
 }
 
-// connect registers an instance at a ready router that has none.
-func (s *resizeFixture) connect(p *resizePod) {
+// registerInstance registers an instance at a ready router that has none.
+func (s *resizeFixture) registerInstance(p *resizePod) {
 	if p.instance != nil || p.m.State != control.Ready {
 		return
 	}
 	callee := &simService{node: p.simNode, session: wamp.ID(len(s.services) + 1)}
 	s.services = append(s.services, callee)
 	p.instance = callee
-	key := registry.RecordKey{Realm: "realm1", URI: simLeased, Session: callee.session}
+	key := registry.RecordKey{Realm: "realm1", URI: simLeaseURI, Session: callee.session}
 	p.step(func(m *control.Machine) {
 		m.Register(key, registry.First, 0, callee, func(_ wamp.ID, err error) {
 			if err != nil {
@@ -116,14 +116,14 @@ func (s *resizeFixture) connect(p *resizePod) {
 
 func (s *resizeFixture) addPod() {
 	p := &resizePod{file: s.count, current: true}
-	s.run(p, fmt.Sprint("r", len(s.pods)))
+	s.startRouter(p, fmt.Sprint("r", len(s.pods)))
 	s.pods = append(s.pods, p)
 }
 
-// run starts the router of a pod with the size in its file.
-func (s *resizeFixture) run(p *resizePod, replica string) {
+// startRouter starts the router of a pod with the size in its file.
+func (s *resizeFixture) startRouter(p *resizePod, replica string) {
 	s.net.quorum = p.file
-	p.simNode = s.adopt(s.net.start(replica))
+	p.simNode = s.addMember(s.net.start(replica))
 	p.instance = nil
 }
 
@@ -133,18 +133,18 @@ func (s *resizeFixture) removePod() {
 	s.pods = s.pods[:last]
 }
 
-// publish sets the cluster size in the documents. Each router that is not stuck reads the new size within half a second.
-func (s *resizeFixture) publish(count int) {
+// declareSize sets the cluster size in the documents. Each router that is not stuck reads the new size within half a second.
+func (s *resizeFixture) declareSize(count int) {
 	s.net.note("the count is %d", count)
 	s.count = count
 	for _, p := range s.pods {
 		p.current = false
-		s.net.after(s.net.between(0, 500*time.Millisecond), func() { s.refresh(p) })
+		s.net.after(s.net.randomDuration(0, 500*time.Millisecond), func() { s.readDocuments(p) })
 	}
 }
 
-// refresh makes a router read the latest documents.
-func (s *resizeFixture) refresh(p *resizePod) {
+// readDocuments makes a router read the latest documents.
+func (s *resizeFixture) readDocuments(p *resizePod) {
 	if p.stuck || p.dead || p.current {
 		return
 	}
@@ -165,18 +165,18 @@ func runOrdinaryResizing(seed uint64, options ...simOption) *simCluster {
 	const votesAfter = 2 * time.Second // the same delay as in the operator
 	s := newResizeFixture(seed, 1, append(options, withLinkTimeouts))
 	active := s.services[0]
-	s.every(5*time.Millisecond, s.net.now.Add(time.Hour), func() {
-		if s.terms.count > 1 || len(s.admitted(simLeased)) != 1 || !s.net.now.Before(active.leasedUntil) {
+	s.repeatRandomly(5*time.Millisecond, s.net.now.Add(time.Hour), func() {
+		if s.terms.count > 1 || len(s.activeCallees(simLeaseURI)) != 1 || !s.net.now.Before(active.leasedUntil) {
 			s.net.fail("the term has changed, the instance gets no calls, or the job has stopped")
 		}
 	})
 	publish := func(count int) {
-		s.publish(count)
-		s.pass(500 * time.Millisecond)
+		s.declareSize(count)
+		s.advance(500 * time.Millisecond)
 	}
-	for len(s.pods) < resizeMost {
+	for len(s.pods) < maxResizedRouters {
 		s.addPod()
-		s.pass(votesAfter)
+		s.advance(votesAfter)
 		publish(len(s.pods))
 	}
 	for len(s.pods) > 2 {
@@ -185,7 +185,7 @@ func runOrdinaryResizing(seed uint64, options ...simOption) *simCluster {
 	}
 	publish(1)
 	s.removePod()
-	s.pass(2 * resizeLease)
+	s.advance(2 * resizeLease)
 	return s.simCluster
 }
 
@@ -196,46 +196,46 @@ func runResizingWithFaults(seed uint64, options ...simOption) *simCluster {
 		options = append(options, withLinkTimeouts)
 	}
 	s := newResizeFixture(seed, []int{3, 3, 1, 3, 2, 3, 4, 5}[seed%8], options)
-	s.end = s.net.now.Add(resizeFor)
-	s.losesAnnouncements = s.net.chance(2)
+	s.end = s.net.now.Add(resizePhaseDuration)
+	s.losesAnnouncements = s.net.oneIn(2)
 	for number, p := range s.pods {
-		p.stuck = s.net.chance(6) || number == 0 && s.net.chance(2)
+		p.stuck = s.net.oneIn(6) || number == 0 && s.net.oneIn(2)
 	}
-	if s.net.chance(2) {
+	if s.net.oneIn(2) {
 		s.splitOffTheFirstHalf()
 	}
-	desired := resizeMost
-	s.every(5*time.Second, s.end, func() { desired = 1 + s.net.random.IntN(resizeMost) })
-	s.every(5*time.Second, s.end, s.someSplit)
-	s.every(7*time.Second, s.end, s.someRestart)
-	s.every(7*time.Second, s.end, s.someStop)
+	desired := maxResizedRouters
+	s.repeatRandomly(5*time.Second, s.end, func() { desired = 1 + s.net.random.IntN(maxResizedRouters) })
+	s.repeatRandomly(5*time.Second, s.end, s.splitRandomly)
+	s.repeatRandomly(7*time.Second, s.end, s.restartRandomRouter)
+	s.repeatRandomly(7*time.Second, s.end, s.stopRandomConnection)
 	for s.net.failed == nil && s.net.now.Before(s.end) {
-		s.operate(desired)
-		s.pass(s.net.between(time.Millisecond, 300*time.Millisecond))
+		s.scaleOneStep(desired)
+		s.advance(s.net.randomDuration(time.Millisecond, 300*time.Millisecond))
 	}
 
 	s.losesAnnouncements = false
 	for _, p := range s.pods {
 		p.stuck = false
 	}
-	s.publish(len(s.pods))
-	s.pass(healed + simMaxLinkTimeout + simDeadAfter)
-	if len(s.admitted(simLeased)) != 1 {
-		s.net.fail("after the quiet phase, %d instances get calls, want 1", len(s.admitted(simLeased)))
+	s.declareSize(len(s.pods))
+	s.advance(recoveryTime + simMaxLinkTimeout + simDeadConnectionAfter)
+	if len(s.activeCallees(simLeaseURI)) != 1 {
+		s.net.fail("after the quiet phase, %d instances get calls, want 1", len(s.activeCallees(simLeaseURI)))
 	}
 	return s.simCluster
 }
 
-// operate takes one scaling step towards the desired size. It applies only those conditions of package scaling that safety needs.
-func (s *resizeFixture) operate(desired int) {
+// scaleOneStep takes one scaling step towards the desired size. It applies only those conditions of package scaling that safety needs.
+func (s *resizeFixture) scaleOneStep(desired int) {
 	lacking := slices.DeleteFunc(slices.Clone(s.pods), func(p *resizePod) bool { return p.current })
 	switch {
 	case len(s.pods) > desired:
 		s.removePod()
-		s.pass(2 * resizeLease) // let leases expire, since P8 does not cover a lease that only removed and lost routers know
-		s.publish(len(s.pods))
+		s.advance(2 * resizeLease) // let leases expire, since P8 does not cover a lease that only removed and lost routers know
+		s.declareSize(len(s.pods))
 	case s.count < len(s.pods):
-		s.publish(len(s.pods))
+		s.declareSize(len(s.pods))
 	case len(s.pods) < desired && 2*len(lacking) < s.count:
 		s.addPod()
 	}
@@ -253,11 +253,11 @@ func (s *resizeFixture) splitOffTheFirstHalf() {
 		}
 	}
 	s.net.note("the first %d routers are split off", half)
-	s.last(c, s.net.between(resizeFor/2, resizeFor))
+	s.applyCutFor(c, s.net.randomDuration(resizePhaseDuration/2, resizePhaseDuration))
 }
 
-func (s *resizeFixture) someRestart() {
+func (s *resizeFixture) restartRandomRouter() {
 	p := s.pods[s.net.random.IntN(len(s.pods))]
-	s.net.crash(p.simNode, s.net.chance(2))
-	s.run(p, p.replica)
+	s.net.crash(p.simNode, s.net.oneIn(2))
+	s.startRouter(p, p.replica)
 }

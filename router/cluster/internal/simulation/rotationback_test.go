@@ -66,7 +66,7 @@ func TestRoundRobinContinuesInOrderWhenARouterReturnsAfterBeingDeclaredDead(t *t
 			before := s.ownership // excludes the ownership changes of the startup
 			call(a)
 			call(a)
-			a.work(4*time.Second, busyWithoutHeartbeats)
+			a.keepBusy(4*time.Second, busyWithoutHeartbeats)
 			s.run(s.now.Add(3 * time.Second))
 			if s.ownership == before {
 				t.Fatalf("quorum %d: no slot changed its owner, want the silent owner replaced", quorum)

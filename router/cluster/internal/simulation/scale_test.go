@@ -28,7 +28,7 @@ func TestClusterWithManyMembersSettlesInTimeAfterLosingATenth(t *testing.T) {
 	began := time.Now()
 	s := newLargeCluster(1)
 	for i := range members {
-		s.at(time.Duration(i)*2*time.Second/time.Duration(members), func() { s.start(fmt.Sprintf("r%d", i)) })
+		s.after(time.Duration(i)*2*time.Second/time.Duration(members), func() { s.start(fmt.Sprintf("r%d", i)) })
 	}
 	s.run(2 * time.Second)
 	start := s.now
@@ -56,12 +56,12 @@ func TestClusterWithManyMembersSettlesInTimeAfterLosingATenth(t *testing.T) {
 	for range lost {
 		s.crash(s.nodes[s.random.IntN(len(s.nodes))])
 	}
-	s.await(t, 5*time.Second, "own all slots once, with the lists of those that live", func() bool { return s.settled() && s.agree() })
+	s.await(t, 5*time.Second, "own all slots once, with the lists of those that live", func() bool { return s.settled() && s.listsAgree() })
 	kept := 0
 	for _, n := range s.nodes {
 		kept += len(n.m.Table.Registrations(n.m.Self))
 	}
-	if seen := s.nodes[0].callees(); seen != kept {
+	if seen := s.nodes[0].calleeCount(); seen != kept {
 		t.Errorf("the first member lists %d callees, want %d", seen, kept)
 	}
 	t.Logf("settled %v after the loss of %d, %d messages, %d MB; %v in all", s.now.Sub(start), lost, s.messages, s.bytes>>20, time.Since(began))
@@ -91,12 +91,12 @@ func newLargeCluster(seed uint64) *largeCluster {
 	return &largeCluster{random: rand.New(rand.NewPCG(seed, 0)), now: time.Unix(1_700_000_000, 0)}
 }
 
-func (s *largeCluster) at(d time.Duration, f func()) {
+func (s *largeCluster) after(d time.Duration, f func()) {
 	s.seq++
 	s.queue.push(simEvent{s.now.Add(d).UnixNano(), s.seq, f})
 }
 
-func (s *largeCluster) within(d time.Duration) time.Duration {
+func (s *largeCluster) randomDuration(d time.Duration) time.Duration {
 	return time.Duration(s.random.Int64N(int64(d)))
 }
 
@@ -125,20 +125,20 @@ func (s *largeCluster) start(name string) {
 	n.m = control.New(self, registry.New(), slog.New(slog.DiscardHandler), s.random.Int64N)
 	for _, other := range s.nodes {
 		for _, pair := range [][2]*largeClusterNode{{n, other}, {other, n}} {
-			pair[0].later(s.within(30*time.Millisecond), func() {
+			pair[0].later(s.randomDuration(30*time.Millisecond), func() {
 				pair[0].step(func(m *control.Machine) { m.MemberJoined(pair[1].id, string(pair[1].id)) })
 			})
 		}
-		s.at(30*time.Millisecond+s.within(50*time.Millisecond), func() { s.connect(n, other) })
+		s.after(30*time.Millisecond+s.randomDuration(50*time.Millisecond), func() { s.connect(n, other) })
 	}
 	s.nodes = append(s.nodes, n)
-	n.later(100*time.Millisecond+s.within(50*time.Millisecond), func() { n.step((*control.Machine).AllowReady) })
+	n.later(100*time.Millisecond+s.randomDuration(50*time.Millisecond), func() { n.step((*control.Machine).AllowReady) })
 	var tick func()
 	tick = func() {
 		n.step((*control.Machine).Tick)
 		n.later(core.TickInterval, tick)
 	}
-	n.later(s.within(core.TickInterval), tick)
+	n.later(s.randomDuration(core.TickInterval), tick)
 }
 
 func (s *largeCluster) connect(a, b *largeClusterNode) {
@@ -156,13 +156,13 @@ func (s *largeCluster) crash(n *largeClusterNode) {
 	s.nodes = slices.DeleteFunc(s.nodes, func(o *largeClusterNode) bool { return o == n })
 	for _, o := range s.nodes {
 		delete(o.links, n.id)
-		o.later(s.within(5*time.Millisecond), func() { o.step(func(m *control.Machine) { m.LinkDown(n.id) }) })
-		o.later(1200*time.Millisecond+s.within(700*time.Millisecond), func() { o.step(func(m *control.Machine) { m.MemberLeft(n.id) }) })
+		o.later(s.randomDuration(5*time.Millisecond), func() { o.step(func(m *control.Machine) { m.LinkDown(n.id) }) })
+		o.later(1200*time.Millisecond+s.randomDuration(700*time.Millisecond), func() { o.step(func(m *control.Machine) { m.MemberLeft(n.id) }) })
 	}
 }
 
 func (n *largeClusterNode) later(d time.Duration, f func()) {
-	n.s.at(d, func() {
+	n.s.after(d, func() {
 		if !n.dead {
 			f()
 		}
@@ -194,7 +194,7 @@ func (n *largeClusterNode) step(f func(*control.Machine)) {
 				n.s.bytes += len(b)
 			}
 			if n.s.messages += len(wire); to != nil {
-				to.later(500*time.Microsecond, func() { to.take(n, wire) })
+				to.later(500*time.Microsecond, func() { to.receive(n, wire) })
 			}
 		}
 		for _, done := range out.Callbacks {
@@ -209,7 +209,7 @@ func (n *largeClusterNode) step(f func(*control.Machine)) {
 	}
 }
 
-func (n *largeClusterNode) take(from *largeClusterNode, wire [][]byte) {
+func (n *largeClusterNode) receive(from *largeClusterNode, wire [][]byte) {
 	var msgs []control.Message
 	for _, b := range wire {
 		m, err := control.Parse(b)
@@ -239,14 +239,14 @@ func (s *largeCluster) settled() bool {
 	return !slices.ContainsFunc(owners, func(n int) bool { return n != 1 })
 }
 
-// agree reports whether all members have the same lists, and each peer without a link is marked as gone.
-func (s *largeCluster) agree() bool {
+// listsAgree reports whether all members have the same lists, and each peer without a link is marked as gone.
+func (s *largeCluster) listsAgree() bool {
 	return !slices.ContainsFunc(s.nodes, func(n *largeClusterNode) bool {
 		return n.m.ListHash() != s.nodes[0].m.ListHash() || slices.ContainsFunc(n.m.Peers, func(p *control.Peer) bool { return !p.Linked && !p.Gone })
 	})
 }
 
-func (n *largeClusterNode) callees() int {
+func (n *largeClusterNode) calleeCount() int {
 	callees := 0
 	n.m.Table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) { callees += len(p.Callees().Entries) })
 	return callees

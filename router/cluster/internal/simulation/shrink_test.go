@@ -19,24 +19,24 @@ func TestSimulationOfShrinkingToOneRouterKeepsOneActiveInstance(t *testing.T) {
 // newShrinkingFixture returns a cluster whose first router has the active instance and the job.
 func newShrinkingFixture(seed uint64, options []simOption) *starvedFixture {
 	synchronized := func(w *simCluster) { w.net.skew = 0 }
-	s := newStarvedFixture(seed, majority, append(options, withLinkTimeouts, synchronized))
+	s := newStarvedFixture(seed, withMajorityPolicy, append(options, withLinkTimeouts, synchronized))
 	for _, n := range []*simNode{s.holder, s.voter} {
 		s.register(n)
-		s.pass(time.Second)
+		s.advance(time.Second)
 	}
 	s.keepLease(s.services[0])
-	s.pass(time.Second)
+	s.advance(time.Second)
 	s.end = s.net.now.Add(time.Minute)
-	s.every(5*time.Millisecond, s.end, s.judgeServices)
+	s.repeatRandomly(5*time.Millisecond, s.end, s.judgeServices)
 	return s
 }
 
 // resize passes a new cluster size to each router, and waits three seconds. A paused router reads the size when it resumes.
 func (s *starvedFixture) resize(routers int) {
-	for _, n := range s.net.live() {
-		n.later(s.net.between(0, 500*time.Millisecond), func() { n.core.SetQuorum(routers) })
+	for _, n := range s.net.runningMembers() {
+		n.later(s.net.randomDuration(0, 500*time.Millisecond), func() { n.core.SetQuorum(routers) })
 	}
-	s.pass(3 * time.Second)
+	s.advance(3 * time.Second)
 }
 
 // runOrdinaryShrinking scales down in the operator's steps. The term must not change and the job must not stop, even at a starved
@@ -46,7 +46,7 @@ func runOrdinaryShrinking(seed uint64, options ...simOption) *simCluster {
 	if seed%2 == 0 {
 		s.holder.starve(simStarvation{stop: 900 * time.Millisecond, run: 200 * time.Millisecond, varies: true}, s.end)
 	}
-	s.every(5*time.Millisecond, s.end, func() {
+	s.repeatRandomly(5*time.Millisecond, s.end, func() {
 		if s.terms.count > 1 || !s.net.now.Before(s.services[0].leasedUntil) {
 			s.net.fail("the term has changed, or the job has stopped")
 		}
@@ -55,7 +55,7 @@ func runOrdinaryShrinking(seed uint64, options ...simOption) *simCluster {
 	s.resize(2)
 	s.resize(1)
 	s.net.crash(s.voter, false)
-	s.pass(fixtureLease + time.Second)
+	s.advance(fixtureLease + time.Second)
 	return s.simCluster
 }
 
@@ -64,15 +64,15 @@ func runShrinkingToAReplacedHolder(seed uint64, options ...simOption) *simCluste
 	s := newShrinkingFixture(seed, options)
 	s.holder.pause()
 	s.isolate(s.holder, time.Minute)
-	s.pass(fixtureLease + simMaxLinkTimeout)
+	s.advance(fixtureLease + simMaxLinkTimeout)
 	s.net.crash(s.standby, true)
 	s.resize(2)
 	s.net.crash(s.voter, true)
 	s.resize(1)
 	s.holder.wake()
-	s.pass(simMaxLinkTimeout + healed)
-	if s.terms.count != 3 || len(s.admitted(simLeased)) != 1 {
-		s.net.fail("%d instances get calls after %d terms, want one in the third", len(s.admitted(simLeased)), s.terms.count)
+	s.advance(simMaxLinkTimeout + recoveryTime)
+	if s.terms.count != 3 || len(s.activeCallees(simLeaseURI)) != 1 {
+		s.net.fail("%d instances get calls after %d terms, want one in the third", len(s.activeCallees(simLeaseURI)), s.terms.count)
 	}
 	return s.simCluster
 }

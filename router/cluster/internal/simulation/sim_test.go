@@ -31,16 +31,16 @@ func TestSimulationOfCallsKeepsAllGuaranteesUnderRandomFaults(t *testing.T) {
 	var total simStats
 	failed := eachSeed(t, seeds, &total, func(seed uint64, options ...simOption) *simCluster {
 		if *simCalm {
-			options = append(options, available(simFaults{}))
+			options = append(options, withAvailablePolicy(simFaults{}))
 		}
 		if *simFocus {
-			options = append(options, focused)
+			options = append(options, withFocusedLoad)
 		}
 		return runCalls(t, seed, options...)
 	})
 	t.Logf("%v", &total)
 	if !failed && len(seeds) >= 200 && !*simCalm && !*simFocus {
-		total.check(t)
+		total.expectAllKindsOccurred(t)
 	}
 }
 
@@ -64,7 +64,7 @@ func eachSeed(t *testing.T, seeds []uint64, total *simStats, run func(uint64, ..
 				total.add(w.stats)
 				if w.net.failed != nil {
 					failed = append(failed, seed)
-					t.Errorf("%s\n%s", w.failure(), testrun.Replay(t, seed))
+					t.Errorf("%s\n%s", w.describeFailure(), testrun.Replay(t, seed))
 					if !*simGoOn {
 						next.Store(end)
 					}
@@ -75,14 +75,14 @@ func eachSeed(t *testing.T, seeds []uint64, total *simStats, run func(uint64, ..
 	}
 	workers.Wait()
 	if len(failed) > 0 && *simTrace > 0 {
-		trace := run(slices.Min(failed), traced).net.trace
+		trace := run(slices.Min(failed), withTrace).net.trace
 		t.Log(strings.Join(trace[max(0, len(trace)-*simTrace):], "\n"))
 	}
 	return len(failed) > 0
 }
 
-// traced is a simOption that records a trace of the run.
-func traced(w *simCluster) { w.net.tracing = true }
+// withTrace is a simOption that records a trace of the run.
+func withTrace(w *simCluster) { w.net.tracing = true }
 
 // Two runs of one seed produce the same trace, so that a failure can be replayed.
 func TestSimulationRepeatsItselfExactlyForTheSameSeed(t *testing.T) {
@@ -98,8 +98,8 @@ type simRun func(t *testing.T, seed uint64, options ...simOption) *simCluster
 
 // expectSameRuns checks that two runs of a seed have the same trace and statistics.
 func expectSameRuns(t *testing.T, seed uint64, run simRun) {
-	a := run(t, seed, traced)
-	b := run(t, seed, traced)
+	a := run(t, seed, withTrace)
+	b := run(t, seed, withTrace)
 	for i, line := range a.net.trace {
 		if i >= len(b.net.trace) || line != b.net.trace[i] {
 			t.Fatalf("the traces of two runs of seed %d first differ at line %d, want identical traces: %s", seed, i, line)
@@ -147,8 +147,8 @@ func (s *simStats) String() string {
 	return b.String()[2:]
 }
 
-// check fails the test if some kind of fault or outcome never occurred, or if more than a tenth of the calls were canceled.
-func (s *simStats) check(t *testing.T) {
+// expectAllKindsOccurred fails the test if some kind of fault or outcome never occurred, or if more than a tenth of the calls were canceled.
+func (s *simStats) expectAllKindsOccurred(t *testing.T) {
 	v := reflect.ValueOf(*s)
 	for i := range v.NumField() {
 		if v.Field(i).Int() == 0 {

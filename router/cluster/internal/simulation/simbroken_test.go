@@ -11,8 +11,8 @@ import (
 // them, and checks how the protocols behave until then.
 
 const (
-	// simDeadAfter is how long beyond the link timeout one connection may be silent before package link closes the link.
-	simDeadAfter = 3200 * time.Millisecond
+	// simDeadConnectionAfter is how long beyond the link timeout one connection may be silent before package link closes the link.
+	simDeadConnectionAfter = 3200 * time.Millisecond
 	// simMaxLinkTimeout is the largest value of linkTimeout.
 	simMaxLinkTimeout = 5 * time.Second
 )
@@ -50,7 +50,7 @@ func (n *simNode) linkTimeout() time.Duration { return cmp.Or(n.ownLinkTimeout, 
 func withLinkTimeouts(w *simCluster) {
 	s := w.net
 	draw := func() time.Duration {
-		return []time.Duration{member.BreakAfter, s.between(member.BreakAfter, simMaxLinkTimeout), simMaxLinkTimeout}[s.random.IntN(3)]
+		return []time.Duration{member.BreakAfter, s.randomDuration(member.BreakAfter, simMaxLinkTimeout), simMaxLinkTimeout}[s.random.IntN(3)]
 	}
 	s.drawLinkTimeout = draw
 	if w.seed%3 == 0 {
@@ -65,32 +65,32 @@ func withBrokenNetwork(w *simCluster) {
 	t := &w.faults
 	means := []*time.Duration{&t.stop, &t.sizeLimit, &t.resets, &t.outage, &t.delay, &t.narrow}
 	for i, mean := range means {
-		if int(w.seed%uint64(len(means))) == i || w.net.chance(4) {
+		if int(w.seed%uint64(len(means))) == i || w.net.oneIn(4) {
 			*mean = 2 * time.Second
 		}
 	}
 	if t.stop > 0 || t.sizeLimit > 0 {
-		w.net.lateNotice += member.BreakAfter + simDeadAfter
+		w.net.lateNotice += member.BreakAfter + simDeadConnectionAfter
 	}
 }
 
-// someLink returns one side of a link that is in use, or nil.
-func (w *simCluster) someLink() *simLink {
-	a := w.pick()
-	b := w.pick()
+// randomLink returns one side of a link that is in use, or nil.
+func (w *simCluster) randomLink() *simLink {
+	a := w.randomReadyRouter()
+	b := w.randomReadyRouter()
 	if a == nil {
 		return nil
 	}
 	return a.links[b.id]
 }
 
-// someStop stops one connection of a link in one or both directions, like a firewall that has dropped the connection's state.
-func (w *simCluster) someStop() {
-	l := w.someLink()
+// stopRandomConnection stops one connection of a link in one or both directions, like a firewall that has dropped the connection's state.
+func (w *simCluster) stopRandomConnection() {
+	l := w.randomLink()
 	if l == nil {
 		return
 	}
-	forCalls := w.net.chance(2)
+	forCalls := w.net.oneIn(2)
 	for _, side := range []*simLink{l, l.rev}[:1+w.net.random.IntN(2)] {
 		if forCalls {
 			side.stop(&side.frames)
@@ -106,24 +106,24 @@ func (l *simLink) stop(c *simConnection) {
 	s.note("a connection from %s to %s stops; it is that for calls: %t", l.from.id, l.to.id, c == &l.frames)
 	c.stopped = true
 	l.pair.hasStopped = true
-	s.refresh()
+	s.updateLinks()
 	if s.keepsDeadConnections {
 		return
 	}
-	l.to.later(l.to.linkTimeout()+simDeadAfter-s.between(0, time.Second), func() {
+	l.to.later(l.to.linkTimeout()+simDeadConnectionAfter-s.randomDuration(0, time.Second), func() {
 		if l.to.links[l.from.id] != l.rev {
 			return
 		}
-		l.rev.giveUp()
+		l.rev.closeOwnSide()
 		if l.pair.onDead != nil {
 			l.pair.onDead()
 		}
 	})
 }
 
-// someSizeLimit makes a random link drop large messages. Once the link has broken for that reason, its routers need a relay.
-func (w *simCluster) someSizeLimit() {
-	l := w.someLink()
+// limitSizeOnRandomLink makes a random link drop large messages. Once the link has broken for that reason, its routers need a relay.
+func (w *simCluster) limitSizeOnRandomLink() {
+	l := w.randomLink()
 	if l == nil {
 		return
 	}
@@ -133,52 +133,52 @@ func (w *simCluster) someSizeLimit() {
 	s.at(w.end, func() { l.pair.maxSize = 0 })
 	l.pair.onDead = func() {
 		if s.now.Before(w.end) {
-			w.last(&simCut{ways: []simWay{{l.from, l.to}}}, w.end.Sub(s.now))
+			w.applyCutFor(&simCut{ways: []simWay{{l.from, l.to}}}, w.end.Sub(s.now))
 		}
 	}
 }
 
-// someResets resets the link between two routers again and again.
-func (w *simCluster) someResets() {
-	l := w.someLink()
+// resetRandomLinkRepeatedly resets the link between two routers again and again.
+func (w *simCluster) resetRandomLinkRepeatedly() {
+	l := w.randomLink()
 	if l == nil {
 		return
 	}
 	s := w.net
 	end := minTime(s.now.Add(3*time.Second), w.end)
-	w.every(s.between(20*time.Millisecond, 500*time.Millisecond), end, func() { s.sever(l.from, l.to) })
+	w.repeatRandomly(s.randomDuration(20*time.Millisecond, 500*time.Millisecond), end, func() { s.sever(l.from, l.to) })
 }
 
-// someOutage cuts one router off for about its link timeout, so that some links break and others survive.
-func (w *simCluster) someOutage() {
-	n := w.pick()
+// isolateRandomRouter cuts one router off for about its link timeout, so that some links break and others survive.
+func (w *simCluster) isolateRandomRouter() {
+	n := w.randomReadyRouter()
 	if n != nil {
-		w.isolate(n, w.net.between(n.linkTimeout()/4, n.linkTimeout()*5/4))
+		w.isolate(n, w.net.randomDuration(n.linkTimeout()/4, n.linkTimeout()*5/4))
 	}
 }
 
 func (w *simCluster) isolate(n *simNode, d time.Duration) {
 	w.net.note("%s is cut off for %v", n.id, d)
 	c := &simCut{}
-	for _, other := range w.net.live() {
+	for _, other := range w.net.runningMembers() {
 		if other != n {
 			c.ways = append(c.ways, simWay{n, other}, simWay{other, n})
 		}
 	}
-	w.last(c, d)
+	w.applyCutFor(c, d)
 }
 
-func (w *simCluster) someDelay() {
-	w.congest(w.net.between(10*time.Millisecond, 200*time.Millisecond), 0)
+func (w *simCluster) delayRandomLink() {
+	w.congest(w.net.randomDuration(10*time.Millisecond, 200*time.Millisecond), 0)
 }
 
-func (w *simCluster) someNarrowLink() {
-	w.congest(0, w.net.between(10*time.Microsecond, 100*time.Microsecond))
+func (w *simCluster) throttleRandomLink() {
+	w.congest(0, w.net.randomDuration(10*time.Microsecond, 100*time.Microsecond))
 }
 
 // congest slows a link down for a while. It stays impaired until the messages of that time have arrived.
 func (w *simCluster) congest(delay, perByte time.Duration) {
-	l := w.someLink()
+	l := w.randomLink()
 	if l == nil {
 		return
 	}
@@ -187,8 +187,8 @@ func (w *simCluster) congest(delay, perByte time.Duration) {
 	l.pair.delay += delay
 	l.pair.perByte += perByte
 	l.pair.congestions++
-	s.refresh()
-	s.at(minTime(s.now.Add(s.between(500*time.Millisecond, 4*time.Second)), w.end), func() {
+	s.updateLinks()
+	s.at(minTime(s.now.Add(s.randomDuration(500*time.Millisecond, 4*time.Second)), w.end), func() {
 		l.pair.delay -= delay
 		l.pair.perByte -= perByte
 		drained := s.now
@@ -197,7 +197,7 @@ func (w *simCluster) congest(delay, perByte time.Duration) {
 		}
 		s.at(drained, func() {
 			l.pair.congestions--
-			s.refresh()
+			s.updateLinks()
 		})
 	})
 }

@@ -40,10 +40,10 @@ type simCallee struct {
 
 func (c *simCallee) String() string { return c.client.String() }
 
-// there reports whether the registration is confirmed and has not ended.
-func (c *simCallee) there() bool { return !c.confirmed.IsZero() && c.ended.IsZero() }
+// isRegistered reports whether the registration is confirmed and has not ended.
+func (c *simCallee) isRegistered() bool { return !c.confirmed.IsZero() && c.ended.IsZero() }
 
-func (c *simCallee) turnDown(call *simCall) {
+func (c *simCallee) recordRefusal(call *simCall) {
 	c.busy = append(c.busy, c.w.net.now)
 	c.turned[call] = true
 }
@@ -55,7 +55,7 @@ func (s *simSession) register(p *simProcedure) *simCallee {
 		w: w, client: s, node: s.node, session: s.id, procedure: p, uri: p.uri, invoke: p.invoke,
 		asked: w.net.now, turned: map[*simCall]bool{},
 	}
-	if p.mixed && w.net.chance(2) {
+	if p.mixed && w.net.oneIn(2) {
 		c.invoke = registry.Last
 	}
 	options := map[string]any{"invoke": c.invoke.String(), "match": p.match.String()}
@@ -83,17 +83,17 @@ func (c *simCallee) unregister() {
 func (c *simCallee) request(m *wamp.Message, read func()) {
 	m.Request = c.client.newRequest()
 	c.client.requests[m.Request] = c
-	c.client.conn.write(simMessage{bytes: encoded(m), needsStep: true, read: read})
+	c.client.conn.write(simMessage{bytes: encodeMessage(m), needsStep: true, read: read})
 }
 
-// replied handles the answer to REGISTER or UNREGISTER.
-func (c *simCallee) replied(m *wamp.Message) {
+// handleReply handles the answer to REGISTER or UNREGISTER.
+func (c *simCallee) handleReply(m *wamp.Message) {
 	switch m.Type {
 	case wamp.Registered:
 		c.given = m.ID
 	case wamp.Unregistered:
 		c.record.Unregistered = true
-		c.w.unregistered(c)
+		c.w.judgeUnregistered(c)
 	}
 }
 
@@ -133,8 +133,8 @@ func (inv *simInvocation) String() string {
 	return fmt.Sprintf("at %v from %v %s", inv.callee, inv.record.Life.From, inv.record.Answer)
 }
 
-// invoked handles an INVOCATION.
-func (s *simSession) invoked(m *wamp.Message) {
+// handleInvocation handles an INVOCATION.
+func (s *simSession) handleInvocation(m *wamp.Message) {
 	w := s.w
 	call := w.callOf(m.Payload)
 	if int(m.Request) > len(s.invocations) {
@@ -177,10 +177,10 @@ func (c *simCallee) accept(call *simCall, m *wamp.Message) *simInvocation {
 	w.judgeDelivery(inv)
 	switch {
 	case c.client.caller: // do not fill a caller's connection, since the dealer would hold back its next call
-	case s.chance(w.stallOnceIn):
-		c.client.fill(1500 * time.Millisecond)
-	case s.chance(w.fillOnceIn):
-		c.client.fill(s.between(time.Millisecond, 60*time.Millisecond))
+	case s.oneIn(w.stallOnceIn):
+		c.client.fillConnection(1500 * time.Millisecond)
+	case s.oneIn(w.fillOnceIn):
+		c.client.fillConnection(s.randomDuration(time.Millisecond, 60*time.Millisecond))
 	}
 	return inv
 }
@@ -193,23 +193,23 @@ func (inv *simInvocation) work() {
 	if inv.call.endless {
 		return
 	}
-	if call.Pieces == 0 && s.chance(60) {
-		c.node.later(s.between(0, 20*time.Millisecond), func() { inv.fail(wamp.ErrUnavailable, judge.Declined) })
+	if call.Pieces == 0 && s.oneIn(60) {
+		c.node.later(s.randomDuration(0, 20*time.Millisecond), func() { inv.fail(wamp.ErrUnavailable, judge.Declined) })
 		return
 	}
 	var step func()
 	step = func() {
 		switch {
-		case call.Streams && inv.results < 3 && !s.chance(3):
+		case call.Streams && inv.results < 3 && !s.oneIn(3):
 			inv.yield(true)
-			c.node.later(s.between(0, 5*time.Millisecond), step)
-		case c.fails():
+			c.node.later(s.randomDuration(0, 5*time.Millisecond), step)
+		case c.failsCallNow():
 			inv.fail(wamp.ErrTimeout, wamp.ErrTimeout)
 		default:
 			inv.yield(false)
 		}
 	}
-	c.node.later(s.between(0, 20*time.Millisecond), step)
+	c.node.later(s.randomDuration(0, 20*time.Millisecond), step)
 }
 
 func (inv *simInvocation) yield(progressive bool) {
@@ -222,7 +222,7 @@ func (inv *simInvocation) yield(progressive bool) {
 	if !inv.done {
 		m.Request = inv.request
 		m.Dict = simProgress
-		inv.callee.client.conn.write(simMessage{bytes: encoded(m)})
+		inv.callee.client.conn.write(simMessage{bytes: encodeMessage(m)})
 	}
 }
 
@@ -246,7 +246,7 @@ func (inv *simInvocation) answer(m *wamp.Message, answer string) {
 	}
 	inv.done = true
 	m.Request = inv.request
-	inv.callee.client.conn.write(simMessage{bytes: encoded(m), read: func() { inv.end(answer) }})
+	inv.callee.client.conn.write(simMessage{bytes: encodeMessage(m), read: func() { inv.end(answer) }})
 }
 
 // interrupt handles an INTERRUPT.
@@ -267,8 +267,8 @@ func (inv *simInvocation) end(answer string) {
 	}
 }
 
-// fill makes the connection of a callee full for a while.
-func (s *simSession) fill(d time.Duration) {
+// fillConnection makes the connection of a callee full for a while.
+func (s *simSession) fillConnection(d time.Duration) {
 	s.w.net.note("the connection of %v is full for %v", s, d)
 	s.conn.fill(d)
 }

@@ -92,15 +92,15 @@ func (c *simCall) String() string {
 	return b.String()
 }
 
-// givenUp reports whether the caller has canceled the call, has left, or has its answer.
-func (c *simCall) givenUp() bool {
+// isOverForCaller reports whether the caller has canceled the call, has left, or has its answer.
+func (c *simCall) isOverForCaller() bool {
 	return c.record.CancelMode != "" || c.record.Ended() != judge.Forever
 }
 
 // newCall returns a call without options.
 func (s *simSession) newCall(p *simProcedure) *simCall {
 	w := s.w
-	c := &simCall{w: w, client: s, node: s.node, procedure: p, uri: p.someURI(w.net)}
+	c := &simCall{w: w, client: s, node: s.node, procedure: p, uri: p.randomURI(w.net)}
 	c.record = judge.Call{Of: c, Number: len(w.calls), Caller: &s.record, Procedure: w.records[p], Life: judge.Since(w.elapsed())}
 	if p.declared.Selection == registry.ByKey {
 		c.record.Key = []string{"", "alice", "bob", "carol"}[w.net.random.IntN(4)]
@@ -116,24 +116,24 @@ func (s *simSession) call(p *simProcedure) {
 	c := s.newCall(p)
 	r := &c.record
 	// Send no progressive calls if memory is tight: a session that is blocked on memory would delay the pieces that a callee awaits.
-	if !s.w.tight && net.chance(20) {
+	if !s.w.tight && net.oneIn(20) {
 		r.Pieces = 1 + net.random.IntN(3)
 	}
-	r.Streams = net.chance(20)
+	r.Streams = net.oneIn(20)
 	mode := ""
-	after := net.between(0, 15*time.Millisecond)
+	after := net.randomDuration(0, 15*time.Millisecond)
 	switch {
-	case net.chance(30):
+	case net.oneIn(30):
 		mode = []string{"kill", "killnowait", "skip"}[net.random.IntN(3)]
-	case net.chance(60):
-		r.Timeout = net.between(time.Millisecond, 300*time.Millisecond).Truncate(time.Millisecond)
+	case net.oneIn(60):
+		r.Timeout = net.randomDuration(time.Millisecond, 300*time.Millisecond).Truncate(time.Millisecond)
 	}
 	if mode == "skip" && r.Pieces > 0 { // with the mode skip, the callee would wait forever for the remaining pieces
 		mode = "kill"
 	}
-	if (r.Timeout > 0 || !s.w.tight && strings.HasPrefix(mode, "kill")) && net.chance(2) {
+	if (r.Timeout > 0 || !s.w.tight && strings.HasPrefix(mode, "kill")) && net.oneIn(2) {
 		c.endless = true
-		after = net.between(0, 300*time.Millisecond)
+		after = net.randomDuration(0, 300*time.Millisecond)
 	}
 	request := c.send()
 	if mode != "" {
@@ -162,7 +162,7 @@ func (c *simCall) send() wamp.ID {
 	m.Dict = options.Dict()
 	s.caller = true
 	s.calls[m.Request] = c
-	s.conn.write(simMessage{bytes: encoded(m)})
+	s.conn.write(simMessage{bytes: encodeMessage(m)})
 	c.sendPiece(m.Request, 1)
 	return m.Request
 }
@@ -171,12 +171,12 @@ func (c *simCall) sendPiece(request wamp.ID, piece int) {
 	if piece > c.record.Pieces {
 		return
 	}
-	c.w.net.after(c.w.net.between(0, 5*time.Millisecond), func() {
+	c.w.net.after(c.w.net.randomDuration(0, 5*time.Millisecond), func() {
 		m := &wamp.Message{Type: wamp.Call, Request: request, URI: c.uri, Payload: simPayload(c.record.Number, piece)}
 		if piece < c.record.Pieces {
 			m.Dict = simProgress
 		}
-		c.client.conn.write(simMessage{bytes: encoded(m), piece: true})
+		c.client.conn.write(simMessage{bytes: encodeMessage(m), piece: true})
 		c.sendPiece(request, piece+1)
 	})
 }
@@ -189,13 +189,13 @@ func (c *simCall) begin() {
 	c.w.net.note("%v makes call %d of %s", c.client, c.record.Number, c.uri)
 	c.begun = c.w.net.now
 	c.pauses = c.node.pauses
-	c.policy = c.node.view(c.procedure.uri).Invoke
+	c.policy = c.node.calleeList(c.procedure.uri).Invoke
 	c.record.Life.From = c.w.elapsed()
 }
 
 func (c *simCall) cancel(request wamp.ID, mode string) {
 	m := &wamp.Message{Type: wamp.Cancel, Request: request, Dict: simDict(map[string]any{"mode": mode})}
-	c.client.conn.write(simMessage{bytes: encoded(m), read: func() {
+	c.client.conn.write(simMessage{bytes: encodeMessage(m), read: func() {
 		if c.record.Outcome == "" {
 			c.w.net.note("%v cancels call %d: %s", c.client, c.record.Number, mode)
 			c.w.stats.GivenUp++
@@ -205,8 +205,8 @@ func (c *simCall) cancel(request wamp.ID, mode string) {
 	}})
 }
 
-// answered handles a RESULT, or the ERROR of a call.
-func (s *simSession) answered(m *wamp.Message) {
+// handleAnswer handles a RESULT, or the ERROR of a call.
+func (s *simSession) handleAnswer(m *wamp.Message) {
 	w := s.w
 	c := s.calls[m.Request]
 	outcome := m.URI
@@ -238,8 +238,8 @@ func (w *simCluster) noteQueued(caller cluster.Caller) {
 	c.waited = true
 }
 
-// returned records that a call has come back to its router.
-func (w *simCluster) returned(caller cluster.Caller, refusal waiting.Refusal) {
+// recordReturnedCall records that a call has come back to its router.
+func (w *simCluster) recordReturnedCall(caller cluster.Caller, refusal waiting.Refusal) {
 	c := w.byCaller[caller]
 	w.net.note("call %d is back at %s: callee %d, reason %d", c.record.Number, c.node.id, refusal.Callee, refusal.Reason)
 	w.stats.Returned++

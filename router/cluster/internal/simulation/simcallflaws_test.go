@@ -14,8 +14,8 @@ import (
 func TestSimulationNoticesEachPlantedFlawInCallRouting(t *testing.T) {
 	needFlaws(t)
 	const seeds = 200
-	calm := available(simFaults{})
-	severed := available(simFaults{sever: 300 * time.Millisecond})
+	calm := withAvailablePolicy(simFaults{})
+	severed := withAvailablePolicy(simFaults{sever: 300 * time.Millisecond})
 	for _, test := range []struct {
 		name string
 		flaw flaw.Flaw
@@ -32,13 +32,16 @@ func TestSimulationNoticesEachPlantedFlawInCallRouting(t *testing.T) {
 		{"lost requests for a callee's capacity are not repeated", flaw.NoCreditRequestRenewal, "P5", severed},
 		{"later calls overtake a refused call", flaw.OvertakesRefusedCall, "P7 (order)", calm},
 		{"a queue resends calls before the earlier ones have returned", flaw.ResendsWithCallsInFlight, "P7 (order)", calm},
-		{"calls take a new route before those on the old route have arrived", flaw.EarlyPathSwitch, "P7 (order)", available(simFaults{join: time.Second, leave: time.Second})},
+		{
+			"calls take a new route before those on the old route have arrived",
+			flaw.EarlyPathSwitch, "P7 (order)", withAvailablePolicy(simFaults{join: time.Second, leave: time.Second}),
+		},
 		{"a call is rerouted because a connection is full", flaw.ReroutesOnFullConnection, "P7 (order)", calm},
 		{"calls to different procedures of a callee are not ordered", flaw.NoCrossProcedureOrdering, "P7 (order)", calm},
 		{"the queue of a pattern ignores calls queued under their URIs", flaw.NoPatternQueueMerge, "P7 (order)", calm},
 		{"an INVOCATION does not wait for REGISTERED", flaw.EarlyInvocation, "before REGISTERED", calm},
 		{"calls lost with a link get no answer", flaw.NoLostAnswers, "P5 (unanswered)", severed},
-		{"a callee keeps the invocations of lost callers", flaw.KeepsOrphanedInvocations, "P5 (no interrupt)", available(simFaults{crash: time.Second})},
+		{"a callee keeps the invocations of lost callers", flaw.KeepsOrphanedInvocations, "P5 (no interrupt)", withAvailablePolicy(simFaults{crash: time.Second})},
 		{"a cancellation does not reach another router", flaw.NoRemoteCancel, "P5", calm},
 		{"a lost idempotent call is not resent", flaw.NoResend, "P5 (wamp.error.canceled)", calm},
 		{"a declined call is not rerouted", flaw.NoReroute, "P6 (wamp.error.unavailable)", calm},

@@ -16,12 +16,13 @@ import (
 // state of the routers. The checks run at the moment of the delivery or the answer.
 
 const (
-	// audited is how long a callee may keep an invocation whose cancellation was lost. It covers two checks for orphaned invocations.
-	audited = 2 * time.Second
-	// inTransit bounds the time that a change or a call needs between routers without faults.
-	inTransit = 50 * time.Millisecond
-	// unfair is by how much a call may be newer than one that it overtakes in the wait for a callee.
-	unfair = 150 * time.Millisecond
+	// orphanCleanupTime is how long a callee may keep an invocation whose cancellation was lost. It covers two checks for orphaned
+	// invocations.
+	orphanCleanupTime = 2 * time.Second
+	// maxTransitTime bounds the time that a change or a call needs between routers without faults.
+	maxTransitTime = 50 * time.Millisecond
+	// fairnessTolerance is by how much a call may be newer than one that it overtakes in the wait for a callee.
+	fairnessTolerance = 150 * time.Millisecond
 )
 
 func (w *simCluster) newJudge() *judge.Judge {
@@ -29,36 +30,36 @@ func (w *simCluster) newJudge() *judge.Judge {
 		Unreachable: func(c *judge.Call, r *judge.Registration, during judge.Span) bool {
 			callee := calleeOf(r)
 			from := callOf(c).node
-			return from != callee.node && !w.net.linked(from, callee.node, max(0, w.elapsed()-during.To)+settling)
+			return from != callee.node && !w.net.hasStableLink(from, callee.node, max(0, w.elapsed()-during.To)+disagreementWindow)
 		},
 		Avoided: func(inv *judge.Invocation, r *judge.Registration) bool {
-			return w.avoided(invocationOf(inv), calleeOf(r))
+			return w.maySkipCallee(invocationOf(inv), calleeOf(r))
 		},
 		CalleesChanged: func(p *judge.Procedure, during judge.Span) bool {
 			return w.calleesChanged(p.URI, simEpoch.Add(during.From))
 		},
 		Apart: func(a, b *judge.Registration) bool { return w.mayBothBeSingle(calleeOf(a), calleeOf(b)) },
 		Delayed: func(during judge.Span, _ ...*judge.Session) bool {
-			return !w.calmSince(simEpoch.Add(during.From - audited))
+			return !w.faultFreeSince(simEpoch.Add(during.From - orphanCleanupTime))
 		},
 		CallerLost:     func(c *judge.Call) bool { return c.Caller.Ended != 0 },
 		CallLost:       func(c *judge.Call) bool { return w.mayBeLost(callOf(c)) },
 		InvocationLost: func(inv *judge.Invocation) bool { return w.wasResent(callOf(inv.Call)) },
 		// A call fails when it loses its third callee soon after delivery.
 		GivenUp: func(c *judge.Call) bool {
-			return callOf(c).lost >= 2 || w.net.quorum > 0 && !w.calmSince(callOf(c).begun)
+			return callOf(c).lost >= 2 || w.net.quorum > 0 && !w.faultFreeSince(callOf(c).begun)
 		},
 		Refused: func(c *judge.Call) bool {
 			// A router without memory for a copy of the call cannot reroute it, so the error of a callee that declines is final.
-			return w.net.quorum > 0 || w.tight && (callOf(c).waitedInVain() || c.WasDeclined())
+			return w.net.quorum > 0 || w.tight && (callOf(c).exceededRouteWait() || c.WasDeclined())
 		},
-		NoRoute: func(c *judge.Call) bool { return callOf(c).waitedInVain() && !w.calmSince(callOf(c).begun) },
+		NoRoute: func(c *judge.Call) bool { return callOf(c).exceededRouteWait() && !w.faultFreeSince(callOf(c).begun) },
 		Redirected: func(inv *judge.Invocation, later *judge.Call) bool {
-			return w.redirected(invocationOf(inv), callOf(later))
+			return w.wasRedirected(invocationOf(inv), callOf(later))
 		},
-		OrderGivenUp: func(inv *judge.Invocation) bool { return w.orderGivenUp(callOf(inv.Call)) },
+		OrderGivenUp: func(inv *judge.Invocation) bool { return w.mayBeOutOfOrder(callOf(inv.Call)) },
 		Waited: func(inv *judge.Invocation, later *judge.Call) bool {
-			return w.mayBePassed(invocationOf(inv), callOf(later))
+			return w.mayBeOvertaken(invocationOf(inv), callOf(later))
 		},
 	}
 	return &judge.Judge{
@@ -73,19 +74,19 @@ func calleeOf(r *judge.Registration) *simCallee { return r.Of.(*simCallee) }
 
 func invocationOf(inv *judge.Invocation) *simInvocation { return inv.Of.(*simInvocation) }
 
-// calmSince reports whether all routers have run and had good links since a time, and had settled by then.
-func (w *simCluster) calmSince(t time.Time) bool {
+// faultFreeSince reports whether all routers have run and had good links since a time, and had settled by then.
+func (w *simCluster) faultFreeSince(t time.Time) bool {
 	s := w.net
-	since := t.Add(-settling)
+	since := t.Add(-disagreementWindow)
 	for i, a := range s.nodes {
 		if a.dead {
-			if a.died.After(since.Add(-routedAround - s.lateNotice)) {
+			if a.died.After(since.Add(-maxRoutingToDeadRouter - s.lateNotice)) {
 				return false
 			}
 			continue
 		}
 		for _, b := range s.nodes[:i] {
-			if !b.dead && !s.linked(a, b, s.now.Sub(since)) {
+			if !b.dead && !s.hasStableLink(a, b, s.now.Sub(since)) {
 				return false
 			}
 		}
@@ -95,21 +96,21 @@ func (w *simCluster) calmSince(t time.Time) bool {
 
 // calleesChanged reports whether the callees that routers choose from may have changed since a time.
 func (w *simCluster) calleesChanged(uri string, since time.Time) bool {
-	from := since.Add(-inTransit)
-	return !w.calmSince(since) || slices.ContainsFunc(w.of[uri], func(c *simCallee) bool {
+	from := since.Add(-maxTransitTime)
+	return !w.faultFreeSince(since) || slices.ContainsFunc(w.of[uri], func(c *simCallee) bool {
 		pending := c.confirmed.IsZero() && c.ended.IsZero()
 		leaves := c.node.m.State != control.Ready && c.ended.IsZero()
 		return pending || leaves || c.confirmed.After(from) || c.ended.After(from) || c.ejectedBetween(from, w.net.now)
 	})
 }
 
-// avoided reports whether the call of inv was allowed to skip the callee other, which the invocation policy ranks first.
-func (w *simCluster) avoided(inv *simInvocation, other *simCallee) bool {
+// maySkipCallee reports whether the call of inv was allowed to skip the callee other, which the invocation policy ranks first.
+func (w *simCluster) maySkipCallee(inv *simInvocation, other *simCallee) bool {
 	c := inv.callee
 	call := inv.call
 	s := w.net
 	// The sides of a split may disagree on the invocation policy, and the call may have been routed before the policy changed.
-	view := call.node.view(c.uri)
+	view := call.node.calleeList(c.uri)
 	disputed := slices.ContainsFunc(view.Entries, func(e registry.Entry) bool { return e.Invoke != c.invoke })
 	if disputed || other.invoke != c.invoke || view.Invoke != c.invoke || c.procedure.mixed && call.policy != c.invoke {
 		return true
@@ -119,12 +120,12 @@ func (w *simCluster) avoided(inv *simInvocation, other *simCallee) bool {
 	}
 	// Package judge checks the links only for the last second. For an older call, check them back to the time when it was routed.
 	age := s.now.Sub(call.begun)
-	return age >= settling/2 && call.node != other.node && !s.linked(call.node, other.node, age+settling)
+	return age >= disagreementWindow/2 && call.node != other.node && !s.hasStableLink(call.node, other.node, age+disagreementWindow)
 }
 
 // mayBeLost reports whether a router, a link, or a callee of the procedure was lost since a call began.
 func (w *simCluster) mayBeLost(call *simCall) bool {
-	if !w.calmSince(call.begun) {
+	if !w.faultFreeSince(call.begun) {
 		return true
 	}
 	if slices.ContainsFunc(call.record.Invocations, func(inv *judge.Invocation) bool { return inv.Registration.Callee.Ended != 0 }) {
@@ -145,12 +146,12 @@ func (w *simCluster) wasResent(call *simCall) bool {
 	return deliveries <= 1+call.lost && w.mayBeLost(call)
 }
 
-// waitedInVain reports whether a call has been open for the maximum wait for a route or for memory.
-func (c *simCall) waitedInVain() bool { return c.w.net.now.Sub(c.begun) >= calls.RouteWait*98/100 }
+// exceededRouteWait reports whether a call has been open for the maximum wait for a route or for memory.
+func (c *simCall) exceededRouteWait() bool { return c.w.net.now.Sub(c.begun) >= calls.RouteWait*98/100 }
 
-// redirected reports whether a call was first sent to another callee, which had just left or become busy, or by
+// wasRedirected reports whether a call was first sent to another callee, which had just left or become busy, or by
 // an owner that had just been replaced.
-func (w *simCluster) redirected(inv *simInvocation, later *simCall) bool {
+func (w *simCluster) wasRedirected(inv *simInvocation, later *simCall) bool {
 	call := inv.call
 	return slices.ContainsFunc(call.returns, func(back simReturn) bool {
 		if later.lost > 0 { // a lost call is resent ahead of all waiting calls
@@ -173,9 +174,9 @@ func (w *simCluster) redirected(inv *simInvocation, later *simCall) bool {
 	})
 }
 
-// orderGivenUp reports whether the routers were allowed to let later calls overtake a call.
-func (w *simCluster) orderGivenUp(call *simCall) bool {
-	if call.givenUp() || w.linkedOnTheWay(call) {
+// mayBeOutOfOrder reports whether the routers were allowed to let later calls overtake a call.
+func (w *simCluster) mayBeOutOfOrder(call *simCall) bool {
+	if call.isOverForCaller() || w.wasForwardedOnNewLink(call) {
 		return true
 	}
 	// A router that recalls its calls does not wait for a peer that seems paused, even if the peer returns the call a moment later.
@@ -184,20 +185,20 @@ func (w *simCluster) orderGivenUp(call *simCall) bool {
 	}
 	// A router on the call's path may have been silent.
 	slow := w.net.now.Sub(call.begun) > link.SilentAfter-link.HeartbeatInterval
-	return slow && !w.calmSince(call.begun)
+	return slow && !w.faultFreeSince(call.begun)
 }
 
-// linkedOnTheWay reports whether an owner forwarded a call on a link that came up after the call began. A router does not wait for
+// wasForwardedOnNewLink reports whether an owner forwarded a call on a link that came up after the call began. A router does not wait for
 // calls from a router that it has no link to.
-func (w *simCluster) linkedOnTheWay(call *simCall) bool {
+func (w *simCluster) wasForwardedOnNewLink(call *simCall) bool {
 	return slices.ContainsFunc(w.turns[call.procedure.uri], func(t *simTurn) bool {
 		return t.call == call && t.link != nil && t.link.pair.begun.After(call.begun)
 	})
 }
 
-// mayBePassed reports whether a later call of another procedure may overtake a call. It may not if the call has waited
+// mayBeOvertaken reports whether a later call of another procedure may overtake a call. It may not if the call has waited
 // only for the connection of its callee, and both calls could go to no other callee.
-func (w *simCluster) mayBePassed(inv *simInvocation, later *simCall) bool {
+func (w *simCluster) mayBeOvertaken(inv *simInvocation, later *simCall) bool {
 	call := inv.call
 	if inv.callee.confirmed.After(call.begun) {
 		return true // the call may have waited until the callee got REGISTERED
@@ -222,7 +223,7 @@ func (w *simCluster) judgeDelivery(inv *simInvocation) {
 	if call.waited || len(call.returns) > 0 {
 		w.stats.Ordered++
 	}
-	if since := w.elapsed() - call.record.CanceledAt; call.record.CancelMode != "" && since > time.Second && s.linked(call.node, c.node, settling) {
+	if since := w.elapsed() - call.record.CanceledAt; call.record.CancelMode != "" && since > time.Second && s.hasStableLink(call.node, c.node, disagreementWindow) {
 		s.fail("P5: a call was delivered %v after it was canceled: %v", since, call)
 	}
 	w.judgeOrderAtRouter(inv)
@@ -243,7 +244,7 @@ func (w *simCluster) judgeOrderAtRouter(inv *simInvocation) {
 		call.client.arrived[at] = call
 		return
 	}
-	if !w.orderGivenUp(call) {
+	if !w.mayBeOutOfOrder(call) {
 		w.net.fail("P7 (order at a router): %v; arrived behind %v", call, later)
 	}
 }
@@ -260,7 +261,7 @@ func (w *simCluster) judgeFairness(inv *simInvocation) {
 		return
 	}
 	// Fairness is not checked if memory is tight, because a call that waits for memory is in no queue.
-	if c.newest.begun.Sub(call.begun) <= unfair || w.tight || w.calleesChanged(c.uri, call.begun) {
+	if c.newest.begun.Sub(call.begun) <= fairnessTolerance || w.tight || w.calleesChanged(c.uri, call.begun) {
 		return
 	}
 	w.net.fail("P5 (fairness): %v; was overtaken by %v", call, c.newest)
@@ -281,13 +282,13 @@ func (w *simCluster) judgeAnswer(c *simCall) {
 	}
 	w.judge.CheckOutcome(r)
 	w.judge.CheckPrompt(r, w.elapsed())
-	if took := w.net.now.Sub(c.begun); took > c.most() && c.pauses == c.node.pauses {
-		w.net.fail("P5: a call was answered after %v, want at most %v: %v", took, c.most(), c)
+	if took := w.net.now.Sub(c.begun); took > c.maxDuration() && c.pauses == c.node.pauses {
+		w.net.fail("P5: a call was answered after %v, want at most %v: %v", took, c.maxDuration(), c)
 	}
 }
 
-// most returns how long a call may take. The call may wait for a callee once, and again after each callee that it loses.
-func (c *simCall) most() time.Duration {
+// maxDuration returns how long a call may take. The call may wait for a callee once, and again after each callee that it loses.
+func (c *simCall) maxDuration() time.Duration {
 	return time.Duration(1+c.lost)*calls.RouteWait + 3*time.Second + c.w.net.lateNotice
 }
 
@@ -310,7 +311,7 @@ func (w *simCluster) judgeCalls() {
 		}
 		w.judgeOwnChange(c)
 	}
-	for _, n := range s.live() {
+	for _, n := range s.runningMembers() {
 		if used := n.calls.Memory.Used(); used != 0 && !open[n] {
 			s.fail("P5 (memory): %s has no open calls but counts %d bytes for calls, want 0", n.id, used)
 		}
@@ -336,7 +337,7 @@ func (w *simCluster) judgeOwnChange(call *simCall) {
 // that already have a copy are exempt.
 func (w *simCluster) judgeMemory(c *simCall, before int64) {
 	used := c.node.calls.Memory.Used() - w.deliveredBytes
-	if w.tight && c.waited && len(c.returns) == 0 && !c.procedure.declared.Idempotent && used > max(before, simMemory) {
-		w.net.fail("P5 (memory): %s keeps %d bytes with a limit of %d: %v", c.node.id, used, simMemory, c)
+	if w.tight && c.waited && len(c.returns) == 0 && !c.procedure.declared.Idempotent && used > max(before, simCallMemoryLimit) {
+		w.net.fail("P5 (memory): %s keeps %d bytes with a limit of %d: %v", c.node.id, used, simCallMemoryLimit, c)
 	}
 }

@@ -39,7 +39,7 @@ func (w *simEdits) openClient(n *simNode, instance string, client servicetest.Cl
 	w.net.note("%v connects to %s as session %d", client, n.id, c.id)
 	hello := simHello
 	if client.Login().LacksInterrupt {
-		hello = encoded(wamptest.HelloWith("realm1", wamp.MessagePack, map[string]any{"roles": wamptest.Roles("callee.call_canceling")}))
+		hello = encodeMessage(wamptest.HelloWith("realm1", wamp.MessagePack, map[string]any{"roles": wamptest.Roles("callee.call_canceling")}))
 	}
 	c.conn = &simConn{node: n, receive: client.Receive, next: &simMessage{bytes: hello}}
 	session.New(w.net.bubble.ctx, session.Config{Logger: w.net.logger}, c.conn).Run(c)
@@ -69,7 +69,7 @@ func (r *simEditedRouter) pending(f func(cluster.Callee, cluster.Caller)) {
 func (c *simClient) Send(m *wamp.Message) {
 	if !c.closed {
 		needsStep := m.Type == wamp.Register || m.Type == wamp.Unregister || m.Type == wamp.Call && strings.HasPrefix(m.URI, "wamp.")
-		c.conn.write(simMessage{bytes: encoded(m), needsStep: needsStep})
+		c.conn.write(simMessage{bytes: encodeMessage(m), needsStep: needsStep})
 	}
 }
 
@@ -105,7 +105,7 @@ func (c *simClient) sendAway() {
 
 func (c *simClient) revoke(k registry.RecordKey) {
 	c.dealer.Revoke(c.node.m.Table.IDOf(k.Procedure()), wamp.ErrProcedureAlreadyExists)
-	c.node.admit()
+	c.node.processRequests()
 }
 
 // Join implements session.Router.
@@ -136,7 +136,7 @@ func (c *simClient) Join(joined *session.Session, _ session.Hello) (session.Hand
 func (c *simClient) Handle(m *wamp.Message) {
 	dispatch(c.dealer, m)
 	if m.Type == wamp.Register || m.Type == wamp.Unregister {
-		c.node.admit()
+		c.node.processRequests()
 	}
 }
 
@@ -165,7 +165,7 @@ var _ contract.Pingable = simCalleeHandle{}
 // Probe implements contract.Pingable.
 func (h simCalleeHandle) Probe(answered func()) bool {
 	n := h.client.node
-	n.later(n.net.between(0, 5*time.Millisecond), func() {
+	n.later(n.net.randomDuration(0, 5*time.Millisecond), func() {
 		if !h.client.closed {
 			answered()
 		}

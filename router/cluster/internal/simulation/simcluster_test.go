@@ -102,18 +102,18 @@ func newSimCluster(seed uint64, options ...simOption) *simCluster {
 	}
 	s := w.net
 	w.size = []int{3, 3, 5, 5, 9}[s.random.IntN(5)]
-	if s.chance(3) {
+	if s.oneIn(3) {
 		s.quorum = w.size
 		w.stats.Majorities++
 	}
-	if s.chance(2) {
+	if s.oneIn(2) {
 		s.skew = 3 * time.Second
 		w.stats.Skewed++
 	}
-	s.tickEvery = s.between(core.TickInterval, 2*core.TickInterval)
+	s.tickEvery = s.randomDuration(core.TickInterval, 2*core.TickInterval)
 	s.maxQueued = 50_000
 	s.declare = simDeclarations()
-	s.starting = w.place
+	s.starting = w.assignToSplitSide
 	w.faults = w.randomFaults()
 	if seed%5 == 1 || seed%5 == 2 {
 		withOutliers(w)
@@ -126,21 +126,21 @@ func newSimCluster(seed uint64, options ...simOption) *simCluster {
 
 func (w *simCluster) start() *simNode {
 	w.started++
-	return w.adopt(w.net.start(fmt.Sprintf("r%d", w.started)))
+	return w.addMember(w.net.start(fmt.Sprintf("r%d", w.started)))
 }
 
 // startAs restarts the replica of an ended member.
 func (w *simCluster) startAs(n *simNode) *simNode {
 	if w.net.flaw == registry.FlawReusedName {
-		return w.adopt(w.net.startAs(n.replica, n.id))
+		return w.addMember(w.net.startAs(n.replica, n.id))
 	}
-	return w.adopt(w.net.start(n.replica))
+	return w.addMember(w.net.start(n.replica))
 }
 
-// simMemory is a router's memory limit for calls if simCluster.tight is set. It is enough for about eight calls.
-const simMemory = 10 << 10
+// simCallMemoryLimit is a router's memory limit for calls if simCluster.tight is set. It is enough for about eight calls.
+const simCallMemoryLimit = 10 << 10
 
-func (w *simCluster) adopt(n *simNode) *simNode {
+func (w *simCluster) addMember(n *simNode) *simNode {
 	w.stats.Members++
 	w.equip(n)
 	return n
@@ -149,13 +149,13 @@ func (w *simCluster) adopt(n *simNode) *simNode {
 func (w *simCluster) equipForCalls(n *simNode) {
 	limit := int64(0)
 	if w.tight {
-		limit = simMemory
+		limit = simCallMemoryLimit
 	}
 	n.calls.Memory = budget.New(limit, nil)
 	w.dealers[n] = dealer.New("realm1", &simRealm{orderedRealm: orderedRealm{n.realm, n}, w: w}, nil, dealer.Limits{Calls: n.calls.Memory})
 	n.dealerPending = func(f func(cluster.Callee, cluster.Caller)) { w.pendingAt(n, f) }
 	n.calls.Observe = func(p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool) {
-		w.observe(n, p, t, passed, delivered)
+		w.recordTurn(n, p, t, passed, delivered)
 	}
 	notify := n.m.Table.OnCalleesChange
 	n.m.Table.OnCalleesChange = func(p *registry.Procedure) {
@@ -163,9 +163,9 @@ func (w *simCluster) equipForCalls(n *simNode) {
 		notify(p)
 	}
 	n.calls.OnQueued = w.noteQueued
-	n.calls.OnRequeued = w.returned
+	n.calls.OnRequeued = w.recordReturnedCall
 	n.calls.Eject = func(callee *registry.Record, until time.Time) { w.eject(n, callee, until) }
-	n.revoked = func(k registry.RecordKey) { w.revoked(n, k) }
+	n.revoked = func(k registry.RecordKey) { w.judgeRevocation(n, k) }
 }
 
 // runCalls runs the simulation of calls for a seed: a phase with faults, a quiet phase, and the final checks.
@@ -187,13 +187,13 @@ func (w *simCluster) inBubble(t *testing.T, run func()) {
 	})
 }
 
-// pass runs the simulation for d.
-func (w *simCluster) pass(d time.Duration) { w.net.run(w.net.now.Add(d)) }
+// advance runs the simulation for d.
+func (w *simCluster) advance(d time.Duration) { w.net.run(w.net.now.Add(d)) }
 
 func (w *simCluster) runInBubble() {
 	s := w.net
-	s.sent = w.sending
-	s.arriving = w.arriving
+	s.sent = w.recordSentTurn
+	s.arriving = w.recordArrivedTurn
 	s.note("size %d, quorum %d, faults %+v", w.size, s.quorum, w.faults)
 	for range w.size {
 		w.start()
@@ -201,22 +201,22 @@ func (w *simCluster) runInBubble() {
 	s.run(s.now.Add(800 * time.Millisecond))
 	w.end = s.now.Add(7 * time.Second)
 	w.startLoad()
-	w.every(60*time.Millisecond, w.healedAt(), w.someDigest)
-	w.every(50*time.Millisecond, w.healedAt(), w.watch)
-	w.cause(w.faults, w.end)
+	w.repeatRandomly(60*time.Millisecond, w.recoveryDeadline(), w.sendRandomDigest)
+	w.repeatRandomly(50*time.Millisecond, w.recoveryDeadline(), w.checkInvariants)
+	w.scheduleFaults(w.faults, w.end)
 	s.run(w.end)
-	w.calm()
-	quiet := w.healedAt()
+	w.endFaults()
+	quiet := w.recoveryDeadline()
 	s.run(quiet)
 	if s.quorum > 0 {
-		for _, n := range s.live() { // wait longer for a member that has just started, since it cannot vote for owners yet
-			quiet = maxTime(quiet, n.born.Add(control.LeaseExpiry+settling))
+		for _, n := range s.runningMembers() { // wait longer for a member that has just started, since it cannot vote for owners yet
+			quiet = maxTime(quiet, n.born.Add(control.LeaseExpiry+disagreementWindow))
 		}
 		s.run(quiet)
 	}
 	w.judgeLists()
 	w.judgeEjections()
-	w.every(10*time.Millisecond, quiet.Add(500*time.Millisecond), func() { w.someCalls(simProcedures) })
+	w.repeatRandomly(10*time.Millisecond, quiet.Add(500*time.Millisecond), func() { w.callRandomProcedure(simProcedures) })
 	s.tickEvery = 4 * core.TickInterval
 	s.run(quiet.Add(calls.RouteWait + 2*time.Second))
 	w.awaitLateCalls()
@@ -229,35 +229,35 @@ func (w *simCluster) runInBubble() {
 	w.stats.Seeds = 1
 }
 
-// healedAt returns when the routers must have recovered from all faults.
-func (w *simCluster) healedAt() time.Time { return w.end.Add(healed + w.net.lateNotice) }
+// recoveryDeadline returns when the routers must have recovered from all faults.
+func (w *simCluster) recoveryDeadline() time.Time { return w.end.Add(recoveryTime + w.net.lateNotice) }
 
 // awaitLateCalls continues the run while a router that was out of memory reads the backlog of calls from its clients.
 func (w *simCluster) awaitLateCalls() {
 	s := w.net
 	late := func(c *simCall) bool {
-		return c.record.Ended() == judge.Forever && (c.begun.IsZero() || s.now.Sub(c.begun) <= c.most())
+		return c.record.Ended() == judge.Forever && (c.begun.IsZero() || s.now.Sub(c.begun) <= c.maxDuration())
 	}
 	limit := s.now.Add(2 * time.Minute)
 	for s.failed == nil && s.now.Before(limit) && slices.ContainsFunc(w.calls, late) {
 		s.run(s.now.Add(calls.RouteWait))
 		if !slices.ContainsFunc(w.calls, late) {
-			s.run(s.now.Add(audited)) // let the routers drop their state of the last call
+			s.run(s.now.Add(orphanCleanupTime)) // let the routers drop their state of the last call
 		}
 	}
 }
 
-func (w *simCluster) every(mean time.Duration, end time.Time, f func()) {
-	w.net.after(w.net.between(0, 2*mean), func() {
+func (w *simCluster) repeatRandomly(mean time.Duration, end time.Time, f func()) {
+	w.net.after(w.net.randomDuration(0, 2*mean), func() {
 		if w.net.now.Before(end) {
 			f()
-			w.every(mean, end, f)
+			w.repeatRandomly(mean, end, f)
 		}
 	})
 }
 
-// ready returns the members that serve clients.
-func (w *simCluster) ready() []*simNode {
+// readyRouters returns the members that serve clients.
+func (w *simCluster) readyRouters() []*simNode {
 	var ready []*simNode
 	for _, n := range w.net.nodes {
 		if !n.dead && !n.paused && n.m.State == control.Ready {
@@ -267,25 +267,25 @@ func (w *simCluster) ready() []*simNode {
 	return ready
 }
 
-func (w *simCluster) pick() *simNode {
-	ready := w.ready()
+func (w *simCluster) randomReadyRouter() *simNode {
+	ready := w.readyRouters()
 	if len(ready) == 0 {
 		return nil
 	}
 	return ready[w.net.random.IntN(len(ready))]
 }
 
-// idle is like pick, but returns nil if the member's state machine is busy.
-func (w *simCluster) idle() *simNode {
-	if n := w.pick(); n != nil && !n.isBusy() {
+// randomIdleRouter is like randomReadyRouter, but returns nil if the member's state machine is busy.
+func (w *simCluster) randomIdleRouter() *simNode {
+	if n := w.randomReadyRouter(); n != nil && !n.isBusy() {
 		return n
 	}
 	return nil
 }
 
-func (w *simCluster) someDigest() {
-	if a, b := w.idle(), w.idle(); a != nil && b != nil && a != b {
-		w.net.digest(a, b)
+func (w *simCluster) sendRandomDigest() {
+	if a, b := w.randomIdleRouter(), w.randomIdleRouter(); a != nil && b != nil && a != b {
+		w.net.sendDigest(a, b)
 	}
 }
 

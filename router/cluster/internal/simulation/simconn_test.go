@@ -50,7 +50,7 @@ type simMessage struct {
 	read func()
 }
 
-func encoded(m *wamp.Message) []byte { return wamp.Append(nil, wamp.MessagePack, m) }
+func encodeMessage(m *wamp.Message) []byte { return wamp.Append(nil, wamp.MessagePack, m) }
 
 // write sends a message of the client.
 func (c *simConn) write(m simMessage) {
@@ -72,7 +72,7 @@ func (c *simConn) read() {
 		n.input(func() { n.net.after(0, c.read) })
 		return
 	}
-	n.net.bubble.sync()
+	n.net.bubble.advanceClock()
 	c.scheduled = false
 	c.woken = false
 	c.reading = true
@@ -122,7 +122,7 @@ func (c *simConn) fill(d time.Duration) {
 	room := make(chan struct{})
 	c.room = room
 	c.node.net.after(d, func() {
-		c.node.net.bubble.sync()
+		c.node.net.bubble.advanceClock()
 		c.mu.Lock()
 		c.room = nil
 		c.mu.Unlock()
@@ -172,7 +172,7 @@ func (c *simConn) SendEncoded(message []byte) error {
 	return nil
 }
 
-func (c *simConn) Send(m *wamp.Message) error { return c.SendEncoded(encoded(m)) }
+func (c *simConn) Send(m *wamp.Message) error { return c.SendEncoded(encodeMessage(m)) }
 
 func (c *simConn) SendVia(_ *backlog.Via, m *wamp.Message) error { return c.Send(m) }
 

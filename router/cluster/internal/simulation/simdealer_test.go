@@ -18,7 +18,7 @@ import (
 // The routers of a simCluster run the real dealer and real sessions. These use the clock of package time and start
 // goroutines, so a simulation runs in a bubble of testing/synctest. Three rules keep it deterministic:
 //
-//   - The clock of the bubble advances only in simBubble.sync, while the simulation waits. So timers of the dealer
+//   - The clock of the bubble advances only in simBubble.advanceClock, while the simulation waits. So timers of the dealer
 //     fire only there, and one at a time, because no two events have the same time.
 //   - A goroutine that has to wait for the cluster or a connection waits in a simWaiter, which an event ends. The
 //     simulation waits until that goroutine has blocked again.
@@ -78,9 +78,9 @@ func (b *simBubble) spawn(f func()) {
 	}()
 }
 
-// sync advances the clock of the bubble to that of the net. It must precede each event that can set a timer of the
+// advanceClock advances the clock of the bubble to that of the net. It must precede each event that can set a timer of the
 // dealer. It does nothing in a net without dealers.
-func (b *simBubble) sync() {
+func (b *simBubble) advanceClock() {
 	if b == nil {
 		return
 	}
@@ -92,25 +92,25 @@ func (b *simBubble) sync() {
 	b.synced = b.net.now
 	b.shown = time.Now()
 	b.flush()
-	b.carryOut(&b.resends)
+	b.runPosts(&b.resends)
 	b.flush() // deliver the messages that the resent calls have caused, before the event continues
 }
 
 // afterEvent runs the actions that the dealers have posted.
 func (b *simBubble) afterEvent() {
 	if b.net.now.Sub(b.synced) > maxClockLag {
-		b.sync()
+		b.advanceClock()
 	}
 	b.flush()
 }
 
 func (b *simBubble) flush() {
-	for b.carryOut(&b.posts) {
+	for b.runPosts(&b.posts) {
 	}
 }
 
-// carryOut runs and removes the posts of a list, and reports whether there were any.
-func (b *simBubble) carryOut(list *[]simPost) bool {
+// runPosts runs and removes the posts of a list, and reports whether there were any.
+func (b *simBubble) runPosts(list *[]simPost) bool {
 	b.mu.Lock()
 	posts := *list
 	*list = nil
@@ -133,7 +133,7 @@ func (w simWaiter) WaitRoom(ctx context.Context) error {
 	bubble := w.node.net.bubble
 	over := make(chan struct{})
 	w.node.later(w.pause, func() {
-		bubble.sync()
+		bubble.advanceClock()
 		close(over)
 		synctest.Wait()
 	})
@@ -174,15 +174,15 @@ func (n *simNode) post(list *[]simPost, order uint64, f func()) {
 func (r *simRealm) Register(reg cluster.Registration, done func(wamp.ID, error)) {
 	c := r.w.calleeOf(reg.URI, reg.Session)
 	c.asked = r.w.net.now
-	if r.w.net.chance(3) {
+	if r.w.net.oneIn(3) {
 		r.node.connectDevice()
 	}
 	reg.Callee = &simTarget{Client: reg.Callee.(*dealer.Client), callee: c}
 	r.Realm.Register(reg, func(id wamp.ID, err error) {
-		r.w.registered(c, err)
+		r.w.judgeRegistered(c, err)
 		done(id, err)
 	})
-	r.node.admit()
+	r.node.processRequests()
 }
 
 // Call implements dealer.Realm.
@@ -258,10 +258,10 @@ func (t *simTarget) Deliver(d *cluster.Delivery) error {
 		w.stats.KeptBack++
 	case errors.Is(err, cluster.ErrLimit):
 		w.stats.Limited++
-		c.turnDown(call)
+		c.recordRefusal(call)
 	case errors.Is(err, cluster.ErrBusy):
 		w.stats.Busy++
-		c.turnDown(call)
+		c.recordRefusal(call)
 	}
 	return err
 }

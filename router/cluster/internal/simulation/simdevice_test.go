@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// firstDevice is the lowest session id for devices. It is above the ids of all callers and callees.
-const firstDevice = 1 << 40
+// firstDeviceSession is the lowest session id for devices. It is above the ids of all callers and callees.
+const firstDeviceSession = 1 << 40
 
 // simDevice is a callee that gets no calls.
 type simDevice struct{ cluster.Callee }
@@ -20,12 +20,12 @@ type simDevice struct{ cluster.Callee }
 func (n *simNode) connectDevice() {
 	s := n.net
 	s.devices++
-	session := wamp.ID(firstDevice + s.devices)
+	session := wamp.ID(firstDeviceSession + s.devices)
 	n.realm.JoinedUncounted(&registry.SessionInfo{Realm: "realm1", Session: session})
 	for i := range 1 + s.random.IntN(8) {
 		uri := fmt.Sprintf("device.d%d.p%d", s.devices, i)
 		n.realm.Register(cluster.Registration{URI: uri, Session: session, Callee: simDevice{}}, func(wamp.ID, error) {})
 	}
 	n.realm.Subscribe(cluster.Subscription{Topic: "device.all", Session: session}, func(wamp.ID) {})
-	n.later(s.between(0, 30*time.Millisecond), func() { n.cluster.CloseSession(session) })
+	n.later(s.randomDuration(0, 30*time.Millisecond), func() { n.cluster.CloseSession(session) })
 }

@@ -68,9 +68,9 @@ func TestSimulationOfServiceEditsRepeatsItselfExactlyForTheSameSeed(t *testing.T
 func runEdits(t *testing.T, seed uint64, options ...simOption) *simCluster {
 	w := newSimEdits(seed, servicetest.Generate(seed), options...)
 	w.workload = servicetest.New(w.scenario, w, w.size)
-	w.workload.Fence.CutOff = w.cutOff
-	w.workload.Fence.Forgotten = w.forgotten
-	w.workload.Fence.LeaseLost = w.leaseLost
+	w.workload.Fence.CutOff = w.mayHaveLostMajority
+	w.workload.Fence.Forgotten = w.couldNotKnowEarlierTerm
+	w.workload.Fence.LeaseLost = w.leaseUpdateWasLost
 	w.events = w.workload.Stats
 	w.inBubble(t, w.runScenario)
 	return w.simCluster
@@ -124,9 +124,9 @@ func (w *simEdits) runScenario() {
 	w.workload.Start()
 	s.run(s.now.Add(servicetest.Warmup))
 	w.end = s.now.Add(servicetest.Busy)
-	w.cause(w.faults, w.end)
+	w.scheduleFaults(w.faults, w.end)
 	s.run(w.end)
-	w.calm()
+	w.endFaults()
 	s.run(s.now.Add(servicetest.Quiet))
 	if w.workload.Restarting() {
 		s.run(s.now.Add(servicetest.Quiet))
@@ -199,39 +199,39 @@ func (w *simEdits) endClients(n *simNode) {
 // sendClientsAway ends the sessions of a stopping router in the way that reserves their places in the election.
 func (w *simEdits) sendClientsAway(n *simNode) {
 	for _, c := range w.routers[n].clients {
-		n.later(w.net.between(0, 90*time.Millisecond), c.sendAway)
+		n.later(w.net.randomDuration(0, 90*time.Millisecond), c.sendAway)
 	}
 }
 
-// cutOff reports whether a callee may have been cut off from the majority while it worked on a call. It got the call
+// mayHaveLostMajority reports whether a callee may have been cut off from the majority while it worked on a call. It got the call
 // before the next term began: unlike a real callee, it reads a call at the moment of the delivery.
 //
 // A router that is only slow is not cut off. It must have ended, or have lost links to at least half of the routers.
-func (w *simEdits) cutOff(call *judge.Work) bool {
+func (w *simEdits) mayHaveLostMajority(call *judge.Work) bool {
 	mayBeCutOff := w.scenario.Kind == servicetest.Splits || w.scenario.Majority // crashes can cost a router its majority
 	began := simEpoch.Add(call.Life.From)
-	if !mayBeCutOff || call.Life.From >= w.Now() || w.calmSince(began) {
+	if !mayBeCutOff || call.Life.From >= w.Now() || w.faultFreeSince(began) {
 		return false
 	}
 	n := servicetest.ConnOf(call).(*simClient).node
 	kept := 1
-	for _, other := range w.net.live() {
-		if n.hasKeptLink(other, began.Add(-settling)) {
+	for _, other := range w.net.runningMembers() {
+		if n.hasKeptLink(other, began.Add(-disagreementWindow)) {
 			kept++
 		}
 	}
 	return n.dead || 2*kept <= w.size
 }
 
-// forgotten reports whether the exception of simTerms applies: the later call's router could not know the earlier term.
-func (w *simEdits) forgotten(earlier, later *judge.Work) bool {
+// couldNotKnowEarlierTerm reports whether the exception of simTerms applies: the later call's router could not know the earlier term.
+func (w *simEdits) couldNotKnowEarlierTerm(earlier, later *judge.Work) bool {
 	n := servicetest.ConnOf(later).(*simClient).node
 	return w.terms.unknownAt(n, earlier.Term) && w.terms.withinSkew(w.net, earlier.Term, later.Term)
 }
 
-// leaseLost reports whether the router of a job died while its latest message about the lease was still on the way. With
+// leaseUpdateWasLost reports whether the router of a job died while its latest message about the lease was still on the way. With
 // Majority, a job gets its answer only after other routers have acknowledged that message.
-func (w *simEdits) leaseLost(job *judge.Work) bool {
+func (w *simEdits) leaseUpdateWasLost(job *judge.Work) bool {
 	const inFlight = 5 * time.Millisecond
 	n := servicetest.ConnOf(job).(*simClient).node
 	return !w.scenario.Majority && n.dead && n.died.Sub(simEpoch)-max(job.Life.From, job.Renewed) < inFlight
@@ -253,7 +253,7 @@ func (w *simEdits) Failf(format string, args ...any) {
 
 // Connect implements servicetest.Driver.
 func (w *simEdits) Connect(instance string, client servicetest.Client) (servicetest.Conn, bool) {
-	n := w.idle()
+	n := w.randomIdleRouter()
 	if n == nil {
 		return nil, false
 	}
@@ -270,8 +270,8 @@ func (w *simEdits) Declare(documents string, lag time.Duration, loaded func()) {
 	edit := w.edits
 	docs := w.documents
 	behind := func(n *simNode) bool { return w.routers[n].edit < edit }
-	for _, n := range s.live() {
-		n.later(s.between(0, lag), func() {
+	for _, n := range s.runningMembers() {
+		n.later(s.randomDuration(0, lag), func() {
 			if behind(n) {
 				s.note("%s loads edit %d", n.id, edit)
 				w.routers[n].edit = edit
@@ -290,7 +290,7 @@ func (w *simEdits) Declare(documents string, lag time.Duration, loaded func()) {
 	}
 	var watch func()
 	watch = func() {
-		if slices.ContainsFunc(s.live(), behind) {
+		if slices.ContainsFunc(s.runningMembers(), behind) {
 			s.after(20*time.Millisecond, watch)
 			return
 		}

@@ -83,7 +83,7 @@ func newNumberedCluster(seed uint64, lease time.Duration, options []simOption) *
 func (w *simCluster) watchElections(terms *simTerms) {
 	w.net.checksElection = true
 	w.net.starting = func(n *simNode) {
-		w.place(n)
+		w.assignToSplitSide(n)
 		terms.watch(n)
 		if w.net.tracing {
 			traceLists(n)
@@ -112,22 +112,22 @@ func runFailover(seed uint64, options ...simOption) *simFailover {
 	}
 	s.run(s.now.Add(1500 * time.Millisecond))
 	w.end = s.now.Add(8 * time.Second)
-	quiet := w.healedAt().Add(healed)
+	quiet := w.recoveryDeadline().Add(recoveryTime)
 	for i := range 4 {
 		w.connect(fmt.Sprint("i", i))
 	}
-	w.every(300*time.Millisecond, w.end, w.someChange)
-	w.every(3*time.Millisecond, w.healedAt(), w.judgeExclusive)
-	w.every(3*time.Millisecond, w.healedAt(), w.judgeServices)
-	w.every(3*time.Millisecond, w.healedAt(), w.judgeJoinedProcedures)
-	w.cause(w.faults, w.end)
+	w.repeatRandomly(300*time.Millisecond, w.end, w.makeRandomChange)
+	w.repeatRandomly(3*time.Millisecond, w.recoveryDeadline(), w.judgeExclusive)
+	w.repeatRandomly(3*time.Millisecond, w.recoveryDeadline(), w.judgeServices)
+	w.repeatRandomly(3*time.Millisecond, w.recoveryDeadline(), w.judgeJoinedProcedures)
+	w.scheduleFaults(w.faults, w.end)
 	s.run(w.end)
 	if s.failed != nil || s.flaw != registry.FlawNone { // a planted flaw shows during the faults, so skip the quiet phase
 		return w
 	}
-	w.calm()
+	w.endFaults()
 	s.run(quiet)
-	w.judgeQuiet()
+	w.judgeAfterFaults()
 	return w
 }
 
@@ -146,7 +146,7 @@ func traceLists(n *simNode) {
 }
 
 func (w *simFailover) connect(instance string) {
-	n := w.idle()
+	n := w.randomIdleRouter()
 	if n == nil {
 		return
 	}
@@ -171,13 +171,13 @@ func (w *simFailover) connect(instance string) {
 	}
 }
 
-func (c *simService) repeat(f func(*control.Machine, wamp.ID) bool) {
+func (c *simService) stepUntilDone(f func(*control.Machine, wamp.ID) bool) {
 	for more := true; more; {
 		c.node.step(func(m *control.Machine) { more = f(m, c.session) })
 	}
 }
 
-func (w *simFailover) someChange() {
+func (w *simFailover) makeRandomChange() {
 	s := w.net
 	open := slices.DeleteFunc(slices.Clone(w.services), func(c *simService) bool { return c.closed || c.node.dead || c.node.paused || c.node.isBusy() })
 	if len(open) < 3 {
@@ -187,18 +187,18 @@ func (w *simFailover) someChange() {
 	c := open[s.random.IntN(len(open))]
 	n, change := c.node, s.random.IntN(5)
 	s.note("change %d of session %d", change, c.session)
-	c.busyUntil = s.now.Add(s.between(0, 100*time.Millisecond))
+	c.busyUntil = s.now.Add(s.randomDuration(0, 100*time.Millisecond))
 	switch change {
 	case 0:
-		c.repeat((*control.Machine).SendAway)
+		c.stepUntilDone((*control.Machine).SendAway)
 		fallthrough
 	case 1:
 		c.closed = true
-		c.repeat((*control.Machine).CloseSession)
-		s.after(s.between(0, 700*time.Millisecond), func() { w.connect(c.instance) })
+		c.stepUntilDone((*control.Machine).CloseSession)
+		s.after(s.randomDuration(0, 700*time.Millisecond), func() { w.connect(c.instance) })
 	case 2:
 		n.step(func(m *control.Machine) { m.SetUnreachable(c.session, true) })
-		n.later(s.between(0, time.Second), func() { n.step(func(m *control.Machine) { m.SetUnreachable(c.session, false) }) })
+		n.later(s.randomDuration(0, time.Second), func() { n.step(func(m *control.Machine) { m.SetUnreachable(c.session, false) }) })
 	default:
 		w.switchovers[n]++
 		id := registry.RegistrationID("realm1", registry.Exact, simStandbys[s.random.IntN(len(simStandbys))].uri)
@@ -208,8 +208,8 @@ func (w *simFailover) someChange() {
 	}
 }
 
-// admitted returns the callees that would get a call of a procedure now.
-func (w *simFailover) admitted(uri string) (all []simActivation) {
+// activeCallees returns the callees that would get a call of a procedure now.
+func (w *simFailover) activeCallees(uri string) (all []simActivation) {
 	id := simID(uri)
 	for _, n := range w.net.nodes {
 		if n.dead {
@@ -236,7 +236,7 @@ func (w *simFailover) judgeExclusive() {
 		if !p.exclusive || w.net.quorum == 0 {
 			continue
 		}
-		w.report(w.terms.observe(p.uri, w.admitted(p.uri)))
+		w.report(w.terms.observe(p.uri, w.activeCallees(p.uri)))
 	}
 }
 
@@ -247,15 +247,15 @@ func (w *simFailover) report(violation error) {
 	}
 }
 
-// judgeQuiet checks that each procedure has one active callee after the faults, and that nothing is left over.
-func (w *simFailover) judgeQuiet() {
-	for _, n := range w.ready() {
+// judgeAfterFaults checks that each procedure has one active callee after the faults, and that nothing is left over.
+func (w *simFailover) judgeAfterFaults() {
+	for _, n := range w.readyRouters() {
 		if open := w.switchovers[n]; open != 0 {
 			w.net.fail("%d switchovers at %s have no answer", open, n.id)
 		}
-		w.judgeQuietServices(n)
+		w.judgeServicesAfterFaults(n)
 		for _, p := range simStandbys {
-			v, all := n.view(p.uri), w.admitted(p.uri)
+			v, all := n.calleeList(p.uri), w.activeCallees(p.uri)
 			if len(v.Entries) == 0 {
 				continue
 			}
@@ -304,7 +304,7 @@ func TestSimulationNoticesEachPlantedFlawInFailover(t *testing.T) {
 func expectViolation(t *testing.T, want string, flaw registry.Flaw, seeds uint64, faults simFaults) {
 	t.Parallel()
 	for seed := range seeds {
-		err := runFailover(seed, majority(faults), func(w *simCluster) { w.net.flaw = flaw }).net.failed
+		err := runFailover(seed, withMajorityPolicy(faults), func(w *simCluster) { w.net.flaw = flaw }).net.failed
 		if err != nil && strings.Contains(err.Error(), want) {
 			t.Logf("seed %d: %v", seed, err)
 			return

@@ -44,7 +44,7 @@ func (w *simCluster) randomFaults() (t simFaults) {
 		{&t.flap, 6, 3 * time.Second},
 		{&t.longStep, 4, 2 * time.Second},
 	} {
-		if s.chance(f.once) {
+		if s.oneIn(f.once) {
 			*f.mean = f.is
 		}
 	}
@@ -54,36 +54,36 @@ func (w *simCluster) randomFaults() (t simFaults) {
 	return t
 }
 
-// cause schedules the faults of t until end.
-func (w *simCluster) cause(t simFaults, end time.Time) {
+// scheduleFaults schedules the faults of t until end.
+func (w *simCluster) scheduleFaults(t simFaults, end time.Time) {
 	for _, f := range []struct {
 		mean time.Duration
 		do   func()
 	}{
-		{t.crash, func() { w.someCrash(false) }}, {t.silent, func() { w.someCrash(true) }},
-		{t.join, func() { w.someJoins(1) }}, {t.storm, func() { w.someJoins(2 + w.net.random.IntN(3)) }},
-		{t.leave, w.someLeave}, {t.sever, w.someSever}, {t.pause, w.somePause}, {t.slow, w.someSlow},
-		{t.oneWay, w.someOneWay}, {t.split, w.someSplit}, {t.flap, w.someFlap}, {t.longStep, w.someLongStep},
-		{t.starve, w.someStarvation}, {t.stop, w.someStop}, {t.sizeLimit, w.someSizeLimit}, {t.resets, w.someResets},
-		{t.outage, w.someOutage}, {t.delay, w.someDelay}, {t.narrow, w.someNarrowLink},
+		{t.crash, func() { w.crashRandomRouter(false) }}, {t.silent, func() { w.crashRandomRouter(true) }},
+		{t.join, func() { w.addRouters(1) }}, {t.storm, func() { w.addRouters(2 + w.net.random.IntN(3)) }},
+		{t.leave, w.drainRandomRouter}, {t.sever, w.severRandomLink}, {t.pause, w.pauseRandomRouter}, {t.slow, w.slowDownRandomRouter},
+		{t.oneWay, w.cutRandomLinkOneWay}, {t.split, w.splitRandomly}, {t.flap, w.flapRandomSplit}, {t.longStep, w.blockRandomStateMachine},
+		{t.starve, w.starveRandomRouter}, {t.stop, w.stopRandomConnection}, {t.sizeLimit, w.limitSizeOnRandomLink}, {t.resets, w.resetRandomLinkRepeatedly},
+		{t.outage, w.isolateRandomRouter}, {t.delay, w.delayRandomLink}, {t.narrow, w.throttleRandomLink},
 	} {
 		if f.mean > 0 {
-			w.every(f.mean, end, f.do)
+			w.repeatRandomly(f.mean, end, f.do)
 		}
 	}
 	if t.rolling > 0 {
-		w.net.after(w.net.between(0, t.rolling), func() { w.roll(end) })
+		w.net.after(w.net.randomDuration(0, t.rolling), func() { w.restartInTurn(end) })
 	}
 }
 
-// enough reports whether enough members are ready for another one to be removed.
-func (w *simCluster) enough() bool { return len(w.ready()) > max(2, w.size/2) }
+// canLoseRouter reports whether enough members are ready for another one to be removed.
+func (w *simCluster) canLoseRouter() bool { return len(w.readyRouters()) > max(2, w.size/2) }
 
-func (w *simCluster) someCrash(silent bool) {
-	if !w.enough() {
+func (w *simCluster) crashRandomRouter(silent bool) {
+	if !w.canLoseRouter() {
 		return
 	}
-	n := w.pick()
+	n := w.randomReadyRouter()
 	if n == nil {
 		return
 	}
@@ -93,8 +93,8 @@ func (w *simCluster) someCrash(silent bool) {
 		w.stats.Crashes++
 	}
 	w.kill(n, silent)
-	if !w.net.chance(4) || w.net.quorum > 0 {
-		w.restart(n, w.net.between(50*time.Millisecond, 3*time.Second))
+	if !w.net.oneIn(4) || w.net.quorum > 0 {
+		w.restart(n, w.net.randomDuration(50*time.Millisecond, 3*time.Second))
 	}
 }
 
@@ -122,22 +122,22 @@ func (w *simCluster) restart(n *simNode, after time.Duration) {
 	})
 }
 
-// someJoins starts members of new replicas.
-func (w *simCluster) someJoins(n int) {
+// addRouters starts members of new replicas.
+func (w *simCluster) addRouters(n int) {
 	for range n {
-		if len(w.net.live()) < w.size+3 {
+		if len(w.net.runningMembers()) < w.size+3 {
 			w.stats.Joins++
 			w.start()
 		}
 	}
 }
 
-// someLeave drains a member as a rolling restart does.
-func (w *simCluster) someLeave() {
-	if n := w.idle(); n != nil && w.enough() {
+// drainRandomRouter drains a member as a rolling restart does.
+func (w *simCluster) drainRandomRouter() {
+	if n := w.randomIdleRouter(); n != nil && w.canLoseRouter() {
 		w.leave(n, func() {
 			if w.net.quorum > 0 {
-				w.restart(n, w.net.between(50*time.Millisecond, time.Second))
+				w.restart(n, w.net.randomDuration(50*time.Millisecond, time.Second))
 			}
 		})
 	}
@@ -165,10 +165,10 @@ func (w *simCluster) leave(n *simNode, then func()) {
 	n.later(100*time.Millisecond, wait)
 }
 
-// roll restarts the members one after the other.
-func (w *simCluster) roll(end time.Time) {
+// restartInTurn restarts the members one after the other.
+func (w *simCluster) restartInTurn(end time.Time) {
 	w.stats.RollingRestarts++
-	todo := w.ready()
+	todo := w.readyRouters()
 	var next func()
 	next = func() {
 		if len(todo) == 0 || !w.net.now.Before(end) {
@@ -181,7 +181,7 @@ func (w *simCluster) roll(end time.Time) {
 			return
 		}
 		w.leave(n, func() {
-			w.net.after(w.net.between(50*time.Millisecond, 500*time.Millisecond), func() {
+			w.net.after(w.net.randomDuration(50*time.Millisecond, 500*time.Millisecond), func() {
 				n.restartedAs = w.startAs(n)
 				var wait func()
 				wait = func() {
@@ -198,15 +198,15 @@ func (w *simCluster) roll(end time.Time) {
 	next()
 }
 
-func (w *simCluster) someSever() {
-	if a, b := w.pick(), w.pick(); a != nil && a != b && w.net.sever(a, b) {
+func (w *simCluster) severRandomLink() {
+	if a, b := w.randomReadyRouter(), w.randomReadyRouter(); a != nil && a != b && w.net.sever(a, b) {
 		w.stats.Severed++
 	}
 }
 
-// somePause stops a process for a time between 0.1 and 10 s, shorter ones more often.
-func (w *simCluster) somePause() {
-	n := w.idle()
+// pauseRandomRouter stops a process for a time between 0.1 and 10 s, shorter ones more often.
+func (w *simCluster) pauseRandomRouter() {
+	n := w.randomIdleRouter()
 	if n == nil || n.starved {
 		return
 	}
@@ -215,43 +215,43 @@ func (w *simCluster) somePause() {
 	w.net.after(time.Duration(float64(100*time.Millisecond)*math.Pow(100, w.net.random.Float64())), n.wake)
 }
 
-// someLongStep keeps the state machine of a member busy for 0.1 to 3 s.
-func (w *simCluster) someLongStep() {
-	if n := w.idle(); n != nil {
+// blockRandomStateMachine keeps the state machine of a member busy for 0.1 to 3 s.
+func (w *simCluster) blockRandomStateMachine() {
+	if n := w.randomIdleRouter(); n != nil {
 		w.stats.LongSteps++
-		n.work(time.Duration(float64(100*time.Millisecond)*math.Pow(30, w.net.random.Float64())), simBusyMode(w.net.random.IntN(3)))
+		n.keepBusy(time.Duration(float64(100*time.Millisecond)*math.Pow(30, w.net.random.Float64())), simBusyMode(w.net.random.IntN(3)))
 	}
 }
 
-func (w *simCluster) someSlow() {
-	n := w.idle()
+func (w *simCluster) slowDownRandomRouter() {
+	n := w.randomIdleRouter()
 	if n == nil || n.slow > 0 {
 		return
 	}
 	w.stats.Slow++
-	n.slow = w.net.between(time.Millisecond, 200*time.Millisecond)
+	n.slow = w.net.randomDuration(time.Millisecond, 200*time.Millisecond)
 	n.slowest = max(n.slowest, n.slow)
 	w.net.note("%s is slow: %v", n.id, n.slow)
-	w.net.after(w.net.between(300*time.Millisecond, 3*time.Second), func() {
+	w.net.after(w.net.randomDuration(300*time.Millisecond, 3*time.Second), func() {
 		n.slow = 0
-		w.net.disturbed(n)
+		w.net.recordDisturbance(n)
 	})
 	// A slow member's heartbeats are late too, so it and its peers may briefly consider each other silent.
-	for _, o := range w.ready() {
-		if l := o.links[n.id]; l != nil && w.net.chance(3) {
-			w.mask(l)
-			w.mask(l.rev)
+	for _, o := range w.readyRouters() {
+		if l := o.links[n.id]; l != nil && w.net.oneIn(3) {
+			w.reportSlowLinkSilent(l)
+			w.reportSlowLinkSilent(l.rev)
 		}
 	}
 }
 
-func (w *simCluster) mask(l *simLink) {
-	l.from.later(w.net.between(0, time.Second), func() {
+func (w *simCluster) reportSlowLinkSilent(l *simLink) {
+	l.from.later(w.net.randomDuration(0, time.Second), func() {
 		if l.from.links[l.to.id] != l || l.masked || l.from.slow+l.to.slow == 0 {
 			return
 		}
 		l.reportSilence()
-		l.from.later(w.net.between(0, 100*time.Millisecond), func() {
+		l.from.later(w.net.randomDuration(0, 100*time.Millisecond), func() {
 			if l.from.links[l.to.id] == l && !l.masked {
 				l.good, l.rev.good = w.net.now, w.net.now
 				l.from.step(func(m *control.Machine) { m.SetLinkSilent(l.to.id, false) })
@@ -267,39 +267,39 @@ type simCut struct {
 	of   int              // the number of sides
 }
 
-// last applies a cut for d, but not beyond the end of the fault phase.
-func (w *simCluster) last(c *simCut, d time.Duration) {
+// applyCutFor applies a cut for d, but not beyond the end of the fault phase.
+func (w *simCluster) applyCutFor(c *simCut, d time.Duration) {
 	for _, way := range c.ways {
-		w.net.impede(way.from, way.to, 1)
+		w.net.addPacketDrops(way.from, way.to, 1)
 	}
 	w.cuts = append(w.cuts, c)
-	w.net.refresh()
-	w.net.parted()
+	w.net.updateLinks()
+	w.net.declareUnreachableDead()
 	w.net.at(minTime(w.net.now.Add(d), w.end), func() {
 		w.net.note("the cut is over")
 		w.cuts = slices.DeleteFunc(w.cuts, func(o *simCut) bool { return o == c })
 		for _, way := range c.ways {
-			w.net.impede(way.from, way.to, -1)
+			w.net.addPacketDrops(way.from, way.to, -1)
 		}
-		w.net.refresh()
+		w.net.updateLinks()
 		if w.net.flaw != registry.FlawNoRejoin {
 			w.net.rejoin(50*time.Millisecond, 2*time.Second)
 		}
 	})
 }
 
-// place puts a member that starts during a split on one of its sides.
-func (w *simCluster) place(n *simNode) {
+// assignToSplitSide puts a member that starts during a split on one of its sides.
+func (w *simCluster) assignToSplitSide(n *simNode) {
 	for _, c := range w.cuts {
 		if c.part == nil {
 			continue
 		}
 		c.part[n] = w.net.random.IntN(c.of)
 		w.net.note("%s starts in part %d", n.id, c.part[n])
-		for _, o := range w.net.live() {
+		for _, o := range w.net.runningMembers() {
 			if part, ok := c.part[o]; ok && part != c.part[n] {
 				for _, way := range []simWay{{n, o}, {o, n}} {
-					w.net.impede(way.from, way.to, 1)
+					w.net.addPacketDrops(way.from, way.to, 1)
 					c.ways = append(c.ways, way)
 				}
 			}
@@ -314,24 +314,24 @@ func minTime(a, b time.Time) time.Time {
 	return b
 }
 
-func (w *simCluster) someOneWay() {
-	a, b := w.pick(), w.pick()
+func (w *simCluster) cutRandomLinkOneWay() {
+	a, b := w.randomReadyRouter(), w.randomReadyRouter()
 	if a == nil || a == b {
 		return
 	}
 	w.stats.OneWay++
 	w.net.note("packets from %s to %s vanish", a.id, b.id)
-	w.last(&simCut{ways: []simWay{{a, b}}}, w.net.between(200*time.Millisecond, 5*time.Second))
+	w.applyCutFor(&simCut{ways: []simWay{{a, b}}}, w.net.randomDuration(200*time.Millisecond, 5*time.Second))
 }
 
-// someSplit splits the cluster into two or three parts.
-func (w *simCluster) someSplit() {
+// splitRandomly splits the cluster into two or three parts.
+func (w *simCluster) splitRandomly() {
 	w.stats.Splits++
-	w.last(w.parts(2+w.net.random.IntN(2)), w.net.between(200*time.Millisecond, 6*time.Second))
+	w.applyCutFor(w.randomSplit(2+w.net.random.IntN(2)), w.net.randomDuration(200*time.Millisecond, 6*time.Second))
 }
 
-func (w *simCluster) parts(parts int) *simCut {
-	live := w.net.live()
+func (w *simCluster) randomSplit(parts int) *simCut {
+	live := w.net.runningMembers()
 	part := map[*simNode]int{}
 	c := &simCut{part: part, of: parts}
 	said := ""
@@ -350,28 +350,28 @@ func (w *simCluster) parts(parts int) *simCut {
 	return c
 }
 
-// someFlap splits and heals the network several times in a row.
-func (w *simCluster) someFlap() {
+// flapRandomSplit splits and heals the network several times in a row.
+func (w *simCluster) flapRandomSplit() {
 	w.stats.Flaps++
-	c := w.parts(2)
-	w.flap(c, 3+w.net.random.IntN(6), w.net.between(50*time.Millisecond, 1500*time.Millisecond))
+	c := w.randomSplit(2)
+	w.flap(c, 3+w.net.random.IntN(6), w.net.randomDuration(50*time.Millisecond, 1500*time.Millisecond))
 }
 
 func (w *simCluster) flap(c *simCut, times int, every time.Duration) {
 	if times == 0 || !w.net.now.Before(w.end) {
 		return
 	}
-	w.last(c, every)
-	w.net.after(every+w.net.between(every/2, every+every/2), func() { w.flap(c, times-1, every) })
+	w.applyCutFor(c, every)
+	w.net.after(every+w.net.randomDuration(every/2, every+every/2), func() { w.flap(c, times-1, every) })
 }
 
-// calm ends slowness, pauses and the loss of list changes. The other faults end by themselves.
-func (w *simCluster) calm() {
+// endFaults ends slowness, pauses and the loss of list changes. The other faults end by themselves.
+func (w *simCluster) endFaults() {
 	w.net.note("all is calm")
-	for _, n := range w.net.live() {
+	for _, n := range w.net.runningMembers() {
 		if n.slow != 0 { // skip the other members, since disturbed would delay their heartbeats
 			n.slow = 0
-			w.net.disturbed(n)
+			w.net.recordDisturbance(n)
 		}
 		n.wake()
 	}

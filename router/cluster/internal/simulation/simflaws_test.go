@@ -21,26 +21,26 @@ func TestSimulationNoticesEachPlantedFlawInTheClusterProtocol(t *testing.T) {
 	}{
 		{
 			"calls are accepted from a router that no longer owns the procedure",
-			registry.FlawNoFence, 8, 100, available(simFaults{flap: time.Second, oneWay: time.Second, slow: time.Second}),
+			registry.FlawNoFence, 8, 100, withAvailablePolicy(simFaults{flap: time.Second, oneWay: time.Second, slow: time.Second}),
 		},
 		{"round robin restarts when another router takes over the procedure", registry.FlawRotationReset, 1, 5, withFaults(simFaults{crash: time.Second, join: time.Second})},
-		{"lost changes of a router's registrations are not fetched again", registry.FlawNoPull, 1, 5, lossy},
+		{"lost changes of a router's registrations are not fetched again", registry.FlawNoPull, 1, 5, withLostListChanges},
 		{"routers do not reconnect after a split", registry.FlawNoRejoin, 1, 5, withFaults(simFaults{split: time.Second})},
 		{"a restarted router reuses its member id", registry.FlawReusedName, 1, 20, withFaults(simFaults{crash: time.Second})},
 		{"REGISTERED does not wait for the other routers", registry.FlawNoAcks, 1, 5, withFaults(simFaults{sever: time.Second})},
-		{"a router in the minority keeps owning procedures", registry.FlawNoLease, 1, 20, majority(simFaults{split: 2 * time.Second})},
-		{"a second callee of a procedure with invoke single is not revoked", registry.FlawNoRevocation, 1, 20, available(simFaults{split: 2 * time.Second})},
-		{"a router is declared dead although others reach it", registry.FlawNoWitness, 1, 20, available(simFaults{oneWay: 500 * time.Millisecond})},
-		{"calls on different paths overtake each other", registry.FlawNoMarks, 1, 5, available(simFaults{})},
-		{"an ejected callee is never readmitted", registry.FlawNoReadmission, 1, 5, failing},
-		{"other routers are not told that a callee is ejected", registry.FlawSecretEjection, 1, 5, failing},
+		{"a router in the minority keeps owning procedures", registry.FlawNoLease, 1, 20, withMajorityPolicy(simFaults{split: 2 * time.Second})},
+		{"a second callee of a procedure with invoke single is not revoked", registry.FlawNoRevocation, 1, 20, withAvailablePolicy(simFaults{split: 2 * time.Second})},
+		{"a router is declared dead although others reach it", registry.FlawNoWitness, 1, 20, withAvailablePolicy(simFaults{oneWay: 500 * time.Millisecond})},
+		{"calls on different paths overtake each other", registry.FlawNoMarks, 1, 5, withAvailablePolicy(simFaults{})},
+		{"an ejected callee is never readmitted", registry.FlawNoReadmission, 1, 5, withFailingCallees},
+		{"other routers are not told that a callee is ejected", registry.FlawSecretEjection, 1, 5, withFailingCallees},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			if _, noticed := simFlaw(t, registry.FlawNone, c.first, min(c.seeds, 3), c.with); noticed != nil {
+			if _, noticed := firstFailingSeed(t, registry.FlawNone, c.first, min(c.seeds, 3), c.with); noticed != nil {
 				t.Fatalf("the run fails even without the flaw: %v", noticed)
 			}
-			seed, noticed := simFlaw(t, c.flaw, c.first, c.seeds, c.with)
+			seed, noticed := firstFailingSeed(t, c.flaw, c.first, c.seeds, c.with)
 			if noticed == nil {
 				t.Fatalf("none of %d seeds failed with the flaw, want a violation", c.seeds)
 			}
@@ -49,8 +49,8 @@ func TestSimulationNoticesEachPlantedFlawInTheClusterProtocol(t *testing.T) {
 	}
 }
 
-// simFlaw runs seeds with a flaw until one fails.
-func simFlaw(t *testing.T, f registry.Flaw, first, seeds uint64, with simOption) (uint64, error) {
+// firstFailingSeed runs seeds with a flaw until one fails.
+func firstFailingSeed(t *testing.T, f registry.Flaw, first, seeds uint64, with simOption) (uint64, error) {
 	for seed := first; seed < first+seeds; seed++ {
 		w := runCalls(t, seed, with, func(w *simCluster) { w.net.flaw = f })
 		if w.net.failed != nil {
@@ -65,29 +65,29 @@ func withFaults(faults simFaults) simOption {
 	return func(w *simCluster) { w.faults, w.net.skew = faults, 0 }
 }
 
-func available(faults simFaults) simOption {
+func withAvailablePolicy(faults simFaults) simOption {
 	return func(w *simCluster) {
 		withFaults(faults)(w)
 		w.net.quorum = 0
 	}
 }
 
-func majority(faults simFaults) simOption {
+func withMajorityPolicy(faults simFaults) simOption {
 	return func(w *simCluster) {
 		withFaults(faults)(w)
 		w.net.quorum = w.size
 	}
 }
 
-// failing is a simOption whose only fault is callees that fail calls.
-func failing(w *simCluster) {
-	available(simFaults{})(w)
+// withFailingCallees is a simOption whose only fault is callees that fail calls.
+func withFailingCallees(w *simCluster) {
+	withAvailablePolicy(simFaults{})(w)
 	withOutliers(w)
 }
 
-// lossy is a simOption that drops some list changes although the links are up. TCP does not do that, and the guarantees do not hold
-// meanwhile. But the list versions in gossip must repair the lists afterwards.
-func lossy(w *simCluster) {
+// withLostListChanges is a simOption that drops some list changes although the links are up. TCP does not do that, and the guarantees
+// do not hold meanwhile. But the list versions in gossip must repair the lists afterwards.
+func withLostListChanges(w *simCluster) {
 	withFaults(simFaults{})(w)
 	w.net.loses = 20_000
 	w.net.countsFailure = func(failure string) bool { return strings.Contains(failure, "P1: after the quiet phase") }

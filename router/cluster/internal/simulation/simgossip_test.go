@@ -18,8 +18,8 @@ func (s *simNet) join(n *simNode) {
 	for _, other := range s.nodes {
 		switch {
 		case other == n || other.dead:
-		case s.apart(n, other):
-			s.part(n, other, s.now)
+		case s.cannotGossip(n, other):
+			s.recordSeparation(n, other, s.now)
 		default:
 			s.introduce(n, other, 0, 15*time.Millisecond)
 		}
@@ -36,14 +36,14 @@ func (s *simNet) join(n *simNode) {
 		}
 		n.step((*control.Machine).AllowReady)
 	}
-	n.later(s.between(20*time.Millisecond, 300*time.Millisecond), try)
+	n.later(s.randomDuration(20*time.Millisecond, 300*time.Millisecond), try)
 }
 
 // introduce makes gossip report two members to each other as alive, after a delay between from and to.
 func (s *simNet) introduce(a, b *simNode, from, to time.Duration) {
 	for _, way := range [2]simWay{{a, b}, {b, a}} {
-		s.after(s.between(from, to), func() {
-			if !a.dead && !b.dead && !s.apart(a, b) {
+		s.after(s.randomDuration(from, to), func() {
+			if !a.dead && !b.dead && !s.cannotGossip(a, b) {
 				way.from.receiveGossip(way.to, true)
 			}
 		})
@@ -64,19 +64,19 @@ func (n *simNode) receiveGossip(of *simNode, alive bool) {
 		}
 		n.step(func(m *control.Machine) { m.MemberJoined(of.id, of.replica) })
 		if n.id < of.id {
-			n.dial(of, n.net.between(time.Millisecond, 60*time.Millisecond))
+			n.dial(of, n.net.randomDuration(time.Millisecond, 60*time.Millisecond))
 		}
 	})
 }
 
 // gossipDeath reports the death of a member to all others after a delay, unless the member was only paused and has resumed by then.
 func (s *simNet) gossipDeath(n *simNode, pauses int, from, to time.Duration) {
-	at := s.between(from, to)
+	at := s.randomDuration(from, to)
 	for _, other := range s.nodes {
 		if other == n || other.dead {
 			continue
 		}
-		s.after(at+s.between(0, 300*time.Millisecond), func() {
+		s.after(at+s.randomDuration(0, 300*time.Millisecond), func() {
 			if n.restartedAs != nil && s.flaw == registry.FlawReusedName {
 				return // memberlist mistakes the new run for the old one
 			}
@@ -87,12 +87,12 @@ func (s *simNet) gossipDeath(n *simNode, pauses int, from, to time.Duration) {
 	}
 }
 
-// apart reports whether two members cannot reach each other even through other members, so that gossip fails between them.
-func (s *simNet) apart(a, b *simNode) bool {
+// cannotGossip reports whether two members cannot reach each other even through other members, so that gossip fails between them.
+func (s *simNet) cannotGossip(a, b *simNode) bool {
 	if a.dead || b.dead || a.paused || b.paused {
 		return true
 	}
-	if !s.cut(a, b) {
+	if !s.isCut(a, b) {
 		return false
 	}
 	reached := map[*simNode]bool{a: true}
@@ -101,7 +101,7 @@ func (s *simNet) apart(a, b *simNode) bool {
 		x := todo[0]
 		todo = todo[1:]
 		for _, y := range s.nodes {
-			if !y.dead && !y.paused && !reached[y] && !s.cut(x, y) {
+			if !y.dead && !y.paused && !reached[y] && !s.isCut(x, y) {
 				reached[y] = true
 				todo = append(todo, y)
 			}
@@ -110,24 +110,25 @@ func (s *simNet) apart(a, b *simNode) bool {
 	return !reached[b]
 }
 
-// parted makes members that cannot reach each other declare each other dead, if they are still apart after gossip's detection time.
-func (s *simNet) parted() {
-	at := s.between(1200*time.Millisecond, 1700*time.Millisecond)
-	for _, a := range s.live() {
-		for _, b := range s.live() {
+// declareUnreachableDead makes members that cannot reach each other declare each other dead, if they are still apart after gossip's
+// detection time.
+func (s *simNet) declareUnreachableDead() {
+	at := s.randomDuration(1200*time.Millisecond, 1700*time.Millisecond)
+	for _, a := range s.runningMembers() {
+		for _, b := range s.runningMembers() {
 			if a == b {
 				continue
 			}
 			if s.unreachable(a, b) && (a.links[b.id] == nil || b.links[a.id] == nil) {
-				s.part(a, b, s.now)
+				s.recordSeparation(a, b, s.now)
 			}
-			if !s.apart(a, b) {
+			if !s.cannotGossip(a, b) {
 				continue
 			}
 			if !a.paused && !b.paused {
 				before := s.together[simWay{a, b}]
-				s.after(at+s.between(0, 200*time.Millisecond), func() {
-					if s.together[simWay{a, b}] == before && s.apart(a, b) {
+				s.after(at+s.randomDuration(0, 200*time.Millisecond), func() {
+					if s.together[simWay{a, b}] == before && s.cannotGossip(a, b) {
 						a.receiveGossip(b, false)
 					}
 				})
@@ -138,10 +139,10 @@ func (s *simNet) parted() {
 
 // rejoin reintroduces members that have declared each other dead and can reach each other again.
 func (s *simNet) rejoin(from, to time.Duration) {
-	live := s.live()
+	live := s.runningMembers()
 	for i, a := range live {
 		for _, b := range live[i+1:] {
-			if s.apart(a, b) {
+			if s.cannotGossip(a, b) {
 				continue
 			}
 			s.together[simWay{a, b}]++
@@ -156,29 +157,29 @@ func (s *simNet) rejoin(from, to time.Duration) {
 // spreadVersions sends the version of each member's list to all other members, as gossip eventually does. Only the version reveals the
 // loss of a list's last change, and the digests between random members can miss a pair until the lists are judged.
 func (s *simNet) spreadVersions() {
-	for _, from := range s.live() {
+	for _, from := range s.runningMembers() {
 		version := from.m.Own.Flushed
-		for _, to := range s.live() {
+		for _, to := range s.runningMembers() {
 			if to != from {
-				s.after(s.between(0, 3*time.Second), func() { s.deliverVersion(from, to, version) })
+				s.after(s.randomDuration(0, 3*time.Second), func() { s.deliverVersion(from, to, version) })
 			}
 		}
 	}
 }
 
 func (s *simNet) deliverVersion(from, to *simNode, version uint64) {
-	if !s.apart(from, to) {
+	if !s.cannotGossip(from, to) {
 		to.input(func() { to.step(func(m *control.Machine) { m.CheckVersion(from.id, version) }) })
 	}
 }
 
-// digest carries the version of a member's list to another member, late, twice, or not at all.
-func (s *simNet) digest(from, to *simNode) {
+// sendDigest carries the version of a member's list to another member, late, twice, or not at all.
+func (s *simNet) sendDigest(from, to *simNode) {
 	version := from.m.Own.Flushed
 	if version == 0 {
 		return
 	}
 	for range s.random.IntN(3) {
-		s.after(s.between(0, 3*time.Second), func() { s.deliverVersion(from, to, version) })
+		s.after(s.randomDuration(0, 3*time.Second), func() { s.deliverVersion(from, to, version) })
 	}
 }

@@ -12,15 +12,16 @@ import (
 )
 
 const (
-	// healed is the time after the last fault by which all members must have the same lists. It allows 2 s for the rejoin loop, 1 s
+	// recoveryTime is the time after the last fault by which all members must have the same lists. It allows 2 s for the rejoin loop, 1 s
 	// for links, and two attempts to revoke conflicting registrations.
-	healed = 4 * time.Second
-	// settling is how long after their links are back two members may disagree on what they did
+	recoveryTime = 4 * time.Second
+	// disagreementWindow is how long after their links are back two members may disagree on what they did
 	// while they were apart.
-	settling = time.Second
-	// routedAround is how long after its death a silent member may get calls. forgotten is how long its callees may stay listed.
-	routedAround = 2 * time.Second
-	forgotten    = 4 * time.Second
+	disagreementWindow = time.Second
+	// maxRoutingToDeadRouter is how long after its death a silent member may get calls. maxListingOfDeadCallees is how long its callees
+	// may stay listed.
+	maxRoutingToDeadRouter  = 2 * time.Second
+	maxListingOfDeadCallees = 4 * time.Second
 )
 
 // simSeen holds a member's list versions and promised epochs at the previous check. They must never decrease.
@@ -43,10 +44,10 @@ var simSlots = func() (slots []registry.SlotID) {
 	return slots
 }()
 
-// watch checks the invariants that must hold at every moment.
-func (w *simCluster) watch() {
+// checkInvariants checks the invariants that must hold at every moment.
+func (w *simCluster) checkInvariants() {
 	s := w.net
-	ready := w.ready()
+	ready := w.readyRouters()
 	for _, n := range ready {
 		if err := n.calls.CheckRecords(); err != nil {
 			s.fail("P5 (records): at %s: %v", n.id, err)
@@ -72,7 +73,7 @@ func (w *simCluster) watch() {
 			if active := n.m.Table.Slots[slot].Active.Load(); active != 0 {
 				act := simSlotEpoch{slot, active}
 				o := w.acted[act]
-				if o != nil && o != n && !o.dead && !s.separate(o, n, s.now, s.now) {
+				if o != nil && o != n && !o.dead && !s.wereSeparated(o, n, s.now, s.now) {
 					s.fail("P2: %s and %s both act as owners of slot %d in epoch %d", o.id, n.id, slot, active)
 				}
 				w.acted[act] = n
@@ -81,20 +82,20 @@ func (w *simCluster) watch() {
 	}
 	for i, a := range ready {
 		for _, b := range ready[i+1:] {
-			w.watchPair(a, b)
+			w.checkPairInvariants(a, b)
 		}
 	}
 }
 
-func (w *simCluster) watchPair(a, b *simNode) {
+func (w *simCluster) checkPairInvariants(a, b *simNode) {
 	s := w.net
 	for _, slot := range simSlots {
 		x, y := &a.m.Table.Slots[slot], &b.m.Table.Slots[slot]
-		if a.m.Table.DealingEpoch(x, a.Now()) != 0 && b.m.Table.DealingEpoch(y, b.Now()) != 0 && (!s.separate(a, b, s.now, s.now) || w.leased(a) && w.leased(b)) {
-			s.fail("P2: slot %d has two owners: %s in epoch %d, %s in epoch %d; separate: %v", slot, a.id, x.Active.Load(), b.id, y.Active.Load(), s.parts[sortedWay(a, b)])
+		if a.m.Table.DealingEpoch(x, a.Now()) != 0 && b.m.Table.DealingEpoch(y, b.Now()) != 0 && (!s.wereSeparated(a, b, s.now, s.now) || w.mayActAsOwner(a) && w.mayActAsOwner(b)) {
+			s.fail("P2: slot %d has two owners: %s in epoch %d, %s in epoch %d; separate: %v", slot, a.id, x.Active.Load(), b.id, y.Active.Load(), s.parts[orderedPair(a, b)])
 		}
 	}
-	if s.linked(a, b, settling) {
+	if s.hasStableLink(a, b, disagreementWindow) {
 		for _, way := range [2]simWay{{a, b}, {b, a}} {
 			if p := way.from.m.Peer(way.to.id); p == nil || p.Gone || !p.Up.Load() {
 				s.fail("P1: %s and %s are linked, but the first treats the second as down: %+v", way.from.id, way.to.id, p)
@@ -103,8 +104,8 @@ func (w *simCluster) watchPair(a, b *simNode) {
 	}
 }
 
-// leased reports whether a member may act as an owner in Majority mode.
-func (w *simCluster) leased(n *simNode) bool {
+// mayActAsOwner reports whether a member may act as an owner in Majority mode.
+func (w *simCluster) mayActAsOwner(n *simNode) bool {
 	return w.net.quorum > 0 && n.m.Table.HasLease(n.Now())
 }
 
@@ -112,26 +113,26 @@ func (w *simCluster) leased(n *simNode) bool {
 // otherwise. Members that were unreachable, or did not answer within a second, are exempt.
 func (w *simCluster) checkReplicated(c *simCallee, has bool, waited time.Duration, what string) {
 	s := w.net
-	for _, n := range w.ready() {
-		if n == c.node || n.has(c.uri, c.session) == has {
+	for _, n := range w.readyRouters() {
+		if n == c.node || n.listsCallee(c.uri, c.session) == has {
 			continue
 		}
 		switch {
-		case s.separate(c.node, n, c.asked, s.now):
+		case s.wereSeparated(c.node, n, c.asked, s.now):
 			continue // n may have dropped the change with all other records of that replica
-		case waited >= control.AckTimeout*98/100 && !s.linked(c.node, n, control.AckTimeout):
+		case waited >= control.AckTimeout*98/100 && !s.hasStableLink(c.node, n, control.AckTimeout):
 			if has {
 				n.unheardOf = append(n.unheardOf, c)
 			}
 			continue // the wait for an acknowledgment has timed out on a disturbed link
 		}
 		p := c.node.m.Peer(n.id)
-		s.fail("P1: session %d of %s at %s is %s, %s does not have that; after %v, separate %v, gone %v live %v sees %v", c.session, c.uri, c.node.id, what, n.id, waited, s.parts[sortedWay(c.node, n)], p != nil && p.Gone, p != nil && p.Live(), p != nil && c.node.m.ReachedByOthers(p))
+		s.fail("P1: session %d of %s at %s is %s, %s does not have that; after %v, separate %v, gone %v live %v sees %v", c.session, c.uri, c.node.id, what, n.id, waited, s.parts[orderedPair(c.node, n)], p != nil && p.Gone, p != nil && p.Live(), p != nil && c.node.m.ReachedByOthers(p))
 	}
 }
 
-// registered checks P1 and P3 at the moment of REGISTERED.
-func (w *simCluster) registered(c *simCallee, err error) {
+// judgeRegistered checks P1 and P3 at the moment of REGISTERED.
+func (w *simCluster) judgeRegistered(c *simCallee, err error) {
 	if c.node.dead {
 		return
 	}
@@ -145,7 +146,7 @@ func (w *simCluster) registered(c *simCallee, err error) {
 	}
 	w.stats.Registrations++
 	c.confirmed = s.now
-	for _, e := range c.node.view(c.uri).Entries {
+	for _, e := range c.node.calleeList(c.uri).Entries {
 		if e.Session == c.session {
 			c.stamp = e.Stamp
 		}
@@ -159,16 +160,16 @@ func (w *simCluster) registered(c *simCallee, err error) {
 	w.judge.CheckSingle(&c.record)
 	var oldest *simCallee
 	for _, o := range w.of[c.uri] {
-		if o != c && o.there() && !w.apart(c, o) && (oldest == nil || o.stamp < oldest.stamp) {
+		if o != c && o.isRegistered() && !w.mayNotHaveKnown(c, o) && (oldest == nil || o.stamp < oldest.stamp) {
 			oldest = o
 		}
 	}
 	// The sides of a split may settle on different policies. The policy of the oldest callee wins.
 	agrees := slices.ContainsFunc(w.of[c.uri], func(o *simCallee) bool {
 		// The router of c cannot know that a callee on the other side of a split has left.
-		listed := o.ended.IsZero() || o.ended.After(c.asked) || s.separateThroughout(o.node, c.node, o.ended, c.asked)
+		listed := o.ended.IsZero() || o.ended.After(c.asked) || s.wereSeparatedThroughout(o.node, c.node, o.ended, c.asked)
 		return o != c && o.stamp != 0 && o.stamp < c.stamp && o.invoke == c.invoke && listed
-	}) || slices.ContainsFunc(c.node.view(c.uri).Entries, func(e registry.Entry) bool { // an older callee that is not confirmed yet can also have set the policy
+	}) || slices.ContainsFunc(c.node.calleeList(c.uri).Entries, func(e registry.Entry) bool { // an older callee that is not confirmed yet can also have set the policy
 		return e.Stamp < c.stamp && e.Invoke == c.invoke
 	})
 	if oldest != nil && oldest.stamp < c.stamp && oldest.invoke != c.invoke && !agrees {
@@ -176,19 +177,19 @@ func (w *simCluster) registered(c *simCallee, err error) {
 	}
 }
 
-// apart reports whether the router of a newly confirmed callee, or the owner that granted it, may not have known the other callee.
-func (w *simCluster) apart(c, other *simCallee) bool {
+// mayNotHaveKnown reports whether the router of a newly confirmed callee, or the owner that granted it, may not have known the other callee.
+func (w *simCluster) mayNotHaveKnown(c, other *simCallee) bool {
 	s := w.net
 	owner := w.ownerOf(c)
-	return s.separate(other.node, c.node, c.asked, s.now) || owner != nil && s.separate(other.node, owner, c.asked, s.now)
+	return s.wereSeparated(other.node, c.node, c.asked, s.now) || owner != nil && s.wereSeparated(other.node, owner, c.asked, s.now)
 }
 
-// mayBothBeSingle is like apart, but returns false if the routers of both callees belong to a majority. A router paused during
+// mayBothBeSingle is like mayNotHaveKnown, but returns false if the routers of both callees belong to a majority. A router paused during
 // the request was lost, even if it has a lease again: by P3 one of the callees loses its registration afterwards.
 func (w *simCluster) mayBothBeSingle(c, other *simCallee) bool {
 	lost := other.node.paused || other.node.woke.After(c.asked)
-	inMajority := !lost && w.leased(other.node) && w.leased(c.node)
-	return w.apart(c, other) && !inMajority
+	inMajority := !lost && w.mayActAsOwner(other.node) && w.mayActAsOwner(c.node)
+	return w.mayNotHaveKnown(c, other) && !inMajority
 }
 
 // ownerOf returns the member that granted a registration that has just been confirmed.
@@ -230,8 +231,8 @@ func (w *simCluster) judgeRefusal(c *simCallee, err error) {
 	}
 }
 
-// revoked checks that a revoked callee of a single procedure is the younger of two, or in Majority mode the older.
-func (w *simCluster) revoked(n *simNode, k registry.RecordKey) {
+// judgeRevocation checks that a revoked callee of a single procedure is the younger of two, or in Majority mode the older.
+func (w *simCluster) judgeRevocation(n *simNode, k registry.RecordKey) {
 	for _, c := range w.of[k.URI] {
 		if c.session != k.Session || !c.ended.IsZero() {
 			continue
@@ -244,17 +245,17 @@ func (w *simCluster) revoked(n *simNode, k registry.RecordKey) {
 		w.net.note("session %d of %s at %s is revoked", c.session, c.uri, n.id)
 		stays := func(stamp uint64) bool { return stamp != e.Stamp && stamp < e.Stamp == (w.net.quorum == 0) }
 		// A paused replica learns of a decision only when it resumes.
-		decided := w.net.now.Add(-settling)
+		decided := w.net.now.Add(-disagreementWindow)
 		if n.woke.After(decided) {
 			decided = n.stopped
 		}
 		if !slices.ContainsFunc(w.of[k.URI], func(o *simCallee) bool {
 			return o != c && o.stamp != 0 && stays(o.stamp) && (o.ended.IsZero() || o.ended.After(decided))
-		}) && !slices.ContainsFunc(w.net.live(), func(o *simNode) bool { // a rival that is not confirmed yet can also have precedence
-			return slices.ContainsFunc(o.view(k.URI).Entries, func(rival registry.Entry) bool { return rival.Handle != nil && stays(rival.Stamp) })
+		}) && !slices.ContainsFunc(w.net.runningMembers(), func(o *simNode) bool { // a rival that is not confirmed yet can also have precedence
+			return slices.ContainsFunc(o.calleeList(k.URI).Entries, func(rival registry.Entry) bool { return rival.Handle != nil && stays(rival.Stamp) })
 		}) {
-			for _, o := range w.net.live() { // add all routers' lists to the trace, to explain the revocation
-				for _, e := range o.view(k.URI).Entries {
+			for _, o := range w.net.runningMembers() { // add all routers' lists to the trace, to explain the revocation
+				for _, e := range o.calleeList(k.URI).Entries {
 					w.net.note("revocation of %d: %s knows session %d stamp %d at %s", c.session, o.id, e.Session, e.Stamp, e.Member.ID)
 				}
 			}
@@ -266,8 +267,8 @@ func (w *simCluster) revoked(n *simNode, k registry.RecordKey) {
 	}
 }
 
-// unregistered checks P1 at the moment of UNREGISTERED.
-func (w *simCluster) unregistered(c *simCallee) {
+// judgeUnregistered checks P1 at the moment of UNREGISTERED.
+func (w *simCluster) judgeUnregistered(c *simCallee) {
 	if !c.node.dead {
 		w.stats.Unregistered++
 		w.checkReplicated(c, false, w.net.now.Sub(c.ended), "UNREGISTERED")
@@ -282,8 +283,8 @@ func (w *simCluster) watchDeath(n *simNode) {
 	for _, o := range s.nodes {
 		pauses[o] = o.pauses
 	}
-	s.after(routedAround+s.lateNotice, func() { w.judgeDeath(n, died, pauses, false) })
-	s.after(forgotten+s.lateNotice, func() { w.judgeDeath(n, died, pauses, true) })
+	s.after(maxRoutingToDeadRouter+s.lateNotice, func() { w.judgeDeath(n, died, pauses, false) })
+	s.after(maxListingOfDeadCallees+s.lateNotice, func() { w.judgeDeath(n, died, pauses, true) })
 }
 
 func (w *simCluster) judgeDeath(n *simNode, died time.Time, pauses map[*simNode]int, gone bool) {
@@ -292,20 +293,20 @@ func (w *simCluster) judgeDeath(n *simNode, died time.Time, pauses map[*simNode]
 		return
 	}
 	// A starved router notices late that another one is silent, and its link keeps that one listed; see the exceptions of P4.
-	latest := died.Add(forgotten + simLateNotice + s.lateNotice)
+	latest := died.Add(maxListingOfDeadCallees + simStarvedLinkTimeout + s.lateNotice)
 	starved := slices.ContainsFunc(s.nodes, func(x *simNode) bool { return x != n && x.starvedUntil.After(died) })
 	if gone && starved && s.now.Before(latest) {
 		s.at(latest, func() { w.judgeDeath(n, died, pauses, true) })
 		return
 	}
-	for _, o := range w.ready() {
+	for _, o := range w.readyRouters() {
 		if pauses[o] != o.pauses || o.slow > 0 || o.longStep.After(died) || o.born.After(died) || slices.ContainsFunc(s.nodes, func(x *simNode) bool {
-			return x != o && x != n && (!x.dead || x.died.After(died)) && s.separate(o, x, died, s.now)
+			return x != o && x != n && (!x.dead || x.died.After(died)) && s.wereSeparated(o, x, died, s.now)
 		}) {
 			continue
 		}
 		for _, what := range simProcedures {
-			for _, e := range o.view(what.uri).Entries {
+			for _, e := range o.calleeList(what.uri).Entries {
 				if e.Member.ID == n.id && (gone || e.Member.Up.Load()) {
 					s.fail("P4: %s died %v ago, %s still has its session %d for %s", n.id, s.now.Sub(died), o.id, e.Session, what.uri)
 				}
@@ -317,8 +318,8 @@ func (w *simCluster) judgeDeath(n *simNode, died time.Time, pauses map[*simNode]
 // judgeLists checks P1, P3 and P6 once the routers have had time to recover from the last fault.
 func (w *simCluster) judgeLists() {
 	s := w.net
-	ready := w.ready()
-	for _, n := range s.live() {
+	ready := w.readyRouters()
+	for _, n := range s.runningMembers() {
 		if n.m.State == control.Joining {
 			s.fail("P1: %s is still joining after quiet", n.id)
 		}
@@ -337,10 +338,10 @@ func (w *simCluster) judgeLists() {
 			s.fail("after the quiet phase, %s does not own the slots that are assigned to it", n.id)
 		}
 		for _, what := range simProcedures {
-			v := n.view(what.uri)
+			v := n.calleeList(what.uri)
 			var live []*simCallee
 			for _, c := range w.of[what.uri] {
-				if c.there() {
+				if c.isRegistered() {
 					live = append(live, c)
 				}
 			}
@@ -380,7 +381,7 @@ func (w *simCluster) judgeEnd() {
 	}
 }
 
-// failure describes a failed run, with its seed and faults.
-func (w *simCluster) failure() string {
+// describeFailure describes a failed run, with its seed and faults.
+func (w *simCluster) describeFailure() string {
 	return fmt.Sprintf("seed %d (%d members, quorum %d, faults %+v): %v", w.seed, w.size, w.net.quorum, w.faults, w.net.failed)
 }

@@ -59,13 +59,15 @@ type simLink struct {
 
 type simArrival struct{ arrived, take func() }
 
-func (s *simNet) cut(a, b *simNode) bool { return s.cuts[simWay{a, b}] > 0 || s.cuts[simWay{b, a}] > 0 }
+func (s *simNet) isCut(a, b *simNode) bool {
+	return s.cuts[simWay{a, b}] > 0 || s.cuts[simWay{b, a}] > 0
+}
 
-// impede adds to the number of faults that drop packets from one member to another. A negative number ends faults.
-func (s *simNet) impede(from, to *simNode, causes int) { s.cuts[simWay{from, to}] += causes }
+// addPacketDrops adds to the number of faults that drop packets from one member to another. A negative number ends faults.
+func (s *simNet) addPacketDrops(from, to *simNode, causes int) { s.cuts[simWay{from, to}] += causes }
 
-// refresh applies changes of the network and the processes to the links.
-func (s *simNet) refresh() {
+// updateLinks applies changes of the network and the processes to the links.
+func (s *simNet) updateLinks() {
 	for _, n := range s.nodes {
 		if n.dead {
 			continue
@@ -75,19 +77,19 @@ func (s *simNet) refresh() {
 			if l == nil || l.to != o {
 				continue
 			}
-			l.stall()
-			l.listen()
-			l.rev.listen()
+			l.updateStall()
+			l.checkForSilence()
+			l.rev.checkForSilence()
 		}
 	}
 }
 
-// impeded reports whether the messages of l are dropped. later is true if only the return path is cut, so that the sender stalls once
+// dropsMessages reports whether the messages of l are dropped. later is true if only the return path is cut, so that the sender stalls once
 // it runs out of acknowledgments.
-func (l *simLink) impeded() (impeded, later bool) {
+func (l *simLink) dropsMessages() (impeded, later bool) {
 	s := l.from.net
 	if v := l.pair.via; v != nil {
-		return v.dead || v.paused || s.cut(l.from, v) || s.cut(v, l.to), false
+		return v.dead || v.paused || s.isCut(l.from, v) || s.isCut(v, l.to), false
 	}
 	if s.cuts[simWay{l.from, l.to}] > 0 {
 		return true, false
@@ -96,9 +98,9 @@ func (l *simLink) impeded() (impeded, later bool) {
 	return back, back
 }
 
-func (l *simLink) stall() {
+func (l *simLink) updateStall() {
 	s := l.from.net
-	impeded, later := l.impeded()
+	impeded, later := l.dropsMessages()
 	if impeded == !l.since.IsZero() {
 		return
 	}
@@ -110,10 +112,10 @@ func (l *simLink) stall() {
 			l.stalled = true
 			return
 		}
-		s.after(s.between(0, time.Second), func() {
+		s.after(s.randomDuration(0, time.Second), func() {
 			if l.change == change {
 				l.stalled = true
-				l.rev.listen()
+				l.rev.checkForSilence()
 			}
 		})
 		return
@@ -124,7 +126,7 @@ func (l *simLink) stall() {
 		return
 	}
 	// TCP's next retransmission comes later after a longer outage.
-	s.after(s.between(time.Millisecond, 2*time.Millisecond+outage), func() {
+	s.after(s.randomDuration(time.Millisecond, 2*time.Millisecond+outage), func() {
 		if l.change != change {
 			return
 		}
@@ -132,25 +134,25 @@ func (l *simLink) stall() {
 		held := l.held
 		l.held = nil
 		for _, a := range held {
-			l.pass(a)
+			l.handToReceiver(a)
 		}
-		l.rev.listen()
+		l.rev.checkForSilence()
 	})
 }
 
-// listen checks whether the peer's messages arrive. If not, the member soon reports the peer as silent, and later closes the link. A
+// checkForSilence checks whether the peer's messages arrive. If not, the member soon reports the peer as silent, and later closes the link. A
 // paused member does neither, since its own pause explains the silence.
-func (l *simLink) listen() {
+func (l *simLink) checkForSilence() {
 	s, n := l.from.net, l.from
 	if l.closed || n.dead || n.links[l.to.id] != l {
 		return
 	}
-	hears := !l.rev.stalled && !l.rev.closed && !l.to.dead && (!l.to.paused || l.isPatient()) && (!l.to.isBusy() || l.to.busyMode != busyWithoutHeartbeats)
+	hears := !l.rev.stalled && !l.rev.closed && !l.to.dead && (!l.to.paused || l.toleratesStarvedPeer()) && (!l.to.isBusy() || l.to.busyMode != busyWithoutHeartbeats)
 	if fine := hears && !l.pair.isImpaired() && !l.stalled && l.since.IsZero() && l.rev.since.IsZero() && !n.paused && !l.to.paused && l.to.links[n.id] == l.rev; !fine {
 		l.good, l.rev.good = time.Time{}, time.Time{}
 	} else if l.good.IsZero() {
 		l.good, l.rev.good = s.now, s.now
-		s.joined(n, l.to)
+		s.recordReunion(n, l.to)
 	}
 	if hears {
 		l.absent = time.Time{}
@@ -160,7 +162,7 @@ func (l *simLink) listen() {
 		}
 		if l.masked {
 			deafs := l.deafs
-			n.later(s.between(0, link.HeartbeatInterval), func() {
+			n.later(s.randomDuration(0, link.HeartbeatInterval), func() {
 				if l.deafs == deafs && n.links[l.to.id] == l && l.masked {
 					l.masked = false
 					n.step(func(m *control.Machine) { m.SetLinkSilent(l.to.id, false) })
@@ -183,9 +185,9 @@ func (l *simLink) listen() {
 	l.deaf = s.now
 	l.deafs++
 	deafs := l.deafs
-	heard := s.now.Add(-s.between(0, link.HeartbeatInterval))
+	heard := s.now.Add(-s.randomDuration(0, link.HeartbeatInterval))
 	check := func(after time.Duration, f func()) {
-		s.at(maxTime(s.now, heard.Add(after+s.between(0, link.HeartbeatInterval/2))), func() {
+		s.at(maxTime(s.now, heard.Add(after+s.randomDuration(0, link.HeartbeatInterval/2))), func() {
 			if l.deafs == deafs && !n.paused {
 				n.input(func() {
 					if n.links[l.to.id] == l && l.deafs == deafs {
@@ -201,10 +203,10 @@ func (l *simLink) listen() {
 	})
 	check(l.breakAfter(), func() {
 		s.note("%s gives up the link to %s: silent", n.id, l.to.id)
-		if s.unreachable(n, l.to) || !s.cut(n, l.to) {
-			s.part(n, l.to, heard)
+		if s.unreachable(n, l.to) || !s.isCut(n, l.to) {
+			s.recordSeparation(n, l.to, heard)
 		}
-		l.giveUp()
+		l.closeOwnSide()
 	})
 }
 
@@ -223,20 +225,20 @@ func maxTime(a, b time.Time) time.Time {
 	return b
 }
 
-// giveUp closes this side of the link. The peer notices that if the network delivers packets.
-func (l *simLink) giveUp() {
+// closeOwnSide closes this side of the link. The peer notices that if the network delivers packets.
+func (l *simLink) closeOwnSide() {
 	l.closed = true
 	l.from.unlink(l)
-	if impeded, _ := l.impeded(); !impeded && !l.stalled {
-		l.rev.noticeAt(l.from.net.now.Add(l.pair.slow + l.from.net.between(0, l.pair.slow)))
+	if impeded, _ := l.dropsMessages(); !impeded && !l.stalled {
+		l.rev.noticeAt(l.from.net.now.Add(l.pair.slow + l.from.net.randomDuration(0, l.pair.slow)))
 	}
-	l.rev.listen()
+	l.rev.checkForSilence()
 }
 
 // noticeAt lets a member notice that its link was closed by the other side.
 func (l *simLink) noticeAt(t time.Time) {
 	l.from.net.at(t, func() {
-		l.from.take(simInput{broken: true, do: func() { l.from.unlink(l) }})
+		l.from.handleInput(simInput{broken: true, do: func() { l.from.unlink(l) }})
 	})
 }
 
@@ -253,9 +255,9 @@ func (n *simNode) unlink(l *simLink) {
 	delete(n.links, l.to.id)
 	n.unlinked = n.net.now
 	if n.net.unreachable(n, l.to) {
-		n.net.part(n, l.to, n.net.now)
+		n.net.recordSeparation(n, l.to, n.net.now)
 	}
-	n.net.after(control.GoneAfter*9/10, func() { n.net.abandoned(l.to) })
+	n.net.after(control.GoneAfter*9/10, func() { n.net.checkIsolation(l.to) })
 	n.core.LinkDown(l.to.id, l)
 	if n.id < l.to.id {
 		n.dial(l.to, 3*time.Millisecond)
@@ -271,13 +273,13 @@ func (n *simNode) dial(to *simNode, pause time.Duration) {
 	n.dialing[to.id] = true
 	var try func(pause time.Duration)
 	try = func(pause time.Duration) {
-		n.later(pause/2+s.between(0, pause), func() {
+		n.later(pause/2+s.randomDuration(0, pause), func() {
 			if !n.knows[to] || to.dead || n.links[to.id] != nil {
 				n.dialing[to.id] = false
 				return
 			}
-			switch via := n.relay(to); {
-			case !s.cut(n, to) && !to.paused:
+			switch via := n.findRelay(to); {
+			case !s.isCut(n, to) && !to.paused:
 				s.connect(n, to, nil)
 				n.dialing[to.id] = false
 			case via != nil && pause > 200*time.Millisecond:
@@ -291,14 +293,14 @@ func (n *simNode) dial(to *simNode, pause time.Duration) {
 	try(pause)
 }
 
-// relay returns a member that can relay between two members without a direct path, or nil.
-func (n *simNode) relay(to *simNode) *simNode {
+// findRelay returns a member that can relay between two members without a direct path, or nil.
+func (n *simNode) findRelay(to *simNode) *simNode {
 	s := n.net
-	if to.paused || !s.cut(n, to) {
+	if to.paused || !s.isCut(n, to) {
 		return nil
 	}
 	for _, v := range s.nodes {
-		if v != n && v != to && !v.dead && !v.paused && !s.cut(n, v) && !s.cut(v, to) && n.links[v.id] != nil && v.links[to.id] != nil {
+		if v != n && v != to && !v.dead && !v.paused && !s.isCut(n, v) && !s.isCut(v, to) && n.links[v.id] != nil && v.links[to.id] != nil {
 			return v
 		}
 	}
@@ -307,9 +309,9 @@ func (n *simNode) relay(to *simNode) *simNode {
 
 // connect brings a link up, first at b, which is the dialed side.
 func (s *simNet) connect(a, b, via *simNode) {
-	pair := &simPair{slow: s.between(50*time.Microsecond, 3*time.Millisecond), via: via, begun: s.now}
+	pair := &simPair{slow: s.randomDuration(50*time.Microsecond, 3*time.Millisecond), via: via, begun: s.now}
 	if via != nil {
-		pair.slow += s.between(50*time.Microsecond, 3*time.Millisecond)
+		pair.slow += s.randomDuration(50*time.Microsecond, 3*time.Millisecond)
 	}
 	there := s.now.Add(pair.slow)
 	here := there.Add(pair.slow)
@@ -318,30 +320,30 @@ func (s *simNet) connect(a, b, via *simNode) {
 	lb := &simLink{from: b, to: a, pair: pair, control: fresh, frames: fresh}
 	la.rev, lb.rev = lb, la
 	pair.sides = [2]*simLink{la, lb}
-	s.at(there, func() { b.input(func() { b.use(lb) }) })
-	s.at(here, func() { a.input(func() { a.use(la) }) })
+	s.at(there, func() { b.input(func() { b.useLink(lb) }) })
+	s.at(here, func() { a.input(func() { a.useLink(la) }) })
 	if via != nil {
-		s.direct(la)
+		s.replaceRelayedLink(la)
 	}
 }
 
-// direct replaces a relayed link by a direct one some time after that has become possible.
-func (s *simNet) direct(l *simLink) {
-	s.after(s.between(200*time.Millisecond, 2*time.Second), func() {
+// replaceRelayedLink replaces a relayed link by a direct one some time after that has become possible.
+func (s *simNet) replaceRelayedLink(l *simLink) {
+	s.after(s.randomDuration(200*time.Millisecond, 2*time.Second), func() {
 		switch {
 		case l.from.dead || l.from.links[l.to.id] != l:
-		case s.cut(l.from, l.to) || l.to.paused || l.from.paused:
-			s.direct(l)
+		case s.isCut(l.from, l.to) || l.to.paused || l.from.paused:
+			s.replaceRelayedLink(l)
 		default:
-			l.from.input(func() { l.giveUp() })
+			l.from.input(func() { l.closeOwnSide() })
 		}
 	})
 }
 
-// use makes l the member's current link to the peer.
-func (n *simNode) use(l *simLink) {
+// useLink makes l the member's current link to the peer.
+func (n *simNode) useLink(l *simLink) {
 	if old := n.links[l.to.id]; old != nil {
-		old.giveUp() // the peer noticed first that the old link broke
+		old.closeOwnSide() // the peer noticed first that the old link broke
 	}
 	n.net.note("%s has a link to %s, via %v", n.id, l.to.id, l.pair.via != nil)
 	n.links[l.to.id] = l
@@ -350,26 +352,26 @@ func (n *simNode) use(l *simLink) {
 	if l.to.dead || l.rev.closed || !l.pair.broken.IsZero() { // the link may have broken before this side began to use it
 		l.noticeAt(maxTime(l.pair.broken, n.net.now.Add(l.pair.slow)))
 	}
-	l.stall()
-	l.listen()
+	l.updateStall()
+	l.checkForSilence()
 }
 
-// echoes updates the time at which each peer last confirmed the member's heartbeat. A confirmation comes with the peer's next
-// heartbeat.
-func (n *simNode) echoes() {
+// updateHeartbeatConfirmations updates the time at which each peer last confirmed the member's heartbeat. A confirmation comes with the
+// peer's next heartbeat.
+func (n *simNode) updateHeartbeatConfirmations() {
 	if n.paused || n.isBusy() && n.busyMode != busyWithHeartbeats {
 		return
 	}
 	for _, o := range n.net.nodes {
 		l := n.links[o.id]
-		if l != nil && l.to == o && l.carriesBeats() {
-			l.beat()
+		if l != nil && l.to == o && l.simulatesHeartbeats() {
+			l.sendHeartbeat()
 			continue
 		}
 		if l == nil || l.to != o || l.stalled || l.rev.stalled || !l.since.IsZero() || o.dead || o.paused || o.links[n.id] != l.rev {
 			continue
 		}
-		age := n.net.between(link.HeartbeatInterval, 2*link.HeartbeatInterval)
+		age := n.net.randomDuration(link.HeartbeatInterval, 2*link.HeartbeatInterval)
 		if !l.good.IsZero() && n.net.now.Sub(l.good) > age {
 			l.member.LastConfirmed.Store(max(l.member.LastConfirmed.Load(), registry.MonotonicNanos(n.Now().Add(-age))))
 		}
@@ -383,9 +385,9 @@ func (s *simNet) sever(a, b *simNode) bool {
 		return false
 	}
 	s.note("sever %s %s", a.id, b.id)
-	l.pair.broken = s.now.Add(s.between(0, 2*time.Millisecond))
+	l.pair.broken = s.now.Add(s.randomDuration(0, 2*time.Millisecond))
 	for _, side := range l.pair.sides {
-		side.noticeAt(l.pair.broken.Add(s.between(0, 5*time.Millisecond)))
+		side.noticeAt(l.pair.broken.Add(s.randomDuration(0, 5*time.Millisecond)))
 	}
 	return true
 }
@@ -400,7 +402,7 @@ func (l *simLink) deliver(c *simConnection, size int, arrived, take func()) {
 	if c.stopped {
 		return
 	}
-	latency := l.pair.delay + l.pair.slow + s.between(0, l.pair.slow)
+	latency := l.pair.delay + l.pair.slow + s.randomDuration(0, l.pair.slow)
 	c.arrives = maxTime(c.arrives, s.now.Add(latency)).Add(time.Duration(size) * l.pair.perByte)
 	s.at(c.arrives, func() {
 		a := simArrival{arrived, take}
@@ -408,12 +410,12 @@ func (l *simLink) deliver(c *simConnection, size int, arrived, take func()) {
 			l.held = append(l.held, a)
 			return
 		}
-		l.pass(a)
+		l.handToReceiver(a)
 	})
 }
 
-// pass hands an arrived message to the receiving process, which ignores it if the link is no longer in use.
-func (l *simLink) pass(a simArrival) {
+// handToReceiver hands an arrived message to the receiving process, which ignores it if the link is no longer in use.
+func (l *simLink) handToReceiver(a simArrival) {
 	if !l.pair.broken.IsZero() && !l.from.net.now.Before(l.pair.broken) {
 		return
 	}
@@ -425,7 +427,7 @@ func (l *simLink) pass(a simArrival) {
 	if call {
 		l.calls++
 	}
-	l.to.take(simInput{call: call, free: free, do: func() {
+	l.to.handleInput(simInput{call: call, free: free, do: func() {
 		if call {
 			l.calls--
 		}
@@ -480,7 +482,7 @@ func (l *simLink) Send(f *wire.Frame) bool {
 			s.fail("parsing a frame: %v", err)
 			return
 		}
-		s.bubble.sync()
+		s.bubble.advanceClock()
 		if s.arriving != nil {
 			s.arriving(l, &f)
 		}
@@ -494,8 +496,8 @@ func (l *simLink) Full() bool { return false }
 
 func (l *simLink) WaitRoom(context.Context) error { return nil }
 
-// disturbed restarts the period for which the links of a member count as good.
-func (s *simNet) disturbed(n *simNode) {
+// recordDisturbance restarts the period for which the links of a member count as good.
+func (s *simNet) recordDisturbance(n *simNode) {
 	for _, o := range s.nodes {
 		if l := n.links[o.id]; l != nil && !l.good.IsZero() {
 			l.good, l.rev.good = s.now, s.now
@@ -503,8 +505,8 @@ func (s *simNet) disturbed(n *simNode) {
 	}
 }
 
-// linked reports whether two members have used the same link without a disturbance for at least d.
-func (s *simNet) linked(a, b *simNode, d time.Duration) bool {
+// hasStableLink reports whether two members have used the same link without a disturbance for at least d.
+func (s *simNet) hasStableLink(a, b *simNode, d time.Duration) bool {
 	l := a.links[b.id]
 	return l != nil && l.to == b && b.links[a.id] == l.rev && !a.paused && !b.paused && a.slow == 0 && b.slow == 0 && !a.isBusy() && !b.isBusy() &&
 		!l.good.IsZero() && !l.rev.good.IsZero() && s.now.Sub(l.good) >= d && s.now.Sub(l.rev.good) >= d
@@ -516,7 +518,7 @@ func (n *simNode) hasKeptLink(other *simNode, since time.Time) bool {
 	return l != nil && l.to == other && other.links[n.id] == l.rev && l.pair.begun.Before(since)
 }
 
-// live returns the running members, in the order of their start.
-func (s *simNet) live() []*simNode {
+// runningMembers returns the running members, in the order of their start.
+func (s *simNet) runningMembers() []*simNode {
 	return slices.DeleteFunc(slices.Clone(s.nodes), func(n *simNode) bool { return n.dead })
 }

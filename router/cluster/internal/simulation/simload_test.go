@@ -62,8 +62,8 @@ func (p *simProcedure) key() registry.ProcedureKey {
 	return registry.ProcedureKey{Realm: "realm1", Match: p.match, URI: p.uri}
 }
 
-// someURI returns a URI that calls the procedure.
-func (p *simProcedure) someURI(s *simNet) string {
+// randomURI returns a URI that calls the procedure.
+func (p *simProcedure) randomURI(s *simNet) string {
 	switch p.match {
 	case registry.Prefix:
 		return fmt.Sprint(p.uri, "n", s.random.IntN(3))
@@ -104,12 +104,12 @@ func simDeclarations() map[registry.ProcedureKey]registry.Declaration {
 
 func oneOf[T any](s *simNet, from []T) T { return from[s.random.IntN(len(from))] }
 
-// focused is a simOption that puts the load on four procedures, whose callees leave about as fast as they come.
-func focused(w *simCluster) {
+// withFocusedLoad is a simOption that puts the load on four procedures, whose callees leave about as fast as they come.
+func withFocusedLoad(w *simCluster) {
 	s := w.net
 	w.policies = []*simProcedure{oneOf(s, simPolicies), oneOf(s, simPolicies)}
 	w.features = []*simProcedure{oneOf(s, simFeatures), oneOf(s, simFeatures)}
-	w.endEvery = s.between(20*time.Millisecond, 45*time.Millisecond)
+	w.endEvery = s.randomDuration(20*time.Millisecond, 45*time.Millisecond)
 	w.backlog = w.backlog && slices.Contains(w.features, simQueued)
 	w.stallOnceIn = 300
 	switch s.random.IntN(4) {
@@ -122,14 +122,14 @@ func focused(w *simCluster) {
 
 // startLoad makes clients register, call and leave until the end of the fault phase.
 func (w *simCluster) startLoad() {
-	w.every(8*time.Millisecond, w.end, func() { w.someCalls(w.policies) })
-	w.every(60*time.Millisecond, w.end, w.someBurst)
-	w.every(40*time.Millisecond, w.end, func() { w.someRegistration(w.policies) })
-	w.every(80*time.Millisecond, w.end, func() { w.someRegistration(w.features) })
-	w.every(w.endEvery, w.end, w.someEnd)
-	w.every(500*time.Millisecond, w.end, w.someCallerLeaves)
+	w.repeatRandomly(8*time.Millisecond, w.end, func() { w.callRandomProcedure(w.policies) })
+	w.repeatRandomly(60*time.Millisecond, w.end, w.sendRandomBurst)
+	w.repeatRandomly(40*time.Millisecond, w.end, func() { w.registerRandomProcedure(w.policies) })
+	w.repeatRandomly(80*time.Millisecond, w.end, func() { w.registerRandomProcedure(w.features) })
+	w.repeatRandomly(w.endEvery, w.end, w.endRandomCallee)
+	w.repeatRandomly(500*time.Millisecond, w.end, w.closeRandomCaller)
 	if w.backlog {
-		w.net.after(w.net.between(time.Second, 5*time.Second), w.flood)
+		w.net.after(w.net.randomDuration(time.Second, 5*time.Second), w.flood)
 	}
 }
 
@@ -144,37 +144,37 @@ func (w *simCluster) sessionsAt(n *simNode, keep func(*simSession) bool) []*simS
 	return found
 }
 
-// someRegistration registers a random procedure, in a new session or in a session that already has registrations.
-func (w *simCluster) someRegistration(procedures []*simProcedure) {
-	n := w.idle()
+// registerRandomProcedure registers a random procedure, in a new session or in a session that already has registrations.
+func (w *simCluster) registerRandomProcedure(procedures []*simProcedure) {
+	n := w.randomIdleRouter()
 	if n == nil {
 		return
 	}
 	p := oneOf(w.net, procedures)
 	others := w.sessionsAt(n, func(s *simSession) bool {
 		hasIt := slices.ContainsFunc(s.callees, func(c *simCallee) bool { return c.procedure == p })
-		return !s.caller && !hasIt && slices.ContainsFunc(s.callees, (*simCallee).there)
+		return !s.caller && !hasIt && slices.ContainsFunc(s.callees, (*simCallee).isRegistered)
 	})
-	if len(others) > 0 && w.net.chance(2) {
+	if len(others) > 0 && w.net.oneIn(2) {
 		oneOf(w.net, others).register(p)
 		return
 	}
 	s := w.openSession(n)
 	c := s.register(p)
 	// If memory is tight, a callee makes no calls: a session that is blocked on memory could not answer its invocations.
-	if !w.tight && w.net.chance(8) {
+	if !w.tight && w.net.oneIn(8) {
 		call := s.newCall(p) // the session calls its own procedure without waiting for REGISTERED
 		call.follows = c
 		call.send()
 	}
 }
 
-// someEnd closes the session of a random callee, or unregisters the callee.
-func (w *simCluster) someEnd() {
+// endRandomCallee closes the session of a random callee, or unregisters the callee.
+func (w *simCluster) endRandomCallee() {
 	var live []*simCallee
 	for _, c := range w.callees {
 		runs := !c.node.dead && !c.node.paused && !c.node.isBusy()
-		if runs && c.ended.IsZero() && !c.leaving && !c.client.leaving && (c.given != 0 || w.net.chance(4)) {
+		if runs && c.ended.IsZero() && !c.leaving && !c.client.leaving && (c.given != 0 || w.net.oneIn(4)) {
 			live = append(live, c)
 		}
 	}
@@ -186,7 +186,7 @@ func (w *simCluster) someEnd() {
 	if c.client.caller && (c.client.inbox.Waiting() > 0 || len(c.client.conn.unread) > 0) {
 		return
 	}
-	if c.given == 0 || c.client.caller || w.net.chance(2) {
+	if c.given == 0 || c.client.caller || w.net.oneIn(2) {
 		c.client.close()
 		return
 	}
@@ -196,8 +196,8 @@ func (w *simCluster) someEnd() {
 // maxCallers limits the callers at a router. The limit is reached when callers are blocked on memory.
 const maxCallers = 8
 
-// someCaller returns one of about three callers at a router whose reader is not blocked, or nil.
-func (w *simCluster) someCaller(n *simNode) *simSession {
+// randomCaller returns one of about three callers at a router whose reader is not blocked, or nil.
+func (w *simCluster) randomCaller(n *simNode) *simSession {
 	callers := w.sessionsAt(n, func(s *simSession) bool { return len(s.callees) == 0 })
 	mayOpen := len(callers) < maxCallers
 	free := slices.DeleteFunc(callers, func(s *simSession) bool { return s.conn.reading })
@@ -210,41 +210,41 @@ func (w *simCluster) someCaller(n *simNode) *simSession {
 	return oneOf(w.net, free)
 }
 
-// someCalls calls a procedure up to three times.
-func (w *simCluster) someCalls(procedures []*simProcedure) {
-	n := w.pick()
+// callRandomProcedure calls a procedure up to three times.
+func (w *simCluster) callRandomProcedure(procedures []*simProcedure) {
+	n := w.randomReadyRouter()
 	if n == nil {
 		return
 	}
 	p := oneOf(w.net, procedures)
 	for range 1 + w.net.random.IntN(3) {
-		s := w.someCaller(n)
+		s := w.randomCaller(n)
 		if s != nil {
 			s.call(p)
 		}
 	}
 }
 
-// someBurst makes one caller call quickly: one procedure, or all procedures of one callee.
-func (w *simCluster) someBurst() {
-	n := w.pick()
+// sendRandomBurst makes one caller call quickly: one procedure, or all procedures of one callee.
+func (w *simCluster) sendRandomBurst() {
+	n := w.randomReadyRouter()
 	if n == nil {
 		return
 	}
 	targets := []*simProcedure{oneOf(w.net, w.features)}
-	if len(w.callees) > 0 && w.net.chance(2) {
+	if len(w.callees) > 0 && w.net.oneIn(2) {
 		targets = nil
 		for _, c := range oneOf(w.net, w.callees).client.callees {
 			targets = append(targets, c.procedure)
 		}
 	}
-	s := w.someCaller(n)
+	s := w.randomCaller(n)
 	if s == nil {
 		return
 	}
 	var at time.Duration
 	for range 3 + w.net.random.IntN(10) {
-		at += w.net.between(0, 2*time.Millisecond)
+		at += w.net.randomDuration(0, 2*time.Millisecond)
 		w.net.after(at, func() {
 			if !s.leaving && !n.dead {
 				s.call(oneOf(w.net, targets))
@@ -255,20 +255,20 @@ func (w *simCluster) someBurst() {
 
 // flood calls a procedure from all routers faster than its callee answers.
 func (w *simCluster) flood() {
-	w.every(5*time.Millisecond, w.net.now.Add(600*time.Millisecond), func() {
-		n := w.pick()
+	w.repeatRandomly(5*time.Millisecond, w.net.now.Add(600*time.Millisecond), func() {
+		n := w.randomReadyRouter()
 		if n == nil {
 			return
 		}
-		s := w.someCaller(n)
+		s := w.randomCaller(n)
 		if s != nil {
 			s.newCall(simQueued).send()
 		}
 	})
 }
 
-func (w *simCluster) someCallerLeaves() {
-	n := w.idle()
+func (w *simCluster) closeRandomCaller() {
+	n := w.randomIdleRouter()
 	if n == nil {
 		return
 	}
@@ -290,7 +290,7 @@ func (w *simCluster) callDuringChange(n *simNode, changed *registry.Procedure) {
 	for _, waiting := range slices.Backward(w.calls) {
 		s := waiting.client
 		idle := len(s.callees) == 0 && !s.leaving && !s.conn.reading && len(s.conn.unread) == 0
-		if waiting.node == n && waiting.procedure.uri == changed.Key.URI && waiting.waited && !waiting.givenUp() && idle {
+		if waiting.node == n && waiting.procedure.uri == changed.Key.URI && waiting.waited && !waiting.isOverForCaller() && idle {
 			s.newCall(waiting.procedure).send()
 			s.conn.readNow()
 			return

@@ -102,12 +102,12 @@ func (s *simNet) at(t time.Time, f func()) {
 
 func (s *simNet) after(d time.Duration, f func()) { s.at(s.now.Add(d), f) }
 
-func (s *simNet) between(a, b time.Duration) time.Duration {
+func (s *simNet) randomDuration(a, b time.Duration) time.Duration {
 	return a + time.Duration(s.random.Int64N(int64(b-a)))
 }
 
-// chance returns true with a probability of 1/n.
-func (s *simNet) chance(n int) bool { return s.random.IntN(n) == 0 }
+// oneIn returns true with a probability of 1/n.
+func (s *simNet) oneIn(n int) bool { return s.random.IntN(n) == 0 }
 
 // run processes events up to the given time, or up to the first failure.
 func (s *simNet) run(until time.Time) {

@@ -119,9 +119,9 @@ func (n *simNode) later(d time.Duration, f func()) {
 }
 
 // input runs f as soon as the member's process can handle it.
-func (n *simNode) input(f func()) { n.take(simInput{do: f}) }
+func (n *simNode) input(f func()) { n.handleInput(simInput{do: f}) }
 
-func (n *simNode) take(in simInput) {
+func (n *simNode) handleInput(in simInput) {
 	if in.number == 0 {
 		n.inputs++
 		in.number = n.inputs
@@ -135,7 +135,7 @@ func (n *simNode) take(in simInput) {
 	case n.slow > 0 || n.busy.After(n.net.now):
 		at := n.net.now
 		if n.slow > 0 {
-			at = at.Add(n.net.between(0, n.slow))
+			at = at.Add(n.net.randomDuration(0, n.slow))
 		}
 		if at.Before(n.busy) {
 			at = n.busy
@@ -166,18 +166,18 @@ const (
 
 func (n *simNode) isBusy() bool { return n.longStep.After(n.net.now) }
 
-// work keeps the member's state machine busy for d.
-func (n *simNode) work(d time.Duration, how simBusyMode) {
+// keepBusy keeps the member's state machine busy for d.
+func (n *simNode) keepBusy(d time.Duration, how simBusyMode) {
 	if n.dead || n.paused || n.slow > 0 || n.busy.After(n.net.now) {
 		return
 	}
 	n.net.note("%s is busy for %v, its heartbeats: %d", n.id, d, how)
 	n.longStep, n.busyMode = n.net.now.Add(d), how
 	n.busy = n.longStep
-	n.net.refresh()
+	n.net.updateLinks()
 	n.net.at(n.longStep, func() {
-		n.net.disturbed(n)
-		n.net.refresh()
+		n.net.recordDisturbance(n)
+		n.net.updateLinks()
 	})
 }
 
@@ -187,8 +187,8 @@ func (n *simNode) pause() {
 	n.paused, n.stopped, n.longStep = true, n.net.now, time.Time{}
 	n.pauses++
 	n.inbox, n.planned = append(n.inbox, n.planned...), nil
-	n.net.refresh()
-	n.net.parted()
+	n.net.updateLinks()
+	n.net.declareUnreachableDead()
 	n.net.gossipDeath(n, n.pauses, 1200*time.Millisecond, 1900*time.Millisecond)
 }
 
@@ -203,25 +203,25 @@ func (n *simNode) wake() {
 	timers, inbox := n.timers, n.inbox
 	n.timers, n.inbox = nil, nil
 	slices.SortFunc(inbox, func(a, b simInput) int { return cmp.Compare(a.number, b.number) }) // restore the order of arrival
-	if n.net.chance(2) {
-		inbox = first(inbox, func(in simInput) bool { return !in.call && !in.broken })
+	if n.net.oneIn(2) {
+		inbox = moveToFront(inbox, func(in simInput) bool { return !in.call && !in.broken })
 	}
-	if n.net.chance(2) {
-		inbox = first(inbox, func(in simInput) bool { return in.broken })
+	if n.net.oneIn(2) {
+		inbox = moveToFront(inbox, func(in simInput) bool { return in.broken })
 	}
 	n.busy = n.net.now
 	for _, f := range timers {
-		n.soon(simInput{do: f})
+		n.queueInput(simInput{do: f})
 	}
 	for _, in := range inbox {
-		n.soon(in)
+		n.queueInput(in)
 	}
-	n.net.refresh()
+	n.net.updateLinks()
 	n.net.rejoin(20*time.Millisecond, 800*time.Millisecond)
 }
 
-// first returns the inputs, reordered so that those selected by the predicate come first.
-func first(inputs []simInput, which func(simInput) bool) []simInput {
+// moveToFront returns the inputs, reordered so that those selected by the predicate come first.
+func moveToFront(inputs []simInput, which func(simInput) bool) []simInput {
 	var these, others []simInput
 	for _, in := range inputs {
 		if which(in) {
@@ -233,10 +233,10 @@ func first(inputs []simInput, which func(simInput) bool) []simInput {
 	return append(these, others...)
 }
 
-// soon schedules an input behind all earlier ones.
-func (n *simNode) soon(in simInput) {
-	n.busy = n.busy.Add(n.net.between(1, 50*time.Microsecond))
-	n.take(in)
+// queueInput schedules an input behind all earlier ones.
+func (n *simNode) queueInput(in simInput) {
+	n.busy = n.busy.Add(n.net.randomDuration(1, 50*time.Microsecond))
+	n.handleInput(in)
 }
 
 // start starts a member of a replica, under a name that was not used before.
@@ -256,8 +256,8 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 		n.ownLinkTimeout = s.drawLinkTimeout()
 	}
 	if s.skew > 0 {
-		n.skew = s.between(-s.skew, s.skew)
-		n.drift = s.between(-5*time.Millisecond, 5*time.Millisecond)
+		n.skew = s.randomDuration(-s.skew, s.skew)
+		n.drift = s.randomDuration(-5*time.Millisecond, 5*time.Millisecond)
 	}
 	pending := func(f func(cluster.Callee, cluster.Caller)) {
 		for _, c := range slices.Clone(n.pending) {
@@ -302,11 +302,11 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 		n.step((*control.Machine).Tick)
 		n.later(s.tickEvery, tick)
 	}
-	n.later(s.between(0, s.tickEvery), tick)
+	n.later(s.randomDuration(0, s.tickEvery), tick)
 	var beat func()
 	beat = func() {
 		if !n.dead {
-			n.echoes()
+			n.updateHeartbeatConfirmations()
 			s.after(link.HeartbeatInterval/4, beat)
 		}
 	}
@@ -328,13 +328,13 @@ func (s *simNet) crash(n *simNode, silent bool) {
 		if l == nil || l.to != n {
 			continue
 		}
-		l.pair.broken = s.now.Add(s.between(0, 2*time.Millisecond))
-		if !silent && !s.cut(n, other) {
-			l.noticeAt(l.pair.broken.Add(s.between(0, time.Millisecond)))
+		l.pair.broken = s.now.Add(s.randomDuration(0, 2*time.Millisecond))
+		if !silent && !s.isCut(n, other) {
+			l.noticeAt(l.pair.broken.Add(s.randomDuration(0, time.Millisecond)))
 		}
 	}
-	s.refresh()
-	s.parted()
+	s.updateLinks()
+	s.declareUnreachableDead()
 	if n.gentle {
 		s.gossipDeath(n, n.pauses, 0, 300*time.Millisecond)
 	} else {
@@ -353,15 +353,15 @@ func (n *simNode) onFrame(from *simLink, f *wire.Frame) {
 
 func (n *simNode) step(f func(*control.Machine)) { n.core.Step(f) }
 
-// admit passes the requests that are due to the machine.
-func (n *simNode) admit() {
-	n.submitted()
+// processRequests passes the requests that are due to the machine.
+func (n *simNode) processRequests() {
+	n.takeSubmitSignal()
 	for n.core.Admit() {
 	}
 }
 
-// submitted consumes the signal that requests are waiting, and reports whether it was set.
-func (n *simNode) submitted() bool {
+// takeSubmitSignal consumes the signal that requests are waiting, and reports whether it was set.
+func (n *simNode) takeSubmitSignal() bool {
 	select {
 	case <-n.core.Submitted():
 		return true
@@ -371,7 +371,7 @@ func (n *simNode) submitted() bool {
 }
 
 // Go implements core.Driver.
-func (n *simNode) Go(f func()) { n.later(n.net.between(0, 5*time.Millisecond), f) }
+func (n *simNode) Go(f func()) { n.later(n.net.randomDuration(0, 5*time.Millisecond), f) }
 
 // Output implements core.Driver.
 func (n *simNode) Output(out control.Output) {
@@ -379,7 +379,7 @@ func (n *simNode) Output(out control.Output) {
 	n.revocations = append(n.revocations, out.Revoked...)
 	for _, e := range out.MetaEvents {
 		if e.Announcement != nil {
-			n.later(n.net.between(0, time.Millisecond), e.Announcement.Published)
+			n.later(n.net.randomDuration(0, time.Millisecond), e.Announcement.Published)
 		}
 	}
 }
@@ -394,9 +394,9 @@ func (n *simNode) AfterStep(control.Output) {
 	if n.m.Own.Flushed < n.m.Own.Version && n.m.BatchOpen() {
 		n.net.heldRecords++
 	}
-	if n.submitted() {
+	if n.takeSubmitSignal() {
 		n.net.gathered++
-		n.later(0, n.admit)
+		n.later(0, n.processRequests)
 	}
 	if n.net.checksElection {
 		n.checkElection()
@@ -405,7 +405,7 @@ func (n *simNode) AfterStep(control.Output) {
 		f()
 	}
 	for _, k := range revocations {
-		n.later(n.net.between(0, time.Millisecond), func() { n.revoked(k) })
+		n.later(n.net.randomDuration(0, time.Millisecond), func() { n.revoked(k) })
 	}
 }
 
@@ -433,20 +433,20 @@ func (n *simNode) encode(m control.Message) []byte {
 	return encoded
 }
 
-// view returns this member's callee list of a procedure.
-func (n *simNode) view(uri string) *registry.CalleeList {
+// calleeList returns this member's callee list of a procedure.
+func (n *simNode) calleeList(uri string) *registry.CalleeList {
 	if p, ok := n.m.Table.Procedures.Get(simID(uri)); ok {
 		return p.Callees()
 	}
 	return registry.NoCallees
 }
 
-func (n *simNode) has(uri string, session wamp.ID) bool {
-	return slices.ContainsFunc(n.view(uri).Entries, func(e registry.Entry) bool { return e.Session == session })
+func (n *simNode) listsCallee(uri string, session wamp.ID) bool {
+	return slices.ContainsFunc(n.calleeList(uri).Entries, func(e registry.Entry) bool { return e.Session == session })
 }
 
-// settle forgets a call that was delivered here. It reports false if the call is not pending.
-func (n *simNode) settle(caller cluster.Caller) bool {
+// removePendingCall forgets a call that was delivered here. It reports false if the call is not pending.
+func (n *simNode) removePendingCall(caller cluster.Caller) bool {
 	before := len(n.pending)
 	n.pending = slices.DeleteFunc(n.pending, func(p simPending) bool { return p.caller == caller })
 	return len(n.pending) < before

@@ -12,7 +12,7 @@ import (
 
 // simOutliers is the declared outlier detection. An ejection lasts longer than a cluster needs to settle, and ends within the quiet
 // phase after the faults.
-var simOutliers = registry.OutlierDetection{Failures: 2, Base: 3 * settling / 2, Most: 3 * settling}
+var simOutliers = registry.OutlierDetection{Failures: 2, Base: 3 * disagreementWindow / 2, Most: 3 * disagreementWindow}
 
 // simEjection is a period in which a callee is ejected. The field to is zero until the callee's replica ends the ejection.
 type simEjection struct{ from, to time.Time }
@@ -30,8 +30,8 @@ func withOutliers(w *simCluster) {
 	}
 }
 
-// fails reports whether the callee fails a call now. Every third callee fails all calls for one second.
-func (c *simCallee) fails() bool {
+// failsCallNow reports whether the callee fails a call now. Every third callee fails all calls for one second.
+func (c *simCallee) failsCallNow() bool {
 	age := c.w.net.now.Sub(c.asked)
 	return c.w.outliers && c.session%3 == 0 && age > 200*time.Millisecond && age < 1200*time.Millisecond && c.w.net.now.Before(c.w.end)
 }
@@ -59,7 +59,7 @@ func (w *simCluster) eject(n *simNode, callee *registry.Record, until time.Time)
 // ejectedBetween reports whether a member may have considered the callee ejected between two times.
 func (c *simCallee) ejectedBetween(from, to time.Time) bool {
 	return slices.ContainsFunc(c.ejections, func(e simEjection) bool {
-		return !e.from.After(to) && (e.to.IsZero() || e.to.Add(settling).After(from))
+		return !e.from.After(to) && (e.to.IsZero() || e.to.Add(disagreementWindow).After(from))
 	})
 }
 
@@ -70,27 +70,27 @@ func (w *simCluster) judgeEjected(c *simCallee, call *simCall) {
 		return
 	}
 	last := c.ejections[len(c.ejections)-1]
-	if known := last.from.Add(settling); !last.to.IsZero() || call.begun.Before(known) || !w.settled(c.node) {
+	if known := last.from.Add(disagreementWindow); !last.to.IsZero() || call.begun.Before(known) || !w.hasStableLinks(c.node) {
 		return
 	}
 	for _, o := range w.of[c.uri] {
-		if o != c && o.there() && o.confirmed.Before(call.begun.Add(-settling)) && !o.ejectedBetween(call.begun, s.now) &&
-			len(o.busy) == 0 && o.node.m.State == control.Ready && w.settled(o.node) {
+		if o != c && o.isRegistered() && o.confirmed.Before(call.begun.Add(-disagreementWindow)) && !o.ejectedBetween(call.begun, s.now) &&
+			len(o.busy) == 0 && o.node.m.State == control.Ready && w.hasStableLinks(o.node) {
 			s.fail("a call of %s at %s went to session %d at %s, which is ejected, and not to %d at %s", c.uri, call.node.id, c.session, c.node.id, o.session, o.node.id)
 		}
 	}
 }
 
-// settled reports whether a member has had good links to all others for a while.
-func (w *simCluster) settled(n *simNode) bool {
-	return !slices.ContainsFunc(w.net.live(), func(o *simNode) bool { return o != n && !w.net.linked(n, o, settling) })
+// hasStableLinks reports whether a member has had good links to all others for a while.
+func (w *simCluster) hasStableLinks(n *simNode) bool {
+	return !slices.ContainsFunc(w.net.runningMembers(), func(o *simNode) bool { return o != n && !w.net.hasStableLink(n, o, disagreementWindow) })
 }
 
 // judgeEjections checks after the quiet phase that the members agree on the ejected callees, and that no ejection lasts too long.
 func (w *simCluster) judgeEjections() {
-	for _, n := range w.ready() {
+	for _, n := range w.readyRouters() {
 		for _, what := range simProcedures {
-			for _, e := range n.view(what.uri).Entries {
+			for _, e := range n.calleeList(what.uri).Entries {
 				at := slices.IndexFunc(w.of[what.uri], func(c *simCallee) bool { return c.session == e.Session })
 				c := w.of[what.uri][at]
 				var last simEjection
@@ -98,7 +98,7 @@ func (w *simCluster) judgeEjections() {
 					last = c.ejections[len(c.ejections)-1]
 				}
 				lasts := !last.from.IsZero() && last.to.IsZero()
-				if lasts != (e.EjectedUntil != 0) || lasts && w.net.now.Sub(last.from) > simOutliers.Most+settling/2 {
+				if lasts != (e.EjectedUntil != 0) || lasts && w.net.now.Sub(last.from) > simOutliers.Most+disagreementWindow/2 {
 					w.net.fail("after the quiet phase, %s lists session %d of %s at %s as ejected until %d, which is outdated or overdue; the ejection began at %v and ended at %v",
 						n.id, e.Session, what.uri, e.Member.ID, e.EjectedUntil, last.from, last.to)
 				}

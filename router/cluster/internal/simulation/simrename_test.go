@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// renamed returns declarations in which a service has another name.
-func renamed(before map[registry.ProcedureKey]registry.Declaration, from, to string) map[registry.ProcedureKey]registry.Declaration {
+// withRenamedService returns declarations in which a service has another name.
+func withRenamedService(before map[registry.ProcedureKey]registry.Declaration, from, to string) map[registry.ProcedureKey]registry.Declaration {
 	declared := map[registry.ProcedureKey]registry.Declaration{}
 	for key, d := range before {
 		if d.Service == from {
@@ -35,7 +35,7 @@ func TestServiceHasOneActiveInstanceWhileRoutersKnowItUnderTwoNames(t *testing.T
 	s := w.net
 	s.quorum = 3
 	late := w.start()
-	s.declare = renamed(s.declare, "billing", "invoices")
+	s.declare = withRenamedService(s.declare, "billing", "invoices")
 	early := w.start()
 	w.start()
 	s.run(s.now.Add(2 * control.LeaseExpiry))
@@ -46,8 +46,8 @@ func TestServiceHasOneActiveInstanceWhileRoutersKnowItUnderTwoNames(t *testing.T
 		})
 	}
 	expectOneActive := func(when string) {
-		s.run(s.now.Add(healed))
-		active := append(w.admitted("billing.a"), w.admitted("billing.b")...)
+		s.run(s.now.Add(recoveryTime))
+		active := append(w.activeCallees("billing.a"), w.activeCallees("billing.b")...)
 		if len(active) != 1 {
 			t.Errorf("%s: the active instances are %v, want exactly one", when, active)
 		}
@@ -79,32 +79,32 @@ func TestInstanceReturningFromASplitDoesNotRegainARenamedService(t *testing.T) {
 	}
 	cutOff := func(causes int) {
 		for _, n := range []*simNode{successor, voter} {
-			s.impede(former, n, causes)
-			s.impede(n, former, causes)
+			s.addPacketDrops(former, n, causes)
+			s.addPacketDrops(n, former, causes)
 		}
-		s.refresh()
-		s.parted()
+		s.updateLinks()
+		s.declareUnreachableDead()
 	}
 	cutOff(1)
-	s.run(s.now.Add(healed))
-	s.declare = renamed(s.declare, "billing", "invoices")
+	s.run(s.now.Add(recoveryTime))
+	s.declare = withRenamedService(s.declare, "billing", "invoices")
 	for _, n := range []*simNode{successor, voter} {
 		n.step(func(m *control.Machine) { m.SetDeclared(s.declare) })
 	}
 	s.run(s.now.Add(time.Second))
 
-	successor.work(3*time.Second, busyWithHeartbeats)
+	successor.keepBusy(3*time.Second, busyWithHeartbeats)
 	cutOff(-1)
 	s.rejoin(0, 50*time.Millisecond)
-	for end := s.now.Add(healed); s.now.Before(end); s.run(s.now.Add(5 * time.Millisecond)) {
-		active := w.admitted("billing.a")
+	for end := s.now.Add(recoveryTime); s.now.Before(end); s.run(s.now.Add(5 * time.Millisecond)) {
+		active := w.activeCallees("billing.a")
 		if len(active) > 1 {
 			t.Fatalf("the active instances are %v, want at most one", active)
 		}
 	}
 	former.step(func(m *control.Machine) { m.SetDeclared(s.declare) })
-	s.run(s.now.Add(healed))
-	active := w.admitted("billing.a")
+	s.run(s.now.Add(recoveryTime))
+	active := w.activeCallees("billing.a")
 	if len(active) != 1 {
 		t.Errorf("under one name the active instances are %v, want exactly one", active)
 	}

@@ -27,15 +27,15 @@ type simTurn struct {
 	unreachable      []*simNode // replicas that were leaving, or that the owner had no link to
 }
 
-// sending records the link on which a turn is sent.
-func (w *simCluster) sending(l *simLink, f *wire.Frame) {
+// recordSentTurn records the link on which a turn is sent.
+func (w *simCluster) recordSentTurn(l *simLink, f *wire.Frame) {
 	if f.Kind == wire.KindDispatchedCall {
 		w.via, w.carried = l, w.calls[callNumber(f.DispatchedCall().Payload.Args)]
 	}
 }
 
-// arriving records that a round-robin call has reached the callee's replica.
-func (w *simCluster) arriving(l *simLink, f *wire.Frame) {
+// recordArrivedTurn records that a round-robin call has reached the callee's replica.
+func (w *simCluster) recordArrivedTurn(l *simLink, f *wire.Frame) {
 	if f.Kind != wire.KindDispatchedCall {
 		return
 	}
@@ -44,7 +44,7 @@ func (w *simCluster) arriving(l *simLink, f *wire.Frame) {
 		for i := len(turns) - 1; i >= 0; i-- {
 			if t := turns[i]; t.link == l && t.Turn == f.DispatchedCall().Turn {
 				t.arrived = w.net.now
-				t.gated = gated(l.to, f)
+				t.gated = wouldOvertakeWaitingCalls(l.to, f)
 				slot := &l.to.m.Table.Slots[registry.SlotOf(simID(what.uri))]
 				if o := slot.Owner.Load(); t.Epoch < slot.Promised.Load() && o != nil {
 					t.deposedBy = w.nodeOf(o.ID)
@@ -55,8 +55,8 @@ func (w *simCluster) arriving(l *simLink, f *wire.Frame) {
 	}
 }
 
-// gated reports whether a turn would overtake calls that wait for its callee.
-func gated(n *simNode, f *wire.Frame) bool {
+// wouldOvertakeWaitingCalls reports whether a turn would overtake calls that wait for its callee.
+func wouldOvertakeWaitingCalls(n *simNode, f *wire.Frame) bool {
 	turn := f.DispatchedCall()
 	if n.calls.Overtakes(turn.Origin, turn.Procedure.ID, turn.Turn.Stamp, turn.Number) {
 		return true
@@ -70,8 +70,8 @@ func gated(n *simNode, f *wire.Frame) bool {
 	return e != nil && n.calls.Overtakes(turn.Origin, 0, uint64(e.Session), turn.Number)
 }
 
-// observe records a turn that was dealt or delivered.
-func (w *simCluster) observe(n *simNode, p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool) {
+// recordTurn records a turn that was dealt or delivered.
+func (w *simCluster) recordTurn(n *simNode, p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool) {
 	turns := w.turns[p.Key.URI]
 	var known *simTurn
 	for i := len(turns) - 1; i >= 0 && known == nil; i-- {
@@ -85,11 +85,11 @@ func (w *simCluster) observe(n *simNode, p *registry.Procedure, t registry.Turn,
 			known.link, known.call = w.via, w.carried
 		}
 		for _, other := range w.net.nodes {
-			if other.m.State == control.Draining || other != n && (!n.reaches(other) || w.net.separate(n, other, w.net.now, w.net.now)) {
+			if other.m.State == control.Draining || other != n && (!n.reaches(other) || w.net.wereSeparated(n, other, w.net.now, w.net.now)) {
 				known.unreachable = append(known.unreachable, other)
 			}
 		}
-		n.unheardOf = slices.DeleteFunc(n.unheardOf, func(c *simCallee) bool { return n.has(c.uri, c.session) })
+		n.unheardOf = slices.DeleteFunc(n.unheardOf, func(c *simCallee) bool { return n.listsCallee(c.uri, c.session) })
 		for _, c := range n.unheardOf {
 			if c.uri == p.Key.URI {
 				known.passed = append(known.passed, c.stamp)
@@ -139,8 +139,8 @@ func (w *simCluster) judgeRotation(uri string) {
 		before := last[b.by]
 		last[b.by] = b
 		if before != nil && before.Epoch == b.Epoch {
-			if passed := w.passedOver(uri, before, b); passed != nil {
-				w.broken(uri, before, b, passed)
+			if passed := w.skippedCallee(uri, before, b); passed != nil {
+				w.failRotation(uri, before, b, passed)
 			}
 			continue
 		}
@@ -149,18 +149,18 @@ func (w *simCluster) judgeRotation(uri string) {
 		for j := i - 1; j >= 0; j-- {
 			a := turns[j]
 			if b.dealt.Before(a.dealt) {
-				if !s.separate(a.by, b.by, b.dealt, a.dealt) && w.survived(b, a) {
+				if !s.wereSeparated(a.by, b.by, b.dealt, a.dealt) && w.hasSurvivingWitness(b, a) {
 					s.fail("P2: %s: %+v was dealt by %s before %+v by %s", uri, b.Turn, b.by.id, a.Turn, a.by.id)
 				}
 				continue
 			}
 			if a.Epoch == b.Epoch {
-				if !s.separate(a.by, b.by, a.dealt, b.dealt) && w.survived(a, b) {
+				if !s.wereSeparated(a.by, b.by, a.dealt, b.dealt) && w.hasSurvivingWitness(a, b) {
 					s.fail("P2: %s: %s and %s both deal in epoch %d", uri, a.by.id, b.by.id, a.Epoch)
 				}
 				continue
 			}
-			over := w.passedOver(uri, a, b)
+			over := w.skippedCallee(uri, a, b)
 			if over == nil {
 				passed = nil
 				break
@@ -168,15 +168,15 @@ func (w *simCluster) judgeRotation(uri string) {
 			if passed == nil {
 				passed, after = over, a
 			}
-			if w.known(a, b) {
+			if w.mustHaveKnownTurn(a, b) {
 				break
 			}
 			if j == 0 {
 				passed = nil // no member knew the position of the rotation
 			}
 		}
-		if passed != nil && !w.merged(uri, turns[:i], after, b) {
-			w.broken(uri, after, b, passed)
+		if passed != nil && !w.isExplainedByHealedSplit(uri, turns[:i], after, b) {
+			w.failRotation(uri, after, b, passed)
 		}
 	}
 }
@@ -201,74 +201,74 @@ type simOwnerEpoch struct {
 	epoch uint64
 }
 
-// merged reports whether a healed split explains why turn b does not follow on from the preceding turn, the parameter after.
-// Each side of a split has its own roundrobin rotation, and either may continue once the split heals. In Majority mode only one
+// isExplainedByHealedSplit reports whether a healed split explains why turn b does not follow on from the preceding turn, the parameter
+// after. Each side of a split has its own roundrobin rotation, and either may continue once the split heals. In Majority mode only one
 // side has a rotation, so merged returns false.
-func (w *simCluster) merged(uri string, turns []*simTurn, after, b *simTurn) bool {
+func (w *simCluster) isExplainedByHealedSplit(uri string, turns []*simTurn, after, b *simTurn) bool {
 	s := w.net
 	if s.quorum > 0 {
 		return false
 	}
 	return slices.ContainsFunc(s.nodes, func(n *simNode) bool {
-		if n.dead && n.died.Before(after.dealt) || !s.separate(n, after.by, after.dealt, after.dealt) && !s.separate(n, b.by, after.dealt, b.dealt) {
+		if n.dead && n.died.Before(after.dealt) || !s.wereSeparated(n, after.by, after.dealt, after.dealt) && !s.wereSeparated(n, b.by, after.dealt, b.dealt) {
 			return false
 		}
 		for _, a := range slices.Backward(turns) {
-			knew := func(o *simNode) bool { return o == n || !s.separate(o, n, a.dealt, a.dealt) }
+			knew := func(o *simNode) bool { return o == n || !s.wereSeparated(o, n, a.dealt, a.dealt) }
 			if a.Epoch < b.Epoch && !b.dealt.Before(a.dealt) && (knew(a.by) || knew(a.at)) {
-				return w.passedOver(uri, a, b) == nil
+				return w.skippedCallee(uri, a, b) == nil
 			}
 		}
 		return false
 	})
 }
 
-func (w *simCluster) broken(uri string, a, b *simTurn, passed *simCallee) {
+func (w *simCluster) failRotation(uri string, a, b *simTurn, passed *simCallee) {
 	w.net.fail("P2: %s: after %+v (%s, by %s at %s) came %+v (%s, by %s at %s), callee %d of session %d at %s was passed over",
 		uri, a.Turn, a.dealt.Format("05.000000"), a.by.id, a.at.id, b.Turn, b.dealt.Format("05.000000"), b.by.id, b.at.id, passed.stamp, passed.session, passed.node.id)
 }
 
-// known reports whether the owner that dealt b must have known of a, because it could reach a member that dealt or delivered a.
-func (w *simCluster) known(a, b *simTurn) bool {
+// mustHaveKnownTurn reports whether the owner that dealt b must have known of a, because it could reach a member that dealt or delivered a.
+func (w *simCluster) mustHaveKnownTurn(a, b *simTurn) bool {
 	for _, n := range [2]*simNode{a.by, a.at} {
-		if n == b.by || (!n.dead || n.died.After(b.dealt)) && !w.net.separate(n, b.by, a.dealt, b.dealt) {
+		if n == b.by || (!n.dead || n.died.After(b.dealt)) && !w.net.wereSeparated(n, b.by, a.dealt, b.dealt) {
 			return true
 		}
 	}
 	return false
 }
 
-// survived reports whether a member that served at the first turn was still alive at the later turn, and connected to the owner that
-// dealt it. Such a member has promised the epoch of the first turn, or has learned it after a split. If no such member is left, epochs
-// may start over.
-func (w *simCluster) survived(first, later *simTurn) bool {
+// hasSurvivingWitness reports whether a member that served at the first turn was still alive at the later turn, and connected to the
+// owner that dealt it. Such a member has promised the epoch of the first turn, or has learned it after a split. If no such member is
+// left, epochs may start over.
+func (w *simCluster) hasSurvivingWitness(first, later *simTurn) bool {
 	end := later.dealt
 	if first.by.dead && first.by.died.Before(end) {
 		end = first.by.died
 	}
 	return slices.ContainsFunc(w.net.nodes, func(n *simNode) bool {
 		return n != first.by && !n.served.IsZero() && n.served.Before(first.dealt) && (!n.dead || n.died.After(later.dealt)) &&
-			!w.net.separate(n, later.by, first.dealt, later.dealt) && !w.net.separateThroughout(n, first.by, first.dealt, end)
+			!w.net.wereSeparated(n, later.by, first.dealt, later.dealt) && !w.net.wereSeparatedThroughout(n, first.by, first.dealt, end)
 	})
 }
 
-// passedOver returns a callee that should have had a turn between a and b, or nil.
-func (w *simCluster) passedOver(uri string, a, b *simTurn) *simCallee {
+// skippedCallee returns a callee that should have had a turn between a and b, or nil.
+func (w *simCluster) skippedCallee(uri string, a, b *simTurn) *simCallee {
 	for _, c := range w.of[uri] {
-		if c.stamp == 0 || !between(a.Stamp, c.stamp, b.Stamp) {
+		if c.stamp == 0 || !isBetweenOnRing(a.Stamp, c.stamp, b.Stamp) {
 			continue
 		}
 		there := !c.confirmed.IsZero() && c.confirmed.Before(a.dealt) && (c.ended.IsZero() || c.ended.After(b.delivered))
-		if there && !c.ejectedBetween(a.dealt, b.dealt) && !w.unreached(c, a, b) && !w.missedTurn(c, a, b) {
+		if there && !c.ejectedBetween(a.dealt, b.dealt) && !w.wasUnreachableBetween(c, a, b) && !w.missedTurn(c, a, b) {
 			return c
 		}
 	}
 	return nil
 }
 
-// unreached reports whether the owner could not reach the callee, or the call had to skip it, at any turn from a to b, delivered or
-// not.
-func (w *simCluster) unreached(c *simCallee, a, b *simTurn) bool {
+// wasUnreachableBetween reports whether the owner could not reach the callee, or the call had to skip it, at any turn from a to b,
+// delivered or not.
+func (w *simCluster) wasUnreachableBetween(c *simCallee, a, b *simTurn) bool {
 	return slices.ContainsFunc(w.turns[c.uri], func(t *simTurn) bool {
 		return (slices.Contains(t.passed, c.stamp) || slices.Contains(t.unreachable, c.node)) && !a.After(t.Turn) && !t.After(b.Turn)
 	})
@@ -282,22 +282,22 @@ func (w *simCluster) missedTurn(c *simCallee, a, b *simTurn) bool {
 		return true
 	}
 	return slices.ContainsFunc(w.turns[c.uri], func(t *simTurn) bool {
-		return t.delivered.IsZero() && t.Stamp == c.stamp && t.After(a.Turn) && b.After(t.Turn) && w.lost(c, t)
+		return t.delivered.IsZero() && t.Stamp == c.stamp && t.After(a.Turn) && b.After(t.Turn) && w.isAcceptedLoss(c, t)
 	})
 }
 
-// lost reports whether there is an accepted reason why a dealt turn was not delivered.
-func (w *simCluster) lost(c *simCallee, t *simTurn) bool {
+// isAcceptedLoss reports whether there is an accepted reason why a dealt turn was not delivered.
+func (w *simCluster) isAcceptedLoss(c *simCallee, t *simTurn) bool {
 	s := w.net
 	switch {
 	case !t.arrived.IsZero() && !c.ended.IsZero() && !c.ended.After(t.arrived): // the callee had left when the call arrived
-	case t.deposedBy != nil && s.separate(t.by, t.deposedBy, t.dealt, t.arrived): // the owner had been replaced without knowing it
+	case t.deposedBy != nil && s.wereSeparated(t.by, t.deposedBy, t.dealt, t.arrived): // the owner had been replaced without knowing it
 	case c.turned[t.call], t.gated, t.call.record.CancelMode != "":
 	case t.endedBeforeDelivery():
 	case t.arrived.IsZero() && !t.link.pair.ended.IsZero(): // the call was lost with the link
 	case t.arrived.IsZero() && t.link.from.dead && t.link.to.dead: // both ends died, so neither closed the link
-	case t.link.over(t.dealt):
-	case s.separate(t.call.node, c.node, t.dealt, s.now): // the replicas of the caller and the callee were separated
+	case t.link.endedSoonAfter(t.dealt):
+	case s.wereSeparated(t.call.node, c.node, t.dealt, s.now): // the replicas of the caller and the callee were separated
 	default:
 		return false
 	}
@@ -314,13 +314,13 @@ func (t *simTurn) endedBeforeDelivery() bool {
 	return t.arrived.IsZero() || !simEpoch.Add(record.Ended()).After(t.arrived.Add(waiting.OrderWait))
 }
 
-// over reports whether a link ended soon after a time, or ended at all if its receiver has been paused.
-func (l *simLink) over(t time.Time) bool {
+// endedSoonAfter reports whether a link ended soon after a time, or ended at all if its receiver has been paused.
+func (l *simLink) endedSoonAfter(t time.Time) bool {
 	return !l.pair.ended.IsZero() && l.pair.ended.Sub(t) < member.BreakAfter+500*time.Millisecond || l.to.pauses > 0 && !l.pair.ended.IsZero()
 }
 
-// between reports whether x is strictly after a and before b on the ring of stamps. If a equals b, all other stamps are between them.
-func between(a, x, b uint64) bool {
+// isBetweenOnRing reports whether x is strictly after a and before b on the ring of stamps. If a equals b, all other stamps are between them.
+func isBetweenOnRing(a, x, b uint64) bool {
 	if a < b {
 		return a < x && x < b
 	}

@@ -18,8 +18,8 @@ var (
 )
 
 const (
-	// simLeased is the procedure through which callees take the lease of their service.
-	simLeased        = "billing.a"
+	// simLeaseURI is the procedure through which callees take the lease of their service.
+	simLeaseURI      = "billing.a"
 	simLeaseDuration = 2 * time.Second
 )
 
@@ -52,7 +52,7 @@ func (w *simFailover) serviceURIs() (uris []string) {
 // keepLease renews the lease of a callee until its session or its replica ends. After that, the callee's job runs until leasedUntil.
 func (w *simFailover) keepLease(c *simService) {
 	n := c.node
-	key := registry.ProcedureKey{Realm: "realm1", URI: simLeased}
+	key := registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}
 	sent := w.net.now
 	answered := func(l control.Leased) {
 		switch {
@@ -69,7 +69,7 @@ func (w *simFailover) keepLease(c *simService) {
 		pause := 20 * time.Millisecond
 		w.net.after(pause, func() { w.keepLease(c) })
 	}
-	n.later(w.net.between(0, 5*time.Millisecond), func() {
+	n.later(w.net.randomDuration(0, 5*time.Millisecond), func() {
 		if !c.closed {
 			n.step(func(m *control.Machine) {
 				m.Lease(control.LeaseRequest{Procedure: key, Session: c.session, Wait: true}, answered)
@@ -86,10 +86,10 @@ func (w *simFailover) judgeServices() {
 	for _, name := range []string{"billing", "mail"} {
 		var all []simActivation
 		for _, procedure := range simServiceProcedures {
-			all = append(all, w.admitted(name+procedure)...)
+			all = append(all, w.activeCallees(name+procedure)...)
 		}
 		w.report(w.terms.observe("the service "+name, all))
-		if len(all) == 0 || !strings.HasPrefix(simLeased, name) {
+		if len(all) == 0 || !strings.HasPrefix(simLeaseURI, name) {
 			continue
 		}
 		for _, c := range w.services {
@@ -106,11 +106,11 @@ func (w *simFailover) judgeJoinedProcedures() {
 			continue
 		}
 		for _, procedure := range simServiceProcedures {
-			own := n.view("billing" + procedure).Holder()
+			own := n.calleeList("billing" + procedure).Holder()
 			if own == nil || own.Handle == nil || own.Standing().Service == "" || !own.Standing().Phase.Holds() {
 				continue
 			}
-			holder := n.view(registry.ServiceKey("realm1", own.Standing().Service).URI).Holder()
+			holder := n.calleeList(registry.ServiceKey("realm1", own.Standing().Service).URI).Holder()
 			if holder != nil && holder.Session == own.Session && holder.Standing().Term >= own.Standing().Term {
 				w.net.fail("session %d holds both its service and billing%s at %s", own.Session, procedure, n.id)
 			}
@@ -118,16 +118,16 @@ func (w *simFailover) judgeJoinedProcedures() {
 	}
 }
 
-// judgeQuietServices checks that one session serves all procedures of each service that has an instance.
-func (w *simFailover) judgeQuietServices(n *simNode) {
+// judgeServicesAfterFaults checks that one session serves all procedures of each service that has an instance.
+func (w *simFailover) judgeServicesAfterFaults(n *simNode) {
 	for _, name := range []string{"billing", "mail"} {
-		election := n.view(registry.ServiceKey("realm1", name).URI)
+		election := n.calleeList(registry.ServiceKey("realm1", name).URI)
 		holder := election.Holder()
 		if len(election.Entries) > 0 && holder == nil || election.Find((*registry.Entry).Left) != nil || len(election.Rivals()) > 0 {
 			w.net.fail("after the quiet phase, the service %s lacks a holder, or has a rival or departed instance, at %s", name, n.id)
 		}
 		for _, procedure := range simServiceProcedures {
-			v, all := n.view(name+procedure), w.admitted(name+procedure)
+			v, all := n.calleeList(name+procedure), w.activeCallees(name+procedure)
 			if len(v.Entries) > 0 && holder == nil || v.SameSession(holder) != nil && (len(all) != 1 || all[0].Callee.session != holder.Session) {
 				w.net.fail("after the quiet phase, %s is not served by the active instance of its service at %s", name+procedure, n.id)
 			}

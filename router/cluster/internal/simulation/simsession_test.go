@@ -42,7 +42,7 @@ type simSession struct {
 }
 
 var (
-	simHello = encoded(wamptest.Hello("realm1", wamp.MessagePack))
+	simHello = encodeMessage(wamptest.Hello("realm1", wamp.MessagePack))
 	// simAccess lets anonymous sessions call and register every procedure.
 	simAccess = func() *atomic.Pointer[auth.Realm] {
 		everything := v1alpha1.Permission{Match: v1alpha1.PatternPrefix, Allow: []v1alpha1.Action{v1alpha1.ActionCall, v1alpha1.ActionRegister}}
@@ -130,16 +130,16 @@ func (s *simSession) receive(m *wamp.Message) {
 	switch {
 	case m.Type == wamp.Welcome || s.w.net.failed != nil:
 	case m.Type == wamp.Invocation:
-		s.invoked(m)
+		s.handleInvocation(m)
 	case m.Type == wamp.Interrupt:
 		s.invocations[m.Request-1].interrupt(m)
 	case m.Type == wamp.Result || m.Type == wamp.Error && m.Of == wamp.Call:
-		s.answered(m)
+		s.handleAnswer(m)
 	case m.Type == wamp.Unregistered && m.Request == 0:
 		given, _ := m.Dict.Uint("registration")
 		s.registration(wamp.ID(given)).record.Unregistered = true
 	case s.requests[m.Request] != nil:
-		s.requests[m.Request].replied(m)
+		s.requests[m.Request].handleReply(m)
 		delete(s.requests, m.Request)
 	default:
 		s.w.net.fail("%v got an unexpected %v %s", s, m.Type, m.URI)

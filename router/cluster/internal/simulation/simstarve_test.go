@@ -9,19 +9,20 @@ import (
 
 // A starved member pauses repeatedly, as under a CPU limit. It announces that it is slow, so its peers keep their direct links. The
 // delay of each confirmation matters then, so its links carry real heartbeats and link checks instead of the estimate of
-// simNode.echoes.
+// simNode.updateHeartbeatConfirmations.
 
 const (
-	// simPatience equals slowGracePeriod of package link. Each pause of a starved member is shorter.
-	simPatience = 5 * time.Second
-	// simLateNotice is how much longer a starved member keeps its link to a silent peer: simPatience plus one cycle of running and pausing.
-	simLateNotice = simPatience + 2*time.Second
+	// simSlowGracePeriod equals slowGracePeriod of package link. Each pause of a starved member is shorter.
+	simSlowGracePeriod = 5 * time.Second
+	// simStarvedLinkTimeout is how much longer a starved member keeps its link to a silent peer: simSlowGracePeriod plus one cycle of
+	// running and pausing.
+	simStarvedLinkTimeout = simSlowGracePeriod + 2*time.Second
 	// simCheckLinkAfter is checkLinkAfter of package cluster.
 	simCheckLinkAfter = 2*link.HeartbeatInterval + link.CheckInterval
-	// simBeatSize is about the size of a heartbeat or a link check.
-	simBeatSize = 20
-	// simAnnouncement is the time from the announcement of a starvation to its first pause.
-	simAnnouncement = 3 * link.HeartbeatInterval
+	// simHeartbeatSize is about the size of a heartbeat or a link check.
+	simHeartbeatSize = 20
+	// simStarvationLeadTime is the time from the announcement of a starvation to its first pause.
+	simStarvationLeadTime = 3 * link.HeartbeatInterval
 )
 
 // simBeats is the state of the heartbeats at one side of a link. Each time is by the clock of the heartbeat's sender.
@@ -35,20 +36,20 @@ type simBeats struct {
 	peerSlow bool
 }
 
-// carriesBeats reports whether the link simulates individual heartbeats. It does so once a member has been starved or the link
+// simulatesHeartbeats reports whether the link simulates individual heartbeats. It does so once a member has been starved or the link
 // impaired.
-func (l *simLink) carriesBeats() bool {
+func (l *simLink) simulatesHeartbeats() bool {
 	return l.pair.isImpaired() || l.from.starved || l.to.starved || !l.beats.sent.IsZero() || !l.beats.peerSent.IsZero()
 }
 
-// isPatient reports whether this side keeps the link while the other side is in a pause of its starvation.
-func (l *simLink) isPatient() bool {
-	return l.beats.peerSlow && l.to.starved && l.pair.via == nil && !l.from.net.cut(l.from, l.to)
+// toleratesStarvedPeer reports whether this side keeps the link while the other side is in a pause of its starvation.
+func (l *simLink) toleratesStarvedPeer() bool {
+	return l.beats.peerSlow && l.to.starved && l.pair.via == nil && !l.from.net.isCut(l.from, l.to)
 }
 
 // breakAfter returns how long from now the member keeps a silent link. It mirrors absence in package link.
 func (l *simLink) breakAfter() time.Duration {
-	if l.from.starved && l.from.net.now.Sub(l.absent) > simPatience+l.from.linkTimeout() {
+	if l.from.starved && l.from.net.now.Sub(l.absent) > simSlowGracePeriod+l.from.linkTimeout() {
 		return 0
 	}
 	return l.from.linkTimeout()
@@ -60,18 +61,18 @@ func (l *simLink) PatientUntil() time.Time {
 	if b.slowSince.IsZero() || b.confirmed.Before(b.slowSince) || l.pair.via != nil || !l.from.starved {
 		return time.Time{}
 	}
-	return b.confirmed.Add(simPatience)
+	return b.confirmed.Add(simSlowGracePeriod)
 }
 
-// beat sends the heartbeat and the link check that are due.
-func (l *simLink) beat() {
+// sendHeartbeat sends the heartbeat and the link check that are due.
+func (l *simLink) sendHeartbeat() {
 	now := l.from.Now()
 	late := time.Duration(registry.MonotonicNanos(now)-l.member.LastConfirmed.Load()) > simCheckLinkAfter
 	if late && l.from.m.Table.Quorum.Load() != 0 {
 		answered := func() { l.member.LastLinkCheck.Store(registry.MonotonicNanos(now)) }
-		l.deliver(&l.frames, simBeatSize, nil, func() {
+		l.deliver(&l.frames, simHeartbeatSize, nil, func() {
 			if l.to.core.MayAnswerLinkCheck(l.rev.member, l.rev.upSince) {
-				l.rev.deliver(&l.rev.frames, simBeatSize, nil, answered)
+				l.rev.deliver(&l.rev.frames, simHeartbeatSize, nil, answered)
 			}
 		})
 	}
@@ -88,17 +89,17 @@ func (l *simLink) beat() {
 		b.slowSince = now
 	}
 	echo := b.peerSent
-	l.deliver(&l.control, simBeatSize, func() {}, func() { l.rev.onBeat(now, echo, slow) })
+	l.deliver(&l.control, simHeartbeatSize, func() {}, func() { l.rev.onHeartbeat(now, echo, slow) })
 }
 
-func (l *simLink) onBeat(sent, echo time.Time, slow bool) {
+func (l *simLink) onHeartbeat(sent, echo time.Time, slow bool) {
 	l.beats.peerSent = sent
 	l.beats.peerSlow = slow
 	if echo.After(l.beats.confirmed) {
 		l.beats.confirmed = echo
 		l.member.LastConfirmed.Store(registry.MonotonicNanos(echo))
 	}
-	l.listen()
+	l.checkForSilence()
 }
 
 // simStarvation is a pattern of pauses.
@@ -117,7 +118,7 @@ func (n *simNode) starve(pattern simStarvation, end time.Time) {
 	n.starvedUntil = end
 	about := func(d time.Duration) time.Duration {
 		if pattern.varies {
-			return s.between(d/2, d*3/2)
+			return s.randomDuration(d/2, d*3/2)
 		}
 		return d
 	}
@@ -133,15 +134,15 @@ func (n *simNode) starve(pattern simStarvation, end time.Time) {
 			s.after(about(pattern.run), stop)
 		})
 	}
-	s.after(simAnnouncement+pattern.offset, stop)
+	s.after(simStarvationLeadTime+pattern.offset, stop)
 }
 
-func (w *simCluster) someStarvation() {
-	n := w.idle()
+func (w *simCluster) starveRandomRouter() {
+	n := w.randomIdleRouter()
 	if n == nil || n.starved {
 		return
 	}
 	s := w.net
-	pattern := simStarvation{stop: s.between(500*time.Millisecond, time.Second), run: 300 * time.Millisecond, varies: true}
-	n.starve(pattern, minTime(s.now.Add(s.between(2*time.Second, 6*time.Second)), w.end))
+	pattern := simStarvation{stop: s.randomDuration(500*time.Millisecond, time.Second), run: 300 * time.Millisecond, varies: true}
+	n.starve(pattern, minTime(s.now.Add(s.randomDuration(2*time.Second, 6*time.Second)), w.end))
 }

@@ -70,7 +70,7 @@ func (t *simTerms) observe(name string, active []simActivation) error {
 func (t *simTerms) unknownAt(n *simNode, term uint64) bool {
 	s := n.net
 	return s.skew > 0 && !slices.ContainsFunc(t.witnesses[term], func(witness *simNode) bool {
-		return !witness.dead && (witness == n || !s.separate(witness, n, s.now, s.now))
+		return !witness.dead && (witness == n || !s.wereSeparated(witness, n, s.now, s.now))
 	})
 }
 

@@ -14,8 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// starvedFor is how long routers are starved. It exceeds both a lease and the time for which a call waits for an owner.
-const starvedFor = 16 * time.Second
+// starvationDuration is how long routers are starved. It exceeds both a lease and the time for which a call waits for an owner.
+const starvationDuration = 16 * time.Second
 
 // TestSimulationOfCPUStarvedRoutersKeepsAllGuarantees simulates repeated pauses that break no link. Without other faults, no term may
 // change and no call may fail. With other faults, all guarantees must hold.
@@ -49,7 +49,7 @@ func runStarvedCalls(t *testing.T, seed uint64, options ...simOption) *simCluste
 	return runCalls(t, seed, append(options, withStarvation)...)
 }
 
-// runStarvedEdits runs a scenario with Majority whose only fault is starvation, so the exception simEdits.cutOff never applies.
+// runStarvedEdits runs a scenario with Majority whose only fault is starvation, so the exception simEdits.mayHaveLostMajority never applies.
 func runStarvedEdits(t *testing.T, seed uint64, options ...simOption) *simCluster {
 	scenario := 100 * seed
 	suits := func(s *servicetest.Scenario) bool { return s.Kind == servicetest.Splits && s.Majority }
@@ -78,14 +78,14 @@ func newStarvedFixture(seed uint64, policy func(simFaults) simOption, options []
 		leaseFixture: &leaseFixture{simFailover: w, holder: w.start(), voter: w.start(), standby: w.start()},
 		onlyFirst:    seed%3 == 0, inTurn: seed%3 == 1, scales: seed%2 == 0,
 	}
-	s.pass(3 * time.Second)
+	s.advance(3 * time.Second)
 	return s
 }
 
-// begin starts the starvation, and sets its end.
-func (s *starvedFixture) begin() {
-	s.end = s.net.now.Add(starvedFor)
-	turn := s.net.between(280*time.Millisecond, 450*time.Millisecond)
+// beginStarvation starts the starvation, and sets its end.
+func (s *starvedFixture) beginStarvation() {
+	s.end = s.net.now.Add(starvationDuration)
+	turn := s.net.randomDuration(280*time.Millisecond, 450*time.Millisecond)
 	for i, n := range s.net.nodes {
 		switch {
 		case s.inTurn:
@@ -118,17 +118,17 @@ func (s *starvedFixture) addRouter() {
 		}
 		quorum := s.net.quorum
 		for _, n := range s.net.nodes {
-			n.later(s.net.between(0, time.Second), func() { n.core.SetQuorum(quorum) })
+			n.later(s.net.randomDuration(0, time.Second), func() { n.core.SetQuorum(quorum) })
 		}
 		s.net.after(3*time.Second, s.addRouter)
 	}
 	count()
 }
 
-// finish lets the starvation end, and checks that it has broken no link between the first routers.
-func (s *starvedFixture) finish() {
-	s.net.run(s.end.Add(healed))
-	began := s.end.Add(-starvedFor)
+// finishStarvation lets the starvation end, and checks that it has broken no link between the first routers.
+func (s *starvedFixture) finishStarvation() {
+	s.net.run(s.end.Add(recoveryTime))
+	began := s.end.Add(-starvationDuration)
 	if !s.holder.hasKeptLink(s.voter, began) || !s.holder.hasKeptLink(s.standby, began) || !s.voter.hasKeptLink(s.standby, began) {
 		s.net.fail("a link between the first three routers broke during the starvation, want all kept")
 	}
@@ -137,17 +137,17 @@ func (s *starvedFixture) finish() {
 // runStarvedTerm checks with Majority that the term stays. The job may stop only when its lease has run out, which one
 // starved router does not cause.
 func runStarvedTerm(_ *testing.T, seed uint64, options ...simOption) *simCluster {
-	s := newStarvedFixture(seed, majority, options)
+	s := newStarvedFixture(seed, withMajorityPolicy, options)
 	for _, n := range []*simNode{s.holder, s.standby} {
 		s.register(n)
-		s.pass(time.Second)
+		s.advance(time.Second)
 	}
 	active := s.services[0]
 	s.keepLease(active)
-	s.pass(time.Second)
-	s.begin()
+	s.advance(time.Second)
+	s.beginStarvation()
 	leasedUntil := active.leasedUntil
-	s.every(5*time.Millisecond, s.end.Add(healed), func() {
+	s.repeatRandomly(5*time.Millisecond, s.end.Add(recoveryTime), func() {
 		s.judgeServices()
 		if s.terms.count > 1 {
 			s.net.fail("the term has changed")
@@ -158,8 +158,8 @@ func runStarvedTerm(_ *testing.T, seed uint64, options ...simOption) *simCluster
 		}
 		leasedUntil = active.leasedUntil
 	})
-	s.finish()
-	if len(s.admitted(simLeased)) != 1 || !s.net.now.Before(active.leasedUntil) {
+	s.finishStarvation()
+	if len(s.activeCallees(simLeaseURI)) != 1 || !s.net.now.Before(active.leasedUntil) {
 		s.net.fail("after the starvation, the instance gets no calls or has no lease")
 	}
 	return s.simCluster
@@ -185,7 +185,7 @@ func (c *starvedCaller) Answer(a *cluster.Answer) {
 // runStarvedRotation checks without Majority that the calls of each router succeed, in one rotation.
 func runStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simCluster {
 	const procedures = 6
-	s := newStarvedFixture(seed, available, options)
+	s := newStarvedFixture(seed, withAvailablePolicy, options)
 	routers := slices.Clone(s.net.nodes)
 	uri := func(procedure int) string { return fmt.Sprint("work.", procedure) }
 	// The two callees of a procedure share a router, so that turns arrive in the order in which they were dealt.
@@ -195,8 +195,8 @@ func runStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simClu
 		callee := recordingCallee{name: fmt.Sprint(i), got: &turns[i/2]}
 		routers[i/2%len(routers)].step(func(m *control.Machine) { registerCallee(m, key, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
 	}
-	s.pass(time.Second)
-	s.begin()
+	s.advance(time.Second)
+	s.beginStarvation()
 	// Reset the announcements of slowness. Owners then refuse calls until peers confirm a new one, and those calls must still succeed.
 	s.net.after(2*time.Second, func() {
 		for _, n := range routers {
@@ -206,14 +206,14 @@ func runStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simClu
 		}
 	})
 	var calls, answers, failures int
-	s.every(50*time.Millisecond, s.end, func() {
+	s.repeatRandomly(50*time.Millisecond, s.end, func() {
 		calls++
 		n := routers[s.net.random.IntN(len(routers))]
 		caller := &starvedCaller{countedCaller: countedCaller{answers: &answers, failures: &failures}, net: s.net, began: s.net.now}
 		call := &cluster.Call{URI: uri(calls % procedures), Caller: caller}
 		n.input(func() { n.realm.Call(call) })
 	})
-	s.finish()
+	s.finishStarvation()
 	if answers != calls || failures > 0 {
 		s.net.fail("of %d calls, %d were answered and %d have failed, want all answered without an error", calls, answers, failures)
 	}
@@ -231,7 +231,7 @@ func TestCPUStarvedRouterRoutesCallsButGrantsNoRegistrationOnResuming(t *testing
 	for _, quorum := range []int{0, 3} {
 		w := watchSlot(quorum, registry.FlawNone)
 		w.n.starve(simStarvation{stop: 2 * time.Second, run: time.Second}, w.net.now.Add(time.Minute))
-		w.run(simAnnouncement + time.Second)
+		w.run(simStarvationLeadTime + time.Second)
 		table := w.n.m.Table
 		slot := &table.Slots[w.slot]
 		if deals := table.DealingEpoch(slot, w.n.Now()) != 0; deals != (quorum == 0) {
@@ -240,7 +240,7 @@ func TestCPUStarvedRouterRoutesCallsButGrantsNoRegistrationOnResuming(t *testing
 		if table.ActingEpoch(slot, w.n.Now()) != 0 {
 			t.Errorf("quorum %d: the resumed owner would grant registrations, want it to wait for its ownership check", quorum)
 		}
-		if table.DealingEpoch(slot, w.n.Now().Add(simPatience)) != 0 {
+		if table.DealingEpoch(slot, w.n.Now().Add(simSlowGracePeriod)) != 0 {
 			t.Errorf("quorum %d: the owner would route calls after its peers have given it up, want DealingEpoch = 0", quorum)
 		}
 		w.n.links[w.net.nodes[1].id].beats.confirmed = time.Time{}
@@ -253,16 +253,16 @@ func TestCPUStarvedRouterRoutesCallsButGrantsNoRegistrationOnResuming(t *testing
 // Starved routers take over the slots of a lost router, although a claim takes several round trips, each of which spans a pause.
 func TestCPUStarvedRoutersTakeOverTheSlotsOfACrashedRouter(t *testing.T) {
 	t.Parallel()
-	s := newStarvedFixture(1, available, nil)
-	s.begin()
+	s := newStarvedFixture(1, withAvailablePolicy, nil)
+	s.beginStarvation()
 	lost := s.start()
-	s.pass(starvedFor / 2)
+	s.advance(starvationDuration / 2)
 	if !lost.m.Settled() {
 		t.Fatalf("the added router is %s, want it settled", lost.m.WaitingFor())
 	}
 	s.net.crash(lost, false)
 	s.net.run(s.end.Add(-time.Second))
-	for _, n := range s.net.live() {
+	for _, n := range s.net.runningMembers() {
 		if !n.m.Settled() {
 			t.Errorf("%s is %s, want it settled", n.id, n.m.WaitingFor())
 		}

@@ -37,9 +37,9 @@ func TestOldestStandbyTakesOverWhenAnInstanceWithMoreProceduresCrashes(t *testin
 		join(near, 4, delay, "billing.a") // a registration makes the routers compare again
 
 		active.closed = true
-		active.repeat((*control.Machine).CloseSession)
+		active.stepUntilDone((*control.Machine).CloseSession)
 		s.run(s.now.Add(time.Second))
-		got := w.admitted("billing.a")
+		got := w.activeCallees("billing.a")
 		if len(got) != 1 || got[0].Callee != oldest {
 			t.Errorf("after a crash %v after the last registration, the active instances are %v, want the oldest standby, %v", delay, got, oldest)
 		}

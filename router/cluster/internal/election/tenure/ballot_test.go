@@ -11,32 +11,32 @@ import (
 func TestCandidateAsksEachRouterForItsVoteOnceAndWaitsForAll(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
-	b.count(Pending)
-	b.count(Pending)
-	expect(t, "vote requests sent", len(take[*VoteRequest](b)), 2)
-	expect(t, "the vote backs a holder", b.answer(b.r2, true, true), false)
-	b.count(Pending)
-	expect(t, "votes before the win", len(b.Votes(ours)), 0)
-	b.answer(b.r1, true, true)
-	progress, _ := b.CountVotes(ours, true)
+	b.expectProgress(Pending)
+	b.expectProgress(Pending)
+	expect(t, "vote requests sent", len(takeSent[*VoteRequest](b)), 2)
+	expect(t, "the vote backs a holder", b.receiveVote(b.r2, true, true), false)
+	b.expectProgress(Pending)
+	expect(t, "votes before the win", len(b.Votes(localCandidate)), 0)
+	b.receiveVote(b.r1, true, true)
+	progress, _ := b.CountVotes(localCandidate, true)
 	expect(t, "the progress of a patient claim", progress, Pending)
-	b.count(Won)
-	expect(t, "votes", len(b.Votes(ours)), 2)
-	expect(t, "further requests", len(take[*VoteRequest](b)), 0)
+	b.expectProgress(Won)
+	expect(t, "votes", len(b.Votes(localCandidate)), 2)
+	expect(t, "further requests", len(takeSent[*VoteRequest](b)), 0)
 }
 
 func TestSilentRouterDelaysAnElectionOnlyUntilTheVoteTimeout(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
-	b.count(Pending)
-	b.answer(b.r1, true, true)
-	b.pass(VoteWait - 1)
-	b.count(Pending)
-	b.pass(1)
-	b.count(Restarted) // the claim restarts because the vote of r1 has expired
-	b.count(Pending)
-	b.answer(b.r1, true, true)
-	b.count(Won)
+	b.expectProgress(Pending)
+	b.receiveVote(b.r1, true, true)
+	b.advance(VoteWait - 1)
+	b.expectProgress(Pending)
+	b.advance(1)
+	b.expectProgress(Restarted) // the claim restarts because the vote of r1 has expired
+	b.expectProgress(Pending)
+	b.receiveVote(b.r1, true, true)
+	b.expectProgress(Won)
 }
 
 func TestElectionRestartsIfAVoteArrivesAfterItsTTL(t *testing.T) {
@@ -44,10 +44,10 @@ func TestElectionRestartsIfAVoteArrivesAfterItsTTL(t *testing.T) {
 		b := newFixture(t)
 		linkDown(b.r2)
 		b.claim()
-		b.count(Pending)
-		b.pass(age)
-		b.answer(b.r1, true, true)
-		b.count(want)
+		b.expectProgress(Pending)
+		b.advance(age)
+		b.receiveVote(b.r1, true, true)
+		b.expectProgress(want)
 	}
 }
 
@@ -57,19 +57,19 @@ func TestCandidateWinsWithoutVotesIfNoMajorityIsRequired(t *testing.T) {
 		b.table.Quorum.Store(quorum)
 		b.exclusive = quorum == 0
 		b.claim()
-		b.count(Pending)
-		b.answer(b.r1, true, true)
-		b.answer(b.r2, true, false)
+		b.expectProgress(Pending)
+		b.receiveVote(b.r1, true, true)
+		b.receiveVote(b.r2, true, false)
 		b.sent = nil
-		b.list(theirs, b.r1, standing.Claiming, 1)
-		b.count(Won)
+		b.observeRecord(peerCandidate, b.r1, standing.Claiming, 1)
+		b.expectProgress(Won)
 		expect(t, "vote requests sent", len(b.sent), 0)
-		expect(t, "the vote is binding votes", len(b.Votes(ours)), 0)
+		expect(t, "the vote is binding votes", len(b.Votes(localCandidate)), 0)
 
 		b.claim()
-		b.count(Pending)
-		b.pass(VoteWait)
-		b.count(Won)
+		b.expectProgress(Pending)
+		b.advance(VoteWait)
+		b.expectProgress(Won)
 	}
 }
 
@@ -77,16 +77,16 @@ func TestCandidateCannotWinAMajorityElectionIfItsOwnRouterVotedForARival(t *test
 	for strict, want := range map[bool]Progress{true: Pending, false: Won} {
 		b := newFixture(t)
 		b.exclusive = strict
-		b.list(theirs, b.r1, standing.Claiming, 1)
-		b.ask(theirs, b.r1, 1)
+		b.observeRecord(peerCandidate, b.r1, standing.Claiming, 1)
+		b.requestVote(peerCandidate, b.r1, 1)
 		b.claim()
-		b.answer(b.r1, true, true)
-		b.answer(b.r2, true, true)
-		b.count(Pending)
-		expect(t, "the claim has a rival", b.HasRival(ours), true)
-		expect(t, "a candidate without a tenure has a rival", b.HasRival(third), false)
-		b.pass(VoteWait)
-		b.count(want)
+		b.receiveVote(b.r1, true, true)
+		b.receiveVote(b.r2, true, true)
+		b.expectProgress(Pending)
+		expect(t, "the claim has a rival", b.HasRival(localCandidate), true)
+		expect(t, "a candidate without a tenure has a rival", b.HasRival(thirdCandidate), false)
+		b.advance(VoteWait)
+		b.expectProgress(want)
 	}
 }
 
@@ -94,15 +94,15 @@ func TestRefusedVoteIsRequestedAgainAfterADelay(t *testing.T) {
 	for _, granted := range []bool{false, true} { // the claim also asks again after a vote that is granted but not binding
 		b := newFixture(t)
 		b.claim()
-		b.count(Pending)
-		b.answer(b.r1, granted, !granted)
+		b.expectProgress(Pending)
+		b.receiveVote(b.r1, granted, !granted)
 		b.sent = nil
-		b.pass(minVoteRetryDelay - 1)
-		b.count(Pending)
+		b.advance(minVoteRetryDelay - 1)
+		b.expectProgress(Pending)
 		expect(t, "early requests", len(b.sent), 0)
 		expect(t, "the time of the next count", b.wakesAt[0], b.now.Add(1))
-		b.pass(1)
-		b.count(Pending)
+		b.advance(1)
+		b.expectProgress(Pending)
 		expect(t, "vote requests sent", len(b.sent), 1)
 		expect(t, "the router that is asked", b.sent[0].to, b.r1)
 	}
@@ -113,176 +113,178 @@ func TestVoteRetryDelayGrowsOverTimeAndResetsInTheNextPhase(t *testing.T) {
 	b.win()
 	pause := func() time.Duration {
 		linkUp(b.r1, b.now)
-		b.answer(b.r1, false, false)
-		b.KeepsMajority(ours)
+		b.receiveVote(b.r1, false, false)
+		b.KeepsMajority(localCandidate)
 		return b.wakesAt[len(b.wakesAt)-1].Sub(b.now)
 	}
-	b.pass(800 * time.Millisecond)
-	record, _ := b.TenureOf(ours, b.self)
+	b.advance(800 * time.Millisecond)
+	record, _ := b.TenureOf(localCandidate, b.self)
 	record.Pinned = true
-	b.Observe(ours.Election, record)
+	b.Observe(localCandidate.Election, record)
 	expect(t, "the pause", pause(), 100*time.Millisecond)
-	b.pass(time.Minute)
+	b.advance(time.Minute)
 	expect(t, "the longest pause", pause(), maxVoteRetryDelay)
-	b.list(ours, b.self, standing.Finishing, b.term())
+	b.observeRecord(localCandidate, b.self, standing.Finishing, b.term())
 	expect(t, "the pause in the next phase", pause(), minVoteRetryDelay)
 }
 
 func TestCandidateStopsWaitingForARouterThatSentANonBindingVote(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
-	b.answer(b.r1, true, true)
-	b.answer(b.r2, false, false)
-	b.count(Pending)
-	b.answer(b.r2, true, false)
-	b.count(Won)
+	b.receiveVote(b.r1, true, true)
+	b.receiveVote(b.r2, false, false)
+	b.expectProgress(Pending)
+	b.receiveVote(b.r2, true, false)
+	b.expectProgress(Won)
 
 	b.table.Quorum.Store(1)
 	b.claim()
-	b.answer(b.r2, true, false)
-	b.count(Pending) // the claim still waits, because r1 may refuse its vote
+	b.receiveVote(b.r2, true, false)
+	b.expectProgress(Pending) // the claim still waits, because r1 may refuse its vote
 }
 
 func TestCandidateKeepsItsVotesWhenUnrelatedFieldsOfItsRecordChange(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
-	b.answer(b.r1, true, true)
-	b.answer(b.r2, true, true)
-	record, scopeState := b.TenureOf(ours, b.self)
+	b.receiveVote(b.r1, true, true)
+	b.receiveVote(b.r2, true, true)
+	record, scopeState := b.TenureOf(localCandidate, b.self)
 	record.Pinned = true
-	b.Observe(ours.Election, record)
-	b.count(Won)
+	b.Observe(localCandidate.Election, record)
+	b.expectProgress(Won)
 	expect(t, "tenures in the scope state", len(scopeState.tenures), 1)
 }
 
 func TestCandidateWaitsForTheActiveInstanceAndThenRestartsWithANewTerm(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
-	b.count(Pending)
-	b.pass(VoteWait)
-	b.list(theirs, b.r1, standing.Active, 1)
+	b.expectProgress(Pending)
+	b.advance(VoteWait)
+	b.observeRecord(peerCandidate, b.r1, standing.Active, 1)
 	linkDown(b.r1)
-	b.count(Blocked)
-	b.list(theirs, b.r1, standing.Standby, 0)
-	expect(t, "the candidate that is woken", b.woken[0], ours)
-	b.count(Restarted)
-	b.answer(b.r2, true, true)
+	b.expectProgress(Blocked)
+	b.observeRecord(peerCandidate, b.r1, standing.Standby, 0)
+	expect(t, "the candidate that is woken", b.woken[0], localCandidate)
+	b.expectProgress(Restarted)
+	b.receiveVote(b.r2, true, true)
 	linkUp(b.r1, b.now)
-	b.count(Pending) // the restart of the claim has also restarted its wait for r1
+	b.expectProgress(Pending) // the restart of the claim has also restarted its wait for r1
 }
 
 func TestCandidateIgnoresAnUnreachableActiveInstanceIfNoMajorityIsRequired(t *testing.T) {
 	b := newFixture(t)
 	b.exclusive = false
-	b.list(theirs, b.r1, standing.Active, 1)
+	b.observeRecord(peerCandidate, b.r1, standing.Active, 1)
 	b.claim()
-	b.count(Blocked)
+	b.expectProgress(Blocked)
 	linkDown(b.r1)
 	linkDown(b.r2)
 	b.claim()
-	b.count(Won)
+	b.expectProgress(Won)
 }
 
 func TestCandidateRestartsWithATermAboveAllKnownTerms(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.OnVote(b.r1, &Vote{Ended: b.term() - 1})
-	b.NoteLargestTerm(ours.Election, b.term())
-	b.count(Pending)
+	b.NoteLargestTerm(localCandidate.Election, b.term())
+	b.expectProgress(Pending)
 	b.OnVote(b.r1, &Vote{Ended: b.term()})
-	b.count(Restarted)
+	b.expectProgress(Restarted)
 	held := b.term() + 10
-	b.NoteLargestTerm(ours.Election, held)
-	b.count(Restarted)
+	b.NoteLargestTerm(localCandidate.Election, held)
+	b.expectProgress(Restarted)
 	expect(t, "the term", b.term(), held+1)
 }
 
 func TestLargestKnownTermIgnoresCandidatesThatHaveNotWon(t *testing.T) {
 	for phase, want := range map[standing.Phase]uint64{standing.Claiming: 0, standing.Active: 7, standing.HandedOver: 7} {
 		b := newFixture(t)
-		b.list(theirs, b.r1, phase, 7)
-		expect(t, "the largest term", b.LargestTerm(theirs.Election), want)
-		b.Forget(theirs.Election)
-		expect(t, "the forgotten term", b.LargestTerm(theirs.Election), 0)
+		b.observeRecord(peerCandidate, b.r1, phase, 7)
+		expect(t, "the largest term", b.LargestTerm(peerCandidate.Election), want)
+		b.Forget(peerCandidate.Election)
+		expect(t, "the forgotten term", b.LargestTerm(peerCandidate.Election), 0)
 	}
 }
 
 func TestCandidateAtAJustStartedRouterCannotWinYet(t *testing.T) {
-	b := justStarted(t)
-	b.pass(VoteTTL - 1)
+	b := justStartedFixture(t)
+	b.advance(VoteTTL - 1)
 	b.claim()
-	b.answer(b.r1, true, true)
-	b.answer(b.r2, true, true)
-	b.count(Pending)
-	b.pass(1)
-	b.count(Won) // the claim wins, since both peers have reported all leases
+	b.receiveVote(b.r1, true, true)
+	b.receiveVote(b.r2, true, true)
+	b.expectProgress(Pending)
+	b.advance(1)
+	b.expectProgress(Won) // the claim wins, since both peers have reported all leases
 
 	linkDown(b.r2)
 	b.claim()
-	b.answer(b.r1, true, true)
-	b.count(Pending)
+	b.receiveVote(b.r1, true, true)
+	b.expectProgress(Pending)
 	b.hasAllLists = true
-	b.count(Won)
+	b.expectProgress(Won)
 }
 
 func TestCandidateLosesItsVotesIfItsRecordDiffersFromWhatWasVotedOn(t *testing.T) {
 	for name, deviate := range map[string]func(b *fixture){
-		"the published term differs from the voted term":            func(b *fixture) { b.list(ours, b.self, standing.Active, b.term()+1) },
-		"the published procedures differ from the voted procedures": func(b *fixture) { b.listWith(ours, b.self, standing.Active, b.term(), scopePrefix) },
-		"the active instance begins a new election":                 func(b *fixture) { b.BeginVoting(ours, scopeA) },
+		"the published term differs from the voted term": func(b *fixture) { b.observeRecord(localCandidate, b.self, standing.Active, b.term()+1) },
+		"the published procedures differ from the voted procedures": func(b *fixture) {
+			b.observeRecordWithScope(localCandidate, b.self, standing.Active, b.term(), scopePrefix)
+		},
+		"the active instance begins a new election": func(b *fixture) { b.BeginVoting(localCandidate, scopeA) },
 		"the candidate becomes active without winning": func(b *fixture) {
 			b.claim()
-			b.answer(b.r1, true, true)
-			b.list(ours, b.self, standing.Active, b.term())
+			b.receiveVote(b.r1, true, true)
+			b.observeRecord(localCandidate, b.self, standing.Active, b.term())
 		},
 		"the instance becomes active again after handing over": func(b *fixture) {
-			b.list(ours, b.self, standing.HandedOver, b.term())
-			b.list(ours, b.self, standing.Active, b.term())
+			b.observeRecord(localCandidate, b.self, standing.HandedOver, b.term())
+			b.observeRecord(localCandidate, b.self, standing.Active, b.term())
 		},
 		"the winner hands over before it becomes active": func(b *fixture) {
 			b.claim()
-			b.answer(b.r1, true, true)
-			b.answer(b.r2, true, true)
-			b.count(Won)
-			b.list(ours, b.self, standing.HandedOver, b.term())
-			b.list(ours, b.self, standing.Active, b.term())
+			b.receiveVote(b.r1, true, true)
+			b.receiveVote(b.r2, true, true)
+			b.expectProgress(Won)
+			b.observeRecord(localCandidate, b.self, standing.HandedOver, b.term())
+			b.observeRecord(localCandidate, b.self, standing.Active, b.term())
 		},
 		"the active instance becomes a candidate and then active again": func(b *fixture) {
-			b.list(ours, b.self, standing.Claiming, b.term())
-			b.list(ours, b.self, standing.Active, b.term())
+			b.observeRecord(localCandidate, b.self, standing.Claiming, b.term())
+			b.observeRecord(localCandidate, b.self, standing.Active, b.term())
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newFixture(t)
 			b.win()
 			deviate(b)
-			b.answer(b.r2, true, true)
-			expect(t, "votes", len(b.Votes(ours)), 0)
-			expect(t, "the holder keeps its majority", b.KeepsMajority(ours), false)
-			expect(t, "the renewal", b.Renew(ours, procedureA, testLease), Renewal{})
+			b.receiveVote(b.r2, true, true)
+			expect(t, "votes", len(b.Votes(localCandidate)), 0)
+			expect(t, "the holder keeps its majority", b.KeepsMajority(localCandidate), false)
+			expect(t, "the renewal", b.Renew(localCandidate, procedureA, testLease), Renewal{})
 		})
 	}
 }
 
 func TestVotesAreCountedOnlyAfterTheCandidacyIsPublished(t *testing.T) {
 	b := newFixture(t)
-	b.BeginVoting(ours, scopeA)
-	b.count(Blocked)
-	expect(t, "the holder keeps its majority", b.KeepsMajority(ours), false)
-	b.list(ours, b.self, standing.Claiming, 0)
-	expect(t, "a claim without a term keeps its majority", b.KeepsMajority(ours), false)
-	b.count(Restarted)
-	b.answer(b.r1, true, true)
-	b.answer(b.r2, true, true)
-	b.BeginVoting(ours, scopeA)
-	b.count(Restarted)
+	b.BeginVoting(localCandidate, scopeA)
+	b.expectProgress(Blocked)
+	expect(t, "the holder keeps its majority", b.KeepsMajority(localCandidate), false)
+	b.observeRecord(localCandidate, b.self, standing.Claiming, 0)
+	expect(t, "a claim without a term keeps its majority", b.KeepsMajority(localCandidate), false)
+	b.expectProgress(Restarted)
+	b.receiveVote(b.r1, true, true)
+	b.receiveVote(b.r2, true, true)
+	b.BeginVoting(localCandidate, scopeA)
+	b.expectProgress(Restarted)
 	b.win()
-	b.count(Blocked)
-	b.list(ours, b.r1, standing.Claiming, 1) // Another router's claim must not discard the votes collected here.
-	expect(t, "votes", len(b.Votes(ours)), 2)
-	expect(t, "the holder has a rival", b.HasRival(ours), false)
-	b.list(ours, b.self, standing.HandedOver, b.term())
-	b.count(Blocked)
+	b.expectProgress(Blocked)
+	b.observeRecord(localCandidate, b.r1, standing.Claiming, 1) // Another router's claim must not discard the votes collected here.
+	expect(t, "votes", len(b.Votes(localCandidate)), 2)
+	expect(t, "the holder has a rival", b.HasRival(localCandidate), false)
+	b.observeRecord(localCandidate, b.self, standing.HandedOver, b.term())
+	b.expectProgress(Blocked)
 }
 
 func TestActiveInstanceGetsVotesOnNewLinksOnlyWhileItHasAMajority(t *testing.T) {
@@ -290,18 +292,18 @@ func TestActiveInstanceGetsVotesOnNewLinksOnlyWhileItHasAMajority(t *testing.T) 
 	b.win()
 	linkDown(b.r1)
 	linkUp(b.r1, b.now)
-	expect(t, "the holder keeps its majority", b.KeepsMajority(ours), true)
-	expect(t, "vote requests sent", len(take[*VoteRequest](b)), 1)
+	expect(t, "the holder keeps its majority", b.KeepsMajority(localCandidate), true)
+	expect(t, "vote requests sent", len(takeSent[*VoteRequest](b)), 1)
 	expect(t, "timers", len(b.wakesAt), 0)
-	expect(t, "the new vote backs the holder", b.answer(b.r1, true, true), true)
-	expect(t, "votes", len(b.Votes(ours)), 2)
+	expect(t, "the new vote backs the holder", b.receiveVote(b.r1, true, true), true)
+	expect(t, "votes", len(b.Votes(localCandidate)), 2)
 
 	linkDown(b.r1)
 	linkDown(b.r2)
 	linkUp(b.r2, b.now)
-	expect(t, "a vote after the loss backs the holder", b.answer(b.r2, true, true), false)
-	expect(t, "the holder keeps its majority", b.KeepsMajority(ours), false)
-	expect(t, "the holder may renew", b.MayRenew(ours), false)
+	expect(t, "a vote after the loss backs the holder", b.receiveVote(b.r2, true, true), false)
+	expect(t, "the holder keeps its majority", b.KeepsMajority(localCandidate), false)
+	expect(t, "the holder may renew", b.MayRenew(localCandidate), false)
 	expect(t, "timers after the loss", len(b.wakesAt), 0)
 }
 
@@ -309,37 +311,37 @@ func TestVoteOfADroppedRouterIsForgotten(t *testing.T) {
 	b := newFixture(t)
 	b.win()
 	b.r2.Dropped.Store(true)
-	b.answer(b.r1, true, true)
-	expect(t, "votes", len(b.Votes(ours)), 1)
-	expect(t, "the vote", b.Votes(ours)[0], registry.Vote{Member: b.r1, Links: 1})
+	b.receiveVote(b.r1, true, true)
+	expect(t, "votes", len(b.Votes(localCandidate)), 1)
+	expect(t, "the vote", b.Votes(localCandidate)[0], registry.Vote{Member: b.r1, Links: 1})
 }
 
 func TestActiveInstanceGetsTimeToCollectVotesWhenAMajorityBecomesRequired(t *testing.T) {
 	b := newFixture(t)
 	b.exclusive = false
 	b.win()
-	expect(t, "the holder needs no majority", b.KeepsMajority(ours), true)
+	expect(t, "the holder needs no majority", b.KeepsMajority(localCandidate), true)
 	expect(t, "requests and timers", len(b.sent)+len(b.wakesAt), 0)
-	b.answer(b.r1, true, false)
+	b.receiveVote(b.r1, true, false)
 	b.exclusive = true
-	expect(t, "the holder stays active", b.KeepsMajority(ours), true)
+	expect(t, "the holder stays active", b.KeepsMajority(localCandidate), true)
 	expect(t, "vote requests sent", len(b.sent), 2)
 	expect(t, "the deadline for the votes", b.wakesAt[0], b.now.Add(VoteWait))
-	b.pass(VoteWait - 1)
-	expect(t, "the holder still stays active", b.KeepsMajority(ours), true)
-	expect(t, "the holder may renew", b.MayRenew(ours), true)
-	b.pass(1)
-	expect(t, "the holder stays active too long", b.KeepsMajority(ours), false)
-	b.answer(b.r1, true, true)
-	expect(t, "the holder has a majority", b.KeepsMajority(ours), true)
+	b.advance(VoteWait - 1)
+	expect(t, "the holder still stays active", b.KeepsMajority(localCandidate), true)
+	expect(t, "the holder may renew", b.MayRenew(localCandidate), true)
+	b.advance(1)
+	expect(t, "the holder stays active too long", b.KeepsMajority(localCandidate), false)
+	b.receiveVote(b.r1, true, true)
+	expect(t, "the holder has a majority", b.KeepsMajority(localCandidate), true)
 }
 
 func TestActiveInstanceWithoutATermGetsVotesButNoLease(t *testing.T) {
 	b := newFixture(t)
-	b.list(ours, b.self, standing.Active, 0)
-	expect(t, "the holder stays active", b.KeepsMajority(ours), true)
-	expect(t, "the vote backs the holder", b.answer(b.r1, true, true), true)
-	b.list(ours, b.self, standing.Finishing, 0)
-	expect(t, "votes", len(b.Votes(ours)), 1)
-	expect(t, "the holder may renew", b.MayRenew(ours), false)
+	b.observeRecord(localCandidate, b.self, standing.Active, 0)
+	expect(t, "the holder stays active", b.KeepsMajority(localCandidate), true)
+	expect(t, "the vote backs the holder", b.receiveVote(b.r1, true, true), true)
+	b.observeRecord(localCandidate, b.self, standing.Finishing, 0)
+	expect(t, "votes", len(b.Votes(localCandidate)), 1)
+	expect(t, "the holder may renew", b.MayRenew(localCandidate), false)
 }

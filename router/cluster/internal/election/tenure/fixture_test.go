@@ -11,10 +11,11 @@ import (
 )
 
 var (
-	// ours is a candidate at the router under test. theirs and third are candidates in the same election at its two peers.
-	ours   = CandidateID{serviceOne, 100}
-	theirs = CandidateID{serviceOne, 200}
-	third  = CandidateID{serviceOne, 300}
+	// localCandidate is a candidate at the router under test. peerCandidate and thirdCandidate are candidates in the same election at
+	// its two peers.
+	localCandidate = CandidateID{serviceOne, 100}
+	peerCandidate  = CandidateID{serviceOne, 200}
+	thirdCandidate = CandidateID{serviceOne, 300}
 )
 
 // fixture is the router under test, one of three in an exclusive election. The test simulates its peers r1 and r2.
@@ -24,8 +25,8 @@ type fixture struct {
 	r1, r2 *registry.Member
 }
 
-// justStarted returns a router that has linked to its peers, and lacks their lists.
-func justStarted(t *testing.T) *fixture {
+// justStartedFixture returns a router that has linked to its peers, and lacks their lists.
+func justStartedFixture(t *testing.T) *fixture {
 	table := &registry.Table{}
 	table.Quorum.Store(3)
 	b := &fixture{router: startRouter(table, newMember(0, 1), epoch), t: t, r1: newMember(1, 1), r2: newMember(2, 1)}
@@ -38,8 +39,8 @@ func justStarted(t *testing.T) *fixture {
 
 // newFixture returns a router that has run for a while.
 func newFixture(t *testing.T) *fixture {
-	b := justStarted(t)
-	b.pass(time.Minute)
+	b := justStartedFixture(t)
+	b.advance(time.Minute)
 	return b
 }
 
@@ -50,8 +51,8 @@ func expect[T comparable](t *testing.T, what string, got, want T) {
 	}
 }
 
-// pass advances the clock by d, and lets each connected peer confirm a heartbeat.
-func (b *fixture) pass(d time.Duration) {
+// advance moves the clock forward by d, and lets each connected peer confirm a heartbeat.
+func (b *fixture) advance(d time.Duration) {
 	b.SetTime(b.now.Add(d))
 	for _, peer := range b.peers {
 		if peer.Up.Load() {
@@ -60,35 +61,37 @@ func (b *fixture) pass(d time.Duration) {
 	}
 }
 
-// list reports a candidate's record with the scope svc.a to the ledger.
-func (b *fixture) list(id CandidateID, at *registry.Member, phase standing.Phase, term uint64) {
-	b.listWith(id, at, phase, term, scopeA)
+// observeRecord reports a candidate's record with the scope svc.a to the ledger.
+func (b *fixture) observeRecord(id CandidateID, at *registry.Member, phase standing.Phase, term uint64) {
+	b.observeRecordWithScope(id, at, phase, term, scopeA)
 }
 
-func (b *fixture) listWith(id CandidateID, at *registry.Member, phase standing.Phase, term uint64, scope cbor.ByteString) {
+func (b *fixture) observeRecordWithScope(id CandidateID, at *registry.Member, phase standing.Phase, term uint64, scope cbor.ByteString) {
 	b.Observe(id.Election, recordOf(id, at, phase, term, scope))
 }
 
 func (b *fixture) term() uint64 {
-	record, _ := b.TenureOf(ours, b.self)
+	record, _ := b.TenureOf(localCandidate, b.self)
 	return record.Term
 }
 
-func (b *fixture) claim() { b.list(ours, b.self, standing.Claiming, b.BeginVoting(ours, scopeA)) }
+func (b *fixture) claim() {
+	b.observeRecord(localCandidate, b.self, standing.Claiming, b.BeginVoting(localCandidate, scopeA))
+}
 
-// count counts the votes for the local candidate and checks the result. If the claim has restarted, count publishes the new term.
-func (b *fixture) count(want Progress) {
+// expectProgress counts the votes for the local candidate and checks the result. If the claim has restarted, it publishes the new term.
+func (b *fixture) expectProgress(want Progress) {
 	b.t.Helper()
-	got, term := b.CountVotes(ours, false)
+	got, term := b.CountVotes(localCandidate, false)
 	expect(b.t, "the progress", got, want)
 	if got == Restarted {
-		b.list(ours, b.self, standing.Claiming, term)
+		b.observeRecord(localCandidate, b.self, standing.Claiming, term)
 	}
 }
 
-// answer delivers a vote for the local candidate, and reports whether the vote backs a holder.
-func (b *fixture) answer(from *registry.Member, granted, binding bool) bool {
-	request := VoteRequest{Election: ours.Election, Stamp: uint64(ours.Session), Term: b.term()}
+// receiveVote delivers a vote for the local candidate, and reports whether the vote backs a holder.
+func (b *fixture) receiveVote(from *registry.Member, granted, binding bool) bool {
+	request := VoteRequest{Election: localCandidate.Election, Stamp: uint64(localCandidate.Session), Term: b.term()}
 	_, backs := b.OnVote(from, &Vote{Request: request, Granted: granted, Binding: binding})
 	return backs
 }
@@ -97,22 +100,22 @@ func (b *fixture) answer(from *registry.Member, granted, binding bool) bool {
 func (b *fixture) win() {
 	b.t.Helper()
 	b.claim()
-	b.answer(b.r1, true, true)
-	b.answer(b.r2, true, true)
-	b.count(Won)
-	b.list(ours, b.self, standing.Active, b.term())
+	b.receiveVote(b.r1, true, true)
+	b.receiveVote(b.r2, true, true)
+	b.expectProgress(Won)
+	b.observeRecord(localCandidate, b.self, standing.Active, b.term())
 }
 
-// ask sends a vote request to the router and returns its answer. Any messages sent before the answer stay in b.sent.
-func (b *fixture) ask(id CandidateID, from *registry.Member, term uint64) *Vote {
+// requestVote sends a vote request to the router and returns its answer. Any messages sent before the answer stay in b.sent.
+func (b *fixture) requestVote(id CandidateID, from *registry.Member, term uint64) *Vote {
 	b.OnVoteRequest(from, &VoteRequest{Election: id.Election, Stamp: uint64(id.Session), Term: term})
 	last := b.sent[len(b.sent)-1]
 	b.sent = b.sent[:len(b.sent)-1]
 	return last.message.(*Vote)
 }
 
-// take returns the messages of a type that were sent since the last call, and forgets all others.
-func take[T any](b *fixture) (messages []T) {
+// takeSent returns the messages of a type that were sent since the last call, and forgets all others.
+func takeSent[T any](b *fixture) (messages []T) {
 	for _, e := range b.sent {
 		message, ok := e.message.(T)
 		if ok {

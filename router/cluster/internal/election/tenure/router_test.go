@@ -14,9 +14,9 @@ import (
 
 const (
 	realm = "r"
-	// testLease is the declared duration of leases, and honored is how long routers honor such a lease.
-	testLease = 2 * time.Second
-	honored   = testLease * 11 / 10
+	// testLease is the declared duration of leases, and honoredLease is how long routers honor such a lease.
+	testLease    = 2 * time.Second
+	honoredLease = testLease * 11 / 10
 )
 
 var (

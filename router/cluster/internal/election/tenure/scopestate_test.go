@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// entry is a procedure or a pattern, with the procedures of sample that it matches.
+// entry is a procedure or a pattern, with the procedures of sampleProcedures that it matches.
 type entry struct {
 	match   registry.Match
 	uri     string
@@ -21,8 +21,8 @@ type entry struct {
 
 // Two entries overlap if and only if their members have a procedure in common.
 var (
-	sample  = []string{"a.b", "a.b.c", "a.c", "a.c.c", "b.b", "b.c.c"}
-	entries = []entry{
+	sampleProcedures = []string{"a.b", "a.b.c", "a.c", "a.c.c", "b.b", "b.c.c"}
+	entries          = []entry{
 		{registry.Exact, "a.b", false, []string{"a.b"}},
 		{registry.Exact, "a.b.c", false, []string{"a.b.c"}},
 		{registry.Exact, "a.c", false, []string{"a.c"}},
@@ -36,16 +36,16 @@ var (
 	}
 )
 
-// area is a random scope in an election, with the procedures that it has.
-type area struct {
+// scopeSample is a random scope in an election, with the procedures that it has.
+type scopeSample struct {
 	election Key
 	scope    Scope
 	members  []string
 }
 
-func randomArea(random *rand.Rand) area {
+func randomScopeSample(random *rand.Rand) scopeSample {
 	in := []string{realm, realm, "s"}[random.IntN(3)]
-	a := area{election: registry.ServiceKey(in, fmt.Sprint(random.IntN(6)))}
+	a := scopeSample{election: registry.ServiceKey(in, fmt.Sprint(random.IntN(6)))}
 	var procedures, patterns []Key
 	for _, i := range random.Perm(len(entries))[:1+random.IntN(3)] {
 		key := Key{Realm: in, Match: entries[i].match, URI: entries[i].uri}
@@ -60,7 +60,7 @@ func randomArea(random *rand.Rand) area {
 	return a
 }
 
-func (a area) overlaps(other area) bool {
+func (a scopeSample) overlaps(other scopeSample) bool {
 	shares := slices.ContainsFunc(a.members, func(uri string) bool { return slices.Contains(other.members, uri) })
 	return a.election == other.election || (a.election.Realm == other.election.Realm && shares)
 }
@@ -68,12 +68,12 @@ func (a area) overlaps(other area) bool {
 func TestScopeIndexFindsExactlyTheScopesThatShareAProcedure(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 0))
 	b := newFixture(t)
-	held := map[wamp.ID]area{}
+	held := map[wamp.ID]scopeSample{}
 	for range 1500 {
 		session := wamp.ID(1 + random.IntN(8))
-		b.list(CandidateID{held[session].election, session}, b.r1, standing.Standby, 0)
+		b.observeRecord(CandidateID{held[session].election, session}, b.r1, standing.Standby, 0)
 		delete(held, session)
-		a := randomArea(random)
+		a := randomScopeSample(random)
 		found := b.Overlapping(a.election, a.scope.Encode())
 		want := map[*ScopeState]bool{}
 		for other, its := range held {
@@ -84,16 +84,16 @@ func TestScopeIndexFindsExactlyTheScopesThatShareAProcedure(t *testing.T) {
 			expect(t, fmt.Sprint(a, " overlaps ", its), slices.Contains(found, scopeState), a.overlaps(its))
 		}
 		expect(t, "scope states", len(found), len(want))
-		for _, uri := range sample {
+		for _, uri := range sampleProcedures {
 			expect(t, fmt.Sprint(a, " contains ", uri), a.scope.Contains(Key{Realm: a.election.Realm, URI: uri}), slices.Contains(a.members, uri))
 			expect(t, "the scope contains a procedure of another realm", a.scope.Contains(Key{Realm: "t", URI: uri}), false)
 		}
 		held[session] = a
-		b.listWith(CandidateID{a.election, session}, b.r1, standing.Claiming, 1, a.scope.Encode())
+		b.observeRecordWithScope(CandidateID{a.election, session}, b.r1, standing.Claiming, 1, a.scope.Encode())
 		expect(t, "the result of Check", b.Check(), nil)
 	}
 	for session, a := range held {
-		b.list(CandidateID{a.election, session}, b.r1, standing.Standby, 0)
+		b.observeRecord(CandidateID{a.election, session}, b.r1, standing.Standby, 0)
 	}
 	expect(t, "what is left in the index", b.scopes.parts.Len()+len(b.scopes.byElection)+len(b.scopes.tenures), 0)
 	for _, count := range b.scopes.headLengths {
@@ -117,38 +117,38 @@ func TestScopeOmitsEntriesThatOneOfItsPrefixesAlreadyCovers(t *testing.T) {
 
 func TestUndecodableScopeCoversAllProceduresOfTheRealm(t *testing.T) {
 	b := newFixture(t)
-	b.listWith(theirs, b.r1, standing.Active, 1, "\xff")
+	b.observeRecordWithScope(peerCandidate, b.r1, standing.Active, 1, "\xff")
 	expect(t, "scope states over svc.b", len(b.Overlapping(procedureB, "")), 1)
 }
 
 func TestActiveInstanceWithoutAProcedureListCoversItsRegisteredProcedures(t *testing.T) {
 	b := newFixture(t)
 	b.registered = scopeA
-	b.NoteRegistered(theirs, b.r1)
-	b.listWith(theirs, b.r1, standing.Active, 1, "")
+	b.NoteRegistered(peerCandidate, b.r1)
+	b.observeRecordWithScope(peerCandidate, b.r1, standing.Active, 1, "")
 	expect(t, "scope states over svc.b", len(b.Overlapping(procedureB, "")), 0)
 	b.registered = scopePrefix
-	b.NoteRegistered(theirs, b.r1)
+	b.NoteRegistered(peerCandidate, b.r1)
 	expect(t, "scope states over svc.b after a registration", len(b.Overlapping(procedureB, "")), 1)
-	b.NoteRegistered(theirs, b.r1)
-	b.list(theirs, b.r1, standing.Standby, 0)
+	b.NoteRegistered(peerCandidate, b.r1)
+	b.observeRecord(peerCandidate, b.r1, standing.Standby, 0)
 	expect(t, "scope states after its end", len(b.Overlapping(procedureB, "")), 0)
 }
 
 func TestWaitingCandidatesAreWokenOnlyWhenTheActiveInstancesStateChanges(t *testing.T) {
 	b := newFixture(t)
-	b.list(theirs, b.r1, standing.Active, 1)
-	_, scopeState := b.TenureOf(theirs, b.r1)
-	scopeState.WakeOnChange(third)
-	scopeState.WakeOnChange(ours)
-	b.list(theirs, b.r1, standing.Active, 1)
-	b.NoteRegistered(theirs, b.r1)
+	b.observeRecord(peerCandidate, b.r1, standing.Active, 1)
+	_, scopeState := b.TenureOf(peerCandidate, b.r1)
+	scopeState.WakeOnChange(thirdCandidate)
+	scopeState.WakeOnChange(localCandidate)
+	b.observeRecord(peerCandidate, b.r1, standing.Active, 1)
+	b.NoteRegistered(peerCandidate, b.r1)
 	expect(t, "the scope state", b.Overlapping(procedureA, "")[0], scopeState)
 	expect(t, "woken without a change", len(b.woken), 0)
-	b.list(theirs, b.r1, standing.Finishing, 1)
-	expect(t, "woken in order", slices.Equal(b.woken, []CandidateID{ours, third}), true)
+	b.observeRecord(peerCandidate, b.r1, standing.Finishing, 1)
+	expect(t, "woken in order", slices.Equal(b.woken, []CandidateID{localCandidate, thirdCandidate}), true)
 	expect(t, "still waiting", len(scopeState.Waiting()), 0)
-	b.list(theirs, b.r1, standing.Standby, 0)
+	b.observeRecord(peerCandidate, b.r1, standing.Standby, 0)
 	expect(t, "scope states after its end", len(b.Overlapping(procedureA, "")), 0)
 }
 
@@ -161,7 +161,7 @@ func TestInvariantCheckDetectsACorruptedScopeIndex(t *testing.T) {
 	} {
 		b := newFixture(t)
 		b.win()
-		b.Renew(ours, procedureA, testLease)
+		b.Renew(localCandidate, procedureA, testLease)
 		damage(b, b.LeaseCovering(procedureA))
 		expect(t, "Check finds "+name, b.Check() != nil, true)
 		clear(b.scopes.byElection)

@@ -13,15 +13,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// advance takes the next step that a correct election would take for a candidate.
-func (w *testCluster) advance(c *candidate) {
+// takeCorrectStep takes the next step that a correct election would take for a candidate.
+func (w *testCluster) takeCorrectStep(c *candidate) {
 	switch {
 	case c.phase == standing.Standby:
 		w.claim(c)
 	case c.phase == standing.Claiming && c.won:
 		w.publish(c, standing.Active, c.term)
 	case c.phase == standing.Claiming:
-		w.count(c)
+		w.countVotes(c)
 	case c.phase == standing.HandedOver, !c.node.KeepsMajority(c.id), c.node.impatient && c.node.Suspended(c.id):
 		w.publish(c, standing.Standby, 0)
 	case !c.node.IsValid(c.id, c.renewal):
@@ -32,13 +32,13 @@ func (w *testCluster) advance(c *candidate) {
 	c.node.flush()
 }
 
-// misbehave takes a random step for a candidate, regardless of its state.
-func (w *testCluster) misbehave(c *candidate, random *rand.Rand) {
+// takeArbitraryStep takes a random step for a candidate, regardless of its state.
+func (w *testCluster) takeArbitraryStep(c *candidate, random *rand.Rand) {
 	switch random.IntN(10) {
 	case 0:
 		w.claim(c)
 	case 1:
-		w.count(c)
+		w.countVotes(c)
 	case 2:
 		w.publish(c, standing.Phase(random.IntN(int(standing.HandedOver)+1)), c.term)
 	case 3:
@@ -62,19 +62,19 @@ func (w *testCluster) misbehave(c *candidate, random *rand.Rand) {
 	}
 }
 
-// mix holds the weight of each kind of step. Each run draws its own weights, so that some runs have few faults or none of a kind.
-type mix struct{ deliver, advance, misbehave, pass, cut, notice, connect, starve, outage, restart int }
+// stepWeights holds the weight of each kind of step. Each run draws its own weights, so that some runs have few faults or none of a kind.
+type stepWeights struct{ deliver, advance, misbehave, pass, cut, notice, connect, starve, outage, restart int }
 
-func randomMix(random *rand.Rand) mix {
+func randomStepWeights(random *rand.Rand) stepWeights {
 	oneOf := func(weights ...int) int { return weights[random.IntN(len(weights))] }
-	return mix{
+	return stepWeights{
 		deliver: oneOf(100, 400), advance: oneOf(60, 200), misbehave: oneOf(0, 2, 20), pass: oneOf(5, 25),
 		cut: oneOf(0, 3, 10), notice: oneOf(5, 50), connect: oneOf(1, 4), starve: oneOf(0, 0, 10), restart: oneOf(0, 0, 3),
 		outage: oneOf(0, 0, 10),
 	}
 }
 
-func (w *testCluster) step(m mix, random *rand.Rand) {
+func (w *testCluster) step(m stepWeights, random *rand.Rand) {
 	left := random.IntN(m.deliver + m.advance + m.misbehave + m.pass + m.cut + m.notice + m.connect + m.starve + m.outage + m.restart)
 	drawn := func(weight int) bool {
 		left -= weight
@@ -90,39 +90,39 @@ func (w *testCluster) step(m mix, random *rand.Rand) {
 			w.judge()
 		}
 	case drawn(m.advance):
-		w.advance(c)
+		w.takeCorrectStep(c)
 	case drawn(m.misbehave):
-		w.misbehave(c, random)
+		w.takeArbitraryStep(c, random)
 	case drawn(m.pass):
-		w.pass(time.Duration(1+random.IntN(7)) * 100 * time.Millisecond)
+		w.advanceTime(time.Duration(1+random.IntN(7)) * 100 * time.Millisecond)
 	case drawn(m.cut):
 		w.cut(a, b)
 	case drawn(m.notice):
 		if len(w.removed) > 0 && random.IntN(2) == 0 {
 			b = w.removed[random.IntN(len(w.removed))]
 		}
-		w.notice(a, b)
+		w.noticeBrokenLink(a, b)
 	case drawn(m.connect):
 		w.connect(a, b)
 	case drawn(m.starve):
 		a.slow = !a.slow && random.IntN(2) == 0
-		w.note("r%d is slow: %t", a.index, a.slow)
+		w.addTraceLine("r%d is slow: %t", a.index, a.slow)
 	case drawn(m.outage):
 		w.toggleOutage(a, b)
-	case w.now.Sub(w.crashedAt) > honored: // restarts are a lease apart, since P8 covers the loss of only one router that knows a lease
+	case w.now.Sub(w.crashedAt) > honoredLease: // restarts are a lease apart, since P8 covers the loss of only one router that knows a lease
 		w.restart(a)
 	}
 	w.judge()
 }
 
-// replaceUnnoticed cuts off the router of the first holder, which does not notice that. The next holder ends its tenure, so
+// replaceHolderUnnoticed cuts off the router of the first holder, which does not notice that. The next holder ends its tenure, so
 // the other routers would vote for the first holder again. Random faults seldom lead to this worst case of a suspension.
-func (w *testCluster) replaceUnnoticed(random *rand.Rand, relinks bool) {
+func (w *testCluster) replaceHolderUnnoticed(random *rand.Rand, relinks bool) {
 	const maxSteps = 500
 	awaitHolder := func(except *node) *candidate {
 		for range maxSteps {
-			w.step(mix{deliver: 400, advance: 100, pass: 20}, random)
-			at := slices.IndexFunc(w.candidates, func(c *candidate) bool { return c.node != except && w.serves(c) })
+			w.step(stepWeights{deliver: 400, advance: 100, pass: 20}, random)
+			at := slices.IndexFunc(w.candidates, func(c *candidate) bool { return c.node != except && w.wouldGetCall(c) })
 			if at >= 0 {
 				return w.candidates[at]
 			}
@@ -135,7 +135,7 @@ func (w *testCluster) replaceUnnoticed(random *rand.Rand, relinks bool) {
 	}
 	for _, other := range w.nodes {
 		w.cut(first.node, other)
-		w.notice(other, first.node)
+		w.noticeBrokenLink(other, first.node)
 	}
 	next := awaitHolder(first.node)
 	if next == nil {
@@ -147,8 +147,8 @@ func (w *testCluster) replaceUnnoticed(random *rand.Rand, relinks bool) {
 	}
 }
 
-// randomWait returns a router's timeout for a silent peer: the default, or a random value of up to 5 s.
-func randomWait(random *rand.Rand) time.Duration {
+// randomLinkTimeout returns a router's timeout for a silent peer: the default, or a random value of up to 5 s.
+func randomLinkTimeout(random *rand.Rand) time.Duration {
 	if random.IntN(3) == 0 {
 		return voteValidAfterHeartbeat
 	}
@@ -163,22 +163,22 @@ func randomRun(table *registry.Table, seed uint64, trace *[]string) *testCluster
 	w.trace = trace
 	for _, n := range w.nodes {
 		n.impatient = random.IntN(4) == 0
-		n.wait = randomWait(random)
+		n.wait = randomLinkTimeout(random)
 	}
 	shrinks := seed%8 < 2
 	if shrinks { // let the router that will remain after the scale-down claim first
-		w.claim(w.add(w.nodes[0], 9, electionScope{serviceOne, scopePrefix, 3}))
+		w.claim(w.addCandidate(w.nodes[0], 9, electionScope{serviceOne, scopePrefix, 3}))
 		for range 100 {
-			w.step(mix{deliver: 400, advance: 100}, random)
+			w.step(stepWeights{deliver: 400, advance: 100}, random)
 		}
 	}
 	for number := range 2 + random.IntN(2) {
-		w.add(w.nodes[random.IntN(len(w.nodes))], number, electionScopes[random.IntN(len(electionScopes))])
+		w.addCandidate(w.nodes[random.IntN(len(w.nodes))], number, electionScopes[random.IntN(len(electionScopes))])
 	}
 	if seed%4 == 0 {
-		w.replaceUnnoticed(random, !shrinks)
+		w.replaceHolderUnnoticed(random, !shrinks)
 	}
-	m := randomMix(random)
+	m := randomStepWeights(random)
 	if shrinks {
 		m.restart = 0   // the removal of routers already uses up the loss that P8 covers
 		m.misbehave = 0 // a single router needs no votes, so nothing would stop a record that has not won
@@ -270,25 +270,25 @@ func newRace(table *registry.Table, linked bool) *race {
 	r := &race{testCluster: newTestCluster(table, 3, true)}
 	if !linked {
 		r.cut(r.nodes[0], r.nodes[1])
-		r.notice(r.nodes[0], r.nodes[1])
-		r.notice(r.nodes[1], r.nodes[0])
+		r.noticeBrokenLink(r.nodes[0], r.nodes[1])
+		r.noticeBrokenLink(r.nodes[1], r.nodes[0])
 	}
 	for i, g := range []electionScope{{procedureA, "", 1}, {serviceTwo, scopePrefix, 3}} {
-		r.claim(r.add(r.nodes[i], 0, g))
-		r.react(i)
+		r.claim(r.addCandidate(r.nodes[i], 0, g))
+		r.runCandidate(i)
 	}
 	return r
 }
 
-// react takes all possible steps for a candidate. The second candidate gives up when its router knows the claim of the first.
-func (r *race) react(i int) {
+// runCandidate takes all possible steps for a candidate. The second candidate gives up when its router knows the claim of the first.
+func (r *race) runCandidate(i int) {
 	c := r.candidates[i]
 	for range 5 { // a candidate needs at most five steps: a new term, a count, the activation, a renewal and its answer
 		leases := r.leases
 		if r.done[i] {
 			return
 		}
-		r.advance(c)
+		r.takeCorrectStep(c)
 		r.judge()
 		_, first := c.node.TenureOf(r.candidates[0].id, r.nodes[0].self)
 		if r.leases > leases || (i == 1 && first != nil && c.phase == standing.Claiming) {
@@ -298,13 +298,13 @@ func (r *race) react(i int) {
 	}
 }
 
-// move delivers a packet on a link, given as 3*from+to.
-func (r *race) move(link int) {
+// deliverOnLink delivers a packet on a link, given as 3*from+to.
+func (r *race) deliverOnLink(link int) {
 	from, to := link/3, link%3
 	r.deliver(r.nodes[from], r.nodes[to])
 	r.inputs[to] = r.inputs[to]*3 + uint64(from) + 1
 	if to < len(r.candidates) {
-		r.react(to)
+		r.runCandidate(to)
 	}
 }
 
@@ -322,7 +322,7 @@ func TestSearchOfAllPacketOrdersNeverFindsTwoOverlappingLeases(t *testing.T) {
 		visit = func(path []int) {
 			r := newRace(table, linked)
 			for _, link := range path {
-				r.move(link)
+				r.deliverOnLink(link)
 			}
 			if r.failure != "" {
 				t.Fatalf("linked %t, deliveries %v: %s", linked, path, r.failure)

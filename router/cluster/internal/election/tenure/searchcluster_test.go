@@ -135,11 +135,11 @@ func newTestCluster(table *registry.Table, routers int, skewed bool) *testCluste
 			w.deliver(b, a)
 		}
 	}
-	w.pass(VoteTTL)
+	w.advanceTime(VoteTTL)
 	return w
 }
 
-func (w *testCluster) note(format string, args ...any) {
+func (w *testCluster) addTraceLine(format string, args ...any) {
 	if w.trace != nil {
 		*w.trace = append(*w.trace, fmt.Sprintf("%v: ", w.now.Sub(epoch))+fmt.Sprintf(format, args...))
 	}
@@ -148,7 +148,7 @@ func (w *testCluster) note(format string, args ...any) {
 func (w *testCluster) fail(format string, args ...any) {
 	if w.failure == "" {
 		w.failure = fmt.Sprintf(format, args...)
-		w.note("VIOLATION: %s", w.failure)
+		w.addTraceLine("VIOLATION: %s", w.failure)
 	}
 }
 
@@ -159,8 +159,8 @@ func (w *testCluster) start(n *node) {
 	n.foreign = nil
 }
 
-// add adds a candidate at the router n. Candidates with the same number at one router share a session.
-func (w *testCluster) add(n *node, number int, g electionScope) *candidate {
+// addCandidate adds a candidate at the router n. Candidates with the same number at one router share a session.
+func (w *testCluster) addCandidate(n *node, number int, g electionScope) *candidate {
 	session := wamp.ID(1000*(n.index+1) + 10*n.run + number)
 	c := &candidate{node: n, id: CandidateID{g.election, session}, electionScope: g}
 	w.candidates = append(w.candidates, c)
@@ -169,7 +169,7 @@ func (w *testCluster) add(n *node, number int, g electionScope) *candidate {
 
 // restart ends a run of a router without notice, and begins the next. Its callees come back with new sessions.
 func (w *testCluster) restart(n *node) {
-	w.note("r%d restarts", n.index)
+	w.addTraceLine("r%d restarts", n.index)
 	w.crashedAt = w.now
 	for _, other := range w.nodes {
 		w.cut(n, other)
@@ -185,7 +185,7 @@ func (w *testCluster) restart(n *node) {
 // cut breaks a link, and neither side notices.
 func (w *testCluster) cut(a, b *node) {
 	if a.links[b.index].intact {
-		w.note("the link between r%d and r%d breaks", a.index, b.index)
+		w.addTraceLine("the link between r%d and r%d breaks", a.index, b.index)
 	}
 	for _, l := range []*link{&a.links[b.index], &b.links[a.index]} {
 		l.intact = false
@@ -200,18 +200,18 @@ func (w *testCluster) toggleOutage(a, b *node) {
 	if l := a.links[b.index]; l.intact && l.outageSince.IsZero() {
 		since = w.now
 	}
-	w.note("the link between r%d and r%d is in an outage: %t", a.index, b.index, !since.IsZero())
+	w.addTraceLine("the link between r%d and r%d is in an outage: %t", a.index, b.index, !since.IsZero())
 	a.links[b.index].outageSince = since
 	b.links[a.index].outageSince = since
 }
 
-// notice lets a router see that its link to another one is broken.
-func (w *testCluster) notice(n, other *node) {
+// noticeBrokenLink lets a router see that its link to another one is broken.
+func (w *testCluster) noticeBrokenLink(n, other *node) {
 	l := &n.links[other.index]
 	if l.intact || l.peer == nil || !l.peer.Up.Load() {
 		return
 	}
-	w.note("r%d notices that r%d is out of reach", n.index, other.index)
+	w.addTraceLine("r%d notices that r%d is out of reach", n.index, other.index)
 	linkDown(l.peer)
 	l.synced = false
 	n.hasAllLists = false
@@ -226,14 +226,14 @@ func (w *testCluster) connect(a, b *node) {
 	if a == b || a.links[b.index].intact {
 		return
 	}
-	w.notice(a, b)
-	w.notice(b, a)
-	w.note("r%d and r%d link", a.index, b.index)
-	w.greet(a, b)
-	w.greet(b, a)
+	w.noticeBrokenLink(a, b)
+	w.noticeBrokenLink(b, a)
+	w.addTraceLine("r%d and r%d link", a.index, b.index)
+	w.sendInitialSync(a, b)
+	w.sendInitialSync(b, a)
 }
 
-func (w *testCluster) greet(n, other *node) {
+func (w *testCluster) sendInitialSync(n, other *node) {
 	l := &n.links[other.index]
 	if l.peer == nil || l.peer.ID != other.self.ID {
 		n.peers = without(n.peers, l.peer)
@@ -275,7 +275,7 @@ func (w *testCluster) deliver(from, to *node) bool {
 	packet := l.queue[0]
 	l.queue = l.queue[1:]
 	if w.trace != nil {
-		w.note("  r%d gets from r%d: %s", to.index, from.index, describe(packet))
+		w.addTraceLine("  r%d gets from r%d: %s", to.index, from.index, describe(packet))
 	}
 	peer := to.links[from.index].peer
 	switch p := packet.(type) {
@@ -285,7 +285,7 @@ func (w *testCluster) deliver(from, to *node) bool {
 		for _, each := range p {
 			to.apply(peer, each)
 		}
-		to.noteList(from)
+		to.markSynced(from)
 	case *VoteRequest:
 		to.OnVoteRequest(peer, p)
 	case *Vote:
@@ -309,7 +309,7 @@ func describe(packet any) string {
 	return fmt.Sprintf("%T%+v", packet, packet)
 }
 
-func (n *node) noteList(from *node) {
+func (n *node) markSynced(from *node) {
 	n.links[from.index].synced = true
 	synced := 0
 	for _, l := range n.links {
@@ -342,9 +342,9 @@ func (n *node) flush() {
 	n.sent = n.sent[:0]
 }
 
-// pass advances the clock. Heartbeats are confirmed on intact links, however many packets are queued. If either router is slow,
+// advanceTime advances the clock. Heartbeats are confirmed on intact links, however many packets are queued. If either router is slow,
 // the confirmed heartbeats are too old to keep a vote valid.
-func (w *testCluster) pass(d time.Duration) {
+func (w *testCluster) advanceTime(d time.Duration) {
 	w.now = w.now.Add(d)
 	for _, n := range w.nodes {
 		n.SetTime(w.now.Add(-n.behind))
@@ -358,7 +358,7 @@ func (w *testCluster) pass(d time.Duration) {
 			}
 			if !l.outageSince.IsZero() && w.now.Sub(l.outageSince) > n.wait {
 				w.cut(n, w.nodes[i])
-				w.notice(n, w.nodes[i])
+				w.noticeBrokenLink(n, w.nodes[i])
 			}
 			if l.outageSince.IsZero() {
 				l.peer.LastConfirmed.Store(max(l.peer.LastConfirmed.Load(), registry.MonotonicNanos(sent)))
@@ -383,7 +383,7 @@ func (w *testCluster) publish(c *candidate, phase standing.Phase, term uint64) {
 	c.term = term
 	record := c.listed()
 	if w.trace != nil {
-		w.note("r%d publishes that %s", c.node.index, describe(record))
+		w.addTraceLine("r%d publishes that %s", c.node.index, describe(record))
 	}
 	c.node.Observe(c.election, record.record)
 	for i := range c.node.links {
@@ -398,7 +398,7 @@ func (w *testCluster) claim(c *candidate) {
 	w.publish(c, standing.Claiming, c.node.BeginVoting(c.id, c.scope))
 }
 
-func (w *testCluster) count(c *candidate) {
+func (w *testCluster) countVotes(c *candidate) {
 	progress, term := c.node.CountVotes(c.id, false)
 	c.won = progress == Won
 	if progress == Restarted {
@@ -418,7 +418,7 @@ func (w *testCluster) confirmLease(c *candidate) bool {
 	if !c.node.Confirmed(c.id, c.renewal) {
 		return false
 	}
-	w.note("session %d has the lease of %s", c.id.Session, c.election.URI)
+	w.addTraceLine("session %d has the lease of %s", c.id.Session, c.election.URI)
 	w.stopJob(c)
 	w.jobs = append(w.jobs, job{id: c.id, electionScope: c.electionScope, until: c.askedAt.Add(testLease)})
 	w.leases++
@@ -431,14 +431,14 @@ func (w *testCluster) stopJob(c *candidate) {
 }
 
 func (w *testCluster) release(c *candidate) {
-	w.note("session %d releases the lease of %s", c.id.Session, c.election.URI)
+	w.addTraceLine("session %d releases the lease of %s", c.id.Session, c.election.URI)
 	w.stopJob(c)
 	c.node.Release(c.id, func(Key) bool { return true })
 	c.node.flush()
 }
 
-// serves reports whether the router of a candidate would deliver a call to it, as registry.Table.Admits does.
-func (w *testCluster) serves(c *candidate) bool {
+// wouldGetCall reports whether the router of a candidate would deliver a call to it, as registry.Table.Admits does.
+func (w *testCluster) wouldGetCall(c *candidate) bool {
 	return c.phase == standing.Active && c.term != 0 && c.node.table.BackedAmong(c.node.Electorate(c.id), c.node.Votes(c.id), c.node.now)
 }
 
@@ -453,7 +453,7 @@ func (w *testCluster) judge() {
 		}
 	}
 	for _, c := range w.candidates {
-		if w.serves(c) {
+		if w.wouldGetCall(c) {
 			w.judgeHolder(c)
 		} else if c.node.Suspended(c.id) {
 			c.suspendedIn = c.term
@@ -477,7 +477,7 @@ func (w *testCluster) judgeHolder(c *candidate) {
 		if excludes(other.id, other.electionScope) {
 			other.replacedIn = other.servedIn
 		}
-		if excludes(other.id, other.electionScope) && w.serves(other) {
+		if excludes(other.id, other.electionScope) && w.wouldGetCall(other) {
 			w.fail("sessions %d and %d both get calls", c.id.Session, other.id.Session)
 		}
 	}

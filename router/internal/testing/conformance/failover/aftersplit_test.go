@@ -19,12 +19,12 @@ func (f *fenced) splitBriefly(replica int) {
 	f.c.Settle()
 }
 
-// hasTermAbove checks that an instance serves svc.a in a larger term than the given one.
-func (f *fenced) hasTermAbove(name string, old uint64) {
+// expectTermAbove checks that an instance serves svc.a in a larger term than the given one.
+func (f *fenced) expectTermAbove(name string, old uint64) {
 	f.t.Helper()
-	term := f.servedBy(name, "svc.a")
+	term := f.expectServedBy(name, "svc.a")
 	if term <= old {
-		f.t.Errorf("after %v, %s serves in term %d, want a term above %d", f.now(), name, term, old)
+		f.t.Errorf("after %v, %s serves in term %d, want a term above %d", f.elapsed(), name, term, old)
 	}
 }
 
@@ -33,17 +33,17 @@ func TestShortCallsAndStreamsContinueWhileTheTermChangesAfterASplit(t *testing.T
 		f.start(0, "a").offerStream("svc.watch")
 		f.start(1, "b").offerStream("svc.watch")
 		time.Sleep(2 * time.Second)
-		old := f.servedBy("a", "svc.a")
+		old := f.expectServedBy("a", "svc.a")
 		stream := f.openStream(2, "svc.watch")
-		stop := f.load()
+		stop := f.startLoad()
 
 		f.splitBriefly(1)
 		time.Sleep(5 * time.Second)
-		f.hasTermAbove("a", old)
-		waitedAtMost(t, stop(), 500*time.Millisecond)
+		f.expectTermAbove("a", old)
+		expectWaitAtMost(t, stop(), 500*time.Millisecond)
 
 		time.Sleep(8 * time.Second) // Outlast three times finishWithin, after which other handovers end a stream.
-		isOpen(t, stream)
+		expectStreamOpen(t, stream)
 	})
 }
 
@@ -55,8 +55,8 @@ func TestLongCallFinishesBeforeTheNewTermAfterASplit(t *testing.T) {
 		job := f.start(0, "a", "svc.a", "svc.b", "svc.long").runJob("svc.a", 0)
 		f.start(1, "b", "svc.a", "svc.b", "svc.long")
 		time.Sleep(2 * time.Second)
-		old := f.servedBy("a", "svc.a")
-		stop := f.load()
+		old := f.expectServedBy("a", "svc.a")
+		stop := f.startLoad()
 		f.c.Split(1)
 		time.Sleep(8 * time.Second) // Wait for the lease of instance a to expire, so that b becomes active.
 		long := f.startCall("svc.long", 15*time.Second)
@@ -65,12 +65,12 @@ func TestLongCallFinishesBeforeTheNewTermAfterASplit(t *testing.T) {
 		f.c.Settle()
 
 		time.Sleep(5 * time.Second)
-		job.runsIn(old)
+		job.expectTerm(old)
 		time.Sleep(5 * time.Second)
-		long.answeredBy("a")
+		long.expectAnswerFrom("a")
 		time.Sleep(2 * time.Second)
-		f.hasTermAbove("a", old)
-		waitedAtMost(t, stop(), 500*time.Millisecond)
+		f.expectTermAbove("a", old)
+		expectWaitAtMost(t, stop(), 500*time.Millisecond)
 	})
 }
 
@@ -84,12 +84,12 @@ func TestActiveInstanceGetsNewTermAfterSplitWhileAStreamBlocksFailback(t *testin
 		f.start(2, "east").offerStream("svc.watch")
 		f.start(1, "north").offerStream("svc.watch")
 		time.Sleep(3 * time.Second)
-		old := f.servedBy("west", "svc.a")
+		old := f.expectServedBy("west", "svc.a")
 
 		f.splitBriefly(1)
 		time.Sleep(3 * time.Second)
-		f.hasTermAbove("west", old)
-		isOpen(t, stream)
+		f.expectTermAbove("west", old)
+		expectStreamOpen(t, stream)
 	})
 }
 
@@ -107,7 +107,7 @@ func TestFailbackDelayRestartsForAllPreferredInstancesAfterASplit(t *testing.T) 
 		f.c.Settle()
 
 		time.Sleep(5 * time.Second)
-		f.servedBy("west", "svc.a")
-		f.answersWithin("east-0", 7*time.Second)
+		f.expectServedBy("west", "svc.a")
+		f.expectAnswerWithin("east-0", 7*time.Second)
 	})
 }

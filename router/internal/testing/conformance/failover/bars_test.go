@@ -12,12 +12,12 @@ import (
 
 const (
 	mayRegisterAAndB = mayRegisterA + ", {uri: svc.b, allow: [register]}"
-	listsAAndB       = "{uri: svc.a}, {uri: svc.b}"
-	listsFuture      = ", {uri: svc.future}"
+	entriesAAndB     = "{uri: svc.a}, {uri: svc.b}"
+	futureEntry      = ", {uri: svc.future}"
 )
 
-// startOwner starts an instance with the role owner and a job, and waits for the election.
-func (f *fenced) startOwner(replica int, name string) *job {
+// startJobWithOwnerRole starts an instance with the role owner and a job, and waits for the election.
+func (f *fenced) startJobWithOwnerRole(replica int, name string) *job {
 	owner := f.logIn(replica, "owner", name)
 	owner.register("svc.a", "svc.b")
 	job := owner.runJob("svc.a", 0)
@@ -38,8 +38,8 @@ func (f *fenced) registerBriefly(uri string) {
 	visitor.Kill()
 }
 
-// reportsLimitation checks that each router reports a limitation that contains want, or no limitation if want is empty.
-func (f *fenced) reportsLimitation(want string) {
+// expectLimitation checks that each router reports a limitation that contains want, or no limitation if want is empty.
+func (f *fenced) expectLimitation(want string) {
 	f.t.Helper()
 	for replica := range 3 {
 		got := strings.Join(f.state(replica).Limitations, " ")
@@ -49,7 +49,7 @@ func (f *fenced) reportsLimitation(want string) {
 	}
 }
 
-func (f *fenced) isNotServed(uri string) {
+func (f *fenced) expectNotServed(uri string) {
 	f.t.Helper()
 	answer := f.startCall(uri, 0).await()
 	if answer.err == nil {
@@ -59,15 +59,15 @@ func (f *fenced) isNotServed(uri string) {
 
 func TestActiveInstanceKeepsServingWhenItsRoleMayNotRegisterANewlyListedProcedure(t *testing.T) {
 	t.Parallel()
-	for name, entries := range map[string]string{"the service lists its procedures": listsAAndB, "the service has a prefix": belowSvc} {
+	for name, entries := range map[string]string{"the service lists its procedures": entriesAAndB, "the service has a prefix": svcPrefixEntry} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 				f.declareRoles(mayRegisterAAndB, entries)
-				active := f.startOwner(0, "active")
-				f.reportsLimitation("")
-				f.declareRoles(mayRegisterAAndB, entries+listsFuture)
-				active.runsIn(f.servedBy("active", "svc.a", "svc.b"))
-				f.reportsLimitation(`Permit the role "owner" to register "svc.future".`)
+				active := f.startJobWithOwnerRole(0, "active")
+				f.expectLimitation("")
+				f.declareRoles(mayRegisterAAndB, entries+futureEntry)
+				active.expectTerm(f.expectServedBy("active", "svc.a", "svc.b"))
+				f.expectLimitation(`Permit the role "owner" to register "svc.future".`)
 
 				// A restarted router learns the active role, although no instance is connected to that router.
 				<-f.c.Drain(1)
@@ -75,11 +75,11 @@ func TestActiveInstanceKeepsServingWhenItsRoleMayNotRegisterANewlyListedProcedur
 				f.c.Settle()
 				active.Kill()
 				time.Sleep(6 * time.Second)
-				next := f.startOwner(1, "next")
-				next.runsIn(f.servedBy("next", "svc.a", "svc.b"))
+				next := f.startJobWithOwnerRole(1, "next")
+				next.expectTerm(f.expectServedBy("next", "svc.a", "svc.b"))
 
-				f.declareRoles(mayRegisterAll, entries+listsFuture)
-				f.reportsLimitation("")
+				f.declareRoles(mayRegisterAll, entries+futureEntry)
+				f.expectLimitation("")
 			})
 		})
 	}
@@ -89,18 +89,18 @@ func TestActiveInstanceKeepsServingWhenItsRoleMayNotRegisterANewlyListedProcedur
 // the standby keeps a registration that the active instance is no longer permitted to have.
 func TestRemovingThePermissionForOneProcedureLeavesTheOthersServed(t *testing.T) {
 	t.Parallel()
-	for name, entries := range map[string]string{"the service lists its procedures": listsAAndB, "the service has a prefix": belowSvc} {
+	for name, entries := range map[string]string{"the service lists its procedures": entriesAAndB, "the service has a prefix": svcPrefixEntry} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 				f.declareRoles(mayRegisterAAndB, entries)
-				first := f.startOwner(0, "first")
-				second := f.startOwner(1, "second")
+				first := f.startJobWithOwnerRole(0, "first")
+				second := f.startJobWithOwnerRole(1, "second")
 				f.declareRoles(mayRegisterA, entries, 0)
 				f.declareRoles(mayRegisterA, entries)
 				second.Kill()
 				time.Sleep(time.Second)
-				f.servedBy("first", "svc.a")
-				first.runsIn(0)
+				f.expectServedBy("first", "svc.a")
+				first.expectTerm(0)
 			})
 		})
 	}
@@ -108,31 +108,31 @@ func TestRemovingThePermissionForOneProcedureLeavesTheOthersServed(t *testing.T)
 
 func TestRoleServesAgainWhenTheProcedureItMayNotRegisterIsUnlisted(t *testing.T) {
 	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
-		f.declareRoles(mayRegisterAAndB, belowSvc)
-		job := f.startOwner(0, "owner-0")
+		f.declareRoles(mayRegisterAAndB, svcPrefixEntry)
+		job := f.startJobWithOwnerRole(0, "owner-0")
 		f.registerBriefly("svc.a")
-		f.declareRoles(mayRegisterAAndB, belowSvc+listsFuture)
-		f.isNotServed("svc.a")
-		f.reportsLimitation(`"svc.future"`)
+		f.declareRoles(mayRegisterAAndB, svcPrefixEntry+futureEntry)
+		f.expectNotServed("svc.a")
+		f.expectLimitation(`"svc.future"`)
 
-		f.declareRoles(mayRegisterAAndB, belowSvc)
-		job.runsIn(f.servedBy("owner-0", "svc.a"))
+		f.declareRoles(mayRegisterAAndB, svcPrefixEntry)
+		job.expectTerm(f.expectServedBy("owner-0", "svc.a"))
 	})
 }
 
 func TestExcludedRoleServesAgainOnceItMayRegisterTheWholePrefix(t *testing.T) {
 	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
-		f.declareRoles(mayRegisterAAndB, belowSvc)
-		job := f.startOwner(0, "owner-0")
+		f.declareRoles(mayRegisterAAndB, svcPrefixEntry)
+		job := f.startJobWithOwnerRole(0, "owner-0")
 		f.registerBriefly("svc.debug")
-		f.declareRoles(mayRegisterAAndB, belowSvc+listsFuture)
-		f.declareRoles(mayRegisterAAndB, belowSvc)
-		f.isNotServed("svc.a")
-		f.reportsLimitation(`permit it to register the prefix "svc."`)
+		f.declareRoles(mayRegisterAAndB, svcPrefixEntry+futureEntry)
+		f.declareRoles(mayRegisterAAndB, svcPrefixEntry)
+		f.expectNotServed("svc.a")
+		f.expectLimitation(`permit it to register the prefix "svc."`)
 
-		f.declareRoles(mayRegisterAll, belowSvc)
-		job.runsIn(f.servedBy("owner-0", "svc.a"))
-		f.reportsLimitation("")
+		f.declareRoles(mayRegisterAll, svcPrefixEntry)
+		job.expectTerm(f.expectServedBy("owner-0", "svc.a"))
+		f.expectLimitation("")
 	})
 }
 
@@ -142,6 +142,6 @@ func TestPoolReportsNoLimitationWhenEachRoleRegistersOnlySomeProcedures(t *testi
 		f.logIn(0, "owner", "owner-0").register("svc.a")
 		f.logIn(1, "plugin", "plugin-0").register("svc.hook")
 		time.Sleep(time.Second)
-		f.reportsLimitation("")
+		f.expectLimitation("")
 	})
 }

@@ -17,12 +17,12 @@ func TestFailbackPausesNoCallWhileAnotherHandoverFinishesALongCall(t *testing.T)
 		f.start(1, "east", "svc.a", "svc.b", "other.a")
 		long := f.startCall("other.a", 6*time.Second)
 		time.Sleep(time.Second)
-		stop := f.load()
+		stop := f.startLoad()
 
 		west.unregister("other.a")
-		long.answeredBy("west")
-		f.answersWithin("east", time.Second)
-		waitedAtMost(t, stop(), 500*time.Millisecond)
+		long.expectAnswerFrom("west")
+		f.expectAnswerWithin("east", time.Second)
+		expectWaitAtMost(t, stop(), 500*time.Millisecond)
 	})
 }
 
@@ -35,14 +35,14 @@ func TestDrainDoesNotWaitForALongCallOfAProcedureWhoseFailoverWasRemoved(t *test
 		f.start(1, "east", "svc.a", "svc.b", "other.a")
 		long := f.startCall("other.a", 6*time.Second)
 		time.Sleep(time.Second)
-		stop := f.load()
+		stop := f.startLoad()
 
 		plain := routertest.Procedure("other.a", "invoke: first")
 		f.declareInTurn(routertest.Service("svc", "")+plain, 0, 1, 2)
-		f.declareInTurn(routertest.Service("svc", drainOf("west"))+plain, 0, 1, 2)
-		long.answeredBy("west")
-		f.servedBy("east", "svc.a")
-		waitedAtMost(t, stop(), 500*time.Millisecond)
+		f.declareInTurn(routertest.Service("svc", zeroTrafficFor("west"))+plain, 0, 1, 2)
+		long.expectAnswerFrom("west")
+		f.expectServedBy("east", "svc.a")
+		expectWaitAtMost(t, stop(), 500*time.Millisecond)
 	})
 }
 
@@ -57,9 +57,9 @@ func TestActiveInstanceStaysWhileRoutersDisagreeOnThePreferredInstance(t *testin
 		time.Sleep(time.Second)
 		f.start(1, "east")
 		time.Sleep(time.Second)
-		f.servedBy("west", "svc.a")
+		f.expectServedBy("west", "svc.a")
 
 		f.declareInTurn(preferring("west"), 1, 2, 0)
-		f.servedBy("west", "svc.a")
+		f.expectServedBy("west", "svc.a")
 	})
 }

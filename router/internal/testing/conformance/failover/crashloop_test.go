@@ -15,7 +15,7 @@ func withEastActive(t *testing.T, failover string, test func(t *testing.T, f *fe
 		time.Sleep(time.Second)
 		west := f.start(1, "west").runJob("svc.a", 0)
 		time.Sleep(2 * time.Second)
-		f.servedBy("east", "svc.a")
+		f.expectServedBy("east", "svc.a")
 		test(t, f, east, west)
 	})
 }
@@ -31,9 +31,9 @@ func TestCrashedPreferredInstanceTakesOverAgainOnlyAfterTheFailbackDelay(t *test
 	withEastActive(t, "prefer: [east], leaseDuration: 10s, failbackAfter: 15s", func(_ *testing.T, f *fenced, east, west *job) {
 		east = east.crashAndRestart()
 		time.Sleep(14 * time.Second)
-		west.runsIn(f.servedBy("west", "svc.a"))
+		west.expectTerm(f.expectServedBy("west", "svc.a"))
 		time.Sleep(4 * time.Second)
-		east.runsIn(f.servedBy("east", "svc.a"))
+		east.expectTerm(f.expectServedBy("east", "svc.a"))
 	})
 }
 
@@ -43,13 +43,13 @@ func TestSecondCrashDoublesTheFailbackDelaySoTheStandbyTakesOver(t *testing.T) {
 	withEastActive(t, "prefer: [east], leaseDuration: 10s, failbackAfter: 7s", func(t *testing.T, f *fenced, east, west *job) {
 		east = east.crashAndRestart()
 		time.Sleep(13 * time.Second)
-		east.runsIn(f.servedBy("east", "svc.a"))
+		east.expectTerm(f.expectServedBy("east", "svc.a"))
 		if west.state().starts > 0 {
 			t.Error("the standby has started its job although a failback was due")
 		}
 		east.crashAndRestart()
 		time.Sleep(13 * time.Second)
-		west.runsIn(f.servedBy("west", "svc.a"))
+		west.expectTerm(f.expectServedBy("west", "svc.a"))
 	})
 }
 
@@ -74,7 +74,7 @@ func TestWithInvokeLastARestartedInstanceTakesOverWithoutFailbackDelay(t *testin
 		standby := older.runJob("svc.a", 0)
 		newer = newer.crashAndRestart()
 		time.Sleep(13 * time.Second)
-		newer.runsIn(f.servedBy("east-2", "svc.a"))
+		newer.expectTerm(f.expectServedBy("east-2", "svc.a"))
 		if standby.state().starts > 0 {
 			t.Error("the older instance has started its job")
 		}
@@ -120,11 +120,11 @@ func TestUnrelatedEditDuringATakeOverKeepsTheSuccessor(t *testing.T) {
 		time.Sleep(time.Second)
 		f.start(2, "standby", "svc.a", "svc.b")
 		time.Sleep(30 * time.Second)
-		f.servedBy("failing", "svc.a")
+		f.expectServedBy("failing", "svc.a")
 		failing.Kill()
 		time.Sleep(time.Second)
 		f.c.Declare(routertest.OpenRealm + majorityOfThree + service + routertest.Service("mail", ""))
 		time.Sleep(7 * time.Second)
-		f.servedBy("standby", "svc.a")
+		f.expectServedBy("standby", "svc.a")
 	})
 }

@@ -13,8 +13,8 @@ import (
 
 // A preferred instance that keeps failing comes last among equal standbys. These tests check the limits of that rule.
 
-// duringCall runs stop while the active instance works on a call of svc.a.
-func (f *fenced) duringCall(stop func()) {
+// stopDuringCall runs stop while the active instance works on a call of svc.a.
+func (f *fenced) stopDuringCall(stop func()) {
 	f.startCall("svc.a", 100*time.Millisecond)
 	time.Sleep(50 * time.Millisecond)
 	stop()
@@ -44,10 +44,10 @@ func TestPreferredInstanceIsDemotedOnlyIfItCrashesDuringACallOrJob(t *testing.T)
 			must.Succeed(i.f.t, err)
 		}},
 		{name: "GOODBYE while idle keeps the preference", end: (*instance).sayGoodbye},
-		{name: "GOODBYE during a call keeps the preference", end: func(i *instance) { i.f.duringCall(i.sayGoodbye) }},
-		{name: "UNREGISTER during a call keeps the preference", end: func(i *instance) { i.f.duringCall(i.unregisterAll) }},
+		{name: "GOODBYE during a call keeps the preference", end: func(i *instance) { i.f.stopDuringCall(i.sayGoodbye) }},
+		{name: "UNREGISTER during a call keeps the preference", end: func(i *instance) { i.f.stopDuringCall(i.unregisterAll) }},
 		{name: "a crash between calls keeps the preference", end: (*instance).Kill},
-		{name: "a crash during a call demotes the instance", demotes: true, end: func(i *instance) { i.f.duringCall(i.Kill) }},
+		{name: "a crash during a call demotes the instance", demotes: true, end: func(i *instance) { i.f.stopDuringCall(i.Kill) }},
 		{name: "a crash while holding the lease demotes the instance", demotes: true, end: func(i *instance) {
 			_, err := i.Call("wamp.service.lease", "svc.a")
 			must.Succeed(i.f.t, err)
@@ -68,10 +68,10 @@ func TestPreferredInstanceIsDemotedOnlyIfItCrashesDuringACallOrJob(t *testing.T)
 						east[i].Kill()
 						time.Sleep(2 * time.Second)
 						if ending.demotes && step == 3 { // By this step, each preferred instance has crashed twice.
-							f.servedBy("west", "svc.a")
+							f.expectServedBy("west", "svc.a")
 							return
 						}
-						f.servedBy(east[1-i].name, "svc.a")
+						f.expectServedBy(east[1-i].name, "svc.a")
 						east[i] = f.start(step%3, east[i].name)
 					}
 				})
@@ -87,18 +87,18 @@ func TestTwiceCrashedInstanceTakesOverAgainIfTheStandbyLacksAProcedure(t *testin
 		f.start(1, "west", "svc.a")
 		for range 2 {
 			time.Sleep(2 * time.Second)
-			f.duringCall(east.Kill)
+			f.stopDuringCall(east.Kill)
 			time.Sleep(time.Second)
-			f.servedBy("west", "svc.a")
+			f.expectServedBy("west", "svc.a")
 			east = f.start(0, "east", "svc.a", "svc.b")
-			f.answersWithin("east", 30*time.Second)
-			f.servedBy("east", "svc.b")
+			f.expectAnswerWithin("east", 30*time.Second)
+			f.expectServedBy("east", "svc.b")
 		}
 	})
 }
 
 func TestAnotherPrincipalCannotTakeThePreferredNameOfATwiceCrashedInstance(t *testing.T) {
-	withStandbys(t, "first", "failover: {prefer: [a], failbackAfter: 4s}", standbyTokens(), func(t *testing.T, s *standbyService) {
+	withStandbys(t, "first", "failover: {prefer: [a], failbackAfter: 4s}", tokenIssuerYAML(), func(t *testing.T, s *standbyService) {
 		register := func(c *wamptest.Client, answer string) *wamptest.Client {
 			if err := s.register(c, answer); err != nil {
 				t.Fatal(err)
@@ -110,7 +110,7 @@ func TestAnotherPrincipalCannotTakeThePreferredNameOfATwiceCrashedInstance(t *te
 		register(s.logIn(1, "b", time.Hour), "b")
 		for range 2 {
 			time.Sleep(5 * time.Second)
-			s.answers(2, "a")
+			s.expectAnswer(2, "a")
 			a.StartCall("svc.a", 100)
 			time.Sleep(50 * time.Millisecond)
 			a.Kill()
@@ -119,7 +119,7 @@ func TestAnotherPrincipalCannotTakeThePreferredNameOfATwiceCrashedInstance(t *te
 		}
 		register(s.join(2, "a"), "anonymous")
 		time.Sleep(4 * time.Second)
-		s.answers(2, "b")
+		s.expectAnswer(2, "b")
 	})
 }
 
@@ -144,25 +144,25 @@ func TestOnceDemotedStandbyStaysPreferredAfterRecoveryAndACleanRestart(t *testin
 					time.Sleep(2 * time.Second)
 				}
 				for step := range 4 {
-					f.duringCall(east[step%2].Kill)
+					f.stopDuringCall(east[step%2].Kill)
 					restart(step % 2)
 				}
-				f.servedBy("west", "svc.a")
+				f.expectServedBy("west", "svc.a")
 				time.Sleep(30 * time.Second)
-				f.servedBy("east-0", "svc.a")
+				f.expectServedBy("east-0", "svc.a")
 
 				east[1].sayGoodbye()
 				restart(1)
 				east[0].sayGoodbye()
 				restart(0)
-				f.servedBy("east-1", "svc.a")
+				f.expectServedBy("east-1", "svc.a")
 
 				// One more crash demotes the recovered instance again.
-				f.duringCall(east[1].Kill)
+				f.stopDuringCall(east[1].Kill)
 				restart(1)
 				east[0].sayGoodbye()
 				restart(0)
-				f.servedBy("west", "svc.a")
+				f.expectServedBy("west", "svc.a")
 			})
 		})
 	}

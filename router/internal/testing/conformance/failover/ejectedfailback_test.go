@@ -24,7 +24,7 @@ func TestFailbackDelayOfAnEjectedInstanceStartsOnlyWhenItIsReplaced(t *testing.T
 		}
 
 		time.Sleep(7 * time.Second)
-		f.servedBy("west", "svc.a")
-		f.answersWithin("east", 3*time.Second)
+		f.expectServedBy("west", "svc.a")
+		f.expectAnswerWithin("east", 3*time.Second)
 	})
 }

@@ -40,7 +40,7 @@ func withFenced(t *testing.T, invoke, documents string, test func(*testing.T, *f
 		reported := map[string]bool{}
 		f.fence.Report = func(v judge.Violation) {
 			if !reported[v.Rule] {
-				t.Errorf("fencing was violated after %v: %v", f.now(), v)
+				t.Errorf("fencing was violated after %v: %v", f.elapsed(), v)
 			}
 			reported[v.Rule] = true
 		}
@@ -54,7 +54,7 @@ func eachPartitionPolicy(t *testing.T, test func(t *testing.T, cluster string)) 
 	t.Run("Majority", func(t *testing.T) { test(t, majorityOfThree) })
 }
 
-func (f *fenced) now() time.Duration { return time.Since(f.began) }
+func (f *fenced) elapsed() time.Duration { return time.Since(f.began) }
 
 // declareInTurn applies the documents to the given replicas one at a time, with a pause after each.
 func (f *fenced) declareInTurn(documents string, replicas ...int) {
@@ -124,15 +124,15 @@ func (i *instance) tryRegister(uri string) error {
 		defer f.mu.Unlock()
 		f.called[i.name] = true
 		if f.invoke != "roundrobin" && f.invoke != "random" {
-			f.fence.Begin(&judge.Work{Procedure: uri, Callee: i, Term: term, Life: judge.Span{From: f.now(), To: f.now() + takes}})
+			f.fence.Begin(&judge.Work{Procedure: uri, Callee: i, Term: term, Life: judge.Span{From: f.elapsed(), To: f.elapsed() + takes}})
 		}
 		time.AfterFunc(takes, func() { i.Yield(m, i.name, term) })
 	})
 	return err
 }
 
-// calledOnly checks that exactly the named instances have received calls so far.
-func (f *fenced) calledOnly(want ...string) {
+// expectOnlyCalled checks that exactly the named instances have received calls so far.
+func (f *fenced) expectOnlyCalled(want ...string) {
 	f.t.Helper()
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -174,22 +174,22 @@ func (c fencedCall) await() fencedAnswer {
 	return fencedAnswer{instance: result.Args[0].(string), term: uint64(wholeNumber(result.Args[1]))}
 }
 
-// answeredBy checks that the named instance answers the call with a nonzero term, and returns the term.
-func (c fencedCall) answeredBy(want string) uint64 {
+// expectAnswerFrom checks that the named instance answers the call with a nonzero term, and returns the term.
+func (c fencedCall) expectAnswerFrom(want string) uint64 {
 	c.f.t.Helper()
 	answer := c.await()
 	if answer.instance != want || answer.term == 0 {
-		c.f.t.Fatalf("after %v, a call of %s got %+v, want an answer of %s in a term", c.f.now(), c.uri, answer, want)
+		c.f.t.Fatalf("after %v, a call of %s got %+v, want an answer of %s in a term", c.f.elapsed(), c.uri, answer, want)
 	}
 	return answer.term
 }
 
-// servedBy checks that the named instance serves all the given procedures in the same term, and returns the term.
-func (f *fenced) servedBy(want string, uris ...string) uint64 {
+// expectServedBy checks that the named instance serves all the given procedures in the same term, and returns the term.
+func (f *fenced) expectServedBy(want string, uris ...string) uint64 {
 	f.t.Helper()
 	var terms []uint64
 	for _, uri := range uris {
-		terms = append(terms, f.startCall(uri, 0).answeredBy(want))
+		terms = append(terms, f.startCall(uri, 0).expectAnswerFrom(want))
 	}
 	if slices.Min(terms) != slices.Max(terms) {
 		f.t.Errorf("%v are served in the terms %v, want one term", uris, terms)
@@ -197,9 +197,9 @@ func (f *fenced) servedBy(want string, uris ...string) uint64 {
 	return terms[0]
 }
 
-// load keeps calling svc.a and svc.b, and fails the test if a call fails. The function stop ends the calls and returns the longest
+// startLoad keeps calling svc.a and svc.b, and fails the test if a call fails. The function stop ends the calls and returns the longest
 // wait.
-func (f *fenced) load() (stop func() time.Duration) {
+func (f *fenced) startLoad() (stop func() time.Duration) {
 	const takes = 30 * time.Millisecond
 	var stopped atomic.Bool
 	var running sync.WaitGroup
@@ -210,7 +210,7 @@ func (f *fenced) load() (stop func() time.Duration) {
 				began := time.Now()
 				answer := f.startCall(uri, takes).await()
 				if answer.err != nil {
-					f.t.Errorf("after %v, a call of %s failed: %v", f.now(), uri, answer.err)
+					f.t.Errorf("after %v, a call of %s failed: %v", f.elapsed(), uri, answer.err)
 					return
 				}
 				longest[i] = max(longest[i], time.Since(began)-takes)
@@ -268,24 +268,24 @@ func (i *instance) runJob(uri string, finishing time.Duration) *job {
 			case m == nil:
 				return
 			case m.Type == wamp.Error:
-				j.answered(sent, nil)
+				j.handleLeaseAnswer(sent, nil)
 				time.Sleep(100 * time.Millisecond)
 			default:
-				j.answered(sent, m.Args[0].(map[string]any))
+				j.handleLeaseAnswer(sent, m.Args[0].(map[string]any))
 			}
 		}
 	}()
 	return j
 }
 
-// answered handles the answer to a lease request. lease is nil if the request failed.
-func (j *job) answered(sent time.Time, lease map[string]any) {
+// handleLeaseAnswer handles the answer to a lease request. lease is nil if the request failed.
+func (j *job) handleLeaseAnswer(sent time.Time, lease map[string]any) {
 	f := j.f
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	term := uint64(wholeNumber(lease["term"]))
 	held := lease["held"] == true
-	if j.work != nil && (!held || term != j.work.Term || j.work.Life.To < f.now()) {
+	if j.work != nil && (!held || term != j.work.Term || j.work.Life.To < f.elapsed()) {
 		j.history.cutOff++
 		j.stop()
 		return
@@ -301,7 +301,7 @@ func (j *job) answered(sent time.Time, lease map[string]any) {
 	}
 	if j.work == nil {
 		j.history.starts++
-		j.work = &judge.Work{Procedure: j.uri, Callee: j.instance, Term: term, Job: true, Life: judge.Span{From: f.now(), To: until}}
+		j.work = &judge.Work{Procedure: j.uri, Callee: j.instance, Term: term, Job: true, Life: judge.Span{From: f.elapsed(), To: until}}
 		f.fence.Begin(j.work)
 	}
 	j.work.Life.To = until
@@ -315,7 +315,7 @@ func (j *job) answered(sent time.Time, lease map[string]any) {
 func (j *job) finish(work *judge.Work) {
 	j.f.mu.Lock()
 	defer j.f.mu.Unlock()
-	if j.work == work && work.Life.To >= j.f.now() {
+	if j.work == work && work.Life.To >= j.f.elapsed() {
 		j.history.finished++
 		j.stop()
 	}
@@ -323,7 +323,7 @@ func (j *job) finish(work *judge.Work) {
 
 // stop ends the job and releases the lease.
 func (j *job) stop() {
-	j.work.Life.To = min(j.work.Life.To, j.f.now())
+	j.work.Life.To = min(j.work.Life.To, j.f.elapsed())
 	j.work = nil
 	j.asked = false
 	j.StartCall("wamp.service.release", j.uri)
@@ -333,21 +333,21 @@ func (j *job) state() jobState {
 	j.f.mu.Lock()
 	defer j.f.mu.Unlock()
 	state := j.history
-	if j.work != nil && j.work.Life.To > j.f.now() {
+	if j.work != nil && j.work.Life.To > j.f.elapsed() {
 		state.term = j.work.Term
 	}
 	return state
 }
 
-// runsIn checks that the job runs in the given term. A term of 0 means that the job must not be running.
-func (j *job) runsIn(term uint64) {
+// expectTerm checks that the job runs in the given term. A term of 0 means that the job must not be running.
+func (j *job) expectTerm(term uint64) {
 	j.f.t.Helper()
 	if state := j.state(); state.term != term {
-		j.f.t.Errorf("after %v, the job of %s is %+v, want term %d", j.f.now(), j.name, state, term)
+		j.f.t.Errorf("after %v, the job of %s is %+v, want term %d", j.f.elapsed(), j.name, state, term)
 	}
 }
 
-func (j *job) wasNeverCutOff() {
+func (j *job) expectLeaseNeverLost() {
 	j.f.t.Helper()
 	if state := j.state(); state.cutOff > 0 {
 		j.f.t.Errorf("the job of %s has lost its lease: %+v", j.name, state)

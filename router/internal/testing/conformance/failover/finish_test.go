@@ -10,9 +10,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// relay registers uri with a handler that makes a nested call before it answers. The parameter calls is the URI of the nested
+// registerRelay registers uri with a handler that makes a nested call before it answers. The parameter calls is the URI of the nested
 // call.
-func (s *standbyService) relay(replica int, uri, calls string, args ...any) {
+func (s *standbyService) registerRelay(replica int, uri, calls string, args ...any) {
 	s.t.Helper()
 	callee := s.c.Join(replica)
 	if _, err := callee.Register(uri, nil, func(m *wamptest.Message) {
@@ -27,9 +27,9 @@ func (s *standbyService) relay(replica int, uri, calls string, args ...any) {
 	}
 }
 
-// stream starts one call per interval until total has elapsed. The returned function waits for all calls and returns the longest
+// callRepeatedly starts one call per interval until total has elapsed. The returned function waits for all calls and returns the longest
 // duration.
-func (s *standbyService) stream(every, total time.Duration, uri string, args ...any) (wait func() time.Duration) {
+func (s *standbyService) callRepeatedly(every, total time.Duration, uri string, args ...any) (wait func() time.Duration) {
 	var calls sync.WaitGroup
 	var longest time.Duration
 	caller := s.c.Join(2)
@@ -67,18 +67,18 @@ func TestHandoverCompletesWhileOpenCallsCallBackIntoTheService(t *testing.T) {
 			withStandbys(t, "first", tc.fields, tc.more, func(_ *testing.T, s *standbyService) {
 				s.start(0, "a")
 				standby := s.start(1, "b")
-				s.relay(tc.replica, "second", tc.back, 10)
-				s.relay(2, "third", "svc.b", 10)
-				s.relay(2, "gateway", "svc.a", 150, "second")
-				wait := s.stream(70*time.Millisecond, 4*time.Second, tc.entry, 150, "second")
+				s.registerRelay(tc.replica, "second", tc.back, 10)
+				s.registerRelay(2, "third", "svc.b", 10)
+				s.registerRelay(2, "gateway", "svc.a", 150, "second")
+				wait := s.callRepeatedly(70*time.Millisecond, 4*time.Second, tc.entry, 150, "second")
 				time.Sleep(500 * time.Millisecond)
 				if tc.drain {
 					<-s.c.Drain(0)
 				} else {
-					s.meta(standby, switchoverURI, nil)
+					s.callMeta(standby, switchoverURI, nil)
 				}
 				wait()
-				s.worked("a", "b")
+				s.expectCalledInOrder("a", "b")
 			})
 		})
 	}
@@ -94,13 +94,13 @@ func TestSwitchoverCompletesDespiteSteadyCallsThroughAGateway(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, uri := range s.uris {
-			s.relay(2, "gateway."+uri, uri, 0, "slow")
-			s.stream(300*time.Millisecond, 5*time.Second, "gateway."+uri)
+			s.registerRelay(2, "gateway."+uri, uri, 0, "slow")
+			s.callRepeatedly(300*time.Millisecond, 5*time.Second, "gateway."+uri)
 			time.Sleep(750 * time.Millisecond)
 		}
-		s.meta(standby, switchoverURI, map[string]any{"timeout": 2200})
-		s.answers(2, "b")
-		s.worked("a", "b")
+		s.callMeta(standby, switchoverURI, map[string]any{"timeout": 2200})
+		s.expectAnswer(2, "b")
+		s.expectCalledInOrder("a", "b")
 	})
 }
 
@@ -119,9 +119,9 @@ func TestReregisteringDuringAnOpenCallNeverMakesTwoInstancesWorkAtOnce(t *testin
 				a := s.start(0, "a")
 				standbyFor("first")
 				time.Sleep(100 * time.Millisecond)
-				wait := s.stream(100*time.Millisecond, 2*time.Second, "svc.a", 1000)
+				wait := s.callRepeatedly(100*time.Millisecond, 2*time.Second, "svc.a", 1000)
 				time.Sleep(250 * time.Millisecond)
-				if err := a.Unregister(s.registration(a)); err != nil {
+				if err := a.Unregister(s.registrationID(a)); err != nil {
 					t.Fatal(err)
 				}
 				standbyFor("single")
@@ -129,10 +129,10 @@ func TestReregisteringDuringAnOpenCallNeverMakesTwoInstancesWorkAtOnce(t *testin
 					t.Errorf("the second REGISTER returned error %v, want an error only with policy single", err)
 				}
 				wait()
-				s.worked(want...)
+				s.expectCalledInOrder(want...)
 				if invoke == "first" {
-					s.meta(a, switchoverURI, nil)
-					s.answers(2, "a")
+					s.callMeta(a, switchoverURI, nil)
+					s.expectAnswer(2, "a")
 				}
 			})
 		})
@@ -146,11 +146,11 @@ func TestUnansweredCallDelaysOnlyTheFirstSwitchover(t *testing.T) {
 			t.Fatal(err)
 		}
 		b := s.start(1, "b")
-		s.answers(2, wamp.ErrTimeout)
+		s.expectAnswer(2, wamp.ErrTimeout)
 		time.Sleep(time.Second)
 		for i, want := range []time.Duration{time.Second, 0, 0} {
 			began := time.Now()
-			if s.meta(b, switchoverURI, nil); time.Since(began).Round(time.Second) != want {
+			if s.callMeta(b, switchoverURI, nil); time.Since(began).Round(time.Second) != want {
 				t.Errorf("switchover %d took %v, want %v", i, time.Since(began), want)
 			}
 		}
@@ -167,13 +167,13 @@ func TestShortCallsWaitOnlyBrieflyWhileFailbackWaitsForLongCalls(t *testing.T) {
 		t.Run(fmt.Sprint(tc.takes, " every ", tc.every), func(t *testing.T) {
 			withStandbys(t, "first", "failover: {prefer: [a], failbackAfter: 1s, finishWithin: 3s}", "", func(t *testing.T, s *standbyService) {
 				s.start(1, "b")
-				defer s.stream(tc.every, tc.total, "svc.b", tc.takes.Milliseconds())()
-				wait := s.stream(100*time.Millisecond, 9*time.Second, "svc.a", 10)
+				defer s.callRepeatedly(tc.every, tc.total, "svc.b", tc.takes.Milliseconds())()
+				wait := s.callRepeatedly(100*time.Millisecond, 9*time.Second, "svc.a", 10)
 				s.start(0, "a")
 				if longest := wait(); longest > tc.delay {
 					t.Errorf("a short call took %v, want at most %v", longest, tc.delay)
 				}
-				s.worked("b", "a")
+				s.expectCalledInOrder("b", "a")
 			})
 		})
 	}

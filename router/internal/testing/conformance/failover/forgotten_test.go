@@ -77,7 +77,7 @@ func TestStoppingRouterWaitsOnlyForRecentlyCanceledCalls(t *testing.T) {
 
 func TestCanceledUnansweredCallsDoNotDelayEndingASessionBeforeTokenExpiry(t *testing.T) {
 	t.Parallel()
-	routertest.Run(t, routertest.Config{Documents: routertest.OpenRealm + standbyTokens()}, func(t *testing.T, c *routertest.Cluster) {
+	routertest.Run(t, routertest.Config{Documents: routertest.OpenRealm + tokenIssuerYAML()}, func(t *testing.T, c *routertest.Cluster) {
 		const valid = 50 * time.Second // The router starts to end a callee's session when at least a tenth of the token's lifetime remains.
 		token, err := suite.LoginToken(valid)
 		if err != nil {

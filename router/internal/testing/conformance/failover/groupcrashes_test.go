@@ -50,8 +50,8 @@ func (g *eastGroup) kill(index int) string {
 	return killed.name
 }
 
-// runner returns the index of the instance whose job runs, or -1.
-func (g *eastGroup) runner() int {
+// indexOfRunningJob returns the index of the instance whose job runs, or -1.
+func (g *eastGroup) indexOfRunningJob() int {
 	return slices.IndexFunc(g.jobs, func(j *job) bool { return j.state().term != 0 })
 }
 
@@ -76,11 +76,11 @@ func withEastGroup(t *testing.T, size int, test func(t *testing.T, g *eastGroup,
 
 func TestJobLeavesCrashingPreferredInstancesAndReturnsWhenTheyRecover(t *testing.T) {
 	withEastGroup(t, 2, func(t *testing.T, g *eastGroup, spare *job) {
-		for crashes := 0; g.runner() >= 0; crashes++ {
+		for crashes := 0; g.indexOfRunningJob() >= 0; crashes++ {
 			if crashes == 6 {
 				t.Fatalf("the group still has the job after %d crashes, want the healthy instance to have it", crashes)
 			}
-			g.kill(g.runner())
+			g.kill(g.indexOfRunningJob())
 			g.add()
 			time.Sleep(2 * time.Second)
 		}
@@ -90,7 +90,7 @@ func TestJobLeavesCrashingPreferredInstancesAndReturnsWhenTheyRecover(t *testing
 		}
 
 		time.Sleep(10 * time.Second)
-		if g.runner() < 0 {
+		if g.indexOfRunningJob() < 0 {
 			t.Error("no instance of the group has the job after twice failbackAfter, want a failback")
 		}
 	})
@@ -117,9 +117,9 @@ func TestJobStaysWithPreferredInstancesInARollingReleaseWithoutGoodbye(t *testin
 					for range 3 {
 						replaceOldest(g)
 						time.Sleep(2 * time.Second)
-						if g.runner() != 0 || spare.state().starts > 0 {
+						if g.indexOfRunningJob() != 0 || spare.state().starts > 0 {
 							t.Fatalf("in release %d, instance %d of the group has the job, and that of the spare instance is %+v, "+
-								"want only the oldest instance to run it", release, g.runner(), spare.state())
+								"want only the oldest instance to run it", release, g.indexOfRunningJob(), spare.state())
 						}
 					}
 					time.Sleep(15 * time.Second)
@@ -160,12 +160,12 @@ func TestCanaryGetsAJobThatKeepsFailingInTheStableInstances(t *testing.T) {
 		stable := []*instance{f.start(0, "east-0"), f.start(1, "east-1")}
 		pausedUntil := make([]time.Duration, len(stable))
 		var canary *job
-		for deadline := f.now() + 15*time.Second; canary == nil || canary.state().starts == 0; time.Sleep(100 * time.Millisecond) {
-			if f.now() > deadline {
+		for deadline := f.elapsed() + 15*time.Second; canary == nil || canary.state().starts == 0; time.Sleep(100 * time.Millisecond) {
+			if f.elapsed() > deadline {
 				t.Fatal("the job has failed in the stable instances for 15 s, want the canary to have started it")
 			}
 			for i, worker := range stable {
-				if f.now() < pausedUntil[i] {
+				if f.elapsed() < pausedUntil[i] {
 					continue
 				}
 				lease, err := worker.Call("wamp.service.lease", "svc.a")
@@ -173,7 +173,7 @@ func TestCanaryGetsAJobThatKeepsFailingInTheStableInstances(t *testing.T) {
 				if lease.Args[0].(map[string]any)["held"] == true {
 					_, err = worker.Call("wamp.service.release", "svc.a")
 					must.Succeed(f.t, err)
-					pausedUntil[i] = f.now() + 2*time.Second
+					pausedUntil[i] = f.elapsed() + 2*time.Second
 				}
 			}
 			if canary == nil {

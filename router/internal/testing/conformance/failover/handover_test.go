@@ -21,7 +21,7 @@ func TestCallsCarryTheSameTermAsTheLeaseOfTheJob(t *testing.T) {
 				withFenced(t, invoke, cluster+routertest.Service("svc", "invoke: "+invoke), func(_ *testing.T, f *fenced) {
 					job := f.start(0, "a").runJob("svc.a", 0)
 					time.Sleep(2 * time.Second)
-					job.runsIn(f.servedBy("a", "svc.a", "svc.b"))
+					job.expectTerm(f.expectServedBy("a", "svc.a", "svc.b"))
 				})
 			})
 		}
@@ -48,14 +48,14 @@ func TestSuccessorWaitsForTheLeaseWithTheDefaultPartitionPolicy(t *testing.T) {
 				active := f.start(0, "a")
 				jobs := map[string]*job{"a": active.runJob("svc.a", 0), "b": f.start(1, "b").runJob("svc.a", 0)}
 				time.Sleep(3 * time.Second)
-				jobs["a"].runsIn(f.servedBy("a", "svc.a"))
+				jobs["a"].expectTerm(f.expectServedBy("a", "svc.a"))
 				fault(f, active)
 				time.Sleep(10 * time.Second)
 				answer := f.startCall("svc.a", 0).await()
 				if answer.err != nil {
 					t.Fatal(answer.err)
 				}
-				jobs[answer.instance].runsIn(answer.term)
+				jobs[answer.instance].expectTerm(answer.term)
 			})
 		})
 	}
@@ -97,7 +97,7 @@ func TestStoppingInstanceMayCallItsOwnService(t *testing.T) {
 			if took := time.Since(began); took > 2*time.Second {
 				t.Errorf("callers waited %v for a call of 1.5 s, want at most 2 s", took)
 			}
-			s.answers(2, "b")
+			s.expectAnswer(2, "b")
 		})
 	})
 }
@@ -106,22 +106,22 @@ func TestStoppingInstanceMayCallItsOwnService(t *testing.T) {
 // only the standby can answer a nested call of svc.a.
 func TestHandlerMayCallAProcedureThatItsInstanceHasUnregistered(t *testing.T) {
 	t.Parallel()
-	for name, procedures := range map[string]string{"the service has a prefix": belowSvc, "the service lists its procedures": "{uri: svc.a}, {uri: svc.b}"} {
+	for name, procedures := range map[string]string{"the service has a prefix": svcPrefixEntry, "the service lists its procedures": "{uri: svc.a}, {uri: svc.b}"} {
 		for nested, overlaps := range map[string]bool{"svc.a": true, "svc.b": false} {
 			t.Run(name+"/"+nested, func(t *testing.T) {
 				withStandbys(t, "first", "", serviceOf("svc", procedures), func(t *testing.T, s *standbyService) {
 					active := s.start(0, "a")
 					s.start(1, "b")
 					time.Sleep(2 * time.Second)
-					wait := s.stream(time.Second, time.Second, "svc.b", 1500, nested)
+					wait := s.callRepeatedly(time.Second, time.Second, "svc.b", 1500, nested)
 					time.Sleep(100 * time.Millisecond)
-					must.Succeed(s.t, active.Unregister(s.registration(active)))
+					must.Succeed(s.t, active.Unregister(s.registrationID(active)))
 					if took := wait(); took > 2*time.Second {
 						t.Errorf("a call of 1.5 s took %v, want at most 2 s", took)
 					}
-					s.answers(2, "b")
+					s.expectAnswer(2, "b")
 					if !overlaps {
-						s.worked("a", "b")
+						s.expectCalledInOrder("a", "b")
 					}
 				})
 			})
@@ -137,15 +137,15 @@ func TestNestedCallSucceedsWhileTwoServicesSwapNames(t *testing.T) {
 		active := s.join(0, "a")
 		must.Succeed(s.t, s.register(active, "a", "svc.a"))
 		time.Sleep(2 * time.Second)
-		wait := s.stream(time.Second, time.Second, "svc.a", 1500, "svc.b")
+		wait := s.callRepeatedly(time.Second, time.Second, "svc.a", 1500, "svc.b")
 		time.Sleep(100 * time.Millisecond)
 		s.c.Declare(routertest.OpenRealm + documents("green", "red"))
 		must.Succeed(s.t, s.register(active, "a", "svc.b"))
 		if took := wait(); took > 2*time.Second {
 			t.Errorf("a call of 1.5 s took %v, want at most 2 s", took)
 		}
-		s.answers(2, "a")
-		s.worked("a")
+		s.expectAnswer(2, "a")
+		s.expectCalledInOrder("a")
 	})
 }
 
@@ -161,7 +161,7 @@ func TestJobFinishesWhenItsRouterStops(t *testing.T) {
 			t.Errorf("the job is %+v, want it finished", state)
 		}
 		time.Sleep(7 * time.Second)
-		next.runsIn(f.servedBy("b", "svc.a"))
+		next.expectTerm(f.expectServedBy("b", "svc.a"))
 	})
 }
 
@@ -176,12 +176,12 @@ func TestCalleeThatLosesItsPermissionCannotRenewItsLease(t *testing.T) {
 			old := revoked.runJob("svc.a", time.Hour)
 			next := f.start(1, "b").runJob("svc.a", 0)
 			time.Sleep(3 * time.Second)
-			old.runsIn(f.servedBy("revoked", "svc.a"))
+			old.expectTerm(f.expectServedBy("revoked", "svc.a"))
 
 			f.c.Declare(rolesRealm("") + service)
 			began := time.Now()
 			time.Sleep(100 * time.Millisecond)
-			term := f.servedBy("b", "svc.a")
+			term := f.expectServedBy("b", "svc.a")
 			if took := time.Since(began); took > 6*time.Second {
 				t.Errorf("the standby answered %v after the revocation, with a lease of 5 s", took)
 			}
@@ -189,7 +189,7 @@ func TestCalleeThatLosesItsPermissionCannotRenewItsLease(t *testing.T) {
 				t.Errorf("the lease was renewed %v after the revocation", late)
 			}
 			time.Sleep(100 * time.Millisecond)
-			next.runsIn(term)
+			next.expectTerm(term)
 		})
 	})
 }
@@ -205,7 +205,7 @@ func TestBusySessionStaysOpenWhenAnotherUsesItsInstanceName(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withStandbys(t, "roundrobin", "", documents, func(t *testing.T, s *standbyService) {
-				busy, host := s.startOn("10.0.2.1", 0, "pod")
+				busy, host := s.startOnHost("10.0.2.1", 0, "pod")
 				time.Sleep(2 * time.Second)
 				caller := s.c.Join(2)
 				open := caller.StartCall("svc.a", 1000)

@@ -27,12 +27,12 @@ func TestCallOfALostCalleeIsSentAgain(t *testing.T) {
 					caller := suite.Join(t, dev, 0)
 					answer := caller.StartCall(suite.URI, "this", 1)
 					for len(clients) > 1 {
-						i, _ := invoked(t, boxes)
+						i, _ := awaitInvocation(t, boxes)
 						clients[i].Kill()
 						delete(clients, i)
 						delete(boxes, i)
 					}
-					i, m := invoked(t, boxes)
+					i, m := awaitInvocation(t, boxes)
 					if len(m.Args) != 2 || m.Args[0] != "this" {
 						t.Errorf("the last callee got %v, want the original arguments", m.Args)
 					}
@@ -50,8 +50,8 @@ func TestCallOfALostCalleeIsSentAgain(t *testing.T) {
 	}
 }
 
-// invoked waits for an invocation at any of the callees.
-func invoked(t *testing.T, boxes map[int]suite.Inbox) (who int, m *wamptest.Message) {
+// awaitInvocation waits for an invocation at any of the callees.
+func awaitInvocation(t *testing.T, boxes map[int]suite.Inbox) (who int, m *wamptest.Message) {
 	t.Helper()
 	suite.Eventually(t, "an invocation", func() bool {
 		for i, box := range boxes {

@@ -21,9 +21,9 @@ func TestOpenCallFinishesBeforeTakeOverWhenFailoverIsRemovedAndRestored(t *testi
 		f.declareInTurn("", 2, 1, 0)
 		f.start(1, "b", "svc.a")
 		f.declareInTurn(procedure, 1, 2, 0)
-		slow.answeredBy("a")
+		slow.expectAnswerFrom("a")
 		time.Sleep(200 * time.Millisecond)
-		f.servedBy("b", "svc.a")
+		f.expectServedBy("b", "svc.a")
 	})
 }
 
@@ -37,7 +37,7 @@ func TestDrainOfAStandbyWithoutFailoverDelaysNoCall(t *testing.T) {
 		f.start(0, "a")
 		f.start(1, "b")
 		time.Sleep(2 * time.Second)
-		stop := f.load()
+		stop := f.startLoad()
 		for _, documents := range []string{drained, plain} {
 			slow := f.startCall("svc.a", 3*time.Second)
 			f.declareInTurn(documents, 2, 1, 0)

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
-// listing declares a service for all procedures below svc, with further entries and fields.
-func listing(invoke, entries, fields string) string {
+// prefixServiceWith declares a service for all procedures below svc, with further entries and fields.
+func prefixServiceWith(invoke, entries, fields string) string {
 	return fmt.Sprintf(`---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampService
@@ -38,7 +38,7 @@ func TestServiceStateListsTheProceduresThatAnInstanceLacks(t *testing.T) {
 		{"a procedure that only a drained worker has is reported as missing", "roundrobin", "{uri: svc.a}", drain, "[] [] [svc.b]"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			withStandbys(t, test.invoke, "", majorityOfThree+listing(test.invoke, test.entries, test.fields), func(t *testing.T, s *standbyService) {
+			withStandbys(t, test.invoke, "", majorityOfThree+prefixServiceWith(test.invoke, test.entries, test.fields), func(t *testing.T, s *standbyService) {
 				must.Succeed(s.t, s.register(s.join(0, "old"), "old", "svc.a", "svc.b"))
 				time.Sleep(time.Second)
 				must.Succeed(s.t, s.register(s.join(1, "new"), "new", "svc.a"))
@@ -57,7 +57,7 @@ func TestServiceStateListsTheProceduresThatAnInstanceLacks(t *testing.T) {
 // The service state says which procedures each instance lacks compared with each other instance, whichever is active. The readiness
 // gate needs that comparison.
 func TestServiceStateListsWhichProceduresEachInstanceLacksAgainstTheOthers(t *testing.T) {
-	documents := majorityOfThree + listing("first", "{uri: svc.extra, optional: true}", "")
+	documents := majorityOfThree + prefixServiceWith("first", "{uri: svc.extra, optional: true}", "")
 	withStandbys(t, "first", "", documents, func(t *testing.T, s *standbyService) {
 		must.Succeed(s.t, s.register(s.join(0, "old"), "old", "svc.a", "svc.b"))
 		must.Succeed(s.t, s.register(s.join(1, "twin"), "twin", "svc.b", "svc.a", "svc.extra"))

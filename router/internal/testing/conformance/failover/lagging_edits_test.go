@@ -20,22 +20,22 @@ func TestInstanceRegisteredUnderAnOutdatedPolicyKeepsItsTermDuringARename(t *tes
 	t.Parallel()
 	for replica := range 3 {
 		t.Run(fmt.Sprint("instance at ", replica), func(t *testing.T) {
-			withFenced(t, "single", serviceWith("svc", belowSvc, "invoke: roundrobin"), func(_ *testing.T, f *fenced) {
-				single := serviceWith("svc", belowSvc, "invoke: single")
+			withFenced(t, "single", serviceWith("svc", svcPrefixEntry, "invoke: roundrobin"), func(_ *testing.T, f *fenced) {
+				single := serviceWith("svc", svcPrefixEntry, "invoke: single")
 				f.declareInTurn(single, replica)
 				a := f.start(replica, "a")
 				f.declareInTurn(single, 0, 1, 2)
 				job := a.runJob("svc.a", 2*time.Second)
 				time.Sleep(2 * time.Second)
-				term := f.servedBy("a", "svc.a", "svc.b")
+				term := f.expectServedBy("a", "svc.a", "svc.b")
 
-				f.declareInTurn(serviceWith("renamed", belowSvc, "invoke: single"), 0, 1, 2)
-				if during := f.servedBy("a", "svc.a", "svc.b"); during != term {
+				f.declareInTurn(serviceWith("renamed", svcPrefixEntry, "invoke: single"), 0, 1, 2)
+				if during := f.expectServedBy("a", "svc.a", "svc.b"); during != term {
 					f.t.Errorf("calls have term %d while the job of term %d finishes", during, term)
 				}
 				time.Sleep(3 * time.Second)
-				job.runsIn(f.servedBy("a", "svc.a", "svc.b"))
-				job.wasNeverCutOff()
+				job.expectTerm(f.expectServedBy("a", "svc.a", "svc.b"))
+				job.expectLeaseNeverLost()
 			})
 		})
 	}
@@ -50,11 +50,11 @@ func TestJobOfANewServiceStartsOnlyWhenAllCalleesRoutersKnowTheService(t *testin
 		job := f.start(0, "a", "svc.a").runJob("svc.a", 0)
 		f.declareInTurn(service, 0, 2)
 		time.Sleep(3 * time.Second)
-		job.runsIn(0)
+		job.expectTerm(0)
 
 		f.declareInTurn(service, 1)
 		time.Sleep(3 * time.Second)
-		job.runsIn(f.servedBy("a", "svc.a"))
+		job.expectTerm(f.expectServedBy("a", "svc.a"))
 	})
 }
 
@@ -71,11 +71,11 @@ func TestActiveCalleeStaysWhenOnlyOneRouterAddsItsProcedureToAService(t *testing
 		time.Sleep(2 * time.Second)
 
 		slow := f.startCall("svc.a", time.Second)
-		f.declareInTurn(serviceOf("svc", belowSvc), 2)
+		f.declareInTurn(serviceOf("svc", svcPrefixEntry), 2)
 		f.declareInTurn(small+routertest.Procedure("svc.a", "invoke: first, failover: {}"), 0, 1)
 		must.Succeed(f.t, slow.await().err)
 		time.Sleep(time.Second)
-		f.servedBy("a", "svc.a")
+		f.expectServedBy("a", "svc.a")
 	})
 }
 
@@ -88,16 +88,16 @@ func TestElectionRunningDuringAServiceMergeDoesNotChooseTheActiveInstance(t *tes
 		f.start(0, "a")
 		time.Sleep(2 * time.Second)
 		f.switchOver("svc.a")
-		f.servedBy("a", "svc.a")
+		f.expectServedBy("a", "svc.a")
 
 		f.c.Pause(2) // The pause delays this router's vote.
 		f.c.Declare(routertest.OpenRealm + separateServices)
 		time.Sleep(50 * time.Millisecond)
-		f.c.Declare(routertest.OpenRealm + serviceOf("merged", belowSvc))
+		f.c.Declare(routertest.OpenRealm + serviceOf("merged", svcPrefixEntry))
 		time.Sleep(50 * time.Millisecond)
 		f.c.Resume(2)
 		time.Sleep(3 * time.Second)
-		f.servedBy("a", "svc.a", "svc.b")
+		f.expectServedBy("a", "svc.a", "svc.b")
 	})
 }
 
@@ -110,7 +110,7 @@ func TestProcedureStaysWithItsInstanceWhileAServiceMergeWaitsForAJob(t *testing.
 		f.start(1, "b")
 		time.Sleep(2 * time.Second)
 
-		merged := serviceOf("two", belowSvc)
+		merged := serviceOf("two", svcPrefixEntry)
 		f.c.Pause(2) // The pause delays this router's vote.
 		f.c.Declare(routertest.OpenRealm + serviceOf("renamed", "{uri: svc.a}") + serviceOf("two", "{uri: svc.b}"))
 		time.Sleep(50 * time.Millisecond)
@@ -118,12 +118,12 @@ func TestProcedureStaysWithItsInstanceWhileAServiceMergeWaitsForAJob(t *testing.
 		time.Sleep(50 * time.Millisecond)
 		f.c.Resume(2)
 		time.Sleep(time.Second)
-		f.servedBy("a", "svc.a")
+		f.expectServedBy("a", "svc.a")
 
 		f.declareInTurn(merged, 1, 2)
 		time.Sleep(4 * time.Second)
-		job.runsIn(f.servedBy("a", "svc.a", "svc.b"))
-		f.calledOnly("a")
+		job.expectTerm(f.expectServedBy("a", "svc.a", "svc.b"))
+		f.expectOnlyCalled("a")
 	})
 }
 
@@ -132,11 +132,11 @@ func TestProcedureStaysWithItsInstanceWhileAServiceMergeWaitsForAJob(t *testing.
 // service of svc.c.
 func TestNestedCallSucceedsWhenItsCalleeDiesDuringARenameAndAServiceMerge(t *testing.T) {
 	t.Parallel()
-	t.Run("short call", func(t *testing.T) { mergeBesideCall(t, 200*time.Millisecond) })
-	t.Run("long call", func(t *testing.T) { mergeBesideCall(t, 1500*time.Millisecond) })
+	t.Run("short call", func(t *testing.T) { testMergeDuringNestedCall(t, 200*time.Millisecond) })
+	t.Run("long call", func(t *testing.T) { testMergeDuringNestedCall(t, 1500*time.Millisecond) })
 }
 
-func mergeBesideCall(t *testing.T, takes time.Duration) {
+func testMergeDuringNestedCall(t *testing.T, takes time.Duration) {
 	withStandbys(t, "first", "", separateServices+serviceOf("three", "{uri: svc.c}"), func(t *testing.T, s *standbyService) {
 		stopping := s.join(1, "b")
 		must.Succeed(s.t, s.register(stopping, "b", "svc.c"))
@@ -161,7 +161,7 @@ func mergeBesideCall(t *testing.T, takes time.Duration) {
 // A pool replaces a service with standbys. The former active instance unregisters while it has a call with a term, and waits
 // for an answer of the pool. The job of the pool must not begin beside that call.
 func TestJobOfANewPoolWaitsForTheOpenCallOfTheFormerActiveInstance(t *testing.T) {
-	withFenced(t, "first", serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
+	withFenced(t, "first", serviceOf("svc", svcPrefixEntry), func(t *testing.T, f *fenced) {
 		f.fence.Undeclared = func(*judge.Work) bool { return true }
 		a := f.start(0, "a")
 		job := f.start(1, "b").runJob("svc.a", 0)
@@ -173,10 +173,10 @@ func TestJobOfANewPoolWaitsForTheOpenCallOfTheFormerActiveInstance(t *testing.T)
 		nested := a.StartCall("svc.b", 3000)
 
 		time.Sleep(2 * time.Second)
-		job.runsIn(0)
+		job.expectTerm(0)
 		_, err := a.Await(nested)
 		must.Succeed(f.t, err)
-		term := slow.answeredBy("a")
+		term := slow.expectAnswerFrom("a")
 		time.Sleep(2 * time.Second)
 		if state := job.state(); state.term <= term {
 			t.Errorf("after term %d the job is %+v, want a larger term", term, state)

@@ -27,20 +27,20 @@ spec: {clusterRef: {name: test}, realm: realm1, procedures: [%s], %s}
 }
 
 const (
-	belowSvc           = "{uri: svc., match: prefix}"
+	svcPrefixEntry     = "{uri: svc., match: prefix}"
 	exclusiveProcedure = "invoke: first, failover: {exclusive: true}"
 )
 
 // declarationChanges are sequences of declarations that replace the WampService svc.
 var declarationChanges = map[string][]string{
-	"the service is renamed":                                {serviceOf("renamed", belowSvc)},
-	"the service is renamed and renamed back":               {serviceOf("renamed", belowSvc), serviceOf("svc", belowSvc)},
+	"the service is renamed":                                {serviceOf("renamed", svcPrefixEntry)},
+	"the service is renamed and renamed back":               {serviceOf("renamed", svcPrefixEntry), serviceOf("svc", svcPrefixEntry)},
 	"the service is deleted":                                {""},
 	"the service is deleted and created under another name": {"", serviceOf("other", "{uri: svc.a}, {uri: svc.b}")},
 	"the service is divided into two":                       {serviceOf("one", "{uri: svc.a}") + serviceOf("two", "{uri: svc.b}")},
 	"a procedure moves to another service":                  {serviceOf("svc", "{uri: svc.b}") + serviceOf("two", "{uri: svc.a}")},
 	"WampProcedures replace the service":                    {routertest.Procedure("svc.a", exclusiveProcedure) + routertest.Procedure("svc.b", exclusiveProcedure)},
-	"a procedure is added to the service":                   {serviceOf("svc", "{uri: svc.a}"), serviceOf("svc", belowSvc)},
+	"a procedure is added to the service":                   {serviceOf("svc", "{uri: svc.a}"), serviceOf("svc", svcPrefixEntry)},
 	"the preferred instance changes":                        {routertest.Service("svc", "failover: {prefer: [b], leaseDuration: 2s}")},
 }
 
@@ -54,8 +54,8 @@ func (s *standbyService) declareInTurn(declarations []string, order ...int) {
 	}
 }
 
-// neverHeldLease checks that the callee has never held the lease.
-func (h *leaseHolder) neverHeldLease(t *testing.T) {
+// expectNeverHeld checks that the callee has never held the lease.
+func (h *leaseHolder) expectNeverHeld(t *testing.T) {
 	t.Helper()
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -76,15 +76,15 @@ func TestEditingAServiceKeepsTheActiveInstanceAndLetsItsJobFinish(t *testing.T) 
 					holder := keepLease(s.start(0, "a"), 0)
 					standby := keepLease(s.start(1, "b"), 0)
 					time.Sleep(2 * time.Second)
-					stop := s.load(0, 2)
+					stop := s.startLoad(0, 2)
 					s.declareInTurn(declarations, order...)
 					newcomer := keepLease(s.start(2, "c"), 0)
 					stop()
 					time.Sleep(6 * time.Second)
-					s.answers(2, "a")
-					s.worked("a")
-					standby.neverHeldLease(t)
-					newcomer.neverHeldLease(t)
+					s.expectAnswer(2, "a")
+					s.expectCalledInOrder("a")
+					standby.expectNeverHeld(t)
+					newcomer.expectNeverHeld(t)
 					holder.mu.Lock()
 					defer holder.mu.Unlock()
 					last := s.terms[len(s.terms)-1]
@@ -122,9 +122,9 @@ func TestSuccessorWaitsForALostInstancesLeaseEvenIfTheServiceIsEdited(t *testing
 					remaining := time.Until(old.until)
 					old.mu.Unlock()
 					time.Sleep(remaining)
-					s.worked()
+					s.expectCalledInOrder()
 					time.Sleep(2 * time.Second)
-					s.answers(2, "b")
+					s.expectAnswer(2, "b")
 				})
 			})
 		}
@@ -134,7 +134,7 @@ func TestSuccessorWaitsForALostInstancesLeaseEvenIfTheServiceIsEdited(t *testing
 // A standby in a minority gets no calls while the majority grants the lease to another instance. The deletion of the service reaches
 // only the router of the standby, which is cut off and misses the renewals of the lease.
 func TestCutOffStandbyGetsNoCallsWhenOnlyItsRouterSeesTheServiceDeleted(t *testing.T) {
-	withFenced(t, "first", majorityOfThree+serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
+	withFenced(t, "first", majorityOfThree+serviceOf("svc", svcPrefixEntry), func(t *testing.T, f *fenced) {
 		active := f.start(0, "a")
 		f.start(2, "b")
 		time.Sleep(2 * time.Second)
@@ -172,7 +172,7 @@ func TestElectionStartedByARouterWithOutdatedSettingsWaitsForOpenCalls(t *testin
 			must.Succeed(f.t, f.startCall("svc.a", 0).await().err)
 			time.Sleep(10 * time.Millisecond)
 		}
-		slow.answeredBy("a")
+		slow.expectAnswerFrom("a")
 	})
 }
 
@@ -204,7 +204,7 @@ func TestMergingTwoServicesLeavesOneLeaseAndAbortsNoJob(t *testing.T) {
 				if answered := callAll(); answered != "ab" {
 					t.Fatalf("the procedures were answered by %s, want %q", answered, "ab")
 				}
-				s.declareInTurn([]string{serviceOf(name, belowSvc)}, 0, 1, 2)
+				s.declareInTurn([]string{serviceOf(name, svcPrefixEntry)}, 0, 1, 2)
 				time.Sleep(8 * time.Second)
 				if answered := callAll(); answered != "aa" && answered != "bb" || !slices.IsSorted(s.terms) {
 					t.Errorf("the procedures were answered by %s, in the terms %v, want one instance and no decreasing term", answered, s.terms)

@@ -39,14 +39,14 @@ func keepLeaseOf(callee *wamptest.Client, procedure string, finishing time.Durat
 			sent := time.Now()
 			result, err := callee.CallWith("wamp.service.lease", []any{procedure}, map[string]any{"wait": true})
 			if wamptest.URI(err) == wamp.ErrInvalidArgument { // No service declares the procedure at the moment.
-				h.note(sent, nil, finishing)
+				h.recordAnswer(sent, nil, finishing)
 				time.Sleep(100 * time.Millisecond)
 				continue
 			}
 			if err != nil {
 				return
 			}
-			if h.note(sent, result.Args[0].(map[string]any), finishing) {
+			if h.recordAnswer(sent, result.Args[0].(map[string]any), finishing) {
 				_, _ = callee.Call("wamp.service.release", procedure) // after an error the next renewal fails too, which ends the loop
 			}
 		}
@@ -54,7 +54,7 @@ func keepLeaseOf(callee *wamptest.Client, procedure string, finishing time.Durat
 	return h
 }
 
-func (h *leaseHolder) note(sent time.Time, lease map[string]any, finishing time.Duration) (release bool) {
+func (h *leaseHolder) recordAnswer(sent time.Time, lease map[string]any, finishing time.Duration) (release bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	term := wholeNumber(lease["term"])
@@ -80,8 +80,8 @@ func (h *leaseHolder) note(sent time.Time, lease map[string]any, finishing time.
 	return release
 }
 
-// precedes checks that next got the lease only after the lease of h had ended.
-func (h *leaseHolder) precedes(t *testing.T, next *leaseHolder) {
+// expectEndedBefore checks that next got the lease only after the lease of h had ended.
+func (h *leaseHolder) expectEndedBefore(t *testing.T, next *leaseHolder) {
 	t.Helper()
 	time.Sleep(100 * time.Millisecond)
 	h.mu.Lock()
@@ -98,20 +98,20 @@ func TestStandbyWaitsForTheLeaseOfAFailedInstanceToExpire(t *testing.T) {
 	for _, fault := range []string{"callee killed", "callee frozen", "router killed", "router cut off"} {
 		t.Run(fault, func(t *testing.T) {
 			withService(t, "first", "", func(t *testing.T, s *standbyService) {
-				active, host := s.startOn("10.0.2.1", 0, "a")
+				active, host := s.startOnHost("10.0.2.1", 0, "a")
 				old := keepLease(active, 0)
 				next := keepLease(s.start(1, "b"), 0)
 				time.Sleep(8 * time.Second)
-				s.answers(2, "a")
+				s.expectAnswer(2, "a")
 				map[string]func(){
 					"callee killed": active.Kill, "callee frozen": host.Pause,
 					"router killed": func() { s.c.Kill(0) }, "router cut off": func() { s.c.Split(0) },
 				}[fault]()
 				time.Sleep(6500 * time.Millisecond)
-				if took := s.answers(2, "b"); took > 100*time.Millisecond {
+				if took := s.expectAnswer(2, "b"); took > 100*time.Millisecond {
 					t.Errorf("the standby served %v after leaseDuration + 1.5s, want at most 100 ms", took)
 				}
-				old.precedes(t, next)
+				old.expectEndedBefore(t, next)
 			})
 		})
 	}
@@ -134,12 +134,12 @@ func TestPlannedHandoverWaitsUntilTheJobReleasesItsLease(t *testing.T) {
 					s.c.Drain(0)
 				}
 				time.Sleep(2 * time.Second)
-				if took := s.answers(2, "a"); took > 100*time.Millisecond {
+				if took := s.expectAnswer(2, "a"); took > 100*time.Millisecond {
 					t.Errorf("a call waited %v for the lease, want at most 100 ms", took)
 				}
 				time.Sleep(10 * time.Second)
-				s.answers(2, "b")
-				old.precedes(t, next)
+				s.expectAnswer(2, "b")
+				old.expectEndedBefore(t, next)
 				if old.recalledAt.IsZero() || next.first.Sub(old.until) > 2*time.Second {
 					t.Errorf("the lease was recalled at %v, released at %v and taken at %v, want a recall and a take-over within 2 s of the release", old.recalledAt, old.until, next.first)
 				}
@@ -157,9 +157,9 @@ func TestSwitchoverTimesOutIfTheJobDoesNotReleaseItsLease(t *testing.T) {
 		if _, err := admin.Call(switchoverURI, "svc.a"); wamptest.URI(err) != wamp.ErrTimeout {
 			t.Errorf("switchover while the holder keeps the lease: got error %v, want %v", err, wamp.ErrTimeout)
 		}
-		s.answers(2, "a")
-		s.meta(admin, switchoverURI, map[string]any{"force": true})
-		old.precedes(t, next)
+		s.expectAnswer(2, "a")
+		s.callMeta(admin, switchoverURI, map[string]any{"force": true})
+		old.expectEndedBefore(t, next)
 		if _, err := admin.Call("wamp.service.lease", "svc.a"); wamptest.URI(err) != wamp.ErrNoSuchRegistration {
 			t.Errorf("lease request from a session that is not a callee: got error %v, want %v", err, wamp.ErrNoSuchRegistration)
 		}
@@ -231,7 +231,7 @@ func TestNewTermStartsOnlyAfterTheLeaseOfTheOldTermEnds(t *testing.T) {
 		result, err := active.CallWith("wamp.service.lease", []any{"svc.a"}, map[string]any{"wait": true})
 		must.Succeed(s.t, err)
 		leased := wholeNumber(result.Args[0].(map[string]any)["term"])
-		activeTerm := func() int64 { return wholeNumber(s.meta(active, "wamp.registration.get_active", nil)["term"]) }
+		activeTerm := func() int64 { return wholeNumber(s.callMeta(active, "wamp.registration.get_active", nil)["term"]) }
 
 		// Restarting the other routers voids their votes. A pause long enough to break the links would also end the session.
 		s.c.Kill(1)
@@ -245,7 +245,7 @@ func TestNewTermStartsOnlyAfterTheLeaseOfTheOldTermEnds(t *testing.T) {
 
 		_, err = active.Call("wamp.service.release", "svc.a")
 		must.Succeed(s.t, err)
-		if took := s.answers(2, "a"); took > time.Second {
+		if took := s.expectAnswer(2, "a"); took > time.Second {
 			t.Errorf("a call waited %v after the release, want at most 1 s", took)
 		}
 		if term := activeTerm(); term <= leased {
@@ -302,7 +302,7 @@ func TestReleasingTheLeaseOfOneServiceKeepsThoseOfOtherServices(t *testing.T) {
 		}
 		holder.Kill()
 		time.Sleep(2 * time.Second)
-		kept.runsIn(0)
+		kept.expectTerm(0)
 		if released.state().term == 0 {
 			t.Error("the standby has not got the released lease")
 		}
@@ -320,7 +320,7 @@ func TestCalleeThatReleasesItsLeaseJustBeforeExpiryKeepsItsSession(t *testing.T)
 				holder, err := wamptest.Enter(t, conn, wamptest.Hello(routertest.Realm, wamp.MessagePack), nil)
 				must.Succeed(s.t, err)
 				must.Succeed(s.t, s.register(holder, "a"))
-				s.answers(2, "a")
+				s.expectAnswer(2, "a")
 				s.start(1, "b")
 				_, err = holder.Call("wamp.service.lease", "svc.a")
 				must.Succeed(s.t, err)

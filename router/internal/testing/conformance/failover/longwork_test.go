@@ -22,8 +22,8 @@ import (
 const (
 	workURI = "svc.work"
 	forever = time.Hour
-	// packageTimeout is the default call timeout of the client packages.
-	packageTimeout = 10 * time.Second
+	// clientCallTimeout is the default call timeout of the client packages.
+	clientCallTimeout = 10 * time.Second
 )
 
 // longWork describes the calls of svc.work in one test case.
@@ -37,12 +37,12 @@ type longWork struct {
 }
 
 var longWorks = map[string]longWork{
-	"calls of 1 s":                        {every: 300 * time.Millisecond, least: time.Second, most: time.Second, timeout: packageTimeout},
-	"calls of 4 s":                        {every: 500 * time.Millisecond, least: 4 * time.Second, most: 4 * time.Second, timeout: packageTimeout},
+	"calls of 1 s":                        {every: 300 * time.Millisecond, least: time.Second, most: time.Second, timeout: clientCallTimeout},
+	"calls of 4 s":                        {every: 500 * time.Millisecond, least: 4 * time.Second, most: 4 * time.Second, timeout: clientCallTimeout},
 	"calls of 15 s":                       {every: 2 * time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: time.Minute},
 	"streams of 5 to 15 s":                {every: time.Second, least: 5 * time.Second, most: 15 * time.Second, timeout: time.Minute, streams: true},
 	"rare calls of 15 s among short ones": {every: 29 * time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: time.Minute, besideShort: true},
-	"calls of 1 to 3 s among short ones":  {every: 400 * time.Millisecond, least: time.Second, most: 3 * time.Second, timeout: packageTimeout, besideShort: true},
+	"calls of 1 to 3 s among short ones":  {every: 400 * time.Millisecond, least: time.Second, most: 3 * time.Second, timeout: clientCallTimeout, besideShort: true},
 }
 
 // longWorkFixture is a service with the active instance a and the standby b.
@@ -66,13 +66,13 @@ type longWorkFixture struct {
 
 // withLongWork runs a test in which svc.work has the given duringHandover policy.
 func withLongWork(t *testing.T, cluster, policy string, test func(*testing.T, *longWorkFixture)) {
-	procedures := belowSvc + ", {uri: svc.work, duringHandover: " + policy + "}"
+	procedures := svcPrefixEntry + ", {uri: svc.work, duringHandover: " + policy + "}"
 	withFenced(t, "first", cluster+serviceOf("svc", procedures), func(t *testing.T, f *fenced) {
 		w := &longWorkFixture{fenced: f, fields: cluster + serviceWith("svc", procedures, "%s"), done: make(chan struct{}), working: map[string]int{}}
 		w.active = w.startInstance(0, "a")
 		w.startInstance(1, "b")
 		time.Sleep(2 * time.Second)
-		w.callShort("svc.a")
+		w.startShortCalls("svc.a")
 		w.running.Go(w.watchJobs)
 		test(t, w)
 	})
@@ -83,8 +83,8 @@ func (w *longWorkFixture) startInstance(replica int, name string, more ...string
 	ends := map[wamp.ID]func(){}
 	i.On(wamp.Interrupt, func(m *wamptest.Message) { ends[m.Request]() })
 	_, err := i.Register(workURI, map[string]any{"invoke": "first"}, func(m *wamptest.Message) {
-		w.noteWork(name, 1)
-		end := sync.OnceFunc(func() { w.noteWork(name, -1) })
+		w.countOpenWork(name, 1)
+		end := sync.OnceFunc(func() { w.countOpenWork(name, -1) })
 		if wamptest.Details(m)["receive_progress"] == true {
 			i.YieldOptions(m, map[string]any{"progress": true})
 		}
@@ -105,7 +105,7 @@ func (w *longWorkFixture) startInstance(replica int, name string, more ...string
 	return i
 }
 
-func (w *longWorkFixture) noteWork(name string, change int) {
+func (w *longWorkFixture) countOpenWork(name string, change int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.working[name] += change
@@ -113,13 +113,13 @@ func (w *longWorkFixture) noteWork(name string, change int) {
 	w.overlapped = w.overlapped || len(w.working) > 1
 }
 
-func (w *longWorkFixture) workAt(name string) int {
+func (w *longWorkFixture) openWorkAt(name string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.working[name]
 }
 
-// repeat calls f at once and then at each interval, until end is called.
+// repeat calls f at once and then at each interval, until stopAndExpectNoErrors is called.
 func (w *longWorkFixture) repeat(every time.Duration, f func()) {
 	for {
 		f()
@@ -152,9 +152,9 @@ func (w *longWorkFixture) call(uri string, takes, timeout time.Duration, stream 
 	return reply
 }
 
-// expect waits in the background for a call's reply, and records an error. For a short call, it also records the duration as
+// trackReply waits in the background for a call's reply, and records an error. For a short call, it also records the duration as
 // waiting time.
-func (w *longWorkFixture) expect(reply <-chan *wamptest.Message, short bool) {
+func (w *longWorkFixture) trackReply(reply <-chan *wamptest.Message, short bool) {
 	began := time.Now()
 	w.running.Go(func() {
 		m := <-reply
@@ -169,29 +169,29 @@ func (w *longWorkFixture) expect(reply <-chan *wamptest.Message, short bool) {
 	})
 }
 
-func (w *longWorkFixture) callShort(uri string) {
+func (w *longWorkFixture) startShortCalls(uri string) {
 	w.running.Go(func() {
-		w.repeat(250*time.Millisecond, func() { w.expect(w.call(uri, 0, packageTimeout, false), true) })
+		w.repeat(250*time.Millisecond, func() { w.trackReply(w.call(uri, 0, clientCallTimeout, false), true) })
 	})
 }
 
-// begin starts the long work, and returns after about 30 s, when the load is steady.
-func (w *longWorkFixture) begin(work longWork) {
+// startLongWork starts the long work, and returns after about 30 s, when the load is steady.
+func (w *longWorkFixture) startLongWork(work longWork) {
 	random := rand.New(rand.NewPCG(1, 1))
 	if work.besideShort {
-		w.callShort(workURI)
+		w.startShortCalls(workURI)
 	}
 	w.running.Go(func() {
 		w.repeat(work.every, func() {
 			takes := work.least + time.Duration(random.Int64N(int64(work.most-work.least)+1))
-			w.expect(w.call(workURI, takes, work.timeout, work.streams), false)
+			w.trackReply(w.call(workURI, takes, work.timeout, work.streams), false)
 		})
 	})
 	time.Sleep(30*time.Second + 130*time.Millisecond)
 }
 
-// end waits for the open calls, and checks that none has failed.
-func (w *longWorkFixture) end() {
+// stopAndExpectNoErrors waits for the open calls, and checks that none has failed.
+func (w *longWorkFixture) stopAndExpectNoErrors() {
 	w.t.Helper()
 	close(w.done)
 	w.running.Wait()
@@ -200,7 +200,7 @@ func (w *longWorkFixture) end() {
 	}
 }
 
-func (w *longWorkFixture) atMost(what string, got, limit time.Duration) {
+func (w *longWorkFixture) expectAtMost(what string, got, limit time.Duration) {
 	w.t.Helper()
 	if got > limit {
 		w.t.Errorf("%s: %v, want at most %v", what, got, limit)
@@ -221,18 +221,18 @@ func (w *longWorkFixture) awaitJobAt(name string) time.Duration {
 	return time.Since(began)
 }
 
-// plannedSteps start a handover away from the instance a, and return the name of its successor.
-var plannedSteps = map[string]func(w *longWorkFixture) string{
+// handoverTriggers start a handover away from the instance a, and return the name of its successor.
+var handoverTriggers = map[string]func(w *longWorkFixture) string{
 	"switchover": func(w *longWorkFixture) string {
-		w.expect(w.c.Join(1).StartCall(switchoverURI, "svc.a"), false)
+		w.trackReply(w.c.Join(1).StartCall(switchoverURI, "svc.a"), false)
 		return "b"
 	},
 	"leave": func(w *longWorkFixture) string {
-		w.expect(w.active.StartCall(leaveURI), false)
+		w.trackReply(w.active.StartCall(leaveURI), false)
 		return "b"
 	},
 	"drain": func(w *longWorkFixture) string {
-		w.declareInTurn(fmt.Sprintf(w.fields, drainOf("a")), 0, 1, 2)
+		w.declareInTurn(fmt.Sprintf(w.fields, zeroTrafficFor("a")), 0, 1, 2)
 		return "b"
 	},
 	"failback": func(w *longWorkFixture) string {
@@ -246,9 +246,9 @@ var plannedSteps = map[string]func(w *longWorkFixture) string{
 	},
 }
 
-func eachStep(t *testing.T, cluster, policy string, test func(w *longWorkFixture, step string, take func() string)) {
+func eachHandoverTrigger(t *testing.T, cluster, policy string, test func(w *longWorkFixture, step string, take func() string)) {
 	t.Parallel()
-	for step, take := range plannedSteps {
+	for step, take := range handoverTriggers {
 		t.Run(step, func(t *testing.T) {
 			withLongWork(t, cluster, policy, func(_ *testing.T, w *longWorkFixture) { test(w, step, func() string { return take(w) }) })
 		})
@@ -260,10 +260,10 @@ func TestByDefaultAHandoverLetsLongCallsFinishBeforeTheSuccessorStarts(t *testin
 	t.Parallel()
 	for name, work := range longWorks {
 		t.Run(name, func(t *testing.T) {
-			eachStep(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
-				w.begin(work)
+			eachHandoverTrigger(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
+				w.startLongWork(work)
 				took := w.awaitJobAt(take())
-				w.end()
+				w.stopAndExpectNoErrors()
 				if w.overlapped {
 					w.t.Error("two instances had calls at the same time")
 				}
@@ -271,15 +271,15 @@ func TestByDefaultAHandoverLetsLongCallsFinishBeforeTheSuccessorStarts(t *testin
 				if work.least != work.most && work.besideShort { // The calls that began before the handover must end first.
 					limit += work.most
 				}
-				w.atMost("the handover took", took, limit)
+				w.expectAtMost("the handover took", took, limit)
 				if step != "leave" {
-					w.atMost("the job was idle for", w.jobIdle, 1500*time.Millisecond)
+					w.expectAtMost("the job was idle for", w.jobIdle, 1500*time.Millisecond)
 				}
 				wait := 1500 * time.Millisecond
 				if work.besideShort && work.every < work.most {
 					wait += work.most
 				}
-				w.atMost("a short call waited", w.longestWait, wait)
+				w.expectAtMost("a short call waited", w.longestWait, wait)
 			})
 		})
 	}
@@ -290,15 +290,15 @@ func TestHandoverDoesNotWaitForCallsWithPolicyOverlap(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"calls of 15 s", "streams of 5 to 15 s", "rare calls of 15 s among short ones"} {
 		t.Run(name, func(t *testing.T) {
-			eachStep(t, majorityOfThree, "Overlap", func(w *longWorkFixture, _ string, take func() string) {
-				w.begin(longWorks[name])
-				w.atMost("the handover took", w.awaitJobAt(take()), time.Second)
-				if w.workAt("a") == 0 {
+			eachHandoverTrigger(t, majorityOfThree, "Overlap", func(w *longWorkFixture, _ string, take func() string) {
+				w.startLongWork(longWorks[name])
+				w.expectAtMost("the handover took", w.awaitJobAt(take()), time.Second)
+				if w.openWorkAt("a") == 0 {
 					w.t.Error("the old instance has no open call after the handover, want overlapping calls")
 				}
-				w.end()
-				w.atMost("the job was idle for", w.jobIdle, time.Second)
-				w.atMost("a short call waited", w.longestWait, 500*time.Millisecond)
+				w.stopAndExpectNoErrors()
+				w.expectAtMost("the job was idle for", w.jobIdle, time.Second)
+				w.expectAtMost("a short call waited", w.longestWait, 500*time.Millisecond)
 			})
 		})
 	}
@@ -306,21 +306,21 @@ func TestHandoverDoesNotWaitForCallsWithPolicyOverlap(t *testing.T) {
 
 func TestStandbyTakesOverFromAStoppingRouterWhileCallsWithPolicyOverlapRun(t *testing.T) {
 	withLongWork(t, "", "Overlap", func(_ *testing.T, w *longWorkFixture) {
-		w.begin(longWorks["calls of 15 s"])
+		w.startLongWork(longWorks["calls of 15 s"])
 		drained := w.c.Drain(0)
-		w.atMost("the handover took", w.awaitJobAt("b"), 2*time.Second)
+		w.expectAtMost("the handover took", w.awaitJobAt("b"), 2*time.Second)
 		<-drained
-		w.end()
-		w.atMost("the job was idle for", w.jobIdle, time.Second)
-		w.atMost("a short call waited", w.longestWait, time.Second)
+		w.stopAndExpectNoErrors()
+		w.expectAtMost("the job was idle for", w.jobIdle, time.Second)
+		w.expectAtMost("a short call waited", w.longestWait, time.Second)
 	})
 }
 
-// wasEnded checks that a call was canceled with a message that contains text, and is not marked as not executed.
-func (w *longWorkFixture) wasEnded(reply <-chan *wamptest.Message, text string) {
+// expectCanceled checks that a call was canceled with a message that contains text, and is not marked as not executed.
+func (w *longWorkFixture) expectCanceled(reply <-chan *wamptest.Message, text string) {
 	w.t.Helper()
 	if len(reply) == 0 {
-		w.t.Errorf("after %v, the call is still open", w.now())
+		w.t.Errorf("after %v, the call is still open", w.elapsed())
 		return
 	}
 	m := <-reply
@@ -330,15 +330,15 @@ func (w *longWorkFixture) wasEnded(reply <-chan *wamptest.Message, text string) 
 }
 
 func TestHandoverCancelsCallsWithPolicyEndAtOnce(t *testing.T) {
-	eachStep(t, "", "End", func(w *longWorkFixture, _ string, take func() string) {
+	eachHandoverTrigger(t, "", "End", func(w *longWorkFixture, _ string, take func() string) {
 		stream := w.call(workURI, forever, 0, true)
 		plain := w.call(workURI, forever, 0, false)
 		time.Sleep(time.Second)
-		w.atMost("the handover took", w.awaitJobAt(take()), time.Second)
-		w.wasEnded(stream, "duringHandover")
-		w.wasEnded(plain, "duringHandover")
-		w.end()
-		w.atMost("a short call waited", w.longestWait, 500*time.Millisecond)
+		w.expectAtMost("the handover took", w.awaitJobAt(take()), time.Second)
+		w.expectCanceled(stream, "duringHandover")
+		w.expectCanceled(plain, "duringHandover")
+		w.stopAndExpectNoErrors()
+		w.expectAtMost("a short call waited", w.longestWait, 500*time.Millisecond)
 	})
 }
 
@@ -353,19 +353,19 @@ func TestEndlessStreamDoesNotKeepItsCalleeAtAStoppingRouter(t *testing.T) {
 				began := time.Now()
 				drained := w.c.Drain(0)
 				w.active.End()
-				w.atMost("the session ended after", time.Since(began), 1500*time.Millisecond)
+				w.expectAtMost("the session ended after", time.Since(began), 1500*time.Millisecond)
 				w.startInstance(1, "a")
 				<-drained
-				w.wasEnded(stream, "again")
-				w.end()
-				w.atMost("a short call waited", w.longestWait, time.Second)
+				w.expectCanceled(stream, "again")
+				w.stopAndExpectNoErrors()
+				w.expectAtMost("a short call waited", w.longestWait, time.Second)
 			})
 		})
 	}
 }
 
 func TestUnregisteringAPoolWorkerCancelsItsCallsWithPolicyEnd(t *testing.T) {
-	withFenced(t, "roundrobin", serviceWith("svc", belowSvc, "invoke: roundrobin, duringHandover: End"), func(t *testing.T, f *fenced) {
+	withFenced(t, "roundrobin", serviceWith("svc", svcPrefixEntry, "invoke: roundrobin, duringHandover: End"), func(t *testing.T, f *fenced) {
 		member := f.c.Join(0)
 		id, err := member.Register(workURI, map[string]any{"invoke": "roundrobin"}, func(*wamptest.Message) {})
 		must.Succeed(f.t, err)
@@ -380,7 +380,7 @@ func TestUnregisteringAPoolWorkerCancelsItsCallsWithPolicyEnd(t *testing.T) {
 }
 
 func TestHandoverPolicyOfAURIAppliesWhenAPrefixRegistrationServesIt(t *testing.T) {
-	procedures := belowSvc + ", {uri: svc.watch, duringHandover: End}"
+	procedures := svcPrefixEntry + ", {uri: svc.watch, duringHandover: End}"
 	withFenced(t, "first", serviceOf("svc", procedures), func(t *testing.T, f *fenced) {
 		var registration wamp.ID
 		for replica := range 2 {
@@ -406,27 +406,27 @@ func TestHandoverPolicyOfAURIAppliesWhenAPrefixRegistrationServesIt(t *testing.T
 		report := f.caller.StartCall("svc.report")
 		time.Sleep(time.Second)
 		switchOver()
-		f.succeeded("the call with Wait", report)
+		f.expectSucceeded("the call with Wait", report)
 	})
 }
 
 func TestHandoverLetsAFiniteStreamFinishAndCancelsAnEndlessOne(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	eachStep(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
-		w.expect(w.call(workURI, 30*time.Second, 0, true), false)
+	eachHandoverTrigger(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
+		w.trackReply(w.call(workURI, 30*time.Second, 0, true), false)
 		endless := w.call(workURI, forever, 0, true)
 		time.Sleep(time.Second)
 		successor := take()
 		if step != "failback" {
-			w.atMost("the handover took", w.awaitJobAt(successor), 21*time.Second)
+			w.expectAtMost("the handover took", w.awaitJobAt(successor), 21*time.Second)
 		}
-		time.Sleep(61*time.Second + 2*time.Second - w.now())
+		time.Sleep(61*time.Second + 2*time.Second - w.elapsed())
 		if step == "failback" || step == "leave" {
-			isOpen(w.t, endless)
+			expectStreamOpen(w.t, endless)
 		} else {
-			w.wasEnded(endless, "finishWithin")
+			w.expectCanceled(endless, "finishWithin")
 		}
-		w.end()
+		w.stopAndExpectNoErrors()
 	})
 }
 
@@ -437,29 +437,29 @@ func TestSwitchoverDoesNotWaitForStreamsOfAProcedureThatStreamsEndlessly(t *test
 		time.Sleep(time.Minute)
 		young := w.call(workURI, forever, 0, true)
 		time.Sleep(time.Second)
-		w.atMost("the handover took", w.awaitJobAt(plannedSteps["switchover"](w)), time.Second)
-		w.end()
+		w.expectAtMost("the handover took", w.awaitJobAt(handoverTriggers["switchover"](w)), time.Second)
+		w.stopAndExpectNoErrors()
 		time.Sleep(19 * time.Second)
-		isOpen(w.t, old)
-		isOpen(w.t, young)
+		expectStreamOpen(w.t, old)
+		expectStreamOpen(w.t, young)
 		time.Sleep(2 * time.Second)
-		w.wasEnded(old, "finishWithin")
-		w.wasEnded(young, "finishWithin")
+		w.expectCanceled(old, "finishWithin")
+		w.expectCanceled(young, "finishWithin")
 	})
 }
 
 func TestNearlyFinishedLongStreamCompletesDespiteAHandover(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	eachStep(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
-		w.expect(w.call(workURI, 80*time.Second, 0, true), false)
+	eachHandoverTrigger(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
+		w.trackReply(w.call(workURI, 80*time.Second, 0, true), false)
 		time.Sleep(62 * time.Second)
-		w.expect(w.call(workURI, 15*time.Second, 0, true), false)
+		w.trackReply(w.call(workURI, 15*time.Second, 0, true), false)
 		time.Sleep(time.Second)
 		took := w.awaitJobAt(take())
 		if step != "failback" && step != "leave" { // A failback and a leave wait for all streams to end.
-			w.atMost("the handover took", took, time.Second)
+			w.expectAtMost("the handover took", took, time.Second)
 		}
-		w.end()
+		w.stopAndExpectNoErrors()
 	})
 }
 
@@ -473,9 +473,9 @@ func TestHandoverCancelsAnOldStreamAtOnceWithPolicyEndOrInAnExclusiveService(t *
 			withLongWork(t, cluster, policy, func(_ *testing.T, w *longWorkFixture) {
 				old := w.call(workURI, forever, 0, true)
 				time.Sleep(61 * time.Second)
-				w.atMost("the handover took", w.awaitJobAt(plannedSteps["switchover"](w)), time.Second)
-				w.wasEnded(old, "again")
-				w.end()
+				w.expectAtMost("the handover took", w.awaitJobAt(handoverTriggers["switchover"](w)), time.Second)
+				w.expectCanceled(old, "again")
+				w.stopAndExpectNoErrors()
 			})
 		})
 	}
@@ -483,14 +483,14 @@ func TestHandoverCancelsAnOldStreamAtOnceWithPolicyEndOrInAnExclusiveService(t *
 
 func TestHandoverFromAHungInstanceWaitsAtMostOneCallTimeout(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	eachStep(t, "", "Wait", func(w *longWorkFixture, _ string, take func() string) {
-		w.expect(w.call(workURI, 0, packageTimeout, false), true)
+	eachHandoverTrigger(t, "", "Wait", func(w *longWorkFixture, _ string, take func() string) {
+		w.trackReply(w.call(workURI, 0, clientCallTimeout, false), true)
 		w.running.Go(func() {
-			w.repeat(time.Second, func() { w.call(workURI, forever, packageTimeout, false) })
+			w.repeat(time.Second, func() { w.call(workURI, forever, clientCallTimeout, false) })
 		})
 		time.Sleep(12500 * time.Millisecond)
-		w.atMost("the handover took", w.awaitJobAt(take()), packageTimeout+500*time.Millisecond)
-		w.end()
+		w.expectAtMost("the handover took", w.awaitJobAt(take()), clientCallTimeout+500*time.Millisecond)
+		w.stopAndExpectNoErrors()
 	})
 }
 
@@ -502,11 +502,11 @@ func TestOneVeryLongCallDuringASwitchoverMakesNoOtherCallTimeOut(t *testing.T) {
 	for _, age := range []time.Duration{500 * time.Millisecond, 3 * time.Second, 8 * time.Second} {
 		t.Run(age.String(), func(t *testing.T) {
 			withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
-				w.begin(longWork{every: 500 * time.Millisecond, least: 2 * time.Second, most: 2 * time.Second, timeout: packageTimeout})
-				w.expect(w.call(workURI, 18*time.Second, 0, false), false)
+				w.startLongWork(longWork{every: 500 * time.Millisecond, least: 2 * time.Second, most: 2 * time.Second, timeout: clientCallTimeout})
+				w.trackReply(w.call(workURI, 18*time.Second, 0, false), false)
 				time.Sleep(age)
-				w.atMost("the handover took", w.awaitJobAt(plannedSteps["switchover"](w)), 21*time.Second-age)
-				w.end()
+				w.expectAtMost("the handover took", w.awaitJobAt(handoverTriggers["switchover"](w)), 21*time.Second-age)
+				w.stopAndExpectNoErrors()
 			})
 		})
 	}
@@ -516,11 +516,11 @@ func TestOneVeryLongCallDuringASwitchoverMakesNoOtherCallTimeOut(t *testing.T) {
 func TestFailbackIsPostponedIfPausingLongCallsWouldTimeThemOut(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
-		w.begin(longWork{every: time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: 20 * time.Second})
-		plannedSteps["failback"](w)
+		w.startLongWork(longWork{every: time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: 20 * time.Second})
+		handoverTriggers["failback"](w)
 		time.Sleep(time.Minute)
-		w.end()
-		w.atMost("without calls, the handover took", w.awaitJobAt("b"), time.Second)
+		w.stopAndExpectNoErrors()
+		w.expectAtMost("without calls, the handover took", w.awaitJobAt("b"), time.Second)
 	})
 }
 
@@ -529,14 +529,14 @@ func TestFailbackIsPostponedIfTheCallsWithTheShortestTimeoutWouldFail(t *testing
 	testrun.Need(t, testrun.Gate)
 	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.running.Go(func() {
-			w.repeat(500*time.Millisecond, func() { w.expect(w.call(workURI, 1500*time.Millisecond, packageTimeout, false), false) })
+			w.repeat(500*time.Millisecond, func() { w.trackReply(w.call(workURI, 1500*time.Millisecond, clientCallTimeout, false), false) })
 		})
 		time.Sleep(100 * time.Millisecond)
-		w.begin(longWork{every: 3 * time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: time.Minute})
-		plannedSteps["failback"](w)
+		w.startLongWork(longWork{every: 3 * time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: time.Minute})
+		handoverTriggers["failback"](w)
 		time.Sleep(90 * time.Second)
-		w.end()
-		w.atMost("without calls, the handover took", w.awaitJobAt("b"), time.Second)
+		w.stopAndExpectNoErrors()
+		w.expectAtMost("without calls, the handover took", w.awaitJobAt("b"), time.Second)
 	})
 }
 
@@ -548,28 +548,28 @@ func TestFailbackCompletesWithoutFailedCallsWhenTheJobIsSlowToStop(t *testing.T)
 		w.mu.Lock()
 		w.jobs[0].finishing = 5 * time.Second
 		w.mu.Unlock()
-		w.begin(longWork{every: time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: 35 * time.Second})
-		w.atMost("the handover took", w.awaitJobAt(plannedSteps["failback"](w)), 40*time.Second)
-		w.end()
+		w.startLongWork(longWork{every: time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: 35 * time.Second})
+		w.expectAtMost("the handover took", w.awaitJobAt(handoverTriggers["failback"](w)), 40*time.Second)
+		w.stopAndExpectNoErrors()
 	})
 }
 
 // An instance that is leaving gets no new call of a slow procedure. A call of 25 s would still run when the instance is killed.
 func TestLeavingInstanceGetsNoCallOfASlowProcedure(t *testing.T) {
 	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
-		w.expect(w.call(workURI, 25*time.Second, 0, false), false)
+		w.trackReply(w.call(workURI, 25*time.Second, 0, false), false)
 		time.Sleep(26 * time.Second)
-		w.expect(w.call("svc.a", 15*time.Second, 0, false), false)
+		w.trackReply(w.call("svc.a", 15*time.Second, 0, false), false)
 		time.Sleep(time.Second)
-		plannedSteps["leave"](w)
+		handoverTriggers["leave"](w)
 		time.Sleep(10 * time.Second)
-		w.expect(w.call(workURI, 25*time.Second, 0, false), false)
-		w.atMost("the handover took another", w.awaitJobAt("b"), 5*time.Second)
-		if w.workAt("a") > 0 {
+		w.trackReply(w.call(workURI, 25*time.Second, 0, false), false)
+		w.expectAtMost("the handover took another", w.awaitJobAt("b"), 5*time.Second)
+		if w.openWorkAt("a") > 0 {
 			w.t.Error("the leaving instance has got the call")
 		}
-		w.end()
-		w.atMost("a short call waited", w.longestWait, 500*time.Millisecond)
+		w.stopAndExpectNoErrors()
+		w.expectAtMost("a short call waited", w.longestWait, 500*time.Millisecond)
 	})
 }
 
@@ -579,25 +579,25 @@ func TestCallsPausedForASwitchoverAreDeliveredWhileASlowJobStops(t *testing.T) {
 		w.mu.Lock()
 		w.jobs[0].finishing = 12 * time.Second
 		w.mu.Unlock()
-		w.begin(longWorks["calls of 4 s"])
-		w.atMost("the handover took", w.awaitJobAt(plannedSteps["switchover"](w)), 22*time.Second)
-		w.end()
-		w.jobs[0].wasNeverCutOff()
+		w.startLongWork(longWorks["calls of 4 s"])
+		w.expectAtMost("the handover took", w.awaitJobAt(handoverTriggers["switchover"](w)), 22*time.Second)
+		w.stopAndExpectNoErrors()
+		w.jobs[0].expectLeaseNeverLost()
 	})
 }
 
 // A handover lets callbacks through to a paused procedure. Each call of that procedure calls back into it through another service.
 func TestCallbackIsDeliveredWhileAHandoverPausesItsProcedure(t *testing.T) {
-	withFenced(t, "first", serviceOf("svc", belowSvc), func(_ *testing.T, f *fenced) {
+	withFenced(t, "first", serviceOf("svc", svcPrefixEntry), func(_ *testing.T, f *fenced) {
 		f.standbyService.start(0, "a")
 		time.Sleep(time.Second)
 		f.standbyService.start(1, "b")
-		f.relay(2, "second", "svc.a", 1500)
-		wait := f.stream(500*time.Millisecond, 20*time.Second, "svc.a", 1500, "second")
+		f.registerRelay(2, "second", "svc.a", 1500)
+		wait := f.callRepeatedly(500*time.Millisecond, 20*time.Second, "svc.a", 1500, "second")
 		time.Sleep(5 * time.Second)
 		f.switchOver("svc.a")
-		waitedAtMost(f.t, wait(), packageTimeout)
-		f.worked("a", "b")
+		expectWaitAtMost(f.t, wait(), clientCallTimeout)
+		f.expectCalledInOrder("a", "b")
 	})
 }
 
@@ -618,8 +618,8 @@ func TestHandoverCompletesDespiteBackToBackLongCalls(t *testing.T) {
 		"three callers stagger their long calls":        {3, takes/3 - time.Second, takes * 2 / 3, takes * 5 / 2},
 	} {
 		t.Run(name, func(t *testing.T) {
-			eachStep(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
-				w.callShort(workURI)
+			eachHandoverTrigger(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
+				w.startShortCalls(workURI)
 				for range c.workers {
 					w.running.Go(func() {
 						w.repeat(time.Millisecond, func() {
@@ -631,10 +631,10 @@ func TestHandoverCompletesDespiteBackToBackLongCalls(t *testing.T) {
 					time.Sleep(c.apart)
 				}
 				time.Sleep(2 * time.Second)
-				w.atMost("the handover took", w.awaitJobAt(take()), c.took)
-				w.end()
+				w.expectAtMost("the handover took", w.awaitJobAt(take()), c.took)
+				w.stopAndExpectNoErrors()
 				if step != "leave" || c.wait == time.Second { // A leaving instance cannot wait for a better moment, so it may pause calls for longer.
-					w.atMost("a short call waited", w.longestWait, c.wait)
+					w.expectAtMost("a short call waited", w.longestWait, c.wait)
 				}
 			})
 		})
@@ -645,21 +645,21 @@ func TestHandoverCompletesDespiteBackToBackLongCalls(t *testing.T) {
 // router ends the pause, so that short calls do not wait.
 func TestHandoverResumesPausedCallsWhenTheLastOpenCallRunsTooLong(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	eachStep(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
-		w.callShort(workURI)
+	eachHandoverTrigger(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
+		w.startShortCalls(workURI)
 		first := 5 * time.Second
 		if step == "new release" {
 			first += 5 * time.Second // Allow for the probation period of the new release.
 		}
-		w.expect(w.call(workURI, first, 0, false), false)
+		w.trackReply(w.call(workURI, first, 0, false), false)
 		time.Sleep(time.Second)
 		successor := take()
 		time.Sleep(time.Second)
-		w.expect(w.call(workURI, 6*time.Second, 0, false), false)
+		w.trackReply(w.call(workURI, 6*time.Second, 0, false), false)
 		time.Sleep(time.Second)
-		w.expect(w.call(workURI, 19*time.Second, 0, false), false)
-		w.atMost("the handover took another", w.awaitJobAt(successor), 20*time.Second)
-		w.end()
+		w.trackReply(w.call(workURI, 19*time.Second, 0, false), false)
+		w.expectAtMost("the handover took another", w.awaitJobAt(successor), 20*time.Second)
+		w.stopAndExpectNoErrors()
 	})
 }
 
@@ -669,16 +669,16 @@ func TestStoppingRouterCancelsAStreamWithPolicyEndSoItsCallerCanLeave(t *testing
 		_, stream := caller.StartOptions(workURI, map[string]any{"receive_progress": true}, func(*wamptest.Message) {}, forever.Milliseconds())
 		plain := caller.StartCall(workURI, 7000)
 		time.Sleep(5 * time.Second)
-		w.end()
+		w.stopAndExpectNoErrors()
 		began := time.Now()
 		drained := w.c.Drain(2)
 		caller.End()
-		w.atMost("the session ended after", time.Since(began), 11*time.Second)
-		w.wasEnded(stream, "duringHandover")
-		w.succeeded("the plain call", plain)
+		w.expectAtMost("the session ended after", time.Since(began), 11*time.Second)
+		w.expectCanceled(stream, "duringHandover")
+		w.expectSucceeded("the plain call", plain)
 		<-drained
 		time.Sleep(time.Second)
-		if w.workAt("a") > 0 {
+		if w.openWorkAt("a") > 0 {
 			w.t.Error("the callee still sends the stream")
 		}
 	})
@@ -689,14 +689,14 @@ func TestCallsAreNotDelayedWhileAnEndlessStreamBlocksFailback(t *testing.T) {
 		const calls, takes = 5, 1200 * time.Millisecond
 		w.call(workURI, forever, 0, true)
 		time.Sleep(time.Second)
-		plannedSteps["failback"](w)
+		handoverTriggers["failback"](w)
 		time.Sleep(22 * time.Second)
 		began := time.Now()
 		for range calls {
-			<-w.call("svc.a", takes, packageTimeout, false)
+			<-w.call("svc.a", takes, clientCallTimeout, false)
 		}
-		w.atMost("the calls took", time.Since(began), calls*takes+100*time.Millisecond)
-		w.end()
+		w.expectAtMost("the calls took", time.Since(began), calls*takes+100*time.Millisecond)
+		w.stopAndExpectNoErrors()
 	})
 }
 
@@ -704,16 +704,16 @@ func TestCallsAreNotDelayedWhileAnEndlessStreamBlocksFailback(t *testing.T) {
 // handover does not pause short calls in the hope that it ends soon.
 func TestSwitchoverDoesNotPauseShortCallsForACallKnownToBeLong(t *testing.T) {
 	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
-		w.callShort(workURI)
-		w.expect(w.call(workURI, 12*time.Second, 0, false), false)
+		w.startShortCalls(workURI)
+		w.trackReply(w.call(workURI, 12*time.Second, 0, false), false)
 		time.Sleep(time.Second)
-		plannedSteps["switchover"](w)
+		handoverTriggers["switchover"](w)
 		time.Sleep(9 * time.Second)
-		w.expect(w.call(workURI, 19*time.Second, 0, false), false)
+		w.trackReply(w.call(workURI, 19*time.Second, 0, false), false)
 		time.Sleep(4 * time.Second)
-		w.expect(w.call(workURI, 1500*time.Millisecond, 0, false), false)
+		w.trackReply(w.call(workURI, 1500*time.Millisecond, 0, false), false)
 		time.Sleep(12 * time.Second)
-		w.end()
-		w.atMost("a short call waited", w.longestWait, time.Second)
+		w.stopAndExpectNoErrors()
+		w.expectAtMost("a short call waited", w.longestWait, time.Second)
 	})
 }

@@ -13,7 +13,7 @@ import (
 // instance, so no broken link ends a stream when the standby takes over.
 func TestInstanceThatLosesItsTermHasOnlyCallsWithPolicyEndCanceled(t *testing.T) {
 	t.Parallel()
-	procedures := belowSvc + ", {uri: svc.watch, duringHandover: End}, {uri: svc.report, duringHandover: Overlap}"
+	procedures := svcPrefixEntry + ", {uri: svc.watch, duringHandover: End}, {uri: svc.report, duringHandover: Overlap}"
 	for name, test := range map[string]struct {
 		cluster string
 		apart   time.Duration
@@ -44,8 +44,8 @@ func TestInstanceThatLosesItsTermHasOnlyCallsWithPolicyEndCanceled(t *testing.T)
 				if end := wamptest.Receive(t, watch); end.URI != wamp.ErrCanceled || end.Kwargs["ended_by_handover"] != true {
 					t.Errorf("the stream with duringHandover: End got %s %v, want canceled with ended_by_handover", end.URI, end.Args)
 				}
-				isOpen(t, report)
-				isOpen(t, undeclared)
+				expectStreamOpen(t, report)
+				expectStreamOpen(t, undeclared)
 			})
 		})
 	}

@@ -42,14 +42,14 @@ func TestReconnectedInstanceGetsTheCallsOfItsSilentOldSession(t *testing.T) {
 	} {
 		t.Run(c.invoke+" "+c.fields, func(t *testing.T) {
 			withStandbys(t, c.invoke, c.fields, "", func(t *testing.T, s *standbyService) {
-				old, host := s.startOn("10.0.2.1", 0, "a")
+				old, host := s.startOnHost("10.0.2.1", 0, "a")
 				twin := s.join(1, "a")
 				if err := s.register(twin, "twin", "svc.b"); (err != nil) != (c.invoke == "single") {
 					t.Errorf("REGISTER beside a responsive session of the same name returned error %v, want an error only with policy single", err)
 				}
 				time.Sleep(15 * time.Second)
 				twin.Kill()
-				s.answers(2, "a")
+				s.expectAnswer(2, "a")
 
 				host.Pause()
 				began := time.Now()
@@ -58,8 +58,8 @@ func TestReconnectedInstanceGetsTheCallsOfItsSilentOldSession(t *testing.T) {
 					t.Errorf("registering took %v, want 10 s", took)
 				}
 				time.Sleep(2 * time.Second)
-				s.answers(2, "returned")
-				s.answers(2, "returned")
+				s.expectAnswer(2, "returned")
+				s.expectAnswer(2, "returned")
 				time.Sleep(20 * time.Second)
 				s.expectOpen(old, !c.ended)
 			})
@@ -69,19 +69,19 @@ func TestReconnectedInstanceGetsTheCallsOfItsSilentOldSession(t *testing.T) {
 
 func TestBusySessionWithADuplicateInstanceNameGetsCallsAgainWhenItRecovers(t *testing.T) {
 	withStandbys(t, "roundrobin", "", "", func(t *testing.T, s *standbyService) {
-		busy, host := s.startOn("10.0.2.1", 0, "a")
+		busy, host := s.startOnHost("10.0.2.1", 0, "a")
 		// A procedure that the second process does not register causes no conflict, so it is no reason to end the busy session.
 		_, err := busy.Register("own", nil, nil)
 		must.Succeed(s.t, err)
 		host.Pause()
 		must.Succeed(s.t, s.register(s.join(1, "a"), "twin"))
 		time.Sleep(20 * time.Second)
-		s.answers(2, "twin")
-		s.answers(2, "twin")
+		s.expectAnswer(2, "twin")
+		s.expectAnswer(2, "twin")
 
 		host.Resume()
 		time.Sleep(time.Second)
-		stop := s.load(0, 2)
+		stop := s.startLoad(0, 2)
 		time.Sleep(time.Second)
 		stop()
 		if len(s.order) < 2 {
@@ -92,7 +92,7 @@ func TestBusySessionWithADuplicateInstanceNameGetsCallsAgainWhenItRecovers(t *te
 
 func TestSilentSessionIsNotEndedWhenADifferentInstanceRegisters(t *testing.T) {
 	withStandbys(t, "single", "", "", func(t *testing.T, s *standbyService) {
-		silent, host := s.startOn("10.0.2.1", 0, "a")
+		silent, host := s.startOnHost("10.0.2.1", 0, "a")
 		host.Pause()
 		if s.register(s.join(1, "b"), "b") == nil {
 			t.Error("another instance has registered")
@@ -104,7 +104,7 @@ func TestSilentSessionIsNotEndedWhenADifferentInstanceRegisters(t *testing.T) {
 
 func TestSilentSessionIsNotEndedIfTheNewSessionOfItsInstanceLeaves(t *testing.T) {
 	withStandbys(t, "single", "", "", func(_ *testing.T, s *standbyService) {
-		silent, host := s.startOn("10.0.2.1", 0, "a")
+		silent, host := s.startOnHost("10.0.2.1", 0, "a")
 		host.Pause()
 		twin := s.join(1, "a")
 		time.AfterFunc(3*time.Second, twin.Kill)
@@ -117,8 +117,8 @@ func TestSilentSessionIsNotEndedIfTheNewSessionOfItsInstanceLeaves(t *testing.T)
 
 func TestSilentOldSessionWithAnOpenExclusiveCallIsEndedAfterAReconnect(t *testing.T) {
 	withStandbys(t, "first", "idempotent: true, failover: {exclusive: true, finishWithin: 1m}", majorityOfThree, func(_ *testing.T, s *standbyService) {
-		old, host := s.startOn("10.0.2.1", 0, "a")
-		s.answers(2, "a")
+		old, host := s.startOnHost("10.0.2.1", 0, "a")
+		s.expectAnswer(2, "a")
 		host.Pause()
 		s.c.Join(2).StartCall("svc.a", 0)
 		must.Succeed(s.t, s.register(s.join(1, "a"), "returned"))
@@ -126,13 +126,13 @@ func TestSilentOldSessionWithAnOpenExclusiveCallIsEndedAfterAReconnect(t *testin
 		s.expectOpen(old, true)
 		time.Sleep(2 * time.Second)
 		s.expectOpen(old, false)
-		s.answers(2, "returned")
+		s.expectAnswer(2, "returned")
 	})
 }
 
 func TestSilentOldSessionIsNotReplacedBeforeUnresponsiveAfter(t *testing.T) {
 	withService(t, "single", "failover: {unresponsiveAfter: 60s}", func(t *testing.T, s *standbyService) {
-		old, host := s.startOn("10.0.2.1", 0, "a")
+		old, host := s.startOnHost("10.0.2.1", 0, "a")
 		host.Pause()
 		if s.register(s.join(1, "a"), "returned") == nil {
 			t.Error("the instance has registered beside its silent session")
@@ -148,7 +148,7 @@ func TestSilentOldSessionIsNotEndedBeforeItsLeaseExpires(t *testing.T) {
 		t.Run(invoke, func(t *testing.T) {
 			leased := routertest.Procedure("job", "invoke: "+invoke+", failover: {leaseDuration: 30s}")
 			withStandbys(t, "roundrobin", "", leased, func(t *testing.T, s *standbyService) {
-				holder, host := s.startOn("10.0.2.1", 0, "a")
+				holder, host := s.startOnHost("10.0.2.1", 0, "a")
 				options := map[string]any{"invoke": invoke}
 				_, err := holder.Register("job", options, nil)
 				must.Succeed(s.t, err)
@@ -174,18 +174,18 @@ func TestSilentOldSessionIsNotEndedBeforeItsLeaseExpires(t *testing.T) {
 func TestSilentOldSessionStaysUnreachableAfterItsServiceIsEdited(t *testing.T) {
 	t.Parallel()
 	const failover = "failover: {unresponsiveAfter: 1m}"
-	service := serviceWith("svc", belowSvc, failover)
+	service := serviceWith("svc", svcPrefixEntry, failover)
 	procedure := routertest.Procedure("svc.a", "invoke: first, "+failover)
 	for name, edit := range map[string]struct{ from, to string }{
 		"the service is unchanged": {service, service},
 		"the service is created":   {procedure, service},
-		"the service is renamed":   {service, serviceWith("next", belowSvc, failover)},
+		"the service is renamed":   {service, serviceWith("next", svcPrefixEntry, failover)},
 		"the service is deleted":   {service, procedure},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withStandbys(t, "first", "", edit.from, func(_ *testing.T, s *standbyService) {
 				active := s.start(2, "a")
-				_, host := s.startOn("10.0.2.1", 0, "b")
+				_, host := s.startOnHost("10.0.2.1", 0, "b")
 				host.Pause()
 				must.Succeed(s.t, s.register(s.join(1, "b"), "returned"))
 				time.Sleep(2 * time.Second)
@@ -193,7 +193,7 @@ func TestSilentOldSessionStaysUnreachableAfterItsServiceIsEdited(t *testing.T) {
 				time.Sleep(time.Second)
 				active.Kill()
 				time.Sleep(100 * time.Millisecond)
-				s.answers(2, "returned")
+				s.expectAnswer(2, "returned")
 			})
 		})
 	}
@@ -202,7 +202,7 @@ func TestSilentOldSessionStaysUnreachableAfterItsServiceIsEdited(t *testing.T) {
 func TestRegistrationsWaitingForASilentOldSessionDoNotBlockOtherRealms(t *testing.T) {
 	otherRealm := "---" + strings.ReplaceAll(routertest.OpenRealm, routertest.Realm, "other")
 	withStandbys(t, "single", "", otherRealm, func(t *testing.T, s *standbyService) {
-		_, host := s.startOn("10.0.2.1", 0, "a")
+		_, host := s.startOnHost("10.0.2.1", 0, "a")
 		host.Pause()
 		twin := s.join(1, "a")
 		other, err := wamptest.Enter(t, s.c.Dial(1, wamp.MessagePack), wamptest.Hello("other", wamp.MessagePack), nil)

@@ -14,8 +14,8 @@ func TestArrivingLongCallsDoNotPostponeTheNewTermAfterASplit(t *testing.T) {
 		f.start(0, "a", "svc.a", "svc.b", "svc.mixed")
 		f.start(1, "b", "svc.a", "svc.b", "svc.mixed")
 		time.Sleep(2 * time.Second)
-		old := f.servedBy("a", "svc.a")
-		stop := f.load()
+		old := f.expectServedBy("a", "svc.a")
+		stop := f.startLoad()
 
 		const healsAt, finishWithin = 3, 20 // in seconds
 		f.c.Split(1)
@@ -29,7 +29,7 @@ func TestArrivingLongCallsDoNotPostponeTheNewTermAfterASplit(t *testing.T) {
 			f.startCall("svc.mixed", 10*time.Millisecond)
 			time.Sleep(time.Second)
 		}
-		f.hasTermAbove("a", old)
-		waitedAtMost(t, stop(), 500*time.Millisecond)
+		f.expectTermAbove("a", old)
+		expectWaitAtMost(t, stop(), 500*time.Millisecond)
 	})
 }

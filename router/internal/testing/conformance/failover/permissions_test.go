@@ -18,8 +18,8 @@ import (
 
 const mayRegisterA = "{uri: svc.a, allow: [register]}"
 
-// ownerHasStopped starts an instance with the role owner and then kills it, so that the routers know that role.
-func (f *fenced) ownerHasStopped() {
+// startAndKillOwner starts an instance with the role owner and then kills it, so that the routers know that role.
+func (f *fenced) startAndKillOwner() {
 	owner := f.logIn(0, "owner", "owner-0")
 	owner.register("svc.a")
 	time.Sleep(time.Second)
@@ -34,7 +34,7 @@ func TestPartlyPermittedRoleGetsNoLeaseWhileTheFullyPermittedInstanceRestarts(t 
 			withFenced(t, invoke, "", func(t *testing.T, f *fenced) {
 				service := routertest.Service("svc", "hold: 1s, invoke: "+invoke)
 				f.c.Declare(rolesRealm(mayRegisterAll) + service)
-				f.ownerHasStopped()
+				f.startAndKillOwner()
 				plugin := f.logIn(1, "plugin", "plugin-0")
 				plugin.register("svc.hook")
 				job := plugin.runJob("svc.hook", 0)
@@ -71,14 +71,14 @@ func TestInstanceBecomesActiveWithoutPermissionForTheServicesWholePrefix(t *test
 				owner.register("svc.a")
 				job := owner.runJob("svc.a", 0)
 				time.Sleep(3 * time.Second)
-				job.runsIn(f.servedBy("owner-0", "svc.a"))
+				job.expectTerm(f.expectServedBy("owner-0", "svc.a"))
 			})
 		})
 	}
 }
 
-// wasNotRenewedAfter checks that the job has stopped, and that no lease request succeeded if it was sent after the revocation.
-func (j *job) wasNotRenewedAfter(revoked time.Time) {
+// expectNoRenewalAfter checks that the job has stopped, and that no lease request succeeded if it was sent after the revocation.
+func (j *job) expectNoRenewalAfter(revoked time.Time) {
 	j.f.t.Helper()
 	state := j.state()
 	if state.starts == 0 || state.term != 0 || state.renewed.After(revoked) {
@@ -94,7 +94,7 @@ func TestCalleeThatLosesOnePermissionCannotRenewItsLease(t *testing.T) {
 		for _, remedy := range []string{"the job resumes when the permission returns", "the job resumes when the procedure becomes optional"} {
 			t.Run(invoke+", "+remedy, func(t *testing.T) {
 				withFenced(t, invoke, "", func(t *testing.T, f *fenced) {
-					service := serviceWith("svc", belowSvc, "invoke: "+invoke)
+					service := serviceWith("svc", svcPrefixEntry, "invoke: "+invoke)
 					f.c.Declare(rolesRealm(mayRegisterAll) + service)
 					owner := f.logIn(0, "owner", "owner-0")
 					owner.register("svc.a", "svc.b")
@@ -104,11 +104,11 @@ func TestCalleeThatLosesOnePermissionCannotRenewItsLease(t *testing.T) {
 					f.c.Declare(rolesRealm(mayRegisterA) + service)
 					revoked := time.Now()
 					time.Sleep(8 * time.Second)
-					job.wasNotRenewedAfter(revoked)
+					job.expectNoRenewalAfter(revoked)
 					must.Succeed(f.t, f.startCall("svc.a", 0).await().err)
 
 					if remedy == "the job resumes when the procedure becomes optional" {
-						f.c.Declare(rolesRealm(mayRegisterA) + serviceWith("svc", belowSvc+", {uri: svc.b, optional: true}", "invoke: "+invoke))
+						f.c.Declare(rolesRealm(mayRegisterA) + serviceWith("svc", svcPrefixEntry+", {uri: svc.b, optional: true}", "invoke: "+invoke))
 					} else {
 						f.c.Declare(rolesRealm(mayRegisterAll) + service)
 						owner.register("svc.b")
@@ -153,17 +153,17 @@ func TestLeaseIsNotRenewedAfterTheAuthorizerRevokesAPermission(t *testing.T) {
 				old := owner.runJob("svc.a", time.Hour)
 				next := f.start(1, "b").runJob("svc.a", 0)
 				time.Sleep(3 * time.Second)
-				term := f.servedBy("owner-0", "svc.a")
+				term := f.expectServedBy("owner-0", "svc.a")
 
 				revoke("other.")
 				time.Sleep(2 * time.Second)
-				old.runsIn(term)
+				old.expectTerm(term)
 
 				revoke(prefix)
 				revoked := time.Now()
 				time.Sleep(7 * time.Second)
-				old.wasNotRenewedAfter(revoked.Add(review))
-				next.runsIn(f.servedBy("b", "svc.a", "svc.b"))
+				old.expectNoRenewalAfter(revoked.Add(review))
+				next.expectTerm(f.expectServedBy("b", "svc.a", "svc.b"))
 			})
 		})
 	}
@@ -176,7 +176,7 @@ func TestAuthorizerRevocationLeavesRegistrationsUntilTheCalleeStartsAJob(t *test
 		owner.register("svc.a")
 		revoke("svc.")
 		time.Sleep(time.Minute)
-		f.servedBy("owner-0", "svc.a")
+		f.expectServedBy("owner-0", "svc.a")
 
 		job := owner.runJob("svc.a", time.Hour)
 		asked := time.Now()
@@ -190,7 +190,7 @@ func TestAuthorizerRevocationLeavesRegistrationsUntilTheCalleeStartsAJob(t *test
 func TestStatusNamesTheRoleWhosePermissionsKeepAnInstanceFromServing(t *testing.T) {
 	withFenced(t, "first", "", func(t *testing.T, f *fenced) {
 		f.c.Declare(rolesRealm(mayRegisterAll) + routertest.Service("svc", ""))
-		f.ownerHasStopped()
+		f.startAndKillOwner()
 		f.logIn(1, "plugin", "plugin-0").register("svc.hook")
 		time.Sleep(time.Second)
 		state := f.state(2)

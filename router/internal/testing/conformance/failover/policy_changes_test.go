@@ -23,8 +23,8 @@ func TestChangingAPoolToInvokeFirstActivatesTheInstanceThatRunsTheJob(t *testing
 				time.Sleep(2 * time.Second)
 				f.declareInTurn(serviceWith(name, procedures, "invoke: first"), 0, 2, 1)
 				time.Sleep(3 * time.Second)
-				job.runsIn(f.servedBy("b", "svc.a", "x.b"))
-				job.wasNeverCutOff()
+				job.expectTerm(f.expectServedBy("b", "svc.a", "x.b"))
+				job.expectLeaseNeverLost()
 				if state := job.state(); state.starts != starts {
 					t.Errorf("the job is %+v, want %d starts", state, starts)
 				}
@@ -47,10 +47,10 @@ func TestAfterAChangeToAPoolTheJobWaitsOnlyForCallsOfTheOldTerm(t *testing.T) {
 				job := f.start(0, "a").runJob("svc.a", time.Second)
 				time.Sleep(2 * time.Second)
 				slow := f.startCall("svc.a", 3*time.Second)
-				stop := f.load()
-				f.declareInTurn(serviceWith("svc", belowSvc, "invoke: roundrobin"), 1, 0, 2)
+				stop := f.startLoad()
+				f.declareInTurn(serviceWith("svc", svcPrefixEntry, "invoke: roundrobin"), 1, 0, 2)
 				slower := f.startCall("svc.a", 6*time.Second)
-				term := slow.answeredBy("a")
+				term := slow.expectAnswerFrom("a")
 				time.Sleep(time.Second)
 				longest := stop()
 				if state := job.state(); state.term <= term || state.cutOff > 0 || longest > 250*time.Millisecond {
@@ -69,20 +69,20 @@ func TestServiceRunsOneJobWhileItsCalleesKeepAnOutdatedInvocationPolicy(t *testi
 	for from, to := range map[string]string{"roundrobin": "first", "first": "roundrobin"} {
 		t.Run(from, func(t *testing.T) {
 			const required = "enforcement: Require, invoke: "
-			withFenced(t, from, serviceWith("svc", belowSvc, required+from), func(t *testing.T, f *fenced) {
+			withFenced(t, from, serviceWith("svc", svcPrefixEntry, required+from), func(t *testing.T, f *fenced) {
 				jobs := map[string]*job{"a": f.start(0, "a").runJob("svc.a", 0)}
 				time.Sleep(2 * time.Second)
 				jobs["b"] = f.start(1, "b").runJob("svc.b", 0)
-				stop := f.load()
+				stop := f.startLoad()
 				for _, edit := range [][2]string{{"a", ""}, {"b", ", traffic: [{instances: a, percent: 0}]"}} {
-					f.declareInTurn(serviceWith("svc", belowSvc, required+to+edit[1]), 1, 0, 2)
+					f.declareInTurn(serviceWith("svc", svcPrefixEntry, required+to+edit[1]), 1, 0, 2)
 					time.Sleep(3 * time.Second)
 					if holder, _ := runningJob(t, jobs); holder != edit[0] {
 						t.Errorf("%s runs the job, want %s", holder, edit[0])
 					}
 				}
 				stop()
-				jobs["a"].wasNeverCutOff()
+				jobs["a"].expectLeaseNeverLost()
 			})
 		})
 	}

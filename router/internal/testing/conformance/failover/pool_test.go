@@ -29,8 +29,8 @@ func withPool(t *testing.T, fields string, test func(t *testing.T, f *fenced, de
 	})
 }
 
-// answeredByAll makes 100 calls and checks that exactly the given instances answer them.
-func (f *fenced) answeredByAll(want ...string) {
+// expectAnswersFrom makes 100 calls and checks that exactly the given instances answer them.
+func (f *fenced) expectAnswersFrom(want ...string) {
 	f.t.Helper()
 	answered := map[string]bool{}
 	for range 100 {
@@ -69,13 +69,13 @@ func TestOneInstanceOfAPoolRunsTheJob(t *testing.T) {
 			jobs[name] = instances[name].runJob("svc.a", 0)
 		}
 		time.Sleep(2 * time.Second)
-		f.answeredByAll("a", "b", "c")
+		f.expectAnswersFrom("a", "b", "c")
 		holder, term := runningJob(t, jobs)
 
 		instances[holder].Kill()
 		delete(jobs, holder)
 		time.Sleep(100 * time.Millisecond)
-		stop := f.load()
+		stop := f.startLoad()
 		time.Sleep(7 * time.Second)
 		if longest := stop(); longest > 250*time.Millisecond {
 			t.Errorf("a call waited %v for the lease of the lost instance, want at most 250 ms", longest)
@@ -92,8 +92,8 @@ func TestDrainedInstanceOfAPoolHandsItsLeaseOver(t *testing.T) {
 		old := f.start(0, "a").runJob("svc.a", 2*time.Second)
 		time.Sleep(2 * time.Second)
 		jobs := map[string]*job{"a": old, "b": f.start(1, "b").runJob("svc.a", 0)}
-		stop := f.load()
-		declare(drainOf("a"))
+		stop := f.startLoad()
+		declare(zeroTrafficFor("a"))
 		time.Sleep(4 * time.Second)
 		if longest := stop(); longest > 250*time.Millisecond {
 			t.Errorf("a call waited %v for the job, want at most 250 ms", longest)
@@ -101,7 +101,7 @@ func TestDrainedInstanceOfAPoolHandsItsLeaseOver(t *testing.T) {
 		if holder, _ := runningJob(t, jobs); holder != "b" || old.state().finished != 1 {
 			t.Errorf("%s runs the job and the drained instance's job is %+v, want b and one finished run", holder, old.state())
 		}
-		f.answeredByAll("b")
+		f.expectAnswersFrom("b")
 	})
 }
 
@@ -117,7 +117,7 @@ func TestCanaryGetsTheLeaseOnlyWhenNoStableInstanceIsLeft(t *testing.T) {
 		youngest := f.start(2, "b")
 		jobs := map[string]*job{"canary": canary, "b": youngest.runJob("svc.a", 0)}
 		time.Sleep(time.Second)
-		f.answeredByAll("a", "b", "canary")
+		f.expectAnswersFrom("a", "b", "canary")
 
 		first.Kill()
 		time.Sleep(7 * time.Second)
@@ -146,6 +146,6 @@ func TestPoolRunsOnlyOneJobDuringANetworkSplit(t *testing.T) {
 		f.c.Heal()
 		f.c.Settle()
 		time.Sleep(2 * time.Second)
-		jobs["b"].wasNeverCutOff()
+		jobs["b"].expectLeaseNeverLost()
 	})
 }

@@ -31,12 +31,12 @@ func TestCrashingPreferredInstancesYieldToAHealthyStandby(t *testing.T) {
 					if east[name] == nil {
 						break
 					}
-					f.duringCall(east[name].Kill)
+					f.stopDuringCall(east[name].Kill)
 					time.Sleep(200 * time.Millisecond)
 					east[name] = f.start(0, name)
 					time.Sleep(2 * time.Second)
 				}
-				f.servedBy("west", "svc.a")
+				f.expectServedBy("west", "svc.a")
 
 				west.Kill()
 				time.Sleep(time.Second)
@@ -58,8 +58,8 @@ func (f *fenced) startHung(replica int, name string, uris ...string) {
 	time.Sleep(2 * time.Second)
 }
 
-// answersWithin calls svc.a until the named instance answers, and fails the test if that takes longer than limit.
-func (f *fenced) answersWithin(name string, limit time.Duration) {
+// expectAnswerWithin calls svc.a until the named instance answers, and fails the test if that takes longer than limit.
+func (f *fenced) expectAnswerWithin(name string, limit time.Duration) {
 	f.t.Helper()
 	deadline := time.Now().Add(limit)
 	for f.startCall("svc.a", 0).await().instance != name {
@@ -75,7 +75,7 @@ const shortEjections = "timeout: 500ms, failover: {finishWithin: 5s}, " +
 
 func TestStandbyReplacesAHungInstanceEvenIfItsEjectionExpiresFirst(t *testing.T) {
 	t.Parallel()
-	service := serviceWith("svc", belowSvc, shortEjections)
+	service := serviceWith("svc", svcPrefixEntry, shortEjections)
 	for name, c := range map[string]struct {
 		standbyHas []string
 		edited     string
@@ -83,8 +83,8 @@ func TestStandbyReplacesAHungInstanceEvenIfItsEjectionExpiresFirst(t *testing.T)
 	}{
 		"the standby has all procedures":                {nil, service, 7 * time.Second},
 		"the standby lacks a procedure":                 {[]string{"svc.a"}, service, 7 * time.Second},
-		"the hung instance is drained meanwhile":        {nil, serviceWith("svc", belowSvc, shortEjections+", "+drainOf("hung")), 7 * time.Second},
-		"a procedure is added to the service meanwhile": {nil, serviceWith("svc", belowSvc+", {uri: other.a}", shortEjections), 14 * time.Second},
+		"the hung instance is drained meanwhile":        {nil, serviceWith("svc", svcPrefixEntry, shortEjections+", "+zeroTrafficFor("hung")), 7 * time.Second},
+		"a procedure is added to the service meanwhile": {nil, serviceWith("svc", svcPrefixEntry+", {uri: other.a}", shortEjections), 14 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", majorityOfThree+service, func(_ *testing.T, f *fenced) {
@@ -93,7 +93,7 @@ func TestStandbyReplacesAHungInstanceEvenIfItsEjectionExpiresFirst(t *testing.T)
 				f.startCall("svc.a", 0).await()
 				f.startCall("svc.a", 0).await()
 				f.declareInTurn(majorityOfThree+c.edited, 0, 1, 2)
-				f.answersWithin("standby", c.within)
+				f.expectAnswerWithin("standby", c.within)
 			})
 		})
 	}
@@ -104,7 +104,7 @@ func TestHealthyStandbyTakesOverAfterTwoHungInstancesAreEjected(t *testing.T) {
 		f.startHung(0, "hung-0", "svc.a", "svc.b")
 		f.startHung(1, "hung-1", "svc.a", "svc.b")
 		f.start(2, "standby")
-		f.answersWithin("standby", 4*7*time.Second)
+		f.expectAnswerWithin("standby", 4*7*time.Second)
 	})
 }
 
@@ -135,12 +135,12 @@ func TestStandbyWithTheMostProceduresTakesOver(t *testing.T) {
 					case "the active instance asks to leave":
 						active.StartCall("wamp.service.leave")
 					case "the active instance is drained":
-						f.declareInTurn(cluster+routertest.Service("svc", drainOf("active")), 0, 1, 2)
+						f.declareInTurn(cluster+routertest.Service("svc", zeroTrafficFor("active")), 0, 1, 2)
 					default:
 						f.c.Kill(0)
 					}
 					time.Sleep(3 * time.Second)
-					f.servedBy("younger", all[1:]...)
+					f.expectServedBy("younger", all[1:]...)
 				})
 			})
 		})
@@ -151,7 +151,7 @@ func TestStandbyWithTheMostProceduresTakesOver(t *testing.T) {
 // to its own callee (guarantee P6).
 func TestAfterADrainIsUndoneAMinorityRouterStillServesAProcedureWithoutFailover(t *testing.T) {
 	plain := majorityOfThree + routertest.Procedure("svc.a", "invoke: first")
-	drained := majorityOfThree + routertest.Procedure("svc.a", "invoke: first, "+drainOf("a"))
+	drained := majorityOfThree + routertest.Procedure("svc.a", "invoke: first, "+zeroTrafficFor("a"))
 	withFenced(t, "first", plain, func(_ *testing.T, f *fenced) {
 		f.fence.Undeclared = func(*judge.Work) bool { return true }
 		f.start(0, "a", "svc.a")
@@ -159,7 +159,7 @@ func TestAfterADrainIsUndoneAMinorityRouterStillServesAProcedureWithoutFailover(
 		for _, documents := range []string{drained, plain} {
 			f.declareInTurn(documents, 0, 1, 2)
 			time.Sleep(3 * time.Second)
-			f.servedBy("b", "svc.a")
+			f.expectServedBy("b", "svc.a")
 		}
 		f.c.Split(2)
 		time.Sleep(4 * time.Second)
@@ -179,15 +179,15 @@ func TestBlockedFailbackOfOneServiceDoesNotDelayAHandoverOfAnother(t *testing.T)
 				f.start(1, "east", "svc.a", "feed.a")
 				time.Sleep(5 * time.Second)
 				if order == "drain" {
-					f.declareInTurn(feed+routertest.Service("svc", drainOf("west")), 0, 1, 2)
+					f.declareInTurn(feed+routertest.Service("svc", zeroTrafficFor("west")), 0, 1, 2)
 				} else {
 					f.caller.StartCall(switchoverURI, "svc.a")
 				}
-				f.answersWithin("east", time.Second)
+				f.expectAnswerWithin("east", time.Second)
 
 				time.Sleep(12 * time.Second)
-				long.answeredBy("west")
-				f.servedBy("east", "feed.a")
+				long.expectAnswerFrom("west")
+				f.expectServedBy("east", "feed.a")
 			})
 		})
 	}
@@ -216,8 +216,8 @@ func TestFailbackDelayRestartsWhenThePreferredInstancesRouterReturns(t *testing.
 				}
 				f.c.Settle()
 				time.Sleep(5 * time.Second)
-				f.servedBy("west", "svc.a")
-				f.answersWithin("east", 7*time.Second)
+				f.expectServedBy("west", "svc.a")
+				f.expectAnswerWithin("east", 7*time.Second)
 			})
 		})
 	}
@@ -230,7 +230,7 @@ func TestFailbackHappensWhenOnlyOneRouterIsLeft(t *testing.T) {
 		f.start(2, "east")
 		f.c.Kill(0)
 		f.c.Kill(1)
-		f.answersWithin("east", 15*time.Second)
+		f.expectAnswerWithin("east", 15*time.Second)
 	})
 }
 
@@ -243,8 +243,8 @@ func TestLossOfRoutersWithoutInstancesDelaysNoFailback(t *testing.T) {
 		f.c.Kill(0)
 		f.c.Kill(1)
 		time.Sleep(8 * time.Second)
-		f.servedBy("west", "svc.a")
-		f.answersWithin("east", 4*time.Second)
+		f.expectServedBy("west", "svc.a")
+		f.expectAnswerWithin("east", 4*time.Second)
 	})
 }
 
@@ -256,9 +256,9 @@ func TestReregisteredInstanceStaysActiveWhenANewInstanceJoins(t *testing.T) {
 		time.Sleep(300 * time.Millisecond)
 		only.unregister("svc.a")
 		only.register("svc.a")
-		open.answeredBy("only")
+		open.expectAnswerFrom("only")
 		f.start(1, "newcomer", "svc.a")
 		time.Sleep(2 * time.Second)
-		f.servedBy("only", "svc.a")
+		f.expectServedBy("only", "svc.a")
 	})
 }

@@ -33,7 +33,7 @@ func TestNewReleaseTakesOverWhileAStreamBlocksFailback(t *testing.T) {
 				time.Sleep(time.Second)
 				f.start(1, "east", "svc.a").offerStream("svc.watch")
 				time.Sleep(5 * time.Second)
-				old := f.servedBy("west", "svc.a")
+				old := f.expectServedBy("west", "svc.a")
 
 				f.start(1, "west-v2", test.uris...).offerStream("svc.watch")
 				time.Sleep(7 * time.Second)
@@ -80,7 +80,7 @@ func withEjectedRelease(t *testing.T, test func(f *fenced, v2 *instance)) {
 		for range 3 {
 			f.startCall("svc.added", 0).await()
 		}
-		f.servedBy("v2", "svc.a")
+		f.expectServedBy("v2", "svc.a")
 		test(f, v2)
 	})
 }
@@ -89,14 +89,14 @@ func TestOldReleaseTakesOverAtOnceWhenAnEjectedNewReleaseIsRolledBack(t *testing
 	t.Parallel()
 	for name, rollBack := range map[string]func(*fenced, *instance){
 		"the new release is drained": func(f *fenced, _ *instance) {
-			f.declareInTurn(routertest.Service("svc", ejectsFor20s+", "+drainOf("v2")), 0, 1, 2)
+			f.declareInTurn(routertest.Service("svc", ejectsFor20s+", "+zeroTrafficFor("v2")), 0, 1, 2)
 		},
 		"the new release asks to leave": func(_ *fenced, v2 *instance) { v2.StartCall(leaveURI) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			withEjectedRelease(t, func(f *fenced, v2 *instance) {
 				rollBack(f, v2)
-				f.answersWithin("v1", time.Second)
+				f.expectAnswerWithin("v1", time.Second)
 			})
 		})
 	}
@@ -113,9 +113,9 @@ func (f *fenced) forceSwitchover() {
 func TestForcedSwitchoverIsNotUndoneWhenTheOldInstancesEjectionEnds(t *testing.T) {
 	withEjectedRelease(t, func(f *fenced, _ *instance) {
 		f.forceSwitchover()
-		f.servedBy("v1", "svc.a")
+		f.expectServedBy("v1", "svc.a")
 		time.Sleep(30 * time.Second) // Outlast the ejection of 20 s and the probation period of 5 s.
-		f.servedBy("v1", "svc.a")
+		f.expectServedBy("v1", "svc.a")
 	})
 }
 
@@ -126,7 +126,7 @@ func TestSwitchoverWithoutATargetChoosesTheStandbyWithTheMostProcedures(t *testi
 		f.start(2, "younger", "svc.a", "svc.b")
 		time.Sleep(2 * time.Second)
 		f.forceSwitchover()
-		f.servedBy("younger", "svc.a", "svc.b")
+		f.expectServedBy("younger", "svc.a", "svc.b")
 	})
 }
 
@@ -167,7 +167,7 @@ func TestJobStaysInPlaceWhileAnEditHasReachedOnlySomeRouters(t *testing.T) {
 }
 
 func TestNewReleaseTakesOverWhileTheOldOneKeepsAddingOptionalProcedures(t *testing.T) {
-	withFenced(t, "first", serviceOf("svc", belowSvc+", {uri: svc.tmp., match: prefix, optional: true}"), func(_ *testing.T, f *fenced) {
+	withFenced(t, "first", serviceOf("svc", svcPrefixEntry+", {uri: svc.tmp., match: prefix, optional: true}"), func(_ *testing.T, f *fenced) {
 		v1 := f.start(0, "v1", "svc.a")
 		time.Sleep(2 * time.Second)
 		f.start(1, "v2", "svc.a", "svc.added")
@@ -175,7 +175,7 @@ func TestNewReleaseTakesOverWhileTheOldOneKeepsAddingOptionalProcedures(t *testi
 			v1.register(fmt.Sprint("svc.tmp.", i))
 			time.Sleep(500 * time.Millisecond)
 		}
-		f.servedBy("v2", "svc.a", "svc.added")
+		f.expectServedBy("v2", "svc.a", "svc.added")
 	})
 }
 
@@ -185,7 +185,7 @@ func TestTakeOverDoesNotWaitForOpenCallsOnceFailoverSettingsAreRemoved(t *testin
 	t.Parallel()
 	plain := routertest.Procedure("svc.a", "invoke: first")
 	for name, fields := range map[string]string{
-		"a drain is added and removed":      drainOf("a"),
+		"a drain is added and removed":      zeroTrafficFor("a"),
 		"a preference is added and removed": "failover: {prefer: [b], failbackAfter: 1s}",
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -196,7 +196,7 @@ func TestTakeOverDoesNotWaitForOpenCallsOnceFailoverSettingsAreRemoved(t *testin
 				for _, documents := range []string{routertest.Procedure("svc.a", "invoke: first, "+fields), plain} {
 					f.declareInTurn(documents, 0, 1, 2)
 					time.Sleep(3 * time.Second)
-					f.servedBy("b", "svc.a")
+					f.expectServedBy("b", "svc.a")
 				}
 				long := f.startCall("svc.a", 8*time.Second)
 				time.Sleep(2 * time.Second)
@@ -207,8 +207,8 @@ func TestTakeOverDoesNotWaitForOpenCallsOnceFailoverSettingsAreRemoved(t *testin
 				if answer.instance != "a" {
 					t.Errorf("the next call got %v, want an answer of a", answer)
 				}
-				waitedAtMost(t, time.Since(began), 250*time.Millisecond)
-				long.answeredBy("b")
+				expectWaitAtMost(t, time.Since(began), 250*time.Millisecond)
+				long.expectAnswerFrom("b")
 			})
 		})
 	}
@@ -228,7 +228,7 @@ func TestNewReleaseTakesOverOnTimeAlthoughTheActiveInstanceKeepsChanging(t *test
 			active = next
 		}
 		time.Sleep(time.Second)
-		f.servedBy("v2", "svc.a")
+		f.expectServedBy("v2", "svc.a")
 	})
 }
 
@@ -248,8 +248,8 @@ func TestInstancesOfACrashedReleaseWaitFromItsLastCrashBeforeTakingOver(t *testi
 		time.Sleep(10 * time.Millisecond)
 		crashing.Kill()
 		time.Sleep(18 * time.Second)
-		f.servedBy("v1", "svc.a")
+		f.expectServedBy("v1", "svc.a")
 		time.Sleep(4 * time.Second)
-		f.servedBy("v2-1", "svc.a")
+		f.expectServedBy("v2-1", "svc.a")
 	})
 }

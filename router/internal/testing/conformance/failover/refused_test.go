@@ -20,7 +20,7 @@ spec:
   realm: realm1
   anonymous: {role: guest}
   roles: [{name: guest, permissions: [{uri: com., match: prefix, allow: [register]}]}]
-` + routertest.Procedure("com.example.add", "invoke: first") + listing("first", "{uri: svc.a}", "")
+` + routertest.Procedure("com.example.add", "invoke: first") + prefixServiceWith("first", "{uri: svc.a}", "")
 	routertest.Run(t, routertest.Config{Replicas: 1, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 		callee := c.JoinWith(0, map[string]any{})
 		for _, uri := range []string{"com.example.add", "svc.b", "org.undeclared", "com.example.add"} {

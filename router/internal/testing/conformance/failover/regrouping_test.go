@@ -21,7 +21,7 @@ var separateServices = serviceOf("one", "{uri: svc.a}") + serviceOf("two", "{uri
 // A waiting lease request follows its procedure to another service. The standby waits for the lease of svc.a, and must not get that
 // lease when it takes over the rest of the old service.
 func TestPendingLeaseRequestMovesWithItsProcedureToAnotherService(t *testing.T) {
-	withFenced(t, "first", majorityOfThree+serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
+	withFenced(t, "first", majorityOfThree+serviceOf("svc", svcPrefixEntry), func(t *testing.T, f *fenced) {
 		a := f.start(0, "a")
 		b := f.start(1, "b")
 		a.runJob("svc.a", 0)
@@ -32,8 +32,8 @@ func TestPendingLeaseRequestMovesWithItsProcedureToAnotherService(t *testing.T) 
 		f.declareInTurn(majorityOfThree+declarationChanges["a procedure moves to another service"][0], 0, 1, 2)
 		f.switchOver("svc.b")
 		time.Sleep(3 * time.Second)
-		f.servedBy("a", "svc.a")
-		f.servedBy("b", "svc.b")
+		f.expectServedBy("a", "svc.a")
+		f.expectServedBy("b", "svc.b")
 		if standby.state().starts > 0 {
 			t.Error("the standby of svc.a got its lease")
 		}
@@ -51,20 +51,20 @@ func TestLeaseHasTheTermOfItsNewServiceAfterAServiceIsDivided(t *testing.T) {
 		f.declareInTurn(majorityOfThree+serviceWith("svc", "{uri: svc.a}", long)+serviceWith("two", "{uri: svc.b}", long), 0, 1, 2)
 		a.Kill()
 		time.Sleep(15 * time.Second)
-		standby.runsIn(f.servedBy("b", "svc.b"))
+		standby.expectTerm(f.expectServedBy("b", "svc.b"))
 	})
 }
 
 func TestMovingProceduresBetweenServicesWaitsForOpenCalls(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	together := serviceOf("svc", belowSvc)
+	together := serviceOf("svc", svcPrefixEntry)
 	procedures := routertest.Procedure("svc.a", "invoke: first, failover: {}") + routertest.Procedure("svc.b", "invoke: first, failover: {}")
 	edits := map[string][2]string{
-		"two services merge into the first":    {separateServices, serviceOf("one", belowSvc)},
-		"two services merge into the second":   {separateServices, serviceOf("two", belowSvc)},
+		"two services merge into the first":    {separateServices, serviceOf("one", svcPrefixEntry)},
+		"two services merge into the second":   {separateServices, serviceOf("two", svcPrefixEntry)},
 		"a service is divided into two":        {together, separateServices},
-		"a service is renamed":                 {together, serviceOf("renamed", belowSvc)},
+		"a service is renamed":                 {together, serviceOf("renamed", svcPrefixEntry)},
 		"a procedure moves to another service": {together, serviceOf("svc", "{uri: svc.b}") + serviceOf("two", "{uri: svc.a}")},
 		"WampProcedures replace a service":     {together, procedures},
 		"a service replaces WampProcedures":    {procedures, together},
@@ -81,14 +81,14 @@ func TestMovingProceduresBetweenServicesWaitsForOpenCalls(t *testing.T) {
 					time.Sleep(2 * time.Second)
 
 					slow := f.startCall("svc.a", 7*time.Second)
-					stop := f.load()
+					stop := f.startLoad()
 					f.declareInTurn(cluster+edit[1], 1, 0, 2)
-					slow.answeredBy("a")
+					slow.expectAnswerFrom("a")
 					time.Sleep(3 * time.Second)
 					stop()
-					f.calledOnly("a")
-					job.runsIn(f.servedBy("a", "svc.a"))
-					job.wasNeverCutOff()
+					f.expectOnlyCalled("a")
+					job.expectTerm(f.expectServedBy("a", "svc.a"))
+					job.expectLeaseNeverLost()
 				})
 			})
 		}
@@ -103,17 +103,17 @@ func TestSharedLeaseOfMergedServicesLastsUntilBothJobsFinish(t *testing.T) {
 		slow := a.runJob("svc.b", 3*time.Second)
 		next := f.start(1, "b").runJob("svc.b", 0)
 		time.Sleep(2 * time.Second)
-		f.declareInTurn(majorityOfThree+serviceOf("one", belowSvc), 0, 1, 2)
+		f.declareInTurn(majorityOfThree+serviceOf("one", svcPrefixEntry), 0, 1, 2)
 		time.Sleep(4 * time.Second)
-		term := f.servedBy("a", "svc.a", "svc.b")
-		quick.runsIn(term)
-		slow.runsIn(term)
+		term := f.expectServedBy("a", "svc.a", "svc.b")
+		quick.expectTerm(term)
+		slow.expectTerm(term)
 
 		f.switchOver("svc.a")
 		time.Sleep(time.Second)
-		next.runsIn(f.servedBy("b", "svc.a", "svc.b"))
-		quick.wasNeverCutOff()
-		slow.wasNeverCutOff()
+		next.expectTerm(f.expectServedBy("b", "svc.a", "svc.b"))
+		quick.expectLeaseNeverLost()
+		slow.expectLeaseNeverLost()
 	})
 }
 
@@ -133,7 +133,7 @@ func TestNestedCallBetweenTwoServicesSucceedsWhileTheyAreMerged(t *testing.T) {
 				began := time.Now()
 				open := caller.StartCall("svc.a", 1500, "svc.b")
 				time.Sleep(100 * time.Millisecond)
-				s.declareInTurn([]string{serviceOf("merged", belowSvc)}, 1, 0, 2)
+				s.declareInTurn([]string{serviceOf("merged", svcPrefixEntry)}, 1, 0, 2)
 				_, err := caller.Await(open)
 				must.Succeed(s.t, err)
 				if took := time.Since(began); took > 2*time.Second {
@@ -162,12 +162,12 @@ func TestNestedCallSucceedsWhenItsCalleeDiesDuringAServiceMerge(t *testing.T) {
 					began := time.Now()
 					open := caller.StartCall("svc.a", 1500, "svc.b")
 					time.Sleep(100 * time.Millisecond)
-					s.c.Declare(routertest.OpenRealm + cluster + serviceOf(name, belowSvc))
+					s.c.Declare(routertest.OpenRealm + cluster + serviceOf(name, svcPrefixEntry))
 					time.Sleep(500 * time.Millisecond)
 					stopping.Kill()
 					_, err := caller.Await(open)
 					must.Succeed(s.t, err)
-					s.answers(2, "a")
+					s.expectAnswer(2, "a")
 					if took := time.Since(began); took > 2*time.Second {
 						t.Errorf("callers waited %v for a call of 1.5 s, want at most 2 s", took)
 					}
@@ -191,7 +191,7 @@ func TestHeldNestedCallProceedsDuringAServiceMergeOnceItsProcedureIsRegistered(t
 		caller := s.c.Join(2)
 		open := caller.StartCall("svc.a", 100, "svc.b")
 		time.Sleep(time.Second)
-		s.c.Declare(routertest.OpenRealm + majorityOfThree + serviceOf("merged", belowSvc))
+		s.c.Declare(routertest.OpenRealm + majorityOfThree + serviceOf("merged", svcPrefixEntry))
 		time.Sleep(100 * time.Millisecond)
 		began := time.Now()
 		must.Succeed(s.t, s.register(active, "a", "svc.b", "svc.c"))
@@ -211,10 +211,10 @@ func TestMergedServiceGoesToTheInstanceWithTheProceduresOfBoth(t *testing.T) {
 		time.Sleep(time.Second)
 		f.start(1, "complete", "svc.a", "svc.b")
 		time.Sleep(2 * time.Second)
-		f.servedBy("complete", "svc.a")
-		f.declareInTurn(majorityOfThree+serviceOf("two", belowSvc), 0, 1, 2)
+		f.expectServedBy("complete", "svc.a")
+		f.declareInTurn(majorityOfThree+serviceOf("two", svcPrefixEntry), 0, 1, 2)
 		time.Sleep(3 * time.Second)
-		f.servedBy("complete", "svc.a", "svc.b")
+		f.expectServedBy("complete", "svc.a", "svc.b")
 	})
 }
 
@@ -227,7 +227,7 @@ func TestDrainedStandbyDoesNotTakeOverWhenItsRouterLearnsOfTheServiceFirst(t *te
 		f.start(1, "b")
 		time.Sleep(2 * time.Second)
 		f.startCall("svc.a", 3*time.Second)
-		f.declareInTurn(majorityOfThree+serviceWith("svc", belowSvc, "traffic: [{instances: b, percent: 0}]"), 1)
+		f.declareInTurn(majorityOfThree+serviceWith("svc", svcPrefixEntry, "traffic: [{instances: b, percent: 0}]"), 1)
 		answer := f.startCall("svc.a", 0).await()
 		if answer != (fencedAnswer{instance: "a"}) {
 			t.Errorf("the call got %v, want an answer of a without a term", answer)
@@ -238,28 +238,28 @@ func TestDrainedStandbyDoesNotTakeOverWhenItsRouterLearnsOfTheServiceFirst(t *te
 // A switchover during a rename fails with wamp.error.unavailable, and succeeds later. During the rename, the standbys have moved to
 // the new service while the active instance is still finishing its job.
 func TestSwitchoverFailsAsUnavailableDuringAServiceRenameAndSucceedsLater(t *testing.T) {
-	withFenced(t, "first", serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
+	withFenced(t, "first", serviceOf("svc", svcPrefixEntry), func(t *testing.T, f *fenced) {
 		f.start(0, "a").runJob("svc.a", 5*time.Second)
 		f.start(1, "b")
 		time.Sleep(2 * time.Second)
-		f.declareInTurn(serviceOf("renamed", belowSvc), 0, 1, 2)
+		f.declareInTurn(serviceOf("renamed", svcPrefixEntry), 0, 1, 2)
 		_, err := f.caller.Call(switchoverURI, "svc.a")
 		if wamptest.URI(err) != wamp.ErrUnavailable {
 			t.Errorf("the switchover ended with %v, want %s", err, wamp.ErrUnavailable)
 		}
 		time.Sleep(6 * time.Second)
 		f.switchOver("svc.a")
-		f.servedBy("b", "svc.a", "svc.b")
+		f.expectServedBy("b", "svc.a", "svc.b")
 	})
 }
 
 func TestRenamingAPoolLetsItsJobFinish(t *testing.T) {
-	withFenced(t, "roundrobin", serviceWith("svc", belowSvc, "invoke: roundrobin"), func(t *testing.T, f *fenced) {
+	withFenced(t, "roundrobin", serviceWith("svc", svcPrefixEntry, "invoke: roundrobin"), func(t *testing.T, f *fenced) {
 		jobs := map[string]*job{"a": f.start(0, "a").runJob("svc.a", time.Second)}
 		time.Sleep(2 * time.Second)
 		jobs["b"] = f.start(1, "b").runJob("svc.a", 0)
-		stop := f.load()
-		f.declareInTurn(serviceWith("renamed", belowSvc, "invoke: roundrobin"), 1, 0, 2)
+		stop := f.startLoad()
+		f.declareInTurn(serviceWith("renamed", svcPrefixEntry, "invoke: roundrobin"), 1, 0, 2)
 		time.Sleep(3 * time.Second)
 		longest := stop()
 		holder, _ := runningJob(t, jobs)
@@ -280,7 +280,7 @@ func TestEditingTimeoutsOrPreferencesDoesNotRestartTheJob(t *testing.T) {
 			job := f.start(0, "a").runJob("svc.a", 0)
 			f.start(1, "b").runJob("svc.a", 0)
 			time.Sleep(2 * time.Second)
-			term := f.servedBy("a", "svc.a", "svc.b")
+			term := f.expectServedBy("a", "svc.a", "svc.b")
 			for i, fields := range edits {
 				f.declareInTurn(cluster+routertest.Service("svc", fields), i, i+1, i+2)
 				time.Sleep(8 * time.Second)
@@ -289,7 +289,7 @@ func TestEditingTimeoutsOrPreferencesDoesNotRestartTheJob(t *testing.T) {
 					t.Fatalf("after %q the job is %+v, want one start in term %d", fields, state, term)
 				}
 			}
-			job.runsIn(f.servedBy("a", "svc.a", "svc.b"))
+			job.expectTerm(f.expectServedBy("a", "svc.a", "svc.b"))
 		})
 	})
 }
@@ -317,11 +317,11 @@ func TestCreatingAndRenamingManyServicesDoesNotDisturbAnotherService(t *testing.
 		f.start(0, "first", uris...)
 		second := f.start(1, "second", uris...)
 		time.Sleep(2 * time.Second)
-		stop := f.load()
+		stop := f.startLoad()
 		for _, documents := range []string{created, renamed} {
 			f.declareInTurn(untouched+documents, 0, 1, 2)
 			time.Sleep(2 * time.Second)
-			f.servedBy("first", uris[len(uris)-5:]...)
+			f.expectServedBy("first", uris[len(uris)-5:]...)
 		}
 
 		exited := f.c.Drain(1)

@@ -15,8 +15,8 @@ import (
 
 // These tests check which instance is active while the instances belong to releases with different procedures.
 
-// withReleases runs a test for the service svc with some fields, under each partition policy.
-func withReleases(t *testing.T, procedures, fields string, test func(*testing.T, *fenced)) {
+// withServiceUnderEachPartitionPolicy runs a test for the service svc with some fields, under each partition policy.
+func withServiceUnderEachPartitionPolicy(t *testing.T, procedures, fields string, test func(*testing.T, *fenced)) {
 	t.Parallel()
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
 		withFenced(t, "first", cluster+serviceWith("svc", procedures, fields), test)
@@ -25,35 +25,35 @@ func withReleases(t *testing.T, procedures, fields string, test func(*testing.T,
 
 func TestReleaseThatDropsAProcedureStaysAStandby(t *testing.T) {
 	for name, procedures := range map[string]string{
-		"the dropped procedure is not listed": belowSvc,
-		"the dropped procedure is listed":     belowSvc + ", {uri: svc.old}",
+		"the dropped procedure is not listed": svcPrefixEntry,
+		"the dropped procedure is listed":     svcPrefixEntry + ", {uri: svc.old}",
 	} {
 		t.Run(name, func(t *testing.T) {
-			withReleases(t, procedures, "", func(_ *testing.T, f *fenced) {
+			withServiceUnderEachPartitionPolicy(t, procedures, "", func(_ *testing.T, f *fenced) {
 				job := f.start(0, "old", "svc.a", "svc.old").runJob("svc.a", 0)
 				time.Sleep(2 * time.Second)
-				term := f.servedBy("old", "svc.a", "svc.old")
+				term := f.expectServedBy("old", "svc.a", "svc.old")
 				f.start(1, "new", "svc.a", "svc.x", "svc.y")
 				time.Sleep(20 * time.Second)
-				f.servedBy("old", "svc.a", "svc.old")
-				job.runsIn(term)
+				f.expectServedBy("old", "svc.a", "svc.old")
+				job.expectTerm(term)
 			})
 		})
 	}
 }
 
 func TestReleaseWithANewlyListedProcedureTakesOverOnlyIfItKeepsTheOldOnes(t *testing.T) {
-	withFenced(t, "first", serviceOf("svc", belowSvc), func(_ *testing.T, f *fenced) {
+	withFenced(t, "first", serviceOf("svc", svcPrefixEntry), func(_ *testing.T, f *fenced) {
 		f.start(0, "old", "svc.a", "svc.old")
 		time.Sleep(2 * time.Second)
-		f.declareInTurn(serviceOf("svc", belowSvc+", {uri: svc.x}"), 0, 1, 2)
+		f.declareInTurn(serviceOf("svc", svcPrefixEntry+", {uri: svc.x}"), 0, 1, 2)
 		f.start(1, "renamed", "svc.a", "svc.x")
 		time.Sleep(10 * time.Second)
-		f.servedBy("old", "svc.a", "svc.old")
+		f.expectServedBy("old", "svc.a", "svc.old")
 
 		f.start(2, "extended", "svc.a", "svc.old", "svc.x")
 		time.Sleep(2 * time.Second)
-		f.servedBy("extended", "svc.a", "svc.old", "svc.x")
+		f.expectServedBy("extended", "svc.a", "svc.old", "svc.x")
 	})
 }
 
@@ -64,7 +64,7 @@ func TestStandbyWithTheSameProceduresReplacesALostActiveInstance(t *testing.T) {
 		"the active instance's router is killed",
 	} {
 		t.Run(end, func(t *testing.T) {
-			withReleases(t, belowSvc, "", func(_ *testing.T, f *fenced) {
+			withServiceUnderEachPartitionPolicy(t, svcPrefixEntry, "", func(_ *testing.T, f *fenced) {
 				active := f.start(0, "old-0", "svc.a", "svc.old")
 				time.Sleep(2 * time.Second)
 				f.start(1, "new", "svc.a", "svc.x", "svc.y")
@@ -79,8 +79,8 @@ func TestStandbyWithTheSameProceduresReplacesALostActiveInstance(t *testing.T) {
 					f.c.Kill(0)
 					time.Sleep(100 * time.Millisecond) // Wait until the loss is detected, because a call on its way to the killed router would be lost.
 				}
-				f.servedBy("old-1", "svc.a", "svc.old")
-				f.calledOnly("old-1")
+				f.expectServedBy("old-1", "svc.a", "svc.old")
+				f.expectOnlyCalled("old-1")
 			})
 		})
 	}
@@ -98,7 +98,7 @@ func (i *instance) unregister(uris ...string) {
 // A substitute that lacks a procedure yields to an instance that restores it. That instance then stays active, although it lacks a
 // procedure that the substitute served.
 func TestIncompleteActiveInstanceYieldsToOneThatHasTheMissingProcedure(t *testing.T) {
-	withReleases(t, belowSvc, "", func(_ *testing.T, f *fenced) {
+	withServiceUnderEachPartitionPolicy(t, svcPrefixEntry, "", func(_ *testing.T, f *fenced) {
 		old := f.start(0, "old-0", "svc.a", "svc.old")
 		time.Sleep(2 * time.Second)
 		f.start(1, "new", "svc.a", "svc.x")
@@ -106,14 +106,14 @@ func TestIncompleteActiveInstanceYieldsToOneThatHasTheMissingProcedure(t *testin
 		time.Sleep(time.Second)
 		old.Kill()
 		time.Sleep(10 * time.Second)
-		f.servedBy("new", "svc.a", "svc.x")
+		f.expectServedBy("new", "svc.a", "svc.x")
 
 		f.start(0, "old-1", "svc.a", "svc.old")
 		time.Sleep(2 * time.Second)
-		term := f.servedBy("old-1", "svc.a", "svc.old")
+		term := f.expectServedBy("old-1", "svc.a", "svc.old")
 		time.Sleep(20 * time.Second)
-		f.start(2, "old-2", "svc.a", "svc.old").runJob("svc.a", 0).runsIn(0)
-		if f.servedBy("old-1", "svc.a") != term {
+		f.start(2, "old-2", "svc.a", "svc.old").runJob("svc.a", 0).expectTerm(0)
+		if f.expectServedBy("old-1", "svc.a") != term {
 			f.t.Error("the active instance has changed in between")
 		}
 	})
@@ -122,7 +122,7 @@ func TestIncompleteActiveInstanceYieldsToOneThatHasTheMissingProcedure(t *testin
 func TestStandbyWithANewProcedureTakesOverBeforeAHeldCallOfItExpires(t *testing.T) {
 	for _, invoke := range []string{"first", "single"} {
 		t.Run(invoke, func(t *testing.T) {
-			withFenced(t, invoke, serviceWith("svc", belowSvc, "invoke: "+invoke), func(_ *testing.T, f *fenced) {
+			withFenced(t, invoke, serviceWith("svc", svcPrefixEntry, "invoke: "+invoke), func(_ *testing.T, f *fenced) {
 				f.start(0, "old", "svc.a")
 				time.Sleep(2 * time.Second)
 				next := f.start(1, "new", "svc.x")
@@ -133,18 +133,18 @@ func TestStandbyWithANewProcedureTakesOverBeforeAHeldCallOfItExpires(t *testing.
 				}()
 				added := f.startCall("svc.x", 0)
 				time.Sleep(3 * time.Second)
-				f.servedBy("old", "svc.a")
+				f.expectServedBy("old", "svc.a")
 				time.Sleep(4 * time.Second)
-				added.answeredBy("new")
+				added.expectAnswerFrom("new")
 				time.Sleep(6 * time.Second)
-				f.servedBy("new", "svc.a", "svc.x")
+				f.expectServedBy("new", "svc.a", "svc.x")
 			})
 		})
 	}
 }
 
 func TestStandbyTakesOverOnlyIfAnUnregisteredProcedureStaysMissing(t *testing.T) {
-	withReleases(t, belowSvc, "", func(_ *testing.T, f *fenced) {
+	withServiceUnderEachPartitionPolicy(t, svcPrefixEntry, "", func(_ *testing.T, f *fenced) {
 		active := f.start(0, "a")
 		f.start(1, "b")
 		time.Sleep(2 * time.Second)
@@ -152,11 +152,11 @@ func TestStandbyTakesOverOnlyIfAnUnregisteredProcedureStaysMissing(t *testing.T)
 		time.Sleep(3 * time.Second)
 		active.register("svc.b")
 		time.Sleep(10 * time.Second)
-		f.servedBy("a", "svc.a", "svc.b")
+		f.expectServedBy("a", "svc.a", "svc.b")
 
 		active.unregister("svc.b")
 		time.Sleep(6 * time.Second)
-		f.servedBy("b", "svc.a", "svc.b")
+		f.expectServedBy("b", "svc.a", "svc.b")
 	})
 }
 
@@ -166,7 +166,7 @@ func TestCrashLoopingReleaseBecomesActiveAtMostOnce(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for life, want := range map[time.Duration]int{2 * time.Second: 0, 9 * time.Second: 1} {
 		t.Run(life.String(), func(t *testing.T) {
-			withReleases(t, belowSvc, "", func(t *testing.T, f *fenced) {
+			withServiceUnderEachPartitionPolicy(t, svcPrefixEntry, "", func(t *testing.T, f *fenced) {
 				f.start(0, "old").runJob("svc.a", 0)
 				time.Sleep(2 * time.Second)
 				taken := 0
@@ -184,14 +184,14 @@ func TestCrashLoopingReleaseBecomesActiveAtMostOnce(t *testing.T) {
 
 				f.start(1, "mended", "svc.a", "svc.b", "svc.x")
 				time.Sleep(22 * time.Second)
-				f.servedBy("mended", "svc.a", "svc.x")
+				f.expectServedBy("mended", "svc.a", "svc.x")
 			})
 		})
 	}
 }
 
 func TestEjectedInstanceIsReplacedByAStandbyThatLacksAProcedure(t *testing.T) {
-	withReleases(t, belowSvc, "timeout: 1s, outlierDetection: {consecutiveFailures: 2}", func(t *testing.T, f *fenced) {
+	withServiceUnderEachPartitionPolicy(t, svcPrefixEntry, "timeout: 1s, outlierDetection: {consecutiveFailures: 2}", func(t *testing.T, f *fenced) {
 		hung := f.join(0, "hung")
 		for _, uri := range []string{"svc.a", "svc.b", "svc.x"} {
 			_, err := hung.Register(uri, map[string]any{"invoke": "first"}, func(*wamptest.Message) {})
@@ -205,11 +205,11 @@ func TestEjectedInstanceIsReplacedByAStandbyThatLacksAProcedure(t *testing.T) {
 			}
 		}
 		f.startCall("svc.b", 0).await()
-		f.calledOnly() // No standby may get calls, because one without the failing procedure would not help.
+		f.expectOnlyCalled() // No standby may get calls, because one without the failing procedure would not help.
 
 		f.start(2, "old")
 		time.Sleep(2 * time.Second)
-		f.servedBy("old", "svc.a", "svc.b")
+		f.expectServedBy("old", "svc.a", "svc.b")
 	})
 }
 
@@ -256,7 +256,7 @@ func TestPoolJobMovesWhenItsWorkerStopsRequestingTheLease(t *testing.T) {
 		if !slices.Equal(runs, []bool{true, true, true, false, false}) || healthy.state().term == 0 {
 			t.Errorf("the first instance got the lease %v, and the job of the second is %+v, want three grants, two refusals and a running job", runs, healthy.state())
 		}
-		f.answeredByAll("broken", "healthy")
+		f.expectAnswersFrom("broken", "healthy")
 	})
 }
 
@@ -267,10 +267,10 @@ func TestRoleWithFewPermissionsServesUntilARoleWithMoreRegisters(t *testing.T) {
 		plugin.register("svc.hook")
 		job := plugin.runJob("svc.hook", time.Hour)
 		time.Sleep(2 * time.Second)
-		job.runsIn(f.servedBy("plugin-0", "svc.hook"))
+		job.expectTerm(f.expectServedBy("plugin-0", "svc.hook"))
 
 		f.logIn(2, "owner", "owner-0").register("svc.a")
 		time.Sleep(6 * time.Second) // Wait for the lease to expire.
-		f.servedBy("owner-0", "svc.a")
+		f.expectServedBy("owner-0", "svc.a")
 	})
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// slowDecision is how long the authorizer of withSlowAuthorizer takes. It is longer than the lease.
-const slowDecision = 3 * time.Second
+// slowAuthorizerDelay is how long the authorizer of withSlowAuthorizer takes. It is longer than the lease.
+const slowAuthorizerDelay = 3 * time.Second
 
 // withSlowAuthorizer runs a test with an active instance whose requests for the URI slow wait for an authorizer.
 func withSlowAuthorizer(t *testing.T, test func(*testing.T, *fenced, *instance)) {
@@ -24,7 +24,7 @@ func withSlowAuthorizer(t *testing.T, test func(*testing.T, *fenced, *instance))
 		_, err := authorizer.Register("auth.decide", nil, func(m *wamptest.Message) {
 			var takes time.Duration
 			if m.Args[1] == "slow" {
-				takes = slowDecision
+				takes = slowAuthorizerDelay
 			}
 			time.AfterFunc(takes, func() { authorizer.Yield(m, true) })
 		})
@@ -44,9 +44,9 @@ func TestLeaseRenewalOvertakesRequestsThatWaitForTheAuthorizer(t *testing.T) {
 				job := active.runJob("svc.a", 0)
 				time.Sleep(time.Second)
 				active.Start(&wamp.Message{Type: request, URI: "slow"})
-				time.Sleep(slowDecision + time.Second)
-				job.runsIn(f.servedBy("a", "svc.a"))
-				job.wasNeverCutOff()
+				time.Sleep(slowAuthorizerDelay + time.Second)
+				job.expectTerm(f.expectServedBy("a", "svc.a"))
+				job.expectLeaseNeverLost()
 			})
 		})
 	}
@@ -54,7 +54,7 @@ func TestLeaseRenewalOvertakesRequestsThatWaitForTheAuthorizer(t *testing.T) {
 
 func TestLeaseRenewalByURIOrRegistrationIDDoesNotWaitBehindOtherRequests(t *testing.T) {
 	withSlowAuthorizer(t, func(t *testing.T, f *fenced, active *instance) {
-		for _, procedure := range []any{"svc.a", uint64(f.registration(f.caller))} {
+		for _, procedure := range []any{"svc.a", uint64(f.registrationID(f.caller))} {
 			_, err := active.Call("wamp.service.lease", procedure)
 			must.Succeed(f.t, err)
 			slow := active.StartCall("slow")
@@ -73,10 +73,10 @@ func TestLeaseRequestThatIsNoRenewalWaitsBehindEarlierRequests(t *testing.T) {
 	for _, behind := range []string{"the first request for the lease", "a request after a release", "a request after UNREGISTER"} {
 		t.Run(behind, func(t *testing.T) {
 			withSlowAuthorizer(t, func(t *testing.T, f *fenced, active *instance) {
-				if behind != "the first request for the lease" && f.meta(active.Client, "wamp.service.lease", nil)["held"] != true {
+				if behind != "the first request for the lease" && f.callMeta(active.Client, "wamp.service.lease", nil)["held"] != true {
 					t.Fatal("the active instance did not get the lease")
 				}
-				registration := f.registration(f.caller)
+				registration := f.registrationID(f.caller)
 				began := time.Now()
 				active.StartCall("slow")
 				switch behind {
@@ -86,7 +86,7 @@ func TestLeaseRequestThatIsNoRenewalWaitsBehindEarlierRequests(t *testing.T) {
 					active.Start(&wamp.Message{Type: wamp.Unregister, ID: registration})
 				}
 				<-active.StartCall("wamp.service.lease", "svc.a")
-				if took := time.Since(began); took < slowDecision {
+				if took := time.Since(began); took < slowAuthorizerDelay {
 					t.Errorf("the request for the lease was answered after %v, ahead of the earlier requests", took)
 				}
 			})

@@ -22,7 +22,7 @@ func TestOutageOfARouterWithoutCalleesIsNotReportedAsATakeOver(t *testing.T) {
 					time.Sleep(3 * time.Second)
 				}
 				for replica := range 3 {
-					s.changed(replica, "a Registered")
+					s.expectActiveChanges(replica, "a Registered")
 				}
 			})
 		})
@@ -40,7 +40,7 @@ func TestAllRoutersReportTheFirstSwitchoverWithItsCause(t *testing.T) {
 		}
 		s.c.Net.Cut(s.c.IP(0), s.c.IP(2)) // The cut makes replica 2 learn that b is active before it learns that a has stepped down.
 		time.AfterFunc(200*time.Millisecond, s.c.Heal)
-		s.meta(b, switchoverURI, nil)
+		s.callMeta(b, switchoverURI, nil)
 		for replica, events := range all {
 			for active := int64(0); active != int64(b.ID); {
 				e := wamptest.Receive(t, events)
@@ -57,7 +57,7 @@ func TestDrainAfterASwitchoverAnnouncesTheNewActiveCalleeOnce(t *testing.T) {
 		s.uris = s.uris[:1]
 		a := s.start(0, "a")
 		s.start(1, "b")
-		s.meta(a, switchoverURI, nil)
+		s.callMeta(a, switchoverURI, nil)
 		events := a.Listen("wamp.registration.on_active", nil)
 		<-s.c.Drain(1)
 		activations := 0
@@ -66,7 +66,7 @@ func TestDrainAfterASwitchoverAnnouncesTheNewActiveCalleeOnce(t *testing.T) {
 				activations++
 			}
 		}
-		if got := s.meta(a, "wamp.registration.get_active", nil); activations != 1 || got["cause"] != "Drain" {
+		if got := s.callMeta(a, "wamp.registration.get_active", nil); activations != 1 || got["cause"] != "Drain" {
 			t.Errorf("%d activations, the last one %v; want one for Drain", activations, got)
 		}
 	})

@@ -25,9 +25,9 @@ type rollout struct {
 	executed, results atomic.Int64
 }
 
-// service starts a callee of the procedures. A callee on replica 0 reconnects to replica 1 when the drain ends its session. Each
+// startService starts a callee of the procedures. A callee on replica 0 reconnects to replica 1 when the drain ends its session. Each
 // procedure calls the procedure that it is mapped to, if any.
-func (r *rollout) service(replica int, procedures map[string]string) *wamptest.Client {
+func (r *rollout) startService(replica int, procedures map[string]string) *wamptest.Client {
 	s := r.Join(replica)
 	for uri, next := range procedures {
 		suite.Provide(r.t, s, uri, func(m *wamptest.Message) any {
@@ -45,7 +45,7 @@ func (r *rollout) service(replica int, procedures map[string]string) *wamptest.C
 				r.t.Errorf("the session ended with %v, want system_shutdown", end)
 			}
 			time.Sleep(500 * time.Millisecond)
-			r.service(1, procedures)
+			r.startService(1, procedures)
 		})
 	}
 	return s
@@ -64,12 +64,12 @@ func (r *rollout) call(from *wamptest.Client, uri string, work time.Duration, ma
 	}
 }
 
-func (r *rollout) once(from *wamptest.Client, uri string, work time.Duration) {
+func (r *rollout) callOnce(from *wamptest.Client, uri string, work time.Duration) {
 	r.calls.Go(func() { r.call(from, uri, work, false) })
 	time.Sleep(10 * time.Millisecond)
 }
 
-func (r *rollout) steadily(from *wamptest.Client, uri string, work time.Duration) {
+func (r *rollout) callSteadily(from *wamptest.Client, uri string, work time.Duration) {
 	r.calls.Go(func() {
 		for ; !r.over.Load(); time.Sleep(70 * time.Millisecond) {
 			r.calls.Go(func() { r.call(from, uri, work, from != r.caller) })
@@ -90,71 +90,71 @@ func TestStoppingRouterDisconnectsBusyServicesWithoutAFailedCall(t *testing.T) {
 		load        func(r *rollout)
 	}{
 		"service that always has an open invocation": {3, 1, func(r *rollout) {
-			r.service(0, map[string]string{"a.front": ""})
-			r.steadily(r.caller, "a.front", short)
+			r.startService(0, map[string]string{"a.front": ""})
+			r.callSteadily(r.caller, "a.front", short)
 		}},
 		"service that always has an open outgoing call": {7, 2, func(r *rollout) {
-			r.service(1, map[string]string{"a.back": ""})
-			r.steadily(r.service(0, map[string]string{"a.front": ""}), "a.back", short)
-			r.steadily(r.caller, "a.front", short)
+			r.startService(1, map[string]string{"a.back": ""})
+			r.callSteadily(r.startService(0, map[string]string{"a.front": ""}), "a.back", short)
+			r.callSteadily(r.caller, "a.front", short)
 		}},
 		"service that always calls itself": {12, 1, func(r *rollout) {
-			r.steadily(r.service(0, map[string]string{"a.front": ""}), "a.front", short)
+			r.callSteadily(r.startService(0, map[string]string{"a.front": ""}), "a.front", short)
 		}},
 		"services that call each other": {17, 3, func(r *rollout) {
-			one, other := r.service(0, map[string]string{"a.front": ""}), r.service(0, map[string]string{"a.back": ""})
-			r.steadily(one, "a.back", short)
-			r.steadily(other, "a.front", short)
+			one, other := r.startService(0, map[string]string{"a.front": ""}), r.startService(0, map[string]string{"a.back": ""})
+			r.callSteadily(one, "a.back", short)
+			r.callSteadily(other, "a.front", short)
 		}},
 		"nested calls within one service": {3, 1, func(r *rollout) {
-			r.service(0, map[string]string{"a.front": "a.back", "a.back": ""})
-			r.steadily(r.caller, "a.front", short)
+			r.startService(0, map[string]string{"a.front": "a.back", "a.back": ""})
+			r.callSteadily(r.caller, "a.front", short)
 		}},
 		"service that is called back": {4, 2, func(r *rollout) {
-			r.service(0, map[string]string{"a.front": "a.middle", "a.back": ""})
-			r.service(1, map[string]string{"a.middle": "a.back"})
-			r.steadily(r.caller, "a.front", short)
-			r.steadily(r.caller, "a.back", short)
+			r.startService(0, map[string]string{"a.front": "a.middle", "a.back": ""})
+			r.startService(1, map[string]string{"a.middle": "a.back"})
+			r.callSteadily(r.caller, "a.front", short)
+			r.callSteadily(r.caller, "a.back", short)
 		}},
 		"nested calls between two services": {6, 3, func(r *rollout) {
-			r.service(0, map[string]string{"a.front": "a.back", "a.other": ""})
-			r.service(0, map[string]string{"a.middle": "a.other", "a.back": ""})
-			r.steadily(r.caller, "a.front", short)
-			r.steadily(r.caller, "a.middle", short)
+			r.startService(0, map[string]string{"a.front": "a.back", "a.other": ""})
+			r.startService(0, map[string]string{"a.middle": "a.other", "a.back": ""})
+			r.callSteadily(r.caller, "a.front", short)
+			r.callSteadily(r.caller, "a.middle", short)
 		}},
 		"short calls during a long call of another procedure": {10, 1, func(r *rollout) {
-			r.service(0, map[string]string{"a.front": "", "a.other": ""})
-			r.once(r.caller, "a.other", long)
-			r.steadily(r.caller, "a.front", short)
+			r.startService(0, map[string]string{"a.front": "", "a.other": ""})
+			r.callOnce(r.caller, "a.other", long)
+			r.callSteadily(r.caller, "a.front", short)
 		}},
 		"short calls during a long call of the same procedure": {10, 2, func(r *rollout) {
-			r.service(0, map[string]string{"a.front": ""})
-			r.once(r.caller, "a.front", long)
-			r.steadily(r.caller, "a.front", short)
+			r.startService(0, map[string]string{"a.front": ""})
+			r.callOnce(r.caller, "a.front", long)
+			r.callSteadily(r.caller, "a.front", short)
 		}},
 		"slow calls during a long call of the same procedure": {11, 2, func(r *rollout) {
-			r.service(0, map[string]string{"a.front": ""})
-			r.once(r.caller, "a.front", long)
-			r.steadily(r.caller, "a.front", 700*time.Millisecond)
+			r.startService(0, map[string]string{"a.front": ""})
+			r.callOnce(r.caller, "a.front", long)
+			r.callSteadily(r.caller, "a.front", 700*time.Millisecond)
 		}},
 		"a long call beside calls that would outlast the drain": {19, 12, func(r *rollout) {
-			r.service(0, map[string]string{"a.front": "", "a.other": ""})
-			r.once(r.caller, "a.other", 17*time.Second)
-			r.steadily(r.caller, "a.front", 7*time.Second)
+			r.startService(0, map[string]string{"a.front": "", "a.other": ""})
+			r.callOnce(r.caller, "a.other", 17*time.Second)
+			r.callSteadily(r.caller, "a.front", 7*time.Second)
 		}},
 		"service that waits for a long outgoing call": {13, 3, func(r *rollout) {
-			r.service(1, map[string]string{"a.back": ""})
-			r.once(r.service(0, map[string]string{"a.front": ""}), "a.back", long)
-			r.steadily(r.caller, "a.front", short)
+			r.startService(1, map[string]string{"a.back": ""})
+			r.callOnce(r.startService(0, map[string]string{"a.front": ""}), "a.back", long)
+			r.callSteadily(r.caller, "a.front", short)
 		}},
 		"service that gets only slow calls": {9, 5, func(r *rollout) {
-			r.service(0, map[string]string{"a.front": ""})
-			r.steadily(r.caller, "a.front", 4*time.Second)
+			r.startService(0, map[string]string{"a.front": ""})
+			r.callSteadily(r.caller, "a.front", 4*time.Second)
 		}},
 		"a queued call that would outlast the drain": {13, 13, func(r *rollout) {
-			r.service(0, map[string]string{"a.job": ""})
-			r.once(r.caller, "a.job", 12*time.Second)
-			r.once(r.caller, "a.job", 12*time.Second)
+			r.startService(0, map[string]string{"a.job": ""})
+			r.callOnce(r.caller, "a.job", 12*time.Second)
+			r.callOnce(r.caller, "a.job", 12*time.Second)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -15,9 +15,9 @@ func TestJobStaysWithPreferredInstancesInARollbackWithoutGoodbye(t *testing.T) {
 			g.kill(0)
 			time.Sleep(2 * time.Second)
 		}
-		if g.runner() != 0 || spare.state().starts > 0 {
+		if g.indexOfRunningJob() != 0 || spare.state().starts > 0 {
 			t.Errorf("instance %d of the group has the job, and the job of the spare instance is %+v, "+
-				"want only instance 0 to run it", g.runner(), spare.state())
+				"want only instance 0 to run it", g.indexOfRunningJob(), spare.state())
 		}
 	})
 }

@@ -33,8 +33,8 @@ func (f *fenced) openStream(replica int, uri string) <-chan *wamptest.Message {
 	return end
 }
 
-// succeeded checks that a request has already been answered with RESULT.
-func (f *fenced) succeeded(what string, reply <-chan *wamptest.Message) {
+// expectSucceeded checks that a request has already been answered with RESULT.
+func (f *fenced) expectSucceeded(what string, reply <-chan *wamptest.Message) {
 	f.t.Helper()
 	select {
 	case m := <-reply:
@@ -42,7 +42,7 @@ func (f *fenced) succeeded(what string, reply <-chan *wamptest.Message) {
 			f.t.Errorf("%s failed: %s %v", what, m.URI, m.Args)
 		}
 	default:
-		f.t.Errorf("after %v, %s has no answer", f.now(), what)
+		f.t.Errorf("after %v, %s has no answer", f.elapsed(), what)
 	}
 }
 
@@ -53,7 +53,7 @@ type plannedHandover struct {
 	successor string
 }
 
-func edit(documents string) func(*fenced, string, *instance) <-chan *wamptest.Message {
+func handoverByEdit(documents string) func(*fenced, string, *instance) <-chan *wamptest.Message {
 	return func(f *fenced, cluster string, _ *instance) <-chan *wamptest.Message {
 		f.declareInTurn(cluster+documents, 0, 1, 2)
 		return nil
@@ -67,9 +67,9 @@ var plannedHandovers = map[string]plannedHandover{
 	"leave": {func(_ *fenced, _ string, active *instance) <-chan *wamptest.Message {
 		return active.StartCall(leaveURI)
 	}, "b"},
-	"drain":    {edit(serviceWith("svc", belowSvc, drainOf("a"))), "b"},
-	"failback": {edit(serviceWith("svc", belowSvc, "failover: {prefer: [b], failbackAfter: 0s}")), "b"},
-	"rename":   {edit(serviceOf("renamed", belowSvc)), "a"},
+	"drain":    {handoverByEdit(serviceWith("svc", svcPrefixEntry, zeroTrafficFor("a"))), "b"},
+	"failback": {handoverByEdit(serviceWith("svc", svcPrefixEntry, "failover: {prefer: [b], failbackAfter: 0s}")), "b"},
+	"rename":   {handoverByEdit(serviceOf("renamed", svcPrefixEntry)), "a"},
 }
 
 // eachPlannedHandover runs a test for each kind of planned handover from the active instance a to a successor. The test calls
@@ -82,7 +82,7 @@ func eachPlannedHandover(t *testing.T, test func(t *testing.T, f *fenced, old *j
 		}
 		t.Run(name, func(t *testing.T) {
 			cluster := majorityOfThree
-			withFenced(t, "first", cluster+serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
+			withFenced(t, "first", cluster+serviceOf("svc", svcPrefixEntry), func(t *testing.T, f *fenced) {
 				jobs := map[string]*job{}
 				for replica, name := range []string{"a", "b"} {
 					i := f.start(replica, name, "svc.a", "svc.b", "svc.long")
@@ -90,19 +90,19 @@ func eachPlannedHandover(t *testing.T, test func(t *testing.T, f *fenced, old *j
 					jobs[name] = i.runJob("svc.a", 0)
 				}
 				time.Sleep(2 * time.Second)
-				term := f.servedBy("a", "svc.a")
+				term := f.expectServedBy("a", "svc.a")
 				test(t, f, jobs["a"], func() func() {
 					reply := handover.start(f, cluster, jobs["a"].instance)
 					return func() {
 						t.Helper()
-						next := f.servedBy(handover.successor, "svc.a")
-						jobs[handover.successor].runsIn(next)
-						jobs["a"].wasNeverCutOff()
+						next := f.expectServedBy(handover.successor, "svc.a")
+						jobs[handover.successor].expectTerm(next)
+						jobs["a"].expectLeaseNeverLost()
 						if next == term {
 							t.Error("the term has not changed")
 						}
 						if reply != nil {
-							f.succeeded("the "+name, reply)
+							f.expectSucceeded("the "+name, reply)
 						}
 					}
 				})
@@ -111,7 +111,7 @@ func eachPlannedHandover(t *testing.T, test func(t *testing.T, f *fenced, old *j
 	}
 }
 
-func waitedAtMost(t *testing.T, longest, limit time.Duration) {
+func expectWaitAtMost(t *testing.T, longest, limit time.Duration) {
 	t.Helper()
 	if longest > limit {
 		t.Errorf("a short call waited %v, want at most %v", longest, limit)
@@ -124,7 +124,7 @@ func TestShortCallsContinueWhileAHandoverWaitsForAStreamAndALongCall(t *testing.
 		viewer := f.c.Join(2)
 		_, stream := viewer.StartOptions("svc.watch", map[string]any{"receive_progress": true}, func(*wamptest.Message) {})
 		time.Sleep(time.Second)
-		stop := f.load()
+		stop := f.startLoad()
 		isOver := handOver()
 		time.Sleep(12 * time.Second)
 		long := f.startCall("svc.long", 15*time.Second)
@@ -133,34 +133,34 @@ func TestShortCallsContinueWhileAHandoverWaitsForAStreamAndALongCall(t *testing.
 		if len(stream) > 0 || state.starts != 1 || state.term == 0 && !strings.HasSuffix(t.Name(), "leave") {
 			t.Errorf("while the long call runs, the stream has %d answers and the job is %+v, want an open stream and the job's first run", len(stream), state)
 		}
-		long.answeredBy("a")
+		long.expectAnswerFrom("a")
 		time.Sleep(2 * time.Second)
 		limit := 500 * time.Millisecond
 		switch path.Base(t.Name()) {
 		case "failback":
-			f.servedBy("a", "svc.a")
-			isOpen(t, stream)
+			f.expectServedBy("a", "svc.a")
+			expectStreamOpen(t, stream)
 			viewer.Kill()
 			time.Sleep(time.Second)
 		case "leave":
 			limit = 1500 * time.Millisecond // A leaving instance pauses new calls shortly before it expects its last call to end.
-			isOpen(t, stream)
+			expectStreamOpen(t, stream)
 		default:
-			wasEndedByHandover(t, stream)
+			expectEndedByHandover(t, stream)
 		}
-		waitedAtMost(t, stop(), limit)
+		expectWaitAtMost(t, stop(), limit)
 		isOver()
 	})
 }
 
-func isOpen(t *testing.T, stream <-chan *wamptest.Message) {
+func expectStreamOpen(t *testing.T, stream <-chan *wamptest.Message) {
 	t.Helper()
 	if len(stream) > 0 {
 		t.Errorf("the stream ended with %s, want it still open", (<-stream).URI)
 	}
 }
 
-func wasEndedByHandover(t *testing.T, stream <-chan *wamptest.Message) {
+func expectEndedByHandover(t *testing.T, stream <-chan *wamptest.Message) {
 	t.Helper()
 	end := wamptest.Receive(t, stream)
 	if end.URI != wamp.ErrCanceled || !strings.Contains(fmt.Sprint(end.Args), "finishWithin") {
@@ -173,7 +173,7 @@ func wasEndedByHandover(t *testing.T, stream <-chan *wamptest.Message) {
 func TestNewViewersOfAnEndlessStreamDelayNoHandover(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	eachPlannedHandover(t, func(t *testing.T, f *fenced, _ *job, handOver func() func()) {
-		stop := f.load()
+		stop := f.startLoad()
 		streams := []<-chan *wamptest.Message{f.openStream(2, "svc.watch")}
 		time.Sleep(time.Second)
 		isOver := handOver()
@@ -182,10 +182,10 @@ func TestNewViewersOfAnEndlessStreamDelayNoHandover(t *testing.T) {
 			streams = append(streams, f.openStream(2, "svc.watch"))
 		}
 		time.Sleep(4 * time.Second)
-		waitedAtMost(t, stop(), 500*time.Millisecond)
+		expectWaitAtMost(t, stop(), 500*time.Millisecond)
 		isOver()
 		for _, stream := range streams {
-			wasEndedByHandover(t, stream)
+			expectEndedByHandover(t, stream)
 		}
 	}, "failback", "leave") // These two handovers are skipped, because they never end a stream.
 }
@@ -201,13 +201,13 @@ func TestSwitchoverCompletesAlthoughALongCallIsAlwaysOpen(t *testing.T) {
 		"overlapping calls of 9 s":        {time.Second, 9 * time.Second, 9500 * time.Millisecond, 60 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withFenced(t, "first", serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
+			withFenced(t, "first", serviceOf("svc", svcPrefixEntry), func(t *testing.T, f *fenced) {
 				f.start(0, "a").runJob("svc.a", 0)
 				f.start(1, "b").runJob("svc.a", 0)
 				time.Sleep(2 * time.Second)
 				var switchover <-chan *wamptest.Message
 				admin := f.c.Join(1)
-				wait := f.stream(500*time.Millisecond, c.within, "svc.a", 10)
+				wait := f.callRepeatedly(500*time.Millisecond, c.within, "svc.a", 10)
 				for at := time.Duration(0); at < c.within; at += c.every {
 					f.startCall("svc.b", c.takes)
 					time.Sleep(c.every / 2)
@@ -219,8 +219,8 @@ func TestSwitchoverCompletesAlthoughALongCallIsAlwaysOpen(t *testing.T) {
 						break
 					}
 				}
-				f.succeeded("the switchover", switchover)
-				waitedAtMost(t, wait(), c.wait)
+				f.expectSucceeded("the switchover", switchover)
+				expectWaitAtMost(t, wait(), c.wait)
 			})
 		})
 	}
@@ -242,10 +242,10 @@ func TestFailbackWaitsForAGapBetweenLongCalls(t *testing.T) {
 		"long calls of two procedures":    {[]string{"svc.b", "svc.long"}, 12 * time.Second, 23 * time.Second, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withFenced(t, "first", serviceWith("svc", belowSvc, "failover: {prefer: [b], failbackAfter: 1s}"), func(t *testing.T, f *fenced) {
+			withFenced(t, "first", serviceWith("svc", svcPrefixEntry, "failover: {prefer: [b], failbackAfter: 1s}"), func(t *testing.T, f *fenced) {
 				old := f.start(0, "a", "svc.a", "svc.b", "svc.long").runJob("svc.a", 0)
 				time.Sleep(2 * time.Second)
-				wait := f.stream(time.Second, busy, "svc.a", 10)
+				wait := f.callRepeatedly(time.Second, busy, "svc.a", 10)
 				for i := range int(busy / c.every) {
 					f.startCall(c.uris[i%len(c.uris)], c.takes)
 					if i == 0 {
@@ -253,22 +253,22 @@ func TestFailbackWaitsForAGapBetweenLongCalls(t *testing.T) {
 					}
 					time.Sleep(c.every)
 				}
-				waitedAtMost(t, wait(), min(time.Duration(c.pauses), 1)*8*time.Second+500*time.Millisecond)
+				expectWaitAtMost(t, wait(), min(time.Duration(c.pauses), 1)*8*time.Second+500*time.Millisecond)
 				if starts := old.state().starts; starts > 1+c.pauses {
 					t.Errorf("the job has started %d times, want at most %d", starts, 1+c.pauses)
 				}
 				time.Sleep(c.takes + 10*time.Second)
-				f.servedBy("b", "svc.a")
+				f.expectServedBy("b", "svc.a")
 			})
 		})
 	}
 }
 
 func TestFailbackHappensBetweenTwoConsecutiveLongCalls(t *testing.T) {
-	withFenced(t, "first", serviceWith("svc", belowSvc, "failover: {prefer: [b], failbackAfter: 1s}"), func(t *testing.T, f *fenced) {
+	withFenced(t, "first", serviceWith("svc", svcPrefixEntry, "failover: {prefer: [b], failbackAfter: 1s}"), func(t *testing.T, f *fenced) {
 		f.start(0, "a")
 		time.Sleep(2 * time.Second)
-		wait := f.stream(500*time.Millisecond, 20*time.Second, "svc.a", 10)
+		wait := f.callRepeatedly(500*time.Millisecond, 20*time.Second, "svc.a", 10)
 		for i := range 4 {
 			long := f.startCall("svc.b", 5*time.Second)
 			if i == 0 {
@@ -276,8 +276,8 @@ func TestFailbackHappensBetweenTwoConsecutiveLongCalls(t *testing.T) {
 			}
 			must.Succeed(f.t, long.await().err)
 		}
-		f.servedBy("b", "svc.a")
-		waitedAtMost(t, wait(), 1500*time.Millisecond)
+		f.expectServedBy("b", "svc.a")
+		expectWaitAtMost(t, wait(), 1500*time.Millisecond)
 	})
 }
 
@@ -286,17 +286,17 @@ func TestFailbackHappensBetweenTwoConsecutiveLongCalls(t *testing.T) {
 func TestFailbackPausesNoCallsAfterADrainIsUndone(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	const failback = "failover: {prefer: [b], failbackAfter: 1s}"
-	withFenced(t, "first", serviceWith("svc", belowSvc, failback), func(t *testing.T, f *fenced) {
+	withFenced(t, "first", serviceWith("svc", svcPrefixEntry, failback), func(t *testing.T, f *fenced) {
 		f.start(0, "a")
 		time.Sleep(2 * time.Second)
-		waitForLong := f.stream(5*time.Second, 2*time.Minute, "svc.b", 25000)
+		waitForLong := f.callRepeatedly(5*time.Second, 2*time.Minute, "svc.b", 25000)
 		time.Sleep(time.Second)
 		f.start(1, "b")
 		time.Sleep(3 * time.Second)
-		f.declareInTurn(serviceWith("svc", belowSvc, failback+", "+drainOf("a")), 0, 1, 2)
+		f.declareInTurn(serviceWith("svc", svcPrefixEntry, failback+", "+zeroTrafficFor("a")), 0, 1, 2)
 		time.Sleep(3 * time.Second)
-		f.declareInTurn(serviceWith("svc", belowSvc, failback), 0, 1, 2)
-		waitedAtMost(t, f.stream(time.Second, 100*time.Second, "svc.a", 10)(), 500*time.Millisecond)
+		f.declareInTurn(serviceWith("svc", svcPrefixEntry, failback), 0, 1, 2)
+		expectWaitAtMost(t, f.callRepeatedly(time.Second, 100*time.Second, "svc.a", 10)(), 500*time.Millisecond)
 		waitForLong()
 	})
 }
@@ -317,17 +317,17 @@ func TestLeavingInstanceEndsWithinTheGracePeriod(t *testing.T) {
 		"calls that overlap briefly":                 {13 * time.Second, 15 * time.Second, 5, 8 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withFenced(t, "first", serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
+			withFenced(t, "first", serviceOf("svc", svcPrefixEntry), func(t *testing.T, f *fenced) {
 				a := f.start(0, "a")
 				f.start(1, "b")
 				time.Sleep(2 * time.Second)
-				wait := f.stream(500*time.Millisecond, 50*time.Second, "svc.a", 10)
-				waitForLong := f.stream(c.every, time.Duration(c.calls)*c.every, "svc.b", c.takes.Milliseconds())
+				wait := f.callRepeatedly(500*time.Millisecond, 50*time.Second, "svc.a", 10)
+				waitForLong := f.callRepeatedly(c.every, time.Duration(c.calls)*c.every, "svc.b", c.takes.Milliseconds())
 				time.Sleep(16 * time.Second)
 				leave := a.StartCall(leaveURI)
 				time.Sleep(27 * time.Second)
-				f.succeeded("the leave", leave)
-				waitedAtMost(t, wait(), c.wait)
+				f.expectSucceeded("the leave", leave)
+				expectWaitAtMost(t, wait(), c.wait)
 				waitForLong()
 			})
 		})
@@ -337,7 +337,7 @@ func TestLeavingInstanceEndsWithinTheGracePeriod(t *testing.T) {
 // A call that starts while a switchover waits for earlier calls does not fail the switchover by outlasting finishWithin. Without
 // that wait, the call would have gone to the successor.
 func TestSwitchoverSucceedsAlthoughACallStartedMeanwhileExceedsFinishWithin(t *testing.T) {
-	withFenced(t, "first", serviceWith("svc", belowSvc, "failover: {finishWithin: 4s}"), func(_ *testing.T, f *fenced) {
+	withFenced(t, "first", serviceWith("svc", svcPrefixEntry, "failover: {finishWithin: 4s}"), func(_ *testing.T, f *fenced) {
 		f.start(0, "a")
 		f.start(1, "b")
 		time.Sleep(time.Second)
@@ -347,8 +347,8 @@ func TestSwitchoverSucceedsAlthoughACallStartedMeanwhileExceedsFinishWithin(t *t
 		time.Sleep(time.Second)
 		f.startCall("svc.b", 15*time.Second)
 		time.Sleep(17 * time.Second)
-		f.succeeded("the switchover", switchover)
-		f.servedBy("b", "svc.a")
+		f.expectSucceeded("the switchover", switchover)
+		f.expectServedBy("b", "svc.a")
 	})
 }
 
@@ -362,14 +362,14 @@ func TestShortCallsContinueWhileAServiceMergeWaitsForAStream(t *testing.T) {
 		b.register("svc.a")
 		b.offerStream("svc.watch")
 		time.Sleep(2 * time.Second)
-		f.servedBy("b", "svc.b")
+		f.expectServedBy("b", "svc.b")
 		stream := f.openStream(2, "svc.watch")
 		time.Sleep(time.Second)
-		stop := f.load()
-		f.declareInTurn(majorityOfThree+serviceOf("svc", belowSvc), 1, 0, 2)
+		stop := f.startLoad()
+		f.declareInTurn(majorityOfThree+serviceOf("svc", svcPrefixEntry), 1, 0, 2)
 		time.Sleep(23 * time.Second)
-		waitedAtMost(t, stop(), time.Second)
-		f.servedBy("a", "svc.a", "svc.b")
+		expectWaitAtMost(t, stop(), time.Second)
+		f.expectServedBy("a", "svc.a", "svc.b")
 		if len(stream) == 0 {
 			t.Error("the stream is still open")
 		}
@@ -377,20 +377,20 @@ func TestShortCallsContinueWhileAServiceMergeWaitsForAStream(t *testing.T) {
 }
 
 func TestLeavingInstanceAnswersCallbacks(t *testing.T) {
-	withFenced(t, "first", serviceWith("svc", belowSvc, "failover: {prefer: [a], failbackAfter: 0s}"), func(t *testing.T, f *fenced) {
+	withFenced(t, "first", serviceWith("svc", svcPrefixEntry, "failover: {prefer: [a], failbackAfter: 0s}"), func(t *testing.T, f *fenced) {
 		a := f.standbyService.start(0, "a")
 		time.Sleep(time.Second)
 		f.standbyService.start(1, "b")
-		f.relay(2, "second", "svc.b", 10)
-		wait := f.stream(time.Second, time.Second, "svc.a", 1500, "second")
+		f.registerRelay(2, "second", "svc.b", 10)
+		wait := f.callRepeatedly(time.Second, time.Second, "svc.a", 1500, "second")
 		time.Sleep(500 * time.Millisecond)
 		_, err := a.Call(leaveURI)
 		must.Succeed(f.t, err)
-		waitedAtMost(t, wait(), 1600*time.Millisecond)
+		expectWaitAtMost(t, wait(), 1600*time.Millisecond)
 
 		time.Sleep(5 * time.Second) // the instance is preferred, and must not take over again
-		f.answers(2, "b")
-		f.worked("a", "b")
+		f.expectAnswer(2, "b")
+		f.expectCalledInOrder("a", "b")
 	})
 }
 
@@ -398,7 +398,7 @@ func TestLeaveRequestIsAnsweredAtOnceIfThereIsNoStandby(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"first", "single", "roundrobin"} {
 		t.Run(invoke, func(t *testing.T) {
-			withFenced(t, invoke, serviceWith("svc", belowSvc, "invoke: "+invoke), func(t *testing.T, f *fenced) {
+			withFenced(t, invoke, serviceWith("svc", svcPrefixEntry, "invoke: "+invoke), func(t *testing.T, f *fenced) {
 				a := f.start(0, "a")
 				a.runJob("svc.a", 0)
 				time.Sleep(2 * time.Second)
@@ -407,7 +407,7 @@ func TestLeaveRequestIsAnsweredAtOnceIfThereIsNoStandby(t *testing.T) {
 				for _, session := range []*wamptest.Client{a.Client, a.Client, f.c.Join(1)} {
 					reply := session.StartCall(leaveURI)
 					time.Sleep(100 * time.Millisecond)
-					f.succeeded("the leave", reply)
+					f.expectSucceeded("the leave", reply)
 				}
 				must.Succeed(f.t, f.startCall("svc.a", 0).await().err)
 			})
@@ -416,7 +416,7 @@ func TestLeaveRequestIsAnsweredAtOnceIfThereIsNoStandby(t *testing.T) {
 }
 
 func TestStreamOfAnEjectedInstanceDoesNotDelayTheTakeOver(t *testing.T) {
-	procedures := belowSvc + ", {uri: svc.a, timeout: 1s}"
+	procedures := svcPrefixEntry + ", {uri: svc.a, timeout: 1s}"
 	withFenced(t, "first", majorityOfThree+serviceWith("svc", procedures, "outlierDetection: {consecutiveFailures: 1}"), func(t *testing.T, f *fenced) {
 		hung := f.start(0, "hung", "svc.b")
 		hung.offerStream("svc.watch")
@@ -428,8 +428,8 @@ func TestStreamOfAnEjectedInstanceDoesNotDelayTheTakeOver(t *testing.T) {
 		f.startCall("svc.a", 0).await()
 		time.Sleep(time.Second)
 		began := time.Now()
-		f.servedBy("standby", "svc.a")
-		waitedAtMost(t, time.Since(began), time.Second)
+		f.expectServedBy("standby", "svc.a")
+		expectWaitAtMost(t, time.Since(began), time.Second)
 		if end := wamptest.Receive(t, stream); end.URI != wamp.ErrCanceled {
 			t.Errorf("the stream ended with %s %v, want %v", end.URI, end.Args, wamp.ErrCanceled)
 		}

@@ -35,7 +35,7 @@ func TestScalingTheRoutersOneAtATimeFailsNoCall(t *testing.T) {
 		for _, s := range []*standbyService{service, pool} {
 			s.start(0, s.invoke+"-1")
 			s.start(0, s.invoke+"-2")
-			defer s.load(0, 0)()
+			defer s.startLoad(0, 0)()
 		}
 		count := func(routers int) {
 			for _, replica := range c.Running() {
@@ -56,7 +56,7 @@ func TestScalingTheRoutersOneAtATimeFailsNoCall(t *testing.T) {
 			count(size)
 		}
 		time.Sleep(3 * time.Second)
-		service.worked("first-1")
+		service.expectCalledInOrder("first-1")
 		service.mu.Lock()
 		defer service.mu.Unlock()
 		if len(service.terms) != 1 {

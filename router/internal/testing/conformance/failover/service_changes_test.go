@@ -28,7 +28,7 @@ func TestUnregisteringAProcedureAnnouncesNoChangeOfTheService(t *testing.T) {
 		time.Sleep(time.Second)
 		must.Succeed(s.t, active.Unregister(registration))
 		time.Sleep(time.Second)
-		s.answers(2, "a")
+		s.expectAnswer(2, "a")
 	})
 }
 
@@ -112,8 +112,8 @@ func TestTakeOverPrefersACompleteStandby(t *testing.T) {
 					want = "older"
 				}
 				time.Sleep(3 * time.Second)
-				s.answers(1, want)
-				s.answers(2, want)
+				s.expectAnswer(1, want)
+				s.expectAnswer(2, want)
 			})
 		})
 	}
@@ -158,9 +158,9 @@ func TestWampProcedureOverridesItsServicesTimeoutButSharesItsActiveInstance(t *t
 		}
 		_, err := caller.Call("svc.b", 2000)
 		must.Succeed(s.t, err)
-		s.meta(caller, switchoverURI, nil)
-		s.load(0, 2)()
-		s.worked("a", "b")
+		s.callMeta(caller, switchoverURI, nil)
+		s.startLoad(0, 2)()
+		s.expectCalledInOrder("a", "b")
 		if len(s.terms) != 2 {
 			t.Errorf("two activations had the terms %v, want two terms", s.terms)
 		}

@@ -23,8 +23,8 @@ func withService(t *testing.T, invoke, fields string, test func(*testing.T, *sta
 	withStandbys(t, invoke, "", majorityOfThree+routertest.Service("svc", "invoke: "+invoke+", "+fields), test)
 }
 
-// startOn is like start, but connects the callee from its own host, which the test can pause.
-func (s *standbyService) startOn(ip string, replica int, instance string) (*wamptest.Client, *memnet.Host) {
+// startOnHost is like start, but connects the callee from its own host, which the test can pause.
+func (s *standbyService) startOnHost(ip string, replica int, instance string) (*wamptest.Client, *memnet.Host) {
 	s.t.Helper()
 	host := s.c.ClientHost(ip)
 	conn := s.c.DialFrom(host, "ws://"+s.c.Address(replica)+"/ws?instance="+instance, wamp.MessagePack)
@@ -70,7 +70,7 @@ func TestServiceHasOneActiveInstance(t *testing.T) {
 				}
 				registering.Wait()
 				time.Sleep(2 * time.Second)
-				s.load(0, 2)()
+				s.startLoad(0, 2)()
 				if len(s.order) != 1 || len(s.terms) != 1 || s.terms[0] == 0 || (refused.Load() == 1) != (invoke == "single") {
 					t.Errorf("calls went to %v in the terms %v, and %d instances were refused; want one instance, one nonzero term, and a refusal only with single", s.order, s.terms, refused.Load())
 				}
@@ -87,18 +87,18 @@ func TestStandbyGetsNoCallEvenOfAProcedureThatTheActiveInstanceLacks(t *testing.
 		active := s.join(0, "a")
 		must.Succeed(s.t, s.register(active, "a", "svc.b", "svc.c"))
 		standby := s.start(1, "b")
-		s.answers(2, wamp.ErrNoSuchProcedure)
-		s.answers(1, wamp.ErrNoSuchProcedure)
+		s.expectAnswer(2, wamp.ErrNoSuchProcedure)
+		s.expectAnswer(1, wamp.ErrNoSuchProcedure)
 		if state := s.state(2); !slices.Equal(state.Missing, []string{"svc.a"}) {
 			t.Errorf("service state = %+v, want svc.a missing", state)
 		}
 		must.Succeed(s.t, s.register(standby, "b", "svc.c")) // the standby now has more procedures than the active instance
 		time.Sleep(6 * time.Second)
-		s.answers(2, "b")
+		s.expectAnswer(2, "b")
 		if _, err := active.CallWith(switchoverURI, nil, map[string]any{"service": "svc"}); wamptest.URI(err) != wamp.ErrNoAvailableCallee {
 			t.Errorf("a switchover to an instance that lacks a procedure: got error %v, want %v", err, wamp.ErrNoAvailableCallee)
 		}
-		s.worked("b")
+		s.expectCalledInOrder("b")
 	})
 }
 
@@ -127,9 +127,9 @@ func TestCalleeGetsTheEventWithItsNewTermBeforeTheFirstInvocation(t *testing.T) 
 		}
 		time.Sleep(2 * time.Second)
 		admin := s.c.Join(2)
-		stop := s.load(0, 0, 1)
+		stop := s.startLoad(0, 0, 1)
 		for range 10 {
-			s.meta(admin, switchoverURI, nil)
+			s.callMeta(admin, switchoverURI, nil)
 			time.Sleep(50 * time.Millisecond)
 		}
 		stop()
@@ -142,7 +142,7 @@ func TestDeletingAndRecreatingAServiceKeepsItsActiveInstance(t *testing.T) {
 		s.start(0, "a")
 		s.start(1, "b-1")
 		time.Sleep(2 * time.Second)
-		stop := s.load(0, 2)
+		stop := s.startLoad(0, 2)
 		procedures := routertest.Procedure("svc.a", preferred) + routertest.Procedure("svc.b", preferred)
 		for _, documents := range []string{"", routertest.Service("svc", "invoke: first"), procedures, "", procedures, routertest.Service("svc", preferred)} {
 			for replica := range 3 {
@@ -151,7 +151,7 @@ func TestDeletingAndRecreatingAServiceKeepsItsActiveInstance(t *testing.T) {
 			}
 		}
 		stop()
-		s.worked("b-1")
+		s.expectCalledInOrder("b-1")
 	})
 }
 
@@ -160,14 +160,14 @@ func TestActiveInstanceStaysActiveWhenItReconnectsAfterARouterDrain(t *testing.T
 		active := s.start(0, "a")
 		s.start(1, "b")
 		time.Sleep(2 * time.Second)
-		stop := s.load(0, 2)
+		stop := s.startLoad(0, 2)
 		drained := s.c.Drain(0)
 		active.End()
 		time.Sleep(time.Second)
 		s.start(1, "a")
 		<-drained
 		stop()
-		s.worked("a")
+		s.expectCalledInOrder("a")
 	})
 }
 
@@ -176,13 +176,13 @@ func TestInstanceWithZeroTrafficHandsOverAndGetsNoMoreCalls(t *testing.T) {
 		s.start(0, "a")
 		standby := s.start(1, "b")
 		time.Sleep(2 * time.Second)
-		stop := s.load(0, 2)
+		stop := s.startLoad(0, 2)
 		s.c.Declare(routertest.OpenRealm + majorityOfThree + routertest.Service("svc", "hold: 1s, traffic: [{instances: a, percent: 0}]"))
 		stop()
 		standby.Kill()
 		time.Sleep(time.Second)
-		s.answers(2, wamp.ErrNoSuchProcedure)
-		s.worked("a", "b")
+		s.expectAnswer(2, wamp.ErrNoSuchProcedure)
+		s.expectCalledInOrder("a", "b")
 	})
 }
 
@@ -190,16 +190,16 @@ func TestSwitchoverAndFailbackDoNotChooseASilentStandby(t *testing.T) {
 	withService(t, "first", "failover: {prefer: [b], failbackAfter: 2s, unresponsiveAfter: 1m}", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
 		time.Sleep(2 * time.Second)
-		_, frozen := s.startOn("10.0.2.1", 1, "b")
+		_, frozen := s.startOnHost("10.0.2.1", 1, "b")
 		frozen.Pause()
 		if _, err := active.Call(switchoverURI, "svc.a"); wamptest.URI(err) != wamp.ErrNoAvailableCallee {
 			t.Errorf("switchover to a silent standby: got error %v, want %v", err, wamp.ErrNoAvailableCallee)
 		}
 		time.Sleep(3 * time.Second)
-		s.answers(2, "a")
+		s.expectAnswer(2, "a")
 		frozen.Resume()
 		time.Sleep(time.Second)
-		s.answers(2, "b")
+		s.expectAnswer(2, "b")
 	})
 }
 
@@ -218,7 +218,7 @@ func TestCanceledSwitchoverLeavesTheActiveInstanceServing(t *testing.T) {
 			request, _ := admin.StartOptions(switchoverURI, nil, nil, "svc.a")
 			time.Sleep(time.Second)
 			cancel(admin, request)
-			if took := s.answers(1, "a"); took > 200*time.Millisecond {
+			if took := s.expectAnswer(1, "a"); took > 200*time.Millisecond {
 				t.Errorf("a call waited %v, want at most 200 ms", took)
 			}
 		}
@@ -233,9 +233,9 @@ func TestFailbackDelayGrowsWhenThePreferredInstanceKeepsCrashing(t *testing.T) {
 		for _, wait := range []time.Duration{2, 2, 4, 8} {
 			preferred := s.start(0, "a")
 			time.Sleep(wait*time.Second - 500*time.Millisecond)
-			s.answers(2, "b")
+			s.expectAnswer(2, "b")
 			time.Sleep(time.Second)
-			s.answers(2, "a")
+			s.expectAnswer(2, "a")
 			preferred.Kill()
 			time.Sleep(100 * time.Millisecond)
 		}
@@ -248,12 +248,12 @@ func TestActiveCalleeHasTheLargestTermAfterASplitHeals(t *testing.T) {
 		standby := s.start(1, "b")
 		s.c.Split(1)
 		time.Sleep(4 * time.Second)
-		apart := s.meta(standby, "wamp.registration.get_active", nil)
+		apart := s.callMeta(standby, "wamp.registration.get_active", nil)
 		standby.Kill()
 		s.c.Heal()
 		s.c.Settle()
 		time.Sleep(time.Second)
-		healed := s.meta(active, "wamp.registration.get_active", nil)
+		healed := s.callMeta(active, "wamp.registration.get_active", nil)
 		if apart["instance"] != "b" || healed["instance"] != "a" || wholeNumber(healed["term"]) <= wholeNumber(apart["term"]) {
 			t.Errorf("get_active = %v after the split and %v during it, want instance a in a larger term than instance b", healed, apart)
 		}

@@ -77,7 +77,7 @@ func TestCallsThatHangAtALostCalleeAreReportedAsAProblem(t *testing.T) {
 	for fields, want := range map[string]bool{"invoke: first": true, "invoke: first, timeout: 10m": false} {
 		t.Run(fields, func(t *testing.T) {
 			t.Parallel()
-			dev := startDeclaring(t, fields)
+			dev := startRoutersWithProcedure(t, fields)
 			primary, cut := joinWithPacketFilter(t, dev.Routers[0], "tcp")
 			registerBlocking(t, primary, "primary", 0)
 			cut(true)
@@ -104,7 +104,7 @@ func TestCallsGoToTheStandbyWhileTheFirstCalleeIsUnreachable(t *testing.T) {
 	for _, idempotent := range []string{"true", "false"} {
 		t.Run("idempotent "+idempotent, func(t *testing.T) {
 			t.Parallel()
-			dev := startDeclaring(t, "invoke: first, idempotent: "+idempotent)
+			dev := startRoutersWithProcedure(t, "invoke: first, idempotent: "+idempotent)
 			primary, cut := joinWithPacketFilter(t, dev.Routers[0], "tcp")
 			registerBlocking(t, primary, "primary", 0)
 			near, far := suite.Join(t, dev, 0), suite.Join(t, dev, 1)
@@ -134,7 +134,7 @@ func TestCallsGoToTheStandbyWhileTheFirstCalleeIsUnreachable(t *testing.T) {
 func TestIdleUnreachableCalleeGetsNoCall(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	dev := startDeclaring(t, "invoke: first")
+	dev := startRoutersWithProcedure(t, "invoke: first")
 	primary, cut := joinWithPacketFilter(t, dev.Routers[0], "ws")
 	registerBlocking(t, primary, "primary", 0)
 	registerBlocking(t, suite.Join(t, dev, 1), "standby", 0)
@@ -155,7 +155,7 @@ func TestIdempotentCallMovesToTheStandbyWhenItsCalleeBecomesUnreachable(t *testi
 	for _, scheme := range []string{"ws", "tcp"} {
 		t.Run(scheme, func(t *testing.T) {
 			t.Parallel()
-			dev := startDeclaring(t, "invoke: first, idempotent: true, concurrency: 1")
+			dev := startRoutersWithProcedure(t, "invoke: first, idempotent: true, concurrency: 1")
 			primary, cut := joinWithPacketFilter(t, dev.Routers[0], scheme)
 			invoked := make(chan *wamptest.Message, 2)
 			if _, err := primary.Register(suite.URI, map[string]any{"invoke": "first"}, func(m *wamptest.Message) { invoked <- m }); err != nil {
@@ -174,7 +174,7 @@ func TestIdempotentCallMovesToTheStandbyWhenItsCalleeBecomesUnreachable(t *testi
 
 func TestAnotherCalleeCanRegisterOnceAnIdleUnreachableCalleeIsDropped(t *testing.T) {
 	t.Parallel()
-	dev := startDeclaring(t, "failover: {unreachableAfter: 2s}")
+	dev := startRoutersWithProcedure(t, "failover: {unreachableAfter: 2s}")
 	holder, cut := joinWithPacketFilter(t, dev.Routers[0], "tcp")
 	if _, err := holder.Register(suite.URI, nil, func(*wamptest.Message) {}); err != nil {
 		t.Fatal(err)
@@ -213,8 +213,8 @@ func TestRawSocketClientsOfADeadHostAreDropped(t *testing.T) {
 	}
 }
 
-// startDeclaring starts two replicas on real sockets that declare suite.URI with the given fields.
-func startDeclaring(t *testing.T, fields string) *router.Dev {
+// startRoutersWithProcedure starts two replicas on real sockets that declare suite.URI with the given fields.
+func startRoutersWithProcedure(t *testing.T, fields string) *router.Dev {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "documents.yaml")
 	if err := os.WriteFile(path, []byte(routertest.OpenRealm+routertest.Procedure(suite.URI, fields)), 0o600); err != nil {

@@ -43,10 +43,10 @@ func TestWithInvokeSingleAnInstanceWithAllProceduresReplacesOneWithSome(t *testi
 				complete.keepRegistering(2*time.Second, fiveProcedures...)
 				job := complete.runJob("svc.p0", 0)
 				time.Sleep(8 * time.Second)
-				term := f.servedBy("complete", fiveProcedures...)
-				old.wasNeverCutOff()
+				term := f.expectServedBy("complete", fiveProcedures...)
+				old.expectLeaseNeverLost()
 				time.Sleep(20 * time.Second)
-				job.runsIn(term)
+				job.expectTerm(term)
 			})
 		})
 	}
@@ -58,14 +58,14 @@ func TestAfterAChangeToInvokeSingleACompleteInstanceReplacesAPartialOne(t *testi
 		f.declareInTurn(routertest.Service("svc", "invoke: single"), 0, 1, 2)
 		f.start(1, "complete", "other.p").keepRegistering(time.Second, fiveProcedures...)
 		time.Sleep(8 * time.Second)
-		f.servedBy("complete", fiveProcedures...)
+		f.expectServedBy("complete", fiveProcedures...)
 	})
 }
 
 // An edit to invoke single keeps a complete standby registered beside a stray callee. The stray callee has only an optional
 // procedure, which does not count when routers compare instances.
 func TestChangeToInvokeSingleKeepsTheStandbyDespiteACalleeOfAnOptionalProcedure(t *testing.T) {
-	const procedures = belowSvc + ", {uri: svc.extra, optional: true}"
+	const procedures = svcPrefixEntry + ", {uri: svc.extra, optional: true}"
 	withFenced(t, "first", serviceWith("svc", procedures, "invoke: first"), func(_ *testing.T, f *fenced) {
 		active := f.start(0, "a")
 		f.start(1, "b")
@@ -74,10 +74,10 @@ func TestChangeToInvokeSingleKeepsTheStandbyDespiteACalleeOfAnOptionalProcedure(
 		time.Sleep(3 * time.Second)
 		active.register("svc.extra")
 		time.Sleep(5 * time.Second)
-		f.servedBy("a", "svc.a", "svc.extra")
+		f.expectServedBy("a", "svc.a", "svc.extra")
 		f.hostOf("a").Pause()
 		time.Sleep(15 * time.Second)
-		f.servedBy("b", "svc.a", "svc.b")
+		f.expectServedBy("b", "svc.a", "svc.b")
 	})
 }
 
@@ -87,21 +87,21 @@ func TestWithInvokeSingleAnInstanceThatDoesNotRetryRegisterDoesNotTakeOver(t *te
 	withFenced(t, "single", majorityOfThree+routertest.Service("svc", "invoke: single"), func(_ *testing.T, f *fenced) {
 		job := f.start(0, "partial", fiveProcedures[:3]...).runJob("svc.p0", 0)
 		time.Sleep(2 * time.Second)
-		term := f.servedBy("partial", fiveProcedures[:3]...)
+		term := f.expectServedBy("partial", fiveProcedures[:3]...)
 		once := f.start(1, "once", "other.p")
 		for _, uri := range fiveProcedures {
 			_ = once.tryRegister(uri) // The first three procedures are refused, because the other instance has them.
 		}
 		time.Sleep(5 * time.Second)
-		job.runsIn(term)
-		f.servedBy("partial", fiveProcedures[:3]...)
+		job.expectTerm(term)
+		f.expectServedBy("partial", fiveProcedures[:3]...)
 	})
 }
 
 // With invoke single, a second instance takes no optional procedure that the first has yet to register. Otherwise the first
 // instance's REGISTER would be refused, and calls of that procedure would not reach the active instance.
 func TestWithInvokeSingleASecondInstanceCannotTakeOptionalProceduresFromTheFirst(t *testing.T) {
-	const procedures = belowSvc + ", {uri: svc.plugin., match: prefix, optional: true}"
+	const procedures = svcPrefixEntry + ", {uri: svc.plugin., match: prefix, optional: true}"
 	withFenced(t, "single", serviceWith("svc", procedures, "invoke: single"), func(_ *testing.T, f *fenced) {
 		first := f.start(0, "first", "svc.a")
 		f.start(1, "second", "other.p").keepRegistering(time.Minute, "svc.plugin.p5")
@@ -109,6 +109,6 @@ func TestWithInvokeSingleASecondInstanceCannotTakeOptionalProceduresFromTheFirst
 			time.Sleep(400 * time.Millisecond)
 			first.register(fmt.Sprint("svc.plugin.p", i))
 		}
-		f.servedBy("first", "svc.a", "svc.plugin.p5")
+		f.expectServedBy("first", "svc.a", "svc.plugin.p5")
 	})
 }

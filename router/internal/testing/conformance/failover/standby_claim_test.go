@@ -28,7 +28,7 @@ func TestTwoHandoversInQuickSuccessionDelayNoCall(t *testing.T) {
 				}
 				s.c.Resume(slow)
 				time.Sleep(100 * time.Millisecond)
-				if took := s.answers(slow, "c"); took > 100*time.Millisecond {
+				if took := s.expectAnswer(slow, "c"); took > 100*time.Millisecond {
 					t.Errorf("the call took %v, want at most 100 ms", took)
 				}
 			})
@@ -47,13 +47,13 @@ func TestStartingRouterDelaysNoTakeOver(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 		active.Kill()
 		time.Sleep(10 * time.Millisecond)
-		if took := s.answers(1, "b"); took > 100*time.Millisecond {
+		if took := s.expectAnswer(1, "b"); took > 100*time.Millisecond {
 			t.Errorf("the take-over took %v, want at most 100 ms", took)
 		}
 		time.Sleep(2 * time.Second)
 		s.c.Kill(0) // by now the new replica has voted for the holder
 		time.Sleep(2 * time.Second)
-		if s.answers(1, "b"); len(s.terms) != 1 {
+		if s.expectAnswer(1, "b"); len(s.terms) != 1 {
 			t.Errorf("the calls had the terms %v, want one term", s.terms)
 		}
 	})
@@ -67,15 +67,15 @@ func TestTermStillIncreasesAfterMostRoutersCrash(t *testing.T) {
 		s.start(2, "b")
 		s.c.Split(0)
 		time.Sleep(5 * time.Second)
-		s.meta(active, switchoverURI, nil)
-		s.answers(1, "b")
+		s.callMeta(active, switchoverURI, nil)
+		s.expectAnswer(1, "b")
 		s.c.Kill(1)
 		s.c.Kill(2)
 		s.c.Heal()
 		s.c.Start(1)
 		time.Sleep(3 * time.Second)
 		s.start(0, "c")
-		if s.answers(1, "c"); len(s.terms) != 2 || !slices.IsSorted(s.terms) {
+		if s.expectAnswer(1, "c"); len(s.terms) != 2 || !slices.IsSorted(s.terms) {
 			t.Errorf("the calls had the terms %v, want two ascending terms", s.terms)
 		}
 	})
@@ -86,7 +86,7 @@ func TestSwitchoverFailsIfTheStandbysRouterStopsMeanwhile(t *testing.T) {
 		s.start(2, "c")
 		admin := s.start(0, "a")
 		s.start(1, "b")
-		s.meta(admin, switchoverURI, map[string]any{"to": "a"})
+		s.callMeta(admin, switchoverURI, map[string]any{"to": "a"})
 		admin.StartCall("svc.a", 600)
 		time.Sleep(100 * time.Millisecond)
 		time.AfterFunc(100*time.Millisecond, func() { s.c.Drain(1) })
@@ -94,8 +94,8 @@ func TestSwitchoverFailsIfTheStandbysRouterStopsMeanwhile(t *testing.T) {
 			t.Errorf("switchover to a standby that is drained meanwhile: got error %v, want %v", err, wamp.ErrNoAvailableCallee)
 		}
 		time.Sleep(3 * time.Second)
-		s.answers(2, "a")
-		s.changed(2, "c Registered", "a Switchover")
+		s.expectAnswer(2, "a")
+		s.expectActiveChanges(2, "c Registered", "a Switchover")
 	})
 }
 
@@ -110,12 +110,12 @@ func TestSwitchoverFailsAsUnavailableIfASplitHidesItsOutcome(t *testing.T) {
 		if _, err := admin.Call(switchoverURI, "svc.a"); wamptest.URI(err) != wamp.ErrUnavailable {
 			t.Errorf("switchover during a split: got error %v, want %v", err, wamp.ErrUnavailable)
 		}
-		s.answers(2, "b")
+		s.expectAnswer(2, "b")
 	})
 }
 
 func TestSwitchoverToAnAmbiguousInstanceNameIsRefused(t *testing.T) {
-	withStandbys(t, "first", "failover: {}", standbyTokens(), func(t *testing.T, s *standbyService) {
+	withStandbys(t, "first", "failover: {}", tokenIssuerYAML(), func(t *testing.T, s *standbyService) {
 		admin := s.start(0, "a")
 		if err := errors.Join(s.register(s.join(1, "b"), "anonymous"), s.register(s.logIn(2, "b", time.Hour), "b")); err != nil {
 			t.Fatal(err)
@@ -123,8 +123,8 @@ func TestSwitchoverToAnAmbiguousInstanceNameIsRefused(t *testing.T) {
 		if _, err := admin.CallWith(switchoverURI, []any{"svc.a"}, map[string]any{"to": "b"}); wamptest.URI(err) != wamp.ErrInvalidArgument {
 			t.Errorf("switchover to an ambiguous instance name: got error %v, want %v", err, wamp.ErrInvalidArgument)
 		}
-		s.meta(admin, switchoverURI, map[string]any{"to": "b@worker"})
-		s.answers(2, "b")
-		s.worked("b")
+		s.callMeta(admin, switchoverURI, map[string]any{"to": "b@worker"})
+		s.expectAnswer(2, "b")
+		s.expectCalledInOrder("b")
 	})
 }

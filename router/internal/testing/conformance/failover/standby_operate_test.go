@@ -21,8 +21,8 @@ const (
 	// reconnectWithin is the longest time that a callee needs to connect again.
 	reconnectWithin = 1500 * time.Millisecond
 	// maxStall is how long a call may wait while all instances are registered and idle.
-	maxStall       = 500 * time.Millisecond
-	changesLastFor = 14 * time.Second
+	maxStall            = 500 * time.Millisecond
+	changePhaseDuration = 14 * time.Second
 )
 
 // randomService is a service of three instances and two procedures. A seed determines its settings and the changes that the test makes.
@@ -51,15 +51,15 @@ type randomService struct {
 func newRandomService(seed uint64) *randomService {
 	o := &randomService{away: 3, random: rand.New(rand.NewPCG(seed, 0)), open: map[string]map[string]int{}, last: map[string]string{}}
 	maybe := func(to *[]string, field string) bool {
-		chosen := o.pick(2) == 0
+		chosen := o.randomIntN(2) == 0
 		if chosen {
 			*to = append(*to, field)
 		}
 		return chosen
 	}
-	o.invoke = []string{"first", "first", "first", "last", "single", "roundrobin"}[o.pick(6)]
-	o.match = []string{"exact", "exact", "prefix", "wildcard"}[o.pick(4)]
-	o.tokens, o.nested, o.parts, o.keyed = o.pick(2) == 0, o.pick(2) == 0, o.pick(2) == 0, o.invoke == "roundrobin"
+	o.invoke = []string{"first", "first", "first", "last", "single", "roundrobin"}[o.randomIntN(6)]
+	o.match = []string{"exact", "exact", "prefix", "wildcard"}[o.randomIntN(4)]
+	o.tokens, o.nested, o.parts, o.keyed = o.randomIntN(2) == 0, o.randomIntN(2) == 0, o.randomIntN(2) == 0, o.invoke == "roundrobin"
 	o.fields = []string{"invoke: " + o.invoke, "match: " + o.match}
 	maybe(&o.fields, "concurrency: 4")
 	o.crashes = maybe(&o.fields, "idempotent: true") && !o.parts
@@ -78,41 +78,41 @@ func newRandomService(seed uint64) *randomService {
 	return o
 }
 
-func (o *randomService) pick(n int) int {
+func (o *randomService) randomIntN(n int) int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.random.IntN(n)
 }
 
-// pause sleeps for a random duration below most, and reports whether the test is still making changes.
-func (o *randomService) pause(most time.Duration) bool {
-	time.Sleep(time.Duration(o.pick(int(most))))
+// sleepRandomly sleeps for a random duration below most, and reports whether the test is still making changes.
+func (o *randomService) sleepRandomly(most time.Duration) bool {
+	time.Sleep(time.Duration(o.randomIntN(int(most))))
 	return o.ctx.Err() == nil
 }
 
-func (o *randomService) note(format string, args ...any) {
+func (o *randomService) addToTrace(format string, args ...any) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.trace = append(o.trace, fmt.Sprintf("%v ", time.Since(o.began).Round(time.Millisecond))+fmt.Sprintf(format, args...))
 }
 
 func (o *randomService) fail(format string, args ...any) {
-	o.note("WRONG: "+format, args...)
+	o.addToTrace("WRONG: "+format, args...)
 	o.t.Fail()
 }
 
-func (o *randomService) pattern(name string) string {
+func (o *randomService) registeredURI(name string) string {
 	return map[string]string{"exact": "svc." + name + ".x", "prefix": "svc." + name, "wildcard": "svc." + name + "."}[o.match]
 }
 
 func (o *randomService) documents() string {
-	documents := routertest.OpenRealm + standbyTokens()
+	documents := routertest.OpenRealm + tokenIssuerYAML()
 	if o.majority {
 		documents += majorityOfThree
 	}
 	for _, name := range []string{"a", "b"} {
 		documents += strings.Replace(routertest.Procedure("svc."+name, strings.Join(o.fields, ", ")+", failover: {"+strings.Join(o.failover, ", ")+"}"),
-			"uri: svc."+name, "uri: "+o.pattern(name), 1)
+			"uri: svc."+name, "uri: "+o.registeredURI(name), 1)
 	}
 	return documents
 }
@@ -123,30 +123,30 @@ func (o *randomService) serve(instance string, stop <-chan struct{}) {
 	for {
 		valid := time.Hour
 		if o.tokens {
-			valid = 8*time.Second + time.Duration(o.pick(8000))*time.Millisecond
+			valid = 8*time.Second + time.Duration(o.randomIntN(8000))*time.Millisecond
 		}
 		token, _ := suite.LoginToken(valid)
 		ready := o.c.Ready()
-		at := ready[o.pick(len(ready))]
+		at := ready[o.randomIntN(len(ready))]
 		conn := o.c.DialFrom(host, "ws://"+o.c.Address(at)+"/ws?instance="+instance, wamp.JSON)
 		session, err := wamptest.LogIn(o.t, conn, routertest.Realm, wamptest.WithTicket("", token))
 		if err != nil {
 			o.fail("the login of %s failed: %v", instance, err)
 			return
 		}
-		o.note("%s joins r%d", instance, at)
+		o.addToTrace("%s joins r%d", instance, at)
 		var asked sync.WaitGroup
 		for _, name := range []string{"a", "b"} {
 			asked.Add(1)
 			o.all.Go(func() { o.register(session, instance, name, sync.OnceFunc(asked.Done)) })
 		}
 		asked.Wait()
-		o.countAway(-1)
+		o.countDisconnected(-1)
 		ended := make(chan *wamptest.Message, 1)
 		o.all.Go(func() { ended <- session.End() })
 		var crash <-chan time.Time
 		if o.crashes {
-			crash = time.After(time.Duration(o.pick(15_000)) * time.Millisecond)
+			crash = time.After(time.Duration(o.randomIntN(15_000)) * time.Millisecond)
 		}
 		select {
 		case <-stop:
@@ -154,23 +154,23 @@ func (o *randomService) serve(instance string, stop <-chan struct{}) {
 			return
 		case <-crash:
 			session.Kill()
-			o.note("%s crashes", instance)
+			o.addToTrace("%s crashes", instance)
 		case <-ended:
-			o.note("the session of %s ends", instance)
+			o.addToTrace("the session of %s ends", instance)
 		}
-		o.countAway(1)
-		o.pause(reconnectWithin)
+		o.countDisconnected(1)
+		o.sleepRandomly(reconnectWithin)
 	}
 }
 
-func (o *randomService) countAway(n int) {
+func (o *randomService) countDisconnected(n int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.away, o.active = o.away+n, time.Now()
 }
 
-// stalled reports whether a call has waited for maxStall while all instances were connected and idle.
-func (o *randomService) stalled(since time.Time) bool {
+// isStalled reports whether a call has waited for maxStall while all instances were connected and idle.
+func (o *randomService) isStalled(since time.Time) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.away > 0 || min(time.Since(since), time.Since(o.active)) < maxStall {
@@ -182,8 +182,8 @@ func (o *randomService) stalled(since time.Time) bool {
 
 func (o *randomService) register(session *wamptest.Client, instance, name string, answered func()) {
 	for {
-		_, err := session.Register(o.pattern(name), map[string]any{"invoke": o.invoke, "match": o.match}, func(m *wamptest.Message) {
-			o.work(session, instance, name, m)
+		_, err := session.Register(o.registeredURI(name), map[string]any{"invoke": o.invoke, "match": o.match}, func(m *wamptest.Message) {
+			o.handleInvocation(session, instance, name, m)
 		})
 		if answered(); wamptest.URI(err) != wamp.ErrProcedureAlreadyExists {
 			return
@@ -192,7 +192,7 @@ func (o *randomService) register(session *wamptest.Client, instance, name string
 	}
 }
 
-func (o *randomService) work(session *wamptest.Client, instance, name string, m *wamptest.Message) {
+func (o *randomService) handleInvocation(session *wamptest.Client, instance, name string, m *wamptest.Message) {
 	if o.keyed {
 		name += fmt.Sprint(m.Args[0])
 	}
@@ -208,13 +208,13 @@ func (o *randomService) work(session *wamptest.Client, instance, name string, m 
 		o.fail("%s begins a call of %s beside another instance", instance, name)
 	}
 	if last != instance && last != "" {
-		o.note("%s goes to %s", name, instance)
+		o.addToTrace("%s goes to %s", name, instance)
 		if o.returns && !o.crashes && (o.keyed || o.invoke == "single") {
 			o.fail("instance %s no longer serves %s, want it kept across a reconnect", last, name)
 		}
 	}
 	o.all.Go(func() {
-		o.pause(100 * time.Millisecond)
+		o.sleepRandomly(100 * time.Millisecond)
 		if o.parts {
 			session.YieldOptions(m, map[string]any{"progress": true}, instance)
 		}
@@ -223,7 +223,7 @@ func (o *randomService) work(session *wamptest.Client, instance, name string, m 
 				o.fail("the nested call of instance %s failed: %v", instance, err)
 			}
 		}
-		o.pause(100 * time.Millisecond)
+		o.sleepRandomly(100 * time.Millisecond)
 		o.mu.Lock()
 		o.active = time.Now()
 		if o.open[name][instance]--; o.open[name][instance] == 0 {
@@ -234,7 +234,7 @@ func (o *randomService) work(session *wamptest.Client, instance, name string, m 
 	})
 }
 
-func (o *randomService) call(name string, reply <-chan *wamptest.Message) {
+func (o *randomService) awaitReply(name string, reply <-chan *wamptest.Message) {
 	for began := time.Now(); ; {
 		select {
 		case m := <-reply:
@@ -244,7 +244,7 @@ func (o *randomService) call(name string, reply <-chan *wamptest.Message) {
 			return
 		case <-time.After(maxStall / 4):
 		}
-		if o.stalled(began) {
+		if o.isStalled(began) {
 			o.fail("a call of %s has waited for %v, and all instances are idle", name, time.Since(began))
 		}
 		if time.Since(began) > 10*time.Second {
@@ -255,10 +255,10 @@ func (o *randomService) call(name string, reply <-chan *wamptest.Message) {
 }
 
 func (o *randomService) switchOver(operator *wamptest.Client) {
-	to, began := fmt.Sprint("i", o.pick(3)), time.Now()
-	o.note("switchover to %s", to)
-	_, err := operator.CallWith(switchoverURI, []any{o.pattern("a")}, map[string]any{"to": to, "match": o.match})
-	o.note("switchover to %s after %v: %v", to, time.Since(began), err)
+	to, began := fmt.Sprint("i", o.randomIntN(3)), time.Now()
+	o.addToTrace("switchover to %s", to)
+	_, err := operator.CallWith(switchoverURI, []any{o.registeredURI("a")}, map[string]any{"to": to, "match": o.match})
+	o.addToTrace("switchover to %s after %v: %v", to, time.Since(began), err)
 	if uri := wamptest.URI(err); !slices.Contains([]string{"", wamp.ErrNoAvailableCallee, wamp.ErrUnavailable, wamp.ErrNoSuchRegistration}, uri) {
 		o.fail("the switchover failed")
 	}
@@ -270,16 +270,16 @@ func (o *randomService) edit() {
 	for _, change := range [][2]string{
 		{"exclusive: true", "exclusive: false"}, {"[i0, i1]", "[i2, i0]"}, {"concurrency: 4", "concurrency: 6"}, {"returnWithin: 5s", "returnWithin: 4s"},
 	} {
-		if o.pick(2) == 0 {
+		if o.randomIntN(2) == 0 {
 			documents = strings.ReplaceAll(documents, change[0], change[1])
 		}
 	}
-	o.note("the procedures are edited")
+	o.addToTrace("the procedures are edited")
 	o.c.Declare(documents)
 }
 
 func (o *randomService) run(t *testing.T, c *routertest.Cluster) {
-	ctx, cancel := context.WithTimeout(t.Context(), changesLastFor)
+	ctx, cancel := context.WithTimeout(t.Context(), changePhaseDuration)
 	defer cancel()
 	o.t, o.c, o.ctx, o.began = t, c, ctx, time.Now()
 	suite.Provide(t, c.Join(2), "other", func(*wamptest.Message) any {
@@ -295,39 +295,39 @@ func (o *randomService) run(t *testing.T, c *routertest.Cluster) {
 	for _, name := range []string{"a", "a", "b"} {
 		caller := c.Join(2)
 		changes.Go(func() {
-			for o.pause(300 * time.Millisecond) {
-				_, reply := caller.StartOptions("svc."+name+".x", map[string]any{"receive_progress": o.parts}, func(*wamptest.Message) {}, o.pick(6))
-				changes.Go(func() { o.call(name, reply) })
+			for o.sleepRandomly(300 * time.Millisecond) {
+				_, reply := caller.StartOptions("svc."+name+".x", map[string]any{"receive_progress": o.parts}, func(*wamptest.Message) {}, o.randomIntN(6))
+				changes.Go(func() { o.awaitReply(name, reply) })
 			}
 		})
 	}
 	if operator := c.Join(2); o.invoke == "first" || o.invoke == "last" {
 		changes.Go(func() {
-			for o.pause(2 * time.Second) {
+			for o.sleepRandomly(2 * time.Second) {
 				o.switchOver(operator)
 			}
 		})
 	}
 	changes.Go(func() {
-		for o.pause(6 * time.Second) {
+		for o.sleepRandomly(6 * time.Second) {
 			o.edit()
 		}
 	})
-	for replica := o.pick(2); o.pause(2 * time.Second); replica = 1 - replica {
+	for replica := o.randomIntN(2); o.sleepRandomly(2 * time.Second); replica = 1 - replica {
 		began := time.Now()
-		if o.crashes && o.pick(2) == 0 {
-			o.countAway(1)
+		if o.crashes && o.randomIntN(2) == 0 {
+			o.countDisconnected(1)
 			c.Kill(replica)
-			o.note("r%d is killed", replica)
+			o.addToTrace("r%d is killed", replica)
 			time.Sleep(2 * time.Second)
 			c.Start(replica)
-			o.countAway(-1)
+			o.countDisconnected(-1)
 		} else {
-			o.note("r%d is drained", replica)
+			o.addToTrace("r%d is drained", replica)
 			c.Restart(replica)
 		}
 		c.Settle()
-		o.note("r%d is back after %v", replica, time.Since(began))
+		o.addToTrace("r%d is back after %v", replica, time.Since(began))
 	}
 	changes.Wait()
 	close(stop)

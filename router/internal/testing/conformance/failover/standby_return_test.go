@@ -15,8 +15,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// standbyTokens returns YAML that continues the spec of routertest.OpenRealm with the issuer of suite.LoginToken.
-func standbyTokens() string {
+// tokenIssuerYAML returns YAML that continues the spec of routertest.OpenRealm with the issuer of suite.LoginToken.
+func tokenIssuerYAML() string {
 	keys, _ := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: suite.LoginKey.Public()}}})
 	return `  tokens: [{issuer: "https://login.example.com", audience: wamp, role: all, keysRef: {name: login, key: keys}}]
 ---
@@ -56,7 +56,7 @@ func TestInstanceThatReconnectsWithinReturnWithinKeepsItsCalls(t *testing.T) {
 		"selection by routing key": {invoke: "random", fields: "selection: {by: Key}, failover: {returnWithin: 5s}", keys: 8},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withStandbys(t, tc.invoke, tc.fields, standbyTokens()+tc.more, func(t *testing.T, s *standbyService) {
+			withStandbys(t, tc.invoke, tc.fields, tokenIssuerYAML()+tc.more, func(t *testing.T, s *standbyService) {
 				callees := map[string]*wamptest.Client{}
 				connect := func(replica int, instance string, valid time.Duration) {
 					callees[instance] = s.logIn(replica, instance, valid)
@@ -78,7 +78,7 @@ func TestInstanceThatReconnectsWithinReturnWithinKeepsItsCalls(t *testing.T) {
 				}
 				connect(0, older, 4*time.Second)
 				connect(1, younger, 4*time.Second)
-				stop := s.load(tc.keys, 2)
+				stop := s.startLoad(tc.keys, 2)
 				comeBack(0)
 				for replica := range 2 {
 					exited := s.c.Drain(replica)
@@ -87,10 +87,10 @@ func TestInstanceThatReconnectsWithinReturnWithinKeepsItsCalls(t *testing.T) {
 					s.c.Start(replica)
 				}
 				if stop(); tc.keys == 0 {
-					s.worked("active")
+					s.expectCalledInOrder("active")
 				}
 				if tc.invoke == "first" {
-					s.changed(2, "active Registered")
+					s.expectActiveChanges(2, "active Registered")
 				}
 			})
 		})
@@ -98,21 +98,21 @@ func TestInstanceThatReconnectsWithinReturnWithinKeepsItsCalls(t *testing.T) {
 }
 
 func TestStandbyTakesOverAfterReturnWithinIfOnlyAnotherPrincipalReconnects(t *testing.T) {
-	withStandbys(t, "first", "failover: {returnWithin: 12s}", standbyTokens(), func(t *testing.T, s *standbyService) {
+	withStandbys(t, "first", "failover: {returnWithin: 12s}", tokenIssuerYAML(), func(t *testing.T, s *standbyService) {
 		active := s.logIn(0, "a", 2*time.Second)
 		if err := s.register(active, "a"); err != nil {
 			t.Fatal(err)
 		}
 		standby := s.start(1, "b")
 		active.End()
-		if got, err := standby.Call("wamp.registration.count_callees", s.registration(standby)); err != nil || wholeNumber(got.Args[0]) != 1 {
+		if got, err := standby.Call("wamp.registration.count_callees", s.registrationID(standby)); err != nil || wholeNumber(got.Args[0]) != 1 {
 			t.Errorf("count_callees returned %v, %v, want 1", got, err)
 		}
 		s.start(2, "a") // This session has the same instance name, but belongs to another principal.
-		if took := s.answers(2, "b"); took.Round(time.Second) != 12*time.Second {
+		if took := s.expectAnswer(2, "b"); took.Round(time.Second) != 12*time.Second {
 			t.Errorf("the standby answered after %v, want 12 s", took)
 		}
-		s.changed(2, "a Registered", "b NotReturned")
+		s.expectActiveChanges(2, "a Registered", "b NotReturned")
 	})
 }
 
@@ -122,17 +122,17 @@ func TestStandbyTakesOverAtOnceAfterACrash(t *testing.T) {
 		s.start(1, "b")
 		active.Kill()
 		s.start(0, "a")
-		took := s.answers(2, "b")
+		took := s.expectAnswer(2, "b")
 		s.c.Kill(1)
-		if took += s.answers(2, "a"); took > 100*time.Millisecond {
+		if took += s.expectAnswer(2, "a"); took > 100*time.Millisecond {
 			t.Errorf("two take-overs took %v, want at most 100 ms", took)
 		}
-		s.changed(2, "a Registered", "b CalleeLeft", "a RouterLost")
+		s.expectActiveChanges(2, "a Registered", "b CalleeLeft", "a RouterLost")
 	})
 }
 
 func TestPreferredNameIsNotInheritedByAnotherPrincipal(t *testing.T) {
-	withStandbys(t, "first", "failover: {prefer: [a, b], failbackAfter: 1s}", standbyTokens(), func(t *testing.T, s *standbyService) {
+	withStandbys(t, "first", "failover: {prefer: [a, b], failbackAfter: 1s}", tokenIssuerYAML(), func(t *testing.T, s *standbyService) {
 		register := func(c *wamptest.Client, answer string) *wamptest.Client {
 			if err := s.register(c, answer); err != nil {
 				t.Fatal(err)
@@ -145,27 +145,27 @@ func TestPreferredNameIsNotInheritedByAnotherPrincipal(t *testing.T) {
 		register(s.join(2, "a"), "anonymous")
 		a.Kill()
 		time.Sleep(3 * time.Second)
-		s.answers(2, "b")
+		s.expectAnswer(2, "b")
 		register(s.logIn(0, "a", time.Hour), "a")
-		s.answers(2, "a")
+		s.expectAnswer(2, "a")
 	})
 }
 
 // An instance that uses another principal's preferred name ranks like any unlisted instance, so invoke last applies to it.
 func TestInstanceUsingAnotherPrincipalsPreferredNameRanksAsUnlisted(t *testing.T) {
-	withStandbys(t, "last", "failover: {prefer: [a], failbackAfter: 1h}", standbyTokens(), func(t *testing.T, s *standbyService) {
+	withStandbys(t, "last", "failover: {prefer: [a], failbackAfter: 1h}", tokenIssuerYAML(), func(t *testing.T, s *standbyService) {
 		s.start(0, "b")
 		time.Sleep(time.Second)
 		if err := s.register(s.logIn(1, "a", time.Hour), "a"); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		s.answers(2, "b")
+		s.expectAnswer(2, "b")
 
 		if err := s.register(s.join(2, "a"), "anonymous"); err != nil {
 			t.Fatal(err)
 		}
-		s.answers(2, "anonymous")
+		s.expectAnswer(2, "anonymous")
 	})
 }
 
@@ -175,7 +175,7 @@ func TestTwoSessionsWithOneInstanceNameBothGetRoutingKeys(t *testing.T) {
 		if err := s.register(s.join(1, "a"), "twin"); err != nil {
 			t.Fatal(err)
 		}
-		if s.load(40, 2)(); len(s.order) < 2 {
+		if s.startLoad(40, 2)(); len(s.order) < 2 {
 			t.Errorf("all keys went to %v, want both sessions", s.order)
 		}
 	})
@@ -193,7 +193,7 @@ func TestSessionDetailsShowOnlyAValidInstanceName(t *testing.T) {
 }
 
 func TestSessionsWithTheSameTokenExpiryEndAtDifferentTimes(t *testing.T) {
-	withStandbys(t, "first", "", standbyTokens(), func(t *testing.T, s *standbyService) {
+	withStandbys(t, "first", "", tokenIssuerYAML(), func(t *testing.T, s *standbyService) {
 		const callees = 16
 		expires, ended := time.Now().Add(15*time.Second), make(chan time.Time, callees)
 		for range callees {

@@ -82,7 +82,7 @@ func (s *standbyService) register(callee *wamptest.Client, instance string, uris
 	}
 	for _, uri := range uris {
 		if _, err := callee.Register(uri, map[string]any{"invoke": s.invoke}, func(m *wamptest.Message) {
-			s.begin(instance, wholeNumber(wamptest.Details(m)["_term"]))
+			s.recordInvocation(instance, wholeNumber(wamptest.Details(m)["_term"]))
 			time.AfterFunc(time.Duration(wholeNumber(m.Args[0]))*time.Millisecond, func() {
 				if len(m.Args) > 1 {
 					if _, err := callee.Call(m.Args[1].(string), 1); err != nil {
@@ -103,7 +103,7 @@ func (s *standbyService) register(callee *wamptest.Client, instance string, uris
 	return nil
 }
 
-func (s *standbyService) begin(instance string, term int64) {
+func (s *standbyService) recordInvocation(instance string, term int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.open[instance]++; len(s.open) > 1 {
@@ -112,8 +112,8 @@ func (s *standbyService) begin(instance string, term int64) {
 	s.order, s.terms = slices.Compact(append(s.order, instance)), slices.Compact(append(s.terms, term))
 }
 
-// worked checks which instances got calls, and that they never worked at the same time.
-func (s *standbyService) worked(want ...string) {
+// expectCalledInOrder checks which instances got calls, and that they never worked at the same time.
+func (s *standbyService) expectCalledInOrder(want ...string) {
 	s.t.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -122,9 +122,9 @@ func (s *standbyService) worked(want ...string) {
 	}
 }
 
-// load calls all procedures from some replicas until stop is called. No call may fail, and each key must stay
+// startLoad calls all procedures from some replicas until stop is called. No call may fail, and each key must stay
 // with its instance.
-func (s *standbyService) load(keys int, replicas ...int) (stop func()) {
+func (s *standbyService) startLoad(keys int, replicas ...int) (stop func()) {
 	var stopped atomic.Bool
 	var running sync.WaitGroup
 	var owners sync.Map
@@ -157,8 +157,8 @@ func (s *standbyService) load(keys int, replicas ...int) (stop func()) {
 	return stop
 }
 
-// answers calls svc.a at a replica, checks that the answering instance or the error URI is want, and returns how long the call took.
-func (s *standbyService) answers(replica int, want string) time.Duration {
+// expectAnswer calls svc.a at a replica, checks that the answering instance or the error URI is want, and returns how long the call took.
+func (s *standbyService) expectAnswer(replica int, want string) time.Duration {
 	s.t.Helper()
 	caller, began := s.c.Join(replica), time.Now()
 	result, err := caller.Call("svc.a", 0)
@@ -172,9 +172,9 @@ func (s *standbyService) answers(replica int, want string) time.Duration {
 	return time.Since(began)
 }
 
-// changed checks the changes of the active instance of svc.a that a replica reports. Each element of want has the form "instance
+// expectActiveChanges checks the changes of the active instance of svc.a that a replica reports. Each element of want has the form "instance
 // cause".
-func (s *standbyService) changed(replica int, want ...string) {
+func (s *standbyService) expectActiveChanges(replica int, want ...string) {
 	s.t.Helper()
 	var got []string
 	for p := range s.c.Router(replica).Procedures {
@@ -190,8 +190,8 @@ func (s *standbyService) changed(replica int, want ...string) {
 	}
 }
 
-// meta calls a meta procedure with svc.a as its argument, and returns the result.
-func (s *standbyService) meta(by *wamptest.Client, uri string, kwargs map[string]any) map[string]any {
+// callMeta calls a meta procedure with svc.a as its argument, and returns the result.
+func (s *standbyService) callMeta(by *wamptest.Client, uri string, kwargs map[string]any) map[string]any {
 	s.t.Helper()
 	got, err := by.CallWith(uri, []any{"svc.a"}, kwargs)
 	if err != nil {
@@ -200,6 +200,6 @@ func (s *standbyService) meta(by *wamptest.Client, uri string, kwargs map[string
 	return got.Args[0].(map[string]any)
 }
 
-func (s *standbyService) registration(by *wamptest.Client) wamp.ID {
-	return wamp.ID(wholeNumber(s.meta(by, "wamp.registration.get_active", nil)["registration"]))
+func (s *standbyService) registrationID(by *wamptest.Client) wamp.ID {
+	return wamp.ID(wholeNumber(s.callMeta(by, "wamp.registration.get_active", nil)["registration"]))
 }

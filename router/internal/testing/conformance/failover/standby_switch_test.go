@@ -28,11 +28,11 @@ func TestRepeatedSwitchoversUnderLoadFailNoCall(t *testing.T) {
 			withStandbys(t, tc.invoke, tc.fields, tc.more, func(t *testing.T, s *standbyService) {
 				callees := []*wamptest.Client{s.start(0, "i0"), s.start(1, "i1"), s.start(1, "i2")}
 				time.Sleep(100 * time.Millisecond)
-				s.meta(callees[0], switchoverURI, map[string]any{"to": "i0"})
-				stop, want, term := s.load(0, 0, 1, 2), []string{"i0"}, int64(0)
+				s.callMeta(callees[0], switchoverURI, map[string]any{"to": "i0"})
+				stop, want, term := s.startLoad(0, 0, 1, 2), []string{"i0"}, int64(0)
 				for i := 1; i <= 25; i++ {
 					want = append(want, fmt.Sprint("i", i%3))
-					got := s.meta(callees[i%2], switchoverURI, map[string]any{"to": want[i]})
+					got := s.callMeta(callees[i%2], switchoverURI, map[string]any{"to": want[i]})
 					if fmt.Sprint(got["procedures"]) != "[svc.a svc.b]" || wholeNumber(got["term"]) <= term {
 						t.Fatalf("switchover %d after term %d returned %v, want both procedures and a larger term", i, term, got)
 					}
@@ -40,7 +40,7 @@ func TestRepeatedSwitchoversUnderLoadFailNoCall(t *testing.T) {
 					time.Sleep(100 * time.Millisecond)
 				}
 				stop()
-				s.worked(want...)
+				s.expectCalledInOrder(want...)
 			})
 		})
 	}
@@ -53,17 +53,17 @@ func TestSwitchoverWaitsForOpenCalls(t *testing.T) {
 		admin := s.c.Join(2)
 		admin.StartCall("svc.a", 500, "svc.b") // the nested call must not wait for the switchover
 		time.Sleep(100 * time.Millisecond)
-		s.meta(admin, switchoverURI, nil)
+		s.callMeta(admin, switchoverURI, nil)
 		admin.StartCall("svc.b", 10_000)
 		time.Sleep(100 * time.Millisecond)
 		if _, err := admin.Call(switchoverURI, "svc.a"); wamptest.URI(err) != wamp.ErrTimeout {
 			t.Errorf("switchover during a long call: got error %v, want %v", err, wamp.ErrTimeout)
 		}
-		s.answers(2, "b")
-		s.worked("a", "b")
-		s.meta(admin, switchoverURI, map[string]any{"timeout": 100, "force": true})
-		s.answers(2, "a")
-		s.changed(2, "a Registered", "b Switchover", "a Switchover")
+		s.expectAnswer(2, "b")
+		s.expectCalledInOrder("a", "b")
+		s.callMeta(admin, switchoverURI, map[string]any{"timeout": 100, "force": true})
+		s.expectAnswer(2, "a")
+		s.expectActiveChanges(2, "a Registered", "b Switchover", "a Switchover")
 	})
 }
 
@@ -77,7 +77,7 @@ func TestSwitchoverFailsIfTheStandbyDisconnectsMeanwhile(t *testing.T) {
 		if _, err := admin.Call(switchoverURI, "svc.a"); wamptest.URI(err) != wamp.ErrNoAvailableCallee {
 			t.Error(err)
 		}
-		s.answers(2, "a")
+		s.expectAnswer(2, "a")
 	})
 }
 
@@ -116,34 +116,34 @@ func TestTwoInstancesNeverWorkAtOnceDuringPlannedHandovers(t *testing.T) {
 	withStandbys(t, "last", "failover: {}", "", func(t *testing.T, s *standbyService) {
 		s.uris = s.uris[:1]
 		s.start(2, "a")
-		stop := s.load(0, 1, 2)
+		stop := s.startLoad(0, 1, 2)
 		s.start(0, "b")
 		time.Sleep(time.Second)
 		newest := s.start(1, "c")
 		time.Sleep(time.Second)
-		if err := newest.Unregister(s.registration(newest)); err != nil {
+		if err := newest.Unregister(s.registrationID(newest)); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
 		<-s.c.Drain(0)
 		stop()
-		s.worked("a", "b", "c", "b", "a")
-		s.changed(2, "a Registered", "b Registered", "c Registered", "b CalleeLeft", "a Drain")
+		s.expectCalledInOrder("a", "b", "c", "b", "a")
+		s.expectActiveChanges(2, "a Registered", "b Registered", "c Registered", "b CalleeLeft", "a Drain")
 	})
 }
 
 func TestPreferredInstanceTakesOverAfterTheFailbackDelay(t *testing.T) {
 	withStandbys(t, "first", "failover: {prefer: [x@worker, a, b], failbackAfter: 2s}", "", func(t *testing.T, s *standbyService) {
 		admin := s.start(2, "x") // This session is anonymous, so it does not match x@worker.
-		stop := s.load(0, 2)
+		stop := s.startLoad(0, 2)
 		preferred := s.start(0, "a")
 		s.start(1, "b")
 		time.Sleep(1500 * time.Millisecond)
-		s.worked("x")
+		s.expectCalledInOrder("x")
 		time.Sleep(time.Second)
-		s.meta(admin, switchoverURI, nil)
+		s.callMeta(admin, switchoverURI, nil)
 		time.Sleep(3 * time.Second)
-		s.worked("x", "a", "b")
+		s.expectCalledInOrder("x", "a", "b")
 		preferred.Kill()
 		slow := s.join(0, "a") // The procedures of this instance must fail back together, however slowly it registers them.
 		for _, uri := range s.uris {
@@ -154,8 +154,8 @@ func TestPreferredInstanceTakesOverAfterTheFailbackDelay(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second)
 		stop()
-		s.worked("x", "a", "b", "a")
-		s.changed(2, "x Registered", "a Failback", "b Switchover", "a Failback")
+		s.expectCalledInOrder("x", "a", "b", "a")
+		s.expectActiveChanges(2, "x Registered", "a Failback", "b Switchover", "a Failback")
 	})
 }
 
@@ -173,7 +173,7 @@ func TestOnActiveEventAnnouncesEachChangeOfTheActiveCallee(t *testing.T) {
 					if wholeNumber(e.Args[0]) == 0 && callee == b {
 						e = wamptest.Receive(t, events)
 					}
-					if got := s.meta(watcher, "wamp.registration.get_active", nil); wholeNumber(e.Args[0]) != int64(callee.ID) || fmt.Sprint(got) != fmt.Sprint(e.Args[2]) {
+					if got := s.callMeta(watcher, "wamp.registration.get_active", nil); wholeNumber(e.Args[0]) != int64(callee.ID) || fmt.Sprint(got) != fmt.Sprint(e.Args[2]) {
 						t.Errorf("on_active has %v and get_active %v, want session %d", e.Args, got, callee.ID)
 					}
 					callee.Kill()
@@ -190,13 +190,13 @@ func TestAddingAndRemovingFailoverUnderLoadFailsNoCall(t *testing.T) {
 	withStandbys(t, "first", "", majorityOfThree, func(_ *testing.T, s *standbyService) {
 		s.start(0, "a")
 		s.start(1, "b")
-		stop := s.load(0, 1, 2)
+		stop := s.startLoad(0, 1, 2)
 		for _, fields := range []string{"failover: {}", "failover: {exclusive: true}", "failover: {}", "hold: 1s"} {
 			s.c.Declare(routertest.OpenRealm + majorityOfThree + routertest.Procedure("svc.a", "invoke: first, "+fields))
 			time.Sleep(500 * time.Millisecond)
 		}
 		stop()
-		s.worked("a")
+		s.expectCalledInOrder("a")
 	})
 }
 
@@ -213,24 +213,24 @@ func TestCalleeOnTheMajoritySideStaysActiveAfterASplitHeals(t *testing.T) {
 				old := s.start(0, "a")
 				var revoked atomic.Bool
 				old.On(wamp.Unregistered, func(*wamptest.Message) { revoked.Store(true) })
-				s.answers(2, "a")
+				s.expectAnswer(2, "a")
 				s.c.Split(0)
 				time.Sleep(time.Second)
-				s.answers(0, tc.inMinority)
+				s.expectAnswer(0, tc.inMinority)
 				exclusive := tc.inMinority != "a"
-				if got := s.meta(old, "wamp.registration.get_active", nil); exclusive != (wholeNumber(got["session"]) == 0) {
+				if got := s.callMeta(old, "wamp.registration.get_active", nil); exclusive != (wholeNumber(got["session"]) == 0) {
 					t.Errorf("get_active in the minority = %v, want no session if and only if the procedure is exclusive", got)
 				}
 				time.Sleep(2 * time.Second)
 				s.start(1, "b")
 				s.uris = s.uris[:1]
-				stop := s.load(0, 2)
+				stop := s.startLoad(0, 2)
 				s.c.Heal()
 				s.c.Settle()
 				time.Sleep(4 * time.Second)
-				s.answers(0, "b")
+				s.expectAnswer(0, "b")
 				stop()
-				s.worked("a", "b")
+				s.expectCalledInOrder("a", "b")
 				if exclusive {
 					if end := old.End(); end == nil || end.URI != wamp.CloseSystemShutdown {
 						t.Errorf("the session of the minority's callee ended with %v, want system_shutdown", end)
@@ -249,15 +249,15 @@ func TestCalleeOnTheMajoritySideStaysActiveAfterASplitHeals(t *testing.T) {
 func TestIsolatedStandbyDoesNotReplaceTheActiveCallee(t *testing.T) {
 	withStandbys(t, "first", "failover: {}", "", func(_ *testing.T, s *standbyService) {
 		s.start(0, "a")
-		s.meta(s.start(1, "b"), switchoverURI, nil)
-		stop := s.load(0, 2)
+		s.callMeta(s.start(1, "b"), switchoverURI, nil)
+		stop := s.startLoad(0, 2)
 		s.c.Split(0)
 		time.Sleep(3 * time.Second)
 		s.c.Heal()
 		s.c.Settle()
 		stop()
-		s.answers(0, "b")
-		s.worked("b")
+		s.expectAnswer(0, "b")
+		s.expectCalledInOrder("b")
 	})
 }
 
@@ -266,20 +266,20 @@ func TestFailbackDelayStartsWhenTheEjectionEnds(t *testing.T) {
 	withStandbys(t, "first", fields, "", func(_ *testing.T, s *standbyService) {
 		s.start(0, "a")
 		s.start(1, "b")
-		s.answers(2, "a")
+		s.expectAnswer(2, "a")
 		s.c.Join(2).StartCall("svc.a", 200)
 		time.Sleep(7 * time.Second)
-		s.answers(2, "b")
+		s.expectAnswer(2, "b")
 		time.Sleep(3 * time.Second)
-		s.answers(2, "a")
+		s.expectAnswer(2, "a")
 	})
 }
 
 func TestTimeoutErrorOfASwitchoverMentionsTheSilentStandby(t *testing.T) {
 	withStandbys(t, "first", "failover: {finishWithin: 1s}", "", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
-		s.answers(2, "a")
-		_, frozen := s.startOn("10.0.2.1", 1, "b")
+		s.expectAnswer(2, "a")
+		_, frozen := s.startOnHost("10.0.2.1", 1, "b")
 		frozen.Pause()
 		_, err := active.Call(switchoverURI, "svc.a")
 		if wamptest.URI(err) != wamp.ErrTimeout || !strings.Contains(err.Error(), "has not answered a ping") {
@@ -296,7 +296,7 @@ func TestSwitchoverResultListsOnlyTheProceduresThatMoved(t *testing.T) {
 		admin.StartCall("svc.b", 200) // This slow call gets instance a ejected for svc.b.
 		time.Sleep(time.Second)
 		for _, to := range []string{"b", "a"} {
-			moved := s.meta(admin, switchoverURI, map[string]any{"to": to})["procedures"]
+			moved := s.callMeta(admin, switchoverURI, map[string]any{"to": to})["procedures"]
 			if fmt.Sprint(moved) != "[svc.a]" {
 				t.Errorf("the switchover to %s reports %v, want %q", to, moved, "[svc.a]")
 			}

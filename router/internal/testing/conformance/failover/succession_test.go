@@ -16,7 +16,7 @@ import (
 
 // These tests check which instance becomes active.
 
-func drainOf(instances string) string {
+func zeroTrafficFor(instances string) string {
 	return fmt.Sprintf("traffic: [{instances: %s, percent: 0}]", instances)
 }
 
@@ -31,13 +31,13 @@ func TestStandbyTakesOverIfTheActiveInstanceReconnectsWithFewerProcedures(t *tes
 			a := f.start(0, "a", uris...)
 			standby := f.start(1, "b", uris...).runJob(uris[0], 0)
 			time.Sleep(2 * time.Second)
-			f.servedBy("a", uris[0])
+			f.expectServedBy("a", uris[0])
 
 			f.c.Drain(0)
 			a.End()
 			f.start(2, "a", uris[:3]...).runJob(uris[0], 0)
 			time.Sleep(8 * time.Second) // Wait for returnWithin to expire and for the handover.
-			standby.runsIn(f.servedBy("b", uris...))
+			standby.expectTerm(f.expectServedBy("b", uris...))
 		})
 	})
 }
@@ -46,13 +46,13 @@ func TestInstanceWithTheListedProceduresTakesOver(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"single", "first", "last"} {
 		t.Run(invoke, func(t *testing.T) {
-			withFenced(t, invoke, majorityOfThree+serviceWith("svc", belowSvc+", {uri: svc.a}", "invoke: "+invoke), func(_ *testing.T, f *fenced) {
+			withFenced(t, invoke, majorityOfThree+serviceWith("svc", svcPrefixEntry+", {uri: svc.a}", "invoke: "+invoke), func(_ *testing.T, f *fenced) {
 				stray := f.start(0, "stray", "svc.hook").runJob("svc.hook", 0)
 				time.Sleep(2 * time.Second)
 				job := f.start(1, "complete").runJob("svc.a", 0)
 				time.Sleep(8 * time.Second)
-				job.runsIn(f.servedBy("complete", "svc.a", "svc.b"))
-				stray.runsIn(0)
+				job.expectTerm(f.expectServedBy("complete", "svc.a", "svc.b"))
+				stray.expectTerm(0)
 			})
 		})
 	}
@@ -62,11 +62,11 @@ func TestWithInvokeLastANewerInstanceWithFewerProceduresDoesNotTakeOver(t *testi
 	withFenced(t, "last", majorityOfThree+routertest.Service("svc", "invoke: last"), func(_ *testing.T, f *fenced) {
 		job := f.start(0, "complete").runJob("svc.a", 0)
 		time.Sleep(2 * time.Second)
-		term := f.servedBy("complete", "svc.a", "svc.b")
+		term := f.expectServedBy("complete", "svc.a", "svc.b")
 		f.start(1, "stray", "svc.a").runJob("svc.a", 0)
 		time.Sleep(8 * time.Second)
-		job.runsIn(term)
-		f.servedBy("complete", "svc.a", "svc.b")
+		job.expectTerm(term)
+		f.expectServedBy("complete", "svc.a", "svc.b")
 	})
 }
 
@@ -101,9 +101,9 @@ func (f *fenced) logIn(replica int, principal, name string) *instance {
 // service from its manifest, or from an instance that has registered them.
 func TestRoleThatMayRegisterOnlyPartOfAServiceGetsNeitherLeaseNorTerm(t *testing.T) {
 	t.Parallel()
-	const listed = belowSvc + ", {uri: svc.a}"
+	const listed = svcPrefixEntry + ", {uri: svc.a}"
 	for name, c := range map[string]struct{ invoke, procedures string }{
-		"invoke first, after another role has registered the rest": {"first", belowSvc},
+		"invoke first, after another role has registered the rest": {"first", svcPrefixEntry},
 		"invoke first, and the service lists the rest":             {"first", listed},
 		"invoke single, and the service lists the rest":            {"single", listed},
 	} {
@@ -131,7 +131,7 @@ func TestRoleThatMayRegisterOnlyPartOfAServiceGetsNeitherLeaseNorTerm(t *testing
 				successor.register("svc.a")
 				job := successor.runJob("svc.a", 0)
 				time.Sleep(2 * time.Second)
-				job.runsIn(f.servedBy("owner-1", "svc.a"))
+				job.expectTerm(f.expectServedBy("owner-1", "svc.a"))
 				if intruder.state().starts > 0 {
 					t.Error("the plugin got the lease")
 				}
@@ -157,8 +157,8 @@ func TestRoleThatMayRegisterOnlyPartOfAServiceYieldsToAFullyPermittedRole(t *tes
 				owner.register("svc.a")
 				job := owner.runJob("svc.a", 0)
 				time.Sleep(7 * time.Second) // Wait for the plugin's lease to expire. It is not renewed to let the job finish.
-				job.runsIn(f.servedBy("owner-0", "svc.a"))
-				intruder.runsIn(0)
+				job.expectTerm(f.expectServedBy("owner-0", "svc.a"))
+				intruder.expectTerm(0)
 			})
 		})
 	}
@@ -171,7 +171,7 @@ func TestWithInvokeLastAReconnectingStandbyDoesNotTakeOver(t *testing.T) {
 			old := f.start(0, "v1")
 			job := f.start(1, "v2").runJob("svc.a", 0)
 			time.Sleep(2 * time.Second)
-			term := f.servedBy("v2", "svc.a", "svc.b")
+			term := f.expectServedBy("v2", "svc.a", "svc.b")
 
 			exited := f.c.Drain(0)
 			old.End()
@@ -180,36 +180,36 @@ func TestWithInvokeLastAReconnectingStandbyDoesNotTakeOver(t *testing.T) {
 			f.c.Start(0)
 			f.c.Settle()
 			time.Sleep(2 * time.Second)
-			job.runsIn(term)
+			job.expectTerm(term)
 
 			f.c.Kill(2)
 			time.Sleep(1500 * time.Millisecond)
 			f.start(0, "v1")
 			f.caller = f.c.Join(1)
 			time.Sleep(8 * time.Second)
-			job.runsIn(term)
-			f.servedBy("v2", "svc.a", "svc.b")
+			job.expectTerm(term)
+			f.expectServedBy("v2", "svc.a", "svc.b")
 
 			f.start(0, "v3")
 			time.Sleep(2 * time.Second)
-			f.servedBy("v3", "svc.a", "svc.b")
+			f.expectServedBy("v3", "svc.a", "svc.b")
 		})
 	})
 }
 
 func TestDrainedInstanceHandsOverEvenIfTheStandbyLacksAProcedure(t *testing.T) {
-	withFenced(t, "first", majorityOfThree+routertest.Service("svc", drainOf("green")), func(t *testing.T, f *fenced) {
+	withFenced(t, "first", majorityOfThree+routertest.Service("svc", zeroTrafficFor("green")), func(t *testing.T, f *fenced) {
 		old := f.start(0, "blue", "svc.a", "svc.b", "svc.obsolete", "svc.older").runJob("svc.a", time.Second)
 		next := f.start(1, "green", "svc.a", "svc.b", "svc.new").runJob("svc.a", 0)
 		time.Sleep(2 * time.Second)
-		f.servedBy("blue", "svc.a", "svc.obsolete")
+		f.expectServedBy("blue", "svc.a", "svc.obsolete")
 
-		stop := f.load()
-		f.declareInTurn(majorityOfThree+routertest.Service("svc", drainOf("blue")), 0, 1, 2)
+		stop := f.startLoad()
+		f.declareInTurn(majorityOfThree+routertest.Service("svc", zeroTrafficFor("blue")), 0, 1, 2)
 		time.Sleep(3 * time.Second)
 		stop()
-		next.runsIn(f.servedBy("green", "svc.a", "svc.b", "svc.new"))
-		old.wasNeverCutOff()
+		next.expectTerm(f.expectServedBy("green", "svc.a", "svc.b", "svc.new"))
+		old.expectLeaseNeverLost()
 		for replica := range 3 {
 			missing := f.state(replica).Missing
 			if !slices.Equal(missing, []string{"svc.obsolete", "svc.older"}) {
@@ -223,7 +223,7 @@ func TestServiceStateShowsThatTheOnlyInstanceIsDrained(t *testing.T) {
 	withFenced(t, "first", majorityOfThree+routertest.Service("svc", "hold: 1s"), func(t *testing.T, f *fenced) {
 		job := f.start(0, "a").runJob("svc.a", 0)
 		time.Sleep(2 * time.Second)
-		f.declareInTurn(majorityOfThree+routertest.Service("svc", "hold: 1s, "+drainOf("a")), 0, 1, 2)
+		f.declareInTurn(majorityOfThree+routertest.Service("svc", "hold: 1s, "+zeroTrafficFor("a")), 0, 1, 2)
 		time.Sleep(25 * time.Second)
 
 		// The instance may keep serving or stop, but the reported state must agree with the outcome of calls.
@@ -251,12 +251,12 @@ func TestCallsAreServedWhileRoutersDisagreeOnWhichInstanceIsDrained(t *testing.T
 			"the caller's router gets the edit first",
 		} {
 			t.Run(name, func(t *testing.T) {
-				withFenced(t, "first", cluster+routertest.Service("svc", drainOf("green")), func(t *testing.T, f *fenced) {
+				withFenced(t, "first", cluster+routertest.Service("svc", zeroTrafficFor("green")), func(t *testing.T, f *fenced) {
 					f.start(0, "blue").runJob("svc.a", 0)
 					job := f.start(1, "green").runJob("svc.a", 0)
 					time.Sleep(2 * time.Second)
-					stop := f.load()
-					switched := cluster + routertest.Service("svc", drainOf("blue"))
+					stop := f.startLoad()
+					switched := cluster + routertest.Service("svc", zeroTrafficFor("blue"))
 					f.declareInTurn(switched, first)
 					time.Sleep(14 * time.Second)
 					f.declareInTurn(switched, first+1, first+2)
@@ -265,7 +265,7 @@ func TestCallsAreServedWhileRoutersDisagreeOnWhichInstanceIsDrained(t *testing.T
 					if longest > time.Second {
 						t.Errorf("a call waited %v, want at most 1 s", longest)
 					}
-					job.runsIn(f.servedBy("green", "svc.a", "svc.b"))
+					job.expectTerm(f.expectServedBy("green", "svc.a", "svc.b"))
 				})
 			})
 		}
@@ -277,8 +277,8 @@ func TestCallsAreServedWhileRoutersDisagreeOnWhichInstanceIsDrained(t *testing.T
 func TestSuccessorNeedNotHaveAnOptionalProcedure(t *testing.T) {
 	t.Parallel()
 	const (
-		required = belowSvc + ", {uri: svc.obsolete}"
-		optional = belowSvc + ", {uri: svc.obsolete, optional: true}"
+		required = svcPrefixEntry + ", {uri: svc.obsolete}"
+		optional = svcPrefixEntry + ", {uri: svc.obsolete, optional: true}"
 	)
 	for name, fields := range map[string]string{
 		"it takes over by switchover":  "invoke: first",
@@ -295,14 +295,14 @@ func TestSuccessorNeedNotHaveAnOptionalProcedure(t *testing.T) {
 				if wamptest.URI(err) != wamp.ErrNoAvailableCallee {
 					t.Errorf("a switchover to an instance that lacks a required procedure: got error %v, want %v", err, wamp.ErrNoAvailableCallee)
 				}
-				f.servedBy("old", "svc.a", "svc.obsolete")
+				f.expectServedBy("old", "svc.a", "svc.obsolete")
 
 				f.declareInTurn(majorityOfThree+serviceWith("svc", optional, fields), 0, 1, 2)
 				if name == "it takes over by switchover" {
 					f.switchOver("svc.a")
 				}
 				time.Sleep(10 * time.Second) // the old instance has more procedures, and must not take over again
-				job.runsIn(f.servedBy("new", "svc.a", "svc.b"))
+				job.expectTerm(f.expectServedBy("new", "svc.a", "svc.b"))
 			})
 		})
 	}
@@ -316,14 +316,14 @@ func TestInstanceChosenBySwitchoverIsReplacedWhenAnEditAddsProceduresItLacks(t *
 		f.start(1, "partial", "svc.a")
 		time.Sleep(2 * time.Second)
 		f.switchOver("svc.a")
-		f.servedBy("partial", "svc.a")
-		f.declareInTurn(majorityOfThree+serviceOf("svc", belowSvc), 0, 1, 2)
+		f.expectServedBy("partial", "svc.a")
+		f.declareInTurn(majorityOfThree+serviceOf("svc", svcPrefixEntry), 0, 1, 2)
 		time.Sleep(6 * time.Second)
-		f.servedBy("complete", "svc.a", "svc.b")
+		f.expectServedBy("complete", "svc.a", "svc.b")
 
 		_, err := f.caller.CallWith(switchoverURI, []any{"svc.a"}, map[string]any{"force": true})
 		must.Succeed(f.t, err)
 		time.Sleep(10 * time.Second)
-		f.servedBy("partial", "svc.a")
+		f.expectServedBy("partial", "svc.a")
 	})
 }

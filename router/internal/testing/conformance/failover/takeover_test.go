@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func force(invoke string) map[string]any {
+func forceReregisterOptions(invoke string) map[string]any {
 	return map[string]any{"invoke": invoke, "force_reregister": true}
 }
 
@@ -43,7 +43,7 @@ func TestForceReregisterTakesAProcedureFromItsPreviousCallee(t *testing.T) {
 						t.Fatal(err)
 					}
 					next, after, _ := suite.Answering(t, dev, at+1)
-					if err := after(uri, force(invoke)); err != nil {
+					if err := after(uri, forceReregisterOptions(invoke)); err != nil {
 						t.Fatal(err)
 					}
 					if d := wamptest.Details(revoked.Next(t)); d["reason"] != wamp.ErrProcedureAlreadyExists {
@@ -54,7 +54,7 @@ func TestForceReregisterTakesAProcedureFromItsPreviousCallee(t *testing.T) {
 							t.Errorf("the call went to %v, want the new callee %d", got, next.ID)
 						}
 					}
-					if err := after(uri, force(invoke)); err != nil { // The callee replaces its own registration.
+					if err := after(uri, forceReregisterOptions(invoke)); err != nil { // The callee replaces its own registration.
 						t.Error(err)
 					}
 					if got := callees(t, caller, uri); !slices.Equal(got, suite.IDs(next.ID)) {
@@ -81,10 +81,10 @@ func TestForceReregisterChangesThePolicyOnlyOfAnUndeclaredProcedure(t *testing.T
 			t.Fatal(err)
 		}
 	}
-	if err := after(free, force("single")); err != nil {
+	if err := after(free, forceReregisterOptions("single")); err != nil {
 		t.Error(err)
 	}
-	if err := after(declared, force("single")); wamptest.URI(err) != wamp.ErrInvocationPolicyMismatch {
+	if err := after(declared, forceReregisterOptions("single")); wamptest.URI(err) != wamp.ErrInvocationPolicyMismatch {
 		t.Errorf("REGISTER with another policy than the declared one: got error %v, want %v", err, wamp.ErrInvocationPolicyMismatch)
 	}
 	if got := callees(t, next, free); !slices.Equal(got, suite.IDs(next.ID)) {
@@ -109,7 +109,7 @@ spec:
 `).Router}}
 	_, register, _ := suite.Answering(t, dev, 0)
 	uri := suite.FreshURI()
-	if err := register(uri, force("single")); wamptest.URI(err) != wamp.ErrNotAuthorized {
+	if err := register(uri, forceReregisterOptions("single")); wamptest.URI(err) != wamp.ErrNotAuthorized {
 		t.Errorf("force_reregister of a role that may not remove callees: got error %v, want %v", err, wamp.ErrNotAuthorized)
 	}
 	if err := register(uri, map[string]any{"force_reregister": "yes"}); wamptest.URI(err) != wamp.ErrInvalidArgument {
@@ -134,7 +134,7 @@ func TestConcurrentForceReregistersLeaveOneCallee(t *testing.T) {
 					_, register, revoked := suite.Answering(t, dev, i)
 					lost = append(lost, revoked)
 					all.Go(func() {
-						if err := register(uri, force(invoke)); err != nil {
+						if err := register(uri, forceReregisterOptions(invoke)); err != nil {
 							t.Errorf("force_reregister of client %d failed: %v", i, err)
 						}
 					})

@@ -58,9 +58,7 @@ func (d *delivery) queueUntilSubscribed(s *subscription) bool {
 	if d.clone == nil {
 		d.clone = cloneEvent(d.event)
 		if d.positionAfter != nil { // such a delivery reaches only resumable subscriptions
-			d.clone.Details = extendDict(d.event.Details, cmp.Or(d.event.Details.Format, wamp.CBOR), nil, func(w *wamp.DictWriter) {
-				w.Str(cursor.Key, d.positionAfter.String())
-			})
+			d.clone = withPosition(d.clone, *d.positionAfter)
 		}
 	}
 	if !s.queueEvent(d.clone) {
@@ -68,6 +66,32 @@ func (d *delivery) queueUntilSubscribed(s *subscription) bool {
 		return false
 	}
 	return true
+}
+
+// withPosition returns a shallow copy of e whose details include a position in the event history.
+func withPosition(e *cluster.Event, position cursor.Position) *cluster.Event {
+	extended := *e
+	extended.Details = extendDict(e.Details, cmp.Or(e.Details.Format, wamp.CBOR), nil, func(w *wamp.DictWriter) {
+		w.Str(cursor.Key, position.String())
+	})
+	return &extended
+}
+
+// addPositionsToQueue adds their positions to the history events that s has queued before it became resumable. position precedes
+// them all. Called with sequencer.mu and s.mu held.
+func (b *Broker) addPositionsToQueue(s *subscription, position cursor.Position) {
+	for _, e := range s.takeQueuedEvents() {
+		if b.sequencer.findPending(e) != nil {
+			continue // s gets the event when the sequencer accepts it
+		}
+		if sequenceOf(e) != 0 {
+			position = position.With(e.Origin, sequenceOf(e))
+			e = withPosition(e, position)
+		}
+		if !s.queueEvent(e) {
+			b.recordInitialEventLoss(s, e, errQueueFullBeforeSubscribed)
+		}
+	}
 }
 
 // queueEvent adds e to the queue that waits for SUBSCRIBED, and reports whether there was room. Called with s.mu held.

@@ -42,15 +42,16 @@ func (b *Broker) makeResumable(s *subscription, r *subscribeRequest) {
 		return
 	}
 	b.sequencer.hadResumable = true
-	// A subscription that was started in advance has queued events of the history without their positions. Each of them
-	// precedes the subscription's first position, or is sent again with its own.
-	s.dropQueuedEvents(func(e *cluster.Event) bool { return sequenceOf(e) != 0 })
 	if r.resumeAfter == nil {
 		s.resumeState = &resumeState{position: b.currentPosition(), live: true}
+		if s.preparedAt != nil {
+			b.addPositionsToQueue(s, *s.preparedAt)
+		}
 		return
 	}
 	covered := h.covers(s.match, s.uri)
 	s.resumeState = &resumeState{position: *r.resumeAfter, missedEvents: r.resumeAfter.Issuer != 0 && !covered, coveredByOneRule: covered}
+	s.dropQueuedEvents(func(e *cluster.Event) bool { return sequenceOf(e) != 0 })
 	missing := dropped.Union(b.sequencer.lostUpTo)
 	r.inHistory = func(e *cluster.Event) bool {
 		origin, sequenced := e.Options.Uint(originOption)

@@ -116,13 +116,15 @@ func TestEventsThatWaitForSubscribedHaveTheirPositions(t *testing.T) {
 		job := &reader{joined: join(b.t, b.Broker, wamp.JSON), t: b.t}
 		m := &wamp.Message{Type: wamp.Subscribe, Request: 1, URI: "h.t", Dict: wamp.MustDict(wamp.JSON, map[string]any{cursor.Key: ""})}
 		job.PrepareSubscribe(m)
-		a.emit(1) // precedes the subscription, because its SUBSCRIBE is not handled yet
+		a.emit(1)
+		delayed := a.accept("h.t", 2)
+		a.emit(3) // waits at b for the delayed event
 		job.Subscribe(m)
-		a.emit(2)
-		b.emit(3)
+		b.Event(delayed)
+		b.emit(4)
 		b.mesh.confirm()
-		job.want("2 3")
-		for i, rest := range []string{"3", ""} {
+		job.want("1 2 3 4")
+		for i, rest := range []string{"2 3 4", "3 4", "4", ""} {
 			if job.positions[i] == "" {
 				b.t.Fatalf("the positions are %q, want one with each event", job.positions)
 			}

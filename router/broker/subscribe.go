@@ -44,6 +44,9 @@ type subscription struct {
 	// A usual delivery reads only the fields above, which fit into one cache line.
 	pendingRequests []subscribeRequest // SUBSCRIBE requests that have no SUBSCRIBED yet
 	queuedEvents    eventsBeforeSubscribed
+	// preparedAt is the history position at which PrepareSubscribe started the subscription. It is nil unless that SUBSCRIBE
+	// asks for positions. Only the connection's reader goroutine uses it.
+	preparedAt *cursor.Position
 
 	uri   string
 	match wamp.Match
@@ -345,10 +348,19 @@ func (c *Client) PrepareSubscribe(m *wamp.Message) {
 	if d.Ask != nil || !d.Allows(auth.Subscribe) {
 		return
 	}
+	var position *cursor.Position
+	if o.resumable {
+		c.broker.sequencer.mu.Lock()
+		position = new(c.broker.currentPosition())
+		c.broker.sequencer.mu.Unlock()
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.subscriptions[topicName{o.match, m.URI}] == nil {
-		_, _ = c.begin(m.URI, o.match, nil)
+	if c.subscriptions[topicName{o.match, m.URI}] != nil {
+		return
+	}
+	if s, err := c.begin(m.URI, o.match, nil); err == nil {
+		s.preparedAt = position
 	}
 }
 

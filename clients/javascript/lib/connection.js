@@ -160,8 +160,6 @@ class Connection {
         this.#connectTimeout = this.#firstTimeout;
         this.#timeoutFactor = 1;
         this.#rotation.restart(session.address);
-        const { delay } = this.#rotation;
-        if (delay > 0 && !successor) await waitAny([this.#leaving], delay);
       } else {
         await waitAny([this.#leaving], this.#rotation.fail());
       }
@@ -182,7 +180,8 @@ class Connection {
 
   /**
    * Makes one attempt at the next address, and returns the session if it has joined.
-   * @param {Session} [predecessor] the session to replace in a move. It still works, so a failure is not reported
+   * @param {Session} [predecessor] the session to replace in a move. It still works, so a failure is not reported, and
+   *   Retry-After is ignored
    */
   async #join(predecessor) {
     const address = this.#rotation.next();
@@ -203,7 +202,7 @@ class Connection {
     this.#track(session);
     const connecting = await this.#awaitWelcome(session);
     if (session.ended.isSet) {
-      this.#rotation.postpone(address, session.dialFailure?.retryAfter);
+      if (!predecessor) this.#rotation.postpone(address, session.dialFailure?.retryAfter);
       report(session.cause, session.joined.isSet ? undefined : session.aborted);
       return undefined;
     }
@@ -291,7 +290,7 @@ class Connection {
     this.#rotation.restart(session.address);
     let successor = await this.#join(session);
     while (!successor) {
-      await waitAny([session.ended, this.#leaving], this.#rotation.fail());
+      await waitAny([session.ended, this.#leaving], this.#rotation.fail(true));
       if (!mayMove()) return undefined;
       successor = await this.#join(session);
     }

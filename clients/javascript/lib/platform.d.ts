@@ -20,7 +20,7 @@ export interface Login {
 
 /** What a failed attempt to connect means for the next one. */
 export interface DialFailure {
-  /** The platform has abandoned one of the host's IP addresses, because its answer took too long. */
+  /** The platform has abandoned one of the host's IP addresses, and the link may be too slow for its timeout. */
   timedOut?: boolean;
   /** The header Retry-After of a refused handshake. */
   retryAfter?: string;

@@ -27,11 +27,7 @@ class AddressRotation {
     this.#maxBackoff = maxBackoff;
   }
 
-  /** The milliseconds until Retry-After allows an attempt at any address. */
-  get delay() {
-    return Math.max(0, this.#firstAllowedAt - performance.now());
-  }
-
+  /** When Retry-After allows an attempt at any of the addresses. */
   get #firstAllowedAt() {
     return Math.min(...this.#addresses.map((address) => this.#delayedUntil.get(address) ?? 0));
   }
@@ -53,11 +49,14 @@ class AddressRotation {
     return /** @type {string} */ (this.#untried.shift());
   }
 
-  /** Records that an attempt has failed, and returns the milliseconds to wait. */
-  fail() {
+  /**
+   * Records that an attempt has failed, and returns the milliseconds to wait.
+   * @param {boolean} urgent the client is moving away from a stopping router, so maxBackoff does not apply
+   */
+  fail(urgent = false) {
     const now = performance.now();
     const roundEnded = !this.#untried.some((address) => this.#isAllowed(address, now));
-    if (this.#maxBackoff === undefined) {
+    if (this.#maxBackoff === undefined || urgent) {
       const pause = this.#backoff * Math.random();
       if (roundEnded) this.#backoff = Math.min(2 * this.#backoff, DEFAULT_MAX_BACKOFF);
       return pause;
@@ -66,7 +65,7 @@ class AddressRotation {
     // attempt, however many addresses there are.
     const backoff = Math.min(this.#backoff, this.#maxBackoff);
     if (roundEnded || this.#backoff > FIRST_BACKOFF) this.#backoff = 2 * backoff;
-    return Math.max(backoff * (1 - Math.random() / 2), this.delay);
+    return Math.max(backoff * (1 - Math.random() / 2), this.#firstAllowedAt - now);
   }
 
   /**

@@ -84,7 +84,7 @@ class NodeSocket {
       if (data.toString() === READ_PING) this.#onCaughtUp();
     });
     this.#socket.on('error', (error) => {
-      const failure = { timedOut: hasAbandonedIp(error), retryAfter: this.#retryAfter ?? tunnel?.retryAfter };
+      const failure = { timedOut: suggestsSlowLink(error), retryAfter: this.#retryAfter ?? tunnel?.retryAfter };
       listener.onClose(describeFailure(error, Boolean(tls) && !this.#stream), failure);
     });
     this.#socket.on('close', (code, reason) => listener.onClose(`the connection was closed (${`${code} ${reason}`.trim()})`));
@@ -153,12 +153,14 @@ function ipTimeout(timeoutFactor) {
 }
 
 /**
- * Reports whether Node.js has abandoned an IP address of the router or of the proxy.
+ * Reports whether Node.js has abandoned an IP address of the router or of the proxy, and no other address has answered. A refusal in time
+ * shows that the link is fast, and that the abandoned address is dead.
  * @param {Error} error
  */
-function hasAbandonedIp(error) {
+function suggestsSlowLink(error) {
   const original = error.cause ?? error;
-  return original instanceof AggregateError && original.errors.some((each) => each.code === 'ETIMEDOUT');
+  const codes = original instanceof AggregateError ? original.errors.map((each) => each.code) : [];
+  return codes.includes('ETIMEDOUT') && !codes.includes('ECONNREFUSED');
 }
 
 /**

@@ -47,6 +47,8 @@ class Subscription {
   #dropped = 0;
   #delivering = false;
   #closed = false;
+  /** Set by close, and cleared once a later event has been logged as dropped. */
+  #reportsNextDrop = false;
 
   /**
    * @param {SubscriptionDeclaration} declaration
@@ -70,6 +72,7 @@ class Subscription {
     const waiting = this.#queue.length;
     if (waiting > 0) this.#owner.logger.warn(`dropped ${waiting + this.#dropped} events of ${declaration.uri}: the service is stopping`);
     else declaration.position = this.position;
+    this.#reportsNextDrop = true;
     this.end();
   }
 
@@ -85,8 +88,14 @@ class Subscription {
    * @param {any[] | undefined} message the decoded EVENT, if no other handler shares it
    */
   receive(details, data, message) {
-    if (this.#closed) return;
     const notice = details._notice;
+    if (this.#closed) {
+      if (this.#reportsNextDrop && notice === undefined) {
+        this.#reportsNextDrop = false;
+        this.#owner.logger.warn(`dropping events of ${this.declaration.uri}: the service is stopping`);
+      }
+      return;
+    }
     if (notice === 'gap' && details._lost) this.declaration.onLoss?.();
     if (this.position !== undefined) this.position = details._position ?? this.position;
     if (notice === undefined && (this.#dropped > 0 || this.#queue.full)) this.#drop();

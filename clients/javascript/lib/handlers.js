@@ -37,6 +37,8 @@ class Handlers {
   #subscriptions = new Map();
   /** Whether the procedures and topics are being served: true from begin() until close(). */
   #serving = false;
+  /** Whether close() has been called. */
+  #closed = false;
   /** Set when a topic may need a SUBSCRIBE. */
   #changed = new Flag();
   /**
@@ -72,6 +74,7 @@ class Handlers {
    */
   async close(session) {
     this.#serving = false;
+    this.#closed = true;
     for (const { subscription } of this.#subscriptions.values()) subscription.close();
     if (!session) return;
     await Promise.all([...[...this.procedures.values()].map((procedure) => procedure.close(session)), this.registrations?.close()]);
@@ -88,6 +91,7 @@ class Handlers {
 
   /** @param {SubscriptionDeclaration} declaration */
   subscribe(declaration) {
+    if (this.#closed && this.#run.active) this.#run.logger.warn(`not subscribing to ${declaration.uri}: the service is stopping`);
     if (!this.#serving) return;
     const topic = this.#topic(declaration);
     const subscription = new Subscription(declaration, this.#run);

@@ -69,6 +69,11 @@ class Registrations {
     void waitAny([session.retired]).then(() => this.#forgetAll());
   }
 
+  /** The number of URIs that are registered or have a request under way. */
+  get size() {
+    return this.#entries.size;
+  }
+
   /**
    * Reports whether the session has a procedure. It throws the router's refusal.
    * @param {RegistrationDeclaration} declaration
@@ -148,12 +153,14 @@ class Registrations {
    */
   #attach(entry, id) {
     const { declaration } = entry;
-    const procedure = new Procedure(declaration, this.#run);
+    /** It is created at the first call, which many of thousands of procedures never get. @type {Procedure | undefined} */
+    let procedure;
     entry.id = id;
     entry.refusal = undefined;
     declaration.loggedRefusal = undefined;
     this.#session.callees.set(id, (message) => {
       if (message[3]._term) this.#run.warnings.inOptions(declaration.uri, ELECTED);
+      procedure ??= new Procedure(declaration, this.#run);
       procedure.begin(this.#session, message);
     });
     this.#session.onRevoked.set(id, () => this.#onRevoked(entry));

@@ -106,7 +106,7 @@ class Run {
   get current() {
     const earlier = this.#previous?.current;
     if (!earlier || earlier.#closed.isSet) return this;
-    const hasProcedures = earlier.#served.procedures.size + this.#declared.registrations.size > 0;
+    const hasProcedures = earlier.#served.procedures.size > 0 || earlier.#served.registrations?.size;
     return hasProcedures || earlier.handlers.busy ? earlier : this;
   }
 
@@ -300,7 +300,7 @@ class Run {
     if (this.handlers.busy) return `the handlers of ${this.handlers.uris.join(', ')}`;
     if (!this.#closed.isSet) return this.connection.session?.invocations.size ? 'the handlers registered through service.session' : '';
     const { uris } = this.deadlines;
-    return uris.length > 0 ? `the program's own calls and streams of ${uris.join(', ')}` : "the program's own publications and calls";
+    return uris.length > 0 ? `the program's own calls and streams: ${uris.join(', ')}` : "the program's own publications and calls";
   }
 
   /** Asks the router for a handover, and waits until a standby is active. Without a standby, the router answers at once. */

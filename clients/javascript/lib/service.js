@@ -151,6 +151,7 @@ class Service {
     const key = this.#unusedKey(uri, options.match ?? 'exact');
     const declaration = new RegistrationDeclaration(key, uri, handler, options, hooks);
     registrations.set(key, declaration);
+    if (this.#run.active && this.#run.stopping.isSet) this.#settings.logger.warn(`not registering ${uri}: the service is stopping`);
     this.#run.updateRegistration(key);
     return {
       ready: () => declaration.ready(() => this.#run),

@@ -1,20 +1,8 @@
 // Tests the exit status and the log of scripts whose main function fails after the service has stopped.
 'use strict';
 const assert = require('node:assert/strict');
-const { execFile } = require('node:child_process');
 const { test } = require('node:test');
-const { CALL, ERROR, GOODBYE, setUp } = require('./router');
-
-/** Runs code in a child process in which the variable service is defined. */
-function runCode(address, code) {
-  const script = `
-    const { setTimeout: sleep } = require('node:timers/promises');
-    const service = new (require('..').Service)({ address: '${address}', redialAfter: 60_000 });
-    ${code}`;
-  return new Promise((resolve) => {
-    execFile(process.execPath, ['-e', script], { cwd: __dirname }, (error, _, log) => resolve({ status: error ? error.code : 0, log }));
-  });
-}
+const { CALL, ERROR, GOODBYE, runCode, setUp } = require('./router');
 
 /** Runs a script whose main does some work, and then stops the service and closes something else. */
 function runScript(address, work, cleanup = 'await sleep(20)') {

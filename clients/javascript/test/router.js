@@ -1,6 +1,7 @@
 // A fake router whose messages each test scripts. test/contract tests the package against real routers.
 'use strict';
 const assert = require('node:assert/strict');
+const { execFile } = require('node:child_process');
 const { on, once } = require('node:events');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { WebSocketServer } = require('ws');
@@ -112,4 +113,17 @@ async function setUp(t, options) {
   return { service, address, log, join, accept, welcome };
 }
 
-module.exports = { ...TYPES, Peer, setUp, until };
+/** Runs code in a child process in which the variable service is defined. */
+function runCode(address, code) {
+  const script = `
+    const { setTimeout: sleep } = require('node:timers/promises');
+    const service = new (require('..').Service)({ address: '${address}', redialAfter: 60_000 });
+    ${code}`;
+  return new Promise((resolve) => {
+    execFile(process.execPath, ['-e', script], { cwd: __dirname }, (error, _, log) => {
+      resolve({ status: error ? (error.signal ?? error.code) : 0, log });
+    });
+  });
+}
+
+module.exports = { ...TYPES, Peer, runCode, setUp, until };

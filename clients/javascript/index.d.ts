@@ -341,6 +341,16 @@ type SignatureOf<Api, Name> = string extends keyof Api ? (...args: any[]) => any
 type ArgsSchema<Signature> = Schema<Readonly<ArgsOf<Signature>>> | undefined;
 /** The arguments that a handler gets. Only a schema can turn a string back into a Date. */
 type HandlerArgs<Signature, Check> = Extract<undefined extends Check ? Received<ArgsOf<Signature>> : ArgsOf<Signature>, any[]>;
+// The compiler cannot infer Api from a subclass of Service<Api>, so register reads it from a tag in the options of procedure. A new member
+// of Service would change `keyof Service`, and break test fakes.
+declare const API: unique symbol;
+interface ApiTag<Api> {
+  readonly [API]?: Api;
+}
+/** A Service<Api>, or an instance of a subclass. */
+type AnyService<Api> = Pick<Service, 'instance' | 'stopping'> & {
+  procedure(uri: never, handler: never, options?: { match?: Match } & ApiTag<Api>): unknown; // match makes an untagged override fit too
+};
 type Json = string | number | boolean | null | undefined | void | readonly Json[] | { readonly [key: string]: Json };
 
 /** The type of a value after its transfer as JSON. A Date, for example, becomes a string. */
@@ -466,7 +476,7 @@ export class Service<out Api = any> {
     uri: Name,
     handler: Handler<HandlerArgs<SignatureOf<Api, Name>, Check>, Keywords, AnswerOf<ReturnOf<SignatureOf<Api, Name>>>, Required<Invocation>>
       & Function,
-    options?: Omit<ProcedureOptions<any, Keywords>, 'args'> & { args?: Check },
+    options?: Omit<ProcedureOptions<any, Keywords>, 'args'> & { args?: Check } & ApiTag<Api>,
   ): void;
   /**
    * Subscribes a handler in each session, until the returned function is called. The handler gets one event at a time.
@@ -547,26 +557,26 @@ export function run(services: Pick<Service, 'start' | 'stop'>[], main?: () => un
 // register, callAll and identityOf are functions, because a new method would break test fakes of Service, and subclasses that use its name.
 
 /**
- * Registers a handler in each session, until you unregister it. It works before and after the start, for procedures that come
- * and go. The arguments are those of `Service.procedure`, and hooks apply. It throws if an argument is bad, or if the Service
- * has a handler for the URI.
+ * Registers a handler in each session of a Service, until you unregister it. It works before and after the start, for
+ * procedures that come and go. The other arguments are those of `Service.procedure`, and hooks apply. It throws if an argument
+ * is bad, or if the Service has a handler for the URI.
  *
  * `Service.ready`, `describe` and jobs ignore such a procedure. Choose a URI that no WampService selects: there, a procedure
  * that only a standby has moves the whole service.
  */
 export function register<Args extends any[] = any, Keywords = Kwargs, Api = any>(
-  service: Service<Api>,
+  service: AnyService<Api>,
   uri: AnyUri<Api>,
   handler: Handler<Args, Keywords, unknown, Required<Invocation>>,
   options?: ProcedureOptions<Args, Keywords>,
 ): Registration;
 export function register<
-  Api,
-  Name extends keyof Api & string,
+  Api = any,
+  Name extends keyof Api & string = keyof Api & string,
   Keywords = Kwargs,
   Check extends ArgsSchema<SignatureOf<Api, Name>> = ArgsSchema<SignatureOf<Api, Name>>,
 >(
-  service: Service<Api>,
+  service: AnyService<Api>,
   uri: Name,
   handler: Handler<HandlerArgs<SignatureOf<Api, Name>, Check>, Keywords, AnswerOf<ReturnOf<SignatureOf<Api, Name>>>, Required<Invocation>>,
   options?: Omit<ProcedureOptions<any, Keywords>, 'args'> & { args?: Check },

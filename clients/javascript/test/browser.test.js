@@ -8,7 +8,7 @@ const { runInNewContext } = require('node:vm');
 const { buildSync } = require('esbuild');
 const { WebSocket, WebSocketServer } = require('ws');
 const {
-  AUTHENTICATE, CALL, CANCEL, CHALLENGE, ERROR, HELLO, INTERRUPT, INVOCATION, Peer, RESULT, UNSUBSCRIBE, WELCOME, YIELD, until,
+  AUTHENTICATE, CALL, CANCEL, CHALLENGE, ERROR, HELLO, INTERRUPT, INVOCATION, Peer, RESULT, UNREGISTER, UNSUBSCRIBE, WELCOME, YIELD, until,
 } = require('./router');
 
 const { outputFiles: [bundle] } = buildSync({
@@ -30,7 +30,7 @@ async function setUp(t, options, globals = {}, declare = () => {}) {
   const connections = on(server, 'connection');
   server.on('connection', (socket) => (socket.peer = new Peer(socket)));
   const clock = { now: () => 0 };
-  const { Service } = runInNewContext(`${bundle.text}; exported`, {
+  const { Service, register } = runInNewContext(`${bundle.text}; exported`, {
     AbortController, MessageChannel, TextEncoder, URL, atob, btoa, clearInterval, clearTimeout, performance, setInterval, setTimeout,
     WebSocket: PageWebSocket,
     Date: clock,
@@ -57,7 +57,7 @@ async function setUp(t, options, globals = {}, declare = () => {}) {
     peer.send(WELCOME, 1, { roles: { dealer: {}, broker: {} } });
     return peer;
   }
-  return { service, clock, logIn };
+  return { service, register, clock, logIn };
 }
 
 test('a page probes a silent router, leaves it, and logs in with a new token', async (t) => {
@@ -144,4 +144,17 @@ test('events, streams and signals work with the globals of React Native', async 
 test('without the global crypto, a call fails and recommends a polyfill', async (t) => {
   const { service } = await setUp(t, {}, { crypto: undefined });
   await assert.rejects(service.call('com.p'), /crypto.getRandomValues is missing.*polyfill/);
+});
+
+test('a page adds and removes a procedure while it is connected', async (t) => {
+  const { service, register, logIn } = await setUp(t, { maxBackoff: 30_000 }, { Date });
+  const peer = await logIn('token-1');
+  await service.ready();
+  const registration = register(service, 'com.page.title', () => 'Shop');
+  await peer.acceptRegistration(7);
+  await registration.ready();
+  peer.send(INVOCATION, 1, 7, {});
+  assert.deepEqual((await peer.expect(YIELD))[3], ['Shop']);
+  registration.unregister();
+  assert.equal((await peer.expect(UNREGISTER))[2], 7);
 });

@@ -9,6 +9,13 @@ export class Gateway extends Service {
   }
 }
 
+// A test fake has each member of Service in 0.14.0, and no other.
+type Members =
+  | 'instance' | 'term' | 'session' | 'stopping' | 'state' | 'refusal' | 'onState' | 'onSession' | 'use' | 'procedure' | 'subscribe'
+  | 'events' | 'describe' | 'job' | 'call' | 'stream' | 'publish' | 'run' | 'start' | 'ready' | 'stop';
+declare const fake: Pick<Service, Members> & { register(device: number): string };
+export const faked: Service = fake;
+
 const publication: PublishOptions = { custom: { _request_id: 'r1' } };
 export const published = new Gateway().publish('com.example.news', ['text'], publication);
 export const delivery: DeliverOptions = { custom: publication.custom };

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"context"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
@@ -122,14 +121,4 @@ func (s *session) callMoveStep(procedure string) error {
 		answer.free()
 	}
 	return err
-}
-
-// whileCurrent returns a context that also ends when requests no longer go to this session.
-func (s *session) whileCurrent(parent context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(parent)
-	stop := context.AfterFunc(s.ctx, cancel)
-	return ctx, func() {
-		stop()
-		cancel()
-	}
 }

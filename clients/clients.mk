@@ -42,6 +42,17 @@ soak: chromium
 bench-clients:
 	@$(MAKE) --no-print-directory test-contract PKG=./test/contract RUN=TestCost TESTFLAGS='-v -cost'
 
+# Check that 5,000 procedures that a program adds cost at most 12 times the CPU time of 500, and that removed ones leave no memory.
+.PHONY: bench-register
+bench-register: clients-tools tested-programs
+	go test $(CONFORMANCE)/goclient -run '^$$' -bench Register -benchtime 1x
+	node clients/javascript/test/register.bench.js
+	@bin/wamp-router dev --replicas 1 --listen 127.0.0.1:$(BENCH_PORT) >/dev/null 2>&1 & trap "kill $$!" EXIT; \
+		cd clients/python && WAMP_ADDRESS=ws://127.0.0.1:$(BENCH_PORT)/ws $(CLIENTS_ENV)/bin/python -B -m tests.bench_registrations
+
+# The port of the router that bench-register starts.
+BENCH_PORT ?= 18080
+
 .PHONY: test-clients
 test-clients: clients-tools ## Run the unit tests of the Python and JavaScript packages; with LEVEL=long on more Pythons. Needs npm, and micromamba or conda
 	cd clients/python && '$(OLDEST_PYTHON)' -B -m unittest

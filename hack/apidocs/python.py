@@ -80,7 +80,8 @@ def signature(start: str, function: griffe.Function, end: str = "") -> str:
 
 
 def describe_function(function: griffe.Function) -> Iterator[str]:
-    decorators = "".join(f"@{decorator.value}\n" for decorator in function.decorators)
+    # The package's own decorator fallback does not change how a program calls a method.
+    decorators = "".join(f"@{each.value}\n" for each in function.decorators if str(each.value) != "fallback")
     keyword = "async def" if "async" in function.labels else "def"
     yield signature(f"{decorators}{keyword} {function.name}", function, f" -> {function.returns}")
     yield from prose(function)

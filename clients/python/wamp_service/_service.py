@@ -16,6 +16,7 @@ from ._calls import DEFAULT_TIMEOUT, Call
 from ._description import describe
 from ._errors import CallError, is_connection_error
 from ._events import Event, SubscriptionDeclaration
+from ._fallback import fallback
 from ._headers import HeadersFunction
 from ._jobs import Lease
 from ._lifecycle import Lifecycle
@@ -72,7 +73,7 @@ class Registration:
         self._declaration = declaration
 
     async def ready(self) -> None:
-        """Waits until a router has accepted the procedure, without a limit while the started Service has no session.
+        """Waits until a router has accepted the procedure, without a limit while the Service has no session.
 
         It raises `CallError` if the router refuses the procedure. The Service then asks again each second, until you
         unregister. After `unregister` or a stop, the error is `wamp.error.canceled`. In a thread, use
@@ -251,6 +252,7 @@ class Service:
 
         return declare
 
+    @fallback
     def register(
         self,
         uri: str,
@@ -297,7 +299,8 @@ class Service:
             resume: Also delivers the events of the topic's history that were missed during a reconnect. Pass a saved
                 `Event.position` instead of `True` to begin there.
             on_gap: Called if events may be missing. It needs `resume`.
-            retained: First delivers the retained events, in each session.
+            retained: First delivers the retained events, in each session. With a position, routers omit those that the
+                history covers, also for a new process with a saved position.
             on_refused: Gets the error when a router begins to refuse the subscription. The Service keeps trying, and
                 `ready` keeps waiting, until you unsubscribe.
         """

@@ -83,3 +83,12 @@ func TestSubclassKeepsItsOwnUse(t *testing.T) {
 		})
 	}
 }
+
+func TestMixinAfterServiceKeepsItsOwnRegister(t *testing.T) {
+	compare(t, scenario{release: "0.14.0", long: true, outcome: "[pong]", run: func(f *fixture) string {
+		f.start("mixin.py", "app").awaitReady()
+		result, err := f.join("caller").Call(f.ctx, "com.ping")
+		must.Succeed(f.t, err)
+		return fmt.Sprint(result.Args())
+	}})
+}

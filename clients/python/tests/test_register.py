@@ -91,9 +91,25 @@ class RegisterTest(RouterTest):
         with self.assertRaisesRegex(TypeError, "not a function"):
             self.service.register("com.d", None)  # type: ignore[arg-type]
 
-    async def test_ready_needs_a_started_service(self) -> None:
-        with self.assertRaisesRegex(RuntimeError, "not started"):
-            await self.service.register("com.d", print).ready()
+    async def test_ready_waits_for_the_start(self) -> None:
+        waiting = asyncio.create_task(self.service.register("com.d", print).ready())
+        await asyncio.sleep(0)
+        await self.connect()
+        self.assertFalse(waiting.done())
+        await self.peer.accept_registration()
+        await soon(waiting)
+
+    async def test_unregister_and_stop_end_a_wait_for_the_start(self) -> None:
+        removed = self.service.register("com.removed", print)
+        first = asyncio.create_task(removed.ready())
+        second = asyncio.create_task(self.service.register("com.kept", print).ready())
+        await asyncio.sleep(0)
+        removed.unregister()
+        with self.assertRaisesRegex(CallError, "canceled.*was unregistered"):
+            await soon(first)
+        await self.service.stop()
+        with self.assertRaisesRegex(CallError, "canceled.*has stopped"):
+            await soon(second)
 
     async def test_new_session_registers_the_remaining_procedures_before_on_session(self) -> None:
         @self.service.on_session

@@ -131,30 +131,55 @@ class SubscribeOrderTest(RouterTest):
 
     async def test_leaving_and_returning_within_a_round_trip_loses_no_event(self) -> None:
         async def program() -> None:
-            self.subscribe().unsubscribe()
+            left.unsubscribe()
             self.subscribe()
             await self.service.call("com.p")
 
         await self.connect()
+        left = self.subscribe()
+        [first] = await self.expect(SUBSCRIBE)
         self.start(program())
-        first, second, _ = await self.expect(SUBSCRIBE, SUBSCRIBE, CALL)
+        second, _ = await self.expect(SUBSCRIBE, CALL)
         self.peer.send(SUBSCRIBED, first, 5)
         self.peer.send(EVENT, 5, 1, {}, ["old"])
         self.peer.send(SUBSCRIBED, second, 5)
         await self.expect_only("new")
 
-    async def test_returning_with_a_saved_position_gets_a_new_subscription(self) -> None:
+    async def options_after_returning(self, resume: bool | str) -> Any:
+        """Replaces a handler whose SUBSCRIBE is open, and returns the options of the subscription that follows."""
         await self.connect()
-        self.subscribe().unsubscribe()
-        self.subscribe(resume="saved")
-        self.peer.send(SUBSCRIBED, (await self.peer.expect(SUBSCRIBE))[1], 5)
+        left = self.subscribe()
+        [request] = await self.expect(SUBSCRIBE)
+        left.unsubscribe()
+        self.subscribe(resume=resume)
+        self.peer.send(SUBSCRIBED, request, 5)
         self.peer.send(UNSUBSCRIBED, (await self.peer.expect(UNSUBSCRIBE))[1])
-        self.assertEqual((await self.peer.expect(SUBSCRIBE))[2], {"_position": "saved"})
+        return (await self.peer.expect(SUBSCRIBE))[2]
+
+    async def test_returning_with_a_saved_position_gets_a_new_subscription(self) -> None:
+        self.assertEqual(await self.options_after_returning("saved"), {"_position": "saved"})
+
+    async def test_returning_with_resume_gets_a_new_subscription(self) -> None:
+        self.assertEqual(await self.options_after_returning(True), {"_position": ""})
+
+    async def test_handlers_that_are_added_together_share_a_subscribe_with_all_their_options(self) -> None:
+        async def program() -> None:
+            self.subscribe()
+            self.subscribe(resume=True)
+            self.subscribe(retained=True)
+            await self.service.call("com.p")
+
+        await self.connect()
+        self.start(program())
+        self.assertEqual((await self.peer.expect(SUBSCRIBE))[2], {"_position": "", "get_retained": True})
+        await self.expect(CALL)
 
     async def test_unsubscribing_before_the_answer_leaves_no_subscription(self) -> None:
         await self.connect()
-        self.subscribe().unsubscribe()
-        self.peer.send(SUBSCRIBED, (await self.peer.expect(SUBSCRIBE))[1], 5)
+        left = self.subscribe()
+        [request] = await self.expect(SUBSCRIBE)
+        left.unsubscribe()
+        self.peer.send(SUBSCRIBED, request, 5)
         self.assertEqual((await self.peer.expect(UNSUBSCRIBE))[2], 5)
 
     async def test_refusal_of_the_first_request_is_reported(self) -> None:

@@ -17,12 +17,15 @@ from ._events import Event, SubscriptionDeclaration
 from ._jobs import Lease
 from ._procedures import Invocation, ProcedureDeclaration
 from ._refusals import RefusalLog
-from ._run import NOT_STARTED, Declarations, Run
+from ._run import Declarations, Run
 from ._sync import start_in_thread
 from ._sync_streams import close_abandoned_streams
 from ._tasks import on_loop
 
 Result = TypeVar("Result")
+
+# The interval in seconds at which Registration.ready checks whether the service has started.
+_START_POLL = 0.02
 
 _lifecycles: "weakref.WeakSet[Lifecycle]" = weakref.WeakSet()
 # The Run objects that this process has inherited through a fork. They are kept, because their finalizers would use the
@@ -144,12 +147,16 @@ class Lifecycle:
                 self.run.unregister(declaration)
 
     async def wait_until_registered(self, declaration: ProcedureDeclaration) -> None:
-        run = self.run_for_request()
-        if self.declared.registrations.get((declaration.uri, declaration.match)) is not declaration:
-            raise CallError(CANCELED, [f"{declaration.uri} was unregistered"])
-        if not run.task:
-            raise RuntimeError(NOT_STARTED)
-        await on_loop(run.loop, run.registrations.wait_until_ready(declaration))
+        while self.declared.registrations.get((declaration.uri, declaration.match)) is declaration:
+            run = self.run_for_request()
+            if run.task:
+                await on_loop(run.loop, run.registrations.wait_until_ready(declaration))
+                return
+            if run.stopping.is_set():
+                raise CallError(CANCELED, ["the service has stopped"])
+            # Poll, because any thread may start the service or unregister, and there is no event loop to wait on yet.
+            await asyncio.sleep(_START_POLL)
+        raise CallError(CANCELED, [f"{declaration.uri} was unregistered"])
 
     def check_not_started(self) -> None:
         if self.run.active:

@@ -29,8 +29,6 @@ from ._tasks import cancel, is_foreign_cancellation, log, running_loop, wait_any
 from ._threads import Threads, Worker
 from ._topics import Topic
 
-NOT_STARTED = "the Service is not started: use run(main), start() or async with"
-
 _FIRST_BACKOFF = 0.1
 _MAX_BACKOFF = 2.0
 _MAX_CALLBACK_BACKOFF = 30.0
@@ -130,7 +128,7 @@ class Run:
         self.registrations.wanted = {key: Procedure(each, self.runtime) for key, each in declared.registrations.items()}
         handlers = [EventHandler(each, self.runtime) for shared in declared.subscriptions.values() for each in shared]
         for handler in handlers:
-            self.subscriptions.add(handler, None)
+            self.subscriptions.add(handler)
         if declared.jobs:
             jobs = [Job(function) for function in declared.jobs]
             self._jobs = Jobs(jobs, list(self._procedures.values()), self.runtime.current, self.stopping)
@@ -168,8 +166,16 @@ class Run:
         """Adds a handler to the running service, from any thread."""
         handler = EventHandler(declaration, self.runtime)
         self.call_on_loop(self.ready.clear)
-        self.call_on_loop(lambda: self.subscriptions.add(handler, self.connection.session))
+        self.call_on_loop(lambda: self._add_event_handler(handler))
         self.call_on_loop(self._changed.set)
+
+    def _add_event_handler(self, handler: EventHandler) -> None:
+        self.subscriptions.add(handler)
+        # A topic's first SUBSCRIBE decides whether it resumes, so the handlers that are added together must share one.
+        asyncio.get_running_loop().call_soon(self._subscribe_added)
+
+    def _subscribe_added(self) -> None:
+        self.subscriptions.subscribe_added(self.connection.session)
 
     def unsubscribe(self, declaration: SubscriptionDeclaration) -> None:
         """Removes a handler, from any thread."""
@@ -217,13 +223,14 @@ class Run:
             self._end_request(publication)
 
     async def _begin_request(self, request: Call | Publication) -> None:
-        """Records a request as open, or raises an error if the service is not running."""
+        """Records a request as open, and sends each due SUBSCRIBE first. It raises if the service is not running."""
         if not self.task:
-            raise RuntimeError(NOT_STARTED)
+            raise RuntimeError("the Service is not started: use run(main), start() or async with")
         if self._closed or not self.active:
             await asyncio.sleep(_STOPPED_PAUSE)
             raise CallError(NOT_CONNECTED, ["the service has stopped"], not_executed=True)
         self._requests.add(request)
+        self._subscribe_added()
 
     def _end_request(self, request: Call | Publication) -> None:
         self._requests.remove(request)

@@ -18,6 +18,7 @@ class Subscriptions:
         self._dirty_topics: dict[tuple[str, str], Topic] = {}
         self._checked_session: Session | None = None
         self._handlers: dict[SubscriptionDeclaration, EventHandler] = {}
+        self._added: list[Topic] = []  # the topics of the handlers that were added since the last subscribe_added
         self._closed = False
 
     @property
@@ -29,8 +30,7 @@ class Subscriptions:
     def topic_count(self) -> int:
         return len(self._topics)
 
-    def add(self, handler: EventHandler, session: Session | None) -> None:
-        """Adds a handler, and sends its SUBSCRIBE if there is a session."""
+    def add(self, handler: EventHandler) -> None:
         declaration = handler.declaration
         if declaration.ended:
             return
@@ -42,11 +42,18 @@ class Subscriptions:
             self._topics[key] = Topic(*key, lambda: self._note_change(key))
         self._handlers[declaration] = handler
         self._topics[key].add(handler, declaration.position)
+        self._added.append(self._topics[key])
+
+    def subscribe_added(self, session: Session | None) -> None:
+        """Sends the SUBSCRIBE of each topic that has a new handler. Without a session, subscribe_all does so later."""
         if session:
-            self._topics[key].subscribe_now(session)
+            for topic in self._added:
+                topic.subscribe_now(session)
+        self._added.clear()
 
     def subscribe_all(self, session: Session) -> None:
         """Sends the SUBSCRIBE of each topic in a new session."""
+        self._added.clear()
         for topic in self._topics.values():
             topic.subscribe_now(session)
 

@@ -85,7 +85,7 @@ class _Subscribe:
 
     session: Session
     epoch: int  # the value of Topic._epoch when it was sent
-    replays: bool  # true if it has a history position, so that the router first sends earlier events
+    resumes: bool  # true if it has a history position, even the empty one
     answer: "asyncio.Future[Message]"
 
 
@@ -165,12 +165,12 @@ class Topic:
             # If the topic was left since that request, the answer to a second SUBSCRIBE marks where the events for the
             # new handlers begin. But a router reads only the first one's history position. So with a position, open
             # has to unsubscribe first, which needs the id from the answer.
-            if request.epoch == self._epoch or request.replays or self.position:
+            if request.epoch == self._epoch or request.resumes or self.position is not None:
                 return
         elif self._is_outdated(session):
             if not session.autobahn_is_subscribing(self.uri):
                 self._send_unsubscribe(session)
-            elif self.position:
+            elif self.position is not None:
                 return
         self._send_subscribe(session)
 
@@ -244,7 +244,7 @@ class Topic:
             options["get_retained"] = True
         answer = session.request(_json.SUBSCRIBE, _json.fields(options, self.uri), on_subscribed).answer
         answer.add_done_callback(discard_error)  # open awaits only the latest request, and not during a stop
-        self._request = _Subscribe(session, epoch, bool(self.position), answer)
+        self._request = _Subscribe(session, epoch, self.position is not None, answer)
 
     async def _unsubscribe(self, session: Session) -> None:
         answer = self._send_unsubscribe(session)

@@ -22,13 +22,16 @@ const (
 	truncatedFileGrace = 10 * time.Second
 	// removedRealmGrace is how long the files must be unchanged before a realm that they lack is removed.
 	removedRealmGrace = 2 * time.Second
+	// maxRemovalDelay limits the wait for unchanged files. All later edits wait with the removal, also a revoked password, so
+	// a script that keeps changing the files must not extend the wait forever.
+	maxRemovalDelay = 30 * time.Second
 )
 
 // Watch loads the manifests at paths and calls apply with them: once at the start, and then whenever their content changes,
 // until ctx is done. If they are invalid, apply gets the error, and the previous manifests stay in effect. A truncated file
 // is applied only after 10 to 20 seconds, because it is usually about to be rewritten. For the same reason, manifests that
-// lack a realm of the previous ones are applied only once they have been unchanged for two seconds, unless the operator wrote
-// them.
+// lack a realm of the previous ones are applied only once they have been unchanged for two seconds, or after 30 seconds of
+// changes. The operator's snapshot never waits.
 //
 // It watches folders instead of files. So it detects files that are replaced by a rename, and the
 // changed symbolic link with which Kubernetes updates a mounted ConfigMap.
@@ -115,6 +118,8 @@ type watcher struct {
 	unchangedSince time.Time
 	// realms holds the names of the realms in the last valid manifests that were applied.
 	realms []string
+	// postponedSince is when the pending removal of a realm was first postponed. It is zero while no removal is pending.
+	postponedSince time.Time
 	// recheck fires when a postponed removal of a realm is due.
 	recheck *time.Timer
 }
@@ -175,6 +180,7 @@ func (w *watcher) load() {
 		w.recordNonEmpty(files)
 	}
 	if seen == w.last {
+		w.postponedSince = time.Time{}
 		return
 	}
 	var docs *Documents
@@ -193,6 +199,7 @@ func (w *watcher) load() {
 		w.realms = realms
 	}
 	w.last = seen
+	w.postponedSince = time.Time{}
 	w.apply(docs, err)
 }
 
@@ -212,7 +219,10 @@ func (w *watcher) removalDelay(files []file, realms []string) (missing string, w
 	}
 	for _, served := range w.realms {
 		if !slices.Contains(realms, served) {
-			return served, removedRealmGrace - time.Since(w.unchangedSince)
+			if w.postponedSince.IsZero() {
+				w.postponedSince = time.Now()
+			}
+			return served, min(removedRealmGrace-time.Since(w.unchangedSince), maxRemovalDelay-time.Since(w.postponedSince))
 		}
 	}
 	return "", 0

@@ -124,6 +124,32 @@ func TestRealmIsRemovedOnlyAfterTheFilesStayUnchanged(t *testing.T) {
 	})
 }
 
+func TestFilesThatKeepChangingPostponeARemovalOnlyUpToALimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		var realms []int
+		w := manualWatcher(t, dir, &realms)
+		// A removal that was postponed and undone must not shorten the next wait.
+		for _, content := range []string{goodRealm, goodProcedure, goodRealm} {
+			write(t, dir, "docs.yaml", content)
+			w.load()
+		}
+		time.Sleep(time.Hour)
+
+		began := time.Now()
+		for len(realms) == 1 && time.Since(began) < time.Minute {
+			write(t, dir, "docs.yaml", "# generated at "+time.Now().String()+"\n"+goodProcedure)
+			w.load()
+			if len(realms) == 1 {
+				time.Sleep(time.Second)
+			}
+		}
+		if took := time.Since(began); !slices.Equal(realms, []int{1, 0}) || took != 30*time.Second {
+			t.Errorf("after %v, the numbers of realms were %v, want [1 0] after 30s", took, realms)
+		}
+	})
+}
+
 func TestLoadThatKeepsAllRealmsDoesNotWaitForAPostponedRemoval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()

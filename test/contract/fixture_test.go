@@ -3,6 +3,7 @@ package contract
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -28,6 +29,8 @@ type fixture struct {
 	ip      string
 	// routerFlags are added to the command line of each router.
 	routerFlags []string
+	// routerProgram returns the path of the routers' program.
+	routerProgram func() (string, error)
 
 	replicas []routerproc.Replica
 	routers  []*routerproc.Process // the most recent process of each replica
@@ -68,6 +71,9 @@ spec:
     - {uri: com., match: prefix, allow: [call, register, publish, subscribe]}
     - {uri: wamp.registration.switchover, allow: [call]}
     - {uri: wamp.registration.find_callees, allow: [call]}
+    - {uri: wamp.registration.list, allow: [call]}
+    - {uri: wamp.registration.get, allow: [call]}
+    - {uri: com.device., match: prefix, allow: [call, register], disclose: Always}
   %s
 `
 
@@ -85,7 +91,7 @@ spec:
 `
 
 func newFixture(t *testing.T) *fixture {
-	return &fixture{t: t, dir: t.TempDir(), ip: routerproc.PrivateHost()}
+	return &fixture{t: t, dir: t.TempDir(), ip: routerproc.PrivateHost(), routerProgram: routerProgram}
 }
 
 // write replaces a file atomically, and returns its path.
@@ -147,7 +153,7 @@ func (f *fixture) routerLog(i int) string { return f.replicas[i].Configuration +
 
 func (f *fixture) startRouter(i int) {
 	f.t.Helper()
-	p, err := routerproc.Start(routerproc.Options{Program: built(f.t, routerProgram), Configuration: f.replicas[i].Configuration, Flags: f.routerFlags, Log: f.routerLog(i)})
+	p, err := routerproc.Start(routerproc.Options{Program: built(f.t, f.routerProgram), Configuration: f.replicas[i].Configuration, Flags: f.routerFlags, Log: f.routerLog(i)})
 	must.Succeed(f.t, err)
 	f.routers[i] = p
 }
@@ -209,6 +215,30 @@ func (f *fixture) peer(router int) *client.Client {
 	must.Succeed(f.t, err)
 	f.t.Cleanup(c.Close)
 	return c
+}
+
+// procedures returns the sorted URIs with a prefix that are registered, according to the router of a peer.
+func (f *fixture) procedures(peer *client.Client, prefix string) []string {
+	f.t.Helper()
+	result, err := peer.Call(f.t.Context(), "wamp.registration.list")
+	must.Succeed(f.t, err)
+	var ids struct{ Exact []uint64 }
+	must.Succeed(f.t, result.Decode(&ids))
+	var uris []string
+	for _, id := range ids.Exact {
+		result, err := peer.Call(f.t.Context(), "wamp.registration.get", id)
+		if errors.Is(err, &client.Error{URI: "wamp.error.no_such_registration"}) {
+			continue
+		}
+		must.Succeed(f.t, err)
+		var registration struct{ URI string }
+		must.Succeed(f.t, result.Decode(&registration))
+		if strings.HasPrefix(registration.URI, prefix) {
+			uris = append(uris, registration.URI)
+		}
+	}
+	slices.Sort(uris)
+	return uris
 }
 
 // withAdminClient runs a function with a client of the first router.

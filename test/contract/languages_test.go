@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 
@@ -54,6 +55,24 @@ var languages = []language{
 	{name: "python-newest", variant: true, prepare: func(t *testing.T) ([]string, []string) { return python(t, *pythonNewest) }},
 	{name: "javascript-oldest", variant: true, prepare: func(t *testing.T) ([]string, []string) { return javascript(t, oldestModules) }},
 	{name: "javascript-node20", variant: true, prepare: func(t *testing.T) ([]string, []string) { return javascript(t, node20Modules) }},
+}
+
+// family returns the language's name without its variant.
+func (l language) family() string {
+	family, _, _ := strings.Cut(l.name, "-")
+	return family
+}
+
+// program is like prepare, but for another program in programs/. buildGo builds its Go version.
+func (l language) program(t *testing.T, name string, buildGo func() (string, error)) (command, env []string) {
+	t.Helper()
+	if l.family() == "go" {
+		return []string{built(t, buildGo)}, nil
+	}
+	command, env = l.prepare(t)
+	script := &command[len(command)-1]
+	*script = filepath.Join("programs", name+filepath.Ext(*script))
+	return command, env
 }
 
 // These directories hold the tested versions of the npm dependencies. make test-contract installs them.

@@ -26,6 +26,21 @@ const patience = 4 * time.Minute
 // pollInterval is the time between two checks of an awaited condition.
 const pollInterval = 20 * time.Millisecond
 
+// verdictTimeout limits the wait for an outcome that involves no lease. It exceeds the packages' own timeouts.
+const verdictTimeout = time.Minute
+
+// awaitVerdict waits until check finds no fault. After verdictTimeout, it fails the test with the last fault.
+func awaitVerdict(t *testing.T, check func() error) {
+	t.Helper()
+	deadline := time.Now().Add(verdictTimeout)
+	for err := check(); err != nil; err = check() {
+		if time.Now().After(deadline) {
+			t.Fatalf("after %v: %v", verdictTimeout, err)
+		}
+		time.Sleep(pollInterval)
+	}
+}
+
 // process is a program that runs until the test ends. Its output goes to files: whatever it has printed can be read at
 // once, so a test can compare the order of events in two processes.
 type process struct {
@@ -70,7 +85,7 @@ func startProcess(t *testing.T, name string, command []string, env ...string) *p
 // isSetting reports whether a variable of the developer's shell would change what a program does.
 func isSetting(variable string) bool {
 	name, _, _ := strings.Cut(variable, "=")
-	return strings.HasPrefix(name, "WAMP_") || slices.Contains([]string{"JOBS", "MAIL", "UNLISTED", "LEDGER", "POOL", "FOLLOW", "LISTEN", "AUTHEXTRA", "PYTHONPATH", "NODE_PATH"}, name)
+	return strings.HasPrefix(name, "WAMP_") || slices.Contains([]string{"JOBS", "MAIL", "UNLISTED", "LEDGER", "POOL", "FOLLOW", "LISTEN", "AUTHEXTRA", "OWNER", "PYTHONPATH", "NODE_PATH"}, name)
 }
 
 func tail(text string) string {

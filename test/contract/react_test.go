@@ -6,10 +6,12 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -20,8 +22,8 @@ metadata: {name: customers}
 stringData: {ann: sesame}
 `
 
-// A React page in StrictMode logs in, and opens and closes views while the routers restart. The test needs LEVEL=long,
-// because a busy machine can exceed the client's default timeouts.
+// A React page in StrictMode logs in, and opens and closes views while the routers restart. Each view subscribes and has a procedure.
+// The test needs LEVEL=long, because a busy machine can exceed the client's default timeouts.
 func TestReactPage(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	f := newFixture(t)
@@ -43,6 +45,21 @@ func TestReactPage(t *testing.T) {
 	p.awaitTexts("form")
 	p.awaitTexts("h2", "hello first")
 
+	// expectProcedures checks that exactly the open views have a procedure, and that each answers.
+	expectProcedures := func(views ...string) {
+		t.Helper()
+		var want []string
+		for _, view := range views {
+			uri := "com.view." + view
+			want = append(want, uri)
+			if got := probeOutcome(backend.Call(t.Context(), uri, client.CallOptions{Retry: true, Timeout: patience})); got != view {
+				t.Errorf("%s returned %q, want %q", uri, got, view)
+			}
+		}
+		testwait.Poll(t, patience, pollInterval, fmt.Sprint("the procedures ", want), func() bool {
+			return slices.Equal(f.procedures(backend, "com.view."), want)
+		})
+	}
 	// announce publishes an event, and expects it once in each open view.
 	var lines []string
 	announce := func(views ...string) {
@@ -56,6 +73,7 @@ func TestReactPage(t *testing.T) {
 	}
 	restart := func(router int, views ...string) {
 		t.Helper()
+		expectProcedures(views...)
 		stopped := make(chan error, 1)
 		go func() { stopped <- f.routers[router].Terminate(patience) }()
 		for len(stopped) == 0 {
@@ -65,6 +83,7 @@ func TestReactPage(t *testing.T) {
 		f.startRouter(router)
 		must.Succeed(t, f.awaitReady(router))
 		announce(views...)
+		expectProcedures(views...)
 	}
 	restart(0, "first")
 	p.click("second")

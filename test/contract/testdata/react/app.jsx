@@ -1,7 +1,7 @@
-// A page whose views subscribe in effects. StrictMode runs each effect, its clean-up, and the effect again.
+// A page whose views subscribe and register in effects. StrictMode runs each effect, its clean-up, and the effect again.
 import { StrictMode, useEffect, useState, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
-import { Service } from 'wamp-service';
+import { Service, register } from 'wamp-service';
 
 let ticket = 'expired';
 const address = new URLSearchParams(location.search).getAll('address');
@@ -53,6 +53,10 @@ function View({ name, ready, show }) {
     resume: true,
     onGap: () => show(`${name} gap`),
   }), [name, show]);
+  useEffect(() => {
+    const registration = register(service, `com.view.${name}`, () => name);
+    return () => registration.unregister();
+  }, [name]);
   useEffect(() => {
     if (!ready) return undefined;
     const abort = new AbortController();

@@ -1,0 +1,134 @@
+package contract
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
+)
+
+// awaitRefusals waits until a front has refused a number of handshakes, and returns their times.
+func awaitRefusals(t *testing.T, fr *front, count int) []time.Time {
+	t.Helper()
+	testwait.Poll(t, patience, pollInterval, fmt.Sprint(count, " attempts to connect"), func() bool { return len(fr.refusals()) >= count })
+	return fr.refusals()
+}
+
+// With WAMP_MAX_BACKOFF, the pauses between attempts grow beyond the second at which they otherwise stay.
+func growingPauses(t *testing.T, f *fleet) {
+	f.start(setup{})
+	fr := f.startFront(0)
+	fr.refuse(0)
+	caller := f.launch("caller", "caller", addressEnv(fr.address), "WAMP_MAX_BACKOFF=4")
+	awaitVerdict(t, func() error {
+		times := fr.refusals()
+		if len(times) == 0 || time.Since(times[len(times)-1]) < 1500*time.Millisecond {
+			return fmt.Errorf("the client has made %d attempts without a pause of 1.5 s", len(times))
+		}
+		return nil
+	})
+	fr.admit()
+	caller.first("ready", "")
+}
+
+// With WAMP_MAX_BACKOFF, a client honors Retry-After up to that value, and only for the address that has sent it.
+func retryAfter(t *testing.T, f *fleet) {
+	f.start(setup{})
+	const pause = 2 * time.Second
+	asksLittle := f.startFront(0)
+	asksLittle.refuse(pause)
+	f.launch("caller", "patient caller", addressEnv(asksLittle.address), "WAMP_MAX_BACKOFF=3600")
+
+	asksTooMuch := f.startFront(0)
+	asksTooMuch.refuse(time.Hour)
+	f.launch("caller", "impatient caller", addressEnv(asksTooMuch.address), "WAMP_MAX_BACKOFF=2")
+
+	closed := f.startFront(0)
+	closed.refuse(time.Hour)
+	other := f.startFront(0)
+	other.refuse(0)
+	caller := f.launch("caller", "caller with two addresses", addressEnv(closed.address, other.address), "WAMP_MAX_BACKOFF=3600")
+	awaitRefusals(t, closed, 1)
+	awaitRefusals(t, other, 2)
+	other.admit()
+	caller.first("ready", "")
+	if attempts := len(closed.refusals()); attempts != 1 {
+		t.Errorf("the address that asked for an hour got %d attempts, want 1", attempts)
+	}
+
+	for name, fr := range map[string]*front{"Retry-After": asksLittle, "WAMP_MAX_BACKOFF": asksTooMuch} {
+		times := awaitRefusals(t, fr, 2)
+		// A timer of Node.js can fire a little early.
+		if got := times[1].Sub(times[0]); got < pause-50*time.Millisecond {
+			t.Errorf("the client paused for %v, want the %v of %s", got, pause, name)
+		}
+	}
+}
+
+// With WAMP_MAX_BACKOFF=30, a client makes at most 25 attempts in the five minutes after an outage's second minute, however many
+// addresses it has. It connects again when the outage ends.
+func TestLongOutageWithMaxBackoff(t *testing.T) {
+	testrun.Need(t, testrun.Long)
+	t.Parallel()
+	f := newFixture(t)
+	f.start(setup{routers: 3})
+	// One test runs all clients, so that their seven minutes overlap whatever -parallel is.
+	frontsOf := map[string][]*front{}
+	for _, l := range languages {
+		if l.variant {
+			continue
+		}
+		f.command, f.env = l.prepare(t)
+		for _, routers := range []int{1, 3} {
+			name := fmt.Sprintf("%s (addresses: %d)", l.name, routers)
+			var addresses []string
+			for router := range routers {
+				fr := f.startFront(router)
+				frontsOf[name] = append(frontsOf[name], fr)
+				addresses = append(addresses, fr.address)
+			}
+			f.launch("caller", name, addressEnv(addresses...), "WAMP_MAX_BACKOFF=30").first("ready", "")
+		}
+	}
+	for _, fronts := range frontsOf {
+		for _, fr := range fronts {
+			fr.refuse(0)
+		}
+		for _, fr := range fronts {
+			fr.disconnect()
+		}
+	}
+	began := time.Now()
+	time.Sleep(7 * time.Minute)
+
+	connections := map[string]int64{}
+	for name, fronts := range frontsOf {
+		connections[name] = connectionsOf(fronts)
+		var times []time.Time
+		for _, fr := range fronts {
+			fr.admit()
+			times = append(times, fr.refusals()...)
+		}
+		attempts := len(slices.DeleteFunc(times, func(at time.Time) bool { return at.Sub(began) < 2*time.Minute }))
+		t.Logf("%s made %d attempts", name, attempts)
+		// Pauses of at most 30 s allow no fewer than 9.
+		if attempts < 9 || attempts > 25 {
+			t.Errorf("%s made %d attempts in five minutes, want 9 to 25", name, attempts)
+		}
+	}
+	for name, fronts := range frontsOf {
+		testwait.Poll(t, patience, pollInterval, name+" to connect", func() bool { return connectionsOf(fronts) > connections[name] })
+	}
+}
+
+// connectionsOf returns how many connections have reached a router through any of the fronts.
+func connectionsOf(fronts []*front) int64 {
+	var sum int64
+	for _, fr := range fronts {
+		sum += fr.forwarded.Load()
+	}
+	return sum
+}

@@ -27,6 +27,8 @@ const { renewToken } = require('./tokens');
 const MAX_CONNECT_TIMEOUT = 10_000;
 // Each attempt to connect that times out lengthens the timeouts of the next one by this factor, in case the network is slow.
 const TIMEOUT_GROWTH = 1.5;
+// From this factor on, the wait for one IP address starts over, because dead addresses may use up the longest connect timeout.
+const MAX_TIMEOUT_FACTOR = 20;
 // After a session that has lasted for this many milliseconds, the client reconnects without a pause.
 const STABLE_AFTER = 1000;
 const JOIN_TIMEOUT = 15_000;
@@ -46,7 +48,10 @@ class Connection {
   #serve;
   #firstTimeout;
   #connectTimeout;
-  /** The factor for the platform's own timeouts. It grows separately, because #connectTimeout may be long from the start. */
+  /**
+   * The factor for the platform's wait for each IP address. It grows only if a longer #connectTimeout cannot help. If both grew together,
+   * dead addresses would use up each attempt.
+   */
   #timeoutFactor = 1;
   #onOffline;
   #rotation;
@@ -226,11 +231,14 @@ class Connection {
   async #awaitWelcome(session) {
     const began = performance.now();
     await waitAny([session.connected, session.ended], this.#connectTimeout);
-    if (!session.connected.isSet && (!session.ended.isSet || session.dialFailure?.timedOut)) {
+    const timedOut = session.dialFailure?.timedOut;
+    if (!session.connected.isSet && (!session.ended.isSet || timedOut)) {
       session.end('no answer');
+      if (timedOut || this.#connectTimeout >= MAX_CONNECT_TIMEOUT) {
+        this.#timeoutFactor = this.#timeoutFactor < MAX_TIMEOUT_FACTOR ? TIMEOUT_GROWTH * this.#timeoutFactor : 1;
+      }
       const longer = Math.min(TIMEOUT_GROWTH * this.#connectTimeout, MAX_CONNECT_TIMEOUT);
       this.#connectTimeout = Math.max(this.#connectTimeout, longer);
-      this.#timeoutFactor *= TIMEOUT_GROWTH;
     }
     const connecting = performance.now() - began;
     await waitAny([session.joined, session.ended], JOIN_TIMEOUT);

@@ -207,6 +207,19 @@ test('the wait for a dead IP address does not grow while another one refuses con
   assert.deepEqual(timeouts.slice(0, 3), [1, 1, 1]);
 });
 
+test('the wait for each IP address does not grow while a longer attempt may get past dead ones', async (t) => {
+  const { service } = await setUp(t, { redialAfter: 10 });
+  const timeouts = [];
+  t.mock.method(Socket.prototype, 'connect', function (...args) {
+    timeouts.push(args.flat()[0].autoSelectFamilyAttemptTimeout);
+    this.connecting = true;
+    return this;
+  });
+  service.start();
+  await until(() => timeouts.length >= 3);
+  assert.deepEqual(timeouts.slice(0, 3), [undefined, undefined, undefined]);
+});
+
 test('a slow link to a forward proxy connects', async (t) => {
   const proxy = createServer().listen(0, '127.0.0.1');
   t.after(() => proxy.close());

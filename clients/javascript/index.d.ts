@@ -120,7 +120,10 @@ export interface SubscribeOptions {
   resume?: boolean | string;
   /** Called if events may be missing. It needs resume. */
   onGap?: () => unknown;
-  /** Also delivers the retained events, with details.retained, when the subscription begins and after each reconnect. */
+  /**
+   * Also delivers the retained events, with details.retained, when the subscription begins and after each reconnect.
+   * With a position, routers omit those that the history covers, also for a new process with a saved position.
+   */
   retained?: boolean;
   /** Called when a router begins to refuse the subscription. The Service keeps trying, and `ready` keeps waiting, until you unsubscribe. */
   onRefused?: (error: CallError) => unknown;

@@ -532,7 +532,8 @@ export class Service<out Api = any> {
   ): AsyncGenerator<ItemOf<ReturnOf<SignatureOf<Api, Name>>>, void>;
   /**
    * Resolves when a router has accepted the event, or rejects with CallError. It is retried only if it has reached nobody.
-   * A failure for lack of a connection is also logged, and does not end a process that ignores the promise.
+   * A failure for lack of a connection is also logged, and does not end a process that ignores the promise. That holds
+   * for only 5 s after a stop, unless `run` has received a signal.
    */
   publish(topic: string, args?: readonly any[], options?: PublishOptions): Promise<void>;
 

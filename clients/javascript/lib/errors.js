@@ -122,6 +122,14 @@ function isFromStop(error) {
 }
 
 /**
+ * Reports whether the stop of the Service has canceled Registration.ready with this error.
+ * @param {unknown} error
+ */
+function isCanceledByStop(error) {
+  return [error, ...causesOf(error)].some((each) => stopErrors.has(each) && each instanceof CallError && each.error === CANCELED);
+}
+
+/**
  * Describes any value in one line, also one that refers to itself.
  * @param {unknown} value
  */
@@ -157,6 +165,6 @@ function trace(error) {
 module.exports = {
   CANCELED, FEATURE_NOT_SUPPORTED, INVALID_ARGUMENT, INVALID_PAYLOAD, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE, PAYLOAD_SIZE_EXCEEDED,
   TIMEOUT, UNAVAILABLE,
-  ApplicationError, CallError, NoTokenError, PayloadError, SessionLostError, markStopError, isFromConnection, isFromStop, notConnected,
-  text, trace,
+  ApplicationError, CallError, NoTokenError, PayloadError, SessionLostError, markStopError, isCanceledByStop, isFromConnection, isFromStop,
+  notConnected, text, trace,
 };

@@ -1,12 +1,12 @@
 // Runs services as the main program.
 'use strict';
-const { CallError, isFromStop, trace } = require('./errors');
+const { CallError, isCanceledByStop, isFromStop, trace } = require('./errors');
 const { Flag, settled, waitAny } = require('./flag');
 const { platform } = require('./node/index');
 
 /** @typedef {{start(): void, stop(): Promise<void>}} Startable */
 
-/** The latest run of each Service. @type {WeakMap<Startable, {stopping: Flag, logger: import('..').Logger}>} */
+/** The latest run of each Service. @type {WeakMap<Startable, import('./run').Run>} */
 const latestRuns = new WeakMap();
 
 /**
@@ -18,10 +18,12 @@ async function run(services, main) {
   const signaled = new Flag();
   const onStopped = platform.onSignal((signal) => {
     latestRuns.get(services[0])?.logger.info(`stopping: received ${signal}`);
+    for (const service of services) latestRuns.get(service)?.expectExit();
     signaled.set();
   });
   let program;
   let returned = new Flag();
+  let interrupted = false;
   try {
     for (const service of services) service.start();
     if (main) {
@@ -29,12 +31,18 @@ async function run(services, main) {
       returned = settled(program);
     }
     await waitAny([signaled, returned, ...services.flatMap((service) => latestRuns.get(service)?.stopping ?? [])]);
+    interrupted = !returned.isSet;
   } finally {
     await Promise.all(services.map((service) => service.stop()));
     onStopped();
   }
-  if (returned.isSet) await program;
-  else if (program) await watchLateFailure(program, latestRuns.get(services[0])?.logger ?? console, signaled.isSet);
+  if (returned.isSet) {
+    await program?.catch((error) => {
+      if (!interrupted || !isCanceledByStop(error)) throw error;
+    });
+  } else if (program) {
+    await watchLateFailure(program, latestRuns.get(services[0])?.logger ?? console, signaled.isSet);
+  }
 }
 
 /**

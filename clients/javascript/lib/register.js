@@ -42,10 +42,18 @@ class RegistrationDeclaration {
   }
 
   /**
-   * Implements Registration.ready.
+   * Implements Registration.ready. An ignored promise does not end the process: a refusal is logged, and the program itself has caused a
+   * removal or stop.
    * @param {() => Run} latestRun
    */
-  async ready(latestRun) {
+  ready(latestRun) {
+    const accepted = this.#awaitAcceptance(latestRun);
+    accepted.catch(() => {});
+    return accepted;
+  }
+
+  /** @param {() => Run} latestRun */
+  async #awaitAcceptance(latestRun) {
     for (;;) {
       const run = latestRun();
       if (this.removed) throw new CallError(CANCELED, [`${this.uri} was unregistered`], {}, true);

@@ -38,6 +38,9 @@ const { sending } = require('./traces');
 
 // A stopped service refuses a call after this pause, so that a loop of calls cannot block the event loop.
 const STOPPED_PAUSE = 100;
+// The milliseconds for which a program may clean up after a stop, while its timers still publish. A later publication that it ignores ends
+// the process, which a forgotten timer would otherwise keep alive without a service.
+const CLEAN_UP_TIME = 5000;
 // After a restart, the milliseconds to wait for the previous run's session to end. An open stream can keep that session open forever.
 const RESTART_TIMEOUT = 2000;
 
@@ -80,6 +83,10 @@ class Run {
   #unregistered = false;
   /** Jobs and handlers have finished, and new calls are refused. */
   #closed = new Flag();
+  /** When the service has stopped, in the time of performance.now. */
+  #stoppedAt = Infinity;
+  /** True if the function run will end the process. */
+  #expectsExit = false;
 
   /**
    * @param {Settings} settings
@@ -125,6 +132,11 @@ class Run {
     this.active = true;
     this.#report('connecting');
     this.running = this.#run();
+  }
+
+  /** Records that the function run has received a signal. Other services may need long to stop, which a publication must not cut short. */
+  expectExit() {
+    this.#expectsExit = true;
   }
 
   /** Ends the sessions of a stopping run and of earlier ones. That fails open calls, and aborts handlers and jobs. */
@@ -227,7 +239,7 @@ class Run {
   async publish(publication) {
     if (!this.running || this.#closed.isSet) {
       await this.#refuse().catch((error) => {
-        this.#reportLoss(publication, error);
+        if (this.#expectsExit || performance.now() < this.#stoppedAt + CLEAN_UP_TIME) this.#reportLoss(publication, error);
         throw error;
       });
     }
@@ -291,6 +303,7 @@ class Run {
     await connecting;
     await earlier;
     this.active = false;
+    this.#stoppedAt = performance.now();
     this.#report('stopped');
   }
 

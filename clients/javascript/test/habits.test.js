@@ -25,6 +25,50 @@ for (const [state, code, cause] of [
   });
 }
 
+for (const [stop, code, want] of [['stop', 'service.stop()', 1], ['signal', 'process.kill(process.pid)', 0]]) {
+  test(`an ignored publication 5 s after a ${stop} gives the status ${want}`, async (t) => {
+    const { address } = await setUp(t);
+    const { status, log } = await runCode(address, `
+      service.run().then(async () => {
+        const stoppedAt = performance.now();
+        performance.now = () => stoppedAt;
+        service.publish('com.early');
+        await service.publish('com.early').catch(() => sleep(1));
+        console.error('cleaned up');
+        performance.now = () => stoppedAt + 5000;
+        service.publish('com.late');
+      });
+      ${code};`);
+    assert.match(log, /cleaned up/);
+    assert.equal(status, want, log);
+  });
+}
+
+test('an ignored ready does not end the process at a removal or stop', async (t) => {
+  const { address } = await setUp(t);
+  const { status, log } = await runCode(address, `
+    const [removed, kept] = ['com.a', 'com.b'].map((uri) => require('..').register(service, uri, () => {}));
+    removed.ready();
+    kept.ready();
+    removed.unregister();
+    service.run(() => {});`);
+  assert.equal(status, 0, log);
+});
+
+for (const [cause, code, want] of [
+  ['a signal', 'process.kill(process.pid)', 0], ['a stop', 'service.stop()', 0], ['a removal', 'registration.unregister()', 1],
+]) {
+  test(`a main function that awaits ready at ${cause} gives the status ${want}`, async (t) => {
+    const { address } = await setUp(t);
+    const { status, log } = await runCode(address, `service.run(async () => {
+      const registration = require('..').register(service, 'com.p', () => {});
+      setImmediate(() => ${code});
+      await registration.ready();
+    });`);
+    assert.equal(status, want, log);
+  });
+}
+
 test('a lost session fails an awaited publication, and an ignored one does not end the process', async (t) => {
   const { address, welcome } = await setUp(t);
   const running = runCode(address, `service.run(() => {

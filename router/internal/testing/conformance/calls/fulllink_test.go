@@ -19,23 +19,35 @@ func limitLink(c *routertest.Cluster, bytesPerSecond int) {
 	c.Net.SetPath(c.IP(0), c.IP(1), memnet.Path{BytesPerSecond: bytesPerSecond})
 }
 
-// A small call waits for the bytes that are on the link, but not for the large calls that wait for room on it.
+// callsOffTheLink returns how many calls wait at router 0.
+func callsOffTheLink(c *routertest.Cluster) int {
+	metrics := c.Metrics(0)
+	return int(metrics.Sum("calls_queued") + metrics.Sum("calls_held"))
+}
+
+// A small call is sent behind the bytes that are on the link. It does not compete for room with the large calls that wait.
 func TestLargeCallsDoNotStarveSmallOnesOnALink(t *testing.T) {
 	for _, policy := range []string{"invoke: first", "invoke: roundrobin"} {
 		t.Run(policy, func(t *testing.T) {
 			withProcedures(t, policy, spreadURIs, func(t *testing.T, c *routertest.Cluster) {
-				bulk := newRecordingWorker(t, c, 1, 0, "a.bulk")
+				newRecordingWorker(t, c, 1, 0, "a.bulk")
 				newRecordingWorker(t, c, 1, 0, spreadURIs...)
-				limitLink(c, 20_000_000)
-				const large = 100
 				caller := c.Join(0)
-				answers := numberedCalls(c.Join(0), large, 250_000, "a.bulk")
-				time.Sleep(20 * time.Millisecond)
-
-				allEndIn(t, "", numberedCalls(caller, len(spreadURIs), 0, spreadURIs...)...)
-				if got, _ := bulk.seen(); len(got) > large/2 {
-					t.Errorf("%d large calls arrived before the small ones, want at most the %d that fit on the link", len(got), large/2)
+				bulk := c.Join(0)
+				limitLink(c, 100_000)
+				answers := numberedCalls(bulk, 40, 250_000, "a.bulk")
+				time.Sleep(200 * time.Millisecond)
+				large := callsOffTheLink(c)
+				if large == 0 {
+					t.Fatal("no large call waits, want a full link")
 				}
+
+				answers = append(answers, numberedCalls(caller, len(spreadURIs), 0, spreadURIs...)...)
+				time.Sleep(20 * time.Millisecond)
+				if small := callsOffTheLink(c) - large; small != 0 {
+					t.Errorf("%d small calls wait for room on the link, want 0", small)
+				}
+				c.Heal()
 				allEndIn(t, "", answers...)
 			})
 		})
@@ -79,8 +91,7 @@ func TestFloodOfSmallCallsWaitsForAFullLink(t *testing.T) {
 		time.Sleep(200 * time.Millisecond)
 
 		// The link takes 4 MiB, and as much again while it writes them.
-		metrics := c.Metrics(0)
-		if sent := calls - int(metrics.Sum("calls_queued")+metrics.Sum("calls_held")); sent*size > 9<<20 {
+		if sent := calls - callsOffTheLink(c); sent*size > 9<<20 {
 			t.Errorf("the link has taken %d calls of %d bytes, want at most 9 MiB", sent, size)
 		}
 		c.Heal()

@@ -21,7 +21,9 @@ func (c *call) progress(a *cluster.Answer) {
 		return
 	}
 	c.dropCopy() // a call is not resent once its caller has a part of the result
-	c.extras.streamed.Store(true)
+	if !c.extras.streamed.Swap(true) {
+		c.client.session.AllowPauses()
+	}
 	if c.extras.timer != nil {
 		c.extras.timer.Reset(c.extras.timeout)
 	}

@@ -1,6 +1,9 @@
 package session
 
-import "github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
+import (
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
+)
 
 // Liveness returns the connection for checks of liveness, or nil if it supports none.
 func (s *Session) Liveness() liveness.Conn { return liveness.Of(s.conn) }
@@ -8,3 +11,12 @@ func (s *Session) Liveness() liveness.Conn { return liveness.Of(s.conn) }
 // AnswersRawSocketPings reports whether the client's library is known to answer pings on RawSocket. Only this project's Go
 // client qualifies: Autobahn|Python closes the connection when it is pinged, and sends no agent in HELLO.
 func (s *Session) AnswersRawSocketPings() bool { return s.isGoClient }
+
+// AllowPauses gives a client that reads a stream more time before it is dropped for reading nothing. It may be called from
+// any goroutine.
+func (s *Session) AllowPauses() {
+	conn, ok := s.conn.(contract.PauseAllower)
+	if ok {
+		conn.AllowPauses()
+	}
+}

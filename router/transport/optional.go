@@ -20,6 +20,7 @@ var _ interface {
 	contract.LagReporter
 	contract.DrainWaiter
 	contract.HeartbeatSender
+	contract.PauseAllower
 } = (*conn)(nil)
 
 var _ interface {

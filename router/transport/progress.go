@@ -27,6 +27,9 @@ const (
 	// maxCalleeUnread is the most unread bytes that are assumed to be buffered for a callee that has just sent something.
 	maxCalleeUnread = 2 * minBytesPerTimeout
 
+	// pauseTimeouts is how many times WriteTimeout the reader of a stream may accept nothing, however small its buffers are.
+	pauseTimeouts = 3
+
 	// progressPing is the payload of a ping whose pong shows that the peer has read all output up to that ping.
 	progressPing = "read"
 )
@@ -49,6 +52,7 @@ type peerReadSignals struct {
 	written            atomic.Uint32     // total bytes that the socket has accepted; wraps around
 	writtenAtLastCheck uint32            // the total of written bytes at the last periodic check; only that check uses it
 	invocationQueued   atomic.Bool       // an INVOCATION was queued that may be unread
+	mayPause           atomic.Bool       // the peer has received a stream; see pauseTimeouts
 	pongReceived       atomic.Bool       // the peer has answered the ping that measures how far it has read
 	progress           *peerReadProgress // nil while the peer has little to read; only the periodic check uses it
 
@@ -165,8 +169,15 @@ func (p *conn) stalled(now int64) bool {
 	}
 	state, _ := socket.ReadTCPState(rawConn(p.nc))
 	hostGone := state.Timeouts >= 2 && state.SinceAck > p.cfg.WriteTimeout
-	return hostGone || now > p.limitForCallee(g.readBy)
+	deadline := g.readBy
+	if p.peerReadSignals.mayPause.Load() {
+		deadline = max(deadline, g.acceptedAt+pauseTimeouts*int64(p.cfg.WriteTimeout))
+	}
+	return hostGone || now > p.limitForCallee(deadline)
 }
+
+// AllowPauses implements contract.PauseAllower.
+func (p *conn) AllowPauses() { p.peerReadSignals.mayPause.Store(true) }
 
 // pingsMayBeUnread reports whether the pings to a silent peer may still wait behind other output.
 func (p *conn) pingsMayBeUnread(now int64) bool {

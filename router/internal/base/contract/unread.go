@@ -13,3 +13,9 @@ type HeartbeatSender interface {
 	// StartHeartbeats enables these pongs for a client that has not pinged yet, if its protocol allows them.
 	StartHeartbeats()
 }
+
+// PauseAllower is an optional interface of a session.Conn that drops a client which stops reading.
+type PauseAllower interface {
+	// AllowPauses gives the client more time before it is dropped, because it reads a stream at its own pace.
+	AllowPauses()
+}

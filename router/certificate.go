@@ -31,6 +31,7 @@ type certificate struct {
 	mu           sync.Mutex
 	current      *tls.Certificate
 	loadedFiles  []os.FileInfo
+	triedFiles   []os.FileInfo // the files at the last attempt to load them, successful or not
 	lastCheck    time.Time
 	reloadFailed bool // the newest files are invalid
 }
@@ -44,14 +45,14 @@ func newCertificate(certFile, keyFile string, log *slog.Logger) (*certificate, e
 }
 
 func (c *certificate) load() error {
-	read := c.files()
+	c.triedFiles = c.files()
 	pair, err := tls.LoadX509KeyPair(c.certFile, c.keyFile)
 	if err != nil {
 		return fmt.Errorf("reading the certificate of the client port: %w", err)
 	}
 	c.current = &pair
 	c.notAfter.Store(pair.Leaf.NotAfter.Unix())
-	c.loadedFiles = read
+	c.loadedFiles = c.triedFiles
 	c.lastCheck = time.Now()
 	return nil
 }
@@ -127,12 +128,12 @@ func (c *certificate) watchExpiry(ctx context.Context, changed func()) {
 	}
 }
 
-// refreshEarly is like refresh, but does not wait for certificateCheckInterval unless the last reload failed, since each
-// failure is logged.
+// refreshEarly is like refresh, but does not wait for certificateCheckInterval if the files have changed since the last
+// attempt. Unchanged invalid files do wait, since each failure is logged.
 func (c *certificate) refreshEarly() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.reloadFailed {
+	if !slices.EqualFunc(c.files(), c.triedFiles, sameVersion) {
 		c.lastCheck = time.Time{}
 	}
 	c.refresh()

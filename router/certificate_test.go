@@ -83,3 +83,27 @@ func TestOnlyTheCertificateInTheFilesIsReportedAsExpired(t *testing.T) {
 		}
 	})
 }
+
+func TestExpiredCertificateIsReplacedAsSoonAsBothFilesAreNew(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		certFile := filepath.Join(t.TempDir(), "tls.crt")
+		keyFile := filepath.Join(t.TempDir(), "tls.key")
+		replaceKeyPair(t, certFile, time.Now().Add(-time.Hour))
+		must.Succeed(t, os.Link(certFile, keyFile))
+		var log logbuffer.Buffer
+		c := must.Value(newCertificate(certFile, keyFile, slog.New(slog.NewTextHandler(&log, nil))))
+		go c.watchExpiry(t.Context(), func() {})
+		synctest.Wait()
+
+		replaceKeyPair(t, keyFile, time.Now().Add(time.Hour))
+		time.Sleep(3 * expiryCheckInterval)
+		synctest.Wait()
+		must.Succeed(t, os.Remove(certFile))
+		must.Succeed(t, os.Link(keyFile, certFile))
+		time.Sleep(expiryCheckInterval)
+		synctest.Wait()
+		if at := c.expiredAt(); at != 0 || strings.Count(log.String(), "cannot use the new certificate") != 1 {
+			t.Errorf("expiredAt() = %d, want 0 after one logged mismatch:\n%s", at, log.String())
+		}
+	})
+}

@@ -53,7 +53,7 @@ type eventReader struct {
 	yield   func(Entry, error) bool
 	// position is the history position of the last yielded entry, or the starting position before the first.
 	position string
-	// receivedAny is true once the subscription has delivered anything.
+	// receivedAny is true once the subscription has delivered anything but retained events.
 	receivedAny bool
 }
 
@@ -121,6 +121,10 @@ func (r *eventReader) read(parent context.Context) (again bool) {
 func (r *eventReader) yieldEntry(ctx context.Context, e *Event) bool {
 	if ctx.Err() != nil {
 		return false
+	}
+	// A retained event never has a position, so it does not show whether the topic has a history.
+	if e != nil && e.isRetained() {
+		return r.yield(Entry{Event: e, Position: r.position}, nil)
 	}
 	first := !r.receivedAny
 	r.receivedAny = true

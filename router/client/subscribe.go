@@ -116,10 +116,7 @@ func (s *session) handleEvent(m *wamp.Message) {
 	}
 	// Subscriptions to one topic share an id, so a retained event arrives for all of them. Deliver it only to those that
 	// asked for it.
-	retained := false
-	if len(subs) > 1 {
-		retained, _ = e.details.Bool("retained")
-	}
+	retained := len(subs) > 1 && e.isRetained()
 	for i, sub := range subs {
 		if retained && !sub.wantsRetained() {
 			continue
@@ -134,6 +131,12 @@ func (s *session) handleEvent(m *wamp.Message) {
 		}
 		sub.add(own)
 	}
+}
+
+// isRetained reports whether the router has sent e because of the option get_retained.
+func (e *Event) isRetained() bool {
+	retained, _ := e.details.Bool("retained")
+	return retained
 }
 
 // wantsRetained reports whether the option get_retained is set. Its value need not be a bool: it may be encoded already.

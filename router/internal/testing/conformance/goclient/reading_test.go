@@ -140,3 +140,29 @@ func TestReadingEndsWithARefusal(t *testing.T) {
 		}
 	})
 }
+
+func TestRetainedEventCausesNoGap(t *testing.T) {
+	for topic, want := range map[string][]string{"com.orders": {"retained", "live"}, "com.none": {"retained", "gap", "live"}} {
+		routertest.Run(t, withHistory, func(t *testing.T, c *routertest.Cluster) {
+			publisher := dial(t, virtual(c, 2))
+			if err := publisher.Publish(t.Context(), topic, "retained", client.PublishOptions{Acknowledge: true, Retain: true}); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+			var l ledger
+			var reading sync.WaitGroup
+			t.Cleanup(reading.Wait)
+			reading.Go(func() {
+				for entry, err := range newService(c, "one", 0).Events(t.Context(), topic, "", client.SubscribeOptions{GetRetained: true}) {
+					if err != nil {
+						t.Error(err)
+					}
+					l.store(0, entry)
+				}
+			})
+			time.Sleep(time.Second)
+			publish(t, publisher, topic, "live")
+			l.expect(t, want...)
+		})
+	}
+}

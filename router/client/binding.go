@@ -29,6 +29,9 @@ type binding struct {
 	// dynamic is nil unless Service.Register or Service.AddSubscription has made the binding.
 	dynamic *dynamicBinding
 
+	// sequence orders the client's bindings, oldest first. It is guarded by Client.mu.
+	sequence uint64
+
 	done chan struct{}
 
 	// mu may be locked while session.mu is held, but not the other way round.
@@ -150,6 +153,8 @@ func (c *Client) keepBinding(b *binding) error {
 	if b.msgType == wamp.Subscribe && c.conflicts(b) {
 		return errTopicAlreadyFollowed
 	}
+	c.lastSequence++
+	b.sequence = c.lastSequence
 	c.bindingSet[b] = struct{}{}
 	return nil
 }

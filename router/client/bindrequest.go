@@ -191,7 +191,15 @@ func (c *Client) sendLeadingRequests(s *session) {
 	if !s.isOwnRouter() { // another router may drop answers when many are queued
 		leading = leading[:min(len(leading), parallelRequests)]
 	}
+	retainedRequests := 0
 	for _, b := range leading {
+		if b.wantsRetained() {
+			retainedRequests++
+			// A router drops the retained events that exceed its outboundSoft, so restoreAll paces the remaining requests.
+			if retainedRequests > parallelRequests {
+				continue
+			}
+		}
 		b.requestIn(s)
 	}
 }

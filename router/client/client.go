@@ -173,7 +173,8 @@ type Client struct {
 	sessions        map[*session]struct{}
 	bindingSet      map[*binding]struct{}
 	bindingSetPeak  shrink.Peak
-	hasCalledFollow bool // true once Follow has been called
+	lastSequence    uint64 // binding.sequence of the newest binding
+	hasCalledFollow bool   // true once Follow has been called
 }
 
 var errNoAddress = errors.New("no address to connect to")
@@ -469,12 +470,15 @@ func (c *Client) restoreAll(s *session) error {
 	})
 }
 
-// bindings returns the subscriptions, then the registrations that are not dynamic, and then the dynamic ones.
+// bindings returns the subscriptions, then the registrations that are not dynamic, and then the dynamic ones. Each group
+// is sorted oldest first, so that sendLeadingRequests, restoreAll and Service.bindAll wait for the same requests instead of
+// each opening its own.
 func (c *Client) bindings() []*binding {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var subscriptions, registrations, dynamic []*binding
-	for b := range c.bindingSet {
+	oldestFirst := func(a, b *binding) int { return cmp.Compare(a.sequence, b.sequence) }
+	for _, b := range slices.SortedFunc(maps.Keys(c.bindingSet), oldestFirst) {
 		switch {
 		case b.msgType == wamp.Subscribe:
 			subscriptions = append(subscriptions, b)

@@ -10,7 +10,7 @@ PARTS ?= seeds days code rounds suites released pods weekly
 fresh = 'seeds MINUTES=$(1) FIRST=$(NIGHTLY_SEED) $(2)'
 NIGHTLY_seeds = $(call fresh,30,OF=sim) $(call fresh,17,OF=oracle) $(call fresh,10,OF=test-mixed) \
 	$(call fresh,10,PKG=$(ORACLE) RUN=TestPoolUnderOverload) $(call fresh,3,PKG=$(CONFORMANCE)/goclient RUN=TestRolloutKeepsTheOrder) \
-	$(call fresh,5,PKG=./router/cluster RUN=TestFounding) $(call fresh,5,PKG=$(TENURE) RUN=TestSearchWithRandomFaultsAndClaimsNeverFindsTwoActiveInstances) \
+	$(call fresh,5,PKG=./router/cluster RUN=TestFounding) $(call fresh,5,PKG=$(TENURE) RUN=TestSearchWithRandomFaultsAndElectionsNeverFindsTwoActiveInstances) \
 	$(call fresh,10,PKG=./controllers/internal/simulation RUN=TestGeneratedUpdates) $(call fresh,7,PKG=./router/wamp) fuzz
 NIGHTLY_days = $(call fresh,30,OF=day DAY_FLAGS=-parallel=2) 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4' day-matrix soak
 NIGHTLY_code = 'test LEVEL=long FIRST=$(NIGHTLY_SEED)' 'test-race LEVEL=long' test-flaws test-growth bench-call-all test-arm64 test-386

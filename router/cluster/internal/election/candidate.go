@@ -231,8 +231,8 @@ func (c *candidate) holdsObsoleteTerm() bool {
 // canFreeCandidateState reports whether c's local election state can be freed: c is a standby without timers or lease requests, and
 // its procedure either has no election or is covered by its service's election.
 func (m *Machine) canFreeCandidateState(c *candidate) bool {
-	rests := c.next.Service != "" || (!c.next.Declared && !c.list.Held)
-	return rests && c.phase == Standby && !c.next.Left && c.wakesAt.IsZero() && c.pollsAt.IsZero() && len(c.requests) == 0
+	needsNoOwnElection := c.next.Service != "" || (!c.next.Declared && !c.list.Held)
+	return needsNoOwnElection && c.phase == Standby && !c.next.Left && c.wakesAt.IsZero() && c.pollsAt.IsZero() && len(c.requests) == 0
 }
 
 // publishIfChanged writes the new election state c.next to c's replicated registration if the state has changed, and reports whether it

@@ -9,7 +9,7 @@ import (
 
 // The preferred instance A stays active at r0 during a long split, and B becomes active at r1. When the split ends, the routers
 // exchange their lists of candidates and their terms. In whichever order these arrive, B stays active for failbackAfter.
-func TestFailbackDelayAppliesAfterASplitInAnyOrderOfSyncMessages(t *testing.T) {
+func TestFailbackDelayAppliesAfterASplitInWhicheverOrderRoutersExchangeTheirState(t *testing.T) {
 	for name, beginHealing := range map[string]func(*clusterState){
 		"the preferred instance's registration is synced first": func(w *clusterState) {
 			w.delayed = (&packet{from: 1, to: 0}).link()

@@ -45,7 +45,7 @@ func (c countedCaller) Answer(a *cluster.Answer) {
 
 // When a callee on another replica has no room, the waiting calls are not resent in a loop. One call at a time tests for room, and all
 // calls are answered once there is room.
-func TestCallsToAFullRemoteCalleeWaitWithoutARetryLoop(t *testing.T) {
+func TestCallsToABusyCalleeAtAnotherRouterWaitWithoutARetryLoop(t *testing.T) {
 	t.Parallel()
 	const calls = 200
 	s := newSimNet(1)

@@ -68,7 +68,7 @@ func (s *leaseFixture) watchIncumbent(t *testing.T) {
 	}
 }
 
-func TestCalleeWithoutATermGetsNoCallsOnceItsRouterLosesTheMajority(t *testing.T) {
+func TestCalleeThatIsActiveWithoutAnElectionGetsNoCallsOnceItsRouterLosesTheMajority(t *testing.T) {
 	t.Parallel()
 	faults := map[string]func(*leaseFixture){
 		"the callee's router is cut off": func(s *leaseFixture) {

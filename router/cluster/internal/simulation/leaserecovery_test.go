@@ -205,7 +205,7 @@ func TestTimeThatALeaseRequestWasQueuedCountsAgainstTheLease(t *testing.T) {
 
 // A new declaration reaches a standby before the active callee. Calls may choose the standby at any moment, as soon as the
 // router of the active callee falls silent, so the standby must refuse them until it has a term.
-func TestStandbyOfANewServiceGetsNoCallWithoutATerm(t *testing.T) {
+func TestStandbyOfANewlyDeclaredServiceGetsNoCallUntilItIsElected(t *testing.T) {
 	t.Parallel()
 	s := newLeaseFixtureOf(3)
 	declare := func(declared map[registry.ProcedureKey]registry.Declaration, nodes ...*simNode) {

@@ -12,7 +12,7 @@ import (
 
 // An owner grants no registration while its peers reach a member that it has no link to, as after a split, because it lacks that
 // member's registrations. The wait is bounded.
-func TestRegistrationWaitsBrieflyForARouterThatIsNotLinkedYet(t *testing.T) {
+func TestRegistrationWaitsBrieflyForARouterThatIsNotConnectedYet(t *testing.T) {
 	t.Parallel()
 	for name, met := range map[string]bool{
 		"the registration is granted when the missing router connects":             true,

@@ -9,17 +9,26 @@ import (
 
 // A busy replica keeps its slots as long as it sends heartbeats, even beyond the timeout for a silent owner. A replica that sends
 // none, or is paused, is replaced. Two replicas never act as the owner at once.
-func TestBusyRouterKeepsOwningItsSlotsAsLongAsItSendsHeartbeats(t *testing.T) {
+func TestRouterDecidesForItsProceduresOnlyWhileItSendsHeartbeats(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name           string
 		keep           func(*simNode)
 		acts, replaced bool // whether the replica acts as the owner while it is busy, and whether another owner replaces it
 	}{
-		{"a busy owner that reads the answers to its heartbeats keeps acting", func(n *simNode) { n.keepBusy(3*time.Second, busyWithHeartbeats) }, true, false},
-		{"a busy owner that reads no answers stops acting but keeps its slots", func(n *simNode) { n.keepBusy(3*time.Second, busyWithoutReading) }, false, false},
-		{"a busy owner that sends no heartbeats is replaced", func(n *simNode) { n.keepBusy(3*time.Second, busyWithoutHeartbeats) }, false, true},
-		{"a paused owner is replaced", pauseForThreeSeconds, false, true},
+		{
+			"a busy router whose heartbeats are confirmed keeps deciding",
+			func(n *simNode) { n.keepBusy(3*time.Second, busyWithHeartbeats) }, true, false,
+		},
+		{
+			"a busy router that reads no answers stops deciding but is not replaced",
+			func(n *simNode) { n.keepBusy(3*time.Second, busyWithoutReading) }, false, false,
+		},
+		{
+			"another router takes over from one that sends no heartbeats",
+			func(n *simNode) { n.keepBusy(3*time.Second, busyWithoutHeartbeats) }, false, true,
+		},
+		{"another router takes over from a paused one", pauseForThreeSeconds, false, true},
 	} {
 		for _, quorum := range []int{0, 3} {
 			w := watchSlot(quorum, registry.FlawNone)
@@ -49,7 +58,7 @@ func TestBusyRouterKeepsOwningItsSlotsAsLongAsItSendsHeartbeats(t *testing.T) {
 	}
 }
 
-func TestPlantedFlawInTheOwnershipCheckYieldsTwoOwnersOfASlot(t *testing.T) {
+func TestPlantedFlawLetsAResumedRouterAndItsReplacementBothDecideForAProcedure(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
 	w := watchSlot(0, registry.FlawNoOwnershipCheck)
@@ -109,7 +118,7 @@ func (w *slotWatch) sample() {
 
 // The owner reclaims its slot if a claimant is lost after one member has promised it the slot, and before the owner has heard of the
 // claim.
-func TestRouterReclaimsItsSlotWhenTheRouterThatClaimedItCrashes(t *testing.T) {
+func TestRouterStaysResponsibleForItsProceduresIfAnotherCrashesWhileTakingThemOver(t *testing.T) {
 	t.Parallel()
 	w := watchSlot(0, registry.FlawNone)
 	promiser := w.net.nodes[1]

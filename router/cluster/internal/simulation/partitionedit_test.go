@@ -9,7 +9,7 @@ import (
 )
 
 // The holder keeps its lease when an edit of partitionPolicy to Majority reaches its router long before the other routers.
-func TestActiveInstanceKeepsItsLeaseWhileOnlyItsRouterHasSwitchedToMajority(t *testing.T) {
+func TestActiveInstanceKeepsItsLeaseWhileOnlyItsRouterHasPartitionPolicyMajority(t *testing.T) {
 	t.Parallel()
 	s := newLeaseFixtureOf(0)
 	declare := func(exclusive bool, nodes ...*simNode) {

@@ -20,7 +20,7 @@ import (
 
 // A large cluster forms, registers procedures, loses a tenth of its members at once, and settles again.
 // Each phase must end within a bound of simulated time that is the same for every cluster size.
-func TestClusterWithManyMembersSettlesInTimeAfterLosingATenth(t *testing.T) {
+func TestClusterWithManyMembersRecoversInTimeAfterATenthOfItsRoutersFail(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	members := testrun.ByLevel(30, 30, 100)

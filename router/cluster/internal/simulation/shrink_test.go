@@ -13,7 +13,9 @@ func TestSimulationOfShrinkingToOneRouterKeepsOneActiveInstance(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 4, 4, 25)
 	t.Run("scaling down without faults keeps the term and the job", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, runOrdinaryShrinking) })
-	t.Run("only the frozen router of a replaced instance remains", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, runShrinkingToAReplacedHolder) })
+	t.Run("a replaced instance stays inactive when only its frozen router remains", func(t *testing.T) {
+		eachSeed(t, seeds, &simStats{}, runShrinkingToAReplacedHolder)
+	})
 }
 
 // newShrinkingFixture returns a cluster whose first router has the active instance and the job.

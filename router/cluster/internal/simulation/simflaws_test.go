@@ -20,15 +20,15 @@ func TestSimulationNoticesEachPlantedFlawInTheClusterProtocol(t *testing.T) {
 		with  simOption
 	}{
 		{
-			"calls are accepted from a router that no longer owns the procedure",
+			"calls are accepted from a router that is no longer responsible for the procedure",
 			registry.FlawNoFence, 8, 100, withAvailablePolicy(simFaults{flap: time.Second, oneWay: time.Second, slow: time.Second}),
 		},
 		{"round robin restarts when another router takes over the procedure", registry.FlawRotationReset, 1, 5, withFaults(simFaults{crash: time.Second, join: time.Second})},
 		{"lost changes of a router's registrations are not fetched again", registry.FlawNoPull, 1, 5, withLostListChanges},
 		{"routers do not reconnect after a split", registry.FlawNoRejoin, 1, 5, withFaults(simFaults{split: time.Second})},
-		{"a restarted router reuses its member id", registry.FlawReusedName, 1, 20, withFaults(simFaults{crash: time.Second})},
+		{"a restarted router reuses its former identity", registry.FlawReusedName, 1, 20, withFaults(simFaults{crash: time.Second})},
 		{"REGISTERED does not wait for the other routers", registry.FlawNoAcks, 1, 5, withFaults(simFaults{sever: time.Second})},
-		{"a router in the minority keeps owning procedures", registry.FlawNoLease, 1, 20, withMajorityPolicy(simFaults{split: 2 * time.Second})},
+		{"a router in the minority keeps deciding for its procedures", registry.FlawNoLease, 1, 20, withMajorityPolicy(simFaults{split: 2 * time.Second})},
 		{"a second callee of a procedure with invoke single is not revoked", registry.FlawNoRevocation, 1, 20, withAvailablePolicy(simFaults{split: 2 * time.Second})},
 		{"a router is declared dead although others reach it", registry.FlawNoWitness, 1, 20, withAvailablePolicy(simFaults{oneWay: 500 * time.Millisecond})},
 		{"calls on different paths overtake each other", registry.FlawNoMarks, 1, 5, withAvailablePolicy(simFaults{})},

@@ -251,7 +251,7 @@ func TestCPUStarvedRouterRoutesCallsButGrantsNoRegistrationOnResuming(t *testing
 }
 
 // Starved routers take over the slots of a lost router, although a claim takes several round trips, each of which spans a pause.
-func TestCPUStarvedRoutersTakeOverTheSlotsOfACrashedRouter(t *testing.T) {
+func TestCPUStarvedRoutersTakeOverResponsibilityForTheProceduresOfACrashedRouter(t *testing.T) {
 	t.Parallel()
 	s := newStarvedFixture(1, withAvailablePolicy, nil)
 	s.beginStarvation()

@@ -12,10 +12,10 @@ import (
 )
 
 // A router whose own links fail reports no takeover. The callee at b is active and healthy throughout, and only the links of a fail.
-func TestRouterWhoseOwnLinksFailReportsNoTakeOver(t *testing.T) {
+func TestRouterThatLosesContactWithTheOthersDoesNotReportAFalseTakeOver(t *testing.T) {
 	t.Parallel()
 	key := registry.ProcedureKey{Realm: "realm1", URI: "p"}
-	for _, fault := range []string{"the router is stopping", "a link of the router is silent", "the router was paused"} {
+	for _, fault := range []string{"the router is stopping", "a connection to another router is silent", "the router was paused"} {
 		for _, failover := range []*registry.Failover{nil, {FinishWithin: time.Minute}} {
 			t.Run(fmt.Sprint(fault, ", failover ", failover != nil), func(t *testing.T) {
 				s := newSimNet(1)
@@ -48,7 +48,7 @@ func TestRouterWhoseOwnLinksFailReportsNoTakeOver(t *testing.T) {
 					}
 				}
 				switch fault {
-				case "a link of the router is silent":
+				case "a connection to another router is silent":
 					m.SetLinkSilent(b.id, true)
 					check()
 					m.SetLinkSilent(b.id, false)

@@ -39,7 +39,7 @@ func TestSilentRouterDelaysAnElectionOnlyUntilTheVoteTimeout(t *testing.T) {
 	b.expectProgress(Won)
 }
 
-func TestElectionRestartsIfAVoteArrivesAfterItsTTL(t *testing.T) {
+func TestElectionRestartsIfAVoteArrivesTooLate(t *testing.T) {
 	for age, want := range map[time.Duration]Progress{VoteTTL - 1: Won, VoteTTL: Restarted} {
 		b := newFixture(t)
 		linkDown(b.r2)
@@ -108,7 +108,7 @@ func TestRefusedVoteIsRequestedAgainAfterADelay(t *testing.T) {
 	}
 }
 
-func TestVoteRetryDelayGrowsOverTimeAndResetsInTheNextPhase(t *testing.T) {
+func TestVoteRetryDelayGrowsAndResetsWhenAHandoverBegins(t *testing.T) {
 	b := newFixture(t)
 	b.win()
 	pause := func() time.Duration {
@@ -128,7 +128,7 @@ func TestVoteRetryDelayGrowsOverTimeAndResetsInTheNextPhase(t *testing.T) {
 	expect(t, "the pause in the next phase", pause(), minVoteRetryDelay)
 }
 
-func TestCandidateStopsWaitingForARouterThatSentANonBindingVote(t *testing.T) {
+func TestCandidateStopsWaitingForARouterWhoseVoteCannotCountTowardAMajority(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.receiveVote(b.r1, true, true)
@@ -143,7 +143,7 @@ func TestCandidateStopsWaitingForARouterThatSentANonBindingVote(t *testing.T) {
 	b.expectProgress(Pending) // the claim still waits, because r1 may refuse its vote
 }
 
-func TestCandidateKeepsItsVotesWhenUnrelatedFieldsOfItsRecordChange(t *testing.T) {
+func TestCandidateKeepsItsVotesWhenItsStateChangesButNotItsTermOrProcedures(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.receiveVote(b.r1, true, true)
@@ -155,7 +155,7 @@ func TestCandidateKeepsItsVotesWhenUnrelatedFieldsOfItsRecordChange(t *testing.T
 	expect(t, "tenures in the scope state", len(scopeState.tenures), 1)
 }
 
-func TestCandidateWaitsForTheActiveInstanceAndThenRestartsWithANewTerm(t *testing.T) {
+func TestCandidateWaitsUntilTheActiveInstanceStepsDownAndThenAsksForVotesAgain(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.expectProgress(Pending)
@@ -183,7 +183,7 @@ func TestCandidateIgnoresAnUnreachableActiveInstanceIfNoMajorityIsRequired(t *te
 	b.expectProgress(Won)
 }
 
-func TestCandidateRestartsWithATermAboveAllKnownTerms(t *testing.T) {
+func TestCandidateWhoseTermIsOutdatedAsksForVotesAgainWithALargerTerm(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.OnVote(b.r1, &Vote{Ended: b.term() - 1})
@@ -197,7 +197,7 @@ func TestCandidateRestartsWithATermAboveAllKnownTerms(t *testing.T) {
 	expect(t, "the term", b.term(), held+1)
 }
 
-func TestLargestKnownTermIgnoresCandidatesThatHaveNotWon(t *testing.T) {
+func TestCandidatesTermCountsAsTheLargestKnownTermOnlyAfterItHasWon(t *testing.T) {
 	for phase, want := range map[standing.Phase]uint64{standing.Claiming: 0, standing.Active: 7, standing.HandedOver: 7} {
 		b := newFixture(t)
 		b.observeRecord(peerCandidate, b.r1, phase, 7)
@@ -225,10 +225,12 @@ func TestCandidateAtAJustStartedRouterCannotWinYet(t *testing.T) {
 	b.expectProgress(Won)
 }
 
-func TestCandidateLosesItsVotesIfItsRecordDiffersFromWhatWasVotedOn(t *testing.T) {
+func TestInstanceLosesItsVotesIfItsStateNoLongerMatchesWhatRoutersVotedFor(t *testing.T) {
 	for name, deviate := range map[string]func(b *fixture){
-		"the published term differs from the voted term": func(b *fixture) { b.observeRecord(localCandidate, b.self, standing.Active, b.term()+1) },
-		"the published procedures differ from the voted procedures": func(b *fixture) {
+		"the instance announces another term than the one voted for": func(b *fixture) {
+			b.observeRecord(localCandidate, b.self, standing.Active, b.term()+1)
+		},
+		"the instance announces other procedures than those voted for": func(b *fixture) {
 			b.observeRecordWithScope(localCandidate, b.self, standing.Active, b.term(), scopePrefix)
 		},
 		"the active instance begins a new election": func(b *fixture) { b.BeginVoting(localCandidate, scopeA) },
@@ -266,7 +268,7 @@ func TestCandidateLosesItsVotesIfItsRecordDiffersFromWhatWasVotedOn(t *testing.T
 	}
 }
 
-func TestVotesAreCountedOnlyAfterTheCandidacyIsPublished(t *testing.T) {
+func TestCandidateCannotWinBeforeItsRouterHasAnnouncedItToTheOthers(t *testing.T) {
 	b := newFixture(t)
 	b.BeginVoting(localCandidate, scopeA)
 	b.expectProgress(Blocked)
@@ -287,7 +289,7 @@ func TestVotesAreCountedOnlyAfterTheCandidacyIsPublished(t *testing.T) {
 	b.expectProgress(Blocked)
 }
 
-func TestActiveInstanceGetsVotesOnNewLinksOnlyWhileItHasAMajority(t *testing.T) {
+func TestVoteOfAReconnectedRouterCountsOnlyIfTheActiveInstanceStillHasAMajority(t *testing.T) {
 	b := newFixture(t)
 	b.win()
 	linkDown(b.r1)
@@ -307,7 +309,7 @@ func TestActiveInstanceGetsVotesOnNewLinksOnlyWhileItHasAMajority(t *testing.T) 
 	expect(t, "timers after the loss", len(b.wakesAt), 0)
 }
 
-func TestVoteOfADroppedRouterIsForgotten(t *testing.T) {
+func TestVoteIsForgottenWhenItsRouterIsRemovedFromTheCluster(t *testing.T) {
 	b := newFixture(t)
 	b.win()
 	b.r2.Dropped.Store(true)
@@ -336,7 +338,7 @@ func TestActiveInstanceGetsTimeToCollectVotesWhenAMajorityBecomesRequired(t *tes
 	expect(t, "the holder has a majority", b.KeepsMajority(localCandidate), true)
 }
 
-func TestActiveInstanceWithoutATermGetsVotesButNoLease(t *testing.T) {
+func TestInstanceThatIsActiveWithoutAnElectionGetsVotesButNoLease(t *testing.T) {
 	b := newFixture(t)
 	b.observeRecord(localCandidate, b.self, standing.Active, 0)
 	expect(t, "the holder stays active", b.KeepsMajority(localCandidate), true)

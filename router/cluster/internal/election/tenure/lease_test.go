@@ -135,7 +135,7 @@ func TestDurationOfAReleasedLeaseDoesNotCarryOverToTheNextLease(t *testing.T) {
 	expect(t, "the remaining time", b.Leases()[0].Remaining, honoredLease)
 }
 
-func TestLeaseUpdatesListTheirProceduresOnlyOncePerLink(t *testing.T) {
+func TestRepeatedLeaseRenewalsSendTheProcedureListToEachRouterOnlyOnce(t *testing.T) {
 	b := newFixture(t)
 	b.win()
 	withScope := func() (count int) {
@@ -175,7 +175,7 @@ func TestVoterForwardsEachUnexpiredLeaseRenewalToTheCandidateOnce(t *testing.T) 
 	expect(t, "lease updates forwarded after the expiry", forwarded(), 0)
 }
 
-func TestOutdatedLeaseUpdatesAreIgnored(t *testing.T) {
+func TestRouterIgnoresALeaseRenewalThatIsNotNewerThanTheLastOne(t *testing.T) {
 	b := newFixture(t)
 	b.OnLeaseUpdate(b.r1, leaseUpdate(peerCandidate, 5, 2, time.Second))
 	b.OnLeaseUpdate(b.r2, leaseUpdate(peerCandidate, 5, 2, time.Hour))
@@ -190,7 +190,7 @@ func TestOutdatedLeaseUpdatesAreIgnored(t *testing.T) {
 	expect(t, "the next lease holder", b.leaseHolder(), thirdCandidate.Session)
 }
 
-func TestLeaseIsAcknowledgedOnlyIfItsInstanceIsTheOnlyActiveOne(t *testing.T) {
+func TestRouterAcknowledgesALeaseOnlyIfItsInstanceIsTheOnlyActiveOne(t *testing.T) {
 	b := newFixture(t)
 	acks := func(term uint64, confirm bool) int {
 		update := leaseUpdate(peerCandidate, term, 1, time.Second)
@@ -207,7 +207,7 @@ func TestLeaseIsAcknowledgedOnlyIfItsInstanceIsTheOnlyActiveOne(t *testing.T) {
 	expect(t, "acknowledgments beside a rival", acks(2, true), 0)
 }
 
-func TestLeaseUpdateWithoutAProcedureListUsesTheLastKnownOrDeclaredList(t *testing.T) {
+func TestLeaseRenewalThatListsNoProceduresCoversTheLastKnownOrDeclaredOnes(t *testing.T) {
 	b := newFixture(t)
 	b.declared = scopePrefix
 	serial := uint64(0)

@@ -65,7 +65,7 @@ func (a scopeSample) overlaps(other scopeSample) bool {
 	return a.election == other.election || (a.election.Realm == other.election.Realm && shares)
 }
 
-func TestScopeIndexFindsExactlyTheScopesThatShareAProcedure(t *testing.T) {
+func TestLookupOfOverlappingElectionsFindsExactlyThoseThatShareAProcedure(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 0))
 	b := newFixture(t)
 	held := map[wamp.ID]scopeSample{}
@@ -101,21 +101,21 @@ func TestScopeIndexFindsExactlyTheScopesThatShareAProcedure(t *testing.T) {
 	}
 }
 
-func TestIndexSearchKeySortsBeforeStoredEntriesOfTheSameProcedure(t *testing.T) {
+func TestSearchKeyOfTheProcedureIndexSortsBeforeStoredEntriesOfTheSameProcedure(t *testing.T) {
 	listed := ScopeOf(procedureA).indexEntries(&ScopeState{})[0]
 	wanted := ScopeOf(procedureA).indexEntries(nil)[0]
 	expect(t, "the wanted part is first", isBefore(wanted, listed), true)
 	expect(t, "the listed part is first", isBefore(listed, wanted), false)
 }
 
-func TestScopeOmitsEntriesThatOneOfItsPrefixesAlreadyCovers(t *testing.T) {
+func TestProcedureListOfAnElectionOmitsEntriesThatOneOfItsPrefixesCovers(t *testing.T) {
 	prefix := func(uri string) Key { return Key{Realm: realm, Match: registry.Prefix, URI: uri} }
 	wildcard := Key{Realm: realm, Match: registry.Wildcard, URI: "svc..c"}
 	full := NewScope([]Key{procedureA}, []Key{prefix("svc.b"), wildcard, prefix("svc.")})
 	expect(t, "the scope", full.Encode(), scopePrefix)
 }
 
-func TestUndecodableScopeCoversAllProceduresOfTheRealm(t *testing.T) {
+func TestActiveInstanceWithAnUndecodableProcedureListCoversTheWholeRealm(t *testing.T) {
 	b := newFixture(t)
 	b.observeRecordWithScope(peerCandidate, b.r1, standing.Active, 1, "\xff")
 	expect(t, "scope states over svc.b", len(b.Overlapping(procedureB, "")), 1)
@@ -152,7 +152,7 @@ func TestWaitingCandidatesAreWokenOnlyWhenTheActiveInstancesStateChanges(t *test
 	expect(t, "scope states after its end", len(b.Overlapping(procedureA, "")), 0)
 }
 
-func TestInvariantCheckDetectsACorruptedScopeIndex(t *testing.T) {
+func TestInvariantCheckDetectsACorruptedIndexOfActiveInstancesAndLeases(t *testing.T) {
 	for name, damage := range map[string]func(b *fixture, t *ScopeState){
 		"an index entry with neither an instance nor a lease":   func(_ *fixture, t *ScopeState) { t.tenures, t.lease = nil, nil },
 		"a lease that is missing from the table of leases":      func(b *fixture, _ *ScopeState) { clear(b.leases) },

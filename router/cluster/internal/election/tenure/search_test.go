@@ -198,7 +198,7 @@ func randomRun(table *registry.Table, seed uint64, trace *[]string) *testCluster
 
 // The ledger keeps P8 even if sessions claim any scope at any time and publish arbitrary records, while links pause or break, and
 // routers slow down, restart or are removed.
-func TestSearchWithRandomFaultsAndClaimsNeverFindsTwoActiveInstances(t *testing.T) {
+func TestSearchWithRandomFaultsAndElectionsNeverFindsTwoActiveInstances(t *testing.T) {
 	t.Parallel()
 	table := registry.New()
 	leases := 0
@@ -238,8 +238,8 @@ func TestSearchWithRandomFaultsFindsEachPlantedFlaw(t *testing.T) {
 		"a candidate keeps a term that is not the largest":              flaw.OldTerm,
 		"a restarted router votes without waiting for forgotten leases": flaw.ForgottenLease,
 		"half of the routers count as a majority":                       flaw.HalfIsMajority,
-		"new votes count for a suspended instance":                      flaw.VoteWhileSuspended,
-		"shrinking the cluster ends a suspension":                       flaw.ShrinkWhileSuspended,
+		"new votes count while the earlier voters are silent":           flaw.VoteWhileSuspended,
+		"a scale-down reactivates an instance whose voters are silent":  flaw.ShrinkWhileSuspended,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -25,7 +25,7 @@ func (b *fixture) advanceWithHeartbeats(d time.Duration, peers ...*registry.Memb
 	}
 }
 
-func TestActiveInstanceIsSuspendedWhileItsVotersHeartbeatsAreLate(t *testing.T) {
+func TestActiveInstanceKeepsItsTermButGetsNoCallsWhileItsVotersHeartbeatsAreLate(t *testing.T) {
 	b := suspendedFixture(t)
 	expect(t, "the holder keeps its term", b.KeepsMajority(localCandidate), true)
 	expect(t, "the holder is suspended", b.Suspended(localCandidate), true)
@@ -39,7 +39,7 @@ func TestActiveInstanceIsSuspendedWhileItsVotersHeartbeatsAreLate(t *testing.T) 
 	expect(t, "the holder may renew again", b.MayRenew(localCandidate), true)
 }
 
-func TestSuspendedInstanceLosesItsTermWhenTheLinksToItsVotersBreak(t *testing.T) {
+func TestInstanceWaitingForSilentVotersLosesItsTermWhenTheyDisconnect(t *testing.T) {
 	b := suspendedFixture(t)
 	linkDown(b.r1)
 	expect(t, "the holder keeps its term with one voter", b.KeepsMajority(localCandidate), true)
@@ -48,7 +48,7 @@ func TestSuspendedInstanceLosesItsTermWhenTheLinksToItsVotersBreak(t *testing.T)
 	expect(t, "the holder is suspended", b.Suspended(localCandidate), false)
 }
 
-func TestSuspendedInstanceGivesUpItsTermIfANewTermWouldGetAMajority(t *testing.T) {
+func TestInstanceWaitingForSilentVotersGivesUpItsTermIfANewTermWouldGetAMajority(t *testing.T) {
 	b := suspendedFixture(t)
 	linkUp(b.r2, b.now)
 	b.KeepsMajority(localCandidate)
@@ -69,7 +69,7 @@ func TestSuspendedInstanceGivesUpItsTermIfANewTermWouldGetAMajority(t *testing.T
 
 // A late heartbeat confirmation makes a deferred vote count. Routers that share a processor never answer within
 // voteValidAfterHeartbeat, so at no moment does their holder have fresh confirmations.
-func TestDeferredVoteCountsOnceALateHeartbeatIsConfirmed(t *testing.T) {
+func TestNewVoteCountsOnceALateHeartbeatProvesThatTheInstanceKeptItsMajority(t *testing.T) {
 	for _, relinks := range []bool{false, true} {
 		b := suspendedFixture(t)
 		linkUp(b.r2, b.now)
@@ -89,7 +89,7 @@ func TestDeferredVoteCountsOnceALateHeartbeatIsConfirmed(t *testing.T) {
 }
 
 // A suspended holder keeps requesting votes, so the ledger must store a repeated vote only once.
-func TestRepeatedVoteForASuspendedInstanceIsStoredOnlyOnce(t *testing.T) {
+func TestRepeatedVoteIsStoredOnlyOnceWhileTheInstanceWaitsForSilentVoters(t *testing.T) {
 	b := suspendedFixture(t)
 	for range 3 {
 		linkUp(b.r2, b.now)

@@ -106,7 +106,7 @@ func TestRemovingThePermissionForOneProcedureLeavesTheOthersServed(t *testing.T)
 	}
 }
 
-func TestRoleServesAgainWhenTheProcedureItMayNotRegisterIsUnlisted(t *testing.T) {
+func TestInstanceServesAgainWhenAProcedureItMayNotRegisterIsRemovedFromItsService(t *testing.T) {
 	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 		f.declareRoles(mayRegisterAAndB, svcPrefixEntry)
 		job := f.startJobWithOwnerRole(0, "owner-0")
@@ -120,7 +120,7 @@ func TestRoleServesAgainWhenTheProcedureItMayNotRegisterIsUnlisted(t *testing.T)
 	})
 }
 
-func TestExcludedRoleServesAgainOnceItMayRegisterTheWholePrefix(t *testing.T) {
+func TestInstanceBlockedByItsPermissionsServesAgainOnceItMayRegisterTheWholePrefix(t *testing.T) {
 	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 		f.declareRoles(mayRegisterAAndB, svcPrefixEntry)
 		job := f.startJobWithOwnerRole(0, "owner-0")
@@ -136,7 +136,7 @@ func TestExcludedRoleServesAgainOnceItMayRegisterTheWholePrefix(t *testing.T) {
 	})
 }
 
-func TestPoolReportsNoLimitationWhenEachRoleRegistersOnlySomeProcedures(t *testing.T) {
+func TestPoolReportsNoPermissionProblemWhenEachRoleRegistersOnlySomeProcedures(t *testing.T) {
 	withFenced(t, "roundrobin", routertest.Service("svc", "invoke: roundrobin"), func(_ *testing.T, f *fenced) {
 		f.c.Declare(rolesRealm(mayRegisterA) + serviceWith("svc", "{uri: svc.a}, {uri: svc.hook}", "invoke: roundrobin"))
 		f.logIn(0, "owner", "owner-0").register("svc.a")

@@ -26,7 +26,7 @@ func (i *instance) sayGoodbye() {
 	i.End()
 }
 
-func TestPreferredInstanceIsDemotedOnlyIfItCrashesDuringACallOrJob(t *testing.T) {
+func TestPreferredInstanceLosesItsPreferenceOnlyIfItCrashesDuringACallOrJob(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const failover = "failover: {prefer: ['east-*'], leaseDuration: 1s}"
@@ -47,8 +47,8 @@ func TestPreferredInstanceIsDemotedOnlyIfItCrashesDuringACallOrJob(t *testing.T)
 		{name: "GOODBYE during a call keeps the preference", end: func(i *instance) { i.f.stopDuringCall(i.sayGoodbye) }},
 		{name: "UNREGISTER during a call keeps the preference", end: func(i *instance) { i.f.stopDuringCall(i.unregisterAll) }},
 		{name: "a crash between calls keeps the preference", end: (*instance).Kill},
-		{name: "a crash during a call demotes the instance", demotes: true, end: func(i *instance) { i.f.stopDuringCall(i.Kill) }},
-		{name: "a crash while holding the lease demotes the instance", demotes: true, end: func(i *instance) {
+		{name: "a crash during a call forfeits the preference", demotes: true, end: func(i *instance) { i.f.stopDuringCall(i.Kill) }},
+		{name: "a crash while holding the lease forfeits the preference", demotes: true, end: func(i *instance) {
 			_, err := i.Call("wamp.service.lease", "svc.a")
 			must.Succeed(i.f.t, err)
 		}},
@@ -123,7 +123,7 @@ func TestAnotherPrincipalCannotTakeThePreferredNameOfATwiceCrashedInstance(t *te
 	})
 }
 
-func TestOnceDemotedStandbyStaysPreferredAfterRecoveryAndACleanRestart(t *testing.T) {
+func TestStandbyThatRecoveredFromCrashesStaysPreferredAfterACleanRestart(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const failover = "failover: {prefer: ['east-*'], failbackAfter: 10s}"

@@ -13,7 +13,7 @@ import (
 
 // A stream keeps the only callee at a stopping router until the deadline. A long call that could not finish by then waits for the
 // callee's next session, while short calls are still delivered.
-func TestStoppingRouterDefersALongCallToTheCalleesNextSession(t *testing.T) {
+func TestStoppingRouterHoldsBackALongCallUntilItsCalleeHasReconnected(t *testing.T) {
 	t.Parallel()
 	const long = 15 * time.Second
 	documents := routertest.OpenRealm + routertest.Service("shop", "invoke: first")

@@ -56,7 +56,7 @@ func TestHandoverCompletesWhileOpenCallsCallBackIntoTheService(t *testing.T) {
 		replica                   int
 		drain                     bool
 	}{
-		"callback from the same replica":           {entry: "svc.a", back: "svc.b"},
+		"callback from the same router":            {entry: "svc.a", back: "svc.b"},
 		"callback to the same procedure":           {entry: "svc.a", back: "svc.a", replica: 1},
 		"callback through a third service":         {entry: "svc.a", back: "third", replica: 1},
 		"callback of a call through a gateway":     {entry: "gateway", back: "svc.b", replica: 1},

@@ -74,7 +74,7 @@ func withEastGroup(t *testing.T, size int, test func(t *testing.T, g *eastGroup,
 	}
 }
 
-func TestJobLeavesCrashingPreferredInstancesAndReturnsWhenTheyRecover(t *testing.T) {
+func TestJobMovesAwayFromCrashingPreferredInstancesAndReturnsWhenTheyRecover(t *testing.T) {
 	withEastGroup(t, 2, func(t *testing.T, g *eastGroup, spare *job) {
 		for crashes := 0; g.indexOfRunningJob() >= 0; crashes++ {
 			if crashes == 6 {
@@ -98,15 +98,15 @@ func TestJobLeavesCrashingPreferredInstancesAndReturnsWhenTheyRecover(t *testing
 
 // A rolling release does not move the job out of the favored group. The old instances are busy and send no GOODBYE, so routers count
 // the end of each active instance as a crash.
-func TestJobStaysWithPreferredInstancesInARollingReleaseWithoutGoodbye(t *testing.T) {
+func TestJobStaysWithPreferredInstancesInARolloutThatEndsThemWithoutGoodbye(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, replaceOldest := range map[string]func(*eastGroup){
-		"each new instance starts first": func(g *eastGroup) {
+		"each new instance starts before the old one ends": func(g *eastGroup) {
 			g.add()
 			g.kill(0)
 		},
-		"each old instance ends first": func(g *eastGroup) {
+		"each old instance ends before its replacement starts": func(g *eastGroup) {
 			g.kill(0)
 			g.add()
 		},

@@ -58,7 +58,7 @@ func TestCallIsHeldUntilThereIsACallee(t *testing.T) {
 
 // A held call fails when the hold expires, with an error that names the hold. A call with a shorter timeout fails earlier, and a
 // canceled call fails at once.
-func TestHeldCallFailsAtHoldExpiryTimeoutOrCancel(t *testing.T) {
+func TestHeldCallFailsWhenItsHoldOrTimeoutExpiresOrItIsCanceled(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const hold = 5 * time.Second
@@ -119,7 +119,7 @@ func TestHeldCallIsDroppedWhenItsCallerDisconnects(t *testing.T) {
 }
 
 // The hold of a pattern applies to every URI that the pattern matches. A held call keeps its options and arguments.
-func TestHoldOfAPatternAppliesToCallsOfMatchingURIs(t *testing.T) {
+func TestHoldDeclaredForAURIPatternAppliesToCallsOfMatchingURIs(t *testing.T) {
 	t.Parallel()
 	content := strings.Replace(suite.Declaration("invoke: single", "match: prefix", "hold: 1m"), suite.URI, "com.example.", 1)
 	suite.Declared(t, content, func(t *testing.T, dev *router.Dev, _ func(string)) {

@@ -29,7 +29,7 @@ func TestOpenCallFinishesBeforeTakeOverWhenFailoverIsRemovedAndRestored(t *testi
 
 // Draining a standby delays no call of a procedure without failover. Such a procedure has no guarantee about terms, so new calls
 // need not wait for open ones.
-func TestDrainOfAStandbyWithoutFailoverDelaysNoCall(t *testing.T) {
+func TestDrainingAStandbyDelaysNoCallOfAProcedureWithoutFailoverSettings(t *testing.T) {
 	plain := routertest.Procedure("svc.a", "invoke: first")
 	drained := routertest.Procedure("svc.a", "invoke: first, traffic: [{instances: b, percent: 0}]")
 	withFenced(t, "first", plain, func(t *testing.T, f *fenced) {

@@ -22,7 +22,7 @@ spec: {clusterRef: {name: test}, realm: realm1, invoke: %s, procedures: [{uri: s
 
 // The service state lists the procedures that an instance lacks, and those that a drain leaves unserved. It does so for pools and
 // for services with standbys.
-func TestServiceStateListsTheProceduresThatAnInstanceLacks(t *testing.T) {
+func TestAdminAPIListsTheProceduresThatAnInstanceLacks(t *testing.T) {
 	t.Parallel()
 	const drain = "traffic: [{instances: old, percent: 0}]"
 	for _, test := range []struct {
@@ -56,7 +56,7 @@ func TestServiceStateListsTheProceduresThatAnInstanceLacks(t *testing.T) {
 
 // The service state says which procedures each instance lacks compared with each other instance, whichever is active. The readiness
 // gate needs that comparison.
-func TestServiceStateListsWhichProceduresEachInstanceLacksAgainstTheOthers(t *testing.T) {
+func TestAdminAPIListsWhichProceduresEachInstanceLacksComparedWithTheOthers(t *testing.T) {
 	documents := majorityOfThree + prefixServiceWith("first", "{uri: svc.extra, optional: true}", "")
 	withStandbys(t, "first", "", documents, func(t *testing.T, s *standbyService) {
 		must.Succeed(s.t, s.register(s.join(0, "old"), "old", "svc.a", "svc.b"))

@@ -81,7 +81,7 @@ func TestActiveCalleeStaysWhenOnlyOneRouterAddsItsProcedureToAService(t *testing
 
 // An election that is still running when two services are merged does not decide who is active in the merged service. Here, all
 // instances of the service of svc.b are undrained, and the oldest is still collecting votes at the time of the merge.
-func TestElectionRunningDuringAServiceMergeDoesNotChooseTheActiveInstance(t *testing.T) {
+func TestActiveInstanceStaysWhenItsServiceMergesWithOneWhoseElectionIsUnfinished(t *testing.T) {
 	drained := serviceWith("two", "{uri: svc.b}", "traffic: [{instances: a, percent: 0}, {instances: older, percent: 0}]")
 	withFenced(t, "first", serviceOf("one", "{uri: svc.a}")+drained, func(_ *testing.T, f *fenced) {
 		f.start(1, "older")

@@ -196,7 +196,7 @@ spec:
 	})
 }
 
-func TestReleasingALeaseAnswersThePendingRenewalAsNotHeld(t *testing.T) {
+func TestPendingRenewalReportsThatTheLeaseIsNotHeldOnceItIsReleased(t *testing.T) {
 	withService(t, "first", "", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
 		time.Sleep(2 * time.Second)
@@ -339,7 +339,7 @@ const maxJobs = 1024
 
 // A session can run at most maxJobs jobs without a registration. The limit is needed because any URI that a pattern of the service
 // matches can name a job, and the router remembers each running job.
-func TestLeaseIsRefusedAboveTheLimitOfJobsWithUnregisteredURIs(t *testing.T) {
+func TestLeaseIsRefusedIfASessionRunsTooManyJobsUnderURIsItHasNotRegistered(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withService(t, "first", "", func(t *testing.T, s *standbyService) {
 		callee := s.start(0, "a")

@@ -285,7 +285,7 @@ func TestByDefaultAHandoverLetsLongCallsFinishBeforeTheSuccessorStarts(t *testin
 	}
 }
 
-func TestHandoverDoesNotWaitForCallsWithPolicyOverlap(t *testing.T) {
+func TestHandoverDoesNotWaitForCallsWhoseDuringHandoverIsOverlap(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, name := range []string{"calls of 15 s", "streams of 5 to 15 s", "rare calls of 15 s among short ones"} {
@@ -304,7 +304,7 @@ func TestHandoverDoesNotWaitForCallsWithPolicyOverlap(t *testing.T) {
 	}
 }
 
-func TestStandbyTakesOverFromAStoppingRouterWhileCallsWithPolicyOverlapRun(t *testing.T) {
+func TestStandbyTakesOverFromAStoppingRouterDespiteCallsWhoseDuringHandoverIsOverlap(t *testing.T) {
 	withLongWork(t, "", "Overlap", func(_ *testing.T, w *longWorkFixture) {
 		w.startLongWork(longWorks["calls of 15 s"])
 		drained := w.c.Drain(0)
@@ -329,7 +329,7 @@ func (w *longWorkFixture) expectCanceled(reply <-chan *wamptest.Message, text st
 	}
 }
 
-func TestHandoverCancelsCallsWithPolicyEndAtOnce(t *testing.T) {
+func TestHandoverCancelsCallsAtOnceIfTheirDuringHandoverIsEnd(t *testing.T) {
 	eachHandoverTrigger(t, "", "End", func(w *longWorkFixture, _ string, take func() string) {
 		stream := w.call(workURI, forever, 0, true)
 		plain := w.call(workURI, forever, 0, false)
@@ -364,7 +364,7 @@ func TestEndlessStreamDoesNotKeepItsCalleeAtAStoppingRouter(t *testing.T) {
 	}
 }
 
-func TestUnregisteringAPoolWorkerCancelsItsCallsWithPolicyEnd(t *testing.T) {
+func TestUnregisteringAPoolWorkerCancelsItsCallsIfTheirDuringHandoverIsEnd(t *testing.T) {
 	withFenced(t, "roundrobin", serviceWith("svc", svcPrefixEntry, "invoke: roundrobin, duringHandover: End"), func(t *testing.T, f *fenced) {
 		member := f.c.Join(0)
 		id, err := member.Register(workURI, map[string]any{"invoke": "roundrobin"}, func(*wamptest.Message) {})
@@ -379,7 +379,7 @@ func TestUnregisteringAPoolWorkerCancelsItsCallsWithPolicyEnd(t *testing.T) {
 	})
 }
 
-func TestHandoverPolicyOfAURIAppliesWhenAPrefixRegistrationServesIt(t *testing.T) {
+func TestDuringHandoverSettingOfAURIAppliesWhenAPrefixRegistrationServesIt(t *testing.T) {
 	procedures := svcPrefixEntry + ", {uri: svc.watch, duringHandover: End}"
 	withFenced(t, "first", serviceOf("svc", procedures), func(t *testing.T, f *fenced) {
 		var registration wamp.ID
@@ -465,7 +465,7 @@ func TestNearlyFinishedLongStreamCompletesDespiteAHandover(t *testing.T) {
 
 // With duringHandover: End, or in an exclusive service, a handover ends an old stream at once, so that its caller can reach the
 // successor.
-func TestHandoverCancelsAnOldStreamAtOnceWithPolicyEndOrInAnExclusiveService(t *testing.T) {
+func TestHandoverCancelsALongStreamAtOnceIfDuringHandoverIsEndOrTheServiceIsExclusive(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for policy, cluster := range map[string]string{"End": "", "Wait": majorityOfThree} {
@@ -663,7 +663,7 @@ func TestHandoverResumesPausedCallsWhenTheLastOpenCallRunsTooLong(t *testing.T) 
 	})
 }
 
-func TestStoppingRouterCancelsAStreamWithPolicyEndSoItsCallerCanLeave(t *testing.T) {
+func TestStoppingRouterCancelsAStreamWhoseDuringHandoverIsEndSoItsCallerCanLeave(t *testing.T) {
 	withLongWork(t, "", "End", func(_ *testing.T, w *longWorkFixture) {
 		caller := w.c.Join(2)
 		_, stream := caller.StartOptions(workURI, map[string]any{"receive_progress": true}, func(*wamptest.Message) {}, forever.Milliseconds())

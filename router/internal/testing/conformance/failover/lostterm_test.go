@@ -11,7 +11,7 @@ import (
 
 // When the active instance loses its term, only its calls with duringHandover: End are ended. The caller shares the router of that
 // instance, so no broken link ends a stream when the standby takes over.
-func TestInstanceThatLosesItsTermHasOnlyCallsWithPolicyEndCanceled(t *testing.T) {
+func TestLosingTheTermCancelsOnlyCallsWhoseDuringHandoverIsEnd(t *testing.T) {
 	t.Parallel()
 	procedures := svcPrefixEntry + ", {uri: svc.watch, duringHandover: End}, {uri: svc.report, duringHandover: Overlap}"
 	for name, test := range map[string]struct {

@@ -72,7 +72,7 @@ func TestStoppingRouterEndsAnIdleCallersSessionSoonAfterItsLastResult(t *testing
 
 // A stopping router also refuses the next call of a program that blocks its event loop after the first pong. Such a program sends
 // nothing meanwhile, which the test simulates with a network delay.
-func TestStoppingRouterRefusesACallThatABusyClientSendsLate(t *testing.T) {
+func TestStoppingRouterRefusesACallThatABlockedClientSendsLate(t *testing.T) {
 	t.Parallel()
 	for _, busy := range []time.Duration{40 * time.Millisecond, 160 * time.Millisecond} {
 		afterAnswerInDrain(t, nil, 0, func(t *testing.T, c *routertest.Cluster, caller *wamptest.Client) {

@@ -169,7 +169,7 @@ func TestLeaseIsNotRenewedAfterTheAuthorizerRevokesAPermission(t *testing.T) {
 	}
 }
 
-func TestAuthorizerRevocationLeavesRegistrationsUntilTheCalleeStartsAJob(t *testing.T) {
+func TestCalleeKeepsServingButGetsNoLeaseAfterTheAuthorizerRevokesItsPermission(t *testing.T) {
 	withFenced(t, "first", "", func(t *testing.T, f *fenced) {
 		revoke := f.authorizeOwner(routertest.Service("svc", ""))
 		owner := f.logIn(0, "owner", "owner-0")

@@ -59,7 +59,7 @@ func runningJob(t *testing.T, jobs map[string]*job) (name string, term uint64) {
 	return running[0], jobs[running[0]].state().term
 }
 
-func TestOneInstanceOfAPoolRunsTheJob(t *testing.T) {
+func TestOnlyOneInstanceOfAPoolRunsTheJob(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withPool(t, "", func(t *testing.T, f *fenced, _ func(string)) {
 		instances := map[string]*instance{}

@@ -149,7 +149,7 @@ func TestStandbyWithTheMostProceduresTakesOver(t *testing.T) {
 
 // After a drain is undone, a procedure without failover is not exclusive. A router in the minority therefore still delivers calls
 // to its own callee (guarantee P6).
-func TestAfterADrainIsUndoneAMinorityRouterStillServesAProcedureWithoutFailover(t *testing.T) {
+func TestMinorityRouterStillServesANonExclusiveProcedureAfterAnInstanceDrainIsUndone(t *testing.T) {
 	plain := majorityOfThree + routertest.Procedure("svc.a", "invoke: first")
 	drained := majorityOfThree + routertest.Procedure("svc.a", "invoke: first, "+zeroTrafficFor("a"))
 	withFenced(t, "first", plain, func(_ *testing.T, f *fenced) {

@@ -47,7 +47,7 @@ func TestNewReleaseTakesOverWhileAStreamBlocksFailback(t *testing.T) {
 	}
 }
 
-func TestCallsGetATermAfterFailoverIsAddedWhileALongCallBlocksFailback(t *testing.T) {
+func TestInvocationsCarryATermOnceFailoverIsDeclaredEvenIfALongCallBlocksFailback(t *testing.T) {
 	withFenced(t, "first", routertest.Procedure("svc.a", "invoke: first"), func(_ *testing.T, f *fenced) {
 		f.fence.Undeclared = func(*judge.Work) bool { return true }
 		f.start(0, "west", "svc.a")
@@ -234,7 +234,7 @@ func TestNewReleaseTakesOverOnTimeAlthoughTheActiveInstanceKeepsChanging(t *test
 
 // The longer probation of a failed release counts from its last failure, also for instances that were already waiting then.
 // Otherwise each instance of a release that crashes at its first call would take the service on a schedule of its own.
-func TestInstancesOfACrashedReleaseWaitFromItsLastCrashBeforeTakingOver(t *testing.T) {
+func TestCrashOfOneInstanceRestartsTheProbationOfAllInstancesOfItsRelease(t *testing.T) {
 	withFenced(t, "first", routertest.Service("svc", ""), func(_ *testing.T, f *fenced) {
 		f.start(0, "v1", "svc.a")
 		time.Sleep(2 * time.Second)

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-func TestStateListsRefusedRegistrations(t *testing.T) {
+func TestAdminAPIListsRefusedRegistrationsWithTheirReasons(t *testing.T) {
 	t.Parallel()
 	documents := `apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm

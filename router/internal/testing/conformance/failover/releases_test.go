@@ -23,7 +23,7 @@ func withServiceUnderEachPartitionPolicy(t *testing.T, procedures, fields string
 	})
 }
 
-func TestReleaseThatDropsAProcedureStaysAStandby(t *testing.T) {
+func TestNewReleaseThatDropsAProcedureStaysAStandby(t *testing.T) {
 	for name, procedures := range map[string]string{
 		"the dropped procedure is not listed": svcPrefixEntry,
 		"the dropped procedure is listed":     svcPrefixEntry + ", {uri: svc.old}",

@@ -137,7 +137,7 @@ func TestStoppingRouterDisconnectsBusyServicesWithoutAFailedCall(t *testing.T) {
 			r.callOnce(r.caller, "a.front", long)
 			r.callSteadily(r.caller, "a.front", 700*time.Millisecond)
 		}},
-		"a long call beside calls that would outlast the drain": {19, 12, func(r *rollout) {
+		"a long call is open and new calls would outlast the drain": {19, 12, func(r *rollout) {
 			r.startService(0, map[string]string{"a.front": "", "a.other": ""})
 			r.callOnce(r.caller, "a.other", 17*time.Second)
 			r.callSteadily(r.caller, "a.front", 7*time.Second)

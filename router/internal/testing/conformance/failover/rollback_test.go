@@ -7,7 +7,7 @@ import (
 
 // A release and its immediate rollback do not move the job out of the favored group. The instances are busy and send no GOODBYE, so
 // the rollback looks like a second crash, of instances that have joined after the first.
-func TestJobStaysWithPreferredInstancesInARollbackWithoutGoodbye(t *testing.T) {
+func TestJobStaysWithPreferredInstancesInARollbackThatEndsThemWithoutGoodbye(t *testing.T) {
 	const size = 3
 	withEastGroup(t, size, func(t *testing.T, g *eastGroup, spare *job) {
 		for range 2 * size {

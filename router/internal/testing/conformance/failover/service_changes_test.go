@@ -32,7 +32,7 @@ func TestUnregisteringAProcedureAnnouncesNoChangeOfTheService(t *testing.T) {
 	})
 }
 
-func TestSwitchoverMovesOnlyItsServiceOrAllThatTheStandbyCanServe(t *testing.T) {
+func TestSwitchoverMovesOtherServicesOnlyIfItNamesAnUndeclaredProcedure(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, asked string
@@ -89,7 +89,7 @@ func TestSwitchoverMovesOnlyItsServiceOrAllThatTheStandbyCanServe(t *testing.T) 
 	}
 }
 
-func TestTakeOverPrefersACompleteStandby(t *testing.T) {
+func TestStandbyWithAllProceduresTakesOverInsteadOfAnOlderOneThatLacksSome(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"callee killed", "router killed", "callee killed after the older standby has registered all procedures"} {
 		t.Run(fault, func(t *testing.T) {
@@ -119,7 +119,7 @@ func TestTakeOverPrefersACompleteStandby(t *testing.T) {
 	}
 }
 
-func TestErrorNamesWhyCalleesGetNoCalls(t *testing.T) {
+func TestNoSuchProcedureErrorExplainsWhyNoInstanceGetsTheCall(t *testing.T) {
 	withService(t, "first", "hold: 1s", func(t *testing.T, s *standbyService) {
 		must.Succeed(s.t, s.register(s.join(0, "a"), "a", "svc.b", "svc.d"))
 		s.start(1, "b")

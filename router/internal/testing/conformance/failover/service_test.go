@@ -47,7 +47,7 @@ func (s *standbyService) state(replica int) v1alpha1.RouterServiceState {
 	return state.Services[0]
 }
 
-func TestServiceHasOneActiveInstance(t *testing.T) {
+func TestServiceHasOneActiveInstanceWhenTwoRegisterConcurrently(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"single", "first", "last"} {
 		t.Run(invoke, func(t *testing.T) {
@@ -171,7 +171,7 @@ func TestActiveInstanceStaysActiveWhenItReconnectsAfterARouterDrain(t *testing.T
 	})
 }
 
-func TestInstanceWithZeroTrafficHandsOverAndGetsNoMoreCalls(t *testing.T) {
+func TestInstanceDrainedToZeroPercentHandsOverAndGetsNoMoreCalls(t *testing.T) {
 	withService(t, "first", "hold: 1s", func(_ *testing.T, s *standbyService) {
 		s.start(0, "a")
 		standby := s.start(1, "b")

@@ -99,7 +99,7 @@ func TestProcedureServedByAPrefixRegistrationIsNotReportedMissing(t *testing.T) 
 	})
 }
 
-func TestCallThatCrashesItsCalleesIsDeliveredMaxAttemptsTimesIfDeclared(t *testing.T) {
+func TestCallThatCrashesItsCalleesIsDeliveredAsOftenAsMaxAttemptsAllows(t *testing.T) {
 	t.Parallel()
 	documents := routertest.OpenRealm + routertest.Procedure(countURI, "invoke: roundrobin, idempotent: true, failover: {maxAttempts: 6}")
 	routertest.Everywhere(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {

@@ -36,7 +36,7 @@ func TestStoppingRouterFinishesOpenCallsWithAShortDrainTimeout(t *testing.T) {
 	}
 }
 
-func TestConnectionWithoutARequestDoesNotDelayClose(t *testing.T) {
+func TestConnectionThatSendsNoRequestDoesNotDelayTheRoutersShutdown(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		r := c.Router(0)

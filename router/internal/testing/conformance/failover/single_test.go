@@ -83,7 +83,7 @@ func TestChangeToInvokeSingleKeepsTheStandbyDespiteACalleeOfAnOptionalProcedure(
 
 // With invoke single, an instance that does not repeat a refused REGISTER does not replace the active instance. It would serve two
 // procedures instead of three.
-func TestWithInvokeSingleAnInstanceThatDoesNotRetryRegisterDoesNotTakeOver(t *testing.T) {
+func TestWithInvokeSingleAnInstanceThatGivesUpRefusedRegistrationsDoesNotTakeOver(t *testing.T) {
 	withFenced(t, "single", majorityOfThree+routertest.Service("svc", "invoke: single"), func(_ *testing.T, f *fenced) {
 		job := f.start(0, "partial", fiveProcedures[:3]...).runJob("svc.p0", 0)
 		time.Sleep(2 * time.Second)

@@ -36,7 +36,7 @@ func TestTwoHandoversInQuickSuccessionDelayNoCall(t *testing.T) {
 	}
 }
 
-func TestStartingRouterDelaysNoTakeOver(t *testing.T) {
+func TestRouterThatIsStillStartingDoesNotDelayATakeOver(t *testing.T) {
 	withStandbys(t, "first", "failover: {exclusive: true}", majorityOfThree, func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
 		s.start(1, "b")

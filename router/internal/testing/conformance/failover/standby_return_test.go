@@ -152,7 +152,7 @@ func TestPreferredNameIsNotInheritedByAnotherPrincipal(t *testing.T) {
 }
 
 // An instance that uses another principal's preferred name ranks like any unlisted instance, so invoke last applies to it.
-func TestInstanceUsingAnotherPrincipalsPreferredNameRanksAsUnlisted(t *testing.T) {
+func TestInstanceUsingAnotherPrincipalsPreferredNameIsTreatedAsNotPreferred(t *testing.T) {
 	withStandbys(t, "last", "failover: {prefer: [a], failbackAfter: 1h}", tokenIssuerYAML(), func(t *testing.T, s *standbyService) {
 		s.start(0, "b")
 		time.Sleep(time.Second)
@@ -169,7 +169,7 @@ func TestInstanceUsingAnotherPrincipalsPreferredNameRanksAsUnlisted(t *testing.T
 	})
 }
 
-func TestTwoSessionsWithOneInstanceNameBothGetRoutingKeys(t *testing.T) {
+func TestTwoSessionsWithOneInstanceNameBothGetCallsThatAreRoutedByKey(t *testing.T) {
 	withStandbys(t, "random", "selection: {by: Key}, failover: {}", "", func(t *testing.T, s *standbyService) {
 		s.start(0, "a")
 		if err := s.register(s.join(1, "a"), "twin"); err != nil {
@@ -216,7 +216,7 @@ func TestSessionsWithTheSameTokenExpiryEndAtDifferentTimes(t *testing.T) {
 	})
 }
 
-func TestValidInstanceNameIsTakenFromTheURL(t *testing.T) {
+func TestInstanceNameInTheWebSocketURLIsUsedOnlyIfItIsValid(t *testing.T) {
 	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
 		host := s.c.ClientHost("10.0.2.1")
 		for claimed, want := range map[string]string{

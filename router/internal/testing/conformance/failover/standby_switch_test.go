@@ -81,7 +81,7 @@ func TestSwitchoverFailsIfTheStandbyDisconnectsMeanwhile(t *testing.T) {
 	})
 }
 
-func TestInvalidSwitchoverRequestsGetTheRightError(t *testing.T) {
+func TestInvalidSwitchoverRequestFailsWithTheErrorURIOfItsCause(t *testing.T) {
 	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
 		callee := s.start(0, "a")
 		for _, invoke := range []string{"single", "random"} {

@@ -42,7 +42,7 @@ func TestStandbyTakesOverIfTheActiveInstanceReconnectsWithFewerProcedures(t *tes
 	})
 }
 
-func TestInstanceWithTheListedProceduresTakesOver(t *testing.T) {
+func TestInstanceWithTheProceduresThatTheServiceListsReplacesOneWithoutThem(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"single", "first", "last"} {
 		t.Run(invoke, func(t *testing.T) {
@@ -103,9 +103,9 @@ func TestRoleThatMayRegisterOnlyPartOfAServiceGetsNeitherLeaseNorTerm(t *testing
 	t.Parallel()
 	const listed = svcPrefixEntry + ", {uri: svc.a}"
 	for name, c := range map[string]struct{ invoke, procedures string }{
-		"invoke first, after another role has registered the rest": {"first", svcPrefixEntry},
-		"invoke first, and the service lists the rest":             {"first", listed},
-		"invoke single, and the service lists the rest":            {"single", listed},
+		"invoke first, and another role has registered the other procedures": {"first", svcPrefixEntry},
+		"invoke first, and the service lists the other procedures":           {"first", listed},
+		"invoke single, and the service lists the other procedures":          {"single", listed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, c.invoke, "", func(t *testing.T, f *fenced) {
@@ -219,7 +219,7 @@ func TestDrainedInstanceHandsOverEvenIfTheStandbyLacksAProcedure(t *testing.T) {
 	})
 }
 
-func TestServiceStateShowsThatTheOnlyInstanceIsDrained(t *testing.T) {
+func TestAdminAPIShowsThatTheOnlyInstanceIsDrained(t *testing.T) {
 	withFenced(t, "first", majorityOfThree+routertest.Service("svc", "hold: 1s"), func(t *testing.T, f *fenced) {
 		job := f.start(0, "a").runJob("svc.a", 0)
 		time.Sleep(2 * time.Second)
@@ -274,16 +274,16 @@ func TestCallsAreServedWhileRoutersDisagreeOnWhichInstanceIsDrained(t *testing.T
 
 // An instance that lacks a procedure can take over once that procedure is marked optional. Here a release removes svc.obsolete, so
 // its instance has fewer procedures than the active one.
-func TestSuccessorNeedNotHaveAnOptionalProcedure(t *testing.T) {
+func TestStandbyThatLacksAProcedureTakesOverOnceThatProcedureIsMarkedOptional(t *testing.T) {
 	t.Parallel()
 	const (
 		required = svcPrefixEntry + ", {uri: svc.obsolete}"
 		optional = svcPrefixEntry + ", {uri: svc.obsolete, optional: true}"
 	)
 	for name, fields := range map[string]string{
-		"it takes over by switchover":  "invoke: first",
-		"it takes over by failback":    "invoke: first, failover: {prefer: [new], failbackAfter: 1s}",
-		"it takes over by invoke last": "invoke: last",
+		"the standby takes over in a switchover":                         "invoke: first",
+		"the standby takes over in a failback":                           "invoke: first, failover: {prefer: [new], failbackAfter: 1s}",
+		"the standby takes over as the newest instance with invoke last": "invoke: last",
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", majorityOfThree+serviceWith("svc", required, fields), func(t *testing.T, f *fenced) {
@@ -298,7 +298,7 @@ func TestSuccessorNeedNotHaveAnOptionalProcedure(t *testing.T) {
 				f.expectServedBy("old", "svc.a", "svc.obsolete")
 
 				f.declareInTurn(majorityOfThree+serviceWith("svc", optional, fields), 0, 1, 2)
-				if name == "it takes over by switchover" {
+				if name == "the standby takes over in a switchover" {
 					f.switchOver("svc.a")
 				}
 				time.Sleep(10 * time.Second) // the old instance has more procedures, and must not take over again

@@ -106,7 +106,7 @@ func TestLongIdempotentCallSucceedsAlthoughSixCalleesAreKilledInTurn(t *testing.
 }
 
 // Callees that leave with GOODBYE have neither crashed nor refused a call for its size, so the call is sent to the next one.
-func TestCallSurvivesCalleesThatSayGoodbye(t *testing.T) {
+func TestIdempotentCallSucceedsAlthoughSeveralCalleesInTurnLeaveWithGoodbye(t *testing.T) {
 	t.Parallel()
 	for name, argument := range map[string]string{"small call": "x", "large call": strings.Repeat("x", 40_000)} {
 		t.Run(name, func(t *testing.T) {
@@ -133,7 +133,7 @@ func TestCallSurvivesCalleesThatSayGoodbye(t *testing.T) {
 	}
 }
 
-func TestIgnoredCallOptionsAreLoggedOnce(t *testing.T) {
+func TestUnsupportedCallOptionIsLoggedOnlyOnceForRepeatedCalls(t *testing.T) {
 	t.Parallel()
 	log := &logbuffer.Buffer{}
 	cfg := routertest.Config{Documents: countDocuments, Logger: slog.New(slog.NewTextHandler(log, nil))}

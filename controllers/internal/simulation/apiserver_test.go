@@ -53,6 +53,17 @@ func (r request) wantsMetadata() bool {
 	return strings.Contains(r.Header.Get("Accept"), "as=PartialObjectMetadata")
 }
 
+func (r request) writesEvent() bool { return strings.HasPrefix(r.URL.Path, "/apis/events.k8s.io/") }
+
+// delay waits for d, unless the operator may hold a mutex during the request. The virtual clock stands still while another
+// goroutine waits for that mutex, so the wait would never end. client-go holds one while it writes the count of a repeated event.
+func (r request) delay(d time.Duration) error {
+	if r.resource == "leases" || r.resource == "" || r.writesEvent() {
+		d = 0
+	}
+	return sleep(r.Context(), d)
+}
+
 // failure is an error of the API server, which arrives after a delay. If err is nil, the request succeeds after the delay.
 type failure struct {
 	err   *apierrors.StatusError
@@ -74,11 +85,7 @@ func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f
 // serveAPI answers a request to the API server.
 func (sim *simulator) serveAPI(raw *http.Request) (*http.Response, error) {
 	r := parseRequest(raw)
-	delay := latency
-	if r.resource == "leases" || r.resource == "" {
-		delay = 0 // the operator holds a mutex during these requests, and waiting for a mutex stops the virtual clock
-	}
-	err := sleep(r.Context(), delay)
+	err := r.delay(latency)
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +96,7 @@ func (sim *simulator) serveAPI(raw *http.Request) (*http.Response, error) {
 		return sim.answer(r), nil
 	}
 	sim.mu.Unlock()
-	err = sleep(r.Context(), failed.delay)
+	err = r.delay(failed.delay)
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +141,7 @@ func (sim *simulator) answer(r request) *http.Response {
 		return errorResponse(errForbidden)
 	case r.resource == "selfsubjectaccessreviews":
 		return response(http.StatusCreated, []byte(`{"status":{"allowed":true}}`))
-	case strings.HasPrefix(r.URL.Path, "/apis/events.k8s.io/"):
+	case r.writesEvent():
 		event := decode[eventsv1.Event](r.body)
 		sim.note("event %s: %s", event.Reason, event.Note)
 		return response(http.StatusCreated, r.body)

@@ -226,3 +226,19 @@ func TestNewOperatorDoesNotCallRoutersUnreachableBeforeTheyAnswer(t *testing.T) 
 		}
 	})
 }
+
+// client-go writes the final count of a repeated event twelve minutes after the operator's start, and holds a mutex meanwhile.
+func TestStatusFollowsARouterWhileRepeatedEventsAreRefused(t *testing.T) {
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startCluster(1)
+		crashAndRecover := func() {
+			c.pods[0].exit(10 * time.Second)
+			sim.await("the WampCluster is not ready", statusDelay, func() bool { return !c.is(v1alpha1.ConditionReady) })
+			sim.awaitUpdate(c, statusDelay)
+		}
+		crashAndRecover()
+		sim.beginFault(writeFault("events", failure{errWebhookDown, time.Minute}))
+		sim.wait(12*time.Minute - time.Since(sim.operatorSince))
+		crashAndRecover()
+	})
+}

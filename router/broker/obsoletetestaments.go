@@ -1,9 +1,11 @@
 package broker
 
 import (
+	"math"
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 )
 
@@ -41,10 +43,19 @@ func (b *Broker) recordCopied(e *cluster.Event) {
 		if successor, found := b.successorOfStored(e); found && b.mayFollow(e, successor) {
 			e = placeholderFor(e)
 		}
-	case named && b.history.Load().storesTopic(e.Topic):
+	case named && b.history.Load().storesTopic(e.Topic) && b.mayBeOpen(by, e):
 		b.recordPublisher(e, by, false)
 	}
 	b.recordReplicated(e)
+}
+
+// mayBeOpen reports whether the session by, which published the copied event e, may still be open. A history also holds events
+// of sessions that have ended, and those must suppress no testament. A router that returns from a pause or a split can get the
+// events that it has missed before the registry entries of their sessions.
+func (b *Broker) mayBeOpen(by publisherIdentity, e *cluster.Event) bool {
+	origin, _ := e.Options.Uint(originOption)
+	missed := b.ranAtJoinOf(by) && e.Stamp > b.acceptedPosition().Of(uint32(origin))
+	return missed || b.isSessionOpen(by.session)
 }
 
 // mayFollow reports whether a subscriber could get the copied testament e after an event of successor. If not, the testament
@@ -56,9 +67,39 @@ func (b *Broker) mayFollow(e *cluster.Event, successor publisherIdentity) bool {
 		arrival, _ := e.Options.Uint(previousOption)
 		return successor.joinedAt < arrival
 	}
-	// A router that ran when the successor joined may already have delivered its events to live subscribers.
-	ranAtJoin := uint64(b.sequencer.began.UnixMicro()) < successor.joinedAt
-	return ranAtJoin || successor.joinedAt < e.Stamp
+	if successor.joinedAt < e.Stamp {
+		return true
+	}
+	return b.ranAtJoinOf(successor) && !b.history.Load().holdsBackLaterEvents(e, b.acceptedPosition())
+}
+
+// ranAtJoinOf reports whether this router ran when a session joined. Only then can its subscribers get the session's events
+// live. A router that started later copies them for replays, which are sorted by time.
+func (b *Broker) ranAtJoinOf(session publisherIdentity) bool {
+	return uint64(b.sequencer.began.UnixMicro()) < session.joinedAt
+}
+
+// holdsBackLaterEvents reports whether the history has events on e's topic that are later than e, and all of them lie beyond
+// the position accepted. No subscriber with positions has received those yet.
+func (h *history) holdsBackLaterEvents(e *cluster.Event, accepted cursor.Position) (found bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, t := range h.topics {
+		if !pattern.Matches(t.rule.Match, t.rule.URI, e.Topic) {
+			continue
+		}
+		for origin := range t.byOrigin {
+			later := eventsBetween(t.eventsOf(e.Topic, origin), e.Stamp, math.MaxUint64)
+			if len(later) == 0 {
+				continue
+			}
+			if origin == 0 || later[0].Stamp <= accepted.Of(origin) { // an event without a publishing router never waits
+				return false
+			}
+			found = true
+		}
+	}
+	return found
 }
 
 // withdrawTestamentsAfter replaces obsolete testaments in the history by placeholders, if subscribers would get them after e,
@@ -75,7 +116,9 @@ func (b *Broker) withdrawTestamentsAfter(e *cluster.Event, by publisherIdentity)
 	for _, stored := range h.lastOfEachRouter(e.Topic) {
 		pending := b.sequencer.findPending(stored)
 		isLater := e.Stamp != 0 && sequenceOf(stored) > e.Stamp // a local event has no timestamp yet, and will be the last
-		if !isLater && pending == nil {
+		// At a new router, all copied events of a full history wait, since their predecessors were dropped.
+		isOvertaken := pending != nil && b.ranAtJoinOf(by)
+		if !isLater && !isOvertaken {
 			continue
 		}
 		if successor, found := b.successorOfStored(stored); !found || successor.session != by.session {

@@ -116,3 +116,60 @@ func TestWithdrawnTestamentIsDroppedFromTheHistoryLikeAnyEvent(t *testing.T) {
 		}
 	})
 }
+
+// All events of a full history wait at a new router, because their predecessors were dropped.
+func TestNewRouterCopiesATrueTestamentFromAFullHistory(t *testing.T) {
+	withReplicas(t, 3, func(a, b, _ *replica, _ *reader) {
+		a.emit(1)
+		start := a.readFrom("").at
+		a.announce("first").Client.Leave()
+		b.announce("second")
+		startReplica(a.t, "d1", 3, a).subscribeFrom(start)("first", "offline", "second")
+	})
+}
+
+// The device leaves and returns while c is cut off. c copies the retained event of the new session before the history.
+func TestReturningRouterDeliversATrueTestamentOnlyBeforeTheNewSession(t *testing.T) {
+	for name, test := range map[string]struct {
+		missesAnotherEvent bool // if true, the retained event waits at c for that event
+		want               []string
+	}{
+		"the retained event waits":        {true, []string{"first", "offline", "second"}},
+		"the retained event is delivered": {false, []string{"first", "second"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withReplicas(t, 10, func(a, b, c *replica, start *reader) {
+				expect := c.subscribeFrom("")
+				old := a.announce("first")
+				c.setLinks(false, a, b)
+				old.Client.Leave()
+				if test.missesAnotherEvent {
+					b.mesh.Publish(b.accept("h.other", 1))
+				}
+				b.announce("second")
+				c.setLinks(true, a, b)
+				expect(test.want...)
+				c.subscribeFrom(start.at)(test.want...)
+			})
+		})
+	}
+}
+
+func TestCopyOfAClosedSessionsEventSuppressesNoTestament(t *testing.T) {
+	withReplicas(t, 10, func(a, b, _ *replica, _ *reader) {
+		expect := a.subscribeFrom("")
+		older := a.announce("first")
+		newer := join(b.t, b.Broker, wamp.JSON)
+		testament := wamp.MustPayload(wamp.JSON, []any{"offline"}, nil)
+		if refusal := newer.AddTestament("h.t", testament, wamp.MustDict(wamp.JSON, retain), Destroyed); refusal != nil {
+			b.t.Fatalf("AddTestament() = %v, want nil", refusal)
+		}
+		newer.publish("h.t", nil, "second")
+		newer.FlushTestaments(Destroyed)
+		newer.Client.Leave()
+		advanceTime(assumeOpenFor)
+		a.setLinks(true, b)
+		older.Client.Leave()
+		expect("first", "second", "offline")
+	})
+}

@@ -87,3 +87,24 @@ func TestNewRouterReplaysATestamentThatWasTrueAtItsTime(t *testing.T) {
 		}
 	}
 }
+
+// The history still holds an event of the newer session, which must not count as a reconnect of the older one.
+func TestNewRouterReplaysATestamentThatFollowsAClosedNewerSession(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, threeRouters("Available", fleetRealm+statusHistory), func(t *testing.T, c *routertest.Cluster) {
+		admitAll(c, 1)
+		start := watchFrom(c, 1, status, "").read().firstPosition
+		older := announceWith(t, c, 0, map[string]any{})
+		time.Sleep(time.Second)
+		announceWith(t, c, 1, map[string]any{}).Kill()
+		time.Sleep(5 * time.Second)
+		older.Kill()
+		time.Sleep(time.Second)
+		c.Restart(2)
+		time.Sleep(time.Second)
+		got := watchFrom(c, 2, status, start).read().states
+		if want := []any{"online", "online", "offline", "offline"}; !slices.Equal(got, want) {
+			t.Errorf("the replay is %v, want %v", got, want)
+		}
+	})
+}

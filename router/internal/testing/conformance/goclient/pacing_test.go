@@ -146,16 +146,24 @@ func TestClientWithMaxBackoffLeavesItsRouterAtOnceAfterAnOutage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
 				o := &outage{cluster: c, failure: refuseConnection}
-				o.down.Store(true)
 				service := o.service(nil, 0, 1)
-				runInBackground(t, service)
+				startService(t, service)
+				router := func() int { return slices.Index(virtual(c, 0, 1).Addresses, service.Client().Session().Address) }
+
+				// Only the outage of a client that was connected leaves a long back-off behind.
+				o.down.Store(true)
+				crashed := router()
+				c.Kill(crashed)
+				c.Start(crashed)
 				time.Sleep(2 * time.Minute)
 				o.down.Store(false)
-				receive(t, service.Ready())
+				if _, err := service.Client().Call(within(t), "wamp.session.count"); err != nil {
+					t.Fatal(err)
+				}
 				time.Sleep(2 * time.Second)
 
 				first := service.Client().Session()
-				end(c, slices.Index(virtual(c, 0, 1).Addresses, first.Address))
+				end(c, router())
 				time.Sleep(time.Second)
 				if now := service.Client().Session(); now.ID == 0 || now.ID == first.ID {
 					t.Errorf("session a second after the router's end = %+v, want a new one", now)

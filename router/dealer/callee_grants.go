@@ -6,6 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
+	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -37,7 +38,9 @@ func (cl *calleeSide) applyPermissions(reg *registration) (forbidden bool) {
 // revokeForbidden revokes a registration whose permission was removed. Its queued calls return to the cluster.
 func (cl *calleeSide) revokeForbidden(registration wamp.ID, match wamp.Match, uri string) {
 	cl.dealer.realm.NoteRevoked(cl.session.ID, match, uri)
-	cl.Revoke(registration, wamp.ErrNotAuthorized)
+	if cl.Revoke(registration, wamp.ErrNotAuthorized) && !cl.session.Has(session.CalleeRevocation) {
+		cl.dealer.logUnannouncedRevocation(uri, cl.session.ID)
+	}
 }
 
 // RecheckGrant applies the current permissions to the registration that r describes, and revokes it if it is no longer

@@ -2,10 +2,14 @@ package dealer
 
 import (
 	"errors"
+	"log/slog"
+	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Revoking a registration sends one UNREGISTERED. Open invocations finish, queued calls are handed back, and no new call is delivered.
@@ -36,5 +40,30 @@ func TestRevoke(t *testing.T) {
 	var caller answers
 	if err := p.callee.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrGone) {
 		t.Errorf("Deliver() after the revocation = %v, want ErrGone", err)
+	}
+}
+
+func TestLostPermissionIsLoggedIfTheCalleeCannotBeNotified(t *testing.T) {
+	for name, test := range map[string]struct {
+		roles  map[string]any
+		logged bool
+	}{
+		"the callee lacks registration_revocation": {roles: map[string]any{"callee": map[string]any{}}, logged: true},
+		"the callee gets UNREGISTERED":             {roles: wamptest.Roles()},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var log logbuffer.Buffer
+			d := New("realm1", newPair(t, nil).realm, nil, Limits{})
+			d.SetLogger(slog.New(slog.NewTextHandler(&log, nil)))
+			conn := wamptest.NewConn(wamp.MessagePack)
+			callee := joinDealer(t, d, conn, conn, test.roles)
+			callee.Register(&wamp.Message{Type: wamp.Register, Request: 1, URI: uri, Dict: wamp.MustDict(wamp.MessagePack, nil)})
+
+			callee.revokeForbidden(id, wamp.Exact, uri)
+
+			if logged := strings.Contains(log.String(), "procedure="+uri); logged != test.logged {
+				t.Errorf("the log names the procedure: %v, want %v\n%s", logged, test.logged, log.String())
+			}
+		})
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-func TestFailingInstanceKeepsItsPriorityWhileAnotherInstanceUsesARouterOfAnOlderRelease(t *testing.T) {
+func TestEjectionsDoNotLowerAStandbysPriorityWhileAnotherInstanceUsesAnOlderRouterVersion(t *testing.T) {
 	w := newSearch(&scenario{invoke: registry.First, edit: onePrefix}, flaw.None).start(nil)
 	key := registry.ServiceKey(realm, "svc")
 	r := &w.routers[1]

@@ -15,11 +15,11 @@ func TestFailbackDelayAppliesAfterASplitInWhicheverOrderRoutersExchangeTheirStat
 			w.delayed = (&packet{from: 1, to: 0}).link()
 			connect(&w.routers[0], &w.routers[1])
 		},
-		"the other instance's registration is synced first": func(w *clusterState) {
+		"the non-preferred instance's registration is synced first": func(w *clusterState) {
 			w.delayed = (&packet{from: 0, to: 1}).link()
 			connect(&w.routers[0], &w.routers[1])
 		},
-		"the other instance's term arrives first, through the third router": func(w *clusterState) {
+		"the term of the non-preferred instance arrives first, through a third router": func(w *clusterState) {
 			connect(&w.routers[0], &w.routers[2])
 			w.settle()
 			w.instances[0].calls = [len(procedures)]call{} // A has finished its calls, and may claim a new term

@@ -68,14 +68,14 @@ func (s *leaseFixture) watchIncumbent(t *testing.T) {
 	}
 }
 
-func TestCalleeThatIsActiveWithoutAnElectionGetsNoCallsOnceItsRouterLosesTheMajority(t *testing.T) {
+func TestUnelectedActiveCalleeGetsNoCallsOnceItsRouterLosesContactWithTheMajority(t *testing.T) {
 	t.Parallel()
 	faults := map[string]func(*leaseFixture){
 		"the callee's router is cut off": func(s *leaseFixture) {
 			s.cut(s.holder, s.voter)
 			s.cut(s.holder, s.standby)
 		},
-		"the callee's router is paused": func(s *leaseFixture) { // a resumed router may read a call before its next step
+		"the callee's router is frozen": func(s *leaseFixture) { // a resumed router may read a call before its next step
 			s.holder.pause()
 		},
 	}
@@ -111,7 +111,7 @@ func TestFormerCalleeGetsNoCallsOnceTheMajorityHasElectedTheStandby(t *testing.T
 
 // No term begins while the incumbent has open calls, even if another router starts the election. Here the standby's router returns
 // from a split with a declaration that the others have deleted, so its record restarts the election.
-func TestElectionStartedByAnotherRouterWaitsForTheCurrentCalleesOpenCalls(t *testing.T) {
+func TestStandbyIsNotElectedWhileTheActiveCalleeAtAnotherRouterHasOpenCalls(t *testing.T) {
 	t.Parallel()
 	s := newIncumbentFixture()
 	incumbent := s.services[0]

@@ -139,7 +139,7 @@ func TestRestartedRouterVotesAtOnceEvenIfItLearnsTheClusterSizeLate(t *testing.T
 
 // Any three of five routers know every lease between them. So a callee at a restarted router becomes active without waiting for a lost
 // router.
-func TestCalleeAtARestartedRouterBecomesActiveWithoutWaitingForALostRouter(t *testing.T) {
+func TestCalleeAtARestartedRouterIsElectedPromptlyAlthoughOneOfFiveRoutersIsDown(t *testing.T) {
 	t.Parallel()
 	s := newLeaseFixtureOf(5)
 	restarted := s.start()

@@ -9,7 +9,7 @@ import (
 
 // A late report of a lost link does not delay the takeover. One of five routers is too busy to report that it has lost its link to the
 // holder. The other three are a majority, so the lease of the holder's router has expired by the time of that report.
-func TestRouterThatReportsALostPeerLateDoesNotDelayTheTakeOver(t *testing.T) {
+func TestTakeOverIsNotDelayedIfOneBusyRouterIsSlowToReportARouterCrash(t *testing.T) {
 	t.Parallel()
 	s := newLeaseFixtureOf(5)
 	busy := s.start()

@@ -203,7 +203,7 @@ func TestCallsWithOneRoutingKeyKeepTheirOrderWhenTheyGoToOtherCallees(t *testing
 
 // Calls of a key do not wait for a paused callee. The key's own callee is at its concurrency limit, and the other callee is paused
 // because its router is stopping.
-func TestCallsWithARoutingKeyDoNotWaitForAPausedAlternativeCallee(t *testing.T) {
+func TestCallsWithARoutingKeyWaitForTheirBusyCalleeInsteadOfOneAtAStoppingRouter(t *testing.T) {
 	t.Parallel()
 	s := newKeyFixture(2)
 	s.others[0].paused = true
@@ -218,9 +218,9 @@ func TestCallsWithARoutingKeyDoNotWaitForAPausedAlternativeCallee(t *testing.T) 
 }
 
 // While the router of the only callee is silent, a call waits instead of bouncing between the caller's router and the owner.
-func TestCallToASilentRouterWaitsInsteadOfBouncingBetweenRouters(t *testing.T) {
+func TestCallWaitsInsteadOfBouncingBetweenRoutersWhileItsCalleesRouterDoesNotRespond(t *testing.T) {
 	t.Parallel()
-	for name, fromNotices := range map[string]bool{"all routers notice the silence": true, "only the router that owns the procedure notices the silence": false} {
+	for name, fromNotices := range map[string]bool{"all routers notice the missing responses": true, "only the router that chooses the callee notices the missing responses": false} {
 		t.Run(name, func(t *testing.T) {
 			s := newOrderFixture()
 			callee := s.register(s.third, 1)

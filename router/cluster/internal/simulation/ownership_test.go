@@ -9,7 +9,7 @@ import (
 
 // A busy replica keeps its slots as long as it sends heartbeats, even beyond the timeout for a silent owner. A replica that sends
 // none, or is paused, is replaced. Two replicas never act as the owner at once.
-func TestRouterDecidesForItsProceduresOnlyWhileItSendsHeartbeats(t *testing.T) {
+func TestRouterInChargeOfChoosingAProceduresCalleesDoesSoOnlyWhileItsHeartbeatsWork(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name           string
@@ -17,18 +17,18 @@ func TestRouterDecidesForItsProceduresOnlyWhileItSendsHeartbeats(t *testing.T) {
 		acts, replaced bool // whether the replica acts as the owner while it is busy, and whether another owner replaces it
 	}{
 		{
-			"a busy router whose heartbeats are confirmed keeps deciding",
+			"an overloaded router whose heartbeats are confirmed keeps choosing the callees",
 			func(n *simNode) { n.keepBusy(3*time.Second, busyWithHeartbeats) }, true, false,
 		},
 		{
-			"a busy router that reads no answers stops deciding but is not replaced",
+			"a router that reads no heartbeat replies stops choosing callees but is not replaced",
 			func(n *simNode) { n.keepBusy(3*time.Second, busyWithoutReading) }, false, false,
 		},
 		{
 			"another router takes over from one that sends no heartbeats",
 			func(n *simNode) { n.keepBusy(3*time.Second, busyWithoutHeartbeats) }, false, true,
 		},
-		{"another router takes over from a paused one", pauseForThreeSeconds, false, true},
+		{"another router takes over from a frozen one", pauseForThreeSeconds, false, true},
 	} {
 		for _, quorum := range []int{0, 3} {
 			w := watchSlot(quorum, registry.FlawNone)
@@ -58,7 +58,7 @@ func TestRouterDecidesForItsProceduresOnlyWhileItSendsHeartbeats(t *testing.T) {
 	}
 }
 
-func TestPlantedFlawLetsAResumedRouterAndItsReplacementBothDecideForAProcedure(t *testing.T) {
+func TestPlantedFlawMakesTwoRoutersChooseTheCalleesOfOneProcedureAfterOneWasFrozen(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
 	w := watchSlot(0, registry.FlawNoOwnershipCheck)
@@ -118,7 +118,7 @@ func (w *slotWatch) sample() {
 
 // The owner reclaims its slot if a claimant is lost after one member has promised it the slot, and before the owner has heard of the
 // claim.
-func TestRouterStaysResponsibleForItsProceduresIfAnotherCrashesWhileTakingThemOver(t *testing.T) {
+func TestRouterKeepsChoosingAProceduresCalleesIfTheRouterAboutToReplaceItCrashes(t *testing.T) {
 	t.Parallel()
 	w := watchSlot(0, registry.FlawNone)
 	promiser := w.net.nodes[1]

@@ -9,7 +9,7 @@ import (
 )
 
 // A member that gossip declared dead, and that returns under the same name, is still the owner of its slots.
-func TestRouterThatReturnsAfterBeingDeclaredDeadStaysResponsibleForItsProcedures(t *testing.T) {
+func TestRouterWronglyDeclaredDeadKeepsChoosingTheCalleesOfItsProceduresWhenItReturns(t *testing.T) {
 	t.Parallel()
 	s := newSimNet(1)
 	a, b := s.start("a"), s.start("b")
@@ -44,7 +44,7 @@ func TestRouterThatReturnsAfterBeingDeclaredDeadStaysResponsibleForItsProcedures
 
 // Gossip may declare a member dead although its links are back after a split. If the links then break again, that stale report must
 // not remove the member at once: it may be alive and act as an owner, and claims would not ask it.
-func TestOutdatedReportThatARouterIsDeadDoesNotRemoveItAtOnce(t *testing.T) {
+func TestRouterIsNotRemovedAtOnceBecauseOfAnOutdatedReportOfItsDeath(t *testing.T) {
 	t.Parallel()
 	s := newSimNet(1)
 	a, b := s.start("a"), s.start("b")

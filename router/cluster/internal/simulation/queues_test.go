@@ -49,7 +49,7 @@ func numberedCall(n byte) *cluster.Call {
 	return &cluster.Call{URI: "x.slot", Caller: &holdCaller{answered: make(answered, 1)}, Payload: wamp.Payload{Args: []byte{n}}}
 }
 
-func TestPeriodicCheckFreesTheCalleeWhenACancellationIsLost(t *testing.T) {
+func TestCalleeGetsTheNextQueuedCallEvenIfTheCancellationOfItsOpenCallIsLost(t *testing.T) {
 	t.Parallel()
 	s, a, callee := newLimitedCalleeCluster()
 	first := numberedCall(1)

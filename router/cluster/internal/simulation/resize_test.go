@@ -34,7 +34,7 @@ func TestSimulationOfResizingTheClusterKeepsOneActiveInstance(t *testing.T) {
 	t.Run("scaling during splits and restarts never activates two instances", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, runResizingWithFaults) })
 }
 
-func TestSimulationNoticesAPlantedFlawThatDelaysTheAnnouncementOfALargerCluster(t *testing.T) {
+func TestSimulationNoticesAPlantedFlawThatMakesRoutersAnnounceAScaleUpLate(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
 	for seed := range uint64(200) {

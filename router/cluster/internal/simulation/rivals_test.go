@@ -11,7 +11,7 @@ import (
 )
 
 // An owner revokes no registration until it has the lists of all members, because the oldest registration may be on a missing list.
-func TestDuplicateRegistrationIsRevokedOnlyAfterAllRoutersHaveSynced(t *testing.T) {
+func TestSecondCalleeWithInvokeSingleIsUnregisteredOnlyAfterAllRoutersHaveSynced(t *testing.T) {
 	t.Parallel()
 	s := newSimNet(1)
 	a := s.start("a")
@@ -39,7 +39,7 @@ func TestDuplicateRegistrationIsRevokedOnlyAfterAllRoutersHaveSynced(t *testing.
 
 // If an older registration of a single procedure appears while a REGISTER waits for confirmation, that REGISTER fails with
 // procedure_already_exists. The session does not get REGISTERED followed by a revocation.
-func TestPendingDuplicateRegistrationIsRefusedInsteadOfConfirmedAndRevoked(t *testing.T) {
+func TestPendingRegisterWithInvokeSingleIsRefusedWhenAnOlderRegistrationAppears(t *testing.T) {
 	t.Parallel()
 	s := newSimNet(1)
 	a := s.start("a")

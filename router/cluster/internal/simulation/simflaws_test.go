@@ -20,7 +20,7 @@ func TestSimulationNoticesEachPlantedFlawInTheClusterProtocol(t *testing.T) {
 		with  simOption
 	}{
 		{
-			"calls are accepted from a router that is no longer responsible for the procedure",
+			"calls are accepted from a replaced router that may no longer choose the callees",
 			registry.FlawNoFence, 8, 100, withAvailablePolicy(simFaults{flap: time.Second, oneWay: time.Second, slow: time.Second}),
 		},
 		{"round robin restarts when another router takes over the procedure", registry.FlawRotationReset, 1, 5, withFaults(simFaults{crash: time.Second, join: time.Second})},
@@ -28,8 +28,8 @@ func TestSimulationNoticesEachPlantedFlawInTheClusterProtocol(t *testing.T) {
 		{"routers do not reconnect after a split", registry.FlawNoRejoin, 1, 5, withFaults(simFaults{split: time.Second})},
 		{"a restarted router reuses its former identity", registry.FlawReusedName, 1, 20, withFaults(simFaults{crash: time.Second})},
 		{"REGISTERED does not wait for the other routers", registry.FlawNoAcks, 1, 5, withFaults(simFaults{sever: time.Second})},
-		{"a router in the minority keeps deciding for its procedures", registry.FlawNoLease, 1, 20, withMajorityPolicy(simFaults{split: 2 * time.Second})},
-		{"a second callee of a procedure with invoke single is not revoked", registry.FlawNoRevocation, 1, 20, withAvailablePolicy(simFaults{split: 2 * time.Second})},
+		{"a router in the minority of a split keeps choosing callees", registry.FlawNoLease, 1, 20, withMajorityPolicy(simFaults{split: 2 * time.Second})},
+		{"a second callee of a procedure with invoke single stays registered", registry.FlawNoRevocation, 1, 20, withAvailablePolicy(simFaults{split: 2 * time.Second})},
 		{"a router is declared dead although others reach it", registry.FlawNoWitness, 1, 20, withAvailablePolicy(simFaults{oneWay: 500 * time.Millisecond})},
 		{"calls on different paths overtake each other", registry.FlawNoMarks, 1, 5, withAvailablePolicy(simFaults{})},
 		{"an ejected callee is never readmitted", registry.FlawNoReadmission, 1, 5, withFailingCallees},

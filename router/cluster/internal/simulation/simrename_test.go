@@ -62,7 +62,7 @@ func TestServiceHasOneActiveInstanceWhileRoutersKnowItUnderTwoNames(t *testing.T
 
 // A former holder does not regain a renamed service. It returns from a split while the router of its successor is too busy to vote or
 // to send its list.
-func TestInstanceReturningFromASplitDoesNotRegainARenamedService(t *testing.T) {
+func TestReplacedInstanceStaysAStandbyAfterASplitEvenIfItsServiceWasRenamed(t *testing.T) {
 	t.Parallel()
 	w := newSimFailover(1, simLeaseDuration)
 	s := w.net

@@ -226,7 +226,7 @@ func runStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simClu
 }
 
 // A starved owner that resumes deals turns at once, but grants no registration. In Majority mode it does neither.
-func TestCPUStarvedRouterRoutesCallsButGrantsNoRegistrationOnResuming(t *testing.T) {
+func TestCPUStarvedRouterRoutesCallsButDelaysNewRegistrationsRightAfterAStall(t *testing.T) {
 	t.Parallel()
 	for _, quorum := range []int{0, 3} {
 		w := watchSlot(quorum, registry.FlawNone)
@@ -251,7 +251,7 @@ func TestCPUStarvedRouterRoutesCallsButGrantsNoRegistrationOnResuming(t *testing
 }
 
 // Starved routers take over the slots of a lost router, although a claim takes several round trips, each of which spans a pause.
-func TestCPUStarvedRoutersTakeOverResponsibilityForTheProceduresOfACrashedRouter(t *testing.T) {
+func TestCPUStarvedRoutersTakeOverTheCallRoutingOfACrashedRouter(t *testing.T) {
 	t.Parallel()
 	s := newStarvedFixture(1, withAvailablePolicy, nil)
 	s.beginStarvation()

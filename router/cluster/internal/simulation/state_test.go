@@ -10,7 +10,7 @@ import (
 )
 
 // An owner that was paused for long enough to have been replaced grants no registration until it has claimed its slots again.
-func TestRouterGrantsNoRegistrationAfterALongPauseUntilItIsSureItWasNotReplaced(t *testing.T) {
+func TestRouterThatWasFrozenAcceptsNoRegistrationUntilItKnowsThatNoRouterReplacedIt(t *testing.T) {
 	t.Parallel()
 	s := newSimNet(1)
 	a, b := s.start("a"), s.start("b")

@@ -12,7 +12,7 @@ import (
 )
 
 // A router whose own links fail reports no takeover. The callee at b is active and healthy throughout, and only the links of a fail.
-func TestRouterThatLosesContactWithTheOthersDoesNotReportAFalseTakeOver(t *testing.T) {
+func TestIsolatedRouterDoesNotReportATakeOverThatNeverHappened(t *testing.T) {
 	t.Parallel()
 	key := registry.ProcedureKey{Realm: "realm1", URI: "p"}
 	for _, fault := range []string{"the router is stopping", "a connection to another router is silent", "the router was paused"} {

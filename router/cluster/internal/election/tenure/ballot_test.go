@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-func TestCandidateAsksEachRouterForItsVoteOnceAndWaitsForAll(t *testing.T) {
+func TestCandidateRequestsEachRoutersVoteOnceAndWinsOnlyWhenAllHaveAnswered(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.expectProgress(Pending)
@@ -25,7 +25,7 @@ func TestCandidateAsksEachRouterForItsVoteOnceAndWaitsForAll(t *testing.T) {
 	expect(t, "further requests", len(takeSent[*VoteRequest](b)), 0)
 }
 
-func TestSilentRouterDelaysAnElectionOnlyUntilTheVoteTimeout(t *testing.T) {
+func TestRouterThatDoesNotAnswerDelaysAnElectionOnlyUntilTheVoteTimeout(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.expectProgress(Pending)
@@ -128,7 +128,7 @@ func TestVoteRetryDelayGrowsAndResetsWhenAHandoverBegins(t *testing.T) {
 	expect(t, "the pause in the next phase", pause(), minVoteRetryDelay)
 }
 
-func TestCandidateStopsWaitingForARouterWhoseVoteCannotCountTowardAMajority(t *testing.T) {
+func TestCandidateWithAMajorityWinsOnceTheLastRouterAgreesEvenIfThatVoteDoesNotCount(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.receiveVote(b.r1, true, true)
@@ -143,7 +143,7 @@ func TestCandidateStopsWaitingForARouterWhoseVoteCannotCountTowardAMajority(t *t
 	b.expectProgress(Pending) // the claim still waits, because r1 may refuse its vote
 }
 
-func TestCandidateKeepsItsVotesWhenItsStateChangesButNotItsTermOrProcedures(t *testing.T) {
+func TestCandidateKeepsItsVotesAfterAnUpdateThatChangesNeitherItsTermNorItsProcedures(t *testing.T) {
 	b := newFixture(t)
 	b.claim()
 	b.receiveVote(b.r1, true, true)
@@ -207,7 +207,7 @@ func TestCandidatesTermCountsAsTheLargestKnownTermOnlyAfterItHasWon(t *testing.T
 	}
 }
 
-func TestCandidateAtAJustStartedRouterCannotWinYet(t *testing.T) {
+func TestCandidateCannotWinAnElectionRightAfterItsRouterHasStarted(t *testing.T) {
 	b := justStartedFixture(t)
 	b.advance(VoteTTL - 1)
 	b.claim()
@@ -225,7 +225,7 @@ func TestCandidateAtAJustStartedRouterCannotWinYet(t *testing.T) {
 	b.expectProgress(Won)
 }
 
-func TestInstanceLosesItsVotesIfItsStateNoLongerMatchesWhatRoutersVotedFor(t *testing.T) {
+func TestInstanceLosesItsVotesIfItDeviatesFromTheElectionInWhichItGotThem(t *testing.T) {
 	for name, deviate := range map[string]func(b *fixture){
 		"the instance announces another term than the one voted for": func(b *fixture) {
 			b.observeRecord(localCandidate, b.self, standing.Active, b.term()+1)
@@ -338,7 +338,7 @@ func TestActiveInstanceGetsTimeToCollectVotesWhenAMajorityBecomesRequired(t *tes
 	expect(t, "the holder has a majority", b.KeepsMajority(localCandidate), true)
 }
 
-func TestInstanceThatIsActiveWithoutAnElectionGetsVotesButNoLease(t *testing.T) {
+func TestUnelectedActiveInstanceKeepsServingWithAMajorityButCannotRenewALease(t *testing.T) {
 	b := newFixture(t)
 	b.observeRecord(localCandidate, b.self, standing.Active, 0)
 	expect(t, "the holder stays active", b.KeepsMajority(localCandidate), true)

@@ -40,7 +40,7 @@ func TestLeaseRenewalIsConfirmedOnlyWhenAMajorityAcknowledgesIt(t *testing.T) {
 	expect(t, "the renewal is confirmed if no majority is needed", b.Confirmed(localCandidate, second), true)
 }
 
-func TestConfirmedRenewalBecomesInvalidWhenItsTermOrLeaseEnds(t *testing.T) {
+func TestConfirmedLeaseRenewalBecomesInvalidWhenTheTermOrTheLeaseEnds(t *testing.T) {
 	for name, end := range map[string]func(b *fixture){
 		"the lease is released": func(b *fixture) { b.Release(localCandidate, allJobs) },
 		"a shorter lease replaces the lease": func(b *fixture) {
@@ -88,7 +88,7 @@ func TestActiveInstanceWaitsForAnotherSessionToReleaseItsLease(t *testing.T) {
 	expect(t, "the holder may renew afterwards", b.MayRenew(localCandidate), true)
 }
 
-func TestLeaseLastsUntilItsLongestRenewalExpiresAfterTheInstanceStepsDown(t *testing.T) {
+func TestLeaseOfAFormerActiveInstanceBlocksElectionsUntilItsLongestRenewalExpires(t *testing.T) {
 	b := newFixture(t)
 	b.win()
 	b.Renew(localCandidate, procedureA, testLease)
@@ -190,7 +190,7 @@ func TestRouterIgnoresALeaseRenewalThatIsNotNewerThanTheLastOne(t *testing.T) {
 	expect(t, "the next lease holder", b.leaseHolder(), thirdCandidate.Session)
 }
 
-func TestRouterAcknowledgesALeaseOnlyIfItsInstanceIsTheOnlyActiveOne(t *testing.T) {
+func TestRouterAcknowledgesALeaseRenewalOnlyIfTheLeaseHolderIsTheOnlyActiveInstance(t *testing.T) {
 	b := newFixture(t)
 	acks := func(term uint64, confirm bool) int {
 		update := leaseUpdate(peerCandidate, term, 1, time.Second)
@@ -207,7 +207,7 @@ func TestRouterAcknowledgesALeaseOnlyIfItsInstanceIsTheOnlyActiveOne(t *testing.
 	expect(t, "acknowledgments beside a rival", acks(2, true), 0)
 }
 
-func TestLeaseRenewalThatListsNoProceduresCoversTheLastKnownOrDeclaredOnes(t *testing.T) {
+func TestLeaseRenewalWithoutAProcedureListAppliesToTheLastKnownOrDeclaredProcedures(t *testing.T) {
 	b := newFixture(t)
 	b.declared = scopePrefix
 	serial := uint64(0)

@@ -101,27 +101,27 @@ func TestLookupOfOverlappingElectionsFindsExactlyThoseThatShareAProcedure(t *tes
 	}
 }
 
-func TestSearchKeyOfTheProcedureIndexSortsBeforeStoredEntriesOfTheSameProcedure(t *testing.T) {
+func TestProcedureIndexSortsALookupKeyBeforeTheStoredEntriesOfTheSameProcedure(t *testing.T) {
 	listed := ScopeOf(procedureA).indexEntries(&ScopeState{})[0]
 	wanted := ScopeOf(procedureA).indexEntries(nil)[0]
 	expect(t, "the wanted part is first", isBefore(wanted, listed), true)
 	expect(t, "the listed part is first", isBefore(listed, wanted), false)
 }
 
-func TestProcedureListOfAnElectionOmitsEntriesThatOneOfItsPrefixesCovers(t *testing.T) {
+func TestProcedureListOfAnElectionOmitsURIsThatAListedPrefixAlreadyMatches(t *testing.T) {
 	prefix := func(uri string) Key { return Key{Realm: realm, Match: registry.Prefix, URI: uri} }
 	wildcard := Key{Realm: realm, Match: registry.Wildcard, URI: "svc..c"}
 	full := NewScope([]Key{procedureA}, []Key{prefix("svc.b"), wildcard, prefix("svc.")})
 	expect(t, "the scope", full.Encode(), scopePrefix)
 }
 
-func TestActiveInstanceWithAnUndecodableProcedureListCoversTheWholeRealm(t *testing.T) {
+func TestActiveInstanceWithACorruptProcedureListCountsAsActiveForTheWholeRealm(t *testing.T) {
 	b := newFixture(t)
 	b.observeRecordWithScope(peerCandidate, b.r1, standing.Active, 1, "\xff")
 	expect(t, "scope states over svc.b", len(b.Overlapping(procedureB, "")), 1)
 }
 
-func TestActiveInstanceWithoutAProcedureListCoversItsRegisteredProcedures(t *testing.T) {
+func TestActiveInstanceThatAnnouncesNoProcedureListCountsAsActiveForThoseItRegistered(t *testing.T) {
 	b := newFixture(t)
 	b.registered = scopeA
 	b.NoteRegistered(peerCandidate, b.r1)
@@ -135,7 +135,7 @@ func TestActiveInstanceWithoutAProcedureListCoversItsRegisteredProcedures(t *tes
 	expect(t, "scope states after its end", len(b.Overlapping(procedureB, "")), 0)
 }
 
-func TestWaitingCandidatesAreWokenOnlyWhenTheActiveInstancesStateChanges(t *testing.T) {
+func TestWaitingCandidatesAreNotifiedOnlyWhenTheStateOfTheActiveInstanceChanges(t *testing.T) {
 	b := newFixture(t)
 	b.observeRecord(peerCandidate, b.r1, standing.Active, 1)
 	_, scopeState := b.TenureOf(peerCandidate, b.r1)

@@ -229,17 +229,17 @@ func TestSearchWithRandomFaultsFindsEachPlantedFlaw(t *testing.T) {
 	}
 	const maxSeeds = 100_000
 	for name, planted := range map[string]flaw.Flaw{
-		"routers vote although another instance is active":              flaw.VoteDespiteActiveCallee,
-		"an instance stays active after losing its majority":            flaw.EndlessTerm,
-		"a new instance does not wait for the old lease":                flaw.IgnoredLease,
-		"elections with common procedures ignore each other":            flaw.NoElectionOverlapCheck,
-		"voters do not forward the leases that they know":               flaw.NoLeaseForwarding,
-		"a lease is granted before a majority has confirmed it":         flaw.UnconfirmedLease,
-		"a candidate keeps a term that is not the largest":              flaw.OldTerm,
-		"a restarted router votes without waiting for forgotten leases": flaw.ForgottenLease,
-		"half of the routers count as a majority":                       flaw.HalfIsMajority,
-		"new votes count while the earlier voters are silent":           flaw.VoteWhileSuspended,
-		"a scale-down reactivates an instance whose voters are silent":  flaw.ShrinkWhileSuspended,
+		"routers vote although another instance is active":                            flaw.VoteDespiteActiveCallee,
+		"an instance stays active after losing its majority":                          flaw.EndlessTerm,
+		"a new instance does not wait for the old lease":                              flaw.IgnoredLease,
+		"elections with common procedures ignore each other":                          flaw.NoElectionOverlapCheck,
+		"voting routers do not tell the candidate about unexpired leases":             flaw.NoLeaseForwarding,
+		"a lease is granted before a majority has confirmed it":                       flaw.UnconfirmedLease,
+		"a candidate keeps a term that is not the largest":                            flaw.OldTerm,
+		"a restarted router votes before the leases that it has forgotten expire":     flaw.ForgottenLease,
+		"half of the routers count as a majority":                                     flaw.HalfIsMajority,
+		"new votes count while the routers that elected the instance miss heartbeats": flaw.VoteWhileSuspended,
+		"a scale-down reactivates an instance whose voters miss heartbeats":           flaw.ShrinkWhileSuspended,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

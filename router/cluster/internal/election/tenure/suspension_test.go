@@ -39,7 +39,7 @@ func TestActiveInstanceKeepsItsTermButGetsNoCallsWhileItsVotersHeartbeatsAreLate
 	expect(t, "the holder may renew again", b.MayRenew(localCandidate), true)
 }
 
-func TestInstanceWaitingForSilentVotersLosesItsTermWhenTheyDisconnect(t *testing.T) {
+func TestActiveInstanceLosesItsTermWhenAllRoutersThatVotedForItDisconnect(t *testing.T) {
 	b := suspendedFixture(t)
 	linkDown(b.r1)
 	expect(t, "the holder keeps its term with one voter", b.KeepsMajority(localCandidate), true)
@@ -48,7 +48,7 @@ func TestInstanceWaitingForSilentVotersLosesItsTermWhenTheyDisconnect(t *testing
 	expect(t, "the holder is suspended", b.Suspended(localCandidate), false)
 }
 
-func TestInstanceWaitingForSilentVotersGivesUpItsTermIfANewTermWouldGetAMajority(t *testing.T) {
+func TestActiveInstanceWhoseVotersMissHeartbeatsGivesUpItsTermIfItCouldWinANewElection(t *testing.T) {
 	b := suspendedFixture(t)
 	linkUp(b.r2, b.now)
 	b.KeepsMajority(localCandidate)
@@ -69,7 +69,7 @@ func TestInstanceWaitingForSilentVotersGivesUpItsTermIfANewTermWouldGetAMajority
 
 // A late heartbeat confirmation makes a deferred vote count. Routers that share a processor never answer within
 // voteValidAfterHeartbeat, so at no moment does their holder have fresh confirmations.
-func TestNewVoteCountsOnceALateHeartbeatProvesThatTheInstanceKeptItsMajority(t *testing.T) {
+func TestReconnectedRoutersVoteCountsOnceAHeartbeatProvesTheActiveInstanceKeptItsMajority(t *testing.T) {
 	for _, relinks := range []bool{false, true} {
 		b := suspendedFixture(t)
 		linkUp(b.r2, b.now)
@@ -89,7 +89,7 @@ func TestNewVoteCountsOnceALateHeartbeatProvesThatTheInstanceKeptItsMajority(t *
 }
 
 // A suspended holder keeps requesting votes, so the ledger must store a repeated vote only once.
-func TestRepeatedVoteIsStoredOnlyOnceWhileTheInstanceWaitsForSilentVoters(t *testing.T) {
+func TestRepeatedVoteIsStoredOnlyOnceWhileTheActiveInstancesOtherVotersMissHeartbeats(t *testing.T) {
 	b := suspendedFixture(t)
 	for range 3 {
 		linkUp(b.r2, b.now)

@@ -49,7 +49,7 @@ func TestShortCallsAndStreamsContinueWhileTheTermChangesAfterASplit(t *testing.T
 
 // A long call finishes before the active instance gets its new term after a split. A fenced database would refuse the writes of the
 // long call once a call in a larger term has begun.
-func TestLongCallFinishesBeforeTheNewTermAfterASplit(t *testing.T) {
+func TestActiveInstanceGetsANewTermAfterASplitOnlyOnceItsLongCallHasFinished(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withFenced(t, "first", routertest.Service("svc", ""), func(t *testing.T, f *fenced) {
 		job := f.start(0, "a", "svc.a", "svc.b", "svc.long").runJob("svc.a", 0)
@@ -74,7 +74,7 @@ func TestLongCallFinishesBeforeTheNewTermAfterASplit(t *testing.T) {
 	})
 }
 
-func TestActiveInstanceGetsNewTermAfterSplitWhileAStreamBlocksFailback(t *testing.T) {
+func TestActiveInstanceGetsANewTermAfterASplitEvenIfAnOpenStreamPostponesFailback(t *testing.T) {
 	service := routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 1s, finishWithin: 2s}")
 	withFenced(t, "first", service, func(t *testing.T, f *fenced) {
 		f.start(0, "west").offerStream("svc.watch")

@@ -87,7 +87,7 @@ func TestActiveInstanceKeepsServingWhenItsRoleMayNotRegisterANewlyListedProcedur
 
 // Removing the permission for one procedure does not stop the other procedures or the job. Until the edit reaches the second router,
 // the standby keeps a registration that the active instance is no longer permitted to have.
-func TestRemovingThePermissionForOneProcedureLeavesTheOthersServed(t *testing.T) {
+func TestRevokingThePermissionToRegisterOneProcedureLeavesTheOtherProceduresCallable(t *testing.T) {
 	t.Parallel()
 	for name, entries := range map[string]string{"the service lists its procedures": entriesAAndB, "the service has a prefix": svcPrefixEntry} {
 		t.Run(name, func(t *testing.T) {
@@ -120,7 +120,7 @@ func TestInstanceServesAgainWhenAProcedureItMayNotRegisterIsRemovedFromItsServic
 	})
 }
 
-func TestInstanceBlockedByItsPermissionsServesAgainOnceItMayRegisterTheWholePrefix(t *testing.T) {
+func TestInstanceDeniedCallsForLackOfAPrefixPermissionGetsCallsOnceItsRoleIsGrantedIt(t *testing.T) {
 	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 		f.declareRoles(mayRegisterAAndB, svcPrefixEntry)
 		job := f.startJobWithOwnerRole(0, "owner-0")

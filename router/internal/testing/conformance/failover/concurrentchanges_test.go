@@ -28,7 +28,7 @@ func TestFailbackPausesNoCallWhileAnotherHandoverFinishesALongCall(t *testing.T)
 
 // A drain does not pause the service for a long call of another procedure whose failover settings were deleted. The callee keeps
 // that procedure's term until the call has ended, but has nothing to hand over there.
-func TestDrainDoesNotWaitForALongCallOfAProcedureWhoseFailoverWasRemoved(t *testing.T) {
+func TestInstanceDrainDoesNotWaitForALongCallOfAProcedureWhoseFailoverSettingWasRemoved(t *testing.T) {
 	documents := routertest.Service("svc", "") + routertest.Procedure("other.a", "invoke: first, failover: {}")
 	withFenced(t, "first", documents, func(t *testing.T, f *fenced) {
 		f.start(0, "west", "svc.a", "svc.b", "other.a")
@@ -48,7 +48,7 @@ func TestDrainDoesNotWaitForALongCallOfAProcedureWhoseFailoverWasRemoved(t *test
 
 // With invoke last, a newer standby of equal rank takes over. While an edit of prefer is in transit, each of two instances can be
 // unlisted at its own router. That moves nothing, since neither version of the list ranks them equally.
-func TestActiveInstanceStaysWhileRoutersDisagreeOnThePreferredInstance(t *testing.T) {
+func TestActiveInstanceStaysActiveWhileRoutersDisagreeOnThePreferredInstance(t *testing.T) {
 	preferring := func(name string) string {
 		return routertest.Service("svc", "invoke: last, failover: {prefer: ["+name+"]}")
 	}

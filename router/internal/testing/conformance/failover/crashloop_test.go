@@ -111,7 +111,7 @@ func TestPoolWorkerThatReleasedTheJobGetsItAgainOnlyAfterTheOthers(t *testing.T)
 
 // An unrelated edit during a take-over does not change the successor. The standby has run since before the failure, so routers must
 // not treat it as a restart of the failed instance.
-func TestUnrelatedEditDuringATakeOverKeepsTheSuccessor(t *testing.T) {
+func TestCreatingAnotherServiceDuringATakeOverDoesNotChangeWhichStandbyTakesOver(t *testing.T) {
 	service := routertest.Service("svc", "")
 	withFenced(t, "first", service, func(_ *testing.T, f *fenced) {
 		f.start(0, "old", "svc.a")

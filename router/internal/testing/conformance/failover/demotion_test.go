@@ -39,7 +39,7 @@ func TestPreferredInstanceLosesItsPreferenceOnlyIfItCrashesDuringACallOrJob(t *t
 		end     func(*instance)
 		demotes bool
 	}{
-		{name: "a leave request keeps the preference", end: func(i *instance) {
+		{name: "asking to hand over before shutdown keeps the preference", end: func(i *instance) {
 			_, err := i.Call(leaveURI)
 			must.Succeed(i.f.t, err)
 		}},
@@ -97,7 +97,7 @@ func TestTwiceCrashedInstanceTakesOverAgainIfTheStandbyLacksAProcedure(t *testin
 	})
 }
 
-func TestAnotherPrincipalCannotTakeThePreferredNameOfATwiceCrashedInstance(t *testing.T) {
+func TestOtherPrincipalGetsNoFailbackByUsingTheNameOfAPreferredInstanceThatCrashedTwice(t *testing.T) {
 	withStandbys(t, "first", "failover: {prefer: [a], failbackAfter: 4s}", tokenIssuerYAML(), func(t *testing.T, s *standbyService) {
 		register := func(c *wamptest.Client, answer string) *wamptest.Client {
 			if err := s.register(c, answer); err != nil {

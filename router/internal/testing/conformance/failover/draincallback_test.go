@@ -11,7 +11,7 @@ import (
 
 // A drain lets callbacks through while it pauses the other calls of a callee. A stream keeps the callee at the stopping router until
 // the deadline. At all times, one of the callee's calls is waiting for another service that calls back.
-func TestStoppingRouterDeliversCallbacksWhileItPausesOtherCalls(t *testing.T) {
+func TestStoppingRouterDeliversNestedCallsToACalleeWhileItsOtherCallsAreHeld(t *testing.T) {
 	t.Parallel()
 	documents := routertest.OpenRealm + routertest.Service("orders", "invoke: first")
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {

@@ -11,7 +11,7 @@ import (
 
 // The failback wait of an ejected instance begins when the instance has been replaced, even if the ejection ends earlier. Here its
 // job is slow to stop, so the handover outlasts both the ejection and failbackAfter.
-func TestFailbackDelayOfAnEjectedInstanceStartsOnlyWhenItIsReplaced(t *testing.T) {
+func TestFailbackDelayOfAnEjectedInstanceStartsOnlyOnceTheStandbyHasTakenOver(t *testing.T) {
 	fields := "timeout: 500ms, outlierDetection: {consecutiveFailures: 2, baseEjectionTime: 1s}, failover: {prefer: [east], failbackAfter: 3s}"
 	withFenced(t, "first", routertest.Service("svc", fields), func(_ *testing.T, f *fenced) {
 		east := f.start(0, "east")

@@ -56,12 +56,12 @@ func TestHandoverCompletesWhileOpenCallsCallBackIntoTheService(t *testing.T) {
 		replica                   int
 		drain                     bool
 	}{
-		"callback from the same router":            {entry: "svc.a", back: "svc.b"},
-		"callback to the same procedure":           {entry: "svc.a", back: "svc.a", replica: 1},
-		"callback through a third service":         {entry: "svc.a", back: "third", replica: 1},
-		"callback of a call through a gateway":     {entry: "gateway", back: "svc.b", replica: 1},
-		"callback into an exclusive procedure":     {entry: "svc.a", back: "svc.b", replica: 1, fields: "failover: {exclusive: true}", more: majorityOfThree},
-		"callback while the callee's router stops": {entry: "svc.a", back: "svc.b", replica: 1, fields: "failover: {}", drain: true},
+		"a service at the same router calls back":                             {entry: "svc.a", back: "svc.b"},
+		"another service calls back into the procedure that called it":        {entry: "svc.a", back: "svc.a", replica: 1},
+		"the call back passes through a third service":                        {entry: "svc.a", back: "third", replica: 1},
+		"the open call came through a gateway service":                        {entry: "gateway", back: "svc.b", replica: 1},
+		"another service calls back into an exclusive procedure":              {entry: "svc.a", back: "svc.b", replica: 1, fields: "failover: {exclusive: true}", more: majorityOfThree},
+		"another service calls back while the active instance's router stops": {entry: "svc.a", back: "svc.b", replica: 1, fields: "failover: {}", drain: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withStandbys(t, "first", tc.fields, tc.more, func(_ *testing.T, s *standbyService) {

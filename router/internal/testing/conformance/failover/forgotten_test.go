@@ -38,7 +38,7 @@ func TestStoppingRouterWaitsOnlyForRecentlyCanceledCalls(t *testing.T) {
 	}{
 		"does not wait for old canceled calls of a pool worker":             {fields: "invoke: roundrobin"},
 		"does not wait for old canceled calls of an active callee":          {fields: "invoke: first"},
-		"waits for another open call":                                       {fields: "invoke: roundrobin", works: 5 * time.Second, waits: 5 * time.Second},
+		"waits for an open call that was not canceled":                      {fields: "invoke: roundrobin", works: 5 * time.Second, waits: 5 * time.Second},
 		"waits for calls that were canceled within drainTimeout":            {fields: "invoke: roundrobin", drainTimeout: 31 * time.Second, waits: 6 * time.Second},
 		"waits for calls that were canceled within finishWithin":            {fields: "invoke: first, failover: {finishWithin: 32s}", waits: 7 * time.Second},
 		"waits for calls that were canceled within the procedure's timeout": {fields: "invoke: roundrobin, timeout: 33s", waits: 8 * time.Second},

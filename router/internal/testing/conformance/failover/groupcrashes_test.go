@@ -18,7 +18,7 @@ import (
 // favoredGroups are the two ways to favor the instances east-*.
 var favoredGroups = map[string]struct{ invoke, fields string }{
 	"preferred instances": {"first", "failover: {prefer: ['east-*'], leaseDuration: 1s, failbackAfter: 10s}"},
-	"stable instances of a pool": {
+	"the non-canary workers of a pool": {
 		"roundrobin", "invoke: roundrobin, traffic: [{instances: spare, percent: 10}], failover: {leaseDuration: 1s, failbackAfter: 10s}",
 	},
 }
@@ -133,7 +133,7 @@ func TestJobStaysWithPreferredInstancesInARolloutThatEndsThemWithoutGoodbye(t *t
 // each name in each release.
 func TestCanaryDoesNotGetTheJobInRollingReleasesThatReuseInstanceNames(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	pool := favoredGroups["stable instances of a pool"]
+	pool := favoredGroups["the non-canary workers of a pool"]
 	withFenced(t, pool.invoke, routertest.Service("svc", pool.fields), func(t *testing.T, f *fenced) {
 		g := &eastGroup{f: f}
 		g.add()
@@ -155,7 +155,7 @@ func TestCanaryDoesNotGetTheJobInRollingReleasesThatReuseInstanceNames(t *testin
 // The canary gets a job that keeps failing in all stable instances. A client shows a failure of the job by releasing the lease and
 // pausing before its next request.
 func TestCanaryGetsAJobThatKeepsFailingInTheStableInstances(t *testing.T) {
-	pool := favoredGroups["stable instances of a pool"]
+	pool := favoredGroups["the non-canary workers of a pool"]
 	withFenced(t, pool.invoke, routertest.Service("svc", pool.fields), func(t *testing.T, f *fenced) {
 		stable := []*instance{f.start(0, "east-0"), f.start(1, "east-1")}
 		pausedUntil := make([]time.Duration, len(stable))

@@ -33,7 +33,7 @@ func TestCallsCarryTheSameTermAsTheLeaseOfTheJob(t *testing.T) {
 func TestSuccessorWaitsForTheLeaseWithTheDefaultPartitionPolicy(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]func(*fenced, *instance){
-		"router stalls": func(f *fenced, _ *instance) {
+		"the active instance's router freezes for 1.5 s": func(f *fenced, _ *instance) {
 			f.c.Pause(0)
 			time.Sleep(1500 * time.Millisecond)
 			f.c.Resume(0)
@@ -150,7 +150,7 @@ func TestNestedCallSucceedsWhileTwoServicesSwapNames(t *testing.T) {
 }
 
 // A stopping router lets a job finish, even if the job needs more than half of the drainTimeout of 20 s.
-func TestJobFinishesWhenItsRouterStops(t *testing.T) {
+func TestStoppingRouterLetsTheJobOfAConnectedInstanceFinish(t *testing.T) {
 	documents := majorityOfThree + routertest.Service("svc", "failover: {finishWithin: 60s}")
 	withFenced(t, "first", documents, func(t *testing.T, f *fenced) {
 		old := f.start(0, "a").runJob("svc.a", 12*time.Second)
@@ -196,7 +196,7 @@ func TestCalleeThatLosesItsPermissionCannotRenewItsLease(t *testing.T) {
 
 // A busy session is not ended because another session has the same instance name. Two processes of one pod share a name, and one of
 // them answers no ping while its handler blocks.
-func TestBusySessionStaysOpenWhenAnotherUsesItsInstanceName(t *testing.T) {
+func TestFrozenSessionStaysOpenWhenAnotherSessionUsesTheSameInstanceName(t *testing.T) {
 	t.Parallel()
 	for name, documents := range map[string]string{
 		"undeclared procedures":   "",

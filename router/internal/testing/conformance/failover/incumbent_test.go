@@ -12,7 +12,7 @@ import (
 // In these tests, an election begins or ends while a callee is serving.
 
 // An open call finishes before a newer callee becomes active, even if failover is deleted during the call and then declared again.
-func TestOpenCallFinishesBeforeTakeOverWhenFailoverIsRemovedAndRestored(t *testing.T) {
+func TestTakeOverWaitsForAnOpenCallEvenIfTheFailoverSettingIsRemovedAndRestored(t *testing.T) {
 	procedure := routertest.Procedure("svc.a", "invoke: last, failover: {}")
 	withFenced(t, "last", procedure, func(_ *testing.T, f *fenced) {
 		f.start(0, "a", "svc.a")

@@ -16,7 +16,7 @@ import (
 // While its job finishes for a rename of the service, an instance keeps its term. That also holds if a router with an outdated
 // declaration admitted the instance to the election. Here, the instance registers with the policy single while the other routers
 // still declare a pool.
-func TestInstanceRegisteredUnderAnOutdatedPolicyKeepsItsTermDuringARename(t *testing.T) {
+func TestServiceRenameKeepsTheTermOfAnInstanceThatRegisteredDuringAnInvocationPolicyEdit(t *testing.T) {
 	t.Parallel()
 	for replica := range 3 {
 		t.Run(fmt.Sprint("instance at ", replica), func(t *testing.T) {
@@ -43,7 +43,7 @@ func TestInstanceRegisteredUnderAnOutdatedPolicyKeepsItsTermDuringARename(t *tes
 
 // The job of a new service starts only when the routers of all its callees have the declaration. Until then, the callee of svc.b
 // serves without a term.
-func TestJobOfANewServiceStartsOnlyWhenAllCalleesRoutersKnowTheService(t *testing.T) {
+func TestJobOfANewServiceStartsOnlyWhenEveryRouterWithOneOfItsCalleesHasTheWampService(t *testing.T) {
 	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 		service := serviceOf("svc", "{uri: svc.a}, {uri: svc.b}")
 		f.start(1, "b", "svc.b")
@@ -60,7 +60,7 @@ func TestJobOfANewServiceStartsOnlyWhenAllCalleesRoutersKnowTheService(t *testin
 
 // The active callee of svc.a stays active when only the router of a standby declares svc.a as part of a service. The active instance
 // of that service is another standby of svc.a.
-func TestActiveCalleeStaysWhenOnlyOneRouterAddsItsProcedureToAService(t *testing.T) {
+func TestActiveCalleeStaysActiveWhileOnlyOneRouterKnowsThatItsProcedureJoinedAService(t *testing.T) {
 	small := serviceOf("svc", "{uri: svc.b}")
 	withFenced(t, "first", small, func(_ *testing.T, f *fenced) {
 		f.fence.Undeclared = func(*judge.Work) bool { return true }
@@ -81,7 +81,7 @@ func TestActiveCalleeStaysWhenOnlyOneRouterAddsItsProcedureToAService(t *testing
 
 // An election that is still running when two services are merged does not decide who is active in the merged service. Here, all
 // instances of the service of svc.b are undrained, and the oldest is still collecting votes at the time of the merge.
-func TestActiveInstanceStaysWhenItsServiceMergesWithOneWhoseElectionIsUnfinished(t *testing.T) {
+func TestActiveInstanceStaysActiveWhenItsServiceIsMergedWithOneThatIsInAnElection(t *testing.T) {
 	drained := serviceWith("two", "{uri: svc.b}", "traffic: [{instances: a, percent: 0}, {instances: older, percent: 0}]")
 	withFenced(t, "first", serviceOf("one", "{uri: svc.a}")+drained, func(_ *testing.T, f *fenced) {
 		f.start(1, "older")
@@ -104,7 +104,7 @@ func TestActiveInstanceStaysWhenItsServiceMergesWithOneWhoseElectionIsUnfinished
 // A procedure stays with its active instance while that instance finishes a job for a merge of services. The service of svc.a is
 // renamed, and is merged into the service of svc.b during the resulting election. The instance cannot serve svc.a in the merged
 // service until its job there has finished. The standby's router has received only the rename.
-func TestProcedureStaysWithItsInstanceWhileAServiceMergeWaitsForAJob(t *testing.T) {
+func TestActiveInstanceKeepsGettingCallsWhileAMergeOfTwoServicesWaitsForItsJob(t *testing.T) {
 	withFenced(t, "first", separateServices, func(_ *testing.T, f *fenced) {
 		job := f.start(0, "a").runJob("svc.b", 3*time.Second)
 		f.start(1, "b")
@@ -132,8 +132,8 @@ func TestProcedureStaysWithItsInstanceWhileAServiceMergeWaitsForAJob(t *testing.
 // service of svc.c.
 func TestNestedCallSucceedsWhenItsCalleeDiesDuringARenameAndAServiceMerge(t *testing.T) {
 	t.Parallel()
-	t.Run("short call", func(t *testing.T) { testMergeDuringNestedCall(t, 200*time.Millisecond) })
-	t.Run("long call", func(t *testing.T) { testMergeDuringNestedCall(t, 1500*time.Millisecond) })
+	t.Run("the nested call is short", func(t *testing.T) { testMergeDuringNestedCall(t, 200*time.Millisecond) })
+	t.Run("the nested call is long", func(t *testing.T) { testMergeDuringNestedCall(t, 1500*time.Millisecond) })
 }
 
 func testMergeDuringNestedCall(t *testing.T, takes time.Duration) {

@@ -196,7 +196,7 @@ spec:
 	})
 }
 
-func TestPendingRenewalReportsThatTheLeaseIsNotHeldOnceItIsReleased(t *testing.T) {
+func TestPendingLeaseRenewalAnswersNotHeldWhenTheCalleeReleasesTheLease(t *testing.T) {
 	withService(t, "first", "", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
 		time.Sleep(2 * time.Second)

@@ -513,7 +513,7 @@ func TestOneVeryLongCallDuringASwitchoverMakesNoOtherCallTimeOut(t *testing.T) {
 }
 
 // A failback does not pause calls that would time out during the pause.
-func TestFailbackIsPostponedIfPausingLongCallsWouldTimeThemOut(t *testing.T) {
+func TestFailbackIsPostponedIfNewCallsWouldTimeOutWaitingForLongCallsToFinish(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.startLongWork(longWork{every: time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: 20 * time.Second})
@@ -525,7 +525,7 @@ func TestFailbackIsPostponedIfPausingLongCallsWouldTimeThemOut(t *testing.T) {
 }
 
 // A failback does not pause a procedure if the calls with the shortest timeout would fail, even if its other calls could wait.
-func TestFailbackIsPostponedIfTheCallsWithTheShortestTimeoutWouldFail(t *testing.T) {
+func TestFailbackIsPostponedIfItWouldDelayAnyCallBeyondThatCallsTimeout(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.running.Go(func() {
@@ -555,7 +555,7 @@ func TestFailbackCompletesWithoutFailedCallsWhenTheJobIsSlowToStop(t *testing.T)
 }
 
 // An instance that is leaving gets no new call of a slow procedure. A call of 25 s would still run when the instance is killed.
-func TestLeavingInstanceGetsNoCallOfASlowProcedure(t *testing.T) {
+func TestInstanceThatIsShuttingDownGetsNoNewCallOfASlowProcedure(t *testing.T) {
 	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.trackReply(w.call(workURI, 25*time.Second, 0, false), false)
 		time.Sleep(26 * time.Second)
@@ -702,7 +702,7 @@ func TestCallsAreNotDelayedWhileAnEndlessStreamBlocksFailback(t *testing.T) {
 
 // Suppose that one long call has ended while a much older call is still open. The older call is then known to take longer, so a
 // handover does not pause short calls in the hope that it ends soon.
-func TestSwitchoverDoesNotPauseShortCallsForACallKnownToBeLong(t *testing.T) {
+func TestSwitchoverDoesNotDelayShortCallsWhileItWaitsForACallThatIsUnlikelyToEndSoon(t *testing.T) {
 	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.startShortCalls(workURI)
 		w.trackReply(w.call(workURI, 12*time.Second, 0, false), false)

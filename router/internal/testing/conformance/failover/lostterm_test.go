@@ -18,7 +18,7 @@ func TestLosingTheTermCancelsOnlyCallsWhoseDuringHandoverIsEnd(t *testing.T) {
 		cluster string
 		apart   time.Duration
 	}{
-		"the standby takes over while the active instance's router is paused": {"", 5 * time.Second},
+		"the standby takes over while the active instance's router is frozen": {"", 5 * time.Second},
 		// A longer split would end the sessions in the minority.
 		"the active instance's router loses the majority": {majorityOfThree, 1200 * time.Millisecond},
 	} {

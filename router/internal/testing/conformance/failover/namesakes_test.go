@@ -26,7 +26,7 @@ func (s *standbyService) expectOpen(callee *wamptest.Client, want bool) {
 	}
 }
 
-func TestReconnectedInstanceGetsTheCallsOfItsSilentOldSession(t *testing.T) {
+func TestCallsGoToTheNewSessionOfAnInstanceThatReconnectsWhileItsOldSessionIsFrozen(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, c := range []struct {
@@ -67,7 +67,7 @@ func TestReconnectedInstanceGetsTheCallsOfItsSilentOldSession(t *testing.T) {
 	}
 }
 
-func TestBusySessionWithADuplicateInstanceNameGetsCallsAgainWhenItRecovers(t *testing.T) {
+func TestFrozenSessionThatSharesItsInstanceNameGetsCallsAgainOnceItResumes(t *testing.T) {
 	withStandbys(t, "roundrobin", "", "", func(t *testing.T, s *standbyService) {
 		busy, host := s.startOnHost("10.0.2.1", 0, "a")
 		// A procedure that the second process does not register causes no conflict, so it is no reason to end the busy session.
@@ -90,7 +90,7 @@ func TestBusySessionWithADuplicateInstanceNameGetsCallsAgainWhenItRecovers(t *te
 	})
 }
 
-func TestSilentSessionIsNotEndedWhenADifferentInstanceRegisters(t *testing.T) {
+func TestFrozenSessionStaysOpenWhenADifferentInstanceTriesToRegisterItsProcedure(t *testing.T) {
 	withStandbys(t, "single", "", "", func(t *testing.T, s *standbyService) {
 		silent, host := s.startOnHost("10.0.2.1", 0, "a")
 		host.Pause()
@@ -102,7 +102,7 @@ func TestSilentSessionIsNotEndedWhenADifferentInstanceRegisters(t *testing.T) {
 	})
 }
 
-func TestSilentSessionIsNotEndedIfTheNewSessionOfItsInstanceLeaves(t *testing.T) {
+func TestFrozenSessionStaysOpenIfItsInstanceReconnectsButSoonDisconnectsAgain(t *testing.T) {
 	withStandbys(t, "single", "", "", func(_ *testing.T, s *standbyService) {
 		silent, host := s.startOnHost("10.0.2.1", 0, "a")
 		host.Pause()
@@ -115,7 +115,7 @@ func TestSilentSessionIsNotEndedIfTheNewSessionOfItsInstanceLeaves(t *testing.T)
 	})
 }
 
-func TestSilentOldSessionWithAnOpenExclusiveCallIsEndedAfterAReconnect(t *testing.T) {
+func TestFrozenSessionWithAnOpenExclusiveCallIsClosedAfterItsInstanceReconnects(t *testing.T) {
 	withStandbys(t, "first", "idempotent: true, failover: {exclusive: true, finishWithin: 1m}", majorityOfThree, func(_ *testing.T, s *standbyService) {
 		old, host := s.startOnHost("10.0.2.1", 0, "a")
 		s.expectAnswer(2, "a")
@@ -130,7 +130,7 @@ func TestSilentOldSessionWithAnOpenExclusiveCallIsEndedAfterAReconnect(t *testin
 	})
 }
 
-func TestSilentOldSessionIsNotReplacedBeforeUnresponsiveAfter(t *testing.T) {
+func TestReconnectedInstanceCannotReplaceItsFrozenSessionBeforeTheUnresponsiveTimeout(t *testing.T) {
 	withService(t, "single", "failover: {unresponsiveAfter: 60s}", func(t *testing.T, s *standbyService) {
 		old, host := s.startOnHost("10.0.2.1", 0, "a")
 		host.Pause()
@@ -142,7 +142,7 @@ func TestSilentOldSessionIsNotReplacedBeforeUnresponsiveAfter(t *testing.T) {
 	})
 }
 
-func TestSilentOldSessionIsNotEndedBeforeItsLeaseExpires(t *testing.T) {
+func TestFrozenSessionOfAReconnectedInstanceIsClosedOnlyAfterItsLeaseExpires(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"single", "first"} {
 		t.Run(invoke, func(t *testing.T) {
@@ -171,7 +171,7 @@ func TestSilentOldSessionIsNotEndedBeforeItsLeaseExpires(t *testing.T) {
 	}
 }
 
-func TestSilentOldSessionStaysUnreachableAfterItsServiceIsEdited(t *testing.T) {
+func TestFrozenSessionOfAReconnectedInstanceStaysUnreachableAfterAServiceEdit(t *testing.T) {
 	t.Parallel()
 	const failover = "failover: {unresponsiveAfter: 1m}"
 	service := serviceWith("svc", svcPrefixEntry, failover)
@@ -199,7 +199,7 @@ func TestSilentOldSessionStaysUnreachableAfterItsServiceIsEdited(t *testing.T) {
 	}
 }
 
-func TestRegistrationsWaitingForASilentOldSessionDoNotBlockOtherRealms(t *testing.T) {
+func TestRegistrationsWaitingToReplaceAFrozenSessionDoNotBlockOtherRealms(t *testing.T) {
 	otherRealm := "---" + strings.ReplaceAll(routertest.OpenRealm, routertest.Realm, "other")
 	withStandbys(t, "single", "", otherRealm, func(t *testing.T, s *standbyService) {
 		_, host := s.startOnHost("10.0.2.1", 0, "a")

@@ -34,7 +34,7 @@ func afterAnswerInDrain(t *testing.T, details map[string]any, delay time.Duratio
 	})
 }
 
-func TestStoppingRouterRefusesACallSentRightAfterTheLastResult(t *testing.T) {
+func TestStoppingRouterAnswersUnavailableToACallSentRightAfterTheCallersLastResult(t *testing.T) {
 	t.Parallel()
 	for _, delay := range []time.Duration{0, 30 * time.Millisecond, 100 * time.Millisecond, 170 * time.Millisecond} {
 		afterAnswerInDrain(t, nil, delay, func(t *testing.T, _ *routertest.Cluster, caller *wamptest.Client) {
@@ -72,7 +72,7 @@ func TestStoppingRouterEndsAnIdleCallersSessionSoonAfterItsLastResult(t *testing
 
 // A stopping router also refuses the next call of a program that blocks its event loop after the first pong. Such a program sends
 // nothing meanwhile, which the test simulates with a network delay.
-func TestStoppingRouterRefusesACallThatABlockedClientSendsLate(t *testing.T) {
+func TestStoppingRouterAnswersUnavailableToACallDelayedByTheCallersBlockedEventLoop(t *testing.T) {
 	t.Parallel()
 	for _, busy := range []time.Duration{40 * time.Millisecond, 160 * time.Millisecond} {
 		afterAnswerInDrain(t, nil, 0, func(t *testing.T, c *routertest.Cluster, caller *wamptest.Client) {

@@ -27,7 +27,7 @@ func (f *fenced) startAndKillOwner() {
 	time.Sleep(time.Second)
 }
 
-func TestPartlyPermittedRoleGetsNoLeaseWhileTheFullyPermittedInstanceRestarts(t *testing.T) {
+func TestRoleThatMayRegisterOnlyPartOfAServiceGetsNoLeaseWhileTheMainInstanceRestarts(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"single", "first", "roundrobin"} {
 		t.Run(invoke, func(t *testing.T) {
@@ -58,10 +58,10 @@ func TestInstanceBecomesActiveWithoutPermissionForTheServicesWholePrefix(t *test
 	t.Parallel()
 	const exception = mayRegisterAll + ", {uri: svc.admin., match: prefix, allow: []}"
 	for name, c := range map[string]struct{ own, other string }{
-		"permission for one URI, while another role may register anything":     {mayRegisterA, mayRegisterAnything},
-		"permission for one URI, while an unused role may register the prefix": {mayRegisterA, mayRegisterAll},
-		"permission for one URI, while another role may call the prefix":       {mayRegisterA, "{uri: svc., match: prefix, allow: [call]}"},
-		"permission for the prefix except a part of it":                        {exception, mayRegisterAll},
+		"its role may register one URI, and another role any URI":                   {mayRegisterA, mayRegisterAnything},
+		"its role may register one URI, and an unused role the whole prefix":        {mayRegisterA, mayRegisterAll},
+		"its role may register one URI, and another role may call the whole prefix": {mayRegisterA, "{uri: svc., match: prefix, allow: [call]}"},
+		"its role may register the prefix except for a part of it":                  {exception, mayRegisterAll},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", "", func(_ *testing.T, f *fenced) {

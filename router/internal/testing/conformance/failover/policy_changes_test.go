@@ -34,7 +34,7 @@ func TestChangingAPoolToInvokeFirstActivatesTheInstanceThatRunsTheJob(t *testing
 }
 
 // When an edit creates a pool, the job gets a new term only after the calls of the old term have ended. Other calls do not wait.
-func TestAfterAChangeToAPoolTheJobWaitsOnlyForCallsOfTheOldTerm(t *testing.T) {
+func TestJobOfAServiceChangedToAPoolWaitsOnlyForCallsThatBeganBeforeTheChange(t *testing.T) {
 	t.Parallel()
 	sources := map[string]string{
 		"WampService":   serviceOf("svc", "{uri: svc.a}"),

@@ -115,7 +115,7 @@ func TestStandbyWithTheMostProceduresTakesOver(t *testing.T) {
 	for _, end := range []string{
 		"the active instance crashes",
 		"the active instance unregisters",
-		"the active instance asks to leave",
+		"the active instance asks to hand over before shutdown",
 		"the active instance is drained",
 		"the active instance's router is killed",
 	} {
@@ -132,7 +132,7 @@ func TestStandbyWithTheMostProceduresTakesOver(t *testing.T) {
 						active.Kill()
 					case "the active instance unregisters":
 						active.unregister(all...)
-					case "the active instance asks to leave":
+					case "the active instance asks to hand over before shutdown":
 						active.StartCall("wamp.service.leave")
 					case "the active instance is drained":
 						f.declareInTurn(cluster+routertest.Service("svc", zeroTrafficFor("active")), 0, 1, 2)
@@ -149,7 +149,7 @@ func TestStandbyWithTheMostProceduresTakesOver(t *testing.T) {
 
 // After a drain is undone, a procedure without failover is not exclusive. A router in the minority therefore still delivers calls
 // to its own callee (guarantee P6).
-func TestMinorityRouterStillServesANonExclusiveProcedureAfterAnInstanceDrainIsUndone(t *testing.T) {
+func TestUndoingAnInstanceDrainLeavesANonExclusiveProcedureCallableOnASplitsMinoritySide(t *testing.T) {
 	plain := majorityOfThree + routertest.Procedure("svc.a", "invoke: first")
 	drained := majorityOfThree + routertest.Procedure("svc.a", "invoke: first, "+zeroTrafficFor("a"))
 	withFenced(t, "first", plain, func(_ *testing.T, f *fenced) {
@@ -167,7 +167,7 @@ func TestMinorityRouterStillServesANonExclusiveProcedureAfterAnInstanceDrainIsUn
 	})
 }
 
-func TestBlockedFailbackOfOneServiceDoesNotDelayAHandoverOfAnother(t *testing.T) {
+func TestFailbackThatWaitsForALongCallDoesNotDelayTheHandoverOfAnotherService(t *testing.T) {
 	t.Parallel()
 	feed := routertest.Service("feed", "failover: {prefer: [east], failbackAfter: 1s, finishWithin: 1s}")
 	for _, order := range []string{"switchover", "drain"} {
@@ -196,7 +196,7 @@ func TestBlockedFailbackOfOneServiceDoesNotDelayAHandoverOfAnother(t *testing.T)
 func TestFailbackDelayRestartsWhenThePreferredInstancesRouterReturns(t *testing.T) {
 	t.Parallel()
 	for fault, lasts := range map[string]time.Duration{
-		"the router is paused":           2 * time.Second,
+		"the router is frozen":           2 * time.Second,
 		"the router is cut off briefly":  2 * time.Second,
 		"the router is cut off for 30 s": 30 * time.Second,
 	} {
@@ -205,7 +205,7 @@ func TestFailbackDelayRestartsWhenThePreferredInstancesRouterReturns(t *testing.
 				f.start(0, "east")
 				f.start(1, "west")
 				time.Sleep(11 * time.Second)
-				if fault == "the router is paused" {
+				if fault == "the router is frozen" {
 					f.c.Pause(0)
 					time.Sleep(lasts)
 					f.c.Resume(0)

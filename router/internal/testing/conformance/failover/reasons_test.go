@@ -91,7 +91,7 @@ func TestOldReleaseTakesOverAtOnceWhenAnEjectedNewReleaseIsRolledBack(t *testing
 		"the new release is drained": func(f *fenced, _ *instance) {
 			f.declareInTurn(routertest.Service("svc", ejectsFor20s+", "+zeroTrafficFor("v2")), 0, 1, 2)
 		},
-		"the new release asks to leave": func(_ *fenced, v2 *instance) { v2.StartCall(leaveURI) },
+		"the new release asks to hand over before shutdown": func(_ *fenced, v2 *instance) { v2.StartCall(leaveURI) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			withEjectedRelease(t, func(f *fenced, v2 *instance) {
@@ -132,7 +132,7 @@ func TestSwitchoverWithoutATargetChoosesTheStandbyWithTheMostProcedures(t *testi
 
 // An edit that has reached only some routers does not move the job. Each edit here changes the numbers by which routers rank the
 // instances, but not the order of the instances.
-func TestJobStaysInPlaceWhileAnEditHasReachedOnlySomeRouters(t *testing.T) {
+func TestJobStaysOnItsInstanceWhileAServiceEditHasReachedOnlySomeRouters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, test := range map[string]struct{ invoke, before, after string }{
@@ -185,8 +185,8 @@ func TestTakeOverDoesNotWaitForOpenCallsOnceFailoverSettingsAreRemoved(t *testin
 	t.Parallel()
 	plain := routertest.Procedure("svc.a", "invoke: first")
 	for name, fields := range map[string]string{
-		"a drain is added and removed":      zeroTrafficFor("a"),
-		"a preference is added and removed": "failover: {prefer: [b], failbackAfter: 1s}",
+		"an instance is drained and then undrained":    zeroTrafficFor("a"),
+		"a preferred instance is set and then removed": "failover: {prefer: [b], failbackAfter: 1s}",
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", plain, func(t *testing.T, f *fenced) {
@@ -216,7 +216,7 @@ func TestTakeOverDoesNotWaitForOpenCallsOnceFailoverSettingsAreRemoved(t *testin
 
 // The probation of a standby with an added procedure goes on when the active instance changes. Otherwise a release could never
 // replace preferred instances that keep ending within that time.
-func TestNewReleaseTakesOverOnTimeAlthoughTheActiveInstanceKeepsChanging(t *testing.T) {
+func TestProbationOfANewReleaseDoesNotRestartWhenTheActiveInstanceChanges(t *testing.T) {
 	withFenced(t, "first", routertest.Service("svc", "failover: {prefer: [east-*]}"), func(_ *testing.T, f *fenced) {
 		active := f.start(0, "east-0", "svc.a")
 		time.Sleep(2 * time.Second)

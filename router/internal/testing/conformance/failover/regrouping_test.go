@@ -121,7 +121,7 @@ func TestSharedLeaseOfMergedServicesLastsUntilBothJobsFinish(t *testing.T) {
 func TestNestedCallBetweenTwoServicesSucceedsWhileTheyAreMerged(t *testing.T) {
 	t.Parallel()
 	for _, other := range []string{"a", "b"} {
-		t.Run("svc.b at "+other, func(t *testing.T) {
+		t.Run("the second service is active in instance "+other, func(t *testing.T) {
 			withStandbys(t, "first", "", majorityOfThree+separateServices, func(t *testing.T, s *standbyService) {
 				sessions := map[string]*wamptest.Client{"a": s.join(0, "a"), "b": s.join(1, "b")}
 				must.Succeed(s.t, s.register(sessions["a"], "a", "svc.a"))
@@ -150,7 +150,7 @@ func TestNestedCallSucceedsWhenItsCalleeDiesDuringAServiceMerge(t *testing.T) {
 	t.Parallel()
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
 		for _, name := range []string{"one", "two", "merged"} {
-			t.Run("into "+name, func(t *testing.T) {
+			t.Run("the merged service is named "+name, func(t *testing.T) {
 				withStandbys(t, "first", "", cluster+separateServices, func(t *testing.T, s *standbyService) {
 					stopping := s.join(1, "b")
 					must.Succeed(s.t, s.register(stopping, "b", "svc.b"))
@@ -205,7 +205,7 @@ func TestHeldNestedCallProceedsDuringAServiceMergeOnceItsProcedureIsRegistered(t
 
 // A merged service goes to the instance that has the procedures of both services. The active instance of svc.b's service lacks
 // svc.a, and so loses, although it has a procedure that the other instance lacks.
-func TestMergedServiceGoesToTheInstanceWithTheProceduresOfBoth(t *testing.T) {
+func TestInstanceWithTheProceduresOfBothServicesBecomesActiveWhenTheyAreMerged(t *testing.T) {
 	withFenced(t, "first", majorityOfThree+separateServices, func(_ *testing.T, f *fenced) {
 		f.start(0, "renamed", "svc.b", "svc.x")
 		time.Sleep(time.Second)

@@ -25,8 +25,8 @@ func withServiceUnderEachPartitionPolicy(t *testing.T, procedures, fields string
 
 func TestNewReleaseThatDropsAProcedureStaysAStandby(t *testing.T) {
 	for name, procedures := range map[string]string{
-		"the dropped procedure is not listed": svcPrefixEntry,
-		"the dropped procedure is listed":     svcPrefixEntry + ", {uri: svc.old}",
+		"the WampService does not list the dropped procedure": svcPrefixEntry,
+		"the WampService lists the dropped procedure":         svcPrefixEntry + ", {uri: svc.old}",
 	} {
 		t.Run(name, func(t *testing.T) {
 			withServiceUnderEachPartitionPolicy(t, procedures, "", func(_ *testing.T, f *fenced) {
@@ -42,7 +42,7 @@ func TestNewReleaseThatDropsAProcedureStaysAStandby(t *testing.T) {
 	}
 }
 
-func TestReleaseWithANewlyListedProcedureTakesOverOnlyIfItKeepsTheOldOnes(t *testing.T) {
+func TestReleaseThatAddsADeclaredProcedureTakesOverOnlyIfItKeepsTheOldProcedures(t *testing.T) {
 	withFenced(t, "first", serviceOf("svc", svcPrefixEntry), func(_ *testing.T, f *fenced) {
 		f.start(0, "old", "svc.a", "svc.old")
 		time.Sleep(2 * time.Second)
@@ -97,7 +97,7 @@ func (i *instance) unregister(uris ...string) {
 
 // A substitute that lacks a procedure yields to an instance that restores it. That instance then stays active, although it lacks a
 // procedure that the substitute served.
-func TestIncompleteActiveInstanceYieldsToOneThatHasTheMissingProcedure(t *testing.T) {
+func TestActiveInstanceThatLacksAProcedureHandsOverToAnInstanceThatHasIt(t *testing.T) {
 	withServiceUnderEachPartitionPolicy(t, svcPrefixEntry, "", func(_ *testing.T, f *fenced) {
 		old := f.start(0, "old-0", "svc.a", "svc.old")
 		time.Sleep(2 * time.Second)
@@ -119,7 +119,7 @@ func TestIncompleteActiveInstanceYieldsToOneThatHasTheMissingProcedure(t *testin
 	})
 }
 
-func TestStandbyWithANewProcedureTakesOverBeforeAHeldCallOfItExpires(t *testing.T) {
+func TestStandbyThatAddsAProcedureTakesOverBeforeAHeldCallToThatProcedureFails(t *testing.T) {
 	for _, invoke := range []string{"first", "single"} {
 		t.Run(invoke, func(t *testing.T) {
 			withFenced(t, invoke, serviceWith("svc", svcPrefixEntry, "invoke: "+invoke), func(_ *testing.T, f *fenced) {
@@ -143,7 +143,7 @@ func TestStandbyWithANewProcedureTakesOverBeforeAHeldCallOfItExpires(t *testing.
 	}
 }
 
-func TestStandbyTakesOverOnlyIfAnUnregisteredProcedureStaysMissing(t *testing.T) {
+func TestStandbyTakesOverIfTheActiveInstanceUnregistersAProcedureForMoreThanAMoment(t *testing.T) {
 	withServiceUnderEachPartitionPolicy(t, svcPrefixEntry, "", func(_ *testing.T, f *fenced) {
 		active := f.start(0, "a")
 		f.start(1, "b")
@@ -260,7 +260,7 @@ func TestPoolJobMovesWhenItsWorkerStopsRequestingTheLease(t *testing.T) {
 	})
 }
 
-func TestRoleWithFewPermissionsServesUntilARoleWithMoreRegisters(t *testing.T) {
+func TestInstanceWithFewPermissionsIsActiveUntilOneThatMayRegisterTheWholeServiceJoins(t *testing.T) {
 	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 		f.c.Declare(rolesRealm(mayRegisterAll) + routertest.Service("svc", ""))
 		plugin := f.logIn(1, "plugin", "plugin-0")

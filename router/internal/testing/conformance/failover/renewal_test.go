@@ -68,7 +68,7 @@ func TestLeaseRenewalByURIOrRegistrationIDDoesNotWaitBehindOtherRequests(t *test
 	})
 }
 
-func TestLeaseRequestThatIsNoRenewalWaitsBehindEarlierRequests(t *testing.T) {
+func TestRequestForANewLeaseWaitsBehindEarlierRequestsOfItsSession(t *testing.T) {
 	t.Parallel()
 	for _, behind := range []string{"the first request for the lease", "a request after a release", "a request after UNREGISTER"} {
 		t.Run(behind, func(t *testing.T) {

@@ -110,7 +110,7 @@ func TestStoppingRouterDisconnectsBusyServicesWithoutAFailedCall(t *testing.T) {
 			r.startService(0, map[string]string{"a.front": "a.back", "a.back": ""})
 			r.callSteadily(r.caller, "a.front", short)
 		}},
-		"service that is called back": {4, 2, func(r *rollout) {
+		"service whose outgoing calls call back into it": {4, 2, func(r *rollout) {
 			r.startService(0, map[string]string{"a.front": "a.middle", "a.back": ""})
 			r.startService(1, map[string]string{"a.middle": "a.back"})
 			r.callSteadily(r.caller, "a.front", short)
@@ -137,7 +137,7 @@ func TestStoppingRouterDisconnectsBusyServicesWithoutAFailedCall(t *testing.T) {
 			r.callOnce(r.caller, "a.front", long)
 			r.callSteadily(r.caller, "a.front", 700*time.Millisecond)
 		}},
-		"a long call is open and new calls would outlast the drain": {19, 12, func(r *rollout) {
+		"a long call is open and new calls would not finish before the router stops": {19, 12, func(r *rollout) {
 			r.startService(0, map[string]string{"a.front": "", "a.other": ""})
 			r.callOnce(r.caller, "a.other", 17*time.Second)
 			r.callSteadily(r.caller, "a.front", 7*time.Second)
@@ -151,7 +151,7 @@ func TestStoppingRouterDisconnectsBusyServicesWithoutAFailedCall(t *testing.T) {
 			r.startService(0, map[string]string{"a.front": ""})
 			r.callSteadily(r.caller, "a.front", 4*time.Second)
 		}},
-		"a queued call that would outlast the drain": {13, 13, func(r *rollout) {
+		"a queued call would not finish before the router stops": {13, 13, func(r *rollout) {
 			r.startService(0, map[string]string{"a.job": ""})
 			r.callOnce(r.caller, "a.job", 12*time.Second)
 			r.callOnce(r.caller, "a.job", 12*time.Second)

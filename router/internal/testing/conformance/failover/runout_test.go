@@ -303,7 +303,7 @@ func TestFailbackPausesNoCallsAfterADrainIsUndone(t *testing.T) {
 
 // A leaving instance completes its handover within the grace period. Kubernetes kills it 30 s after SIGTERM, together with any calls
 // that it has accepted since.
-func TestLeavingInstanceHandsOverWithinThePodsGracePeriodDespiteLongCalls(t *testing.T) {
+func TestTerminatingInstanceHandsOverWithinThePodsGracePeriodDespiteLongCalls(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -376,7 +376,7 @@ func TestShortCallsContinueWhileAServiceMergeWaitsForAStream(t *testing.T) {
 	})
 }
 
-func TestLeavingInstanceStillGetsTheNestedCallsThatItsOpenCallsNeed(t *testing.T) {
+func TestTerminatingInstanceStillGetsTheNestedCallsThatItsOpenCallsNeed(t *testing.T) {
 	withFenced(t, "first", serviceWith("svc", svcPrefixEntry, "failover: {prefer: [a], failbackAfter: 0s}"), func(t *testing.T, f *fenced) {
 		a := f.standbyService.start(0, "a")
 		time.Sleep(time.Second)
@@ -394,7 +394,7 @@ func TestLeavingInstanceStillGetsTheNestedCallsThatItsOpenCallsNeed(t *testing.T
 	})
 }
 
-func TestInstanceThatAsksToLeaveIsAnsweredAtOnceIfThereIsNoStandby(t *testing.T) {
+func TestRequestToHandOverBeforeShutdownReturnsAtOnceIfThereIsNoStandby(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"first", "single", "roundrobin"} {
 		t.Run(invoke, func(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func TestUnregisteringAProcedureAnnouncesNoChangeOfTheService(t *testing.T) {
+func TestUnregisteringOneProcedureOfTheActiveInstancePublishesNoOnActiveEvent(t *testing.T) {
 	withService(t, "first", "", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
 		s.start(1, "b")
@@ -32,7 +32,7 @@ func TestUnregisteringAProcedureAnnouncesNoChangeOfTheService(t *testing.T) {
 	})
 }
 
-func TestSwitchoverMovesOtherServicesOnlyIfItNamesAnUndeclaredProcedure(t *testing.T) {
+func TestSwitchoverAlsoMovesTheCalleesOtherServicesOnlyIfItTargetsAnUndeclaredProcedure(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, asked string

@@ -186,7 +186,7 @@ func TestInstanceDrainedToZeroPercentHandsOverAndGetsNoMoreCalls(t *testing.T) {
 	})
 }
 
-func TestSwitchoverAndFailbackDoNotChooseASilentStandby(t *testing.T) {
+func TestSwitchoverAndFailbackDoNotChooseAFrozenStandby(t *testing.T) {
 	withService(t, "first", "failover: {prefer: [b], failbackAfter: 2s, unresponsiveAfter: 1m}", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
 		time.Sleep(2 * time.Second)

@@ -72,7 +72,7 @@ func awaitUnreachable(t *testing.T, dev *router.Dev, want bool) {
 	}
 }
 
-func TestCallsThatHangAtALostCalleeAreReportedAsAProblem(t *testing.T) {
+func TestCallsWithoutATimeoutThatHangAtALostCalleeAreListedAsAProblemByTheAdminAPI(t *testing.T) {
 	t.Parallel()
 	for fields, want := range map[string]bool{"invoke: first": true, "invoke: first, timeout: 10m": false} {
 		t.Run(fields, func(t *testing.T) {

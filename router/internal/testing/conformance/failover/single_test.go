@@ -52,7 +52,7 @@ func TestWithInvokeSingleAnInstanceWithAllProceduresReplacesOneWithSome(t *testi
 	}
 }
 
-func TestAfterAChangeToInvokeSingleACompleteInstanceReplacesAPartialOne(t *testing.T) {
+func TestAfterAChangeToInvokeSingleAnInstanceWithAllProceduresReplacesOneWithOnlySome(t *testing.T) {
 	withFenced(t, "first", routertest.Service("svc", "invoke: first"), func(_ *testing.T, f *fenced) {
 		f.start(0, "stray", "svc.p0")
 		f.declareInTurn(routertest.Service("svc", "invoke: single"), 0, 1, 2)
@@ -64,7 +64,7 @@ func TestAfterAChangeToInvokeSingleACompleteInstanceReplacesAPartialOne(t *testi
 
 // An edit to invoke single keeps a complete standby registered beside a stray callee. The stray callee has only an optional
 // procedure, which does not count when routers compare instances.
-func TestChangeToInvokeSingleKeepsTheStandbyDespiteACalleeOfAnOptionalProcedure(t *testing.T) {
+func TestStandbyCanTakeOverAfterAChangeToInvokeSingleDespiteACalleeOfAnOptionalProcedure(t *testing.T) {
 	const procedures = svcPrefixEntry + ", {uri: svc.extra, optional: true}"
 	withFenced(t, "first", serviceWith("svc", procedures, "invoke: first"), func(_ *testing.T, f *fenced) {
 		active := f.start(0, "a")
@@ -83,7 +83,7 @@ func TestChangeToInvokeSingleKeepsTheStandbyDespiteACalleeOfAnOptionalProcedure(
 
 // With invoke single, an instance that does not repeat a refused REGISTER does not replace the active instance. It would serve two
 // procedures instead of three.
-func TestWithInvokeSingleAnInstanceThatGivesUpRefusedRegistrationsDoesNotTakeOver(t *testing.T) {
+func TestWithInvokeSingleAnInstanceThatDoesNotRetryARefusedRegisterDoesNotTakeOver(t *testing.T) {
 	withFenced(t, "single", majorityOfThree+routertest.Service("svc", "invoke: single"), func(_ *testing.T, f *fenced) {
 		job := f.start(0, "partial", fiveProcedures[:3]...).runJob("svc.p0", 0)
 		time.Sleep(2 * time.Second)

@@ -28,7 +28,7 @@ func (l *blockingLog) Write(p []byte) (int, error) {
 
 // A router is not ready while its control step is stalled. The test stalls the step in which the router logs that it has taken over
 // the slots of a lost router. It uses the real clock, because virtual time stops while goroutines wait for the lock of that step.
-func TestRouterIsNotReadyWhileItsStateMachineIsBlocked(t *testing.T) {
+func TestReadinessProbeFailsWhileTheRoutersClusterStateMachineHangs(t *testing.T) {
 	t.Parallel()
 	log := &blockingLog{line: []byte("took ownership of slots"), released: make(chan struct{})}
 	release := sync.OnceFunc(func() { close(log.released) })

@@ -101,7 +101,7 @@ func TestSwitchoverFailsIfTheStandbysRouterStopsMeanwhile(t *testing.T) {
 
 // A switchover fails with wamp.error.unavailable if a split hides its outcome. The standby becomes active, but the old callee's
 // replica cannot know that.
-func TestSwitchoverFailsAsUnavailableIfASplitHidesItsOutcome(t *testing.T) {
+func TestSwitchoverFailsAsUnavailableIfASplitCutsItsRouterOffFromTheStandby(t *testing.T) {
 	withStandbys(t, "first", "failover: {}", "", func(t *testing.T, s *standbyService) {
 		admin := s.start(0, "a")
 		s.start(1, "b")

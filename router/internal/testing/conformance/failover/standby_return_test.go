@@ -42,7 +42,7 @@ func (s *standbyService) logIn(replica int, instance string, valid time.Duration
 	return client
 }
 
-func TestInstanceThatReconnectsWithinReturnWithinKeepsItsCalls(t *testing.T) {
+func TestInstanceThatReconnectsBeforeTheReturnWithinTimeoutIsNotReplaced(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, tc := range map[string]struct {
@@ -97,7 +97,7 @@ func TestInstanceThatReconnectsWithinReturnWithinKeepsItsCalls(t *testing.T) {
 	}
 }
 
-func TestStandbyTakesOverAfterReturnWithinIfOnlyAnotherPrincipalReconnects(t *testing.T) {
+func TestStandbyTakesOverIfOnlyAnotherPrincipalReconnectsUnderTheActiveInstancesName(t *testing.T) {
 	withStandbys(t, "first", "failover: {returnWithin: 12s}", tokenIssuerYAML(), func(t *testing.T, s *standbyService) {
 		active := s.logIn(0, "a", 2*time.Second)
 		if err := s.register(active, "a"); err != nil {
@@ -131,7 +131,7 @@ func TestStandbyTakesOverAtOnceAfterACrash(t *testing.T) {
 	})
 }
 
-func TestPreferredNameIsNotInheritedByAnotherPrincipal(t *testing.T) {
+func TestOtherPrincipalGetsNoFailbackByUsingTheNameOfAPreferredInstanceThatIsDown(t *testing.T) {
 	withStandbys(t, "first", "failover: {prefer: [a, b], failbackAfter: 1s}", tokenIssuerYAML(), func(t *testing.T, s *standbyService) {
 		register := func(c *wamptest.Client, answer string) *wamptest.Client {
 			if err := s.register(c, answer); err != nil {
@@ -152,7 +152,7 @@ func TestPreferredNameIsNotInheritedByAnotherPrincipal(t *testing.T) {
 }
 
 // An instance that uses another principal's preferred name ranks like any unlisted instance, so invoke last applies to it.
-func TestInstanceUsingAnotherPrincipalsPreferredNameIsTreatedAsNotPreferred(t *testing.T) {
+func TestInstanceIsNotPreferredIfItsPreferredNameIsAlreadyUsedByAnotherPrincipal(t *testing.T) {
 	withStandbys(t, "last", "failover: {prefer: [a], failbackAfter: 1h}", tokenIssuerYAML(), func(t *testing.T, s *standbyService) {
 		s.start(0, "b")
 		time.Sleep(time.Second)

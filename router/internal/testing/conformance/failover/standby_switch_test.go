@@ -186,7 +186,7 @@ func TestOnActiveEventAnnouncesEachChangeOfTheActiveCallee(t *testing.T) {
 	}
 }
 
-func TestAddingAndRemovingFailoverUnderLoadFailsNoCall(t *testing.T) {
+func TestAddingAndRemovingTheFailoverSettingUnderLoadFailsNoCall(t *testing.T) {
 	withStandbys(t, "first", "", majorityOfThree, func(_ *testing.T, s *standbyService) {
 		s.start(0, "a")
 		s.start(1, "b")
@@ -275,7 +275,7 @@ func TestFailbackDelayStartsWhenTheEjectionEnds(t *testing.T) {
 	})
 }
 
-func TestTimeoutErrorOfASwitchoverMentionsTheSilentStandby(t *testing.T) {
+func TestSwitchoverToAFrozenStandbyTimesOutWithAnErrorThatMentionsTheUnansweredPing(t *testing.T) {
 	withStandbys(t, "first", "failover: {finishWithin: 1s}", "", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
 		s.expectAnswer(2, "a")

@@ -96,7 +96,7 @@ func TestForceReregisterChangesThePolicyOnlyOfAnUndeclaredProcedure(t *testing.T
 }
 
 // force_reregister needs the permission to remove callees, and its value must be a boolean.
-func TestForceReregisterIsRefusedWithoutPermissionOrWithAWrongType(t *testing.T) {
+func TestForceReregisterOptionIsRefusedWithoutPermissionOrIfItIsNotABoolean(t *testing.T) {
 	t.Parallel()
 	dev := &router.Dev{Routers: []*router.Router{suite.Serve(t, `apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm

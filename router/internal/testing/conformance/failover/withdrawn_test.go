@@ -19,19 +19,19 @@ func TestDisconnectedCallerLearnsWhichCallsWereNotExecuted(t *testing.T) {
 		routertest.Procedure("jobs.serial", "enforcement: Override, invoke: random, concurrency: 1") +
 		routertest.Procedure("jobs.rotating", "enforcement: Override, invoke: roundrobin")
 	callers := map[string]map[string]any{
-		"client that repeats calls": {"authextra": map[string]any{"repeats_calls": true}},
-		"other library":             {"agent": "other"},
+		"the client announces that it retries calls":         {"authextra": map[string]any{"repeats_calls": true}},
+		"the client does not announce that it retries calls": {"agent": "other"},
 	}
 	endings := map[string]func(*routertest.Cluster, *wamptest.Client){
-		"its router is in the minority": func(c *routertest.Cluster, caller *wamptest.Client) {
+		"the caller's router is in the minority of a split": func(c *routertest.Cluster, caller *wamptest.Client) {
 			c.Split(0)
 			time.Sleep(3 * time.Second)
 			caller.StartCall("jobs.rotating")
 		},
-		"killed from the same router": func(c *routertest.Cluster, caller *wamptest.Client) {
+		"the session is killed by a client of the same router": func(c *routertest.Cluster, caller *wamptest.Client) {
 			c.Join(0).StartCall("wamp.session.kill", uint64(caller.ID))
 		},
-		"killed from another router": func(c *routertest.Cluster, caller *wamptest.Client) {
+		"the session is killed by a client of another router": func(c *routertest.Cluster, caller *wamptest.Client) {
 			c.Join(1).StartCall("wamp.session.kill", uint64(caller.ID))
 		},
 	}
@@ -58,7 +58,7 @@ func TestDisconnectedCallerLearnsWhichCallsWereNotExecuted(t *testing.T) {
 					if isRefused(running) || isRefused(lost) {
 						t.Error("a call that has reached a callee is marked as not executed")
 					}
-					want := kind != "other library" && !strings.HasPrefix(ending, "killed")
+					want := kind != "the client does not announce that it retries calls" && !strings.HasPrefix(ending, "the session is killed")
 					for name, answer := range map[string]<-chan *wamptest.Message{"queued": queued, "held": held} {
 						if got := isRefused(answer); got != want {
 							t.Errorf("the %s call is marked as not executed: %t, want %t", name, got, want)
@@ -73,7 +73,7 @@ func TestDisconnectedCallerLearnsWhichCallsWereNotExecuted(t *testing.T) {
 // A killed session gets no signal that would make a client package repeat its calls. Released packages repeat a call that is marked
 // as not executed, that is open at wamp.close.drained, or whose ID is above x_last_request. The Go client also repeats the calls
 // that are open at a second GOODBYE.
-func TestKilledSessionIsNotToldThatItsCallsMayBeRepeated(t *testing.T) {
+func TestKilledSessionIsNotToldThatItsCallsAreSafeToRetry(t *testing.T) {
 	t.Parallel()
 	documents := routertest.OpenRealm + routertest.Procedure("jobs.held", "enforcement: Override, invoke: first, hold: 30s")
 	routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {

@@ -144,10 +144,16 @@ func (r *run) checkRotation(p *procedure) {
 // unexecutedInDrain reports whether a call was not executed because a drain was about to end its session.
 func (r *run) unexecutedInDrain(c *call) bool {
 	when := span{c.life.from, c.from.life.to}
-	// A call may wait for busy callees until the drain runs out of time. checkIdleCallees checks that they were busy.
-	queuedUntilTimeout := c.from.expired && c.procedure.concurrency > 0
+	// A call may wait for busy or missing callees until the drain runs out of time. checkIdleCallees checks that none had room.
+	queuedUntilTimeout := c.from.expired && (c.procedure.concurrency > 0 || r.heldWithoutCallee(c))
 	return len(c.invocations) == 0 && !c.from.open() && (r.draining(c.from, when) || c.from.stalls.has(c.life.from)) &&
 		(c.from.floods || queuedUntilTimeout || !r.late(c.life.from+drainPause, c.from.life.to, c.from))
+}
+
+// heldWithoutCallee reports whether a call ended within its procedure's hold, and no callee was registered all that time.
+func (r *run) heldWithoutCallee(c *call) bool {
+	stayed := func(reg *registration) bool { return reg.life.from <= c.life.from && reg.life.to >= c.ended() }
+	return c.ended()-c.life.from <= c.procedure.hold+slack && !slices.ContainsFunc(r.registrations[c.procedure], stayed)
 }
 
 // refusedForMemory reports whether a busy callee's own call was refused while a flood had used up its router's memory. Other

@@ -3,6 +3,7 @@ package oracle
 import (
 	"fmt"
 	"math/rand/v2"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,7 +17,8 @@ import (
 
 const (
 	downloadURI = "files.download"
-	// downloadSize exceeds the default outboundHard, so a router cannot buffer the download instead of slowing it down.
+	// downloadSize is the largest size of a download. It exceeds the default outboundHard, so a router cannot buffer the
+	// download instead of slowing it down. A download that is slowed down ends sooner, to save CPU time: see serve.
 	downloadSize = 80 << 20
 	// slowReading is how long a caller reads at its low rate, before it reads the rest at full speed.
 	slowReading = 45 * time.Second
@@ -48,21 +50,35 @@ func generateDownload(seed uint64) downloadPlan {
 		return p
 	}
 	p.pause = pick(g, 20*time.Second, g.between(6*time.Second, 20*time.Second))
-	p.pauseAfter = g.rng.IntN(p.items() / 10)
+	p.pauseAfter = g.rng.IntN(p.items() / 20)
 	return p
 }
 
 func (p downloadPlan) items() int { return downloadSize / p.itemSize }
 
+// slowAt reports whether the caller reads slowly or has yet to pause, when it gets an item at the time elapsed.
+func (p downloadPlan) slowAt(item int, elapsed time.Duration) bool {
+	if p.rate > 0 {
+		return elapsed < slowReading
+	}
+	return item <= p.pauseAfter
+}
+
 // readingTime returns how long the caller spends on the item with the given index, which it got at the time elapsed.
 func (p downloadPlan) readingTime(item int, elapsed time.Duration) time.Duration {
 	switch {
-	case p.rate > 0 && elapsed < slowReading:
+	case p.rate > 0 && p.slowAt(item, elapsed):
 		return time.Duration(p.itemSize) * time.Second / time.Duration(p.rate)
 	case item == p.pauseAfter:
 		return p.pause
 	}
 	return 0
+}
+
+// download is the state that the callee and the caller of a downloadPlan share.
+type download struct {
+	sent        atomic.Int64 // the number of items that the callee has sent
+	atFullSpeed atomic.Bool  // the caller's slow reading or pause is over
 }
 
 func TestSlowReaderGetsItsWholeStream(t *testing.T) {
@@ -71,17 +87,20 @@ func TestSlowReaderGetsItsWholeStream(t *testing.T) {
 			t.Parallel()
 			p := generateDownload(seed)
 			routertest.Run(t, routertest.Config{Replicas: 2, Seed: seed}, func(t *testing.T, c *routertest.Cluster) {
-				p.serve(t, c.Dial(p.calleeAt, wamp.MessagePack))
-				if inOrder, err := p.read(c.Join(p.callerAt)); err != nil || inOrder != p.items() {
-					t.Errorf("%d of %d items arrived in order, and the error is %v; %s\n%+v", inOrder, p.items(), err, testrun.Replay(t, seed), p)
+				var d download
+				p.serve(t, c.Dial(p.calleeAt, wamp.MessagePack), &d)
+				inOrder, err := p.read(c.Join(p.callerAt), &d)
+				if sent := int(d.sent.Load()); err != nil || inOrder != sent {
+					t.Errorf("%d of %d items arrived in order, and the error is %v; %s\n%+v", inOrder, sent, err, testrun.Replay(t, seed), p)
 				}
 			})
 		})
 	}
 }
 
-// serve registers the download, whose items are sent as fast as the router reads them.
-func (p downloadPlan) serve(t *testing.T, conn transport.Conn) {
+// serve registers the download, whose items are sent as fast as the router reads them. The last item is the first that is
+// sent while the caller reads at full speed.
+func (p downloadPlan) serve(t *testing.T, conn transport.Conn, d *download) {
 	callee := must.Value(wamptest.Enter(t, conn, wamptest.Hello(routertest.Realm, conn.Format()), nil))
 	content := make([]byte, p.itemSize)
 	must.Value(callee.Register(downloadURI, nil, func(m *wamptest.Message) {
@@ -91,6 +110,10 @@ func (p downloadPlan) serve(t *testing.T, conn transport.Conn) {
 					return // the caller reports the failure
 				}
 				callee.YieldOptions(m, map[string]any{"progress": true}, i, content)
+				d.sent.Add(1)
+				if d.atFullSpeed.Load() {
+					break
+				}
 			}
 			callee.Yield(m)
 		}()
@@ -98,13 +121,14 @@ func (p downloadPlan) serve(t *testing.T, conn transport.Conn) {
 }
 
 // read calls the download, and returns how many of its items arrived in order.
-func (p downloadPlan) read(caller *wamptest.Client) (inOrder int, err error) {
+func (p downloadPlan) read(caller *wamptest.Client, d *download) (inOrder int, err error) {
 	began := time.Now()
 	options := map[string]any{"receive_progress": true, "timeout": p.timeout.Milliseconds()}
 	_, answer := caller.StartOptions(downloadURI, options, func(m *wamptest.Message) {
 		if m.Args[0] == int64(inOrder) {
 			time.Sleep(p.readingTime(inOrder, time.Since(began)))
 			inOrder++
+			d.atFullSpeed.Store(!p.slowAt(inOrder, time.Since(began)))
 		}
 	})
 	if p.rate > 0 {

@@ -9,7 +9,7 @@ import (
 
 // A busy replica keeps its slots as long as it sends heartbeats, even beyond the timeout for a silent owner. A replica that sends
 // none, or is paused, is replaced. Two replicas never act as the owner at once.
-func TestRouterInChargeOfChoosingAProceduresCalleesDoesSoOnlyWhileItsHeartbeatsWork(t *testing.T) {
+func TestRouterStopsAssigningCallsToCalleesWhenItsHeartbeatsFail(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name           string

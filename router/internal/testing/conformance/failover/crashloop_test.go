@@ -39,7 +39,7 @@ func TestCrashedPreferredInstanceTakesOverAgainOnlyAfterTheFailbackDelay(t *test
 
 // Each crash doubles failbackAfter. After the first crash, failbackAfter ends before the lease expires, so east takes over again.
 // After the second crash, the lease expires first, so the standby takes over.
-func TestSecondCrashDoublesTheFailbackDelaySoTheStandbyTakesOver(t *testing.T) {
+func TestStandbyTakesOverWhenAPreferredInstanceCrashesASecondTime(t *testing.T) {
 	withEastActive(t, "prefer: [east], leaseDuration: 10s, failbackAfter: 7s", func(t *testing.T, f *fenced, east, west *job) {
 		east = east.crashAndRestart()
 		time.Sleep(13 * time.Second)

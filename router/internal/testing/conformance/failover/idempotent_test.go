@@ -13,7 +13,7 @@ import (
 
 // When a callee is lost, its open call of an idempotent procedure goes with the same arguments to the next callee that the policy
 // selects. That works for callers and callees on any replica.
-func TestCallOfALostCalleeIsSentAgain(t *testing.T) {
+func TestIdempotentCallGoesToTheNextCalleeWhenItsCalleeIsLost(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, policy := range []string{"first", "roundrobin", "random"} {

@@ -22,8 +22,8 @@ type backoff struct {
 }
 
 // pause sleeps between two batches of requests, and adapts the next pause to the scheduling delay.
-func (p *backoff) pause(ctx context.Context) {
-	planned := max(p.next, minPause)
+func (b *backoff) pause(ctx context.Context) {
+	planned := max(b.next, minPause)
 	begun := time.Now()
 	timer := time.NewTimer(planned)
 	defer timer.Stop()
@@ -31,14 +31,14 @@ func (p *backoff) pause(ctx context.Context) {
 	case <-ctx.Done():
 	case <-timer.C:
 	}
-	p.adapt(time.Since(begun) - planned)
+	b.adapt(time.Since(begun) - planned)
 }
 
 // adapt computes the next pause. late is how much longer than planned the last pause took.
-func (p *backoff) adapt(late time.Duration) {
+func (b *backoff) adapt(late time.Duration) {
 	if late > overloadedSchedulingDelay {
-		p.next = min(max(2*p.next, late), maxPause)
+		b.next = min(max(2*b.next, late), maxPause)
 	} else {
-		p.next = p.next * 3 / 4
+		b.next = b.next * 3 / 4
 	}
 }

@@ -29,27 +29,27 @@ type blockedQueue struct {
 	registrations []*pendingRegistration // includes ended requests, whose awaitsOlderSession is false
 }
 
-func (p *blockedRegistrations) add(a *pendingRegistration, olderSession wamp.ID) {
+func (r *blockedRegistrations) add(a *pendingRegistration, olderSession wamp.ID) {
 	key := blockedQueueKey{a.key.Session, olderSession}
-	if p.byKey == nil {
-		p.byKey = map[blockedQueueKey]*blockedQueue{}
+	if r.byKey == nil {
+		r.byKey = map[blockedQueueKey]*blockedQueue{}
 	}
-	q := p.byKey[key]
+	q := r.byKey[key]
 	if q == nil {
 		q = &blockedQueue{key: key}
-		p.byKey[key] = q
-		p.queues = append(p.queues, q)
+		r.byKey[key] = q
+		r.queues = append(r.queues, q)
 	}
 	q.registrations = append(q.registrations, a)
 	a.awaitsOlderSession = true
-	p.requests += 1 + len(a.dependents)
+	r.requests += 1 + len(a.dependents)
 }
 
-// release marks the registration request a as no longer waiting for an older session, and subtracts it from p.requests.
-func (p *blockedRegistrations) release(a *pendingRegistration) {
+// release marks the registration request a as no longer waiting for an older session, and subtracts it from r.requests.
+func (r *blockedRegistrations) release(a *pendingRegistration) {
 	if a.awaitsOlderSession {
 		a.awaitsOlderSession = false
-		p.requests -= 1 + len(a.dependents)
+		r.requests -= 1 + len(a.dependents)
 	}
 }
 

@@ -36,24 +36,24 @@ const ejectedAsUnavailable = 1 << 32
 var errMalformedList = errors.New("list is cut short or has values that do not exist")
 
 // encode encodes the change once for all receivers.
-func (d *RecordsChange) encode() {
-	if d.encoded != nil {
+func (c *RecordsChange) encode() {
+	if c.encoded != nil {
 		return
 	}
-	b := make([]byte, 0, 24+64*len(d.Add)+64*len(d.Remove))
-	b = binary.AppendUvarint(binary.AppendUvarint(b, d.From), d.To)
+	b := make([]byte, 0, 24+64*len(c.Add)+64*len(c.Remove))
+	b = binary.AppendUvarint(binary.AppendUvarint(b, c.From), c.To)
 	var w recordWriter
-	b = w.records(b, d.Add)
-	b = binary.AppendUvarint(b, uint64(len(d.Remove)))
-	for i := range d.Remove {
-		b = w.key(b, &d.Remove[i])
+	b = w.records(b, c.Add)
+	b = binary.AppendUvarint(b, uint64(len(c.Remove)))
+	for i := range c.Remove {
+		b = w.key(b, &c.Remove[i])
 	}
-	d.encoded = b
+	c.encoded = b
 }
 
-func (f *WholeList) append(b []byte) []byte {
+func (l *WholeList) append(b []byte) []byte {
 	var w recordWriter
-	return w.records(binary.AppendUvarint(b, f.Version), f.Records)
+	return w.records(binary.AppendUvarint(b, l.Version), l.Records)
 }
 
 // recordWriter encodes records. It omits the realm of a key if the previous key had the same one.

@@ -40,51 +40,51 @@ func (c failureCount) demoting() int {
 
 // noteFailure updates the failure counts of the last active callee and of its group, if the callee was preferred. cause is
 // why it was replaced.
-func (o *activeHistory) noteFailure(v *registry.CalleeList, cause standing.Cause, now time.Time) {
-	if now.Sub(o.lastActivatedAt) >= stableAfter {
-		delete(o.failures, o.lastPreferredInstance)
-		delete(o.groupFailures, o.lastPreferredGroup)
+func (h *activeHistory) noteFailure(v *registry.CalleeList, cause standing.Cause, now time.Time) {
+	if now.Sub(h.lastActivatedAt) >= stableAfter {
+		delete(h.failures, h.lastPreferredInstance)
+		delete(h.groupFailures, h.lastPreferredGroup)
 	}
 	if cause != standing.CalleeLeft && cause != standing.Unreachable && cause != standing.Ejected {
 		return
 	}
-	planned := cause == standing.CalleeLeft && !o.hasLastCrashed(v)
-	if o.lastPreferredInstance != 0 {
-		o.countInstanceFailure(planned)
+	planned := cause == standing.CalleeLeft && !h.hasLastCrashed(v)
+	if h.lastPreferredInstance != 0 {
+		h.countInstanceFailure(planned)
 	}
-	if o.lastPreferredGroup != "" {
-		o.countGroupFailure(v, planned)
+	if h.lastPreferredGroup != "" {
+		h.countGroupFailure(v, planned)
 	}
 }
 
 // countInstanceFailure counts a failure for the name of the last active callee. planned is true if it left without a crash.
-func (o *activeHistory) countInstanceFailure(planned bool) {
-	if o.failures == nil || len(o.failures) >= maxTrackedFailingInstances && o.failures[o.lastPreferredInstance].all == 0 {
-		o.failures = map[uint64]failureCount{}
+func (h *activeHistory) countInstanceFailure(planned bool) {
+	if h.failures == nil || len(h.failures) >= maxTrackedFailingInstances && h.failures[h.lastPreferredInstance].all == 0 {
+		h.failures = map[uint64]failureCount{}
 	}
-	count := o.failures[o.lastPreferredInstance]
+	count := h.failures[h.lastPreferredInstance]
 	count.all++
 	count.unplanned++
 	count.recovered = false
 	if planned {
 		count.unplanned = 0
 	}
-	o.failures[o.lastPreferredInstance] = count
+	h.failures[h.lastPreferredInstance] = count
 }
 
 // noteRecoveries marks the failed instances in v whose failback wait is over. A standby's failures are otherwise remembered
 // until it has been active again, and would demote it in a rolling release at any later time.
-func (o *activeHistory) noteRecoveries(v *registry.CalleeList) {
-	if len(o.failures) == 0 {
+func (h *activeHistory) noteRecoveries(v *registry.CalleeList) {
+	if len(h.failures) == 0 {
 		return
 	}
 	for i := range v.Entries {
 		e := &v.Entries[i]
 		s := e.Standing()
-		count, hasFailed := o.failures[s.Identity]
+		count, hasFailed := h.failures[s.Identity]
 		if hasFailed && hasPassedFailbackWait(e) {
 			count.recovered = true
-			o.failures[s.Identity] = count
+			h.failures[s.Identity] = count
 		}
 	}
 }
@@ -96,10 +96,10 @@ func hasPassedFailbackWait(e *registry.Entry) bool {
 }
 
 // hasLastCrashed reports whether the last active callee has crashed. Its registration may have left v already.
-func (o *activeHistory) hasLastCrashed(v *registry.CalleeList) bool {
-	last := v.Find(func(e *registry.Entry) bool { return e.Stamp == o.last.Stamp })
+func (h *activeHistory) hasLastCrashed(v *registry.CalleeList) bool {
+	last := v.Find(func(e *registry.Entry) bool { return e.Stamp == h.last.Stamp })
 	if last == nil {
-		return o.lastCrashed
+		return h.lastCrashed
 	}
 	return last.Standing().Crashed
 }
@@ -107,12 +107,12 @@ func (o *activeHistory) hasLastCrashed(v *registry.CalleeList) bool {
 // noteFailureAtHandover counts a failure of the last active callee as soon as it has handed over, instead of when its successor
 // becomes active. The successor may wait minutes for the lease. That wait must not count as time in which the failed
 // instance ran stably, and the restarted instance's failback delay begins during it.
-func (o *activeHistory) noteFailureAtHandover(v *registry.CalleeList, now time.Time) {
+func (h *activeHistory) noteFailureAtHandover(v *registry.CalleeList, now time.Time) {
 	old := v.LastReleased()
-	if old != nil && old.Stamp == o.last.Stamp {
-		o.noteFailure(v, old.Standing().Handover, now)
-		o.lastPreferredInstance = 0
-		o.lastPreferredGroup = ""
+	if old != nil && old.Stamp == h.last.Stamp {
+		h.noteFailure(v, old.Standing().Handover, now)
+		h.lastPreferredInstance = 0
+		h.lastPreferredGroup = ""
 	}
 }
 

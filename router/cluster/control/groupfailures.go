@@ -54,21 +54,21 @@ func (m *Machine) groupOf(key registry.ProcedureKey, e *registry.Entry) string {
 
 // countGroupFailure counts a failure of the last active callee for its group. planned is true if the callee left without a
 // crash, which ends the group's demotion.
-func (o *activeHistory) countGroupFailure(v *registry.CalleeList, planned bool) {
-	count, known := o.groupFailures[o.lastPreferredGroup]
-	if o.groupFailures == nil || (!known && len(o.groupFailures) >= maxTrackedFailingInstances) {
-		o.groupFailures = map[string]groupFailureCount{}
+func (h *activeHistory) countGroupFailure(v *registry.CalleeList, planned bool) {
+	count, known := h.groupFailures[h.lastPreferredGroup]
+	if h.groupFailures == nil || (!known && len(h.groupFailures) >= maxTrackedFailingInstances) {
+		h.groupFailures = map[string]groupFailureCount{}
 	}
 	switch {
 	case planned:
 		count.unplanned = 0
-	case o.lastPosition > count.horizon:
+	case h.lastPosition > count.horizon:
 		count.all++
 		count.unplanned++
 		count.recovered = false
-		count.horizon = max(o.maxFailoverPosition, v.LatestPlace())
+		count.horizon = max(h.maxFailoverPosition, v.LatestPlace())
 	}
-	o.groupFailures[o.lastPreferredGroup] = count
+	h.groupFailures[h.lastPreferredGroup] = count
 }
 
 // noteGroupRecoveries ends the demotion of each group that has an instance in v whose failback wait is over.

@@ -260,7 +260,7 @@ func (m *Machine) onRecordsChange(p *Peer, d *RecordsChange, limit int) int {
 }
 
 // applied reports whether every part of a received change has been applied.
-func (d *RecordsChange) applied() bool { return len(d.Add)+len(d.Remove) == 0 }
+func (c *RecordsChange) applied() bool { return len(c.Add)+len(c.Remove) == 0 }
 
 // setVersion records that the local copy of the router p's registry records has reached version, and schedules an ack.
 func (m *Machine) setVersion(p *Peer, version uint64) {

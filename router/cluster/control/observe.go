@@ -56,35 +56,35 @@ type activeHistory struct {
 	groupFailures map[string]groupFailureCount
 }
 
-func (o *activeHistory) start(t *registry.Table, v *registry.CalleeList) {
+func (h *activeHistory) start(t *registry.Table, v *registry.CalleeList) {
 	e := v.Active()
 	if len(v.Entries) == 1 && !v.Open() && !v.Held { // a sole callee is active even while its router is unreachable
 		e = &v.Entries[0]
 	}
 	if e != nil {
-		o.current = Activation{CalleeName: t.NameOf(e), Stamp: e.Stamp, Cause: string(standing.Registered)}
+		h.current = Activation{CalleeName: t.NameOf(e), Stamp: e.Stamp, Cause: string(standing.Registered)}
 		if _, follows := v.Follows(); follows {
-			o.current.Term = v.Tenure(e).Term
+			h.current.Term = v.Tenure(e).Term
 		}
-		o.last = o.current
-		o.lastPosition = e.Place()
-		o.maxFailoverPosition = e.Place()
+		h.last = h.current
+		h.lastPosition = e.Place()
+		h.maxFailoverPosition = e.Place()
 	}
 }
 
 // noteRemoval records why e is leaving the callee list, if e is the last active callee.
-func (w *activeCalleeTracker) noteRemoval(e *registry.Entry) {
-	if e.Stamp == w.last.Stamp {
-		w.lastRemovalCause = election.CauseOfLeaving(e)
-		w.lastCrashed = e.Standing().Crashed
+func (t *activeCalleeTracker) noteRemoval(e *registry.Entry) {
+	if e.Stamp == t.last.Stamp {
+		t.lastRemovalCause = election.CauseOfLeaving(e)
+		t.lastCrashed = e.Standing().Crashed
 	}
 }
 
 // causeOf infers why the last active callee was replaced. The parameter next is the new active callee, or nil.
-func (o *activeHistory) causeOf(v *registry.CalleeList, next *registry.Entry) standing.Cause {
-	last := v.Find(func(e *registry.Entry) bool { return e.Stamp == o.last.Stamp })
+func (h *activeHistory) causeOf(v *registry.CalleeList, next *registry.Entry) standing.Cause {
+	last := v.Find(func(e *registry.Entry) bool { return e.Stamp == h.last.Stamp })
 	if last == nil {
-		return cmp.Or(o.lastRemovalCause, standing.Registered)
+		return cmp.Or(h.lastRemovalCause, standing.Registered)
 	}
 	_, handicap := last.Handicap()
 	switch cause := cmp.Or(last.Standing().Handover, handicap); {
@@ -92,7 +92,7 @@ func (o *activeHistory) causeOf(v *registry.CalleeList, next *registry.Entry) st
 		return cause
 	case next == nil:
 		return standing.RouterLost // the callee is still registered, but no longer elected
-	case next.Place() > o.maxFailoverPosition:
+	case next.Place() > h.maxFailoverPosition:
 		return standing.Registered
 	}
 	return standing.Recovered

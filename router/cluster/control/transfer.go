@@ -38,10 +38,10 @@ func (m *Machine) sendWholeList(p *Peer) {
 	m.Out.Transfers = append(m.Out.Transfers, p.transfer)
 }
 
-// AddRegistrations adds the registrations of the router self to the records that f transfers, and encodes them all, sessions
+// AddRegistrations adds the registrations of the router self to the records that lt transfers, and encodes them all, sessions
 // first. It is called without the Machine's lock.
-func (f *ListTransfer) AddRegistrations(t *registry.Table, self *registry.Member) {
-	l := f.list
+func (lt *ListTransfer) AddRegistrations(t *registry.Table, self *registry.Member) {
+	l := lt.list
 	l.Records = append(l.Records, t.Registrations(self)...)
 	slices.SortFunc(l.Records, func(a, b registry.Record) int { return registry.CompareKeys(b.Key, a.Key) })
 	l.encoded = l.append(nil)
@@ -78,25 +78,25 @@ type listDiff struct {
 	stale               []registry.RecordKey            // keys in the local copy that the received list lacks
 }
 
-// Compare finds the sending router's registrations that are in the table t but missing from its full list f, so that they
+// Compare finds the sending router's registrations that are in the table t but missing from its full list l, so that they
 // can be removed. The parameter who is that router. Compare may be called without the Machine's lock, by the goroutine that
 // reads that router's messages.
-func (f *WholeList) Compare(t *registry.Table, who *registry.Member) {
-	f.diff = &listDiff{nonRegistrationKeys: map[registry.RecordKey]struct{}{}}
+func (l *WholeList) Compare(t *registry.Table, who *registry.Member) {
+	l.diff = &listDiff{nonRegistrationKeys: map[registry.RecordKey]struct{}{}}
 	old := map[registry.RecordKey]struct{}{}
 	for _, k := range t.RegistrationKeys(who) {
 		old[k] = struct{}{}
 	}
-	for i := range f.Records {
-		k := &f.Records[i].Key
+	for i := range l.Records {
+		k := &l.Records[i].Key
 		if k.Kind != registry.RegistrationRecord {
-			f.diff.nonRegistrationKeys[*k] = struct{}{}
+			l.diff.nonRegistrationKeys[*k] = struct{}{}
 		} else if len(old) > 0 {
 			delete(old, *k)
 		}
 	}
 	for k := range old {
-		f.diff.stale = append(f.diff.stale, k)
+		l.diff.stale = append(l.diff.stale, k)
 	}
 }
 
@@ -138,9 +138,9 @@ func (m *Machine) onWholeList(p *Peer, f *WholeList, limit int) int {
 	return 1 + len(removed) + len(added)
 }
 
-// applied reports whether all of the registry records that another router sent in f have been stored, and its outdated
+// applied reports whether all of the registry records that another router sent in l have been stored, and its outdated
 // records removed.
-func (f *WholeList) applied() bool { return len(f.Records)+len(f.diff.stale) == 0 }
+func (l *WholeList) applied() bool { return len(l.Records)+len(l.diff.stale) == 0 }
 
 // Removal holds the registrations of a lost router while they are removed in batches.
 type Removal struct {
@@ -178,10 +178,10 @@ func (m *Machine) removeList(p *Peer) {
 const maxSortedRemoval = 4096
 
 // FindKeys collects the keys of the lost router's registrations from t. It may be called without the Machine's lock.
-func (d *Removal) FindKeys(t *registry.Table) {
-	d.keys = t.RegistrationKeys(d.member)
-	if len(d.keys) <= maxSortedRemoval {
-		slices.SortFunc(d.keys, registry.CompareKeys)
+func (r *Removal) FindKeys(t *registry.Table) {
+	r.keys = t.RegistrationKeys(r.member)
+	if len(r.keys) <= maxSortedRemoval {
+		slices.SortFunc(r.keys, registry.CompareKeys)
 	}
 }
 

@@ -83,62 +83,62 @@ type Findings struct {
 // a cluster together: all expected replicas, or after a while more than half of them, or half of them including ordinal 0.
 // Any two such groups share a replica, so they learn of each other through its links. A cluster that has lost its majority
 // could still be serving. An incomplete group rules that out by connecting to Peers.Join many times.
-func (s *Candidate) MayServe() (ok bool, why string) {
+func (c *Candidate) MayServe() (ok bool, why string) {
 	switch {
-	case s.Serving:
+	case c.Serving:
 		return true, ""
-	case s.Findings.Foreign:
-		return false, s.Findings.withErrors("some routers are not reachable")
-	case s.Findings.Peers.Founder == s.Member && s.Member != "":
+	case c.Findings.Foreign:
+		return false, c.Findings.withErrors("some routers are not reachable")
+	case c.Findings.Peers.Founder == c.Member && c.Member != "":
 		return true, ""
-	case s.Findings.Peers.Replicas == 0:
-		return s.mayServeWithUnknownSize()
+	case c.Findings.Peers.Replicas == 0:
+		return c.mayServeWithUnknownSize()
 	}
-	present, expected, first := s.count()
+	present, expected, first := c.count()
 	switch {
-	case !s.Findings.JoinTried:
+	case !c.Findings.JoinTried:
 		return false, "looking for the other routers"
 	case present >= expected:
 		return true, ""
 	case 2*present < expected || 2*present == expected && !first:
-		return false, s.Findings.withErrors(fmt.Sprintf(
-			"no serving router was found, and %d of %d have started%s: more than half are needed", present, expected, s.missingReplicaRemark(expected)))
-	case s.Unchanged < foundingWait:
-		return false, s.Findings.withErrors(fmt.Sprintf(
-			"no serving router was found, and %d of %d have started: waiting %v for the others%s", present, expected, foundingWait, s.missingReplicaRemark(expected)))
-	case len(s.Findings.Peers.Join) > 0 && s.Contacts < minJoinsBeforeFounding:
-		return false, s.Findings.withErrors(fmt.Sprintf(
+		return false, c.Findings.withErrors(fmt.Sprintf(
+			"no serving router was found, and %d of %d have started%s: more than half are needed", present, expected, c.missingReplicaRemark(expected)))
+	case c.Unchanged < foundingWait:
+		return false, c.Findings.withErrors(fmt.Sprintf(
+			"no serving router was found, and %d of %d have started: waiting %v for the others%s", present, expected, foundingWait, c.missingReplicaRemark(expected)))
+	case len(c.Findings.Peers.Join) > 0 && c.Contacts < minJoinsBeforeFounding:
+		return false, c.Findings.withErrors(fmt.Sprintf(
 			"%d of %d routers have started%s, and whether another one serves is not known: %s leads to too few routers",
-			present, expected, s.missingReplicaRemark(expected), strings.Join(s.Findings.Peers.Join, ", ")))
+			present, expected, c.missingReplicaRemark(expected), strings.Join(c.Findings.Peers.Join, ", ")))
 	}
 	return true, ""
 }
 
 // mayServeWithUnknownSize implements MayServe if the expected number of replicas is not known. The replica waits until it
 // has reached all addresses of the configured names, or until a timeout.
-func (s *Candidate) mayServeWithUnknownSize() (ok bool, why string) {
+func (c *Candidate) mayServeWithUnknownSize() (ok bool, why string) {
 	wait := JoinWait
-	if 2*(1+len(s.Starting)) <= s.Findings.Names && s.Findings.Names > 1 {
+	if 2*(1+len(c.Starting)) <= c.Findings.Names && c.Findings.Names > 1 {
 		wait = StaticWait
 	}
-	if s.Findings.Tried && s.Findings.Missing == 0 && s.Findings.Err == nil || s.Running > wait {
+	if c.Findings.Tried && c.Findings.Missing == 0 && c.Findings.Err == nil || c.Running > wait {
 		return true, ""
 	}
-	if !s.Findings.Tried {
+	if !c.Findings.Tried {
 		return false, "looking for the other routers"
 	}
-	return false, s.Findings.withErrors("some routers are not reachable")
+	return false, c.Findings.withErrors("some routers are not reachable")
 }
 
 // count returns how many replicas are starting, including this one, how many are expected, and whether ordinal 0 is among
 // those starting. An ordinal of Peers.Replicas or more raises the expected number.
-func (s *Candidate) count() (present, expected int, first bool) {
-	expected = s.Findings.Peers.Replicas
-	names := append([]string{s.Replica}, s.Starting...)
+func (c *Candidate) count() (present, expected int, first bool) {
+	expected = c.Findings.Peers.Replicas
+	names := append([]string{c.Replica}, c.Starting...)
 	slices.Sort(names)
 	names = slices.Compact(names)
 	for _, name := range names {
-		if number, ok := s.ordinalOf(name); ok {
+		if number, ok := c.ordinalOf(name); ok {
 			expected = max(expected, number+1)
 			first = first || number == 0
 		}
@@ -147,9 +147,9 @@ func (s *Candidate) count() (present, expected int, first bool) {
 }
 
 // ordinalOf returns the ordinal in a replica's name, such as 2 for "demo-2", and reports whether the name has one.
-func (s *Candidate) ordinalOf(replica string) (int, bool) {
-	digits, ok := strings.CutPrefix(replica, s.Findings.Peers.NamePrefix)
-	if !ok || s.Findings.Peers.NamePrefix == "" {
+func (c *Candidate) ordinalOf(replica string) (int, bool) {
+	digits, ok := strings.CutPrefix(replica, c.Findings.Peers.NamePrefix)
+	if !ok || c.Findings.Peers.NamePrefix == "" {
 		return 0, false
 	}
 	number, err := strconv.Atoi(digits)
@@ -158,12 +158,12 @@ func (s *Candidate) ordinalOf(replica string) (int, bool) {
 
 // missingReplicaRemark returns a remark such as " (demo-2 is missing)" for the first replica that has not started, or "" if there is no
 // NamePrefix.
-func (s *Candidate) missingReplicaRemark(expected int) string {
-	if s.Findings.Peers.NamePrefix == "" {
+func (c *Candidate) missingReplicaRemark(expected int) string {
+	if c.Findings.Peers.NamePrefix == "" {
 		return ""
 	}
 	for i := range expected {
-		if name := s.Findings.Peers.NamePrefix + strconv.Itoa(i); name != s.Replica && !slices.Contains(s.Starting, name) {
+		if name := c.Findings.Peers.NamePrefix + strconv.Itoa(i); name != c.Replica && !slices.Contains(c.Starting, name) {
 			return " (" + name + " is missing)"
 		}
 	}
@@ -171,8 +171,8 @@ func (s *Candidate) missingReplicaRemark(expected int) string {
 }
 
 // withErrors appends the errors of the search to a text.
-func (s *Findings) withErrors(text string) string {
-	for _, err := range []error{s.Err, s.JoinErr} {
+func (f *Findings) withErrors(text string) string {
+	for _, err := range []error{f.Err, f.JoinErr} {
 		if err != nil {
 			text += "; " + OneLine(err)
 		}

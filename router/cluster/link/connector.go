@@ -41,26 +41,26 @@ type connector struct {
 }
 
 // dial opens a link. It tries a direct one unless that has just failed and a relay is available.
-func (d *connector) dial(ctx context.Context) (*Link, error) {
-	through := d.relayCandidates()
-	if len(through) == 0 || time.Since(d.lastTry) >= DialWait {
+func (c *connector) dial(ctx context.Context) (*Link, error) {
+	through := c.relayCandidates()
+	if len(through) == 0 || time.Since(c.lastTry) >= DialWait {
 		start := time.Now()
-		link, err := d.open(ctx, nil)
+		link, err := c.open(ctx, nil)
 		if err == nil {
-			d.failingSince = time.Time{}
+			c.failingSince = time.Time{}
 			return link, nil
 		}
-		if d.failingSince.IsZero() {
-			d.failingSince = start
+		if c.failingSince.IsZero() {
+			c.failingSince = start
 		}
-		d.lastTry, d.lastErr = time.Now(), err
-		through = d.relayCandidates()
+		c.lastTry, c.lastErr = time.Now(), err
+		through = c.relayCandidates()
 	}
-	errs := []error{d.lastErr}
+	errs := []error{c.lastErr}
 	for _, via := range through {
-		link, err := d.open(ctx, &via)
+		link, err := c.open(ctx, &via)
 		if err == nil {
-			d.mesh.logger.Warn("linked to router through "+via.Replica+": direct connections fail", "member", d.id, "error", d.lastErr)
+			c.mesh.logger.Warn("linked to router through "+via.Replica+": direct connections fail", "member", c.id, "error", c.lastErr)
 			return link, nil
 		}
 		errs = append(errs, fmt.Errorf("through %s: %w", via.Replica, err))
@@ -68,17 +68,17 @@ func (d *connector) dial(ctx context.Context) (*Link, error) {
 			break
 		}
 	}
-	d.lastTry = time.Time{} // no relay worked, so try a direct connection again at once
+	c.lastTry = time.Time{} // no relay worked, so try a direct connection again at once
 	return nil, errors.Join(errs...)
 }
 
 // relayCandidates returns members that may relay, in random order to distribute the links.
-func (d *connector) relayCandidates() []Neighbor {
-	l := d.mesh
-	if l.possibleRelays == nil || d.failingSince.IsZero() || time.Since(d.failingSince) < relayAfter {
+func (c *connector) relayCandidates() []Neighbor {
+	l := c.mesh
+	if l.possibleRelays == nil || c.failingSince.IsZero() || time.Since(c.failingSince) < relayAfter {
 		return nil
 	}
-	members := slices.DeleteFunc(l.possibleRelays(d.id), func(m Neighbor) bool {
+	members := slices.DeleteFunc(l.possibleRelays(c.id), func(m Neighbor) bool {
 		link := l.LinkTo(m.ID)
 		return link == nil || !link.Direct() || l.Address(m.ID) == ""
 	})
@@ -88,49 +88,49 @@ func (d *connector) relayCandidates() []Neighbor {
 
 // open opens a link's two connections, one for control messages and one for calls. via is the router that relays them, or
 // nil for a direct link.
-func (d *connector) open(ctx context.Context, via *Neighbor) (*Link, error) {
-	h := d.mesh.self
-	h.To, h.Link = d.id, rand.Uint64()
+func (c *connector) open(ctx context.Context, via *Neighbor) (*Link, error) {
+	h := c.mesh.self
+	h.To, h.Link = c.id, rand.Uint64()
 	if via != nil {
 		h.RelayedBy = via.Replica
 	}
-	control, err := d.openStream(ctx, via, h)
+	control, err := c.openStream(ctx, via, h)
 	if err != nil {
 		return nil, err
 	}
 	h.Calls = true
-	calls, err := d.openStream(ctx, via, h)
+	calls, err := c.openStream(ctx, via, h)
 	if err != nil {
 		control.close()
 		return nil, err
 	}
-	link := newLink(d.id, d.replica, control, calls)
+	link := newLink(c.id, c.replica, control, calls)
 	link.id, link.RelayedBy = h.Link, h.RelayedBy
 	return link, nil
 }
 
 // openStream opens one connection of a link.
-func (d *connector) openStream(ctx context.Context, via *Neighbor, h Hello) (*stream, error) {
-	paddings := &d.mesh.paddings
-	s, err := d.connect(ctx, via, paddedHello{Hello: h, Padding: paddings.of(d.id, d.replica)})
+func (c *connector) openStream(ctx context.Context, via *Neighbor, h Hello) (*stream, error) {
+	paddings := &c.mesh.paddings
+	s, err := c.connect(ctx, via, paddedHello{Hello: h, Padding: paddings.of(c.id, c.replica)})
 	if err != nil {
 		return nil, err
 	}
-	paddings.set(d.id, d.replica, s.peerPadding)
+	paddings.set(c.id, c.replica, s.peerPadding)
 	return s, nil
 }
 
 // connect dials the member or the relay, and performs the handshakes.
-func (d *connector) connect(ctx context.Context, via *Neighbor, h paddedHello) (*stream, error) {
-	l := d.mesh
+func (c *connector) connect(ctx context.Context, via *Neighbor, h paddedHello) (*stream, error) {
+	l := c.mesh
 	if via == nil {
-		return dialStream(ctx, l.dialer, d.addr, l.tls, h)
+		return dialStream(ctx, l.dialer, c.addr, l.tls, h)
 	}
-	ask := paddedHello{Hello: h.Hello, LargePing: errors.Is(d.lastErr, errHandshakeTimeout)}
+	ask := paddedHello{Hello: h.Hello, LargePing: errors.Is(c.lastErr, errHandshakeTimeout)}
 	if ask.LargePing {
 		l.sendLargePing(via.ID)
 	}
-	ask.To, ask.Relay = via.ID, d.id
+	ask.To, ask.Relay = via.ID, c.id
 	s, err := dialStream(ctx, l.dialer, l.Address(via.ID), l.tls, ask)
 	if err != nil {
 		return nil, err
@@ -140,58 +140,58 @@ func (d *connector) connect(ctx context.Context, via *Neighbor, h paddedHello) (
 }
 
 // serve serves a link until it breaks. A relayed link is moved to direct connections when they work.
-func (d *connector) serve(l *Link) {
+func (c *connector) serve(l *Link) {
 	if l.RelayedBy != "" {
 		var moving sync.WaitGroup
 		defer moving.Wait()
-		ctx, stop := context.WithCancel(d.mesh.ctx)
+		ctx, stop := context.WithCancel(c.mesh.ctx)
 		defer stop()
-		moving.Go(func() { d.restoreDirect(ctx, l) })
+		moving.Go(func() { c.restoreDirect(ctx, l) })
 	}
-	d.mesh.run(l)
+	c.mesh.run(l)
 }
 
 // restoreDirect tries direct connections with back-off, and moves the relayed link l to them without affecting calls in
 // flight. The first attempt is made at once, for two reasons: the earlier dial may have failed because of a network
 // partition that has since ended, and l would break if the relaying router were lost.
-func (d *connector) restoreDirect(ctx context.Context, l *Link) {
-	h := d.mesh.self
-	h.To, h.Link, h.Move = d.id, l.id, true
+func (c *connector) restoreDirect(ctx context.Context, l *Link) {
+	h := c.mesh.self
+	h.To, h.Link, h.Move = c.id, l.id, true
 	for wait := time.Duration(0); ; wait = min(max(2*wait, directRetryMin), DirectRetryMax) {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(wait):
 		}
-		err := d.tryDirectPath(ctx)
+		err := c.tryDirectPath(ctx)
 		for !l.Direct() && err == nil {
 			var s *stream
-			if s, err = d.openStream(ctx, nil, h); err == nil {
+			if s, err = c.openStream(ctx, nil, h); err == nil {
 				err = l.switchToDirect(h.Calls, s)
 				h.Calls = true
 			}
 		}
 		if err == nil {
-			d.failingSince = time.Time{}
-			d.mesh.logger.Info("link to router is direct again", "member", d.id)
+			c.failingSince = time.Time{}
+			c.mesh.logger.Info("link to router is direct again", "member", c.id)
 			return
 		}
-		d.lastTry, d.lastErr = time.Now(), err
-		d.mesh.logger.Debug("direct connections to router still fail", "member", d.id, "error", err)
+		c.lastTry, c.lastErr = time.Now(), err
+		c.mesh.logger.Debug("direct connections to router still fail", "member", c.id, "error", err)
 	}
 }
 
 // tryDirectPath tests the direct network path with a large throwaway handshake, if the path is suspected of dropping large
 // packets. The handshake that moves a relayed link to a direct connection cannot serve as the test: the other router
 // switches connections when it sends its answer, so a dropped answer would break the link.
-func (d *connector) tryDirectPath(ctx context.Context) error {
-	if d.mesh.paddings.of(d.id, d.replica) == nil {
+func (c *connector) tryDirectPath(ctx context.Context) error {
+	if c.mesh.paddings.of(c.id, c.replica) == nil {
 		return nil
 	}
-	h := d.mesh.self
-	h.To = d.id
+	h := c.mesh.self
+	h.To = c.id
 	h.Link = rand.Uint64()
-	s, err := d.openStream(ctx, nil, h)
+	s, err := c.openStream(ctx, nil, h)
 	if err != nil {
 		return err
 	}

@@ -101,12 +101,12 @@ func (s *stream) closeOldConnIfUnused() {
 	}
 }
 
-func (m *connSwitch) closeLocked() {
-	close(m.nextForReader)
-	if m.next != nil {
-		_ = m.next.conn.Close()
+func (s *connSwitch) closeLocked() {
+	close(s.nextForReader)
+	if s.next != nil {
+		_ = s.next.conn.Close()
 	}
-	if m.old != nil {
-		_ = m.old.Close()
+	if s.old != nil {
+		_ = s.old.Close()
 	}
 }

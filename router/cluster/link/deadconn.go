@@ -48,29 +48,29 @@ type idleReadDetector struct {
 	cpuStarved bool
 }
 
-func (w *idleReadDetector) observe(s *stream, other *idleReadDetector, slow bool) {
+func (d *idleReadDetector) observe(s *stream, other *idleReadDetector, slow bool) {
 	reads := s.in.reads.Load()
-	if reads != w.reads {
-		*w = idleReadDetector{reads: reads}
+	if reads != d.reads {
+		*d = idleReadDetector{reads: reads}
 		return
 	}
-	w.idle += CheckInterval
-	w.cpuStarved = w.cpuStarved || slow
+	d.idle += CheckInterval
+	d.cpuStarved = d.cpuStarved || slow
 	waiting := reads%2 == 1
 	if waiting && other.idle <= longestIdle {
-		w.overdue += CheckInterval
+		d.overdue += CheckInterval
 	}
 }
 
 // exceeded reports whether s has delivered nothing for so long that it is dead. onlyAnswers is true if the other side sends
 // no pings of its own.
-func (w *idleReadDetector) exceeded(s *stream, limit time.Duration, onlyAnswers bool) bool {
-	if w.overdue < limit {
+func (d *idleReadDetector) exceeded(s *stream, limit time.Duration, onlyAnswers bool) bool {
+	if d.overdue < limit {
 		return false
 	}
 	state, ok := s.tcpState()
-	mayBeBusy := w.cpuStarved || onlyAnswers && state.Timeouts == 0
-	if mayBeBusy && w.overdue < limit+slowGracePeriod {
+	mayBeBusy := d.cpuStarved || onlyAnswers && state.Timeouts == 0
+	if mayBeBusy && d.overdue < limit+slowGracePeriod {
 		return false
 	}
 	// The connection is not dead if the kernel has recently received data on it. The reader may only be waiting for a CPU,

@@ -62,53 +62,53 @@ func NewMesh(self Hello, ln net.Listener, config *tls.Config, f Dialer, logger *
 }
 
 // Close closes all links and waits until they have ended.
-func (l *Mesh) Close() {
-	l.stop()
-	_ = l.listener.Close()
-	l.mu.Lock()
-	for _, s := range l.unpaired {
+func (m *Mesh) Close() {
+	m.stop()
+	_ = m.listener.Close()
+	m.mu.Lock()
+	for _, s := range m.unpaired {
 		s.close()
 	}
-	for link := range l.active {
+	for link := range m.active {
 		link.Close(ErrClosed)
 	}
-	l.mu.Unlock()
-	l.relays.close()
-	l.wg.Wait()
+	m.mu.Unlock()
+	m.relays.close()
+	m.wg.Wait()
 }
 
 // Connect records a member's address. If this member has the smaller ID, it also dials the member, and redials whenever the
 // link breaks.
-func (l *Mesh) Connect(id member.ID, replica, addr string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.addresses[id] = addr
-	if l.self.From >= id || l.dials[id] != nil || l.ctx.Err() != nil {
+func (m *Mesh) Connect(id member.ID, replica, addr string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.addresses[id] = addr
+	if m.self.From >= id || m.dials[id] != nil || m.ctx.Err() != nil {
 		return
 	}
-	ctx, cancel := context.WithCancel(l.ctx)
-	l.dials[id] = cancel
-	l.wg.Go(func() { l.keepLinked(ctx, id, replica, addr) })
+	ctx, cancel := context.WithCancel(m.ctx)
+	m.dials[id] = cancel
+	m.wg.Go(func() { m.keepLinked(ctx, id, replica, addr) })
 }
 
 // Forget stops dialing a member that is gone for good.
-func (l *Mesh) Forget(id member.ID) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	delete(l.addresses, id)
-	if cancel := l.dials[id]; cancel != nil {
+func (m *Mesh) Forget(id member.ID) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.addresses, id)
+	if cancel := m.dials[id]; cancel != nil {
 		cancel()
-		delete(l.dials, id)
+		delete(m.dials, id)
 	}
 }
 
 // keepLinked dials a member and serves the link, and redials with backoff until ctx ends.
-func (l *Mesh) keepLinked(ctx context.Context, id member.ID, replica, addr string) {
+func (m *Mesh) keepLinked(ctx context.Context, id member.ID, replica, addr string) {
 	const first, most = 5 * time.Millisecond, 500 * time.Millisecond
 	pause, logged := first, ""
-	d := connector{mesh: l, id: id, replica: replica, addr: addr}
+	d := connector{mesh: m, id: id, replica: replica, addr: addr}
 	for ctx.Err() == nil {
-		if link := l.LinkTo(id); link != nil {
+		if link := m.LinkTo(id); link != nil {
 			// An earlier link is still up, because it survived while gossip declared the member dead and then alive again.
 			// Wait until it breaks before dialing.
 			select {
@@ -120,7 +120,7 @@ func (l *Mesh) keepLinked(ctx context.Context, id member.ID, replica, addr strin
 			d.serve(link)
 		} else if err.Error() != logged && ctx.Err() == nil {
 			logged = err.Error()
-			l.logger.Warn("cannot link to router", "member", id, "address", addr, "error", err)
+			m.logger.Warn("cannot link to router", "member", id, "address", addr, "error", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -131,29 +131,29 @@ func (l *Mesh) keepLinked(ctx context.Context, id member.ID, replica, addr strin
 }
 
 // run serves a link until it breaks.
-func (l *Mesh) run(link *Link) {
-	l.mu.Lock()
-	if l.ctx.Err() != nil {
-		l.mu.Unlock()
+func (m *Mesh) run(link *Link) {
+	m.mu.Lock()
+	if m.ctx.Err() != nil {
+		m.mu.Unlock()
 		link.Close(ErrClosed)
 		return
 	}
-	l.active[link] = struct{}{}
-	l.mu.Unlock()
-	link.starvation = &l.starvation
-	link.paddings = &l.paddings
-	l.serve(link)
-	l.mu.Lock()
-	delete(l.active, link)
-	l.mu.Unlock()
-	l.relays.closeForMember(link.To)
+	m.active[link] = struct{}{}
+	m.mu.Unlock()
+	link.starvation = &m.starvation
+	link.paddings = &m.paddings
+	m.serve(link)
+	m.mu.Lock()
+	delete(m.active, link)
+	m.mu.Unlock()
+	m.relays.closeForMember(link.To)
 }
 
 // LinkTo returns the link to a member, or nil if there is none.
-func (l *Mesh) LinkTo(id member.ID) *Link {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for link := range l.active {
+func (m *Mesh) LinkTo(id member.ID) *Link {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for link := range m.active {
 		if link.To == id {
 			return link
 		}
@@ -162,29 +162,29 @@ func (l *Mesh) LinkTo(id member.ID) *Link {
 }
 
 // Address returns the address that Connect was given for a member, or "".
-func (l *Mesh) Address(id member.ID) string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.addresses[id]
+func (m *Mesh) Address(id member.ID) string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.addresses[id]
 }
 
-func (l *Mesh) accept() {
+func (m *Mesh) accept() {
 	for {
-		conn, err := l.listener.Accept()
+		conn, err := m.listener.Accept()
 		if err != nil {
-			if l.ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
+			if m.ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 				return
 			}
-			l.logger.Warn("cannot accept a link", "error", err)
+			m.logger.Warn("cannot accept a link", "error", err)
 			select {
-			case <-l.ctx.Done():
+			case <-m.ctx.Done():
 			case <-time.After(50 * time.Millisecond):
 			}
 			continue
 		}
-		l.wg.Go(func() {
-			if err := l.handshake(conn); err != nil && l.ctx.Err() == nil {
-				l.logger.Warn("refused a link", "from", conn.RemoteAddr().String(), "error", err)
+		m.wg.Go(func() {
+			if err := m.handshake(conn); err != nil && m.ctx.Err() == nil {
+				m.logger.Warn("refused a link", "from", conn.RemoteAddr().String(), "error", err)
 				_ = conn.Close()
 			}
 		})
@@ -193,14 +193,14 @@ func (l *Mesh) accept() {
 
 // handshake performs the handshake on an accepted connection. If that completes a link's pair of connections, it serves the
 // link.
-func (l *Mesh) handshake(conn net.Conn) error {
+func (m *Mesh) handshake(conn net.Conn) error {
 	if err := conn.SetDeadline(time.Now().Add(HandshakeWait)); err != nil {
 		return err
 	}
 	bare := conn // conn may be reassigned to a TLS connection below
-	defer context.AfterFunc(l.ctx, func() { _ = bare.Close() })()
-	if l.tls != nil {
-		conn = tls.Server(socket.WrapForTLS(conn), l.tls)
+	defer context.AfterFunc(m.ctx, func() { _ = bare.Close() })()
+	if m.tls != nil {
+		conn = tls.Server(socket.WrapForTLS(conn), m.tls)
 	}
 	s := newStream(conn, maxControl)
 	var received paddedHello
@@ -212,23 +212,23 @@ func (l *Mesh) handshake(conn net.Conn) error {
 		_ = writeHandshake(s, helloReply{Refused: why})
 		return fmt.Errorf("router %s: %s", h.From, why)
 	}
-	if why := l.refusal(&h); why != "" {
+	if why := m.refusal(&h); why != "" {
 		return refuse(why)
 	}
-	s.protocol, _ = l.self.versions().Common(h.versions())
+	s.protocol, _ = m.self.versions().Common(h.versions())
 	s.peerPings = h.Pings
-	welcome := helloReply{Protocol: s.protocol, Pings: l.self.Pings}
+	welcome := helloReply{Protocol: s.protocol, Pings: m.self.Pings}
 	if h.Relay != "" {
 		if received.LargePing {
-			l.sendLargePing(h.Relay)
+			m.sendLargePing(h.Relay)
 		}
-		return l.relay(s, &h, welcome, refuse)
+		return m.relay(s, &h, welcome, refuse)
 	}
-	l.paddings.set(h.From, h.Replica, len(received.Padding))
-	welcome.Padding = l.paddings.of(h.From, h.Replica)
+	m.paddings.set(h.From, h.Replica, len(received.Padding))
+	welcome.Padding = m.paddings.of(h.From, h.Replica)
 	switch {
 	case h.Move:
-		link := l.LinkTo(h.From)
+		link := m.LinkTo(h.From)
 		if link == nil || link.id != h.Link || link.RelayedBy == "" {
 			return refuse("that link does not exist any more")
 		}
@@ -237,10 +237,10 @@ func (l *Mesh) handshake(conn net.Conn) error {
 		}
 		return link.switchToDirect(h.Calls, s)
 	case !h.Calls:
-		return l.awaitCallsConn(s, &h, welcome)
+		return m.awaitCallsConn(s, &h, welcome)
 	}
 	s.in.max = maxFrame
-	control := l.takeUnpaired(&h)
+	control := m.takeUnpaired(&h)
 	if control == nil {
 		return refuse("its control connection does not exist")
 	}
@@ -254,9 +254,9 @@ func (l *Mesh) handshake(conn net.Conn) error {
 	}
 	link := newLink(h.From, h.Replica, control, s)
 	if link.id, link.RelayedBy = h.Link, h.RelayedBy; link.RelayedBy != "" {
-		l.logger.Warn("linked to router through "+link.RelayedBy+": direct connections from there fail", "member", link.To)
+		m.logger.Warn("linked to router through "+link.RelayedBy+": direct connections from there fail", "member", link.To)
 	}
-	l.run(link)
+	m.run(link)
 	return nil
 }
 
@@ -270,24 +270,24 @@ func (s *stream) accept(welcome helloReply) error {
 
 // awaitCallsConn stores a new link's control connection until the link's second connection, which carries calls, arrives. It
 // keeps the connection for at most HandshakeWait.
-func (l *Mesh) awaitCallsConn(s *stream, h *Hello, welcome helloReply) error {
+func (m *Mesh) awaitCallsConn(s *stream, h *Hello, welcome helloReply) error {
 	key := *h
-	l.mu.Lock()
-	before := l.unpaired[key]
-	l.unpaired[key] = s
-	l.mu.Unlock()
+	m.mu.Lock()
+	before := m.unpaired[key]
+	m.unpaired[key] = s
+	m.mu.Unlock()
 	if before != nil { // a repeated handshake replaces the first one
 		before.close()
 	}
-	stopWait := context.AfterFunc(l.ctx, s.close)
+	stopWait := context.AfterFunc(m.ctx, s.close)
 	time.AfterFunc(HandshakeWait, func() {
 		stopWait()
-		l.mu.Lock()
-		late := l.unpaired[key] == s
+		m.mu.Lock()
+		late := m.unpaired[key] == s
 		if late {
-			delete(l.unpaired, key)
+			delete(m.unpaired, key)
 		}
-		l.mu.Unlock()
+		m.mu.Unlock()
 		if late {
 			s.close()
 		}
@@ -295,29 +295,29 @@ func (l *Mesh) awaitCallsConn(s *stream, h *Hello, welcome helloReply) error {
 	return writeHandshake(s, welcome)
 }
 
-func (l *Mesh) takeUnpaired(h *Hello) *stream {
+func (m *Mesh) takeUnpaired(h *Hello) *stream {
 	key := *h
 	key.Calls = false
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	control := l.unpaired[key]
-	delete(l.unpaired, key)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	control := m.unpaired[key]
+	delete(m.unpaired, key)
 	return control
 }
 
 // refusal returns why a connection must be refused, or an empty string.
-func (l *Mesh) refusal(h *Hello) string {
-	ours, theirs := l.self.versions(), h.versions()
+func (m *Mesh) refusal(h *Hello) string {
+	ours, theirs := m.self.versions(), h.versions()
 	_, common := ours.Common(theirs)
 	switch {
 	case !common:
-		return member.Incompatible(h.From, theirs, l.self.From, ours)
-	case h.Cluster != l.self.Cluster:
-		return fmt.Sprintf("it belongs to cluster %q, this router to %q", h.Cluster, l.self.Cluster)
-	case h.To != l.self.From:
-		return fmt.Sprintf("it looks for router %q, this is %q", h.To, l.self.From)
-	case h.From >= l.self.From && h.Relay == "":
-		return fmt.Sprintf("of %q and %q the first dials", l.self.From, h.From)
+		return member.Incompatible(h.From, theirs, m.self.From, ours)
+	case h.Cluster != m.self.Cluster:
+		return fmt.Sprintf("it belongs to cluster %q, this router to %q", h.Cluster, m.self.Cluster)
+	case h.To != m.self.From:
+		return fmt.Sprintf("it looks for router %q, this is %q", h.To, m.self.From)
+	case h.From >= m.self.From && h.Relay == "":
+		return fmt.Sprintf("of %q and %q the first dials", m.self.From, h.From)
 	}
 	return ""
 }

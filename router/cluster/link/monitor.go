@@ -57,13 +57,13 @@ type silenceDetector struct {
 // exceeded counts one monitor tick, and reports whether the other side has been silent for longer than timeout plus
 // slowGracePeriod. This process must also have run for a part of that time: while its whole machine is paused, not even the
 // kernel receives heartbeats.
-func (a *silenceDetector) exceeded(l *Link, timeout time.Duration) bool {
+func (d *silenceDetector) exceeded(l *Link, timeout time.Duration) bool {
 	beat := l.peerHeartbeatTime.Load()
-	if beat != a.beat || l.handlingControl.Load() {
-		*a = silenceDetector{beat: beat}
+	if beat != d.beat || l.handlingControl.Load() {
+		*d = silenceDetector{beat: beat}
 	}
-	a.checks++
-	if a.checks <= int(member.BreakAfter/CheckInterval) {
+	d.checks++
+	if d.checks <= int(member.BreakAfter/CheckInterval) {
 		return false
 	}
 	state, ok := l.control.tcpState()

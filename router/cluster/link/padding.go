@@ -85,8 +85,8 @@ func (p *handshakePaddings) of(id member.ID, replica string) []byte {
 
 // sendLargePing tests the link to the router id, if there is one, by sending a ping larger than one packet after the next
 // heartbeat.
-func (l *Mesh) sendLargePing(id member.ID) {
-	link := l.LinkTo(id)
+func (m *Mesh) sendLargePing(id member.ID) {
+	link := m.LinkTo(id)
 	if link != nil {
 		link.largePingDue.Store(true)
 	}

@@ -32,29 +32,29 @@ func newRelays() relays { return relays{open: map[*relayedConn]struct{}{}} }
 // relay connects the member at s with another one, and copies data until either side ends. This
 // replica must have direct links to both members. So the relay ends when one of them is lost, and
 // no relay goes through another one.
-func (l *Mesh) relay(s *stream, h *Hello, welcome helloReply, refuse func(string) error) error {
+func (m *Mesh) relay(s *stream, h *Hello, welcome helloReply, refuse func(string) error) error {
 	for _, id := range []member.ID{h.From, h.Relay} {
-		if link := l.LinkTo(id); link == nil || !link.Direct() {
+		if link := m.LinkTo(id); link == nil || !link.Direct() {
 			return refuse(fmt.Sprintf("this router has no direct link with %q and cannot relay", id))
 		}
 	}
 	r := &relayedConn{from: h.From, to: h.Relay, sides: [2]net.Conn{s.conn}}
-	if !l.relays.add(r) {
+	if !m.relays.add(r) {
 		return refuse(fmt.Sprintf("this router relays %d connections already", maxRelays))
 	}
-	defer l.relays.drop(r)
-	out, err := dialWithin(l.ctx, l.dialer, l.Address(h.Relay))
+	defer m.relays.drop(r)
+	out, err := dialWithin(m.ctx, m.dialer, m.Address(h.Relay))
 	if err != nil {
 		return refuse(fmt.Sprintf("this router cannot connect to %q either: %v", h.Relay, err))
 	}
-	if !l.relays.connect(r, out) {
+	if !m.relays.connect(r, out) {
 		return ErrClosed
 	}
 	if err := s.accept(welcome); err != nil {
 		return err
 	}
 	if !h.Calls {
-		l.logger.Info("relaying between two routers that cannot reach each other", "from", h.From, "to", h.Relay)
+		m.logger.Info("relaying between two routers that cannot reach each other", "from", h.From, "to", h.Relay)
 	}
 	start := time.Now()
 	var wg sync.WaitGroup
@@ -66,7 +66,7 @@ func (l *Mesh) relay(s *stream, h *Hello, welcome helloReply, refuse func(string
 	}
 	wg.Wait()
 	if !h.Calls {
-		l.logger.Info("relaying ended", "from", h.From, "to", h.Relay, "duration", time.Since(start))
+		m.logger.Info("relaying ended", "from", h.From, "to", h.Relay, "duration", time.Since(start))
 	}
 	return nil
 }
@@ -80,10 +80,10 @@ func (r *relayedConn) close() {
 }
 
 // Relaying returns the number of connections that this replica relays.
-func (l *Mesh) Relaying() int {
-	l.relays.mu.Lock()
-	defer l.relays.mu.Unlock()
-	return len(l.relays.open)
+func (m *Mesh) Relaying() int {
+	m.relays.mu.Lock()
+	defer m.relays.mu.Unlock()
+	return len(m.relays.open)
 }
 
 // add adds a connection. It reports false if there are too many.

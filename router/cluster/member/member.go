@@ -18,17 +18,17 @@ const BreakAfter = 800 * time.Millisecond
 type Versions struct{ Least, Most int }
 
 // String returns the range as text.
-func (p Versions) String() string {
-	if p.Least == p.Most {
-		return fmt.Sprint(p.Least)
+func (v Versions) String() string {
+	if v.Least == v.Most {
+		return fmt.Sprint(v.Least)
 	}
-	return fmt.Sprintf("%d to %d", p.Least, p.Most)
+	return fmt.Sprintf("%d to %d", v.Least, v.Most)
 }
 
 // Common returns the highest version in both ranges. It reports false if there is none.
-func (p Versions) Common(other Versions) (int, bool) {
-	version := min(p.Most, other.Most)
-	return version, version >= max(p.Least, other.Least)
+func (v Versions) Common(other Versions) (int, bool) {
+	version := min(v.Most, other.Most)
+	return version, version >= max(v.Least, other.Least)
 }
 
 // Incompatible returns an error text for two members without a common protocol version.

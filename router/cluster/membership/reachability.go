@@ -20,25 +20,25 @@ type reachabilityLog struct {
 
 // note records the result of an attempt to reach all other replicas. Each error is logged once, and again as a warning after
 // warnAfter.
-func (u *reachabilityLog) note(now time.Time, err error) {
+func (l *reachabilityLog) note(now time.Time, err error) {
 	if err == nil {
-		if u.warned {
-			u.logger.Info("all routers are reachable again")
+		if l.warned {
+			l.logger.Info("all routers are reachable again")
 		}
-		*u = reachabilityLog{logger: u.logger}
+		*l = reachabilityLog{logger: l.logger}
 		return
 	}
-	if u.since.IsZero() {
-		u.since = now
+	if l.since.IsZero() {
+		l.since = now
 	}
-	warn := now.Sub(u.since) >= warnAfter
-	if err.Error() == u.logged && warn == u.warned {
+	warn := now.Sub(l.since) >= warnAfter
+	if err.Error() == l.logged && warn == l.warned {
 		return
 	}
-	u.logged, u.warned = err.Error(), warn
+	l.logged, l.warned = err.Error(), warn
 	if warn {
-		u.logger.Warn("some routers are not reachable", "error", err, "for", now.Sub(u.since).Round(time.Second))
+		l.logger.Warn("some routers are not reachable", "error", err, "for", now.Sub(l.since).Round(time.Second))
 		return
 	}
-	u.logger.Info("some routers are not reachable yet", "error", err)
+	l.logger.Info("some routers are not reachable yet", "error", err)
 }

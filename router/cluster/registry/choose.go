@@ -8,58 +8,58 @@ import "slices"
 // the registration sequence number of the callee that got the previous call. The order of preference is: healthy callees,
 // callees on draining routers, callees that were ejected for failing calls, and unreachable callees. The call may have to
 // wait for the chosen callee; see [CalleeList.Paused].
-func (v *CalleeList) Choose(cursor uint64, s *Skip) *Entry {
-	if v.Held {
+func (l *CalleeList) Choose(cursor uint64, s *Skip) *Entry {
+	if l.Held {
 		s.skipDraining, s.allowReconnecting = false, true
-		e := v.Target()
+		e := l.Target()
 		if e != nil && !s.allows(e) {
 			e = nil
 		}
 		s.allowReconnecting = false
 		return e
 	}
-	if !v.Guarded && !v.hasUnreachable {
-		return v.chooseHealthy(cursor, s)
+	if !l.Guarded && !l.hasUnreachable {
+		return l.chooseHealthy(cursor, s)
 	}
 	present := func(e *Entry) bool { return e.Eligible() && !s.refusedBy(e) }
-	s.skipUnreachable = v.Find(func(e *Entry) bool { return present(e) && !e.Unreachable() }) != nil
-	s.allowReconnecting = v.Find(present) == nil
-	e := v.chooseHealthy(cursor, s)
+	s.skipUnreachable = l.Find(func(e *Entry) bool { return present(e) && !e.Unreachable() }) != nil
+	s.allowReconnecting = l.Find(present) == nil
+	e := l.chooseHealthy(cursor, s)
 	s.skipUnreachable, s.allowReconnecting = false, false
 	return e
 }
 
 // chooseHealthy chooses a callee that s does not exclude. It returns a callee that was ejected for failing calls only if no
 // other callee could take the call.
-func (v *CalleeList) chooseHealthy(cursor uint64, s *Skip) *Entry {
-	if v.avoidsEjected == noEjections {
-		return v.choose(cursor, s)
+func (l *CalleeList) chooseHealthy(cursor uint64, s *Skip) *Entry {
+	if l.avoidsEjected == noEjections {
+		return l.choose(cursor, s)
 	}
-	s.skipEjected = v.avoidsEjected
-	e := v.choose(cursor, s)
+	s.skipEjected = l.avoidsEjected
+	e := l.choose(cursor, s)
 	s.skipEjected = noEjections
-	if e == nil && !v.HasOther(s) {
-		return v.choose(cursor, s)
+	if e == nil && !l.HasOther(s) {
+		return l.choose(cursor, s)
 	}
 	return e
 }
 
 // choose chooses among the callees that s allows. It prefers local callees under LocalFirst, and avoids callees on draining
 // replicas.
-func (v *CalleeList) choose(cursor uint64, s *Skip) *Entry {
+func (l *CalleeList) choose(cursor uint64, s *Skip) *Entry {
 	s.skipDraining = true
-	if v.Selection == LocalFirst && v.hasLocal() {
+	if l.Selection == LocalFirst && l.hasLocal() {
 		s.skipRemote = true
-		e := v.pick(cursor, s)
+		e := l.pick(cursor, s)
 		if s.skipRemote = false; e != nil {
 			return e
 		}
 	}
-	if e := v.pick(cursor, s); e != nil {
+	if e := l.pick(cursor, s); e != nil {
 		return e
 	}
 	s.skipDraining = false
-	return v.pick(cursor, s)
+	return l.pick(cursor, s)
 }
 
 // Skip holds the inputs for choosing the callee of one call: the callees to skip, the call's key, and a source of random

@@ -111,17 +111,17 @@ func (d *Declaration) settings() callsettings.Settings {
 
 func (k ProcedureKey) name() callsettings.Name { return callsettings.Name{Match: k.Match, URI: k.URI} }
 
-// Settings returns the settings of calls in a realm, or nil if nothing is declared there. h may be nil.
-func (h *CallLimits) Settings(name string) *callsettings.Realm {
-	if h == nil {
+// Settings returns the settings of calls in a realm, or nil if nothing is declared there. l may be nil.
+func (l *CallLimits) Settings(name string) *callsettings.Realm {
+	if l == nil {
 		return nil
 	}
-	return h.settingsByRealm[name]
+	return l.settingsByRealm[name]
 }
 
 // Hold returns how long a call of the URI may wait for a callee.
-func (h *CallLimits) Hold(realm, uri string) time.Duration {
-	return h.Settings(realm).Lookup(uri, nil).Hold
+func (l *CallLimits) Hold(realm, uri string) time.Duration {
+	return l.Settings(realm).Lookup(uri, nil).Hold
 }
 
 // applyRetrySettings sets the flag Idempotent and the retry settings on the new callee list v, if any calls of key are declared

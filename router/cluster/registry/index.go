@@ -37,17 +37,17 @@ type listIndex struct {
 type sessionIndex map[wamp.ID][]*Entry
 
 // buildIndex creates the search index of a new callee list, if the list is long. The index takes over the unused capacity of
-// v.Entries, so that the next version of the list can append a callee without copying.
-func (v *CalleeList) buildIndex() {
-	if len(v.Entries) <= maxUnindexedCallees {
+// l.Entries, so that the next version of the list can append a callee without copying.
+func (l *CalleeList) buildIndex() {
+	if len(l.Entries) <= maxUnindexedCallees {
 		return
 	}
-	index := &listIndex{backingArray: v.Entries[:cap(v.Entries)], bySession: newSessionTable(v.Entries)}
-	v.Entries = slices.Clip(v.Entries)
-	for i := range v.Entries {
-		index.add(&v.Entries[i])
+	index := &listIndex{backingArray: l.Entries[:cap(l.Entries)], bySession: newSessionTable(l.Entries)}
+	l.Entries = slices.Clip(l.Entries)
+	for i := range l.Entries {
+		index.add(&l.Entries[i])
 	}
-	v.index.Store(index)
+	l.index.Store(index)
 }
 
 // extend returns the index for entries, which are the indexed entries plus one new entry at the end. The new index takes
@@ -118,12 +118,12 @@ func (l *lazyCalleeMap[K]) get(v *CalleeList, key K, keyOf func(*Entry) K) ([]*E
 }
 
 // FindSession returns the callee with the given router and session, or nil.
-func (v *CalleeList) FindSession(at *Member, session wamp.ID) *Entry {
-	if index := v.index.Load(); index != nil {
-		return index.bySession.find(v.Entries, at, session)
+func (l *CalleeList) FindSession(at *Member, session wamp.ID) *Entry {
+	if index := l.index.Load(); index != nil {
+		return index.bySession.find(l.Entries, at, session)
 	}
-	for i := range v.Entries {
-		e := &v.Entries[i]
+	for i := range l.Entries {
+		e := &l.Entries[i]
 		if e.Session == session && e.Member == at {
 			return e
 		}
@@ -132,16 +132,16 @@ func (v *CalleeList) FindSession(at *Member, session wamp.ID) *Entry {
 }
 
 // Named returns the callees with the given instance name. The result must not be modified.
-func (v *CalleeList) Named(instance string) []*Entry {
-	if index := v.index.Load(); index != nil {
-		callees, ok := index.byInstance.get(v, instance, func(e *Entry) string { return e.Standing().Instance })
+func (l *CalleeList) Named(instance string) []*Entry {
+	if index := l.index.Load(); index != nil {
+		callees, ok := index.byInstance.get(l, instance, func(e *Entry) string { return e.Standing().Instance })
 		if ok {
 			return callees
 		}
 	}
 	var callees []*Entry
-	for i := range v.Entries {
-		e := &v.Entries[i]
+	for i := range l.Entries {
+		e := &l.Entries[i]
 		if e.Standing().Instance == instance {
 			callees = append(callees, e)
 		}
@@ -159,8 +159,8 @@ func findAmong(callees []*Entry, which func(*Entry) bool) *Entry {
 }
 
 // bySession returns the session index of the list, or nil if the list is short.
-func (v *CalleeList) bySession() sessionIndex {
-	index := v.index.Load()
+func (l *CalleeList) bySession() sessionIndex {
+	index := l.index.Load()
 	if index == nil {
 		return nil
 	}
@@ -169,8 +169,8 @@ func (v *CalleeList) bySession() sessionIndex {
 		return *built
 	}
 	local := sessionIndex{}
-	for i := range v.Entries {
-		e := &v.Entries[i]
+	for i := range l.Entries {
+		e := &l.Entries[i]
 		if e.Handle != nil {
 			local[e.Session] = append(local[e.Session], e)
 		}
@@ -180,60 +180,60 @@ func (v *CalleeList) bySession() sessionIndex {
 }
 
 // Members returns the routers that have a callee in the list. The result must not be modified.
-func (v *CalleeList) Members() []*Member {
-	if index := v.index.Load(); index != nil {
+func (l *CalleeList) Members() []*Member {
+	if index := l.index.Load(); index != nil {
 		return slices.Clip(index.members)
 	}
 	var members []*Member
-	for i := range v.Entries {
-		members = appendNew(members, v.Entries[i].Member)
+	for i := range l.Entries {
+		members = appendNew(members, l.Entries[i].Member)
 	}
 	return members
 }
 
 // HasDropped reports whether any callee belongs to a router that is gone (Member.Dropped).
-func (v *CalleeList) HasDropped() bool {
-	if index := v.index.Load(); index != nil {
+func (l *CalleeList) HasDropped() bool {
+	if index := l.index.Load(); index != nil {
 		return slices.ContainsFunc(index.members, func(m *Member) bool { return m.Dropped.Load() })
 	}
-	return v.Find(func(e *Entry) bool { return e.Member.Dropped.Load() }) != nil
+	return l.Find(func(e *Entry) bool { return e.Member.Dropped.Load() }) != nil
 }
 
 // EachLocal calls f for the entries of a session that is connected here. A session that has registered
 // again has two, until the calls of its first registration have ended.
-func (v *CalleeList) EachLocal(session wamp.ID, f func(*Entry)) {
-	if local := v.bySession(); local != nil {
+func (l *CalleeList) EachLocal(session wamp.ID, f func(*Entry)) {
+	if local := l.bySession(); local != nil {
 		for _, e := range local[session] {
 			f(e)
 		}
 		return
 	}
-	for i := range v.Entries {
-		if e := &v.Entries[i]; e.Handle != nil && e.Session == session {
+	for i := range l.Entries {
+		if e := &l.Entries[i]; e.Handle != nil && e.Session == session {
 			f(e)
 		}
 	}
 }
 
 // FindAway is like Find, but considers only the callees that were sent to another router and may return.
-func (v *CalleeList) FindAway(which func(*Entry) bool) *Entry {
-	index := v.index.Load()
+func (l *CalleeList) FindAway(which func(*Entry) bool) *Entry {
+	index := l.index.Load()
 	if index == nil {
-		return v.Find(func(e *Entry) bool { return e.Standing().Away && which(e) })
+		return l.Find(func(e *Entry) bool { return e.Standing().Away && which(e) })
 	}
 	return findAmong(index.reconnecting, which)
 }
 
 // eachNonStandby calls f for each callee that is being elected, has been elected or is handing over.
-func (v *CalleeList) eachNonStandby(f func(*Entry)) {
-	if index := v.index.Load(); index != nil {
+func (l *CalleeList) eachNonStandby(f func(*Entry)) {
+	if index := l.index.Load(); index != nil {
 		for _, e := range index.nonStandbys {
 			f(e)
 		}
 		return
 	}
-	for i := range v.Entries {
-		e := &v.Entries[i]
+	for i := range l.Entries {
+		e := &l.Entries[i]
 		if e.Standing().Phase != standing.Standby {
 			f(e)
 		}
@@ -242,32 +242,32 @@ func (v *CalleeList) eachNonStandby(f func(*Entry)) {
 
 // FindTenured returns a callee that satisfies the predicate and is being elected, has been elected or is handing over. It
 // returns nil if there is none.
-func (v *CalleeList) FindTenured(which func(*Entry) bool) *Entry {
-	index := v.index.Load()
+func (l *CalleeList) FindTenured(which func(*Entry) bool) *Entry {
+	index := l.index.Load()
 	if index == nil {
-		return v.Find(func(e *Entry) bool { return e.Standing().Phase != standing.Standby && which(e) })
+		return l.Find(func(e *Entry) bool { return e.Standing().Phase != standing.Standby && which(e) })
 	}
 	return findAmong(index.nonStandbys, which)
 }
 
 // withStamp returns the callees with the given stamp, the sequence number of a registration. There can be several, because
 // the sides of a split cluster can assign equal stamps.
-func (v *CalleeList) withStamp(stamp uint64) []Entry {
-	first, _ := slices.BinarySearchFunc(v.Entries, stamp, func(e Entry, stamp uint64) int { return cmp.Compare(e.Stamp, stamp) })
+func (l *CalleeList) withStamp(stamp uint64) []Entry {
+	first, _ := slices.BinarySearchFunc(l.Entries, stamp, func(e Entry, stamp uint64) int { return cmp.Compare(e.Stamp, stamp) })
 	end := first
-	for end < len(v.Entries) && v.Entries[end].Stamp == stamp {
+	for end < len(l.Entries) && l.Entries[end].Stamp == stamp {
 		end++
 	}
-	return v.Entries[first:end]
+	return l.Entries[first:end]
 }
 
 // FindAt returns the given router's callee whose registration has the sequence number stamp, or nil. The number alone is not
 // unique, because both sides of a network partition can assign it.
-func (v *CalleeList) FindAt(at *Member, stamp uint64) *Entry {
-	i, _ := slices.BinarySearchFunc(v.Entries, stamp, func(e Entry, stamp uint64) int { return cmp.Compare(e.Stamp, stamp) })
-	for ; i < len(v.Entries) && v.Entries[i].Stamp == stamp; i++ {
-		if v.Entries[i].Member == at {
-			return &v.Entries[i]
+func (l *CalleeList) FindAt(at *Member, stamp uint64) *Entry {
+	i, _ := slices.BinarySearchFunc(l.Entries, stamp, func(e Entry, stamp uint64) int { return cmp.Compare(e.Stamp, stamp) })
+	for ; i < len(l.Entries) && l.Entries[i].Stamp == stamp; i++ {
+		if l.Entries[i].Member == at {
+			return &l.Entries[i]
 		}
 	}
 	return nil

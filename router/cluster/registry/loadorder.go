@@ -27,9 +27,9 @@ type rankedCallee struct {
 	index int // in CalleeList.Entries
 }
 
-func (a rankedCallee) less(b rankedCallee) bool {
-	order := a.load.compare(b.load)
-	return order < 0 || order == 0 && a.index < b.index
+func (c rankedCallee) less(b rankedCallee) bool {
+	order := c.load.compare(b.load)
+	return order < 0 || order == 0 && c.index < b.index
 }
 
 // Forget discards the cached loads, so that the next pick reads them all again.

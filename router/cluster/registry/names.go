@@ -142,11 +142,11 @@ func (t *Table) HeldNames() int {
 }
 
 // find returns the local id of key or, if it has none, an id that no other key uses. mu must be held.
-func (n *procedureIDs) find(key ProcedureKey, hash wamp.ID) wamp.ID {
-	if id, ok := n.collisions[hash][key]; ok {
+func (d *procedureIDs) find(key ProcedureKey, hash wamp.ID) wamp.ID {
+	if id, ok := d.collisions[hash][key]; ok {
 		return id
 	}
-	if name, ok := n.reserved[hash]; ok && name.key != key {
+	if name, ok := d.reserved[hash]; ok && name.key != key {
 		return hash | unassignedIDBit
 	}
 	return hash
@@ -154,17 +154,17 @@ func (n *procedureIDs) find(key ProcedureKey, hash wamp.ID) wamp.ID {
 
 // resolveCollision resolves a hash collision: it assigns key a free id that falls into the same bucket of procedures as hash. mu
 // must be held.
-func (n *procedureIDs) resolveCollision(key ProcedureKey, hash wamp.ID) wamp.ID {
+func (d *procedureIDs) resolveCollision(key ProcedureKey, hash wamp.ID) wamp.ID {
 	id := hash
-	for n.reserved[id].refCount > 0 {
-		n.attempts++
+	for d.reserved[id].refCount > 0 {
+		d.attempts++
 		// Hashes are odd, so an even id cannot collide with the hash of a later name.
-		id = wamp.ID(mix(n.attempts))&(1<<53-1)&^slotBits&^1 | hash&slotBits | 2
+		id = wamp.ID(mix(d.attempts))&(1<<53-1)&^slotBits&^1 | hash&slotBits | 2
 	}
-	if n.collisions[hash] == nil {
-		n.collisions[hash] = map[ProcedureKey]wamp.ID{}
+	if d.collisions[hash] == nil {
+		d.collisions[hash] = map[ProcedureKey]wamp.ID{}
 	}
-	n.collisions[hash][key] = id
-	n.hasCollisions.Store(true)
+	d.collisions[hash][key] = id
+	d.hasCollisions.Store(true)
 	return id
 }

@@ -13,33 +13,33 @@ const spareCapacityDivisor = 4
 
 // withChanges returns a new list that includes the entry passed as add, and omits the callees for which drop returns true.
 // Both add and drop may be nil.
-func (v *CalleeList) withChanges(add *Entry, drop func(*Entry) bool, declared *Declaration) *CalleeList {
+func (l *CalleeList) withChanges(add *Entry, drop func(*Entry) bool, declared *Declaration) *CalleeList {
 	var next *CalleeList
 	if add != nil && drop == nil {
-		next = v.withAdded(add)
+		next = l.withAdded(add)
 	} else {
-		next = v.copyWithChanges(add, drop, 0)
+		next = l.copyWithChanges(add, drop, 0)
 	}
-	next.isFirstVersion = len(v.Entries) == 0
+	next.isFirstVersion = len(l.Entries) == 0
 	next.computeDerivedFields(effectivePolicy(next.Entries, declared), declared)
 	return next
 }
 
-// withAdded returns a new list that includes the given callee, and reuses v's backing array if possible. The caller must
+// withAdded returns a new list that includes the given callee, and reuses l's backing array if possible. The caller must
 // call computeDerivedFields on the result.
-func (v *CalleeList) withAdded(add *Entry) *CalleeList {
-	index := v.index.Load()
+func (l *CalleeList) withAdded(add *Entry) *CalleeList {
+	index := l.index.Load()
 	if index == nil {
-		return v.copyWithChanges(add, nil, 0)
+		return l.copyWithChanges(add, nil, 0)
 	}
-	n := len(v.Entries)
-	if compareEntries(v.Entries[n-1], *add) >= 0 {
+	n := len(l.Entries)
+	if compareEntries(l.Entries[n-1], *add) >= 0 {
 		// Registrations from several routers are arriving out of order. Reserve little capacity, since the next such
 		// registration forces another copy.
-		return v.copyWithChanges(add, nil, maxUnindexedCallees)
+		return l.copyWithChanges(add, nil, maxUnindexedCallees)
 	}
 	if len(index.backingArray) <= n {
-		return v.copyWithChanges(add, nil, n/spareCapacityDivisor)
+		return l.copyWithChanges(add, nil, n/spareCapacityDivisor)
 	}
 	index.backingArray[n] = *add
 	next := &CalleeList{Entries: index.backingArray[: n+1 : n+1]}
@@ -47,28 +47,28 @@ func (v *CalleeList) withAdded(add *Entry) *CalleeList {
 	return next
 }
 
-// extends reports whether v was made by appending one callee to the given earlier list, in the same backing array.
-func (v *CalleeList) extends(before *CalleeList) bool {
+// extends reports whether l was made by appending one callee to the given earlier list, in the same backing array.
+func (l *CalleeList) extends(before *CalleeList) bool {
 	n := len(before.Entries)
-	return n > 0 && len(v.Entries) == n+1 && &v.Entries[0] == &before.Entries[0]
+	return n > 0 && len(l.Entries) == n+1 && &l.Entries[0] == &before.Entries[0]
 }
 
-// copyWithChanges returns a copy of v that includes the entry passed as add, and omits the callees for which drop returns
+// copyWithChanges returns a copy of l that includes the entry passed as add, and omits the callees for which drop returns
 // true. spare is the extra capacity to allocate. The caller must call computeDerivedFields on the result.
-func (v *CalleeList) copyWithChanges(add *Entry, drop func(*Entry) bool, spare int) *CalleeList {
-	size := len(v.Entries) + spare
+func (l *CalleeList) copyWithChanges(add *Entry, drop func(*Entry) bool, spare int) *CalleeList {
+	size := len(l.Entries) + spare
 	if add != nil {
 		size++
 	}
 	next := newCalleeList(size)
 	kept := 0 // index of the first entry that has been neither copied nor dropped
-	for i := 0; drop != nil && i < len(v.Entries); i++ {
-		if drop(&v.Entries[i]) {
-			next.Entries = append(next.Entries, v.Entries[kept:i]...)
+	for i := 0; drop != nil && i < len(l.Entries); i++ {
+		if drop(&l.Entries[i]) {
+			next.Entries = append(next.Entries, l.Entries[kept:i]...)
 			kept = i + 1
 		}
 	}
-	next.Entries = append(next.Entries, v.Entries[kept:]...)
+	next.Entries = append(next.Entries, l.Entries[kept:]...)
 	if add != nil {
 		at, _ := slices.BinarySearchFunc(next.Entries, *add, compareEntries)
 		next.Entries = slices.Insert(next.Entries, at, *add)
@@ -77,11 +77,11 @@ func (v *CalleeList) copyWithChanges(add *Entry, drop func(*Entry) bool, spare i
 	return next
 }
 
-// withReplaced returns a copy of v in which the changed entry replaces the entry of the same session. Both must have the
+// withReplaced returns a copy of l in which the changed entry replaces the entry of the same session. Both must have the
 // same Stamp, by which the list is sorted.
-func (v *CalleeList) withReplaced(changed *Entry, declared *Declaration) *CalleeList {
-	next := newCalleeList(len(v.Entries))
-	next.Entries = append(next.Entries, v.Entries...)
+func (l *CalleeList) withReplaced(changed *Entry, declared *Declaration) *CalleeList {
+	next := newCalleeList(len(l.Entries))
+	next.Entries = append(next.Entries, l.Entries...)
 	*next.FindSession(changed.Member, changed.Session) = *changed
 	next.buildIndex()
 	next.computeDerivedFields(effectivePolicy(next.Entries, declared), declared)

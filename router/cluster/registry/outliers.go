@@ -48,15 +48,15 @@ func (d *Declaration) effectiveEjections(s *calleeSummary, callees int) ejection
 }
 
 // Avoids reports whether calls avoid the callee because it is ejected or unreachable.
-func (v *CalleeList) Avoids(e *Entry) bool {
-	return v.avoidsEjected.include(e) || e.Unreachable()
+func (l *CalleeList) Avoids(e *Entry) bool {
+	return l.avoidsEjected.include(e) || e.Unreachable()
 }
 
 // HasOther reports whether a callee that is neither ejected nor unreachable can take the call, now or once it is no longer
 // busy. If there is none, an ejected or unreachable callee gets the call.
-func (v *CalleeList) HasOther(s *Skip) bool {
-	for i := range v.Entries {
-		if e := &v.Entries[i]; !v.Avoids(e) && e.Eligible() && !s.refusedBy(e) {
+func (l *CalleeList) HasOther(s *Skip) bool {
+	for i := range l.Entries {
+		if e := &l.Entries[i]; !l.Avoids(e) && e.Eligible() && !s.refusedBy(e) {
 			return true
 		}
 	}

@@ -27,54 +27,54 @@ type Principal struct{ Realm, AuthID string }
 func (s *Session) principal() Principal { return Principal{s.Realm, s.AuthID} }
 
 // Add adds s to its principal's list of sessions.
-func (l *principals) Add(s *Session) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (pr *principals) Add(s *Session) {
+	pr.mu.Lock()
+	defer pr.mu.Unlock()
 	of := s.principal()
-	if s.next = l.first[of]; s.next != nil {
+	if s.next = pr.first[of]; s.next != nil {
 		s.next.previous = s
 	}
-	l.first[of] = s
+	pr.first[of] = s
 	if s.Remote {
-		l.remote[s.Realm]++
+		pr.remote[s.Realm]++
 	}
 }
 
 // Remove removes s from its principal's list of sessions.
-func (l *principals) Remove(s *Session) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (pr *principals) Remove(s *Session) {
+	pr.mu.Lock()
+	defer pr.mu.Unlock()
 	switch {
 	case s.previous != nil:
 		s.previous.next = s.next
 	case s.next != nil:
-		l.first[s.principal()] = s.next
+		pr.first[s.principal()] = s.next
 	default:
-		delete(l.first, s.principal())
+		delete(pr.first, s.principal())
 	}
 	if s.next != nil {
 		s.next.previous = s.previous
 	}
 	if s.Remote {
-		l.remote[s.Realm]--
-		if l.remote[s.Realm] == 0 {
-			delete(l.remote, s.Realm)
+		pr.remote[s.Realm]--
+		if pr.remote[s.Realm] == 0 {
+			delete(pr.remote, s.Realm)
 		}
 	}
 }
 
 // Remote returns the number of sessions that a realm has on other replicas.
-func (l *principals) Remote(realm string) int {
-	l.mu.RLock()
-	defer l.mu.RUnlock()
-	return l.remote[realm]
+func (pr *principals) Remote(realm string) int {
+	pr.mu.RLock()
+	defer pr.mu.RUnlock()
+	return pr.remote[realm]
 }
 
 // Each calls f for each session of a principal, in no order, until f returns false. f must not call
 // the cluster.
-func (l *principals) Each(p Principal, f func(*SessionInfo) bool) {
-	l.mu.RLock()
-	defer l.mu.RUnlock()
-	for s := l.first[p]; s != nil && f(&s.SessionInfo); s = s.next {
+func (pr *principals) Each(p Principal, f func(*SessionInfo) bool) {
+	pr.mu.RLock()
+	defer pr.mu.RUnlock()
+	for s := pr.first[p]; s != nil && f(&s.SessionInfo); s = s.next {
 	}
 }

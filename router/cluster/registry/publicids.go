@@ -61,12 +61,12 @@ func (p *Procedure) updatePublicID(after *CalleeList) {
 }
 
 // publicIDs appends the callees' distinct client-visible registration ids to ids. There is nearly always exactly one.
-func (v *CalleeList) publicIDs(ids []wamp.ID) []wamp.ID {
-	if index := v.index.Load(); index != nil {
+func (l *CalleeList) publicIDs(ids []wamp.ID) []wamp.ID {
+	if index := l.index.Load(); index != nil {
 		return append(ids, index.publicIDs...)
 	}
-	for i := range v.Entries {
-		ids = appendNew(ids, v.Entries[i].PublicID)
+	for i := range l.Entries {
+		ids = appendNew(ids, l.Entries[i].PublicID)
 	}
 	return ids
 }

@@ -137,15 +137,15 @@ func mapCalleesOfMember[T any](t *Table, who *Member, describe func(*Procedure, 
 }
 
 // Hash returns a hash of the fields on which all routers must agree: realm, match, URI, stamp and session.
-func (e *Record) Hash() uint64 {
+func (r *Record) Hash() uint64 {
 	var d xxhash.Digest
 	d.Reset()
-	_, _ = d.WriteString(e.Key.Realm)
-	_, _ = d.Write([]byte{0, byte(e.Key.Match)})
-	_, _ = d.WriteString(e.Key.URI)
+	_, _ = d.WriteString(r.Key.Realm)
+	_, _ = d.Write([]byte{0, byte(r.Key.Match)})
+	_, _ = d.WriteString(r.Key.URI)
 	var b [16]byte
-	binary.BigEndian.PutUint64(b[:], e.Stamp)
-	binary.BigEndian.PutUint64(b[8:], uint64(e.Key.Session))
+	binary.BigEndian.PutUint64(b[:], r.Stamp)
+	binary.BigEndian.PutUint64(b[8:], uint64(r.Key.Session))
 	_, _ = d.Write(b[:])
 	return d.Sum64()
 }

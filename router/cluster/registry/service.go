@@ -129,22 +129,22 @@ func (t *Table) referencedServices(p *Procedure, v *CalleeList) (named []*electi
 	return named
 }
 
-// serviceIDs appends to ids the distinct services that the registrations in v belong to, in the order of the list.
-func (v *CalleeList) serviceIDs(ids []string) []string {
-	if index := v.index.Load(); index != nil {
+// serviceIDs appends to ids the distinct services that the registrations in l belong to, in the order of the list.
+func (l *CalleeList) serviceIDs(ids []string) []string {
+	if index := l.index.Load(); index != nil {
 		return append(ids, index.services...)
 	}
-	for i := range v.Entries {
-		ids = appendNew(ids, v.Entries[i].Standing().Service)
+	for i := range l.Entries {
+		ids = appendNew(ids, l.Entries[i].Standing().Service)
 	}
 	return ids
 }
 
-// decidingService returns the service whose active instance gets the calls of v, or nil. The argument lists the services
-// that v's registrations belong to; there are several only while routers disagree. It prefers a service whose active
+// decidingService returns the service whose active instance gets the calls of l, or nil. The argument lists the services
+// that l's registrations belong to; there are several only while routers disagree. It prefers a service whose active
 // instance has registered the procedure as part of that service, and among those the largest election term. Otherwise it
 // returns the first.
-func (v *CalleeList) decidingService(named []*election) *election {
+func (l *CalleeList) decidingService(named []*election) *election {
 	if len(named) == 0 {
 		return nil
 	}
@@ -152,7 +152,7 @@ func (v *CalleeList) decidingService(named []*election) *election {
 	var term uint64
 	for _, e := range named {
 		holder := e.list.Load().Holder()
-		callee := v.SameSession(holder)
+		callee := l.SameSession(holder)
 		if len(named) > 1 && callee != nil && callee.Standing().Service == e.key.ServiceID() && holder.Standing().Term > term {
 			best = e
 			term = holder.Standing().Term
@@ -206,30 +206,30 @@ func (t *Table) Followers(service ProcedureKey) []*Procedure {
 
 // Follows returns the key of the service whose election chooses this list's active callee, and reports whether there is such
 // a service.
-func (v *CalleeList) Follows() (ProcedureKey, bool) {
-	if v.service == nil {
+func (l *CalleeList) Follows() (ProcedureKey, bool) {
+	if l.service == nil {
 		return ProcedureKey{}, false
 	}
-	return v.service.key, true
+	return l.service.key, true
 }
 
 // SameSession returns the callee of this list that has the session of e, or nil. e may be of another list, or nil.
-func (v *CalleeList) SameSession(e *Entry) *Entry {
+func (l *CalleeList) SameSession(e *Entry) *Entry {
 	if e == nil {
 		return nil
 	}
-	return v.FindSession(e.Member, e.Session)
+	return l.FindSession(e.Member, e.Session)
 }
 
-// electionEntry returns the list and the entry that hold the election state of the callee e. These are v and e, or for a procedure
+// electionEntry returns the list and the entry that hold the election state of the callee e. These are l and e, or for a procedure
 // of a service, the service's list of instances and the session's entry there. The entry is nil if the session is not in
 // that list, or e does not belong to the service.
-func (v *CalleeList) electionEntry(e *Entry) (*CalleeList, *Entry) {
-	if v.service == nil {
-		return v, e
+func (l *CalleeList) electionEntry(e *Entry) (*CalleeList, *Entry) {
+	if l.service == nil {
+		return l, e
 	}
-	list := v.service.list.Load()
-	if e.Standing().Service != v.service.key.ServiceID() {
+	list := l.service.list.Load()
+	if e.Standing().Service != l.service.key.ServiceID() {
 		return list, nil
 	}
 	return list, list.SameSession(e)
@@ -237,8 +237,8 @@ func (v *CalleeList) electionEntry(e *Entry) (*CalleeList, *Entry) {
 
 // Tenure returns the election phase and term of the callee e. For a procedure of a service they come from the service's
 // election. The result must not be modified.
-func (v *CalleeList) Tenure(e *Entry) *standing.Tenure {
-	_, candidate := v.electionEntry(e)
+func (l *CalleeList) Tenure(e *Entry) *standing.Tenure {
+	_, candidate := l.electionEntry(e)
 	if candidate == nil {
 		return &emptyFailoverState.Tenure
 	}
@@ -247,16 +247,16 @@ func (v *CalleeList) Tenure(e *Entry) *standing.Tenure {
 
 // Served reports whether calls of the procedure have a callee to go to or to wait for. They have none if the list is
 // empty, if all its instances are drained, or if the active instance of its service has not registered it.
-func (v *CalleeList) Served() bool {
-	if v.service == nil {
-		return len(v.Entries) > 0 && !v.allDrained
+func (l *CalleeList) Served() bool {
+	if l.service == nil {
+		return len(l.Entries) > 0 && !l.allDrained
 	}
-	list := v.service.list.Load()
+	list := l.service.list.Load()
 	holder := list.Holder()
 	if holder == nil || list.Paused(holder) {
 		return !list.allDrained
 	}
-	return v.SameSession(holder) != nil
+	return l.SameSession(holder) != nil
 }
 
 // servicePatternIndex maps a realm to an index of the URI patterns in its WampServices, to find the settings of procedures that are not
@@ -284,8 +284,8 @@ func newServicePatternIndex(declared map[ProcedureKey]*Declaration) servicePatte
 
 // find returns the WampService's URI pattern that matches the procedure key, or the zero value. A prefix pattern applies to
 // registrations with any match policy, and a wildcard pattern only to exact registrations.
-func (c servicePatternIndex) find(key ProcedureKey) servicePattern {
-	index := c[key.Realm]
+func (i servicePatternIndex) find(key ProcedureKey) servicePattern {
+	index := i[key.Realm]
 	if index == nil || key.IsService() {
 		return servicePattern{}
 	}

@@ -49,37 +49,37 @@ func (s *calleeSummary) add(e *Entry) {
 	}
 }
 
-// summary returns the aggregated properties of v's callees, from the index if v has one.
-func (v *CalleeList) summary() calleeSummary {
-	if index := v.index.Load(); index != nil {
+// summary returns the aggregated properties of l's callees, from the index if l has one.
+func (l *CalleeList) summary() calleeSummary {
+	if index := l.index.Load(); index != nil {
 		return index.summary
 	}
 	var s calleeSummary
-	for i := range v.Entries {
-		s.add(&v.Entries[i])
+	for i := range l.Entries {
+		s.add(&l.Entries[i])
 	}
 	return s
 }
 
 // LatestPlace returns the largest sort key of any callee, in either the order of registration or the order in which standbys
 // take over. It is 0 for an empty list. A callee with a larger key counts as the newest.
-func (v *CalleeList) LatestPlace() uint64 { return v.summary().maxPosition }
+func (l *CalleeList) LatestPlace() uint64 { return l.summary().maxPosition }
 
 // computeDerivedFields sets the fields of a new list that depend on its callees, the invocation policy and the declared
 // settings, which may be nil.
-func (v *CalleeList) computeDerivedFields(invoke Policy, declared *Declaration) {
-	s := v.summary()
-	v.Invoke = invoke
-	v.Settings = callsettings.None
-	v.Flags |= s.flags
-	v.applySelectionSettings(declared)
-	v.DetectsOutliers = declared != nil && declared.Outliers != nil
-	v.avoidsEjected = declared.effectiveEjections(&s, len(v.Entries))
-	v.Held = s.needsElection && !v.Open()
-	v.Exclusive = s.hasElectedExclusive || s.exclusive && !v.Open()
-	v.Guarded = v.Held || s.paused
-	v.hasUnreachable = s.unreachable
-	v.allDrained = v.Held && s.drained == len(v.Entries)
+func (l *CalleeList) computeDerivedFields(invoke Policy, declared *Declaration) {
+	s := l.summary()
+	l.Invoke = invoke
+	l.Settings = callsettings.None
+	l.Flags |= s.flags
+	l.applySelectionSettings(declared)
+	l.DetectsOutliers = declared != nil && declared.Outliers != nil
+	l.avoidsEjected = declared.effectiveEjections(&s, len(l.Entries))
+	l.Held = s.needsElection && !l.Open()
+	l.Exclusive = s.hasElectedExclusive || s.exclusive && !l.Open()
+	l.Guarded = l.Held || s.paused
+	l.hasUnreachable = s.unreachable
+	l.allDrained = l.Held && s.drained == len(l.Entries)
 }
 
 // effectivePolicy returns the invocation policy of a callee list: the configured policy if it overrides the callees' own, or

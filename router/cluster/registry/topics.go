@@ -72,63 +72,63 @@ func addReceiver(list []Receiver, r Receiver) []Receiver {
 }
 
 // Find returns the topic or pattern with the given name, and reports whether it exists.
-func (s *topics) Find(name ProcedureKey) (*Topic, bool) { return s.byName.Get(name) }
+func (tp *topics) Find(name ProcedureKey) (*Topic, bool) { return tp.byName.Get(name) }
 
 // Each calls f for each topic and pattern, in no order.
-func (s *topics) Each(f func(*Topic)) { s.byName.Each(func(_ ProcedureKey, t *Topic) { f(t) }) }
+func (tp *topics) Each(f func(*Topic)) { tp.byName.Each(func(_ ProcedureKey, t *Topic) { f(t) }) }
 
 // FindOrAdd returns the topic of a subscription, and adds it if there is none.
-func (s *topics) FindOrAdd(k RecordKey) *Topic {
-	if t, ok := s.byName.Get(k.Procedure()); ok {
+func (tp *topics) FindOrAdd(k RecordKey) *Topic {
+	if t, ok := tp.byName.Get(k.Procedure()); ok {
 		return t
 	}
-	return s.add(k, SubscriptionID(k.Realm, k.Match, k.URI))
+	return tp.add(k, SubscriptionID(k.Realm, k.Match, k.URI))
 }
 
 // AddRecord returns the topic of the new subscription e, and adds the topic if there is none. From then on the topic is also
 // found by e's public id.
-func (s *topics) AddRecord(e *Record) *Topic {
+func (tp *topics) AddRecord(e *Record) *Topic {
 	id := e.PublicID
 	if id == 0 {
 		id = SubscriptionID(e.Key.Realm, e.Key.Match, e.Key.URI)
 	}
-	t, ok := s.byName.Get(e.Key.Procedure())
+	t, ok := tp.byName.Get(e.Key.Procedure())
 	if !ok {
-		return s.add(e.Key, id)
+		return tp.add(e.Key, id)
 	}
-	if !s.isIDInUse(id) {
+	if !tp.isIDInUse(id) {
 		t.otherIDs = append(t.otherIDs, id)
-		s.ByID.Set(id, t)
+		tp.ByID.Set(id, t)
 	}
 	return t
 }
 
-func (s *topics) isIDInUse(id wamp.ID) bool {
-	_, ok := s.ByID.Get(id)
+func (tp *topics) isIDInUse(id wamp.ID) bool {
+	_, ok := tp.ByID.Get(id)
 	return ok
 }
 
 // add creates the topic of k with the given id, or with a generated id if that one is in use.
-func (s *topics) add(k RecordKey, id wamp.ID) *Topic {
-	for s.isIDInUse(id) {
-		s.idAttempts++
-		id = wamp.ID(mix(s.idAttempts))%wamp.MaxID + 1
+func (tp *topics) add(k RecordKey, id wamp.ID) *Topic {
+	for tp.isIDInUse(id) {
+		tp.idAttempts++
+		id = wamp.ID(mix(tp.idAttempts))%wamp.MaxID + 1
 	}
-	t := &Topic{Realm: k.Realm, URI: k.URI, Match: k.Match, ID: id, table: s}
-	s.byName.Set(k.Procedure(), t)
-	s.ByID.Set(id, t)
+	t := &Topic{Realm: k.Realm, URI: k.URI, Match: k.Match, ID: id, table: tp}
+	tp.byName.Set(k.Procedure(), t)
+	tp.ByID.Set(id, t)
 	if k.Match != Exact {
-		s.patternCount.Add(1)
-		s.patternsOf(k.Realm).Add(k.Match, k.URI, t)
+		tp.patternCount.Add(1)
+		tp.patternsOf(k.Realm).Add(k.Match, k.URI, t)
 	}
 	return t
 }
 
-func (s *topics) patternsOf(realm string) *pattern.Index[*Topic] {
-	if p, ok := s.patterns.Load(realm); ok {
+func (tp *topics) patternsOf(realm string) *pattern.Index[*Topic] {
+	if p, ok := tp.patterns.Load(realm); ok {
 		return p.(*pattern.Index[*Topic])
 	}
-	p, _ := s.patterns.LoadOrStore(realm, &pattern.Index[*Topic]{})
+	p, _ := tp.patterns.LoadOrStore(realm, &pattern.Index[*Topic]{})
 	return p.(*pattern.Index[*Topic])
 }
 
@@ -152,13 +152,13 @@ func compareSubscribers(a, b Subscriber) int {
 
 // Remove removes a subscriber and reports whether it was the last one. The topic is removed with
 // its last subscriber.
-func (s *topics) Remove(t *Topic, who *Member, session wamp.ID) (last bool) {
-	return s.RemoveSubscriber(t, Subscriber{Session: session, Member: who})
+func (tp *topics) Remove(t *Topic, who *Member, session wamp.ID) (last bool) {
+	return tp.RemoveSubscriber(t, Subscriber{Session: session, Member: who})
 }
 
 // RemoveSubscriber removes a subscriber, and reports whether it was the last, in which case the topic is removed too. It
 // avoids a linear search if subscriber.Stamp is set.
-func (s *topics) RemoveSubscriber(t *Topic, subscriber Subscriber) (last bool) {
+func (tp *topics) RemoveSubscriber(t *Topic, subscriber Subscriber) (last bool) {
 	who := subscriber.Member
 	t.mu.Lock()
 	removed := 0
@@ -185,16 +185,16 @@ func (s *topics) RemoveSubscriber(t *Topic, subscriber Subscriber) (last bool) {
 	last = len(t.subscribers) == 0
 	t.mu.Unlock()
 	if last {
-		_, listed := s.byName.Take(ProcedureKey{Realm: t.Realm, Match: t.Match, URI: t.URI})
+		_, listed := tp.byName.Take(ProcedureKey{Realm: t.Realm, Match: t.Match, URI: t.URI})
 		if listed && t.Match != Exact {
-			s.patternCount.Add(-1)
+			tp.patternCount.Add(-1)
 		}
-		s.ByID.Delete(t.ID)
+		tp.ByID.Delete(t.ID)
 		for _, id := range t.otherIDs {
-			s.ByID.Delete(id)
+			tp.ByID.Delete(id)
 		}
 		if t.Match != Exact {
-			s.patternsOf(t.Realm).Remove(t.Match, t.URI)
+			tp.patternsOf(t.Realm).Remove(t.Match, t.URI)
 		}
 	}
 	return last
@@ -220,16 +220,16 @@ func (t *Topic) receivers() []Receiver {
 
 // Audience returns the other replicas that have subscribers for an event on uri, each with its number of matching
 // subscriptions. The result must not be modified.
-func (s *topics) Audience(realm, uri string) []Receiver {
-	if s.remoteSubscribers.Load() == 0 {
+func (tp *topics) Audience(realm, uri string) []Receiver {
+	if tp.remoteSubscribers.Load() == 0 {
 		return nil
 	}
 	var to []Receiver
-	if t, ok := s.byName.Get(ProcedureKey{Realm: realm, Match: Exact, URI: uri}); ok {
+	if t, ok := tp.byName.Get(ProcedureKey{Realm: realm, Match: Exact, URI: uri}); ok {
 		to = t.receivers()
 	}
 	shared := true
-	s.EachPattern(realm, uri, func(t *Topic) {
+	tp.EachPattern(realm, uri, func(t *Topic) {
 		for _, r := range t.receivers() {
 			if shared {
 				to = slices.Clone(to)
@@ -242,20 +242,20 @@ func (s *topics) Audience(realm, uri string) []Receiver {
 }
 
 // Receivers returns the other replicas that have subscribers for an event on uri.
-func (s *topics) Receivers(realm, uri string) []*Member {
+func (tp *topics) Receivers(realm, uri string) []*Member {
 	var to []*Member
-	for _, r := range s.Audience(realm, uri) {
+	for _, r := range tp.Audience(realm, uri) {
 		to = append(to, r.Member)
 	}
 	return to
 }
 
 // EachPattern calls f for each pattern that matches a topic.
-func (s *topics) EachPattern(realm, uri string, f func(*Topic)) {
-	if s.patternCount.Load() == 0 {
+func (tp *topics) EachPattern(realm, uri string, f func(*Topic)) {
+	if tp.patternCount.Load() == 0 {
 		return
 	}
-	if found, ok := s.patterns.Load(realm); ok {
+	if found, ok := tp.patterns.Load(realm); ok {
 		found.(*pattern.Index[*Topic]).Each(uri, f)
 	}
 }

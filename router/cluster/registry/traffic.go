@@ -175,42 +175,42 @@ func (t *Table) extendGroups(v *CalleeList, before *trafficSplit) []*CalleeList 
 }
 
 // Divided reports whether spec.traffic splits the callees into groups.
-func (v *CalleeList) Divided() bool { return v.trafficSplit != nil }
+func (l *CalleeList) Divided() bool { return l.trafficSplit != nil }
 
-// Group returns the callees of traffic group g. Their entries are copies of the entries of v.
-func (v *CalleeList) Group(g int) *CalleeList {
+// Group returns the callees of traffic group g. Their entries are copies of the entries of l.
+func (l *CalleeList) Group(g int) *CalleeList {
 	switch {
 	case g == AllCallees:
-		return v
-	case g == NoGroup || v.trafficSplit == nil || g >= len(v.trafficSplit.groups):
+		return l
+	case g == NoGroup || l.trafficSplit == nil || g >= len(l.trafficSplit.groups):
 		return NoCallees
 	}
-	return v.trafficSplit.groups[g].list
+	return l.trafficSplit.groups[g].list
 }
 
 // InGroup reports whether the callee e belongs to traffic group g.
-func (v *CalleeList) InGroup(e *Entry, g int) bool { return g == AllCallees || g == int(e.group) }
+func (l *CalleeList) InGroup(e *Entry, g int) bool { return g == AllCallees || g == int(e.group) }
 
 // Drained reports whether e belongs to a traffic group with 0 percent, and so must get no new calls.
-func (v *CalleeList) Drained(e *Entry) bool {
-	return v.trafficSplit != nil && int(e.group) < len(v.trafficSplit.groups) && v.trafficSplit.groups[e.group].drained
+func (l *CalleeList) Drained(e *Entry) bool {
+	return l.trafficSplit != nil && int(e.group) < len(l.trafficSplit.groups) && l.trafficSplit.groups[e.group].drained
 }
 
 // AllDrained reports whether the list has callees, and none of them may get a new call.
-func (v *CalleeList) AllDrained() bool {
-	return v.trafficSplit != nil && v.trafficSplit.drained > 0 && v.trafficSplit.drained == len(v.Entries)
+func (l *CalleeList) AllDrained() bool {
+	return l.trafficSplit != nil && l.trafficSplit.drained > 0 && l.trafficSplit.drained == len(l.Entries)
 }
 
 // GroupFor returns the traffic group that gets a call, and assigns Skip.Position if needed. Groups whose callees are all
 // ejected or unreachable get calls only if there are no others. Last come groups whose instances are all reconnecting; the
 // call then waits for them.
-func (v *CalleeList) GroupFor(s *Skip) int {
-	if v.trafficSplit == nil {
+func (l *CalleeList) GroupFor(s *Skip) int {
+	if l.trafficSplit == nil {
 		return AllCallees
 	}
-	position := v.trafficPositionOf(s)
+	position := l.trafficPositionOf(s)
 	for wanted := groupHealthy; wanted > groupEmpty; wanted-- {
-		g := v.trafficSplit.pick(position, func(g *trafficGroup) bool { return v.health(g, s) == wanted })
+		g := l.trafficSplit.pick(position, func(g *trafficGroup) bool { return l.health(g, s) == wanted })
 		if g != NoGroup {
 			return g
 		}
@@ -218,14 +218,14 @@ func (v *CalleeList) GroupFor(s *Skip) int {
 	return NoGroup
 }
 
-func (v *CalleeList) trafficPositionOf(s *Skip) int {
-	if v.Selection == ByKey && s.Key != 0 {
+func (l *CalleeList) trafficPositionOf(s *Skip) int {
+	if l.Selection == ByKey && s.Key != 0 {
 		return int(mix(s.Key) % trafficResolution)
 	}
 	if s.Position == 0 {
 		// Multiples of the golden ratio spread any sequence of consecutive calls more evenly than random numbers do.
 		const golden = 0x9e3779b9
-		fraction := v.trafficSplit.keylessCalls.Add(1) * golden
+		fraction := l.trafficSplit.keylessCalls.Add(1) * golden
 		s.Position = 1 + uint16(uint64(fraction)*trafficResolution>>32)
 	}
 	return int(s.Position-1) % trafficResolution
@@ -234,31 +234,31 @@ func (v *CalleeList) trafficPositionOf(s *Skip) int {
 // pick returns the traffic group for a call. Each group covers a range of numbers as wide as its share, and position is the
 // call's number. If the matching group is not usable, its range is divided among the usable groups by their shares. So the
 // calls of the other groups stay where they are.
-func (d *trafficSplit) pick(position int, usable func(*trafficGroup) bool) int {
+func (s *trafficSplit) pick(position int, usable func(*trafficGroup) bool) int {
 	own := 1
-	for ; position >= d.groups[own].share; own++ {
-		position -= d.groups[own].share
+	for ; position >= s.groups[own].share; own++ {
+		position -= s.groups[own].share
 	}
-	if usable(&d.groups[own]) {
+	if usable(&s.groups[own]) {
 		return own
 	}
 	var widths [maxRules + 2]int
 	total := 0
-	for g := 1; g < len(d.groups); g++ {
-		if usable(&d.groups[g]) {
-			widths[g] = d.groups[g].share
+	for g := 1; g < len(s.groups); g++ {
+		if usable(&s.groups[g]) {
+			widths[g] = s.groups[g].share
 			total += widths[g]
 		}
 	}
-	position = position * total / d.groups[own].share
-	for g := 1; g < len(d.groups); g++ {
+	position = position * total / s.groups[own].share
+	for g := 1; g < len(s.groups); g++ {
 		if position < widths[g] {
 			return g
 		}
 		position -= widths[g]
 	}
 	// Fall back to the callees that match no rule: their share is 0, but they are not drained.
-	if rest := len(d.groups) - 1; usable(&d.groups[rest]) {
+	if rest := len(s.groups) - 1; usable(&s.groups[rest]) {
 		return rest
 	}
 	return NoGroup
@@ -276,12 +276,12 @@ const (
 // health returns the state of the healthiest callee in the spec.traffic group g that could get the call described by s, even
 // if that callee is busy. If the call is routed by a key, a reconnecting instance counts as connected, since the calls for
 // that instance's keys wait for its return.
-func (v *CalleeList) health(g *trafficGroup, s *Skip) groupHealth {
+func (l *CalleeList) health(g *trafficGroup, s *Skip) groupHealth {
 	health := groupEmpty
 	if g.drained {
 		return health
 	}
-	keyed := v.Selection == ByKey && s.Key != 0
+	keyed := l.Selection == ByKey && s.Key != 0
 	for i := range g.list.Entries {
 		e := &g.list.Entries[i]
 		away := e.Standing().Away && e.Member.Up.Load()
@@ -289,7 +289,7 @@ func (v *CalleeList) health(g *trafficGroup, s *Skip) groupHealth {
 		case !away && !e.Eligible(), slices.Contains(s.Tried, e.Stamp):
 		case away && !keyed:
 			health = max(health, groupReconnecting)
-		case v.Avoids(e):
+		case l.Avoids(e):
 			health = groupUnhealthy
 		default:
 			return groupHealthy
@@ -305,16 +305,16 @@ type TrafficState struct {
 	health  uint64 // a hash of the health of all groups
 }
 
-// TrafficState returns the current fingerprint of v's traffic split. It also changes when routers become reachable or
+// TrafficState returns the current fingerprint of l's traffic split. It also changes when routers become reachable or
 // unreachable.
-func (v *CalleeList) TrafficState() TrafficState {
-	if v.trafficSplit == nil {
+func (l *CalleeList) TrafficState() TrafficState {
+	if l.trafficSplit == nil {
 		return TrafficState{}
 	}
-	state := TrafficState{traffic: v.trafficSplit.traffic}
-	for g := 1; g < len(v.trafficSplit.groups); g++ {
-		keyless := v.health(&v.trafficSplit.groups[g], &Skip{})
-		keyed := v.health(&v.trafficSplit.groups[g], &Skip{Key: 1})
+	state := TrafficState{traffic: l.trafficSplit.traffic}
+	for g := 1; g < len(l.trafficSplit.groups); g++ {
+		keyless := l.health(&l.trafficSplit.groups[g], &Skip{})
+		keyed := l.health(&l.trafficSplit.groups[g], &Skip{Key: 1})
 		state.health = mix(state.health + 1 + uint64(keyless)<<2 + uint64(keyed))
 	}
 	return state

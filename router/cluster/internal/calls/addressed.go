@@ -18,11 +18,11 @@ import (
 // for a callee to register, or would go to another callee.
 
 // Addressees returns the callees of uri that a caller can select by their session IDs. See cluster.Realm.Addressees.
-func (x *Router) Addressees(realm, uri string) ([]addressed.Callee, error) {
-	if x.table.InMinority.Load() {
-		return nil, x.table.MinorityError(fmt.Sprintf("the callees of %q cannot be listed", uri))
+func (rt *Router) Addressees(realm, uri string) ([]addressed.Callee, error) {
+	if rt.table.InMinority.Load() {
+		return nil, rt.table.MinorityError(fmt.Sprintf("the callees of %q cannot be listed", uri))
 	}
-	p := x.ProcedureFor(realm, uri)
+	p := rt.ProcedureFor(realm, uri)
 	if p == nil {
 		return nil, nil
 	}
@@ -33,7 +33,7 @@ func (x *Router) Addressees(realm, uri string) ([]addressed.Callee, error) {
 	callees := make([]addressed.Callee, 0, len(v.Entries))
 	for i := range v.Entries {
 		e := &v.Entries[i]
-		session, listed := x.table.Sessions.Get(e.Session) // an HTTP backend (spec.http) is not in the session table
+		session, listed := rt.table.Sessions.Get(e.Session) // an HTTP backend (spec.http) is not in the session table
 		if listed && !e.Left() {
 			instance, _ := session.Instance()
 			callees = append(callees, addressed.Callee{Session: e.Session, Instance: instance.Name})
@@ -51,9 +51,9 @@ func (r *routing) isAddressed() bool { return r.flags&Addressed != 0 }
 
 // addressee returns the callee in v whose session the call r names as its target, or nil. It ignores HTTP backends and
 // callees that have left.
-func (x *Router) addressee(v *registry.CalleeList, r *routing) *registry.Entry {
+func (rt *Router) addressee(v *registry.CalleeList, r *routing) *registry.Entry {
 	id := r.dealerCall().Addressee()
-	session, listed := x.table.Sessions.Get(id)
+	session, listed := rt.table.Sessions.Get(id)
 	if !listed {
 		return nil
 	}
@@ -66,11 +66,11 @@ func (x *Router) addressee(v *registry.CalleeList, r *routing) *registry.Entry {
 
 // refuseAddressed fails r, a call that names its callee, if that callee must not or cannot get it. It reports whether it
 // failed the call.
-func (x *Router) refuseAddressed(v *registry.CalleeList, r *routing) bool {
-	e := x.addressee(v, r)
+func (rt *Router) refuseAddressed(v *registry.CalleeList, r *routing) bool {
+	e := rt.addressee(v, r)
 	switch {
-	case x.table.InMinority.Load():
-		x.refuseInMinority(r)
+	case rt.table.InMinority.Load():
+		rt.refuseInMinority(r)
 	case len(v.Entries) > 0 && !v.Open():
 		r.fail(wamp.ErrInvalidArgument, notAPoolMessage(r.uri, v))
 	case e == nil:
@@ -92,11 +92,11 @@ func (x *Router) refuseAddressed(v *registry.CalleeList, r *routing) bool {
 func isReachable(e *registry.Entry) bool { return !e.Unreachable() && e.Member.Up.Load() }
 
 // sendToAddressee sends r to the callee that it names, or returns why r must wait. refuseAddressed must have accepted r.
-func (x *Router) sendToAddressee(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.SendResult {
+func (rt *Router) sendToAddressee(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.SendResult {
 	why := waiting.Gone
-	e := x.addressee(v, r)
+	e := rt.addressee(v, r)
 	if e != nil {
-		why = x.offerToAddressee(p, v, e, r)
+		why = rt.offerToAddressee(p, v, e, r)
 	}
 	switch why {
 	case 0:
@@ -111,15 +111,15 @@ func (x *Router) sendToAddressee(p *registry.Procedure, v *registry.CalleeList, 
 	return waiting.SendResult{Reason: why, Callee: e}
 }
 
-func (x *Router) offerToAddressee(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry, r *routing) waiting.Reason {
+func (rt *Router) offerToAddressee(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry, r *routing) waiting.Reason {
 	r.credited = r.creditFrom == e
 	if !r.credited {
-		why := x.skipReason(p, v, e, r)
+		why := rt.skipReason(p, v, e, r)
 		if why != 0 {
 			return why
 		}
 	}
-	return x.sendToCallee(p, e, r)
+	return rt.sendToCallee(p, e, r)
 }
 
 // failAddressee fails a call because the callee that it names is not available. fact completes the error message after "the

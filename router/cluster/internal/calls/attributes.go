@@ -16,14 +16,14 @@ import (
 
 // guardAttributes removes the caller's attributes from request if the destination router is an older release that could
 // disclose them to a callee which has not asked for them.
-func (x *Router) guardAttributes(request *wire.Request, to *registry.Member) {
+func (rt *Router) guardAttributes(request *wire.Request, to *registry.Member) {
 	if len(request.Details.Raw) == 0 || CallFlags(request.Flags)&Disclosed != 0 || to.Protocol.Load() >= protocol.VersionWithAttributes {
 		return
 	}
 	if _, has := request.Details.Get(contract.CallerAttributes); !has {
 		return
 	}
-	if p, known := x.table.Procedures.Get(request.Procedure.ID); known && allWantCallerDisclosed(p.Callees().Entries) {
+	if p, known := rt.table.Procedures.Get(request.Procedure.ID); known && allWantCallerDisclosed(p.Callees().Entries) {
 		return
 	}
 	w := wamp.StartDict(request.Details.Format, nil)

@@ -13,23 +13,23 @@ import (
 )
 
 // Call sends, queues or fails a local caller's call. It returns a Waiter if memory is short. See cluster.Realm.Call.
-func (x *Router) Call(realm string, c *Call) Waiter {
+func (rt *Router) Call(realm string, c *Call) Waiter {
 	var route routing
-	route.fromCall(x, realm, c)
-	if c.Must && x.refuseForbidden(&route) || !c.Caller.Open() {
+	route.fromCall(rt, realm, c)
+	if c.Must && rt.refuseForbidden(&route) || !c.Caller.Open() {
 		return nil
 	}
-	if x.sendAtOnce(&route) {
+	if rt.sendAtOnce(&route) {
 		return nil
 	}
-	now := x.clock.Now()
+	now := rt.clock.Now()
 	if c.wait == nil {
 		c.wait = &memoryWait{since: now}
 	}
 	lacks := route.memoryWaiter
-	route.holdUsed = c.wait.trackTimeWithoutCallee(x.resolve(&route) == nil, now)
+	route.holdUsed = c.wait.trackTimeWithoutCallee(rt.resolve(&route) == nil, now)
 	if lacks == nil {
-		lacks = x.enqueue(route)
+		lacks = rt.enqueue(route)
 	}
 	// Fail a call that has waited too long for memory. This is a fallback: the dealer normally fails it earlier, with an
 	// error that names the memory limit.
@@ -41,27 +41,27 @@ func (x *Router) Call(realm string, c *Call) Waiter {
 }
 
 // sendAtOnce tries to route a new call without queueing it. It reports whether the call was sent or answered.
-func (x *Router) sendAtOnce(r *routing) bool {
+func (rt *Router) sendAtOnce(r *routing) bool {
 	// Wait for the realm's turn before taking any lock. The readers of links need the send locks and those of package ordering,
 	// and would otherwise wait until the calls of hundreds of clients are converted.
-	if r.payload.Size() >= semaphore.LargeMessageSize && !r.writeBatch.MayBeLinkReader() && x.mayConvert(r) {
+	if r.payload.Size() >= semaphore.LargeMessageSize && !r.writeBatch.MayBeLinkReader() && rt.mayConvert(r) {
 		defer semaphore.AcquireCallEncoder(r.realm).Release()
 		if !r.caller.Open() {
 			return true
 		}
 	}
-	if !x.Standalone {
+	if !rt.Standalone {
 		// Hold the send lock from checking that the call overtakes no queued call until it is sent. A queue that is created
 		// in between may wait for all calls in flight, and could otherwise miss this one; see lastSent.
-		sending := &x.sendLocks[r.writeBatch.Number()%uint32(len(x.sendLocks))]
+		sending := &rt.sendLocks[r.writeBatch.Number()%uint32(len(rt.sendLocks))]
 		sending.RLock()
 		defer sending.RUnlock()
 	}
-	return !x.couldOvertakeQueued(r) && x.trySend(r).Reason == 0
+	return !rt.couldOvertakeQueued(r) && rt.trySend(r).Reason == 0
 }
 
 // mayConvert reports whether the procedure of r has a local callee for which the payload would have to be converted.
-func (x *Router) mayConvert(r *routing) bool {
+func (rt *Router) mayConvert(r *routing) bool {
 	needsConversion := func(e *registry.Entry) bool {
 		if e.Handle == nil {
 			return false
@@ -69,7 +69,7 @@ func (x *Router) mayConvert(r *routing) bool {
 		format, _ := sessionOf(e).Conversion(r.payload.Format)
 		return format != r.payload.Format
 	}
-	p := x.ProcedureFor(r.realm, r.uri)
+	p := rt.ProcedureFor(r.realm, r.uri)
 	return p != nil && p.Callees().Find(needsConversion) != nil
 }
 
@@ -87,45 +87,45 @@ func (w *memoryWait) trackTimeWithoutCallee(absent bool, now time.Time) time.Dur
 
 // trySend chooses a callee for a local caller's call, and sends the call to it. It returns the zero SendResult if the call
 // was sent or has failed, and otherwise why it must wait. It is used both for new calls and for calls that have waited.
-func (x *Router) trySend(r *routing) waiting.SendResult {
-	p := x.resolve(r)
+func (rt *Router) trySend(r *routing) waiting.SendResult {
+	p := rt.resolve(r)
 	v := registry.NoCallees
 	if p != nil {
 		v = p.Callees()
 	}
 	q := r.queue()
 	switch {
-	case r.isAddressed() && x.refuseAddressed(v, r):
+	case r.isAddressed() && rt.refuseAddressed(v, r):
 		return waiting.SendResult{}
 	case p == nil && r.creditFrom == nil:
-		return waiting.SendResult{Reason: x.handleNoCallee(r)}
+		return waiting.SendResult{Reason: rt.handleNoCallee(r)}
 	case len(v.Entries) == 0 || q != nil && q.Callees() != v:
 		return waiting.SendResult{Reason: waiting.CalleesChanged}
 	// The path of calls has changed. To keep their order, a queue must first wait for the calls in flight on the old path.
-	case q == nil && !x.Standalone && x.formerOwner(p) != nil:
+	case q == nil && !rt.Standalone && rt.formerOwner(p) != nil:
 		return waiting.SendResult{Reason: waiting.CalleesChanged}
-	case v.Exclusive && x.table.InMinority.Load():
-		x.refuseInMinority(r)
+	case v.Exclusive && rt.table.InMinority.Load():
+		rt.refuseInMinority(r)
 		return waiting.SendResult{}
-	case v.AllDrained() && x.mayHold(r):
+	case v.AllDrained() && rt.mayHold(r):
 		return waiting.SendResult{Reason: waiting.NoCallee}
 	case v.AllDrained():
-		x.failDrained(r)
+		rt.failDrained(r)
 		return waiting.SendResult{}
 	}
 	if !r.pattern {
 		r.name = p.Key.URI
 	}
 	if v.Flags != 0 {
-		r.memoryWaiter = x.prepareForCallees(r, p, v)
+		r.memoryWaiter = rt.prepareForCallees(r, p, v)
 		if r.memoryWaiter != nil {
 			return waiting.SendResult{Reason: waiting.NoMemory}
 		}
 	}
 	r.findKey(v)
-	verdict := x.route(p, v, r)
+	verdict := rt.route(p, v, r)
 	if verdict.Reason == waiting.AllDeclined {
-		x.failNoneAvailable(r)
+		rt.failNoneAvailable(r)
 		return waiting.SendResult{}
 	}
 	return verdict
@@ -133,37 +133,37 @@ func (x *Router) trySend(r *routing) waiting.SendResult {
 
 // handleNoCallee handles a call for which this router knows no callee. It lets the call wait for a registration, fails it, or
 // forwards it to the router responsible for the procedure. It returns why the call must wait, or 0.
-func (x *Router) handleNoCallee(r *routing) waiting.Reason {
-	if x.mayHold(r) {
+func (rt *Router) handleNoCallee(r *routing) waiting.Reason {
+	if rt.mayHold(r) {
 		return waiting.NoCallee
 	}
-	p, ok := x.table.Find(r.calledKey())
+	p, ok := rt.table.Find(r.calledKey())
 	if ok {
 		// If all callees are drained or are standbys of a service, fail at once. The router responsible for the procedure
 		// knows no other callee.
 		v := p.Callees()
 		if len(v.Entries) > 0 && !v.Served() {
-			x.failNoProcedure(r)
+			rt.failNoProcedure(r)
 			return 0
 		}
 	}
 	q := r.queue()
-	if q != nil && q.HasHeldCalls() && r.wait.HoldUsed() >= waiting.OrderWait && !x.table.InMinority.Load() {
+	if q != nil && q.HasHeldCalls() && r.wait.HoldUsed() >= waiting.OrderWait && !rt.table.InMinority.Load() {
 		// The call has already waited for a callee, so fail it without asking the router responsible for the procedure. Any
 		// registration would have arrived here by now, and the call could be lost if that router fails.
-		x.failNoProcedure(r)
+		rt.failNoProcedure(r)
 		return 0
 	}
-	return x.lookUpAtOwner(r)
+	return rt.lookUpAtOwner(r)
 }
 
 // sendToOwner sends a call to the router that owns s, the hash bucket of the call's procedure. That router chooses the
 // callee.
-func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
+func (rt *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 	owner := s.Owner.Load()
-	if owner == nil || owner == x.self || !owner.Up.Load() {
-		if x.table.InMinority.Load() {
-			x.refuseInMinority(r)
+	if owner == nil || owner == rt.self || !owner.Up.Load() {
+		if rt.table.InMinority.Load() {
+			rt.refuseInMinority(r)
 			return 0
 		}
 		return waiting.NotOwner // another router will take over the procedure soon
@@ -172,7 +172,7 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 	if peer.FullFor(owner, r.frameSize()) || q != nil && q.CheckOwnerBackoff(owner) {
 		return waiting.NotOwner
 	}
-	p, ok := x.table.Procedures.Get(r.procedure)
+	p, ok := rt.table.Procedures.Get(r.procedure)
 	if !ok || !r.matchesProcedure(p) {
 		p = nil
 	}
@@ -184,15 +184,15 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 	}
 	r.calleeUnknown = p == nil || !p.Callees().Served()
 	if r.calleeUnknown {
-		x.noteOwnerLookup(r.procedure, owner)
+		rt.noteOwnerLookup(r.procedure, owner)
 	} else {
 		noteOwner(p, owner)
 		deal.CalleeKnown = true
 	}
-	x.beginSend(r, &deal.Request, owner, true)
+	rt.beginSend(r, &deal.Request, owner, true)
 	f := peer.NewFrame()
 	deal.Fill(f)
-	if !x.endSend(r, deal.Number, owner, peer.SendFrame(owner, r.writeBatch, f)) {
+	if !rt.endSend(r, deal.Number, owner, peer.SendFrame(owner, r.writeBatch, f)) {
 		return waiting.NotOwner
 	}
 	return 0
@@ -201,23 +201,23 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 // lookUpAtOwner forwards a call for which this router knows no callee to the router responsible for the procedure, which may
 // already know of a very recent registration. If this router is responsible and still finds no callee, the call fails. The
 // result is why the call must wait, or 0.
-func (x *Router) lookUpAtOwner(r *routing) waiting.Reason {
-	s := &x.table.Slots[registry.SlotOf(r.procedure)]
-	if x.OwnedEpoch(s) == 0 {
+func (rt *Router) lookUpAtOwner(r *routing) waiting.Reason {
+	s := &rt.table.Slots[registry.SlotOf(r.procedure)]
+	if rt.OwnedEpoch(s) == 0 {
 		if r.name == "" {
 			r.name = strings.Clone(r.uri)
 		}
-		r.memoryWaiter = x.prepareForUnknownCallee(r)
+		r.memoryWaiter = rt.prepareForUnknownCallee(r)
 		if r.memoryWaiter != nil {
 			return waiting.NoMemory
 		}
-		return x.sendToOwner(s, r)
+		return rt.sendToOwner(s, r)
 	}
-	p, ok := x.table.Find(r.calledKey())
+	p, ok := rt.table.Find(r.calledKey())
 	if ok && p.Callees().Served() {
 		return waiting.CalleesChanged
 	}
-	x.failNoProcedure(r)
+	rt.failNoProcedure(r)
 	return 0
 }
 

@@ -13,11 +13,11 @@ import (
 )
 
 // Cancel cancels a call that is queued or at another router. See cluster.Realm.Cancel.
-func (x *Router) Cancel(call uint64, i *Interruption) {
-	if x.cancelRemote(call, i) {
+func (rt *Router) Cancel(call uint64, i *Interruption) {
+	if rt.cancelRemote(call, i) {
 		return
 	}
-	x.withQueuedCall(call, func(s *waitState) { s.queues.machine.Remove(&s.Call) })
+	rt.withQueuedCall(call, func(s *waitState) { s.queues.machine.Remove(&s.Call) })
 	if i.Mode == Kill {
 		answerError(i.Caller, i.Reason, refusals.CanceledWhileWaitingText)
 	}
@@ -25,16 +25,16 @@ func (x *Router) Cancel(call uint64, i *Interruption) {
 
 // cancelRemote cancels a call that is at another router, and returns false if it is not at one. The cancellation follows the
 // call through any router that forwarded it, so that it does not overtake the call.
-func (x *Router) cancelRemote(call uint64, i *Interruption) bool {
+func (rt *Router) cancelRemote(call uint64, i *Interruption) bool {
 	var c openCall
 	var ok bool
 	if i.Mode == Kill {
-		ok = x.open.update(call, func(found *openCall) {
+		ok = rt.open.update(call, func(found *openCall) {
 			found.killed = true
 			c = *found
 		})
 	} else {
-		c, ok = x.open.take(call)
+		c, ok = rt.open.take(call)
 	}
 	if !ok {
 		return false
@@ -43,10 +43,10 @@ func (x *Router) cancelRemote(call uint64, i *Interruption) bool {
 		return true
 	}
 	if c.forwarder == nil || c.forwarder == c.currentRouter {
-		peer.Send(c.currentRouter, nil, x.cancellation(call, c.procedure, nil, i))
+		peer.Send(c.currentRouter, nil, rt.cancellation(call, c.procedure, nil, i))
 		return true
 	}
-	cancel := x.cancellation(call, c.procedure, c.currentRouter, i)
+	cancel := rt.cancellation(call, c.procedure, c.currentRouter, i)
 	peer.Send(c.forwarder, nil, cancel)
 	peer.Send(c.currentRouter, nil, cancel) // also tell the callee's router directly, since the forwarding router may be gone
 	return true
@@ -54,10 +54,10 @@ func (x *Router) cancelRemote(call uint64, i *Interruption) bool {
 
 // cancellation returns the frame that cancels call. at is the router to which the receiver should forward the frame. It is
 // nil if the receiver has the call, or the call's location is unknown.
-func (x *Router) cancellation(call uint64, procedure wamp.ID, at *registry.Member, i *Interruption) wire.Cancel {
+func (rt *Router) cancellation(call uint64, procedure wamp.ID, at *registry.Member, i *Interruption) wire.Cancel {
 	cancel := wire.Cancel{
 		Number:    call,
-		Origin:    x.self.Hash,
+		Origin:    rt.self.Hash,
 		Procedure: wire.Procedure{ID: procedure},
 		Mode:      uint8(i.Mode),
 		Reason:    i.Reason,
@@ -71,34 +71,34 @@ func (x *Router) cancellation(call uint64, procedure wamp.ID, at *registry.Membe
 // onCancel handles a cancellation from another router, and interrupts the callee if it is local. A router that chooses
 // callees for other routers does not store its choices. So it forwards the cancellation to all routers that may have the
 // call, unless the frame names one.
-func (x *Router) onCancel(via *backlog.Via, from *registry.Member, cancel wire.Cancel) {
-	origin := x.table.Member(cancel.Origin)
+func (rt *Router) onCancel(via *backlog.Via, from *registry.Member, cancel wire.Cancel) {
+	origin := rt.table.Member(cancel.Origin)
 	if origin == nil {
 		return
 	}
-	at := x.table.Member(cancel.To)
-	if at != nil && at != x.self {
+	at := rt.table.Member(cancel.To)
+	if at != nil && at != rt.self {
 		peer.Send(at, via, cancel)
 		return
 	}
-	interrupted := x.interrupt(remoteCall{origin, cancel.Number}, CancelMode(cancel.Mode), cancel.Reason)
+	interrupted := rt.interrupt(remoteCall{origin, cancel.Number}, CancelMode(cancel.Mode), cancel.Reason)
 	if interrupted || from != origin || at != nil {
 		return
 	}
-	p, ok := cancel.Procedure.Find(x.table)
+	p, ok := cancel.Procedure.Find(rt.table)
 	if !ok {
 		return
 	}
 	for _, m := range p.Callees().Members() {
-		if m != x.self && m != origin {
+		if m != rt.self && m != origin {
 			peer.Send(m, via, cancel)
 		}
 	}
 }
 
 // interrupt interrupts the local invocation of a call from another router, and reports whether it was still open.
-func (x *Router) interrupt(call remoteCall, mode CancelMode, reason string) bool {
-	inv, ok := x.findInvocation(call)
+func (rt *Router) interrupt(call remoteCall, mode CancelMode, reason string) bool {
+	inv, ok := rt.findInvocation(call)
 	if !ok {
 		return false
 	}
@@ -109,8 +109,8 @@ func (x *Router) interrupt(call remoteCall, mode CancelMode, reason string) bool
 }
 
 // Withdraw removes a queued call that no callee has seen, and reports whether it did. See cluster.Realm.Withdraw.
-func (x *Router) Withdraw(call uint64) (withdrawn bool) {
-	x.withQueuedCall(call, func(s *waitState) {
+func (rt *Router) Withdraw(call uint64) (withdrawn bool) {
+	rt.withQueuedCall(call, func(s *waitState) {
 		r := s.Request.(*routing)
 		withdrawn = r.lostAttempts == 0 && len(r.skip.Tried) == 0
 		if withdrawn {
@@ -122,13 +122,13 @@ func (x *Router) Withdraw(call uint64) (withdrawn bool) {
 
 // QueueDeadline returns when spec.queue ends a queued call's wait, and reports whether there is such a deadline. See
 // cluster.Realm.QueueDeadline.
-func (x *Router) QueueDeadline(call uint64) (deadline time.Time, ok bool) {
-	x.withQueuedCall(call, func(s *waitState) { deadline, ok = s.Deadline() })
+func (rt *Router) QueueDeadline(call uint64) (deadline time.Time, ok bool) {
+	rt.withQueuedCall(call, func(s *waitState) { deadline, ok = s.Deadline() })
 	return deadline, ok
 }
 
 // IsQueued reports whether call is in a queue. See cluster.Realm.Waits.
-func (x *Router) IsQueued(call uint64) (waits bool) {
-	x.withQueuedCall(call, func(*waitState) { waits = true })
+func (rt *Router) IsQueued(call uint64) (waits bool) {
+	rt.withQueuedCall(call, func(*waitState) { waits = true })
 	return waits
 }

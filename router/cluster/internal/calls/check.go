@@ -13,34 +13,34 @@ import (
 
 // CheckStep verifies the state of the calls in flight, and the counters and indexes of the queues and of the local callees
 // for which calls wait. It may be called while a realm's queues are locked.
-func (x *Router) CheckStep() error {
+func (rt *Router) CheckStep() error {
 	queues := 0
-	for _, room := range x.queued.byRealm.Range {
+	for _, room := range rt.queued.byRealm.Range {
 		for q := range room.(*realmQueues).machine.Queues() {
-			if !x.hasQueue(q.ID) {
+			if !rt.hasQueue(q.ID) {
 				return fmt.Errorf("new calls of %s would pass its queue", q.Key.URI)
 			}
 			queues++
 		}
 	}
-	if queues != x.QueueCount() {
-		return fmt.Errorf("there are %d queues, and %d are counted", queues, x.QueueCount())
+	if queues != rt.QueueCount() {
+		return fmt.Errorf("there are %d queues, and %d are counted", queues, rt.QueueCount())
 	}
-	if len(x.arbiters.all) != x.ArbiterCount() {
-		return fmt.Errorf("there are %d arbiters, and %d are counted", len(x.arbiters.all), x.ArbiterCount())
+	if len(rt.arbiters.all) != rt.ArbiterCount() {
+		return fmt.Errorf("there are %d arbiters, and %d are counted", len(rt.arbiters.all), rt.ArbiterCount())
 	}
-	for _, a := range x.arbiters.all {
-		if a.removed || x.arbiters.find(a.key) != a {
+	for _, a := range rt.arbiters.all {
+		if a.removed || rt.arbiters.find(a.key) != a {
 			return fmt.Errorf("the arbiter of callee %d is misplaced", a.key.stamp)
 		}
 	}
-	return x.checkInFlight()
+	return rt.checkInFlight()
 }
 
-// checkInFlight verifies that each call in x.open is in stateInFlight, names a router, and is in no queue.
-func (x *Router) checkInFlight() error {
-	for i := range x.open.shards {
-		shard := &x.open.shards[i].calls
+// checkInFlight verifies that each call in rt.open is in stateInFlight, names a router, and is in no queue.
+func (rt *Router) checkInFlight() error {
+	for i := range rt.open.shards {
+		shard := &rt.open.shards[i].calls
 		if shard.Len() == 0 {
 			continue
 		}
@@ -58,7 +58,7 @@ func (x *Router) checkInFlight() error {
 
 // CheckRecords verifies that no call is stored twice, whether in flight or queued, and that the index by call number lists
 // exactly the queued calls.
-func (x *Router) CheckRecords() error {
+func (rt *Router) CheckRecords() error {
 	var broken error
 	seen := map[Caller]bool{}
 	note := func(record *callRecord) {
@@ -67,9 +67,9 @@ func (x *Router) CheckRecords() error {
 		}
 		seen[record.caller] = true
 	}
-	x.open.each(func(_ uint64, open openCall) { note(&open.callRecord) })
+	rt.open.each(func(_ uint64, open openCall) { note(&open.callRecord) })
 	listed := 0
-	x.queued.byNumber.Each(func(number uint64, wait *waitState) {
+	rt.queued.byNumber.Each(func(number uint64, wait *waitState) {
 		listed++
 		r, ok := wait.Request.(*routing)
 		if !ok || wait.cancelNumber != number || wait.State() == waiting.NotWaiting || r.state != stateQueued {
@@ -79,7 +79,7 @@ func (x *Router) CheckRecords() error {
 		note(&r.callRecord)
 	})
 	queued := 0
-	x.EachQueue(func(q *waiting.Queue) {
+	rt.EachQueue(func(q *waiting.Queue) {
 		queued += q.Len(waiting.ForCallee) + q.Len(waiting.ForCapacity) + q.Len(waiting.ForEarlierCall)
 	})
 	if queued != listed {
@@ -89,21 +89,21 @@ func (x *Router) CheckRecords() error {
 }
 
 // CheckIdle verifies that no state of any call has leaked. All calls of the cluster must have ended some seconds ago.
-func (x *Router) CheckIdle() error {
+func (rt *Router) CheckIdle() error {
 	inFlight := 0
-	x.open.each(func(uint64, openCall) { inFlight++ })
+	rt.open.each(func(uint64, openCall) { inFlight++ })
 	var leftovers []error
 	for _, left := range []struct {
 		what  string
 		count int
 	}{
 		{"calls in flight", inFlight},
-		{"queued calls", size(&x.queued.byNumber)},
-		{"queues", size(&x.queued.ids)},
-		{"arbiters", size(&x.arbiters.byKey)},
-		{"instances", len(x.arbiters.instances.byKey)},
-		{"progressive calls", size(&x.progressive)},
-		{"streams of results", size(&x.streams)},
+		{"queued calls", size(&rt.queued.byNumber)},
+		{"queues", size(&rt.queued.ids)},
+		{"arbiters", size(&rt.arbiters.byKey)},
+		{"instances", len(rt.arbiters.instances.byKey)},
+		{"progressive calls", size(&rt.progressive)},
+		{"streams of results", size(&rt.streams)},
 	} {
 		if left.count > 0 {
 			leftovers = append(leftovers, fmt.Errorf("%d %s are left", left.count, left.what))

@@ -22,26 +22,26 @@ import (
 
 // route sends a local caller's call to a callee in v, directly or through the router that chooses p's callees for the whole
 // cluster.
-func (x *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.SendResult {
+func (rt *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.SendResult {
 	if r.isAddressed() {
-		return x.sendToAddressee(p, v, r)
+		return rt.sendToAddressee(p, v, r)
 	}
 	if r.creditFrom != nil {
-		return waiting.SendResult{Reason: x.sendToCallee(p, r.creditFrom, r)}
+		return waiting.SendResult{Reason: rt.sendToCallee(p, r.creditFrom, r)}
 	}
-	switch x.chooser(p, v, r) {
+	switch rt.chooser(p, v, r) {
 	case registry.LocalRotation:
-		return x.rotateLocally(p, v, r)
+		return rt.rotateLocally(p, v, r)
 	case registry.Owner:
-		return x.routeThroughOwner(p, v, r)
+		return rt.routeThroughOwner(p, v, r)
 	}
 	// This router can choose by itself, since all routers choose from the same list by the same rule.
-	return x.choose(p, v, r, r.group(v), 0, func(e *registry.Entry) waiting.Reason { return x.sendToCallee(p, e, r) })
+	return rt.choose(p, v, r, r.group(v), 0, func(e *registry.Entry) waiting.Reason { return rt.sendToCallee(p, e, r) })
 }
 
 // choose offers r to the callees of one spec.traffic group in the order of the procedure's policy, until send returns 0 or
 // the call has to wait. cursor identifies the callee that got the previous round-robin call.
-func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routing, group int, cursor uint64,
+func (rt *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routing, group int, cursor uint64,
 	send func(*registry.Entry) waiting.Reason,
 ) waiting.SendResult {
 	candidates := v.Group(group)
@@ -63,7 +63,7 @@ func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routin
 		if e == nil {
 			return waiting.SendResult{Reason: r.noCalleeReason(v)}
 		}
-		why := x.skipReason(p, v, e, r)
+		why := rt.skipReason(p, v, e, r)
 		if why == 0 {
 			why = send(e)
 		}
@@ -85,12 +85,12 @@ func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routin
 }
 
 // skipReason returns why r must not be offered to the callee e, such as e being paused or known to be busy, or 0.
-func (x *Router) skipReason(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry, r *routing) waiting.Reason {
+func (rt *Router) skipReason(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry, r *routing) waiting.Reason {
 	q := r.queue()
 	switch {
 	case q != nil && q.BlockedReason(e.Stamp) != 0:
 		return q.BlockedReason(e.Stamp)
-	case x.paused(p, v, e):
+	case rt.paused(p, v, e):
 		return waiting.Paused
 	case q == nil || !r.wait.NeedsCredit():
 		return 0
@@ -226,8 +226,8 @@ func (r *routing) IsEligible(v *registry.CalleeList, class waiting.Class, e *reg
 var undeclared registry.Declaration
 
 // declarationOf returns the settings that are declared for p, as by a WampProcedure, or empty settings if there are none.
-func (x *Router) declarationOf(p *registry.Procedure) *registry.Declaration {
-	d := x.table.Declaration(p.Key)
+func (rt *Router) declarationOf(p *registry.Procedure) *registry.Declaration {
+	d := rt.table.Declaration(p.Key)
 	if d != nil {
 		return d
 	}
@@ -236,11 +236,11 @@ func (x *Router) declarationOf(p *registry.Procedure) *registry.Declaration {
 
 // chooser returns which router chooses the callee of r. If p selects callees by key but r has no key, p's invocation policy
 // decides that.
-func (x *Router) chooser(p *registry.Procedure, v *registry.CalleeList, r *routing) registry.Chooser {
+func (rt *Router) chooser(p *registry.Procedure, v *registry.CalleeList, r *routing) registry.Chooser {
 	switch {
 	case v.Selection != registry.ByKey || r.skip.Key != 0 || v.Invoke != registry.RoundRobin:
 		return v.Chooser
-	case x.declarationOf(p).LocalRotation:
+	case rt.declarationOf(p).LocalRotation:
 		return registry.LocalRotation
 	}
 	return registry.Owner
@@ -248,7 +248,7 @@ func (x *Router) chooser(p *registry.Procedure, v *registry.CalleeList, r *routi
 
 // rotateLocally sends r to the next callee in this router's own round-robin order. If a callee on another router later
 // refuses the call, the round-robin cursor is not moved back.
-func (x *Router) rotateLocally(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.SendResult {
+func (rt *Router) rotateLocally(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.SendResult {
 	return r.chooseUnderLock(p, func() waiting.SendResult {
 		rotation := p.EnsureRotation()
 		last := &rotation.LocalStamp
@@ -256,28 +256,28 @@ func (x *Router) rotateLocally(p *registry.Procedure, v *registry.CalleeList, r 
 		if group != registry.AllCallees {
 			last = rotation.GroupCursor(group)
 		}
-		return x.choose(p, v, r, group, *last, func(e *registry.Entry) waiting.Reason {
-			return r.takeTurn(p, e, last, func() waiting.Reason { return x.sendToCallee(p, e, r) })
+		return rt.choose(p, v, r, group, *last, func(e *registry.Entry) waiting.Reason {
+			return r.takeTurn(p, e, last, func() waiting.Reason { return rt.sendToCallee(p, e, r) })
 		})
 	})
 }
 
 // sendToCallee sends a local caller's call to the callee e, without an intermediate router. It returns 0 or the reason why
 // it could not.
-func (x *Router) sendToCallee(p *registry.Procedure, e *registry.Entry, r *routing) waiting.Reason {
+func (rt *Router) sendToCallee(p *registry.Procedure, e *registry.Entry, r *routing) waiting.Reason {
 	switch {
-	case e.Member == x.self:
-		return x.admit(p, e, r, x.self, r.caller)
+	case e.Member == rt.self:
+		return rt.admit(p, e, r, rt.self, r.caller)
 	case peer.FullFor(e.Member, r.frameSize()):
 		return waiting.Busy
 	}
 	r.unlockRotation(p)
 	call := wire.Call{Callee: e.Stamp, Key: r.skip.Key, Credited: r.credited}
 	r.toRequest(&call.Request, p)
-	x.beginSend(r, &call.Request, e.Member, false)
+	rt.beginSend(r, &call.Request, e.Member, false)
 	f := peer.NewFrame()
 	call.Fill(f)
-	if !x.endSend(r, call.Number, e.Member, peer.SendFrame(e.Member, r.writeBatch, f)) {
+	if !rt.endSend(r, call.Number, e.Member, peer.SendFrame(e.Member, r.writeBatch, f)) {
 		return waiting.Gone
 	}
 	return 0

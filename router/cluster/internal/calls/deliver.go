@@ -11,53 +11,53 @@ import (
 )
 
 // onCall delivers a call whose callee the caller's router has chosen.
-func (x *Router) onCall(from *registry.Member, f *wire.Frame) {
+func (rt *Router) onCall(from *registry.Member, f *wire.Frame) {
 	call := f.Call()
-	p, ok := call.Procedure.Find(x.table)
+	p, ok := call.Procedure.Find(rt.table)
 	if !ok {
-		x.refuse(from, f, waiting.Gone)
+		rt.refuse(from, f, waiting.Gone)
 		return
 	}
 	var r routing
-	r.fromRequest(x, f.Via, &call.Request, call.Key)
+	r.fromRequest(rt, f.Via, &call.Request, call.Key)
 	r.credited = call.Credited
-	why := x.deliver(p, call.Callee, &r, from, newRemoteCaller(x, from, r.number, r.flags))
+	why := rt.deliver(p, call.Callee, &r, from, newRemoteCaller(rt, from, r.number, r.flags))
 	if why != 0 {
-		x.refuse(from, f, why)
+		rt.refuse(from, f, why)
 	}
 }
 
 // deliver delivers a call that has arrived over a link to a local callee, and returns 0 or the reason for refusing the call.
 // stamp identifies the callee's registration, and origin is the caller's router.
-func (x *Router) deliver(p *registry.Procedure, stamp uint64, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
-	e := p.Callees().FindAt(x.self, stamp)
+func (rt *Router) deliver(p *registry.Procedure, stamp uint64, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
+	e := p.Callees().FindAt(rt.self, stamp)
 	if e == nil {
 		return waiting.Gone
 	}
 	toCallee := waiting.OrderKey{Origin: origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}
 	toSession := waiting.OrderKey{Origin: origin.Hash, Callee: uint64(e.Session)}
-	why := cmp.Or(x.orderGuard.Check(toCallee, r.number), x.orderGuard.Check(toSession, r.number))
+	why := cmp.Or(rt.orderGuard.Check(toCallee, r.number), rt.orderGuard.Check(toSession, r.number))
 	if why == 0 {
-		why = x.admit(p, e, r, origin, caller)
+		why = rt.admit(p, e, r, origin, caller)
 		if why == waiting.Busy {
-			x.refuseLaterCalls(toSession, p.ID, r.number, why)
+			rt.refuseLaterCalls(toSession, p.ID, r.number, why)
 		}
 	}
 	if why == 0 {
-		x.trackDelivered(caller, calleeOf(e))
+		rt.trackDelivered(caller, calleeOf(e))
 	} else if why.LacksCapacity() {
-		x.refuseLaterCalls(toCallee, p.ID, r.number, why)
+		rt.refuseLaterCalls(toCallee, p.ID, r.number, why)
 	}
 	return why
 }
 
 // trackDelivered starts tracking a call that a local callee has accepted, if the caller is on another router.
-func (x *Router) trackDelivered(caller Caller, callee Callee) {
+func (rt *Router) trackDelivered(caller Caller, callee Callee) {
 	c, ok := caller.(*remoteCaller)
 	if ok {
-		x.invocations.add(c, callee)
-		x.scheduleOrphanCheck()
-		x.startProgress(c, callee)
+		rt.invocations.add(c, callee)
+		rt.scheduleOrphanCheck()
+		rt.startProgress(c, callee)
 	}
 }
 
@@ -68,7 +68,7 @@ func calleeOf(e *registry.Entry) Callee { return e.Handle.(Callee) }
 var deliveryPool = sync.Pool{New: func() any { return new(Delivery) }}
 
 // deliverTo delivers a call to a callee that is connected here.
-func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *routing, caller Caller) waiting.Reason {
+func (rt *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *routing, caller Caller) waiting.Reason {
 	d := deliveryPool.Get().(*Delivery)
 	v := p.Callees()
 	// Set the fields one by one, since a composite literal would be built on the stack and then copied.
@@ -85,7 +85,7 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 	d.Role = r.role
 	d.Reports = r.wantsLoad || v.Selection == registry.LeastBusy
 	d.Watched = v.DetectsOutliers
-	d.calls = x
+	d.calls = rt
 	d.procedure = p
 	d.registeredURI = p.Key.URI
 	d.key = r.skip.Key
@@ -101,18 +101,18 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 	}
 	behind := r.waitFor
 	if r.caller != nil && r.order != nil && r.order.paths.HasRemoteCalls() {
-		behind = x.ordering.RecordLocalCall(&r.order.paths)
+		behind = rt.ordering.RecordLocalCall(&r.order.paths)
 		if len(v.Entries) > 1 {
 			// The caller has earlier calls in flight to other routers, which may refuse them. Give this call a sequence
 			// number, so that it is queued behind those calls if this callee does not take it either.
-			d.number = x.lastNumber.Add(1)
+			d.number = rt.lastNumber.Add(1)
 		}
 	}
 	var err error
 	if behind == "" {
 		err = to.Deliver(d)
 	} else {
-		err = x.deliverInOrder(to, d, behind, r.number)
+		err = rt.deliverInOrder(to, d, behind, r.number)
 	}
 	r.holdsRotationLock = d.rotationLockHolder != nil
 	*d = Delivery{}

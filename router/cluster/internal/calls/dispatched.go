@@ -7,30 +7,30 @@ import (
 )
 
 // onDispatchedCall delivers a call for which another router, choosing for the whole cluster, has selected a local callee.
-func (x *Router) onDispatchedCall(f *wire.Frame) {
+func (rt *Router) onDispatchedCall(f *wire.Frame) {
 	turn := f.DispatchedCall()
-	origin := x.table.Member(turn.Origin)
+	origin := rt.table.Member(turn.Origin)
 	switch origin {
 	case nil: // the caller's router is gone, and the caller with it
-		x.dropDispatchedCall(&turn)
-	case x.self:
-		x.onOwnDispatchedCall(f, &turn)
+		rt.dropDispatchedCall(&turn)
+	case rt.self:
+		rt.onOwnDispatchedCall(f, &turn)
 	default:
 		var r routing
-		r.fromRequest(x, f.Via, &turn.Request, 0)
-		why := x.deliverDispatchedCall(&turn, &r, origin, newRemoteCaller(x, origin, r.number, r.flags))
+		r.fromRequest(rt, f.Via, &turn.Request, 0)
+		why := rt.deliverDispatchedCall(&turn, &r, origin, newRemoteCaller(rt, origin, r.number, r.flags))
 		if why != 0 {
-			x.refuse(origin, f, why)
+			rt.refuse(origin, f, why)
 		}
 	}
 }
 
 // onOwnDispatchedCall delivers a local caller's call that has come back from the router that chooses the callees, because the chosen
 // callee is local too.
-func (x *Router) onOwnDispatchedCall(f *wire.Frame, turn *wire.DispatchedCall) {
-	c, ok := x.open.remove(turn.Number)
+func (rt *Router) onOwnDispatchedCall(f *wire.Frame, turn *wire.DispatchedCall) {
+	c, ok := rt.open.remove(turn.Number)
 	if !ok { // the call was canceled, or the links to the router that chose the callee broke
-		x.dropDispatchedCall(turn)
+		rt.dropDispatchedCall(turn)
 		return
 	}
 	// Until the call is delivered, a later CALL or UNREGISTER could overtake it. So package ordering must treat it as in
@@ -40,12 +40,12 @@ func (x *Router) onOwnDispatchedCall(f *wire.Frame, turn *wire.DispatchedCall) {
 	// Deliver the call as if its caller were on another router. The frame already names the earlier calls that it must wait
 	// for, and this goroutine reads a link between routers, so it must not wait for memory.
 	var r routing
-	r.fromRequest(x, f.Via, &turn.Request, 0)
+	r.fromRequest(rt, f.Via, &turn.Request, 0)
 	r.callRecord = c.callRecord
 	r.caller = nil
-	why := x.deliverDispatchedCall(turn, &r, x.self, c.caller)
+	why := rt.deliverDispatchedCall(turn, &r, rt.self, c.caller)
 	if why != 0 {
-		x.requeueRefused(f.Via, x.self, &wire.Refused{Request: turn.Request, Reason: why, Callee: turn.Turn.Stamp}, &c)
+		rt.requeueRefused(f.Via, rt.self, &wire.Refused{Request: turn.Request, Reason: why, Callee: turn.Turn.Stamp}, &c)
 	} else if c.progress != nil {
 		c.progress.markAcked()
 	}
@@ -54,18 +54,18 @@ func (x *Router) onOwnDispatchedCall(f *wire.Frame, turn *wire.DispatchedCall) {
 // deliverDispatchedCall delivers a call to the local callee that the procedure's owner has chosen. The owner is the router
 // that chooses callees for the whole cluster. The call is refused if this router has since accepted a newer owner. The
 // result is 0, or the reason for a refusal.
-func (x *Router) deliverDispatchedCall(turn *wire.DispatchedCall, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
-	p, ok := turn.Procedure.Find(x.table)
+func (rt *Router) deliverDispatchedCall(turn *wire.DispatchedCall, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
+	p, ok := turn.Procedure.Find(rt.table)
 	if !ok {
 		return waiting.Gone
 	}
 	t := turn.Turn
-	if e := p.Callees().FindAt(x.self, t.Stamp); e != nil {
+	if e := p.Callees().FindAt(rt.self, t.Stamp); e != nil {
 		r.convertFor(p, e)
 	}
 	r.lockRotation(p)
 	defer r.leaveRotation(p)
-	if t.Epoch < p.Slot.Promised.Load() && !x.table.Flaw.Is(registry.FlawNoFence) {
+	if t.Epoch < p.Slot.Promised.Load() && !rt.table.Flaw.Is(registry.FlawNoFence) {
 		return waiting.Stale
 	}
 	rotation := p.EnsureRotation()
@@ -76,13 +76,13 @@ func (x *Router) deliverDispatchedCall(turn *wire.DispatchedCall, r *routing, or
 	if t.After(before) {
 		rotation.Delivered = t
 	}
-	why := x.deliver(p, t.Stamp, r, origin, caller)
+	why := rt.deliver(p, t.Stamp, r, origin, caller)
 	// The router that chose the callee normally learns the callee's number of open calls when one of them ends. Report that
 	// number now if this call was refused, that router has just taken over the procedure, or the callee has no other open
 	// call.
-	if turn.WantsLoad && (why != 0 || newOwner || x.isIdle(p, t.Stamp)) {
+	if turn.WantsLoad && (why != 0 || newOwner || rt.isIdle(p, t.Stamp)) {
 		r.lockRotation(p)
-		x.reportLoad(p, t.Stamp, nil)
+		rt.reportLoad(p, t.Stamp, nil)
 	}
 	if why != 0 {
 		r.lockRotation(p)
@@ -91,8 +91,8 @@ func (x *Router) deliverDispatchedCall(turn *wire.DispatchedCall, r *routing, or
 		}
 		return why
 	}
-	if x.Observe != nil {
-		x.Observe(p, t, nil, true)
+	if rt.Observe != nil {
+		rt.Observe(p, t, nil, true)
 	}
 	return 0
 }

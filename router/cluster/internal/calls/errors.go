@@ -13,11 +13,11 @@ import (
 )
 
 // procedureName returns the procedure of a call, for error messages.
-func (x *Router) procedureName(r *routing) string {
+func (rt *Router) procedureName(r *routing) string {
 	if r.uri != "" {
 		return r.uri
 	}
-	p, ok := x.table.Procedures.Get(r.procedure)
+	p, ok := rt.table.Procedures.Get(r.procedure)
 	if ok {
 		return p.Key.URI
 	}
@@ -25,14 +25,14 @@ func (x *Router) procedureName(r *routing) string {
 }
 
 // failNoProcedure fails r with wamp.error.no_such_procedure.
-func (x *Router) failNoProcedure(r *routing) {
-	why := x.whyUnserved(r)
+func (rt *Router) failNoProcedure(r *routing) {
+	why := rt.whyUnserved(r)
 	if why != "" {
 		r.fail(wamp.ErrNoSuchProcedure, why)
 		return
 	}
-	text := "no callee has registered " + quote(x.procedureName(r))
-	hold := x.holdTime(r)
+	text := "no callee has registered " + quote(rt.procedureName(r))
+	hold := rt.holdTime(r)
 	switch {
 	case r.lostAttempts > 0:
 		text += fmt.Sprintf(" within %v", hold)
@@ -43,10 +43,10 @@ func (x *Router) failNoProcedure(r *routing) {
 }
 
 // whyUnserved returns why a procedure that has callees gets no calls, or "" if it has none or is served.
-func (x *Router) whyUnserved(r *routing) string {
-	p, ok := x.table.Find(r.calledKey())
+func (rt *Router) whyUnserved(r *routing) string {
+	p, ok := rt.table.Find(r.calledKey())
 	if !ok {
-		p = x.table.MatchPattern(r.realm, r.uri)
+		p = rt.table.MatchPattern(r.realm, r.uri)
 	}
 	if p == nil {
 		return ""
@@ -57,7 +57,7 @@ func (x *Router) whyUnserved(r *routing) string {
 	}
 	service, follows := v.Follows()
 	if follows {
-		election, ok := x.table.Find(service)
+		election, ok := rt.table.Find(service)
 		if ok && election.Callees().Served() {
 			return fmt.Sprintf("the active instance of the service %s has not registered %q, and standbys get no calls", service.ServiceID(), p.Key.URI)
 		}
@@ -70,22 +70,22 @@ func (x *Router) whyUnserved(r *routing) string {
 }
 
 // failDrained fails r because spec.traffic drains all instances.
-func (x *Router) failDrained(r *routing) {
-	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf("every instance that has registered %q is drained (spec.traffic)", x.procedureName(r)))
+func (rt *Router) failDrained(r *routing) {
+	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf("every instance that has registered %q is drained (spec.traffic)", rt.procedureName(r)))
 }
 
 // failNoneAvailable fails r because all callees have declined it.
-func (x *Router) failNoneAvailable(r *routing) {
-	a := r.failure(wamp.ErrNoAvailableCallee, fmt.Sprintf("every callee of %q answered that it is not available", x.procedureName(r)))
+func (rt *Router) failNoneAvailable(r *routing) {
+	a := r.failure(wamp.ErrNoAvailableCallee, fmt.Sprintf("every callee of %q answered that it is not available", rt.procedureName(r)))
 	a.Declined = true
 	r.caller.Answer(a)
 }
 
 // failTimeout fails r because no callee became reachable in time.
-func (x *Router) failTimeout(r *routing) {
-	waited := max(RouteWait, x.holdTime(r))
+func (rt *Router) failTimeout(r *routing) {
+	waited := max(RouteWait, rt.holdTime(r))
 	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf(
-		"no callee of %q could take the call within %v: their routers, or the one that chooses among them, cannot be reached", x.procedureName(r), waited))
+		"no callee of %q could take the call within %v: their routers, or the one that chooses among them, cannot be reached", rt.procedureName(r), waited))
 }
 
 // fail answers a local caller's call with the error uri. If an earlier attempt was lost with its callee, the error is

@@ -25,8 +25,8 @@ type ownerLookup struct {
 
 // noteOwnerLookup records that this router knows no callee of procedure, and is about to send a call to owner, the router
 // responsible for it.
-func (x *Router) noteOwnerLookup(procedure wamp.ID, owner *registry.Member) {
-	last := &x.ownerLookups[registry.SlotOf(procedure)]
+func (rt *Router) noteOwnerLookup(procedure wamp.ID, owner *registry.Member) {
+	last := &rt.ownerLookups[registry.SlotOf(procedure)]
 	known := last.Load()
 	if known == nil || *known != (ownerLookup{procedure: procedure, owner: owner}) {
 		last.Store(&ownerLookup{procedure: procedure, owner: owner})
@@ -37,9 +37,9 @@ func (x *Router) noteOwnerLookup(procedure wamp.ID, owner *registry.Member) {
 // procedure, and that router is remembered to keep later calls in order. The method deletes the entries that were not used
 // since its previous run, or they would keep departed routers in memory. The interval between runs must be long enough for
 // those calls to have arrived.
-func (x *Router) ExpireOwnerLookups() {
-	for i := range x.ownerLookups {
-		last := &x.ownerLookups[i]
+func (rt *Router) ExpireOwnerLookups() {
+	for i := range rt.ownerLookups {
+		last := &rt.ownerLookups[i]
 		switch asked := last.Load(); {
 		case asked == nil:
 		case asked.stale:
@@ -60,7 +60,7 @@ func noteOwner(p *registry.Procedure, owner *registry.Member) {
 
 // formerOwner returns a router that was asked to choose the callees for earlier calls of p, and that new calls bypass, or
 // nil. Calls may be in flight on that path until a queue has confirmed that they were delivered or returned.
-func (x *Router) formerOwner(p *registry.Procedure) *registry.Member {
+func (rt *Router) formerOwner(p *registry.Procedure) *registry.Member {
 	if flaw.Is(flaw.EarlyPathSwitch) {
 		return nil
 	}
@@ -68,7 +68,7 @@ func (x *Router) formerOwner(p *registry.Procedure) *registry.Member {
 	if last != nil && last != p.Slot.Owner.Load() {
 		return last
 	}
-	asked := x.ownerLookups[registry.SlotOf(p.ID)].Load()
+	asked := rt.ownerLookups[registry.SlotOf(p.ID)].Load()
 	if asked != nil && asked.procedure == p.ID {
 		return asked.owner
 	}
@@ -76,8 +76,8 @@ func (x *Router) formerOwner(p *registry.Procedure) *registry.Member {
 }
 
 // ownerDiffers reports whether a router other than the given one is now responsible for procedure.
-func (x *Router) ownerDiffers(procedure wamp.ID, from *registry.Member) bool {
-	owner := x.table.Slots[registry.SlotOf(procedure)].Owner.Load()
+func (rt *Router) ownerDiffers(procedure wamp.ID, from *registry.Member) bool {
+	owner := rt.table.Slots[registry.SlotOf(procedure)].Owner.Load()
 	return owner != nil && owner != from
 }
 

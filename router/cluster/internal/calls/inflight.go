@@ -126,30 +126,30 @@ func (o *openCalls) each(f func(uint64, openCall)) {
 // beginSend records a local caller's call as in flight to the given router, and completes request. It must be followed by
 // sending the frame, and by endSend with the result. The record is stored first because the answer can arrive at once.
 // receiverChooses is true if the receiving router chooses the callee.
-func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Member, receiverChooses bool) {
-	x.guardAttributes(request, to)
-	request.Number = x.lastNumber.Add(1)
+func (rt *Router) beginSend(r *routing, request *wire.Request, to *registry.Member, receiverChooses bool) {
+	rt.guardAttributes(request, to)
+	request.Number = rt.lastNumber.Add(1)
 	if r.flags&Progress != 0 && r.progress == nil {
 		r.progress = newProgressiveCall()
 	}
 	open := openCall{callRecord: r.withState(stateInFlight), procedure: r.procedure, currentRouter: to, calleeUnknown: r.calleeUnknown}
 	if r.order != nil {
-		open.sentCall, request.WaitFor = x.ordering.BeginSend(&r.order.paths, to, receiverChooses)
+		open.sentCall, request.WaitFor = rt.ordering.BeginSend(&r.order.paths, to, receiverChooses)
 	}
-	x.open.set(request.Number, open)
+	rt.open.set(request.Number, open)
 	r.caller.Sent(request.Number)
 }
 
 // endSend finishes sending a call to another router; sent is true if the link accepted the frame. It returns false if the
 // call was not sent, and must be routed elsewhere.
-func (x *Router) endSend(r *routing, number uint64, to *registry.Member, sent bool) bool {
+func (rt *Router) endSend(r *routing, number uint64, to *registry.Member, sent bool) bool {
 	if r.order != nil {
 		r.order.paths.FinishSend()
 	}
 	if !sent {
-		// If the call is no longer in x.open, its caller was already answered when the links to the other router broke, so
+		// If the call is no longer in rt.open, its caller was already answered when the links to the other router broke, so
 		// it must not be routed again.
-		_, stored := x.open.take(number)
+		_, stored := rt.open.take(number)
 		return !stored
 	}
 	if r.caller.Open() {
@@ -158,20 +158,20 @@ func (x *Router) endSend(r *routing, number uint64, to *registry.Member, sent bo
 	// The call was canceled while it was being sent, so cancel it again. The first cancellation had no effect: it named the
 	// number of an earlier attempt to send the call, or went out before the call.
 	i := &Interruption{Mode: KillNoWait, Reason: wamp.ErrCanceled}
-	if !x.cancelRemote(number, i) {
-		peer.Send(to, nil, x.cancellation(number, r.procedure, nil, i))
+	if !rt.cancelRemote(number, i) {
+		peer.Send(to, nil, rt.cancellation(number, r.procedure, nil, i))
 	}
 	return true
 }
 
 // onRouted records at which router a call is now, as reported by owner, the router that chose its callee. It fails the call
 // if a broken link may already have lost it.
-func (x *Router) onRouted(owner *registry.Member, routed wire.Routed) {
-	to := x.table.Member(routed.To)
-	if to == x.self {
+func (rt *Router) onRouted(owner *registry.Member, routed wire.Routed) {
+	to := rt.table.Member(routed.To)
+	if to == rt.self {
 		return
 	}
-	open := x.open.update(routed.Number, func(c *openCall) {
+	open := rt.open.update(routed.Number, func(c *openCall) {
 		if to != nil {
 			c.currentRouter = to
 			c.forwarder = owner
@@ -181,9 +181,9 @@ func (x *Router) onRouted(owner *registry.Member, routed wire.Routed) {
 		return
 	}
 	if to == nil || to != owner && mayHaveLost(to, routed.Number, owner) {
-		c, taken := x.open.take(routed.Number)
+		c, taken := rt.open.take(routed.Number)
 		if taken {
-			x.answerUnreachable(c.caller, int(c.lostAttempts))
+			rt.answerUnreachable(c.caller, int(c.lostAttempts))
 		}
 	}
 }
@@ -192,13 +192,13 @@ func (x *Router) onRouted(owner *registry.Member, routed wire.Routed) {
 var answerPool = sync.Pool{New: func() any { return new(Answer) }}
 
 // onAnswer passes an answer from another router to the local caller. Answers after the first final answer are dropped.
-func (x *Router) onAnswer(via *backlog.Via, from *registry.Member, answer wire.Answer) {
+func (rt *Router) onAnswer(via *backlog.Via, from *registry.Member, answer wire.Answer) {
 	var c openCall
 	var ok bool
 	if answer.Progress {
-		c, ok = x.open.get(answer.Number)
+		c, ok = rt.open.get(answer.Number)
 	} else {
-		c, ok = x.open.take(answer.Number)
+		c, ok = rt.open.take(answer.Number)
 	}
 	if !ok {
 		return
@@ -220,12 +220,12 @@ func (x *Router) onAnswer(via *backlog.Via, from *registry.Member, answer wire.A
 	*a = Answer{}
 	answerPool.Put(a)
 	if answer.Progress {
-		x.countReceivedResult(from, answer.Number, &c, answer.Payload.Size())
+		rt.countReceivedResult(from, answer.Number, &c, answer.Payload.Size())
 	}
 }
 
 // InFlight reports whether call is at another router, or on its way there. See cluster.Realm.InFlight.
-func (x *Router) InFlight(call uint64) bool {
-	_, ok := x.open.get(call)
+func (rt *Router) InFlight(call uint64) bool {
+	_, ok := rt.open.get(call)
 	return ok
 }

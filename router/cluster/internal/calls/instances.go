@@ -55,42 +55,42 @@ type instanceLimit struct {
 
 // find returns the state of the instanceConcurrency limit that applies to e. It returns nil if there is no such limit, or no
 // call waits for it.
-func (s *instanceLimits) find(v *registry.CalleeList, e *registry.Entry) *instanceLimit {
+func (l *instanceLimits) find(v *registry.CalleeList, e *registry.Entry) *instanceLimit {
 	key := instanceOf(v, e)
 	if key.session == 0 {
 		return nil
 	}
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return s.byKey[key]
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return l.byKey[key]
 }
 
 // assign points a.instance to the instanceConcurrency limit that is currently declared for the callee e, if any. a.mu must
 // be held.
-func (s *instanceLimits) assign(x *Router, a *arbiter, v *registry.CalleeList, e *registry.Entry) {
+func (l *instanceLimits) assign(x *Router, a *arbiter, v *registry.CalleeList, e *registry.Entry) {
 	key := instanceOf(v, e)
 	if a.instance != nil && a.instance.key == key {
 		return
 	}
-	s.release(a)
+	l.release(a)
 	if key.session == 0 {
 		return
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.byKey == nil {
-		s.byKey = map[instanceKey]*instanceLimit{}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.byKey == nil {
+		l.byKey = map[instanceKey]*instanceLimit{}
 	}
-	if s.byKey[key] == nil {
-		s.byKey[key] = &instanceLimit{key: key, callee: sessionOf(e), load: calleeOf(e).Load, now: x.clock.Now}
+	if l.byKey[key] == nil {
+		l.byKey[key] = &instanceLimit{key: key, callee: sessionOf(e), load: calleeOf(e).Load, now: x.clock.Now}
 	}
-	a.instance = s.byKey[key]
+	a.instance = l.byKey[key]
 	a.instance.arbiterCount++
 }
 
 // release removes a's registration from the instanceConcurrency limit that it shares, if any. The session's other
 // registrations can use its share of that limit by the next periodic check (pollArbiters). a.mu must be held.
-func (s *instanceLimits) release(a *arbiter) {
+func (l *instanceLimits) release(a *arbiter) {
 	in := a.instance
 	if in == nil {
 		return
@@ -100,11 +100,11 @@ func (s *instanceLimits) release(a *arbiter) {
 	in.Update(a, waiting.Demand{})
 	in.stopTrackingUsage(a)
 	in.mu.Unlock()
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	in.arbiterCount--
 	if in.arbiterCount == 0 {
-		delete(s.byKey, in.key)
+		delete(l.byKey, in.key)
 	}
 }
 

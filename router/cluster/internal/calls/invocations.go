@@ -51,8 +51,8 @@ func (i *invocationIndex) drop() { i.byCall.Store(nil) }
 
 // findInvocation returns the local invocation of a call from another router, and reports whether it found one. It builds the
 // index if needed.
-func (x *Router) findInvocation(call remoteCall) (remoteInvocation, bool) {
-	i := &x.invocations
+func (rt *Router) findInvocation(call remoteCall) (remoteInvocation, bool) {
+	i := &rt.invocations
 	i.building.Lock()
 	defer i.building.Unlock()
 	index := i.byCall.Load()
@@ -63,12 +63,12 @@ func (x *Router) findInvocation(call remoteCall) (remoteInvocation, bool) {
 	index.Init()
 	// Publish the index before filling it, so that a concurrent delivery adds any call that the scan misses.
 	i.byCall.Store(index)
-	x.eachOpenInvocation(func(callee Callee, caller Caller) {
+	rt.eachOpenInvocation(func(callee Callee, caller Caller) {
 		remote, ok := caller.(*remoteCaller)
 		if ok {
 			index.Set(remote.key(), remoteInvocation{callee, remote})
 		}
 	})
-	x.scheduleOrphanCheck()
+	rt.scheduleOrphanCheck()
 	return index.Get(call)
 }

@@ -32,13 +32,13 @@ type remoteLoad struct {
 
 // prepareLeastBusy makes the call r prefer the least busy callee, and returns the table of p's callee loads. It returns nil
 // if p does not use LeastBusy. RotationMu must be held.
-func (x *Router) prepareLeastBusy(p *registry.Procedure, r *routing) *balancer {
+func (rt *Router) prepareLeastBusy(p *registry.Procedure, r *routing) *balancer {
 	r.skip.Load = nil
 	r.skip.Order = nil
 	if p.Callees().Selection != registry.LeastBusy {
 		return nil
 	}
-	b := x.balancerOf(p)
+	b := rt.balancerOf(p)
 	r.skip.Load = func(e *registry.Entry) registry.Load { return b.load(p, e) }
 	// The cached order by load covers one callee list, so it cannot be used if spec.traffic divides the callees into groups.
 	if !p.Callees().Divided() {
@@ -55,15 +55,15 @@ func (b *balancer) reorder(p *registry.Procedure, stamp uint64) {
 
 // balancerOf returns the table of p's callee loads, and creates it if needed. It discards a table from an earlier period in
 // which this router chose p's callees, since other routers have chosen callees meanwhile.
-func (x *Router) balancerOf(p *registry.Procedure) *balancer {
+func (rt *Router) balancerOf(p *registry.Procedure) *balancer {
 	b, _ := p.Balancer.(*balancer)
 	epoch := p.Slot.Active.Load()
 	if b == nil || b.epoch != epoch {
 		b = &balancer{epoch: epoch, loads: map[uint64]*remoteLoad{}}
 		p.Balancer = b
-		x.leastBusyProcedures.Set(p.ID, p)
-		if x.newBalancers.Add(1) > x.table.ProcedureCount.Load() { // prune rarely, so that the amortized cost is constant
-			x.pruneBalanced()
+		rt.leastBusyProcedures.Set(p.ID, p)
+		if rt.newBalancers.Add(1) > rt.table.ProcedureCount.Load() { // prune rarely, so that the amortized cost is constant
+			rt.pruneBalanced()
 		}
 	}
 	return b
@@ -100,14 +100,14 @@ func (b *balancer) countSentCall(x *Router, p *registry.Procedure, e *registry.E
 
 // reportLoad reports a local callee's open calls and limit to the router that chooses p's least busy callee. stamp
 // identifies the callee's registration. p.RotationMu must be held.
-func (x *Router) reportLoad(p *registry.Procedure, stamp uint64, via *backlog.Via) {
+func (rt *Router) reportLoad(p *registry.Procedure, stamp uint64, via *backlog.Via) {
 	b, balances := p.Balancer.(*balancer)
 	if balances {
 		b.reorder(p, stamp)
 	}
 	e := p.Callees().FindLocal(stamp)
 	owner := p.Slot.Owner.Load()
-	if e != nil && owner != nil && owner != x.self {
+	if e != nil && owner != nil && owner != rt.self {
 		sendLoad(owner, p, e, p.EnsureRotation().Seen, via)
 	}
 }
@@ -122,8 +122,8 @@ func sendLoad(owner *registry.Member, p *registry.Procedure, e *registry.Entry, 
 
 // dropDispatchedCall handles a forwarded call that is not delivered because it has already ended. With LeastBusy it reports the
 // callee's load, since the router that chose the callee counts the call as open until then.
-func (x *Router) dropDispatchedCall(turn *wire.DispatchedCall) {
-	p, ok := turn.Procedure.Find(x.table)
+func (rt *Router) dropDispatchedCall(turn *wire.DispatchedCall) {
+	p, ok := turn.Procedure.Find(rt.table)
 	if !ok || !turn.WantsLoad {
 		return
 	}
@@ -131,13 +131,13 @@ func (x *Router) dropDispatchedCall(turn *wire.DispatchedCall) {
 	defer p.RotationMu.Unlock()
 	if turn.Turn.Epoch >= p.Slot.Promised.Load() {
 		p.EnsureRotation().Seen = turn.Turn
-		x.reportLoad(p, turn.Turn.Stamp, nil)
+		rt.reportLoad(p, turn.Turn.Stamp, nil)
 	}
 }
 
 // isIdle reports whether a local callee has no open call other than the call just delivered. stamp identifies its
 // registration.
-func (x *Router) isIdle(p *registry.Procedure, stamp uint64) bool {
+func (rt *Router) isIdle(p *registry.Procedure, stamp uint64) bool {
 	e := p.Callees().FindLocal(stamp)
 	if e == nil {
 		return true
@@ -147,8 +147,8 @@ func (x *Router) isIdle(p *registry.Procedure, stamp uint64) bool {
 }
 
 // onLoad handles a report of a callee's open calls for LeastBusy, or another router's request for such a report.
-func (x *Router) onLoad(from *registry.Member, load wire.Load) {
-	p, ok := load.Procedure.Find(x.table)
+func (rt *Router) onLoad(from *registry.Member, load wire.Load) {
+	p, ok := load.Procedure.Find(rt.table)
 	if !ok {
 		return
 	}
@@ -166,7 +166,7 @@ func (x *Router) onLoad(from *registry.Member, load wire.Load) {
 	if p.Callees().Selection != registry.LeastBusy {
 		return
 	}
-	b := x.balancerOf(p)
+	b := rt.balancerOf(p)
 	l := b.loads[load.Turn.Stamp]
 	if l == nil {
 		b.prune(p)
@@ -194,28 +194,28 @@ func (b *balancer) prune(p *registry.Procedure) {
 }
 
 // pruneBalanced stops tracking callee loads for the LeastBusy procedures that no longer exist.
-func (x *Router) pruneBalanced() {
-	x.newBalancers.Store(0)
-	x.leastBusyProcedures.Each(func(id wamp.ID, p *registry.Procedure) {
-		current, _ := x.table.Procedures.Get(id)
+func (rt *Router) pruneBalanced() {
+	rt.newBalancers.Store(0)
+	rt.leastBusyProcedures.Each(func(id wamp.ID, p *registry.Procedure) {
+		current, _ := rt.table.Procedures.Get(id)
 		if current == p {
 			return
 		}
-		taken, ok := x.leastBusyProcedures.Take(id)
+		taken, ok := rt.leastBusyProcedures.Take(id)
 		if ok && taken != p { // the procedure was registered again meanwhile
-			x.leastBusyProcedures.Set(id, taken)
+			rt.leastBusyProcedures.Set(id, taken)
 		}
 	})
 }
 
 // dropLoads discards the loads of the callees at m after the links to m broke, since calls counted in them may have been
 // lost.
-func (x *Router) dropLoads(m *registry.Member) {
-	x.pruneBalanced()
-	x.leastBusyProcedures.Each(func(_ wamp.ID, p *registry.Procedure) {
+func (rt *Router) dropLoads(m *registry.Member) {
+	rt.pruneBalanced()
+	rt.leastBusyProcedures.Each(func(_ wamp.ID, p *registry.Procedure) {
 		p.RotationMu.Lock()
 		defer p.RotationMu.Unlock()
-		b := x.balancerOf(p)
+		b := rt.balancerOf(p)
 		b.order.Forget()
 		for stamp, l := range b.loads {
 			if l.member == m {

@@ -114,11 +114,11 @@ func (r *routing) freeMemory() {
 
 // refuseForbidden fails r if its caller no longer has permission for it, and reports whether it did. It is used for calls
 // that had to wait, or were lost with their callee.
-func (x *Router) refuseForbidden(r *routing) bool {
+func (rt *Router) refuseForbidden(r *routing) bool {
 	if !r.caller.Open() {
 		return false
 	}
-	refusal := r.caller.Refusal(x.procedureName(r))
+	refusal := r.caller.Refusal(rt.procedureName(r))
 	if refusal == nil {
 		return false
 	}
@@ -132,13 +132,13 @@ func (x *Router) refuseForbidden(r *routing) bool {
 
 // copyFrame returns a copy of a frame that cannot be sent or handled at once. freeFrame must be
 // called when the copy is no longer needed.
-func (x *Router) copyFrame(f *wire.Frame) *wire.Frame {
-	x.Memory.Force(copySize(f))
+func (rt *Router) copyFrame(f *wire.Frame) *wire.Frame {
+	rt.Memory.Force(copySize(f))
 	return f.Copy()
 }
 
 // freeFrame returns the memory of a frame from copyFrame to the budget.
-func (x *Router) freeFrame(f *wire.Frame) { x.Memory.Give(copySize(f)) }
+func (rt *Router) freeFrame(f *wire.Frame) { rt.Memory.Give(copySize(f)) }
 
 // copySize returns the number of bytes that are charged for a copy of f.
 func copySize(f *wire.Frame) int { return CopyOverhead + f.ContentSize() }

@@ -23,13 +23,13 @@ type Order struct {
 // A marker frame follows the earlier calls on each path, and the parameter behind lists these markers. If any marker has not
 // arrived yet, the Callee holds the call until Callee.Release is called. number is the call's number at its caller's router,
 // or 0 if the call never left that router.
-func (x *Router) deliverInOrder(to Callee, d *Delivery, behind wire.OrderMarkers, number uint64) error {
-	origin := x.self
+func (rt *Router) deliverInOrder(to Callee, d *Delivery, behind wire.OrderMarkers, number uint64) error {
+	origin := rt.self
 	c, ok := d.Caller.(*remoteCaller)
 	if ok {
 		origin = c.callerRouter
 	}
-	return x.ordering.Deliver(origin, behind, number, func(early bool) (release func(), err error) {
+	return rt.ordering.Deliver(origin, behind, number, func(early bool) (release func(), err error) {
 		if early {
 			d.Early = true
 			registration := d.Registration
@@ -45,10 +45,10 @@ const minAwaitPause = 100 * time.Microsecond
 
 // AwaitCalls blocks until the calls that a session has already made to the given registration have reached this router's
 // callees, or are queued for a full callee. It gives up after waiting.OrderWait. See cluster.Realm.AwaitCalls.
-func (x *Router) AwaitCalls(ctx context.Context, realm string, via *backlog.Via, o *Order, registration wamp.ID) {
-	queues := x.queuesOf(realm)
+func (rt *Router) AwaitCalls(ctx context.Context, realm string, via *backlog.Via, o *Order, registration wamp.ID) {
+	queues := rt.queuesOf(realm)
 	routed := func() bool {
-		key, _ := x.table.KeyOf(registration)
+		key, _ := rt.table.KeyOf(registration)
 		queues.lock(via)
 		defer queues.unlock()
 		q := queues.machine.Find(key)
@@ -58,8 +58,8 @@ func (x *Router) AwaitCalls(ctx context.Context, realm string, via *backlog.Via,
 		if !routed() {
 			return false
 		}
-		behind := x.ordering.RecordLocalCall(&o.paths)
-		return x.ordering.MarkersArrived(behind) && routed() // check again: a call may have been refused and queued meanwhile
+		behind := rt.ordering.RecordLocalCall(&o.paths)
+		return rt.ordering.MarkersArrived(behind) && routed() // check again: a call may have been refused and queued meanwhile
 	}
 	began := time.Now()
 	for !arrived() && time.Since(began) < waiting.OrderWait && ctx.Err() == nil {

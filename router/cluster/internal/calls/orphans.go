@@ -30,30 +30,30 @@ type orphanChecks struct {
 }
 
 // scheduleOrphanCheck schedules a check for lost cancellations, after a call from another router was delivered.
-func (x *Router) scheduleOrphanCheck() {
-	a := &x.orphanChecks
+func (rt *Router) scheduleOrphanCheck() {
+	a := &rt.orphanChecks
 	if a.scheduled.Load() || a.scheduled.Swap(true) { // the Load avoids a write to shared memory for most calls
 		return
 	}
-	x.clock.AfterFunc(OrphanCheckInterval, func() {
+	rt.clock.AfterFunc(OrphanCheckInterval, func() {
 		a.scheduled.Store(false)
-		x.checkOrphanedInvocations()
+		rt.checkOrphanedInvocations()
 	})
 }
 
 // checkOrphanedInvocations interrupts the invocations whose caller's router is disconnected, and asks the other routers whether their
 // long-running calls are still open.
-func (x *Router) checkOrphanedInvocations() {
+func (rt *Router) checkOrphanedInvocations() {
 	if flaw.Is(flaw.KeepsOrphanedInvocations) {
 		return
 	}
-	a := &x.orphanChecks
+	a := &rt.orphanChecks
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	x.invocations.drop()
+	rt.invocations.drop()
 	found := map[remoteCall]bool{}
 	ask := map[*registry.Member]wire.CallNumbers{}
-	x.eachOpenInvocation(func(callee Callee, caller Caller) {
+	rt.eachOpenInvocation(func(callee Callee, caller Caller) {
 		c, ok := caller.(*remoteCaller)
 		if !ok {
 			return
@@ -70,27 +70,27 @@ func (x *Router) checkOrphanedInvocations() {
 			ask[c.callerRouter] = ask[c.callerRouter].Add(c.call)
 		}
 	})
-	for _, m := range x.table.AllMembers() {
+	for _, m := range rt.table.AllMembers() {
 		if ask[m] != nil {
 			peer.Send(m, nil, wire.EndedCallsQuery{Calls: ask[m]})
 		}
 	}
 	a.openAtLastCheck = found
 	if len(found) > 0 {
-		x.scheduleOrphanCheck()
+		rt.scheduleOrphanCheck()
 	}
 }
 
 // onEndedCallsQuery tells a callee's router which of the calls that it asks about have ended. For calls that were canceled with mode
 // Kill and are still unanswered, it repeats the cancellation.
-func (x *Router) onEndedCallsQuery(from *registry.Member, audit wire.EndedCallsQuery) {
+func (rt *Router) onEndedCallsQuery(from *registry.Member, audit wire.EndedCallsQuery) {
 	var over wire.CallNumbers
 	for call := range audit.Calls.All {
-		c, open := x.open.get(call)
+		c, open := rt.open.get(call)
 		if !open {
 			over = over.Add(call)
 		} else if c.killed {
-			peer.Send(from, nil, x.cancellation(call, c.procedure, from, &Interruption{Mode: Kill, Reason: wamp.ErrCanceled}))
+			peer.Send(from, nil, rt.cancellation(call, c.procedure, from, &Interruption{Mode: Kill, Reason: wamp.ErrCanceled}))
 		}
 	}
 	if over != nil {
@@ -99,9 +99,9 @@ func (x *Router) onEndedCallsQuery(from *registry.Member, audit wire.EndedCallsQ
 }
 
 // onEndedCalls interrupts the invocations whose calls have ended, according to the caller's router.
-func (x *Router) onEndedCalls(from *registry.Member, over wire.EndedCalls) {
+func (rt *Router) onEndedCalls(from *registry.Member, over wire.EndedCalls) {
 	for call := range over.Calls.All {
-		inv, ok := x.findInvocation(remoteCall{from, call})
+		inv, ok := rt.findInvocation(remoteCall{from, call})
 		if ok {
 			inv.caller.abandon(inv.callee)
 		}

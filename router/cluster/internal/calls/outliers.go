@@ -162,12 +162,12 @@ func (h *CalleeHealth) publishUnavailable(x *Router, callee registry.Record) {
 }
 
 // CallFailed records a failed call of a local callee, and ejects the callee after too many. See cluster.Realm.CallFailed.
-func (x *Router) CallFailed(h *CalleeHealth, period uint32, registration, session wamp.ID) {
-	p, ok := x.table.Procedures.Get(registration)
+func (rt *Router) CallFailed(h *CalleeHealth, period uint32, registration, session wamp.ID) {
+	p, ok := rt.table.Procedures.Get(registration)
 	if !ok {
 		return
 	}
-	d := x.table.Declaration(p.Key)
+	d := rt.table.Declaration(p.Key)
 	if d == nil || d.Outliers == nil {
 		return
 	}
@@ -176,27 +176,27 @@ func (x *Router) CallFailed(h *CalleeHealth, period uint32, registration, sessio
 	if entry == nil {
 		return
 	}
-	now := x.clock.Now()
+	now := rt.clock.Now()
 	e := p.Record(entry)
 	unavailable := h.countUnlisted(period, d.Outliers)
 	pause := h.recordFailure(period, d.Outliers, now)
 	if pause == 0 {
 		if unavailable { // the callee was ejected for errors in outlierDetection.errors, and is now unavailable too
-			x.clock.AfterFunc(0, func() { h.publishUnavailable(x, e) })
+			rt.clock.AfterFunc(0, func() { h.publishUnavailable(rt, e) })
 		}
 		return
 	}
 	readmit := func() {
-		h.readmit(x.clock.Now())
-		h.publish(x, e, time.Time{})
+		h.readmit(rt.clock.Now())
+		h.publish(rt, e, time.Time{})
 	}
 	callee := sessionOf(entry)
 	until := now.Add(pause)
-	x.clock.AfterFunc(0, func() {
-		h.publish(x, e, until)
+	rt.clock.AfterFunc(0, func() {
+		h.publish(rt, e, until)
 		// Start the timer that ends the ejection only after publishing the ejection. Otherwise, after a pause of the
 		// process, the end could be published first, and the callee would stay ejected. The ejection also lasts until the
 		// callee responds, since a silent callee would only fail more calls.
-		x.clock.AfterFunc(max(0, until.Sub(x.clock.Now())), func() { callee.WhenResponsive(readmit) })
+		rt.clock.AfterFunc(max(0, until.Sub(rt.clock.Now())), func() { callee.WhenResponsive(readmit) })
 	})
 }

@@ -8,14 +8,14 @@ import (
 
 // paused reports whether calls for the callee e must wait, because it is reconnecting, is drained, is handing over, or is
 // not confirmed as the elected active instance.
-func (x *Router) paused(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry) bool {
+func (rt *Router) paused(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry) bool {
 	if v.Drained(e) { // a router with an older spec.traffic may have chosen e
 		return true
 	}
-	if !v.Guarded || e.Member != x.self {
+	if !v.Guarded || e.Member != rt.self {
 		return v.Paused(e)
 	}
-	_, ok := x.table.Admits(p, e.Stamp, x.clock.Now)
+	_, ok := rt.table.Admits(p, e.Stamp, rt.clock.Now)
 	return !ok
 }
 

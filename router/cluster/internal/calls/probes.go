@@ -25,12 +25,12 @@ type sendLocks [8]struct {
 
 // lastSent waits for the calls that are being sent without queueing, and returns a new call number. Calls with a lower
 // number have been sent, and later calls will see the queues that exist now.
-func (x *Router) lastSent() uint64 {
+func (rt *Router) lastSent() uint64 {
 	var last uint64
-	for i := range x.sendLocks {
-		x.sendLocks[i].Lock()
-		last = x.lastNumber.Add(1)
-		x.sendLocks[i].Unlock()
+	for i := range rt.sendLocks {
+		rt.sendLocks[i].Lock()
+		last = rt.lastNumber.Add(1)
+		rt.sendLocks[i].Unlock()
 	}
 	return last
 }
@@ -38,22 +38,22 @@ func (x *Router) lastSent() uint64 {
 // onPathProbe handles a wire.PathProbe. When a router has refused a call, it also refuses the calls behind it to keep them
 // in order, and the caller's router sends this probe after the last of them. onPathProbe accepts that router's later calls
 // of the procedure again, and forwards the probe to its destination or answers it.
-func (x *Router) onPathProbe(via *backlog.Via, from *registry.Member, recall wire.PathProbe) {
-	x.orderGuard.AcceptAfter(recall.Origin, uint64(recall.Procedure.ID), recall.LastCall)
-	to := x.table.Member(recall.To)
-	if to != nil && to != x.self && peer.Send(to, via, recall) {
+func (rt *Router) onPathProbe(via *backlog.Via, from *registry.Member, recall wire.PathProbe) {
+	rt.orderGuard.AcceptAfter(recall.Origin, uint64(recall.Procedure.ID), recall.LastCall)
+	to := rt.table.Member(recall.To)
+	if to != nil && to != rt.self && peer.Send(to, via, recall) {
 		return
 	}
 	answer := wire.PathProbeAck{Procedure: recall.Procedure, LastCall: recall.LastCall, Through: from.Hash, To: recall.To}
 	if from.Hash == recall.Origin {
-		answer.Through = x.self.Hash
+		answer.Through = rt.self.Hash
 	}
-	if !x.mayDispatch(recall.Procedure.ID) {
+	if !rt.mayDispatch(recall.Procedure.ID) {
 		answer.Reason = waiting.NotOwner
 	}
-	origin := x.table.Member(recall.Origin)
-	if origin == x.self {
-		x.onPathProbeAck(via, answer)
+	origin := rt.table.Member(recall.Origin)
+	if origin == rt.self {
+		rt.onPathProbeAck(via, answer)
 	} else if origin != nil {
 		peer.Send(origin, via, answer)
 	}
@@ -61,29 +61,29 @@ func (x *Router) onPathProbe(via *backlog.Via, from *registry.Member, recall wir
 
 // onPathProbeAck handles the answer to a wire.PathProbe. It tells the procedure's call queue that all calls sent ahead of
 // the probe, through the same routers, have been delivered or sent back.
-func (x *Router) onPathProbeAck(via *backlog.Via, answer wire.PathProbeAck) {
-	key, ok := x.table.KeyOf(answer.Procedure.ID)
+func (rt *Router) onPathProbeAck(via *backlog.Via, answer wire.PathProbeAck) {
+	key, ok := rt.table.KeyOf(answer.Procedure.ID)
 	if !ok {
 		return // there is no queue to tell: the table keeps the ID of each procedure that has one
 	}
 	owns := answer.Reason == 0
-	queues := x.queuesOf(key.Realm)
+	queues := rt.queuesOf(key.Realm)
 	queues.runOrPost(via, func() { queues.machine.ApplyProbeAck(key, answer.Through, answer.To, answer.LastCall, owns) })
 }
 
 // refuseLaterCalls is called when this router has refused the call with the given number. It makes the router also refuse
 // the following calls that match way (the caller's router, the procedure and the callee), so that they do not overtake that
 // call.
-func (x *Router) refuseLaterCalls(way waiting.OrderKey, procedure wamp.ID, number uint64, why waiting.Reason) {
-	if x.orderGuard.StartRefusing(way, uint64(procedure), number, why, x.clock.Now()) {
-		x.expireRefusals()
+func (rt *Router) refuseLaterCalls(way waiting.OrderKey, procedure wamp.ID, number uint64, why waiting.Reason) {
+	if rt.orderGuard.StartRefusing(way, uint64(procedure), number, why, rt.clock.Now()) {
+		rt.expireRefusals()
 	}
 }
 
-func (x *Router) expireRefusals() {
-	x.clock.AfterFunc(waiting.RefusalTTL, func() {
-		if x.orderGuard.Expire(x.clock.Now()) {
-			x.expireRefusals()
+func (rt *Router) expireRefusals() {
+	rt.clock.AfterFunc(waiting.RefusalTTL, func() {
+		if rt.orderGuard.Expire(rt.clock.Now()) {
+			rt.expireRefusals()
 		}
 	})
 }

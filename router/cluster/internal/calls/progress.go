@@ -46,10 +46,10 @@ func (p *progressiveCall) WaitRoom(ctx context.Context) error {
 
 // Continue sends the next piece of a progressive call, or returns a Waiter if it cannot be sent yet. See
 // cluster.Realm.Continue.
-func (x *Router) Continue(call uint64, c *Call) Waiter {
-	open, ok := x.open.get(call)
+func (rt *Router) Continue(call uint64, c *Call) Waiter {
+	open, ok := rt.open.get(call)
 	if !ok || open.progress == nil {
-		return x.waitUntilRouted(call, c)
+		return rt.waitUntilRouted(call, c)
 	}
 	if open.currentRouter.Full() {
 		return *open.currentRouter.Link.Load()
@@ -59,9 +59,9 @@ func (x *Router) Continue(call uint64, c *Call) Waiter {
 	default:
 		return open.progress
 	}
-	open, ok = x.open.get(call)
+	open, ok = rt.open.get(call)
 	if !ok {
-		return x.waitUntilRouted(call, c)
+		return rt.waitUntilRouted(call, c)
 	}
 	// The acknowledgement of the previous piece has set open.currentRouter to the callee's router.
 	peer.Send(open.currentRouter, c.Via, wire.Piece{Number: call, Flags: uint8(c.Flags), Details: c.Details, Payload: c.Payload})
@@ -71,12 +71,12 @@ func (x *Router) Continue(call uint64, c *Call) Waiter {
 // waitUntilRouted handles a further message of a progressive call that is not open at another router. It returns nil if the
 // call has ended. Otherwise the call is queued or being routed, and it returns a Waiter after which the message can be tried
 // again, under the call's new number.
-func (x *Router) waitUntilRouted(call uint64, c *Call) Waiter {
+func (rt *Router) waitUntilRouted(call uint64, c *Call) Waiter {
 	if !c.Caller.Open() {
 		return nil
 	}
-	var w Waiter = sleepWaiter{clock: x.clock}
-	x.withQueuedCall(call, func(at *waitState) {
+	var w Waiter = sleepWaiter{clock: rt.clock}
+	rt.withQueuedCall(call, func(at *waitState) {
 		if at.dequeued == nil {
 			at.dequeued = make(chan struct{})
 		}
@@ -99,23 +99,23 @@ func (c channelWaiter) WaitRoom(ctx context.Context) error {
 
 // startProgress records that a local callee has received the first message of a progressive call from another router. It
 // asks that router for the next message, unless the callee has already answered.
-func (x *Router) startProgress(c *remoteCaller, callee Callee) {
+func (rt *Router) startProgress(c *remoteCaller, callee Callee) {
 	if !c.progressive {
 		return
 	}
 	key := c.key()
-	x.progressive.Set(key, remoteInvocation{callee, c})
+	rt.progressive.Set(key, remoteInvocation{callee, c})
 	if c.ended.Load() {
-		x.progressive.Delete(key)
+		rt.progressive.Delete(key)
 		return
 	}
 	peer.Send(c.callerRouter, nil, wire.PieceAck{Number: c.call})
 }
 
 // onPieceAck handles the acknowledgement of a progressive call's piece, which allows the next piece to be sent.
-func (x *Router) onPieceAck(from *registry.Member, taken wire.PieceAck) {
+func (rt *Router) onPieceAck(from *registry.Member, taken wire.PieceAck) {
 	var progress *progressiveCall
-	x.open.update(taken.Number, func(c *openCall) {
+	rt.open.update(taken.Number, func(c *openCall) {
 		progress = c.progress
 		if progress != nil {
 			c.currentRouter = from
@@ -127,16 +127,16 @@ func (x *Router) onPieceAck(from *registry.Member, taken wire.PieceAck) {
 }
 
 // onPiece passes a piece of a progressive call to its local callee, or retries later if the callee's outbound queue is full.
-func (x *Router) onPiece(from *registry.Member, f *wire.Frame) {
-	to, ok := x.progressive.Get(remoteCall{from, f.Piece().Number})
-	if ok && !x.deliverPiece(from, f, to) {
-		x.deliverPieceLater(from, x.copyFrame(f), to)
+func (rt *Router) onPiece(from *registry.Member, f *wire.Frame) {
+	to, ok := rt.progressive.Get(remoteCall{from, f.Piece().Number})
+	if ok && !rt.deliverPiece(from, f, to) {
+		rt.deliverPieceLater(from, rt.copyFrame(f), to)
 	}
 }
 
 // deliverPiece passes a piece of a progressive call to the callee, and acknowledges it. It returns false if the callee's
 // outbound queue is full.
-func (x *Router) deliverPiece(from *registry.Member, f *wire.Frame, to remoteInvocation) bool {
+func (rt *Router) deliverPiece(from *registry.Member, f *wire.Frame, to remoteInvocation) bool {
 	piece := f.Piece()
 	flags := CallFlags(piece.Flags)
 	err := to.callee.Continue(&Delivery{Caller: to.caller, Details: piece.Details, Payload: piece.Payload, Flags: flags})
@@ -149,28 +149,28 @@ func (x *Router) deliverPiece(from *registry.Member, f *wire.Frame, to remoteInv
 	return true
 }
 
-func (x *Router) deliverPieceLater(from *registry.Member, f *wire.Frame, to remoteInvocation) {
-	x.clock.AfterFunc(RetryInterval, func() {
-		_, open := x.progressive.Get(remoteCall{from, f.Piece().Number})
-		if open && !x.deliverPiece(from, f, to) {
-			x.deliverPieceLater(from, f, to)
+func (rt *Router) deliverPieceLater(from *registry.Member, f *wire.Frame, to remoteInvocation) {
+	rt.clock.AfterFunc(RetryInterval, func() {
+		_, open := rt.progressive.Get(remoteCall{from, f.Piece().Number})
+		if open && !rt.deliverPiece(from, f, to) {
+			rt.deliverPieceLater(from, f, to)
 			return
 		}
-		x.freeFrame(f)
+		rt.freeFrame(f)
 	})
 }
 
 // dropProgress discards the state of progressive calls and progressive results for the callers at the router m, whose links
 // broke.
-func (x *Router) dropProgress(m *registry.Member) {
-	x.progressive.Each(func(k remoteCall, _ remoteInvocation) {
+func (rt *Router) dropProgress(m *registry.Member) {
+	rt.progressive.Each(func(k remoteCall, _ remoteInvocation) {
 		if k.origin == m {
-			x.progressive.Delete(k)
+			rt.progressive.Delete(k)
 		}
 	})
-	x.streams.Each(func(k remoteCall, _ *answerStream) {
+	rt.streams.Each(func(k remoteCall, _ *answerStream) {
 		if k.origin == m {
-			x.streams.Delete(k)
+			rt.streams.Delete(k)
 		}
 	})
 }
@@ -178,9 +178,9 @@ func (x *Router) dropProgress(m *registry.Member) {
 // sleepWaiter is a Waiter that sleeps for one polling interval.
 type sleepWaiter struct{ clock Clock }
 
-func (p sleepWaiter) WaitRoom(ctx context.Context) error {
+func (w sleepWaiter) WaitRoom(ctx context.Context) error {
 	over := make(chan struct{})
-	p.clock.AfterFunc(RetryInterval, func() { close(over) })
+	w.clock.AfterFunc(RetryInterval, func() { close(over) })
 	select {
 	case <-over:
 		return nil

@@ -91,8 +91,8 @@ func (r *routing) Dequeued() {
 }
 
 // holdTime returns how long a call may wait while its procedure has no callee.
-func (x *Router) holdTime(r *routing) time.Duration {
-	hold := x.table.CallLimits.Load().Hold(r.realm, r.uri)
+func (rt *Router) holdTime(r *routing) time.Duration {
+	hold := rt.table.CallLimits.Load().Hold(r.realm, r.uri)
 	if r.lostAttempts > 0 {
 		hold = max(hold, RouteWait)
 	}
@@ -101,12 +101,12 @@ func (x *Router) holdTime(r *routing) time.Duration {
 
 // mayHold reports whether r may still wait for a callee to register. If r has been queued before, its realm's queues must be
 // locked.
-func (x *Router) mayHold(r *routing) bool {
+func (rt *Router) mayHold(r *routing) bool {
 	if flaw.Is(flaw.NoHold) {
 		return false
 	}
 	if r.wait == nil {
-		return x.holdTime(r) > 0
+		return rt.holdTime(r) > 0
 	}
-	return x.holdTime(r) > r.wait.HoldUsed()
+	return rt.holdTime(r) > r.wait.HoldUsed()
 }

@@ -54,12 +54,12 @@ type realmQueues struct {
 }
 
 // queuesOf returns the queues of a realm, and creates them at the first use.
-func (x *Router) queuesOf(realm string) *realmQueues {
-	found, ok := x.queued.byRealm.Load(realm)
+func (rt *Router) queuesOf(realm string) *realmQueues {
+	found, ok := rt.queued.byRealm.Load(realm)
 	if !ok {
-		queues := &realmQueues{x: x}
-		queues.machine = waiting.New(queues, x.self, x.table)
-		found, _ = x.queued.byRealm.LoadOrStore(realm, queues)
+		queues := &realmQueues{x: rt}
+		queues.machine = waiting.New(queues, rt.self, rt.table)
+		found, _ = rt.queued.byRealm.LoadOrStore(realm, queues)
 	}
 	return found.(*realmQueues)
 }
@@ -150,28 +150,28 @@ func (queues *realmQueues) runOrPost(via *backlog.Via, input func()) {
 }
 
 // couldOvertakeQueued reports whether sending the new call r at once could overtake a queued call.
-func (x *Router) couldOvertakeQueued(r *routing) bool {
-	if x.queued.queueCount.Load() == 0 || flaw.Is(flaw.QueueBypass) {
+func (rt *Router) couldOvertakeQueued(r *routing) bool {
+	if rt.queued.queueCount.Load() == 0 || flaw.Is(flaw.QueueBypass) {
 		return false
 	}
-	if x.hasQueue(r.procedure) || r.order != nil && r.order.queued.BlockingLaterCalls.Load() > 0 {
+	if rt.hasQueue(r.procedure) || r.order != nil && r.order.queued.BlockingLaterCalls.Load() > 0 {
 		return true
 	}
-	x.resolve(r)
+	rt.resolve(r)
 	// The call matches a pattern registration. An earlier call that matches the same pattern may still wait in the queue of
 	// the URI that it called, so any waiting call of the session counts.
-	return r.pattern && (x.hasQueue(r.procedure) || r.order != nil && r.order.queued.Waiting.Load() > 0)
+	return r.pattern && (rt.hasQueue(r.procedure) || r.order != nil && r.order.queued.Waiting.Load() > 0)
 }
 
-func (x *Router) hasQueue(procedure wamp.ID) bool {
-	_, ok := x.queued.ids.Get(procedure)
+func (rt *Router) hasQueue(procedure wamp.ID) bool {
+	_, ok := rt.queued.ids.Get(procedure)
 	return ok
 }
 
 // enqueue puts a new call into its queue. If there is no memory for the call, it returns a Waiter instead, which never happens
 // if r.mayExceedBudget is set.
-func (x *Router) enqueue(r routing) Waiter {
-	queues := x.queuesOf(r.realm)
+func (rt *Router) enqueue(r routing) Waiter {
+	queues := rt.queuesOf(r.realm)
 	queues.lock(r.writeBatch)
 	defer queues.unlock()
 	queues.machine.Add(queues.prepare(&r), r.calledKey())
@@ -229,8 +229,8 @@ func (queues *realmQueues) sendOrCopy(r *routing) Waiter {
 }
 
 // withQueuedCall calls f, with the realm's queues locked, if the call with this number is queued.
-func (x *Router) withQueuedCall(number uint64, f func(*waitState)) {
-	s, ok := x.queued.byNumber.Get(number)
+func (rt *Router) withQueuedCall(number uint64, f func(*waitState)) {
+	s, ok := rt.queued.byNumber.Get(number)
 	if !ok {
 		return
 	}
@@ -252,19 +252,19 @@ func (queues *realmQueues) eachQueue(f func(*waiting.Queue)) {
 
 // listChanged wakes the waiting calls that a change of p's callees affects. It is called while package control updates the
 // registry, so it only schedules the work.
-func (x *Router) listChanged(p *registry.Procedure) {
-	x.wakeArbiters(p)
-	if x.queued.queueCount.Load() == 0 {
+func (rt *Router) listChanged(p *registry.Procedure) {
+	rt.wakeArbiters(p)
+	if rt.queued.queueCount.Load() == 0 {
 		return
 	}
 	// Treat a pattern registration with an elected callee as newly created after every change. It can begin to accept
 	// waiting calls just because its active instance or its service has changed.
 	created := p.Callees().Created() || p.Key.Match != registry.Exact && p.Callees().Held
-	if !created && !x.hasQueue(p.ID) {
+	if !created && !rt.hasQueue(p.ID) {
 		return
 	}
-	queues := x.queuesOf(p.Key.Realm)
-	now := x.clock.Now()
+	queues := rt.queuesOf(p.Key.Realm)
+	now := rt.clock.Now()
 	queues.post(func() {
 		if created {
 			queues.machine.ProcedureCreated(p.Key)
@@ -350,28 +350,28 @@ func (queues *realmQueues) AcceptCallsAfter(procedure wamp.ID, last uint64) {
 }
 
 // EachQueue calls f for each queue, under the lock of its realm.
-func (x *Router) EachQueue(f func(*waiting.Queue)) {
-	for _, queues := range x.queued.byRealm.Range {
+func (rt *Router) EachQueue(f func(*waiting.Queue)) {
+	for _, queues := range rt.queued.byRealm.Range {
 		queues.(*realmQueues).eachQueue(f)
 	}
 }
 
 // calleesChanged wakes the waiting calls that a change of p's callees affects. If p lists the instances of a service, it
 // wakes the calls of all the service's procedures. It looks those up asynchronously, outside of the registry update.
-func (x *Router) calleesChanged(p *registry.Procedure) {
+func (rt *Router) calleesChanged(p *registry.Procedure) {
 	if !p.Key.IsService() {
-		x.listChanged(p)
+		rt.listChanged(p)
 		return
 	}
-	x.clock.AfterFunc(0, func() {
-		for _, id := range x.waitingProcedures() {
-			follower, ok := x.table.Procedures.Get(id)
+	rt.clock.AfterFunc(0, func() {
+		for _, id := range rt.waitingProcedures() {
+			follower, ok := rt.table.Procedures.Get(id)
 			if !ok {
 				continue
 			}
 			service, _ := follower.Callees().Follows()
 			if service == p.Key {
-				x.listChanged(follower)
+				rt.listChanged(follower)
 			}
 		}
 	})
@@ -379,16 +379,16 @@ func (x *Router) calleesChanged(p *registry.Procedure) {
 
 // waitingProcedures returns the sorted ids of the procedures for which calls wait, either in a local queue or for a local
 // callee.
-func (x *Router) waitingProcedures() (ids []wamp.ID) {
-	if x.queued.queueCount.Load() > 0 {
-		x.queued.ids.Each(func(id wamp.ID, _ struct{}) { ids = append(ids, id) })
+func (rt *Router) waitingProcedures() (ids []wamp.ID) {
+	if rt.queued.queueCount.Load() > 0 {
+		rt.queued.ids.Each(func(id wamp.ID, _ struct{}) { ids = append(ids, id) })
 	}
-	if x.arbiters.count.Load() > 0 {
-		x.arbiters.byKey.Each(func(key calleeKey, _ *arbiter) { ids = append(ids, key.procedure) })
+	if rt.arbiters.count.Load() > 0 {
+		rt.arbiters.byKey.Each(func(key calleeKey, _ *arbiter) { ids = append(ids, key.procedure) })
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)
 }
 
 // EachQueueOf calls f for each queue of a realm, under its lock.
-func (x *Router) EachQueueOf(realm string, f func(*waiting.Queue)) { x.queuesOf(realm).eachQueue(f) }
+func (rt *Router) EachQueueOf(realm string, f func(*waiting.Queue)) { rt.queuesOf(realm).eachQueue(f) }

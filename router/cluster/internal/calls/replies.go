@@ -25,16 +25,16 @@ type unsentReply struct {
 
 // reply sends an answer or refusal to the caller's router, or buffers it until the links are up again. That router may still
 // expect the reply although the links are down, if a third router forwarded the call after they broke.
-func (x *Router) reply(to *registry.Member, via *backlog.Via, f wire.Frame) {
+func (rt *Router) reply(to *registry.Member, via *backlog.Via, f wire.Frame) {
 	if !peer.Send(to, via, f) {
-		x.replyLater(to, f)
+		rt.replyLater(to, f)
 	}
 }
 
 // replyLater keeps a reply that could not be sent until the links are up again.
-func (x *Router) replyLater(to *registry.Member, f wire.Frame) {
-	unsent := unsentReply{frame: x.copyFrame(&f), since: x.clock.Now()}
-	s := &x.unsent
+func (rt *Router) replyLater(to *registry.Member, f wire.Frame) {
+	unsent := unsentReply{frame: rt.copyFrame(&f), since: rt.clock.Now()}
+	s := &rt.unsent
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.byMember == nil {
@@ -42,42 +42,42 @@ func (x *Router) replyLater(to *registry.Member, f wire.Frame) {
 	}
 	s.byMember[to] = append(s.byMember[to], unsent)
 	if len(s.byMember[to]) == 1 {
-		x.clock.AfterFunc(RetryInterval, func() { x.retryReplies(to) })
+		rt.clock.AfterFunc(RetryInterval, func() { rt.retryReplies(to) })
 	}
 }
 
 // retryReplies sends the buffered replies to a router, and drops the expired ones. It stops at the first reply that must
 // keep waiting, so a failed retry takes constant time.
-func (x *Router) retryReplies(to *registry.Member) {
-	next := x.unsent.first(to)
+func (rt *Router) retryReplies(to *registry.Member) {
+	next := rt.unsent.first(to)
 	for more := true; more; {
-		wanted := x.clock.Now().Sub(next.since) < RouteWait && x.table.Member(to.Hash) == to
+		wanted := rt.clock.Now().Sub(next.since) < RouteWait && rt.table.Member(to.Hash) == to
 		if !peer.Send(to, nil, *next.frame) && wanted {
-			x.clock.AfterFunc(RetryInterval, func() { x.retryReplies(to) })
+			rt.clock.AfterFunc(RetryInterval, func() { rt.retryReplies(to) })
 			return
 		}
-		x.freeFrame(next.frame)
-		next, more = x.unsent.dropFirst(to)
+		rt.freeFrame(next.frame)
+		next, more = rt.unsent.dropFirst(to)
 	}
 }
 
-func (s *unsentReplies) first(to *registry.Member) unsentReply {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.byMember[to][0]
+func (r *unsentReplies) first(to *registry.Member) unsentReply {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.byMember[to][0]
 }
 
 // dropFirst removes the oldest buffered reply for the given router, and returns the next one. It returns false if there is
 // none.
-func (s *unsentReplies) dropFirst(to *registry.Member) (unsentReply, bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	replies := s.byMember[to]
+func (r *unsentReplies) dropFirst(to *registry.Member) (unsentReply, bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	replies := r.byMember[to]
 	if len(replies) == 1 {
-		delete(s.byMember, to)
+		delete(r.byMember, to)
 		return unsentReply{}, false
 	}
 	replies[0] = unsentReply{}
-	s.byMember[to] = replies[1:]
+	r.byMember[to] = replies[1:]
 	return replies[1], true
 }

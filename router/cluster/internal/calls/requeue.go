@@ -45,42 +45,42 @@ func (queues *realmQueues) requeue(r *routing, refusal waiting.Refusal) {
 }
 
 // requeue locks the realm's queues and puts r back into its queue. It may block on the mutex.
-func (x *Router) requeue(r *routing) {
-	queues := x.queuesOf(r.realm)
+func (rt *Router) requeue(r *routing) {
+	queues := rt.queuesOf(r.realm)
 	queues.lock(nil)
 	defer queues.unlock()
 	queues.requeue(r, waiting.Refusal{})
 }
 
 // onRefused handles a call that another router has refused and sent back.
-func (x *Router) onRefused(via *backlog.Via, from *registry.Member, refused wire.Refused) {
-	c, open := x.open.take(refused.Number)
+func (rt *Router) onRefused(via *backlog.Via, from *registry.Member, refused wire.Refused) {
+	c, open := rt.open.take(refused.Number)
 	if open {
-		x.requeueRefused(via, from, &refused, &c)
+		rt.requeueRefused(via, from, &refused, &c)
 		return
 	}
-	p, ok := refused.Procedure.Find(x.table)
+	p, ok := refused.Procedure.Find(rt.table)
 	if ok {
-		queues := x.queuesOf(p.Key.Realm)
+		queues := rt.queuesOf(p.Key.Realm)
 		queues.runOrPost(via, func() { queues.machine.RecordRefusal(p.Key, from) })
 	}
 }
 
 // requeueRefused requeues a call from the frame in which it was returned. It does not wait for a lock.
-func (x *Router) requeueRefused(via *backlog.Via, from *registry.Member, refused *wire.Refused, c *openCall) {
+func (rt *Router) requeueRefused(via *backlog.Via, from *registry.Member, refused *wire.Refused, c *openCall) {
 	var r routing
-	r.fromRequest(x, via, &refused.Request, refused.Key)
+	r.fromRequest(rt, via, &refused.Request, refused.Key)
 	r.callRecord = c.withState(stateRouted)
 	r.uri = cmp.Or(r.uri, c.name)
 	r.mayExceedBudget = true
 	refusal := waiting.Refusal{From: from, Callee: refused.Callee, Reason: refused.Reason}
 	switch refused.Reason {
 	case waiting.AllDeclined:
-		x.failNoneAvailable(&r)
+		rt.failNoneAvailable(&r)
 		return
 	case waiting.NoCallee, waiting.NotOwner, waiting.Stale:
-		if refused.Reason == waiting.NoCallee && x.resolve(&r) == nil && x.holdTime(&r) == 0 {
-			x.failNoProcedure(&r)
+		if refused.Reason == waiting.NoCallee && rt.resolve(&r) == nil && rt.holdTime(&r) == 0 {
+			rt.failNoProcedure(&r)
 			return
 		}
 		r.calleeUnknown = c.calleeUnknown
@@ -96,7 +96,7 @@ func (x *Router) requeueRefused(via *backlog.Via, from *registry.Member, refused
 		// queue drops it, but must learn that it was refused.
 		answerError(c.caller, wamp.ErrCanceled, refusals.CanceledWhileWaitingText)
 	}
-	queues := x.queuesOf(r.realm)
+	queues := rt.queuesOf(r.realm)
 	if queues.tryLock(via) {
 		defer queues.unlock()
 		queues.requeue(&r, refusal)
@@ -108,13 +108,15 @@ func (x *Router) requeueRefused(via *backlog.Via, from *registry.Member, refused
 }
 
 // Reroute sends a call that its callee has declined to another callee. See cluster.Realm.Reroute.
-func (x *Router) Reroute(realm string, d *Delivery) { x.returnToOrigin(realm, d, waiting.Unavailable) }
+func (rt *Router) Reroute(realm string, d *Delivery) {
+	rt.returnToOrigin(realm, d, waiting.Unavailable)
+}
 
 // Return routes a call again whose callee has left before receiving it. See cluster.Realm.Return.
-func (x *Router) Return(realm string, d *Delivery) { x.returnToOrigin(realm, d, waiting.Gone) }
+func (rt *Router) Return(realm string, d *Delivery) { rt.returnToOrigin(realm, d, waiting.Gone) }
 
 // returnToOrigin returns a delivery to the router of its caller, which may be this one.
-func (x *Router) returnToOrigin(realm string, d *Delivery, why waiting.Reason) {
+func (rt *Router) returnToOrigin(realm string, d *Delivery, why waiting.Reason) {
 	c, ok := d.Caller.(*remoteCaller)
 	if ok {
 		c.forget()
@@ -128,7 +130,7 @@ func (x *Router) returnToOrigin(realm string, d *Delivery, why waiting.Reason) {
 			Payload:   d.Payload,
 			Skips:     wire.EncodeSkippedCallees(&registry.Skip{Tried: d.Tried}),
 		}
-		x.reply(c.callerRouter, nil, wire.Refused{Request: request, Reason: why, Callee: d.Stamp, Key: d.key}.Frame())
+		rt.reply(c.callerRouter, nil, wire.Refused{Request: request, Reason: why, Callee: d.Stamp, Key: d.key}.Frame())
 		return
 	}
 	route := &routing{
@@ -142,22 +144,22 @@ func (x *Router) returnToOrigin(realm string, d *Delivery, why waiting.Reason) {
 		timeout:    d.Timeout,
 		details:    d.Details,
 		payload:    d.Payload,
-		skip:       registry.Skip{Random: x.Random, Tried: slices.Clone(d.Tried), Key: d.key},
+		skip:       registry.Skip{Random: rt.Random, Tried: slices.Clone(d.Tried), Key: d.key},
 	}
 	route.caller = d.Caller // d.record lacks the caller if the callee constructed d itself
 	route.realm = realm
 	if why == waiting.Unavailable {
 		route.skip.Tried = append(route.skip.Tried, d.Stamp)
 	}
-	x.requeue(route)
+	rt.requeue(route)
 }
 
 // Retry queues a new attempt of an idempotent call that was lost. See cluster.Realm.Retry.
-func (x *Router) Retry(realm string, c *Call) {
+func (rt *Router) Retry(realm string, c *Call) {
 	var route routing
-	route.fromCall(x, realm, c)
+	route.fromCall(rt, realm, c)
 	route.mayExceedBudget = true
 	route.ownsContent = true
 	route.original = nil
-	x.requeue(&route)
+	rt.requeue(&route)
 }

@@ -6,21 +6,21 @@ import (
 )
 
 // ProcedureFor returns the procedure that gets a call of the URI now, or nil.
-func (x *Router) ProcedureFor(realm, uri string) *registry.Procedure {
+func (rt *Router) ProcedureFor(realm, uri string) *registry.Procedure {
 	call := routing{callRecord: callRecord{realm: realm}, uri: uri}
-	call.procedure = x.table.LikelyID(call.calledKey())
-	return x.resolve(&call)
+	call.procedure = rt.table.LikelyID(call.calledKey())
+	return rt.resolve(&call)
 }
 
 // resolve returns the procedure for a call: the one with exactly its URI, else the best matching
 // pattern. It returns nil if this router knows neither.
-func (x *Router) resolve(r *routing) *registry.Procedure {
-	p, ok := x.table.Procedures.Get(r.procedure)
+func (rt *Router) resolve(r *routing) *registry.Procedure {
+	p, ok := rt.table.Procedures.Get(r.procedure)
 	other := ok && !r.matchesProcedure(p)
 	if other || r.pattern && (!ok || !p.Callees().Served()) { // the call's cached procedure id is stale: look up its URI again
-		r.procedure = x.table.IDOf(r.calledKey())
+		r.procedure = rt.table.IDOf(r.calledKey())
 		r.pattern = false
-		p, ok = x.table.Procedures.Get(r.procedure)
+		p, ok = rt.table.Procedures.Get(r.procedure)
 		ok = ok && r.matchesProcedure(p)
 	}
 	if ok && p.Callees().Served() {
@@ -29,7 +29,7 @@ func (x *Router) resolve(r *routing) *registry.Procedure {
 	if r.uri == "" {
 		return nil
 	}
-	p = x.table.MatchPattern(r.realm, r.uri)
+	p = rt.table.MatchPattern(r.realm, r.uri)
 	if p != nil && p.Callees().Served() {
 		r.procedure = p.ID
 		r.pattern = true

@@ -118,8 +118,8 @@ func (s *answerStream) WaitRoom(ctx context.Context) error {
 }
 
 // onResultsAck handles the report of how many bytes the caller has received.
-func (x *Router) onResultsAck(from *registry.Member, taken wire.ResultsAck) {
-	s, ok := x.streams.Get(remoteCall{from, taken.Number})
+func (rt *Router) onResultsAck(from *registry.Member, taken wire.ResultsAck) {
+	s, ok := rt.streams.Get(remoteCall{from, taken.Number})
 	if !ok {
 		return
 	}
@@ -142,11 +142,11 @@ type resultWindow struct {
 
 // countReceivedResult counts a progressive result for a local caller, and sends an acknowledgement after each quarter of
 // answerWindow.
-func (x *Router) countReceivedResult(from *registry.Member, call uint64, c *openCall, size int) {
+func (rt *Router) countReceivedResult(from *registry.Member, call uint64, c *openCall, size int) {
 	window := c.window
 	if window == nil {
 		window = &resultWindow{}
-		open := x.open.update(call, func(c *openCall) {
+		open := rt.open.update(call, func(c *openCall) {
 			c.window = cmp.Or(c.window, window)
 			window = c.window
 		})
@@ -159,13 +159,13 @@ func (x *Router) countReceivedResult(from *registry.Member, call uint64, c *open
 	due := window.received-window.reported >= answerWindow/4 && !window.ackDelayed
 	window.mu.Unlock()
 	if due {
-		x.ackResults(from, call, c.caller, window, 0)
+		rt.ackResults(from, call, c.caller, window, 0)
 	}
 }
 
 // ackResults acknowledges the received bytes to the callee's router. While the caller cannot accept more results, it
 // retries with back-off instead.
-func (x *Router) ackResults(to *registry.Member, call uint64, caller Caller, t *resultWindow, pause time.Duration) {
+func (rt *Router) ackResults(to *registry.Member, call uint64, caller Caller, t *resultWindow, pause time.Duration) {
 	room := caller.Room() == nil
 	t.mu.Lock()
 	t.ackDelayed = !room
@@ -179,7 +179,7 @@ func (x *Router) ackResults(to *registry.Member, call uint64, caller Caller, t *
 		peer.Send(to, nil, wire.ResultsAck{Number: call, Bytes: received})
 	case caller.Open():
 		pause = min(max(RetryInterval, 2*pause), maxResultAckBackoff)
-		x.clock.AfterFunc(pause, func() { x.ackResults(to, call, caller, t, pause) })
+		rt.clock.AfterFunc(pause, func() { rt.ackResults(to, call, caller, t, pause) })
 	}
 }
 

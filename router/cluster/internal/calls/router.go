@@ -104,4 +104,4 @@ func New(self *registry.Member, t *registry.Table, c Clock, pending func(func(Ca
 }
 
 // LastNumber returns an upper bound of the sequence numbers of all calls so far.
-func (x *Router) LastNumber() uint64 { return x.lastNumber.Load() }
+func (rt *Router) LastNumber() uint64 { return rt.lastNumber.Load() }

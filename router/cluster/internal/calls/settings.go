@@ -6,28 +6,28 @@ import (
 )
 
 // DeclaredSettings returns the declared per-call settings of realm, or nil if it has none.
-func (x *Router) DeclaredSettings(realm string) *callsettings.Realm {
-	return x.table.CallLimits.Load().Settings(realm)
+func (rt *Router) DeclaredSettings(realm string) *callsettings.Realm {
+	return rt.table.CallLimits.Load().Settings(realm)
 }
 
 // Settings returns the settings for a call of uri that is routed to p. p is nil for a call without a callee.
-func (x *Router) Settings(realm, uri string, p *registry.Procedure) callsettings.Settings {
+func (rt *Router) Settings(realm, uri string, p *registry.Procedure) callsettings.Settings {
 	if p == nil {
-		return x.DeclaredSettings(realm).Lookup(uri, nil)
+		return rt.DeclaredSettings(realm).Lookup(uri, nil)
 	}
-	return x.DeclaredSettings(realm).Lookup(uri, &callsettings.Name{Match: p.Key.Match, URI: p.Key.URI})
+	return rt.DeclaredSettings(realm).Lookup(uri, &callsettings.Name{Match: p.Key.Match, URI: p.Key.URI})
 }
 
 // prepareForCallees lets the caller's dealer prepare r for the registration flags of v, for example by disclosing the
 // caller. It returns a Waiter if the call cannot be sent yet.
-func (x *Router) prepareForCallees(r *routing, p *registry.Procedure, v *registry.CalleeList) Waiter {
+func (rt *Router) prepareForCallees(r *routing, p *registry.Procedure, v *registry.CalleeList) Waiter {
 	flags := v.Flags
 	if flags&registry.Idempotent == 0 {
 		return r.prepareForFlags(flags, callsettings.None)
 	}
 	settings := v.Settings
 	if r.pattern {
-		settings = x.patternSettings(r, p, v)
+		settings = rt.patternSettings(r, p, v)
 		if !settings.Idempotent {
 			flags &^= registry.Idempotent
 		}
@@ -45,8 +45,8 @@ var noRetrySettings = &callsettings.Settings{MaxAttempts: 1}
 
 // patternSettings returns the settings for a call of the pattern p, some of whose calls are idempotent. It allocates only if
 // a service overrides settings for the called URI.
-func (x *Router) patternSettings(r *routing, p *registry.Procedure, v *registry.CalleeList) *callsettings.Settings {
-	settings := x.Settings(r.realm, r.uri, p)
+func (rt *Router) patternSettings(r *routing, p *registry.Procedure, v *registry.CalleeList) *callsettings.Settings {
+	settings := rt.Settings(r.realm, r.uri, p)
 	switch {
 	case !settings.Idempotent:
 		return noRetrySettings
@@ -61,9 +61,9 @@ func (x *Router) patternSettings(r *routing, p *registry.Procedure, v *registry.
 // router can add it. The callee's dealer removes the identity if it was not asked for. The call gets the settings for an
 // exact match, because the receiving router looks only for an exact registration. The result is a Waiter if the call cannot
 // be sent yet.
-func (x *Router) prepareForUnknownCallee(r *routing) Waiter {
+func (rt *Router) prepareForUnknownCallee(r *routing) Waiter {
 	flags := registry.DiscloseCaller
-	settings := x.DeclaredSettings(r.realm).Lookup(r.uri, &callsettings.Name{Match: registry.Exact, URI: r.uri})
+	settings := rt.DeclaredSettings(r.realm).Lookup(r.uri, &callsettings.Name{Match: registry.Exact, URI: r.uri})
 	if settings.Idempotent {
 		flags |= registry.Idempotent
 	}

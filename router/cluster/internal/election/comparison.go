@@ -51,8 +51,8 @@ type instanceComparison struct {
 // active instance registered too.
 type procedureCoverage struct{ inManifest, sharedWithActive int }
 
-func (a procedureCoverage) less(b procedureCoverage) bool {
-	return cmp.Or(cmp.Compare(a.inManifest, b.inManifest), cmp.Compare(a.sharedWithActive, b.sharedWithActive)) < 0
+func (c procedureCoverage) less(b procedureCoverage) bool {
+	return cmp.Or(cmp.Compare(c.inManifest, b.inManifest), cmp.Compare(c.sharedWithActive, b.sharedWithActive)) < 0
 }
 
 // pendingTakeover holds the timing for a healthy standby that is to replace the active instance because it has a better set of

@@ -72,14 +72,14 @@ type releaseFailures struct {
 }
 
 // hasFailed reports whether an instance of the application release has recently failed soon after it became active.
-func (t *releaseFailures) hasFailed(now time.Time) bool {
-	return t.failures > 0 && now.Sub(t.failedAt) < failureTTL
+func (f *releaseFailures) hasFailed(now time.Time) bool {
+	return f.failures > 0 && now.Sub(f.failedAt) < failureTTL
 }
 
 // probationTime returns how long an instance of the failed release must wait before it takes over again.
-func (t *releaseFailures) probationTime() time.Duration {
+func (f *releaseFailures) probationTime() time.Duration {
 	wait := probationTime
-	for i := 0; i < t.failures && wait < maxProbationTime; i++ {
+	for i := 0; i < f.failures && wait < maxProbationTime; i++ {
 		wait *= probationFactor
 	}
 	return min(wait, maxProbationTime)

@@ -45,29 +45,29 @@ type instanceProcedures struct {
 
 type procedureFlags struct{ required, inManifest, sharedWithActive, reconnecting, outsideService bool }
 
-func (r *instanceProcedures) isRegistered() bool { return r != nil && r.registered > 0 }
+func (p *instanceProcedures) isRegistered() bool { return p != nil && p.registered > 0 }
 
-func (r *instanceProcedures) hasProceduresOutsideService() bool {
-	return r != nil && r.outsideService > 0
+func (p *instanceProcedures) hasProceduresOutsideService() bool {
+	return p != nil && p.outsideService > 0
 }
 
-// has reports whether a procedure is registered. r may be nil.
-func (r *instanceProcedures) has(procedure Key) bool {
-	if r == nil {
+// has reports whether a procedure is registered. p may be nil.
+func (p *instanceProcedures) has(procedure Key) bool {
+	if p == nil {
 		return false
 	}
-	e, ok := r.procedures[procedure]
+	e, ok := p.procedures[procedure]
 	return ok && !e.reconnecting
 }
 
 // serves reports whether the session has registered procedure, or a pattern that matches it.
-func (r *instanceProcedures) serves(procedure Key) bool {
-	for pattern := range r.patterns {
+func (p *instanceProcedures) serves(procedure Key) bool {
+	for pattern := range p.patterns {
 		if tenure.Selects(pattern, procedure) {
 			return true
 		}
 	}
-	return r.has(procedure)
+	return p.has(procedure)
 }
 
 // requiredProcedureCount returns how many non-optional procedures of service the instance e has registered. It includes the
@@ -80,8 +80,8 @@ func (m *Machine) requiredProcedureCount(service Key, e *registry.Entry) int {
 	return r.required + e.Standing().Refused
 }
 
-func (r *instanceProcedures) ejectedUntil() (until uint32) {
-	for _, end := range r.ejected {
+func (p *instanceProcedures) ejectedUntil() (until uint32) {
+	for _, end := range p.ejected {
 		until = max(until, end)
 	}
 	return until
@@ -171,32 +171,32 @@ func (m *Machine) removeInstanceProcedure(service Key, session wamp.ID, procedur
 }
 
 // remove removes procedure from the session's set of procedures, and reports whether it was present.
-func (r *instanceProcedures) remove(procedure Key) bool {
-	old, had := r.procedures[procedure]
+func (p *instanceProcedures) remove(procedure Key) bool {
+	old, had := p.procedures[procedure]
 	if had {
-		r.count(old, -1)
-		delete(r.procedures, procedure)
-		delete(r.ejected, procedure)
-		delete(r.patterns, procedure)
+		p.count(old, -1)
+		delete(p.procedures, procedure)
+		delete(p.ejected, procedure)
+		delete(p.patterns, procedure)
 	}
 	return had
 }
 
-func (r *instanceProcedures) count(e procedureFlags, by int) {
+func (p *instanceProcedures) count(e procedureFlags, by int) {
 	if e.sharedWithActive {
-		r.sharedWithActive += by
+		p.sharedWithActive += by
 	}
 	if e.required {
-		r.required += by
+		p.required += by
 	}
 	if e.inManifest {
-		r.inManifest += by
+		p.inManifest += by
 	}
 	if !e.reconnecting {
-		r.registered += by
+		p.registered += by
 	}
 	if !e.reconnecting && e.outsideService {
-		r.outsideService += by
+		p.outsideService += by
 	}
 }
 

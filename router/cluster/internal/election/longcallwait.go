@@ -54,8 +54,8 @@ type electionLongCallWait struct {
 }
 
 // callExceedsLimit reports whether call has been open for at least limit, counting only the time since the handover became due.
-func (s *electionLongCallWait) callExceedsLimit(now time.Time, call longcalls.Call, limit time.Duration) bool {
-	return !s.since.IsZero() && min(call.Age, now.Sub(s.since)) >= limit
+func (w *electionLongCallWait) callExceedsLimit(now time.Time, call longcalls.Call, limit time.Duration) bool {
+	return !w.since.IsZero() && min(call.Age, now.Sub(w.since)) >= limit
 }
 
 // awaitedLongCalls returns the long calls in calls for which the handover still waits.

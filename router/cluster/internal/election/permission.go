@@ -38,7 +38,7 @@ type forbiddenProcedures struct {
 
 // procedure returns a required procedure that the candidate's role may not register, or the zero value if no missing
 // permission keeps the candidate from becoming active.
-func (b forbiddenProcedures) procedure() Key { return cmp.Or(b.registered, b.declared) }
+func (p forbiddenProcedures) procedure() Key { return cmp.Or(p.registered, p.declared) }
 
 // roleOf returns the role of a session, or "" if the session is not listed.
 func (m *Machine) roleOf(session wamp.ID) string {

@@ -259,10 +259,10 @@ func (m *Machine) evaluationLimit() int {
 
 // next dequeues the next election to process, and reports whether there is one. Elections left over from earlier calls of
 // Run (the backlog) are dequeued only after a timer tick.
-func (a *scheduler) next() (key Key, ok bool) {
-	from := &a.queue
-	if len(a.queue) == 0 && a.ticked {
-		from = &a.backlog
+func (s *scheduler) next() (key Key, ok bool) {
+	from := &s.queue
+	if len(s.queue) == 0 && s.ticked {
+		from = &s.backlog
 	}
 	if len(*from) == 0 {
 		return Key{}, false

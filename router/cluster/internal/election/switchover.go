@@ -62,7 +62,7 @@ type switchover struct {
 
 // refused reports whether the successor was found unable to take over before calls were paused. No election is handed over
 // then.
-func (o *switchover) refused() bool { return o.refusal != "" && !o.mayPauseCalls }
+func (s *switchover) refused() bool { return s.refusal != "" && !s.mayPauseCalls }
 
 func failedSwitch(uri, format string, args ...any) SwitchoverResult {
 	return SwitchoverResult{Error: &registry.Error{URI: uri, Message: fmt.Sprintf(format, args...)}}

@@ -34,8 +34,8 @@ type fragmentLocks struct {
 }
 
 // lock blocks until it has acquired the lock of realm, and returns the function that releases it.
-func (t *fragmentLocks) lock(realm string) (end func()) {
-	found, _ := t.byRealm.LoadOrStore(realm, make(chan struct{}, 1))
+func (l *fragmentLocks) lock(realm string) (end func()) {
+	found, _ := l.byRealm.LoadOrStore(realm, make(chan struct{}, 1))
 	permit := found.(chan struct{})
 	permit <- struct{}{}
 	return func() { <-permit }
@@ -71,27 +71,27 @@ type reassemblyBuffers struct {
 
 // add appends a fragment to its realm's reassembly buffer. It drops a fragment that would exceed the payload's announced
 // size, or maxPayload.
-func (a *reassemblyBuffers) add(fragment *wire.Fragment, memory *budget.Budget) {
-	buffer, begun := a.byRealm[fragment.Realm]
+func (b *reassemblyBuffers) add(fragment *wire.Fragment, memory *budget.Budget) {
+	buffer, begun := b.byRealm[fragment.Realm]
 	if !begun {
-		if a.byRealm == nil {
-			a.byRealm = map[string][]byte{}
-			a.memory = memory
+		if b.byRealm == nil {
+			b.byRealm = map[string][]byte{}
+			b.memory = memory
 		}
 		buffer = make([]byte, 0, min(fragment.Total, maxPayload))
-		a.memory.Force(cap(buffer))
+		b.memory.Force(cap(buffer))
 	}
 	if len(fragment.Bytes) <= cap(buffer)-len(buffer) {
 		buffer = append(buffer, fragment.Bytes...)
 	}
-	a.byRealm[fragment.Realm] = buffer
+	b.byRealm[fragment.Realm] = buffer
 }
 
 // take removes and returns the reassembled payload of event. It reports whether the payload is complete.
-func (a *reassemblyBuffers) take(event *wire.Event) (wamp.Payload, bool) {
-	buffer := a.byRealm[event.Realm]
-	delete(a.byRealm, event.Realm)
-	a.memory.Give(cap(buffer))
+func (b *reassemblyBuffers) take(event *wire.Event) (wamp.Payload, bool) {
+	buffer := b.byRealm[event.Realm]
+	delete(b.byRealm, event.Realm)
+	b.memory.Give(cap(buffer))
 	if len(buffer) == 0 || len(buffer) < cap(buffer) || event.ArgsSize > uint64(len(buffer)) {
 		return wamp.Payload{}, false
 	}
@@ -106,9 +106,9 @@ func (a *reassemblyBuffers) take(event *wire.Event) (wamp.Payload, bool) {
 }
 
 // drop discards all partly reassembled payloads. It is called when the link has broken.
-func (a *reassemblyBuffers) drop() {
-	for _, buffer := range a.byRealm {
-		a.memory.Give(cap(buffer))
+func (b *reassemblyBuffers) drop() {
+	for _, buffer := range b.byRealm {
+		b.memory.Give(cap(buffer))
 	}
-	clear(a.byRealm)
+	clear(b.byRealm)
 }

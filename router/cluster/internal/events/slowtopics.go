@@ -60,48 +60,48 @@ func (r slowReport) send(to *registry.Member, k topicKey) {
 }
 
 // set notes whether a router has slow subscribers of a topic.
-func (c *slowTopics) set(k topicKey, by *registry.Member, report slowReport) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	t := c.byTopic[k]
+func (s *slowTopics) set(k topicKey, by *registry.Member, report slowReport) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t := s.byTopic[k]
 	switch {
 	case report != noneSlow && t == nil:
-		if c.byTopic == nil {
-			c.byTopic = map[topicKey]*slowTopic{}
+		if s.byTopic == nil {
+			s.byTopic = map[topicKey]*slowTopic{}
 		}
-		c.byTopic[k] = &slowTopic{reportsByRouter: map[*registry.Member]slowReport{by: report}, recovered: make(chan struct{})}
-		c.count.Add(1)
+		s.byTopic[k] = &slowTopic{reportsByRouter: map[*registry.Member]slowReport{by: report}, recovered: make(chan struct{})}
+		s.count.Add(1)
 	case report != noneSlow:
 		t.reportsByRouter[by] = report
 	case t != nil:
 		delete(t.reportsByRouter, by)
 		if len(t.reportsByRouter) == 0 {
 			close(t.recovered)
-			delete(c.byTopic, k)
-			c.count.Add(-1)
+			delete(s.byTopic, k)
+			s.count.Add(-1)
 		}
 	}
 }
 
 // forget discards the reports of slow subscribers from a router that is no longer linked.
-func (c *slowTopics) forget(by *registry.Member) {
-	c.mu.Lock()
+func (s *slowTopics) forget(by *registry.Member) {
+	s.mu.Lock()
 	var reported []topicKey
-	for k, t := range c.byTopic {
+	for k, t := range s.byTopic {
 		if t.reportsByRouter[by] != noneSlow {
 			reported = append(reported, k)
 		}
 	}
-	c.mu.Unlock()
+	s.mu.Unlock()
 	for _, k := range reported {
-		c.set(k, by, noneSlow)
+		s.set(k, by, noneSlow)
 	}
 }
 
 // wait briefly blocks the publisher of e if another router has reported a slow subscriber of topic k. The last argument
 // lists the routers that e was sent to.
-func (c *slowTopics) wait(e *Event, k topicKey, to []registry.Receiver) {
-	t, keptUp := c.find(k, to)
+func (s *slowTopics) wait(e *Event, k topicKey, to []registry.Receiver) {
+	t, keptUp := s.find(k, to)
 	if keptUp {
 		e.Publisher.KeptUp = true
 	}
@@ -121,11 +121,11 @@ func (c *slowTopics) wait(e *Event, k topicKey, to []registry.Receiver) {
 
 // find returns the state of topic k, or nil if it has no slow subscriber. keptUp is true if any of the given routers has a
 // subscriber that is not slow.
-func (c *slowTopics) find(k topicKey, to []registry.Receiver) (t *slowTopic, keptUp bool) {
-	if c.count.Load() > 0 {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		t = c.byTopic[k]
+func (s *slowTopics) find(k topicKey, to []registry.Receiver) (t *slowTopic, keptUp bool) {
+	if s.count.Load() > 0 {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		t = s.byTopic[k]
 	}
 	return t, slices.ContainsFunc(to, func(r registry.Receiver) bool {
 		return r.Subscribers > 0 && (t == nil || t.reportsByRouter[r.Member] != allSlow)

@@ -85,138 +85,138 @@ func NewSequencer(self *registry.Member, table *registry.Table, clock Clock, num
 // overtaken them, and early is true. The callback must then store the call, and return a function that releases it.
 //
 // origin is the caller's router, and number is the call's number there, or 0 if the call has not left that router.
-func (k *Sequencer) Deliver(origin *registry.Member, behind wire.OrderMarkers, number uint64, deliver func(early bool) (release func(), err error)) error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.releaseDue() // calls that need not wait any more come first
-	on, lacks := k.firstMissing(origin.Hash, behind)
+func (seq *Sequencer) Deliver(origin *registry.Member, behind wire.OrderMarkers, number uint64, deliver func(early bool) (release func(), err error)) error {
+	seq.mu.Lock()
+	defer seq.mu.Unlock()
+	seq.releaseDue() // calls that need not wait any more come first
+	on, lacks := seq.firstMissing(origin.Hash, behind)
 	release, err := deliver(lacks != 0)
 	if lacks == 0 || err != nil {
 		return err
 	}
-	k.delay(on, &delayedCall{
-		number:             cmp.Or(number, k.callCounter.Add(1)),
+	seq.delay(on, &delayedCall{
+		number:             cmp.Or(number, seq.callCounter.Add(1)),
 		origin:             origin.Hash,
 		awaitedMarkers:     behind,
-		since:              k.clock.Now(),
+		since:              seq.clock.Now(),
 		release:            release,
 		firstMissingMarker: lacks,
 	})
-	k.checkLater()
+	seq.checkLater()
 	return nil
 }
 
 // MarkersArrived reports whether a local caller's next call can be delivered without overtaking its earlier calls. That is
 // so if none of the given marker frames, which were sent after those calls, is still awaited.
-func (k *Sequencer) MarkersArrived(behind wire.OrderMarkers) bool {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.releaseDue()
-	_, lacks := k.firstMissing(k.self.Hash, behind)
+func (seq *Sequencer) MarkersArrived(behind wire.OrderMarkers) bool {
+	seq.mu.Lock()
+	defer seq.mu.Unlock()
+	seq.releaseDue()
+	_, lacks := seq.firstMissing(seq.self.Hash, behind)
 	return lacks == 0
 }
 
 // OnMarker handles a marker frame, which shows that the calls sent before it have arrived, and releases the calls that waited
 // for them. If mark.ForwardToAll is true, it forwards the marker to all routers.
-func (k *Sequencer) OnMarker(from *registry.Member, mark wire.OrderMarker) {
+func (seq *Sequencer) OnMarker(from *registry.Member, mark wire.OrderMarker) {
 	if mark.Origin != 0 {
-		k.record(mark.Number, route{mark.Origin, from.Hash})
+		seq.record(mark.Number, route{mark.Origin, from.Hash})
 		return
 	}
 	if mark.ForwardToAll {
-		for _, m := range k.table.AllMembers() {
-			if m != k.self {
+		for _, m := range seq.table.AllMembers() {
+			if m != seq.self {
 				peer.Send(m, nil, wire.OrderMarker{Number: mark.Number, Origin: from.Hash})
 			}
 		}
 	}
 	// The marker covers two routes: calls sent directly to local callees, and calls whose callees this router has chosen.
-	k.record(mark.Number, route{from.Hash, from.Hash}, route{from.Hash, k.self.Hash})
+	seq.record(mark.Number, route{from.Hash, from.Hash}, route{from.Hash, seq.self.Hash})
 }
 
 // LinkUp is called when a new link to a router is up. It replaces the ordering markers that may have been lost with the old
 // link.
-func (k *Sequencer) LinkUp(to *registry.Member) {
-	peer.Send(to, nil, wire.OrderMarker{Number: k.callCounter.Add(1), ForwardToAll: true})
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (seq *Sequencer) LinkUp(to *registry.Member) {
+	peer.Send(to, nil, wire.OrderMarker{Number: seq.callCounter.Add(1), ForwardToAll: true})
+	seq.mu.Lock()
+	defer seq.mu.Unlock()
 	// The order is fixed, so that simulations are reproducible.
-	for _, r := range slices.SortedFunc(maps.Keys(k.latestMarkers), route.compare) {
+	for _, r := range slices.SortedFunc(maps.Keys(seq.latestMarkers), route.compare) {
 		switch {
-		case k.table.Member(r.origin) == nil || k.table.Member(r.forwarder) == nil:
-			delete(k.latestMarkers, r)
-		case r.forwarder == k.self.Hash && r.origin != to.Hash:
-			peer.Send(to, nil, wire.OrderMarker{Number: k.latestMarkers[r], Origin: r.origin})
+		case seq.table.Member(r.origin) == nil || seq.table.Member(r.forwarder) == nil:
+			delete(seq.latestMarkers, r)
+		case r.forwarder == seq.self.Hash && r.origin != to.Hash:
+			peer.Send(to, nil, wire.OrderMarker{Number: seq.latestMarkers[r], Origin: r.origin})
 		}
 	}
 }
 
 // record notes that the ordering marker with number has arrived on routes, and releases the calls that have waited for it.
-func (k *Sequencer) record(number uint64, routes ...route) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (seq *Sequencer) record(number uint64, routes ...route) {
+	seq.mu.Lock()
+	defer seq.mu.Unlock()
 	for _, r := range routes {
-		k.latestMarkers[r] = max(k.latestMarkers[r], number)
+		seq.latestMarkers[r] = max(seq.latestMarkers[r], number)
 	}
-	k.releaseDue()
+	seq.releaseDue()
 }
 
 // routeOf returns the route on which a marker frame from the router origin reaches this router. It returns false if the
 // marker was only for another router.
-func (k *Sequencer) routeOf(origin uint64, mark wire.OrderMarkerID) (route, bool) {
+func (seq *Sequencer) routeOf(origin uint64, mark wire.OrderMarkerID) (route, bool) {
 	if mark.Forwarded {
 		return route{origin, mark.To}, true
 	}
-	return route{origin, origin}, mark.To == k.self.Hash
+	return route{origin, origin}, mark.To == seq.self.Hash
 }
 
 // isMarkerPending reports whether the marker frame with the given number, which follows earlier calls on the route, has not
 // arrived yet but still can. It cannot if this router has no link to the route's forwarder.
-func (k *Sequencer) isMarkerPending(on route, number uint64) bool {
-	if k.latestMarkers[on] >= number {
+func (seq *Sequencer) isMarkerPending(on route, number uint64) bool {
+	if seq.latestMarkers[on] >= number {
 		return false
 	}
-	through := k.table.Member(on.forwarder)
-	return through != nil && (through == k.self || through.Connected.Load())
+	through := seq.table.Member(on.forwarder)
+	return through != nil && (through == seq.self || through.Connected.Load())
 }
 
 // firstMissing returns the route and number of the first of the given marker frames that a call must still wait for, so as
 // not to overtake earlier calls. The number is 0 if there is none.
-func (k *Sequencer) firstMissing(origin uint64, behind wire.OrderMarkers) (on route, number uint64) {
+func (seq *Sequencer) firstMissing(origin uint64, behind wire.OrderMarkers) (on route, number uint64) {
 	for mark := range behind.All {
-		r, comesHere := k.routeOf(origin, mark)
-		if comesHere && k.isMarkerPending(r, mark.Number) {
+		r, comesHere := seq.routeOf(origin, mark)
+		if comesHere && seq.isMarkerPending(r, mark.Number) {
 			return r, mark.Number
 		}
 	}
 	return route{}, 0
 }
 
-// delay inserts call into k.delayed, behind the calls that wait for the same ordering marker or an earlier one.
-func (k *Sequencer) delay(on route, call *delayedCall) {
-	at, _ := slices.BinarySearchFunc(k.delayed[on], call.firstMissingMarker+1, func(c *delayedCall, number uint64) int {
+// delay inserts call into seq.delayed, behind the calls that wait for the same ordering marker or an earlier one.
+func (seq *Sequencer) delay(on route, call *delayedCall) {
+	at, _ := slices.BinarySearchFunc(seq.delayed[on], call.firstMissingMarker+1, func(c *delayedCall, number uint64) int {
 		return cmp.Compare(c.firstMissingMarker, number)
 	})
-	k.delayed[on] = slices.Insert(k.delayed[on], at, call)
+	seq.delayed[on] = slices.Insert(seq.delayed[on], at, call)
 }
 
 // releaseDue releases the delayed calls that need no longer wait for their callers' earlier calls. mu must be held, so that
 // later calls stay behind them.
-func (k *Sequencer) releaseDue() {
-	if len(k.delayed) == 0 {
+func (seq *Sequencer) releaseDue() {
+	if len(seq.delayed) == 0 {
 		return
 	}
 	var woken []*delayedCall
-	for on, calls := range k.delayed {
-		for len(calls) > 0 && !k.isMarkerPending(on, calls[0].firstMissingMarker) {
+	for on, calls := range seq.delayed {
+		for len(calls) > 0 && !seq.isMarkerPending(on, calls[0].firstMissingMarker) {
 			woken = append(woken, calls[0])
 			calls[0] = nil
 			calls = calls[1:]
 		}
 		if len(calls) == 0 {
-			delete(k.delayed, on)
+			delete(seq.delayed, on)
 		} else {
-			k.delayed[on] = calls
+			seq.delayed[on] = calls
 		}
 	}
 	// Sort by call number, so that the calls of one session keep their order.
@@ -224,49 +224,49 @@ func (k *Sequencer) releaseDue() {
 		return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.origin, b.origin))
 	})
 	for _, call := range woken {
-		on, lacks := k.firstMissing(call.origin, call.awaitedMarkers)
+		on, lacks := seq.firstMissing(call.origin, call.awaitedMarkers)
 		if lacks == 0 {
 			call.release()
 			continue
 		}
 		call.firstMissingMarker = lacks
-		k.delay(on, call)
+		seq.delay(on, call)
 	}
 }
 
 // giveUp treats the ordering markers that call waits for as arrived, which also releases later calls that wait for them.
-func (k *Sequencer) giveUp(call *delayedCall) {
+func (seq *Sequencer) giveUp(call *delayedCall) {
 	for mark := range call.awaitedMarkers.All {
-		r, comesHere := k.routeOf(call.origin, mark)
+		r, comesHere := seq.routeOf(call.origin, mark)
 		if comesHere {
-			k.latestMarkers[r] = max(k.latestMarkers[r], mark.Number)
+			seq.latestMarkers[r] = max(seq.latestMarkers[r], mark.Number)
 		}
 	}
 }
 
-func (k *Sequencer) checkLater() {
-	if !k.checkScheduled {
-		k.checkScheduled = true
-		k.clock.AfterFunc(checkInterval, k.check)
+func (seq *Sequencer) checkLater() {
+	if !seq.checkScheduled {
+		seq.checkScheduled = true
+		seq.clock.AfterFunc(checkInterval, seq.check)
 	}
 }
 
 // check releases the delayed calls that have waited too long for earlier calls, or that wait for a router whose links are
 // down.
-func (k *Sequencer) check() {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.checkScheduled = false
-	now := k.clock.Now()
-	for _, calls := range k.delayed {
+func (seq *Sequencer) check() {
+	seq.mu.Lock()
+	defer seq.mu.Unlock()
+	seq.checkScheduled = false
+	now := seq.clock.Now()
+	for _, calls := range seq.delayed {
 		for _, call := range calls {
 			if now.Sub(call.since) >= waiting.OrderWait {
-				k.giveUp(call)
+				seq.giveUp(call)
 			}
 		}
 	}
-	k.releaseDue()
-	if len(k.delayed) > 0 {
-		k.checkLater()
+	seq.releaseDue()
+	if len(seq.delayed) > 0 {
+		seq.checkLater()
 	}
 }

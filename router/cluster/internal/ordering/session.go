@@ -50,9 +50,9 @@ type SentCall struct {
 
 // End records that the call is no longer in flight, because it was answered or failed to arrive. It must be called once,
 // from any goroutine.
-func (d SentCall) End() {
-	if d.path != nil {
-		d.path.inFlight.Add(-1)
+func (c SentCall) End() {
+	if c.path != nil {
+		c.path.inFlight.Add(-1)
 	}
 }
 
@@ -85,11 +85,11 @@ func (s *Session) pathTo(to *registry.Member, choosesCallee bool) *path {
 // BeginSend records a call that is about to be sent to the given router. choosesCallee is true if that router chooses the
 // callee. It returns the marker frames that follow the session's earlier calls, and must arrive before this call is
 // delivered. Session.FinishSend must be called afterwards.
-func (k *Sequencer) BeginSend(s *Session, to *registry.Member, choosesCallee bool) (SentCall, wire.OrderMarkers) {
+func (seq *Sequencer) BeginSend(s *Session, to *registry.Member, choosesCallee bool) (SentCall, wire.OrderMarkers) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.callCount++
-	behind := k.sendMarkersOnOtherPaths(s, to, choosesCallee)
+	behind := seq.sendMarkersOnOtherPaths(s, to, choosesCallee)
 	p := s.pathTo(to, choosesCallee)
 	p.inFlight.Add(1)
 	p.needsMarker = true
@@ -102,18 +102,18 @@ func (s *Session) FinishSend() { s.unsent.Add(-1) }
 
 // RecordLocalCall records a call to a callee at this router. It returns the markers that follow the session's earlier calls, and
 // must arrive before this call is delivered.
-func (k *Sequencer) RecordLocalCall(s *Session) wire.OrderMarkers {
+func (seq *Sequencer) RecordLocalCall(s *Session) wire.OrderMarkers {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.callCount++
-	return k.sendMarkersOnOtherPaths(s, nil, false)
+	return seq.sendMarkersOnOtherPaths(s, nil, false)
 }
 
 // sendMarkersOnOtherPaths keeps the session's next call from overtaking its calls on other paths. It sends a marker frame
 // after those calls, and returns the markers that must arrive before the next call is delivered. The parameter to is the
 // router that gets that call, or nil for a local callee. choosesCallee is true if that router chooses the callee.
-func (k *Sequencer) sendMarkersOnOtherPaths(s *Session, to *registry.Member, choosesCallee bool) wire.OrderMarkers {
-	if k.table.Flaw.Is(registry.FlawNoMarks) {
+func (seq *Sequencer) sendMarkersOnOtherPaths(s *Session, to *registry.Member, choosesCallee bool) wire.OrderMarkers {
+	if seq.table.Flaw.Is(registry.FlawNoMarks) {
 		return ""
 	}
 	inFlight := false
@@ -127,18 +127,18 @@ func (k *Sequencer) sendMarkersOnOtherPaths(s *Session, to *registry.Member, cho
 		// paths lead to different callees. Earlier calls to the same router arrive first anyway.
 		if p.needsMarker && p.to != to && (p.receiverChoosesCallee || choosesCallee) {
 			p.needsMarker = s.unsent.Load() > 0 // the marker may overtake a call that is not sent yet
-			k.sendMarker(s, p)
+			seq.sendMarker(s, p)
 		}
 	}
-	if !inFlight && s.lastMarkers != "" && k.MarkersArrived(s.lastMarkers) {
+	if !inFlight && s.lastMarkers != "" && seq.MarkersArrived(s.lastMarkers) {
 		s.lastMarkers = ""
 	}
 	return s.lastMarkers
 }
 
 // sendMarker sends a marker frame behind the calls on p. Its arrival shows that those calls have arrived.
-func (k *Sequencer) sendMarker(s *Session, p *path) {
-	number := k.callCounter.Add(1)
+func (seq *Sequencer) sendMarker(s *Session, p *path) {
+	number := seq.callCounter.Add(1)
 	if peer.Send(p.to, nil, wire.OrderMarker{Number: number, ForwardToAll: p.receiverChoosesCallee}) {
 		s.lastMarkers = s.lastMarkers.With(wire.OrderMarkerID{To: p.to.Hash, Forwarded: p.receiverChoosesCallee, Number: number})
 	}

@@ -140,19 +140,19 @@ type DispatchedCall struct {
 }
 
 // Frame implements Message.
-func (t DispatchedCall) Frame() (f Frame) {
-	t.Fill(&f)
+func (c DispatchedCall) Frame() (f Frame) {
+	c.Fill(&f)
 	return f
 }
 
 // Fill writes the message into an empty frame.
-func (t *DispatchedCall) Fill(f *Frame) {
-	t.fill(f, KindDispatchedCall)
-	f.origin = t.Origin
-	f.epoch = t.Turn.Epoch
-	f.seq = t.Turn.Seq
-	f.stamp = t.Turn.Stamp
-	f.bits = bit(bitFirst, t.WantsLoad)
+func (c *DispatchedCall) Fill(f *Frame) {
+	c.fill(f, KindDispatchedCall)
+	f.origin = c.Origin
+	f.epoch = c.Turn.Epoch
+	f.seq = c.Turn.Seq
+	f.stamp = c.Turn.Stamp
+	f.bits = bit(bitFirst, c.WantsLoad)
 }
 
 // DispatchedCall returns the content of a frame of KindDispatchedCall.

@@ -76,14 +76,14 @@ type Fragment struct {
 }
 
 // Frame implements Message.
-func (p Fragment) Frame() Frame {
+func (f Fragment) Frame() Frame {
 	return Frame{
 		Kind:    KindFragment,
-		realm:   p.Realm,
-		number:  p.Total,
-		payload: wamp.Payload{Args: p.Bytes},
-		seq:     p.Header.Position,
-		bits:    headerBits(p.Header),
+		realm:   f.Realm,
+		number:  f.Total,
+		payload: wamp.Payload{Args: f.Bytes},
+		seq:     f.Header.Position,
+		bits:    headerBits(f.Header),
 	}
 }
 
@@ -96,8 +96,8 @@ func (f *Frame) Fragment() Fragment {
 type StoredEvent Event
 
 // Frame implements Message.
-func (k StoredEvent) Frame() Frame {
-	f := Event(k).Frame()
+func (e StoredEvent) Frame() Frame {
+	f := Event(e).Frame()
 	f.Kind = KindStoredEvent
 	return f
 }
@@ -114,8 +114,8 @@ type EventsAck struct {
 }
 
 // Frame implements Message.
-func (d EventsAck) Frame() Frame {
-	return Frame{Kind: KindEventsAck, realm: d.Realm, seq: d.Position}
+func (a EventsAck) Frame() Frame {
+	return Frame{Kind: KindEventsAck, realm: a.Realm, seq: a.Position}
 }
 
 // EventsAck returns the content of a frame of KindEventsAck.

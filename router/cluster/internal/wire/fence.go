@@ -6,8 +6,8 @@ type Fence struct {
 }
 
 // Frame implements Message.
-func (m Fence) Frame() Frame {
-	return Frame{Kind: KindFence, number: m.Number}
+func (f Fence) Frame() Frame {
+	return Frame{Kind: KindFence, number: f.Number}
 }
 
 // Fence returns the content of a frame of KindFence.
@@ -21,8 +21,8 @@ type FenceAck struct {
 }
 
 // Frame implements Message.
-func (m FenceAck) Frame() Frame {
-	return Frame{Kind: KindFenceAck, number: m.Number}
+func (a FenceAck) Frame() Frame {
+	return Frame{Kind: KindFenceAck, number: a.Number}
 }
 
 // FenceAck returns the content of a frame of KindFenceAck.

@@ -71,8 +71,8 @@ type EndedCallsQuery struct {
 }
 
 // Frame implements Message.
-func (a EndedCallsQuery) Frame() Frame {
-	return Frame{Kind: KindEndedCallsQuery, payload: wamp.Payload{Args: a.Calls}}
+func (q EndedCallsQuery) Frame() Frame {
+	return Frame{Kind: KindEndedCallsQuery, payload: wamp.Payload{Args: q.Calls}}
 }
 
 // EndedCallsQuery returns the content of a frame of KindEndedCallsQuery.
@@ -87,8 +87,8 @@ type EndedCalls struct {
 }
 
 // Frame implements Message.
-func (o EndedCalls) Frame() Frame {
-	return Frame{Kind: KindEndedCalls, payload: wamp.Payload{Args: o.Calls}}
+func (c EndedCalls) Frame() Frame {
+	return Frame{Kind: KindEndedCalls, payload: wamp.Payload{Args: c.Calls}}
 }
 
 // EndedCalls returns the content of a frame of KindEndedCalls.

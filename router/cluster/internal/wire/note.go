@@ -7,8 +7,8 @@ type Note struct {
 }
 
 // Frame implements Message.
-func (m Note) Frame() Frame {
-	return Frame{Kind: KindNote, text: m.Content}
+func (n Note) Frame() Frame {
+	return Frame{Kind: KindNote, text: n.Content}
 }
 
 // Note returns the content of a frame of KindNote.

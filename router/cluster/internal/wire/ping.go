@@ -27,12 +27,12 @@ type Ping struct {
 }
 
 // Frame implements Message.
-func (m Ping) Frame() Frame {
-	f := Frame{Kind: KindFence, number: pingTag | uint64(m.Sent)}
-	if m.Answer {
+func (p Ping) Frame() Frame {
+	f := Frame{Kind: KindFence, number: pingTag | uint64(p.Sent)}
+	if p.Answer {
 		f.Kind = KindFenceAck
 	}
-	if m.Large {
+	if p.Large {
 		f.text = pingPadding
 	}
 	return f

@@ -34,10 +34,10 @@ func EncodeSkippedCallees(s *registry.Skip) SkippedCallees {
 	return b
 }
 
-// AddTo decodes b, and appends each callee to the list in s for its reason.
-func (b SkippedCallees) AddTo(s *registry.Skip) {
-	for ; len(b) >= 8; b = b[8:] {
-		v := binary.BigEndian.Uint64(b)
+// AddTo decodes c, and appends each callee to the list in s for its reason.
+func (c SkippedCallees) AddTo(s *registry.Skip) {
+	for ; len(c) >= 8; c = c[8:] {
+		v := binary.BigEndian.Uint64(c)
 		stamp := v &^ (3 << skipShift)
 		switch v >> skipShift {
 		case skipGone:

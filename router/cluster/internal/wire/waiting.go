@@ -15,18 +15,18 @@ type CreditRequest struct {
 }
 
 // Frame implements Message.
-func (t CreditRequest) Frame() Frame {
+func (r CreditRequest) Frame() Frame {
 	return Frame{
 		Kind:      KindCreditRequest,
-		procedure: t.Procedure,
-		stamp:     t.Callee,
-		number:    uint64(t.Request.Calls),
-		seq:       uint64(t.Request.Bytes),
-		epoch:     uint64(t.Request.Waited),
-		reason:    t.Request.Reason,
-		bits:      bit(bitThird, t.Request.ReleasesCredit),
-		origin:    uint64(t.Request.Flows),
-		flags:     uint8(t.Request.Occupancy),
+		procedure: r.Procedure,
+		stamp:     r.Callee,
+		number:    uint64(r.Request.Calls),
+		seq:       uint64(r.Request.Bytes),
+		epoch:     uint64(r.Request.Waited),
+		reason:    r.Request.Reason,
+		bits:      bit(bitThird, r.Request.ReleasesCredit),
+		origin:    uint64(r.Request.Flows),
+		flags:     uint8(r.Request.Occupancy),
 	}
 }
 
@@ -89,8 +89,8 @@ type PathProbe struct {
 }
 
 // Frame implements Message.
-func (r PathProbe) Frame() Frame {
-	return Frame{Kind: KindPathProbe, procedure: r.Procedure, number: r.LastCall, origin: r.Origin, stamp: r.To}
+func (p PathProbe) Frame() Frame {
+	return Frame{Kind: KindPathProbe, procedure: p.Procedure, number: p.LastCall, origin: p.Origin, stamp: p.To}
 }
 
 // PathProbe returns the content of a frame of KindPathProbe.
@@ -111,14 +111,14 @@ type PathProbeAck struct {
 }
 
 // Frame implements Message.
-func (r PathProbeAck) Frame() Frame {
+func (a PathProbeAck) Frame() Frame {
 	return Frame{
 		Kind:      KindPathProbeAck,
-		procedure: r.Procedure,
-		number:    r.LastCall,
-		origin:    r.Through,
-		stamp:     r.To,
-		reason:    r.Reason,
+		procedure: a.Procedure,
+		number:    a.LastCall,
+		origin:    a.Through,
+		stamp:     a.To,
+		reason:    a.Reason,
 	}
 }
 

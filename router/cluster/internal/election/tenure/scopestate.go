@@ -31,35 +31,35 @@ type ScopeState struct {
 }
 
 // Election returns the key of the election that this set of procedures belongs to.
-func (t *ScopeState) Election() Key { return t.election }
+func (s *ScopeState) Election() Key { return s.election }
 
 // Scope returns the set of procedures.
-func (t *ScopeState) Scope() Scope { return t.scope }
+func (s *ScopeState) Scope() Scope { return s.scope }
 
 // Leased reports whether a session holds a lease that covers this set of procedures.
-func (t *ScopeState) Leased() bool { return t.lease != nil }
+func (s *ScopeState) Leased() bool { return s.lease != nil }
 
 // AnyRecord reports whether the predicate is true for any session that is collecting votes for this set of procedures, serving it
 // or handing it over.
-func (t *ScopeState) AnyRecord(which func(Record) bool) bool {
-	return slices.ContainsFunc(t.tenures, func(other *tenure) bool { return which(other.Record) })
+func (s *ScopeState) AnyRecord(which func(Record) bool) bool {
+	return slices.ContainsFunc(s.tenures, func(other *tenure) bool { return which(other.Record) })
 }
 
-// Overlaps reports whether t and other belong to the same election, or share a procedure.
-func (t *ScopeState) Overlaps(other *ScopeState) bool { return slices.Contains(t.overlaps, other) }
+// Overlaps reports whether s and other belong to the same election, or share a procedure.
+func (s *ScopeState) Overlaps(other *ScopeState) bool { return slices.Contains(s.overlaps, other) }
 
 // WakeOnChange subscribes a session to one call of Host.Wake, which is made when the election state of these procedures changes or
 // their lease ends. It does not block.
-func (t *ScopeState) WakeOnChange(candidateID CandidateID) {
-	if t.waiting == nil {
-		t.waiting = map[CandidateID]struct{}{}
+func (s *ScopeState) WakeOnChange(candidateID CandidateID) {
+	if s.waiting == nil {
+		s.waiting = map[CandidateID]struct{}{}
 	}
-	t.waiting[candidateID] = struct{}{}
+	s.waiting[candidateID] = struct{}{}
 }
 
 // Waiting returns the sessions that wait for a change in the election state or lease of these procedures, sorted.
-func (t *ScopeState) Waiting() []CandidateID {
-	return slices.SortedFunc(maps.Keys(t.waiting), compareCandidates)
+func (s *ScopeState) Waiting() []CandidateID {
+	return slices.SortedFunc(maps.Keys(s.waiting), compareCandidates)
 }
 
 // scopeIndex finds elections that compete for the same procedures. It indexes, by election and by URI, each set of
@@ -114,16 +114,16 @@ func (s Scope) indexEntries(owner *ScopeState) (parts []indexEntry) {
 	return parts
 }
 
-func (a indexEntry) overlaps(b indexEntry) bool {
+func (e indexEntry) overlaps(b indexEntry) bool {
 	switch {
-	case a.pattern && b.pattern:
-		return services.Overlap(asEntry(a.key), asEntry(b.key))
-	case a.pattern:
-		return Selects(a.key, b.key)
+	case e.pattern && b.pattern:
+		return services.Overlap(asEntry(e.key), asEntry(b.key))
+	case e.pattern:
+		return Selects(e.key, b.key)
 	case b.pattern:
-		return Selects(b.key, a.key)
+		return Selects(b.key, e.key)
 	}
-	return a.key == b.key
+	return e.key == b.key
 }
 
 // find returns the state of the encoded set of procedures in election, or nil.

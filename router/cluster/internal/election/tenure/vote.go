@@ -91,10 +91,10 @@ func (l *Ledger) mayHaveVoted() bool {
 	return l.now.Sub(l.started) < VoteTTL && !l.table.Flaw.Is(flaw.EarlyVote)
 }
 
-// handedOverTerm returns the largest election term among the sessions that have stepped down as the active callee of t's
+// handedOverTerm returns the largest election term among the sessions that have stepped down as the active callee of s's
 // procedures and wait for a successor. It returns 0 if there is none.
-func (t *ScopeState) handedOverTerm() (term uint64) {
-	for _, other := range t.tenures {
+func (s *ScopeState) handedOverTerm() (term uint64) {
+	for _, other := range s.tenures {
 		if other.Phase == standing.HandedOver {
 			term = max(term, other.Term)
 		}

@@ -333,12 +333,12 @@ func (r *Realm) joinedRealm(by *authenticator, a *Attempt, answered any) (*Realm
 }
 
 // identity returns the identity of an authenticated client.
-func (v *authenticatorResult) identity(a *Attempt, method string) Identity {
+func (r *authenticatorResult) identity(a *Attempt, method string) Identity {
 	id := Identity{
-		Realm: v.realm, AuthID: orElse(v.authID, orElse(a.name(), a.Guest)), Method: method, Provider: dynamic, Role: v.role, Extra: v.extra,
-		Attributes: v.attributes, verification: &loginVerification{authIDVerified: v.verifiesAuthID(a, method)},
+		Realm: r.realm, AuthID: orElse(r.authID, orElse(a.name(), a.Guest)), Method: method, Provider: dynamic, Role: r.role, Extra: r.extra,
+		Attributes: r.attributes, verification: &loginVerification{authIDVerified: r.verifiesAuthID(a, method)},
 	}
-	if fields := v.attributeFields; len(fields) > 0 {
+	if fields := r.attributeFields; len(fields) > 0 {
 		id.verification.recheck = func(now *Realm) bool { return now.authenticators[method].hasAttributeFields(fields) }
 	}
 	return id

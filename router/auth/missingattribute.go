@@ -64,12 +64,12 @@ func (r *Role) AttributeValues(match wamp.Match, uri string) []string {
 	return r.missingAttribute.values(match, uri)
 }
 
-func (u *missingAttributeRules) values(match wamp.Match, uri string) (values []string) {
-	if u == nil || match == wamp.Exact && !slices.ContainsFunc(u.literalPrefixes, func(head string) bool { return strings.HasPrefix(uri, head) }) {
+func (r *missingAttributeRules) values(match wamp.Match, uri string) (values []string) {
+	if r == nil || match == wamp.Exact && !slices.ContainsFunc(r.literalPrefixes, func(head string) bool { return strings.HasPrefix(uri, head) }) {
 		return nil
 	}
 	components := strings.Split(uri, ".")
-	for _, i := range u.positions {
+	for _, i := range r.positions {
 		if i < len(components) && components[i] != "" {
 			values = append(values, components[i])
 		}
@@ -84,17 +84,17 @@ func (u *missingAttributeRules) values(match wamp.Match, uri string) (values []s
 }
 
 // forSomeValue fills the role's {attribute:NAME} placeholder with each value that could affect the URI or pattern, and
-// reports whether the given predicate is true for any of the resulting roles. u may be nil.
-func (u *missingAttributeRules) forSomeValue(match wamp.Match, uri string, holds func(filled *Role) bool) bool {
-	return slices.ContainsFunc(u.values(match, uri), func(value string) bool { return holds(u.declared.expand(u.authID, value)) })
+// reports whether the given predicate is true for any of the resulting roles. r may be nil.
+func (r *missingAttributeRules) forSomeValue(match wamp.Match, uri string, holds func(filled *Role) bool) bool {
+	return slices.ContainsFunc(r.values(match, uri), func(value string) bool { return holds(r.declared.expand(r.authID, value)) })
 }
 
 // restrict returns those of the given actions that the role permits on uri, whichever value fills its {attribute:NAME}
 // placeholder. It adds NameCaller or NamePublisher if any value forces the disclosure of the client's identity.
-func (u *missingAttributeRules) restrict(allow Action, uri string) Action {
+func (r *missingAttributeRules) restrict(allow Action, uri string) Action {
 	either := allow
-	for _, value := range u.values(wamp.Exact, uri) {
-		filled := u.declared.expand(u.authID, value).granted(uri)
+	for _, value := range r.values(wamp.Exact, uri) {
+		filled := r.declared.expand(r.authID, value).granted(uri)
 		allow &= filled
 		either |= filled
 	}

@@ -19,14 +19,14 @@ func (id Identity) ProvenAuthID() string {
 
 // verifiesAuthID reports whether the authenticator has verified the session's authid, so that the client could not choose it
 // freely.
-func (v *authenticatorResult) verifiesAuthID(a *Attempt, method string) bool {
+func (r *authenticatorResult) verifiesAuthID(a *Attempt, method string) bool {
 	switch {
 	case method == Anonymous: // an authenticator often just echoes the authid that it was passed
-		return v.authID != "" && v.authID != a.AuthID && v.authID != a.Guest
-	case v.authID != "":
+		return r.authID != "" && r.authID != a.AuthID && r.authID != a.Guest
+	case r.authID != "":
 		return true
 	case method == Cryptosign: // a claimed authid is verified only if the authenticator returned public keys for it
-		return a.AuthID == "" || v.keys != nil
+		return a.AuthID == "" || r.keys != nil
 	}
 	return a.AuthID != ""
 }

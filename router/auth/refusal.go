@@ -26,10 +26,10 @@ type Refusal struct {
 	Cause error
 }
 
-func (e *Refusal) Error() string { return e.Message + " (" + e.URI + ")" }
+func (r *Refusal) Error() string { return r.Message + " (" + r.URI + ")" }
 
 // Unwrap returns the cause.
-func (e *Refusal) Unwrap() error { return e.Cause }
+func (r *Refusal) Unwrap() error { return r.Cause }
 
 // denied returns the refusal for wrong credentials. It is the same for an unknown name and a wrong
 // secret.

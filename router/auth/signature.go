@@ -22,7 +22,7 @@ type SignedRequest struct {
 }
 
 // webhook reports whether the request uses a webhook scheme, whose signature does not cover the target URI.
-func (q *SignedRequest) webhook() bool { return q.Scheme != "" && q.Scheme != v1alpha1.SchemeCrossbar }
+func (r *SignedRequest) webhook() bool { return r.Scheme != "" && r.Scheme != v1alpha1.SchemeCrossbar }
 
 // signingKey is a secret that may sign HTTP requests of one scheme, action and URI.
 type signingKey struct {

@@ -33,8 +33,8 @@ type eventsBeforeSubscribed struct {
 }
 
 // hasRoom reports whether e still fits into the queue.
-func (q *eventsBeforeSubscribed) hasRoom(e *cluster.Event) bool {
-	return len(q.events) < maxEventsBeforeSubscribed && q.bytes-q.customBytes+sizeWithoutCustomOptions(e) <= maxBytesBeforeSubscribed
+func (s *eventsBeforeSubscribed) hasRoom(e *cluster.Event) bool {
+	return len(s.events) < maxEventsBeforeSubscribed && s.bytes-s.customBytes+sizeWithoutCustomOptions(e) <= maxBytesBeforeSubscribed
 }
 
 // sendSubscribedIfQueueFull sends SUBSCRIBED for s early, to avoid dropping d's event. It does so if the queue of events

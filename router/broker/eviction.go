@@ -22,9 +22,9 @@ type Eviction struct {
 }
 
 // Selects reports whether s matches the eviction's Session, AuthID and AuthRole. A zero field matches any session.
-func (v Eviction) Selects(s *session.Session) bool {
-	return (v.Session == 0 || v.Session == s.ID) && (v.AuthID == "" || v.AuthID == s.Identity.AuthID) &&
-		(v.AuthRole == "" || v.AuthRole == s.Identity.Role.Name)
+func (e Eviction) Selects(s *session.Session) bool {
+	return (e.Session == 0 || e.Session == s.ID) && (e.AuthID == "" || e.AuthID == s.Identity.AuthID) &&
+		(e.AuthRole == "" || e.AuthRole == s.Identity.Role.Name)
 }
 
 // evictionTopic is the internal topic on which routers send each other an Eviction. Clients cannot publish to it. No

@@ -23,13 +23,13 @@ func compareSequence(a, b *cluster.Event) int {
 	return cmp.Or(cmp.Compare(sequenceOf(a), sequenceOf(b)), compareEvents(a, b))
 }
 
-func (x eventsByRouter) add(e *cluster.Event) { x[e.Origin] = insertBySequence(x[e.Origin], e) }
+func (r eventsByRouter) add(e *cluster.Event) { r[e.Origin] = insertBySequence(r[e.Origin], e) }
 
-func (x eventsByRouter) remove(e *cluster.Event) {
-	if rest := removeBySequence(x[e.Origin], e); len(rest) > 0 {
-		x[e.Origin] = rest
+func (r eventsByRouter) remove(e *cluster.Event) {
+	if rest := removeBySequence(r[e.Origin], e); len(rest) > 0 {
+		r[e.Origin] = rest
 	} else {
-		delete(x, e.Origin)
+		delete(r, e.Origin)
 	}
 }
 

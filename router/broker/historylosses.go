@@ -62,7 +62,7 @@ type dropEntry struct {
 
 // note records that e was dropped from the history of the given rule. It skips events without the id of a publishing router.
 // Each router orders those differently, so they cannot be compared with a reader's position.
-func (x *dropLog) note(rule HistoryRule, e *cluster.Event) {
+func (l *dropLog) note(rule HistoryRule, e *cluster.Event) {
 	options := e.Options
 	if mayHaveAudience(options) && hasCustomOptions(e) {
 		options = customoptions.Without(options)
@@ -75,7 +75,7 @@ func (x *dropLog) note(rule HistoryRule, e *cluster.Event) {
 	if key.hasAudience {
 		next.options = options.Clone()
 	}
-	x.add(key, next)
+	l.add(key, next)
 }
 
 // mayHaveAudience reports whether an event's stored options may restrict its receivers with eligible or exclude. It searches
@@ -85,45 +85,45 @@ func mayHaveAudience(stored wamp.Dict) bool {
 	return bytes.Contains(stored.Raw, []byte("eligible")) || bytes.Contains(stored.Raw, []byte("exclude"))
 }
 
-func (x *dropLog) add(key dropKey, next dropEntry) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if last := x.byTopic[key]; last != nil {
+func (l *dropLog) add(key dropKey, next dropEntry) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if last := l.byTopic[key]; last != nil {
 		if next.timestamp > last.timestamp {
 			*last = next
 		}
 		return
 	}
-	if x.byTopic == nil {
-		x.byTopic = map[dropKey]*dropEntry{}
+	if l.byTopic == nil {
+		l.byTopic = map[dropKey]*dropEntry{}
 	}
-	if x.bytes >= maxDropLogBytes {
-		x.shrink()
+	if l.bytes >= maxDropLogBytes {
+		l.shrink()
 	}
 	key.topic = strings.Clone(key.topic)
-	x.byTopic[key] = new(next)
-	x.bytes += key.cost()
+	l.byTopic[key] = new(next)
+	l.bytes += key.cost()
 }
 
 // shrink deletes all entries except those of topics that a history rule names exactly, and keeps about half of
 // maxDropLogBytes at most.
-func (x *dropLog) shrink() {
-	x.bytes = 0
-	maps.DeleteFunc(x.byTopic, func(key dropKey, e *dropEntry) bool {
-		if !e.hasExactRule || x.bytes >= maxDropLogBytes/2 {
+func (l *dropLog) shrink() {
+	l.bytes = 0
+	maps.DeleteFunc(l.byTopic, func(key dropKey, e *dropEntry) bool {
+		if !e.hasExactRule || l.bytes >= maxDropLogBytes/2 {
 			return true
 		}
-		x.bytes += key.cost()
+		l.bytes += key.cost()
 		return false
 	})
 }
 
 // anyBetween reports whether the log proves that reader has missed an event between the positions from and until, on a topic
 // for which wanted returns true.
-func (x *dropLog) anyBetween(reader *session.Session, from, until cursor.Position, wanted func(topic string) bool) bool {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	for key, e := range x.byTopic {
+func (l *dropLog) anyBetween(reader *session.Session, from, until cursor.Position, wanted func(topic string) bool) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for key, e := range l.byTopic {
 		skipped := from.Of(e.origin) < e.timestamp && e.timestamp <= until.Of(e.origin)
 		if skipped && wanted(key.topic) && (!key.hasAudience || isAddressedTo(reader, e.options)) {
 			return true
@@ -134,11 +134,11 @@ func (x *dropLog) anyBetween(reader *session.Session, from, until cursor.Positio
 
 // encode returns the log's entries in the form that is sent to other routers with a copy of the history, so that they
 // survive a rolling update. Events with eligible or exclude options are left out.
-func (x *dropLog) encode() map[string]any {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	encoded := make(map[string]any, len(x.byTopic))
-	for key, e := range x.byTopic {
+func (l *dropLog) encode() map[string]any {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	encoded := make(map[string]any, len(l.byTopic))
+	for key, e := range l.byTopic {
 		if key.hasAudience {
 			continue
 		}
@@ -148,13 +148,13 @@ func (x *dropLog) encode() map[string]any {
 }
 
 // merge adds the entries that another router's dropLog.encode has produced.
-func (x *dropLog) merge(encoded wamp.Value) {
+func (l *dropLog) merge(encoded wamp.Value) {
 	byTopic, _ := encoded.Dict()
 	for topic, value := range byTopic.All() {
 		fields, _ := value.Dict()
 		origin, _ := fields.Uint("origin")
 		stamp, _ := fields.Uint("stamp")
 		declared, _ := fields.Bool("declared")
-		x.add(dropKey{topic: topic}, dropEntry{origin: uint32(origin), timestamp: stamp, hasExactRule: declared})
+		l.add(dropKey{topic: topic}, dropEntry{origin: uint32(origin), timestamp: stamp, hasExactRule: declared})
 	}
 }

@@ -41,42 +41,42 @@ func newEventsByTopic(rule HistoryRule, memory *budget.Budget) *eventsByTopic {
 	return &eventsByTopic{lists: map[topicAtRouter][]*cluster.Event{}, memory: memory}
 }
 
-func (x *eventsByTopic) add(e *cluster.Event) {
-	if x == nil {
+func (t *eventsByTopic) add(e *cluster.Event) {
+	if t == nil {
 		return
 	}
 	key := topicAtRouter{e.Topic, e.Origin}
-	list := x.lists[key]
+	list := t.lists[key]
 	size := topicEntrySize
 	if len(list) == 0 {
 		size += topicListSize
 	}
-	x.lists[key] = insertBySequence(list, e)
-	x.bytes += size
-	x.memory.Force(size)
+	t.lists[key] = insertBySequence(list, e)
+	t.bytes += size
+	t.memory.Force(size)
 }
 
-func (x *eventsByTopic) remove(e *cluster.Event) {
-	if x == nil {
+func (t *eventsByTopic) remove(e *cluster.Event) {
+	if t == nil {
 		return
 	}
 	key := topicAtRouter{e.Topic, e.Origin}
 	size := topicEntrySize
-	if rest := removeBySequence(x.lists[key], e); len(rest) > 0 {
+	if rest := removeBySequence(t.lists[key], e); len(rest) > 0 {
 		key.topic = rest[0].Topic // the map's key would keep the topic of the dropped event in memory
-		x.lists[key] = rest
+		t.lists[key] = rest
 	} else {
-		shrink.Delete(&x.lists, key, &x.peak)
+		shrink.Delete(&t.lists, key, &t.peak)
 		size += topicListSize
 	}
-	x.bytes -= size
-	x.memory.Give(size)
+	t.bytes -= size
+	t.memory.Give(size)
 }
 
 // release returns the memory of an index that is no longer used.
-func (x *eventsByTopic) release() {
-	if x != nil {
-		x.memory.Give(x.bytes)
+func (t *eventsByTopic) release() {
+	if t != nil {
+		t.memory.Give(t.bytes)
 	}
 }
 

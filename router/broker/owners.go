@@ -63,7 +63,7 @@ type tenantEvents struct {
 	testaments list.List
 }
 
-func (o *tenantEvents) oldest() *list.Element { return firstOf(&o.events) }
+func (e *tenantEvents) oldest() *list.Element { return firstOf(&e.events) }
 
 // firstOf returns the first value of a secondary list of retained events. Each value points to the event's element in the
 // realm's main list, retained.order.

@@ -51,9 +51,9 @@ func (c *Client) publisherIdentityFor(topic *testamentTopic) publisherIdentity {
 
 // isDifferentClient reports whether a and other are known to be different clients, even if they share an authid. Both their
 // instance names and their testaments must differ, because either alone can change when a device restarts.
-func (a publisherIdentity) isDifferentClient(other publisherIdentity) bool {
+func (i publisherIdentity) isDifferentClient(other publisherIdentity) bool {
 	differ := func(x, y uint64) bool { return x != 0 && y != 0 && x != y }
-	return differ(a.instanceHash, other.instanceHash) && differ(a.testamentHash, other.testamentHash)
+	return differ(i.instanceHash, other.instanceHash) && differ(i.testamentHash, other.testamentHash)
 }
 
 // testamentHash returns a hash of the topic and payload of e, by which equal testaments of different sessions are
@@ -76,17 +76,17 @@ const (
 
 // addTo returns a copy of an event's options that includes this publisher identity. It removes the options that name the
 // publishing router and its previous event, so that the history treats the event as new.
-func (a publisherIdentity) addTo(options wamp.Dict) wamp.Dict {
+func (i publisherIdentity) addTo(options wamp.Dict) wamp.Dict {
 	raw := make([]byte, 0, publisherIdentitySize+instanceHashSize)
-	for _, n := range [...]uint64{uint64(a.session), a.joinedAt, a.authIDHash, a.testamentHash} {
+	for _, n := range [...]uint64{uint64(i.session), i.joinedAt, i.authIDHash, i.testamentHash} {
 		raw = binary.BigEndian.AppendUint64(raw, n)
 	}
 	raw = append(raw, 0)
-	if a.publishedByRouter {
+	if i.publishedByRouter {
 		raw[publisherIdentitySize-1] = 1
 	}
-	if a.instanceHash != 0 {
-		raw = binary.BigEndian.AppendUint64(raw, a.instanceHash)
+	if i.instanceHash != 0 {
+		raw = binary.BigEndian.AppendUint64(raw, i.instanceHash)
 	}
 	w := wamp.StartDict(cmp.Or(options.Format, wamp.MessagePack), make([]byte, 0, len(options.Raw)+2*publisherIdentitySize))
 	for key, value := range options.All() {

@@ -33,6 +33,6 @@ type readSemaphore chan struct{}
 
 func newReadSemaphore() readSemaphore { return make(readSemaphore, max(1, runtime.GOMAXPROCS(0)/2)) }
 
-func (t readSemaphore) acquire() { t <- struct{}{} }
+func (s readSemaphore) acquire() { s <- struct{}{} }
 
-func (t readSemaphore) release() { <-t }
+func (s readSemaphore) release() { <-s }

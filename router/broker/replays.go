@@ -43,8 +43,8 @@ type historyReplay struct {
 
 // needs reports whether e lies after the reader's position in a history that it reads, so that dropping e would cause a gap
 // notice.
-func (p *historyReplay) needs(rule HistoryRule, e *cluster.Event) bool {
-	return sequenceOf(e) > p.position.Of(e.Origin) && rule.overlaps(p.match, p.uri)
+func (r *historyReplay) needs(rule HistoryRule, e *cluster.Event) bool {
+	return sequenceOf(e) > r.position.Of(e.Origin) && rule.overlaps(r.match, r.uri)
 }
 
 // historyReplays holds the positions of all readers that are replaying a realm's history.
@@ -91,13 +91,13 @@ func (b *Broker) updateReplays(change func()) {
 
 // addLag accounts for the newly stored event e in each running history replay that still has to read it. The size of e is
 // added to the replay's lag, and to the extra bytes that the history keeps for it.
-func (x *historyReplays) addLag(rule HistoryRule, e *cluster.Event) {
-	if x.count.Load() == 0 {
+func (r *historyReplays) addLag(rule HistoryRule, e *cluster.Event) {
+	if r.count.Load() == 0 {
 		return
 	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	for _, p := range x.all {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, p := range r.all {
 		if !p.paused && p.needs(rule, e) {
 			p.lagBytes += eventSize(e)
 			p.bytesKeptWhilePaused = min(p.bytesKeptWhilePaused+eventSize(e), 2*maxReplayLag)
@@ -107,18 +107,18 @@ func (x *historyReplays) addLag(rule HistoryRule, e *cluster.Event) {
 
 // mustKeep reports whether a replay requires rule's history to keep its oldest event, although the history exceeds its
 // limits by surplus bytes.
-func (x *historyReplays) mustKeep(rule HistoryRule, oldest *cluster.Event, surplus int) bool {
-	if x.count.Load() == 0 || surplus > maxBytesOverLimit {
+func (r *historyReplays) mustKeep(rule HistoryRule, oldest *cluster.Event, surplus int) bool {
+	if r.count.Load() == 0 || surplus > maxBytesOverLimit {
 		return false
 	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if slices.ContainsFunc(x.all, func(p *historyReplay) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if slices.ContainsFunc(r.all, func(p *historyReplay) bool {
 		return p.needs(rule, oldest) && (!p.paused || surplus <= p.bytesKeptWhilePaused)
 	}) {
 		return true
 	}
-	for _, p := range x.all {
+	for _, p := range r.all {
 		if p.bytesKeptWhilePaused > 0 && p.needs(rule, oldest) {
 			p.bytesKeptWhilePaused = 0
 		}
@@ -127,24 +127,24 @@ func (x *historyReplays) mustKeep(rule HistoryRule, oldest *cluster.Event, surpl
 }
 
 // anyRunning reports whether condition is true for any reader that is replaying the history and is not paused.
-func (x *historyReplays) anyRunning(condition func(*historyReplay) bool) bool {
-	if x.count.Load() == 0 {
+func (r *historyReplays) anyRunning(condition func(*historyReplay) bool) bool {
+	if r.count.Load() == 0 {
 		return false
 	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	return slices.ContainsFunc(x.all, func(p *historyReplay) bool { return !p.paused && condition(p) })
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.all, func(p *historyReplay) bool { return !p.paused && condition(p) })
 }
 
-func (p *historyReplay) fallsBehind() bool { return p.lagBytes > maxReplayLag }
+func (r *historyReplay) fallsBehind() bool { return r.lagBytes > maxReplayLag }
 
 // awaitChange blocks until a replay of the event history advances, pauses or ends. It returns at once if no replay is
 // running.
-func (x *historyReplays) awaitChange() {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if slices.ContainsFunc(x.all, func(p *historyReplay) bool { return !p.paused }) {
-		x.changed.Wait()
+func (r *historyReplays) awaitChange() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if slices.ContainsFunc(r.all, func(p *historyReplay) bool { return !p.paused }) {
+		r.changed.Wait()
 	}
 }
 

@@ -83,11 +83,11 @@ type retainedEntry struct {
 	event     *cluster.Event
 }
 
-func (a retainedEntry) less(b retainedEntry) bool {
-	if a.recipient != b.recipient {
-		return a.recipient < b.recipient
+func (e retainedEntry) less(b retainedEntry) bool {
+	if e.recipient != b.recipient {
+		return e.recipient < b.recipient
 	}
-	return cmp.Or(strings.Compare(a.event.Topic, b.event.Topic), compareEvents(a.event, b.event)) < 0
+	return cmp.Or(strings.Compare(e.event.Topic, b.event.Topic), compareEvents(e.event, b.event)) < 0
 }
 
 // retainedIndex sorts the retained events by recipient and topic. So the search for a subscriber of a pattern visits neither
@@ -114,40 +114,40 @@ func indexedSize(recipients []recipient, attribute string) int {
 	return size
 }
 
-func (x *retainedIndex) add(e *cluster.Event) {
+func (i *retainedIndex) add(e *cluster.Event) {
 	recipients, attribute := recipientsOf(e)
 	for _, r := range recipients {
-		x.entries.ReplaceOrInsert(retainedEntry{r, e})
+		i.entries.ReplaceOrInsert(retainedEntry{r, e})
 	}
 	if attribute != "" {
-		x.attributes[strings.Clone(attribute)]++ // the name may outlive the event
+		i.attributes[strings.Clone(attribute)]++ // the name may outlive the event
 	}
 	size := indexedSize(recipients, attribute)
-	x.bytes += size
-	x.memory.Force(size)
+	i.bytes += size
+	i.memory.Force(size)
 }
 
-func (x *retainedIndex) remove(e *cluster.Event) {
+func (i *retainedIndex) remove(e *cluster.Event) {
 	recipients, attribute := recipientsOf(e)
 	for _, r := range recipients {
-		x.entries.Delete(retainedEntry{r, e})
+		i.entries.Delete(retainedEntry{r, e})
 	}
-	if x.attributes[attribute] > 1 {
-		x.attributes[strings.Clone(attribute)]--
+	if i.attributes[attribute] > 1 {
+		i.attributes[strings.Clone(attribute)]--
 	} else {
-		delete(x.attributes, attribute)
+		delete(i.attributes, attribute)
 	}
 	size := indexedSize(recipients, attribute)
-	x.bytes -= size
-	x.memory.Give(size)
+	i.bytes -= size
+	i.memory.Give(size)
 }
 
 // recipientsFor returns the recipients under which the events for a session may be indexed, each once.
-func (x *retainedIndex) recipientsFor(s *session.Session) []recipient {
+func (i *retainedIndex) recipientsFor(s *session.Session) []recipient {
 	all := []recipient{
 		anyRecipient, recipientWithID(s.ID), recipientNamed("authid", s.Identity.AuthID), recipientNamed("authrole", s.Identity.Role.Name),
 	}
-	for name := range x.attributes {
+	for name := range i.attributes {
 		// The realm's current rules decide whether the claimed or the verified value counts.
 		all = append(all, recipientNamed(name, s.Attribute(name)), recipientNamed(name, s.Identity.Attributes.Get(name)))
 	}
@@ -157,14 +157,14 @@ func (x *retainedIndex) recipientsFor(s *session.Session) []recipient {
 
 // search returns the events that match a pattern and may be addressed to a session, the oldest first. It gives up, and
 // returns false, if there are more than limit.
-func (x *retainedIndex) search(s *session.Session, match wamp.Match, uri string, limit int) (found []*cluster.Event, ok bool) {
+func (i *retainedIndex) search(s *session.Session, match wamp.Match, uri string, limit int) (found []*cluster.Event, ok bool) {
 	head := uri
 	if match == wamp.Wildcard {
 		head = v1alpha1.LiteralHead(uri)
 	}
 	first := &cluster.Event{Topic: head}
-	for _, r := range x.recipientsFor(s) {
-		x.entries.AscendGreaterOrEqual(retainedEntry{r, first}, func(entry retainedEntry) bool {
+	for _, r := range i.recipientsFor(s) {
+		i.entries.AscendGreaterOrEqual(retainedEntry{r, first}, func(entry retainedEntry) bool {
 			if entry.recipient != r || !strings.HasPrefix(entry.event.Topic, head) {
 				return false
 			}

@@ -51,8 +51,8 @@ type pendingEvent struct {
 func (p pendingEvent) compareStamp(stamp uint64) int { return cmp.Compare(p.Stamp, stamp) }
 
 // findPending returns the entry in which a history event waits for a missing predecessor, or nil. Called with sequencer.mu held.
-func (j *sequencer) findPending(e *cluster.Event) *pendingEvent {
-	list := j.pending[e.Origin]
+func (s *sequencer) findPending(e *cluster.Event) *pendingEvent {
+	list := s.pending[e.Origin]
 	if at, found := slices.BinarySearchFunc(list, e.Stamp, pendingEvent.compareStamp); found {
 		return &list[at]
 	}
@@ -84,13 +84,13 @@ func (b *Broker) acceptedPosition() cursor.Position {
 	return b.sequencer.acceptedUpTo
 }
 
-// detectVeryLateEvents sets j.hasVeryLateEvents if the position arrived includes events that are new to this router but were
+// detectVeryLateEvents sets s.hasVeryLateEvents if the position arrived includes events that are new to this router but were
 // published long ago, as after a long network partition. A resuming client could skip them, because its encoded position
 // omits routers that have long published nothing. The flag makes the next merge of another router's history report a
 // possible loss. Called with sequencer.mu held.
-func (j *sequencer) detectVeryLateEvents(arrived cursor.Position) {
-	if now := time.Now(); now.Sub(j.began) > historyLoadTime && arrived.Beyond(j.acceptedUpTo).HasQuiet(now) {
-		j.hasVeryLateEvents = true
+func (s *sequencer) detectVeryLateEvents(arrived cursor.Position) {
+	if now := time.Now(); now.Sub(s.began) > historyLoadTime && arrived.Beyond(s.acceptedUpTo).HasQuiet(now) {
+		s.hasVeryLateEvents = true
 	}
 }
 

@@ -39,18 +39,18 @@ type leaseCandidate struct {
 }
 
 // add appends uri to the procedures that a Service may name in its lease requests, and returns the new entry.
-func (a *leaseCandidates) add(uri string) *leaseCandidate {
+func (c *leaseCandidates) add(uri string) *leaseCandidate {
 	added := &leaseCandidate{uri: uri}
-	a.all = append(a.all, added)
+	c.all = append(c.all, added)
 	return added
 }
 
 // recordRegister records the outcome of a REGISTER.
-func (a *leaseCandidate) recordRegister(r *Registration, err error) {
+func (c *leaseCandidate) recordRegister(r *Registration, err error) {
 	if err == nil {
-		a.latest.Store(r)
+		c.latest.Store(r)
 	}
-	a.refusedWithoutLease.Store(isRefusalWithoutLease(err))
+	c.refusedWithoutLease.Store(isRefusalWithoutLease(err))
 }
 
 func isRefusalWithoutLease(err error) bool {
@@ -60,22 +60,22 @@ func isRefusalWithoutLease(err error) bool {
 
 // leaseOnce requests the lease and, if it is granted, runs job once. The request names the previously chosen procedure, or
 // else the first procedure that has a lease. If no procedure has a lease, leaseOnce returns the first refusal.
-func (a *leaseCandidates) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
-	if a.chosen != nil {
-		err := a.chosen.leaseOnce(ctx, s, job)
+func (c *leaseCandidates) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
+	if c.chosen != nil {
+		err := c.chosen.leaseOnce(ctx, s, job)
 		if !errors.Is(err, ErrInvalidArgument) {
 			return err
 		}
-		a.chosen = nil // the procedure has no lease any more
+		c.chosen = nil // the procedure has no lease any more
 	}
 	var firstRefusal error
-	for _, candidate := range a.all {
+	for _, candidate := range c.all {
 		if candidate.refusedWithoutLease.Load() {
 			continue
 		}
 		err := candidate.leaseOnce(ctx, s, job)
 		if err == nil {
-			a.chosen = candidate
+			c.chosen = candidate
 		}
 		if !errors.Is(err, ErrInvalidArgument) && !isRefusalWithoutLease(err) {
 			return err
@@ -85,15 +85,15 @@ func (a *leaseCandidates) leaseOnce(ctx context.Context, s *session, job func(co
 	return cmp.Or(firstRefusal, errNotRegistered)
 }
 
-func (a *leaseCandidate) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
-	r := a.latest.Load()
+func (c *leaseCandidate) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
+	r := c.latest.Load()
 	if r == nil || r.hasEnded() {
-		if !a.warned && ctx.Err() == nil {
-			slog.Warn("no job runs until its procedure is registered", "uri", a.uri)
+		if !c.warned && ctx.Err() == nil {
+			slog.Warn("no job runs until its procedure is registered", "uri", c.uri)
 		}
-		a.warned = true
+		c.warned = true
 		return errNotRegistered
 	}
-	a.warned = false
+	c.warned = false
 	return r.leaseOnce(ctx, s, job)
 }

@@ -53,9 +53,9 @@ type loginAttempt struct {
 // explainAbort returns the error for an ABORT during the log-in. signature is the one sent in AUTHENTICATE, or "" if none
 // was sent. If a denied secret begins or ends with white space, the error says so. The client cannot trim the secret,
 // because a password may really end in a space.
-func (p *loginAttempt) explainAbort(abort *wamp.Message, signature string) error {
+func (a *loginAttempt) explainAbort(abort *wamp.Message, signature string) error {
 	err := newError(abort)
-	padded := p.hasOuterSpace || hasOuterSpace(signature) // with the ticket method, the signature is the secret itself
+	padded := a.hasOuterSpace || hasOuterSpace(signature) // with the ticket method, the signature is the secret itself
 	if padded && errors.Is(err, ErrAuthenticationDenied) {
 		return fmt.Errorf("%w; the secret begins or ends with white space", err)
 	}

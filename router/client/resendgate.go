@@ -60,57 +60,57 @@ func (c *Client) newResendGate(old *session) *resendGate {
 }
 
 // setProcedures records the URIs of the calls to resend, and the URI prefixes of the pattern registrations that they
-// matched. It closes h.proceduresKnown, and must be called only once.
-func (h *resendGate) setProcedures(repeats []*resendEntry) {
+// matched. It closes g.proceduresKnown, and must be called only once.
+func (g *resendGate) setProcedures(repeats []*resendEntry) {
 	for _, r := range repeats {
-		h.uris[r.uri] = true
-		if r.hasPrefix && !slices.Contains(h.prefixes, r.prefix) {
-			h.prefixes = append(h.prefixes, r.prefix)
+		g.uris[r.uri] = true
+		if r.hasPrefix && !slices.Contains(g.prefixes, r.prefix) {
+			g.prefixes = append(g.prefixes, r.prefix)
 		}
 	}
-	close(h.proceduresKnown)
+	close(g.proceduresKnown)
 }
 
 // covers reports whether uri may belong to the same procedure as a call that waits to be resent.
-func (h *resendGate) covers(uri string) bool {
-	return h.uris[uri] || slices.ContainsFunc(h.prefixes, func(prefix string) bool { return strings.HasPrefix(uri, prefix) })
+func (g *resendGate) covers(uri string) bool {
+	return g.uris[uri] || slices.ContainsFunc(g.prefixes, func(prefix string) bool { return strings.HasPrefix(uri, prefix) })
 }
 
 // matchesOnlyEmptyPrefix reports whether it is unknown if uri belongs to the same registration as a call that waits to be
 // resent. That is so if no waiting call has this uri, but the URI prefix recorded for one is empty, and so matches every
 // URI.
-func (h *resendGate) matchesOnlyEmptyPrefix(uri string) bool {
-	return !h.uris[uri] && slices.Contains(h.prefixes, "")
+func (g *resendGate) matchesOnlyEmptyPrefix(uri string) bool {
+	return !g.uris[uri] && slices.Contains(g.prefixes, "")
 }
 
 // await blocks until the call with this request id in the old session may be resent.
-func (h *resendGate) await(request wamp.ID) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for h.releasedUpTo < request {
-		h.changed.Wait()
+func (g *resendGate) await(request wamp.ID) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for g.releasedUpTo < request {
+		g.changed.Wait()
 	}
 }
 
 // release allows all calls up to and including this request id to be resent.
-func (h *resendGate) release(request wamp.ID) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.releasedUpTo = max(h.releasedUpTo, request)
-	h.changed.Signal()
+func (g *resendGate) release(request wamp.ID) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.releasedUpTo = max(g.releasedUpTo, request)
+	g.changed.Signal()
 }
 
 // releaseAll allows all delayed calls to be resent.
-func (h *resendGate) releaseAll() { h.release(wamp.MaxID) }
+func (g *resendGate) releaseAll() { g.release(wamp.MaxID) }
 
 // releaseBeforeDeadline starts a timer that allows the calls up to this request id to be resent after 1/setupWaitDivisor of ctx's
 // remaining time. It does nothing if ctx has no deadline. stop cancels the timer.
-func (h *resendGate) releaseBeforeDeadline(ctx context.Context, request wamp.ID) (stop func()) {
+func (g *resendGate) releaseBeforeDeadline(ctx context.Context, request wamp.ID) (stop func()) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
 		return func() {}
 	}
-	timer := time.AfterFunc(time.Until(deadline)/setupWaitDivisor, func() { h.release(request) })
+	timer := time.AfterFunc(time.Until(deadline)/setupWaitDivisor, func() { g.release(request) })
 	return func() { timer.Stop() }
 }
 

@@ -92,22 +92,22 @@ func (c *Client) callWithOptions(ctx context.Context, procedure string, body out
 }
 
 // run sends the call until it is answered or must not be repeated.
-func (a *retryingCall) run(ctx context.Context) (*Result, error) {
-	defer a.body.leaveResendQueue()
+func (c *retryingCall) run(ctx context.Context) (*Result, error) {
+	defer c.body.leaveResendQueue()
 	lastRepeat, limited := ctx.Deadline()
 	if !limited {
 		lastRepeat = time.Now().Add(defaultRetryTime)
 	}
 	backoff := firstRetryPause
 	for {
-		s, err := a.connect(ctx, lastRepeat)
+		s, err := c.connect(ctx, lastRepeat)
 		if err != nil {
 			return nil, err
 		}
 		sent := time.Now()
-		hadRun := a.mayHaveRun
-		result, err := a.send(ctx, s)
-		firstLoss := a.mayHaveRun && !hadRun
+		hadRun := c.mayHaveRun
+		result, err := c.send(ctx, s)
+		firstLoss := c.mayHaveRun && !hadRun
 		routerStops := errors.Is(err, errNotBegun) || errors.Is(err, ErrUnavailable) && s.isMoving()
 		if !limited && (firstLoss || routerStops) {
 			// Extend the deadline for retries by the duration of this attempt, so that even a long call can be retried.
@@ -116,7 +116,7 @@ func (a *retryingCall) run(ctx context.Context) (*Result, error) {
 		if errors.Is(err, errNotBegun) {
 			continue
 		}
-		if err == nil || !a.mayRepeat(s, err) {
+		if err == nil || !c.mayRepeat(s, err) {
 			return result, err
 		}
 		// Give up if the next attempt would start just before lastRepeat, the deadline for retries. It would time out, and
@@ -133,36 +133,36 @@ func (a *retryingCall) run(ctx context.Context) (*Result, error) {
 }
 
 // connect returns the session for the next attempt. A call with Retry waits for a connection until lastRepeat.
-func (a *retryingCall) connect(ctx context.Context, lastRepeat time.Time) (*session, error) {
+func (c *retryingCall) connect(ctx context.Context, lastRepeat time.Time) (*session, error) {
 	connecting := ctx
-	if _, limited := ctx.Deadline(); !limited && a.options.Retry {
+	if _, limited := ctx.Deadline(); !limited && c.options.Retry {
 		var cancel context.CancelFunc
 		connecting, cancel = context.WithDeadlineCause(ctx, lastRepeat, errCallTimeout)
 		defer cancel()
 	}
-	s, err := a.c.sessionFor(ctx, connecting, requestHead{msgType: wamp.Call, uri: a.procedure}, &a.body)
+	s, err := c.c.sessionFor(ctx, connecting, requestHead{msgType: wamp.Call, uri: c.procedure}, &c.body)
 	if errors.Is(err, context.DeadlineExceeded) && errors.Is(context.Cause(connecting), errCallTimeout) {
 		return nil, timeoutError("not connected to a router")
 	}
 	return s, err
 }
 
-// send sends the call once in s, and waits for its answer. It updates a.mayHaveRun.
-func (a *retryingCall) send(ctx context.Context, s *session) (*Result, error) {
+// send sends the call once in s, and waits for its answer. It updates c.mayHaveRun.
+func (c *retryingCall) send(ctx context.Context, s *session) (*Result, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	if !a.timeoutAt.IsZero() {
-		a.body.options["timeout"] = max(time.Until(a.timeoutAt), time.Millisecond)
+	if !c.timeoutAt.IsZero() {
+		c.body.options["timeout"] = max(time.Until(c.timeoutAt), time.Millisecond)
 	}
 	waiting := ctx
-	if a.graceCtx != nil && s.abilities.MarksTimeouts {
-		waiting = a.graceCtx
+	if c.graceCtx != nil && s.abilities.MarksTimeouts {
+		waiting = c.graceCtx
 	}
-	w, err := s.roundTrip(waiting, requestHead{msgType: wamp.Call, uri: a.procedure}, &a.body)
+	w, err := s.roundTrip(waiting, requestHead{msgType: wamp.Call, uri: c.procedure}, &c.body)
 	if err != nil {
 		unsent := errors.Is(err, errNotBegun) || errors.Is(err, transport.ErrTooLarge)
-		a.mayHaveRun = a.mayHaveRun || !unsent && !errors.Is(err, ErrNotExecuted)
+		c.mayHaveRun = c.mayHaveRun || !unsent && !errors.Is(err, ErrNotExecuted)
 		if errors.Is(err, waiting.Err()) {
 			return nil, cmp.Or(ctx.Err(), err)
 		}
@@ -173,21 +173,21 @@ func (a *retryingCall) send(ctx context.Context, s *session) (*Result, error) {
 }
 
 // mayRepeat reports whether the call may be sent again after an attempt in a session has ended in err.
-func (a *retryingCall) mayRepeat(s *session, err error) bool {
-	if !a.options.Retry || a.streamed || errors.Is(err, ErrTimeout) {
+func (c *retryingCall) mayRepeat(s *session, err error) bool {
+	if !c.options.Retry || c.streamed || errors.Is(err, ErrTimeout) {
 		return false
 	}
 	if s.Address == testAddress && errors.Is(err, ErrNoSuchProcedure) {
 		// In clienttest, fail at once if the test has not faked the procedure.
 		return false
 	}
-	if usesAddressing(a.procedure, a.body.options) && isFinalForAddressedCall(err) {
+	if usesAddressing(c.procedure, c.body.options) && isFinalForAddressedCall(err) {
 		return false
 	}
 	if errors.Is(err, ErrNotExecuted) {
 		return true
 	}
-	if !a.options.Idempotent {
+	if !c.options.Idempotent {
 		return false
 	}
 	answer, ok := errors.AsType[*Error](err)
@@ -198,16 +198,16 @@ func (a *retryingCall) mayRepeat(s *session, err error) bool {
 }
 
 // finalError returns the error for the caller. It matches ErrNotExecuted only if no attempt may have run.
-func (a *retryingCall) finalError(ctx context.Context, err error) error {
+func (c *retryingCall) finalError(ctx context.Context, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) && errors.Is(context.Cause(ctx), errCallTimeout) {
-		err = timeoutError(fmt.Sprintf("no result within %v", a.options.Timeout))
+		err = timeoutError(fmt.Sprintf("no result within %v", c.options.Timeout))
 	}
 	answer, ok := errors.AsType[*Error](err)
 	if ok {
-		answer.notExecuted = !a.mayHaveRun
+		answer.notExecuted = !c.mayHaveRun
 		return err
 	}
-	if a.mayHaveRun {
+	if c.mayHaveRun {
 		return err
 	}
 	return fmt.Errorf("%w: %w", ErrNotExecuted, err)

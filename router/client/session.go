@@ -109,12 +109,12 @@ const maxPooledBuffer = 64 << 10
 
 var scratchPool = sync.Pool{New: func() any { return new(scratch) }}
 
-func (b *scratch) free() {
-	b.m = wamp.Message{}
-	if cap(b.b) > maxPooledBuffer {
-		b.b = nil
+func (s *scratch) free() {
+	s.m = wamp.Message{}
+	if cap(s.b) > maxPooledBuffer {
+		s.b = nil
 	}
-	scratchPool.Put(b)
+	scratchPool.Put(s)
 }
 
 // request assigns a request id to b.m, sends it, and returns the id. r receives the answer, and is nil if none is expected.

@@ -51,15 +51,15 @@ type handlerGroup struct {
 	lastOffloaded atomic.Int64
 }
 
-// shouldOffload reports whether the group's next handler call gets its own goroutine, and if so decrements k.offloadsLeft.
-func (k *handlerGroup) shouldOffload() bool {
-	return k.offloadsLeft.Load() > 0 && k.offloadsLeft.Add(-1) >= 0
+// shouldOffload reports whether the group's next handler call gets its own goroutine, and if so decrements g.offloadsLeft.
+func (g *handlerGroup) shouldOffload() bool {
+	return g.offloadsLeft.Load() > 0 && g.offloadsLeft.Add(-1) >= 0
 }
 
-func (k *handlerGroup) startOffloading() {
-	n := min(max(4*k.lastOffloaded.Load(), minOffloaded), maxOffloaded)
-	k.lastOffloaded.Store(n)
-	k.offloadsLeft.Store(n)
+func (g *handlerGroup) startOffloading() {
+	n := min(max(4*g.lastOffloaded.Load(), minOffloaded), maxOffloaded)
+	g.lastOffloaded.Store(n)
+	g.offloadsLeft.Store(n)
 }
 
 func newSlowHandlerWatchdog(read, flush func()) *slowHandlerWatchdog {
@@ -70,21 +70,21 @@ func newSlowHandlerWatchdog(read, flush func()) *slowHandlerWatchdog {
 }
 
 // busy reports whether a handler or callback is running on the reader goroutine.
-func (g *slowHandlerWatchdog) busy() bool { return g.sequence.Load()&1 == 1 }
+func (w *slowHandlerWatchdog) busy() bool { return w.sequence.Load()&1 == 1 }
 
 // run runs t on the calling goroutine, which must be the connection's reader. It returns false if t was so slow that another
 // goroutine has taken over reading.
-func (g *slowHandlerWatchdog) run(k *handlerGroup, t task) bool {
-	if g.group.Load() != k { // an atomic load is cheaper than a store
-		g.group.Store(k)
+func (w *slowHandlerWatchdog) run(k *handlerGroup, t task) bool {
+	if w.group.Load() != k { // an atomic load is cheaper than a store
+		w.group.Store(k)
 	}
-	sequence := g.sequence.Add(1)
-	if !g.armed.Load() && g.armed.CompareAndSwap(false, true) {
-		g.lastCheck = time.Now()
-		g.timer.Reset(watchdogInterval)
+	sequence := w.sequence.Add(1)
+	if !w.armed.Load() && w.armed.CompareAndSwap(false, true) {
+		w.lastCheck = time.Now()
+		w.timer.Reset(watchdogInterval)
 	}
 	t.do()
-	if !g.sequence.CompareAndSwap(sequence, sequence+1) {
+	if !w.sequence.CompareAndSwap(sequence, sequence+1) {
 		return false
 	}
 	if k.lastOffloaded.Load() != 0 {
@@ -95,46 +95,46 @@ func (g *slowHandlerWatchdog) run(k *handlerGroup, t task) bool {
 
 // check runs on each tick of the timer, in its own goroutine. If a handler blocks the reader goroutine, check takes over
 // reading. It lets the timer stop when no handler has run since the last tick.
-func (g *slowHandlerWatchdog) check() {
-	now, k := g.sequence.Load(), g.group.Load()
+func (w *slowHandlerWatchdog) check() {
+	now, k := w.sequence.Load(), w.group.Load()
 	running := now&1 == 1
 	if running {
-		g.flush()
+		w.flush()
 	}
-	if running && now == g.lastSequence {
-		g.sameCallChecks++
+	if running && now == w.lastSequence {
+		w.sameCallChecks++
 	} else {
-		g.sameCallChecks = 0
+		w.sameCallChecks = 0
 	}
 	// A late tick means that the machine is busy, not that the handler is blocked.
-	last := g.lastCheck
-	g.lastCheck = time.Now()
-	late := g.lastCheck.Sub(last) > 3*watchdogInterval
+	last := w.lastCheck
+	w.lastCheck = time.Now()
+	late := w.lastCheck.Sub(last) > 3*watchdogInterval
 	switch {
-	case (g.sameCallChecks >= blockedChecksIfLate || g.sameCallChecks >= blockedChecks && !late) && g.sequence.CompareAndSwap(now, now+1):
+	case (w.sameCallChecks >= blockedChecksIfLate || w.sameCallChecks >= blockedChecks && !late) && w.sequence.CompareAndSwap(now, now+1):
 		k.startOffloading()
-		g.lastSequence, g.sameGroupChecks, g.sameCallChecks = 0, 0, 0
-		g.armed.Store(false)
-		g.read()
+		w.lastSequence, w.sameGroupChecks, w.sameCallChecks = 0, 0, 0
+		w.armed.Store(false)
+		w.read()
 		return
 	case late:
-	case running && k == g.lastGroup:
-		if g.sameGroupChecks++; g.sameGroupChecks >= checksBeforeOffload {
+	case running && k == w.lastGroup:
+		if w.sameGroupChecks++; w.sameGroupChecks >= checksBeforeOffload {
 			k.startOffloading()
-			g.sameGroupChecks = 0
+			w.sameGroupChecks = 0
 		}
 	default:
-		g.sameGroupChecks = 0
+		w.sameGroupChecks = 0
 	}
-	idle := now == g.lastSequence && !running
-	g.lastSequence, g.lastGroup = now, k
+	idle := now == w.lastSequence && !running
+	w.lastSequence, w.lastGroup = now, k
 	if !idle {
-		g.timer.Reset(watchdogInterval)
+		w.timer.Reset(watchdogInterval)
 		return
 	}
-	g.armed.Store(false)
-	// A handler has just started. It may have seen g.armed still true and not started the timer, so start the timer here.
-	if g.sequence.Load() != now && g.armed.CompareAndSwap(false, true) {
-		g.timer.Reset(watchdogInterval)
+	w.armed.Store(false)
+	// A handler has just started. It may have seen w.armed still true and not started the timer, so start the timer here.
+	if w.sequence.Load() != now && w.armed.CompareAndSwap(false, true) {
+		w.timer.Reset(watchdogInterval)
 	}
 }

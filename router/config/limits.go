@@ -84,47 +84,47 @@ func defaultDuration(d **metav1.Duration, value time.Duration) {
 // validator collects the validation errors of a RouterConfiguration's limits and transports.
 type validator struct{ errs field.ErrorList }
 
-func (b *validator) invalid(path *field.Path, value any, format string, args ...any) {
-	b.errs = append(b.errs, field.Invalid(path, value, fmt.Sprintf(format, args...)))
+func (v *validator) invalid(path *field.Path, value any, format string, args ...any) {
+	v.errs = append(v.errs, field.Invalid(path, value, fmt.Sprintf(format, args...)))
 }
 
-func (b *validator) size(path *field.Path, q *resource.Quantity, low, high string) {
+func (v *validator) size(path *field.Path, q *resource.Quantity, low, high string) {
 	if l, h := resource.MustParse(low), resource.MustParse(high); q.Cmp(l) < 0 || q.Cmp(h) > 0 {
-		b.invalid(path, q.String(), "must be between %s and %s", low, high)
+		v.invalid(path, q.String(), "must be between %s and %s", low, high)
 	}
 }
 
-func (b *validator) duration(path *field.Path, d *metav1.Duration, low, high time.Duration) {
+func (v *validator) duration(path *field.Path, d *metav1.Duration, low, high time.Duration) {
 	if d.Duration < low || d.Duration > high {
-		b.invalid(path, d.Duration, "must be a time from %s to %s, for example 10s", shortDuration(low), shortDuration(high))
+		v.invalid(path, d.Duration, "must be a time from %s to %s, for example 10s", shortDuration(low), shortDuration(high))
 	}
 }
 
 // maxCountLimit is the highest value allowed for a limit on a count, such as limits.connections.
 const maxCountLimit = 10_000_000
 
-func (b *validator) count(path *field.Path, n *int32) {
+func (v *validator) count(path *field.Path, n *int32) {
 	if *n < 0 || *n > maxCountLimit {
-		b.invalid(path, *n, "must be between 0 (no limit) and %d", maxCountLimit)
+		v.invalid(path, *n, "must be between 0 (no limit) and %d", maxCountLimit)
 	}
 }
 
-func (b *validator) number(path *field.Path, n *int32, low, high int32) {
+func (v *validator) number(path *field.Path, n *int32, low, high int32) {
 	if *n < low || *n > high {
-		b.invalid(path, *n, "must be between %d and %d", low, high)
+		v.invalid(path, *n, "must be between %d and %d", low, high)
 	}
 }
 
 // maxRoles is the maximum number of entries in limits.rateExempt.roles.
 const maxRoles = 256
 
-func (b *validator) roles(path *field.Path, roles []v1alpha1.RealmRole) {
+func (v *validator) roles(path *field.Path, roles []v1alpha1.RealmRole) {
 	if len(roles) == 0 || len(roles) > maxRoles {
-		b.invalid(path, len(roles), "must list 1 to %d roles", maxRoles)
+		v.invalid(path, len(roles), "must list 1 to %d roles", maxRoles)
 	}
 	for i, role := range roles {
 		if role.Realm == "" || role.Role == "" {
-			b.invalid(path.Index(i), "", "both realm and role are needed, for example {realm: shop, role: backend}")
+			v.invalid(path.Index(i), "", "both realm and role are needed, for example {realm: shop, role: backend}")
 		}
 	}
 }
@@ -240,10 +240,10 @@ func validateTransports(cfg *v1alpha1.RouterConfiguration) field.ErrorList {
 }
 
 // networks records an error for each text that is neither a CIDR prefix nor an IP address.
-func (b *validator) networks(path *field.Path, texts []string) {
+func (v *validator) networks(path *field.Path, texts []string) {
 	for i, text := range texts {
 		if _, err := parseNetwork(text); err != nil {
-			b.invalid(path.Index(i), text, "must be a network or an address, for example 192.0.2.0/28")
+			v.invalid(path.Index(i), text, "must be a network or an address, for example 192.0.2.0/28")
 		}
 	}
 }

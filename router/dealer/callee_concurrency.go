@@ -39,9 +39,9 @@ type queuedCall struct {
 	since      time.Time // when the call was queued; zero if tracing is off
 }
 
-func (w *queuedCall) size() int {
-	n := len(w.delivery.Details.Raw) + w.delivery.Payload.Size()
-	for _, more := range w.chunks {
+func (c *queuedCall) size() int {
+	n := len(c.delivery.Details.Raw) + c.delivery.Payload.Size()
+	for _, more := range c.chunks {
 		n += more.payload.Size()
 	}
 	return n

@@ -57,16 +57,16 @@ func (cl *calleeSide) copyDelivery(reg *registration, d *cluster.Delivery, term 
 // cluster then owns it.
 var deliveryCopies = sync.Pool{New: func() any { return new(deliveryCopy) }}
 
-func (k *deliveryCopy) release() {
-	if k == nil {
+func (c *deliveryCopy) release() {
+	if c == nil {
 		return
 	}
-	k.memory.release()
-	if cap(k.bytes) > maxRecycled {
+	c.memory.release()
+	if cap(c.bytes) > maxRecycled {
 		return
 	}
-	*k = deliveryCopy{bytes: k.bytes, delivery: cluster.Delivery{Tried: k.delivery.Tried[:0]}}
-	deliveryCopies.Put(k)
+	*c = deliveryCopy{bytes: c.bytes, delivery: cluster.Delivery{Tried: c.delivery.Tried[:0]}}
+	deliveryCopies.Put(c)
 }
 
 // detach records in the caller's state of a call that the call is no longer at this callee. Called with mu held.

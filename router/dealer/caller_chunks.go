@@ -63,13 +63,13 @@ func (c *call) sendBacklog(ctx context.Context) {
 
 // nextChunk removes and returns the oldest queued message of a progressive call. If there is none, it deletes the queue and
 // returns false.
-func (m *callExtras) nextChunk() (p callChunk, ok bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	b := m.backlog
+func (e *callExtras) nextChunk() (p callChunk, ok bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	b := e.backlog
 	if len(b.chunks) == 0 {
 		b.stop()
-		m.backlog = nil
+		e.backlog = nil
 		return p, false
 	}
 	p = b.chunks[0]

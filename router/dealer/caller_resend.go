@@ -131,7 +131,7 @@ func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
 }
 
 // maxAttempts returns how many callees may be lost while they run the call before the call fails.
-func (s *callCopy) maxAttempts() int { return cmp.Or(s.settings.MaxAttempts, defaultMaxAttempts) }
+func (c *callCopy) maxAttempts() int { return cmp.Or(c.settings.MaxAttempts, defaultMaxAttempts) }
 
 // sendCopy resends the call in s after delay, and keeps s for a further attempt.
 func (c *callTracker) sendCopy(d *Dealer, s *callCopy, delay time.Duration) {
@@ -147,16 +147,16 @@ func (c *callTracker) sendCopy(d *Dealer, s *callCopy, delay time.Duration) {
 
 // countSuspectedCrash records that the call may have ended its callee's session, unless the given cause is empty. It returns
 // the delay before the call is resent, or false if the call must not be resent.
-func (s *callCopy) countSuspectedCrash(why disconnectCause) (delay time.Duration, again bool) {
+func (c *callCopy) countSuspectedCrash(why disconnectCause) (delay time.Duration, again bool) {
 	if why == "" {
 		return 0, true
 	}
-	s.suspectedCrashes++
-	tooOften := s.suspectedCrashes >= maxSuspectedCrashes || why == causeOversizedCall && s.suspectedCrashes >= maxOversizeDisconnects
+	c.suspectedCrashes++
+	tooOften := c.suspectedCrashes >= maxSuspectedCrashes || why == causeOversizedCall && c.suspectedCrashes >= maxOversizeDisconnects
 	switch {
-	case tooOften && s.settings.MaxAttempts == 0:
+	case tooOften && c.settings.MaxAttempts == 0:
 		return 0, false
-	case s.suspectedCrashes == maxSuspectedCrashes-1:
+	case c.suspectedCrashes == maxSuspectedCrashes-1:
 		return lastAttemptDelay, true
 	}
 	return 0, true

@@ -54,7 +54,7 @@ type callChunk struct {
 	flags   cluster.CallFlags
 }
 
-func (p callChunk) size() int { return copyOverhead + p.payload.Size() }
+func (c callChunk) size() int { return copyOverhead + c.payload.Size() }
 
 // endedByPolicyKey is the keyword argument that marks the error of a call that was ended because its duringHandover is End.
 // The caller's router, which may not be the callee's, does not count such a call as failed.

@@ -161,15 +161,15 @@ func (d *Dealer) SetDeclared(declared []Declared) (changed bool) {
 }
 
 // findMatchedByPattern finds the exact procedures whose URI a declared pattern matches, too.
-func (f *procedureStatsIndex) findMatchedByPattern() {
-	if f.patterns == nil {
+func (i *procedureStatsIndex) findMatchedByPattern() {
+	if i.patterns == nil {
 		return
 	}
-	f.matchedByPattern = map[*Figures]bool{}
-	for uri, exact := range f.exact {
-		_, ok := f.patterns.Best(uri)
+	i.matchedByPattern = map[*Figures]bool{}
+	for uri, exact := range i.exact {
+		_, ok := i.patterns.Best(uri)
 		if ok {
-			f.matchedByPattern[exact] = true
+			i.matchedByPattern[exact] = true
 		}
 	}
 }

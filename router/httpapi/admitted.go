@@ -43,11 +43,11 @@ func (r *Realm) Recheck() {
 	}
 }
 
-func (q *request) recheck() {
-	if rules := q.realm.Access.Load(); !rules.HTTP() || !rules.StillAdmits(q.session.Identity) {
-		q.end(errRevoked)
-	} else if q.subscriber != nil {
-		q.subscriber.Recheck()
+func (req *request) recheck() {
+	if rules := req.realm.Access.Load(); !rules.HTTP() || !rules.StillAdmits(req.session.Identity) {
+		req.end(errRevoked)
+	} else if req.subscriber != nil {
+		req.subscriber.Recheck()
 	}
 }
 
@@ -73,7 +73,7 @@ func (r *Realm) Streams() map[*session.Session]*broker.Client {
 
 // end cancels the request with cause, and interrupts a write that is blocked because the client does not read. It does not
 // block, and may be called from any goroutine.
-func (q *request) end(cause error) {
-	q.cancel(cause)
-	q.output.interrupt()
+func (req *request) end(cause error) {
+	req.cancel(cause)
+	req.output.interrupt()
 }

@@ -62,100 +62,100 @@ var bodyErrors = map[int]string{
 }
 
 // answer writes a JSON response. The body is passed in parts, so that a large payload is not copied.
-func (q *request) answer(status int, parts ...[]byte) {
-	if q.postponeStream(status) { // the client gets no error
-		q.report(wamp.ErrUnavailable, "event stream postponed: "+string(bytes.Join(parts, nil)))
+func (req *request) answer(status int, parts ...[]byte) {
+	if req.postponeStream(status) { // the client gets no error
+		req.report(wamp.ErrUnavailable, "event stream postponed: "+string(bytes.Join(parts, nil)))
 		return
 	}
-	h := q.w.Header()
+	h := req.w.Header()
 	h.Set("Content-Type", "application/json; charset=utf-8")
 	h.Set("X-Content-Type-Options", "nosniff")
-	q.respond(status, append(parts, []byte("\n"))...)
+	req.respond(status, append(parts, []byte("\n"))...)
 }
 
 // respond writes a complete response, whose body is the concatenation of parts.
-func (q *request) respond(status int, parts ...[]byte) {
+func (req *request) respond(status int, parts ...[]byte) {
 	length := 0
 	for _, part := range parts {
 		length += len(part)
 	}
-	ctx := q.ctx
+	ctx := req.ctx
 	// Write a small response even if the request was canceled, since it may report the reason.
 	if ctx == nil || length <= budget.MaxSmallRequest {
 		ctx = context.Background()
 	}
-	h := q.w.Header()
+	h := req.w.Header()
 	h.Set("Content-Length", strconv.Itoa(length))
-	q.r.LimitAnswer(q.w)
-	if q.server.cfg.Stopping() { // the router may have begun to stop while the request was open
+	req.r.LimitAnswer(req.w)
+	if req.server.cfg.Stopping() { // the router may have begun to stop while the request was open
 		h.Set("Connection", "close")
-		defer q.output.flush(ctx) // the router may close its connections as soon as no request is open
+		defer req.output.flush(ctx) // the router may close its connections as soon as no request is open
 	}
-	q.w.WriteHeader(status)
+	req.w.WriteHeader(status)
 	for _, part := range parts {
-		if !q.output.write(ctx, part) {
+		if !req.output.write(ctx, part) {
 			return
 		}
 	}
 }
 
 // refuse writes an error response with the error URI uri, and text as the error's only argument.
-func (q *request) refuse(status int, uri, text string) {
-	q.answer(status, errorParts(uri, wamp.MustPayload(wamp.JSON, []any{strings.ToValidUTF8(text, "?")}, nil))...)
+func (req *request) refuse(status int, uri, text string) {
+	req.answer(status, errorParts(uri, wamp.MustPayload(wamp.JSON, []any{strings.ToValidUTF8(text, "?")}, nil))...)
 }
 
 // refuseClient writes the response for a failed authentication, and asks for the connection to be closed.
-func (q *request) refuseClient(r *session.Refusal) {
+func (req *request) refuseClient(r *session.Refusal) {
 	status := statusOf(r.URI)
 	if status == http.StatusUnprocessableEntity || r.URI == wamp.ErrNoSuchPrincipal { // an error URI that an authenticator chose also means a failed log-in
 		status = http.StatusUnauthorized
 	}
-	h := q.w.Header()
+	h := req.w.Header()
 	h.Set("Connection", "close")
 	switch status {
 	case http.StatusUnauthorized:
 		// Do not offer Basic to browsers. They would open a password dialog, and then add the password to other pages'
 		// requests too.
-		if q.r.Header.Get("Sec-Fetch-Mode") == "" && q.r.Header.Get("Origin") == "" {
+		if req.r.Header.Get("Sec-Fetch-Mode") == "" && req.r.Header.Get("Origin") == "" {
 			h.Add("WWW-Authenticate", `Basic realm="WAMP", charset="UTF-8"`)
 		}
 		h.Add("WWW-Authenticate", `Bearer realm="WAMP"`)
 	case http.StatusServiceUnavailable:
-		q.retryAfter(time.Second)
+		req.retryAfter(time.Second)
 	}
-	q.refuse(status, r.URI, r.Message)
+	req.refuse(status, r.URI, r.Message)
 }
 
 // closeInMinority sets "Connection: close" if the request failed because this router is on the minority side of a network
 // partition: the call was refused for that reason, or the authorizer gave no decision. The client must reconnect, because a
 // load balancer sends only new connections to the majority.
-func (q *request) closeInMinority() {
-	minority := q.server.cfg.Minority
-	lacksAuthorizer := q.authorizerIsDown() && minority != nil && minority()
-	if lacksAuthorizer || q.exchange.refusedInMinority.Load() {
-		q.w.Header().Set("Connection", "close")
+func (req *request) closeInMinority() {
+	minority := req.server.cfg.Minority
+	lacksAuthorizer := req.authorizerIsDown() && minority != nil && minority()
+	if lacksAuthorizer || req.exchange.refusedInMinority.Load() {
+		req.w.Header().Set("Connection", "close")
 	}
 }
 
 // fail writes the ERROR of a call or publication as the response. A request in Crossbar.io's format, with the URI in the
 // body, gets the status 200, as it would from Crossbar.io.
-func (q *request) fail(a *answer) {
-	q.closeInMinority()
+func (req *request) fail(a *answer) {
+	req.closeInMinority()
 	status := http.StatusOK
-	if q.uri != "" || q.stream != nil || q.results != nil {
+	if req.uri != "" || req.stream != nil || req.results != nil {
 		status = statusOf(a.error)
 		if a.error == wamp.ErrTimeout && refusals.IsNotExecuted(a.payload) { // the call timed out in the queue (spec.queue), so a retry is safe
 			status = http.StatusServiceUnavailable
 		}
 		if status == http.StatusServiceUnavailable {
-			q.retryAfter(time.Second)
+			req.retryAfter(time.Second)
 		}
 	}
-	q.answer(status, errorParts(a.error, a.payload)...)
+	req.answer(status, errorParts(a.error, a.payload)...)
 }
 
-func (q *request) retryAfter(d time.Duration) {
-	q.w.Header().Set("Retry-After", strconv.Itoa(int((d+time.Second-1)/time.Second)))
+func (req *request) retryAfter(d time.Duration) {
+	req.w.Header().Set("Retry-After", strconv.Itoa(int((d+time.Second-1)/time.Second)))
 }
 
 // The constant fragments of a result's JSON. They are never modified.

@@ -35,18 +35,18 @@ const (
 	tokenParameter = "access_token"
 )
 
-func (q *request) isWebhook() bool {
-	return q.uri != "" && q.operation != nil && q.operation.field != "" && q.r.URL.RawQuery != "" && q.r.URL.Query().Has(webhookParameter)
+func (req *request) isWebhook() bool {
+	return req.uri != "" && req.operation != nil && req.operation.field != "" && req.r.URL.RawQuery != "" && req.r.URL.Query().Has(webhookParameter)
 }
 
-func (q *request) eventMode() eventMode {
-	if !q.isWebhook() {
+func (req *request) eventMode() eventMode {
+	if !req.isWebhook() {
 		return ordinaryMode
 	}
-	switch kind, _, _ := mime.ParseMediaType(q.r.Header.Get("Content-Type")); {
+	switch kind, _, _ := mime.ParseMediaType(req.r.Header.Get("Content-Type")); {
 	case kind == "application/cloudevents-batch+json":
 		return batchMode
-	case !strings.HasPrefix(kind, "application/cloudevents") && q.r.Header.Get("Ce-Specversion") != "":
+	case !strings.HasPrefix(kind, "application/cloudevents") && req.r.Header.Get("Ce-Specversion") != "":
 		return binaryMode
 	}
 	return ordinaryMode
@@ -54,35 +54,35 @@ func (q *request) eventMode() eventMode {
 
 // normalizeWebhookHeaders makes an incoming webhook look like other requests: it moves an Origin that is only a host name to
 // WebHook-Request-Origin, and copies a token from the query to Authorization.
-func (q *request) normalizeWebhookHeaders() {
-	if !q.isWebhook() {
+func (req *request) normalizeWebhookHeaders() {
+	if !req.isWebhook() {
 		return
 	}
-	h := q.r.Header
+	h := req.r.Header
 	// Azure Event Grid sends its host name in Origin, as CloudEvents 1.0 required. A browser's Origin has a scheme, or is
 	// null.
 	if origin := h.Get("Origin"); strings.Contains(origin, ".") && !strings.Contains(origin, ":") {
 		h.Set("WebHook-Request-Origin", origin)
 		h.Del("Origin")
 	}
-	if token := q.r.URL.Query().Get(tokenParameter); token != "" && h.Get("Authorization") == "" {
+	if token := req.r.URL.Query().Get(tokenParameter); token != "" && h.Get("Authorization") == "" {
 		h.Set("Authorization", "Bearer "+token)
 	}
 }
 
 // allowSender sets the response headers for the CloudEvents validation handshake, with which a webhook's sender asks for
 // permission to deliver events.
-func (q *request) allowSender() {
-	sender := q.r.Header.Get("WebHook-Request-Origin")
+func (req *request) allowSender() {
+	sender := req.r.Header.Get("WebHook-Request-Origin")
 	if sender == "" {
 		return
 	}
 	perMinute := "*"
-	if rate := q.server.cfg.Rate; rate > 0 {
+	if rate := req.server.cfg.Rate; rate > 0 {
 		perMinute = strconv.Itoa(60 * rate)
 	}
-	q.w.Header().Set("WebHook-Allowed-Origin", sender)
-	q.w.Header().Set("WebHook-Allowed-Rate", perMinute)
+	req.w.Header().Set("WebHook-Allowed-Origin", sender)
+	req.w.Header().Set("WebHook-Allowed-Rate", perMinute)
 }
 
 // decodeAttribute undoes the percent-encoding of a CloudEvents header (Ce-*). Some senders do not encode, so a value that
@@ -96,11 +96,11 @@ func decodeAttribute(name, value string) string {
 
 // opaqueData returns the data of a CloudEvent in binary mode as nil, a string or bytes. ok is false if the request is in
 // another mode, or if the data is JSON.
-func (q *request) opaqueData(body []byte) (data any, ok bool) {
-	if q.eventMode() != binaryMode {
+func (req *request) opaqueData(body []byte) (data any, ok bool) {
+	if req.eventMode() != binaryMode {
 		return nil, false
 	}
-	switch kind, _, _ := mime.ParseMediaType(q.r.Header.Get("Content-Type")); {
+	switch kind, _, _ := mime.ParseMediaType(req.r.Header.Get("Content-Type")); {
 	case len(body) == 0:
 		return nil, true
 	case strings.HasSuffix(kind, "/json") || strings.HasSuffix(kind, "+json"):
@@ -130,37 +130,37 @@ func splitBatch(args []byte) (events [][]byte, err error) {
 }
 
 // publishBatch publishes each CloudEvent of a batch separately, in order and within the sender's rate limit.
-func (q *request) publishBatch(in *input) {
+func (req *request) publishBatch(in *input) {
 	events, err := splitBatch(in.payload.Args)
 	if err != nil {
-		q.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, err.Error())
+		req.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, err.Error())
 		return
 	}
 	for i, event := range events {
-		if i > 0 && !q.awaitRate() {
-			q.refuse(http.StatusServiceUnavailable, wamp.ErrCanceled, fmt.Sprintf("the request ended after %d events of the batch", i))
+		if i > 0 && !req.awaitRate() {
+			req.refuse(http.StatusServiceUnavailable, wamp.ErrCanceled, fmt.Sprintf("the request ended after %d events of the batch", i))
 			return
 		}
 		in.payload.Args = slices.Concat([]byte("["), event, []byte("]"))
-		if q.publishOne(in) == nil {
+		if req.publishOne(in) == nil {
 			return
 		}
 	}
-	q.acknowledge()
+	req.acknowledge()
 }
 
 // awaitRate waits until the rate limit allows the sender another message. It returns false if the request ends or the router
 // stops first.
-func (q *request) awaitRate() bool {
-	for q.ctx.Err() == nil {
-		wait := q.server.rateLimit.take(q.session, q.exchange.info.Peer)
+func (req *request) awaitRate() bool {
+	for req.ctx.Err() == nil {
+		wait := req.server.rateLimit.take(req.session, req.exchange.info.Peer)
 		if wait == 0 {
 			return true
 		}
 		select {
 		case <-time.After(wait):
-		case <-q.ctx.Done():
-		case <-q.server.stop:
+		case <-req.ctx.Done():
+		case <-req.server.stop:
 			return false
 		}
 	}
@@ -169,22 +169,22 @@ func (q *request) awaitRate() bool {
 
 // acknowledge responds with 204 and no body. Knative treats a response body that is not a CloudEvent as a failure, and
 // retries.
-func (q *request) acknowledge() {
-	q.respond(http.StatusNoContent)
+func (req *request) acknowledge() {
+	req.respond(http.StatusNoContent)
 }
 
 // replyWithEvent responds to a call that arrived as a CloudEvent in binary mode. The response is a CloudEvent with result as
 // its data, or 204 if result is empty.
-func (q *request) replyWithEvent(result wamp.Payload) {
+func (req *request) replyWithEvent(result wamp.Payload) {
 	if (empty(result.Args) || string(result.Args) == "[null]") && empty(result.Kwargs) {
-		q.acknowledge()
+		req.acknowledge()
 		return
 	}
-	h := q.w.Header()
+	h := req.w.Header()
 	h.Set("Ce-Specversion", "1.0")
 	h.Set("Ce-Id", rand.Text())
-	h.Set("Ce-Source", q.r.URL.EscapedPath())
-	h.Set("Ce-Type", url.PathEscape(q.uri)+".result")
+	h.Set("Ce-Source", req.r.URL.EscapedPath())
+	h.Set("Ce-Type", url.PathEscape(req.uri)+".result")
 	parts := resultParts(result)
-	q.answer(http.StatusOK, parts[:]...)
+	req.answer(http.StatusOK, parts[:]...)
 }

@@ -86,18 +86,18 @@ func (c *Credentials) mayBeRepurposed(scheme v1alpha1.SignatureScheme) bool {
 const maxClockSkew = 5 * time.Minute
 
 // credentials reads the credentials of a request, or returns why they are not well-formed.
-func (q *request) credentials() (c *Credentials, why string) {
-	r := q.r.Request
+func (req *request) credentials() (c *Credentials, why string) {
+	r := req.r.Request
 	if r.URL.RawQuery != "" {
 		query := r.URL.Query()
 		if authID := query.Get(webhookParameter); authID != "" {
-			if !q.isWebhook() {
+			if !req.isWebhook() {
 				return nil, "the signature of a webhook is valid only for a call or a publication with its URI in the path"
 			}
 			return webhookCredentials(r, authID, time.Now())
 		}
 		if query.Has("key") || query.Has("signature") {
-			return signatureOf(query, q.signedPath(query), time.Now())
+			return signatureOf(query, req.signedPath(query), time.Now())
 		}
 	}
 	header := r.Header.Get("Authorization")
@@ -132,14 +132,14 @@ var integer = regexp.MustCompile(`^[+-]?[0-9]{1,80}$`)
 
 // signedPath returns the line that precedes the body in the text that a request's signature covers: the path, with the query
 // parameter "match" if there is one. It returns "" for a request in Crossbar.io's format, whose URI is in the body.
-func (q *request) signedPath(query url.Values) string {
-	if q.operation.field != "" && q.uri == "" {
+func (req *request) signedPath(query url.Values) string {
+	if req.operation.field != "" && req.uri == "" {
 		return ""
 	}
 	if match := query.Get("match"); match != "" {
-		return q.r.URL.EscapedPath() + "?match=" + match + "\n"
+		return req.r.URL.EscapedPath() + "?match=" + match + "\n"
 	}
-	return q.r.URL.EscapedPath() + "\n"
+	return req.r.URL.EscapedPath() + "\n"
 }
 
 // signatureOf returns the credentials in the query of a signed request, as Crossbar.io defines it, or the reason why they

@@ -10,7 +10,9 @@ import (
 )
 
 // parsesLikeCrossbar reports whether the request body is parsed as tolerantly as the HTTP bridge of Crossbar.io parses it.
-func (q *request) parsesLikeCrossbar() bool { return q.uri == "" && q.realm.Access.Load().Crossbar() }
+func (req *request) parsesLikeCrossbar() bool {
+	return req.uri == "" && req.realm.Access.Load().Crossbar()
+}
 
 // ignoredByCrossbar reports whether Crossbar.io ignores a field of the request body: an unknown field, or a value that is
 // falsy in Python, such as the [] that PHP writes for an empty dictionary. "procedure" and "topic" are never ignored, so
@@ -45,41 +47,41 @@ func withAudienceLists(options wamp.Dict) wamp.Dict {
 
 // crossbarWebhook reports whether the request is a webhook with format=crossbar, which selects Crossbar.io's format for the
 // event and the response.
-func (q *request) crossbarWebhook() bool {
-	return q.isWebhook() && q.r.URL.Query().Get("format") == "crossbar"
+func (req *request) crossbarWebhook() bool {
+	return req.isWebhook() && req.r.URL.Query().Get("format") == "crossbar"
 }
 
 // subscribersVerify reports whether the subscribers, not the router, verify a webhook's signature. Crossbar.io verifies only
 // GitHub's signatures, so its applications verify other senders themselves, from the headers and the raw body.
-func (q *request) subscribersVerify() bool {
-	return q.crossbarWebhook() && q.r.URL.Query().Get(webhookParameter) == ""
+func (req *request) subscribersVerify() bool {
+	return req.crossbarWebhook() && req.r.URL.Query().Get(webhookParameter) == ""
 }
 
 // acceptsText reports whether the request is a webhook whose payload need not be JSON.
-func (q *request) acceptsText() bool {
-	return q.crossbarWebhook() || q.isWebhook() && q.realm.Access.Load().Crossbar()
+func (req *request) acceptsText() bool {
+	return req.crossbarWebhook() || req.isWebhook() && req.realm.Access.Load().Crossbar()
 }
 
 // textWebhook builds the call or publication for a webhook whose body is passed on as a string.
-func (q *request) textWebhook(body []byte) (*input, error) {
+func (req *request) textWebhook(body []byte) (*input, error) {
 	if !utf8.Valid(body) {
 		return nil, errors.New("the payload of the webhook is not text in UTF-8")
 	}
-	args, kwargs := []any{string(body)}, q.webhookKeywords()
-	if q.crossbarWebhook() {
+	args, kwargs := []any{string(body)}, req.webhookKeywords()
+	if req.crossbarWebhook() {
 		public, _ := kwargs["headers"].(map[string]any)
-		headers := map[string]any{"Host": []any{q.r.Host}}
+		headers := map[string]any{"Host": []any{req.r.Host}}
 		for name, value := range public {
 			headers[http.CanonicalHeaderKey(name)] = []any{value}
 		}
 		args, kwargs = []any{map[string]any{"body": args[0], "headers": headers}}, nil
 	}
 	payload, err := wamp.NewPayload(wamp.MessagePack, args, kwargs)
-	return &input{uri: q.uri, payload: payload}, err
+	return &input{uri: req.uri, payload: payload}, err
 }
 
 // acceptWebhook responds to a webhook with 202 and "OK", as Crossbar.io does.
-func (q *request) acceptWebhook() {
-	q.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	q.respond(http.StatusAccepted, []byte("OK"))
+func (req *request) acceptWebhook() {
+	req.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	req.respond(http.StatusAccepted, []byte("OK"))
 }

@@ -57,12 +57,12 @@ func eventsQuery(raw string) (url.Values, error) {
 	return query, nil
 }
 
-func (q *request) subscription() (s subscription, err error) {
-	query, err := eventsQuery(q.r.URL.RawQuery)
+func (req *request) subscription() (s subscription, err error) {
+	query, err := eventsQuery(req.r.URL.RawQuery)
 	if err != nil {
 		return s, err
 	}
-	s.topic = q.uri
+	s.topic = req.uri
 	if s.match, err = wamp.ParseMatch(query.Get("match")); err != nil {
 		return s, err
 	}
@@ -73,49 +73,49 @@ func (q *request) subscription() (s subscription, err error) {
 	default:
 		return s, fmt.Errorf("the query parameter get_retained is %.20q: write true or false", text)
 	}
-	if id := q.r.Header.Get("Last-Event-ID"); id != "" {
-		s.position, err = q.positionOf(id, &s)
+	if id := req.r.Header.Get("Last-Event-ID"); id != "" {
+		s.position, err = req.positionOf(id, &s)
 	}
 	return s, err
 }
 
 // events sends the events of a topic or pattern as server-sent events (HTML Standard, section 9.2), until the client
 // disconnects. With Last-Event-ID, the stream begins with the stored events that follow the event with that ID.
-func (q *request) events(*input) {
-	s, err := q.subscription()
+func (req *request) events(*input) {
+	s, err := req.subscription()
 	if err != nil {
-		q.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, err.Error())
+		req.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, err.Error())
 		return
 	}
 	defer func() {
-		q.subscriber.EndSubscriptions()
-		q.server.cfg.Close(q.session.ID)
-		q.stream.close()
-		q.r.LimitAnswer(q.w) // sets a deadline for writing the end of the response
+		req.subscriber.EndSubscriptions()
+		req.server.cfg.Close(req.session.ID)
+		req.stream.close()
+		req.r.LimitAnswer(req.w) // sets a deadline for writing the end of the response
 	}()
 	options := wamp.MustDict(wamp.JSON, map[string]any{"match": s.match.String(), "get_retained": s.retained, cursor.Key: s.position})
 	m := &wamp.Message{Type: wamp.Subscribe, Request: 1, URI: s.topic, Dict: options}
-	q.subscriber.Subscribe(m)
-	switch a := q.wait(); {
+	req.subscriber.Subscribe(m)
+	switch a := req.wait(); {
 	case a == nil:
 		return
 	case a.error != "":
-		q.closeInMinority()
-		if !q.authorizerIsDown() || !q.postponeStream(http.StatusServiceUnavailable) {
-			q.fail(a)
+		req.closeInMinority()
+		if !req.authorizerIsDown() || !req.postponeStream(http.StatusServiceUnavailable) {
+			req.fail(a)
 		}
 		return
 	}
-	q.beginStream()
-	if q.write(appendRetry(nil, minReconnectDelay)) {
-		q.sendEvents(&s)
+	req.beginStream()
+	if req.write(appendRetry(nil, minReconnectDelay)) {
+		req.sendEvents(&s)
 	}
 }
 
 // authorizerIsDown reports whether the request's authorizer was unreachable, timed out or raised an unexpected exception. It
 // returns false for other errors, since an authorizer may raise them to deny a request.
-func (q *request) authorizerIsDown() bool {
-	last := q.session.LastAnswer()
+func (req *request) authorizerIsDown() bool {
+	last := req.session.LastAnswer()
 	if last == nil {
 		return false
 	}
@@ -125,13 +125,13 @@ func (q *request) authorizerIsDown() bool {
 	return errors.Is(last.Err, auth.ErrUnreachable) || errors.Is(last.Err, context.DeadlineExceeded) || errors.Is(last.Err, opencalls.ErrNotAnswering)
 }
 
-func (q *request) beginStream() {
-	h := q.w.Header()
+func (req *request) beginStream() {
+	h := req.w.Header()
 	h.Set("Content-Type", "text/event-stream")
 	// Without these headers, nginx and compressing proxies would buffer the events.
 	h.Set("X-Accel-Buffering", "no")
 	h.Set("Cache-Control", "no-store, no-transform")
-	q.w.WriteHeader(http.StatusOK)
+	req.w.WriteHeader(http.StatusOK)
 }
 
 func appendRetry(b []byte, least time.Duration) []byte {
@@ -140,64 +140,64 @@ func appendRetry(b []byte, least time.Duration) []byte {
 
 // postponeStream replaces a 429 or 503 response to a browser's EventSource with a stream that sets a retry delay and ends.
 // It reports whether it did so. EventSource never reconnects after a status other than 200.
-func (q *request) postponeStream(status int) bool {
+func (req *request) postponeStream(status int) bool {
 	temporary := status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable
-	if !temporary || q.r.Method != http.MethodGet || q.r.Header.Get("Accept") != "text/event-stream" {
+	if !temporary || req.r.Method != http.MethodGet || req.r.Header.Get("Accept") != "text/event-stream" {
 		return false
 	}
-	seconds, _ := strconv.Atoi(q.w.Header().Get("Retry-After"))
-	q.r.LimitAnswer(q.w)
-	q.beginStream()
+	seconds, _ := strconv.Atoi(req.w.Header().Get("Retry-After"))
+	req.r.LimitAnswer(req.w)
+	req.beginStream()
 	comment := fmt.Appendf(nil, ": %d %s\n", status, http.StatusText(status))
-	q.output.write(context.Background(), appendRetry(comment, time.Duration(max(seconds, 1))*time.Second))
+	req.output.write(context.Background(), appendRetry(comment, time.Duration(max(seconds, 1))*time.Second))
 	return true
 }
 
 // sendEvents sends events until the client disconnects or loses its permission, or the router drains.
-func (q *request) sendEvents(s *subscription) {
+func (req *request) sendEvents(s *subscription) {
 	alive := time.NewTicker(keepAliveInterval)
 	defer alive.Stop()
-	for q.output.flush(q.ctx) {
+	for req.output.flush(req.ctx) {
 		select {
-		case <-q.ctx.Done():
+		case <-req.ctx.Done():
 			return
-		case <-q.server.endStreams:
-			q.subscriber.SendPosition(s.match, s.topic)
-			q.sendQueuedEvents()
+		case <-req.server.endStreams:
+			req.subscriber.SendPosition(s.match, s.topic)
+			req.sendQueuedEvents()
 			return
 		case <-alive.C:
-			q.subscriber.SendPosition(s.match, s.topic)
-			if !q.write([]byte(keepAliveComment)) {
+			req.subscriber.SendPosition(s.match, s.topic)
+			if !req.write([]byte(keepAliveComment)) {
 				return
 			}
-		case <-q.stream.ready:
-			if !q.sendQueuedEvents() {
+		case <-req.stream.ready:
+			if !req.sendQueuedEvents() {
 				return
 			}
 		}
 	}
 }
 
-func (q *request) sendQueuedEvents() bool {
-	events, ok := q.stream.take()
+func (req *request) sendQueuedEvents() bool {
+	events, ok := req.stream.take()
 	for i, text := range events {
-		if !q.write(text) {
+		if !req.write(text) {
 			return false
 		}
 		events[i] = nil
-		q.responseMemory.refund(cap(text))
+		req.responseMemory.refund(cap(text))
 	}
 	return ok
 }
 
 // write writes whole events of a stream, without flushing them.
-func (q *request) write(text []byte) bool {
-	return q.output.writeASCII(q.ctx, text)
+func (req *request) write(text []byte) bool {
+	return req.output.writeASCII(req.ctx, text)
 }
 
 // positionOf returns the position in the event history for a Last-Event-ID. Such an ID consists of the publication ID, a
 // time in microseconds since 1970 and, for a topic with a history, the position. A missing position is estimated.
-func (q *request) positionOf(id string, s *subscription) (string, error) {
+func (req *request) positionOf(id string, s *subscription) (string, error) {
 	publication, rest, _ := strings.Cut(id, "-")
 	stamp, at, _ := strings.Cut(rest, "-")
 	n, errID := strconv.ParseUint(publication, 10, 64)
@@ -206,7 +206,7 @@ func (q *request) positionOf(id string, s *subscription) (string, error) {
 		return "", errors.New("the Last-Event-ID is not that of an event of this router: leave it out")
 	}
 	if at == "" {
-		at = q.realm.Broker.EstimatePosition(s.match, s.topic, wamp.ID(n), time.UnixMicro(micros))
+		at = req.realm.Broker.EstimatePosition(s.match, s.topic, wamp.ID(n), time.UnixMicro(micros))
 	}
 	return at, nil
 }

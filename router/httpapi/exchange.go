@@ -27,7 +27,7 @@ var _ contract.MinorityObserver = (*exchange)(nil)
 
 // RefusedInMinority records that the call was refused because this router is on the minority side of a network partition. It
 // implements contract.MinorityObserver.
-func (x *exchange) RefusedInMinority() { x.refusedInMinority.Store(true) }
+func (e *exchange) RefusedInMinority() { e.refusedInMinority.Store(true) }
 
 // answer is a RESULT, a PUBLISHED or an ERROR.
 type answer struct {
@@ -38,7 +38,7 @@ type answer struct {
 
 // Send stores m as the request's answer, unless an answer is already stored. It drops progressive results, since the client
 // gets only one response.
-func (x *exchange) Send(m *wamp.Message) error {
+func (e *exchange) Send(m *wamp.Message) error {
 	a := &answer{id: m.ID, payload: m.Payload}
 	switch m.Type {
 	case wamp.Result:
@@ -51,40 +51,40 @@ func (x *exchange) Send(m *wamp.Message) error {
 		text, _ := m.Dict.Str("message")
 		a.error, a.payload = m.URI, wamp.MustPayload(wamp.JSON, []any{text}, nil)
 	}
-	if !x.responseMemory.take(a.payload.Size()) {
+	if !e.responseMemory.take(a.payload.Size()) {
 		return transport.ErrOverflow
 	}
 	a.payload = a.payload.Clone()
 	select {
-	case x.answers <- a:
+	case e.answers <- a:
 	default: // answered already
 	}
 	return nil
 }
 
 // SendVia implements session.Conn.
-func (x *exchange) SendVia(_ *backlog.Via, m *wamp.Message) error { return x.Send(m) }
+func (e *exchange) SendVia(_ *backlog.Via, m *wamp.Message) error { return e.Send(m) }
 
 // SendEncoded implements session.Conn. It does nothing, because only events are sent already encoded.
-func (x *exchange) SendEncoded([]byte) error { return nil }
+func (e *exchange) SendEncoded([]byte) error { return nil }
 
 // Output implements contract.OutputReporter.
-func (x *exchange) Output() contract.Output { return contract.UnbufferedOutput() }
+func (e *exchange) Output() contract.Output { return contract.UnbufferedOutput() }
 
 // Format, Info and Via implement session.Conn.
-func (x *exchange) Format() wamp.Format   { return wamp.JSON }
-func (x *exchange) Info() *transport.Info { return x.info }
-func (x *exchange) Via() *backlog.Via     { return &x.via }
+func (e *exchange) Format() wamp.Format   { return wamp.JSON }
+func (e *exchange) Info() *transport.Info { return e.info }
+func (e *exchange) Via() *backlog.Via     { return &e.via }
 
 // The other methods of session.Conn do nothing, because the session of an HTTP request reads no messages and has no send
 // queue.
-func (x *exchange) ReadMessage() ([]byte, error)          { return nil, io.EOF }
-func (x *exchange) Wake()                                 {}
-func (x *exchange) Left()                                 {}
-func (x *exchange) Joined()                               {}
-func (x *exchange) Full() bool                            { return false }
-func (x *exchange) WaitRoom(context.Context) error        { return nil }
-func (x *exchange) PeerClosed() bool                      { return false }
-func (x *exchange) Close()                                {}
-func (x *exchange) CloseWith(transport.CloseCode, string) {}
-func (x *exchange) OnEnd(func(why error) *wamp.Message)   {}
+func (e *exchange) ReadMessage() ([]byte, error)          { return nil, io.EOF }
+func (e *exchange) Wake()                                 {}
+func (e *exchange) Left()                                 {}
+func (e *exchange) Joined()                               {}
+func (e *exchange) Full() bool                            { return false }
+func (e *exchange) WaitRoom(context.Context) error        { return nil }
+func (e *exchange) PeerClosed() bool                      { return false }
+func (e *exchange) Close()                                {}
+func (e *exchange) CloseWith(transport.CloseCode, string) {}
+func (e *exchange) OnEnd(func(why error) *wamp.Message)   {}

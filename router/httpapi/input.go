@@ -20,17 +20,17 @@ type input struct {
 const bodyForm = `{"args": […], "kwargs": {…}, "options": {…}}, each of which may be absent`
 
 // parse parses the request body. If the URI is in the path, the body may also be empty or a list of arguments.
-func (q *request) parse(body []byte) (*input, error) {
-	in := &input{uri: q.uri, payload: wamp.Payload{Format: wamp.JSON}}
-	if q.operation.field == "" {
+func (req *request) parse(body []byte) (*input, error) {
+	in := &input{uri: req.uri, payload: wamp.Payload{Format: wamp.JSON}}
+	if req.operation.field == "" {
 		return in, nil
 	}
-	if q.isWebhook() {
-		return q.webhook(body)
+	if req.isWebhook() {
+		return req.webhook(body)
 	}
 	if len(body) == 0 {
 		if in.uri == "" {
-			return nil, fmt.Errorf(`the request has no body: write {"%s": "com.example.name", "args": […]}, or the URI in the path`, q.operation.field)
+			return nil, fmt.Errorf(`the request has no body: write {"%s": "com.example.name", "args": […]}, or the URI in the path`, req.operation.field)
 		}
 		return in, nil
 	}
@@ -47,19 +47,19 @@ func (q *request) parse(body []byte) (*input, error) {
 		if in.uri != "" {
 			return nil, fmt.Errorf("the body is %s: write a list of arguments, or %s", value.Kind(), bodyForm)
 		}
-		return nil, fmt.Errorf(`the body is %s: write a JSON object with the field "%s"`, value.Kind(), q.operation.field)
+		return nil, fmt.Errorf(`the body is %s: write a JSON object with the field "%s"`, value.Kind(), req.operation.field)
 	}
 	in.fields = dict
 	for key, field := range dict.All() {
-		if q.parsesLikeCrossbar() && ignoredByCrossbar(key, field) {
+		if req.parsesLikeCrossbar() && ignoredByCrossbar(key, field) {
 			continue
 		}
-		if err := in.set(q, key, field); err != nil {
+		if err := in.set(req, key, field); err != nil {
 			return nil, err
 		}
 	}
 	if in.uri == "" {
-		return nil, fmt.Errorf(`the body has no field "%s" with a URI`, q.operation.field)
+		return nil, fmt.Errorf(`the body has no field "%s" with a URI`, req.operation.field)
 	}
 	if in.payload.Kwargs != nil && in.payload.Args == nil {
 		in.payload.Args = []byte("[]")

@@ -28,8 +28,8 @@ const (
 var audienceOption = regexp.MustCompile(`^(eligible|exclude)($|[^a-z])`)
 
 // selectsReceivers reports whether name looks like an option that selects subscribers or a callee.
-func (q *request) selectsReceivers(name string) bool {
-	if q.operation.action == auth.Call {
+func (req *request) selectsReceivers(name string) bool {
+	if req.operation.action == auth.Call {
 		return name == "rkey"
 	}
 	return audienceOption.MatchString(name)
@@ -37,19 +37,19 @@ func (q *request) selectsReceivers(name string) bool {
 
 // logMisplacedOptions warns of options in an authenticated call or publication that have no effect where they are, such as
 // "eligible" in the query. It logs each warning once per realm and option.
-func (q *request) logMisplacedOptions(in *input) {
+func (req *request) logMisplacedOptions(in *input) {
 	logOnce := func(line, name string) {
 		name = strings.Clone(clientlog.Truncate(name))
-		if q.realm.optionWarnings.First(line, name) {
-			cmp.Or(q.server.cfg.Sessions.Logger, slog.Default()).Warn(line,
-				"realm", q.realm.Name, "option", name, q.operation.field, strings.Clone(clientlog.Truncate(in.uri)))
+		if req.realm.optionWarnings.First(line, name) {
+			cmp.Or(req.server.cfg.Sessions.Logger, slog.Default()).Warn(line,
+				"realm", req.realm.Name, "option", name, req.operation.field, strings.Clone(clientlog.Truncate(in.uri)))
 		}
 	}
-	if q.results == nil && q.streamValue() != "false" {
+	if req.results == nil && req.streamValue() != "false" {
 		logOnce(warnStreamValue, streamParameter)
 	}
 	check := func(line, name string) {
-		if q.selectsReceivers(name) {
+		if req.selectsReceivers(name) {
 			logOnce(line, name)
 		}
 	}
@@ -59,18 +59,18 @@ func (q *request) logMisplacedOptions(in *input) {
 			check(line, name)
 		}
 	}
-	if q.r.URL.RawQuery != "" {
-		for name := range q.r.URL.Query() {
+	if req.r.URL.RawQuery != "" {
+		for name := range req.r.URL.Query() {
 			check(warnOptionInQuery, name)
 		}
 	}
-	if q.isWebhook() {
+	if req.isWebhook() {
 		if options, ok := in.fields.Get("options"); ok {
 			checkAll(warnOptionInWebhook, options)
 		}
 		return
 	}
-	if q.parsesLikeCrossbar() {
+	if req.parsesLikeCrossbar() {
 		for name := range in.fields.All() {
 			check(warnOptionInBody, name)
 		}

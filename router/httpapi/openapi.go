@@ -59,10 +59,10 @@ var components = object{
 }
 
 // openAPI answers with a description of the declared procedures that the client may call.
-func (q *request) openAPI(*input) {
-	role := q.session.Role()
+func (req *request) openAPI(*input) {
+	role := req.session.Role()
 	paths := object{}
-	if procedures := q.realm.procedures.Load(); procedures != nil {
+	if procedures := req.realm.procedures.Load(); procedures != nil {
 		for _, p := range *procedures {
 			if access.Decide(role, access.Request{Action: auth.Call, URI: p.URI}, nil).Refuses(auth.Call) {
 				continue
@@ -78,18 +78,18 @@ func (q *request) openAPI(*input) {
 		}
 	}
 	text, err := json.Marshal(object{
-		"openapi": "3.0.3", "info": object{"title": q.realm.Name, "version": "1"},
-		"servers":  []any{object{"url": "/" + url.PathEscape(q.realm.Name)}},
+		"openapi": "3.0.3", "info": object{"title": req.realm.Name, "version": "1"},
+		"servers":  []any{object{"url": "/" + url.PathEscape(req.realm.Name)}},
 		"security": []any{object{}, object{"ticket": []any{}}, object{"token": []any{}}},
 		"paths":    paths, "components": components,
 	})
 	if err != nil {
-		q.refuse(http.StatusInternalServerError, wamp.ErrUnavailable, "the document cannot be written")
+		req.refuse(http.StatusInternalServerError, wamp.ErrUnavailable, "the document cannot be written")
 		return
 	}
-	if !q.responseMemory.take(len(text)) {
-		q.refuse(http.StatusServiceUnavailable, wamp.ErrUnavailable, errNoMemory.Error())
+	if !req.responseMemory.take(len(text)) {
+		req.refuse(http.StatusServiceUnavailable, wamp.ErrUnavailable, errNoMemory.Error())
 		return
 	}
-	q.answer(http.StatusOK, text)
+	req.answer(http.StatusOK, text)
 }

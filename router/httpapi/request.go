@@ -45,133 +45,133 @@ type request struct {
 	bodyReleaseFuncs []func() // free the memory of the request body
 }
 
-func (q *request) serve() {
-	if q.server.cfg.Stopping() {
-		q.w.Header().Set("Connection", "close")
+func (req *request) serve() {
+	if req.server.cfg.Stopping() {
+		req.w.Header().Set("Connection", "close")
 	}
-	q.normalizeWebhookHeaders()
-	if why := q.r.AllowOrigin(q.w); why != "" {
-		q.refuse(http.StatusForbidden, wamp.ErrNotAuthorized, why)
+	req.normalizeWebhookHeaders()
+	if why := req.r.AllowOrigin(req.w); why != "" {
+		req.refuse(http.StatusForbidden, wamp.ErrNotAuthorized, why)
 		return
 	}
-	if q.operation == nil {
-		q.refuse(http.StatusNotFound, wamp.ErrInvalidURI, "there is no such path: use /REALM/call/URI, /REALM/publish/URI or /REALM/events/URI")
+	if req.operation == nil {
+		req.refuse(http.StatusNotFound, wamp.ErrInvalidURI, "there is no such path: use /REALM/call/URI, /REALM/publish/URI or /REALM/events/URI")
 		return
 	}
-	methods := q.operation.methods
+	methods := req.operation.methods
 	switch {
-	case q.r.Method == http.MethodOptions:
-		h := q.w.Header()
+	case req.r.Method == http.MethodOptions:
+		h := req.w.Header()
 		h.Set("Allow", methods)
 		h.Set("Access-Control-Allow-Methods", methods)
 		h.Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Last-Event-ID, traceparent, tracestate, baggage")
 		h.Set("Access-Control-Max-Age", "600")
-		q.allowSender()
-		q.w.WriteHeader(http.StatusNoContent)
+		req.allowSender()
+		req.w.WriteHeader(http.StatusNoContent)
 		return
-	case !slices.Contains(strings.Split(methods, ", "), q.r.Method):
-		q.w.Header().Set("Allow", methods)
+	case !slices.Contains(strings.Split(methods, ", "), req.r.Method):
+		req.w.Header().Set("Allow", methods)
 		use := "use GET"
-		if q.operation.field != "" {
+		if req.operation.field != "" {
 			use = "use POST, with the arguments as JSON in the body"
 		}
-		q.refuse(http.StatusMethodNotAllowed, wamp.ErrInvalidArgument, "the method "+q.r.Method+" is not supported here: "+use)
+		req.refuse(http.StatusMethodNotAllowed, wamp.ErrInvalidArgument, "the method "+req.r.Method+" is not supported here: "+use)
 		return
 	}
-	if why := unsupportedType(q.r.Header.Get("Content-Type")); why != "" && q.eventMode() == ordinaryMode && !q.acceptsText() {
-		q.refuse(http.StatusUnsupportedMediaType, wamp.ErrInvalidArgument, why)
+	if why := unsupportedType(req.r.Header.Get("Content-Type")); why != "" && req.eventMode() == ordinaryMode && !req.acceptsText() {
+		req.refuse(http.StatusUnsupportedMediaType, wamp.ErrInvalidArgument, why)
 		return
 	}
-	credentials, why := q.credentials()
+	credentials, why := req.credentials()
 	if why != "" {
-		q.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, why)
+		req.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, why)
 		return
 	}
-	q.open(q.asksForStream())
-	defer q.close()
-	in := q.read(credentials)
+	req.open(req.asksForStream())
+	defer req.close()
+	in := req.read(credentials)
 	if in == nil {
 		return
 	}
-	if expires := q.session.Identity.Expires; q.longLived && !expires.IsZero() {
-		defer time.AfterFunc(time.Until(expires), func() { q.end(errRevoked) }).Stop()
+	if expires := req.session.Identity.Expires; req.longLived && !expires.IsZero() {
+		defer time.AfterFunc(time.Until(expires), func() { req.end(errRevoked) }).Stop()
 	}
-	q.operation.run(q, in)
+	req.operation.run(req, in)
 }
 
 // open creates the session of the request.
-func (q *request) open(streamed bool) {
-	q.ctx, q.cancel = context.WithCancelCause(q.r.Context())
-	sessionCtx := q.ctx
-	if q.operation.action == auth.Publish {
-		sessionCtx = q.detachFromClient()
+func (req *request) open(streamed bool) {
+	req.ctx, req.cancel = context.WithCancelCause(req.r.Context())
+	sessionCtx := req.ctx
+	if req.operation.action == auth.Publish {
+		sessionCtx = req.detachFromClient()
 	}
-	q.responseMemory = responseReservation{pool: &q.server.responseBudget, stalled: q.output.stalled, drop: q.end}
-	q.exchange = &exchange{info: q.r.Info(), responseMemory: &q.responseMemory, answers: make(chan *answer, 1)}
-	q.longLived = streamed || q.operation.stream || q.operation.action == auth.Publish && q.eventMode() == batchMode
-	var conn session.Conn = q.exchange
-	if q.operation.stream {
-		q.stream = newStream(q.exchange, q.uri, &q.server.cfg, q.end)
-		conn = q.stream
+	req.responseMemory = responseReservation{pool: &req.server.responseBudget, stalled: req.output.stalled, drop: req.end}
+	req.exchange = &exchange{info: req.r.Info(), responseMemory: &req.responseMemory, answers: make(chan *answer, 1)}
+	req.longLived = streamed || req.operation.stream || req.operation.action == auth.Publish && req.eventMode() == batchMode
+	var conn session.Conn = req.exchange
+	if req.operation.stream {
+		req.stream = newStream(req.exchange, req.uri, &req.server.cfg, req.end)
+		conn = req.stream
 	}
 	if streamed {
-		q.results = newResultStream(q.exchange, &q.server.cfg, q.end)
-		conn = q.results
+		req.results = newResultStream(req.exchange, &req.server.cfg, req.end)
+		conn = req.results
 	}
-	q.session = session.NewRequest(sessionCtx, q.server.cfg.Sessions, conn)
-	q.session.Announce(session.SubscriberRevocation)
+	req.session = session.NewRequest(sessionCtx, req.server.cfg.Sessions, conn)
+	req.session.Announce(session.SubscriberRevocation)
 }
 
-// detachFromClient returns a context that ends with q.cancel, but not when the client closes its connection. A publication
+// detachFromClient returns a context that ends with req.cancel, but not when the client closes its connection. A publication
 // takes effect in that case too, so the wait for its authorizer must go on.
-func (q *request) detachFromClient() context.Context {
-	detached, cancelDetached := context.WithCancelCause(context.WithoutCancel(q.ctx))
-	cancelRequest := q.cancel
-	q.cancel = func(cause error) {
+func (req *request) detachFromClient() context.Context {
+	detached, cancelDetached := context.WithCancelCause(context.WithoutCancel(req.ctx))
+	cancelRequest := req.cancel
+	req.cancel = func(cause error) {
 		cancelRequest(cause)
 		cancelDetached(cause)
 	}
 	return detached
 }
 
-func (q *request) close() {
-	q.reportDrop()
-	q.realm.admitted.remove(q)
-	q.releaseBody()
-	q.responseMemory.close()
-	q.cancel(nil)
+func (req *request) close() {
+	req.reportDrop()
+	req.realm.admitted.remove(req)
+	req.releaseBody()
+	req.responseMemory.close()
+	req.cancel(nil)
 }
 
 // read authenticates the request, and returns its parsed body. It returns nil after writing an error response.
-func (q *request) read(c *Credentials) *input {
+func (req *request) read(c *Credentials) *input {
 	signed := c.verifier != nil
-	if !signed && !q.admit(c) { // authenticate before a large body is read
+	if !signed && !req.admit(c) { // authenticate before a large body is read
 		return nil
 	}
-	body, ok := q.readBody(signed)
+	body, ok := req.readBody(signed)
 	if !ok {
 		return nil
 	}
-	in, err := q.parse(body)
+	in, err := req.parse(body)
 	if signed {
-		c.body, c.action, c.uri = body, q.operation.action, q.uri
+		c.body, c.action, c.uri = body, req.operation.action, req.uri
 		if err == nil {
 			c.uri = in.uri
 		}
-		ok = q.admit(c)
+		ok = req.admit(c)
 		c.body, c.uri = nil, ""
 	}
 	switch {
 	case !ok:
 	case err != nil:
-		q.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, err.Error())
-	case errors.Is(context.Cause(q.ctx), errRevoked):
-		q.refuse(http.StatusForbidden, wamp.ErrNotAuthorized, errRevoked.Error())
+		req.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, err.Error())
+	case errors.Is(context.Cause(req.ctx), errRevoked):
+		req.refuse(http.StatusForbidden, wamp.ErrNotAuthorized, errRevoked.Error())
 	default:
-		if q.operation.field == "" {
-			q.releaseBody()
+		if req.operation.field == "" {
+			req.releaseBody()
 		} else {
-			q.logMisplacedOptions(in)
+			req.logMisplacedOptions(in)
 		}
 		return in
 	}
@@ -196,82 +196,82 @@ func unsupportedType(contentType string) string {
 }
 
 // admit authenticates the request and applies the rate limit. It returns false after writing an error response.
-func (q *request) admit(c *Credentials) bool {
-	ctx, cancel := context.WithTimeout(q.r.Context(), q.server.cfg.Sessions.HandshakeTimeout)
+func (req *request) admit(c *Credentials) bool {
+	ctx, cancel := context.WithTimeout(req.r.Context(), req.server.cfg.Sessions.HandshakeTimeout)
 	defer cancel()
-	rules := q.realm.Access.Load()
-	if refusal := q.server.cfg.Admit(ctx, q.session, q.realm, c); refusal != nil {
-		q.refuseClient(refusal)
+	rules := req.realm.Access.Load()
+	if refusal := req.server.cfg.Admit(ctx, req.session, req.realm, c); refusal != nil {
+		req.refuseClient(refusal)
 		return false
 	}
-	if wait := q.server.rateLimit.take(q.session, q.exchange.info.Peer); wait > 0 {
-		if limitedByAddress(q.session) {
-			q.r.WarnOfSharedAddress("limits.messagesPerSecond")
+	if wait := req.server.rateLimit.take(req.session, req.exchange.info.Peer); wait > 0 {
+		if limitedByAddress(req.session) {
+			req.r.WarnOfSharedAddress("limits.messagesPerSecond")
 		}
-		q.retryAfter(wait)
-		q.refuse(http.StatusTooManyRequests, wamp.ErrUnavailable, "too many requests (limits.messagesPerSecond): send the next one later")
+		req.retryAfter(wait)
+		req.refuse(http.StatusTooManyRequests, wamp.ErrUnavailable, "too many requests (limits.messagesPerSecond): send the next one later")
 		return false
 	}
-	if q.stream != nil {
-		q.subscriber = q.realm.Broker.JoinHTTP(q.session)
+	if req.stream != nil {
+		req.subscriber = req.realm.Broker.JoinHTTP(req.session)
 	}
-	q.realm.admitted.add(q)
+	req.realm.admitted.add(req)
 	// If the access rules have just changed, a concurrent Realm.Recheck of the open requests may have missed this request.
-	if q.realm.Access.Load() != rules || !rules.HTTP() {
-		q.recheck()
+	if req.realm.Access.Load() != rules || !rules.HTTP() {
+		req.recheck()
 	}
 	return true
 }
 
 // wait waits for the dealer's or broker's answer to the request. It returns nil if the client has disconnected. It also
 // returns nil, after writing an error response, if the router stops or cancels the request.
-func (q *request) wait() *answer {
-	q.exchange.via.Flush()
+func (req *request) wait() *answer {
+	req.exchange.via.Flush()
 	select {
-	case a := <-q.exchange.answers:
+	case a := <-req.exchange.answers:
 		return a
-	case <-q.ctx.Done():
-		if q.r.Context().Err() != nil {
-			return q.answerAfterClose()
+	case <-req.ctx.Done():
+		if req.r.Context().Err() != nil {
+			return req.answerAfterClose()
 		}
-		q.refuse(http.StatusBadGateway, wamp.ErrCanceled, context.Cause(q.ctx).Error())
+		req.refuse(http.StatusBadGateway, wamp.ErrCanceled, context.Cause(req.ctx).Error())
 		return nil
-	case <-q.server.stop:
-		return q.answerAtStop()
+	case <-req.server.stop:
+		return req.answerAtStop()
 	}
 }
 
 // answerAfterClose returns the answer that has already arrived for a client that has closed its connection, or nil. After a
 // half-close the client still reads, and net/http sends it an empty 200 by default. That is right for a publication, which
 // still takes effect. A call is canceled, so it gets an error response.
-func (q *request) answerAfterClose() *answer {
+func (req *request) answerAfterClose() *answer {
 	select {
-	case a := <-q.exchange.answers:
+	case a := <-req.exchange.answers:
 		return a
 	default:
 	}
-	if q.caller != nil {
-		q.refuse(http.StatusBadGateway, wamp.ErrCanceled, "the call was canceled because the client closed its side of the connection")
+	if req.caller != nil {
+		req.refuse(http.StatusBadGateway, wamp.ErrCanceled, "the call was canceled because the client closed its side of the connection")
 	}
 	return nil
 }
 
 // answerAtStop is called when a stopping router's drain times out. It returns the request's answer if that has arrived, or
 // else writes a 503 response and returns nil. A call that still waits for a callee is refused as not executed.
-func (q *request) answerAtStop() *answer {
-	if q.caller != nil {
-		q.caller.RefuseWaitingCalls(stoppingText)
+func (req *request) answerAtStop() *answer {
+	if req.caller != nil {
+		req.caller.RefuseWaitingCalls(stoppingText)
 	}
-	q.session.AwaitDeferred()
+	req.session.AwaitDeferred()
 	select {
-	case a := <-q.exchange.answers:
+	case a := <-req.exchange.answers:
 		if a.error != wamp.ErrUnavailable {
 			return a
 		}
-		q.retryAfter(time.Second)
-		q.answer(http.StatusServiceUnavailable, errorParts(a.error, a.payload)...) // 503 even for a request in Crossbar.io's format
+		req.retryAfter(time.Second)
+		req.answer(http.StatusServiceUnavailable, errorParts(a.error, a.payload)...) // 503 even for a request in Crossbar.io's format
 	default:
-		q.refuse(http.StatusServiceUnavailable, wamp.ErrCanceled, errStopped.Error())
+		req.refuse(http.StatusServiceUnavailable, wamp.ErrCanceled, errStopped.Error())
 	}
 	return nil
 }
@@ -307,79 +307,79 @@ func withOptionEnabled(options wamp.Dict, name string) wamp.Dict {
 }
 
 // startCall passes the call to the dealer, and frees the memory of the request body.
-func (q *request) startCall(in *input) *dealer.Client {
-	caller := q.realm.Dealer.Join(q.session)
-	m := &wamp.Message{Type: wamp.Call, Request: 1, URI: in.uri, Dict: withTrace(in.options, q.r.Header), Payload: in.payload}
-	q.session.Handling(m)
+func (req *request) startCall(in *input) *dealer.Client {
+	caller := req.realm.Dealer.Join(req.session)
+	m := &wamp.Message{Type: wamp.Call, Request: 1, URI: in.uri, Dict: withTrace(in.options, req.r.Header), Payload: in.payload}
+	req.session.Handling(m)
 	caller.Call(m)
 	// Drop all references to the body: the dealer has made its own copies, and the answer may take long.
 	*in, *m = input{}, wamp.Message{}
-	q.session.Handling(m)
+	req.session.Handling(m)
 	caller.Forget()
-	q.releaseBody()
+	req.releaseBody()
 	return caller
 }
 
-func (q *request) call(in *input) {
-	q.realm.openCalls.Add(1)
-	defer q.realm.openCalls.Add(-1)
-	if q.results != nil {
-		if q.streamCall(in) {
-			q.server.results.Add(1)
+func (req *request) call(in *input) {
+	req.realm.openCalls.Add(1)
+	defer req.realm.openCalls.Add(-1)
+	if req.results != nil {
+		if req.streamCall(in) {
+			req.server.results.Add(1)
 		} else {
-			q.server.failures.Add(1)
+			req.server.failures.Add(1)
 		}
 		return
 	}
-	q.caller = q.startCall(in)
-	a := q.wait()
+	req.caller = req.startCall(in)
+	a := req.wait()
 	if a == nil {
-		q.caller.Leave() // interrupts the callee
-		q.server.failures.Add(1)
+		req.caller.Leave() // interrupts the callee
+		req.server.failures.Add(1)
 		return
 	}
 	if a.error != "" {
-		q.server.failures.Add(1)
-		q.fail(a)
+		req.server.failures.Add(1)
+		req.fail(a)
 		return
 	}
-	q.server.results.Add(1)
-	if q.eventMode() == binaryMode {
-		q.replyWithEvent(a.payload)
+	req.server.results.Add(1)
+	if req.eventMode() == binaryMode {
+		req.replyWithEvent(a.payload)
 		return
 	}
 	parts := resultParts(a.payload)
-	q.answer(http.StatusOK, parts[:]...)
+	req.answer(http.StatusOK, parts[:]...)
 }
 
-func (q *request) publish(in *input) {
-	mode := q.eventMode()
-	if mode == batchMode && !q.crossbarWebhook() {
-		q.publishBatch(in)
+func (req *request) publish(in *input) {
+	mode := req.eventMode()
+	if mode == batchMode && !req.crossbarWebhook() {
+		req.publishBatch(in)
 		return
 	}
-	switch a := q.publishOne(in); {
+	switch a := req.publishOne(in); {
 	case a == nil:
-	case q.crossbarWebhook():
-		q.acceptWebhook()
+	case req.crossbarWebhook():
+		req.acceptWebhook()
 	case mode == binaryMode:
-		q.acknowledge()
+		req.acknowledge()
 	default:
-		q.answer(http.StatusOK, fmt.Appendf(nil, `{"id":%d}`, a.id))
+		req.answer(http.StatusOK, fmt.Appendf(nil, `{"id":%d}`, a.id))
 	}
 }
 
 // publishOne publishes one event, and returns the broker's acknowledgement. It returns nil after writing an error response,
 // or if the client has disconnected.
-func (q *request) publishOne(in *input) *answer {
+func (req *request) publishOne(in *input) *answer {
 	options := withOptionEnabled(in.options, "acknowledge")
-	m := &wamp.Message{Type: wamp.Publish, Request: 1, URI: in.uri, Dict: withTrace(options, q.r.Header), Payload: in.payload}
-	q.session.Handling(m)
-	q.realm.Broker.JoinHTTP(q.session).Publish(m)
-	switch a := q.wait(); {
+	m := &wamp.Message{Type: wamp.Publish, Request: 1, URI: in.uri, Dict: withTrace(options, req.r.Header), Payload: in.payload}
+	req.session.Handling(m)
+	req.realm.Broker.JoinHTTP(req.session).Publish(m)
+	switch a := req.wait(); {
 	case a == nil:
 	case a.error != "":
-		q.fail(a)
+		req.fail(a)
 	default:
 		return a
 	}

@@ -37,53 +37,53 @@ type responseReservation struct {
 
 // take reserves n more bytes for the request's unread response. If they do not fit in the memory budget, it cancels the
 // request and returns false.
-func (a *responseReservation) take(n int) bool {
-	u := a.pool
+func (r *responseReservation) take(n int) bool {
+	u := r.pool
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if a.closed {
+	if r.closed {
 		return false
 	}
-	if a.bytes+n > budget.MaxSmallRequest {
-		if !u.fits(n) && !u.evictToFit(a, n) {
-			a.evict()
+	if r.bytes+n > budget.MaxSmallRequest {
+		if !u.fits(n) && !u.evictToFit(r, n) {
+			r.evict()
 			return false
 		}
-		u.large[a] = struct{}{}
+		u.large[r] = struct{}{}
 	}
-	a.bytes += n
+	r.bytes += n
 	u.bytes += int64(n)
 	u.memory.Force(n)
 	return true
 }
 
-func (u *responseBudget) fits(n int) bool {
-	limit, after := u.memory.Limit(), u.bytes+int64(n)
-	return limit == 0 || len(u.large) == 0 || after <= limit/8 || after <= limit/8*3 && u.memory.Used()+int64(n) <= limit
+func (r *responseBudget) fits(n int) bool {
+	limit, after := r.memory.Limit(), r.bytes+int64(n)
+	return limit == 0 || len(r.large) == 0 || after <= limit/8 || after <= limit/8*3 && r.memory.Used()+int64(n) <= limit
 }
 
 // underMemoryPressure reports whether the responses that HTTP clients have yet to read use more than an eighth of the
 // router's memory budget, or more than half of that budget is in use overall.
-func (u *responseBudget) underMemoryPressure() bool {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	limit := u.memory.Limit()
-	return limit > 0 && (u.bytes > limit/8 || u.memory.Used() > limit/2)
+func (r *responseBudget) underMemoryPressure() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	limit := r.memory.Limit()
+	return limit > 0 && (r.bytes > limit/8 || r.memory.Used() > limit/2)
 }
 
 // evictToFit cancels other requests until n more bytes fit in memory for the given request, and reports whether they fit. It
 // starts with the request with the most unread bytes. It cancels a request only if its client has stopped reading, or if it
 // holds at least twice as much as the given request would.
-func (u *responseBudget) evictToFit(taker *responseReservation, n int) bool {
+func (r *responseBudget) evictToFit(taker *responseReservation, n int) bool {
 	var slow []*responseReservation
-	for a := range u.large {
+	for a := range r.large {
 		if a != taker && (a.bytes >= 2*(taker.bytes+n) || a.stalled()) {
 			slow = append(slow, a)
 		}
 	}
 	slices.SortFunc(slow, func(a, b *responseReservation) int { return cmp.Compare(b.bytes, a.bytes) })
 	for _, a := range slow {
-		if a.evict(); u.fits(n) {
+		if a.evict(); r.fits(n) {
 			return true
 		}
 	}
@@ -91,33 +91,33 @@ func (u *responseBudget) evictToFit(taker *responseReservation, n int) bool {
 }
 
 // refund returns n bytes to the memory budget, after they were written to the client.
-func (a *responseReservation) refund(n int) {
-	a.pool.mu.Lock()
-	defer a.pool.mu.Unlock()
-	if !a.closed {
-		a.release(n)
+func (r *responseReservation) refund(n int) {
+	r.pool.mu.Lock()
+	defer r.pool.mu.Unlock()
+	if !r.closed {
+		r.release(n)
 	}
 }
 
 // close returns all bytes reserved for the response to the memory budget. Later reservations fail.
-func (a *responseReservation) close() {
-	a.pool.mu.Lock()
-	defer a.pool.mu.Unlock()
-	a.closed = true
-	a.release(a.bytes)
+func (r *responseReservation) close() {
+	r.pool.mu.Lock()
+	defer r.pool.mu.Unlock()
+	r.closed = true
+	r.release(r.bytes)
 }
 
-// evict releases the memory reserved for the response, and cancels its request. Both evict and release require a.pool.mu.
-func (a *responseReservation) evict() {
-	a.closed = true
-	a.release(a.bytes)
-	a.drop(errNoMemory)
+// evict releases the memory reserved for the response, and cancels its request. Both evict and release require r.pool.mu.
+func (r *responseReservation) evict() {
+	r.closed = true
+	r.release(r.bytes)
+	r.drop(errNoMemory)
 }
 
-func (a *responseReservation) release(n int) {
-	a.pool.bytes -= int64(n)
-	a.pool.memory.Give(n)
-	if a.bytes -= n; a.bytes <= budget.MaxSmallRequest {
-		delete(a.pool.large, a)
+func (r *responseReservation) release(n int) {
+	r.pool.bytes -= int64(n)
+	r.pool.memory.Give(n)
+	if r.bytes -= n; r.bytes <= budget.MaxSmallRequest {
+		delete(r.pool.large, r)
 	}
 }

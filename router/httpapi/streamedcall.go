@@ -40,13 +40,13 @@ const (
 func (s *Server) RefuseStreamedCalls() { s.stopStreamedCalls() }
 
 // asksForStream reports whether the request is a streamed call.
-func (q *request) asksForStream() bool { return q.streamValue() == "true" }
+func (req *request) asksForStream() bool { return req.streamValue() == "true" }
 
 // streamValue returns the values of a call's query parameter "stream", joined by commas, or "false" if it is absent. Values
 // other than true and false are logged and not refused, since a program may use that name for a purpose of its own.
-func (q *request) streamValue() string {
-	if q.operation.action == auth.Call && q.r.URL.RawQuery != "" {
-		if values, given := q.r.URL.Query()[streamParameter]; given {
+func (req *request) streamValue() string {
+	if req.operation.action == auth.Call && req.r.URL.RawQuery != "" {
+		if values, given := req.r.URL.Query()[streamParameter]; given {
 			return strings.Join(values, ",")
 		}
 	}
@@ -54,17 +54,17 @@ func (q *request) streamValue() string {
 }
 
 // streamCall makes a streamed call, and reports whether it ended in a result.
-func (q *request) streamCall(in *input) bool {
-	if q.server.streamedCallsCtx.Err() != nil {
-		payload, _ := q.session.Convert(refusals.Payload(wamp.ErrUnavailable, stoppingText)) // this payload always converts to JSON
-		q.fail(&answer{error: wamp.ErrUnavailable, payload: payload})
+func (req *request) streamCall(in *input) bool {
+	if req.server.streamedCallsCtx.Err() != nil {
+		payload, _ := req.session.Convert(refusals.Payload(wamp.ErrUnavailable, stoppingText)) // this payload always converts to JSON
+		req.fail(&answer{error: wamp.ErrUnavailable, payload: payload})
 		return false
 	}
 	in.options = withOptionEnabled(in.options, "receive_progress")
-	c := streamedCall{request: q, caller: q.startCall(in), keepAlive: time.NewTicker(maxStatusDelay)}
+	c := streamedCall{request: req, caller: req.startCall(in), keepAlive: time.NewTicker(maxStatusDelay)}
 	defer c.keepAlive.Stop()
-	q.exchange.via.Flush()
-	stopWatching := context.AfterFunc(q.server.streamedCallsCtx, c.endOnDrain)
+	req.exchange.via.Flush()
+	stopWatching := context.AfterFunc(req.server.streamedCallsCtx, c.endOnDrain)
 	defer stopWatching()
 	if a := c.forward(); a != nil && c.sendProgress() && c.sendLast(a) {
 		return a.error == ""

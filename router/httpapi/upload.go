@@ -48,44 +48,44 @@ func (u *upload) Read(p []byte) (int, error) {
 }
 
 // readBody returns the request body, which is valid until releaseBody. It returns false after writing an error response.
-func (q *request) readBody(signed bool) ([]byte, bool) {
-	if original := q.r.Body; q.r.ContentLength < 0 || q.r.ContentLength > budget.MaxSmallRequest {
-		q.r.Body = &upload{ReadCloser: original, reserve: func() error { return q.reserveBody(signed) }}
-		defer func() { q.r.Body = original }()
+func (req *request) readBody(signed bool) ([]byte, bool) {
+	if original := req.r.Body; req.r.ContentLength < 0 || req.r.ContentLength > budget.MaxSmallRequest {
+		req.r.Body = &upload{ReadCloser: original, reserve: func() error { return req.reserveBody(signed) }}
+		defer func() { req.r.Body = original }()
 	}
-	body, release, failed := q.r.ReadBody(q.w)
+	body, release, failed := req.r.ReadBody(req.w)
 	if failed != nil {
-		q.refuse(failed.Status, bodyErrors[failed.Status], failed.Reason)
+		req.refuse(failed.Status, bodyErrors[failed.Status], failed.Reason)
 		return nil, false
 	}
-	q.bodyReleaseFuncs = append(q.bodyReleaseFuncs, release)
+	req.bodyReleaseFuncs = append(req.bodyReleaseFuncs, release)
 	return body, true
 }
 
-func (q *request) reserveBody(signed bool) error {
-	in := q.realm
-	in.uploadsOnce.Do(func() { in.uploads = q.server.uploads.forRealm() })
+func (req *request) reserveBody(signed bool) error {
+	in := req.realm
+	in.uploadsOnce.Do(func() { in.uploads = req.server.uploads.forRealm() })
 	quota := in.uploads.verified
 	if signed {
 		quota = in.uploads.signed
 	}
-	size := q.server.cfg.MaxBody
-	if length := q.r.ContentLength; length > 0 {
+	size := req.server.cfg.MaxBody
+	if length := req.r.ContentLength; length > 0 {
 		size = min(size, 1<<bits.Len64(uint64(length))) // the read buffer grows in powers of two
 	}
-	ctx, cancel := context.WithTimeout(q.ctx, q.server.cfg.Sessions.HandshakeTimeout)
+	ctx, cancel := context.WithTimeout(req.ctx, req.server.cfg.Sessions.HandshakeTimeout)
 	defer cancel()
 	if err := quota.Acquire(ctx, size); err != nil {
 		return err
 	}
-	q.bodyReleaseFuncs = append(q.bodyReleaseFuncs, func() { quota.Give(size) })
+	req.bodyReleaseFuncs = append(req.bodyReleaseFuncs, func() { quota.Give(size) })
 	return nil
 }
 
 // releaseBody frees the memory of the request body. Nothing may refer to the body afterwards.
-func (q *request) releaseBody() {
-	for _, release := range q.bodyReleaseFuncs {
+func (req *request) releaseBody() {
+	for _, release := range req.bodyReleaseFuncs {
 		release()
 	}
-	q.bodyReleaseFuncs = nil
+	req.bodyReleaseFuncs = nil
 }

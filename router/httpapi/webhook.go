@@ -146,40 +146,40 @@ func checkTimestamp(header, stamp string, now time.Time) string {
 
 // webhook builds the call or publication for a webhook. body becomes the only argument, and the request's headers become the
 // keyword argument "headers".
-func (q *request) webhook(body []byte) (*input, error) {
-	if q.crossbarWebhook() {
-		return q.textWebhook(body)
+func (req *request) webhook(body []byte) (*input, error) {
+	if req.crossbarWebhook() {
+		return req.textWebhook(body)
 	}
-	if data, ok := q.opaqueData(body); ok {
-		payload, err := wamp.NewPayload(wamp.MessagePack, []any{data}, q.webhookKeywords())
-		return &input{uri: q.uri, payload: payload}, err
+	if data, ok := req.opaqueData(body); ok {
+		payload, err := wamp.NewPayload(wamp.MessagePack, []any{data}, req.webhookKeywords())
+		return &input{uri: req.uri, payload: payload}, err
 	}
 	value, err := wamp.ParseValue(wamp.JSON, body)
-	if err != nil && q.acceptsText() {
-		return q.textWebhook(body)
+	if err != nil && req.acceptsText() {
+		return req.textWebhook(body)
 	}
 	if err != nil {
-		if strings.HasPrefix(q.r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
+		if strings.HasPrefix(req.r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
 			return nil, errors.New("the payload of the webhook is a form: choose application/json as its content type")
 		}
 		return nil, fmt.Errorf("the payload of the webhook is not valid JSON: %w", err)
 	}
-	payload, err := wamp.NewPayload(wamp.JSON, nil, q.webhookKeywords())
+	payload, err := wamp.NewPayload(wamp.JSON, nil, req.webhookKeywords())
 	payload.Args = slices.Concat([]byte("["), value.Raw, []byte("]"))
 	if _, deep := wamp.ParseValue(wamp.JSON, payload.Args); deep != nil {
 		return nil, fmt.Errorf("the payload of the webhook cannot be an argument: %w", deep)
 	}
 	fields, _ := value.Dict()
-	return &input{uri: q.uri, payload: payload, fields: fields}, err
+	return &input{uri: req.uri, payload: payload, fields: fields}, err
 }
 
 // webhookKeywords returns the keyword arguments of a webhook: its headers without credentials.
-func (q *request) webhookKeywords() map[string]any {
+func (req *request) webhookKeywords() map[string]any {
 	headers, withheld := map[string]any{}, secretHeaders
-	if q.subscribersVerify() {
+	if req.subscribersVerify() {
 		withheld = credentialHeaders
 	}
-	for name, values := range q.r.Header {
+	for name, values := range req.r.Header {
 		// Also withhold headers that contain the access token: proxies copy the query into headers such as X-Original-URI.
 		if value := strings.Join(values, ", "); !slices.Contains(withheld, name) && !strings.Contains(value, tokenParameter+"=") {
 			headers[strings.ToLower(name)] = strings.ToValidUTF8(decodeAttribute(name, value), "?")

@@ -25,10 +25,10 @@ type command struct {
 
 // encode returns the command as a CBOR dictionary. It sets the key "named", without which routers of earlier releases ignore
 // Match and URI.
-func (o *command) encode() []byte {
+func (c *command) encode() []byte {
 	return wamp.MustDict(wamp.CBOR, map[string]any{
-		"do": o.Do, "reason": o.Reason, "message": o.Message,
-		"named": true, "match": uint64(o.Match), "uri": o.URI,
+		"do": c.Do, "reason": c.Reason, "message": c.Message,
+		"named": true, "match": uint64(c.Match), "uri": c.URI,
 	}).Raw
 }
 

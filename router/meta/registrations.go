@@ -23,15 +23,15 @@ func newIDsByMatchPolicy() idsByMatchPolicy {
 	return idsByMatchPolicy{wamp.Exact.String(): []wamp.ID{}, wamp.Prefix.String(): []wamp.ID{}, wamp.Wildcard.String(): []wamp.ID{}}
 }
 
-func (l idsByMatchPolicy) add(match wamp.Match, id wamp.ID) {
-	l[match.String()] = append(l[match.String()].([]wamp.ID), id)
+func (p idsByMatchPolicy) add(match wamp.Match, id wamp.ID) {
+	p[match.String()] = append(p[match.String()].([]wamp.ID), id)
 }
 
-func (l idsByMatchPolicy) sorted() map[string]any {
-	for _, ids := range l {
+func (p idsByMatchPolicy) sorted() map[string]any {
+	for _, ids := range p {
 		slices.Sort(ids.([]wamp.ID))
 	}
-	return l
+	return p
 }
 
 func (m *Meta) registrationList(a *arguments) (result, error) {

@@ -35,7 +35,7 @@ type egressDialer struct {
 }
 
 // open returns a connection to host:port, with TLS if secure is set.
-func (g *egressDialer) open(ctx context.Context, hostPort string, secure bool) (net.Conn, error) {
+func (d *egressDialer) open(ctx context.Context, hostPort string, secure bool) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	host, digits, err := net.SplitHostPort(hostPort)
@@ -46,30 +46,30 @@ func (g *egressDialer) open(ctx context.Context, hostPort string, secure bool) (
 	if err != nil {
 		return nil, fmt.Errorf("invalid port %s", digits)
 	}
-	allowed, err := g.resolve(ctx, host, uint16(port))
+	allowed, err := d.resolve(ctx, host, uint16(port))
 	if err != nil {
 		return nil, err
 	}
-	conn, to, err := g.dialFirst(ctx, allowed)
+	conn, to, err := d.dialFirst(ctx, allowed)
 	if err != nil || !secure {
 		return conn, err
 	}
-	return g.handshake(ctx, conn, host, to)
+	return d.handshake(ctx, conn, host, to)
 }
 
 // resolve returns the IP addresses of host that spec.egress allows, or an error if there are none.
-func (g *egressDialer) resolve(ctx context.Context, host string, port uint16) (allowed []netip.AddrPort, err error) {
-	if err := g.egress.CheckHost(host, port); err != nil {
+func (d *egressDialer) resolve(ctx context.Context, host string, port uint16) (allowed []netip.AddrPort, err error) {
+	if err := d.egress.CheckHost(host, port); err != nil {
 		return nil, denial{err}
 	}
-	addresses, err := g.lookup(ctx, "ip", host)
+	addresses, err := d.lookup(ctx, "ip", host)
 	if err != nil {
 		return nil, err
 	}
 	err = fmt.Errorf("the host %s has no address", host)
 	for _, address := range addresses {
 		to := netip.AddrPortFrom(address.Unmap(), port)
-		if why := g.egress.CheckAddress(host, to, g.api); why != nil {
+		if why := d.egress.CheckAddress(host, to, d.api); why != nil {
 			err = denial{why}
 			continue
 		}
@@ -82,28 +82,28 @@ func (g *egressDialer) resolve(ctx context.Context, host string, port uint16) (a
 }
 
 // dialFirst connects to the first address that accepts.
-func (g *egressDialer) dialFirst(ctx context.Context, addresses []netip.AddrPort) (net.Conn, netip.AddrPort, error) {
+func (d *egressDialer) dialFirst(ctx context.Context, addresses []netip.AddrPort) (net.Conn, netip.AddrPort, error) {
 	last := len(addresses) - 1
 	for _, to := range addresses[:last] {
 		soon, cancel := context.WithTimeout(ctx, addressTimeout)
-		conn, err := g.dial(soon, "tcp", to.String())
+		conn, err := d.dial(soon, "tcp", to.String())
 		cancel()
 		if err == nil {
 			return conn, to, nil
 		}
 	}
-	conn, err := g.dial(ctx, "tcp", addresses[last].String())
+	conn, err := d.dial(ctx, "tcp", addresses[last].String())
 	return conn, addresses[last], err
 }
 
 // handshake starts TLS on conn, and refuses the Kubernetes API server unless spec.egress allows it. It recognizes that
 // server by its certificate, because the server has other addresses besides its Service's.
-func (g *egressDialer) handshake(ctx context.Context, conn net.Conn, host string, to netip.AddrPort) (net.Conn, error) {
+func (d *egressDialer) handshake(ctx context.Context, conn net.Conn, host string, to netip.AddrPort) (net.Conn, error) {
 	secured := tls.Client(conn, &tls.Config{
-		ServerName: host, RootCAs: g.roots(), MinVersion: tls.VersionTLS12,
+		ServerName: host, RootCAs: d.roots(), MinVersion: tls.VersionTLS12,
 		VerifyConnection: func(state tls.ConnectionState) error {
 			if slices.Contains(state.PeerCertificates[0].DNSNames, v1alpha1.KubernetesAPIHost) {
-				if err := g.egress.CheckAPIServer(host, to); err != nil {
+				if err := d.egress.CheckAPIServer(host, to); err != nil {
 					return denial{err}
 				}
 			}

@@ -42,57 +42,57 @@ func longestFirst(a, b int) int { return b - a }
 const lockFreeTries = 3
 
 // Empty reports whether the index has no pattern.
-func (p *Index[V]) Empty() bool { return p.count.Load() == 0 }
+func (i *Index[V]) Empty() bool { return i.count.Load() == 0 }
 
 // Add adds a value for a new pattern.
-func (p *Index[V]) Add(match wamp.Match, uri string, v V) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.count.Add(1)
+func (i *Index[V]) Add(match wamp.Match, uri string, v V) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.count.Add(1)
 	if match == wamp.Prefix {
-		p.prefixes.Store(uri, v)
-		p.countLength(len(uri), 1)
+		i.prefixes.Store(uri, v)
+		i.countLength(len(uri), 1)
 	} else {
-		p.wildcards.Store(uri, v)
-		p.shapes.add(uri)
+		i.wildcards.Store(uri, v)
+		i.shapes.add(uri)
 	}
-	p.changes.Add(1)
+	i.changes.Add(1)
 }
 
 // Remove removes a pattern.
-func (p *Index[V]) Remove(match wamp.Match, uri string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.count.Add(-1)
+func (i *Index[V]) Remove(match wamp.Match, uri string) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.count.Add(-1)
 	if match == wamp.Prefix {
-		p.prefixes.Delete(uri)
-		p.countLength(len(uri), -1)
+		i.prefixes.Delete(uri)
+		i.countLength(len(uri), -1)
 	} else {
-		p.wildcards.Delete(uri)
-		p.shapes.remove(uri)
+		i.wildcards.Delete(uri)
+		i.shapes.remove(uri)
 	}
-	p.changes.Add(1)
+	i.changes.Add(1)
 }
 
-// countLength adjusts the number of prefixes of the given length in bytes, and updates p.lengths. Copying that slice is
+// countLength adjusts the number of prefixes of the given length in bytes, and updates i.lengths. Copying that slice is
 // cheap, because n distinct lengths require prefixes of n²/2 bytes in total.
-func (p *Index[V]) countLength(bytes, by int) {
-	if p.byLength == nil {
-		p.byLength = map[int]int{}
+func (i *Index[V]) countLength(bytes, by int) {
+	if i.byLength == nil {
+		i.byLength = map[int]int{}
 	}
-	p.byLength[bytes] += by
-	lengths := load(&p.lengths)
+	i.byLength[bytes] += by
+	lengths := load(&i.lengths)
 	at, found := slices.BinarySearchFunc(lengths, bytes, longestFirst)
 	switch {
-	case p.byLength[bytes] == 0:
-		delete(p.byLength, bytes)
+	case i.byLength[bytes] == 0:
+		delete(i.byLength, bytes)
 		lengths = slices.Delete(slices.Clone(lengths), at, at+1)
 	case !found:
 		lengths = slices.Insert(slices.Clone(lengths), at, bytes)
 	default:
 		return
 	}
-	p.lengths.Store(&lengths)
+	i.lengths.Store(&lengths)
 }
 
 func load[T any](from *atomic.Pointer[[]T]) []T {
@@ -104,70 +104,70 @@ func load[T any](from *atomic.Pointer[[]T]) []T {
 
 // Best returns the value of the best pattern that matches uri. That is the longest prefix, or else the wildcard pattern with
 // the most literal components from the left (WAMP advanced profile, "Pattern-based Registrations").
-func (p *Index[V]) Best(uri string) (v V, ok bool) {
+func (i *Index[V]) Best(uri string) (v V, ok bool) {
 	for range lockFreeTries {
-		before := p.changes.Load()
-		if v, ok = p.best(uri); ok || p.changes.Load() == before {
+		before := i.changes.Load()
+		if v, ok = i.best(uri); ok || i.changes.Load() == before {
 			return v, ok
 		}
 		// The index changed during a search that found nothing, so search again. Some pattern may have matched at all times:
 		// one may have been added just after the search looked for it, and another removed just before.
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.best(uri)
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.best(uri)
 }
 
-func (p *Index[V]) best(uri string) (v V, ok bool) {
-	if p.count.Load() == 0 {
+func (i *Index[V]) best(uri string) (v V, ok bool) {
+	if i.count.Load() == 0 {
 		return v, false
 	}
-	p.eachPrefix(uri, func(found V) bool {
+	i.eachPrefix(uri, func(found V) bool {
 		v, ok = found, true
 		return false
 	})
 	if !ok {
-		v, ok = p.bestWildcard(uri)
+		v, ok = i.bestWildcard(uri)
 	}
 	return v, ok
 }
 
 // Each calls f for the value of every pattern that matches.
-func (p *Index[V]) Each(uri string, f func(V)) {
-	if p.count.Load() == 0 {
+func (i *Index[V]) Each(uri string, f func(V)) {
+	if i.count.Load() == 0 {
 		return
 	}
-	p.eachPrefix(uri, func(v V) bool {
+	i.eachPrefix(uri, func(v V) bool {
 		f(v)
 		return true
 	})
-	p.eachWildcard(uri, f)
+	i.eachWildcard(uri, f)
 }
 
 // eachPrefix calls f for the values of the matching prefixes, the longest first, until it returns
 // false.
-func (p *Index[V]) eachPrefix(uri string, f func(V) bool) {
-	lengths := load(&p.lengths)
+func (i *Index[V]) eachPrefix(uri string, f func(V) bool) {
+	lengths := load(&i.lengths)
 	for _, n := range lengths {
 		if n > len(uri) {
 			continue
 		}
-		if v, ok := p.prefixes.Load(uri[:n]); ok && !f(v.(V)) {
+		if v, ok := i.prefixes.Load(uri[:n]); ok && !f(v.(V)) {
 			return
 		}
 	}
 }
 
 // bestWildcard returns the value of the matching wildcard pattern with the most literal components from the left.
-func (p *Index[V]) bestWildcard(uri string) (v V, ok bool) {
+func (i *Index[V]) bestWildcard(uri string) (v V, ok bool) {
 	var best *shape
 	var buf [uriBufferSize]byte
 	key := bufferFor(buf[:0], uri)
-	for _, s := range p.shapes.forURI(uri) {
+	for _, s := range i.shapes.forURI(uri) {
 		if best != nil && s.literalMask <= best.literalMask {
 			continue
 		}
-		if found := p.wildcard(s, key, uri); found != nil {
+		if found := i.wildcard(s, key, uri); found != nil {
 			best, v, ok = s, found.(V), true
 		}
 	}
@@ -175,11 +175,11 @@ func (p *Index[V]) bestWildcard(uri string) (v V, ok bool) {
 }
 
 // eachWildcard calls f for the values of the matching wildcard patterns.
-func (p *Index[V]) eachWildcard(uri string, f func(V)) {
+func (i *Index[V]) eachWildcard(uri string, f func(V)) {
 	var buf [uriBufferSize]byte
 	key := bufferFor(buf[:0], uri)
-	for _, s := range p.shapes.forURI(uri) {
-		if v := p.wildcard(s, key, uri); v != nil {
+	for _, s := range i.shapes.forURI(uri) {
+		if v := i.wildcard(s, key, uri); v != nil {
 			f(v.(V))
 		}
 	}
@@ -187,9 +187,9 @@ func (p *Index[V]) eachWildcard(uri string, f func(V)) {
 
 // wildcard returns the value of the wildcard pattern that matches uri and has its literal components at the positions in s,
 // or nil. key is a scratch buffer.
-func (p *Index[V]) wildcard(s *shape, key []byte, uri string) any {
+func (i *Index[V]) wildcard(s *shape, key []byte, uri string) any {
 	if pattern, ok := s.patternFor(key, uri); ok {
-		v, _ := p.wildcards.Load(pattern)
+		v, _ := i.wildcards.Load(pattern)
 		return v
 	}
 	return nil

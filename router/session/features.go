@@ -54,7 +54,7 @@ const (
 )
 
 // Has reports whether the set contains all of f.
-func (s Features) Has(f Features) bool { return s&f == f }
+func (ft Features) Has(f Features) bool { return ft&f == f }
 
 // clientFeatures maps a role and a feature name in HELLO to the feature's bit. The WAMP specification spells "canceling" in
 // two ways.

@@ -38,7 +38,7 @@ type authorizerCall struct {
 	arrived time.Time // when the answer arrived; written before reply is stored
 }
 
-func (i *authorizerCall) answered() bool { return i.reply.Load() != nil }
+func (c *authorizerCall) answered() bool { return c.reply.Load() != nil }
 
 // hasStaleAnswer reports whether the authorizer's answer about r has been invalidated, and is older than authorizerAnswerGrace.
 func (s *Session) hasStaleAnswer(r *request) bool {

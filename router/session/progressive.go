@@ -23,19 +23,19 @@ type progressiveCalls []wamp.ID
 
 // call records a CALL, and reports whether it continues an earlier progressive call. more is true if another CALL with this
 // id follows.
-func (u *progressiveCalls) call(id wamp.ID, more bool) (continues bool) {
-	if len(*u) == 0 && !more {
+func (c *progressiveCalls) call(id wamp.ID, more bool) (continues bool) {
+	if len(*c) == 0 && !more {
 		return false
 	}
-	at := slices.Index(*u, id)
+	at := slices.Index(*c, id)
 	switch {
 	case at >= 0 && !more:
-		*u = slices.Delete(*u, at, at+1)
+		*c = slices.Delete(*c, at, at+1)
 	case at < 0 && more:
-		if len(*u) == maxProgressiveCalls {
-			*u = slices.Delete(*u, 0, 1)
+		if len(*c) == maxProgressiveCalls {
+			*c = slices.Delete(*c, 0, 1)
 		}
-		*u = append(*u, id)
+		*c = append(*c, id)
 	}
 	return at >= 0
 }

@@ -18,24 +18,24 @@ type sendGate struct {
 }
 
 // enter reports whether a message may be sent. If so, leave must follow, and nothing between the two may block.
-func (o *sendGate) enter() bool {
+func (g *sendGate) enter() bool {
 	for {
-		state := o.state.Load()
+		state := g.state.Load()
 		if state&gateClosed != 0 {
 			return false
 		}
-		if o.state.CompareAndSwap(state, state+1) {
+		if g.state.CompareAndSwap(state, state+1) {
 			return true
 		}
 	}
 }
 
-func (o *sendGate) leave() { o.state.Add(-1) }
+func (g *sendGate) leave() { g.state.Add(-1) }
 
 // close rejects new senders, and waits until all current senders have called leave.
-func (o *sendGate) close() {
-	o.state.Or(gateClosed)
-	for o.state.Load() != gateClosed {
+func (g *sendGate) close() {
+	g.state.Or(gateClosed)
+	for g.state.Load() != gateClosed {
 		runtime.Gosched()
 	}
 }

@@ -82,33 +82,33 @@ func copyForQueue(d contract.Deferred) *queuedMessage {
 	return e
 }
 
-func (e *queuedMessage) cost() int { return queuedOverhead + e.size }
+func (m *queuedMessage) cost() int { return queuedOverhead + m.size }
 
-func (e *queuedMessage) needsEncoding() bool { return e.converts || e.compresses }
+func (m *queuedMessage) needsEncoding() bool { return m.converts || m.compresses }
 
 // countsAsEvent reports whether the message counts against the limits on events that wait for conversion or compression.
-func (e *queuedMessage) countsAsEvent() bool {
-	return e.Type == wamp.Event && e.needsEncoding() && !e.retained
+func (m *queuedMessage) countsAsEvent() bool {
+	return m.Type == wamp.Event && m.needsEncoding() && !m.retained
 }
 
-func (e *queuedMessage) finish(err error) (replacement *wamp.Message) {
-	if e.Done == nil {
+func (m *queuedMessage) finish(err error) (replacement *wamp.Message) {
+	if m.Done == nil {
 		return nil
 	}
-	return e.Done(err)
+	return m.Done(err)
 }
 
-// continues reports whether e belongs to the same call as the given message, which has failed. If so, e must not be sent
+// continues reports whether m belongs to the same call as the given message, which has failed. If so, m must not be sent
 // either.
-func (e *queuedMessage) continues(refused *queuedMessage) bool {
-	if e.Request != refused.Request {
+func (m *queuedMessage) continues(refused *queuedMessage) bool {
+	if m.Request != refused.Request {
 		return false
 	}
 	switch refused.Type {
 	case wamp.Result:
-		return e.Type == wamp.Result || e.Type == wamp.Error && e.Of == wamp.Call
+		return m.Type == wamp.Result || m.Type == wamp.Error && m.Of == wamp.Call
 	case wamp.Invocation: // a later message of a progressive call; the callee still needs the INTERRUPT
-		return e.Type == wamp.Invocation
+		return m.Type == wamp.Invocation
 	}
 	return false
 }

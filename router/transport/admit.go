@@ -40,9 +40,9 @@ type pendingConn struct {
 
 // takeNetwork returns and clears the network under which the connection is counted for MaxPerAddress. The caller becomes
 // responsible for calling uncountAddress.
-func (a *pendingConn) takeNetwork() netip.Prefix {
-	network := a.network
-	a.network = netip.Prefix{}
+func (c *pendingConn) takeNetwork() netip.Prefix {
+	network := c.network
+	c.network = netip.Prefix{}
 	return network
 }
 
@@ -66,7 +66,7 @@ const (
 	errOpenFilesLimit connLimitError = "This router has reached its limit of connections, because it may open no more files. Try again later."
 )
 
-func (o connLimitError) Error() string { return string(o) }
+func (e connLimitError) Error() string { return string(e) }
 
 // admit starts the handshake of a new connection.
 func (s *Server) admit(nc net.Conn) {
@@ -254,21 +254,21 @@ func (s *Server) sendRefusal(a *pendingConn, why error) {
 }
 
 // stream returns the connection from which the client's bytes are read.
-func (a *pendingConn) stream() net.Conn {
-	if a.tls != nil {
-		return a.tls
+func (c *pendingConn) stream() net.Conn {
+	if c.tls != nil {
+		return c.tls
 	}
-	return a.nc
+	return c.nc
 }
 
 // firstBytes returns the first octet from the client, and any octets that were read before.
-func (a *pendingConn) firstBytes() ([]byte, error) {
-	if first := a.peeked; len(first) > 0 {
-		a.peeked = nil
+func (c *pendingConn) firstBytes() ([]byte, error) {
+	if first := c.peeked; len(first) > 0 {
+		c.peeked = nil
 		return first, nil
 	}
 	first := make([]byte, 1)
-	_, err := io.ReadFull(a.stream(), first)
+	_, err := io.ReadFull(c.stream(), first)
 	return first, err
 }
 

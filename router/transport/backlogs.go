@@ -26,50 +26,50 @@ func budgetExhausted(memory *budget.Budget) bool {
 
 // reserve makes room for n bytes at the end of the outbound buffer, and charges any growth to the memory budget. Called with
 // out.mu held.
-func (p *conn) reserve(n int) {
-	p.out.buf.EnsureCapacity(n)
-	grown := p.out.buf.MemoryDelta
+func (cn *conn) reserve(n int) {
+	cn.out.buf.EnsureCapacity(n)
+	grown := cn.out.buf.MemoryDelta
 	if grown == 0 {
 		return
 	}
-	p.out.buf.MemoryDelta = 0
+	cn.out.buf.MemoryDelta = 0
 	if grown < 0 {
-		p.releaseOutputMemory(-grown)
+		cn.releaseOutputMemory(-grown)
 		return
 	}
-	p.watcher.backlogBytes.Add(int64(grown))
-	if p.cfg.Memory.Take(grown) != nil {
-		p.cfg.Memory.Force(grown)
-		p.out.overBudget = true
+	cn.watcher.backlogBytes.Add(int64(grown))
+	if cn.cfg.Memory.Take(grown) != nil {
+		cn.cfg.Memory.Force(grown)
+		cn.out.overBudget = true
 	}
 }
 
 // releaseOutputMemory returns cost bytes, which were charged for the outbound buffer, to the memory budget.
-func (p *conn) releaseOutputMemory(cost int) {
+func (cn *conn) releaseOutputMemory(cost int) {
 	if cost > 0 {
-		p.watcher.backlogBytes.Add(int64(-cost))
-		p.cfg.Memory.Give(cost)
+		cn.watcher.backlogBytes.Add(int64(-cost))
+		cn.cfg.Memory.Give(cost)
 	}
 }
 
 // releasePiece frees a chunk of the outbound buffer after it was written or dropped.
-func (p *conn) releasePiece(piece *backlog.Piece) {
-	p.releaseOutputMemory(piece.Cost())
+func (cn *conn) releasePiece(piece *backlog.Piece) {
+	cn.releaseOutputMemory(piece.Cost())
 	piece.Return()
 }
 
 // mayQueue reports whether n more bytes may be queued for the peer, given the current size of its queue in bytes. Called
 // with out.mu held.
-func (p *conn) mayQueue(queued, n int64) bool {
-	overBudget := p.out.overBudget
-	p.out.overBudget = false
+func (cn *conn) mayQueue(queued, n int64) bool {
+	overBudget := cn.out.overBudget
+	cn.out.overBudget = false
 	switch {
-	case queued+n > int64(p.cfg.HardLimit):
+	case queued+n > int64(cn.cfg.HardLimit):
 		return false
 	case !overBudget:
 		return true
 	}
-	w, limit := p.watcher, p.watcher.memory.Limit()
+	w, limit := cn.watcher, cn.watcher.memory.Limit()
 	if w.excessBacklog() > 0 {
 		select {
 		case w.backlogExceeded <- struct{}{}:
@@ -77,17 +77,17 @@ func (p *conn) mayQueue(queued, n int64) bool {
 		}
 	}
 	// A large message is still accepted for a peer that has read nearly all earlier output.
-	if queued+n <= int64(p.cfg.SoftLimit) || queued <= guaranteedBacklog && (w.excessBacklog() <= 0 || w.memory.Used() <= limit+limit/4) {
+	if queued+n <= int64(cn.cfg.SoftLimit) || queued <= guaranteedBacklog && (w.excessBacklog() <= 0 || w.memory.Used() <= limit+limit/4) {
 		return true
 	}
-	p.stats.MemoryRefused.Add(1)
+	cn.stats.MemoryRefused.Add(1)
 	return false
 }
 
 // dropOverflow disconnects a peer whose outbound queue would exceed its limit, and returns ErrOverflow.
-func (p *conn) dropOverflow() error {
-	p.stats.Overflows.Add(1)
-	p.fail(ErrOverflow)
+func (cn *conn) dropOverflow() error {
+	cn.stats.Overflows.Add(1)
+	cn.fail(ErrOverflow)
 	return ErrOverflow
 }
 

@@ -39,8 +39,8 @@ func batchingOf(f wamp.Format) batching {
 }
 
 // split returns the first message of a batch and the rest.
-func (k batching) split(b []byte) (message, rest []byte, sep byte, err error) {
-	if k == batchLines {
+func (bt batching) split(b []byte) (message, rest []byte, sep byte, err error) {
+	if bt == batchLines {
 		i := indexSeparator(b)
 		if i < 0 {
 			return nil, nil, 0, protocolError(CloseInvalidData, "a message of a JSON batch does not end in the octet 0x1e")
@@ -74,16 +74,16 @@ func indexSeparator(b []byte) int {
 }
 
 // open begins a message of a batch at the end of b.
-func (k batching) open(b []byte) []byte {
-	if k == batchLengths {
+func (bt batching) open(b []byte) []byte {
+	if bt == batchLengths {
 		b = append(b, zeros[:batchPrefix]...)
 	}
 	return b
 }
 
 // close ends the message of a batch that begins at b[start:].
-func (k batching) close(b []byte, start int, sep byte) []byte {
-	switch k {
+func (bt batching) close(b []byte, start int, sep byte) []byte {
+	switch bt {
 	case batchLines:
 		b = append(b, sep)
 	case batchLengths:

@@ -207,25 +207,25 @@ func newConn(l connParams, cfg *Config, stats *Stats, w *watcher) *conn {
 	return p
 }
 
-func (p *conn) Format() wamp.Format   { return p.format }
-func (p *conn) Done() <-chan struct{} { return p.done }
-func (p *conn) Via() *backlog.Via     { return &p.via }
+func (cn *conn) Format() wamp.Format   { return cn.format }
+func (cn *conn) Done() <-chan struct{} { return cn.done }
+func (cn *conn) Via() *backlog.Via     { return &cn.via }
 
-func (p *conn) Info() *Info {
+func (cn *conn) Info() *Info {
 	k := unbatched
-	if p.packing != nil {
-		k = p.packing.batch
-	} else if f, ok := p.framing.(*pollFraming); ok {
+	if cn.packing != nil {
+		k = cn.packing.batch
+	} else if f, ok := cn.framing.(*pollFraming); ok {
 		k = f.batch
 	}
 	i := &Info{
-		Protocol: p.kind, Subprotocol: subprotocol(p.format, k),
-		Peer: p.remote, Proxy: p.proxy, Local: p.nc.LocalAddr(), TLS: p.state, Header: p.header.expand(),
+		Protocol: cn.kind, Subprotocol: subprotocol(cn.format, k),
+		Peer: cn.remote, Proxy: cn.proxy, Local: cn.nc.LocalAddr(), TLS: cn.state, Header: cn.header.expand(),
 	}
-	if request := p.request.Load(); request != nil {
+	if request := cn.request.Load(); request != nil {
 		i.Request = *request
 	}
-	if c, ok := p.nc.(*tls.Conn); ok {
+	if c, ok := cn.nc.(*tls.Conn); ok {
 		state := c.ConnectionState()
 		i.TLS = &state
 	}
@@ -234,40 +234,40 @@ func (p *conn) Info() *Info {
 
 // fail ends the connection because of err. Queued messages are dropped, except for the frame that is being written. The peer
 // is sent the reason, and has a short time to read it.
-func (p *conn) fail(err error) {
-	if !p.failure.CompareAndSwap(nil, &err) {
+func (cn *conn) fail(err error) {
+	if !cn.failure.CompareAndSwap(nil, &err) {
 		return
 	}
-	last := p.lastMessage(err)
-	p.out.mu.Lock()
-	if p.closing.Load() { // a graceful close has begun, and cannot finish
-		p.out.mu.Unlock()
-		p.Abort()
+	last := cn.lastMessage(err)
+	cn.out.mu.Lock()
+	if cn.closing.Load() { // a graceful close has begun, and cannot finish
+		cn.out.mu.Unlock()
+		cn.Abort()
 		return
 	}
-	if p.packing != nil {
-		p.finishBatch()
+	if cn.packing != nil {
+		cn.finishBatch()
 	}
-	before := p.out.buf.Len()
-	p.releaseOutputMemory(p.out.buf.DropUnstarted())
-	p.out.queued.Add(int64(p.out.buf.Len() - before))
-	p.out.messages = 0
-	_ = p.nc.SetReadDeadline(time.Unix(1, 0)) // wakes the reading goroutine
+	before := cn.out.buf.Len()
+	cn.releaseOutputMemory(cn.out.buf.DropUnstarted())
+	cn.out.queued.Add(int64(cn.out.buf.Len() - before))
+	cn.out.messages = 0
+	_ = cn.nc.SetReadDeadline(time.Unix(1, 0)) // wakes the reading goroutine
 	code, reason := closeCode(err)
 	within := closeReasonTimeout
-	if budgetExhausted(p.cfg.Memory) { // close sooner, to free the memory of the partly written frame
+	if budgetExhausted(cn.cfg.Memory) { // close sooner, to free the memory of the partly written frame
 		within = linger
 	}
-	p.close(code, reason, last, within)
+	cn.close(code, reason, last, within)
 }
 
 // OnEnd implements Conn.
-func (p *conn) OnEnd(last func(why error) *wamp.Message) { p.onEnd.Store(&last) }
+func (cn *conn) OnEnd(last func(why error) *wamp.Message) { cn.onEnd.Store(&last) }
 
 // lastMessage calls the function set by OnEnd, and returns its message. It returns nil for a WebSocket peer, which gets a
 // close frame instead.
-func (p *conn) lastMessage(why error) *wamp.Message {
-	if last := p.onEnd.Load(); last != nil && p.kind != WebSocket {
+func (cn *conn) lastMessage(why error) *wamp.Message {
+	if last := cn.onEnd.Load(); last != nil && cn.kind != WebSocket {
 		return (*last)(why)
 	}
 	return nil
@@ -275,11 +275,11 @@ func (p *conn) lastMessage(why error) *wamp.Message {
 
 // closeReasonOr returns the reason why this side has dropped or closed the connection. If it has done neither, it returns
 // fallback.
-func (p *conn) closeReasonOr(fallback error) error {
-	if err := p.failure.Load(); err != nil {
+func (cn *conn) closeReasonOr(fallback error) error {
+	if err := cn.failure.Load(); err != nil {
 		return *err
 	}
-	if p.closing.Load() {
+	if cn.closing.Load() {
 		return ErrClosed
 	}
 	return fallback

@@ -21,10 +21,10 @@ type refusedHandshake struct {
 	retryAfter string
 }
 
-func (e *refusedHandshake) Unwrap() error { return e.error }
+func (h *refusedHandshake) Unwrap() error { return h.error }
 
 // RetryAfter returns the header's value. Package client finds this method with errors.As.
-func (e *refusedHandshake) RetryAfter() string { return e.retryAfter }
+func (h *refusedHandshake) RetryAfter() string { return h.retryAfter }
 
 // readRefusal returns the explanation and the header Retry-After of an HTTP response that refuses a WebSocket handshake.
 // Each is "" if the response lacks it.

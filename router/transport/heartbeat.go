@@ -33,29 +33,29 @@ func (h *heartbeat) noteControl(kind frameKind, more bool) {
 }
 
 // StartHeartbeats implements contract.HeartbeatSender. Only WebSocket allows a pong without a ping.
-func (p *conn) StartHeartbeats() {
-	if p.kind == WebSocket {
-		p.heartbeat.clientPings.Store(true)
+func (cn *conn) StartHeartbeats() {
+	if cn.kind == WebSocket {
+		cn.heartbeat.clientPings.Store(true)
 	}
 }
 
 // heartbeatDue reports whether the client should get an unsolicited pong at this periodic check. Queued output makes the
 // pong unnecessary.
-func (p *conn) heartbeatDue() bool {
-	if !p.heartbeat.clientPings.Load() || p.in.dialed { // in.dialed never changes, so any goroutine may read it
+func (cn *conn) heartbeatDue() bool {
+	if !cn.heartbeat.clientPings.Load() || cn.in.dialed { // in.dialed never changes, so any goroutine may read it
 		return false
 	}
-	input := p.heartbeat.hasNewInput.Swap(false)
-	blocked := p.readSince.Load() == 0
-	return (input || blocked) && p.out.queued.Load() == 0
+	input := cn.heartbeat.hasNewInput.Swap(false)
+	blocked := cn.readSince.Load() == 0
+	return (input || blocked) && cn.out.queued.Load() == 0
 }
 
 // sendHeartbeat sends an empty pong.
-func (p *conn) sendHeartbeat(via *backlog.Via) {
-	p.out.mu.Lock()
-	if p.closing.Load() {
-		p.out.mu.Unlock()
+func (cn *conn) sendHeartbeat(via *backlog.Via) {
+	cn.out.mu.Lock()
+	if cn.closing.Load() {
+		cn.out.mu.Unlock()
 		return
 	}
-	p.sendControl(via, framePong, nil)
+	cn.sendControl(via, framePong, nil)
 }

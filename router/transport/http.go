@@ -99,30 +99,30 @@ type connQueue struct {
 	once  sync.Once
 }
 
-func (h *connQueue) put(nc net.Conn) error {
+func (q *connQueue) put(nc net.Conn) error {
 	select {
-	case h.conns <- nc:
+	case q.conns <- nc:
 		return nil
-	case <-h.done:
+	case <-q.done:
 		return ErrServerClosed
 	}
 }
 
-func (h *connQueue) Accept() (net.Conn, error) {
+func (q *connQueue) Accept() (net.Conn, error) {
 	select {
-	case nc := <-h.conns:
+	case nc := <-q.conns:
 		return nc, nil
-	case <-h.done:
+	case <-q.done:
 		return nil, net.ErrClosed
 	}
 }
 
-func (h *connQueue) Close() error {
-	h.once.Do(func() { close(h.done) })
+func (q *connQueue) Close() error {
+	q.once.Do(func() { close(q.done) })
 	return nil
 }
 
-func (h *connQueue) Addr() net.Addr { return &net.TCPAddr{} }
+func (q *connQueue) Addr() net.Addr { return &net.TCPAddr{} }
 
 // maxHeaderBytes bounds the request line and the headers of a request.
 const maxHeaderBytes = 16 << 10
@@ -305,12 +305,12 @@ func copyParameter(r *http.Request, prefix, header string) {
 // compactHeader stores HTTP headers as pairs of name and value, which needs a tenth of the memory of an http.Header.
 type compactHeader [][2]string
 
-func (k compactHeader) expand() http.Header {
-	if k == nil {
+func (c compactHeader) expand() http.Header {
+	if c == nil {
 		return nil
 	}
 	h := http.Header{}
-	for _, field := range k {
+	for _, field := range c {
 		h.Add(field[0], field[1])
 	}
 	return h

@@ -55,10 +55,10 @@ func TestIdleConnectionIsSmall(t *testing.T) {
 }
 
 // writing reports whether the connection has a writer goroutine.
-func (p *conn) writing() bool {
-	p.out.mu.Lock()
-	defer p.out.mu.Unlock()
-	return p.out.writer != writerAbsent
+func (cn *conn) writing() bool {
+	cn.out.mu.Lock()
+	defer cn.out.mu.Unlock()
+	return cn.out.writer != writerAbsent
 }
 
 // inUse returns the memory of the heap and the stacks after garbage collection.

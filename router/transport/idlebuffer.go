@@ -27,18 +27,18 @@ func (in *inbound) borrowBuffer() {
 
 // releaseBuffer frees the read buffer if it is empty and has held no recent message. It is called when reading is suspended
 // for lack of input.
-func (p *conn) releaseBuffer() {
-	in := &p.in
+func (cn *conn) releaseBuffer() {
+	in := &cn.in
 	if in.r != in.w {
 		return
 	}
-	p.largeBuffer.Store(in.use == bufferActive)
+	cn.largeBuffer.Store(in.use == bufferActive)
 	if in.use == bufferActive {
 		return
 	}
 	if in.use == bufferUnused && len(in.buf) == idleReadBufferSize {
 		idleBuffers.Put((*[idleReadBufferSize]byte)(in.buf))
 	}
-	_ = p.chargeBuffer(len(in.buf), 0)
+	_ = cn.chargeBuffer(len(in.buf), 0)
 	in.buf, in.r, in.w, in.targetSize = nil, 0, 0, idleReadBufferSize
 }

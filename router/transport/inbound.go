@@ -54,42 +54,42 @@ func (in *inbound) start(early []byte) {
 }
 
 // ReadMessage implements Conn.
-func (p *conn) ReadMessage() ([]byte, error) {
-	in := &p.in
+func (cn *conn) ReadMessage() ([]byte, error) {
+	in := &cn.in
 	if in.err == nil {
 		var message []byte
-		if message, in.err = p.readMessage(); in.err == nil {
+		if message, in.err = cn.readMessage(); in.err == nil {
 			in.messages++
 			in.readInterrupted, in.use = false, bufferActive
-			if p.progressAt.Load() != 0 {
-				p.progressAt.Store(0)
+			if cn.progressAt.Load() != 0 {
+				cn.progressAt.Store(0)
 			}
-			p.via.Received()
+			cn.via.Received()
 			return message, nil
 		}
 		if err := in.err; errors.Is(err, ErrSuspended) || errors.Is(err, ErrWoken) {
 			in.err = nil
 			return nil, err
 		}
-		p.endReading()
+		cn.endReading()
 	}
 	return nil, in.err
 }
 
 // endReading records the reason for the close frame and releases the input.
-func (p *conn) endReading() {
-	p.via.BeforeWait()
-	p.writeDeferred()
-	p.countMessages()
-	code, reason := closeCode(p.in.err)
+func (cn *conn) endReading() {
+	cn.via.BeforeWait()
+	cn.writeDeferred()
+	cn.countMessages()
+	code, reason := closeCode(cn.in.err)
 	if code == CloseTooBig {
-		p.stats.Oversizes.Add(1)
-		p.noteOversized()
+		cn.stats.Oversizes.Add(1)
+		cn.noteOversized()
 	}
-	p.dropInput()
-	p.out.mu.Lock()
-	p.out.code, p.out.reason = code, reason
-	p.out.mu.Unlock()
+	cn.dropInput()
+	cn.out.mu.Lock()
+	cn.out.code, cn.out.reason = code, reason
+	cn.out.mu.Unlock()
 }
 
 // An idle connection keeps the stack frames of all functions from readMessage to the system call. These frames must be small
@@ -101,34 +101,34 @@ var (
 
 // beginMessage runs once before each message is read. It applies the rate limit, and releases the memory of the previous
 // message. batched is true if both messages are in the same batch.
-func (p *conn) beginMessage(batched bool) {
-	p.in.readInterrupted = true
-	if p.in.frame.length >= minImmediateFlushSize && !batched && p.loop != nil {
-		p.via.Flush()
+func (cn *conn) beginMessage(batched bool) {
+	cn.in.readInterrupted = true
+	if cn.in.frame.length >= minImmediateFlushSize && !batched && cn.loop != nil {
+		cn.via.Flush()
 	}
-	p.awaitRate()
-	if !batched && p.inputMemory.Load() > 0 {
-		p.releaseMessage()
+	cn.awaitRate()
+	if !batched && cn.inputMemory.Load() > 0 {
+		cn.releaseMessage()
 	}
 }
 
-func (p *conn) readMessage() ([]byte, error) {
-	in := &p.in
-	batched := p.packing != nil && len(p.packing.unreadBatch) > 0
+func (cn *conn) readMessage() ([]byte, error) {
+	in := &cn.in
+	batched := cn.packing != nil && len(cn.packing.unreadBatch) > 0
 	if !in.readInterrupted {
-		p.beginMessage(batched)
+		cn.beginMessage(batched)
 	}
 	if batched {
-		if err := p.countFrame(0); err != nil {
+		if err := cn.countFrame(0); err != nil {
 			return nil, err
 		}
-		return p.nextOfBatch(p.packing.unreadBatch)
+		return cn.nextOfBatch(cn.packing.unreadBatch)
 	}
-	if p.closing.Load() {
-		return nil, p.closeReasonOr(ErrClosed)
+	if cn.closing.Load() {
+		return nil, cn.closeReasonOr(ErrClosed)
 	}
 	for {
-		payload, err := p.readFrame()
+		payload, err := cn.readFrame()
 		f := &in.frame
 		if err != nil {
 			return nil, err
@@ -139,33 +139,33 @@ func (p *conn) readMessage() ([]byte, error) {
 				return nil, errInterleavedMessage
 			}
 			if f.fin {
-				return p.unpackWhole(payload, f.deflated)
+				return cn.unpackWhole(payload, f.deflated)
 			}
 			in.inFragmentedMessage, in.deflated = true, f.deflated
 			in.fragments = in.fragments[:0]
-			if err := p.appendFragment(payload); err != nil {
+			if err := cn.appendFragment(payload); err != nil {
 				return nil, err
 			}
 		case frameContinued:
 			if !in.inFragmentedMessage {
 				return nil, errUnexpectedContinuation
 			}
-			if err := p.appendFragment(payload); err != nil {
+			if err := cn.appendFragment(payload); err != nil {
 				return nil, err
 			}
 			if f.fin {
 				in.inFragmentedMessage = false
-				return p.unpackWhole(in.fragments, in.deflated)
+				return cn.unpackWhole(in.fragments, in.deflated)
 			}
 		case framePing:
-			p.noPings.Store(false) // a library that sends pings also answers them
-			p.noteControl(framePing)
-			p.pong(payload)
-			p.awaitRate()
+			cn.noPings.Store(false) // a library that sends pings also answers them
+			cn.noteControl(framePing)
+			cn.pong(payload)
+			cn.awaitRate()
 		case framePong:
-			p.noteControl(framePong)
-			p.notePong(payload)
-			p.awaitRate()
+			cn.noteControl(framePong)
+			cn.notePong(payload)
+			cn.awaitRate()
 		case frameClose:
 			return nil, parseClose(payload)
 		}
@@ -173,23 +173,23 @@ func (p *conn) readMessage() ([]byte, error) {
 }
 
 // noteControl records a ping or a pong.
-func (p *conn) noteControl(kind frameKind) {
-	p.heartbeat.noteControl(kind, p.in.w > p.in.r)
-	if !p.in.inFragmentedMessage { // reset the stall timer, which fill may have started by mistaking this ping or pong for part of a large message
-		p.progressAt.Store(0)
+func (cn *conn) noteControl(kind frameKind) {
+	cn.heartbeat.noteControl(kind, cn.in.w > cn.in.r)
+	if !cn.in.inFragmentedMessage { // reset the stall timer, which fill may have started by mistaking this ping or pong for part of a large message
+		cn.progressAt.Store(0)
 	}
 }
 
 // appendFragment appends a part of a fragmented message to the earlier ones.
-func (p *conn) appendFragment(payload []byte) error {
-	in, most := &p.in, p.readLimit.Load()
+func (cn *conn) appendFragment(payload []byte) error {
+	in, most := &cn.in, cn.readLimit.Load()
 	n := len(in.fragments) + len(payload)
 	if n > most.bytes {
 		return most.exceeded(uint64(n))
 	}
 	if n > cap(in.fragments) {
 		size := max(n, min(2*cap(in.fragments), most.bytes))
-		if err := p.chargeBuffer(cap(in.fragments), size); err != nil {
+		if err := cn.chargeBuffer(cap(in.fragments), size); err != nil {
 			return err
 		}
 		in.fragments = bufcopy.Resize(in.fragments, size)[:len(in.fragments)]
@@ -199,25 +199,25 @@ func (p *conn) appendFragment(payload []byte) error {
 }
 
 // unpackWhole decompresses and splits a complete transport message as needed, and returns its first WAMP message.
-func (p *conn) unpackWhole(b []byte, deflated bool) ([]byte, error) {
-	if p.packing == nil {
+func (cn *conn) unpackWhole(b []byte, deflated bool) ([]byte, error) {
+	if cn.packing == nil {
 		return b, nil
 	}
-	return p.unpack(b, deflated)
+	return cn.unpack(b, deflated)
 }
 
 // readFrame reads the next complete frame into in.frame and returns its unmasked payload.
-func (p *conn) readFrame() ([]byte, error) {
-	in := &p.in
+func (cn *conn) readFrame() ([]byte, error) {
+	in := &cn.in
 	f := &in.frame
 	for {
-		ok, err := p.framing.parse(in.buf[in.r:in.w], p.readLimit.Load(), f)
+		ok, err := cn.framing.parse(in.buf[in.r:in.w], cn.readLimit.Load(), f)
 		if err != nil {
 			return nil, err
 		}
 		total := f.header + f.length
 		if ok && in.w-in.r >= total {
-			if err := p.countFrame(f.length); err != nil {
+			if err := cn.countFrame(f.length); err != nil {
 				return nil, err
 			}
 			payload := in.buf[in.r+f.header : in.r+total : in.r+total]
@@ -230,7 +230,7 @@ func (p *conn) readFrame() ([]byte, error) {
 		if !ok {
 			total = 0
 		}
-		if err := p.fill(total); err != nil {
+		if err := cn.fill(total); err != nil {
 			return nil, err
 		}
 	}
@@ -247,91 +247,91 @@ const bytesPerCountedFrame = 4 << 10
 
 // countFrame counts a frame, or a message of a batch, before it is handled. After framesBeforeYield it yields the processor. In
 // an event loop it returns ErrSuspended instead, so that other connections are served.
-func (p *conn) countFrame(length int) error {
-	if p.in.frames >= framesBeforeYield {
-		if p.maySuspend() {
-			p.loop.returnToLoop()
-			p.loop.next = eventloop.AfterOthers
+func (cn *conn) countFrame(length int) error {
+	if cn.in.frames >= framesBeforeYield {
+		if cn.maySuspend() {
+			cn.loop.returnToLoop()
+			cn.loop.next = eventloop.AfterOthers
 			return ErrSuspended
 		}
-		p.in.frames = 0
-		p.via.Flush()
-		p.writeDeferred()
+		cn.in.frames = 0
+		cn.via.Flush()
+		cn.writeDeferred()
 		runtime.Gosched()
-		p.handling.Store(p.in.dialed)
+		cn.handling.Store(cn.in.dialed)
 	}
-	p.in.frames += 1 + length/bytesPerCountedFrame
+	cn.in.frames += 1 + length/bytesPerCountedFrame
 	return nil
 }
 
 // fill reads once from the connection into the read buffer. total is the size of the frame that begins at in.r, or 0 if that
 // is not known yet.
-func (p *conn) fill(total int) error {
-	in := &p.in
+func (cn *conn) fill(total int) error {
+	in := &cn.in
 	// The read below may block, so first write postponed output, and reset the count of frames handled without yielding. In
 	// an event loop, loopReader.Step does that instead; for a client that reads its socket directly, Socket.BeforeWait does.
-	if p.loop == nil && (!in.dialed || !p.sock.Direct()) {
+	if cn.loop == nil && (!in.dialed || !cn.sock.Direct()) {
 		in.frames = 0
-		p.writeDeferred()
+		cn.writeDeferred()
 	}
 	in.borrowBuffer()
 	if size := in.sizeFor(total); size != len(in.buf) {
-		if err := p.resize(size); err != nil {
+		if err := cn.resize(size); err != nil {
 			return err
 		}
 	} else {
 		in.compact(total)
 	}
-	if p.maySuspend() {
-		p.loop.chooseReader(in.messages)
+	if cn.maySuspend() {
+		cn.loop.chooseReader(in.messages)
 	}
-	p.countMessages()
-	if p.woken.Load() {
-		p.via.Flush()
-		p.woken.Store(false)
+	cn.countMessages()
+	if cn.woken.Load() {
+		cn.via.Flush()
+		cn.woken.Store(false)
 		return ErrWoken
 	}
 	if in.waitStartedAt == 0 {
-		in.waitStartedAt = p.watcher.now()
+		in.waitStartedAt = cn.watcher.now()
 	}
-	if in.w > in.r && p.inputMemory.Load() > 0 {
-		p.progressAt.CompareAndSwap(0, p.watcher.now())
+	if in.w > in.r && cn.inputMemory.Load() > 0 {
+		cn.progressAt.CompareAndSwap(0, cn.watcher.now())
 	}
-	p.readSince.Store(in.waitStartedAt)
-	n, err := p.read(in.buf[in.w:], total)
+	cn.readSince.Store(in.waitStartedAt)
+	n, err := cn.read(in.buf[in.w:], total)
 	if errors.Is(err, ErrSuspended) { // the event loop goes on waiting for input, so keep readSince, the start of that wait
-		p.releaseBuffer()
+		cn.releaseBuffer()
 		return err
 	}
-	p.readSince.Store(0)
+	cn.readSince.Store(0)
 	if n > 0 {
 		if in.dialed {
-			p.handling.Store(true)
+			cn.handling.Store(true)
 		}
 		in.w += n
-		p.stats.BytesIn.Add(uint64(n))
-		p.unansweredPings.Store(0)
-		p.heartbeat.noteInput()
-		p.watch.Load().Input()
-		in.adaptBufferSize(time.Duration(p.watcher.now() - in.waitStartedAt))
+		cn.stats.BytesIn.Add(uint64(n))
+		cn.unansweredPings.Store(0)
+		cn.heartbeat.noteInput()
+		cn.watch.Load().Input()
+		in.adaptBufferSize(time.Duration(cn.watcher.now() - in.waitStartedAt))
 		in.waitStartedAt = 0
-		if p.inputMemory.Load() > 0 {
-			p.recordInputProgress(n)
+		if cn.inputMemory.Load() > 0 {
+			cn.recordInputProgress(n)
 		}
-		if p.closing.Load() {
-			return p.closeReasonOr(ErrClosed)
+		if cn.closing.Load() {
+			return cn.closeReasonOr(ErrClosed)
 		}
 		return nil
 	}
-	return p.readFailed(err)
+	return cn.readFailed(err)
 }
 
 // readFailed returns the error for a read without data.
-func (p *conn) readFailed(err error) error {
-	in := &p.in
+func (cn *conn) readFailed(err error) error {
+	in := &cn.in
 	switch {
-	case p.closing.Load():
-		return p.closeReasonOr(err)
+	case cn.closing.Load():
+		return cn.closeReasonOr(err)
 	case errors.Is(err, io.EOF) && in.r != in.w:
 		return fmt.Errorf("reading from the peer: %w", io.ErrUnexpectedEOF)
 	case errors.Is(err, io.EOF):
@@ -339,7 +339,7 @@ func (p *conn) readFailed(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		p.afterReadInterrupt()
+		cn.afterReadInterrupt()
 		return nil
 	}
 	return fmt.Errorf("reading from the peer: %w", err)
@@ -365,15 +365,15 @@ func (in *inbound) sizeFor(total int) int {
 }
 
 // resize moves the unparsed input into a new read buffer of the given size, and adjusts the memory budget.
-func (p *conn) resize(size int) error {
-	in := &p.in
+func (cn *conn) resize(size int) error {
+	in := &cn.in
 	if size > in.maxUncharged || len(in.buf) > in.maxUncharged {
-		if err := p.chargeBuffer(len(in.buf), size); err != nil {
+		if err := cn.chargeBuffer(len(in.buf), size); err != nil {
 			return err
 		}
 	}
 	in.move(size)
-	p.largeBuffer.Store(size > maxUnchargedInHandshake)
+	cn.largeBuffer.Store(size > maxUnchargedInHandshake)
 	return nil
 }
 
@@ -407,9 +407,9 @@ func (in *inbound) adaptBufferSize(waited time.Duration) {
 	}
 }
 
-func (p *conn) countMessages() {
-	if n := p.in.messages; n > 0 {
-		p.stats.MessagesIn.Add(uint64(n))
-		p.in.messages = 0
+func (cn *conn) countMessages() {
+	if n := cn.in.messages; n > 0 {
+		cn.stats.MessagesIn.Add(uint64(n))
+		cn.in.messages = 0
 	}
 }

@@ -28,7 +28,7 @@ func (silenceError) Is(target error) bool { return target == ErrSilent }
 type livenessConn struct{ p *conn }
 
 // Liveness implements liveness.Source.
-func (p *conn) Liveness() liveness.Conn { return livenessConn{p} }
+func (cn *conn) Liveness() liveness.Conn { return livenessConn{cn} }
 
 func (c livenessConn) Watch() *liveness.Watch { return c.p.watch.Load() }
 func (c livenessConn) Queued() bool           { return c.p.out.queued.Load() > 0 }
@@ -71,9 +71,9 @@ func (c livenessConn) Drop(why string) {
 
 // probeInterval returns the interval of TCP keep-alive probes. For a peer that cannot be pinged, the probes replace pings,
 // and so are at least as frequent.
-func (p *conn) probeInterval() time.Duration {
-	if p.noPings.Load() && p.cfg.KeepAlive > 0 {
-		return min(p.cfg.KeepAlive, defaultProbeInterval)
+func (cn *conn) probeInterval() time.Duration {
+	if cn.noPings.Load() && cn.cfg.KeepAlive > 0 {
+		return min(cn.cfg.KeepAlive, defaultProbeInterval)
 	}
 	return defaultProbeInterval
 }
@@ -81,9 +81,9 @@ func (p *conn) probeInterval() time.Duration {
 // checkHost drops the peer if its host has acknowledged nothing for three times KeepAlive, the time that two unanswered
 // pings take. It is for peers that pings cannot test. With data in flight, the kernel would keep trying for a quarter of an
 // hour.
-func (p *conn) checkHost() {
-	c := livenessConn{p}
-	if s, ok := c.TCPState(); ok && s.SinceAck >= 3*p.cfg.KeepAlive && max(s.Probes, s.Timeouts) >= 2 {
+func (cn *conn) checkHost() {
+	c := livenessConn{cn}
+	if s, ok := c.TCPState(); ok && s.SinceAck >= 3*cn.cfg.KeepAlive && max(s.Probes, s.Timeouts) >= 2 {
 		c.Drop("the peer's host acknowledged nothing for three times limits.keepAlive")
 	}
 }

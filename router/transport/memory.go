@@ -50,144 +50,144 @@ func (in *inbound) cost(size int) int {
 
 // chargeBuffer adjusts the memory budget for a buffer whose size changes from old to size. It blocks while there is no
 // memory, and its error ends the connection.
-func (p *conn) chargeBuffer(old, size int) error {
+func (cn *conn) chargeBuffer(old, size int) error {
 	if size > maxLoopMessage {
-		p.via.BeforeWait()
+		cn.via.BeforeWait()
 	}
-	n := p.in.cost(size) - p.in.cost(old)
+	n := cn.in.cost(size) - cn.in.cost(old)
 	switch {
 	case n < 0:
-		p.watcher.inputBudget.Give(-n)
+		cn.watcher.inputBudget.Give(-n)
 	case n > 0:
-		if err := p.takeMemory(n); err != nil {
+		if err := cn.takeMemory(n); err != nil {
 			return err
 		}
 	}
-	p.inputMemory.Add(int64(n))
+	cn.inputMemory.Add(int64(n))
 	return nil
 }
 
 // takeMemory reserves n bytes in the budget for received messages. It blocks while there is no memory, so the connection is
 // not read meanwhile.
-func (p *conn) takeMemory(n int) error {
-	memory, waited := p.watcher.inputBudget, false
+func (cn *conn) takeMemory(n int) error {
+	memory, waited := cn.watcher.inputBudget, false
 	for {
 		room := memory.Take(n)
 		if room == nil {
 			break
 		}
-		if p.watcher.budgetExempt.CompareAndSwap(nil, p) || p.watcher.budgetExempt.Load() == p {
+		if cn.watcher.budgetExempt.CompareAndSwap(nil, cn) || cn.watcher.budgetExempt.Load() == cn {
 			memory.Force(n)
 			break
 		}
 		if !waited {
 			waited = true
-			p.stats.MemoryWaits.Add(1)
-			p.via.BeforeWait()
+			cn.stats.MemoryWaits.Add(1)
+			cn.via.BeforeWait()
 		}
-		if err := p.awaitMemory(room); err != nil {
+		if err := cn.awaitMemory(room); err != nil {
 			return err
 		}
 	}
 	if waited {
-		p.progressAt.Store(p.watcher.now())
+		cn.progressAt.Store(cn.watcher.now())
 	}
 	return nil
 }
 
 // awaitMemory blocks until there may be memory, or the connection ends.
-func (p *conn) awaitMemory(room *budget.Shortfall) error {
+func (cn *conn) awaitMemory(room *budget.Shortfall) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	p.memoryWait.Store(&cancel)
-	defer p.memoryWait.Store(nil)
-	p.progressAt.CompareAndSwap(0, p.watcher.now())
-	if !p.closing.Load() && p.watcher.budgetExempt.Load() != nil {
+	cn.memoryWait.Store(&cancel)
+	defer cn.memoryWait.Store(nil)
+	cn.progressAt.CompareAndSwap(0, cn.watcher.now())
+	if !cn.closing.Load() && cn.watcher.budgetExempt.Load() != nil {
 		_ = room.WaitRoom(ctx)
 	}
-	if p.closing.Load() {
-		return p.closeReasonOr(ErrClosed)
+	if cn.closing.Load() {
+		return cn.closeReasonOr(ErrClosed)
 	}
 	return nil
 }
 
 // recordInputProgress records the arrival of n more bytes of a large message. A slow trickle is not progress: the message
 // counts as stalled unless the bytes that arrive within HandshakeTimeout amount to an eighth of the memory reserved for it.
-func (p *conn) recordInputProgress(n int) {
-	if p.in.bytesSinceProgress += n; p.progressAt.Load() == 0 || p.in.bytesSinceProgress >= int(p.inputMemory.Load()/8) {
-		p.in.bytesSinceProgress = 0
-		p.progressAt.Store(p.watcher.now())
+func (cn *conn) recordInputProgress(n int) {
+	if cn.in.bytesSinceProgress += n; cn.progressAt.Load() == 0 || cn.in.bytesSinceProgress >= int(cn.inputMemory.Load()/8) {
+		cn.in.bytesSinceProgress = 0
+		cn.progressAt.Store(cn.watcher.now())
 	}
 }
 
 // releaseMessage frees the large buffers of the previous message, except for the read buffer, which may already hold the
 // next message.
-func (p *conn) releaseMessage() {
-	in := &p.in
-	p.watcher.endBudgetExemption(p)
-	if in.targetSize > busyReadBufferSize && p.watcher.hasMemoryWaiters() {
+func (cn *conn) releaseMessage() {
+	in := &cn.in
+	cn.watcher.endBudgetExemption(cn)
+	if in.targetSize > busyReadBufferSize && cn.watcher.hasMemoryWaiters() {
 		in.targetSize = busyReadBufferSize
 	}
 	if cap(in.fragments) > busyReadBufferSize {
-		_ = p.chargeBuffer(cap(in.fragments), 0)
+		_ = cn.chargeBuffer(cap(in.fragments), 0)
 		in.fragments = nil
 	}
-	if p.packing == nil || p.packing.deflate == nil {
+	if cn.packing == nil || cn.packing.deflate == nil {
 		return
 	}
-	if d := p.packing.deflate; cap(d.inflated) > busyReadBufferSize {
-		_ = p.chargeBuffer(cap(d.inflated), 0)
+	if d := cn.packing.deflate; cap(d.inflated) > busyReadBufferSize {
+		_ = cn.chargeBuffer(cap(d.inflated), 0)
 		d.inflated = nil
 	}
 }
 
 // dropInput frees all buffers for received messages. Nothing is read afterwards.
-func (p *conn) dropInput() {
-	p.in.buf, p.in.fragments, p.in.r, p.in.w = nil, nil, 0, 0
-	if p.packing != nil {
-		p.packing.unreadBatch = nil
-		if p.packing.deflate != nil {
-			p.packing.deflate.inflated = nil
+func (cn *conn) dropInput() {
+	cn.in.buf, cn.in.fragments, cn.in.r, cn.in.w = nil, nil, 0, 0
+	if cn.packing != nil {
+		cn.packing.unreadBatch = nil
+		if cn.packing.deflate != nil {
+			cn.packing.deflate.inflated = nil
 		}
 	}
-	p.releaseInputMemory()
+	cn.releaseInputMemory()
 }
 
 // releaseInputMemory releases the connection's reservation for received messages in the memory budget. It does not access the
 // buffers, so any goroutine may call it when the connection ends.
-func (p *conn) releaseInputMemory() {
-	p.progressAt.Store(0)
-	p.watcher.inputBudget.Give(int(p.inputMemory.Swap(0)))
-	p.watcher.endBudgetExemption(p)
+func (cn *conn) releaseInputMemory() {
+	cn.progressAt.Store(0)
+	cn.watcher.inputBudget.Give(int(cn.inputMemory.Swap(0)))
+	cn.watcher.endBudgetExemption(cn)
 }
 
 // Joined implements Conn.
-func (p *conn) Joined() {
-	p.request.Store(nil)
-	p.in.use = bufferStale
-	p.setInputLimits(&p.cfg.sessionLimit, maxUnchargedInSession)
+func (cn *conn) Joined() {
+	cn.request.Store(nil)
+	cn.in.use = bufferStale
+	cn.setInputLimits(&cn.cfg.sessionLimit, maxUnchargedInSession)
 }
 
 // Left implements Conn.
-func (p *conn) Left() {
-	p.setInputLimits(&p.cfg.handshakeLimit, maxUnchargedInHandshake)
-	p.SetRatePolicy(nil)
+func (cn *conn) Left() {
+	cn.setInputLimits(&cn.cfg.handshakeLimit, maxUnchargedInHandshake)
+	cn.SetRatePolicy(nil)
 }
 
 // setInputLimits sets the size limit for received messages. free is the size up to which a read buffer is not charged to the
 // memory budget.
-func (p *conn) setInputLimits(most *sizeLimit, free int) {
-	p.readLimit.Store(most)
-	in := &p.in
+func (cn *conn) setInputLimits(most *sizeLimit, free int) {
+	cn.readLimit.Store(most)
+	in := &cn.in
 	in.maxUncharged = free
 	held := in.cost(len(in.buf)) + in.cost(cap(in.fragments))
-	if p.packing != nil && p.packing.deflate != nil {
-		held += in.cost(cap(p.packing.deflate.inflated))
+	if cn.packing != nil && cn.packing.deflate != nil {
+		held += in.cost(cap(cn.packing.deflate.inflated))
 	}
-	if more := held - int(p.inputMemory.Swap(int64(held))); more > 0 {
-		p.watcher.inputBudget.Force(more)
+	if more := held - int(cn.inputMemory.Swap(int64(held))); more > 0 {
+		cn.watcher.inputBudget.Force(more)
 	} else {
-		p.watcher.inputBudget.Give(-more)
+		cn.watcher.inputBudget.Give(-more)
 	}
 }
 
@@ -243,38 +243,38 @@ func (w *watcher) dropStalled(now int64) {
 	w.grantBudgetExemption()
 }
 
-func (p *conn) dropForMemory() {
-	p.stats.Starved.Add(1)
-	p.stats.MemoryRefused.Add(1)
-	p.fail(ErrNoMemory)
+func (cn *conn) dropForMemory() {
+	cn.stats.Starved.Add(1)
+	cn.stats.MemoryRefused.Add(1)
+	cn.fail(ErrNoMemory)
 }
 
 // shouldFreeBuffer reports whether the read buffer should be freed, given how many nanoseconds the peer has been silent. A
 // buffer that is charged to the memory budget is freed sooner.
-func (p *conn) shouldFreeBuffer(since int64) bool {
-	return since >= int64(quietPeriod) || p.inputMemory.Load() > 0 && (since >= int64(quietPeriod/5) || p.watcher.hasMemoryWaiters())
+func (cn *conn) shouldFreeBuffer(since int64) bool {
+	return since >= int64(quietPeriod) || cn.inputMemory.Load() > 0 && (since >= int64(quietPeriod/5) || cn.watcher.hasMemoryWaiters())
 }
 
 // requestBufferRelease wakes the reading goroutine, so that it releases a buffer that a quiet connection does
 // not need. It never blocks.
-func (p *conn) requestBufferRelease() {
-	if !p.out.mu.TryLock() {
+func (cn *conn) requestBufferRelease() {
+	if !cn.out.mu.TryLock() {
 		return
 	}
-	defer p.out.mu.Unlock()
-	if !p.closing.Load() {
-		_ = p.nc.SetReadDeadline(time.Unix(1, 0))
+	defer cn.out.mu.Unlock()
+	if !cn.closing.Load() {
+		_ = cn.nc.SetReadDeadline(time.Unix(1, 0))
 	}
 }
 
 // afterReadInterrupt runs on the reading goroutine after another goroutine has interrupted its read, to wake it or to free
 // its buffer. It clears the read deadline, and lets the read buffer shrink.
-func (p *conn) afterReadInterrupt() {
-	p.out.mu.Lock()
-	defer p.out.mu.Unlock()
-	if !p.closing.Load() {
-		_ = p.nc.SetReadDeadline(time.Time{})
+func (cn *conn) afterReadInterrupt() {
+	cn.out.mu.Lock()
+	defer cn.out.mu.Unlock()
+	if !cn.closing.Load() {
+		_ = cn.nc.SetReadDeadline(time.Time{})
 	}
-	p.in.targetSize, p.in.smallReadCount, p.in.use = idleReadBufferSize, 0, bufferStale
-	p.largeBuffer.Store(false)
+	cn.in.targetSize, cn.in.smallReadCount, cn.in.use = idleReadBufferSize, 0, bufferStale
+	cn.largeBuffer.Store(false)
 }

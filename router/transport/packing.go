@@ -33,11 +33,11 @@ func newPacking(k batching, d *deflater) *packing {
 
 // unpack decompresses a complete transport message if deflated is true. It returns the WAMP message in it, or the first
 // message of its batch.
-func (p *conn) unpack(b []byte, deflated bool) ([]byte, error) {
-	k := p.packing
+func (cn *conn) unpack(b []byte, deflated bool) ([]byte, error) {
+	k := cn.packing
 	if deflated {
 		var err error
-		if b, err = k.deflate.decompress(b, p.readLimit.Load(), p.chargeBuffer); err != nil {
+		if b, err = k.deflate.decompress(b, cn.readLimit.Load(), cn.chargeBuffer); err != nil {
 			if code, _ := closeCode(err); code == CloseTooBig && k.batch == unbatched {
 				attachOversizedPrefix(err, k.deflate.inflated[:cap(k.deflate.inflated)])
 			}
@@ -50,70 +50,70 @@ func (p *conn) unpack(b []byte, deflated bool) ([]byte, error) {
 	if len(b) == 0 {
 		return nil, protocolError(CloseInvalidData, "a batch holds no message")
 	}
-	return p.nextOfBatch(b)
+	return cn.nextOfBatch(b)
 }
 
-func (p *conn) nextOfBatch(b []byte) (message []byte, err error) {
-	k := p.packing
+func (cn *conn) nextOfBatch(b []byte) (message []byte, err error) {
+	k := cn.packing
 	var sep byte
 	if message, k.unreadBatch, sep, err = k.batch.split(b); err != nil {
 		return nil, err
 	}
 	if sep == oldSeparator {
-		p.out.mu.Lock()
+		cn.out.mu.Lock()
 		k.sep = sep
-		p.out.mu.Unlock()
+		cn.out.mu.Unlock()
 	}
 	return message, nil
 }
 
 // sendPacked sends a message on a connection with batching or compression. It sends m or, if m is nil, the already encoded
 // bytes.
-func (p *conn) sendPacked(via *backlog.Via, m *wamp.Message, encoded []byte) error {
-	if p.packing.deflate != nil {
-		return p.sendDeflated(via, m, encoded)
+func (cn *conn) sendPacked(via *backlog.Via, m *wamp.Message, encoded []byte) error {
+	if cn.packing.deflate != nil {
+		return cn.sendDeflated(via, m, encoded)
 	}
 	n := len(encoded)
 	if m != nil {
 		n = wamp.SizeHint(m)
 	}
-	p.out.mu.Lock()
-	if p.closing.Load() {
-		p.out.mu.Unlock()
+	cn.out.mu.Lock()
+	if cn.closing.Load() {
+		cn.out.mu.Unlock()
 		return ErrClosed
 	}
-	before := p.out.buf.Len()
-	start := p.addToBatch(n)
+	before := cn.out.buf.Len()
+	start := cn.addToBatch(n)
 	if m != nil {
-		p.out.buf.Last = wamp.Append(p.out.buf.Last, p.format, m)
+		cn.out.buf.Last = wamp.Append(cn.out.buf.Last, cn.format, m)
 	} else {
-		p.out.buf.Last = append(p.out.buf.Last, encoded...)
+		cn.out.buf.Last = append(cn.out.buf.Last, encoded...)
 	}
-	p.out.buf.Last = p.packing.batch.close(p.out.buf.Last, start, p.packing.sep)
-	added := p.out.buf.Len() - before
-	if !p.mayQueue(p.out.queued.Load(), int64(added)) {
-		p.out.queued.Add(int64(added))
-		p.out.mu.Unlock()
-		return p.dropOverflow()
+	cn.out.buf.Last = cn.packing.batch.close(cn.out.buf.Last, start, cn.packing.sep)
+	added := cn.out.buf.Len() - before
+	if !cn.mayQueue(cn.out.queued.Load(), int64(added)) {
+		cn.out.queued.Add(int64(added))
+		cn.out.mu.Unlock()
+		return cn.dropOverflow()
 	}
-	p.out.messages++
-	p.wakeAndUnlock(via, added)
+	cn.out.messages++
+	cn.wakeAndUnlock(via, added)
 	return nil
 }
 
 // addToBatch begins a message of about n bytes in the open batch at the end of the outbound buffer,
 // or in a new one, and returns where it begins. Called with mu held.
-func (p *conn) addToBatch(n int) (start int) {
-	o, k := &p.out, p.packing
+func (cn *conn) addToBatch(n int) (start int) {
+	o, k := &cn.out, cn.packing
 	if k.batchOpen && (len(o.buf.Last)-k.start > batchSize || !o.buf.Fits(n+len(zeros))) {
-		p.finishBatch()
+		cn.finishBatch()
 	}
-	p.reserve(n + len(zeros))
+	cn.reserve(n + len(zeros))
 	if !k.batchOpen {
 		k.batchOpen, k.start = true, len(o.buf.Last)
 		// Reserve a frame header with a 16-bit length, which most batches need. If the finished batch needs a header of
 		// another size, finishBatch moves the payload.
-		k.head = p.framing.headerSize(max(n+batchPrefix, wsMaxControl+1))
+		k.head = cn.framing.headerSize(max(n+batchPrefix, wsMaxControl+1))
 		o.buf.Last = append(o.buf.Last, zeros[:k.head]...)
 	}
 	start = len(o.buf.Last)
@@ -123,15 +123,15 @@ func (p *conn) addToBatch(n int) (start int) {
 
 // finishBatch ends the open batch at the end of the outbound buffer, if there is one. Called with mu
 // held.
-func (p *conn) finishBatch() {
-	o, k := &p.out, p.packing
+func (cn *conn) finishBatch() {
+	o, k := &cn.out, cn.packing
 	if !k.batchOpen {
 		return
 	}
 	before, n := len(o.buf.Last), len(o.buf.Last)-k.start-k.head
-	p.fitHeader(k.start, k.head, n)
+	cn.fitHeader(k.start, k.head, n)
 	o.queued.Add(int64(len(o.buf.Last) - before))
-	p.framing.writeHeader(o.buf.Last[k.start:], frameData, n)
+	cn.framing.writeHeader(o.buf.Last[k.start:], frameData, n)
 	k.batchOpen = false
 }
 
@@ -150,15 +150,15 @@ func returnScratch(box *[]byte, b []byte) {
 }
 
 // sendDeflated compresses and sends a message. If the connection uses batching, the message forms a batch of its own.
-func (p *conn) sendDeflated(via *backlog.Via, m *wamp.Message, encoded []byte) error {
-	k := p.packing
+func (cn *conn) sendDeflated(via *backlog.Via, m *wamp.Message, encoded []byte) error {
+	k := cn.packing
 	plain, packed := scratch.Get().(*[]byte), scratch.Get().(*[]byte)
 	b, out := (*plain)[:0], (*packed)[:0]
 	defer func() { returnScratch(plain, b); returnScratch(packed, out) }()
 
 	b = k.batch.open(b)
 	if m != nil {
-		b = wamp.Append(b, p.format, m)
+		b = wamp.Append(b, cn.format, m)
 	} else {
 		b = append(b, encoded...)
 	}
@@ -167,9 +167,9 @@ func (p *conn) sendDeflated(via *backlog.Via, m *wamp.Message, encoded []byte) e
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	p.out.mu.Lock()
+	cn.out.mu.Lock()
 	sep := k.sep
-	p.out.mu.Unlock()
+	cn.out.mu.Unlock()
 	b = k.batch.close(b, 0, sep)
 	kind, message := frameData, b
 	if len(b) >= k.deflate.cfg.MinSize {
@@ -179,10 +179,10 @@ func (p *conn) sendDeflated(via *backlog.Via, m *wamp.Message, encoded []byte) e
 		}
 		kind, message = frameDeflated, out
 	}
-	p.out.mu.Lock()
-	start, head, err := p.beginFrame(len(message))
+	cn.out.mu.Lock()
+	start, head, err := cn.beginFrame(len(message))
 	if err == nil {
-		p.out.buf.Last = append(p.out.buf.Last, message...)
+		cn.out.buf.Last = append(cn.out.buf.Last, message...)
 	}
-	return p.finishFrame(via, kind, start, head, err)
+	return cn.finishFrame(via, kind, start, head, err)
 }

@@ -43,7 +43,7 @@ type pollPipeConn struct {
 	local net.Addr
 }
 
-func (e *pollPipeConn) LocalAddr() net.Addr { return e.local }
+func (c *pollPipeConn) LocalAddr() net.Addr { return c.local }
 
 // startIdle restarts the session's idle timer, unless a request is waiting or the session has ended.
 func (p *longPollSession) startIdle() {

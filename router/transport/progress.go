@@ -86,20 +86,20 @@ type peerReadProgress struct {
 }
 
 // countWritten records that the socket has accepted n bytes.
-func (p *conn) countWritten(n int) {
-	p.stats.BytesOut.Add(uint64(n))
-	p.peerReadSignals.written.Add(uint32(n))
+func (cn *conn) countWritten(n int) {
+	cn.stats.BytesOut.Add(uint64(n))
+	cn.peerReadSignals.written.Add(uint32(n))
 }
 
 // trackProgress updates the estimate of how far the peer has read. The watcher calls it at each periodic check.
-func (p *conn) trackProgress(now int64) {
-	s := &p.peerReadSignals
+func (cn *conn) trackProgress(now int64) {
+	s := &cn.peerReadSignals
 	total := s.written.Load()
 	written := int64(total - s.writtenAtLastCheck)
 	s.writtenAtLastCheck = total
-	blocked := p.writeSince.Load() != 0
+	blocked := cn.writeSince.Load() != 0
 	first := s.progress == nil
-	if first && !blocked && p.cfg.timeToRead(written) < int64(p.watcher.interval) {
+	if first && !blocked && cn.cfg.timeToRead(written) < int64(cn.watcher.interval) {
 		if s.invocationQueued.Load() {
 			s.invocationQueued.Store(false)
 		}
@@ -111,7 +111,7 @@ func (p *conn) trackProgress(now int64) {
 	}
 	g := s.progress
 	accepted := written
-	state, isTCP := socket.ReadTCPState(rawConn(p.nc))
+	state, isTCP := socket.ReadTCPState(rawConn(cn.nc))
 	if isTCP {
 		accepted = int64(state.Acked - g.acked)
 		g.acked = state.Acked
@@ -119,124 +119,124 @@ func (p *conn) trackProgress(now int64) {
 	if first {
 		accepted = min(accepted, written)
 	}
-	g.noteInput(p.cfg, now, p.readSince.Load())
-	g.recordAccepted(p.cfg, now, accepted)
+	g.noteInput(cn.cfg, now, cn.readSince.Load())
+	g.recordAccepted(cn.cfg, now, accepted)
 	if s.pongReceived.Swap(false) && g.pingPending {
-		g.recordPong(p.cfg, now)
+		g.recordPong(cn.cfg, now)
 		s.invocationQueued.Store(false)
 	}
 	idle := !blocked && !state.Unsent && !g.pingPending
-	if idle && g.readBy <= now+int64(p.watcher.interval) {
+	if idle && g.readBy <= now+int64(cn.watcher.interval) {
 		s.progress = nil
 	}
 }
 
-func (g *peerReadProgress) noteInput(cfg *Config, now, readSince int64) {
-	if readSince == 0 || readSince != g.readSince {
-		g.calleeReadBy = now + cfg.timeToRead(maxCalleeUnread)
+func (p *peerReadProgress) noteInput(cfg *Config, now, readSince int64) {
+	if readSince == 0 || readSince != p.readSince {
+		p.calleeReadBy = now + cfg.timeToRead(maxCalleeUnread)
 	}
-	g.readSince = readSince
+	p.readSince = readSince
 }
 
-func (g *peerReadProgress) recordAccepted(cfg *Config, now, bytes int64) {
+func (p *peerReadProgress) recordAccepted(cfg *Config, now, bytes int64) {
 	if bytes <= 0 {
 		return
 	}
-	g.acceptedAt = now
-	g.readBy = cfg.readDeadline(g.readBy, now, bytes)
-	g.calleeReadBy = cfg.readDeadline(g.calleeReadBy, now, bytes)
-	if !g.pingPending || g.bytesBeforePing > 0 {
-		g.pingReadBy = g.readBy
+	p.acceptedAt = now
+	p.readBy = cfg.readDeadline(p.readBy, now, bytes)
+	p.calleeReadBy = cfg.readDeadline(p.calleeReadBy, now, bytes)
+	if !p.pingPending || p.bytesBeforePing > 0 {
+		p.pingReadBy = p.readBy
 	}
-	g.bytesBeforePing -= bytes
+	p.bytesBeforePing -= bytes
 }
 
 // recordPong shortens the read deadlines after a pong has shown that the peer has read all output up to the ping. Only the
 // bytes behind that ping can still be unread.
-func (g *peerReadProgress) recordPong(cfg *Config, now int64) {
-	behind := max(0, -g.bytesBeforePing) + writeChunk // bytesBeforePing may have included the accepted part of a blocked write
-	g.readBy = min(g.readBy, now+cfg.timeToRead(behind))
-	g.pingReadBy = g.readBy
-	g.pingPending = false
+func (p *peerReadProgress) recordPong(cfg *Config, now int64) {
+	behind := max(0, -p.bytesBeforePing) + writeChunk // bytesBeforePing may have included the accepted part of a blocked write
+	p.readBy = min(p.readBy, now+cfg.timeToRead(behind))
+	p.pingReadBy = p.readBy
+	p.pingPending = false
 }
 
 // stalled reports whether the peer has stopped reading.
-func (p *conn) stalled(now int64) bool {
-	since := p.writeSince.Load()
-	g := p.peerReadSignals.progress
-	if since == 0 || g == nil || now-max(since, g.acceptedAt) <= int64(p.cfg.WriteTimeout) {
+func (cn *conn) stalled(now int64) bool {
+	since := cn.writeSince.Load()
+	g := cn.peerReadSignals.progress
+	if since == 0 || g == nil || now-max(since, g.acceptedAt) <= int64(cn.cfg.WriteTimeout) {
 		return false
 	}
-	state, _ := socket.ReadTCPState(rawConn(p.nc))
-	hostGone := state.Timeouts >= 2 && state.SinceAck > p.cfg.WriteTimeout
+	state, _ := socket.ReadTCPState(rawConn(cn.nc))
+	hostGone := state.Timeouts >= 2 && state.SinceAck > cn.cfg.WriteTimeout
 	deadline := g.readBy
-	if p.peerReadSignals.mayPause.Load() {
-		deadline = max(deadline, g.acceptedAt+pauseTimeouts*int64(p.cfg.WriteTimeout))
+	if cn.peerReadSignals.mayPause.Load() {
+		deadline = max(deadline, g.acceptedAt+pauseTimeouts*int64(cn.cfg.WriteTimeout))
 	}
-	return hostGone || now > p.limitForCallee(deadline)
+	return hostGone || now > cn.limitForCallee(deadline)
 }
 
 // AllowPauses implements contract.PauseAllower.
-func (p *conn) AllowPauses() { p.peerReadSignals.mayPause.Store(true) }
+func (cn *conn) AllowPauses() { cn.peerReadSignals.mayPause.Store(true) }
 
 // pingsMayBeUnread reports whether the pings to a silent peer may still wait behind other output.
-func (p *conn) pingsMayBeUnread(now int64) bool {
-	g := p.peerReadSignals.progress
-	return g != nil && now <= p.limitForCallee(g.pingReadBy)+int64(p.cfg.WriteTimeout)
+func (cn *conn) pingsMayBeUnread(now int64) bool {
+	g := cn.peerReadSignals.progress
+	return g != nil && now <= cn.limitForCallee(g.pingReadBy)+int64(cn.cfg.WriteTimeout)
 }
 
-func (p *conn) limitForCallee(deadline int64) int64 {
-	if p.peerReadSignals.invocationQueued.Load() {
-		return min(deadline, p.peerReadSignals.progress.calleeReadBy)
+func (cn *conn) limitForCallee(deadline int64) int64 {
+	if cn.peerReadSignals.invocationQueued.Load() {
+		return min(deadline, cn.peerReadSignals.progress.calleeReadBy)
 	}
 	return deadline
 }
 
 // claimProgressPing reports whether the peer should now get a ping that measures how far it has read. If so, it records the ping
 // as sent.
-func (p *conn) claimProgressPing(now int64) bool {
-	g := p.peerReadSignals.progress
-	if g == nil || g.pingPending || p.cfg.KeepAlive <= 0 || p.noPings.Load() || now-g.pingedAt < int64(p.cfg.KeepAlive) {
+func (cn *conn) claimProgressPing(now int64) bool {
+	g := cn.peerReadSignals.progress
+	if g == nil || g.pingPending || cn.cfg.KeepAlive <= 0 || cn.noPings.Load() || now-g.pingedAt < int64(cn.cfg.KeepAlive) {
 		return false
 	}
-	state, _ := socket.ReadTCPState(rawConn(p.nc))
-	g.bytesBeforePing = p.out.queued.Load() + int64(state.UnsentBytes)
+	state, _ := socket.ReadTCPState(rawConn(cn.nc))
+	g.bytesBeforePing = cn.out.queued.Load() + int64(state.UnsentBytes)
 	g.pingPending = true
 	g.pingedAt = now
 	return true
 }
 
-func (p *conn) sendProgressPing() { p.sendPing(progressPing) }
+func (cn *conn) sendProgressPing() { cn.sendPing(progressPing) }
 
 // sendPing queues a ping with a payload.
-func (p *conn) sendPing(payload string) {
-	p.out.mu.Lock()
-	if p.closing.Load() {
-		p.out.mu.Unlock()
+func (cn *conn) sendPing(payload string) {
+	cn.out.mu.Lock()
+	if cn.closing.Load() {
+		cn.out.mu.Unlock()
 		return
 	}
-	p.sendControl(nil, framePing, []byte(payload))
+	cn.sendControl(nil, framePing, []byte(payload))
 }
 
 // notePong records a pong whose payload shows that the peer has read all output up to the ping (progressPing or
 // roundTripPing).
-func (p *conn) notePong(payload []byte) {
+func (cn *conn) notePong(payload []byte) {
 	switch string(payload) {
 	case progressPing:
-		p.peerReadSignals.pongReceived.Store(true)
+		cn.peerReadSignals.pongReceived.Store(true)
 	case roundTripPing:
-		p.peerReadSignals.roundTrips.Add(-1)
+		cn.peerReadSignals.roundTrips.Add(-1)
 	}
 }
 
 // AwaitDrain waits up to the given time for room in the outbound queue, and returns true if there is room. It also returns
 // true if the peer has meanwhile read SoftLimit/2 bytes, which would have made room had the queue been only at its limit.
-func (p *conn) AwaitDrain(ctx context.Context, within time.Duration) bool {
-	before := p.peerReadSignals.written.Load()
+func (cn *conn) AwaitDrain(ctx context.Context, within time.Duration) bool {
+	before := cn.peerReadSignals.written.Load()
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	if err := p.WaitRoom(ctx); !errors.Is(err, context.DeadlineExceeded) {
+	if err := cn.WaitRoom(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		return !errors.Is(err, ErrClosed)
 	}
-	return int(p.peerReadSignals.written.Load()-before) >= p.cfg.SoftLimit/2
+	return int(cn.peerReadSignals.written.Load()-before) >= cn.cfg.SoftLimit/2
 }

@@ -35,42 +35,42 @@ func newRateLimiter(cfg *Config) *rateLimiter {
 }
 
 // take takes a token. When there is none it returns how long to wait.
-func (p *rateLimiter) take(now func() time.Time) (wait time.Duration) {
-	if p.tokens > 0 {
-		p.tokens--
+func (l *rateLimiter) take(now func() time.Time) (wait time.Duration) {
+	if l.tokens > 0 {
+		l.tokens--
 		return 0
 	}
 	t := now()
 	second := float64(time.Second)
 	// Compute in floating point, because integers would overflow after a connection was idle for days.
-	earned := float64(t.Sub(p.refilledAt)) * float64(p.rate) / second
+	earned := float64(t.Sub(l.refilledAt)) * float64(l.rate) / second
 	if earned < 1 {
-		p.paused = true
-		return max(time.Duration((1-earned)*second/float64(p.rate)), minPause)
+		l.paused = true
+		return max(time.Duration((1-earned)*second/float64(l.rate)), minPause)
 	}
-	most := float64(p.burst)
-	if p.paused { // allow more than a small burst, or the tokens earned during the pause would be lost, especially with a late timer
-		most = max(most, 1+2*minPause.Seconds()*float64(p.rate))
+	most := float64(l.burst)
+	if l.paused { // allow more than a small burst, or the tokens earned during the pause would be lost, especially with a late timer
+		most = max(most, 1+2*minPause.Seconds()*float64(l.rate))
 	}
 	whole, fraction := math.Modf(min(earned, most))
-	p.paused = false
-	p.refilledAt = t.Add(-time.Duration(fraction * second / float64(p.rate)))
-	p.tokens = int(whole)
-	p.tokens--
+	l.paused = false
+	l.refilledAt = t.Add(-time.Duration(fraction * second / float64(l.rate)))
+	l.tokens = int(whole)
+	l.tokens--
 	return 0
 }
 
 // warn notifies the session's RatePolicy that reading is paused by the message rate limit, unless the policy has warned
 // within rateWarningInterval.
-func (p *rateLimiter) warn() {
-	if p.policy != nil && time.Since(p.warnedAt) >= rateWarningInterval && p.policy.WarnOfRate() {
-		p.warnedAt = time.Now()
+func (l *rateLimiter) warn() {
+	if l.policy != nil && time.Since(l.warnedAt) >= rateWarningInterval && l.policy.WarnOfRate() {
+		l.warnedAt = time.Now()
 	}
 }
 
 // SetRatePolicy implements contract.RateLimiter.
-func (p *conn) SetRatePolicy(policy contract.RatePolicy) {
-	if limiter := p.in.limiter; limiter != nil {
+func (cn *conn) SetRatePolicy(policy contract.RatePolicy) {
+	if limiter := cn.in.limiter; limiter != nil {
 		limiter.policy = policy
 		limiter.exempt = policy != nil && policy.RateExempt()
 	}
@@ -78,23 +78,23 @@ func (p *conn) SetRatePolicy(policy contract.RatePolicy) {
 
 // awaitRate blocks the reading goroutine while the peer exceeds its message rate. It returns early
 // when the connection ends.
-func (p *conn) awaitRate() {
+func (cn *conn) awaitRate() {
 	paused := false
-	for p.in.limiter != nil && !p.in.limiter.exempt {
-		wait := p.in.limiter.take(time.Now)
+	for cn.in.limiter != nil && !cn.in.limiter.exempt {
+		wait := cn.in.limiter.take(time.Now)
 		if wait == 0 {
 			return
 		}
 		if !paused {
 			paused = true
-			p.via.BeforeWait()
-			p.stats.Pauses.Add(1)
-			p.in.limiter.warn()
+			cn.via.BeforeWait()
+			cn.stats.Pauses.Add(1)
+			cn.in.limiter.warn()
 		}
 		timer := time.NewTimer(wait)
 		select {
 		case <-timer.C:
-		case <-p.done:
+		case <-cn.done:
 			timer.Stop()
 			return
 		}

@@ -9,8 +9,8 @@ import (
 )
 
 // SendLimit returns the largest size, in bytes, that a message may have after it is converted to the peer's serialization.
-func (p *conn) SendLimit() int {
-	return min(p.framing.maxPayload(), p.cfg.HardLimit, p.cfg.Memory.ConversionLimit())
+func (cn *conn) SendLimit() int {
+	return min(cn.framing.maxPayload(), cn.cfg.HardLimit, cn.cfg.Memory.ConversionLimit())
 }
 
 // asTooLarge wraps a conversion's wamp.ErrTooLarge in this package's ErrTooLarge. It returns other errors unchanged.
@@ -22,21 +22,21 @@ func asTooLarge(err error) error {
 }
 
 // ReceiveLimit returns the size of the largest message that is accepted from the peer in an open session.
-func (p *conn) ReceiveLimit() int {
-	if raw, ok := p.framing.(*rawFraming); ok {
-		return min(p.cfg.MaxMessage, raw.max)
+func (cn *conn) ReceiveLimit() int {
+	if raw, ok := cn.framing.(*rawFraming); ok {
+		return min(cn.cfg.MaxMessage, raw.max)
 	}
-	return p.cfg.MaxMessage
+	return cn.cfg.MaxMessage
 }
 
 // Output implements contract.OutputReporter.
-func (p *conn) Output() contract.Output {
-	out := contract.Output{Unread: int(p.out.queued.Load()), SoftLimit: p.cfg.SoftLimit, HardLimit: p.cfg.HardLimit, Closed: p.closing.Load()}
-	if p.kind == RawSocket {
-		out.MaxMessage = p.framing.maxPayload()
+func (cn *conn) Output() contract.Output {
+	out := contract.Output{Unread: int(cn.out.queued.Load()), SoftLimit: cn.cfg.SoftLimit, HardLimit: cn.cfg.HardLimit, Closed: cn.closing.Load()}
+	if cn.kind == RawSocket {
+		out.MaxMessage = cn.framing.maxPayload()
 	}
-	if p.packing != nil && p.packing.deflate != nil {
-		out.CompressFrom = p.packing.deflate.cfg.MinSize
+	if cn.packing != nil && cn.packing.deflate != nil {
+		out.CompressFrom = cn.packing.deflate.cfg.MinSize
 	}
 	return out
 }

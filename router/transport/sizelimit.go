@@ -26,30 +26,30 @@ func (l *sizeLimit) exceeded(n uint64) error {
 
 // noteOversized adds the first bytes of an oversized message to the read error, so that the dealer can find the call that
 // the message answers. It adds none for a batch, whose first message need not be the large one.
-func (p *conn) noteOversized() {
-	in := &p.in
+func (cn *conn) noteOversized() {
+	in := &cn.in
 	broken, ownError := errors.AsType[*ProtocolError](in.err)
 	if !ownError || broken.Oversized != nil {
 		return
 	}
 	head, deflated := in.fragments, in.deflated
 	if !in.inFragmentedMessage {
-		head, deflated = p.beginningOfFrame()
+		head, deflated = cn.beginningOfFrame()
 	}
 	switch {
-	case p.packing != nil && p.packing.batch != unbatched:
+	case cn.packing != nil && cn.packing.batch != unbatched:
 		head = nil
 	case deflated:
-		head, _ = io.ReadAll(io.LimitReader(flate.NewReaderDict(bytes.NewReader(head), p.packing.deflate.window), sizelimit.HeadSize))
+		head, _ = io.ReadAll(io.LimitReader(flate.NewReaderDict(bytes.NewReader(head), cn.packing.deflate.window), sizelimit.HeadSize))
 	}
 	attachOversizedPrefix(in.err, head)
 }
 
 // beginningOfFrame returns the part of the next frame's payload that has arrived, unmasked.
-func (p *conn) beginningOfFrame() (payload []byte, deflated bool) {
-	arrived := p.in.buf[p.in.r:p.in.w]
+func (cn *conn) beginningOfFrame() (payload []byte, deflated bool) {
+	arrived := cn.in.buf[cn.in.r:cn.in.w]
 	var f frame
-	_, _ = p.framing.parse(arrived, &sizeLimit{bytes: math.MaxInt}, &f) // f is filled even if RawSocket refuses the length
+	_, _ = cn.framing.parse(arrived, &sizeLimit{bytes: math.MaxInt}, &f) // f is filled even if RawSocket refuses the length
 	if f.header == 0 {
 		return nil, false
 	}

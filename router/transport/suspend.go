@@ -51,37 +51,37 @@ type loopReader struct {
 }
 
 // ReadOrSuspend implements Suspender.
-func (p *conn) ReadOrSuspend(resume func()) ([]byte, error) {
-	l := p.loop
+func (cn *conn) ReadOrSuspend(resume func()) ([]byte, error) {
+	l := cn.loop
 	if l == nil {
-		return p.ReadMessage()
+		return cn.ReadMessage()
 	}
 	l.resume, l.canSuspend = resume, true
-	message, err := p.ReadMessage()
+	message, err := cn.ReadMessage()
 	l.canSuspend = false
 	if len(message) > maxLoopMessage {
-		p.via.BeforeWait()
+		cn.via.BeforeWait()
 	}
 	return message, err
 }
 
 // maySuspend reports whether the current read may return ErrSuspended.
-func (p *conn) maySuspend() bool { return p.loop != nil && p.loop.canSuspend }
+func (cn *conn) maySuspend() bool { return cn.loop != nil && cn.loop.canSuspend }
 
 // read reads once into b. total is the size of the expected frame, or 0. Before it blocks, it flushes the output that this
 // goroutine has queued.
-func (p *conn) read(b []byte, total int) (int, error) {
+func (cn *conn) read(b []byte, total int) (int, error) {
 	b = b[:min(len(b), maxRead)]
-	if p.loop != nil && p.loop.netpoll != nil {
-		return p.loop.readWithNetpoll(b)
+	if cn.loop != nil && cn.loop.netpoll != nil {
+		return cn.loop.readWithNetpoll(b)
 	}
-	if !p.maySuspend() || total > maxLoopMessage {
-		p.via.BeforeWait()
-		return p.sock.Read(b)
+	if !cn.maySuspend() || total > maxLoopMessage {
+		cn.via.BeforeWait()
+		return cn.sock.Read(b)
 	}
-	n, err := p.loop.stream.tryRead(b)
+	n, err := cn.loop.stream.tryRead(b)
 	if errors.Is(err, eventloop.ErrWouldBlock) {
-		p.loop.next = eventloop.OnInput
+		cn.loop.next = eventloop.OnInput
 		return 0, ErrSuspended
 	}
 	return n, err

@@ -9,11 +9,11 @@ import (
 var ErrWoken = errors.New("the goroutine that reads was woken")
 
 // Wake implements Conn.
-func (p *conn) Wake() {
-	p.out.mu.Lock()
-	defer p.out.mu.Unlock()
-	if !p.closing.Load() {
-		p.woken.Store(true)
-		_ = p.nc.SetReadDeadline(time.Unix(1, 0))
+func (cn *conn) Wake() {
+	cn.out.mu.Lock()
+	defer cn.out.mu.Unlock()
+	if !cn.closing.Load() {
+		cn.woken.Store(true)
+		_ = cn.nc.SetReadDeadline(time.Unix(1, 0))
 	}
 }

@@ -108,47 +108,47 @@ func (w *watcher) each(f func(*conn)) {
 }
 
 // check performs the periodic checks of one connection. It reports whether a ping is due.
-func (p *conn) check(now int64) bool {
-	p.trackProgress(now)
-	if p.stalled(now) && p.failure.Load() == nil {
-		p.stats.Stalls.Add(1)
-		p.fail(ErrStalled)
+func (cn *conn) check(now int64) bool {
+	cn.trackProgress(now)
+	if cn.stalled(now) && cn.failure.Load() == nil {
+		cn.stats.Stalls.Add(1)
+		cn.fail(ErrStalled)
 		return false
 	}
-	if by := p.closeDeadline.Load(); by != 0 {
+	if by := cn.closeDeadline.Load(); by != 0 {
 		if now > by {
-			p.failure.CompareAndSwap(nil, errPtr(ErrClosed))
-			p.closeDeadline.Store(math.MaxInt64)
-			p.Abort()
+			cn.failure.CompareAndSwap(nil, errPtr(ErrClosed))
+			cn.closeDeadline.Store(math.MaxInt64)
+			cn.Abort()
 		}
 		return false
 	}
-	p.stopIdleWriter()
-	if p.claimProgressPing(now) {
-		go p.sendProgressPing() // the watcher must not wait for the connection's lock
+	cn.stopIdleWriter()
+	if cn.claimProgressPing(now) {
+		go cn.sendProgressPing() // the watcher must not wait for the connection's lock
 	}
 	// The peer's silence is measured only while this side reads: a reader that is blocked by back-pressure has not checked
 	// for data.
-	since := p.readSince.Load()
-	if since != 0 && p.largeBuffer.Load() && p.shouldFreeBuffer(now-since) {
-		p.requestBufferRelease()
+	since := cn.readSince.Load()
+	if since != 0 && cn.largeBuffer.Load() && cn.shouldFreeBuffer(now-since) {
+		cn.requestBufferRelease()
 	}
-	if p.cfg.KeepAlive <= 0 || since == 0 {
+	if cn.cfg.KeepAlive <= 0 || since == 0 {
 		return false
 	}
-	switch pings := p.unansweredPings.Load(); {
-	case now-since < int64(pings+1)*int64(p.cfg.KeepAlive):
-	case p.noPings.Load():
-		if p.unansweredPings.Add(1) > 2 {
-			p.checkHost()
+	switch pings := cn.unansweredPings.Load(); {
+	case now-since < int64(pings+1)*int64(cn.cfg.KeepAlive):
+	case cn.noPings.Load():
+		if cn.unansweredPings.Add(1) > 2 {
+			cn.checkHost()
 		}
-	case pings >= 2 && p.pingsMayBeUnread(now):
-		p.checkHost()
+	case pings >= 2 && cn.pingsMayBeUnread(now):
+		cn.checkHost()
 	case pings >= 2:
-		p.stats.Silences.Add(1)
-		p.fail(ErrSilent)
+		cn.stats.Silences.Add(1)
+		cn.fail(ErrSilent)
 	default:
-		p.unansweredPings.Add(1)
+		cn.unansweredPings.Add(1)
 		return true
 	}
 	return false

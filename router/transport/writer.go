@@ -33,111 +33,111 @@ const maxIdleSweeps = 2
 
 // write is the connection's writer goroutine. It returns when it has been idle for a while, or when the connection has
 // ended.
-func (p *conn) write() {
+func (cn *conn) write() {
 	var few [2]backlog.Piece
 	pieces, err := few[:0], error(nil)
 	for err == nil {
 		var ended bool
-		if pieces, ended = p.nextPieces(pieces[:0]); ended {
+		if pieces, ended = cn.nextPieces(pieces[:0]); ended {
 			break
 		}
 		if len(pieces) == 0 {
 			return
 		}
-		failed := p.failure.Load()
+		failed := cn.failure.Load()
 		for i := range pieces {
 			switch b := pieces[i].Bytes(); {
 			case err != nil:
-			case i > 0 && p.failure.Load() != failed: // the connection was just dropped: discard the remaining frames, so that its final message is next
-				p.out.queued.Add(int64(-len(b)))
+			case i > 0 && cn.failure.Load() != failed: // the connection was just dropped: discard the remaining frames, so that its final message is next
+				cn.out.queued.Add(int64(-len(b)))
 			default:
-				err = p.writeAll(b)
+				err = cn.writeAll(b)
 			}
-			p.releasePiece(&pieces[i])
+			cn.releasePiece(&pieces[i])
 			pieces[i] = backlog.Piece{}
 		}
 	}
-	p.end(err)
-	p.watcher.remove(p)
-	close(p.done)
+	cn.end(err)
+	cn.watcher.remove(cn)
+	close(cn.done)
 }
 
 // nextPieces waits for output, and returns all queued frames. It returns no frames if the writer must exit. ended is true if
 // the connection is closing and everything is written.
-func (p *conn) nextPieces(dst []backlog.Piece) (pieces []backlog.Piece, ended bool) {
-	p.out.mu.Lock()
-	for p.out.buf.Len() == 0 {
-		if p.closing.Load() {
-			p.out.mu.Unlock()
+func (cn *conn) nextPieces(dst []backlog.Piece) (pieces []backlog.Piece, ended bool) {
+	cn.out.mu.Lock()
+	for cn.out.buf.Len() == 0 {
+		if cn.closing.Load() {
+			cn.out.mu.Unlock()
 			return nil, true
 		}
-		if p.out.pingOnly {
-			p.out.pingOnly, p.out.writer = false, writerAbsent
-			p.out.mu.Unlock()
+		if cn.out.pingOnly {
+			cn.out.pingOnly, cn.out.writer = false, writerAbsent
+			cn.out.mu.Unlock()
 			return nil, false
 		}
-		if p.out.wake == nil {
-			p.out.wake = make(chan struct{}, 1)
+		if cn.out.wake == nil {
+			cn.out.wake = make(chan struct{}, 1)
 		}
-		wake := p.out.wake
-		p.out.writer, p.out.idleSweeps = writerAsleep, 0
-		p.out.mu.Unlock()
+		wake := cn.out.wake
+		cn.out.writer, cn.out.idleSweeps = writerAsleep, 0
+		cn.out.mu.Unlock()
 		if _, wanted := <-wake; !wanted {
 			return nil, false
 		}
 		// The goroutine that woke the writer often has more to send, so let it run first.
 		runtime.Gosched()
-		p.out.mu.Lock()
+		cn.out.mu.Lock()
 	}
-	pieces = p.takeAndUnlock(dst)
+	pieces = cn.takeAndUnlock(dst)
 	return pieces, false
 }
 
 // takeAndUnlock returns all queued frames. Called with mu held, which it releases.
-func (p *conn) takeAndUnlock(dst []backlog.Piece) []backlog.Piece {
-	if p.packing != nil {
-		p.finishBatch()
+func (cn *conn) takeAndUnlock(dst []backlog.Piece) []backlog.Piece {
+	if cn.packing != nil {
+		cn.finishBatch()
 	}
-	pieces := p.out.buf.Take(dst)
-	messages := p.out.messages
-	p.out.messages = 0
-	p.out.mu.Unlock()
-	p.stats.MessagesOut.Add(uint64(messages))
+	pieces := cn.out.buf.Take(dst)
+	messages := cn.out.messages
+	cn.out.messages = 0
+	cn.out.mu.Unlock()
+	cn.stats.MessagesOut.Add(uint64(messages))
 	return pieces
 }
 
 // stopIdleWriter ends a writer that has been asleep for a while. It never blocks.
-func (p *conn) stopIdleWriter() {
-	if !p.out.mu.TryLock() {
+func (cn *conn) stopIdleWriter() {
+	if !cn.out.mu.TryLock() {
 		return
 	}
-	defer p.out.mu.Unlock()
-	if p.out.writer != writerAsleep {
+	defer cn.out.mu.Unlock()
+	if cn.out.writer != writerAsleep {
 		return
 	}
-	if p.out.idleSweeps++; p.out.idleSweeps >= maxIdleSweeps {
-		close(p.out.wake)
-		p.out.writer, p.out.wake = writerAbsent, nil
+	if cn.out.idleSweeps++; cn.out.idleSweeps >= maxIdleSweeps {
+		close(cn.out.wake)
+		cn.out.writer, cn.out.wake = writerAbsent, nil
 	}
 }
 
 // writeAll writes b in chunks, to distinguish a slow peer from one that reads nothing.
-func (p *conn) writeAll(b []byte) error {
+func (cn *conn) writeAll(b []byte) error {
 	for len(b) > 0 {
 		chunk := b[:min(len(b), writeChunk)]
-		p.writeSince.Store(p.watcher.now())
-		n, err := p.sock.Write(chunk)
-		p.writeSince.Store(0)
-		p.countWritten(n)
-		queued := p.out.queued.Add(int64(-len(chunk)))
+		cn.writeSince.Store(cn.watcher.now())
+		n, err := cn.sock.Write(chunk)
+		cn.writeSince.Store(0)
+		cn.countWritten(n)
+		queued := cn.out.queued.Add(int64(-len(chunk)))
 		if err != nil {
 			return err
 		}
 		b = b[len(chunk):]
-		if queued <= int64(p.cfg.SoftLimit)/2 {
-			p.out.mu.Lock()
-			p.out.wakeWaiters()
-			p.out.mu.Unlock()
+		if queued <= int64(cn.cfg.SoftLimit)/2 {
+			cn.out.mu.Lock()
+			cn.out.wakeWaiters()
+			cn.out.mu.Unlock()
 		}
 	}
 	return nil
@@ -146,18 +146,18 @@ func (p *conn) writeAll(b []byte) error {
 // end closes the connection after the last write. If everything was written, it first closes the sending half and discards
 // input for at most a second. Closing with unread input would reset the connection, and the reset can overtake the last
 // message.
-func (p *conn) end(err error) {
+func (cn *conn) end(err error) {
 	if err != nil {
 		err = fmt.Errorf("writing to the peer: %w", err)
-		p.failure.CompareAndSwap(nil, &err)
+		cn.failure.CompareAndSwap(nil, &err)
 	}
-	p.out.mu.Lock()
-	p.startClosing()
-	p.releaseOutputMemory(p.out.buf.Drop())
-	p.out.mu.Unlock()
-	nc := p.nc
-	if p.loop != nil {
-		nc = &p.loop.stream
+	cn.out.mu.Lock()
+	cn.startClosing()
+	cn.releaseOutputMemory(cn.out.buf.Drop())
+	cn.out.mu.Unlock()
+	nc := cn.nc
+	if cn.loop != nil {
+		nc = &cn.loop.stream
 	}
 	if half, ok := nc.(socket.HalfCloser); ok && err == nil && half.CloseWrite() == nil {
 		drain(nc)

@@ -49,18 +49,18 @@ type callStats struct {
 	times v1alpha1.RouterTimes
 }
 
-// add adds to f the rates and durations of calls, which were counted over the given number of seconds.
-func (f *callStats) add(calls view.Tally, took v1alpha1.RouterTimes, seconds float64) {
+// add adds to s the rates and durations of calls, which were counted over the given number of seconds.
+func (s *callStats) add(calls view.Tally, took v1alpha1.RouterTimes, seconds float64) {
 	rates := calls.Rates(seconds)
-	f.Calls += rates.Calls
-	f.Errors += rates.Errors
-	f.times = times.Sum(f.times, took)
+	s.Calls += rates.Calls
+	s.Errors += rates.Errors
+	s.times = times.Sum(s.times, took)
 }
 
-func (f *callStats) finish() {
-	if f.times.Count > 0 {
-		p99 := times.Quantile(f.times, 0.99)
-		f.P99 = &p99
+func (s *callStats) finish() {
+	if s.times.Count > 0 {
+		p99 := times.Quantile(s.times, 0.99)
+		s.P99 = &p99
 	}
 }
 

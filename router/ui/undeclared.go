@@ -29,8 +29,8 @@ type procedureQuery struct {
 	URI   string `json:"uri"`
 }
 
-func (w procedureQuery) selection() view.Selection {
-	return view.Selection{Realm: w.Realm, Text: w.Text, Limit: min(max(0, w.Limit), view.MaxPageSize), URI: w.URI, After: view.FirstPageCursor}
+func (q procedureQuery) selection() view.Selection {
+	return view.Selection{Realm: q.Realm, Text: q.Text, Limit: min(max(0, q.Limit), view.MaxPageSize), URI: q.URI, After: view.FirstPageCursor}
 }
 
 // queryResult is a router's answer to a query for undeclared procedures.

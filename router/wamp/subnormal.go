@@ -117,25 +117,25 @@ func splitLargeExponent(number string) (n scientific, ok bool) {
 	return n, n.digits != 0
 }
 
-// outsideNormalRange returns the double nearest to n if that is infinite or below 2^-1021. It reports false for other numbers.
-func (n scientific) outsideNormalRange() (float64, bool) {
+// outsideNormalRange returns the double nearest to s if that is infinite or below 2^-1021. It reports false for other numbers.
+func (s scientific) outsideNormalRange() (float64, bool) {
 	switch {
-	case n.exponent > largestExponent || n.exponent == largestExponent && n.digits > largestDigits:
+	case s.exponent > largestExponent || s.exponent == largestExponent && s.digits > largestDigits:
 		return math.Inf(1), true
-	case n.exponent < -maxScale:
+	case s.exponent < -maxScale:
 		return 0, true
-	case n.exponent > -minScale:
+	case s.exponent > -minScale:
 		return 0, false
 	}
-	multiple, ok := scaleFactors()[-n.exponent-minScale].times(n.digits)
+	multiple, ok := scaleFactors()[-s.exponent-minScale].times(s.digits)
 	return math.Float64frombits(multiple), ok && multiple < 1<<53
 }
 
-// nearest returns the double nearest to n, without its truncated digits.
-func (n scientific) nearest() float64 {
-	f, ok := n.outsideNormalRange()
+// nearest returns the double nearest to s, without its truncated digits.
+func (s scientific) nearest() float64 {
+	f, ok := s.outsideNormalRange()
 	if !ok {
-		f, _ = strconv.ParseFloat(strconv.FormatUint(n.digits, 10)+"e"+strconv.FormatInt(n.exponent, 10), 64)
+		f, _ = strconv.ParseFloat(strconv.FormatUint(s.digits, 10)+"e"+strconv.FormatInt(s.exponent, 10), 64)
 	}
 	return f
 }

@@ -110,10 +110,10 @@ func (r *realm) denyNewProcedures(all []v1alpha1.Permission) []v1alpha1.Permissi
 // usableWildcard matches the patterns that Crossbar.io can compile.
 var usableWildcard = regexp.MustCompile(`^([a-z0-9][-_a-z0-9]*)?(\.([a-z0-9][-_a-z0-9]*)?)*$`)
 
-// partlyIgnored reports whether Crossbar.io ignores the wildcard w for some or all of the URIs that match it.
-func (w rule) partlyIgnored(rules []rule) bool {
-	return !usableWildcard.MatchString(w.uri) || strings.HasPrefix(w.uri, ".") || slices.ContainsFunc(rules, func(other rule) bool {
-		return other.isWildcard && len(other.key) > len(w.key) && v1alpha1.PrefixMeetsWildcard(other.key, w.uri)
+// partlyIgnored reports whether Crossbar.io ignores the wildcard r for some or all of the URIs that match it.
+func (r rule) partlyIgnored(rules []rule) bool {
+	return !usableWildcard.MatchString(r.uri) || strings.HasPrefix(r.uri, ".") || slices.ContainsFunc(rules, func(other rule) bool {
+		return other.isWildcard && len(other.key) > len(r.key) && v1alpha1.PrefixMeetsWildcard(other.key, r.uri)
 	})
 }
 

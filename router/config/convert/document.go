@@ -142,17 +142,17 @@ steps:
 	return p
 }
 
-func (p *commentTarget) comment(texts []string) {
-	at := p.value
-	if p.key != nil {
-		at = p.key
+func (t *commentTarget) comment(texts []string) {
+	at := t.value
+	if t.key != nil {
+		at = t.key
 	}
-	oneLine := p.value.Kind == yaml.ScalarNode || p.value.Style&yaml.FlowStyle != 0
+	oneLine := t.value.Kind == yaml.ScalarNode || t.value.Style&yaml.FlowStyle != 0
 	switch all := wrap(strings.Join(texts, "\n")); {
-	case p.after:
+	case t.after:
 		at.FootComment = strings.TrimPrefix(at.FootComment+"\n"+all, "\n")
 	case oneLine && len(texts) == 1 && len(texts[0]) <= lineCommentWidth:
-		p.value.LineComment = all
+		t.value.LineComment = all
 	default:
 		at.HeadComment = all
 	}

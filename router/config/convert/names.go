@@ -128,21 +128,21 @@ type secretData struct {
 
 // add stores a principal's credential in the Secret, and returns a reference to its key. Equal values of the same principal
 // share a key.
-func (v *secretData) add(principal, purpose, value string) v1alpha1.SecretKeyReference {
-	key := v.keys.nameFor(principal)
-	if present, ok := v.values[key]; ok && present != value {
-		key = v.keys.nameFor(principal + "-" + purpose)
-		for present, ok = v.values[key]; ok && present != value; present, ok = v.values[key] {
+func (d *secretData) add(principal, purpose, value string) v1alpha1.SecretKeyReference {
+	key := d.keys.nameFor(principal)
+	if present, ok := d.values[key]; ok && present != value {
+		key = d.keys.nameFor(principal + "-" + purpose)
+		for present, ok = d.values[key]; ok && present != value; present, ok = d.values[key] {
 			purpose += "-next"
-			key = v.keys.nameFor(principal + "-" + purpose)
+			key = d.keys.nameFor(principal + "-" + purpose)
 		}
 	}
-	v.values[key] = value
-	return v1alpha1.SecretKeyReference{Name: v.name, Key: key}
+	d.values[key] = value
+	return v1alpha1.SecretKeyReference{Name: d.name, Key: key}
 }
 
 // reserveKey returns a reference to a Secret key that the user must fill in, because its environment variable is unset.
 // Different variables get different keys, even for principals with the same name.
-func (v *secretData) reserveKey(principal, purpose, variable string) v1alpha1.SecretKeyReference {
-	return v1alpha1.SecretKeyReference{Name: v.name, Key: v.keys.nameBasedOn(principal+"-"+purpose, principal+"\n"+purpose+"\n"+variable)}
+func (d *secretData) reserveKey(principal, purpose, variable string) v1alpha1.SecretKeyReference {
+	return v1alpha1.SecretKeyReference{Name: d.name, Key: d.keys.nameBasedOn(principal+"-"+purpose, principal+"\n"+purpose+"\n"+variable)}
 }

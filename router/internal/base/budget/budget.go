@@ -235,15 +235,15 @@ type Shortfall struct {
 }
 
 // Of reports whether b is the budget that had too little memory for the request, as opposed to one of its parents.
-func (r *Shortfall) Of(b *Budget) bool { return r.budget == b }
+func (s *Shortfall) Of(b *Budget) bool { return s.budget == b }
 
 // WaitRoom blocks until the request may fit, and returns nil. If ctx ends first, it returns ctx.Err(). It reserves nothing,
 // so the caller must call Take again.
-func (r *Shortfall) WaitRoom(ctx context.Context) error {
-	if r.exceedsFairShare {
+func (s *Shortfall) WaitRoom(ctx context.Context) error {
+	if s.exceedsFairShare {
 		return awaitFairShare(ctx)
 	}
-	b, w := r.budget, &waiter{bytes: r.bytes, ready: make(chan struct{})}
+	b, w := s.budget, &waiter{bytes: s.bytes, ready: make(chan struct{})}
 	b.mu.Lock()
 	q := b.queue(w.bytes)
 	*q = append(*q, w)

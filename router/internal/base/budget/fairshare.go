@@ -45,7 +45,7 @@ func (b *Budget) hasFree(n int64) bool { return b.Limit() == 0 || b.Limit()-b.Us
 
 // OfFlow reports whether the request for memory was refused because its caller, as queue.fairness groups callers, exceeds a
 // fair share.
-func (r *Shortfall) OfFlow() bool { return r.exceedsFairShare }
+func (s *Shortfall) OfFlow() bool { return s.exceedsFairShare }
 
 // awaitFairShare sleeps for fairShareRetryDelay, or until ctx ends. A caller above its fair share of the memory polls in this way, because
 // in a budget's queue it would block callers that use less.

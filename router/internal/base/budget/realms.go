@@ -147,4 +147,4 @@ func NewCapped(parent, realmCap *Budget) *Budget {
 }
 
 // OfCap reports whether the request failed because of its realm's memory limit.
-func (r *Shortfall) OfCap() bool { return r.exceedsRealmCap }
+func (s *Shortfall) OfCap() bool { return s.exceedsRealmCap }

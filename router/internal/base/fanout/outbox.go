@@ -77,49 +77,49 @@ func (o *Outbox) Send(from *Publisher, via *backlog.Via, realm string, cost Cost
 }
 
 // admits reports whether an event may be sent now.
-func (f *realmWindow) admits(cost Cost) bool {
-	if f.outbox.closed.Load() {
+func (w *realmWindow) admits(cost Cost) bool {
+	if w.outbox.closed.Load() {
 		return true
 	}
-	if f.sent-f.confirmed+f.reserved >= window {
+	if w.sent-w.confirmed+w.reserved >= window {
 		return false
 	}
 	// To keep the order, the receiving router queues an event if its predecessor is queued. A steady stream of cheap events
 	// would thus never stop being queued. So when only cheap events are left in the queue, the next one waits for their
 	// confirmation, and is then delivered directly.
-	onlyLightOnes := f.confirmed >= f.lastHeavy && f.confirmed < f.lastQueued
-	return !onlyLightOnes || f.needsQueue(cost)
+	onlyLightOnes := w.confirmed >= w.lastHeavy && w.confirmed < w.lastQueued
+	return !onlyLightOnes || w.needsQueue(cost)
 }
 
-func (f *realmWindow) needsQueue(cost Cost) bool {
-	return cost.heavy() || f.sent-f.confirmed >= inlineWindow
+func (w *realmWindow) needsQueue(cost Cost) bool {
+	return cost.heavy() || w.sent-w.confirmed >= inlineWindow
 }
 
 // add adds an event to the window and returns its header.
-func (f *realmWindow) add(cost Cost) Header {
-	heavy := f.needsQueue(cost)
-	f.sent += cost.workUnits()
-	header := Header{Position: f.sent, Queued: heavy || f.confirmed < f.lastQueued}
+func (w *realmWindow) add(cost Cost) Header {
+	heavy := w.needsQueue(cost)
+	w.sent += cost.workUnits()
+	header := Header{Position: w.sent, Queued: heavy || w.confirmed < w.lastQueued}
 	if heavy {
-		f.lastHeavy = f.sent
+		w.lastHeavy = w.sent
 	}
 	if header.Queued {
-		f.lastQueued = f.sent
+		w.lastQueued = w.sent
 	} else {
-		header.Confirm = f.sent-f.confirmRequested >= inlineWindow/4
+		header.Confirm = w.sent-w.confirmRequested >= inlineWindow/4
 	}
 	if header.Queued || header.Confirm {
-		f.confirmRequested = f.sent
+		w.confirmRequested = w.sent
 	}
 	return header
 }
 
 // awaitAdmission waits behind earlier publishers until the window has room for an event, but at most for windowWait. Called
 // with mu held, which it releases meanwhile.
-func (f *realmWindow) awaitAdmission(via *backlog.Via, cost Cost) {
+func (w *realmWindow) awaitAdmission(via *backlog.Via, cost Cost) {
 	s := &waitingPublisher{cost: cost, admitted: make(chan struct{})}
-	f.waiting = append(f.waiting, s)
-	f.mu.Unlock()
+	w.waiting = append(w.waiting, s)
+	w.mu.Unlock()
 	via.BeforeWait()
 	timeout := time.NewTimer(windowWait)
 	select {
@@ -127,26 +127,26 @@ func (f *realmWindow) awaitAdmission(via *backlog.Via, cost Cost) {
 	case <-timeout.C:
 	}
 	timeout.Stop()
-	f.mu.Lock()
-	if i := slices.Index(f.waiting, s); i >= 0 {
-		f.waiting = slices.Delete(f.waiting, i, i+1)
+	w.mu.Lock()
+	if i := slices.Index(w.waiting, s); i >= 0 {
+		w.waiting = slices.Delete(w.waiting, i, i+1)
 		return
 	}
-	f.reserved -= cost.workUnits()
+	w.reserved -= cost.workUnits()
 }
 
 // advance admits the waiting publishers that now fit into the window, and wakes the goroutines that wait for a confirmation.
 // Called with mu held.
-func (f *realmWindow) advance() {
-	for len(f.waiting) > 0 && f.admits(f.waiting[0].cost) {
-		s := f.waiting[0]
-		f.waiting = f.waiting[1:]
-		f.reserved += s.cost.workUnits()
+func (w *realmWindow) advance() {
+	for len(w.waiting) > 0 && w.admits(w.waiting[0].cost) {
+		s := w.waiting[0]
+		w.waiting = w.waiting[1:]
+		w.reserved += s.cost.workUnits()
 		close(s.admitted)
 	}
-	if f.progressSignal != nil {
-		close(f.progressSignal)
-		f.progressSignal = nil
+	if w.progressSignal != nil {
+		close(w.progressSignal)
+		w.progressSignal = nil
 	}
 }
 
@@ -188,8 +188,8 @@ func (o *Outbox) AwaitQueued(ctx context.Context, realm string) {
 }
 
 // await waits until the other router has confirmed the events up to position, the link is closed or ctx ends.
-func (f *realmWindow) await(ctx context.Context, position uint64) {
-	for advanced := f.nextConfirmation(position); advanced != nil; advanced = f.nextConfirmation(position) {
+func (w *realmWindow) await(ctx context.Context, position uint64) {
+	for advanced := w.nextConfirmation(position); advanced != nil; advanced = w.nextConfirmation(position) {
 		select {
 		case <-advanced:
 		case <-ctx.Done():
@@ -200,14 +200,14 @@ func (f *realmWindow) await(ctx context.Context, position uint64) {
 
 // nextConfirmation returns a channel that is closed at the next confirmation. It returns nil if position is already confirmed or the
 // link is closed.
-func (f *realmWindow) nextConfirmation(position uint64) <-chan struct{} {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.confirmed >= position || f.outbox.closed.Load() {
+func (w *realmWindow) nextConfirmation(position uint64) <-chan struct{} {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.confirmed >= position || w.outbox.closed.Load() {
 		return nil
 	}
-	if f.progressSignal == nil {
-		f.progressSignal = make(chan struct{})
+	if w.progressSignal == nil {
+		w.progressSignal = make(chan struct{})
 	}
-	return f.progressSignal
+	return w.progressSignal
 }

@@ -57,12 +57,12 @@ func (c *calleeChecker) updateSuspicion(answered bool, elapsed time.Duration) {
 	}
 }
 
-func (d *suspectState) isUnreachable() bool { return d.level >= Suspect && d.silence >= minSilence }
+func (s *suspectState) isUnreachable() bool { return s.level >= Suspect && s.silence >= minSilence }
 
 // disconnectReason returns the reason for ending the session if the callee has been silent for BlockingCalleeTimeout while it prevents
 // another session of its instance from registering. Otherwise it returns "".
-func (d *suspectState) disconnectReason(limits Limits) string {
-	if d.level == BlocksRegistration && limits.Unresponsive == 0 && d.silence >= BlockingCalleeTimeout {
+func (s *suspectState) disconnectReason(limits Limits) string {
+	if s.level == BlocksRegistration && limits.Unresponsive == 0 && s.silence >= BlockingCalleeTimeout {
 		return fmt.Sprintf("the callee keeps another session of its instance out, and did not answer a ping within %v", BlockingCalleeTimeout)
 	}
 	return ""

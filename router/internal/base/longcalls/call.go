@@ -66,10 +66,10 @@ type Summary struct {
 }
 
 // Quick reports whether one of the last two calls took less than MaxQuickDuration.
-func (h Summary) Quick() bool { return h.Shorter != 0 && h.Shorter < MaxQuickDuration }
+func (s Summary) Quick() bool { return s.Shorter != 0 && s.Shorter < MaxQuickDuration }
 
 // Slow reports whether the last two calls both took at least MaxQuickDuration. It is false until a call has ended.
-func (h Summary) Slow() bool { return h.Shorter >= MaxQuickDuration }
+func (s Summary) Slow() bool { return s.Shorter >= MaxQuickDuration }
 
 // EndlessStreams returns the ids of the streams that no handover needs to wait for, because they are at least age old.
 // Younger streams of the same procedure are included if that procedure has streamed but has never finished a stream.

@@ -62,38 +62,38 @@ type OpenCalls struct {
 
 // longest estimates how long a call of the procedure takes. It returns the maximum of the oldest open call's age and the
 // durations of the last two ended calls.
-func (l *OpenCalls) longest() time.Duration { return max(l.Oldest.Age, l.Oldest.History.Longer) }
+func (c *OpenCalls) longest() time.Duration { return max(c.Oldest.Age, c.Oldest.History.Longer) }
 
 // canPauseSafely reports whether pausing the procedure fails no extra calls: a new call can wait for the open calls and still
 // end within its timeout, or would fail anyway.
-func (l *OpenCalls) canPauseSafely(s HandoverState) bool {
-	h := l.Oldest.History
-	fits := (h.ShortestTimeout == 0 || 2*l.longest() <= h.ShortestTimeout) && l.longest() <= s.Limit && !h.Quick() && !l.mayBeEndless
-	return fits || (s.Gap.Trailed && !l.mayBeEndless) || l.longest() <= MaxSafePause || (h.Unanswered && !l.Oldest.Overtaken)
+func (c *OpenCalls) canPauseSafely(s HandoverState) bool {
+	h := c.Oldest.History
+	fits := (h.ShortestTimeout == 0 || 2*c.longest() <= h.ShortestTimeout) && c.longest() <= s.Limit && !h.Quick() && !c.mayBeEndless
+	return fits || (s.Gap.Trailed && !c.mayBeEndless) || c.longest() <= MaxSafePause || (h.Unanswered && !c.Oldest.Overtaken)
 }
 
 // hasOutlier reports whether the oldest call began before the handover, and takes far longer than later calls of its
 // procedure.
-func (l *OpenCalls) hasOutlier(s HandoverState) bool {
-	call := l.Oldest
+func (c *OpenCalls) hasOutlier(s HandoverState) bool {
+	call := c.Oldest
 	return call.Age >= s.Waited && call.Overtaken && (call.History.Quick() || call.Age >= outlierFactor*call.History.Longer)
 }
 
 // keepsArriving reports whether new long calls begin before the earlier ones have ended. It is false while a possibly endless
 // stream from before the handover is open, since no pause would end that stream.
-func (l *OpenCalls) keepsArriving() bool {
-	if l.mayBeEndless && l.late < l.count {
+func (c *OpenCalls) keepsArriving() bool {
+	if c.mayBeEndless && c.late < c.count {
 		return false
 	}
-	return l.count > 1 && (l.late > 0 || l.Oldest.History.Slow())
+	return c.count > 1 && (c.late > 0 || c.Oldest.History.Slow())
 }
 
 // mayFinishWithoutPause reports whether the procedure is likely to run out of long calls without being paused. pausing is true if the
 // handover or the dealer has begun to pause procedures.
-func (l *OpenCalls) mayFinishWithoutPause(s HandoverState, pausing bool) bool {
-	quick := l.Oldest.History.Quick()
-	canWait := !s.Urgent && s.awaitsGap() && (l.mayBeEndless || (quick && !s.Gap.Trailed))
-	return canWait || ((l.Oldest.Age >= s.Waited || (quick && !pausing)) && (l.mayBeEndless || l.count < continuousLoadCalls))
+func (c *OpenCalls) mayFinishWithoutPause(s HandoverState, pausing bool) bool {
+	quick := c.Oldest.History.Quick()
+	canWait := !s.Urgent && s.awaitsGap() && (c.mayBeEndless || (quick && !s.Gap.Trailed))
+	return canWait || ((c.Oldest.Age >= s.Waited || (quick && !pausing)) && (c.mayBeEndless || c.count < continuousLoadCalls))
 }
 
 // ByProcedure groups a session's open calls by their procedure. waited is how long the session's handover has been pending.

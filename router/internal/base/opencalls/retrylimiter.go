@@ -71,88 +71,88 @@ type latencyStats struct {
 	earlierTimeouts, laterTimeouts int
 }
 
-func (a *latencyStats) add(r *request, now time.Time) {
+func (s *latencyStats) add(r *request, now time.Time) {
 	took := now.Sub(r.began)
 	// Reset the statistics after a pause, or if the latency has halved: in a growing queue, no call is much quicker than an
 	// earlier call.
-	if now.Sub(a.last) > statsResetAfter || r.began.After(a.newestCallStart) && took < a.newestLatency/2 {
-		*a = latencyStats{began: r.began, firstLatency: took}
+	if now.Sub(s.last) > statsResetAfter || r.began.After(s.newestCallStart) && took < s.newestLatency/2 {
+		*s = latencyStats{began: r.began, firstLatency: took}
 	}
-	a.last = now
-	a.answers++
-	a.sequenceNumberSum += r.number
-	if !r.began.Before(a.newestCallStart) {
-		a.newestCallStart = r.began
-		a.newestLatency = took
-		a.laterTimeouts = 0
+	s.last = now
+	s.answers++
+	s.sequenceNumberSum += r.number
+	if !r.began.Before(s.newestCallStart) {
+		s.newestCallStart = r.began
+		s.newestLatency = took
+		s.laterTimeouts = 0
 	}
 }
 
-func (a *latencyStats) addTimeout(r *request) {
+func (s *latencyStats) addTimeout(r *request) {
 	switch {
-	case r.number*uint64(a.answers) < a.sequenceNumberSum:
-		a.earlierTimeouts++
-	case !r.began.Before(a.newestCallStart):
-		a.laterTimeouts++
+	case r.number*uint64(s.answers) < s.sequenceNumberSum:
+		s.earlierTimeouts++
+	case !r.began.Before(s.newestCallStart):
+		s.laterTimeouts++
 	}
 }
 
 // indicatesQueueing reports whether the latency has grown from call to call until it neared the timeout, and the following calls
 // time out.
-func (a *latencyStats) indicatesQueueing(now time.Time) bool {
-	grewLate := a.newestLatency > nearTimeoutLatency && a.newestLatency > a.firstLatency+a.firstLatency/2
-	return grewLate && a.laterTimeouts >= minTrailingTimeouts*(1+a.earlierTimeouts) && a.earlierTimeouts <= a.answers && now.Sub(a.last) <= retryLimitDuration
+func (s *latencyStats) indicatesQueueing(now time.Time) bool {
+	grewLate := s.newestLatency > nearTimeoutLatency && s.newestLatency > s.firstLatency+s.firstLatency/2
+	return grewLate && s.laterTimeouts >= minTrailingTimeouts*(1+s.earlierTimeouts) && s.earlierTimeouts <= s.answers && now.Sub(s.last) <= retryLimitDuration
 }
 
 // admitsRetry reports whether a further retry may be opened.
-func (q *retryLimiter) admitsRetry(now time.Time) bool {
-	return q.retries < q.limit || !now.Before(q.limitedUntil)
+func (l *retryLimiter) admitsRetry(now time.Time) bool {
+	return l.retries < l.limit || !now.Before(l.limitedUntil)
 }
 
 // recordAnswer records the answer to an open call.
-func (q *retryLimiter) recordAnswer(r *request, now time.Time) {
+func (l *retryLimiter) recordAnswer(r *request, now time.Time) {
 	took := now.Sub(r.began)
 	if took >= uncachedLatency {
-		if r.began.After(q.queueDetectedAt) && now.Before(q.busyUntil) {
-			*q = retryLimiter{retries: q.retries}
+		if r.began.After(l.queueDetectedAt) && now.Before(l.busyUntil) {
+			*l = retryLimiter{retries: l.retries}
 		}
-		q.stats.add(r, now)
+		l.stats.add(r, now)
 	}
-	if !r.retry || !now.Before(q.limitedUntil) {
+	if !r.retry || !now.Before(l.limitedUntil) {
 		return
 	}
-	q.lastAnswer = now
+	l.lastAnswer = now
 	if took >= uncachedLatency { // a computed answer shows that the procedure has worked off the timed-out calls
-		q.limitedUntil = now.Add(retryLimitDuration)
+		l.limitedUntil = now.Add(retryLimitDuration)
 	}
 	// Allow one more concurrent retry if, at the estimated time per call, all would be answered in time. Also allow it after
 	// an answer that is timely but too slow for a cache hit, which shows that the procedure has become faster.
-	hasRoom := time.Duration(q.limit+1)*q.timePerCall <= nearTimeoutLatency || took >= uncachedLatency && took < targetLatency
-	if hasRoom && q.retries >= q.limit {
-		q.limit++
+	hasRoom := time.Duration(l.limit+1)*l.timePerCall <= nearTimeoutLatency || took >= uncachedLatency && took < targetLatency
+	if hasRoom && l.retries >= l.limit {
+		l.limit++
 	}
 }
 
 // recordTimeout records that an open call got no answer.
-func (q *retryLimiter) recordTimeout(r *request, now time.Time) {
-	q.stats.addTimeout(r)
-	if now.Before(q.limitedUntil) {
+func (l *retryLimiter) recordTimeout(r *request, now time.Time) {
+	l.stats.addTimeout(r)
+	if now.Before(l.limitedUntil) {
 		// Prolong the limit on retries by twice the estimated time for this call, because lifting it too early would
 		// overload the procedure again.
-		q.limitedUntil = q.limitedUntil.Add(2 * q.timePerCall)
-		q.busyUntil = q.busyUntil.Add(q.timePerCall / 4)
-		if r.retry && now.Sub(q.lastAnswer) > nearTimeoutLatency {
-			q.limit = max(q.limit/2, 1)
+		l.limitedUntil = l.limitedUntil.Add(2 * l.timePerCall)
+		l.busyUntil = l.busyUntil.Add(l.timePerCall / 4)
+		if r.retry && now.Sub(l.lastAnswer) > nearTimeoutLatency {
+			l.limit = max(l.limit/2, 1)
 		}
 		return
 	}
 	// Check whether the procedure queues calls internally only if it has answered a call that was made after r. Otherwise
 	// adaptiveLimit, which caps all open calls, handles the timeout.
-	if r.inBacklog == nil && q.stats.indicatesQueueing(now) {
-		q.timePerCall = min(q.stats.last.Sub(q.stats.began)/time.Duration(q.stats.answers), targetLatency)
-		q.limit = 1
-		q.queueDetectedAt = now
-		q.busyUntil = now
-		q.limitedUntil = now.Add(retryLimitDuration + 2*time.Duration(q.stats.laterTimeouts)*q.timePerCall)
+	if r.inBacklog == nil && l.stats.indicatesQueueing(now) {
+		l.timePerCall = min(l.stats.last.Sub(l.stats.began)/time.Duration(l.stats.answers), targetLatency)
+		l.limit = 1
+		l.queueDetectedAt = now
+		l.busyUntil = now
+		l.limitedUntil = now.Add(retryLimitDuration + 2*time.Duration(l.stats.laterTimeouts)*l.timePerCall)
 	}
 }

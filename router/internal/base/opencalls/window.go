@@ -64,51 +64,51 @@ type measurement struct {
 }
 
 // size returns the current limit, rounded to a whole number of calls.
-func (w *adaptiveLimit) size() int { return int(math.Round(w.limit)) }
+func (l *adaptiveLimit) size() int { return int(math.Round(l.limit)) }
 
 // measure adjusts the limit to the latency of one answer.
-func (w *adaptiveLimit) measure(m measurement, now time.Time) {
-	queued := w.indicatesQueueing(m)
+func (l *adaptiveLimit) measure(m measurement, now time.Time) {
+	queued := l.indicatesQueueing(m)
 	growth := min(maxGrowth, float64(targetLatency)/float64(max(m.took, 1)))
-	if !queued && !w.afterTimeout && (!w.isOverloaded(now) || w.limit < w.maxTimelyBacklog/2) {
+	if !queued && !l.afterTimeout && (!l.isOverloaded(now) || l.limit < l.maxTimelyBacklog/2) {
 		growth = maxGrowth
 	}
 	justified := min(growth*float64(m.position), maxLimit)
-	if w.isOverloaded(now) && w.limit >= w.maxTimelyBacklog/2 && m.overtaken < initialLimit {
-		growth = min(growth, 1+1/w.limit)
+	if l.isOverloaded(now) && l.limit >= l.maxTimelyBacklog/2 && m.overtaken < initialLimit {
+		growth = min(growth, 1+1/l.limit)
 	}
 	// Add growth-1 to the limit for the answered call, and for each earlier call that it overtook. So the limit has been
 	// multiplied by growth only when as many calls as it allowed have been answered.
-	raised := w.limit + (growth-1)*float64(1+m.overtaken)
-	w.limit = max(w.limit, min(raised, justified))
-	if 2*justified >= w.limit {
-		w.limitConfirmedAt = now
+	raised := l.limit + (growth-1)*float64(1+m.overtaken)
+	l.limit = max(l.limit, min(raised, justified))
+	if 2*justified >= l.limit {
+		l.limitConfirmedAt = now
 	}
 	if queued && m.took > nearTimeoutLatency {
-		w.lastLateAnswerAt = now
-		if w.isOverloaded(now) {
-			w.overloadedAt = now
+		l.lastLateAnswerAt = now
+		if l.isOverloaded(now) {
+			l.overloadedAt = now
 		}
 	}
-	if !w.afterTimeout {
-		w.latencyByPosition[bits.Len(uint(m.position))] = m.took
+	if !l.afterTimeout {
+		l.latencyByPosition[bits.Len(uint(m.position))] = m.took
 	}
-	w.afterTimeout = false
-	w.timePerCall = m.took / time.Duration(m.position)
+	l.afterTimeout = false
+	l.timePerCall = m.took / time.Duration(m.position)
 }
 
-func (w *adaptiveLimit) isOverloaded(now time.Time) bool {
-	return now.Sub(w.overloadedAt) <= measurementTTL
+func (l *adaptiveLimit) isOverloaded(now time.Time) bool {
+	return now.Sub(l.overloadedAt) <= measurementTTL
 }
 
 // indicatesQueueing reports whether answers get slower as the backlog grows. It compares an answer with the latest one whose
 // call met a backlog about a quarter as long, or else the next shorter backlog.
-func (w *adaptiveLimit) indicatesQueueing(m measurement) bool {
+func (l *adaptiveLimit) indicatesQueueing(m measurement) bool {
 	if m.position == 1 {
 		return false
 	}
 	for length := max(bits.Len(uint(m.position))-2, 1); length > 0; length-- {
-		if earlier := w.latencyByPosition[length]; earlier > 0 {
+		if earlier := l.latencyByPosition[length]; earlier > 0 {
 			return m.took > earlier+earlier/8
 		}
 	}
@@ -121,32 +121,32 @@ func (w *adaptiveLimit) indicatesQueueing(m measurement) bool {
 // alone may be slow refusals, and timeouts alone may be hanging calls. Under overload, the limit falls to the number of
 // calls that the procedure starts within targetLatency. inBacklog is true if no later call has been answered. The procedure
 // may then have stalled, so the limit also falls to half of limitAtBegin, its value when the call began.
-func (w *adaptiveLimit) recordTimeout(limitAtBegin int, inBacklog bool, now time.Time) {
-	if now.Sub(w.lastLateAnswerAt) <= targetLatency && w.timePerCall > 0 {
-		w.overloadedAt = now
-		w.maxTimelyBacklog = float64(nearTimeoutLatency) / float64(w.timePerCall)
-		w.limit = max(min(w.limit, float64(targetLatency)/float64(w.timePerCall)), 1)
+func (l *adaptiveLimit) recordTimeout(limitAtBegin int, inBacklog bool, now time.Time) {
+	if now.Sub(l.lastLateAnswerAt) <= targetLatency && l.timePerCall > 0 {
+		l.overloadedAt = now
+		l.maxTimelyBacklog = float64(nearTimeoutLatency) / float64(l.timePerCall)
+		l.limit = max(min(l.limit, float64(targetLatency)/float64(l.timePerCall)), 1)
 	}
 	if inBacklog {
-		w.limit = max(min(w.limit, float64(limitAtBegin)/2), 1)
-		w.afterTimeout = true
+		l.limit = max(min(l.limit, float64(limitAtBegin)/2), 1)
+		l.afterTimeout = true
 	}
 }
 
 // expire resets the limit on open calls to initialLimit if a higher limit has not been needed for measurementTTL. The
 // procedure may have fewer callees when the next burst of calls arrives.
-func (w *adaptiveLimit) expire(now time.Time) {
-	if w.limit > initialLimit && now.Sub(w.limitConfirmedAt) > measurementTTL {
-		*w = adaptiveLimit{limit: initialLimit}
+func (l *adaptiveLimit) expire(now time.Time) {
+	if l.limit > initialLimit && now.Sub(l.limitConfirmedAt) > measurementTTL {
+		*l = adaptiveLimit{limit: initialLimit}
 	}
 }
 
 // probeDelays returns the delay from the last answer to the first probe, a call beyond the limit, and the interval between
 // probes. Probes are sent at no more than half the rate at which the procedure is known to start calls.
-func (w *adaptiveLimit) probeDelays(now time.Time) (first, next time.Duration) {
+func (l *adaptiveLimit) probeDelays(now time.Time) (first, next time.Duration) {
 	first = firstProbeAfter
-	if w.isOverloaded(now) { // wait longer, because a few slow callees answer in batches with long gaps
+	if l.isOverloaded(now) { // wait longer, because a few slow callees answer in batches with long gaps
 		first = nearTimeoutLatency
 	}
-	return max(first, 2*w.timePerCall), max(probeEvery, 2*w.timePerCall)
+	return max(first, 2*l.timePerCall), max(probeEvery, 2*l.timePerCall)
 }

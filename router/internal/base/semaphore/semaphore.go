@@ -26,12 +26,12 @@ type Semaphore struct {
 }
 
 // Take waits for a permit if bytes is at least LargeMessageSize. Call done to release it.
-func (t *Semaphore) Take(bytes int) (done func()) {
+func (s *Semaphore) Take(bytes int) (done func()) {
 	if bytes < LargeMessageSize {
 		return func() {}
 	}
-	t.once.Do(func() { t.permits = make(Permits, permitCount(runtime.GOMAXPROCS(0), debug.SetMemoryLimit(-1))) })
-	return t.permits.Acquire().Unlock
+	s.once.Do(func() { s.permits = make(Permits, permitCount(runtime.GOMAXPROCS(0), debug.SetMemoryLimit(-1))) })
+	return s.permits.Acquire().Unlock
 }
 
 // Permits is a semaphore with one mutex for each permit. It uses mutexes because the whole process shares it, which
@@ -39,13 +39,13 @@ func (t *Semaphore) Take(bytes int) (done func()) {
 type Permits []sync.Mutex
 
 // Acquire locks and returns a free permit. If none is free, it waits for a randomly chosen one.
-func (s Permits) Acquire() *sync.Mutex {
-	for i := range s {
-		if s[i].TryLock() {
-			return &s[i]
+func (p Permits) Acquire() *sync.Mutex {
+	for i := range p {
+		if p[i].TryLock() {
+			return &p[i]
 		}
 	}
-	permit := &s[rand.IntN(len(s))]
+	permit := &p[rand.IntN(len(p))]
 	permit.Lock()
 	return permit
 }

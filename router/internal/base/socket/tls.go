@@ -118,37 +118,37 @@ func newTLSWriter(conn *tls.Conn) *tlsWriter {
 }
 
 // tryWrite writes until the socket is full or broken. It returns only the errors of tls.Conn.Write.
-func (s *tlsWriter) tryWrite(b []byte) (int, error) {
+func (w *tlsWriter) tryWrite(b []byte) (int, error) {
 	written := 0
 	for written < len(b) {
-		if s.encrypted == 0 {
-			s.records.beginBatch()
-			n, err := s.conn.Write(b[written:min(written+encryptChunk, len(b))])
+		if w.encrypted == 0 {
+			w.records.beginBatch()
+			n, err := w.conn.Write(b[written:min(written+encryptChunk, len(b))])
 			if err != nil {
 				return written, err
 			}
-			s.encrypted = n
+			w.encrypted = n
 		}
-		if !s.records.tryFlush() {
+		if !w.records.tryFlush() {
 			break
 		}
-		n := min(s.encrypted, len(b)-written)
-		s.encrypted -= n
+		n := min(w.encrypted, len(b)-written)
+		w.encrypted -= n
 		written += n
 	}
 	return written, nil
 }
 
 // write writes all of b, and waits if it has to.
-func (s *tlsWriter) write(b []byte) (int, error) {
+func (w *tlsWriter) write(b []byte) (int, error) {
 	written := 0
 	for {
-		n, err := s.tryWrite(b[written:])
+		n, err := w.tryWrite(b[written:])
 		written += n
 		if err != nil || written == len(b) {
 			return written, err
 		}
-		if err := s.records.flush(); err != nil {
+		if err := w.records.flush(); err != nil {
 			return written, err
 		}
 	}

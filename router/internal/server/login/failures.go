@@ -58,18 +58,18 @@ func newFailedLogins() *failedLogins {
 }
 
 // source returns the key under which a client's failed log-ins are counted. It returns false for a client on a Unix socket.
-func (g *failedLogins) source(peer net.Addr, realm, authID string) (loginSource, bool) {
+func (l *failedLogins) source(peer net.Addr, realm, authID string) (loginSource, bool) {
 	network := transport.NetworkOf(peer)
-	return loginSource{network, maphash.Comparable(g.seed, [2]string{realm, authID})}, network.IsValid()
+	return loginSource{network, maphash.Comparable(l.seed, [2]string{realm, authID})}, network.IsValid()
 }
 
 // pause slows down parallel guesses of a password. It sleeps briefly if many failed log-ins (maxDelayedAnswers) from the
 // same address and authid are still waiting for their delayed refusals.
-func (g *failedLogins) pause(ctx context.Context, who loginSource) {
-	g.mu.Lock()
-	count := g.bySource[who]
+func (l *failedLogins) pause(ctx context.Context, who loginSource) {
+	l.mu.Lock()
+	count := l.bySource[who]
 	crowded := count != nil && count.delayed >= maxDelayedAnswers
-	g.mu.Unlock()
+	l.mu.Unlock()
 	if crowded {
 		wait(ctx, challengePause)
 	}
@@ -77,14 +77,14 @@ func (g *failedLogins) pause(ctx context.Context, who loginSource) {
 
 // add counts a failed log-in, and returns how long to delay the refusal: at most half of the time until the deadline of ctx.
 // Pass the result to delay.
-func (g *failedLogins) add(ctx context.Context, who loginSource, now time.Time) time.Duration {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	count := g.bySource[who]
+func (l *failedLogins) add(ctx context.Context, who loginSource, now time.Time) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	count := l.bySource[who]
 	if count == nil {
-		g.makeRoom(now)
+		l.makeRoom(now)
 		count = &failureCount{}
-		g.bySource[who] = count
+		l.bySource[who] = count
 	}
 	if now.Sub(count.last) > failureTTL {
 		count.failures = 0
@@ -93,7 +93,7 @@ func (g *failedLogins) add(ctx context.Context, who loginSource, now time.Time) 
 	if count.failures++; count.failures <= undelayedFailures {
 		return 0
 	}
-	g.totalDelayed++
+	l.totalDelayed++
 	delay := min(minLoginDelay<<min(count.failures-undelayedFailures-1, 10), maxLoginDelay)
 	if end, ok := ctx.Deadline(); ok {
 		delay = min(delay, max(0, end.Sub(now)/2))
@@ -103,37 +103,37 @@ func (g *failedLogins) add(ctx context.Context, who loginSource, now time.Time) 
 
 // delay holds back the refusal of a failed log-in for d, or until ctx ends. Meanwhile it counts the refusal as pending for
 // the given address and authid.
-func (g *failedLogins) delay(ctx context.Context, who loginSource, d time.Duration) {
+func (l *failedLogins) delay(ctx context.Context, who loginSource, d time.Duration) {
 	if d <= 0 {
 		return
 	}
-	g.mu.Lock()
-	count := g.bySource[who]
+	l.mu.Lock()
+	count := l.bySource[who]
 	if count != nil {
 		count.delayed++
 	}
-	g.mu.Unlock()
+	l.mu.Unlock()
 	wait(ctx, d)
 	if count != nil {
-		g.mu.Lock()
+		l.mu.Lock()
 		count.delayed--
-		g.mu.Unlock()
+		l.mu.Unlock()
 	}
 }
 
 // makeRoom frees an entry of bySource if that map is full. It removes the expired sources in a random sample or, if there
 // are none, the source in the sample that failed least recently. Called with mu held.
-func (g *failedLogins) makeRoom(now time.Time) {
-	if len(g.bySource) < maxLoginSources {
+func (l *failedLogins) makeRoom(now time.Time) {
+	if len(l.bySource) < maxLoginSources {
 		return
 	}
 	const sampleSize = 64
 	var oldest loginSource
 	var last time.Time
 	seen := 0
-	for who, count := range g.bySource {
+	for who, count := range l.bySource {
 		if now.Sub(count.last) > failureTTL {
-			delete(g.bySource, who)
+			delete(l.bySource, who)
 		} else if last.IsZero() || count.last.Before(last) {
 			oldest, last = who, count.last
 		}
@@ -141,16 +141,16 @@ func (g *failedLogins) makeRoom(now time.Time) {
 			break
 		}
 	}
-	if len(g.bySource) >= maxLoginSources {
-		delete(g.bySource, oldest)
+	if len(l.bySource) >= maxLoginSources {
+		delete(l.bySource, oldest)
 	}
 }
 
 // delayed returns how many refusals of log-ins were delayed so far.
-func (g *failedLogins) delayed() uint64 {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.totalDelayed
+func (l *failedLogins) delayed() uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.totalDelayed
 }
 
 func wait(ctx context.Context, d time.Duration) {

@@ -12,8 +12,8 @@ var (
 
 var descJobs = []*prometheus.Desc{descJobBacklog, descJobHistoryShare, descJobGap}
 
-func (r *Collector) collectJobs(out *sink) {
-	for _, reading := range r.JobProgress() {
+func (col *Collector) collectJobs(out *sink) {
+	for _, reading := range col.JobProgress() {
 		series := out.forRealm(reading.Realm, reading.Service, reading.URI, string(reading.Match), reading.Topic)
 		series.gauge(descJobBacklog, float64(reading.Backlog))
 		series.gauge(descJobHistoryShare, reading.HistoryFraction)

@@ -9,8 +9,8 @@ var (
 
 var descLinks = []*prometheus.Desc{descLinkBreaks, descLinkLastBreak}
 
-func (r *Collector) collectLinks(out *sink) {
-	for _, peer := range r.Realms.Node.LinkHealth() {
+func (col *Collector) collectLinks(out *sink) {
+	for _, peer := range col.Realms.Node.LinkHealth() {
 		out.counter(descLinkBreaks, peer.Total, peer.Replica)
 		if peer.Total > 0 {
 			out.gauge(descLinkLastBreak, 1, peer.Replica, string(peer.Latest.Reason))

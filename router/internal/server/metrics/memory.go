@@ -11,7 +11,7 @@ var descMemory = []*prometheus.Desc{descClientMemory, descMemoryWaits}
 
 // collectMemory emits the metrics of the memory budget for clients. Requests that were refused for lack of memory are
 // counted in descLimitRefusals.
-func (r *Collector) collectMemory(out *sink) {
-	out.gauge(descClientMemory, float64(r.Memory.Used()))
-	out.counter(descMemoryWaits, r.Clients.Stats.MemoryWaits.Load())
+func (col *Collector) collectMemory(out *sink) {
+	out.gauge(descClientMemory, float64(col.Memory.Used()))
+	out.counter(descMemoryWaits, col.Clients.Stats.MemoryWaits.Load())
 }

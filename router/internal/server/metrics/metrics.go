@@ -82,7 +82,7 @@ var (
 )
 
 // Describe implements prometheus.Collector.
-func (r *Collector) Describe(out chan<- *prometheus.Desc) {
+func (col *Collector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range append([]*prometheus.Desc{
 		descReady, descSessions, descConnections, descCalls, descMessages, descBytes, descDropped, descRefused, descRateLimitPauses,
 		descRegistrations, descCallees, descUnreachable, descTopics, descMembers, descDocuments, descReloadOK,
@@ -93,22 +93,22 @@ func (r *Collector) Describe(out chan<- *prometheus.Desc) {
 }
 
 // Collect implements prometheus.Collector.
-func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
-	out := r.newSink(metrics)
-	stats, documents := &r.Clients.Stats, r.Documents()
-	out.gauge(descReady, boolToFloat(len(r.State.Missing()) == 0))
-	out.gauge(descMembers, float64(len(r.Realms.Node.Members())))
+func (col *Collector) Collect(metrics chan<- prometheus.Metric) {
+	out := col.newSink(metrics)
+	stats, documents := &col.Clients.Stats, col.Documents()
+	out.gauge(descReady, boolToFloat(len(col.State.Missing()) == 0))
+	out.gauge(descMembers, float64(len(col.Realms.Node.Members())))
 	out.gauge(descDocuments, 1, documents.Hash)
 	out.gauge(descReloadOK, boolToFloat(documents.Error == ""))
-	out.gauge(descBuild, 1, r.Version, runtime.Version())
-	if r.Certificate != nil {
-		ends, ok := r.Certificate()
+	out.gauge(descBuild, 1, col.Version, runtime.Version())
+	if col.Certificate != nil {
+		ends, ok := col.Certificate()
 		out.gauge(descCertExpiry, float64(ends.Unix()))
 		out.gauge(descCertOK, boolToFloat(ok))
 	}
 	out.gauge(descConnections, float64(stats.Open.Load()))
-	results, failures := r.Realms.AnsweredCalls()
-	httpResults, httpFailures := r.HTTP.Answered()
+	results, failures := col.Realms.AnsweredCalls()
+	httpResults, httpFailures := col.HTTP.Answered()
 	out.counter(descCalls, results+httpResults, "ok")
 	out.counter(descCalls, failures+httpFailures, "error")
 	each := func(d *prometheus.Desc, values map[string]*atomic.Uint64) {
@@ -121,13 +121,13 @@ func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 	each(descDropped, map[string]*atomic.Uint64{"overflow": &stats.Overflows, "stall": &stats.Stalls, "silence": &stats.Silences, "oversize": &stats.Oversizes, "memory": &stats.Starved})
 	each(descRefused, map[string]*atomic.Uint64{"full": &stats.RefusedFull, "address": &stats.RefusedAddress, "origin": &stats.RefusedOrigin, "timeout": &stats.RefusedSlow})
 	out.counter(descRefused, stats.RefusedOther.Load(), "other")
-	out.counter(descUnreachable, r.Realms.UnreachableCount())
+	out.counter(descUnreachable, col.Realms.UnreachableCount())
 	out.counter(descRateLimitPauses, stats.Pauses.Load())
 	out.counter(descLoopStalls, stats.LoopStalls.Load())
-	r.collectLinks(out)
-	r.collectMemory(out)
+	col.collectLinks(out)
+	col.collectMemory(out)
 	// The order matters from here on: if a scrape has too many series, those collected last are omitted.
-	counts := r.perRealm()
+	counts := col.perRealm()
 	for _, found := range out.realms {
 		n := cmp.Or(counts[found.Name], &realmCounts{})
 		of := out.forRealm(found.Name)
@@ -136,13 +136,13 @@ func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 		of.gauge(descCallees, float64(n.callees))
 		of.gauge(descTopics, float64(n.topics))
 	}
-	r.collectRPC(out)
-	r.collectPubSub(out)
-	r.collectOutgoing(out)
-	r.collectProblems(out)
-	r.collectJobs(out)
-	unseen := r.collectProcedures(out)
-	r.collectMissingCallees(out)
+	col.collectRPC(out)
+	col.collectPubSub(out)
+	col.collectOutgoing(out)
+	col.collectProblems(out)
+	col.collectJobs(out)
+	unseen := col.collectProcedures(out)
+	col.collectMissingCallees(out)
 	collectZeroCounters(unseen)
 	out.gauge(descOmitted, float64(out.omitted))
 }
@@ -151,13 +151,13 @@ type realmCounts struct{ sessions, procedures, callees, topics int }
 
 // perRealm maps each realm's name to its numbers of sessions, procedures, callees and topics. Realms that this router has
 // never served are left out.
-func (r *Collector) perRealm() map[string]*realmCounts {
-	sessions, _ := r.Realms.OpenSessionsAndCalls()
+func (col *Collector) perRealm() map[string]*realmCounts {
+	sessions, _ := col.Realms.OpenSessionsAndCalls()
 	counts := map[string]*realmCounts{}
-	for found := range r.Realms.All {
+	for found := range col.Realms.All {
 		counts[found.Name] = &realmCounts{sessions: sessions[found.Name], topics: found.Broker.Topics()}
 	}
-	for realm, callees := range r.Realms.Node.CalleeCounts {
+	for realm, callees := range col.Realms.Node.CalleeCounts {
 		if n := counts[realm]; n != nil {
 			n.procedures++
 			n.callees += callees

@@ -21,8 +21,8 @@ var (
 var descOutgoing = []*prometheus.Desc{descWebhookEvents, descWebhookQueued, descWebhookRequests, descServiceRequests}
 
 // collectOutgoing emits the metrics of outgoing webhooks, and of procedures that HTTP services implement.
-func (r *Collector) collectOutgoing(out *sink) {
-	webhooks := r.Webhooks.Stats()
+func (col *Collector) collectOutgoing(out *sink) {
+	webhooks := col.Webhooks.Stats()
 	slices.SortFunc(webhooks, func(a, b outgoing.WebhookStats) int {
 		return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Name, b.Name))
 	})
@@ -36,7 +36,7 @@ func (r *Collector) collectOutgoing(out *sink) {
 			of.counter(descWebhookRequests, n, result)
 		}
 	}
-	services := r.Realms.Services.Requests()
+	services := col.Realms.Services.Requests()
 	for _, key := range slices.SortedFunc(maps.Keys(services), compareKeys) {
 		for result, n := range services[key] {
 			out.forRealm(key.Realm, key.URI, key.Match.String()).counter(descServiceRequests, n, result)

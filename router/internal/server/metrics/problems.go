@@ -23,8 +23,8 @@ var (
 
 var descProblems = []*prometheus.Desc{descProblem, descProblemCount, descCalleeMissing}
 
-func (r *Collector) collectProblems(out *sink) {
-	found := slices.Clone(r.Problems())
+func (col *Collector) collectProblems(out *sink) {
+	found := slices.Clone(col.Problems())
 	slices.SortFunc(found, func(a, b view.Problem) int {
 		return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Service, b.Service), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
 	})
@@ -35,8 +35,8 @@ func (r *Collector) collectProblems(out *sink) {
 	}
 }
 
-func (r *Collector) collectMissingCallees(out *sink) {
-	for _, v := range r.MissingCallees() {
+func (col *Collector) collectMissingCallees(out *sink) {
+	for _, v := range col.MissingCallees() {
 		out.forRealm(v.Realm).gauge(descCalleeMissing, 1, v.Service, v.URI, string(v.Match), string(v.Invoke))
 	}
 }

@@ -48,7 +48,7 @@ var (
 // collectProcedures emits the call metrics of declared procedures. A procedure that was never called on this router gets no
 // histograms and no outcome counters. It returns the outcomes that got no series because no call has had them; see
 // collectZeroCounters.
-func (r *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
+func (col *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 	var declared []declaredProcedure
 	for _, realm := range out.realms {
 		for f := range realm.Dealer.Figures {
@@ -57,7 +57,7 @@ func (r *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 	}
 	slices.SortFunc(declared, func(a, b declaredProcedure) int { return compareKeys(a.key, b.key) })
 
-	for _, p := range r.State.Load().Procedures { // emitted first, so that autoscalers get them even if series are omitted
+	for _, p := range col.State.Load().Procedures { // emitted first, so that autoscalers get them even if series are omitted
 		of := out.forRealm(p.Realm, p.URI, string(p.Match))
 		of.gauge(descRunning, float64(p.Running))
 		of.gauge(descWaiting, float64(p.Waiting))
@@ -65,7 +65,7 @@ func (r *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 			of.gauge(descUnmetDemand, float64(p.Unmet))
 		}
 	}
-	for _, o := range r.Overloads() {
+	for _, o := range col.Overloads() {
 		if o.Backlog > 0 {
 			out.forRealm(o.Realm, o.URI, string(o.Match)).gauge(descBacklogAge, float64(o.BacklogMillis)/1000)
 		}
@@ -75,12 +75,12 @@ func (r *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 		if outcomes := collectCalls(of, p.stats); len(outcomes) > 0 {
 			unseen = append(unseen, unseenOutcomes{of, outcomes})
 		}
-		if d := r.Realms.Node.Declaration(p.key); d != nil && d.Pool.Queue != nil {
+		if d := col.Realms.Node.Declaration(p.key); d != nil && d.Pool.Queue != nil {
 			of.counter(descQueueRefusals, p.stats.QueueRefusals().Total)
 		}
 	}
-	collectLargeServices := r.collectTraffic(out, declared)
-	r.collectActiveChanges(out, declared)
+	collectLargeServices := col.collectTraffic(out, declared)
+	col.collectActiveChanges(out, declared)
 	collectLargeServices()
 	return unseen
 }
@@ -189,14 +189,14 @@ var activeCauses = []v1alpha1.ActiveCause{
 
 // collectActiveChanges emits how often each procedure's active callee has changed, by cause. For a procedure with
 // spec.failover it also emits counters that are 0, so that Prometheus sees the first change as an increase.
-func (r *Collector) collectActiveChanges(out *sink, declared []declaredProcedure) {
+func (col *Collector) collectActiveChanges(out *sink, declared []declaredProcedure) {
 	keys := make([]registry.ProcedureKey, len(declared))
 	for i, p := range declared {
 		keys[i] = p.key
 	}
-	for i, counts := range r.Realms.Node.ActiveChangeCounts(keys) {
+	for i, counts := range col.Realms.Node.ActiveChangeCounts(keys) {
 		of := declared[i].sink(out)
-		all := r.Realms.Node.HasFailover(keys[i])
+		all := col.Realms.Node.HasFailover(keys[i])
 		for _, cause := range activeCauses {
 			if n := counts[string(cause)]; n > 0 || all {
 				of.counter(descActiveChanges, n, string(cause))

@@ -16,7 +16,7 @@ var (
 var descPubSub = []*prometheus.Desc{descEvents, descEventsDropped, descRetained, descRetainedBytes, descHistory, descHistoryBytes}
 
 // collectPubSub emits each realm's metrics of delivered, dropped and stored events.
-func (r *Collector) collectPubSub(out *sink) {
+func (col *Collector) collectPubSub(out *sink) {
 	for _, found := range out.realms {
 		of := out.forRealm(found.Name)
 		s := found.Broker.Stats()

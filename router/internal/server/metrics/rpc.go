@@ -27,8 +27,8 @@ var descRPC = []*prometheus.Desc{descInFlight, descQueued, descHeld, descCancele
 
 // collectRPC emits each realm's call and log-in metrics, the configured limits, and the refusals that those limits have
 // caused.
-func (r *Collector) collectRPC(out *sink) {
-	_, open := r.Realms.OpenSessionsAndCalls()
+func (col *Collector) collectRPC(out *sink) {
+	_, open := col.Realms.OpenSessionsAndCalls()
 	for _, found := range out.realms {
 		of := out.forRealm(found.Name)
 		c := found.Dealer.Counts()
@@ -40,25 +40,25 @@ func (r *Collector) collectRPC(out *sink) {
 		of.counter(descRerouted, c.Rerouted)
 		of.counter(descResent, c.Resent)
 	}
-	refused := r.Realms.LimitRefusals()
+	refused := col.Realms.LimitRefusals()
 	out.counter(descLimitRefusals, refused.Registrations, "registrations")
 	out.counter(descLimitRefusals, refused.CallsInFlight, "callsInFlight")
 	out.counter(descLimitRefusals, refused.CallMemory, "callMemory")
 	out.counter(descLimitRefusals, refused.Subscriptions, "subscriptions")
-	out.counter(descLimitRefusals, refused.Memory+r.Clients.Stats.MemoryRefused.Load(), "memory")
-	r.Logins.Counts(func(realm, method, result string, n uint64) {
+	out.counter(descLimitRefusals, refused.Memory+col.Clients.Stats.MemoryRefused.Load(), "memory")
+	col.Logins.Counts(func(realm, method, result string, n uint64) {
 		out.forRealm(realm).counter(descLogins, n, method, result)
 	})
-	out.counter(descLoginsDelayed, r.Logins.DelayedRefusals())
-	out.counter(descSessionsRefused, r.Realms.RefusedSessions())
-	for name, value := range r.limitValues() {
+	out.counter(descLoginsDelayed, col.Logins.DelayedRefusals())
+	out.counter(descSessionsRefused, col.Realms.RefusedSessions())
+	for name, value := range col.limitValues() {
 		out.gauge(descLimit, value, name)
 	}
 }
 
 // limitValues maps the name of each field of spec.limits to its effective value.
-func (r *Collector) limitValues() map[string]float64 {
-	t, s := &r.Clients.Config, &r.Realms.Limits
+func (col *Collector) limitValues() map[string]float64 {
+	t, s := &col.Clients.Config, &col.Realms.Limits
 	subscriptions := s.Broker.Subscriptions
 	if subscriptions == math.MaxInt {
 		subscriptions = 0
@@ -82,6 +82,6 @@ func (r *Collector) limitValues() map[string]float64 {
 		"uriLength":             float64(s.URIs.Length),
 		"uriComponents":         float64(s.URIs.Components),
 		"callMemory":            float64(s.Dealer.CallMemory),
-		"memory":                float64(r.Memory.Limit()),
+		"memory":                float64(col.Memory.Limit()),
 	}
 }

@@ -39,13 +39,13 @@ type sink struct {
 	omitted     int
 }
 
-func (r *Collector) newSink(out chan<- prometheus.Metric) *sink {
+func (col *Collector) newSink(out chan<- prometheus.Metric) *sink {
 	most := maxSeries
-	if r.Memory.Limit() > 0 {
-		most = int(min(max(r.Memory.Limit()/memoryPerSeries, minSeries), maxSeries))
+	if col.Memory.Limit() > 0 {
+		most = int(min(max(col.Memory.Limit()/memoryPerSeries, minSeries), maxSeries))
 	}
 	s := &sink{out: out, used: map[string]int{}, deleted: map[string]bool{}}
-	for realm := range r.Realms.All {
+	for realm := range col.Realms.All {
 		if realm.Access.Load() == nil {
 			s.deleted[realm.Name] = true
 		} else {

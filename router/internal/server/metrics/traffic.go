@@ -90,17 +90,17 @@ type calledProcedure struct {
 // collectTraffic emits series for each entry of spec.traffic even before its first call, so that Prometheus sees a canary's
 // first error as an increase. The returned function emits the series of services with many procedures. Call it after the
 // other series of procedures.
-func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (finish func()) {
+func (col *Collector) collectTraffic(out *sink, declared []declaredProcedure) (finish func()) {
 	services := map[string]*largeService{} // a value is nil if not even the service's summed series fit in the scrape
 	var called []calledProcedure
 	for _, p := range declared {
-		d := r.Realms.Node.Declaration(p.key)
+		d := col.Realms.Node.Declaration(p.key)
 		if d == nil || d.Traffic == nil {
 			continue
 		}
-		id := r.Realms.Node.ProcedureID(p.key)
+		id := col.Realms.Node.ProcedureID(p.key)
 		counts := p.realm.Dealer.TrafficCounts(id)
-		if !r.Realms.IsLargeService(d.Service) {
+		if !col.Realms.IsLargeService(d.Service) {
 			totalsOf(counts).report(out.forRealm(p.key.Realm, d.Service, p.key.URI, p.key.Match.String()), p.stats)
 			continue
 		}
@@ -120,7 +120,7 @@ func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (fin
 		}
 	}
 	return func() {
-		r.collectCalledProcedures(out, called)
+		col.collectCalledProcedures(out, called)
 		for _, service := range services {
 			if service != nil {
 				service.remainder.report(service.out, service.figures)
@@ -133,9 +133,9 @@ func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (fin
 // calls of the others are added to one sum for each service. Procedures that had their own series in the last scrape come
 // first, because moving their calls into the sum would look like new calls. Procedures in the sum stay there, or its
 // counters would fall.
-func (r *Collector) collectCalledProcedures(out *sink, called []calledProcedure) {
+func (col *Collector) collectCalledProcedures(out *sink, called []calledProcedure) {
 	var before map[cluster.ProcedureKey]bool
-	if last := r.hasOwnTrafficSeries.Load(); last != nil {
+	if last := col.hasOwnTrafficSeries.Load(); last != nil {
 		before = *last
 	}
 	now := map[cluster.ProcedureKey]bool{}
@@ -160,5 +160,5 @@ func (r *Collector) collectCalledProcedures(out *sink, called []calledProcedure)
 			totalsOf(p.counts).report(reserved, p.figures)
 		}
 	}
-	r.hasOwnTrafficSeries.Store(&now)
+	col.hasOwnTrafficSeries.Store(&now)
 }

@@ -28,27 +28,27 @@ const (
 
 // watchAuthorizers makes the brokers watch the topics whose events invalidate cached authorizer answers. In each given realm
 // that uses an authorizer, it also starts to authorize existing subscriptions and registrations again.
-func (r *Set) watchAuthorizers(rules map[string]*auth.Realm) {
+func (st *Set) watchAuthorizers(rules map[string]*auth.Realm) {
 	topics, users := map[string]map[string]bool{}, map[string]map[*Realm]bool{}
 	for name, compiled := range rules {
-		user := r.Get(name)
+		user := st.Get(name)
 		for by := range compiled.Authorizers {
 			if topics[by.Realm] == nil {
 				topics[by.Realm], users[by.Realm] = map[string]bool{}, map[*Realm]bool{}
 			}
 			topics[by.Realm][by.ClearTopic()], users[by.Realm][user] = true, true
-			r.startAccessRechecks(user)
+			st.startAccessRechecks(user)
 		}
 	}
-	for found := range r.All {
+	for found := range st.All {
 		if !maps.Equal(found.invalidationTopics, topics[found.Name]) { // an invalidation on a newly watched topic may have been missed
 			found.invalidationTopics = topics[found.Name]
-			r.Authorizers.Clear(found.Name)
+			st.Authorizers.Clear(found.Name)
 		}
 		found.Broker.Watch(topics[found.Name], func() {
-			r.Authorizers.Clear(found.Name)
+			st.Authorizers.Clear(found.Name)
 			for user := range users[found.Name] {
-				r.startAccessRechecks(user)
+				st.startAccessRechecks(user)
 			}
 		})
 	}
@@ -64,36 +64,36 @@ type accessRechecker struct {
 
 // extend makes the router keep looking for outdated authorizer answers until accessRecheckDuration from now. It reports whether the
 // caller must start the goroutine that does so.
-func (v *accessRechecker) extend() (start bool) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	start, v.running, v.until = !v.running, true, time.Now().Add(accessRecheckDuration)
+func (r *accessRechecker) extend() (start bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	start, r.running, r.until = !r.running, true, time.Now().Add(accessRecheckDuration)
 	return start
 }
 
-// finish reports whether the goroutine that replaces outdated authorizer answers may stop, and if so clears v.running. It
-// may stop if its last round began at or after v.until.
-func (v *accessRechecker) finish(began time.Time) bool {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.running = began.Before(v.until)
-	return !v.running
+// finish reports whether the goroutine that replaces outdated authorizer answers may stop, and if so clears r.running. It
+// may stop if its last round began at or after r.until.
+func (r *accessRechecker) finish(began time.Time) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.running = began.Before(r.until)
+	return !r.running
 }
 
 // startAccessRechecks asks the authorizers again, in the background, about all access in a realm that rests on an outdated answer.
 // It repeats that until all answers are current.
-func (r *Set) startAccessRechecks(in *Realm) {
+func (st *Set) startAccessRechecks(in *Realm) {
 	if !in.accessRechecks.extend() {
 		return
 	}
 	go func() {
-		for r.ctx.Err() == nil {
+		for st.ctx.Err() == nil {
 			began := time.Now()
-			if r.reauthorizeOutdated(in) && in.accessRechecks.finish(began) {
+			if st.reauthorizeOutdated(in) && in.accessRechecks.finish(began) {
 				return
 			}
 			select {
-			case <-r.ctx.Done():
+			case <-st.ctx.Done():
 			case <-time.After(max(accessRecheckInterval, time.Since(began))):
 			}
 		}
@@ -121,12 +121,12 @@ func (h *handler) registrationsToReauthorize() []access.Grant {
 
 // reauthorizeOutdated replaces the outdated authorizer answers in a realm, and revokes the access that is no longer allowed. It reports
 // whether the authorizers answered all calls.
-func (r *Set) reauthorizeOutdated(in *Realm) bool {
+func (st *Set) reauthorizeOutdated(in *Realm) bool {
 	round := newAccessRecheckRound()
 	for s, subscriber := range in.HTTP.Streams() {
 		round.reauthorize(s, subscriber.Grants(), subscriber.RecheckGrant)
 	}
-	for _, h := range r.allIn(in) {
+	for _, h := range st.allIn(in) {
 		if h.session.Role().HasAuthorizer() {
 			round.reauthorize(h.session, h.broker.Grants(), h.broker.RecheckGrant)
 			round.reauthorize(h.session, h.registrationsToReauthorize(), h.dealer.RecheckGrant)
@@ -150,18 +150,18 @@ func newAccessRecheckRound() *accessRecheckRound {
 
 // reauthorize asks the authorizer again, in the background, about each allowed request (such as a subscription) whose cached
 // answer is outdated. It calls recheck for each request that gets a new answer.
-func (v *accessRecheckRound) reauthorize(s *session.Session, grants []access.Grant, recheck func(access.Request)) {
+func (r *accessRecheckRound) reauthorize(s *session.Session, grants []access.Grant, recheck func(access.Request)) {
 	for _, g := range grants {
 		last := g.Answer.Load()
 		if !s.Outdated(g.Request, last) {
 			continue
 		}
-		v.permits <- struct{}{}
-		v.authorizerCalls.Go(func() {
-			defer func() { <-v.permits }()
+		r.permits <- struct{}{}
+		r.authorizerCalls.Go(func() {
+			defer func() { <-r.permits }()
 			answer, settled := s.Reconsider(g.Request, last)
 			if !settled {
-				v.failed.Store(true)
+				r.failed.Store(true)
 			} else if g.Answer.CompareAndSwap(last, answer) {
 				recheck(g.Request)
 			}
@@ -170,7 +170,7 @@ func (v *accessRecheckRound) reauthorize(s *session.Session, grants []access.Gra
 }
 
 // wait waits for all authorizer calls of the round, and reports whether all were answered.
-func (v *accessRecheckRound) wait() bool {
-	v.authorizerCalls.Wait()
-	return !v.failed.Load()
+func (r *accessRecheckRound) wait() bool {
+	r.authorizerCalls.Wait()
+	return !r.failed.Load()
 }

@@ -11,21 +11,21 @@ func (c *callCounts) add(h *handler) {
 }
 
 // AnsweredCalls returns how many calls have ended with a result and with an error, including the calls of closed sessions.
-func (r *Set) AnsweredCalls() (results, failures uint64) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	sum := r.closedSessionCalls
-	for _, h := range r.handlers {
+func (st *Set) AnsweredCalls() (results, failures uint64) {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	sum := st.closedSessionCalls
+	for _, h := range st.handlers {
 		sum.add(h)
 	}
 	return sum.results, sum.failures
 }
 
 // RefusedSessions returns how many sessions were refused because their principal or their realm had reached its limit of sessions.
-func (r *Set) RefusedSessions() uint64 {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.refusedSessions
+func (st *Set) RefusedSessions() uint64 {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	return st.refusedSessions
 }
 
 // LimitRefusals are the numbers of requests that were refused, by the limit that refused them.
@@ -42,27 +42,27 @@ func (l *LimitRefusals) add(realm *Realm) {
 }
 
 // LimitRefusals returns how many requests each limit has refused in all realms, including deleted realms.
-func (r *Set) LimitRefusals() LimitRefusals {
-	r.forgetMu.Lock()
-	defer r.forgetMu.Unlock()
-	sum := r.removedRealmRefusals
-	for realm := range r.All {
+func (st *Set) LimitRefusals() LimitRefusals {
+	st.forgetMu.Lock()
+	defer st.forgetMu.Unlock()
+	sum := st.removedRealmRefusals
+	for realm := range st.All {
 		sum.add(realm)
 	}
 	return sum
 }
 
 // Count returns the number of WAMP sessions at this router.
-func (r *Set) Count() int {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return len(r.handlers)
+func (st *Set) Count() int {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	return len(st.handlers)
 }
 
 // OpenSessionsAndCalls returns the number of sessions and of their open calls, by realm.
-func (r *Set) OpenSessionsAndCalls() (sessions, calls map[string]int) {
+func (st *Set) OpenSessionsAndCalls() (sessions, calls map[string]int) {
 	sessions, calls = map[string]int{}, map[string]int{}
-	for _, h := range r.all() {
+	for _, h := range st.all() {
 		sessions[h.realm.Name]++
 		calls[h.realm.Name] += h.OpenCalls()
 	}
@@ -71,8 +71,8 @@ func (r *Set) OpenSessionsAndCalls() (sessions, calls map[string]int) {
 
 // UnknownTokenKeys maps each token issuer to the last time at which a client presented a token signed with a key that the
 // router lacks.
-func (r *Set) UnknownTokenKeys() (last map[string]int64) {
-	for found := range r.All {
+func (st *Set) UnknownTokenKeys() (last map[string]int64) {
+	for found := range st.All {
 		rules := found.Access.Load()
 		if rules == nil {
 			continue

@@ -91,7 +91,7 @@ func historyRules(history []v1alpha1.EventHistory) []broker.HistoryRule {
 }
 
 // concurrencies maps realm name and registration ID to the procedure's declared concurrency limit.
-func (r *Set) concurrencies(procedures []*v1alpha1.WampProcedure) map[string]map[wamp.ID]int {
+func (st *Set) concurrencies(procedures []*v1alpha1.WampProcedure) map[string]map[wamp.ID]int {
 	all := map[string]map[wamp.ID]int{}
 	for _, p := range procedures {
 		if p.Spec.Concurrency == nil {
@@ -103,7 +103,7 @@ func (r *Set) concurrencies(procedures []*v1alpha1.WampProcedure) map[string]map
 			all[p.Spec.Realm] = in
 		}
 		match, _ := cluster.ParseMatch(string(p.Spec.Match))
-		in[r.Node.ProcedureID(cluster.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI})] = int(*p.Spec.Concurrency)
+		in[st.Node.ProcedureID(cluster.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI})] = int(*p.Spec.Concurrency)
 	}
 	return all
 }

@@ -24,9 +24,9 @@ const (
 // background job or open calls begin to finish their work in the first batches. Idle sessions are closed gradually, so that
 // they do not all log in at the other routers together. That takes up to half of the time until the deadline of ctx, which
 // leaves the last of them time to finish their calls.
-func (r *Set) DrainSessions(ctx context.Context) {
+func (st *Set) DrainSessions(ctx context.Context) {
 	var working, idle []*handler
-	for _, h := range r.all() {
+	for _, h := range st.all() {
 		calls, invocations := h.dealer.OpenCalls()
 		if calls+invocations > 0 || h.hasJob.Load() {
 			working = append(working, h)
@@ -66,11 +66,11 @@ func closeInBatches(ctx context.Context, sessions []*handler, waves int, send fu
 
 // EndAll sends GOODBYE to the remaining sessions, even if they have open calls, and waits up to wait for their connections
 // to close.
-func (r *Set) EndAll(wait time.Duration) {
-	for _, h := range r.all() {
+func (st *Set) EndAll(wait time.Duration) {
+	for _, h := range st.all() {
 		h.session.GoAway()
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), wait)
 	defer cancel()
-	poll(ctx, func() bool { return r.Count()+int(r.closingConnections.Load()) <= 0 })
+	poll(ctx, func() bool { return st.Count()+int(st.closingConnections.Load()) <= 0 })
 }

@@ -55,10 +55,10 @@ func (h *handler) noteLeave() {
 
 // ExitReasonOf returns how a callee that has just left this router ended: Crashed, Stopped, or "" if the router ended the
 // session.
-func (r *Set) ExitReasonOf(session wamp.ID) incidents.ExitKind {
-	r.exitReasons.mu.Lock()
-	defer r.exitReasons.mu.Unlock()
-	for _, generation := range []map[wamp.ID]incidents.ExitKind{r.exitReasons.newer, r.exitReasons.older} {
+func (st *Set) ExitReasonOf(session wamp.ID) incidents.ExitKind {
+	st.exitReasons.mu.Lock()
+	defer st.exitReasons.mu.Unlock()
+	for _, generation := range []map[wamp.ID]incidents.ExitKind{st.exitReasons.newer, st.exitReasons.older} {
 		ending, known := generation[session]
 		if known {
 			return ending

@@ -10,7 +10,7 @@ import (
 )
 
 // Host returns the cluster.Host through which the cluster node delivers events and messages to the realms.
-func (r *Set) Host() cluster.Host { return host{r} }
+func (st *Set) Host() cluster.Host { return host{st} }
 
 type host struct{ *Set }
 

@@ -6,8 +6,8 @@ import (
 )
 
 // EachSession calls f for each WAMP session of this router.
-func (r *Set) EachSession(f func(realm string, s *session.Session, calls *dealer.Client)) {
-	for _, h := range r.all() {
+func (st *Set) EachSession(f func(realm string, s *session.Session, calls *dealer.Client)) {
+	for _, h := range st.all() {
 		f(h.realm.Name, h.session, h.dealer)
 	}
 }

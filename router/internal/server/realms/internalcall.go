@@ -17,8 +17,8 @@ var noAnswerErrors = map[string]bool{
 }
 
 // CallInternal implements auth.Caller: it calls an authenticator or authorizer, which may be connected to any router.
-func (r *Set) CallInternal(ctx context.Context, realm, procedure string, args []any, kwargs map[string]any) ([]any, map[string]any, error) {
-	found := r.Get(realm)
+func (st *Set) CallInternal(ctx context.Context, realm, procedure string, args []any, kwargs map[string]any) ([]any, map[string]any, error) {
+	found := st.Get(realm)
 	// Refuse calls into a deleted realm here. They could otherwise succeed, because an internal call skips the permission
 	// check, and other routers may still have callees in that realm.
 	if found == nil || found.Access.Load() == nil {

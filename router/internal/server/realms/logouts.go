@@ -44,12 +44,12 @@ type KillCheckpoint struct {
 
 // CurrentKillCheckpoint returns the current end of the sequence of session kills. KillCheckpoint.LaterKill finds the kills that arrive
 // afterwards.
-func (r *Set) CurrentKillCheckpoint() *KillCheckpoint { return r.logouts.last.Load() }
+func (st *Set) CurrentKillCheckpoint() *KillCheckpoint { return st.logouts.last.Load() }
 
-// LaterKill returns the first session kill after the checkpoint m that targets the given realm and identity, and reports
+// LaterKill returns the first session kill after the checkpoint c that targets the given realm and identity, and reports
 // whether there is one.
-func (m *KillCheckpoint) LaterKill(realm string, who *auth.Identity) (broker.Eviction, bool) {
-	for at := m.next.Load(); at != nil; at = at.next.Load() {
+func (c *KillCheckpoint) LaterKill(realm string, who *auth.Identity) (broker.Eviction, bool) {
+	for at := c.next.Load(); at != nil; at = at.next.Load() {
 		if at.realm == realm && cmp.Or(at.kill.AuthID, who.AuthID) == who.AuthID && cmp.Or(at.kill.AuthRole, who.Role.Name) == who.Role.Name {
 			return at.kill, true
 		}
@@ -59,11 +59,11 @@ func (m *KillCheckpoint) LaterKill(realm string, who *auth.Identity) (broker.Evi
 
 // AddCookieSession tracks s, which has just logged in with a cookie, so that calls such as wamp.session.kill_by_authid reach
 // it. since is the last such kill that the log-in has taken into account. If a later kill selects s, s is ended.
-func (r *Set) AddCookieSession(s *session.Session, since *KillCheckpoint) {
-	r.mu.Lock()
-	h := r.handlers[s.ID]
-	r.mu.Unlock()
-	r.logouts.add(h)
+func (st *Set) AddCookieSession(s *session.Session, since *KillCheckpoint) {
+	st.mu.Lock()
+	h := st.handlers[s.ID]
+	st.mu.Unlock()
+	st.logouts.add(h)
 	if kill, found := since.LaterKill(s.Realm, &s.Identity); found {
 		h.logOut(kill)
 	}

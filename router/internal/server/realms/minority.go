@@ -18,16 +18,16 @@ const (
 // WatchMinority runs until the router closes. While the router is in the minority of a split, it tells two kinds of clients
 // to reconnect: callees of exclusive procedures, and callers whose calls it had to refuse. Both can work only on the
 // majority's side. All other sessions stay.
-func (r *Set) WatchMinority() {
+func (st *Set) WatchMinority() {
 	ticker := time.NewTicker(minorityCheckInterval)
 	defer ticker.Stop()
 	var due map[wamp.ID]bool
 	for {
 		select {
-		case <-r.ctx.Done():
+		case <-st.ctx.Done():
 			return
 		case <-ticker.C:
-			due = r.sendToMajority(due)
+			due = st.sendToMajority(due)
 		}
 	}
 }
@@ -35,28 +35,28 @@ func (r *Set) WatchMinority() {
 // sendToMajority tells the sessions in due to reconnect, if the router is still on the minority side of a network partition.
 // It returns the sessions that are due at the next check: the remaining callees of exclusive procedures, and the callers
 // that were refused for lack of a majority.
-func (r *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
+func (st *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
 	var refused []wamp.ID
-	for realm := range r.All {
+	for realm := range st.All {
 		refused = append(refused, realm.Dealer.TakeRefusedInMinority()...)
 	}
-	if !r.Node.Minority() {
+	if !st.Node.Minority() {
 		return nil
 	}
-	next = r.Node.ExclusiveCallees()
+	next = st.Node.ExclusiveCallees()
 	for _, id := range refused {
 		next[id] = true
 	}
 	sent := 0
 	for id := range due {
 		delete(next, id)
-		if s, _, _, ok := r.Session(id); ok && s.Open() {
+		if s, _, _, ok := st.Session(id); ok && s.Open() {
 			s.Expire(minorityGoodbye)
 			sent++
 		}
 	}
 	if sent > 0 {
-		r.Log.Warn("sending clients away because this router is in the minority", "sessions", sent)
+		st.Log.Warn("sending clients away because this router is in the minority", "sessions", sent)
 	}
 	return next
 }

@@ -34,10 +34,10 @@ func moveRecordKey(session wamp.ID) string { return strconv.FormatUint(uint64(se
 
 // moveRecordRealm returns the hidden realm that stores one kind of replicated records about the given realm's clients that
 // move between routers.
-func (r *Set) moveRecordRealm(in *Realm, kind moveRecordKind) *cluster.Realm {
+func (st *Set) moveRecordRealm(in *Realm, kind moveRecordKind) *cluster.Realm {
 	name := in.Name + string(kind)
-	r.ChargeRegistryMemory(name, 0) // gives the hidden realm a memory budget, through which Set.Forget later finds it
-	return r.Node.Realm(name)
+	st.ChargeRegistryMemory(name, 0) // gives the hidden realm a memory budget, through which Set.Forget later finds it
+	return st.Node.Realm(name)
 }
 
 // publishMoveRecord publishes to all routers a record that maps key to this session's ID. The returned function removes the record.
@@ -55,8 +55,8 @@ func (h *handler) publishMoveRecordWithDetails(kind moveRecordKind, key string, 
 
 // sessionsWithMoveRecord returns the IDs of the sessions, at any router, that have published a record of the given kind and
 // key while their client moves between routers.
-func (r *Set) sessionsWithMoveRecord(in *Realm, kind moveRecordKind, key string) (sessions []wamp.ID) {
-	r.moveRecordRealm(in, kind).SessionsOf(key, func(mark *cluster.SessionInfo) bool {
+func (st *Set) sessionsWithMoveRecord(in *Realm, kind moveRecordKind, key string) (sessions []wamp.ID) {
+	st.moveRecordRealm(in, kind).SessionsOf(key, func(mark *cluster.SessionInfo) bool {
 		if id, err := strconv.ParseUint(mark.AuthRole, 10, 64); err == nil {
 			sessions = append(sessions, wamp.ID(id))
 		}

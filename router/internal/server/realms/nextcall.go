@@ -41,45 +41,45 @@ type closeDelay struct {
 
 // observe restarts the wait for the client's next call if the closing session has an open call. Call it before each
 // departure.SessionDrainer.Step.
-func (n *closeDelay) observe(now time.Time) {
-	if calls, _ := n.session.Open(); calls > 0 {
-		n.until = now.Add(nextCallWait)
-		n.pings = 0
-		n.firstPongAt = time.Time{}
+func (d *closeDelay) observe(now time.Time) {
+	if calls, _ := d.session.Open(); calls > 0 {
+		d.until = now.Add(nextCallWait)
+		d.pings = 0
+		d.firstPongAt = time.Time{}
 	}
 }
 
 // expectsAnotherCall reports whether the session should stay open because the client may be about to send another call. It
 // pings the client to find out. The session must have no open call, and its new calls must be held back, so that no answer
 // follows that ping.
-func (n *closeDelay) expectsAnotherCall(now time.Time) bool {
-	h := n.session.handler
+func (d *closeDelay) expectsAnotherCall(now time.Time) bool {
+	h := d.session.handler
 	if h.session.RepeatsCalls() || h.supportsMoves || !h.session.Open() {
 		return false
 	}
-	hasTime := n.session.deadline.Sub(now) > refusalsWait
-	if !hasTime || !now.Before(n.until) || h.session.Waiting() > 0 {
+	hasTime := d.session.deadline.Sub(now) > refusalsWait
+	if !hasTime || !now.Before(d.until) || h.session.Waiting() > 0 {
 		return false
 	}
-	return !n.clientIsIdle(now)
+	return !d.clientIsIdle(now)
 }
 
 // clientIsIdle pings the client twice, and reports whether its program has had time to react to the last answer. A library
 // may read the first ping together with that answer, and send the pong before the program runs. The second ping follows
 // after clientReactionTime, and stays unanswered while the program blocks its event loop. The two round trips overlap.
-func (n *closeDelay) clientIsIdle(now time.Time) bool {
-	conn, ok := n.session.handler.session.Liveness().(contract.RoundTripper)
+func (d *closeDelay) clientIsIdle(now time.Time) bool {
+	conn, ok := d.session.handler.session.Liveness().(contract.RoundTripper)
 	if !ok {
 		return false
 	}
-	if n.pings == 0 || n.pings == 1 && now.Sub(n.pingedAt) >= clientReactionTime {
-		n.pings++
-		n.pingedAt = now
+	if d.pings == 0 || d.pings == 1 && now.Sub(d.pingedAt) >= clientReactionTime {
+		d.pings++
+		d.pingedAt = now
 		conn.BeginRoundTrip()
 	}
 	open := conn.OpenRoundTrips()
-	if open < n.pings && n.firstPongAt.IsZero() {
-		n.firstPongAt = now
+	if open < d.pings && d.firstPongAt.IsZero() {
+		d.firstPongAt = now
 	}
-	return open == 0 && now.Sub(n.firstPongAt) >= clientReactionTime
+	return open == 0 && now.Sub(d.firstPongAt) >= clientReactionTime
 }

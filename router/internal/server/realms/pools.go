@@ -18,7 +18,7 @@ type declaredOverloadSettings struct {
 }
 
 // applyOverloadSettings applies changed overload settings, such as spec.queue, to the callees of the affected realms.
-func (r *Set) applyOverloadSettings(declared map[cluster.ProcedureKey]cluster.Declaration) {
+func (st *Set) applyOverloadSettings(declared map[cluster.ProcedureKey]cluster.Declaration) {
 	byRealm := map[string]realmOverloadSettings{}
 	for key, d := range declared {
 		pool := declaredOverloadSettings{own: d.Pool}
@@ -33,10 +33,10 @@ func (r *Set) applyOverloadSettings(declared map[cluster.ProcedureKey]cluster.De
 		}
 		byRealm[key.Realm][key] = pool
 	}
-	for realm := range r.All {
-		if !reflect.DeepEqual(r.overloadSettings[realm.Name], byRealm[realm.Name]) {
-			r.applyDeclared(realm)
+	for realm := range st.All {
+		if !reflect.DeepEqual(st.overloadSettings[realm.Name], byRealm[realm.Name]) {
+			st.applyDeclared(realm)
 		}
 	}
-	r.overloadSettings = byRealm
+	st.overloadSettings = byRealm
 }

@@ -11,8 +11,8 @@ import (
 var _ contract.RatePolicy = (*handler)(nil)
 
 // RateExempt reports whether limits.rateExempt lists the role of an admitted session.
-func (r *Set) RateExempt(s *session.Session) bool {
-	exempt := r.Limits.rateExempt
+func (st *Set) RateExempt(s *session.Session) bool {
+	exempt := st.Limits.rateExempt
 	return exempt != nil && slices.Contains(exempt.Roles, v1alpha1.RealmRole{Realm: s.Realm, Role: s.Identity.Role.Name})
 }
 

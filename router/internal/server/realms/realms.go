@@ -129,13 +129,13 @@ func New(ctx context.Context, cfg Config) *Set {
 }
 
 // All yields the served realms, and the deleted realms that Forget has not dropped yet.
-func (r *Set) All(yield func(*Realm) bool) {
-	r.byName.Range(func(_, v any) bool { return yield(v.(*Realm)) })
+func (st *Set) All(yield func(*Realm) bool) {
+	st.byName.Range(func(_, v any) bool { return yield(v.(*Realm)) })
 }
 
 // Get returns the named realm, or nil. It also returns a deleted realm that Forget has not dropped yet.
-func (r *Set) Get(name string) *Realm {
-	if found, ok := r.byName.Load(name); ok {
+func (st *Set) Get(name string) *Realm {
+	if found, ok := st.byName.Load(name); ok {
 		return found.(*Realm)
 	}
 	return nil
@@ -143,16 +143,16 @@ func (r *Set) Get(name string) *Realm {
 
 // Access returns the log-in and permission rules of a realm, or nil if the realm is not served. For the empty name, it
 // returns the rules for clients that let an authenticator choose their realm.
-func (r *Set) Access(name string) *auth.Realm {
+func (st *Set) Access(name string) *auth.Realm {
 	if name != "" {
-		if found := r.Get(name); found != nil {
+		if found := st.Get(name); found != nil {
 			return found.Access.Load()
 		}
 		return nil
 	}
 	var all []*auth.Realm
-	for _, name := range r.Names() {
-		if rules := r.Get(name).Access.Load(); rules != nil {
+	for _, name := range st.Names() {
+		if rules := st.Get(name).Access.Load(); rules != nil {
 			all = append(all, rules)
 		}
 	}
@@ -160,29 +160,29 @@ func (r *Set) Access(name string) *auth.Realm {
 }
 
 // Session implements meta.Peers.
-func (r *Set) Session(id wamp.ID) (*session.Session, *dealer.Client, *broker.Client, bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if h := r.handlers[id]; h != nil {
+func (st *Set) Session(id wamp.ID) (*session.Session, *dealer.Client, *broker.Client, bool) {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	if h := st.handlers[id]; h != nil {
 		return h.session, h.dealer, h.broker, true
 	}
 	return nil, nil, nil, false
 }
 
 // JoinedAt returns when a session of this router joined, in seconds since 1970. It returns 0 for other sessions.
-func (r *Set) JoinedAt(id wamp.ID) int64 {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if h := r.handlers[id]; h != nil {
+func (st *Set) JoinedAt(id wamp.ID) int64 {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	if h := st.handlers[id]; h != nil {
 		return int64(h.joinedAt)
 	}
 	return 0
 }
 
 // Names returns the names of the served realms, sorted.
-func (r *Set) Names() []string {
+func (st *Set) Names() []string {
 	var names []string
-	for found := range r.All {
+	for found := range st.All {
 		if found.Access.Load() != nil {
 			names = append(names, found.Name)
 		}
@@ -192,26 +192,26 @@ func (r *Set) Names() []string {
 }
 
 // all returns the handlers of all current sessions.
-func (r *Set) all() []*handler {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	peers := make([]*handler, 0, len(r.handlers))
-	for _, h := range r.handlers {
+func (st *Set) all() []*handler {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	peers := make([]*handler, 0, len(st.handlers))
+	for _, h := range st.handlers {
 		peers = append(peers, h)
 	}
 	return peers
 }
 
 // allIn returns the handlers of a realm's current sessions.
-func (r *Set) allIn(in *Realm) []*handler {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+func (st *Set) allIn(in *Realm) []*handler {
+	st.mu.Lock()
+	defer st.mu.Unlock()
 	return in.sessions.handlers()
 }
 
 // HTTP returns a realm that HTTP clients can use, or nil.
-func (r *Set) HTTP(name string) *httpapi.Realm {
-	if found := r.Get(name); found != nil && found.Access.Load().HTTP() {
+func (st *Set) HTTP(name string) *httpapi.Realm {
+	if found := st.Get(name); found != nil && found.Access.Load().HTTP() {
 		return &found.HTTP
 	}
 	return nil

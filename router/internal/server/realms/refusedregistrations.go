@@ -13,8 +13,8 @@ import (
 const maxRefusedRegistrations = 50
 
 // RefusedRegistrations returns the latest refused REGISTERs of the declared procedures of all realms, the newest first.
-func (r *Set) RefusedRegistrations() (all []v1alpha1.RouterRefusedRegistration) {
-	for realm := range r.All {
+func (st *Set) RefusedRegistrations() (all []v1alpha1.RouterRefusedRegistration) {
+	for realm := range st.All {
 		all = append(all, realm.Dealer.RefusedRegistrations()...)
 	}
 	slices.SortStableFunc(all, func(a, b v1alpha1.RouterRefusedRegistration) int {
@@ -23,7 +23,7 @@ func (r *Set) RefusedRegistrations() (all []v1alpha1.RouterRefusedRegistration) 
 	all = all[:min(len(all), maxRefusedRegistrations)]
 	for i := range all {
 		match, _ := wamp.ParseMatch(string(all[i].Match))
-		declared := r.Node.Declaration(cluster.ProcedureKey{Realm: all[i].Realm, Match: match, URI: all[i].URI})
+		declared := st.Node.Declaration(cluster.ProcedureKey{Realm: all[i].Realm, Match: match, URI: all[i].URI})
 		if declared != nil {
 			all[i].Service = declared.Service
 		}

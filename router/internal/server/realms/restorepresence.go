@@ -25,23 +25,23 @@ func (h host) RouterReconnected(with contract.RouterReconnection) { go h.restore
 // If a session was declared gone and lacks such an event, it is closed, so that its client reconnects and announces itself
 // again. Only the smaller side of the partition closes sessions: the larger side keeps its callees (P6 in
 // docs/guarantees.md), and one unstable router must not disconnect the clients of all others.
-func (r *Set) restorePresence(with contract.RouterReconnection) {
+func (st *Set) restorePresence(with contract.RouterReconnection) {
 	var unannounced []*handler
-	for _, h := range r.all() {
+	for _, h := range st.all() {
 		declared := with.DeclaredGone && int64(h.joinedAt) <= with.Parted.Unix()
 		unseen := int64(h.joinedAt) >= with.Heard.Unix()
 		if !declared && !unseen || !h.session.Open() || h.broker.RestorePresence() {
 			continue
 		}
-		if declared && with.Outnumbered && r.markReconnecting(h) {
+		if declared && with.Outnumbered && st.markReconnecting(h) {
 			unannounced = append(unannounced, h)
 		}
 	}
 	if len(unannounced) == 0 {
 		return
 	}
-	r.Log.Warn("ending sessions whose testaments other routers have published", "sessions", len(unannounced))
-	closeInBatches(r.ctx, unannounced, int(reconnectWithin/drainBatchInterval), func(h *handler, ctx context.Context) {
+	st.Log.Warn("ending sessions whose testaments other routers have published", "sessions", len(unannounced))
+	closeInBatches(st.ctx, unannounced, int(reconnectWithin/drainBatchInterval), func(h *handler, ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, reconnectWithin)
 		defer cancel()
 		h.windDown(ctx)
@@ -50,9 +50,9 @@ func (r *Set) restorePresence(with contract.RouterReconnection) {
 }
 
 // markReconnecting records that the client of h must reconnect. It returns false if that was already recorded.
-func (r *Set) markReconnecting(h *handler) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+func (st *Set) markReconnecting(h *handler) bool {
+	st.mu.Lock()
+	defer st.mu.Unlock()
 	first := !h.reconnecting
 	h.reconnecting = true
 	return first

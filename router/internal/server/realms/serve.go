@@ -15,80 +15,80 @@ import (
 )
 
 // Declare applies the settings of declared procedures to the cluster node and to the callees of this router.
-func (r *Set) Declare(declared map[cluster.ProcedureKey]cluster.Declaration) {
-	r.Node.SetDeclared(declared)
-	r.declareLivenessLimits(declared)
-	r.applyOverloadSettings(declared)
+func (st *Set) Declare(declared map[cluster.ProcedureKey]cluster.Declaration) {
+	st.Node.SetDeclared(declared)
+	st.declareLivenessLimits(declared)
+	st.applyOverloadSettings(declared)
 }
 
 // Serve puts docs into effect. rules maps the name of each realm in docs to its compiled access rules. All other realms are
 // no longer served.
-func (r *Set) Serve(docs *config.Documents, rules map[string]*auth.Realm) {
+func (st *Set) Serve(docs *config.Documents, rules map[string]*auth.Realm) {
 	history := make(map[string][]broker.HistoryRule, len(docs.Realms))
 	for _, realm := range docs.Realms {
 		history[realm.Spec.Realm] = historyRules(realm.Spec.EventHistory)
 	}
 	procedures := effectiveProcedures(docs)
-	r.applyCaps(docs)
-	r.serve(rules, history, r.concurrencies(proceduresOf(procedures)), measuredProcedures(procedures))
-	r.countTraffic(procedures)
-	r.watchAuthorizers(rules)
-	r.applySessionMoves(docs.Realms)
-	r.describeProcedures(proceduresOf(procedures))
+	st.applyCaps(docs)
+	st.serve(rules, history, st.concurrencies(proceduresOf(procedures)), measuredProcedures(procedures))
+	st.countTraffic(procedures)
+	st.watchAuthorizers(rules)
+	st.applySessionMoves(docs.Realms)
+	st.describeProcedures(proceduresOf(procedures))
 }
 
 // serve creates or updates the given realms with their access rules, event history, declared procedures and concurrency
 // limits. All maps are keyed by realm name, and the limits also by registration ID. Realms without access rules are no
 // longer served.
-func (r *Set) serve(access map[string]*auth.Realm, history map[string][]broker.HistoryRule, concurrency map[string]map[wamp.ID]int, declared map[string][]dealer.Declared) {
+func (st *Set) serve(access map[string]*auth.Realm, history map[string][]broker.HistoryRule, concurrency map[string]map[wamp.ID]int, declared map[string][]dealer.Declared) {
 	for name, rules := range access {
-		found := r.Get(name)
+		found := st.Get(name)
 		if found == nil {
-			handle := r.Node.Realm(name)
+			handle := st.Node.Realm(name)
 			found = &Realm{Name: name, Cluster: handle}
-			found.Broker = broker.New(broker.Config{Name: name, Realm: handle, Access: &found.Access, Limits: r.brokerLimits(name), Logger: r.Log.Logger})
+			found.Broker = broker.New(broker.Config{Name: name, Realm: handle, Access: &found.Access, Limits: st.brokerLimits(name), Logger: st.Log.Logger})
 			crossbar := func() bool { return found.Access.Load().Crossbar() }
-			found.meta = meta.New(meta.Config{Realm: handle, Broker: found.Broker, Sessions: r, Crossbar: crossbar, Replicas: r.Node.Members, Jobs: r.Jobs, Memory: r.Limits.Memory})
-			found.Dealer = dealer.New(name, handle, found.meta, r.dealerLimits(name))
-			found.Dealer.SetDrainTimeout(r.DrainTimeout)
-			found.Dealer.SetTracer(r.Tracer)
-			found.Dealer.SetLogger(r.Log.Logger)
-			found.Dealer.SetCallLog(r.Calls)
+			found.meta = meta.New(meta.Config{Realm: handle, Broker: found.Broker, Sessions: st, Crossbar: crossbar, Replicas: st.Node.Members, Jobs: st.Jobs, Memory: st.Limits.Memory})
+			found.Dealer = dealer.New(name, handle, found.meta, st.dealerLimits(name))
+			found.Dealer.SetDrainTimeout(st.DrainTimeout)
+			found.Dealer.SetTracer(st.Tracer)
+			found.Dealer.SetLogger(st.Log.Logger)
+			found.Dealer.SetCallLog(st.Calls)
 			found.HTTP = httpapi.Realm{Name: name, Dealer: found.Dealer, Broker: found.Broker, Access: &found.Access}
 			found.Broker.OnEviction(func(v broker.Eviction) {
-				r.logouts.apply(name, v)
+				st.logouts.apply(name, v)
 				found.evict(v)
 			})
-			found.Broker.SetExport(r.Exporter(name))
+			found.Broker.SetExport(st.Exporter(name))
 			found.Access.Store(rules)
 			found.setHistory(history[name])
 			found.Dealer.SetConcurrency(concurrency[name])
 			found.Dealer.SetDeclared(declared[name])
 			found.Dealer.SetHasTimeouts(handle.HasTimeouts())
-			r.byName.Store(name, found)
+			st.byName.Store(name, found)
 			handle.RequestKeptEvents()
 		}
 		found.setHistory(history[name])
-		found.Broker.SetExport(r.Exporter(name))
+		found.Broker.SetExport(st.Exporter(name))
 		last := found.Access.Swap(rules)
 		if last == nil { // the realm was removed and is declared again
 			found.Cluster.RequestKeptEvents()
 		}
 		changed := last != rules
-		r.killUnadmitted(found, rules)
+		st.killUnadmitted(found, rules)
 		found.Dealer.SetHasTimeouts(found.Cluster.HasTimeouts())
 		limited := found.Dealer.SetConcurrency(concurrency[name])
 		if found.Dealer.SetDeclared(declared[name]) || limited {
-			r.applyDeclared(found)
+			st.applyDeclared(found)
 		}
 		if changed {
-			r.recheck(found, rules)
+			st.recheck(found, rules)
 			found.HTTP.Recheck()
 		}
 	}
-	for found := range r.All {
+	for found := range st.All {
 		if access[found.Name] == nil && found.Access.Load() != nil {
-			r.remove(found)
+			st.remove(found)
 		}
 	}
 }
@@ -102,15 +102,15 @@ func (r *Realm) setHistory(rules []broker.HistoryRule) {
 }
 
 // applyDeclared applies the current settings of declared procedures to the existing registrations in a realm.
-func (r *Set) applyDeclared(in *Realm) {
-	for _, h := range r.allIn(in) {
+func (st *Set) applyDeclared(in *Realm) {
+	for _, h := range st.allIn(in) {
 		h.dealer.ApplyDeclared()
 	}
 }
 
 // killUnadmitted ends the sessions that the new rules would not admit.
-func (r *Set) killUnadmitted(from *Realm, rules *auth.Realm) {
-	for _, h := range r.allIn(from) {
+func (st *Set) killUnadmitted(from *Realm, rules *auth.Realm) {
+	for _, h := range st.allIn(from) {
 		if !rules.StillAdmits(h.identity()) {
 			h.session.Kill(wamp.CloseKilled, "the realm no longer admits "+h.session.Identity.AuthID+" with this authentication method or role, or these attributes")
 		}
@@ -118,14 +118,14 @@ func (r *Set) killUnadmitted(from *Realm, rules *auth.Realm) {
 }
 
 // remove stops serving a realm and ends its sessions.
-func (r *Set) remove(gone *Realm) {
-	r.mu.Lock()
+func (st *Set) remove(gone *Realm) {
+	st.mu.Lock()
 	gone.Access.Store(nil) // with mu held: no session joins from here on
-	r.mu.Unlock()
+	st.mu.Unlock()
 	gone.HTTP.Recheck()
 	gone.history = nil
 	gone.Broker.Forget()
-	for _, h := range r.allIn(gone) {
+	for _, h := range st.allIn(gone) {
 		h.session.Goodbye(wamp.CloseRealm)
 	}
 }
@@ -133,9 +133,9 @@ func (r *Set) remove(gone *Realm) {
 // recheck revokes the subscriptions and registrations that the new rules of a realm no longer allow, and stops disclosing
 // callers to callees that have lost that permission. Clients that support revocation are notified. It skips the sessions
 // that rules no longer admits, since they are about to end.
-func (r *Set) recheck(in *Realm, rules *auth.Realm) {
+func (st *Set) recheck(in *Realm, rules *auth.Realm) {
 	stay := map[wamp.ID]*handler{}
-	for _, h := range r.allIn(in) {
+	for _, h := range st.allIn(in) {
 		if rules.StillAdmits(h.identity()) {
 			stay[h.session.ID] = h
 			h.broker.Recheck()
@@ -157,7 +157,7 @@ func (r *Set) recheck(in *Realm, rules *auth.Realm) {
 
 // describeProcedures passes the declared procedures to each realm's OpenAPI document. Patterns are left out: they have no
 // URI to call.
-func (r *Set) describeProcedures(declared []*v1alpha1.WampProcedure) {
+func (st *Set) describeProcedures(declared []*v1alpha1.WampProcedure) {
 	all := map[string][]httpapi.Procedure{}
 	for _, p := range declared {
 		if p.Spec.Match == v1alpha1.MatchExact {
@@ -168,7 +168,7 @@ func (r *Set) describeProcedures(declared []*v1alpha1.WampProcedure) {
 			all[p.Spec.Realm] = append(all[p.Spec.Realm], described)
 		}
 	}
-	for found := range r.All {
+	for found := range st.All {
 		found.HTTP.Describe(all[found.Name])
 	}
 }

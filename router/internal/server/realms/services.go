@@ -136,6 +136,6 @@ func serviceDeclaration(service *v1alpha1.WampService, spec *v1alpha1.WampProced
 
 // IsOptional reports whether a procedure is optional in its WampService, so that an instance may take over without
 // registering it.
-func (r *Set) IsOptional(key cluster.ProcedureKey) bool {
-	return r.services.Load().Optional(key.Realm, v1alpha1.MatchPolicy(key.Match.String()), key.URI)
+func (st *Set) IsOptional(key cluster.ProcedureKey) bool {
+	return st.services.Load().Optional(key.Realm, v1alpha1.MatchPolicy(key.Match.String()), key.URI)
 }

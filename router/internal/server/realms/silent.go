@@ -22,7 +22,7 @@ type calleeLiveness struct {
 
 // declareLivenessLimits applies failover.unreachableAfter and failover.unresponsiveAfter of the declared procedures, also to
 // callees that are already registered.
-func (r *Set) declareLivenessLimits(declared map[cluster.ProcedureKey]cluster.Declaration) {
+func (st *Set) declareLivenessLimits(declared map[cluster.ProcedureKey]cluster.Declaration) {
 	limits := map[wamp.ID]liveness.Limits{}
 	for key, d := range declared {
 		limit := liveness.Limits{Probed: d.Invoke == cluster.First || d.Invoke == cluster.Last}
@@ -31,14 +31,14 @@ func (r *Set) declareLivenessLimits(declared map[cluster.ProcedureKey]cluster.De
 			limit.Unresponsive = f.UnresponsiveAfter
 		}
 		if limit != (liveness.Limits{}) {
-			limits[r.Node.ProcedureID(key)] = limit
+			limits[st.Node.ProcedureID(key)] = limit
 		}
 	}
-	r.calleeLiveness.limits.Store(&limits)
+	st.calleeLiveness.limits.Store(&limits)
 	if len(limits) == 0 {
 		return
 	}
-	for _, h := range r.all() {
+	for _, h := range st.all() {
 		if conn := h.session.Liveness(); conn != nil {
 			conn.Watch().Wake()
 		}
@@ -102,7 +102,7 @@ func (c watchedCallee) canResend(registration wamp.ID) bool {
 }
 
 // UnreachableCount returns how often a callee became unreachable.
-func (r *Set) UnreachableCount() uint64 { return r.calleeLiveness.unreachable.Load() }
+func (st *Set) UnreachableCount() uint64 { return st.calleeLiveness.unreachable.Load() }
 
 // WatchCallees detects unreachable and unresponsive callees until the router closes.
-func (r *Set) WatchCallees() { r.calleeLiveness.monitor.Run(r.ctx) }
+func (st *Set) WatchCallees() { st.calleeLiveness.monitor.Run(st.ctx) }

@@ -53,13 +53,13 @@ type sessionReplacement struct {
 
 // replacementOf returns the state for a session that replaces another. It returns nil unless hello names a session of the
 // same client at another router, and that router is stopping.
-func (r *Set) replacementOf(in *Realm, identity *auth.Identity, hello *session.Hello) *sessionReplacement {
+func (st *Set) replacementOf(in *Realm, identity *auth.Identity, hello *session.Hello) *sessionReplacement {
 	id, named := hello.AuthExtra.Uint(move.ReplacedSessionKey)
 	if !named {
 		return nil
 	}
 	old, listed := in.Cluster.Session(wamp.ID(id))
-	if !listed || old.Replica == r.Replica || !old.Member.Draining.Load() {
+	if !listed || old.Replica == st.Replica || !old.Member.Draining.Load() {
 		return nil
 	}
 	anonymous := identity.Method == auth.Anonymous
@@ -67,7 +67,7 @@ func (r *Set) replacementOf(in *Realm, identity *auth.Identity, hello *session.H
 	if anonymous != (methodOf(&old) == auth.Anonymous) || !anonymous && !sameName {
 		return nil
 	}
-	return &sessionReplacement{predecessor: old.Session, waitsForOldSession: sameName, isFirstReplacement: len(r.sessionsWithMoveRecord(in, successorRecords, moveRecordKey(old.Session))) == 0}
+	return &sessionReplacement{predecessor: old.Session, waitsForOldSession: sameName, isFirstReplacement: len(st.sessionsWithMoveRecord(in, successorRecords, moveRecordKey(old.Session))) == 0}
 }
 
 // beginReplacement is called instead of addToSessionList for a session that replaces the client's session at a stopping

@@ -14,13 +14,13 @@ const maxSmallService = 10
 
 // IsLargeService reports whether a service has spec.traffic and declares more than maxSmallService procedures. Its
 // procedures then report traffic statistics only after their first call.
-func (r *Set) IsLargeService(service string) bool {
-	large := r.largeServices.Load()
+func (st *Set) IsLargeService(service string) bool {
+	large := st.largeServices.Load()
 	return large != nil && (*large)[service]
 }
 
 // countTraffic makes the dealers count calls by the entries of spec.traffic.
-func (r *Set) countTraffic(procedures []effectiveProcedure) {
+func (st *Set) countTraffic(procedures []effectiveProcedure) {
 	sizes := map[*v1alpha1.WampService]int{}
 	for _, p := range procedures {
 		if p.service != nil {
@@ -46,14 +46,14 @@ func (r *Set) countTraffic(procedures []effectiveProcedure) {
 			byRealm[p.Spec.Realm] = map[wamp.ID]*registry.Traffic{}
 		}
 		match, _ := cluster.ParseMatch(string(p.Spec.Match))
-		byRealm[p.Spec.Realm][r.Node.ProcedureID(cluster.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI})] = rules
+		byRealm[p.Spec.Realm][st.Node.ProcedureID(cluster.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI})] = rules
 	}
-	for realm := range r.All {
+	for realm := range st.All {
 		if realm.Dealer.SetTraffic(byRealm[realm.Name]) {
-			r.applyDeclared(realm)
+			st.applyDeclared(realm)
 		}
 	}
-	r.largeServices.Store(&large)
+	st.largeServices.Store(&large)
 }
 
 // countedRules converts the entries of spec.traffic without their percentages, which do not matter for counting calls.

@@ -130,24 +130,24 @@ type closingSession struct {
 	deadline time.Time
 }
 
-func (r closingSession) Open() (calls, invocations int) {
-	waiting := r.handler.session.Waiting() // must precede OpenCalls, or a request that becomes an open call in between would be missed
-	calls, invocations = r.OpenCalls()
+func (s closingSession) Open() (calls, invocations int) {
+	waiting := s.handler.session.Waiting() // must precede OpenCalls, or a request that becomes an open call in between would be missed
+	calls, invocations = s.OpenCalls()
 	if calls > 0 {
-		calls = max(calls-r.EndingStreams(), 0) // must follow OpenCalls, or a stream that ends in between would be subtracted twice
+		calls = max(calls-s.EndingStreams(), 0) // must follow OpenCalls, or a stream that ends in between would be subtracted twice
 	}
-	state := r.handler.newCallMode.Load()
+	state := s.handler.newCallMode.Load()
 	if state != callsHeld && state != allCallsHeld {
 		calls += waiting
 	}
 	return calls, invocations
 }
 
-func (r closingSession) Hold(held bool) {
-	h := r.handler
+func (s closingSession) Hold(held bool) {
+	h := s.handler
 	if held {
 		h.newCallMode.CompareAndSwap(callsAllowed, callsHeld)
-		if time.Until(r.deadline) <= departure.FinalAttemptLead {
+		if time.Until(s.deadline) <= departure.FinalAttemptLead {
 			h.holdAllCalls()
 		}
 	} else if h.newCallMode.CompareAndSwap(callsHeld, callsAllowed) || h.newCallMode.CompareAndSwap(allCallsHeld, callsAllowed) {

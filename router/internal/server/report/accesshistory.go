@@ -53,22 +53,22 @@ type earlierRole struct {
 
 // RememberChangedRoles remembers the current version of each role that the new configuration, next, changes or removes. It
 // must be called before that configuration takes effect.
-func (p *AccessHistory) RememberChangedRoles(served, next *config.Documents) {
+func (h *AccessHistory) RememberChangedRoles(served, next *config.Documents) {
 	specs := map[roleKey]*v1alpha1.Role{}
 	for _, realm := range next.Realms {
 		for i := range realm.Spec.Roles {
 			specs[roleKey{realm.Spec.Realm, realm.Spec.Roles[i].Name}] = &realm.Spec.Roles[i]
 		}
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	kept := map[roleKey][]earlierRole{}
 	for _, realm := range served.Realms {
-		rules := p.Realms.Access(realm.Spec.Realm)
+		rules := h.Realms.Access(realm.Spec.Realm)
 		for i := range realm.Spec.Roles {
 			spec := &realm.Spec.Roles[i]
 			key := roleKey{realm.Spec.Realm, spec.Name}
-			versions := slices.DeleteFunc(p.roles[key], func(r earlierRole) bool { return time.Since(r.replaced) > roleRetention })
+			versions := slices.DeleteFunc(h.roles[key], func(r earlierRole) bool { return time.Since(r.replaced) > roleRetention })
 			if rules != nil && !reflect.DeepEqual(spec, specs[key]) {
 				versions = append(versions, earlierRole{rules.Role(spec.Name), time.Now()})
 			}
@@ -77,54 +77,54 @@ func (p *AccessHistory) RememberChangedRoles(served, next *config.Documents) {
 			}
 		}
 	}
-	p.roles = kept
+	h.roles = kept
 }
 
 // CouldCall reports whether a client with the given role, authid and attributes was recently allowed to call uri.
-func (p *AccessHistory) CouldCall(realm, role, authID string, attributes ownuris.Attributes, uri string) bool {
-	p.mu.RLock()
-	defer p.mu.RUnlock()
-	return slices.ContainsFunc(p.roles[roleKey{realm, role}], func(r earlierRole) bool {
+func (h *AccessHistory) CouldCall(realm, role, authID string, attributes ownuris.Attributes, uri string) bool {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return slices.ContainsFunc(h.roles[roleKey{realm, role}], func(r earlierRole) bool {
 		return time.Since(r.replaced) <= roleRetention && r.ForClient(authID, attributes).Allows(auth.Call, uri)
 	})
 }
 
 // ExpectsCallee reports whether callers can expect a callee for uri, which matches the given declared pattern. If not,
 // calling uri is the caller's mistake.
-func (p *AccessHistory) ExpectsCallee(realm string, covering calllog.Pattern, uri string) bool {
+func (h *AccessHistory) ExpectsCallee(realm string, covering calllog.Pattern, uri string) bool {
 	pattern := cluster.ProcedureKey{Realm: realm, Match: covering.Match, URI: covering.URI}
-	d := p.Realms.Node.Declaration(pattern)
+	d := h.Realms.Node.Declaration(pattern)
 	if d == nil || d.Service == "" {
 		return true
 	}
 	now := time.Now()
-	remembered := p.refreshIfKnown(cluster.ProcedureKey{Realm: realm, URI: uri}, now) || p.refreshIfKnown(pattern, now)
-	p.mu.RLock()
-	defer p.mu.RUnlock()
-	return remembered || !p.served[view.Subject{Realm: realm, Service: d.Service}]
+	remembered := h.refreshIfKnown(cluster.ProcedureKey{Realm: realm, URI: uri}, now) || h.refreshIfKnown(pattern, now)
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return remembered || !h.served[view.Subject{Realm: realm, Service: d.Service}]
 }
 
 // remember records that a procedure of a service is or was registered.
-func (p *AccessHistory) remember(key cluster.ProcedureKey) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.newer == nil || len(p.newer) >= maxRemembered {
-		p.older = p.newer
-		p.newer = map[cluster.ProcedureKey]*time.Time{}
+func (h *AccessHistory) remember(key cluster.ProcedureKey) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.newer == nil || len(h.newer) >= maxRemembered {
+		h.older = h.newer
+		h.newer = map[cluster.ProcedureKey]*time.Time{}
 	}
-	p.newer[key] = new(time.Now())
+	h.newer[key] = new(time.Now())
 }
 
 // setServed records whether a service has an instance.
-func (p *AccessHistory) setServed(service view.Subject, served bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (h *AccessHistory) setServed(service view.Subject, served bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	if !served {
-		delete(p.served, service)
+		delete(h.served, service)
 		return
 	}
-	if p.served == nil {
-		p.served = map[view.Subject]bool{}
+	if h.served == nil {
+		h.served = map[view.Subject]bool{}
 	}
-	p.served[service] = true
+	h.served[service] = true
 }

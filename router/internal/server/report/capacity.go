@@ -34,19 +34,19 @@ type capacityMonitor struct {
 	memory, connections refusalTracker
 }
 
-func (f *capacityMonitor) find(r *Reporter) []view.Problem {
-	memory := f.clients.MemoryRefused.Load() + r.realms.LimitRefusals().Memory
+func (m *capacityMonitor) find(r *Reporter) []view.Problem {
+	memory := m.clients.MemoryRefused.Load() + r.realms.LimitRefusals().Memory
 	now := time.Now()
 	problem := func(limit string, series *refusalTracker) []view.Problem {
 		return []view.Problem{view.RouterFullProblem(r.realms.Replica, limit, series.count-series.countAtBurstStart, series.since, series.last)}
 	}
-	lacksMemory := f.memory.update(memory, now)
-	lacksConnections := f.connections.update(f.clients.RefusedFull.Load(), now)
+	lacksMemory := m.memory.update(memory, now)
+	lacksConnections := m.connections.update(m.clients.RefusedFull.Load(), now)
 	switch {
 	case lacksMemory:
-		return problem("limits.memory", &f.memory)
+		return problem("limits.memory", &m.memory)
 	case lacksConnections:
-		return problem("limits.connections", &f.connections)
+		return problem("limits.connections", &m.connections)
 	}
 	return nil
 }

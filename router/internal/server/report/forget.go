@@ -22,26 +22,26 @@ func (r *Recorder) Forget() {
 
 // forget drops the role versions that were replaced more than roleRetention ago, and the procedures that were neither registered
 // nor called for procedureRetention.
-func (p *AccessHistory) forget(now time.Time) {
-	for key := range p.Realms.Node.DeclaredKeys {
-		p.refreshIfKnown(key, now)
+func (h *AccessHistory) forget(now time.Time) {
+	for key := range h.Realms.Node.DeclaredKeys {
+		h.refreshIfKnown(key, now)
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	expired := func(_ cluster.ProcedureKey, last *time.Time) bool { return now.Sub(*last) > procedureRetention }
-	maps.DeleteFunc(p.newer, expired)
-	maps.DeleteFunc(p.older, expired)
-	maps.DeleteFunc(p.roles, func(_ roleKey, versions []earlierRole) bool {
+	maps.DeleteFunc(h.newer, expired)
+	maps.DeleteFunc(h.older, expired)
+	maps.DeleteFunc(h.roles, func(_ roleKey, versions []earlierRole) bool {
 		return !slices.ContainsFunc(versions, func(r earlierRole) bool { return now.Sub(r.replaced) <= roleRetention })
 	})
 }
 
-// refreshIfKnown reports whether p remembers that a procedure has been registered. If so, it sets the procedure's time of last use to
+// refreshIfKnown reports whether h remembers that a procedure has been registered. If so, it sets the procedure's time of last use to
 // now.
-func (p *AccessHistory) refreshIfKnown(key cluster.ProcedureKey, now time.Time) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, generation := range []map[cluster.ProcedureKey]*time.Time{p.newer, p.older} {
+func (h *AccessHistory) refreshIfKnown(key cluster.ProcedureKey, now time.Time) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, generation := range []map[cluster.ProcedureKey]*time.Time{h.newer, h.older} {
 		if last := generation[key]; last != nil {
 			// Assigning to the map would replace its key, and so retain the caller's strings.
 			*last = now

@@ -173,24 +173,24 @@ func (r *Recorder) trackCalledProcedures(now time.Time) {
 	maps.DeleteFunc(r.lastCallCounts, func(_ *dealer.Figures, c *countedCalls) bool { return now.Sub(c.declaredAt) > shortWindow })
 }
 
-// add adds to s the calls that ended between the two given samples of a procedure's counters.
-func (s *intervalCalls) add(before, now *countedCalls) {
+// add adds to c the calls that ended between the two given samples of a procedure's counters.
+func (c *intervalCalls) add(before, now *countedCalls) {
 	calls := now.since(&before.totals)
 	ended := now.ended.Since(before.ended)
-	s.ended.Calls += ended.Calls
-	s.ended.Errors += ended.Errors
-	s.denied += calls.denied
-	s.noCallee += calls.noCallee
-	s.lost += calls.lost
-	s.runtimeErrors += calls.runtimeErrors
-	s.timeouts += calls.timeouts + calls.givenUp
-	s.refused += calls.refused
-	s.callDurations = durations.Sum(s.callDurations, durations.Since(now.callDurations, before.callDurations))
+	c.ended.Calls += ended.Calls
+	c.ended.Errors += ended.Errors
+	c.denied += calls.denied
+	c.noCallee += calls.noCallee
+	c.lost += calls.lost
+	c.runtimeErrors += calls.runtimeErrors
+	c.timeouts += calls.timeouts + calls.givenUp
+	c.refused += calls.refused
+	c.callDurations = durations.Sum(c.callDurations, durations.Since(now.callDurations, before.callDurations))
 	effect := incidents.CallStats{Calls: calls.all, Failed: calls.failed(), TimedOut: calls.timeouts + calls.givenUp}
 	for bucket := range durations.Since(now.waitTimes, before.waitTimes).Buckets {
 		effect.WaitedSeconds = max(effect.WaitedSeconds, math.Exp2(float64(bucket)/4)) // the bucket's upper bound
 	}
-	s.effect.Add(effect)
+	c.effect.Add(effect)
 }
 
 func (r *Recorder) readTotals(now time.Time) routerTotals {

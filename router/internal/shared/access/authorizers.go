@@ -45,31 +45,31 @@ func NewAuthorizers(caller auth.Caller, log *slog.Logger) *Authorizers {
 }
 
 // Clear invalidates all earlier answers of the authorizers that are registered in realm.
-func (z *Authorizers) Clear(realm string) {
-	count, _ := z.generations.LoadOrStore(realm, new(atomic.Uint64))
-	count.(*atomic.Uint64).Store(z.lastGeneration.Add(1))
+func (auths *Authorizers) Clear(realm string) {
+	count, _ := auths.generations.LoadOrStore(realm, new(atomic.Uint64))
+	count.(*atomic.Uint64).Store(auths.lastGeneration.Add(1))
 }
 
 // Forget drops the state of the authorizers in a realm that is no longer served.
-func (z *Authorizers) Forget(realm string) {
-	z.generations.Delete(realm)
-	for by := range z.unreachable.Range {
+func (auths *Authorizers) Forget(realm string) {
+	auths.generations.Delete(realm)
+	for by := range auths.unreachable.Range {
 		if by.(auth.Authorizer).Realm == realm {
-			z.unreachable.Delete(by)
+			auths.unreachable.Delete(by)
 		}
 	}
 }
 
-func (z *Authorizers) generationOf(realm string) uint64 {
-	if count, ok := z.generations.Load(realm); ok {
+func (auths *Authorizers) generationOf(realm string) uint64 {
+	if count, ok := auths.generations.Load(realm); ok {
 		return count.(*atomic.Uint64).Load()
 	}
 	return 0
 }
 
 // Current reports whether the authorizer's answer a is still valid: it is not nil, and Clear has not invalidated it.
-func (z *Authorizers) Current(a *Answer) bool {
-	return a != nil && (z == nil || a.realmGeneration == z.generationOf(a.By.Realm))
+func (auths *Authorizers) Current(a *Answer) bool {
+	return a != nil && (auths == nil || a.realmGeneration == auths.generationOf(a.By.Realm))
 }
 
 // Asker describes the session whose request an authorizer is asked to decide.
@@ -83,20 +83,20 @@ type Asker struct {
 
 // Ask calls the authorizer of q, and returns its answer. It first waits for a permit, since the open calls to an authorizer
 // are limited, and then up to Timeout for the answer.
-func (z *Authorizers) Ask(ctx context.Context, session Asker, q *Question) *Answer {
+func (auths *Authorizers) Ask(ctx context.Context, session Asker, q *Question) *Answer {
 	if q.tooLarge {
 		return &Answer{By: q.By, Err: ErrOptionsTooLarge}
 	}
 	var a Answer
-	end, err := z.openCallLimits.Begin(ctx, queueEntry(session, q))
-	clears := z.generationOf(q.By.Realm)
+	end, err := auths.openCallLimits.Begin(ctx, queueEntry(session, q))
+	clears := auths.generationOf(q.By.Realm)
 	if err == nil {
-		a, err = z.call(ctx, session.Details, q)
+		a, err = auths.call(ctx, session.Details, q)
 		end(!errors.Is(err, auth.ErrUnreachable) && !errors.Is(err, context.DeadlineExceeded))
 	}
 	a.By, a.Err, a.realmGeneration, a.options = q.By, err, clears, q.keptOptions()
 	if err != nil && ctx.Err() == nil && !errors.Is(err, opencalls.ErrAbandoned) {
-		z.logLimit.Warn(z.log, "authorizer gives no answer, the request is refused", "realm", q.By.Realm, "procedure", q.By.Procedure, "error", err)
+		auths.logLimit.Warn(auths.log, "authorizer gives no answer, the request is refused", "realm", q.By.Realm, "procedure", q.By.Procedure, "error", err)
 	}
 	return &a
 }
@@ -114,24 +114,24 @@ func queueEntry(session Asker, q *Question) opencalls.Call {
 }
 
 // call calls the authorizer. While it is not registered, as when it restarts, call waits for it.
-func (z *Authorizers) call(ctx context.Context, session map[string]any, q *Question) (Answer, error) {
+func (auths *Authorizers) call(ctx context.Context, session map[string]any, q *Question) (Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	// The options stay encoded: as Go values they can take 60 times the memory.
 	question := []any{session, q.URI, q.Action.String(), wamp.Value(q.options)}
 	for {
-		args, kwargs, err := z.caller.CallInternal(ctx, q.By.Realm, q.By.Procedure, question, nil)
+		args, kwargs, err := auths.caller.CallInternal(ctx, q.By.Realm, q.By.Procedure, question, nil)
 		if err == nil {
-			z.unreachable.Delete(q.By)
+			auths.unreachable.Delete(q.By)
 			return readAnswer(q.Action, args, kwargs)
 		}
-		if _, known := z.unreachable.Load(q.By); known || !errors.Is(err, auth.ErrUnreachable) {
+		if _, known := auths.unreachable.Load(q.By); known || !errors.Is(err, auth.ErrUnreachable) {
 			return Answer{}, err
 		}
 		select {
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				z.unreachable.Store(q.By, struct{}{})
+				auths.unreachable.Store(q.By, struct{}{})
 			}
 			return Answer{}, err
 		case <-time.After(retryEvery):

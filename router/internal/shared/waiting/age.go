@@ -41,47 +41,47 @@ type sample struct {
 
 // record takes position, the sequence number of a newly queued call, and stores the highest number so far with the current
 // time. It stores at most one such pair per sampleInterval.
-func (t *positionHistory) record(position uint64, now time.Time) {
-	t.highest = max(t.highest, position)
-	n := len(t.samples)
-	if n > 0 && now.Sub(t.samples[n-1].at) < sampleInterval {
+func (h *positionHistory) record(position uint64, now time.Time) {
+	h.highest = max(h.highest, position)
+	n := len(h.samples)
+	if n > 0 && now.Sub(h.samples[n-1].at) < sampleInterval {
 		return
 	}
-	if n >= maxSamples && now.Sub(t.lastRanked) > OrderWait {
-		t.downsample(now)
+	if n >= maxSamples && now.Sub(h.lastRanked) > OrderWait {
+		h.downsample(now)
 	}
-	t.samples = append(t.samples, sample{now, t.highest})
+	h.samples = append(h.samples, sample{now, h.highest})
 }
 
-func (t *positionHistory) downsample(now time.Time) {
-	kept := t.samples[:1]
-	for _, s := range t.samples[1:] {
+func (h *positionHistory) downsample(now time.Time) {
+	kept := h.samples[:1]
+	for _, s := range h.samples[1:] {
 		if s.at.Sub(kept[len(kept)-1].at) >= now.Sub(s.at)/samplePrecision {
 			kept = append(kept, s)
 		}
 	}
-	t.samples = kept
+	h.samples = kept
 }
 
 // reset forgets the recorded times and sequence numbers. It is called when no call waits.
-func (t *positionHistory) reset() {
+func (h *positionHistory) reset() {
 	const keptSamples = 8
-	t.samples = t.samples[:0]
-	if cap(t.samples) > keptSamples {
-		t.samples = nil
+	h.samples = h.samples[:0]
+	if cap(h.samples) > keptSamples {
+		h.samples = nil
 	}
 }
 
 // rank returns the sequence number by which to sort a call that began at another router, so that it queues among calls of
 // its age. The parameters position and since are the call's own number and its start time. The result is the first number
 // sampled after the start time, but at most the call's own.
-func (t *positionHistory) rank(position uint64, since, now time.Time) uint64 {
-	t.lastRanked = now
-	at := sort.Search(len(t.samples), func(i int) bool { return t.samples[i].at.After(since) })
-	if at == len(t.samples) {
+func (h *positionHistory) rank(position uint64, since, now time.Time) uint64 {
+	h.lastRanked = now
+	at := sort.Search(len(h.samples), func(i int) bool { return h.samples[i].at.After(since) })
+	if at == len(h.samples) {
 		return position
 	}
-	return min(position, t.samples[at].position)
+	return min(position, h.samples[at].position)
 }
 
 // initCall sets the start time and the sort key of a call that is queued for the first time.

@@ -97,11 +97,11 @@ type routerRequest[R comparable] struct {
 // reservedCapacity returns for how many calls the callee's capacity is reserved for a router that was allowed to send. While
 // the router has more waiting calls, that is at least 1. Otherwise the router would lose its turn whenever the callee
 // finishes a call before the router's next request arrives.
-func (c *routerRequest[R]) reservedCapacity() int {
-	if c.Calls > 0 {
-		return max(c.reserved, 1)
+func (r *routerRequest[R]) reservedCapacity() int {
+	if r.Calls > 0 {
+		return max(r.reserved, 1)
 	}
-	return c.reserved
+	return r.reserved
 }
 
 // Empty reports whether no router is asking to send calls to the callee.

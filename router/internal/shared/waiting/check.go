@@ -202,13 +202,13 @@ func (q *Queue) checkPolicy() error {
 	return nil
 }
 
-func (l *flowUsageTable) check() error {
-	if l.weight == 0 || l.weight+len(l.idle) != len(l.byFlow) {
-		return fmt.Errorf("a usage table has %d records, but counts %d active and %d idle records", len(l.byFlow), l.weight, len(l.idle))
+func (t *flowUsageTable) check() error {
+	if t.weight == 0 || t.weight+len(t.idle) != len(t.byFlow) {
+		return fmt.Errorf("a usage table has %d records, but counts %d active and %d idle records", len(t.byFlow), t.weight, len(t.idle))
 	}
-	for _, a := range l.byFlow {
+	for _, a := range t.byFlow {
 		stray := slices.ContainsFunc(a.subQueueFlows, func(p *subQueueFlow) bool { return len(p.members) == 0 || !p.rotation.byTime.has(p) })
-		if stray || a.openCalls < 0 || a.active() == l.idle.has(a) {
+		if stray || a.openCalls < 0 || a.active() == t.idle.has(a) {
 			return fmt.Errorf("the usage record of flow %v is indexed wrongly, or has a negative number of open calls", a.flow)
 		}
 	}

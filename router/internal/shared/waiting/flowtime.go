@@ -47,17 +47,17 @@ type flowUsage struct {
 	index int
 }
 
-func (a *flowUsage) position() *int               { return &a.index }
-func (a *flowUsage) before(other *flowUsage) bool { return a.used < other.used }
+func (u *flowUsage) position() *int               { return &u.index }
+func (u *flowUsage) before(other *flowUsage) bool { return u.used < other.used }
 
-func (p *subQueueFlow) position() *int { return &p.index }
+func (f *subQueueFlow) position() *int { return &f.index }
 
-// before reports whether the group of callers p is served before other, which may be in another sub-queue.
-func (p *subQueueFlow) before(other *subQueueFlow) bool {
-	if p.usage == nil || other.usage == nil || p.usage.table != other.usage.table {
-		return p.turn < other.turn
+// before reports whether the group of callers f is served before other, which may be in another sub-queue.
+func (f *subQueueFlow) before(other *subQueueFlow) bool {
+	if f.usage == nil || other.usage == nil || f.usage.table != other.usage.table {
+		return f.turn < other.turn
 	}
-	return cmp.Or(p.usage.compare(&other.usage.usageRecord), cmp.Compare(p.turn, other.turn)) < 0
+	return cmp.Or(f.usage.compare(&other.usage.usageRecord), cmp.Compare(f.turn, other.turn)) < 0
 }
 
 // tracksUsage reports whether the queue still measures the callee time used by any group of callers, as it does if
@@ -87,13 +87,13 @@ func (q *Queue) usageTableFor(c *Call) *flowUsageTable {
 
 // add attaches one caller group's waiting calls in a sub-queue (part) to the record of how long that group has occupied the
 // callees. It creates the record if necessary.
-func (l *flowUsageTable) add(part *subQueueFlow) {
-	a := l.byFlow[part.flow.key]
+func (t *flowUsageTable) add(part *subQueueFlow) {
+	a := t.byFlow[part.flow.key]
 	if a == nil {
-		a = &flowUsage{flow: part.flow.key, table: l}
-		l.byFlow[a.flow] = a
+		a = &flowUsage{flow: part.flow.key, table: t}
+		t.byFlow[a.flow] = a
 	} else if !a.active() {
-		l.idle.remove(a)
+		t.idle.remove(a)
 	}
 	part.usage = a
 	a.subQueueFlows = append(a.subQueueFlows, part)
@@ -103,7 +103,7 @@ func (l *flowUsageTable) add(part *subQueueFlow) {
 
 // remove detaches a caller group's emptied share of a sub-queue (part) from the record of how long that group has occupied
 // the callees.
-func (l *flowUsageTable) remove(part *subQueueFlow) {
+func (t *flowUsageTable) remove(part *subQueueFlow) {
 	a := part.usage
 	part.rotation.byTime.remove(part)
 	a.subQueueFlows = slices.DeleteFunc(a.subQueueFlows, func(other *subQueueFlow) bool { return other == part })
@@ -113,35 +113,35 @@ func (l *flowUsageTable) remove(part *subQueueFlow) {
 // adjust updates how long a group of callers has occupied the callees, and so the order in which the groups are served.
 // places is the change in its number of running calls: 1 if a call was sent, -1 if one has ended, and 0 if only its waiting
 // calls have changed.
-func (a *flowUsage) adjust(places int) {
-	l := a.table
-	l.update(&a.usageRecord, currentUsage{openCalls: a.openCalls + places, weight: 1, waits: len(a.subQueueFlows) > 0}, l.queue.m.now)
+func (u *flowUsage) adjust(places int) {
+	l := u.table
+	l.update(&u.usageRecord, currentUsage{openCalls: u.openCalls + places, weight: 1, waits: len(u.subQueueFlows) > 0}, l.queue.m.now)
 	if places > 0 {
-		l.recordServed(&a.usageRecord)
+		l.recordServed(&u.usageRecord)
 	}
-	for _, part := range a.subQueueFlows {
+	for _, part := range u.subQueueFlows {
 		part.rotation.byTime.fix(part.index)
 	}
-	if !a.active() {
-		l.idle.add(a)
+	if !u.active() {
+		l.idle.add(u)
 	}
 	l.prune()
 }
 
 // prune forgets idle groups of callers that have not used more than their share of the callees' time. It removes the whole
 // table if no group has waiting or running calls.
-func (l *flowUsageTable) prune() {
-	if l.weight == 0 {
-		delete(l.queue.policy.usageTables, l.key)
-		l.queue.markDirty()
+func (t *flowUsageTable) prune() {
+	if t.weight == 0 {
+		delete(t.queue.policy.usageTables, t.key)
+		t.queue.markDirty()
 		return
 	}
 	for range maxPrunedUsageRecords {
-		if len(l.idle) == 0 || !l.canForget(&l.idle[0].usageRecord) {
+		if len(t.idle) == 0 || !t.canForget(&t.idle[0].usageRecord) {
 			return
 		}
-		delete(l.byFlow, l.idle[0].flow)
-		l.idle.remove(l.idle[0])
+		delete(t.byFlow, t.idle[0].flow)
+		t.idle.remove(t.idle[0])
 	}
 }
 
@@ -153,17 +153,17 @@ type RunningCall struct {
 }
 
 // startRunningCall begins to add the running time of c, which was just sent, to the usage of its group of callers.
-func (a *flowUsage) startRunningCall(c *Call) {
-	a.adjust(1)
-	c.policy.running = &RunningCall{usage: a}
+func (u *flowUsage) startRunningCall(c *Call) {
+	u.adjust(1)
+	c.policy.running = &RunningCall{usage: u}
 	c.Request.ReleaseAtEnd(c.policy.running)
 }
 
 // Release stops adding the call's running time to the usage of its group of callers. It modifies the queue, so it needs the
-// same locking as the methods of Machine. It is idempotent, and p may be nil.
-func (p *RunningCall) Release() {
-	if p != nil && p.usage != nil {
-		p.usage.adjust(-1)
-		p.usage = nil
+// same locking as the methods of Machine. It is idempotent, and c may be nil.
+func (c *RunningCall) Release() {
+	if c != nil && c.usage != nil {
+		c.usage.adjust(-1)
+		c.usage = nil
 	}
 }

@@ -56,9 +56,9 @@ func (a *InstanceArbiter[P]) ShareByTime(p P, id wamp.ID, open int, now time.Tim
 
 // compareTime orders procedures by their usage of the callee's session, lowest first. It returns 0 if either has no recorded
 // usage, as happens briefly after queue.share has changed.
-func (c waitingProcedure[P]) compareTime(other waitingProcedure[P]) int {
-	if c.usage == nil || other.usage == nil {
+func (p waitingProcedure[P]) compareTime(other waitingProcedure[P]) int {
+	if p.usage == nil || other.usage == nil {
 		return 0
 	}
-	return c.usage.compare(other.usage)
+	return p.usage.compare(other.usage)
 }

@@ -42,33 +42,33 @@ type refusalRule struct {
 }
 
 // StartRefusing records that a call was refused, so that Check refuses the later calls with the same key w, which could
-// overtake it. It returns true if b was empty before, in which case the caller must begin to call Expire periodically.
-func (b *OrderGuard) StartRefusing(w OrderKey, procedure, call uint64, why Reason, now time.Time) (first bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	first = b.rules == nil
+// overtake it. It returns true if g was empty before, in which case the caller must begin to call Expire periodically.
+func (g *OrderGuard) StartRefusing(w OrderKey, procedure, call uint64, why Reason, now time.Time) (first bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	first = g.rules == nil
 	if first {
-		b.rules = map[OrderKey]refusalRule{}
+		g.rules = map[OrderKey]refusalRule{}
 	}
-	raised, ok := b.rules[w]
+	raised, ok := g.rules[w]
 	if !ok || call > raised.lastRefusedCall {
 		raised = refusalRule{why: why, procedure: procedure, lastRefusedCall: math.MaxUint64}
 	}
 	raised.expires = now.Add(RefusalTTL)
-	b.rules[w] = raised
-	b.ruleCount.Store(int32(len(b.rules)))
+	g.rules[w] = raised
+	g.ruleCount.Store(int32(len(g.rules)))
 	return first
 }
 
 // Check returns a reason to refuse the call with the given number, if it could overtake a refused call with the same key w.
 // Otherwise it returns 0.
-func (b *OrderGuard) Check(w OrderKey, call uint64) Reason {
-	if b.ruleCount.Load() == 0 || flaw.Is(flaw.OvertakesRefusedCall) {
+func (g *OrderGuard) Check(w OrderKey, call uint64) Reason {
+	if g.ruleCount.Load() == 0 || flaw.Is(flaw.OvertakesRefusedCall) {
 		return 0
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	found := b.rules[w]
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	found := g.rules[w]
 	if call <= found.lastRefusedCall {
 		return found.why
 	}
@@ -77,26 +77,26 @@ func (b *OrderGuard) Check(w OrderKey, call uint64) Reason {
 
 // AcceptAfter stops refusing one router's calls of procedure, for call numbers greater than last. origin is that router's
 // hash.
-func (b *OrderGuard) AcceptAfter(origin, procedure, last uint64) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for w, found := range b.rules {
+func (g *OrderGuard) AcceptAfter(origin, procedure, last uint64) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for w, found := range g.rules {
 		if w.Origin == origin && found.procedure == procedure && found.lastRefusedCall > last {
 			found.lastRefusedCall = last
-			b.rules[w] = found
+			g.rules[w] = found
 		}
 	}
 }
 
 // Expire stops refusing calls for each key whose last refusal was recorded at least RefusalTTL ago. It reports whether any
 // keys are left.
-func (b *OrderGuard) Expire(now time.Time) (left bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	maps.DeleteFunc(b.rules, func(_ OrderKey, found refusalRule) bool { return !now.Before(found.expires) })
-	b.ruleCount.Store(int32(len(b.rules)))
-	if len(b.rules) == 0 {
-		b.rules = nil
+func (g *OrderGuard) Expire(now time.Time) (left bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	maps.DeleteFunc(g.rules, func(_ OrderKey, found refusalRule) bool { return !now.Before(found.expires) })
+	g.ruleCount.Store(int32(len(g.rules)))
+	if len(g.rules) == 0 {
+		g.rules = nil
 	}
-	return b.rules != nil
+	return g.rules != nil
 }

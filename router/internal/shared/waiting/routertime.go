@@ -67,14 +67,14 @@ func (a *Arbiter[R]) ShareByTime(usageOf func(R) contract.Usage, now time.Time) 
 // update. The arbiter should be kept while this is true, because discarding it loses the record of each router's usage.
 func (a *Arbiter[R]) TracksUsage() bool { return a.usage != nil && a.usage.weight > 0 }
 
-func (l *routerUsageTable[R]) recordFor(from R) *routerUsage[R] {
-	for _, router := range l.routers {
+func (t *routerUsageTable[R]) recordFor(from R) *routerUsage[R] {
+	for _, router := range t.routers {
 		if router.from == from {
 			return router
 		}
 	}
 	added := &routerUsage[R]{from: from}
-	l.routers = append(l.routers, added)
+	t.routers = append(t.routers, added)
 	return added
 }
 

@@ -26,7 +26,7 @@ type subQueue struct {
 	rotation  *rotation
 }
 
-func (l *subQueue) first() *Call { return l.calls[0] }
+func (q *subQueue) first() *Call { return q.calls[0] }
 
 // subQueueSet is a list of sub-queues, with at most one for each Class of calls; only Queue.unsorted may hold more. Most sets
 // hold one sub-queue or none.
@@ -51,11 +51,11 @@ func (s *subQueueSet) remove(l *subQueue) {
 	}
 }
 
-// moveTo moves the sub-queue l, with all its calls, from its current list to set.
-func (l *subQueue) moveTo(set *subQueueSet) {
-	l.set.remove(l)
-	*set = append(*set, l)
-	l.set = set
+// moveTo moves the sub-queue q, with all its calls, from its current list to set.
+func (q *subQueue) moveTo(set *subQueueSet) {
+	q.set.remove(q)
+	*set = append(*set, q)
+	q.set = set
 }
 
 // put moves c to the sub-queue in set that holds similar calls, and creates that sub-queue with state if necessary. c may
@@ -155,10 +155,10 @@ func (q *Queue) sortRerouted() bool {
 }
 
 // split moves the calls that satisfy the predicate to a new sub-queue and returns it, or nil if there are no such calls. The
-// caller must move the new sub-queue out of l.set.
-func (l *subQueue) split(leaves func(*Call) bool) *subQueue {
-	part := &subQueue{state: l.state, class: l.class, set: l.set}
-	l.calls = slices.DeleteFunc(l.calls, func(c *Call) bool {
+// caller must move the new sub-queue out of q.set.
+func (q *subQueue) split(leaves func(*Call) bool) *subQueue {
+	part := &subQueue{state: q.state, class: q.class, set: q.set}
+	q.calls = slices.DeleteFunc(q.calls, func(c *Call) bool {
 		if !leaves(c) {
 			return false
 		}
@@ -171,12 +171,12 @@ func (l *subQueue) split(leaves func(*Call) bool) *subQueue {
 	if len(part.calls) == 0 {
 		return nil
 	}
-	l.bytes -= part.bytes
-	l.calls.rebuild()
+	q.bytes -= part.bytes
+	q.calls.rebuild()
 	part.calls.rebuild()
-	*l.set = append(*l.set, part)
-	if len(l.calls) == 0 {
-		l.set.remove(l)
+	*q.set = append(*q.set, part)
+	if len(q.calls) == 0 {
+		q.set.remove(q)
 	}
 	return part
 }

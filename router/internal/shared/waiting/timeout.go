@@ -44,10 +44,10 @@ type queueTimeout struct {
 	index     int
 }
 
-func (w *queueTimeout) position() *int { return &w.index }
+func (t *queueTimeout) position() *int { return &t.index }
 
-func (w *queueTimeout) before(other *queueTimeout) bool {
-	return w.expiresAt < other.expiresAt || w.expiresAt == other.expiresAt && w.call.Position < other.call.Position
+func (t *queueTimeout) before(other *queueTimeout) bool {
+	return t.expiresAt < other.expiresAt || t.expiresAt == other.expiresAt && t.call.Position < other.call.Position
 }
 
 // stopwatch measures how long the calls of one sub-queue have waited at a concurrency limit.
@@ -90,8 +90,8 @@ func (c *limitCounts) count(t *blockedCallee, n int) {
 }
 
 // atLimit reports whether the callee is at its concurrency limit, as far as this router knows.
-func (t *blockedCallee) atLimit() bool {
-	return t.occupancy == Occupied || t.occupancy == Unconfirmed && t.reason == Limit
+func (c *blockedCallee) atLimit() bool {
+	return c.occupancy == Occupied || c.occupancy == Unconfirmed && c.reason == Limit
 }
 
 // timeouts tracks when a queue's calls must be refused because they have waited longer than queue.timeout.
@@ -212,12 +212,12 @@ func (q *Queue) updateBlocked(t *blockedCallee, why Reason, occupancy Occupancy)
 
 // occupancyAfter returns whether to assume that the callee is at its concurrency limit, given its new reason for accepting
 // no calls.
-func (t *blockedCallee) occupancyAfter(why Reason) Occupancy {
+func (c *blockedCallee) occupancyAfter(why Reason) Occupancy {
 	switch {
 	case why == Paused || why == Gone:
 		return NotLimited
-	case t.reason == Limit || t.reason == Busy:
-		return t.occupancy
+	case c.reason == Limit || c.reason == Busy:
+		return c.occupancy
 	}
 	return Unconfirmed
 }

@@ -47,7 +47,7 @@ type currentUsage struct {
 	waits  bool
 }
 
-func (s currentUsage) active() bool { return s.waits || s.openCalls > 0 }
+func (u currentUsage) active() bool { return u.waits || u.openCalls > 0 }
 
 // usageRecord records how long the calls of one group of callers, one router or one procedure have occupied the callees.
 type usageRecord struct {
@@ -65,63 +65,63 @@ type usageRecord struct {
 
 // usedAt extrapolates the used callee time to now, assuming that the number of running calls and the weight have not
 // changed.
-func (a *usageRecord) usedAt(now time.Time) float64 {
-	if a.openCalls == 0 {
-		return a.used
+func (r *usageRecord) usedAt(now time.Time) float64 {
+	if r.openCalls == 0 {
+		return r.used
 	}
-	return a.used + now.Sub(a.at).Seconds()*float64(a.openCalls)/float64(a.weight)
+	return r.used + now.Sub(r.at).Seconds()*float64(r.openCalls)/float64(r.weight)
 }
 
 // compare decides which of two equally weighted groups of callers or procedures is served first: the one with fewer running
 // or reserved calls, and then the one that has occupied the callees for less time. The passing of time does not change the
 // result.
-func (a *usageRecord) compare(other *usageRecord) int {
-	if a.openCalls != other.openCalls {
-		return cmp.Compare(a.openCalls, other.openCalls)
+func (r *usageRecord) compare(other *usageRecord) int {
+	if r.openCalls != other.openCalls {
+		return cmp.Compare(r.openCalls, other.openCalls)
 	}
-	// Use the same time for a.compare(other) and other.compare(a), so that rounding cannot put each before the other.
-	latest := a.at
+	// Use the same time for r.compare(other) and other.compare(a), so that rounding cannot put each before the other.
+	latest := r.at
 	if other.at.After(latest) {
 		latest = other.at
 	}
-	return cmp.Compare(a.usedAt(latest), other.usedAt(latest))
+	return cmp.Compare(r.usedAt(latest), other.usedAt(latest))
 }
 
 // update adds to the record a the time that its calls have run since the last update. It then stores next as the record's
 // number of running calls, weight and waiting state.
-func (l *usageTable) update(a *usageRecord, next currentUsage, now time.Time) {
+func (t *usageTable) update(a *usageRecord, next currentUsage, now time.Time) {
 	used := a.usedAt(now)
 	if a.timesServed == 1 && used > a.used {
 		// The running time of a record's first call also raises minUsedAtStart, the used time with which new records begin.
 		// Otherwise a series of new callers that make one call each would all begin with the same low value, and always be
 		// served before the others.
-		l.minUsedAtStart += (used - a.used) * float64(a.weight) / float64(l.weight)
+		t.minUsedAtStart += (used - a.used) * float64(a.weight) / float64(t.weight)
 	}
 	a.used = used
 	a.at = now
 	if next.waits && !a.waits {
-		a.used = max(a.used, l.minUsedAtStart)
+		a.used = max(a.used, t.minUsedAtStart)
 	}
 	if a.active() {
-		l.weight -= a.weight
+		t.weight -= a.weight
 	}
 	a.currentUsage = next
 	if a.active() {
-		l.weight += a.weight
+		t.weight += a.weight
 	}
 }
 
 // recordServed records that a group of callers, router or procedure was allowed to send a call. It also raises the minimum
 // callee time that the others are deemed to have used, so that they cannot save up priority. update must have been called
 // for the record a just before.
-func (l *usageTable) recordServed(a *usageRecord) {
-	a.used = max(a.used, l.minUsedWhenServed)
-	l.minUsedWhenServed = max(l.minUsedWhenServed, a.usedWhenServed)
-	l.minUsedAtStart = max(l.minUsedAtStart, a.used)
+func (t *usageTable) recordServed(a *usageRecord) {
+	a.used = max(a.used, t.minUsedWhenServed)
+	t.minUsedWhenServed = max(t.minUsedWhenServed, a.usedWhenServed)
+	t.minUsedAtStart = max(t.minUsedAtStart, a.used)
 	a.usedWhenServed = a.used
 	a.timesServed++
 }
 
 // canForget reports whether a record of used callee time can be deleted without affecting fair sharing. That requires that
 // it has no waiting or running calls, and no more used time than every newcomer is assigned anyway.
-func (l *usageTable) canForget(a *usageRecord) bool { return !a.active() && a.used <= l.minUsedAtStart }
+func (t *usageTable) canForget(a *usageRecord) bool { return !a.active() && a.used <= t.minUsedAtStart }

@@ -17,7 +17,7 @@ const jitterSteps = 1 << 16
 
 // stride returns the virtual time by which one call postpones the router's next turn: 1 divided by its number of waiting
 // groups of callers. A router of version 0.7.0 reports no groups, and is treated as having one.
-func (c *routerRequest[R]) stride() float64 { return 1 / float64(max(1, c.Flows)) }
+func (r *routerRequest[R]) stride() float64 { return 1 / float64(max(1, r.Flows)) }
 
 // sharesByFlows reports whether routers are served in proportion to their number of waiting fairness groups, and not by the
 // age of their calls.
@@ -70,15 +70,15 @@ func (a *Arbiter[R]) divideCapacity(free int, now time.Time) []int {
 
 // demand returns how many more calls the router could send if the callee had capacity. It returns 0 if the router was
 // allowed to send calls at least PollInterval ago, and has not asked again since.
-func (c *routerRequest[R]) demand(now time.Time) int {
-	if !c.credited {
-		return 2*c.Calls + extraCreditCalls
+func (r *routerRequest[R]) demand(now time.Time) int {
+	if !r.credited {
+		return 2*r.Calls + extraCreditCalls
 	}
-	creditedAt := c.expires.Add(-creditTTL)
+	creditedAt := r.expires.Add(-creditTTL)
 	if now.Sub(creditedAt) >= PollInterval {
 		return 0
 	}
-	return c.Calls - c.reservedCapacity()
+	return r.Calls - r.reservedCapacity()
 }
 
 // advanceDue moves a router back in the weighted round-robin order for the callee, in proportion to the number of calls that

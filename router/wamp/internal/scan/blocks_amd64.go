@@ -109,21 +109,21 @@ func jsonByBlocks(b []byte, at int) int {
 
 var blanks = [64]byte(bytes.Repeat([]byte{' '}, 64))
 
-// unescape removes escaped quotes from the block's masks, and marks malformed escapes in m.control. b begins with the
+// unescape removes escaped quotes from the block's masks, and marks malformed escapes in blk.control. b begins with the
 // block's bytes. escaped is 1 if the first byte follows a backslash. The result is the value of escaped for the next block.
-func (m *block) unescape(b []byte, escaped uint64) (next uint64) {
-	for rest := m.backslash &^ escaped; rest != 0; {
+func (blk *block) unescape(b []byte, escaped uint64) (next uint64) {
+	for rest := blk.backslash &^ escaped; rest != 0; {
 		bit := rest & -rest
 		if Escape(b[bits.TrailingZeros64(rest):]) == 0 {
-			m.control |= bit
+			blk.control |= bit
 		}
 		escaped, next = escaped|bit<<1, bit>>63
 		rest &^= bit | bit<<1
 	}
-	for rest := m.quote & escaped; rest != 0; rest &= rest - 1 {
-		m.quoted ^= rest | -rest
+	for rest := blk.quote & escaped; rest != 0; rest &= rest - 1 {
+		blk.quoted ^= rest | -rest
 	}
-	m.quote &^= escaped
+	blk.quote &^= escaped
 	return next
 }
 

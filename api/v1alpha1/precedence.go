@@ -65,9 +65,9 @@ func rightsByPattern(role *Role, match PatternMatch) (all []patternRights) {
 	return all
 }
 
-// without returns the actions and disclosure settings that g has and other lacks.
-func (g patternRights) without(other patternRights) (lost []string) {
-	for _, what := range g.rights {
+// without returns the actions and disclosure settings that r has and other lacks.
+func (r patternRights) without(other patternRights) (lost []string) {
+	for _, what := range r.rights {
 		of, named := strings.CutPrefix(what, "disclose: Always of ")
 		switch {
 		case slices.Contains(other.rights, what) || slices.Contains(lost, what):

@@ -39,8 +39,8 @@ const (
 
 // credentialFiles returns the files that the benchmark's pod needs to connect and log in, by file name. It also returns the
 // pod's flags for the address, the realm and those files.
-func (d *realmAccess) credentialFiles(ctx context.Context) (files map[string][]byte, flags []string, err error) {
-	if err := d.target.CheckAuthID(); err != nil {
+func (a *realmAccess) credentialFiles(ctx context.Context) (files map[string][]byte, flags []string, err error) {
+	if err := a.target.CheckAuthID(); err != nil {
 		return nil, nil, err
 	}
 	scheme := "ws"
@@ -49,9 +49,9 @@ func (d *realmAccess) credentialFiles(ctx context.Context) (files map[string][]b
 		files[name] = content
 		flags = append(flags, "--"+flag+"="+credentialsDir+"/"+name)
 	}
-	if d.cluster.Spec.Listener.TLS != nil {
+	if a.cluster.Spec.Listener.TLS != nil {
 		scheme = "wss"
-		certificate, err := d.certificate(ctx)
+		certificate, err := a.certificate(ctx)
 		if err != nil {
 			return nil, nil, fmt.Errorf("reading the certificate of the routers: %w", err)
 		}
@@ -62,7 +62,7 @@ func (d *realmAccess) credentialFiles(ctx context.Context) (files map[string][]b
 		add("ca-file", "ca.crt", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}))
 		flags = append(flags, "--server-name="+name)
 	}
-	for flag, path := range map[string]string{"cert-file": d.target.CertFile, "key-file": d.target.KeyFile} {
+	for flag, path := range map[string]string{"cert-file": a.target.CertFile, "key-file": a.target.KeyFile} {
 		if path == "" {
 			continue
 		}
@@ -72,31 +72,31 @@ func (d *realmAccess) credentialFiles(ctx context.Context) (files map[string][]b
 		}
 		add(flag, flag, content)
 	}
-	if method := d.target.Method; method != "" {
-		flags = append(flags, "--method="+method, "--authid="+d.target.AuthID)
+	if method := a.target.Method; method != "" {
+		flags = append(flags, "--method="+method, "--authid="+a.target.AuthID)
 		if method != "anonymous" && method != "tls" {
-			secret, err := d.target.Secret(func() (string, error) { return d.secret, nil })
+			secret, err := a.target.Secret(func() (string, error) { return a.secret, nil })
 			if err != nil {
 				return nil, nil, err
 			}
 			add("secret-file", "secret", []byte(secret))
 		}
 	}
-	host := resource.ClientServiceName(d.cluster.Name) + "." + d.cluster.Namespace + ".svc"
-	port := strconv.Itoa(int(resource.ServicePort(d.cluster)))
+	host := resource.ClientServiceName(a.cluster.Name) + "." + a.cluster.Namespace + ".svc"
+	port := strconv.Itoa(int(resource.ServicePort(a.cluster)))
 	slices.Sort(flags)
-	return files, append([]string{"--address=" + scheme + "://" + net.JoinHostPort(host, port) + "/ws", "--realm=" + d.target.Realm}, flags...), nil
+	return files, append([]string{"--address=" + scheme + "://" + net.JoinHostPort(host, port) + "/ws", "--realm=" + a.target.Realm}, flags...), nil
 }
 
 // certificate fetches a router's TLS certificate through a port forward. The API server guarantees that the connection
 // reaches the router's pod, so the Job can trust this certificate regardless of its issuer.
-func (d *realmAccess) certificate(ctx context.Context) (*x509.Certificate, error) {
-	cfg, err := d.config()
+func (a *realmAccess) certificate(ctx context.Context) (*x509.Certificate, error) {
+	cfg, err := a.config()
 	if err != nil {
 		return nil, err
 	}
 	_, address, _ := strings.Cut(cfg.Addresses[0], "://")
-	c, err := d.dial(ctx, "tcp", address)
+	c, err := a.dial(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
@@ -121,8 +121,8 @@ func serverNameFor(certificate *x509.Certificate) (string, error) {
 
 // job builds the benchmark's Job. It uses the routers' node selector, tolerations and security contexts, and by default
 // their image, which the nodes have already pulled.
-func (d *realmAccess) job(image string, args []string, duration time.Duration, mountCredentials bool) *batchv1.Job {
-	router := &d.routers[0]
+func (a *realmAccess) job(image string, args []string, duration time.Duration, mountCredentials bool) *batchv1.Job {
+	router := &a.routers[0]
 	container := corev1.Container{
 		Name: benchContainer, Args: append([]string{"bench", "-o", "json"}, args...),
 		Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{
@@ -139,12 +139,12 @@ func (d *realmAccess) job(image string, args []string, duration time.Duration, m
 	}
 	spec := corev1.PodSpec{
 		RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: ptr.To(false),
-		SecurityContext: router.Spec.SecurityContext, ImagePullSecrets: d.pullSecrets(),
-		NodeSelector: d.cluster.Spec.Pod.NodeSelector, Tolerations: d.cluster.Spec.Pod.Tolerations,
+		SecurityContext: router.Spec.SecurityContext, ImagePullSecrets: a.pullSecrets(),
+		NodeSelector: a.cluster.Spec.Pod.NodeSelector, Tolerations: a.cluster.Spec.Pod.Tolerations,
 	}
 	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{
-		Namespace: d.cluster.Namespace, Name: d.cluster.Name + "-bench-" + random.String(5),
-		Labels: map[string]string{"app.kubernetes.io/name": "wamp-bench", "app.kubernetes.io/instance": d.cluster.Name},
+		Namespace: a.cluster.Namespace, Name: a.cluster.Name + "-bench-" + random.String(5),
+		Labels: map[string]string{"app.kubernetes.io/name": "wamp-bench", "app.kubernetes.io/instance": a.cluster.Name},
 	}}
 	if mountCredentials {
 		container.VolumeMounts = []corev1.VolumeMount{{Name: "login", MountPath: credentialsDir, ReadOnly: true}}
@@ -164,9 +164,9 @@ func (d *realmAccess) job(image string, args []string, duration time.Duration, m
 
 // pullSecrets returns the union of the image pull Secrets of a router pod and of the WampCluster's spec. The pod's list
 // includes the operator's default, and the spec's list may be newer.
-func (d *realmAccess) pullSecrets() []corev1.LocalObjectReference {
+func (a *realmAccess) pullSecrets() []corev1.LocalObjectReference {
 	var secrets []corev1.LocalObjectReference
-	for _, secret := range slices.Concat(d.routers[0].Spec.ImagePullSecrets, d.cluster.Spec.ImagePullSecrets) {
+	for _, secret := range slices.Concat(a.routers[0].Spec.ImagePullSecrets, a.cluster.Spec.ImagePullSecrets) {
 		if !slices.Contains(secrets, secret) {
 			secrets = append(secrets, secret)
 		}

@@ -62,8 +62,8 @@ type realmConnector struct {
 }
 
 // connect implements clientcmd.Connect.
-func (e *realmConnector) connect(cmd *cobra.Command, configure func(*wamp.Config)) (*wamp.Client, error) {
-	d, err := e.resolve(cmd)
+func (c *realmConnector) connect(cmd *cobra.Command, configure func(*wamp.Config)) (*wamp.Client, error) {
+	d, err := c.resolve(cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -88,15 +88,15 @@ type realmAccess struct {
 	nextRouter int
 }
 
-func (e *realmConnector) resolve(cmd *cobra.Command) (*realmAccess, error) {
-	if e.access != nil {
-		return e.access, nil
+func (c *realmConnector) resolve(cmd *cobra.Command) (*realmAccess, error) {
+	if c.access != nil {
+		return c.access, nil
 	}
-	s, err := e.plugin.connect(e.plugin)
+	s, err := c.plugin.connect(c.plugin)
 	if err != nil {
 		return nil, err
 	}
-	d := &realmAccess{kube: s, target: e.target, nextRouter: rand.IntN(v1alpha1.MaxReplicas)}
+	d := &realmAccess{kube: s, target: c.target, nextRouter: rand.IntN(v1alpha1.MaxReplicas)}
 	name := types.NamespacedName{Namespace: s.namespace, Name: cmd.Flags().Arg(0)}
 	if d.cluster, err = s.Get(cmd.Context(), name); err != nil {
 		return nil, err
@@ -123,7 +123,7 @@ func (e *realmConnector) resolve(cmd *cobra.Command) (*realmAccess, error) {
 	if err := d.resolveCredentials(cmd, realm); err != nil {
 		return nil, err
 	}
-	e.access = d
+	c.access = d
 	return d, nil
 }
 
@@ -135,29 +135,29 @@ func isReady(p *corev1.Pod) bool {
 
 // realm returns the WampRealm that --realm selects, or the cluster's only one. It returns nil without an error if --realm
 // matches none, because the WampRealm may be in a namespace that the user cannot list.
-func (d *realmAccess) realm(ctx context.Context, cluster types.NamespacedName) (*v1alpha1.WampRealm, error) {
-	all, err := d.kube.Realms(ctx, cluster)
-	if err != nil && d.target.Realm == "" {
+func (a *realmAccess) realm(ctx context.Context, cluster types.NamespacedName) (*v1alpha1.WampRealm, error) {
+	all, err := a.kube.Realms(ctx, cluster)
+	if err != nil && a.target.Realm == "" {
 		return nil, err
 	}
 	// Use a WampRealm that is not accepted, such as the loser of a name conflict, only if no other matches.
 	served := slices.DeleteFunc(slices.Clone(all), func(r v1alpha1.WampRealm) bool {
-		return meta.IsStatusConditionFalse(r.Status.Conditions, v1alpha1.ConditionAccepted) || d.target.Realm != "" && r.Spec.Realm != d.target.Realm
+		return meta.IsStatusConditionFalse(r.Status.Conditions, v1alpha1.ConditionAccepted) || a.target.Realm != "" && r.Spec.Realm != a.target.Realm
 	})
 	if len(served) > 0 {
 		all = served
 	}
 	names := make([]string, 0, len(all))
 	for i := range all {
-		if all[i].Spec.Realm == d.target.Realm || d.target.Realm == "" && len(all) == 1 {
-			d.target.Realm = all[i].Spec.Realm
+		if all[i].Spec.Realm == a.target.Realm || a.target.Realm == "" && len(all) == 1 {
+			a.target.Realm = all[i].Spec.Realm
 			return &all[i], nil
 		}
 		names = append(names, all[i].Spec.Realm)
 	}
 	slices.Sort(names)
 	switch {
-	case d.target.Realm != "":
+	case a.target.Realm != "":
 		return nil, nil
 	case len(names) == 0:
 		return nil, fmt.Errorf("no WampRealm refers to WampCluster %s: clients cannot join", cluster.Name)
@@ -167,7 +167,7 @@ func (d *realmAccess) realm(ctx context.Context, cluster types.NamespacedName) (
 
 // resolveCredentials picks the principal's authentication method unless --method is set. If the method needs a secret and
 // --secret-file is unset, it reads the principal's Secret, or else prompts.
-func (d *realmAccess) resolveCredentials(cmd *cobra.Command, realm *v1alpha1.WampRealm) error {
+func (a *realmAccess) resolveCredentials(cmd *cobra.Command, realm *v1alpha1.WampRealm) error {
 	if realm == nil {
 		realm = &v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{Anonymous: &v1alpha1.AnonymousAccess{}}}
 	}
@@ -175,33 +175,33 @@ func (d *realmAccess) resolveCredentials(cmd *cobra.Command, realm *v1alpha1.Wam
 	var names []string
 	for _, p := range realm.Spec.Principals {
 		names = append(names, p.AuthID)
-		if p.AuthID == d.target.AuthID {
+		if p.AuthID == a.target.AuthID {
 			principal = p
 		}
 	}
-	if d.target.Method == "" && d.target.AuthID != "" {
-		d.target.Method = methodOf(&principal)
+	if a.target.Method == "" && a.target.AuthID != "" {
+		a.target.Method = methodOf(&principal)
 	}
-	if d.target.Method == "" && d.target.AuthID == "" && !allowsAnonymous(realm) {
-		text := fmt.Sprintf("realm %s does not allow anonymous clients: set --authid", d.target.Realm)
+	if a.target.Method == "" && a.target.AuthID == "" && !allowsAnonymous(realm) {
+		text := fmt.Sprintf("realm %s does not allow anonymous clients: set --authid", a.target.Realm)
 		if len(names) > 0 {
 			text += ", one of " + joinFirstNames(names)
 		}
 		return errors.New(text)
 	}
-	if d.target.SecretFile != "" || slices.Contains([]string{"", "anonymous", "tls"}, d.target.Method) {
+	if a.target.SecretFile != "" || slices.Contains([]string{"", "anonymous", "tls"}, a.target.Method) {
 		return nil
 	}
 	err := errors.New("the WampRealm does not refer to a Secret with it")
-	if ref := clientSecretRef(&principal, d.target.Method); ref != nil {
-		if d.secret, err = d.readSecret(cmd.Context(), realm.Namespace, ref); err == nil {
+	if ref := clientSecretRef(&principal, a.target.Method); ref != nil {
+		if a.secret, err = a.readSecret(cmd.Context(), realm.Namespace, ref); err == nil {
 			return nil
 		}
 	}
 	if !connection.StdinIsTerminal(cmd) {
-		return fmt.Errorf("reading the secret of %s (use --secret-file instead): %w", d.target.AuthID, err)
+		return fmt.Errorf("reading the secret of %s (use --secret-file instead): %w", a.target.AuthID, err)
 	}
-	d.secret, err = connection.PromptForSecret(cmd, d.target.AuthID)
+	a.secret, err = connection.PromptForSecret(cmd, a.target.AuthID)
 	return err
 }
 
@@ -252,9 +252,9 @@ func clientSecretRef(p *v1alpha1.Principal, method string) *v1alpha1.SecretKeyRe
 	return nil
 }
 
-func (d *realmAccess) readSecret(ctx context.Context, namespace string, ref *v1alpha1.SecretKeyReference) (string, error) {
+func (a *realmAccess) readSecret(ctx context.Context, namespace string, ref *v1alpha1.SecretKeyReference) (string, error) {
 	var secret corev1.Secret
-	if err := d.kube.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Name}, &secret); err != nil {
+	if err := a.kube.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Name}, &secret); err != nil {
 		return "", err
 	}
 	value := strings.TrimSpace(string(secret.Data[ref.Key]))
@@ -266,24 +266,24 @@ func (d *realmAccess) readSecret(ctx context.Context, namespace string, ref *v1a
 
 // config returns a client configuration that reaches the routers through port forwards. Each call puts the next ready router
 // first, which spreads the connections.
-func (d *realmAccess) config() (wamp.Config, error) {
-	at, scheme := d.target, "tcp"
-	if d.cluster.Spec.Listener.TLS != nil {
+func (a *realmAccess) config() (wamp.Config, error) {
+	at, scheme := a.target, "tcp"
+	if a.cluster.Spec.Listener.TLS != nil {
 		scheme = "tcps"
 	}
-	d.nextRouter++
-	for i := range d.routers {
-		pod := d.routers[i].Name
-		if i < d.ready {
-			pod = d.routers[(d.nextRouter+i)%d.ready].Name
+	a.nextRouter++
+	for i := range a.routers {
+		pod := a.routers[i].Name
+		if i < a.ready {
+			pod = a.routers[(a.nextRouter+i)%a.ready].Name
 		}
-		at.Addresses = append(at.Addresses, scheme+"://"+net.JoinHostPort(pod, strconv.Itoa(int(resource.ClientPort(d.cluster)))))
+		at.Addresses = append(at.Addresses, scheme+"://"+net.JoinHostPort(pod, strconv.Itoa(int(resource.ClientPort(a.cluster)))))
 	}
-	cfg, err := at.Config(func() (string, error) { return d.secret, nil })
+	cfg, err := at.Config(func() (string, error) { return a.secret, nil })
 	if err != nil {
 		return cfg, err
 	}
-	cfg.NetDial = d.dial
+	cfg.NetDial = a.dial
 	cfg.RedialAfter = 500 * time.Millisecond // any router will do, so try the next if one is slow
 	if cfg.TLS == nil {
 		cfg.TLS = &tls.Config{}
@@ -295,7 +295,7 @@ func (d *realmAccess) config() (wamp.Config, error) {
 }
 
 // dial opens a port forward to a router. The host part of address is the name of the router's pod.
-func (d *realmAccess) dial(ctx context.Context, _, address string) (net.Conn, error) {
+func (a *realmAccess) dial(ctx context.Context, _, address string) (net.Conn, error) {
 	pod, text, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
@@ -304,7 +304,7 @@ func (d *realmAccess) dial(ctx context.Context, _, address string) (net.Conn, er
 	if err != nil {
 		return nil, err
 	}
-	c, err := d.kube.Dial(ctx, d.cluster.Namespace, pod, port)
+	c, err := a.kube.Dial(ctx, a.cluster.Namespace, pod, port)
 	if err != nil {
 		return nil, err
 	}

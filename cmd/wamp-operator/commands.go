@@ -44,12 +44,12 @@ var commands = []command{
 }
 
 // parse reads the arguments after the command's name.
-func (k command) parse(args []string) (object types.NamespacedName, timeout time.Duration, err error) {
-	flags := pflag.NewFlagSet("wamp-operator "+k.name, pflag.ContinueOnError)
-	name := flags.String(k.flag, "", k.flagUsage)
-	flags.DurationVar(&timeout, "timeout", k.timeout, "how long to wait")
+func (cm command) parse(args []string) (object types.NamespacedName, timeout time.Duration, err error) {
+	flags := pflag.NewFlagSet("wamp-operator "+cm.name, pflag.ContinueOnError)
+	name := flags.String(cm.flag, "", cm.flagUsage)
+	flags.DurationVar(&timeout, "timeout", cm.timeout, "how long to wait")
 	flags.Usage = func() {
-		fmt.Fprintf(os.Stdout, "wamp-operator %s %s.\n\n%s", k.name, k.description, flags.FlagUsages())
+		fmt.Fprintf(os.Stdout, "wamp-operator %s %s.\n\n%s", cm.name, cm.description, flags.FlagUsages())
 	}
 	if err := flags.Parse(args); err != nil {
 		return object, 0, err
@@ -58,7 +58,7 @@ func (k command) parse(args []string) (object types.NamespacedName, timeout time
 		return object, 0, fmt.Errorf("unknown argument %q: all options begin with --, see --help", flags.Arg(0))
 	}
 	if object, err = installation.Name(*name); err != nil {
-		return object, 0, fmt.Errorf("--%s: %w", k.flag, err)
+		return object, 0, fmt.Errorf("--%s: %w", cm.flag, err)
 	}
 	return object, timeout, nil
 }
@@ -68,13 +68,13 @@ const refusedStatus = 3
 
 // main runs the command and returns the exit status: 2 for invalid arguments, 3 for an error that a retry cannot fix, and 1
 // for any other error.
-func (k command) main(args []string) int {
-	object, timeout, err := k.parse(args)
+func (cm command) main(args []string) int {
+	object, timeout, err := cm.parse(args)
 	if errors.Is(err, pflag.ErrHelp) {
 		return 0
 	}
 	if err != nil {
-		fmt.Fprintf(os.Stderr, "wamp-operator %s: %v\n", k.name, err)
+		fmt.Fprintf(os.Stderr, "wamp-operator %s: %v\n", cm.name, err)
 		return 2
 	}
 	ctrl.SetLogger(logr.Discard()) // the command prints its own progress and errors
@@ -84,14 +84,14 @@ func (k command) main(args []string) int {
 	defer cancel()
 	config, err := ctrl.GetConfig()
 	if err == nil {
-		config.UserAgent = "wamp-operator-" + k.name + "/" + versionString()
+		config.UserAgent = "wamp-operator-" + cm.name + "/" + versionString()
 		var c client.Client
 		if c, err = client.New(config, client.Options{Scheme: controllers.NewScheme()}); err == nil {
-			err = k.run(ctx, c, object, func(line string) { fmt.Println(line) })
+			err = cm.run(ctx, c, object, func(line string) { fmt.Println(line) })
 		}
 	}
 	if err != nil {
-		fmt.Fprintf(os.Stderr, "wamp-operator %s: %v\n", k.name, err)
+		fmt.Fprintf(os.Stderr, "wamp-operator %s: %v\n", cm.name, err)
 		if installation.Refused(err) {
 			return refusedStatus
 		}

@@ -12,20 +12,20 @@ type intRangeFlag struct {
 	max   int
 }
 
-func (n intRangeFlag) String() string {
-	if n.value == nil {
+func (f intRangeFlag) String() string {
+	if f.value == nil {
 		return ""
 	}
-	return strconv.Itoa(*n.value)
+	return strconv.Itoa(*f.value)
 }
 
 // Set implements pflag.Value.
-func (n intRangeFlag) Set(text string) error {
+func (f intRangeFlag) Set(text string) error {
 	v, err := strconv.Atoi(text)
-	if err != nil || v < n.min || v > n.max {
-		return fmt.Errorf("write a whole number from %d to %d", n.min, n.max)
+	if err != nil || v < f.min || v > f.max {
+		return fmt.Errorf("write a whole number from %d to %d", f.min, f.max)
 	}
-	*n.value = v
+	*f.value = v
 	return nil
 }
 

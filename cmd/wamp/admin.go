@@ -18,8 +18,8 @@ var devAdmin = []string{"127.0.0.1:8081", "127.0.0.1:8091", "127.0.0.1:8101"}
 
 // routers returns a client for the admin addresses from the flags, the environment or the saved context. The caller must
 // close it.
-func (p *globalOptions) routers(cmd *cobra.Command) (*routers.Standalone, error) {
-	at, err := p.resolveTarget(cmd)
+func (o *globalOptions) routers(cmd *cobra.Command) (*routers.Standalone, error) {
+	at, err := o.resolveTarget(cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -30,13 +30,13 @@ func (p *globalOptions) routers(cmd *cobra.Command) (*routers.Standalone, error)
 }
 
 // readCluster reads the state of the routers, without undeclared procedures. The caller must close the readers.
-func (p *globalOptions) readCluster(cmd *cobra.Command) (*routers.Cluster, routers.Readers, error) {
-	return p.readClusterWith(cmd, view.Selection{})
+func (o *globalOptions) readCluster(cmd *cobra.Command) (*routers.Cluster, routers.Readers, error) {
+	return o.readClusterWith(cmd, view.Selection{})
 }
 
 // readClusterWith is like readCluster, but also reads the undeclared procedures that match selection.
-func (p *globalOptions) readClusterWith(cmd *cobra.Command, selection view.Selection) (*routers.Cluster, routers.Readers, error) {
-	all, err := p.routers(cmd)
+func (o *globalOptions) readClusterWith(cmd *cobra.Command, selection view.Selection) (*routers.Cluster, routers.Readers, error) {
+	all, err := o.routers(cmd)
 	if err != nil {
 		return nil, nil, err
 	}

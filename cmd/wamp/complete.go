@@ -11,28 +11,28 @@ import (
 )
 
 // addCompletions adds the shell completions that read names of realms, procedures and services from the admin ports.
-func (p *globalOptions) addCompletions(root *cobra.Command) {
-	clientcmd.CompleteFlagWith(root, "realm", p.completeFromRouters(realmNames))
+func (o *globalOptions) addCompletions(root *cobra.Command) {
+	clientcmd.CompleteFlagWith(root, "realm", o.completeFromRouters(realmNames))
 	for _, cmd := range root.Commands() {
 		switch cmd.Name() {
 		case "callees", "events", "top":
-			cmd.ValidArgsFunction = clientcmd.FirstArgument(p.completeFromRouters(procedureNames, serviceNames))
+			cmd.ValidArgsFunction = clientcmd.FirstArgument(o.completeFromRouters(procedureNames, serviceNames))
 		case "calls":
-			cmd.ValidArgsFunction = clientcmd.FirstArgument(p.completeFromRouters(procedureNames))
+			cmd.ValidArgsFunction = clientcmd.FirstArgument(o.completeFromRouters(procedureNames))
 		case "switchover":
-			clientcmd.CompleteFlagWith(cmd, "service", p.completeFromRouters(serviceNames))
+			clientcmd.CompleteFlagWith(cmd, "service", o.completeFromRouters(serviceNames))
 		}
 	}
 }
 
 // completeFromRouters returns a shell completion function that reads the routers' state, and offers the names that the given
 // functions extract from it.
-func (p *globalOptions) completeFromRouters(finders ...func(*routers.Cluster) []string) cobra.CompletionFunc {
+func (o *globalOptions) completeFromRouters(finders ...func(*routers.Cluster) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		ctx, cancel := context.WithTimeout(cmd.Context(), clientcmd.CompletionTimeout)
 		defer cancel()
 		cmd.SetContext(ctx)
-		c, readers, err := p.readClusterWith(cmd, routers.Suggestions(word))
+		c, readers, err := o.readClusterWith(cmd, routers.Suggestions(word))
 		if err != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}

@@ -28,16 +28,16 @@ type globalOptions struct {
 	warnOnce sync.Once
 }
 
-func (p *globalOptions) flags(root *cobra.Command) {
-	root.PersistentFlags().StringVar(&p.context, "context", os.Getenv("WAMP_CONTEXT"), "name of the context to use; see wamp context")
+func (o *globalOptions) flags(root *cobra.Command) {
+	root.PersistentFlags().StringVar(&o.context, "context", os.Getenv("WAMP_CONTEXT"), "name of the context to use; see wamp context")
 	if err := root.RegisterFlagCompletionFunc("context", completeContexts); err != nil {
 		panic(err) // cannot happen: the flag has just been added
 	}
-	p.fromFlags.Flags(root)
+	o.fromFlags.Flags(root)
 	root.SetFlagErrorFunc(withoutAdminValue)
 	f := root.PersistentFlags()
-	f.StringSliceVar(&p.fromFlags.Admin, "admin", nil, "administration addresses of the routers, for status, events, callees, calls, top and ui; if unset, those of wamp-router dev")
-	f.StringVar(&p.fromFlags.AdminTokenFile, "admin-token-file", "", "file with the token of the administration ports")
+	f.StringSliceVar(&o.fromFlags.Admin, "admin", nil, "administration addresses of the routers, for status, events, callees, calls, top and ui; if unset, those of wamp-router dev")
+	f.StringVar(&o.fromFlags.AdminTokenFile, "admin-token-file", "", "file with the token of the administration ports")
 }
 
 // withoutAdminValue removes the flag's value from pflag's error for an invalid --admin, because the value may contain
@@ -51,14 +51,14 @@ func withoutAdminValue(_ *cobra.Command, err error) error {
 
 // resolveTarget merges the connection settings. Flags override the environment, which overrides the saved context. With
 // --context, the environment is ignored.
-func (p *globalOptions) resolveTarget(cmd *cobra.Command) (connection.Target, error) {
-	saved, err := p.savedContext(cmd)
+func (o *globalOptions) resolveTarget(cmd *cobra.Command) (connection.Target, error) {
+	saved, err := o.savedContext(cmd)
 	if err != nil {
 		return connection.Target{}, err
 	}
-	out := p.fromFlags
+	out := o.fromFlags
 	if !cmd.Flags().Changed("context") {
-		variables, err := p.fromEnvironment(saved)
+		variables, err := o.fromEnvironment(saved)
 		if err != nil {
 			return connection.Target{}, err
 		}
@@ -76,13 +76,13 @@ func (p *globalOptions) resolveTarget(cmd *cobra.Command) (connection.Target, er
 }
 
 // savedContext returns the selected context, which is empty if there is none.
-func (p *globalOptions) savedContext(cmd *cobra.Command) (connection.Target, error) {
+func (o *globalOptions) savedContext(cmd *cobra.Command) (connection.Target, error) {
 	saved, err := loadContexts()
 	if err != nil {
 		return connection.Target{}, err
 	}
-	p.warnOnce.Do(func() { saved.warnOfUnknownKeys(cmd) })
-	name := cmp.Or(p.context, saved.Current)
+	o.warnOnce.Do(func() { saved.warnOfUnknownKeys(cmd) })
+	name := cmp.Or(o.context, saved.Current)
 	selected, ok := saved.Contexts[name]
 	if !ok && name != "" {
 		return connection.Target{}, fmt.Errorf("there is no context %q: wamp context lists them", name)
@@ -92,9 +92,9 @@ func (p *globalOptions) savedContext(cmd *cobra.Command) (connection.Target, err
 
 // fromEnvironment returns the connection settings from the environment, without those that conflict with the log-in of the
 // flags or the saved context.
-func (p *globalOptions) fromEnvironment(saved connection.Target) (connection.Target, error) {
+func (o *globalOptions) fromEnvironment(saved connection.Target) (connection.Target, error) {
 	variables, err := connection.FromEnvironment()
-	flagged := &p.fromFlags
+	flagged := &o.fromFlags
 	// The shell may hold a service's WAMP_* variables, whose secret must not be sent to the saved context's address.
 	// Likewise, the context's secret is not sent to a different router for which the environment defines a log-in.
 	elsewhere := variables.Method != "" && variables.HasDisjointAddresses(&saved)
@@ -110,8 +110,8 @@ func (p *globalOptions) fromEnvironment(saved connection.Target) (connection.Tar
 
 // warnOfIgnoredLogin warns if the saved context's log-in overrides a different log-in in the environment. It stays silent if
 // the user chose explicitly, with --context, --method or --authid.
-func (p *globalOptions) warnOfIgnoredLogin(cmd *cobra.Command, target *connection.Target) {
-	if cmd.Flags().Changed("context") || p.fromFlags.Method != "" || p.fromFlags.AuthID != "" {
+func (o *globalOptions) warnOfIgnoredLogin(cmd *cobra.Command, target *connection.Target) {
+	if cmd.Flags().Changed("context") || o.fromFlags.Method != "" || o.fromFlags.AuthID != "" {
 		return
 	}
 	variables, _ := connection.FromEnvironment() // resolveTarget has already returned any relevant error
@@ -119,7 +119,7 @@ func (p *globalOptions) warnOfIgnoredLogin(cmd *cobra.Command, target *connectio
 	switch {
 	case variables.AuthID != "" && variables.AuthID != target.AuthID:
 		ignored = "WAMP_AUTHID"
-	case p.fromFlags.SecretFile == "" && variables.AuthID == "" && variables.SecretFile != "" && variables.SecretFile != target.SecretFile:
+	case o.fromFlags.SecretFile == "" && variables.AuthID == "" && variables.SecretFile != "" && variables.SecretFile != target.SecretFile:
 		ignored = "the secret in the environment"
 	default:
 		return
@@ -129,13 +129,13 @@ func (p *globalOptions) warnOfIgnoredLogin(cmd *cobra.Command, target *connectio
 }
 
 // connect implements clientcmd.Connect.
-func (p *globalOptions) connect(cmd *cobra.Command, configure func(*client.Config)) (*client.Client, error) {
-	target, err := p.resolveTarget(cmd)
+func (o *globalOptions) connect(cmd *cobra.Command, configure func(*client.Config)) (*client.Client, error) {
+	target, err := o.resolveTarget(cmd)
 	if err != nil {
 		return nil, err
 	}
-	p.warnOfIgnoredLogin(cmd, &target)
-	cfg, err := target.Config(p.secretPrompt(cmd, target.AuthID))
+	o.warnOfIgnoredLogin(cmd, &target)
+	cfg, err := target.Config(o.secretPrompt(cmd, target.AuthID))
 	if err != nil {
 		return nil, err
 	}
@@ -144,18 +144,18 @@ func (p *globalOptions) connect(cmd *cobra.Command, configure func(*client.Confi
 	}
 	configure(&cfg)
 	c, err := connection.Dial(cmd, cfg)
-	if err != nil && len(p.fromFlags.Admin) > 0 && len(p.fromFlags.Addresses) == 0 {
+	if err != nil && len(o.fromFlags.Admin) > 0 && len(o.fromFlags.Addresses) == 0 {
 		return nil, fmt.Errorf("%w; this command connects as a client, so it needs --address and not --admin", err)
 	}
 	return c, err
 }
 
 // secretPrompt returns a function that prompts for the secret of authID on the terminal, and caches the answer.
-func (p *globalOptions) secretPrompt(cmd *cobra.Command, authID string) func() (string, error) {
+func (o *globalOptions) secretPrompt(cmd *cobra.Command, authID string) func() (string, error) {
 	return func() (secret string, err error) {
-		if p.secret == "" {
-			p.secret, err = connection.PromptForSecret(cmd, authID)
+		if o.secret == "" {
+			o.secret, err = connection.PromptForSecret(cmd, authID)
 		}
-		return p.secret, err
+		return o.secret, err
 	}
 }

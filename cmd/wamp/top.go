@@ -26,26 +26,26 @@ type callWatch struct {
 }
 
 // addTopFlags adds --pattern to the "top" command. watchCalls reads that flag.
-func (p *globalOptions) addTopFlags(root *cobra.Command) {
+func (o *globalOptions) addTopFlags(root *cobra.Command) {
 	for _, cmd := range root.Commands() {
 		if cmd.Name() == "top" {
-			p.pattern.Flag(cmd)
+			o.pattern.Flag(cmd)
 		}
 	}
 }
 
 // watchCalls implements clientcmd.WatchCalls.
-func (p *globalOptions) watchCalls(cmd *cobra.Command, uri string) (clientcmd.CallWatch, error) {
-	match, err := p.pattern.Match()
+func (o *globalOptions) watchCalls(cmd *cobra.Command, uri string) (clientcmd.CallWatch, error) {
+	match, err := o.pattern.Match()
 	if err != nil {
 		return nil, err
 	}
-	at, err := p.resolveTarget(cmd)
+	at, err := o.resolveTarget(cmd)
 	// Do not try the default admin addresses: the router may be another WAMP implementation.
 	if err != nil || len(at.Admin) == 0 && uri == "" {
 		return nil, err
 	}
-	c, readers, err := p.readCluster(cmd)
+	c, readers, err := o.readCluster(cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func (p *globalOptions) watchCalls(cmd *cobra.Command, uri string) (clientcmd.Ca
 	}
 	if uri != "" {
 		readers.Find(cmd.Context(), c, uri)
-		w.procedure, w.service, err = render.FindTopSubject(c, p.fromFlags.Realm, uri, match)
+		w.procedure, w.service, err = render.FindTopSubject(c, o.fromFlags.Realm, uri, match)
 		if err != nil {
 			readers.Close()
 			return nil, err

@@ -8,7 +8,7 @@ type conditionTimer struct {
 	since time.Time
 }
 
-func (p *conditionTimer) reset() { p.since = time.Time{} }
+func (t *conditionTimer) reset() { t.since = time.Time{} }
 
 // hasLasted updates the timer p with the current value of its condition (holds). It reports whether the condition has been
 // true for at least d. If it has been true for less, hasLasted schedules a reconcile for when d is reached.

@@ -89,26 +89,26 @@ type clusterStateStore struct {
 
 // getOrCreate returns the in-memory state of a WampCluster. A WampCluster that was recreated with a new UID gets a fresh
 // state.
-func (m *clusterStateStore) getOrCreate(name types.NamespacedName, uid types.UID) *clusterState {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.clusters == nil {
-		m.clusters = map[types.NamespacedName]*clusterState{}
+func (s *clusterStateStore) getOrCreate(name types.NamespacedName, uid types.UID) *clusterState {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.clusters == nil {
+		s.clusters = map[types.NamespacedName]*clusterState{}
 	}
-	if have := m.clusters[name]; have != nil && have.uid == uid {
+	if have := s.clusters[name]; have != nil && have.uid == uid {
 		return have
 	}
 	fresh := &clusterState{uid: uid, volumeRefreshes: map[types.UID]volumeRefreshes{}, refusedObjects: map[string]refusedObject{}}
 	fresh.dirty.Store(true)
-	m.clusters[name] = fresh
+	s.clusters[name] = fresh
 	return fresh
 }
 
 // uidOf returns the UID of the named WampCluster. It reports false if this process has no state for it.
-func (m *clusterStateStore) uidOf(name types.NamespacedName) (types.UID, bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	have := m.clusters[name]
+func (s *clusterStateStore) uidOf(name types.NamespacedName) (types.UID, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	have := s.clusters[name]
 	if have == nil {
 		return "", false
 	}
@@ -116,19 +116,19 @@ func (m *clusterStateStore) uidOf(name types.NamespacedName) (types.UID, bool) {
 }
 
 // markDirty makes the next reconcile of the named WampCluster compile its snapshot again.
-func (m *clusterStateStore) markDirty(name types.NamespacedName) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if have := m.clusters[name]; have != nil {
+func (s *clusterStateStore) markDirty(name types.NamespacedName) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if have := s.clusters[name]; have != nil {
 		have.dirty.Store(true)
 	}
 }
 
 // secretChanged records a change of a watched Secret, and reports whether the named WampCluster must be reconciled.
-func (m *clusterStateStore) secretChanged(name types.NamespacedName, change secrets.Change, now time.Time) bool {
-	m.mu.Lock()
-	have := m.clusters[name]
-	m.mu.Unlock()
+func (s *clusterStateStore) secretChanged(name types.NamespacedName, change secrets.Change, now time.Time) bool {
+	s.mu.Lock()
+	have := s.clusters[name]
+	s.mu.Unlock()
 	if have == nil {
 		return false
 	}
@@ -145,13 +145,13 @@ func (m *clusterStateStore) secretChanged(name types.NamespacedName, change secr
 }
 
 // forget drops the state of the named WampCluster and returns its UID. It reports false if there was no state.
-func (m *clusterStateStore) forget(name types.NamespacedName) (types.UID, bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	have := m.clusters[name]
+func (s *clusterStateStore) forget(name types.NamespacedName) (types.UID, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	have := s.clusters[name]
 	if have == nil {
 		return "", false
 	}
-	delete(m.clusters, name)
+	delete(s.clusters, name)
 	return have.uid, true
 }

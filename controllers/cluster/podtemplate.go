@@ -30,19 +30,19 @@ type sccDetector struct {
 
 // exist reports whether the API server lists the API group of security context constraints. The first successful answer is
 // cached. It is reliable, because discovery lists a group even while the server behind the group is down.
-func (c *sccDetector) exist(ctx context.Context) (bool, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.known {
-		return c.exists, nil
+func (d *sccDetector) exist(ctx context.Context) (bool, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.known {
+		return d.exists, nil
 	}
-	groups, err := c.api.ServerGroupsWithContext(ctx)
+	groups, err := d.api.ServerGroupsWithContext(ctx)
 	if err != nil {
 		return false, fmt.Errorf("listing the API groups: %w", err)
 	}
-	c.exists = slices.ContainsFunc(groups.Groups, func(g metav1.APIGroup) bool { return g.Name == securityGroup })
-	c.known = true
-	return c.exists, nil
+	d.exists = slices.ContainsFunc(groups.Groups, func(g metav1.APIGroup) bool { return g.Name == securityGroup })
+	d.known = true
+	return d.exists, nil
 }
 
 // adaptPodTemplate adapts the pod template to service meshes, zones and OpenShift's security context constraints. An

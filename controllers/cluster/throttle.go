@@ -15,17 +15,17 @@ const (
 )
 
 // remainingDelay returns how long the next compilation of the snapshot has to wait.
-func (p *throttle) remainingDelay(now time.Time) time.Duration {
-	return max(0, p.interval-now.Sub(p.last))
+func (t *throttle) remainingDelay(now time.Time) time.Duration {
+	return max(0, t.interval-now.Sub(t.last))
 }
 
 // recordCompilation records that a snapshot was compiled at now. It doubles the interval up to throttleMax, or resets it after a quiet
 // period.
-func (p *throttle) recordCompilation(now time.Time) {
-	if now.Sub(p.last) > 2*throttleMax {
-		p.interval = throttleMin
+func (t *throttle) recordCompilation(now time.Time) {
+	if now.Sub(t.last) > 2*throttleMax {
+		t.interval = throttleMin
 	} else {
-		p.interval = min(max(2*p.interval, throttleMin), throttleMax)
+		t.interval = min(max(2*t.interval, throttleMin), throttleMax)
 	}
-	p.last = now
+	t.last = now
 }

@@ -43,21 +43,21 @@ const maxRefreshes = 6
 //
 // A refresh can deliver the old content, because the kubelet may see the pod's change before the ConfigMap's. So while the
 // router lacks the content with this hash (behind is true), refreshes are repeated at intervals that double from 500 ms.
-func (n volumeRefresh) next(hash string, behind bool, now time.Time) (annotation string, again time.Duration, after volumeRefresh) {
+func (r volumeRefresh) next(hash string, behind bool, now time.Time) (annotation string, again time.Duration, after volumeRefresh) {
 	if !behind {
-		return "", 0, n
+		return "", 0, r
 	}
-	if n.hash != hash {
+	if r.hash != hash {
 		return hash, 500 * time.Millisecond, volumeRefresh{hash: hash, times: 1, last: now}
 	}
-	if n.times >= maxRefreshes {
-		return "", 0, n
+	if r.times >= maxRefreshes {
+		return "", 0, r
 	}
-	if wait := 500*time.Millisecond<<(n.times-1) - now.Sub(n.last); wait > 0 {
-		return "", wait, n
+	if wait := 500*time.Millisecond<<(r.times-1) - now.Sub(r.last); wait > 0 {
+		return "", wait, r
 	}
-	after = volumeRefresh{hash: hash, times: n.times + 1, last: now}
-	return hash + "." + strconv.Itoa(n.times), 500 * time.Millisecond << n.times, after
+	after = volumeRefresh{hash: hash, times: r.times + 1, last: now}
+	return hash + "." + strconv.Itoa(r.times), 500 * time.Millisecond << r.times, after
 }
 
 // behindSnapshot and behindKeys report whether a connected router has a different snapshot or different gossip keys than

@@ -47,7 +47,7 @@ func newWriter(ctx context.Context, to events.EventSink, scheme *runtime.Scheme,
 // references, so it does not merge events with different notes.
 type noteHashRecorder struct{ events.EventRecorder }
 
-func (m noteHashRecorder) Eventf(regarding, related runtime.Object, kind, reason, action, note string, args ...any) {
+func (r noteHashRecorder) Eventf(regarding, related runtime.Object, kind, reason, action, note string, args ...any) {
 	if to, ok := regarding.(*corev1.ObjectReference); ok {
 		sum := fnv.New64a()
 		fmt.Fprintf(sum, note, args...)
@@ -55,15 +55,15 @@ func (m noteHashRecorder) Eventf(regarding, related runtime.Object, kind, reason
 		to.FieldPath = fmt.Sprintf("%x", sum.Sum64())
 		regarding = to
 	}
-	m.EventRecorder.Eventf(regarding, related, kind, reason, action, note, args...)
+	r.EventRecorder.Eventf(regarding, related, kind, reason, action, note, args...)
 }
 
 // noteHashRemover removes the hash that noteHashRecorder has added, before an event is created. Patches need no such step,
 // because they only update the count of a series.
 type noteHashRemover struct{ events.EventSink }
 
-func (u noteHashRemover) Create(ctx context.Context, event *eventsv1.Event) (*eventsv1.Event, error) {
+func (r noteHashRemover) Create(ctx context.Context, event *eventsv1.Event) (*eventsv1.Event, error) {
 	plain := *event
 	plain.Regarding.FieldPath = ""
-	return u.EventSink.Create(ctx, &plain)
+	return r.EventSink.Create(ctx, &plain)
 }

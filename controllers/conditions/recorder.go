@@ -134,9 +134,9 @@ func (r *Recorder) admit(cluster types.NamespacedName, kind, reason string) bool
 	return false
 }
 
-func (a *eventBucket) refill(now time.Time) {
-	a.tokens = min(Burst, a.tokens+PerSecond*now.Sub(a.refilledAt).Seconds())
-	a.refilledAt = now
+func (b *eventBucket) refill(now time.Time) {
+	b.tokens = min(Burst, b.tokens+PerSecond*now.Sub(b.refilledAt).Seconds())
+	b.refilledAt = now
 }
 
 // LeftOut returns how many events about the realms, procedures and services of a WampCluster the rate limit has dropped.
@@ -182,15 +182,15 @@ func (r *Recorder) dueSummaries() map[types.NamespacedName]Event {
 	return out
 }
 
-func (a *eventBucket) summary() Event {
+func (b *eventBucket) summary() Event {
 	e := Event{Type: corev1.EventTypeNormal, Reason: ReasonEventsLeftOut, Action: "Summarize"}
-	if a.hasWarning {
+	if b.hasWarning {
 		e.Type = corev1.EventTypeWarning
 	}
 	total, parts := 0, []string(nil)
-	for _, reason := range slices.Sorted(maps.Keys(a.unreported)) {
-		total += a.unreported[reason]
-		parts = append(parts, fmt.Sprintf("%d %s", a.unreported[reason], reason))
+	for _, reason := range slices.Sorted(maps.Keys(b.unreported)) {
+		total += b.unreported[reason]
+		parts = append(parts, fmt.Sprintf("%d %s", b.unreported[reason], reason))
 	}
 	subject := fmt.Sprintf("%d events about its realms and procedures were", total)
 	if total == 1 {

@@ -34,7 +34,7 @@ func Name(text string) (types.NamespacedName, error) {
 // permanentError is an error that a retry cannot fix.
 type permanentError string
 
-func (r permanentError) Error() string { return string(r) }
+func (e permanentError) Error() string { return string(e) }
 
 // Refused reports whether err is permanent: a retry cannot succeed until a user changes the manifests or another object.
 func Refused(err error) bool {

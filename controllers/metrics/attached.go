@@ -102,16 +102,16 @@ type objectValue struct {
 	value int
 }
 
-func (n objectValues) add(cluster types.NamespacedName, key snapshot.ObjectKey, value int) {
+func (o objectValues) add(cluster types.NamespacedName, key snapshot.ObjectKey, value int) {
 	if value > 0 {
-		n[cluster] = append(n[cluster], objectValue{key, value})
+		o[cluster] = append(o[cluster], objectValue{key, value})
 	}
 }
 
 // emit writes at most maxObjectSeries series of metric for a cluster. It prefers larger values, then services over
 // procedures, and then sorts by name.
-func (n objectValues) emit(s series, metric *prometheus.Desc, cluster types.NamespacedName) {
-	values := n[cluster]
+func (o objectValues) emit(s series, metric *prometheus.Desc, cluster types.NamespacedName) {
+	values := o[cluster]
 	slices.SortFunc(values, func(a, b objectValue) int {
 		return cmp.Or(b.value-a.value, cmp.Compare(b.key.Kind, a.key.Kind), cmp.Compare(a.key.String(), b.key.String()))
 	})

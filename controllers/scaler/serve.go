@@ -106,14 +106,14 @@ type grpcRunnable struct {
 }
 
 // NeedLeaderElection implements manager.LeaderElectionRunnable.
-func (p *grpcRunnable) NeedLeaderElection() bool { return true }
+func (r *grpcRunnable) NeedLeaderElection() bool { return true }
 
 // Start serves the scaler and publishes its endpoint, until ctx is done.
-func (p *grpcRunnable) Start(ctx context.Context) error {
-	ln := p.options.Listener
+func (r *grpcRunnable) Start(ctx context.Context) error {
+	ln := r.options.Listener
 	if ln == nil {
 		var err error
-		if ln, err = (&net.ListenConfig{}).Listen(ctx, "tcp", p.options.Address); err != nil {
+		if ln, err = (&net.ListenConfig{}).Listen(ctx, "tcp", r.options.Address); err != nil {
 			return fmt.Errorf("listening for KEDA: %w", err)
 		}
 	}
@@ -122,18 +122,18 @@ func (p *grpcRunnable) Start(ctx context.Context) error {
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: 30 * time.Second, Timeout: 10 * time.Second}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
 	}
-	if p.certificate != nil {
-		options = append(options, grpc.Creds(credentials.NewTLS(p.tls())))
+	if r.certificate != nil {
+		options = append(options, grpc.Creds(credentials.NewTLS(r.tls())))
 	}
 	grpcServer := grpc.NewServer(options...)
-	externalscaler.RegisterExternalScalerServer(grpcServer, p.server)
-	p.server.Log.Info("serving KEDA's external push scaler", "address", ln.Addr().String(), "tls", p.certificate != nil)
+	externalscaler.RegisterExternalScalerServer(grpcServer, r.server)
+	r.server.Log.Info("serving KEDA's external push scaler", "address", ln.Addr().String(), "tls", r.certificate != nil)
 	served := make(chan error, 1)
 	go func() { served <- grpcServer.Serve(ln) }()
 	published := make(chan struct{})
 	go func() {
 		defer close(published)
-		p.options.Endpoint.publish(ctx)
+		r.options.Endpoint.publish(ctx)
 	}()
 	var err error
 	select {
@@ -142,24 +142,24 @@ func (p *grpcRunnable) Start(ctx context.Context) error {
 	case <-ctx.Done():
 	}
 	<-published
-	p.options.Endpoint.withdraw()
-	close(p.server.stopping)
+	r.options.Endpoint.withdraw()
+	close(r.server.stopping)
 	hard := time.AfterFunc(stopTimeout, grpcServer.Stop)
 	defer hard.Stop()
 	grpcServer.GracefulStop()
 	return nil
 }
 
-func (p *grpcRunnable) tls() *tls.Config {
-	c := &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: p.certificate.GetCertificate, NextProtos: []string{"h2"}}
-	if p.options.ClientCA == "" {
+func (r *grpcRunnable) tls() *tls.Config {
+	c := &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: r.certificate.GetCertificate, NextProtos: []string{"h2"}}
+	if r.options.ClientCA == "" {
 		return c
 	}
 	// Read the client CA file for each connection, so that it can be replaced without a restart.
 	return &tls.Config{MinVersion: tls.VersionTLS12, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		authorities, err := p.clientAuthorities()
+		authorities, err := r.clientAuthorities()
 		if err != nil {
-			p.server.Log.Error(err, "refusing a client")
+			r.server.Log.Error(err, "refusing a client")
 			return nil, err
 		}
 		config := c.Clone()
@@ -168,14 +168,14 @@ func (p *grpcRunnable) tls() *tls.Config {
 	}}
 }
 
-func (p *grpcRunnable) clientAuthorities() (*x509.CertPool, error) {
-	text, err := os.ReadFile(p.options.ClientCA)
+func (r *grpcRunnable) clientAuthorities() (*x509.CertPool, error) {
+	text, err := os.ReadFile(r.options.ClientCA)
 	if err != nil {
 		return nil, fmt.Errorf("reading the authorities of the scaler's clients: %w", err)
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("%s has no certificate in PEM format", p.options.ClientCA)
+		return nil, fmt.Errorf("%s has no certificate in PEM format", r.options.ClientCA)
 	}
 	return pool, nil
 }

@@ -160,16 +160,16 @@ func newDocumentIndex(documents int) documentIndex {
 }
 
 // addReferences records the Secret values that the object with the given key refers to.
-func (w documentIndex) addReferences(key ObjectKey, refs []reference) {
+func (i documentIndex) addReferences(key ObjectKey, refs []reference) {
 	if len(refs) > 0 {
-		w.references[key] = refs
+		i.references[key] = refs
 	}
 }
 
 // documentHash returns a hash that changes whenever an object's YAML document, or a Secret value that it refers to, changes.
 // The map values holds the digests of all Secret values. It returns "" if the snapshot has no object with the given key.
-func (w documentIndex) documentHash(values map[valueRef][sha256.Size]byte, key ObjectKey) string {
-	hash, refs := w.documents[key], w.references[key]
+func (i documentIndex) documentHash(values map[valueRef][sha256.Size]byte, key ObjectKey) string {
+	hash, refs := i.documents[key], i.references[key]
 	if hash == "" || len(refs) == 0 {
 		return hash
 	}

@@ -55,8 +55,8 @@ type contents struct {
 	values map[valueRef][sha256.Size]byte
 }
 
-func (p contents) objectHash(key ObjectKey) string {
-	return p.documentHash(p.values, key)
+func (c contents) objectHash(key ObjectKey) string {
+	return c.documentHash(c.values, key)
 }
 
 // NewStore returns an empty Store.
@@ -144,16 +144,16 @@ func (st *Store) record(cluster types.NamespacedName, next files) {
 	maps.Copy(p.namespaces, next.namespaces)
 }
 
-func (p *history) add(next files) {
+func (hist *history) add(next files) {
 	hash := hashOf(next.parts, next.credentials)
-	if _, again := p.published[hash]; again {
-		p.order = slices.DeleteFunc(p.order, func(h string) bool { return h == hash })
+	if _, again := hist.published[hash]; again {
+		hist.order = slices.DeleteFunc(hist.order, func(h string) bool { return h == hash })
 	}
-	p.published[hash] = next.contents
-	p.order = append(p.order, hash)
-	for len(p.order) > maxHistory {
-		delete(p.published, p.order[0])
-		p.order = p.order[1:]
+	hist.published[hash] = next.contents
+	hist.order = append(hist.order, hash)
+	for len(hist.order) > maxHistory {
+		delete(hist.published, hist.order[0])
+		hist.order = hist.order[1:]
 	}
 }
 

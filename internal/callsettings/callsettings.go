@@ -277,22 +277,22 @@ type rankedOverrides struct {
 	handover    rankedOverride[HandoverPolicy]
 }
 
-func (l *rankedOverrides) add(o *Overrides, rank int) {
-	l.idempotent.add(o.Idempotent, rank)
-	l.hold.add(o.Hold, rank)
-	l.timeout.add(o.Timeout, rank)
-	l.maxAttempts.add(o.MaxAttempts, rank)
-	l.handover.add(o.DuringHandover, rank)
+func (r *rankedOverrides) add(o *Overrides, rank int) {
+	r.idempotent.add(o.Idempotent, rank)
+	r.hold.add(o.Hold, rank)
+	r.timeout.add(o.Timeout, rank)
+	r.maxAttempts.add(o.MaxAttempts, rank)
+	r.handover.add(o.DuringHandover, rank)
 }
 
-func (l *rankedOverrides) applyTo(base Settings) Settings {
+func (r *rankedOverrides) applyTo(base Settings) Settings {
 	return Settings{
-		Idempotent:  l.idempotent.valueOr(base.Idempotent),
-		Hold:        l.hold.valueOr(base.Hold),
-		Timeout:     l.timeout.valueOr(base.Timeout),
-		MaxAttempts: l.maxAttempts.valueOr(base.MaxAttempts),
+		Idempotent:  r.idempotent.valueOr(base.Idempotent),
+		Hold:        r.hold.valueOr(base.Hold),
+		Timeout:     r.timeout.valueOr(base.Timeout),
+		MaxAttempts: r.maxAttempts.valueOr(base.MaxAttempts),
 
-		DuringHandover: l.handover.valueOr(base.DuringHandover),
+		DuringHandover: r.handover.valueOr(base.DuringHandover),
 	}
 }
 
@@ -302,16 +302,16 @@ type rankedOverride[T any] struct {
 	rank  int
 }
 
-func (l *rankedOverride[T]) add(o Override[T], rank int) {
-	if o.Set && rank > l.rank {
-		l.value = o.Value
-		l.rank = rank
+func (r *rankedOverride[T]) add(o Override[T], rank int) {
+	if o.Set && rank > r.rank {
+		r.value = o.Value
+		r.rank = rank
 	}
 }
 
-func (l *rankedOverride[T]) valueOr(base T) T {
-	if l.rank == 0 {
+func (r *rankedOverride[T]) valueOr(base T) T {
+	if r.rank == 0 {
 		return base
 	}
-	return l.value
+	return r.value
 }

@@ -131,12 +131,12 @@ type CallStats struct {
 	WaitedSeconds float64 `json:"waitedSeconds"`
 }
 
-// Add adds the counts of other to e, and keeps the longer wait.
-func (e *CallStats) Add(other CallStats) {
-	e.Calls += other.Calls
-	e.Failed += other.Failed
-	e.TimedOut += other.TimedOut
-	e.WaitedSeconds = max(e.WaitedSeconds, other.WaitedSeconds)
+// Add adds the counts of other to s, and keeps the longer wait.
+func (s *CallStats) Add(other CallStats) {
+	s.Calls += other.Calls
+	s.Failed += other.Failed
+	s.TimedOut += other.TimedOut
+	s.WaitedSeconds = max(s.WaitedSeconds, other.WaitedSeconds)
 }
 
 // History is the response of GET /v1/history. If the query parameter "unless" equals the current Version, the changes and

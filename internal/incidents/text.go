@@ -108,14 +108,14 @@ type namesByPhrase struct {
 	names   map[string][]string
 }
 
-func (c *namesByPhrase) add(name, predicate string) {
-	if c.names == nil {
-		c.names = map[string][]string{}
+func (p *namesByPhrase) add(name, predicate string) {
+	if p.names == nil {
+		p.names = map[string][]string{}
 	}
-	if c.names[predicate] == nil {
-		c.phrases = append(c.phrases, predicate)
+	if p.names[predicate] == nil {
+		p.phrases = append(p.phrases, predicate)
 	}
-	c.names[predicate] = append(c.names[predicate], name)
+	p.names[predicate] = append(p.names[predicate], name)
 }
 
 // routerClauses returns the clauses of an incident's summary about routers, such as "router-0 and router-1 restarted".

@@ -40,13 +40,13 @@ type FailureSeries struct {
 	Reason Reason `json:"reason"`
 }
 
-func (b *FailureSeries) add(at time.Time, reason Reason) {
-	if at.Sub(b.Last) > MaxFailureGap {
-		*b = FailureSeries{First: at}
+func (s *FailureSeries) add(at time.Time, reason Reason) {
+	if at.Sub(s.Last) > MaxFailureGap {
+		*s = FailureSeries{First: at}
 	}
-	b.Count++
-	b.Last = at
-	b.Reason = reason
+	s.Count++
+	s.Last = at
+	s.Reason = reason
 }
 
 // Peer describes the health of the link to one other router.

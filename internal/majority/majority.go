@@ -112,25 +112,25 @@ type routerSet struct {
 	unnumbered                    int64
 }
 
-func (t *routerSet) add(minSize int64) {
+func (s *routerSet) add(minSize int64) {
 	switch {
 	case minSize == 0:
-		t.unnumbered++
+		s.unnumbered++
 	case minSize <= trackedOrdinals:
-		t.lowOrdinalBits |= 1 << (minSize - 1)
+		s.lowOrdinalBits |= 1 << (minSize - 1)
 	default:
-		t.highOrdinalCount++
-		t.highMinSize = max(t.highMinSize, minSize)
+		s.highOrdinalCount++
+		s.highMinSize = max(s.highMinSize, minSize)
 	}
 }
 
 // countBelow returns the number of routers whose ordinal is below size, plus those without an ordinal. Ordinals from
 // trackedOrdinals upwards are not stored individually, so those routers are counted only if all their ordinals are below
 // size.
-func (t *routerSet) countBelow(size int64) int64 {
-	count := t.unnumbered + int64(bits.OnesCount64(t.lowOrdinalBits&(1<<uint64(size)-1)))
-	if t.highMinSize <= size {
-		count += t.highOrdinalCount
+func (s *routerSet) countBelow(size int64) int64 {
+	count := s.unnumbered + int64(bits.OnesCount64(s.lowOrdinalBits&(1<<uint64(size)-1)))
+	if s.highMinSize <= size {
+		count += s.highOrdinalCount
 	}
 	return count
 }

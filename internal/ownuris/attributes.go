@@ -19,7 +19,7 @@ type Attributes interface {
 type ConstantAttributes string
 
 // Get implements Attributes.
-func (v ConstantAttributes) Get(string) string { return string(v) }
+func (a ConstantAttributes) Get(string) string { return string(a) }
 
 // AttributePlaceholder returns "{attribute:NAME}" for the given name.
 func AttributePlaceholder(name string) string { return attributePrefix + name + "}" }

@@ -53,22 +53,22 @@ func addService(realms map[string]*entries, service *v1alpha1.WampService) {
 // Lookup returns the service that a registration belongs to, or nil, and the procedure's effective settings. Those are the
 // service's settings, overridden by the matching entries of spec.procedures and then by the WampProcedure, if there is one.
 // The result shares memory with these objects. The cost does not grow with the number of entries.
-func (x *Index) Lookup(realm string, match v1alpha1.MatchPolicy, uri string) (*v1alpha1.WampService, v1alpha1.WampProcedureSpec) {
-	if x == nil {
+func (i *Index) Lookup(realm string, match v1alpha1.MatchPolicy, uri string) (*v1alpha1.WampService, v1alpha1.WampProcedureSpec) {
+	if i == nil {
 		return nil, v1alpha1.WampProcedureSpec{}
 	}
-	selecting := x.realms[realm].selecting(match, uri)
+	selecting := i.realms[realm].selecting(match, uri)
 	if len(selecting) == 0 {
 		return nil, v1alpha1.WampProcedureSpec{}
 	}
 	service := selecting[0].service
-	spec := service.Spec.ProcedureSpec(x.policy)
+	spec := service.Spec.ProcedureSpec(i.policy)
 	spec.Match = match
 	spec.URI = uri
 	for _, entry := range selecting {
 		override(&spec, entry.ServiceProcedure)
 	}
-	procedure := x.procedures[procedureKey{realm, match, uri}]
+	procedure := i.procedures[procedureKey{realm, match, uri}]
 	if procedure != nil {
 		applyProcedureSpec(&spec, &procedure.Spec)
 	}
@@ -77,20 +77,20 @@ func (x *Index) Lookup(realm string, match v1alpha1.MatchPolicy, uri string) (*v
 
 // Optional reports whether an entry of spec.procedures with "optional: true" selects the registration. An instance can take
 // over without having registered such a procedure. Optional costs as much as Lookup.
-func (x *Index) Optional(realm string, match v1alpha1.MatchPolicy, uri string) bool {
-	if x == nil {
+func (i *Index) Optional(realm string, match v1alpha1.MatchPolicy, uri string) bool {
+	if i == nil {
 		return false
 	}
-	return slices.ContainsFunc(x.realms[realm].selecting(match, uri), func(e entry) bool { return e.Optional })
+	return slices.ContainsFunc(i.realms[realm].selecting(match, uri), func(e entry) bool { return e.Optional })
 }
 
 // InstanceConcurrency returns the limit on an instance's open calls across all procedures of the registration's service. It
 // returns 0 if there is none, or if an entry with "exempt: true" selects the registration. It costs as much as Lookup.
-func (x *Index) InstanceConcurrency(realm string, match v1alpha1.MatchPolicy, uri string) int {
-	if x == nil {
+func (i *Index) InstanceConcurrency(realm string, match v1alpha1.MatchPolicy, uri string) int {
+	if i == nil {
 		return 0
 	}
-	selecting := x.realms[realm].selecting(match, uri)
+	selecting := i.realms[realm].selecting(match, uri)
 	if len(selecting) == 0 || slices.ContainsFunc(selecting, func(e entry) bool { return e.Exempt }) {
 		return 0
 	}

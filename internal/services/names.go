@@ -27,50 +27,50 @@ type name struct {
 	match v1alpha1.MatchPolicy
 }
 
-func (n *uriIndex[T]) add(match v1alpha1.MatchPolicy, uri string, value T) {
-	if n.byName == nil {
-		n.byName = map[name][]T{}
-		n.sorted = btree.NewG(16, func(a, b name) bool { return a.uri < b.uri || a.uri == b.uri && a.match < b.match })
+func (i *uriIndex[T]) add(match v1alpha1.MatchPolicy, uri string, value T) {
+	if i.byName == nil {
+		i.byName = map[name][]T{}
+		i.sorted = btree.NewG(16, func(a, b name) bool { return a.uri < b.uri || a.uri == b.uri && a.match < b.match })
 	}
 	added := name{uri: uri, match: match}
-	n.byName[added] = append(n.byName[added], value)
-	n.sorted.ReplaceOrInsert(added)
-	at, known := slices.BinarySearch(n.prefixLengths, len(uri))
+	i.byName[added] = append(i.byName[added], value)
+	i.sorted.ReplaceOrInsert(added)
+	at, known := slices.BinarySearch(i.prefixLengths, len(uri))
 	if match == v1alpha1.MatchPrefix && !known {
-		n.prefixLengths = slices.Insert(n.prefixLengths, at, len(uri))
+		i.prefixLengths = slices.Insert(i.prefixLengths, at, len(uri))
 	}
 	if match == v1alpha1.MatchWildcard {
-		n.wildcards.add(added, value)
+		i.wildcards.add(added, value)
 	} else {
-		n.nonWildcards.add(added, value)
+		i.nonWildcards.add(added, value)
 	}
 }
 
 // covering returns the values stored under exactly this match policy and URI, and those under patterns that may cover it.
 // Each value is returned once.
-func (n *uriIndex[T]) covering(match v1alpha1.MatchPolicy, uri string) iter.Seq[T] {
+func (i *uriIndex[T]) covering(match v1alpha1.MatchPolicy, uri string) iter.Seq[T] {
 	var lists [][]T
-	for _, length := range n.prefixLengths {
+	for _, length := range i.prefixLengths {
 		if length > len(uri) {
 			break
 		}
-		found := n.byName[name{uri: uri[:length], match: v1alpha1.MatchPrefix}]
+		found := i.byName[name{uri: uri[:length], match: v1alpha1.MatchPrefix}]
 		if found != nil {
 			lists = append(lists, found)
 		}
 	}
 	if match != v1alpha1.MatchPrefix {
-		lists = append(lists, n.byName[name{uri: uri, match: match}])
+		lists = append(lists, i.byName[name{uri: uri, match: match}])
 	}
 	if match == v1alpha1.MatchExact {
-		lists = append(lists, n.wildcards.candidates(name{uri: uri, match: match})...)
+		lists = append(lists, i.wildcards.candidates(name{uri: uri, match: match})...)
 	}
 	return chain(lists)
 }
 
 // overlapCandidates returns the values of all URIs and patterns that may overlap the given one. For a prefix, that includes
 // all that begin with it.
-func (n *uriIndex[T]) overlapCandidates(match v1alpha1.MatchPolicy, uri string) iter.Seq[T] {
+func (i *uriIndex[T]) overlapCandidates(match v1alpha1.MatchPolicy, uri string) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		more := true
 		each := func(values iter.Seq[T]) {
@@ -81,21 +81,21 @@ func (n *uriIndex[T]) overlapCandidates(match v1alpha1.MatchPolicy, uri string) 
 				}
 			}
 		}
-		each(n.covering(match, uri))
-		if match == v1alpha1.MatchExact || n.sorted == nil {
+		each(i.covering(match, uri))
+		if match == v1alpha1.MatchExact || i.sorted == nil {
 			return
 		}
 		pattern := name{uri: uri, match: match}
-		each(chain(n.wildcards.candidates(pattern)))
+		each(chain(i.wildcards.candidates(pattern)))
 		if match == v1alpha1.MatchWildcard {
-			each(chain(n.nonWildcards.candidates(pattern)))
+			each(chain(i.nonWildcards.candidates(pattern)))
 			return
 		}
-		n.sorted.AscendGreaterOrEqual(name{uri: uri}, func(below name) bool {
+		i.sorted.AscendGreaterOrEqual(name{uri: uri}, func(below name) bool {
 			if !strings.HasPrefix(below.uri, uri) {
 				return false
 			}
-			each(slices.Values(n.byName[below]))
+			each(slices.Values(i.byName[below]))
 			return more
 		})
 	}

@@ -36,15 +36,15 @@ type AbandonedCalls struct {
 	Unbounded bool `json:"-"`
 }
 
-// Add merges another report about the same procedure into k.
-func (k *AbandonedCalls) Add(more AbandonedCalls) {
-	k.Calls += more.Calls
-	k.NoTimeLimit = k.NoTimeLimit || more.NoTimeLimit
-	k.Unbounded = k.NoTimeLimit
-	if more.OldestMillis > k.OldestMillis {
-		k.OldestMillis = more.OldestMillis
-		k.Instance = more.Instance
-		k.Session = more.Session
+// Add merges another report about the same procedure into c.
+func (c *AbandonedCalls) Add(more AbandonedCalls) {
+	c.Calls += more.Calls
+	c.NoTimeLimit = c.NoTimeLimit || more.NoTimeLimit
+	c.Unbounded = c.NoTimeLimit
+	if more.OldestMillis > c.OldestMillis {
+		c.OldestMillis = more.OldestMillis
+		c.Instance = more.Instance
+		c.Session = more.Session
 	}
 }
 

@@ -112,18 +112,18 @@ func JobProgressNotices(readings []JobProgress, now time.Time) []Problem {
 	return found[:min(len(found), maxJobProgressNotices)]
 }
 
-func (r *JobProgress) backlogNotice() Problem {
-	p := Problem{Reason: JobBehind, Subject: r.Subject, Summary: "the job is behind", Text: r.describeBacklog()}
-	if r.HistoryFraction > 0 {
-		p.Text += fmt.Sprintf(" That takes %.0f%% of the history.", 100*r.HistoryFraction)
+func (j *JobProgress) backlogNotice() Problem {
+	p := Problem{Reason: JobBehind, Subject: j.Subject, Summary: "the job is behind", Text: j.describeBacklog()}
+	if j.HistoryFraction > 0 {
+		p.Text += fmt.Sprintf(" That takes %.0f%% of the history.", 100*j.HistoryFraction)
 	}
-	if r.HistoryFraction > backlogWarningFraction {
+	if j.HistoryFraction > backlogWarningFraction {
 		p.Summary = "the job's backlog may outgrow the history"
 		p.Text += " " + historyAdvice
 	}
 	return p
 }
 
-func (r *JobProgress) describeBacklog() string {
-	return fmt.Sprintf("The job has yet to handle %s of %s.", pluralize(uint64(r.Backlog), "event"), r.Topic)
+func (j *JobProgress) describeBacklog() string {
+	return fmt.Sprintf("The job has yet to handle %s of %s.", pluralize(uint64(j.Backlog), "event"), j.Topic)
 }

@@ -17,15 +17,15 @@ func NewSimilarURIFinder(typed string) *SimilarURIFinder {
 	return &SimilarURIFinder{mistyped: typed, distance: min(maxTypos, 1+len(typed)/6)}
 }
 
-// Consider stores candidate in n.URI if it is the closest so far. On a tie, the alphabetically first candidate wins.
-func (n *SimilarURIFinder) Consider(candidate string) {
-	limit := n.distance
-	if n.URI != "" && candidate > n.URI {
+// Consider stores candidate in f.URI if it is the closest so far. On a tie, the alphabetically first candidate wins.
+func (f *SimilarURIFinder) Consider(candidate string) {
+	limit := f.distance
+	if f.URI != "" && candidate > f.URI {
 		limit--
 	}
-	for distance := limit; distance > 0 && candidate != n.mistyped && withinEditDistance(n.mistyped, candidate, distance); distance-- {
-		n.URI = candidate
-		n.distance = distance
+	for distance := limit; distance > 0 && candidate != f.mistyped && withinEditDistance(f.mistyped, candidate, distance); distance-- {
+		f.URI = candidate
+		f.distance = distance
 	}
 }
 

@@ -33,22 +33,22 @@ type FailureSeries struct {
 }
 
 // Add adds a failure. After a pause of more than maxPause it begins a new series.
-func (r *FailureSeries) Add(instance string, at time.Time, maxPause time.Duration) {
-	pause := at.Sub(r.Last)
+func (s *FailureSeries) Add(instance string, at time.Time, maxPause time.Duration) {
+	pause := at.Sub(s.Last)
 	if pause > maxPause {
-		*r = FailureSeries{First: at}
+		*s = FailureSeries{First: at}
 		pause = 0
 	}
-	r.Instance = instance
-	r.Count++
-	r.Last = at
-	r.pause = pause
+	s.Instance = instance
+	s.Count++
+	s.Last = at
+	s.pause = pause
 }
 
 // isOngoing reports whether there have been at least minRepeats failures, and the last is so recent that another may follow
 // after the next restart. It assumes that the restart backoff doubles each time.
-func (r *FailureSeries) isOngoing(now time.Time, maxPause time.Duration) bool {
-	return r.Count >= minRepeats && now.Sub(r.Last) <= min(2*r.pause+repeatMargin, maxPause)
+func (s *FailureSeries) isOngoing(now time.Time, maxPause time.Duration) bool {
+	return s.Count >= minRepeats && now.Sub(s.Last) <= min(2*s.pause+repeatMargin, maxPause)
 }
 
 // EvaluateCrashes returns a problem if an instance keeps crashing.

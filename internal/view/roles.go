@@ -97,29 +97,29 @@ func GroupCalleesByHealth(callees []v1alpha1.RouterCalleeState) *CalleesByHealth
 	return r
 }
 
-func (r *CalleesByHealth) add(callee *v1alpha1.RouterCalleeState, incomplete bool) {
-	list := &r.Complete
+func (h *CalleesByHealth) add(callee *v1alpha1.RouterCalleeState, incomplete bool) {
+	list := &h.Complete
 	switch {
 	case callee.Drained:
-		list = &r.Drained
+		list = &h.Drained
 	case callee.Unreachable:
-		list = &r.Unreachable
+		list = &h.Unreachable
 	case callee.EjectedUntil != 0 || callee.EjectionIgnored:
-		list = &r.Ejected
+		list = &h.Ejected
 	case incomplete:
-		list = &r.Incomplete
+		list = &h.Incomplete
 	}
 	*list = append(*list, *callee)
 }
 
 // Healthy returns the number of callees that are neither drained, unreachable nor ejected.
-func (r *CalleesByHealth) Healthy() int { return len(r.Complete) + len(r.Incomplete) }
+func (h *CalleesByHealth) Healthy() int { return len(h.Complete) + len(h.Incomplete) }
 
 // Available returns the number of healthy and ejected callees. Routers use ejected callees when there is no other.
-func (r *CalleesByHealth) Available() int { return r.Healthy() + len(r.Ejected) }
+func (h *CalleesByHealth) Available() int { return h.Healthy() + len(h.Ejected) }
 
 // Len returns the number of all callees.
-func (r *CalleesByHealth) Len() int { return r.Available() + len(r.Drained) + len(r.Unreachable) }
+func (h *CalleesByHealth) Len() int { return h.Available() + len(h.Drained) + len(h.Unreachable) }
 
 // WantedCallees returns the number of healthy callees that spec asks for: one plus spec.standbys.
 func WantedCallees(spec *v1alpha1.WampProcedureSpec) int { return 1 + int(ptr.Deref(spec.Standbys, 1)) }

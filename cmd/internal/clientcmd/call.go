@@ -70,13 +70,13 @@ a row for each, and ends with code 1 if one has failed.
 }
 
 // call makes one call and prints its results.
-func (t *commandEnv) call(cmd *cobra.Command, c *client.Client, procedure string, args []any, progress bool) error {
-	ctx, cancel := t.withTimeout(cmd)
+func (env *commandEnv) call(cmd *cobra.Command, c *client.Client, procedure string, args []any, progress bool) error {
+	ctx, cancel := env.withTimeout(cmd)
 	defer cancel()
 	var failed error
 	if progress {
 		args = append(args, client.Progress(func(r *client.Result) {
-			if err := t.show(cmd, &r.Message); err != nil {
+			if err := env.show(cmd, &r.Message); err != nil {
 				failed = err
 				cancel()
 			}
@@ -89,13 +89,13 @@ func (t *commandEnv) call(cmd *cobra.Command, c *client.Client, procedure string
 	case err != nil:
 		return err
 	}
-	return t.show(cmd, &result.Message)
+	return env.show(cmd, &result.Message)
 }
 
 // show prints the arguments of a message.
-func (t *commandEnv) show(cmd *cobra.Command, m *client.Message) error {
-	if t.output.isStructured() {
-		return t.output.print(cmd.OutOrStdout(), m)
+func (env *commandEnv) show(cmd *cobra.Command, m *client.Message) error {
+	if env.output.isStructured() {
+		return env.output.print(cmd.OutOrStdout(), m)
 	}
 	c, err := contentOf(m)
 	if err != nil {

@@ -28,10 +28,10 @@ type outcomeFailure struct {
 }
 
 // callAll calls every callee of a procedure whose callees share the calls, and prints the answers sorted by instance name.
-func (t *commandEnv) callAll(cmd *cobra.Command, c *client.Client, procedure string, args []any) error {
+func (env *commandEnv) callAll(cmd *cobra.Command, c *client.Client, procedure string, args []any) error {
 	// Use the call option Timeout, not a context deadline: the router then reports whether a worker that timed out had
 	// received the call.
-	answers, err := c.CallAll(cmd.Context(), procedure, append(args, client.CallOptions{Timeout: t.timeout})...)
+	answers, err := c.CallAll(cmd.Context(), procedure, append(args, client.CallOptions{Timeout: env.timeout})...)
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (t *commandEnv) callAll(cmd *cobra.Command, c *client.Client, procedure str
 			failed++
 		}
 	}
-	if err := t.showOutcomes(cmd, outcomes); err != nil {
+	if err := env.showOutcomes(cmd, outcomes); err != nil {
 		return err
 	}
 	if failed > 0 {
@@ -67,9 +67,9 @@ func outcomeOf(answer client.Outcome) (outcome, error) {
 	return o, err
 }
 
-func (t *commandEnv) showOutcomes(cmd *cobra.Command, outcomes []outcome) error {
-	if t.output.isStructured() {
-		return t.output.print(cmd.OutOrStdout(), outcomes)
+func (env *commandEnv) showOutcomes(cmd *cobra.Command, outcomes []outcome) error {
+	if env.output.isStructured() {
+		return env.output.print(cmd.OutOrStdout(), outcomes)
 	}
 	rows := make([][]string, len(outcomes))
 	for i, o := range outcomes {

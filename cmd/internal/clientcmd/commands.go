@@ -65,43 +65,43 @@ func Commands(name string, first *LeadingArg, connect Connect, names ...string) 
 	return chosen
 }
 
-func (f *LeadingArg) prepend(cmd *cobra.Command, name string) {
+func (a *LeadingArg) prepend(cmd *cobra.Command, name string) {
 	verb, others, _ := strings.Cut(cmd.Use, " ")
-	cmd.Use = strings.TrimSpace(verb + " " + f.Placeholder + " " + others)
-	cmd.Example = strings.ReplaceAll(cmd.Example, name+" "+verb, name+" "+verb+" "+f.Example)
+	cmd.Use = strings.TrimSpace(verb + " " + a.Placeholder + " " + others)
+	cmd.Example = strings.ReplaceAll(cmd.Example, name+" "+verb, name+" "+verb+" "+a.Example)
 	check, run, complete := cmd.Args, cmd.RunE, cmd.ValidArgsFunction
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 || cmd.ArgsLenAtDash() == 0 {
-			return fmt.Errorf("the first argument is missing: %s, such as %s", f.Placeholder, f.Example)
+			return fmt.Errorf("the first argument is missing: %s, such as %s", a.Placeholder, a.Example)
 		}
 		return check(cmd, args[1:])
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return run(cmd, args[1:]) }
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		if len(args) == 0 {
-			return f.Complete(cmd, args, word)
+			return a.Complete(cmd, args, word)
 		}
 		return complete(cmd, args[1:], word)
 	}
 }
 
-func (t *commandEnv) commands(name string) []*cobra.Command {
+func (env *commandEnv) commands(name string) []*cobra.Command {
 	all := []*cobra.Command{
-		callCommand(t, name), registerCommand(t, name), publishCommand(t, name), subscribeCommand(t, name),
-		proceduresCommand(t, name), sessionsCommand(t, name), topCommand(t, name), benchCommand(t, name), rebalanceCommand(t, name), switchoverCommand(t, name),
+		callCommand(env, name), registerCommand(env, name), publishCommand(env, name), subscribeCommand(env, name),
+		proceduresCommand(env, name), sessionsCommand(env, name), topCommand(env, name), benchCommand(env, name), rebalanceCommand(env, name), switchoverCommand(env, name),
 	}
 	for _, cmd := range all {
-		cmd.Flags().StringVarP((*string)(&t.output), "output", "o", "text", "text (or table), json or yaml")
+		cmd.Flags().StringVarP((*string)(&env.output), "output", "o", "text", "text (or table), json or yaml")
 		CompleteFlag(cmd, "output", "text", "json", "yaml")
 		check := cmd.Args
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
-			if err := t.output.check(); err != nil {
+			if err := env.output.check(); err != nil {
 				return err
 			}
 			return check(cmd, args)
 		}
 		if cmd.Name() != "bench" { // bench prints its errors in its final record
-			t.printFailures(cmd)
+			env.printFailures(cmd)
 		}
 	}
 	return all
@@ -117,17 +117,17 @@ type failure struct {
 }
 
 // printFailures makes cmd also print its error to standard output if the output format is JSON or YAML.
-func (t *commandEnv) printFailures(cmd *cobra.Command) {
+func (env *commandEnv) printFailures(cmd *cobra.Command) {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := run(cmd, args)
-		if err == nil || !t.output.isStructured() || cmd.Context().Err() != nil {
+		if err == nil || !env.output.isStructured() || cmd.Context().Err() != nil {
 			return err
 		}
 		if errors.As(err, new(*callsFailedError)) { // the command has already printed each call's error
 			return err
 		}
-		_ = t.output.print(cmd.OutOrStdout(), failureOf(err)) // err matters more than a failure to print it
+		_ = env.output.print(cmd.OutOrStdout(), failureOf(err)) // err matters more than a failure to print it
 		return err
 	}
 }
@@ -144,27 +144,27 @@ func failureOf(err error) failure {
 }
 
 // timeoutFlag adds --timeout, which limits the wait for each answer from the router.
-func (t *commandEnv) timeoutFlag(cmd *cobra.Command) {
-	cmd.Flags().DurationVar(&t.timeout, "timeout", 30*time.Second, "how long to wait for the answer")
+func (env *commandEnv) timeoutFlag(cmd *cobra.Command) {
+	cmd.Flags().DurationVar(&env.timeout, "timeout", 30*time.Second, "how long to wait for the answer")
 }
 
 // withTimeout derives a context from that of cmd, which expires after --timeout.
-func (t *commandEnv) withTimeout(cmd *cobra.Command) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(cmd.Context(), t.timeout)
+func (env *commandEnv) withTimeout(cmd *cobra.Command) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(cmd.Context(), env.timeout)
 }
 
 // connectShortLived connects a command that exits after its requests. It prints no messages about connection losses or
 // reconnects.
-func (t *commandEnv) connectShortLived(cmd *cobra.Command) (*client.Client, error) {
-	return t.connect(cmd, func(*client.Config) {})
+func (env *commandEnv) connectShortLived(cmd *cobra.Command) (*client.Client, error) {
+	return env.connect(cmd, func(*client.Config) {})
 }
 
 // connectLongLived connects a command that runs until it is interrupted. It reports connection losses and reconnects on
 // standard error.
-func (t *commandEnv) connectLongLived(cmd *cobra.Command) (*client.Client, error) {
+func (env *commandEnv) connectLongLived(cmd *cobra.Command) (*client.Client, error) {
 	lost := false
-	return t.connect(cmd, func(cfg *client.Config) {
-		cfg.Instance = t.instance
+	return env.connect(cmd, func(cfg *client.Config) {
+		cfg.Instance = env.instance
 		cfg.OnError = func(err error) {
 			lost = true
 			fmt.Fprintln(cmd.ErrOrStderr(), sanitize(err.Error()))

@@ -45,9 +45,9 @@ func CompleteFlag(cmd *cobra.Command, flag string, words ...cobra.Completion) {
 }
 
 // completeFromRealm returns a completion function that joins the realm and offers the names that find returns.
-func (t *commandEnv) completeFromRealm(find func(context.Context, *client.Client) []string) cobra.CompletionFunc {
+func (env *commandEnv) completeFromRealm(find func(context.Context, *client.Client) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		c, err := t.connectShortLived(cmd)
+		c, err := env.connectShortLived(cmd)
 		if err != nil {
 			return nil, cobra.ShellCompDirectiveError
 		}
@@ -59,13 +59,13 @@ func (t *commandEnv) completeFromRealm(find func(context.Context, *client.Client
 }
 
 // completeProcedures offers the URIs that can be called.
-func (t *commandEnv) completeProcedures(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	return FirstArgument(t.completeFromRealm(procedureNames))(cmd, args, word)
+func (env *commandEnv) completeProcedures(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	return FirstArgument(env.completeFromRealm(procedureNames))(cmd, args, word)
 }
 
 // completeTopics offers the topics that have subscribers.
-func (t *commandEnv) completeTopics(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	return FirstArgument(t.completeFromRealm(topicNames))(cmd, args, word)
+func (env *commandEnv) completeTopics(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	return FirstArgument(env.completeFromRealm(topicNames))(cmd, args, word)
 }
 
 func procedureNames(ctx context.Context, c *client.Client) (names []string) {

@@ -39,14 +39,14 @@ type messageFlags struct {
 	splitJSON bool
 }
 
-func (a *messageFlags) flags(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVarP(&a.kwargs, "kwarg", "k", nil, "keyword argument, NAME=VALUE; may be repeated")
-	cmd.Flags().BoolVar(&a.lines, "lines", false, "send one message for each line of standard input, as it arrives")
-	a.optionFlag(cmd)
+func (f *messageFlags) flags(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVarP(&f.kwargs, "kwarg", "k", nil, "keyword argument, NAME=VALUE; may be repeated")
+	cmd.Flags().BoolVar(&f.lines, "lines", false, "send one message for each line of standard input, as it arrives")
+	f.optionFlag(cmd)
 }
 
-func (a *messageFlags) optionFlag(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&a.options, "option", nil, "option of the message, NAME=VALUE; may be repeated")
+func (f *messageFlags) optionFlag(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&f.options, "option", nil, "option of the message, NAME=VALUE; may be repeated")
 }
 
 // message holds the arguments and options of a call or publication, parsed from the command line.
@@ -68,7 +68,7 @@ func (m *message) list() []any {
 	return all
 }
 
-func (a *messageFlags) parse(cmd *cobra.Command, texts []string) (*message, error) {
+func (f *messageFlags) parse(cmd *cobra.Command, texts []string) (*message, error) {
 	m := &message{args: make([]any, len(texts)), kwargs: client.Kwargs{}, options: client.Options{}}
 	dashes := 0
 	add := func(text string, set func(any)) {
@@ -87,8 +87,8 @@ func (a *messageFlags) parse(cmd *cobra.Command, texts []string) (*message, erro
 		texts []string
 		set   func(string, any)
 	}{
-		{"kwarg", a.kwargs, func(name string, v any) { m.kwargs[name] = v }},
-		{"option", a.options, func(name string, v any) { m.options[name] = unquoted(v) }},
+		{"kwarg", f.kwargs, func(name string, v any) { m.kwargs[name] = v }},
+		{"option", f.options, func(name string, v any) { m.options[name] = unquoted(v) }},
 	} {
 		for _, pair := range flag.texts {
 			name, text, ok := strings.Cut(pair, "=")
@@ -101,15 +101,15 @@ func (a *messageFlags) parse(cmd *cobra.Command, texts []string) (*message, erro
 	if dashes > 1 {
 		return nil, errors.New("only one argument can be - (standard input)")
 	}
-	if a.lines && dashes == 0 {
+	if f.lines && dashes == 0 {
 		m.setStdinValue = func(v any) { m.args = append(m.args[:len(texts)], v) }
 	}
 	return m, nil
 }
 
 // registerOrSubscribeOptions returns the options of a REGISTER or SUBSCRIBE.
-func (a *messageFlags) registerOrSubscribeOptions(cmd *cobra.Command, uri, match string) (client.Options, error) {
-	m, err := a.parse(cmd, nil)
+func (f *messageFlags) registerOrSubscribeOptions(cmd *cobra.Command, uri, match string) (client.Options, error) {
+	m, err := f.parse(cmd, nil)
 	switch {
 	case err != nil:
 		return nil, err
@@ -132,11 +132,11 @@ func (a *messageFlags) registerOrSubscribeOptions(cmd *cobra.Command, uri, match
 
 // sendEach stores each value from standard input in m, and calls send after each. If m does not use standard input, it calls
 // send once.
-func (a *messageFlags) sendEach(cmd *cobra.Command, m *message, send func() error) error {
+func (f *messageFlags) sendEach(cmd *cobra.Command, m *message, send func() error) error {
 	if m.setStdinValue == nil {
 		return send()
 	}
-	if a.lines {
+	if f.lines {
 		return eachLine(cmd, textinput.NewReader(cmd.InOrStdin()), m, send)
 	}
 	read, err := Interruptible(cmd.Context(), func() ([]byte, error) {
@@ -158,7 +158,7 @@ func (a *messageFlags) sendEach(cmd *cobra.Command, m *message, send func() erro
 		m.setStdinValue(read)
 	case truncatedJSON(text):
 		return errTruncated
-	case a.splitJSON && jsonLines(text):
+	case f.splitJSON && jsonLines(text):
 		return eachLine(cmd, bytes.NewReader(read), m, send)
 	default:
 		if line, ok := strings.CutSuffix(text, "\n"); ok {

@@ -183,13 +183,13 @@ func matchFlag(cmd *cobra.Command, match *string) {
 	CompleteFlag(cmd, "match", "exact", "prefix", "wildcard")
 }
 
-func (t *commandEnv) printEvent(cmd *cobra.Command, e *client.Event) error {
+func (env *commandEnv) printEvent(cmd *cobra.Command, e *client.Event) error {
 	c, err := contentOf(&e.Message)
 	if err != nil {
 		return err
 	}
-	if t.output.isStructured() {
-		return t.output.print(cmd.OutOrStdout(), event{Topic: e.Topic, Publication: e.Publication, content: c, Custom: customOptionsOf(e)})
+	if env.output.isStructured() {
+		return env.output.print(cmd.OutOrStdout(), event{Topic: e.Topic, Publication: e.Publication, content: c, Custom: customOptionsOf(e)})
 	}
 	return printLine(cmd.OutOrStdout(), time.Now().Format(time.TimeOnly)+"  "+sanitize(e.Topic)+"  "+strings.Join(c.compactArguments(), "  "))
 }

@@ -26,26 +26,26 @@ type distribution struct {
 	AskedToMove int            `json:"asked"`
 }
 
-func (s distribution) total() (n int) {
-	for _, sessions := range s.Sessions {
+func (d distribution) total() (n int) {
+	for _, sessions := range d.Sessions {
 		n += sessions
 	}
 	return n
 }
 
 // excess returns the total number of sessions by which routers exceed 105 % of the mean session count.
-func (s distribution) excess() (n int) {
-	for _, sessions := range s.Sessions {
-		mean := (s.total() + len(s.Sessions) - 1) / len(s.Sessions)
+func (d distribution) excess() (n int) {
+	for _, sessions := range d.Sessions {
+		mean := (d.total() + len(d.Sessions) - 1) / len(d.Sessions)
 		n += max(0, sessions-mean-mean/20)
 	}
 	return n
 }
 
-func (s distribution) String() string {
+func (d distribution) String() string {
 	var words []string
-	for _, name := range slices.Sorted(maps.Keys(s.Sessions)) {
-		words = append(words, fmt.Sprintf("%s: %d", sanitize(name), s.Sessions[name]))
+	for _, name := range slices.Sorted(maps.Keys(d.Sessions)) {
+		words = append(words, fmt.Sprintf("%s: %d", sanitize(name), d.Sessions[name]))
 	}
 	return strings.Join(words, "  ")
 }

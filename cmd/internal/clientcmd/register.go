@@ -123,38 +123,38 @@ command line. If it fails, the caller gets wamp.error.runtime_error with the end
 	return cmd
 }
 
-func (a *responder) run(procedure string, options client.Options) error {
-	c, err := a.env.connectLongLived(a.cmd)
+func (resp *responder) run(procedure string, options client.Options) error {
+	c, err := resp.env.connectLongLived(resp.cmd)
 	if err != nil {
 		return err
 	}
 	// Closing the client cancels the running calls, which kills their child processes.
 	deliverSignal := deferFatalSignals(c.Close)
 	defer deliverSignal()
-	defer a.awaitPrograms()
+	defer resp.awaitPrograms()
 	defer c.Close()
-	ctx, cancel := a.env.withTimeout(a.cmd)
+	ctx, cancel := resp.env.withTimeout(resp.cmd)
 	defer cancel()
-	r, err := c.Register(ctx, procedure, a.answer, options)
+	r, err := c.Register(ctx, procedure, resp.answer, options)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.cmd.ErrOrStderr(), "registered %s at %s\n", sanitize(procedure), redact.Address(c.Session().Address))
-	if a.env.instance != "" {
-		reportActive(ctx, a.cmd, r, a.env.instance)
+	fmt.Fprintf(resp.cmd.ErrOrStderr(), "registered %s at %s\n", sanitize(procedure), redact.Address(c.Session().Address))
+	if resp.env.instance != "" {
+		reportActive(ctx, resp.cmd, r, resp.env.instance)
 	}
 	select {
 	case <-r.Done():
 		return fmt.Errorf("the registration ended: %w", r.Err())
-	case err := <-a.stdoutErr:
+	case err := <-resp.stdoutErr:
 		return fmt.Errorf("printing a call: %w", err)
-	case <-a.done:
-	case <-a.cmd.Context().Done():
+	case <-resp.done:
+	case <-resp.cmd.Context().Done():
 	}
 	ending, stop := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer stop()
 	var watching sync.WaitGroup
-	watching.Go(func() { a.cancelOnSecondSignal(ending, stop) })
+	watching.Go(func() { resp.cancelOnSecondSignal(ending, stop) })
 	err = c.Shutdown(ending)
 	stop()
 	watching.Wait()
@@ -162,7 +162,7 @@ func (a *responder) run(procedure string, options client.Options) error {
 }
 
 // cancelOnSecondSignal calls cancel when the command is interrupted again. It returns when ctx ends.
-func (a *responder) cancelOnSecondSignal(ctx context.Context, cancel context.CancelFunc) {
+func (resp *responder) cancelOnSecondSignal(ctx context.Context, cancel context.CancelFunc) {
 	select {
 	case <-ctx.Done():
 		return
@@ -170,17 +170,17 @@ func (a *responder) cancelOnSecondSignal(ctx context.Context, cancel context.Can
 	}
 	interrupted, release := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer release()
-	if running := len(a.parallel); running > 0 {
-		fmt.Fprintf(a.cmd.ErrOrStderr(), "waiting for %s; interrupt again to cancel\n", plural(running, "running call"))
+	if running := len(resp.parallel); running > 0 {
+		fmt.Fprintf(resp.cmd.ErrOrStderr(), "waiting for %s; interrupt again to cancel\n", plural(running, "running call"))
 	}
 	<-interrupted.Done()
 	cancel()
 }
 
 // awaitPrograms waits until the child processes of canceled calls have exited, so that none outlives the command.
-func (a *responder) awaitPrograms() {
-	for range cap(a.parallel) {
-		a.parallel <- struct{}{}
+func (resp *responder) awaitPrograms() {
+	for range cap(resp.parallel) {
+		resp.parallel <- struct{}{}
 	}
 }
 
@@ -191,53 +191,53 @@ type call struct {
 	Error string `json:"error,omitempty"`
 }
 
-func (a *responder) answer(ctx context.Context, i *client.Invocation) (any, error) {
+func (resp *responder) answer(ctx context.Context, i *client.Invocation) (any, error) {
 	what := call{Procedure: i.Procedure}
 	var err error
 	if what.content, err = contentOf(&i.Message); err != nil {
 		return nil, err
 	}
-	var result any = a.values
+	var result any = resp.values
 	switch {
-	case a.echo:
+	case resp.echo:
 		result = i
-	case len(a.program) > 0:
-		result, err = a.execute(ctx, what)
+	case len(resp.program) > 0:
+		result, err = resp.execute(ctx, what)
 	}
 	if err != nil {
 		what.Error = err.Error()
 	}
-	a.recordCall(&what)
+	resp.recordCall(&what)
 	return result, err
 }
 
-// recordCall prints an answered call unless --quiet is set, and closes a.done when --count is reached.
-func (a *responder) recordCall(c *call) {
-	a.printMu.Lock()
-	defer a.printMu.Unlock()
+// recordCall prints an answered call unless --quiet is set, and closes resp.done when --count is reached.
+func (resp *responder) recordCall(c *call) {
+	resp.printMu.Lock()
+	defer resp.printMu.Unlock()
 	var err error
-	if !a.quiet && a.env.output.isStructured() {
-		err = a.env.output.print(a.cmd.OutOrStdout(), c)
-	} else if !a.quiet {
+	if !resp.quiet && resp.env.output.isStructured() {
+		err = resp.env.output.print(resp.cmd.OutOrStdout(), c)
+	} else if !resp.quiet {
 		line := append([]string{time.Now().Format(time.TimeOnly), c.Procedure}, c.compactArguments()...)
 		if c.Error != "" {
 			line = append(line, "failed: "+c.Error)
 		}
-		_, err = fmt.Fprintln(a.cmd.OutOrStdout(), sanitize(strings.Join(line, "  ")))
+		_, err = fmt.Fprintln(resp.cmd.OutOrStdout(), sanitize(strings.Join(line, "  ")))
 	}
-	if errors.Is(err, syscall.EPIPE) && len(a.stdoutErr) == 0 {
-		a.stdoutErr <- err
+	if errors.Is(err, syscall.EPIPE) && len(resp.stdoutErr) == 0 {
+		resp.stdoutErr <- err
 	}
-	if a.answered++; a.answered == a.maxCalls {
-		close(a.done)
+	if resp.answered++; resp.answered == resp.maxCalls {
+		close(resp.done)
 	}
 }
 
 // execute runs the user's program to answer a call. The program is killed if the call is canceled.
-func (a *responder) execute(ctx context.Context, c call) (any, error) {
+func (resp *responder) execute(ctx context.Context, c call) (any, error) {
 	select {
-	case a.parallel <- struct{}{}:
-		defer func() { <-a.parallel }()
+	case resp.parallel <- struct{}{}:
+		defer func() { <-resp.parallel }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -246,15 +246,15 @@ func (a *responder) execute(ctx context.Context, c call) (any, error) {
 		return nil, err
 	}
 	out, stderr := limitedBuffer{limit: maxOutputBytes}, limitedBuffer{limit: maxStderrBytes, keepTail: true}
-	program := exec.CommandContext(ctx, a.program[0], a.program[1:]...)
+	program := exec.CommandContext(ctx, resp.program[0], resp.program[1:]...)
 	program.Stdin, program.Stdout, program.Stderr = bytes.NewReader(input), &out, &stderr
 	isolate(program)
 	program.WaitDelay = time.Second
 	err = program.Run()
 	if errors.Is(err, exec.ErrWaitDelay) && ctx.Err() == nil { // the program itself has exited with 0
-		a.printMu.Lock()
-		warn(a.cmd, "a child of the program keeps its output open; later output is not part of the result")
-		a.printMu.Unlock()
+		resp.printMu.Lock()
+		warn(resp.cmd, "a child of the program keeps its output open; later output is not part of the result")
+		resp.printMu.Unlock()
 	} else if err != nil {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()

@@ -146,10 +146,10 @@ cases it does not join the realm.`,
 	return cmd
 }
 
-func (t *commandEnv) watchCalls(cmd *cobra.Command, uri string) (CallWatch, error) {
+func (env *commandEnv) watchCalls(cmd *cobra.Command, uri string) (CallWatch, error) {
 	switch {
-	case t.calls != nil:
-		return t.calls(cmd, uri)
+	case env.calls != nil:
+		return env.calls(cmd, uri)
 	case uri != "":
 		return nil, errors.New("this program cannot show the calls of a procedure")
 	}
@@ -158,7 +158,7 @@ func (t *commandEnv) watchCalls(cmd *cobra.Command, uri string) (CallWatch, erro
 
 // refresh calls fetch periodically and prints the result. It stops after the given number of times or, if times is 0, when
 // the command is interrupted.
-func (t *commandEnv) refresh(cmd *cobra.Command, every time.Duration, times int, fetch func() (Table, error)) error {
+func (env *commandEnv) refresh(cmd *cobra.Command, every time.Duration, times int, fetch func() (Table, error)) error {
 	out := cmd.OutOrStdout()
 	tick := time.NewTicker(every)
 	defer tick.Stop()
@@ -173,8 +173,8 @@ func (t *commandEnv) refresh(cmd *cobra.Command, every time.Duration, times int,
 		case cmd.Context().Err() != nil:
 			return nil
 		case err != nil:
-		case t.output.isStructured():
-			err = t.output.print(out, screen)
+		case env.output.isStructured():
+			err = env.output.print(out, screen)
 		default:
 			if printable.IsTerminal(out) {
 				fmt.Fprint(out, clearScreen)
@@ -189,41 +189,41 @@ func (t *commandEnv) refresh(cmd *cobra.Command, every time.Duration, times int,
 }
 
 // subscribe subscribes to all topics. It returns a note for the user if that fails, and otherwise "".
-func (w *eventCounter) subscribe(ctx context.Context, c *client.Client, timeout time.Duration) string {
+func (ec *eventCounter) subscribe(ctx context.Context, c *client.Client, timeout time.Duration) string {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	_, err := c.Subscribe(ctx, "", w.onEvent, client.Options{"match": "prefix"})
+	_, err := c.Subscribe(ctx, "", ec.onEvent, client.Options{"match": "prefix"})
 	if err != nil {
 		return "no topics are shown: " + err.Error()
 	}
 	return ""
 }
 
-func (w *eventCounter) onEvent(e *client.Event) {
+func (ec *eventCounter) onEvent(e *client.Event) {
 	if strings.HasPrefix(e.Topic, "wamp.") { // skip the router's meta events
 		return
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	t := w.topics[e.Topic]
+	ec.mu.Lock()
+	defer ec.mu.Unlock()
+	t := ec.topics[e.Topic]
 	if t == nil {
 		t = &topic{URI: e.Topic}
-		w.topics[e.Topic] = t
+		ec.topics[e.Topic] = t
 	}
 	t.Events++
 }
 
 // rates returns the topics that had events since the previous call, the busiest first. It drops the counters of all other
 // topics.
-func (w *eventCounter) rates() []topic {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	elapsed := max(time.Since(w.since), time.Microsecond) // a coarse clock may not have advanced
-	w.since = time.Now()
+func (ec *eventCounter) rates() []topic {
+	ec.mu.Lock()
+	defer ec.mu.Unlock()
+	elapsed := max(time.Since(ec.since), time.Microsecond) // a coarse clock may not have advanced
+	ec.since = time.Now()
 	all := []topic{}
-	for uri, t := range w.topics {
+	for uri, t := range ec.topics {
 		if t.Events == t.previousEvents {
-			delete(w.topics, uri)
+			delete(ec.topics, uri)
 			continue
 		}
 		t.Rate = float64(t.Events-t.previousEvents) / elapsed.Seconds()
@@ -234,8 +234,8 @@ func (w *eventCounter) rates() []topic {
 	return all
 }
 
-func (t *commandEnv) readRealmView(cmd *cobra.Command, c *client.Client) (*realmView, error) {
-	ctx, cancel := t.withTimeout(cmd)
+func (env *commandEnv) readRealmView(cmd *cobra.Command, c *client.Client) (*realmView, error) {
+	ctx, cancel := env.withTimeout(cmd)
 	defer cancel()
 	var v realmView
 	began := time.Now()

@@ -53,71 +53,71 @@ type Target struct {
 // Methods lists the authentication methods that --method accepts.
 var Methods = []string{"anonymous", "ticket", "wampcra", "scram", "cryptosign", "tls"}
 
-// Flags adds the connection and log-in flags to cmd and its subcommands, and binds them to p.
-func (p *Target) Flags(cmd *cobra.Command) {
+// Flags adds the connection and log-in flags to cmd and its subcommands, and binds them to t.
+func (t *Target) Flags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
-	f.StringArrayVar(&p.Addresses, "address", nil, "address of a router: ws, wss, tcp, tcps or unix; several are separated by commas (default "+DefaultAddress+")")
-	f.StringVar(&p.Realm, "realm", "", "realm to join (default "+DefaultRealm+")")
-	f.StringVar(&p.CAFile, "ca-file", "", "CA certificates to trust instead of the system's")
-	f.StringVar(&p.ServerName, "server-name", "", "name in the router's certificate, if it differs from the address")
-	f.StringVar(&p.Serialization, "serialization", "", "json, msgpack or cbor (default msgpack)")
-	f.BoolVar(&p.Spread, "spread", false, "try the addresses in a random order, and do not wait for a slow one")
+	f.StringArrayVar(&t.Addresses, "address", nil, "address of a router: ws, wss, tcp, tcps or unix; several are separated by commas (default "+DefaultAddress+")")
+	f.StringVar(&t.Realm, "realm", "", "realm to join (default "+DefaultRealm+")")
+	f.StringVar(&t.CAFile, "ca-file", "", "CA certificates to trust instead of the system's")
+	f.StringVar(&t.ServerName, "server-name", "", "name in the router's certificate, if it differs from the address")
+	f.StringVar(&t.Serialization, "serialization", "", "json, msgpack or cbor (default msgpack)")
+	f.BoolVar(&t.Spread, "spread", false, "try the addresses in a random order, and do not wait for a slow one")
 	clientcmd.CompleteFlag(cmd, "serialization", "json", "msgpack", "cbor")
-	p.LoginFlags(cmd)
+	t.LoginFlags(cmd)
 }
 
-// LoginFlags adds the flags for the authentication method and credentials to cmd and its subcommands, and binds them to p.
-func (p *Target) LoginFlags(cmd *cobra.Command) {
+// LoginFlags adds the flags for the authentication method and credentials to cmd and its subcommands, and binds them to t.
+func (t *Target) LoginFlags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
-	f.StringVar(&p.Method, "method", "", "authentication method: anonymous, ticket, wampcra, scram, cryptosign or tls")
-	f.StringVar(&p.AuthID, "authid", "", "identity to log in as")
-	f.StringVar(&p.SecretFile, "secret-file", "", "file with the ticket, secret, password or private key; if unset, the terminal prompts for it")
-	f.StringVar(&p.CertFile, "cert-file", "", "client certificate")
-	f.StringVar(&p.KeyFile, "key-file", "", "private key of the client certificate")
+	f.StringVar(&t.Method, "method", "", "authentication method: anonymous, ticket, wampcra, scram, cryptosign or tls")
+	f.StringVar(&t.AuthID, "authid", "", "identity to log in as")
+	f.StringVar(&t.SecretFile, "secret-file", "", "file with the ticket, secret, password or private key; if unset, the terminal prompts for it")
+	f.StringVar(&t.CertFile, "cert-file", "", "client certificate")
+	f.StringVar(&t.KeyFile, "key-file", "", "private key of the client certificate")
 	clientcmd.CompleteFlag(cmd, "method", Methods...)
 }
 
-// WithDefaults returns a copy of p in which each unset field is filled in from the argument.
-func (p Target) WithDefaults(below Target) Target {
-	if len(p.Addresses) == 0 {
-		p.Addresses = below.Addresses
+// WithDefaults returns a copy of t in which each unset field is filled in from the argument.
+func (t Target) WithDefaults(below Target) Target {
+	if len(t.Addresses) == 0 {
+		t.Addresses = below.Addresses
 	}
-	p.Spread = p.Spread || below.Spread
-	if len(p.Admin) == 0 {
-		p.Admin = below.Admin
+	t.Spread = t.Spread || below.Spread
+	if len(t.Admin) == 0 {
+		t.Admin = below.Admin
 	}
 	for _, field := range []struct{ own, below *string }{
-		{&p.Realm, &below.Realm}, {&p.Method, &below.Method}, {&p.AuthID, &below.AuthID}, {&p.SecretFile, &below.SecretFile},
-		{&p.CAFile, &below.CAFile}, {&p.ServerName, &below.ServerName}, {&p.CertFile, &below.CertFile}, {&p.KeyFile, &below.KeyFile},
-		{&p.Serialization, &below.Serialization}, {&p.AdminTokenFile, &below.AdminTokenFile},
+		{&t.Realm, &below.Realm}, {&t.Method, &below.Method}, {&t.AuthID, &below.AuthID}, {&t.SecretFile, &below.SecretFile},
+		{&t.CAFile, &below.CAFile}, {&t.ServerName, &below.ServerName}, {&t.CertFile, &below.CertFile}, {&t.KeyFile, &below.KeyFile},
+		{&t.Serialization, &below.Serialization}, {&t.AdminTokenFile, &below.AdminTokenFile},
 	} {
 		if *field.own == "" {
 			*field.own = *field.below
 		}
 	}
-	return p
+	return t
 }
 
 // Config returns the client configuration for the target. If a secret is needed and SecretFile is empty, it calls the given
 // function to obtain the secret.
-func (p *Target) Config(ask func() (string, error)) (cfg client.Config, err error) {
-	cfg = client.Config{Realm: p.Realm, Addresses: p.urls()}
-	if p.Serialization != "" {
-		if cfg.Serialization, err = wamp.ParseFormat(p.Serialization); err != nil {
+func (t *Target) Config(ask func() (string, error)) (cfg client.Config, err error) {
+	cfg = client.Config{Realm: t.Realm, Addresses: t.urls()}
+	if t.Serialization != "" {
+		if cfg.Serialization, err = wamp.ParseFormat(t.Serialization); err != nil {
 			return cfg, err
 		}
 	}
-	cfg.Spread = p.Spread
-	if cfg.TLS, err = p.tls(); err != nil {
+	cfg.Spread = t.Spread
+	if cfg.TLS, err = t.tls(); err != nil {
 		return cfg, err
 	}
-	cfg.Login, err = p.Login(ask)
+	cfg.Login, err = t.Login(ask)
 	return cfg, err
 }
 
-// urls splits p.Addresses at commas, and returns each address as a URL for client.Config.
-func (p *Target) urls() (urls []string) {
-	for _, address := range redact.Split(strings.Join(p.Addresses, ",")) {
+// urls splits t.Addresses at commas, and returns each address as a URL for client.Config.
+func (t *Target) urls() (urls []string) {
+	for _, address := range redact.Split(strings.Join(t.Addresses, ",")) {
 		if address = strings.TrimSpace(address); address != "" {
 			urls = append(urls, withScheme(address))
 		}
@@ -149,22 +149,22 @@ func Dial(cmd *cobra.Command, cfg client.Config) (*client.Client, error) {
 	return c, nil
 }
 
-func (p *Target) tls() (*tls.Config, error) {
-	if p.CAFile+p.CertFile+p.KeyFile+p.ServerName == "" {
+func (t *Target) tls() (*tls.Config, error) {
+	if t.CAFile+t.CertFile+t.KeyFile+t.ServerName == "" {
 		return nil, nil
 	}
-	cfg := &tls.Config{ServerName: p.ServerName}
-	if p.CAFile != "" {
-		authorities, err := reread.Authorities(p.CAFile)
+	cfg := &tls.Config{ServerName: t.ServerName}
+	if t.CAFile != "" {
+		authorities, err := reread.Authorities(t.CAFile)
 		if err != nil {
 			return nil, err
 		}
 		cfg.RootCAs = authorities
 	}
-	if p.CertFile+p.KeyFile == "" {
+	if t.CertFile+t.KeyFile == "" {
 		return cfg, nil
 	}
-	certificate, err := reread.Certificate(p.CertFile, p.KeyFile)
+	certificate, err := reread.Certificate(t.CertFile, t.KeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("the client certificate: %w", err)
 	}
@@ -179,31 +179,31 @@ func (p *Target) tls() (*tls.Config, error) {
 }
 
 // CheckAuthID returns an error if AuthID is set but Method is not, because the client would then join anonymously.
-func (p *Target) CheckAuthID() error {
-	if p.Method == "" && p.AuthID != "" {
+func (t *Target) CheckAuthID() error {
+	if t.Method == "" && t.AuthID != "" {
 		return errors.New("--authid needs a --method: " + strings.Join(Methods[1:], ", "))
 	}
 	return nil
 }
 
-// Login returns the credentials for p.Method, or nil for an anonymous log-in. It calls ask if a secret is needed and
+// Login returns the credentials for t.Method, or nil for an anonymous log-in. It calls ask if a secret is needed and
 // SecretFile is empty.
-func (p *Target) Login(ask func() (string, error)) (*client.Login, error) {
-	if err := p.CheckAuthID(); err != nil {
+func (t *Target) Login(ask func() (string, error)) (*client.Login, error) {
+	if err := t.CheckAuthID(); err != nil {
 		return nil, err
 	}
 	var make func(authID, secret string) *client.Login
-	switch p.Method {
+	switch t.Method {
 	case "", "anonymous":
 		return nil, nil
 	case "tls":
-		return client.Certificate(p.AuthID), nil
+		return client.Certificate(t.AuthID), nil
 	case "ticket":
 		// Read the file at each log-in, because Kubernetes rotates service account tokens.
-		if p.SecretFile != "" {
-			return client.TicketFunc(p.AuthID, func() (string, error) {
-				ticket, err := readToken(p.SecretFile)
-				return bom.TrimJWT(p.AuthID, ticket), err
+		if t.SecretFile != "" {
+			return client.TicketFunc(t.AuthID, func() (string, error) {
+				ticket, err := readToken(t.SecretFile)
+				return bom.TrimJWT(t.AuthID, ticket), err
 			}), nil
 		}
 		make = client.Ticket
@@ -213,26 +213,26 @@ func (p *Target) Login(ask func() (string, error)) (*client.Login, error) {
 		make = client.SCRAM
 	case "cryptosign":
 	default:
-		return nil, fmt.Errorf("--method %q: write %s", p.Method, strings.Join(Methods, ", "))
+		return nil, fmt.Errorf("--method %q: write %s", t.Method, strings.Join(Methods, ", "))
 	}
 	read := func() (*client.Login, error) {
-		secret, err := p.Secret(ask)
+		secret, err := t.Secret(ask)
 		if err != nil {
 			return nil, err
 		}
 		if make != nil {
-			return make(p.AuthID, secret), nil
+			return make(t.AuthID, secret), nil
 		}
 		key, err := parseKey(secret)
 		if err != nil {
 			return nil, err
 		}
-		return client.Cryptosign(p.AuthID, key), nil
+		return client.Cryptosign(t.AuthID, key), nil
 	}
-	if p.SecretFile == "" {
+	if t.SecretFile == "" {
 		return read()
 	}
-	current, err := reread.Files(read, p.SecretFile)
+	current, err := reread.Files(read, t.SecretFile)
 	if err != nil {
 		return nil, err
 	}
@@ -240,9 +240,9 @@ func (p *Target) Login(ask func() (string, error)) (*client.Login, error) {
 }
 
 // Secret returns the content of SecretFile. If SecretFile is empty, it calls the given function to obtain the secret.
-func (p *Target) Secret(ask func() (string, error)) (string, error) {
-	if p.SecretFile != "" {
-		return readSecret(p.SecretFile)
+func (t *Target) Secret(ask func() (string, error)) (string, error) {
+	if t.SecretFile != "" {
+		return readSecret(t.SecretFile)
 	}
 	return ask()
 }

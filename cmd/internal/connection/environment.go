@@ -44,24 +44,24 @@ func FromEnvironment() (Target, error) {
 	return p, nil
 }
 
-// WithoutLogin returns p, the settings from the environment, without its credentials, so that the log-in of the saved
-// context applies. The context's TLS settings belong to its log-in, so they override those of p too.
-func (p Target) WithoutLogin(saved *Target) Target {
-	p.Method = ""
-	p.AuthID = ""
-	p.SecretFile = ""
-	p.CAFile = cmp.Or(saved.CAFile, p.CAFile)
-	p.ServerName = cmp.Or(saved.ServerName, p.ServerName)
+// WithoutLogin returns t, the settings from the environment, without its credentials, so that the log-in of the saved
+// context applies. The context's TLS settings belong to its log-in, so they override those of t too.
+func (t Target) WithoutLogin(saved *Target) Target {
+	t.Method = ""
+	t.AuthID = ""
+	t.SecretFile = ""
+	t.CAFile = cmp.Or(saved.CAFile, t.CAFile)
+	t.ServerName = cmp.Or(saved.ServerName, t.ServerName)
 	if saved.CertFile != "" {
-		p.CertFile = ""
-		p.KeyFile = ""
+		t.CertFile = ""
+		t.KeyFile = ""
 	}
-	return p
+	return t
 }
 
-// HasDisjointAddresses reports whether p and other both have addresses, and none in common.
-func (p *Target) HasDisjointAddresses(other *Target) bool {
-	ours := p.urls()
+// HasDisjointAddresses reports whether t and other both have addresses, and none in common.
+func (t *Target) HasDisjointAddresses(other *Target) bool {
+	ours := t.urls()
 	theirs := other.urls()
 	common := slices.ContainsFunc(ours, func(url string) bool { return slices.Contains(theirs, url) })
 	return len(ours) > 0 && len(theirs) > 0 && !common
@@ -72,6 +72,6 @@ func listFromEnv(variable string) []string {
 }
 
 // Files returns pointers to the fields that hold file paths.
-func (p *Target) Files() []*string {
-	return []*string{&p.SecretFile, &p.CAFile, &p.CertFile, &p.KeyFile, &p.AdminTokenFile}
+func (t *Target) Files() []*string {
+	return []*string{&t.SecretFile, &t.CAFile, &t.CertFile, &t.KeyFile, &t.AdminTokenFile}
 }

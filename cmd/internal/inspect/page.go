@@ -25,14 +25,14 @@ type WebUI struct {
 }
 
 // Flags adds --port and --browser to cmd.
-func (p *WebUI) Flags(cmd *cobra.Command) {
-	cmd.Flags().Uint16Var(&p.port, "port", 0, "port on 127.0.0.1; default: a free one")
-	cmd.Flags().BoolVar(&p.browser, "browser", true, "open the page in the browser")
+func (u *WebUI) Flags(cmd *cobra.Command) {
+	cmd.Flags().Uint16Var(&u.port, "port", 0, "port on 127.0.0.1; default: a free one")
+	cmd.Flags().BoolVar(&u.browser, "browser", true, "open the page in the browser")
 }
 
 // Serve serves the web UI on 127.0.0.1 until the command is interrupted.
-func (p *WebUI) Serve(cmd *cobra.Command, source ui.Source) error {
-	listener, err := (&net.ListenConfig{}).Listen(cmd.Context(), "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(p.port))))
+func (u *WebUI) Serve(cmd *cobra.Command, source ui.Source) error {
+	listener, err := (&net.ListenConfig{}).Listen(cmd.Context(), "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(u.port))))
 	if err != nil {
 		return fmt.Errorf("%w: choose another port with --port", err)
 	}
@@ -45,7 +45,7 @@ func (p *WebUI) Serve(cmd *cobra.Command, source ui.Source) error {
 	}
 	base := "http://" + listener.Addr().String()
 	fmt.Fprintf(cmd.OutOrStdout(), "%s%s\n", base, private.Path())
-	if p.browser {
+	if u.browser {
 		if err := openBrowser(base + private.Once()); err != nil {
 			fmt.Fprintf(cmd.ErrOrStderr(), "The browser was not opened (%v): open this address in it.\n", err)
 		}

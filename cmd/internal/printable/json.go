@@ -15,9 +15,9 @@ type JSON struct{ To io.Writer }
 func needsEscape(r rune) bool { return r >= 0x7f && !unicode.IsPrint(r) }
 
 // Write implements io.Writer.
-func (v JSON) Write(line []byte) (int, error) {
+func (j JSON) Write(line []byte) (int, error) {
 	if !bytes.ContainsFunc(line, needsEscape) {
-		return v.To.Write(line)
+		return j.To.Write(line)
 	}
 	out := make([]byte, 0, len(line)+16)
 	for _, r := range string(line) {
@@ -31,7 +31,7 @@ func (v JSON) Write(line []byte) (int, error) {
 			out = fmt.Appendf(out, `\u%04x`, r)
 		}
 	}
-	if _, err := v.To.Write(out); err != nil {
+	if _, err := j.To.Write(out); err != nil {
 		return 0, err
 	}
 	return len(line), nil

@@ -31,24 +31,24 @@ type missingProcedures struct {
 	uris []string
 }
 
-// or returns whichever of l and other is not empty. If neither is empty, it returns the one whose service name sorts first,
+// or returns whichever of p and other is not empty. If neither is empty, it returns the one whose service name sorts first,
 // so that messages do not depend on map order.
-func (l missingProcedures) or(other missingProcedures) missingProcedures {
-	if l.count == 0 || other.count > 0 && other.service < l.service {
+func (p missingProcedures) or(other missingProcedures) missingProcedures {
+	if p.count == 0 || other.count > 0 && other.service < p.service {
 		return other
 	}
-	return l
+	return p
 }
 
 // procedures formats the missing procedures for a message. Routers before 0.5.0 report only their number.
-func (l missingProcedures) procedures() string {
-	switch more := l.count - len(l.uris); {
-	case len(l.uris) == 0:
-		return fmt.Sprintf("%d procedures", l.count)
+func (p missingProcedures) procedures() string {
+	switch more := p.count - len(p.uris); {
+	case len(p.uris) == 0:
+		return fmt.Sprintf("%d procedures", p.count)
 	case more > 0:
-		return fmt.Sprintf("%s and %d more", strings.Join(l.uris, ", "), more)
+		return fmt.Sprintf("%s and %d more", strings.Join(p.uris, ", "), more)
 	}
-	return strings.Join(l.uris, ", ")
+	return strings.Join(p.uris, ", ")
 }
 
 // gateObstacle returns why the readiness gate of p must stay closed, or "" if it can open. all lists the callee pods with

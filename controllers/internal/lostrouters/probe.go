@@ -32,7 +32,7 @@ type probeResult struct {
 	state *v1alpha1.RouterReplicaState
 }
 
-func (a probeResult) ready() bool { return a.state != nil && a.state.Ready }
+func (r probeResult) ready() bool { return r.state != nil && r.state.Ready }
 
 // prober reads the state of the routers of one WampCluster.
 type prober struct {

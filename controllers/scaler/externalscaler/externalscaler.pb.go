@@ -34,29 +34,29 @@ type ScaledObjectRef struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *ScaledObjectRef) Reset() {
-	*x = ScaledObjectRef{}
+func (r *ScaledObjectRef) Reset() {
+	*r = ScaledObjectRef{}
 	mi := &file_externalscaler_proto_msgTypes[0]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(r))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ScaledObjectRef) String() string {
-	return protoimpl.X.MessageStringOf(x)
+func (r *ScaledObjectRef) String() string {
+	return protoimpl.X.MessageStringOf(r)
 }
 
 func (*ScaledObjectRef) ProtoMessage() {}
 
-func (x *ScaledObjectRef) ProtoReflect() protoreflect.Message {
+func (r *ScaledObjectRef) ProtoReflect() protoreflect.Message {
 	mi := &file_externalscaler_proto_msgTypes[0]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	if r != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(r))
 		if ms.LoadMessageInfo() == nil {
 			ms.StoreMessageInfo(mi)
 		}
 		return ms
 	}
-	return mi.MessageOf(x)
+	return mi.MessageOf(r)
 }
 
 // Deprecated: Use ScaledObjectRef.ProtoReflect.Descriptor instead.
@@ -64,23 +64,23 @@ func (*ScaledObjectRef) Descriptor() ([]byte, []int) {
 	return file_externalscaler_proto_rawDescGZIP(), []int{0}
 }
 
-func (x *ScaledObjectRef) GetName() string {
-	if x != nil {
-		return x.Name
+func (r *ScaledObjectRef) GetName() string {
+	if r != nil {
+		return r.Name
 	}
 	return ""
 }
 
-func (x *ScaledObjectRef) GetNamespace() string {
-	if x != nil {
-		return x.Namespace
+func (r *ScaledObjectRef) GetNamespace() string {
+	if r != nil {
+		return r.Namespace
 	}
 	return ""
 }
 
-func (x *ScaledObjectRef) GetScalerMetadata() map[string]string {
-	if x != nil {
-		return x.ScalerMetadata
+func (r *ScaledObjectRef) GetScalerMetadata() map[string]string {
+	if r != nil {
+		return r.ScalerMetadata
 	}
 	return nil
 }
@@ -92,29 +92,29 @@ type IsActiveResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *IsActiveResponse) Reset() {
-	*x = IsActiveResponse{}
+func (r *IsActiveResponse) Reset() {
+	*r = IsActiveResponse{}
 	mi := &file_externalscaler_proto_msgTypes[1]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(r))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *IsActiveResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
+func (r *IsActiveResponse) String() string {
+	return protoimpl.X.MessageStringOf(r)
 }
 
 func (*IsActiveResponse) ProtoMessage() {}
 
-func (x *IsActiveResponse) ProtoReflect() protoreflect.Message {
+func (r *IsActiveResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_externalscaler_proto_msgTypes[1]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	if r != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(r))
 		if ms.LoadMessageInfo() == nil {
 			ms.StoreMessageInfo(mi)
 		}
 		return ms
 	}
-	return mi.MessageOf(x)
+	return mi.MessageOf(r)
 }
 
 // Deprecated: Use IsActiveResponse.ProtoReflect.Descriptor instead.
@@ -122,9 +122,9 @@ func (*IsActiveResponse) Descriptor() ([]byte, []int) {
 	return file_externalscaler_proto_rawDescGZIP(), []int{1}
 }
 
-func (x *IsActiveResponse) GetResult() bool {
-	if x != nil {
-		return x.Result
+func (r *IsActiveResponse) GetResult() bool {
+	if r != nil {
+		return r.Result
 	}
 	return false
 }
@@ -136,29 +136,29 @@ type GetMetricSpecResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GetMetricSpecResponse) Reset() {
-	*x = GetMetricSpecResponse{}
+func (r *GetMetricSpecResponse) Reset() {
+	*r = GetMetricSpecResponse{}
 	mi := &file_externalscaler_proto_msgTypes[2]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(r))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GetMetricSpecResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
+func (r *GetMetricSpecResponse) String() string {
+	return protoimpl.X.MessageStringOf(r)
 }
 
 func (*GetMetricSpecResponse) ProtoMessage() {}
 
-func (x *GetMetricSpecResponse) ProtoReflect() protoreflect.Message {
+func (r *GetMetricSpecResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_externalscaler_proto_msgTypes[2]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	if r != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(r))
 		if ms.LoadMessageInfo() == nil {
 			ms.StoreMessageInfo(mi)
 		}
 		return ms
 	}
-	return mi.MessageOf(x)
+	return mi.MessageOf(r)
 }
 
 // Deprecated: Use GetMetricSpecResponse.ProtoReflect.Descriptor instead.
@@ -166,9 +166,9 @@ func (*GetMetricSpecResponse) Descriptor() ([]byte, []int) {
 	return file_externalscaler_proto_rawDescGZIP(), []int{2}
 }
 
-func (x *GetMetricSpecResponse) GetMetricSpecs() []*MetricSpec {
-	if x != nil {
-		return x.MetricSpecs
+func (r *GetMetricSpecResponse) GetMetricSpecs() []*MetricSpec {
+	if r != nil {
+		return r.MetricSpecs
 	}
 	return nil
 }
@@ -183,29 +183,29 @@ type MetricSpec struct {
 	sizeCache       protoimpl.SizeCache
 }
 
-func (x *MetricSpec) Reset() {
-	*x = MetricSpec{}
+func (s *MetricSpec) Reset() {
+	*s = MetricSpec{}
 	mi := &file_externalscaler_proto_msgTypes[3]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(s))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MetricSpec) String() string {
-	return protoimpl.X.MessageStringOf(x)
+func (s *MetricSpec) String() string {
+	return protoimpl.X.MessageStringOf(s)
 }
 
 func (*MetricSpec) ProtoMessage() {}
 
-func (x *MetricSpec) ProtoReflect() protoreflect.Message {
+func (s *MetricSpec) ProtoReflect() protoreflect.Message {
 	mi := &file_externalscaler_proto_msgTypes[3]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	if s != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(s))
 		if ms.LoadMessageInfo() == nil {
 			ms.StoreMessageInfo(mi)
 		}
 		return ms
 	}
-	return mi.MessageOf(x)
+	return mi.MessageOf(s)
 }
 
 // Deprecated: Use MetricSpec.ProtoReflect.Descriptor instead.
@@ -213,23 +213,23 @@ func (*MetricSpec) Descriptor() ([]byte, []int) {
 	return file_externalscaler_proto_rawDescGZIP(), []int{3}
 }
 
-func (x *MetricSpec) GetMetricName() string {
-	if x != nil {
-		return x.MetricName
+func (s *MetricSpec) GetMetricName() string {
+	if s != nil {
+		return s.MetricName
 	}
 	return ""
 }
 
-func (x *MetricSpec) GetTargetSize() int64 {
-	if x != nil {
-		return x.TargetSize
+func (s *MetricSpec) GetTargetSize() int64 {
+	if s != nil {
+		return s.TargetSize
 	}
 	return 0
 }
 
-func (x *MetricSpec) GetTargetSizeFloat() float64 {
-	if x != nil {
-		return x.TargetSizeFloat
+func (s *MetricSpec) GetTargetSizeFloat() float64 {
+	if s != nil {
+		return s.TargetSizeFloat
 	}
 	return 0
 }
@@ -242,29 +242,29 @@ type GetMetricsRequest struct {
 	sizeCache       protoimpl.SizeCache
 }
 
-func (x *GetMetricsRequest) Reset() {
-	*x = GetMetricsRequest{}
+func (r *GetMetricsRequest) Reset() {
+	*r = GetMetricsRequest{}
 	mi := &file_externalscaler_proto_msgTypes[4]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(r))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GetMetricsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
+func (r *GetMetricsRequest) String() string {
+	return protoimpl.X.MessageStringOf(r)
 }
 
 func (*GetMetricsRequest) ProtoMessage() {}
 
-func (x *GetMetricsRequest) ProtoReflect() protoreflect.Message {
+func (r *GetMetricsRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_externalscaler_proto_msgTypes[4]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	if r != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(r))
 		if ms.LoadMessageInfo() == nil {
 			ms.StoreMessageInfo(mi)
 		}
 		return ms
 	}
-	return mi.MessageOf(x)
+	return mi.MessageOf(r)
 }
 
 // Deprecated: Use GetMetricsRequest.ProtoReflect.Descriptor instead.
@@ -272,16 +272,16 @@ func (*GetMetricsRequest) Descriptor() ([]byte, []int) {
 	return file_externalscaler_proto_rawDescGZIP(), []int{4}
 }
 
-func (x *GetMetricsRequest) GetScaledObjectRef() *ScaledObjectRef {
-	if x != nil {
-		return x.ScaledObjectRef
+func (r *GetMetricsRequest) GetScaledObjectRef() *ScaledObjectRef {
+	if r != nil {
+		return r.ScaledObjectRef
 	}
 	return nil
 }
 
-func (x *GetMetricsRequest) GetMetricName() string {
-	if x != nil {
-		return x.MetricName
+func (r *GetMetricsRequest) GetMetricName() string {
+	if r != nil {
+		return r.MetricName
 	}
 	return ""
 }
@@ -293,29 +293,29 @@ type GetMetricsResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GetMetricsResponse) Reset() {
-	*x = GetMetricsResponse{}
+func (r *GetMetricsResponse) Reset() {
+	*r = GetMetricsResponse{}
 	mi := &file_externalscaler_proto_msgTypes[5]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(r))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GetMetricsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
+func (r *GetMetricsResponse) String() string {
+	return protoimpl.X.MessageStringOf(r)
 }
 
 func (*GetMetricsResponse) ProtoMessage() {}
 
-func (x *GetMetricsResponse) ProtoReflect() protoreflect.Message {
+func (r *GetMetricsResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_externalscaler_proto_msgTypes[5]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	if r != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(r))
 		if ms.LoadMessageInfo() == nil {
 			ms.StoreMessageInfo(mi)
 		}
 		return ms
 	}
-	return mi.MessageOf(x)
+	return mi.MessageOf(r)
 }
 
 // Deprecated: Use GetMetricsResponse.ProtoReflect.Descriptor instead.
@@ -323,9 +323,9 @@ func (*GetMetricsResponse) Descriptor() ([]byte, []int) {
 	return file_externalscaler_proto_rawDescGZIP(), []int{5}
 }
 
-func (x *GetMetricsResponse) GetMetricValues() []*MetricValue {
-	if x != nil {
-		return x.MetricValues
+func (r *GetMetricsResponse) GetMetricValues() []*MetricValue {
+	if r != nil {
+		return r.MetricValues
 	}
 	return nil
 }
@@ -340,29 +340,29 @@ type MetricValue struct {
 	sizeCache        protoimpl.SizeCache
 }
 
-func (x *MetricValue) Reset() {
-	*x = MetricValue{}
+func (v *MetricValue) Reset() {
+	*v = MetricValue{}
 	mi := &file_externalscaler_proto_msgTypes[6]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(v))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MetricValue) String() string {
-	return protoimpl.X.MessageStringOf(x)
+func (v *MetricValue) String() string {
+	return protoimpl.X.MessageStringOf(v)
 }
 
 func (*MetricValue) ProtoMessage() {}
 
-func (x *MetricValue) ProtoReflect() protoreflect.Message {
+func (v *MetricValue) ProtoReflect() protoreflect.Message {
 	mi := &file_externalscaler_proto_msgTypes[6]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	if v != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(v))
 		if ms.LoadMessageInfo() == nil {
 			ms.StoreMessageInfo(mi)
 		}
 		return ms
 	}
-	return mi.MessageOf(x)
+	return mi.MessageOf(v)
 }
 
 // Deprecated: Use MetricValue.ProtoReflect.Descriptor instead.
@@ -370,23 +370,23 @@ func (*MetricValue) Descriptor() ([]byte, []int) {
 	return file_externalscaler_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *MetricValue) GetMetricName() string {
-	if x != nil {
-		return x.MetricName
+func (v *MetricValue) GetMetricName() string {
+	if v != nil {
+		return v.MetricName
 	}
 	return ""
 }
 
-func (x *MetricValue) GetMetricValue() int64 {
-	if x != nil {
-		return x.MetricValue
+func (v *MetricValue) GetMetricValue() int64 {
+	if v != nil {
+		return v.MetricValue
 	}
 	return 0
 }
 
-func (x *MetricValue) GetMetricValueFloat() float64 {
-	if x != nil {
-		return x.MetricValueFloat
+func (v *MetricValue) GetMetricValueFloat() float64 {
+	if v != nil {
+		return v.MetricValueFloat
 	}
 	return 0
 }

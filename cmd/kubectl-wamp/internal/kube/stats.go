@@ -32,8 +32,8 @@ func (s *Source) NewStatsReader(ctx context.Context, c *routers.Cluster) (*Stats
 
 // Read fetches each running pod's call statistics for the given procedure and its callees, or for all declared procedures if
 // the key is nil. The second result maps each pod that did not respond to its error.
-func (f *StatsReader) Read(ctx context.Context, of *snapshot.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string, error) {
-	pods, err := f.source.Pods(ctx, f.name)
+func (r *StatsReader) Read(ctx context.Context, of *snapshot.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string, error) {
+	pods, err := r.source.Pods(ctx, r.name)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -43,20 +43,20 @@ func (f *StatsReader) Read(ctx context.Context, of *snapshot.ProcedureKey) (map[
 			continue
 		}
 		name := pods[i].Name
-		running[name] = f.readers[name]
+		running[name] = r.readers[name]
 		if running[name] == nil {
-			running[name] = f.source.Reader(f.name.Namespace, name, f.token)
+			running[name] = r.source.Reader(r.name.Namespace, name, r.token)
 		}
-		delete(f.readers, name)
+		delete(r.readers, name)
 	}
-	f.readers.Close() // only the readers of pods that no longer run are left
-	f.readers = running
+	r.readers.Close() // only the readers of pods that no longer run are left
+	r.readers = running
 	answers, failures := running.CallStats(ctx, of)
 	return answers, failures, nil
 }
 
 // Readers returns the admin port clients of the pods that were running at the last call of Read.
-func (f *StatsReader) Readers() routers.Readers { return f.readers }
+func (r *StatsReader) Readers() routers.Readers { return r.readers }
 
 // Close closes the port forwards.
-func (f *StatsReader) Close() { f.readers.Close() }
+func (r *StatsReader) Close() { r.readers.Close() }

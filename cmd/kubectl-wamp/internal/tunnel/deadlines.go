@@ -33,14 +33,14 @@ type deadlineConn struct {
 }
 
 // Read reads from the pipe. If the remote connection failed, it returns that error instead of io.EOF.
-func (p *deadlineConn) Read(b []byte) (int, error) {
-	n, err := p.Conn.Read(b)
+func (c *deadlineConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
 	if errors.Is(err, io.EOF) {
-		if why := p.readErr.Load(); why != nil {
+		if why := c.readErr.Load(); why != nil {
 			return n, *why
 		}
 	}
 	return n, err
 }
 
-func (p *deadlineConn) RemoteAddr() net.Addr { return p.remote.RemoteAddr() }
+func (c *deadlineConn) RemoteAddr() net.Addr { return c.remote.RemoteAddr() }

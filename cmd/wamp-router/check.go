@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -37,7 +38,12 @@ router would misread it, such as a fraction in place of a whole number.`,
 			if file == "" && len(documents) == 0 {
 				return errors.New("check needs -f FILE, or --config FILE")
 			}
-			docs, warnings, err := load(cmd, file, documents)
+			var warnings []string
+			// Standard input may never end.
+			docs, err := clientcmd.Interruptible(cmd.Context(), func() (docs *config.Documents, err error) {
+				docs, warnings, err = load(file, documents)
+				return docs, err
+			})
 			if err != nil {
 				return err
 			}
@@ -100,9 +106,9 @@ func countDocuments(docs *config.Documents) string {
 
 // load reads the manifests at the given paths. If file names a RouterConfiguration, load also checks it and reads the
 // manifests that it lists. It returns the manifests and all warnings.
-func load(cmd *cobra.Command, file string, documents []string) (*config.Documents, []string, error) {
+func load(file string, documents []string) (*config.Documents, []string, error) {
 	if file == "" {
-		docs, err := loadManifests(cmd, documents, nil)
+		docs, err := loadManifests(documents, nil)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -123,7 +129,7 @@ func load(cmd *cobra.Command, file string, documents []string) (*config.Document
 	if err != nil {
 		return nil, nil, err
 	}
-	docs, err := loadManifests(cmd, documents, cfg.Documents)
+	docs, err := loadManifests(documents, cfg.Documents)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -132,14 +138,12 @@ func load(cmd *cobra.Command, file string, documents []string) (*config.Document
 }
 
 // loadManifests reads the manifests that -f gives, where "-" means standard input, and those that a RouterConfiguration lists.
-func loadManifests(cmd *cobra.Command, given, configured []string) (*config.Documents, error) {
+func loadManifests(given, configured []string) (*config.Documents, error) {
 	if !slices.Contains(given, "-") {
 		return config.LoadDocuments(slices.Concat(given, configured))
 	}
 	paths := slices.DeleteFunc(slices.Clone(given), func(path string) bool { return path == "-" })
-	return clientcmd.Interruptible(cmd.Context(), func() (*config.Documents, error) {
-		return config.LoadDocumentsWithInput("standard input", cmd.InOrStdin(), slices.Concat(paths, configured))
-	})
+	return config.LoadDocumentsWithInput("standard input", os.Stdin, slices.Concat(paths, configured))
 }
 
 // warningsOf returns warnings about settings in docs that are valid, but leave a resource not Ready or are probably a

@@ -104,7 +104,7 @@ func TestCheckReadsStandardInput(t *testing.T) {
 		var out strings.Builder
 		cmd := command()
 		cmd.SetArgs(append([]string{"check"}, c.args...))
-		cmd.SetIn(strings.NewReader(c.input))
+		setStdin(t, c.input)
 		cmd.SetOut(&out)
 		if err := cmd.ExecuteContext(t.Context()); err != nil {
 			out.WriteString(err.Error())
@@ -113,4 +113,18 @@ func TestCheckReadsStandardInput(t *testing.T) {
 			t.Errorf("%s: the output lacks %q:\n%s", name, c.want, &out)
 		}
 	}
+}
+
+// setStdin replaces the process's standard input with text until the test ends, so the test must not be parallel.
+func setStdin(t *testing.T, text string) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "stdin")
+	must.Succeed(t, os.WriteFile(path, []byte(text), 0o600))
+	input := must.Value(os.Open(path))
+	previous := os.Stdin
+	os.Stdin = input
+	t.Cleanup(func() {
+		os.Stdin = previous
+		must.Succeed(t, input.Close())
+	})
 }

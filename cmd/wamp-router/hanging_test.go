@@ -42,7 +42,7 @@ spec: {clusterRef: {name: wamp}, realm: realm1, procedures: [{uri: com.example.,
 
 func TestSamplesHaveNoCallsThatCanHang(t *testing.T) {
 	for _, folder := range []string{"", "people", "failover"} {
-		docs, _, err := load(checkCommand(), "", []string{"../../config/samples/" + folder})
+		docs, _, err := load("", []string{"../../config/samples/" + folder})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -48,7 +48,7 @@ spec: {clusterRef: {name: wamp}, realm: realm1, invoke: roundrobin, %s}
 
 func TestShippedPoolsGetNoQueueNote(t *testing.T) {
 	for _, path := range []string{"config/samples", "examples/shop/wamp.yaml", "examples/production.yaml"} {
-		docs, _, err := load(checkCommand(), "", []string{"../../" + path})
+		docs, _, err := load("", []string{"../../" + path})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -214,6 +214,7 @@ func (k *fakeKubernetes) pod(ctx context.Context, set *appsv1.StatefulSet, ordin
 	if err := admin.Create(ctx, pod); err != nil {
 		return nil, err
 	}
+	created := pod.DeepCopy()
 	pod.Status = corev1.PodStatus{
 		Phase: corev1.PodRunning, PodIP: "127.0.0.1", PodIPs: []corev1.PodIP{{IP: "127.0.0.1"}},
 		Conditions:        []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
@@ -225,7 +226,8 @@ func (k *fakeKubernetes) pod(ctx context.Context, set *appsv1.StatefulSet, ordin
 			State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ErrImagePull", Message: "not found"}},
 		}}}
 	}
-	return pod, admin.Status().Update(ctx, pod)
+	// The operator may have annotated the pod already. An update would then conflict, and leave the pod pending for ever.
+	return pod, admin.Status().Patch(ctx, pod, client.MergeFrom(created))
 }
 
 // brokenImage is an image that cannot be pulled.

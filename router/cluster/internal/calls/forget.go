@@ -13,3 +13,6 @@ func (rt *Router) ForgetRealm(realm string) {
 		rt.queued.byRealm.Delete(realm)
 	}
 }
+
+// ForgetRemovedRouters frees the state that keeps the calls of former members in order.
+func (rt *Router) ForgetRemovedRouters() { rt.ordering.ForgetRemovedRouters() }

@@ -183,6 +183,9 @@ func (c *Core) performOutput() (rest deferredOutput) {
 				rest.links = append(rest.links, l)
 			}
 		}
+		if out.MembersChanged {
+			c.Calls.ForgetRemovedRouters()
+		}
 		c.driver.Output(out)
 		rest.ChangedProcedures = append(rest.ChangedProcedures, out.ChangedProcedures...)
 		rest.KeptRequests = append(rest.KeptRequests, out.KeptRequests...)

@@ -143,12 +143,24 @@ func (seq *Sequencer) LinkUp(to *registry.Member) {
 	// The order is fixed, so that simulations are reproducible.
 	for _, r := range slices.SortedFunc(maps.Keys(seq.latestMarkers), route.compare) {
 		switch {
-		case seq.table.Member(r.origin) == nil || seq.table.Member(r.forwarder) == nil:
+		case seq.hasRemovedRouter(r):
 			delete(seq.latestMarkers, r)
 		case r.forwarder == seq.self.Hash && r.origin != to.Hash:
 			peer.Send(to, nil, wire.OrderMarker{Number: seq.latestMarkers[r], Origin: r.origin})
 		}
 	}
+}
+
+// ForgetRemovedRouters drops the markers of the routes whose origin or forwarder is no longer a member. If such a router
+// returns, its new link replaces them.
+func (seq *Sequencer) ForgetRemovedRouters() {
+	seq.mu.Lock()
+	defer seq.mu.Unlock()
+	maps.DeleteFunc(seq.latestMarkers, func(r route, _ uint64) bool { return seq.hasRemovedRouter(r) })
+}
+
+func (seq *Sequencer) hasRemovedRouter(r route) bool {
+	return seq.table.Member(r.origin) == nil || seq.table.Member(r.forwarder) == nil
 }
 
 // record notes that the ordering marker with number has arrived on routes, and releases the calls that have waited for it.

@@ -2,6 +2,7 @@ package ordering
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -96,5 +97,24 @@ func TestMarkAheadOfItsCallIsRepeated(t *testing.T) {
 	k.RecordLocalCall(&s)
 	if marks.frames != 2 {
 		t.Errorf("%d order markers were sent, want one ahead of the call and one behind it", marks.frames)
+	}
+}
+
+func TestMarkersOfARemovedRouterAreForgotten(t *testing.T) {
+	const here, removed, other = 1, 2, 3
+	table := &registry.Table{}
+	for _, hash := range []uint64{here, removed, other} {
+		table.Members.Store(hash, &registry.Member{Hash: hash})
+	}
+	seq := NewSequencer(table.Member(here), table, stoppedClock{}, new(atomic.Uint64))
+	seq.OnMarker(table.Member(other), wire.OrderMarker{Number: 4, Origin: here})
+	seq.OnMarker(table.Member(other), wire.OrderMarker{Number: 5, Origin: removed})
+	seq.OnMarker(table.Member(removed), wire.OrderMarker{Number: 6, Origin: other})
+
+	table.Members.Delete(uint64(removed))
+	seq.ForgetRemovedRouters()
+
+	if want := (map[route]uint64{{here, other}: 4}); !maps.Equal(seq.latestMarkers, want) {
+		t.Errorf("the markers are %v, want %v", seq.latestMarkers, want)
 	}
 }

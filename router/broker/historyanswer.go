@@ -22,7 +22,7 @@ func (b *Broker) fitHistory(to *session.Session, name topicName, events []*clust
 		return events
 	}
 	// Each entry repeats the subscription id that the client has passed.
-	shortestID, longestID := wamp.ID(1), wamp.ID(wamp.MaxID)
+	shortestID, longestID := wamp.ID(1), wamp.MaxID
 	if id, known := b.knownPublicID(name); known && !to.OwnIDs {
 		shortestID, longestID = id, id
 	}

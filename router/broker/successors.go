@@ -201,7 +201,7 @@ func (b *Broker) sweepRecentPublishers() {
 }
 
 // successorOf returns the newer session that makes an event obsolete which is published on topic on behalf of the session by.
-// retain says whether that event is retained. Called with recentPublishers.mu held.
+// retain is true if that event is retained. Called with recentPublishers.mu held.
 func (b *Broker) successorOf(by publisherIdentity, topic string, retain bool) (publisherIdentity, bool) {
 	keys := []uint64{by.testamentHash, replacedRetainedKey(topic, by.session), firstRetainedKey(topic, by.authIDHash)}
 	if retain && by.instanceHash != 0 {

@@ -13,7 +13,7 @@ import (
 
 const notes = "com.witness.notes"
 
-// habit is what the program does in each turn.
+// habit is the action that the program repeats in each turn.
 type habit func(p *program, ctx context.Context, turn string) error
 
 var habits = map[string]habit{

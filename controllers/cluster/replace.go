@@ -63,9 +63,9 @@ type rollout struct {
 	noCanaryTimer conditionTimer
 	// outage measures how long pods have existed without any being ready. Replacing a pod restarts it.
 	outage conditionTimer
-	// blocked measures how long the same cause has blocked the routers, which decides when the WampCluster is Stalled.
-	// blockedBy identifies that cause; see trackBlocker.
-	blocked   conditionTimer
+	// blocked measures how long each present cause has blocked the routers, which decides when the WampCluster is Stalled.
+	// blockedBy identifies the cause that hides the others; see trackBlocker.
+	blocked   map[blockerID]conditionTimer
 	blockedBy blockerID
 }
 

@@ -29,6 +29,9 @@ type blocker struct {
 	timeout time.Duration
 	// stalled is true once the blocker has lasted for timeout.
 	stalled bool
+	// hidden is a further blocker that exists at the same time, or nil. It is timed too, so that a passing blocker does not
+	// postpone Stalled for a lasting one.
+	hidden *blocker
 }
 
 // findBlocker returns the cause that blocks the rollout or keeps a router pod from starting, or nil. outdated is the number
@@ -46,9 +49,10 @@ func findBlocker(s *scope, outdated int, lost *conditions.State) *blocker {
 	case updating && d.needsUser:
 		return &blocker{reason: d.reason, message: d.message}
 	case updating && lost != nil:
-		return &blocker{reason: lost.Reason, message: "The update waits for a lost router. " + lost.Message, timeout: stallTimeout}
+		message := "The update waits for a lost router. " + lost.Message
+		return &blocker{reason: lost.Reason, message: message, timeout: stallTimeout, hidden: findBlocker(s, outdated, nil)}
 	case updating && !d.isRoutine() && d.reason != reasonImageTrial && d.reason != ReasonReplacingKey, d.reason == ReasonSnapshotRefused:
-		return &blocker{reason: d.reason, message: d.message, timeout: stallTimeout}
+		return &blocker{reason: d.reason, message: d.message, timeout: stallTimeout, hidden: missingPod(s)}
 	case s.memory.rejectedPod != nil:
 		return &blocker{reason: ReasonRouterBroken, message: s.memory.rejectedPod.message(), timeout: stallTimeout}
 	}
@@ -89,14 +93,23 @@ func findSilentBlocker(s *scope, outdated int, lost *conditions.State) *blocker 
 		}
 		return &blocker{reason: d.reason, message: d.message, timeout: stallTimeout}
 	}
-	if size := int(s.memory.scale.size); len(s.pods) < size {
-		return &blocker{reason: ReasonPodMissing, message: podsMissing(len(s.pods), size, s.name.Name, s.createError), timeout: stallTimeout}
+	if missing := missingPod(s); missing != nil {
+		return missing
 	}
 	if pod := unstartedPod(s, lost); pod != "" {
 		return &blocker{reason: ReasonRouterStarting, pod: pod, timeout: stallTimeout, message: fmt.Sprintf(
 			"The router of pod %s has not become ready: see kubectl describe pod and its log.", pod)}
 	}
 	return nil
+}
+
+// missingPod returns a blocker if the StatefulSet lacks a pod, and otherwise nil.
+func missingPod(s *scope) *blocker {
+	size := int(s.memory.scale.size)
+	if len(s.pods) >= size {
+		return nil
+	}
+	return &blocker{reason: ReasonPodMissing, message: podsMissing(len(s.pods), size, s.name.Name, s.createError), timeout: stallTimeout}
 }
 
 // unstartedPod returns the name of a pod whose router has not been ready since its latest start, or "". A router in a
@@ -132,34 +145,45 @@ type blockerID struct {
 	generation  int64
 }
 
-// trackBlocker measures how long the blocker h has lasted, sets h.stalled, and returns h, which may be nil. The timer
-// restarts when the blocker's ID changes.
+// trackBlocker measures how long the blocker h and those that it hides have lasted, and sets their field stalled. It returns
+// the first that is stalled, and otherwise h, which may be nil. A timer restarts when its blocker's ID changes.
 func (s *scope) trackBlocker(h *blocker) *blocker {
 	m := &s.memory.rollout
-	if h == nil {
-		m.blockedBy = blockerID{}
-		m.blocked.reset()
-		return nil
+	// If the stored status is already Stalled for a reason, a restarted operator does not wait again.
+	stored := meta.FindStatusCondition(s.cluster.Status.Conditions, v1alpha1.ConditionStalled)
+	timers := map[blockerID]conditionTimer{}
+	var firstStalled *blocker
+	for cause := h; cause != nil; cause = cause.hidden {
+		id := s.blockerID(cause)
+		timer := m.blocked[id]
+		known := stored != nil && stored.Reason == cause.reason && stored.ObservedGeneration == s.cluster.Generation
+		cause.stalled = s.hasLasted(&timer, true, cause.timeout) || known
+		timers[id] = timer
+		if cause.stalled && firstStalled == nil {
+			firstStalled = cause
+		}
 	}
-	subject := blockerID{reason: h.reason, pod: cmp.Or(h.pod, s.decision.pod), timeout: h.timeout, generation: s.cluster.Generation}
+	m.blocked = timers
+	m.blockedBy = s.blockerID(h)
+	return cmp.Or(firstStalled, h)
+}
+
+// blockerID returns the ID of h, or the zero value if h is nil.
+func (s *scope) blockerID(h *blocker) blockerID {
+	if h == nil {
+		return blockerID{}
+	}
+	id := blockerID{reason: h.reason, pod: cmp.Or(h.pod, s.decision.pod), timeout: h.timeout, generation: s.cluster.Generation}
 	switch h.reason {
 	case ReasonFailed:
 		// A failing request hides the previous cause without ending it.
-		subject.reason = m.blockedBy.reason
-		subject.pod = m.blockedBy.pod
-	case reasonNoRoom:
+		id.reason = s.memory.rollout.blockedBy.reason
+		id.pod = s.memory.rollout.blockedBy.pod
+	case reasonNoRoom, ReasonPodMissing:
 		// The pod is only the next one to replace, which changes whenever a crashing router restarts.
-		subject.pod = ""
+		id.pod = ""
 	}
-	if subject != m.blockedBy {
-		m.blockedBy = subject
-		m.blocked.reset()
-	}
-	// If the stored status is already Stalled for this reason, a restarted operator does not wait again.
-	stored := meta.FindStatusCondition(s.cluster.Status.Conditions, v1alpha1.ConditionStalled)
-	known := stored != nil && stored.Reason == h.reason && stored.ObservedGeneration == s.cluster.Generation
-	h.stalled = s.hasLasted(&m.blocked, true, h.timeout) || known
-	return h
+	return id
 }
 
 // isForced reports whether the WampCluster's force-update annotation names the StatefulSet's current update revision.

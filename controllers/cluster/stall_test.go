@@ -165,3 +165,46 @@ func TestStallTimerRestartsOnlyForAnotherCause(t *testing.T) {
 		})
 	}
 }
+
+func TestLastingBlockerStallsOnTimeBehindAnotherOne(t *testing.T) {
+	type moment struct {
+		decision decision
+		lost     *conditions.State
+	}
+	lost := &conditions.State{Reason: ReasonRouterLost}
+	noRoom := decision{action: actionWait, reason: reasonNoRoom, pod: "demo-1"}
+	starting := decision{action: actionWait, reason: ReasonRouterStarting, pod: "demo-0"}
+	missing := decision{action: actionWait, reason: ReasonPodMissing}
+	for _, test := range []struct {
+		name string
+		// size is the StatefulSet's size. One pod exists.
+		size int32
+		// The moments are at the start, after four minutes, and after five.
+		first, second, third moment
+		wantReason           string
+	}{
+		{"a router is briefly lost while there is no room", 1, moment{noRoom, nil}, moment{noRoom, lost}, moment{noRoom, nil}, reasonNoRoom},
+		{"a router is lost while another starts", 1, moment{starting, nil}, moment{starting, lost}, moment{starting, lost}, ReasonRouterStarting},
+		{"both causes last", 1, moment{starting, lost}, moment{starting, lost}, moment{starting, lost}, ReasonRouterLost},
+		{"room is lacking while a pod is missing", 2, moment{missing, nil}, moment{noRoom, nil}, moment{noRoom, nil}, ReasonPodMissing},
+		{"a router is briefly lost twice", 1, moment{noRoom, lost}, moment{starting, nil}, moment{starting, lost}, conditions.ReasonNotStalled},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			start := time.Now()
+			s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &clusterState{}, pods: []corev1.Pod{{ObjectMeta: metav1.ObjectMeta{Name: "demo-0"}}}}
+			s.memory.scale.size = test.size
+			stalledAt := func(passed time.Duration, m moment) conditions.State {
+				s.now = start.Add(passed)
+				s.decision = m.decision
+				return stalled(observation{blocker: s.trackBlocker(findBlocker(s, 1, m.lost))})
+			}
+			stalledAt(0, test.first)
+			if got := stalledAt(stallTimeout-time.Minute, test.second); got.IsTrue() {
+				t.Errorf("Stalled is %+v after four minutes, want False", got)
+			}
+			if got := stalledAt(stallTimeout, test.third); got.Reason != test.wantReason {
+				t.Errorf("Stalled is %+v after five minutes, want the reason %s", got, test.wantReason)
+			}
+		})
+	}
+}

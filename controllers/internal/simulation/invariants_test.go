@@ -25,8 +25,9 @@ const (
 
 // observations holds the history of a WampCluster that checkStop and checkStatus need.
 type observations struct {
-	// risked counts the working routers that the operator has stopped since the StatefulSet last had a template that can start.
-	risked int
+	// risked holds the names of the working routers that the operator has stopped since the StatefulSet last had a template
+	// that can start. Stopping the successor of such a router risks no further one.
+	risked map[string]bool
 	// outageSince is when a router was last ready, or the operator last stopped a pod.
 	outageSince time.Time
 	// progressAt is when the spec was last edited, a pod was stopped, or a new pod became ready.
@@ -38,7 +39,7 @@ type observations struct {
 }
 
 func newObservations() observations {
-	return observations{outageSince: time.Now(), readyAt: map[int]time.Time{}, rightAt: map[string]time.Time{}}
+	return observations{risked: map[string]bool{}, outageSince: time.Now(), readyAt: map[int]time.Time{}, rightAt: map[string]time.Time{}}
 }
 
 // checkStop fails the test if the operator stops a pod that it must keep. For a template that cannot start, the operator may
@@ -56,13 +57,13 @@ func (sim *simulator) checkStop(c *cluster, p *pod) {
 	if flaw.name == "" || !p.hasWorked {
 		return
 	}
-	c.risked++
+	c.risked[p.name] = true
 	shownByDryRun := flaw.refusal != nil && !flaw.admitsDryRuns && flaw.refusal.delay < dryRunTimeout && time.Since(sim.dryRunFailedAt) > time.Minute
 	switch {
 	case longOutage:
 	case shownByDryRun || flaw.shownBySecrets:
 		sim.t.Errorf("the operator stops %s for a template whose flaw it could have seen: %s", p.name, flaw.name)
-	case c.risked > 1:
+	case len(c.risked) > 1:
 		sim.t.Errorf("the operator stops a second router, %s, for a template that cannot start: %s", p.name, flaw.name)
 	}
 }
@@ -101,7 +102,7 @@ func (sim *simulator) checkStatus(c *cluster) {
 		c.outageSince = now
 	}
 	if flaw := sim.flawOf(c.set.Spec.Template.Labels); flaw.name == "" || flaw.router == runsOutOfMemory {
-		c.risked = 0
+		clear(c.risked)
 	}
 	overdue := func(rightAt time.Time) bool {
 		return now.Sub(rightAt) > statusDelay && now.Sub(sim.operatorSince) > statusDelay

@@ -31,6 +31,8 @@ type instance struct {
 	// calling is the number of unanswered calls that the instance has made.
 	calling int
 	jobs    []*job
+	// term is the latest term in which the instance has got a call.
+	term uint64
 	// stopping is true once the program has received SIGTERM. unregistering is true once its jobs have ended after that.
 	stopping, unregistering bool
 	// leaving is true once the instance has called wamp.service.leave, and hasLeft once that call is answered.
@@ -127,6 +129,10 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 	work := i.newWork(uri, term)
 	w.driver.Logf("%v gets a call of %s in term %d for %v %s", i, uri, term, takes, nested)
 	i.working[m.Request] = work
+	if term > i.term {
+		i.term = term
+		w.restartWaits(i, uri)
+	}
 	// A handover does not wait for this call, so guarantee P8 covers only its start.
 	if !w.scenario.isWaitedFor(uri) {
 		work.Life.To = work.Life.From

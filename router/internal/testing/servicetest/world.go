@@ -272,6 +272,8 @@ type call struct {
 
 	by   *session
 	sent time.Duration
+	// waitsSince is when the call was sent, or began to wait for a further handover; see restartWaits.
+	waitsSince time.Duration
 	// instance and term come from the result. After an error, instance is empty and failure describes the error.
 	instance string
 	term     uint64
@@ -285,6 +287,7 @@ func (w *World) send(by *session, c *call, ended func()) {
 	w.Stats["call"]++
 	c.by = by
 	c.sent = w.driver.Now()
+	c.waitsSince = c.sent
 	w.open[c] = true
 	request := &wamp.Message{Type: wamp.Call, URI: c.uri, Payload: wamp.MustPayload(wamp.MessagePack, []any{c.takes.Milliseconds(), c.nested}, nil)}
 	if c.stream {
@@ -297,9 +300,7 @@ func (w *World) send(by *session, c *call, ended func()) {
 			w.Stats["ended stream"]++
 			return
 		}
-		if w.faultless() && w.driver.Now()-c.sent-c.takes >= overdue {
-			w.driver.Failf("(stalled call) %v has waited for finishWithin although nothing has failed", c)
-		}
+		w.judgeWait(c)
 		if m != nil && m.Type == wamp.Result {
 			args := arguments(m)
 			c.instance = args[0].(string)
@@ -312,4 +313,28 @@ func (w *World) send(by *session, c *call, ended func()) {
 			w.driver.Failf("(failed call) %v ends although nothing has failed: %s", c, c.failure)
 		}
 	})
+}
+
+// judgeWait fails the scenario if the call has waited so long that a handover must have run into finishWithin.
+func (w *World) judgeWait(c *call) {
+	if w.faultless() && w.driver.Now()-c.waitsSince-c.takes >= overdue {
+		w.driver.Failf("(stalled call) %v has waited for finishWithin although nothing has failed", c)
+	}
+}
+
+// restartWaits notes that the instance i has begun a term of the service of uri. Calls of that service's procedures that i lacks
+// must wait for a second handover, and each handover has its own finishWithin.
+func (w *World) restartWaits(i *instance, uri string) {
+	for _, service := range w.declared.services() {
+		uris := w.declared.proceduresOf(service)
+		if !slices.Contains(uris, uri) {
+			continue
+		}
+		for c := range w.open {
+			if slices.Contains(uris, c.uri) && !slices.Contains(i.program.uris, c.uri) {
+				w.judgeWait(c)
+				c.waitsSince = w.driver.Now()
+			}
+		}
+	}
 }

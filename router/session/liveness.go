@@ -12,8 +12,8 @@ func (s *Session) Liveness() liveness.Conn { return liveness.Of(s.conn) }
 // client qualifies: Autobahn|Python closes the connection when it is pinged, and sends no agent in HELLO.
 func (s *Session) AnswersRawSocketPings() bool { return s.isGoClient }
 
-// AllowPauses gives a client that reads a stream more time before it is dropped for reading nothing. It may be called from
-// any goroutine.
+// AllowPauses extends the time for which a client that reads a stream may read nothing before it is dropped. It may be called
+// from any goroutine.
 func (s *Session) AllowPauses() {
 	conn, ok := s.conn.(contract.PauseAllower)
 	if ok {

@@ -16,6 +16,6 @@ type HeartbeatSender interface {
 
 // PauseAllower is an optional interface of a session.Conn that drops a client which stops reading.
 type PauseAllower interface {
-	// AllowPauses gives the client more time before it is dropped, because it reads a stream at its own pace.
+	// AllowPauses extends the time after which the client is dropped, because it reads a stream at its own pace.
 	AllowPauses()
 }

@@ -120,6 +120,9 @@ type watcher struct {
 	realms []string
 	// postponedSince is when the pending removal of a realm was first postponed. It is zero while no removal is pending.
 	postponedSince time.Time
+	// postponed holds the documents of lastRead while their removal of a realm is postponed, and is otherwise nil. It saves
+	// parsing them again.
+	postponed *Documents
 	// recheck fires when a postponed removal of a realm is due.
 	recheck *time.Timer
 }
@@ -172,6 +175,7 @@ func (w *watcher) load() {
 	if changed {
 		w.lastRead = seen
 		w.unchangedSince = time.Now()
+		w.postponed = nil
 	}
 	if err == nil {
 		if w.awaitsContent(files) {
@@ -183,8 +187,8 @@ func (w *watcher) load() {
 		w.postponedSince = time.Time{}
 		return
 	}
-	var docs *Documents
-	if err == nil {
+	docs := w.postponed
+	if err == nil && docs == nil {
 		docs, err = w.parse(files, skipped)
 	}
 	if err == nil {
@@ -193,12 +197,14 @@ func (w *watcher) load() {
 			if changed {
 				w.log.Info("documents lack a realm, the previous ones stay in use while the files may be rewritten", "realm", missing, "wait", removedRealmGrace)
 			}
+			w.postponed = docs
 			w.recheck.Reset(wait)
 			return
 		}
 		w.realms = realms
 	}
 	w.last = seen
+	w.postponed = nil
 	w.postponedSince = time.Time{}
 	w.apply(docs, err)
 }

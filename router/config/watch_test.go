@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -146,6 +147,30 @@ func TestFilesThatKeepChangingPostponeARemovalOnlyUpToALimit(t *testing.T) {
 		}
 		if took := time.Since(began); !slices.Equal(realms, []int{1, 0}) || took != 30*time.Second {
 			t.Errorf("after %v, the numbers of realms were %v, want [1 0] after 30s", took, realms)
+		}
+	})
+}
+
+func TestPostponedRemovalDoesNotParseTheFilesAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		var realms []int
+		w := manualWatcher(t, dir, &realms)
+		var others strings.Builder
+		for i := range 100 {
+			others.WriteString("---\n" + strings.ReplaceAll(goodRealm, "realm1", "other"+strconv.Itoa(i)))
+		}
+		write(t, dir, "docs.yaml", goodRealm+others.String())
+		w.load()
+		unchanged := testing.AllocsPerRun(5, w.load)
+
+		write(t, dir, "docs.yaml", others.String())
+		if postponed := testing.AllocsPerRun(5, w.load); postponed > 2*unchanged {
+			t.Errorf("a load allocates %v times while a removal is postponed, want about the %v of unchanged files", postponed, unchanged)
+		}
+		loadWhenDue(w)
+		if !slices.Equal(realms, []int{101, 100}) {
+			t.Errorf("the numbers of realms were %v, want [101 100]", realms)
 		}
 	})
 }

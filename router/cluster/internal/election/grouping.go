@@ -366,6 +366,16 @@ func (m *Machine) hasUnelectedCallees(c *candidate, procedure Key) bool {
 	return s != nil && (hasIncumbent(procedure) || slices.ContainsFunc(s.exactProcedures, hasIncumbent))
 }
 
+// hasElectedRival reports whether c has no term, and another session already has one for c's procedure. That session's router
+// has received the WampService first. The other session does not wait for c, so c must take no new calls.
+func (m *Machine) hasElectedRival(c *candidate) bool {
+	isRival := func(r tenure.Record) bool {
+		return r.Session != c.entry.Session && r.Term != 0 && r.Phase.Holds() && r.Member.Up.Load()
+	}
+	hasRival := func(t *tenure.ScopeState) bool { return t.AnyRecord(isRival) }
+	return c.next.Term == 0 && !c.key.IsService() && slices.ContainsFunc(m.ledger.Overlapping(c.key, ""), hasRival)
+}
+
 // beginReelection ends c's term, and has its session stand for election again, for its procedures as they are configured now. The
 // session has priority over standbys, so the same instance stays active, in a new term.
 func (m *Machine) beginReelection(c *candidate) {
@@ -429,7 +439,7 @@ func (m *Machine) declaredServicesOf(c *candidate) []Key {
 // in step: all their background jobs stop before any calls are paused, and they finish their open calls together. Otherwise
 // they could deadlock: one instance calls a procedure that another has paused, and the pause lasts until that call ends.
 func (m *Machine) mergingScopes(c *candidate) (found []*tenure.ScopeState) {
-	if !m.hasOutdatedScope(c) {
+	if !m.hasOutdatedScope(c) || m.hasElectedRival(c) {
 		return nil
 	}
 	own := m.scopeStateOf(c.key, c.entry)

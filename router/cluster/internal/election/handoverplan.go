@@ -155,7 +155,7 @@ func (m *Machine) planHandover(c *candidate, reason succession.Reason, to *regis
 		next.Waits = succession.NoCalls
 	case next.FollowsPolicy && isElectedOnlyToStayActive(c):
 		next.Waits = succession.NoCalls
-	case s.Left, s.Barred, isFailing(c.entry), c.ejection.pending, c.reregistered, c.pool, c.holdsObsoleteTerm():
+	case s.Left, s.Barred, isFailing(c.entry), c.ejection.pending, c.reregistered, c.pool, c.holdsObsoleteTerm(), m.hasElectedRival(c):
 		next.Waits = succession.OpenCalls
 	}
 	return next

@@ -58,6 +58,27 @@ func TestJobOfANewServiceStartsOnlyWhenEveryRouterWithOneOfItsCalleesHasTheWampS
 	})
 }
 
+// A release with a further procedure is elected for a new service while the router of the former active callee lacks the
+// declaration. Once that router has it, the former callee only finishes its open calls.
+func TestCalleeWithoutATermGetsNoNewCallsBesideTheActiveInstanceOfANewService(t *testing.T) {
+	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
+		f.fence.Undeclared = func(work *judge.Work) bool { return work.Term == 0 }
+		service := serviceOf("svc", svcPrefixEntry)
+		f.start(0, "older")
+		time.Sleep(time.Second)
+		job := f.start(1, "newer", "svc.a", "svc.b", "svc.x").runJob("svc.a", 0)
+		f.declareInTurn(service, 1, 2)
+		time.Sleep(time.Second)
+
+		slow := f.startCall("svc.b", 3*time.Second)
+		time.Sleep(time.Second)
+		f.declareInTurn(service, 0)
+		time.Sleep(500 * time.Millisecond)
+		job.expectTerm(f.expectServedBy("newer", "svc.a", "svc.b"))
+		must.Succeed(f.t, slow.await().err)
+	})
+}
+
 // The active callee of svc.a stays active when only the router of a standby declares svc.a as part of a service. The active instance
 // of that service is another standby of svc.a.
 func TestActiveCalleeStaysActiveWhileOnlyOneRouterKnowsThatItsProcedureJoinedAService(t *testing.T) {

@@ -118,15 +118,17 @@ func (w *World) judgeAtRest(uris []string) {
 	}
 }
 
-// stableJobRunner returns the instance that runs a job of a pool although only the canary has all its procedures, or nil.
-// A canary does not get the job for having more procedures.
+// stableJobRunner returns the instance that may keep the job of a pool although it lacks procedures, or nil. That is so if a
+// switchover has chosen it, or if only the canary has all procedures: a canary does not get the job for having more.
 func (w *World) stableJobRunner(uris, fit []string) *instance {
-	if !w.declared.pool() || !slices.Equal(fit, []string{w.declared.canary}) {
+	if !w.declared.pool() {
 		return nil
 	}
+	onlyCanaryIsFit := slices.Equal(fit, []string{w.declared.canary})
 	for _, uri := range uris {
 		for _, j := range w.jobsOf(uri) {
-			if j.instance.name != w.declared.canary && j.instance.name != w.declared.drained {
+			name := j.instance.name
+			if name != w.declared.drained && (name == w.switchedTo || onlyCanaryIsFit && name != w.declared.canary) {
 				return j.instance
 			}
 		}

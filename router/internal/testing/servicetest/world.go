@@ -78,6 +78,8 @@ type World struct {
 	servedBy map[string]*instance
 	// severalActive is true if servedBy has different sessions. A merge of services then has to move a procedure.
 	severalActive bool
+	// switchedTo is the name of the instance that the latest switchover has chosen, or empty.
+	switchedTo string
 	// probes has the calls that Probe made, by procedure.
 	probes map[string]*call
 	// stoppedAt is when an instance last ended after SIGTERM, and failedAt when one last ended without it, or 0.
@@ -146,9 +148,18 @@ func (w *World) switchOver(uri string, options map[string]any, ended func(*wamp.
 		w.driver.Logf("the switchover of %s ends: %s", uri, outcome(m))
 		if m != nil && m.Type == wamp.Result {
 			w.Stats["completed switchover"]++
+			w.switchedTo = successorIn(m)
 		}
 		ended(m)
 	})
+}
+
+// successorIn returns the name of the instance that the result of a switchover names as the successor.
+func successorIn(result *wamp.Message) string {
+	switchover, _ := arguments(result)[0].(map[string]any)
+	successor, _ := switchover["to"].(map[string]any)
+	name, _ := successor["instance"].(string)
+	return name
 }
 
 // inTransit bounds the time from a router's decision to its arrival at a client, when nothing fails.

@@ -119,12 +119,14 @@ func (q *Queue) noteRefusal(c *Call, refusal Refusal) {
 // because differing callee lists converge within milliseconds. For Unreachable it doubles with each attempt, because that
 // state lasts much longer, and each attempt sends all payloads there and back.
 func ownerBackoffAfter(c *Call, why Reason) time.Duration {
-	pause := max(minOwnerBackoff, c.UnroutedTime()/4)
+	const doublings = 6 // enough for maxOwnerBackoff
+	byAttempts := minOwnerBackoff << min(c.refusalCount, doublings)
+	byTime := max(minOwnerBackoff, c.UnroutedTime()/4)
 	if why == Unreachable {
-		const doublings = 6 // enough for maxOwnerBackoff
-		pause = max(pause, minOwnerBackoff<<min(c.refusalCount, doublings))
+		return min(max(byTime, byAttempts), maxOwnerBackoff)
 	}
-	return min(pause, maxOwnerBackoff)
+	// A held call has waited long before its first attempt, which can overtake the registration of its callee.
+	return min(byTime, byAttempts, maxOwnerBackoff)
 }
 
 // CheckOwnerBackoff reports whether calls must not be sent yet to owner, the router that chooses the callees, because it has

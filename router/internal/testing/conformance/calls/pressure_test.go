@@ -218,3 +218,22 @@ func TestDeclinedCallIsReroutedWhileOthersUseUpTheMemory(t *testing.T) {
 		allEndIn(t, "", <-flood...)
 	})
 }
+
+// A held call can reach the owner of its rotation before the registration of its callee does, and is then sent back.
+func TestLongHeldCallReachesANewCalleePromptly(t *testing.T) {
+	withProcedures(t, "invoke: roundrobin, hold: 10s", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
+		c.Net.SetDelay(100*time.Microsecond, 2*time.Millisecond)
+		for range 5 {
+			answers := numberedCalls(c.Join(0), len(spreadURIs), 0, spreadURIs...)
+			time.Sleep(2 * time.Second)
+			worker := newRecordingWorker(t, c, 0, 0, spreadURIs...)
+			registered := time.Now()
+			allEndIn(t, "", answers...)
+			if took := time.Since(registered); took > 100*time.Millisecond {
+				t.Fatalf("the held calls were answered %v after the last registration, want at most 100 ms", took)
+			}
+			worker.Kill()
+			time.Sleep(time.Second)
+		}
+	})
+}

@@ -19,7 +19,7 @@ const tokenRenewalMargin = 90 * time.Second
 // could cost the client a lease or its session, or if the client has gone and its registrations must end. Call it only during
 // Handler.Handle.
 func (s *Session) MayStayUnread() bool {
-	return s.RunningJobs == nil && !s.tokenExpiresSoon() && !s.needsOwnPongs() && !s.PeerClosed()
+	return s.RunningJobs == nil && !s.tokenExpiresSoon() && !s.mayMissPongs() && !s.PeerClosed()
 }
 
 func (s *Session) tokenExpiresSoon() bool {
@@ -31,22 +31,21 @@ func (s *Session) tokenExpiresSoon() bool {
 	return !expiry.IsZero() && time.Until(expiry) < tokenRenewalMargin
 }
 
-// needsOwnPongs reports whether the client's library is known to ping by default, and to close the connection unless a pong
-// repeats the ping's payload. Heartbeats do not satisfy such a library. This applies to Autobahn|Python and to Python's
-// package websockets.
-func (s *Session) needsOwnPongs() bool {
-	info := s.conn.Info()
-	if info.Protocol != transport.WebSocket {
+// mayMissPongs reports whether the client may close its WebSocket connection for lack of pongs while it is not read.
+//
+// A client gets heartbeats only once it has pinged, and its first ping may be among the unread input. Sending them to every
+// client would lose data: if the client has exited, its kernel answers with a reset and discards what it has not sent yet.
+func (s *Session) mayMissPongs() bool {
+	if s.conn.Info().Protocol != transport.WebSocket {
 		return false
 	}
-	return s.plainAutobahn.Load() || strings.Contains(info.Header.Get("User-Agent"), " websockets/")
+	sender, ok := s.conn.(contract.HeartbeatSender)
+	return ok && !sender.SendsHeartbeats() || s.needsOwnPongs()
 }
 
-// StartHeartbeats makes the router send pongs while it does not read the connection, even if it has seen no ping yet. The
-// client's first ping may be among the unread input.
-func (s *Session) StartHeartbeats() {
-	sender, ok := s.conn.(contract.HeartbeatSender)
-	if ok {
-		sender.StartHeartbeats()
-	}
+// needsOwnPongs reports whether the client's WebSocket library is known to ping by default, and to close the connection unless a
+// pong repeats the ping's payload. Heartbeats do not satisfy such a library. This applies to Autobahn|Python and to Python's
+// package websockets.
+func (s *Session) needsOwnPongs() bool {
+	return s.plainAutobahn.Load() || strings.Contains(s.conn.Info().Header.Get("User-Agent"), " websockets/")
 }

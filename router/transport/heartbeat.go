@@ -11,9 +11,9 @@ import (
 // A client that pings concludes from a missing pong that the router is dead. But its ping can wait behind its own messages:
 // on a slow network, or while a limit keeps the router from reading the connection. The router cannot see such a ping. So a
 // client that has pinged before gets a pong at each periodic check at which a ping may be waiting. Clients that never ping
-// get no such pongs, unless StartHeartbeats was called.
+// get no such pongs.
 type heartbeat struct {
-	clientPings atomic.Bool // the client has sent a ping, or one may be unread
+	clientPings atomic.Bool // the client has sent a ping
 	hasNewInput atomic.Bool // bytes have arrived since the last ping or pong, and since the last check
 }
 
@@ -32,12 +32,8 @@ func (h *heartbeat) noteControl(kind frameKind, more bool) {
 	h.hasNewInput.Store(more)
 }
 
-// StartHeartbeats implements contract.HeartbeatSender. Only WebSocket allows a pong without a ping.
-func (cn *conn) StartHeartbeats() {
-	if cn.kind == WebSocket {
-		cn.heartbeat.clientPings.Store(true)
-	}
-}
+// SendsHeartbeats implements contract.HeartbeatSender.
+func (cn *conn) SendsHeartbeats() bool { return cn.heartbeat.clientPings.Load() }
 
 // heartbeatDue reports whether the client should get an unsolicited pong at this periodic check. Queued output makes the
 // pong unnecessary.

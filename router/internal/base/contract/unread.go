@@ -10,8 +10,8 @@ type TokenHolder interface {
 
 // HeartbeatSender is an optional interface of a session.Conn that sends unsolicited pongs while its input is not read.
 type HeartbeatSender interface {
-	// StartHeartbeats enables these pongs for a client that has not pinged yet, if its protocol allows them.
-	StartHeartbeats()
+	// SendsHeartbeats reports whether the client gets these pongs, which it does once it has pinged.
+	SendsHeartbeats() bool
 }
 
 // PauseAllower is an optional interface of a session.Conn that drops a client which stops reading.

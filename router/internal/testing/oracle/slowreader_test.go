@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -102,6 +103,7 @@ func TestSlowReaderGetsItsWholeStream(t *testing.T) {
 // sent while the caller reads at full speed.
 func (p downloadPlan) serve(t *testing.T, conn transport.Conn, d *download) {
 	callee := must.Value(wamptest.Enter(t, conn, wamptest.Hello(routertest.Realm, conn.Format()), nil))
+	liveness.Of(conn).Ping() // as the client packages do
 	content := make([]byte, p.itemSize)
 	must.Value(callee.Register(downloadURI, nil, func(m *wamptest.Message) {
 		go func() {

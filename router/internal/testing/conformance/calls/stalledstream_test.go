@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -16,6 +17,15 @@ import (
 type stalledStream struct {
 	callee     *wamptest.Client
 	invocation *wamptest.Message
+}
+
+// joinPinging returns a session at router 0 that has pinged, as those of the client packages have.
+func joinPinging(t *testing.T, c *routertest.Cluster, hello map[string]any) *wamptest.Client {
+	t.Helper()
+	conn := c.Dial(0, wamp.MessagePack)
+	callee := must.Value(wamptest.Enter(t, conn, wamptest.HelloWith(routertest.Realm, wamp.MessagePack, hello), nil))
+	liveness.Of(conn).Ping()
+	return callee
 }
 
 // openStalledStreams registers a procedure of callee, and opens n streams of it, each by a caller at router 1.
@@ -88,7 +98,7 @@ func TestWaitOfARequestBehindAStalledStream(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withSmallLimits(t, 1<<30, "invoke: first, failover: {leaseDuration: 1m, unresponsiveAfter: 2s}", func(t *testing.T, c *routertest.Cluster) {
-				stream := openStalledStreams(t, c, c.JoinWith(0, test.hello), receiveProgress, 1)[0]
+				stream := openStalledStreams(t, c, joinPinging(t, c, test.hello), receiveProgress, 1)[0]
 				if test.prepare != nil {
 					test.prepare(stream)
 				}
@@ -105,7 +115,7 @@ func TestWaitOfARequestBehindAStalledStream(t *testing.T) {
 
 func TestStalledStreamHoldsUpAnotherStreamOnlyBriefly(t *testing.T) {
 	withSmallLimits(t, 1<<30, "invoke: first", func(t *testing.T, c *routertest.Cluster) {
-		streams := openStalledStreams(t, c, c.Join(0), receiveProgress, 2)
+		streams := openStalledStreams(t, c, joinPinging(t, c, nil), receiveProgress, 2)
 		began := time.Now()
 		streams[0].fill()
 		streams[1].fill()
@@ -117,26 +127,52 @@ func TestStalledStreamHoldsUpAnotherStreamOnlyBriefly(t *testing.T) {
 }
 
 // A callee's first ping can wait behind its results. Autobahn|JS closes its connection if no pong arrives for 10 s.
-func TestHeldCalleeGetsPongsBeforeItsFirstPing(t *testing.T) {
-	withSmallLimits(t, 1<<30, "invoke: first", func(t *testing.T, c *routertest.Cluster) {
-		host := c.ClientHost("10.0.2.1")
-		conn := c.DialFrom(host, "ws://"+c.Address(0)+"/ws", wamp.MessagePack)
-		callee := must.Value(wamptest.Enter(t, conn, wamptest.Hello(routertest.Realm, wamp.MessagePack), nil))
-		stream := openStalledStreams(t, c, callee, receiveProgress, 1)[0]
-		go stream.fill()
-		for range 5 {
-			before := c.Net.Sent(c.IP(0), host.IP())
-			time.Sleep(4 * time.Second)
-			if c.Net.Sent(c.IP(0), host.IP()) == before {
-				t.Fatal("the router has sent nothing to the held callee for 4 s")
-			}
-		}
-	})
+func TestCalleeThatHasNotPingedIsHeldBrieflyOnWebSocket(t *testing.T) {
+	for scheme, want := range map[string]time.Duration{"ws": 3 * time.Second, "tcp": 30 * time.Second} {
+		t.Run(scheme, func(t *testing.T) {
+			withSmallLimits(t, 1<<30, "invoke: first", func(t *testing.T, c *routertest.Cluster) {
+				conn := c.DialFrom(c.ClientHost("10.0.2.1"), scheme+"://"+c.Address(0), wamp.MessagePack)
+				callee := must.Value(wamptest.Enter(t, conn, wamptest.Hello(routertest.Realm, wamp.MessagePack), nil))
+				stream := openStalledStreams(t, c, callee, receiveProgress, 1)[0]
+				began := time.Now()
+				stream.fill()
+				publishAcknowledged(callee)
+				if took := time.Since(began); took.Truncate(time.Second) != want {
+					t.Errorf("the publication was acknowledged after %v, want %v", took, want)
+				}
+			})
+		})
+	}
+}
+
+// A callee may exit once it has written its stream. Its kernel then answers a pong with a reset, and discards the unsent results.
+func TestHeldCalleeGetsPongsOnlyIfItHasPinged(t *testing.T) {
+	for name, pings := range map[string]bool{"pinged": true, "never pinged": false} {
+		t.Run(name, func(t *testing.T) {
+			withSmallLimits(t, 1<<30, "invoke: first", func(t *testing.T, c *routertest.Cluster) {
+				host := c.ClientHost("10.0.2.1")
+				conn := c.DialFrom(host, "ws://"+c.Address(0)+"/ws", wamp.MessagePack)
+				callee := must.Value(wamptest.Enter(t, conn, wamptest.Hello(routertest.Realm, wamp.MessagePack), nil))
+				if pings {
+					liveness.Of(conn).Ping()
+				}
+				stream := openStalledStreams(t, c, callee, receiveProgress, 1)[0]
+				go stream.fill()
+				for range 5 {
+					before := c.Net.Sent(c.IP(0), host.IP())
+					time.Sleep(4 * time.Second)
+					if sent := c.Net.Sent(c.IP(0), host.IP()) - before; (sent > 0) != pings {
+						t.Fatalf("the router has sent %d bytes to the callee in 4 s", sent)
+					}
+				}
+			})
+		})
+	}
 }
 
 func TestCalleeThatIsKilledBehindAStalledStreamIsUnregistered(t *testing.T) {
 	withSmallLimits(t, 1<<30, "invoke: single", func(t *testing.T, c *routertest.Cluster) {
-		stream := openStalledStreams(t, c, c.Join(0), receiveProgress, 1)[0]
+		stream := openStalledStreams(t, c, joinPinging(t, c, nil), receiveProgress, 1)[0]
 		go stream.fill()
 		time.Sleep(5 * time.Second)
 		stream.callee.Kill()
@@ -150,7 +186,7 @@ func TestCalleeThatIsKilledBehindAStalledStreamIsUnregistered(t *testing.T) {
 // The timeout of a stream allows for the time that the router may hold its callee back, but still ends a stream that hangs.
 func TestTimeoutOfAStalledStream(t *testing.T) {
 	withSmallLimits(t, 1<<30, "invoke: first", func(t *testing.T, c *routertest.Cluster) {
-		callee := c.Join(0)
+		callee := joinPinging(t, c, nil)
 		interrupts := suite.NewInbox()
 		callee.On(wamp.Interrupt, interrupts.Put)
 		stream := openStalledStreams(t, c, callee, map[string]any{"receive_progress": true, "timeout": 2000}, 1)[0]

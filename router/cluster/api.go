@@ -117,6 +117,8 @@ const (
 	LastAttempt = calls.LastAttempt
 	// Addressed means that the caller has named the only callee that may get the call.
 	Addressed = calls.Addressed
+	// ExtendsTimeout means that the caller's router extends a stream's timeout while the caller is behind in reading.
+	ExtendsTimeout = calls.ExtendsTimeout
 )
 
 const (

@@ -111,6 +111,9 @@ const (
 	// is still set if another router refuses the call and sends it back, because routers of every release preserve all
 	// flags.
 	Addressed
+	// ExtendsTimeout is set if the caller's router extends a stream's timeout while the caller is behind in reading. Routers
+	// up to release 0.14.0 do not, so the callee's router must not hold their streams back for long.
+	ExtendsTimeout
 )
 
 // Delivery is a call for a callee of this router.

@@ -63,8 +63,10 @@ func (b *Broker) makeResumable(s *subscription, r *subscribeRequest) {
 			at, _ = e.Options.Uint(previousOption)
 		}
 		inGap := r.resumeAfter.Of(uint32(origin)) < at && at <= missing.Of(uint32(origin))
-		// An event that selects subscribers by session id is in no history, and is not sequenced.
-		return sequenced && h.storesTopic(e.Topic) && !inGap
+		// An event that selects subscribers by session id is in no history, and is not sequenced. If it is older than the
+		// position, the subscriber has received it, and may have newer events.
+		mayBeMissed := !sequenced && at > r.resumeAfter.Latest()
+		return h.storesTopic(e.Topic) && !inGap && !mayBeMissed
 	}
 }
 

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
@@ -129,6 +130,31 @@ func TestEventsThatWaitForSubscribedHaveTheirPositions(t *testing.T) {
 				b.t.Fatalf("the positions are %q, want one with each event", job.positions)
 			}
 			a.readFrom(job.positions[i]).want(rest)
+		}
+	})
+}
+
+func TestResumedSubscriberGetsNoRetainedEventThatIsOlderThanItsPosition(t *testing.T) {
+	withReplicas(t, 10, func(a, b, _ *replica, start *reader) {
+		first := join(b.t, b.Broker, wamp.JSON)
+		first.subscribe("h.t", map[string]any{cursor.Key: start.at})
+		advanceTime(time.Millisecond)
+		publisher := join(a.t, a.Broker, wamp.JSON)
+		publisher.publish("h.t", map[string]any{"retain": true, "exclude": []any{1}}, "old")
+		advanceTime(time.Millisecond)
+		publisher.publish("h.t", nil, "new")
+		advanceTime(time.Millisecond)
+		position := any(start.at)
+		for _, m := range first.conn.Sent() {
+			position = cmp.Or(wamptest.Details(m)[cursor.Key], position)
+		}
+
+		resumed := join(b.t, b.Broker, wamp.JSON)
+		sent := resumed.subscribe("h.t", map[string]any{cursor.Key: position, "get_retained": true})
+		advanceTime(time.Millisecond)
+		events := slices.DeleteFunc(append(sent, resumed.conn.Sent()...), func(m *wamptest.Message) bool { return len(m.Args) == 0 })
+		if len(events) > 0 {
+			b.t.Errorf("the subscriber got %q again", firstArguments(events))
 		}
 	})
 }

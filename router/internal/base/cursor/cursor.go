@@ -103,6 +103,15 @@ func (p Position) Of(origin uint32) uint64 {
 	return p.Floor
 }
 
+// Latest returns the largest timestamp in p.
+func (p Position) Latest() uint64 {
+	latest := max(p.Time, p.Floor)
+	if p.latest != nil {
+		latest = max(latest, p.latest.timestamp)
+	}
+	return latest
+}
+
 // With returns a copy of p that also includes the events of origin up to the timestamp stamp.
 func (p Position) With(origin uint32, stamp uint64) Position {
 	if stamp <= p.Of(origin) {

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -28,18 +29,41 @@ func hangUp(t *testing.T, cmd *exec.Cmd) {
 	must.Succeed(t, cmd.Process.Signal(syscall.SIGHUP))
 }
 
-func TestRouterWithoutTerminalIgnoresSIGHUP(t *testing.T) {
-	cmd := serveCommandLine(t, os.Args[0], "127.0.0.1:0")
-	hangUp(t, cmd)
+// giveTerminal gives cmd a controlling terminal that is none of its standard streams, as in "wamp-router dev >log 2>&1 &".
+func giveTerminal(t *testing.T, cmd *exec.Cmd) {
+	t.Helper()
+	const firstExtraFile = 3
+	cmd.ExtraFiles = []*os.File{terminalWith(t, "")}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true, Ctty: firstExtraFile}
+}
+
+// expectDrain sends a router SIGTERM, and fails unless the router is still there to drain.
+func expectDrain(t *testing.T, cmd *exec.Cmd) {
+	t.Helper()
 	must.Succeed(t, cmd.Process.Signal(syscall.SIGTERM))
 	if err := cmd.Wait(); err != nil {
 		t.Errorf("the router ended with %v, want a drain and status 0", err)
 	}
 }
 
+func TestRouterWithoutTerminalIgnoresSIGHUP(t *testing.T) {
+	cmd := serveCommandLine(t, os.Args[0], "127.0.0.1:0")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // the test itself may run at a terminal
+	hangUp(t, cmd)
+	expectDrain(t, cmd)
+}
+
+func TestRouterUnderNohupIgnoresSIGHUP(t *testing.T) {
+	cmd := serveCommandLine(t, "nohup", "127.0.0.1:0")
+	cmd.Args = slices.Insert(cmd.Args, 1, os.Args[0])
+	giveTerminal(t, cmd)
+	hangUp(t, cmd)
+	expectDrain(t, cmd)
+}
+
 func TestRouterAtATerminalEndsAtSIGHUP(t *testing.T) {
 	cmd := serveCommandLine(t, os.Args[0], "127.0.0.1:0")
-	cmd.Stdin = terminalWith(t, "")
+	giveTerminal(t, cmd)
 	hangUp(t, cmd)
 	err := cmd.Wait()
 	if status := cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signal() != syscall.SIGHUP {

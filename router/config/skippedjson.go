@@ -1,6 +1,8 @@
 package config
 
 import (
+	"bufio"
+	"bytes"
 	"encoding/json"
 	"io"
 	"os"
@@ -15,9 +17,33 @@ import (
 // slowing down each load, and exceeds the size of any object that Kubernetes stores.
 const maxInspectedJSON = 2 << 20
 
+// jsonHeadSize is the number of bytes at the start of a JSON file within which a manifest must name this project's API
+// group. The rest of any other file is not read.
+const jsonHeadSize = 32 << 10
+
 // skippedJSONNotes returns a note for each *.json file in the folders among paths that looks like a manifest, and is not among
 // the files that were read. It ignores errors, because these files have no effect.
 func skippedJSONNotes(paths []string, read []file) []string {
+	return new(jsonInspector).notes(paths, read)
+}
+
+// jsonInspector remembers which JSON files are manifests. A watcher looks at them after every change in their folder, also
+// after each line of a log, and must not read them all again.
+type jsonInspector struct {
+	isManifest map[fileVersion]bool
+}
+
+// fileVersion identifies the content of a file without reading it.
+type fileVersion struct {
+	path     string
+	size     int64
+	modified int64
+}
+
+// notes is like skippedJSONNotes, but reads only the files that have changed since its last call.
+func (j *jsonInspector) notes(paths []string, read []file) []string {
+	previous := j.isManifest
+	j.isManifest = make(map[fileVersion]bool, len(previous))
 	var notes []string
 	for _, folder := range paths {
 		if info, err := os.Stat(folder); err != nil || !info.IsDir() {
@@ -29,7 +55,17 @@ func skippedJSONNotes(paths []string, read []file) []string {
 				continue
 			}
 			path := filepath.Join(folder, entry.Name())
-			if isUnreadRegularFile(path, read) && hasOwnAPIVersion(path) {
+			info, err := os.Stat(path)
+			if err != nil || !isUnreadRegularFile(info, read) {
+				continue
+			}
+			version := fileVersion{path: path, size: info.Size(), modified: info.ModTime().UnixNano()}
+			isManifest, known := previous[version]
+			if !known {
+				isManifest = hasOwnAPIVersion(path)
+			}
+			j.isManifest[version] = isManifest
+			if isManifest {
 				notes = append(notes, path+" is skipped: in a folder, only files that end in .yaml or .yml are read as manifests")
 			}
 		}
@@ -37,13 +73,9 @@ func skippedJSONNotes(paths []string, read []file) []string {
 	return notes
 }
 
-// isUnreadRegularFile reports whether path names a regular file that is not among read. Opening a named pipe would block.
-func isUnreadRegularFile(path string, read []file) bool {
-	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() {
-		return false
-	}
-	return !slices.ContainsFunc(read, func(f file) bool { return os.SameFile(info, f.info) })
+// isUnreadRegularFile reports whether info describes a regular file that is not among read. Opening a named pipe would block.
+func isUnreadRegularFile(info os.FileInfo, read []file) bool {
+	return info.Mode().IsRegular() && !slices.ContainsFunc(read, func(f file) bool { return os.SameFile(info, f.info) })
 }
 
 // jsonManifest holds the fields that identify a resource or a List of resources.
@@ -63,7 +95,12 @@ func hasOwnAPIVersion(path string) bool {
 		return false
 	}
 	defer f.Close()
-	content, _ := io.ReadAll(io.LimitReader(f, maxInspectedJSON))
+	reader := bufio.NewReaderSize(f, jsonHeadSize)
+	head, _ := reader.Peek(jsonHeadSize)
+	if !bytes.Contains(head, []byte(v1alpha1.GroupVersion.Group)) {
+		return false
+	}
+	content, _ := io.ReadAll(io.LimitReader(reader, maxInspectedJSON))
 	documents := json.NewDecoder(strings.NewReader(strings.TrimPrefix(string(content), "\ufeff")))
 	for {
 		var manifest jsonManifest

@@ -1,9 +1,11 @@
 package config
 
 import (
+	"log/slog"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
@@ -12,6 +14,7 @@ const jsonProcedure = `{"kind": "WampProcedure", "apiVersion": "wamp-operator.io
 "spec": {"clusterRef": {"name": "wamp"}, "realm": "realm1", "uri": "com.add", "invoke": "first"}}`
 
 func TestSkippedJSONFileIsMentionedIfItIsAManifest(t *testing.T) {
+	filler := strings.Repeat("x", 100_000)
 	for name, c := range map[string]struct {
 		content   string
 		mentioned bool
@@ -20,6 +23,9 @@ func TestSkippedJSONFileIsMentionedIfItIsAManifest(t *testing.T) {
 		"windows.json":   {"\ufeff" + jsonProcedure, true},
 		"list.json":      {`{"apiVersion": "v1", "kind": "List", "items": [` + jsonProcedure + `]}`, true},
 		"stream.json":    {`{"apiVersion": "v1", "kind": "Secret"}` + jsonProcedure, true},
+		"escaped.json":   {strings.ReplaceAll(jsonProcedure, "/", `\/`), true},
+		"long.json":      {`{"apiVersion": "wamp-operator.io/v1alpha1", "data": "` + filler + `"}`, true},
+		"late.json":      {`{"data": "` + filler + `", "apiVersion": "wamp-operator.io/v1alpha1"}`, false},
 		".hidden.json":   {jsonProcedure, false},
 		"package.json":   {`{"homepage": "https://wamp-operator.io/"}`, false},
 		"other.json":     {`{"apiVersion": "apps/v1", "kind": "Deployment"}`, false},
@@ -57,5 +63,33 @@ func TestWatchMentionsAJSONManifestThatIsAddedLater(t *testing.T) {
 	must.Succeed(t, os.Rename(write(t, dir, "add.json~", jsonProcedure), dir+"/add.json"))
 	if a := next(t, got); a.err != nil || len(a.docs.Ignored) != 1 {
 		t.Errorf("after add.json was added: %+v, want one note", a)
+	}
+}
+
+// The file becomes a manifest, but keeps its size and at first its time. So a note shows that it was read again.
+func TestWatchReadsAJSONFileAgainOnlyIfItHasChanged(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, "realm.yaml", goodRealm)
+	path := write(t, dir, "data.json", strings.Repeat(" ", len(jsonProcedure)))
+	modified := must.Value(os.Stat(path)).ModTime()
+	var docs *Documents
+	w := &watcher{log: slog.New(slog.DiscardHandler), paths: []string{dir}, apply: func(d *Documents, err error) {
+		must.Succeed(t, err)
+		docs = d
+	}}
+	w.load()
+
+	write(t, dir, "data.json", jsonProcedure)
+	must.Succeed(t, os.Chtimes(path, modified, modified))
+	write(t, dir, "add.yaml", jsonProcedure)
+	w.load()
+	if len(docs.Procedures) != 1 || len(docs.Ignored) > 0 {
+		t.Errorf("after an edit of another file: %d procedures and the notes %q, want one procedure and no note", len(docs.Procedures), docs.Ignored)
+	}
+
+	must.Succeed(t, os.Chtimes(path, modified, modified.Add(time.Minute)))
+	w.load()
+	if len(docs.Ignored) != 1 {
+		t.Errorf("after data.json has changed: notes = %q, want one", docs.Ignored)
 	}
 }

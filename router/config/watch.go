@@ -109,6 +109,8 @@ type watcher struct {
 	last  string // the content hash or error at the last call of apply
 	// skipOtherToolsFiles is true if other tools' files are skipped, as in LoadProject.
 	skipOtherToolsFiles bool
+	// skippedJSON finds the *.json manifests, which are skipped with a note.
+	skippedJSON jsonInspector
 	// nonEmpty maps the path of each file that had content at the last load to its FileInfo.
 	nonEmpty map[string]os.FileInfo
 	// emptySince is the time at which a file in nonEmpty was first found truncated. It is zero while there is no such file.
@@ -168,7 +170,7 @@ func (w *watcher) load() {
 	if err != nil {
 		seen = "error " + err.Error()
 	} else {
-		skipped = skippedJSONNotes(w.paths, files)
+		skipped = w.skippedJSON.notes(w.paths, files)
 		seen = "hash " + hash(files) + strings.Join(skipped, "\n") // a new note causes a load, which logs it
 	}
 	changed := seen != w.lastRead

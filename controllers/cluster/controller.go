@@ -81,8 +81,8 @@ type Reconciler struct {
 	trials            imageTrials
 	// capacityChecks has an element for each check of a replacement pod that is running.
 	capacityChecks chan struct{}
-	// obstacleRechecks has an element for each of those checks whose WampCluster is known to be blocked.
-	obstacleRechecks chan struct{}
+	// slowRechecks has an element for each of those checks that repeats one that was slow to find an obstacle.
+	slowRechecks chan struct{}
 	// scc detects whether the Kubernetes cluster has OpenShift's security context constraints.
 	scc sccDetector
 	// reportedOwners maps each WampCluster that another operator manages to that operator's name. An entry means that the

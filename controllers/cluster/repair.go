@@ -28,6 +28,8 @@ type capacityCheck struct {
 	inputs   string
 	at       time.Time
 	obstacle placement.Obstacle
+	// took is how long the check held one of the turns that updates share. A check for a repair takes no turn.
+	took time.Duration
 }
 
 // planRepair decides whether to move a router off a node or zone that has too many, and explains the outcome in the

@@ -40,9 +40,12 @@ const (
 	capacityRetryDelay = time.Second
 )
 
-// maxObstacleRechecks limits how many of the running checks repeat one that has found an obstacle. Blocked WampClusters
-// thereby leave turns to the others.
-const maxObstacleRechecks = maxCapacityChecks / 2
+// maxSlowRechecks limits how many of the running checks repeat one that was slow to find an obstacle. WampClusters that wait
+// at a silent webhook thereby leave turns to the others, including those that a quota or a policy refuses at once.
+const maxSlowRechecks = maxCapacityChecks / 2
+
+// slowCapacityCheck is the duration from which a check counts as slow. It is the shortest timeout that a webhook can have.
+const slowCapacityCheck = time.Second
 
 // rollout is the state of a rolling update that is kept between reconciles. It is not persisted: a restarted operator
 // reaches the same decisions, only slightly later.
@@ -216,10 +219,10 @@ func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.S
 		return last.obstacle, true
 	}
 	isBlocked := last.inputs == inputs && last.obstacle.Message != ""
-	if isBlocked {
+	if isBlocked && last.took >= slowCapacityCheck {
 		select {
-		case r.obstacleRechecks <- struct{}{}:
-			defer func() { <-r.obstacleRechecks }()
+		case r.slowRechecks <- struct{}{}:
+			defer func() { <-r.slowRechecks }()
 		default:
 			return last.obstacle, true
 		}
@@ -230,6 +233,7 @@ func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.S
 	default:
 		return last.obstacle, isBlocked
 	}
+	began := r.Now()
 	bounded, cancel := context.WithTimeout(ctx, capacityCheckTimeout)
 	defer cancel()
 	var obstacle placement.Obstacle
@@ -243,7 +247,7 @@ func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.S
 	// A check that ctx has canceled finds no obstacle. Do not cache that result, or the next reconcile would stop the router
 	// without a check. This reconcile cannot stop the router, because its other requests fail too.
 	if ctx.Err() == nil {
-		*last = capacityCheck{inputs: inputs, at: r.Now(), obstacle: obstacle}
+		*last = capacityCheck{inputs: inputs, at: r.Now(), took: r.Now().Sub(began), obstacle: obstacle}
 	}
 	return obstacle, true
 }

@@ -45,7 +45,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 	r.scc.api = api
 	r.trials.startLock = make(chan struct{}, 1)
 	r.capacityChecks = make(chan struct{}, maxCapacityChecks)
-	r.obstacleRechecks = make(chan struct{}, maxObstacleRechecks)
+	r.slowRechecks = make(chan struct{}, maxSlowRechecks)
 	r.nodes = &placement.Nodes{Live: r.Live, Cache: mgr.GetCache()}
 	attached := builder.WithPredicates(predicate.GenerationChangedPredicate{})
 	return ctrl.NewControllerManagedBy(mgr).

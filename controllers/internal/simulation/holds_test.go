@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -113,6 +114,46 @@ func TestBlockedWampClustersLeaveTurnsAtTheDryRun(t *testing.T) {
 			delete(sim.flaws, c.spec.Pod.Labels[editLabel])
 		}
 		for _, c := range blocked {
+			sim.awaitUpdate(c, time.Minute)
+		}
+	})
+}
+
+// A quick refusal is checked again every 15 s, although other WampClusters queue to repeat their dry runs at a silent webhook.
+func TestRefusedUpdateResumesWhileOthersWaitAtAWebhook(t *testing.T) {
+	simulate(t, 1, func(sim *simulator) {
+		var clusters []*cluster
+		for i := range 12 {
+			clusters = append(clusters, sim.addCluster(fmt.Sprint("demo", i), 1))
+		}
+		for _, c := range clusters {
+			sim.awaitUpdate(c, time.Minute)
+		}
+		refused, blocked := clusters[:4], clusters[4:]
+		for _, c := range refused {
+			sim.edit(c, flaw{name: "a policy refuses the pod", refusal: &failure{err: errForbidden}})
+			sim.awaitReason(c, v1alpha1.ConditionProgressing, "NoRoom", time.Minute)
+		}
+		for _, c := range blocked {
+			sim.edit(c, flaw{name: "a webhook is silent", refusal: &failure{err: errWebhookDown, delay: 14 * time.Second}})
+		}
+		for _, c := range blocked {
+			sim.awaitReason(c, v1alpha1.ConditionProgressing, "NoRoom", 2*time.Minute)
+		}
+		sim.wait(30 * time.Second)
+
+		for _, c := range refused {
+			delete(sim.flaws, c.spec.Pod.Labels[editLabel])
+		}
+		sim.await("the refused updates go on", 20*time.Second, func() bool {
+			return !slices.ContainsFunc(refused, func(c *cluster) bool { return len(c.stopped) == 0 })
+		})
+
+		for _, c := range blocked {
+			sim.expectStopped(c)
+			delete(sim.flaws, c.spec.Pod.Labels[editLabel])
+		}
+		for _, c := range clusters {
 			sim.awaitUpdate(c, time.Minute)
 		}
 	})

@@ -6,10 +6,11 @@ import (
 	"testing"
 )
 
-func TestSubscribePrintsCustomOptionsOnlyAsJSON(t *testing.T) {
+func TestSubscribePrintsCustomOptionsOnlyAsJSONOrYAML(t *testing.T) {
 	address := start(t)
 	for format, want := range map[string]string{
 		"json": `^\{"topic":"com.news","publication":\d+,"args":\["open"\],"custom":\{"_request_id":"4711"\}\}\n$`,
+		"yaml": `\ncustom:\n  "_request_id": "4711"\n$`,
 		"":     `^\S+  com.news  "open"\n$`,
 	} {
 		args := []string{"subscribe", "com.news", "--count", "1", "--address", address}

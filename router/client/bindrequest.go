@@ -180,26 +180,18 @@ func (r *bindRequest) wait(ctx context.Context) error {
 	return cmp.Or(ctx.Err(), errNotBegun)
 }
 
-// sendLeadingRequests sends the requests that must precede the calls and publications of s: those of all subscriptions, and
-// of the procedures of Service.Register. c.orderMu must be held.
+// sendLeadingRequests sends the requests that precede the calls and publications of s: those of subscriptions, and of the
+// procedures of Service.Register. c.orderMu must be held.
+//
+// It sends at most parallelRequests, and restoreAll paces the others. Behind more of them, calls would time out at a router
+// that throttles the client, retained events would exceed outboundSoft, and other router products would drop answers.
 func (c *Client) sendLeadingRequests(s *session) {
 	leading := c.bindings()
 	// The other procedures lead only to get ahead of dynamic ones, which could use up the router's limit of registrations.
 	if !slices.ContainsFunc(leading, (*binding).isDynamicRegistration) {
 		leading = slices.DeleteFunc(leading, func(b *binding) bool { return b.msgType == wamp.Register })
 	}
-	if !s.isOwnRouter() { // another router may drop answers when many are queued
-		leading = leading[:min(len(leading), parallelRequests)]
-	}
-	retainedRequests := 0
-	for _, b := range leading {
-		if b.wantsRetained() {
-			retainedRequests++
-			// A router drops the retained events that exceed its outboundSoft, so restoreAll paces the remaining requests.
-			if retainedRequests > parallelRequests {
-				continue
-			}
-		}
+	for _, b := range leading[:min(len(leading), parallelRequests)] {
 		b.requestIn(s)
 	}
 }

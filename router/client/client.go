@@ -470,9 +470,10 @@ func (c *Client) restoreAll(s *session) error {
 	})
 }
 
-// bindings returns the subscriptions, then the registrations that are not dynamic, and then the dynamic ones. Each group
-// is sorted oldest first, so that sendLeadingRequests, restoreAll and Service.bindAll wait for the same requests instead of
-// each opening its own.
+// bindings returns the subscriptions that sendLeadingRequests sends, the registrations that are not dynamic, the remaining
+// subscriptions, and then the dynamic registrations. So many topics do not keep the procedures from answering. Each group is
+// sorted oldest first, so that sendLeadingRequests, restoreAll and Service.bindAll wait for the same requests instead of each
+// opening its own.
 func (c *Client) bindings() []*binding {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -488,7 +489,8 @@ func (c *Client) bindings() []*binding {
 			dynamic = append(dynamic, b)
 		}
 	}
-	return slices.Concat(subscriptions, registrations, dynamic)
+	leading := min(len(subscriptions), parallelRequests)
+	return slices.Concat(subscriptions[:leading], registrations, subscriptions[leading:], dynamic)
 }
 
 // inParallel calls request for the numbers below n, at most parallelRequests at once. It returns one of the errors.

@@ -24,9 +24,10 @@ type ServiceRegistration struct {
 // the service's later calls and publications, unless an earlier request for uri is still unanswered. The handler is treated
 // like one of [Service.Procedure]: it runs inside the hooks, and a stop waits for its calls.
 //
-// Each new session registers the procedure again. If the router refuses or revokes it, the service logs that and asks again
-// each second. [Service.Ready], [Service.Signatures] and jobs ignore the procedure. Use a URI that no WampService selects,
-// or else a procedure that only a standby has makes that standby active.
+// Each new session registers the procedure again, and sends only its first 64 requests ahead of calls and publications. If
+// the router refuses or revokes it, the service logs that and asks again each second. [Service.Ready], [Service.Signatures]
+// and jobs ignore the procedure. Use a URI that no WampService selects, or else a procedure that only a standby has makes
+// that standby active.
 //
 // Register returns an error for an invalid URI or option, and if the service has a handler for uri with the same Match. It
 // returns [ErrClosed] once the stopping service has unregistered its procedures.

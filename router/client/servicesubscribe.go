@@ -14,8 +14,9 @@ type ServiceSubscription struct {
 // request before the service's later calls and publications. The handler is treated like one of [Service.Subscribe]: it runs
 // inside the hooks, and a stop waits for its events.
 //
-// Each new session subscribes again. If the router refuses or revokes the subscription, the service logs that and asks again
-// each second. [Service.Ready] ignores the subscription.
+// Each new session subscribes again, and sends only its first 64 requests ahead of calls and publications. If the router
+// refuses or revokes the subscription, the service logs that and asks again each second. [Service.Ready] ignores the
+// subscription.
 //
 // AddSubscription returns an error for an invalid topic or option, and [ErrClosed] once the service has stopped. A service
 // cannot both follow a topic and subscribe to it: AddSubscription then fails, or Run if it is called later.

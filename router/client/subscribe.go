@@ -140,8 +140,8 @@ func (e *Event) isRetained() bool {
 }
 
 // wantsRetained reports whether the option get_retained is set. Its value need not be a bool: it may be encoded already.
-func (b *binding) wantsRetained() bool {
-	option := b.options["get_retained"]
+func (sub *Subscription) wantsRetained() bool {
+	option := sub.options["get_retained"]
 	return option != nil && option != false
 }
 

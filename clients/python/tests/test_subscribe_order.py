@@ -24,11 +24,11 @@ class SubscribeOrderTest(RouterTest):
         await super().asyncSetUp()
         self.heard: list[str] = []
 
-    def subscribe(self, **options: Any) -> Subscription:
+    def subscribe(self, topic: str = "com.t", **options: Any) -> Subscription:
         async def hear(text: str) -> None:
             self.heard.append(text)
 
-        subscription = self.service.subscribe("com.t", **options)
+        subscription = self.service.subscribe(topic, **options)
         subscription(hear)
         return subscription
 
@@ -83,6 +83,24 @@ class SubscribeOrderTest(RouterTest):
             await self.expect(SUBSCRIBE, CALL, PUBLISH)
             self.peer.drop()
             await self.until(lambda: not self.service.session)
+
+    async def test_call_at_the_start_follows_only_64_topics(self) -> None:
+        for i in range(100):
+            self.subscribe(f"com.t{i}")
+        await self.service.start()
+        self.start(self.service.call("com.p"))
+        await self.welcome()
+        await self.expect(*[SUBSCRIBE] * 64, CALL, *[SUBSCRIBE] * 36)
+
+    async def test_call_follows_only_64_added_topics(self) -> None:
+        async def program() -> None:
+            for i in range(100):
+                self.subscribe(f"com.t{i}")
+            await self.service.call("com.p")
+
+        await self.connect()
+        self.start(program())
+        await self.expect(*[SUBSCRIBE] * 64, CALL, *[SUBSCRIBE] * 36)
 
     async def test_call_in_the_first_moment_of_a_session_follows(self) -> None:
         async def program() -> None:

@@ -223,7 +223,7 @@ class Run:
             self._end_request(publication)
 
     async def _begin_request(self, request: Call | Publication) -> None:
-        """Records a request as open, and sends each due SUBSCRIBE first. It raises if the service is not running."""
+        """Records a request as open, and sends due SUBSCRIBEs first. It raises if the service is not running."""
         if not self.task:
             raise RuntimeError("the Service is not started: use run(main), start() or async with")
         if self._closed or not self.active:

@@ -1,11 +1,16 @@
 """The subscriptions of one run of a Service."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from itertools import islice
 
 from ._events import EventHandler, SubscriptionDeclaration
 from ._session import Session
 from ._tasks import log
 from ._topics import Topic
+
+# The number of topics whose requests are sent ahead of the program's calls. Behind more of them, calls would time out
+# at a router that throttles the client. Run._serve sends the requests of the other topics.
+_MAX_LEADING = 64
 
 
 class Subscriptions:
@@ -45,17 +50,15 @@ class Subscriptions:
         self._added.append(self._topics[key])
 
     def subscribe_added(self, session: Session | None) -> None:
-        """Sends the SUBSCRIBE of each topic that has a new handler. Without a session, subscribe_all does so later."""
-        if session:
-            for topic in self._added:
-                topic.subscribe_now(session)
+        """Sends the SUBSCRIBE of topics that have a new handler. Without a session, subscribe_all does so later."""
+        if session and self._added:
+            _subscribe_leading(dict.fromkeys(self._added), session)
         self._added.clear()
 
     def subscribe_all(self, session: Session) -> None:
-        """Sends the SUBSCRIBE of each topic in a new session."""
+        """Begins to subscribe to all topics in a new session."""
         self._added.clear()
-        for topic in self._topics.values():
-            topic.subscribe_now(session)
+        _subscribe_leading(self._topics.values(), session)
 
     def remove(self, declaration: SubscriptionDeclaration) -> None:
         handler = self._handlers.pop(declaration, None)
@@ -104,3 +107,8 @@ class Subscriptions:
         if key in self._topics:
             self._dirty_topics[key] = self._topics[key]
         self._on_change()
+
+
+def _subscribe_leading(topics: Iterable[Topic], session: Session) -> None:
+    for topic in islice(topics, _MAX_LEADING):
+        topic.subscribe_now(session)

@@ -130,6 +130,37 @@ class SubscribeOrderTest(RouterTest):
         peer.send(SUBSCRIBED, joining, 5)
         await self.expect_only("new")
 
+    async def test_replacing_topics_never_exceeds_their_number(self) -> None:
+        old = [self.subscribe(f"com.old{i}") for i in range(80)]
+        peer = await self.join()
+        for i, request in enumerate(await self.expect(*[SUBSCRIBE] * 80)):
+            peer.send(SUBSCRIBED, request, i + 1)
+        await soon(self.service.ready())
+        for subscription in old:
+            subscription.unsubscribe()
+        for i in range(80):
+            self.subscribe(f"com.new{i}")
+        count = 80
+        for _ in range(160):
+            count += 1 if (await soon(peer.inbox.get()))[0] == SUBSCRIBE else -1
+            self.assertLessEqual(count, 80)
+
+    async def test_returning_to_a_replaced_topic_before_its_answer_loses_no_event(self) -> None:
+        first = self.subscribe()
+        peer = await self.join()
+        peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 5)
+        await soon(self.service.ready())
+        first.unsubscribe()
+        self.subscribe("com.other")
+        leaving, other = await self.expect(UNSUBSCRIBE, SUBSCRIBE)
+        self.subscribe()
+        [joining] = await self.expect(SUBSCRIBE)
+        peer.send(UNSUBSCRIBED, leaving)
+        peer.send(SUBSCRIBED, other, 6)
+        peer.send(SUBSCRIBED, joining, 5)
+        await soon(self.service.ready())
+        await self.expect_only("new")
+
     async def test_topic_whose_unsubscribe_is_open_is_subscribed_again_first(self) -> None:
         async def program() -> None:
             self.subscribe()

@@ -24,6 +24,7 @@ class Subscriptions:
         self._checked_session: Session | None = None
         self._handlers: dict[SubscriptionDeclaration, EventHandler] = {}
         self._added: list[Topic] = []  # the topics of the handlers that were added since the last subscribe_added
+        self._left: set[Topic] = set()  # the topics that have lost a handler, and may need an UNSUBSCRIBE
         self._closed = False
 
     @property
@@ -52,6 +53,7 @@ class Subscriptions:
     def subscribe_added(self, session: Session | None) -> None:
         """Sends the SUBSCRIBE of topics that have a new handler. Without a session, subscribe_all does so later."""
         if session and self._added:
+            self._unsubscribe_left(session)
             _subscribe_leading(dict.fromkeys(self._added), session)
         self._added.clear()
 
@@ -64,6 +66,7 @@ class Subscriptions:
         handler = self._handlers.pop(declaration, None)
         if handler and handler.topic:
             handler.queue.clear()
+            self._left.add(handler.topic)
             handler.topic.remove(handler)
 
     def missing(self, session: Session) -> list[Topic]:
@@ -80,6 +83,7 @@ class Subscriptions:
                 missing[key] = topic
             elif not topic.inboxes:
                 del self._topics[key]
+                self._left.discard(topic)
         self._dirty_topics = missing
         return list(missing.values())
 
@@ -102,6 +106,13 @@ class Subscriptions:
             if handler.topic:
                 handler.topic.reports_next_drop = True
             self.remove(declaration)
+
+    def _unsubscribe_left(self, session: Session) -> None:
+        """Sends due UNSUBSCRIBEs, so that topics that replace others stay within the router's limit."""
+        sent = 0
+        while self._left and sent < _MAX_LEADING:
+            if self._left.pop().unsubscribe_now(session):
+                sent += 1
 
     def _note_change(self, key: tuple[str, str]) -> None:
         if key in self._topics:

@@ -174,6 +174,15 @@ class Topic:
                 return
         self._send_subscribe(session)
 
+    def unsubscribe_now(self, session: Session) -> bool:
+        """Ends the subscription if no handler is left and no SUBSCRIBE is open, and reports whether it has."""
+        if self.inboxes or self._request_in(session) or not self._is_outdated(session):
+            return False
+        if session.autobahn_is_subscribing(self.uri):
+            return False
+        self._send_unsubscribe(session)
+        return True
+
     async def open(self, session: Session) -> None:
         while not self.is_open(session):
             request = self._request_in(session)
@@ -260,9 +269,10 @@ class Topic:
         self._session = None
 
         def detach(*_: object) -> None:
-            # The router may have given the same id to the topic's next subscription.
-            if self._session is not session or self._subscription != subscription:
-                session.subscribers.pop(subscription, None)
+            # The router may have given the same id to the next subscription, of this Topic or of its replacement.
+            reused = self._session is session and self._subscription == subscription
+            if not reused and session.subscribers.get(subscription) == self._receive:
+                del session.subscribers[subscription]
 
         if session.autobahn_subscribes(subscription):
             detach()

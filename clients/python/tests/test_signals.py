@@ -56,3 +56,13 @@ class SignalsTest(RouterTest):
         )
         program = await start_python(SIGNALED % (3600, self.address, fork, ""))
         self.assertEqual(program.stdout, f"{-signal.SIGTERM}\n")
+
+    async def test_child_that_is_forked_within_the_window_has_the_default_actions(self) -> None:
+        fork = (
+            "import multiprocessing; "
+            "show = lambda: print(*(signal.getsignal(n) is signal.SIG_DFL for n in (signal.SIGINT, signal.SIGTERM))); "
+            "child = multiprocessing.get_context('fork').Process(target=show); "
+            "child.start(); child.join(); time.sleep = lambda _: None"
+        )
+        program = await start_python(SIGNALED % (3600, self.address, fork, ""))
+        self.assertEqual(program.stdout, "True True\n")

@@ -42,6 +42,7 @@ class _Handlers:
 
     original: Any = signal.SIG_DFL  # the handler that was installed before Service.run
     from_event_loop: Any = None  # installed by the event loop of run, and None before the first run
+    for_repeats: Any = None  # ignores SIGINT and SIGTERM briefly after the first signal, but must not do so in a child
 
 
 class _Fork(threading.local):
@@ -138,12 +139,12 @@ def _masks_with_sigterm(pid: int) -> set[str]:
     return {name.decode() for name, mask in found if int(mask, 16) & (1 << (signal.SIGTERM - 1))}
 
 
-def shield_children(original: Any) -> None:
+def shield_children(original: Any, for_repeats: Any = None) -> None:
     """Makes multiprocessing's forked children ignore SIGTERM unless Process.terminate sends it.
 
     This applies while the parent's current SIGTERM handler is set.
 
-    original is the handler that preceded the current one.
+    original is the handler that preceded the current one. A child that inherits for_repeats gets the default action.
     """
     if _handlers.from_event_loop is None:
         _check_popen()
@@ -151,6 +152,7 @@ def shield_children(original: Any) -> None:
         _hook_into_forks()
     _handlers.original = signal.SIG_DFL if original is None or _is_ours(original) else original
     _handlers.from_event_loop = signal.getsignal(signal.SIGTERM)
+    _handlers.for_repeats = for_repeats
 
 
 def _check_popen() -> None:
@@ -198,9 +200,14 @@ def _is_ours(handler: object) -> bool:
     return handler is _handlers.from_event_loop or isinstance(handler, _SigtermFilter)
 
 
+def _signals_ignored_as_repeats() -> list[signal.Signals]:
+    handler = _handlers.for_repeats
+    return [number for number in (signal.SIGINT, signal.SIGTERM) if handler and signal.getsignal(number) == handler]
+
+
 def _block_signals() -> None:
     """Blocks SIGINT and SIGTERM across a fork. Until _detach_child has run, they would be lost or reach the parent."""
-    if _child_would_ignore_sigterm():
+    if _child_would_ignore_sigterm() or _signals_ignored_as_repeats():
         _fork.mask = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT, signal.SIGTERM})
 
 
@@ -213,6 +220,8 @@ def _unblock_signals() -> None:
 def _detach_child() -> None:
     if _handlers.from_event_loop in map(signal.getsignal, (signal.SIGINT, signal.SIGTERM)):
         signal.set_wakeup_fd(-1)  # before Python 3.12, the child's signals would go to the parent's event loop
+    for number in _signals_ignored_as_repeats():
+        signal.signal(number, signal.SIG_DFL)
     if _fork.shield:
         _fork.shield.install()
         _fork.shield = None

@@ -33,7 +33,6 @@ class Signals:
         loop = asyncio.get_running_loop()
         self._loop = loop
         original = signal.getsignal(signal.SIGTERM)
-        shields_children = False
 
         def on_signal(received: int, *_: object) -> None:
             if self.received:
@@ -42,8 +41,6 @@ class Signals:
             self._repeats_until = time.monotonic() + _REPEAT_WINDOW
             for number in _NUMBERS:
                 signal.signal(number, self._on_later_signal)
-            if shields_children:
-                _prepare_for_forks(original)  # again, because it protects children only under the current handler
             loop.call_soon_threadsafe(loop.call_later, _REPEAT_WINDOW, self._restore_default_actions)
             loop.call_soon_threadsafe(log.info, "stopping: received %s", signal.Signals(received).name)
             loop.call_soon_threadsafe(self.stop.set)
@@ -55,14 +52,14 @@ class Signals:
                 signal.signal(number, on_signal)
         self._own_handlers = [signal.getsignal(signal.SIGINT), self._on_later_signal, signal.SIG_DFL]
         if hasattr(os, "fork"):
-            shields_children = _prepare_for_forks(original)
+            _prepare_for_forks(original, self._on_later_signal)
 
     def wait_for_repeats(self) -> None:
         """Ignores signals for the rest of _REPEAT_WINDOW. Closing the event loop has removed the handlers."""
         remaining = self._repeats_until - time.monotonic()
         if remaining <= 0:
             return
-        previous = {number: signal.signal(number, lambda *_: None) for number in _NUMBERS}
+        previous = {number: signal.signal(number, self._on_later_signal) for number in _NUMBERS}
         try:
             time.sleep(remaining)
         finally:
@@ -94,7 +91,7 @@ class Signals:
 
     def _on_later_signal(self, received: int, _: object) -> None:
         """Ends the process after _REPEAT_WINDOW. Unlike the event loop's handlers, it also runs while code blocks."""
-        if os.getpid() == self._process and time.monotonic() >= self._repeats_until:
+        if os.getpid() != self._process or time.monotonic() >= self._repeats_until:
             signal.signal(received, signal.SIG_DFL)
             signal.raise_signal(received)
 
@@ -105,15 +102,12 @@ class Signals:
                 signal.signal(number, signal.SIG_DFL)
 
 
-def _prepare_for_forks(original: Any) -> bool:
-    """Protects forked children from signals, and reports whether it has.
-
-    If this Python cannot, it only warns, since most programs never fork.
-    """
+def _prepare_for_forks(original: Any, for_repeats: Any) -> None:
+    """Protects forked children from signals. If this Python cannot, it only warns, since most programs never fork."""
     try:
         from ._children import shield_children
 
-        shield_children(original)
+        shield_children(original, for_repeats)
     except (ImportError, AttributeError, NotImplementedError) as error:
         # Keeps a signal to a forked child from reaching the parent's event loop and stopping the service.
         os.register_at_fork(after_in_child=lambda: signal.set_wakeup_fd(-1))
@@ -122,5 +116,3 @@ def _prepare_for_forks(original: Any) -> bool:
             'use multiprocessing.get_context("spawn")',
             error,
         )
-        return False
-    return True

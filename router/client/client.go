@@ -167,6 +167,8 @@ type Client struct {
 	// orderMu is held while a session becomes current, and while a dynamic binding is added. One of the two therefore sends
 	// the binding's request before the program's next request.
 	orderMu sync.Mutex
+	// upcoming is the session that setCurrent is about to make current, or nil. Its handlers may already run, and call Session.
+	upcoming atomic.Pointer[session]
 
 	mu              sync.Mutex
 	changed         chan struct{} // closed and replaced when a session becomes current
@@ -271,7 +273,7 @@ func (c *Client) connectAndRun() {
 
 // Session returns the current session, or the zero Session while the client is not connected.
 func (c *Client) Session() Session {
-	if s := c.current.Load(); s != nil {
+	if s := cmp.Or(c.upcoming.Load(), c.current.Load()); s != nil {
 		return s.Session
 	}
 	return Session{}
@@ -304,6 +306,8 @@ func (c *Client) awaitSession(ctx context.Context) (*session, error) {
 func (c *Client) setCurrent(s *session) {
 	c.orderMu.Lock()
 	defer c.orderMu.Unlock()
+	c.upcoming.Store(s)
+	defer c.upcoming.Store(nil)
 	c.sendLeadingRequests(s)
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -245,20 +245,32 @@ func (s *Service) warnOfEarlyPublish(topic string) {
 const repeatedSignalWindow = 200 * time.Millisecond
 
 // Main runs the service until SIGTERM or Ctrl-C. A second signal ends the process at once, unless it comes within 200 ms of
-// the first. If Run fails, Main logs the error and exits with the status 1.
+// the first. Main does not return within that time. If Run fails, Main logs the error and exits with the status 1.
 func (s *Service) Main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	// The window may outlast Main, so that a repeated signal does not end the program's clean-up either.
-	cancelWindow := context.AfterFunc(ctx, func() { time.AfterFunc(repeatedSignalWindow, stop) })
-	err := s.Run(ctx)
-	if ctx.Err() == nil {
-		cancelWindow()
-		stop()
-	}
+	err := s.runUntilSignal(func() { time.Sleep(repeatedSignalWindow) })
 	if err != nil {
 		slog.Error("WAMP service failed", "error", err)
 		os.Exit(1)
 	}
+}
+
+// runUntilSignal calls Run until a signal arrives, and ignores further signals until awaitRepeats has returned. It waits for
+// that, so that a program which raises the signal again afterwards ends.
+func (s *Service) runUntilSignal(awaitRepeats func()) error {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	restored := make(chan struct{})
+	cancelWindow := context.AfterFunc(ctx, func() {
+		awaitRepeats()
+		stop()
+		close(restored)
+	})
+	defer cancelWindow()
+	err := s.Run(ctx)
+	if ctx.Err() != nil {
+		<-restored
+	}
+	return err
 }
 
 // Run connects, registers all procedures, and then runs the jobs whenever this instance is active. When ctx ends, it lets the

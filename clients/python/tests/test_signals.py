@@ -44,6 +44,13 @@ class SignalsTest(RouterTest):
         self.assertEqual(program.returncode, -signal.SIGINT)
         self.assertNotIn("Traceback", program.stderr)
 
+    async def test_repeated_signal_ends_a_process_that_a_thread_keeps_alive(self) -> None:
+        repeat = "signal.raise_signal(signal.SIGTERM); time.sleep = lambda _: None; "
+        repeat += "import threading; threading.Timer(30, print).start()"
+        program = await start_python(SIGNALED % (3600, self.address, repeat, ""))
+        self.assertEqual(program.returncode, -signal.SIGTERM)
+        self.assertIn("keep the stopped process alive", program.stderr)
+
     async def test_default_action_returns_after_the_window(self) -> None:
         wait = "await asyncio.sleep(0.05); print(signal.getsignal(signal.SIGTERM) is signal.SIG_DFL)"
         program = await start_python(SIGNALED % (0.01, self.address, wait, ""))

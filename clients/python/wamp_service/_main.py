@@ -2,6 +2,7 @@
 
 import asyncio
 import logging
+import os
 import sys
 import threading
 import time
@@ -52,7 +53,7 @@ def run_until_signal(services: Sequence[Startable], runs: Runs, main: Main | Non
     finally:
         signals.wait_for_repeats()
         if threading.current_thread() is threading.main_thread() and threads_blocking_exit():
-            threading.Thread(target=_log_threads_blocking_exit, name="wamp-exit", daemon=True).start()
+            threading.Thread(target=_watch_exit, args=(signals.ignored,), name="wamp-exit", daemon=True).start()
 
 
 def refuse_import_by_child() -> None:
@@ -71,13 +72,19 @@ def refuse_import_by_child() -> None:
         )
 
 
-def _log_threads_blocking_exit() -> None:
+def _watch_exit(ignored_signal: int | None) -> None:
+    """Logs the threads that keep the process alive. If a signal has counted as a repeat, it then sends that again.
+
+    The program may have raised that signal itself, in order to end despite its threads.
+    """
     # Wait for the main thread to end: the program may go on after run, and executors keep their threads until then.
     threading.main_thread().join()
     time.sleep(_EXIT_WARNING_DELAY)
     names = ", ".join(map(_name_of, threads_blocking_exit()))
     if names:
         log.warning("these threads keep the stopped process alive: %s; end them, or set daemon=True", names)
+        if ignored_signal:
+            os.kill(os.getpid(), ignored_signal)
 
 
 def _name_of(thread: threading.Thread) -> str:

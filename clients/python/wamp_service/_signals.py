@@ -21,6 +21,7 @@ class Signals:
     def __init__(self) -> None:
         self.stop = asyncio.Event()
         self.received = False
+        self.ignored: int | None = None  # the number of the latest signal that has counted as a repeat
         # The signal handlers in effect unless the program installs its own. None of them raises KeyboardInterrupt.
         self._own_handlers: list[Any] = []
         self._interrupt: KeyboardInterrupt | None = None  # the first KeyboardInterrupt that has ended a task
@@ -94,6 +95,7 @@ class Signals:
         if os.getpid() != self._process or time.monotonic() >= self._repeats_until:
             signal.signal(received, signal.SIG_DFL)
             signal.raise_signal(received)
+        self.ignored = received
 
     def _restore_default_actions(self) -> None:
         """Lets a signal end the process in native code too, where no handler runs."""

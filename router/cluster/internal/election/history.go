@@ -44,6 +44,8 @@ type serviceHistory struct {
 	// with each change of that set.
 	activeProcedures map[Key]struct{}
 	servedVersion    uint64
+	// inherited is true if an edit has moved procedures into activeProcedures since an instance last became active.
+	inherited bool
 	// unregistered lists the procedures that the active instance has just unregistered, oldest first. They still count as
 	// its procedures for a moment (registrationQuietPeriod), because an instance that stops unregisters its procedures one by one.
 	unregistered []unregistration
@@ -138,11 +140,16 @@ func (m *Machine) noteNewActiveInstance(el *election, list *registry.CalleeList,
 	// Remember the previous active instance's procedures, so that a standby that restores them can take over. But not if
 	// that instance was replaced while healthy: it and its successor could each lack a procedure of the other, and would
 	// keep replacing each other.
-	if cause == standing.Registered && replaced != nil {
-		h.trackReleaseFailures(m.proceduresByInstance[el.key][holder.Session])
-	} else {
+	own := m.proceduresByInstance[el.key][holder.Session]
+	switch {
+	case cause == standing.Registered && replaced != nil:
+		h.trackReleaseFailures(own)
+	case h.inherited && h.isServedBy(own):
+		// The service was renamed. If the holder's own procedures counted as a predecessor's, no standby could restore others.
+	default:
 		h.rememberServed(m.now)
 	}
+	h.inherited = false
 	h.hasServedAll = h.hasServedAll && cause == standing.Returned
 	if h.hasServedAll {
 		h.previouslyServed = nil
@@ -174,6 +181,7 @@ func (m *Machine) migrateHistories() {
 			} else {
 				add(&to.activeProcedures, procedure)
 				to.servedVersion++
+				to.inherited = true
 			}
 			delete(from.activeProcedures, procedure)
 			from.servedVersion++
@@ -203,6 +211,16 @@ func (m *Machine) historyOfNewService(procedure, former Key) (history *serviceHi
 func (h *serviceHistory) addPreviouslyServed(procedure Key, at time.Time) {
 	put(&h.previouslyServed, procedure, at)
 	h.hasServedAll = false
+}
+
+// isServedBy reports whether instance has all procedures of the most recently active instance.
+func (h *serviceHistory) isServedBy(instance *instanceProcedures) bool {
+	for procedure := range h.activeProcedures {
+		if !instance.has(procedure) {
+			return false
+		}
+	}
+	return true
 }
 
 // rememberServed adds the procedures of the most recently active instance to h.previouslyServed. If its successor lacks some

@@ -274,3 +274,21 @@ func TestInstanceWithFewPermissionsIsActiveUntilOneThatMayRegisterTheWholeServic
 		f.expectServedBy("owner-0", "svc.a")
 	})
 }
+
+func TestDroppedProcedureIsRestoredAfterTheServiceIsRenamed(t *testing.T) {
+	withFenced(t, "first", serviceOf("svc", svcPrefixEntry), func(_ *testing.T, f *fenced) {
+		old := f.start(0, "old", "svc.a", "svc.old")
+		time.Sleep(2 * time.Second)
+		f.start(1, "new", "svc.a", "svc.x")
+		time.Sleep(2 * time.Second)
+		old.Kill()
+		time.Sleep(2 * time.Second)
+		f.declareInTurn(serviceOf("renamed", svcPrefixEntry), 0, 1, 2)
+		time.Sleep(2 * time.Second)
+		f.expectServedBy("new", "svc.a")
+
+		f.start(0, "old", "svc.a", "svc.old")
+		time.Sleep(3 * time.Second)
+		f.expectServedBy("old", "svc.a", "svc.old")
+	})
+}

@@ -50,6 +50,13 @@ func (m *Machine) dueHandover(c *candidate) (handoverPlan, bool) {
 		if next.planned && (tried[due.Reason] > maxSuccessors || !m.trySuccessor(c, next, i == 0)) {
 			continue
 		}
+		// A switchover pins its successor, so that needs all procedures even if c has left or is unreachable.
+		if !next.planned && next.reason == succession.Requested {
+			c.switchover.refusal = m.whyIncomplete(c, to, next.reason)
+			if c.switchover.refusal != "" {
+				continue
+			}
+		}
 		if next.Patient && m.postponesFailback(c) {
 			break
 		}
@@ -224,6 +231,16 @@ func (m *Machine) trySuccessor(c *candidate, next handoverPlan, best bool) bool 
 
 // whyUnfit returns why standby must not replace the active instance c, or "". It keeps pinging the standby.
 func (m *Machine) whyUnfit(c *candidate, standby *registry.Entry, reason succession.Reason) string {
+	why := m.whyIncomplete(c, standby, reason)
+	if why == "" && m.host.Ping(standby, c.key) == Silent {
+		return fmt.Sprintf("it did not answer a ping within %v", PingWait)
+	}
+	return why
+}
+
+// whyIncomplete names a procedure that standby needs, and lacks, to replace the active instance c for reason. It returns "" if
+// there is none.
+func (m *Machine) whyIncomplete(c *candidate, standby *registry.Entry, reason succession.Reason) string {
 	forced := reason == succession.Requested && c.switchover.force
 	repairs := reason == succession.Healthier && m.hasEjectedProcedure(c, standby)
 	// A handover in a load-balanced service moves only the background job, so no procedure can be lost.
@@ -232,9 +249,6 @@ func (m *Machine) whyUnfit(c *candidate, standby *registry.Entry, reason success
 		if len(missing) > 0 {
 			return fmt.Sprintf("it has not registered %q", missing[0].URI)
 		}
-	}
-	if m.host.Ping(standby, c.key) == Silent {
-		return fmt.Sprintf("it did not answer a ping within %v", PingWait)
 	}
 	return ""
 }

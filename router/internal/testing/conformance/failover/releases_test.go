@@ -292,3 +292,23 @@ func TestDroppedProcedureIsRestoredAfterTheServiceIsRenamed(t *testing.T) {
 		f.expectServedBy("old", "svc.a", "svc.old")
 	})
 }
+
+func TestSwitchoverRefusesAnIncompleteStandbyWhileTheActiveInstanceReconnects(t *testing.T) {
+	service := serviceWith("svc", svcPrefixEntry, "invoke: first, failover: {returnWithin: 10s}")
+	withFenced(t, "first", service, func(_ *testing.T, f *fenced) {
+		f.start(0, "complete", "svc.a", "svc.b")
+		time.Sleep(2 * time.Second)
+		f.start(1, "incomplete", "svc.b")
+		time.Sleep(2 * time.Second)
+		drained := f.c.Drain(0)
+		time.Sleep(3 * time.Second)
+		_, err := f.caller.Call(switchoverURI, "svc.b")
+		if wamptest.URI(err) != wamp.ErrNoAvailableCallee {
+			f.t.Errorf("the switchover ended with %v, want %s", err, wamp.ErrNoAvailableCallee)
+		}
+
+		f.start(2, "complete", "svc.a", "svc.b")
+		<-drained
+		f.expectServedBy("complete", "svc.a", "svc.b")
+	})
+}

@@ -154,11 +154,27 @@ func (r *run) waitingCalls(p *procedure, when span) (least, most int) {
 		if waited.overlaps(when) {
 			most++
 		}
-		if c.waiting() && c.life.from < when.from && !c.from.floods && !r.delayed(when, c.from) && !r.calleeStalled(p, when) {
+		if c.waiting() && r.authorizedBy(c) < when.from && !c.from.floods && !r.delayed(when, c.from) && !r.calleeStalled(p, when) {
 			least++
 		}
 	}
 	return least, most
+}
+
+// authorizedBy returns the latest time at which a call has passed the authorizer, which decides on a session's calls in turn.
+func (r *run) authorizedBy(c *call) time.Duration {
+	if !r.has(slowAuthorizer) {
+		return c.life.from
+	}
+	// Each decision also takes a round trip to the authorizer.
+	decision := r.authorizerDelay + 5*ms
+	at := time.Duration(0)
+	for _, earlier := range r.calls[:c.id+1] {
+		if earlier.from == c.from {
+			at = max(at, earlier.life.from) + decision
+		}
+	}
+	return at
 }
 
 // checkGauges checks that gauges return to 0.

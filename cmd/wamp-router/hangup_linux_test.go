@@ -29,7 +29,7 @@ func hangUp(t *testing.T, cmd *exec.Cmd) {
 	must.Succeed(t, cmd.Process.Signal(syscall.SIGHUP))
 }
 
-// giveTerminal gives cmd a controlling terminal that is none of its standard streams, as in "wamp-router dev >log 2>&1 &".
+// giveTerminal sets up a controlling terminal for cmd that is none of its standard streams, as in "wamp-router dev >log 2>&1 &".
 func giveTerminal(t *testing.T, cmd *exec.Cmd) {
 	t.Helper()
 	const firstExtraFile = 3

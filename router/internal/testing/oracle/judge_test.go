@@ -156,10 +156,11 @@ func (r *run) heldWithoutCallee(c *call) bool {
 	return c.ended()-c.life.from <= c.procedure.hold+slack && !slices.ContainsFunc(r.registrations[c.procedure], stayed)
 }
 
-// refusedForMemory reports whether a busy callee's own call was refused while a flood had used up its router's memory. Other
-// callers wait for memory, but the router has to go on reading a callee's answers.
+// refusedForMemory reports whether a busy callee's own call was refused while a flood had used up its router's memory, or its
+// flow's share of that memory. Other callers wait for memory, but the router has to go on reading a callee's answers.
 func (r *run) refusedForMemory(c *call) bool {
-	if len(c.invocations) > 0 || !strings.Contains(c.message, "(limits.memory) is used up") {
+	usedUp := strings.Contains(c.message, "(limits.memory) is used up") || strings.Contains(c.message, "used up their share of the memory")
+	if len(c.invocations) > 0 || !usedUp {
 		return false
 	}
 	flooded := slices.ContainsFunc(r.calls, func(other *call) bool {
@@ -251,13 +252,25 @@ func (r *run) crossed(earlier, later *call) bool {
 	leaves := slices.ContainsFunc(r.registrations[p], func(reg *registration) bool {
 		return waited.widen(transit).has(reg.life.to) || r.draining(reg.callee, waited) || r.routerKilled(reg.callee, waited)
 	})
-	if r.cluster.Size() == 1 || r.late(later.life.from, later.invocations[0].life.from, later.invocations[0].callee) {
+	if r.cluster.Size() == 1 {
 		return false
 	}
-	if waited.to-waited.from >= time.Second && r.otherCalleeStalled(earlier) {
+	overtook := later.invocations[0].life.from
+	if r.late(later.life.from, overtook, later.invocations[0].callee) {
+		// Both calls have waited, so they can have crossed only when the router sent them on.
+		return waited.to-overtook < transit && r.calleeLeft(p, span{overtook, waited.to}.widen(transit))
+	}
+	redirects := p.concurrency > 0 || leaves
+	// The wait for a stalled callee ends after a second, or when that callee reads again and reaches its limit, or leaves.
+	if r.otherCalleeStalled(earlier) && (redirects || waited.to-waited.from >= time.Second) {
 		return r.followedAtOnce(earlier)
 	}
-	return (p.concurrency > 0 || leaves) && later.life.from-earlier.life.from < transit
+	return redirects && later.life.from-earlier.life.from < transit
+}
+
+// calleeLeft reports whether a registration of a procedure ended within a span.
+func (r *run) calleeLeft(p *procedure, when span) bool {
+	return slices.ContainsFunc(r.registrations[p], func(reg *registration) bool { return when.has(reg.life.to) })
 }
 
 // routerKilled reports whether the router of a session was killed within a span. A client that does not read notices the

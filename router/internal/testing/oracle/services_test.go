@@ -176,17 +176,29 @@ func (r *serviceRun) start(replica int) {
 }
 
 // cutOff reports whether the router of a callee was cut off from the majority while the callee worked on a call, because
-// that router was disconnected or because most routers were.
+// that router was disconnected or because it had no link to most routers.
 func (r *serviceRun) cutOff(call *judge.Work) bool {
 	during := span{call.Life.From, r.Now()}.widen(transit)
-	disconnected := map[int]bool{}
+	own := servicetest.ConnOf(call).(*serviceConn).replica
+	unlinked := map[int]bool{}
 	for _, o := range r.outages {
-		if o.disconnects(during) {
-			disconnected[o.replica] = true
+		if o.replica == own && o.disconnects(during) {
+			return true
+		}
+		if o.unlinks(during) {
+			unlinked[o.replica] = true
 		}
 	}
-	own := servicetest.ConnOf(call).(*serviceConn).replica
-	return disconnected[own] || len(disconnected) > r.cluster.Size()/2
+	return len(unlinked) > r.cluster.Size()/2
+}
+
+// unlinks reports whether the other routers may lack a link to the router of an outage at some time in a span. A link that
+// broke during a pause needs up to a second to be dialed again.
+func (o *outage) unlinks(during span) bool {
+	if o.kind == pause {
+		during.from -= time.Second
+	}
+	return o.disconnects(during) || o.kind == kill && o.overlaps(during)
 }
 
 // disconnects reports whether an outage holds back the messages of a running router at some time in a span. After a split,

@@ -119,16 +119,23 @@ func (w *World) judgeAtRest(uris []string) {
 }
 
 // stableJobRunner returns the instance that may keep the job of a pool although it lacks procedures, or nil. That is so if a
-// switchover has chosen it, or if only the canary has all procedures: a canary does not get the job for having more.
+// switchover has chosen it, or if only the canary has all procedures: a canary does not get the job for having more. It is
+// also so for the renamed release after pools were joined under a prefix. Each release then lacks a procedure that the other
+// serves, and both may have run a job.
 func (w *World) stableJobRunner(uris, fit []string) *instance {
 	if !w.declared.pool() {
 		return nil
 	}
 	onlyCanaryIsFit := slices.Equal(fit, []string{w.declared.canary})
+	joins := func(next step) bool {
+		return next.what == "merge" || next.what == "move" || next.what == "into a service"
+	}
+	joinedUnderPrefix := w.declared.byPattern && len(uris) == len(procedures) && slices.ContainsFunc(w.scenario.steps, joins)
 	for _, uri := range uris {
 		for _, j := range w.jobsOf(uri) {
 			name := j.instance.name
-			if name != w.declared.drained && (name == w.switchedTo || onlyCanaryIsFit && name != w.declared.canary) {
+			mayKeep := name == w.switchedTo || onlyCanaryIsFit && name != w.declared.canary || joinedUnderPrefix && name == "renamed"
+			if name != w.declared.drained && mayKeep {
 				return j.instance
 			}
 		}

@@ -46,6 +46,17 @@ func expectDrain(t *testing.T, cmd *exec.Cmd) {
 	}
 }
 
+// expectEndByHangup fails unless a router ends by SIGHUP.
+func expectEndByHangup(t *testing.T, cmd *exec.Cmd) {
+	t.Helper()
+	const patience = 20 * time.Second
+	defer time.AfterFunc(patience, func() { _ = cmd.Process.Kill() }).Stop()
+	err := cmd.Wait()
+	if status := cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signal() != syscall.SIGHUP {
+		t.Errorf("the router ended with %v, want SIGHUP", err)
+	}
+}
+
 func TestRouterWithoutTerminalIgnoresSIGHUP(t *testing.T) {
 	cmd := serveCommandLine(t, os.Args[0], "127.0.0.1:0")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // the test itself may run at a terminal
@@ -65,8 +76,14 @@ func TestRouterAtATerminalEndsAtSIGHUP(t *testing.T) {
 	cmd := serveCommandLine(t, os.Args[0], "127.0.0.1:0")
 	giveTerminal(t, cmd)
 	hangUp(t, cmd)
-	err := cmd.Wait()
-	if status := cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signal() != syscall.SIGHUP {
-		t.Errorf("the router ended with %v, want SIGHUP", err)
-	}
+	expectEndByHangup(t, cmd)
+}
+
+// A wrapper that starts the router in a session of its own passes SIGHUP on when the terminal closes.
+func TestRouterWithAStreamAtATerminalEndsAtSIGHUP(t *testing.T) {
+	cmd := serveCommandLine(t, os.Args[0], "127.0.0.1:0")
+	cmd.Stdin = terminalWith(t, "")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	hangUp(t, cmd)
+	expectEndByHangup(t, cmd)
 }

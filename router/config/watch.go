@@ -107,6 +107,8 @@ type watcher struct {
 	paths []string
 	apply func(*Documents, error)
 	last  string // the content hash or error at the last call of apply
+	// lastFailed is true if the last call of apply had an error.
+	lastFailed bool
 	// skipOtherToolsFiles is true if other tools' files are skipped, as in LoadProject.
 	skipOtherToolsFiles bool
 	// skippedJSON finds the *.json manifests, which are skipped with a note.
@@ -120,7 +122,8 @@ type watcher struct {
 	unchangedSince time.Time
 	// realms holds the names of the realms in the last valid manifests that were applied.
 	realms []string
-	// postponedSince is when the pending removal of a realm was first postponed. It is zero while no removal is pending.
+	// postponedSince is when the pending removal of a realm was first postponed. It is zero while no removal is pending. A
+	// removal stays pending while the files are invalid for less than removedRealmGrace, as half-written files are.
 	postponedSince time.Time
 	// postponed holds the documents of lastRead while their removal of a realm is postponed, and is otherwise nil. It saves
 	// parsing them again.
@@ -175,6 +178,9 @@ func (w *watcher) load() {
 	}
 	changed := seen != w.lastRead
 	if changed {
+		if w.lastFailed && w.lastRead == w.last && time.Since(w.unchangedSince) >= removedRealmGrace {
+			w.postponedSince = time.Time{}
+		}
 		w.lastRead = seen
 		w.unchangedSince = time.Now()
 		w.postponed = nil
@@ -186,7 +192,9 @@ func (w *watcher) load() {
 		w.recordNonEmpty(files)
 	}
 	if seen == w.last {
-		w.postponedSince = time.Time{}
+		if !w.lastFailed {
+			w.postponedSince = time.Time{}
+		}
 		return
 	}
 	docs := w.postponed
@@ -204,10 +212,11 @@ func (w *watcher) load() {
 			return
 		}
 		w.realms = realms
+		w.postponedSince = time.Time{}
 	}
 	w.last = seen
+	w.lastFailed = err != nil
 	w.postponed = nil
-	w.postponedSince = time.Time{}
 	w.apply(docs, err)
 }
 

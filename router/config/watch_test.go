@@ -151,6 +151,64 @@ func TestFilesThatKeepChangingPostponeARemovalOnlyUpToALimit(t *testing.T) {
 	})
 }
 
+const halfWritten = "kind: [WampRealm"
+
+// tolerantWatcher is like manualWatcher, but ignores loads that fail. It has loaded a folder with one realm.
+func tolerantWatcher(t *testing.T, dir string, realms *[]int) *watcher {
+	w := manualWatcher(t, dir, realms)
+	record := w.apply
+	w.apply = func(d *Documents, err error) {
+		if err == nil {
+			record(d, nil)
+		}
+	}
+	write(t, dir, "docs.yaml", goodRealm)
+	w.load()
+	return w
+}
+
+func TestFilesThatAreBrieflyInvalidPostponeARemovalOnlyUpToALimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		var realms []int
+		w := tolerantWatcher(t, dir, &realms)
+
+		began := time.Now()
+		for len(realms) == 1 && time.Since(began) < time.Minute {
+			write(t, dir, "docs.yaml", halfWritten)
+			w.load()
+			w.load()
+			write(t, dir, "docs.yaml", goodProcedure)
+			w.load()
+			if len(realms) == 1 {
+				time.Sleep(time.Second)
+			}
+		}
+		if took := time.Since(began); !slices.Equal(realms, []int{1, 0}) || took != 30*time.Second {
+			t.Errorf("after %v, the numbers of realms were %v, want [1 0] after 30s", took, realms)
+		}
+	})
+}
+
+func TestScriptThatRunsAgainAfterAMistakeRemovesNoRealm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		var realms []int
+		w := tolerantWatcher(t, dir, &realms)
+
+		for _, lastPiece := range []string{halfWritten, goodRealm} {
+			write(t, dir, "docs.yaml", goodProcedure)
+			w.load()
+			write(t, dir, "docs.yaml", goodProcedure+"---\n"+lastPiece)
+			w.load()
+			time.Sleep(time.Minute)
+		}
+		if !slices.Equal(realms, []int{1, 1}) {
+			t.Errorf("the numbers of realms were %v, want [1 1]", realms)
+		}
+	})
+}
+
 func TestPostponedRemovalDoesNotParseTheFilesAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()

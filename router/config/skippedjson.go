@@ -21,6 +21,10 @@ const maxInspectedJSON = 2 << 20
 // group. The rest of any other file is not read.
 const jsonHeadSize = 32 << 10
 
+// maxInspectedFiles is the number of JSON files that are inspected in one folder, in name order. It keeps a folder with
+// thousands of data files from slowing down the start.
+const maxInspectedFiles = 100
+
 // skippedJSONNotes returns a note for each *.json file in the folders among paths that looks like a manifest, and is not among
 // the files that were read. It ignores errors, because these files have no effect.
 func skippedJSONNotes(paths []string, read []file) []string {
@@ -50,10 +54,10 @@ func (j *jsonInspector) notes(paths []string, read []file) []string {
 			continue
 		}
 		entries, _ := os.ReadDir(folder)
-		for _, entry := range entries {
-			if strings.HasPrefix(entry.Name(), ".") || filepath.Ext(entry.Name()) != ".json" {
-				continue
-			}
+		entries = slices.DeleteFunc(entries, func(entry os.DirEntry) bool {
+			return strings.HasPrefix(entry.Name(), ".") || filepath.Ext(entry.Name()) != ".json"
+		})
+		for _, entry := range entries[:min(len(entries), maxInspectedFiles)] {
 			path := filepath.Join(folder, entry.Name())
 			info, err := os.Stat(path)
 			if err != nil || !isUnreadRegularFile(info, read) {

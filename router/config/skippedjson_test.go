@@ -3,6 +3,7 @@ package config
 import (
 	"log/slog"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -43,6 +44,16 @@ func TestSkippedJSONFileIsMentionedIfItIsAManifest(t *testing.T) {
 		if docs.Hash != before.Hash || len(docs.Procedures) > 0 {
 			t.Errorf("%s changes the hash or is served: %+v", name, docs)
 		}
+	}
+}
+
+func TestOnlyTheFirstJSONFilesOfAFolderAreInspected(t *testing.T) {
+	dir := t.TempDir()
+	for i := range 150 {
+		write(t, dir, strconv.Itoa(i)+".json", jsonProcedure)
+	}
+	if notes := skippedJSONNotes([]string{dir}, nil); len(notes) != 100 {
+		t.Errorf("got %d notes, want 100", len(notes))
 	}
 }
 

@@ -134,6 +134,27 @@ class RegisterTest(RouterTest):
         await soon(waiting)
         self.assertEqual(await self.invoke(6), "kept")
 
+    async def test_new_session_registers_declared_procedures_first(self) -> None:
+        self.service.procedure("com.declared")(lambda: "declared")
+        self.service.register("com.added", print)
+        await self.join()
+        first, second = [await self.peer.expect(REGISTER) for _ in range(2)]
+        self.assertEqual([first[3], second[3]], ["com.declared", "com.added"])
+        self.peer.send(REGISTERED, first[1], 5)
+        await soon(self.service.ready())
+        self.assertEqual(await self.invoke(), "declared")
+        await self.expect_no_message()
+
+    async def test_call_at_the_start_follows_only_64_procedures(self) -> None:
+        for i in range(100):
+            self.service.register(f"com.p{i}", print)
+        await self.service.start()
+        calling = asyncio.create_task(self.service.call("com.p"))
+        self.addCleanup(calling.cancel)
+        await self.welcome()
+        for kind in [*[REGISTER] * 64, CALL, *[REGISTER] * 36]:
+            await self.peer.expect(kind)
+
     async def test_refusal_is_raised_logged_once_and_retried_and_delays_nothing(self) -> None:
         registration = self.service.register("com.d", print)
         await self.connect()

@@ -10,6 +10,7 @@ from .router import (
     ERROR,
     EVENT,
     PUBLISH,
+    RESULT,
     SUBSCRIBE,
     SUBSCRIBED,
     UNSUBSCRIBE,
@@ -145,6 +146,36 @@ class SubscribeOrderTest(RouterTest):
             count += 1 if (await soon(peer.inbox.get()))[0] == SUBSCRIBE else -1
             self.assertLessEqual(count, 80)
 
+    async def test_replacing_topics_right_after_their_answers_never_exceeds_their_number(self) -> None:
+        async def program() -> None:
+            old = self.subscribe("com.old")
+            await self.service.call("com.p")
+            old.unsubscribe()
+            self.subscribe("com.new")
+            await self.service.call("com.p")
+
+        await self.connect()
+        self.subscribe("com.unanswered")
+        await self.expect(SUBSCRIBE)
+        self.start(program())
+        subscribing, calling = await self.expect(SUBSCRIBE, CALL)
+        self.peer.send(SUBSCRIBED, subscribing, 5)
+        self.peer.send(RESULT, calling, {})
+        await self.expect(UNSUBSCRIBE, SUBSCRIBE, CALL)
+
+    async def test_topics_that_are_left_during_a_round_trip_are_never_requested(self) -> None:
+        await self.connect()
+        self.subscribe("com.unanswered")
+        await self.expect(SUBSCRIBE)
+        for i in range(100):
+            passing = self.subscribe(f"com.t{i}")
+            await asyncio.sleep(0)
+            passing.unsubscribe()
+        self.subscribe("com.last")
+        self.start(self.service.call("com.p"))
+        self.assertEqual((await self.peer.expect(SUBSCRIBE))[3], "com.last")
+        await self.expect(CALL)
+
     async def test_returning_to_a_replaced_topic_before_its_answer_loses_no_event(self) -> None:
         first = self.subscribe()
         peer = await self.join()
@@ -154,7 +185,8 @@ class SubscribeOrderTest(RouterTest):
         self.subscribe("com.other")
         leaving, other = await self.expect(UNSUBSCRIBE, SUBSCRIBE)
         self.subscribe()
-        [joining] = await self.expect(SUBSCRIBE)
+        self.start(self.service.call("com.p"))
+        joining, _ = await self.expect(SUBSCRIBE, CALL)
         peer.send(UNSUBSCRIBED, leaving)
         peer.send(SUBSCRIBED, other, 6)
         peer.send(SUBSCRIBED, joining, 5)

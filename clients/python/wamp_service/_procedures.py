@@ -21,7 +21,7 @@ from ._refusals import RefusalLog
 from ._results import result_converter
 from ._runtime import Runtime
 from ._session import Request, Session
-from ._tasks import log
+from ._tasks import discard_error, log
 from ._threads import Worker
 from ._types import MismatchError, Parameters
 from ._uris import is_uri
@@ -111,6 +111,7 @@ class Procedure:
         self._session: Session | None = None  # the session in which _registration is valid
         self._registration = 0
         self._register_request: Request | None = None  # the latest REGISTER
+        self._requested_in: Session | None = None  # the session of _register_request
         self._refused_without_lease: Session | None = None
         self._refusals = {
             INVALID_ARGUMENT: RefusalLog(logging.WARNING),
@@ -134,10 +135,20 @@ class Procedure:
         self._refused_without_lease = None
         session.callees[registration] = lambda msg, _: self.begin(session, msg)
 
-    async def open(self, session: Session) -> None:
+    def register_now(self, session: Session) -> Request:
+        """Sends a REGISTER, unless one is open in session, and returns it. open awaits the answer."""
+        request = self._register_request
+        if request and self._requested_in is session and not request.answer.done():
+            return request
         fields = _json.fields(self.declaration.options, self.uri)
         request = session.request(_json.REGISTER, fields, lambda registered, _: self.attach(session, registered[2]))
+        request.answer.add_done_callback(discard_error)
         self._register_request = request
+        self._requested_in = session
+        return request
+
+    async def open(self, session: Session) -> None:
+        request = self.register_now(session)
         try:
             await request.answer
         except CallError:

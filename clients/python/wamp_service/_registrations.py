@@ -20,6 +20,9 @@ Key = tuple[str, str]  # a URI and its match policy
 # The key in Session.abilities with which the test client says that each call has a term, without an election.
 SIMULATED_TERMS = "simulated_terms"
 _RETRY_PAUSE = 1.0
+# The number of procedures that a new session requests ahead of the program's calls. Behind more of them, calls would
+# time out at a router that throttles the client.
+_MAX_LEADING = 64
 
 
 @dataclass(slots=True)
@@ -74,10 +77,15 @@ class Registrations:
             self._entries[key] = _Entry(key, wanted, session)
             self._send_register(self._entries[key])
 
-    def register_all(self, session: Session) -> None:
-        """Sends the REGISTER of each procedure in a new session."""
+    def register_leading(self, session: Session) -> None:
+        """Sends the REGISTER of the first procedures in a new session, ahead of the program's calls."""
         self._forget_session()
         self._session = session
+        for key in list(self.wanted)[:_MAX_LEADING]:
+            self.update(key)
+
+    async def register_others(self) -> None:
+        """Sends the REGISTER of each procedure that the session has not requested yet."""
         for key in list(self.wanted):
             self.update(key)
 

@@ -166,13 +166,8 @@ class Run:
         """Adds a handler to the running service, from any thread."""
         handler = EventHandler(declaration, self.runtime)
         self.call_on_loop(self.ready.clear)
-        self.call_on_loop(lambda: self._add_event_handler(handler))
+        self.call_on_loop(lambda: self.subscriptions.add(handler))
         self.call_on_loop(self._changed.set)
-
-    def _add_event_handler(self, handler: EventHandler) -> None:
-        self.subscriptions.add(handler)
-        # A topic's first SUBSCRIBE decides whether it resumes, so the handlers that are added together must share one.
-        asyncio.get_running_loop().call_soon(self._subscribe_added)
 
     def _subscribe_added(self) -> None:
         self.subscriptions.subscribe_added(self.connection.session)
@@ -327,7 +322,11 @@ class Run:
         """Sends the requests that have to precede the program's, and returns the coroutine that serves the session."""
         if not self.stopping.is_set():
             self.subscriptions.subscribe_all(session)
-            self.registrations.register_all(session)
+            if self.registrations.wanted:
+                # At the router's limit of registrations, the procedures that make the service ready must succeed.
+                for procedure in self._procedures.values():
+                    procedure.register_now(session)
+            self.registrations.register_leading(session)
         return self._serve(session)
 
     async def _serve(self, session: Session) -> None:
@@ -347,7 +346,10 @@ class Run:
                 session.revoked.clear()
                 self._changed.clear()
                 refusals = {handler: refusals[handler] for handler in missing if handler in refusals}
-                await asyncio.gather(*(_open(handler, session, refusals) for handler in missing))
+                opening = [_open(handler, session, refusals) for handler in missing]
+                if not stepping:
+                    opening.append(self.registrations.register_others())
+                await asyncio.gather(*opening)
                 if session.retired.is_set():
                     return
                 self._enable_jobs(session, refusals)

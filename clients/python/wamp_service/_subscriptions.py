@@ -23,7 +23,7 @@ class Subscriptions:
         self._dirty_topics: dict[tuple[str, str], Topic] = {}
         self._checked_session: Session | None = None
         self._handlers: dict[SubscriptionDeclaration, EventHandler] = {}
-        self._added: list[Topic] = []  # the topics of the handlers that were added since the last subscribe_added
+        self._added: dict[Topic, None] = {}  # the topics of the handlers that were added since the last subscribe_added
         self._left: set[Topic] = set()  # the topics that have lost a handler, and may need an UNSUBSCRIBE
         self._closed = False
 
@@ -48,13 +48,13 @@ class Subscriptions:
             self._topics[key] = Topic(*key, lambda: self._note_change(key))
         self._handlers[declaration] = handler
         self._topics[key].add(handler, declaration.position)
-        self._added.append(self._topics[key])
+        self._added[self._topics[key]] = None
 
     def subscribe_added(self, session: Session | None) -> None:
         """Sends the SUBSCRIBE of topics that have a new handler. Without a session, subscribe_all does so later."""
         if session and self._added:
             self._unsubscribe_left(session)
-            _subscribe_leading(dict.fromkeys(self._added), session)
+            _subscribe_leading(self._added, session)
         self._added.clear()
 
     def subscribe_all(self, session: Session) -> None:
@@ -67,6 +67,8 @@ class Subscriptions:
         if handler and handler.topic:
             handler.queue.clear()
             self._left.add(handler.topic)
+            if len(handler.topic.inboxes) == 1:
+                self._added.pop(handler.topic, None)
             handler.topic.remove(handler)
 
     def missing(self, session: Session) -> list[Topic]:
@@ -81,7 +83,9 @@ class Subscriptions:
         for key, topic in self._dirty_topics.items():
             if not topic.is_open(session):
                 missing[key] = topic
-            elif not topic.inboxes:
+                continue
+            self._added.pop(topic, None)
+            if not topic.inboxes:
                 del self._topics[key]
                 self._left.discard(topic)
         self._dirty_topics = missing

@@ -176,7 +176,8 @@ class Topic:
 
     def unsubscribe_now(self, session: Session) -> bool:
         """Ends the subscription if no handler is left and no SUBSCRIBE is open, and reports whether it has."""
-        if self.inboxes or self._request_in(session) or not self._is_outdated(session):
+        request = self._request_in(session)
+        if self.inboxes or (request and not request.answer.done()) or not self._is_outdated(session):
             return False
         if session.autobahn_is_subscribing(self.uri):
             return False

@@ -30,15 +30,6 @@ type call struct {
 
 func hasEnded(c *call) bool { return c.ended.Load() }
 
-// Room returns nil unless the caller is far behind in reading its messages. Otherwise the result can be used to wait until
-// the caller has caught up. It implements cluster.Caller.
-func (c *call) Room() cluster.Waiter {
-	if c.client.session.FarBehind() {
-		return c.client.parent
-	}
-	return nil
-}
-
 // end records that the call has ended. It returns false when the call had ended before. If it returns true,
 // callerSide.callEnded must be called after the answer was sent: a session that leaves waits for that.
 func (c *call) end() bool {

@@ -27,6 +27,7 @@ func (c *call) progress(a *cluster.Answer) {
 	if c.extras.timer != nil {
 		c.extras.timer.Reset(c.extras.timeout)
 	}
+	c.extras.lag.noteResult(a.Payload.Size())
 	details := progressDetails(c.client.session, a.Details)
 	m := wamp.Message{Type: wamp.Result, Request: c.request, Dict: details, Payload: a.Payload}
 	var err error

@@ -33,7 +33,10 @@ type resultStream struct {
 	lastBlockSize int
 }
 
-var _ contract.LagReporter = (*resultStream)(nil)
+var _ interface {
+	contract.LagReporter
+	contract.SpareBufferReporter
+} = (*resultStream)(nil)
 
 func newResultStream(x *exchange, cfg *Config, end func(error)) *resultStream {
 	return &resultStream{stream: newStream(x, "", cfg, end), slowDownBytes: (cfg.MaxBacklog - cfg.MaxBody) / 4}
@@ -71,6 +74,16 @@ func (s *resultStream) FarBehind() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.bytes > s.softLimit && (s.bytes > s.slowDownBytes || s.responseMemory.pool.underMemoryPressure())
+}
+
+// SpareBuffer implements contract.SpareBufferReporter.
+func (s *resultStream) SpareBuffer() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.responseMemory.pool.underMemoryPressure() {
+		return 0
+	}
+	return s.hardLimit - s.bytes
 }
 
 // takeBlock dequeues the oldest block of progressive results, or returns nil. Taking one block at a time lowers the number

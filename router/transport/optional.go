@@ -18,6 +18,7 @@ var _ interface {
 	contract.ReceiveLimiter
 	contract.RateLimiter
 	contract.LagReporter
+	contract.SpareBufferReporter
 	contract.DrainWaiter
 	contract.HeartbeatSender
 	contract.PauseAllower

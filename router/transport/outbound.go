@@ -226,8 +226,20 @@ func (cn *conn) FarBehind() bool {
 	if !cn.Full() {
 		return false
 	}
+	return cn.out.queued.Load() > int64(cn.cfg.HardLimit-cn.cfg.MaxMessage)/4 || cn.halfOfMemoryIsUsed()
+}
+
+// SpareBuffer implements contract.SpareBufferReporter.
+func (cn *conn) SpareBuffer() int {
+	if cn.halfOfMemoryIsUsed() {
+		return 0
+	}
+	return cn.cfg.HardLimit - int(cn.out.queued.Load())
+}
+
+func (cn *conn) halfOfMemoryIsUsed() bool {
 	limit := cn.cfg.Memory.Limit()
-	return cn.out.queued.Load() > int64(cn.cfg.HardLimit-cn.cfg.MaxMessage)/4 || limit > 0 && cn.cfg.Memory.Used() > limit/2
+	return limit > 0 && cn.cfg.Memory.Used() > limit/2
 }
 
 // PeerClosed implements Conn.

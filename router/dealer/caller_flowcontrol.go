@@ -1,0 +1,50 @@
+package dealer
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+)
+
+// A callee that is held back for a very slow caller needs minutes to send its stream, and loses the rest if it stops meanwhile.
+// So once a caller has been far behind for stallAfter, its router buffers as much as is safe, and only then holds the callee
+// back again. See callee_flowcontrol.go for the callee's side.
+
+// bufferReserve is the part of a slow caller's buffer that stays free, besides the room for two results. It is for the results
+// that are on their way from another router, and for the caller's other messages.
+const bufferReserve = 4 << 20
+
+// callerLag tracks how far the caller of a stream is behind in reading.
+type callerLag struct {
+	// since is when the caller was first found far behind, as a backlog.Moment. It is 0 while the caller is not.
+	since atomic.Int64
+	// largestResult is the size of the stream's largest progressive result so far. It is written with callExtras.mu held.
+	largestResult atomic.Int64
+}
+
+func (l *callerLag) noteResult(size int) {
+	l.largestResult.Store(max(l.largestResult.Load(), int64(size)))
+}
+
+// Room returns nil if the callee may send more progressive results. Otherwise the result can be used to wait until the caller
+// has caught up. It implements cluster.Caller.
+func (c *call) Room() cluster.Waiter {
+	if c.extras == nil {
+		return nil // the call accepts no progressive results
+	}
+	s := c.client.session
+	lag := &c.extras.lag
+	if !s.FarBehind() {
+		lag.since.Store(0)
+		return nil
+	}
+	now := int64(backlog.Now())
+	lag.since.CompareAndSwap(0, now)
+	isVerySlow := time.Duration(now-lag.since.Load()) >= stallAfter
+	if isVerySlow && s.CanBuffer(bufferReserve+2*int(lag.largestResult.Load())) {
+		return nil
+	}
+	return c.client.parent
+}

@@ -206,7 +206,8 @@ func (w *simEdits) sendClientsAway(n *simNode) {
 // mayHaveLostMajority reports whether a callee may have been cut off from the majority while it worked on a call. It got the call
 // before the next term began: unlike a real callee, it reads a call at the moment of the delivery.
 //
-// A router that is only slow is not cut off. It must have ended, or have lost links to at least half of the routers.
+// A router that is only slow is not cut off. It must have ended, or have lost links to at least half of the routers. A silent
+// link counts as lost only beside one that has really ended.
 func (w *simEdits) mayHaveLostMajority(call *judge.Work) bool {
 	mayBeCutOff := w.scenario.Kind == servicetest.Splits || w.scenario.Majority // crashes can cost a router its majority
 	began := simEpoch.Add(call.Life.From)
@@ -219,6 +220,9 @@ func (w *simEdits) mayHaveLostMajority(call *judge.Work) bool {
 		if n.hasKeptLink(other, began.Add(-disagreementWindow)) {
 			kept++
 		}
+	}
+	if kept < w.size && n.foundSilent.After(began.Add(-disagreementWindow)) {
+		kept--
 	}
 	return n.dead || 2*kept <= w.size
 }

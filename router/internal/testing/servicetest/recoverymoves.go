@@ -241,6 +241,8 @@ func (w *RecoveryWorld) judgeSuccessor(s *service, to *member) {
 			w.failf("(early failback) %v takes over %s again right after its restart, want a wait of %v", to, s.uri, w.failbackWait(s, to))
 		}
 	case w.mayBeDemoted(s, healthy):
+	case w.Scenario.first.pool() && s.active.crashed && s.active.endedAt < s.activeSince+inTransit && s.rank(to.name) == s.rank(w.healthy):
+		// The group of the instance that runs the job wins ties. Routers have not exchanged the changed ranks yet.
 	case s.rank(to.name) < s.rank(w.healthy), !w.mayPrecede(s, to, healthy):
 		w.failf("(passed over) %v takes over %s ahead of %v", to, s.uri, healthy)
 	}

@@ -169,10 +169,17 @@ func (d *delivery) sendToTopic(t *topic) {
 	}
 }
 
+// hugeEvent is the payload size from which an EVENT is encoded directly into each connection's buffer. A shared encoding would
+// save little work, and be one more copy for each serialization that no memory budget counts.
+const hugeEvent = 4 << 20
+
 // write sends the event to the subscriber s. pattern is true if s subscribed to a pattern. If several is true, other
 // subscribers may share the subscription id, so the encoded EVENT is cached for them.
 func (d *delivery) write(s *subscription, pattern, several bool) {
 	to := s.client.session
+	if several && d.event.Payload.Size() >= hugeEvent && to.OnlyCopies() {
+		several = false
+	}
 	deferred := d.large && d.defersConversion(to)
 	var encoded *encodedEvent
 	var err error

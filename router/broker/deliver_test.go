@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"math"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -106,6 +107,25 @@ func TestEventFromAnotherReplica(t *testing.T) {
 	here.Event(&cluster.Event{Topic: topicURI, Options: wamp.MustDict(wamp.JSON, map[string]any{"exclude": "nonsense"})})
 	if sent := admin.conn.Sent(); len(sent) != 0 {
 		t.Errorf("an event with an invalid audience was sent as %v, want no delivery", types(sent))
+	}
+}
+
+// A copy for each serialization, beside the conversions, could exceed a small router's memory.
+func TestHugeEventIsCopiedOnlyIntoTheConnections(t *testing.T) {
+	const size = 8 << 20
+	const subscribers = 3
+	b := New(Config{Name: "realm1", Realm: &discardingRealm{}})
+	for range subscribers {
+		bareJoin(t, b, wamp.MessagePack).listen(topicURI, nil)
+	}
+	publisher := bareJoin(t, b, wamp.MessagePack)
+	m := &wamp.Message{Type: wamp.Publish, URI: topicURI, Payload: wamp.MustPayload(wamp.MessagePack, []any{make([]byte, size)}, nil)}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	publisher.Publish(m)
+	runtime.ReadMemStats(&after)
+	if copies := (after.TotalAlloc - before.TotalAlloc) / size; copies > subscribers {
+		t.Errorf("the event was copied %d times for %d subscribers", copies, subscribers)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -87,8 +88,32 @@ func testLastFaults(t *testing.T, seed uint64) {
 	fx.startOperator(other)
 	k.start()
 	f.awaitIdle(fx, 1500*time.Millisecond)
-	compare(t, "after faults", got, "without faults", fx.operatorOutput(other))
+	compareWithRebuilt(t, got, fx.operatorOutput(other))
 	l.note("compared")
+}
+
+var (
+	earlierImages  = regexp.MustCompile(`("served":\[)("[^"]*",)+`)
+	serialLine     = regexp.MustCompile(`(?m)^ *# serial of replicas: \d+\n`)
+	snapshotHashes = regexp.MustCompile(`(snapshotHash|` + resource.AnnotationSnapshot + `): .*`)
+)
+
+// compareWithRebuilt compares the operator's output after faults with what it has rebuilt from nothing. It ignores what only a
+// WampCluster's history explains: the images that have served earlier, and the count of changes in size. The hashes of a
+// snapshot depend on that count, so they are compared only if the counts are equal.
+func compareWithRebuilt(t *testing.T, got, rebuilt map[string]string) {
+	haveSameSerials := maps.EqualFunc(got, rebuilt, func(a, b string) bool { return serialLine.FindString(a) == serialLine.FindString(b) })
+	withoutHistory := func(output map[string]string) map[string]string {
+		out := map[string]string{}
+		for name, text := range output {
+			out[name] = earlierImages.ReplaceAllString(text, "$1")
+			if !haveSameSerials {
+				out[name] = snapshotHashes.ReplaceAllString(serialLine.ReplaceAllString(out[name], ""), "$1: HASH")
+			}
+		}
+		return out
+	}
+	compare(t, "after faults", withoutHistory(got), "without faults", withoutHistory(rebuilt))
 }
 
 // compare fails the test for each object that differs between got and want, and reports whether all are equal.

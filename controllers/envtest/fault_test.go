@@ -101,7 +101,7 @@ func testFaults(t *testing.T, seed uint64) {
 	fx.startKubernetes(walkURIs...)
 	want := fx.awaitStableOutput(other)
 	t.Logf("walked %s, calm after %s, compared after %s", walked, calm, time.Since(began))
-	compare(t, "after faults", got, "without faults", want)
+	compareWithRebuilt(t, got, want)
 }
 
 // removeOperatorOutput removes all objects and statuses that the operator wrote. It keeps the Secrets, whose content is generated only once.

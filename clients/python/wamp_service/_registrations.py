@@ -20,8 +20,8 @@ Key = tuple[str, str]  # a URI and its match policy
 # The key in Session.abilities with which the test client says that each call has a term, without an election.
 SIMULATED_TERMS = "simulated_terms"
 _RETRY_PAUSE = 1.0
-# The number of procedures that a new session requests ahead of the program's calls. Behind more of them, calls would
-# time out at a router that throttles the client.
+# The number of procedures that a new session requests ahead of the calls that have waited for it. Behind more of them,
+# those calls would time out at a router that throttles the client.
 _MAX_LEADING = 64
 
 

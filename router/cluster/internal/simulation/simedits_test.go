@@ -215,14 +215,20 @@ func (w *simEdits) mayHaveLostMajority(call *judge.Work) bool {
 		return false
 	}
 	n := servicetest.ConnOf(call).(*simClient).node
+	since := began.Add(-disagreementWindow)
 	kept := 1
+	silent := 0
 	for _, other := range w.net.runningMembers() {
-		if n.hasKeptLink(other, began.Add(-disagreementWindow)) {
-			kept++
+		if !n.hasKeptLink(other, since) {
+			continue
+		}
+		kept++
+		if n.links[other.id].foundSilent.After(since) {
+			silent++
 		}
 	}
-	if kept < w.size && n.foundSilent.After(began.Add(-disagreementWindow)) {
-		kept--
+	if kept < w.size {
+		kept -= silent
 	}
 	return n.dead || 2*kept <= w.size
 }

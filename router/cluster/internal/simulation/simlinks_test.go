@@ -36,6 +36,8 @@ type simLink struct {
 	upSince  time.Time // when the link came up, by the sender's clock
 	control  simConnection
 	frames   simConnection
+	// foundSilent is when the sender last reported the receiver as silent.
+	foundSilent time.Time
 
 	// stalled is true while the network drops packets. As with TCP, the messages wait and are retransmitted when the path works again.
 	stalled bool
@@ -215,6 +217,7 @@ func (l *simLink) reportSilence() {
 	n := l.from
 	n.net.note("%s finds %s silent", n.id, l.to.id)
 	n.foundSilent = n.net.now
+	l.foundSilent = n.net.now
 	n.step(func(m *control.Machine) { m.SetLinkSilent(l.to.id, true) })
 }
 

@@ -6,15 +6,16 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
 // A callee that is held back for a very slow caller needs minutes to send its stream, and loses the rest if it stops meanwhile.
 // So once a caller has been far behind for stallAfter, its router buffers as much as is safe, and only then holds the callee
 // back again. See callee_flowcontrol.go for the callee's side.
 
-// bufferReserve is the part of a slow caller's buffer that stays free, besides the room for two results. It is for the results
-// that are on their way from another router, and for the caller's other messages.
-const bufferReserve = 4 << 20
+// bufferReserve is the part of a slow caller's buffer that stays free for its other messages, and for results that grow in
+// conversion. Room for one result comes on top, and for what each open call may have on its way.
+const bufferReserve = 3 << 20
 
 // callerLag tracks how far the caller of a stream is behind in reading.
 type callerLag struct {
@@ -43,7 +44,9 @@ func (c *call) Room() cluster.Waiter {
 	now := int64(backlog.Now())
 	lag.since.CompareAndSwap(0, now)
 	isVerySlow := time.Duration(now-lag.since.Load()) >= stallAfter
-	if isVerySlow && s.CanBuffer(bufferReserve+2*int(lag.largestResult.Load())) {
+	largest := lag.largestResult.Load()
+	inFlight := int64(c.client.callsOpen.Load()) * (contract.StreamWindow + largest)
+	if isVerySlow && s.CanBuffer(bufferReserve+largest+inFlight) {
 		return nil
 	}
 	return c.client.parent

@@ -3,10 +3,12 @@ package httpapi
 import (
 	"cmp"
 	"errors"
+	"math"
 	"slices"
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
 // errNoMemory is the cause with which a request is canceled if its answer or events do not fit in the router's memory
@@ -69,6 +71,21 @@ func (r *responseBudget) underMemoryPressure() bool {
 	defer r.mu.Unlock()
 	limit := r.memory.Limit()
 	return limit > 0 && (r.bytes > limit/8 || r.memory.Used() > limit/2)
+}
+
+// spare returns how many more bytes the unread responses may use, less what may be on its way to each of them. It returns 0 if
+// more than half of the router's memory budget is in use.
+func (r *responseBudget) spare() int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	limit := r.memory.Limit()
+	switch {
+	case limit == 0:
+		return math.MaxInt64
+	case r.memory.Used() > limit/2:
+		return 0
+	}
+	return limit/8*3 - r.bytes - int64(len(r.large))*contract.StreamWindow
 }
 
 // evictToFit cancels other requests until n more bytes fit in memory for the given request, and reports whether they fit. It

@@ -77,13 +77,10 @@ func (s *resultStream) FarBehind() bool {
 }
 
 // SpareBuffer implements contract.SpareBufferReporter.
-func (s *resultStream) SpareBuffer() int {
+func (s *resultStream) SpareBuffer() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.responseMemory.pool.underMemoryPressure() {
-		return 0
-	}
-	return s.hardLimit - s.bytes
+	return min(int64(s.hardLimit-s.bytes), s.responseMemory.pool.spare())
 }
 
 // takeBlock dequeues the oldest block of progressive results, or returns nil. Taking one block at a time lowers the number

@@ -230,11 +230,11 @@ func (cn *conn) FarBehind() bool {
 }
 
 // SpareBuffer implements contract.SpareBufferReporter.
-func (cn *conn) SpareBuffer() int {
+func (cn *conn) SpareBuffer() int64 {
 	if cn.halfOfMemoryIsUsed() {
 		return 0
 	}
-	return cn.cfg.HardLimit - int(cn.out.queued.Load())
+	return int64(cn.cfg.HardLimit) - cn.out.queued.Load()
 }
 
 func (cn *conn) halfOfMemoryIsUsed() bool {

@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
 // answerStream sends the progressive results of one call to a caller on another router. It keeps them in order while the
@@ -66,7 +67,7 @@ func (s *answerStream) retry(c *remoteCaller, since time.Time) {
 const (
 	// answerWindow is how many bytes of progressive results may be on their way to a caller on
 	// another router, or wait for it there. If there are more, the callee must wait.
-	answerWindow = 1 << 20
+	answerWindow = contract.StreamWindow
 	// answerOverhead is the number of bytes that flow control counts for each progressive result, in addition to its
 	// payload.
 	answerOverhead = 64

@@ -14,11 +14,14 @@ type HeartbeatSender interface {
 	SendsHeartbeats() bool
 }
 
+// StreamWindow is how many bytes of a call's progressive results may be on their way from one router to another.
+const StreamWindow = 1 << 20
+
 // SpareBufferReporter is an optional interface of a session.Conn that reports how much more it can buffer for a slow client.
 type SpareBufferReporter interface {
 	// SpareBuffer returns how many more bytes can be queued before the client is dropped. It returns 0 if the router's memory
 	// is short.
-	SpareBuffer() int
+	SpareBuffer() int64
 }
 
 // PauseAllower is an optional interface of a session.Conn that drops a client which stops reading.

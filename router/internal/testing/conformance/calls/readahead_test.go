@@ -50,7 +50,9 @@ func TestCalleeOfASlowDownloadIsHeldOnlyIfBufferingIsUnsafe(t *testing.T) {
 func TestSlowDownloadOverHTTPIsBuffered(t *testing.T) {
 	t.Parallel()
 	documents := strings.Replace(routertest.OpenRealm, "  roles:", "  http: {}\n  roles:", 1)
-	routertest.Run(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+	// The download exceeds an eighth of this memory, from which HTTP responses count as a burden.
+	configure := func(_ int, c *v1alpha1.RouterConfiguration) { c.Limits.Memory = new(resource.MustParse("80Mi")) }
+	routertest.Run(t, routertest.Config{Documents: documents, Configure: configure}, func(t *testing.T, c *routertest.Cluster) {
 		callee := joinPinging(t, c, nil)
 		invocations := suite.NewInbox()
 		mustRegister(t, callee, suite.URI, nil, invocations.Put)
@@ -64,6 +66,42 @@ func TestSlowDownloadOverHTTPIsBuffered(t *testing.T) {
 		}
 		if got := strings.Count(string(must.Value(io.ReadAll(conn))), "event: progress"); got != results {
 			t.Errorf("%d of %d results arrived", got, results)
+		}
+	})
+}
+
+// Each stream from another router has results of its own in flight when the caller's buffer fills up.
+func TestSlowDownloadsOnOneConnectionDoNotOverflowIt(t *testing.T) {
+	t.Parallel()
+	const streams = 8
+	const results = 80
+	configure := func(_ int, c *v1alpha1.RouterConfiguration) {
+		c.Limits.OutboundHard = new(resource.MustParse("20Mi"))
+		c.Limits.MessageSize = new(resource.MustParse("1Mi"))
+	}
+	routertest.Run(t, routertest.Config{Replicas: 2, Configure: configure}, func(t *testing.T, c *routertest.Cluster) {
+		caller := c.Join(1)
+		var downloads []stalledStream
+		var answers []<-chan *wamptest.Message
+		readsFrom := time.Now().Add(15 * time.Second)
+		for i := range streams {
+			uri := fmt.Sprint("files.download", i)
+			callee := joinPinging(t, c, nil)
+			invocations := suite.NewInbox()
+			mustRegister(t, callee, uri, nil, invocations.Put)
+			_, answer := caller.StartOptions(uri, receiveProgress, func(*wamptest.Message) { time.Sleep(time.Until(readsFrom)) })
+			answers = append(answers, answer)
+			downloads = append(downloads, stalledStream{callee, invocations.Next(t)})
+		}
+		for _, download := range downloads {
+			download.send(results)
+			download.callee.Yield(download.invocation)
+		}
+		time.Sleep(time.Until(readsFrom))
+		for _, answer := range answers {
+			if _, err := caller.Await(answer); err != nil {
+				t.Fatalf("a download ended in %v", err)
+			}
 		}
 	})
 }

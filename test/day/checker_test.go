@@ -203,19 +203,3 @@ func TestRegressions(t *testing.T) {
 		}
 	}
 }
-
-func TestRegressionsOfAStepThatVaries(t *testing.T) {
-	runs := func(failed ...int) (rows []Row) {
-		for _, n := range failed {
-			rows = append(rows, Row{Failed: n, Excused: n})
-		}
-		return rows
-	}
-	previous := runs(0, 16, 0, 20, 16)
-	if got := Regressions(previous, runs(18, 20, 18, 20, 22)); len(got) != 0 {
-		t.Errorf("runs like the previous release's worst: Regressions() = %q, want none", got)
-	}
-	if got := Regressions(previous, runs(40, 0, 44, 38, 40)); len(got) != 1 {
-		t.Errorf("outages that are twice as long: Regressions() = %q, want one", got)
-	}
-}

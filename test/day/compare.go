@@ -23,34 +23,22 @@ func (r Regression) String() string {
 }
 
 // Regressions returns the steps that fail more calls than with the previous release. Both arguments hold the rows of the
-// same number of runs. The failures of all runs are added up, so a fault counts even if it appears in only some of them.
+// same number of runs, and their sums are compared. So a fault counts even if it appears in only some of the runs.
 //
-// The number of calls that an outage hits varies between identical runs, and is 0 whenever hold outlasts the outage. So on
-// average, a step may exceed the previous release's worst run by a quarter, plus five calls.
-// If the previous release had no unexcused failure, the step gets no such allowance.
+// The number of calls that an outage hits varies between identical runs. So a step may exceed the previous sum by a quarter,
+// plus five calls per run. If the previous release had no unexcused failure, the step gets no such allowance.
 func Regressions(previous, current []Row) []Regression {
 	var found []Regression
 	for _, row := range previous {
 		before := sum(previous, row)
 		now := sum(current, row)
 		newlyBroken := before.Failed == before.Excused && now.Failed > max(now.Excused, before.Failed)
-		usual := before.Days * mostFailed(previous, row)
-		worse := now.Days < before.Days || newlyBroken || now.Failed > usual+usual/4+5*before.Days
+		worse := now.Days < before.Days || newlyBroken || now.Failed > before.Failed+before.Failed/4+5*before.Days
 		if r := (Regression{Before: before, Now: now}); worse && !slices.Contains(found, r) {
 			found = append(found, r)
 		}
 	}
 	return found
-}
-
-// mostFailed returns the largest number of failed calls among the rows that have the same scenario and step as the row like.
-func mostFailed(rows []Row, like Row) (most int) {
-	for _, row := range rows {
-		if row.Scenario == like.Scenario && row.Step == like.Step {
-			most = max(most, row.Failed)
-		}
-	}
-	return most
 }
 
 // sum adds up the rows that have the same scenario and step as the row like.

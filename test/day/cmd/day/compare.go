@@ -14,12 +14,14 @@ import (
 // such as a nested call that is open at SIGTERM, so a single run is weak evidence.
 const repetitions = 4
 
+// furtherRepetitions is how many more runs follow if the sums still differ. A rollback fails either no call or about twenty,
+// so sums of five runs often differ by chance, above all since they include the unlucky first run.
+const furtherRepetitions = 15
+
 // comparison holds the runs with one mix of component versions, and equally many runs with the previous release. The first
 // run of each list is complete, and the later runs repeat selected scenarios.
 type comparison struct {
 	mixed, previous []*run
-	// scenarios lists the scenarios with a suspected regression, which are repeated.
-	scenarios []string
 }
 
 // findRegressions records the regressions of the finished runs. It repeats the scenarios with suspected regressions, and
@@ -36,6 +38,11 @@ func findRegressions(ctx context.Context, runs []*run) {
 		repeated = slices.Concat(repeated, c.mixed[1:], c.previous[1:])
 	}
 	perform(ctx, repeated)
+	repeated = nil
+	for i := range comparisons {
+		repeated = append(repeated, comparisons[i].repeatSuspects(furtherRepetitions)...)
+	}
+	perform(ctx, repeated)
 	for _, c := range comparisons {
 		c.conclude()
 	}
@@ -44,20 +51,32 @@ func findRegressions(ctx context.Context, runs []*run) {
 // newComparison compares two finished runs, and prepares repetitions of the scenarios with a suspected regression.
 func newComparison(mixed, previous *run) comparison {
 	c := comparison{mixed: []*run{mixed}, previous: []*run{previous}}
-	for _, r := range day.Regressions(previous.rows, mixed.rows) {
-		c.scenarios = append(c.scenarios, r.Before.Scenario)
-	}
-	again := func(r *run, round int) *run {
-		options := r.options
-		options.Scenarios = c.scenarios
-		options.Dir = fmt.Sprintf("%s.%d.%s", mixed.options.Dir, round, r.mixture.name)
-		return &run{mixture: r.mixture, options: options}
-	}
-	for round := 1; round <= repetitions && len(c.scenarios) > 0; round++ {
-		c.mixed = append(c.mixed, again(mixed, round))
-		c.previous = append(c.previous, again(previous, round))
-	}
+	c.repeatSuspects(repetitions)
 	return c
+}
+
+// repeatSuspects adds rounds of runs for the scenarios that look like regressions in the runs so far, and returns the new runs.
+func (c *comparison) repeatSuspects(rounds int) (added []*run) {
+	var scenarios []string
+	for _, r := range day.Regressions(rowsOf(c.previous), rowsOf(c.mixed)) {
+		scenarios = append(scenarios, r.Before.Scenario)
+	}
+	if len(scenarios) == 0 {
+		return nil
+	}
+	again := func(runs []*run) []*run {
+		first := runs[0]
+		options := first.options
+		options.Scenarios = scenarios
+		options.Dir = fmt.Sprintf("%s.%d.%s", c.mixed[0].options.Dir, len(runs), first.mixture.name)
+		added = append(added, &run{mixture: first.mixture, options: options})
+		return append(runs, added[len(added)-1])
+	}
+	for range rounds {
+		c.mixed = again(c.mixed)
+		c.previous = again(c.previous)
+	}
+	return added
 }
 
 // conclude compares the totals of all runs, and stores the regressions in c.mixed[0]. It deletes the repetitions' logs

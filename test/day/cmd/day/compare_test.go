@@ -2,6 +2,7 @@ package main
 
 import (
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/test/day"
@@ -44,5 +45,25 @@ func TestComparisonOfSums(t *testing.T) {
 				t.Errorf("regressions: %q, want %d", mixed.regressions, c.want)
 			}
 		})
+	}
+}
+
+func TestOnlyRemainingSuspectsAreRepeatedAgain(t *testing.T) {
+	rows := func(drain, rename int) []day.Row {
+		return []day.Row{{Scenario: "drain", Failed: drain}, {Scenario: "rename", Failed: rename}}
+	}
+	compared := newComparison(&run{mixture: current, rows: rows(40, 40)}, &run{mixture: previousRelease, rows: rows(20, 20)})
+	for i := 1; i <= repetitions; i++ {
+		compared.mixed[i].rows = rows(20, 40)
+		compared.previous[i].rows = rows(20, 20)
+	}
+	added := compared.repeatSuspects(3)
+	if len(added) != 6 {
+		t.Fatalf("%d runs were added, want three for each version", len(added))
+	}
+	for _, r := range added {
+		if !slices.Equal(r.options.Scenarios, []string{"rename"}) {
+			t.Errorf("a further run has the scenarios %q, want only rename", r.options.Scenarios)
+		}
 	}
 }

@@ -124,6 +124,19 @@ func TestLeaseOfSeveralJobsEndsOnlyWhenTheLastJobEnds(t *testing.T) {
 	}
 }
 
+func TestSessionHasOnlyItsOwnUnexpiredJobs(t *testing.T) {
+	b := newFixture(t)
+	b.win()
+	expect(t, "has the job without a lease", b.HasJob(localCandidate, procedureA), false)
+	b.Renew(localCandidate, procedureA, testLease)
+	b.advance(honoredLease - 1)
+	expect(t, "has the job", b.HasJob(localCandidate, procedureA), true)
+	expect(t, "has another job", b.HasJob(localCandidate, procedureB), false)
+	expect(t, "another session has the job", b.HasJob(peerCandidate, procedureA), false)
+	b.advance(1)
+	expect(t, "has the job at its expiry", b.HasJob(localCandidate, procedureA), false)
+}
+
 func TestDurationOfAReleasedLeaseDoesNotCarryOverToTheNextLease(t *testing.T) {
 	b := newFixture(t)
 	b.win()

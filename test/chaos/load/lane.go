@@ -205,12 +205,15 @@ func (l *lane) openSince(t int64) bool {
 func (l *lane) deliver(number uint64) {
 	l.mu.Lock()
 	again, wrong := l.records.deliver(number, l.idempotent)
+	start := l.start
 	l.mu.Unlock()
 	switch {
 	case wrong:
 		l.w.Tally.twice.Add(1)
-	case again: // The first delivery also advanced the rotation, so record it as an unanswered call.
+	case again:
+		// The first delivery also advanced the rotation, so record it as an unanswered call. It gets the call's start, since
+		// callees that have registered since then could not have had that turn.
 		l.w.Tally.redelivered.Add(1)
-		l.add(history.Op{Kind: history.Call, Start: l.w.now(), End: history.Never})
+		l.add(history.Op{Kind: history.Call, Start: start, End: history.Never})
 	}
 }

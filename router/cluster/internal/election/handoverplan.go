@@ -92,11 +92,12 @@ func (m *Machine) describeStandbys(c *candidate) []succession.Instance {
 	standbys := make([]succession.Instance, 0, len(c.list.Entries))
 	for i := range c.list.Entries {
 		e := &c.list.Entries[i]
-		if e == c.entry || !e.Eligible() || e.Standing().Service != "" {
+		s := e.Standing()
+		if e == c.entry || !e.Eligible() || s.Service != "" {
 			continue
 		}
 		health, _ := e.Handicap()
-		standby := e.Standing().Succession(e.Stamp, health)
+		standby := s.Succession(e.Stamp, health)
 		standby.ID = i
 		standby.SwitchoverRequested = c.switchover != nil && c.switchover.to == e.Session && !c.switchover.refused()
 		// The standby's router may rank by another version of the declaration, whose numbers are not comparable with c's. So a
@@ -104,8 +105,8 @@ func (m *Machine) describeStandbys(c *candidate) []succession.Instance {
 		// that decodes the details of their sessions, and a pool can have thousands with the rank of c.
 		isNewer := c.list.Invoke == registry.Last && e.Place() > c.entry.Place()
 		if standby.Rank > max(c.next.Rank, 0) || (isNewer && standby.Rank == c.next.Rank) {
-			localRank := m.rank(c, m.nameOf(e.Session), e.Standing().Identity)
-			_, nameTaken := nameConflicts(c.list, e, e.Standing()) // a taken name lowers the rank in every version
+			localRank := m.rank(c, m.nameOf(e.Session), s.Identity)
+			_, nameTaken := nameConflicts(c.list, e, s) // a taken name lowers the rank in every version
 			standby.RankDisputed = localRank > standby.Rank && !nameTaken
 			standby.Rank = min(standby.Rank, localRank)
 		}

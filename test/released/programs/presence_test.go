@@ -2,6 +2,7 @@ package programs
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"sync"
 	"syscall"
@@ -25,6 +26,11 @@ func announceDevice(f *fixture, address string) net.Conn {
 	must.Succeed(f.t, err)
 	f.t.Cleanup(device.Close)
 	_, err = device.Call(f.ctx, "wamp.session.add_testament", presenceTopic, []any{"offline"}, map[string]any{})
+	must.Succeed(f.t, err)
+	// A router answers add_testament while the copy is on its way to the other routers. It confirms a registration only when
+	// they have all its records, so this one shows that the testament outlives a pause of the router.
+	ping := func(context.Context, *client.Invocation) (any, error) { return "pong", nil }
+	_, err = device.Register(f.ctx, fmt.Sprint("device.ping.", device.Session().ID), ping)
 	must.Succeed(f.t, err)
 	must.Succeed(f.t, device.Publish(f.ctx, presenceTopic, "online", client.PublishOptions{Acknowledge: true}))
 	return conn

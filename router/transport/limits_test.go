@@ -3,6 +3,7 @@ package transport
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -130,7 +131,7 @@ func TestMaxPerAddress(t *testing.T) {
 		testwait.Poll(t, waitTimeout, time.Millisecond, "one open connection from one address", func() bool {
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			return len(s.addresses) == 1 && s.Stats.Open.Load() == 1
+			return fmt.Sprint(s.addresses) == "map[127.0.0.1/32:1]" && s.Stats.Open.Load() == 1
 		})
 		dial(t, d, raw+"://"+address, wamp.JSON)
 		if s.Stats.RefusedAddress.Load() != 2 {

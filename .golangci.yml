@@ -26,12 +26,12 @@ linters:
           files: ["**/router/internal/shared/**", "!$test"]
           deny:
             - {pkg: github.com/wamp-operator/wamp-operator/router$, desc: shared is below the router}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/dealer, desc: shared is below the dealer}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/broker, desc: shared is below the broker}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/cluster$, desc: shared is below the node}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/meta, desc: shared is below the APIs}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/httpapi, desc: shared is below the APIs}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/outgoing, desc: shared is below the APIs}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/dealer, desc: shared is below the dealer}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/broker, desc: shared is below the broker}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/cluster$, desc: shared is below the node}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/meta, desc: shared is below the APIs}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/httpapi, desc: shared is below the APIs}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/outgoing, desc: shared is below the APIs}
         server: # the top layer
           files: ["**/router/*/**", "!**/router/internal/server/**", "!**/router/internal/testing/**", "!$test"]
           deny:
@@ -41,16 +41,16 @@ linters:
           deny:
             - {pkg: github.com/wamp-operator/wamp-operator/router/internal/testing, desc: only tests import test support}
         control: # the protocol of the cluster does no I/O
-          files: ["**/router/cluster/control/*.go", "**/router/cluster/founding/*.go", "**/router/cluster/registry/*.go"]
+          files: ["**/router/internal/cluster/control/*.go", "**/router/internal/gossip/founding/*.go", "**/router/internal/registry/*.go"]
           deny:
             - {pkg: net, desc: the protocol is driven by the node and does no I/O}
             - {pkg: crypto/tls, desc: the protocol is driven by the node and does no I/O}
             - {pkg: github.com/hashicorp/memberlist, desc: the protocol is driven by the node and does no I/O}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/link, desc: the protocol knows no connections}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/membership, desc: the protocol knows no connections}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/internal/wire, desc: the protocol knows no frames}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/cluster/link, desc: the protocol knows no connections}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/gossip, desc: the protocol knows no connections}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/cluster/wire, desc: the protocol knows no frames}
         tenure: # who may hold knows nothing of who should
-          files: ["**/router/cluster/internal/election/tenure/*.go", "!$test"]
+          files: ["**/router/internal/failover/tenure/*.go", "!$test"]
           list-mode: strict
           allow:
             - cmp$
@@ -64,37 +64,37 @@ linters:
             - github.com/fxamacker/cbor/v2
             - github.com/google/btree
             - github.com/wamp-operator/wamp-operator/api/v1alpha1$
-            - github.com/wamp-operator/wamp-operator/internal/services$
-            - github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol$
-            - github.com/wamp-operator/wamp-operator/router/cluster/internal/standing$
-            - github.com/wamp-operator/wamp-operator/router/cluster/member$
-            - github.com/wamp-operator/wamp-operator/router/cluster/registry$
-            - github.com/wamp-operator/wamp-operator/router/internal/base/flaw$
+            - github.com/wamp-operator/wamp-operator/internal/rules/services$
+            - github.com/wamp-operator/wamp-operator/router/internal/gossip/member$
+            - github.com/wamp-operator/wamp-operator/router/internal/registry$
+            - github.com/wamp-operator/wamp-operator/router/internal/gossip/member$
+            - github.com/wamp-operator/wamp-operator/router/internal/registry$
+            - github.com/wamp-operator/wamp-operator/router/internal/flaw$
             - github.com/wamp-operator/wamp-operator/router/wamp$
         link: # frames are opaque to links
-          files: ["**/router/cluster/link/*.go", "**/router/cluster/membership/*.go"]
+          files: ["**/router/internal/cluster/link/*.go", "**/router/internal/gossip/*.go"]
           deny:
-            - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/control, desc: links and gossip know nothing of the protocol that they carry}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/registry, desc: links and gossip know nothing of the protocol that they carry}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/cluster/control, desc: links and gossip know nothing of the protocol that they carry}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/registry, desc: links and gossip know nothing of the protocol that they carry}
             - {pkg: github.com/wamp-operator/wamp-operator/router/wamp, desc: links and gossip know nothing of WAMP}
         routing: # calls and events are routed without sockets, so that the simulation can run them
-          files: ["**/router/cluster/internal/wire/*.go", "**/router/cluster/internal/peer/*.go", "**/router/cluster/internal/ordering/*.go", "**/router/cluster/internal/calls/*.go", "**/router/cluster/internal/events/*.go", "**/router/cluster/internal/barrier/*.go", "**/router/cluster/internal/core/*.go", "**/router/internal/shared/waiting/*.go"]
+          files: ["**/router/internal/cluster/wire/*.go", "**/router/internal/cluster/wire/*.go", "**/router/internal/cluster/ordering/*.go", "**/router/internal/cluster/calls/*.go", "**/router/internal/cluster/events/*.go", "**/router/internal/cluster/*.go", "**/router/internal/cluster/core/*.go", "**/router/internal/cluster/waiting/*.go"]
           deny:
             - {pkg: net, desc: only the node does I/O}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/cluster$, desc: the node imports its parts}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/link, desc: frames are sent through package peer}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/membership, desc: only the node knows gossip}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/cluster$, desc: the node imports its parts}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/cluster/link, desc: frames are sent through package peer}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/gossip, desc: only the node knows gossip}
         calls: # calls never wait for control, and know nothing of events
-          files: ["**/router/cluster/internal/calls/*.go", "**/router/cluster/internal/ordering/*.go", "**/router/cluster/internal/peer/*.go", "**/router/internal/shared/waiting/*.go"]
+          files: ["**/router/internal/cluster/calls/*.go", "**/router/internal/cluster/ordering/*.go", "**/router/internal/cluster/wire/*.go", "**/router/internal/cluster/waiting/*.go"]
           deny:
-            - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/control, desc: calls only read the registry}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/internal/core, desc: imports point from the node to the frames}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/internal/events, desc: calls and events share only frames}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/cluster/control, desc: calls only read the registry}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/cluster/core, desc: imports point from the node to the frames}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/cluster/events, desc: calls and events share only frames}
         below-calls: # the layers are wire, peer, ordering, calls
-          files: ["**/router/cluster/internal/wire/*.go", "**/router/cluster/internal/peer/*.go", "**/router/cluster/internal/ordering/*.go", "**/router/cluster/internal/events/*.go", "**/router/cluster/internal/barrier/*.go"]
+          files: ["**/router/internal/cluster/wire/*.go", "**/router/internal/cluster/wire/*.go", "**/router/internal/cluster/ordering/*.go", "**/router/internal/cluster/events/*.go", "**/router/internal/cluster/*.go"]
           deny:
-            - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/internal/calls, desc: imports point from the node to the frames}
-            - {pkg: github.com/wamp-operator/wamp-operator/router/cluster/internal/core, desc: imports point from the node to the frames}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/cluster/calls, desc: imports point from the node to the frames}
+            - {pkg: github.com/wamp-operator/wamp-operator/router/internal/cluster/core, desc: imports point from the node to the frames}
     errcheck:
       exclude-functions:
         - (io.Closer).Close

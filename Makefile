@@ -36,7 +36,7 @@ LDFLAGS = -s -w -X main.version=$(VERSION)
 
 # These choose tests; see test/README.md. LEVEL is short, gate or long: by default short for make test, and otherwise gate.
 LEVEL ?=
-# A pattern for -run, some packages such as ./router/dealer, and further flags for go test.
+# A pattern for -run, some packages such as ./router/internal/dealer, and further flags for go test.
 RUN ?=
 PKG ?=
 TESTFLAGS ?=
@@ -59,9 +59,9 @@ LEVEL_ENV = TEST_LEVEL=$(level) $(call at,short,RAPID_CHECKS=500 RAPID_STEPS=60)
 CHOICE = $(call at,short,-short) $(if $(value RUN),-run '$(value RUN)') $(TESTFLAGS)
 
 CONFORMANCE := ./router/internal/testing/conformance
-SIMULATION := ./router/cluster/internal/simulation
-ELECTION := ./router/cluster/internal/election
-TENURE := $(ELECTION)/tenure
+SIMULATION := ./router/internal/cluster/simulation
+ELECTION := ./router/internal/failover/election
+TENURE := ./router/internal/failover/tenure
 ORACLE := ./router/internal/testing/oracle
 GROWTH := ./router/internal/testing/growth
 
@@ -111,7 +111,7 @@ dev: ## Run three replicas on this machine, without Kubernetes (ports 8080, 8090
 
 # The slowest packages start first.
 # The tests of growth need the build of make test-growth.
-SLOWEST := $(SIMULATION) ./router/cluster $(CONFORMANCE)/... ./cmd/wamp-router ./router/... ./controllers/envtest
+SLOWEST := $(SIMULATION) ./router/internal/cluster $(CONFORMANCE)/... ./cmd/wamp-router ./router/... ./controllers/envtest
 TESTED_PACKAGES = $(filter-out $(GROWTH),$(call packages,$(or $(PKG),$(SLOWEST) ./...)))
 # The tests in these directories get an API server, kubectl and Helm.
 NEED_KUBERNETES := ./charts/% ./controllers/envtest ./hack/release
@@ -125,7 +125,7 @@ report = $(LEVEL_ENV) $(LESS_GC) $(GOTESTSUM) --format pkgname --format-hide-emp
 LONG_FLAGS = $(call at,long,-p 1 -count=1 -timeout 90m)
 # Go's test cache does not see the files that kubectl and make read for the slow tests of the chart.
 KUBERNETES_FLAGS = $(call at,gate,-count=1) $(call at,long,-parallel 1)
-# internal/shellwords tests its quoting in real shells.
+# internal/terminal tests its quoting in real shells.
 INSTALL_SHELLS = $(call at,gate long,{ command -v zsh && command -v fish; } >/dev/null || hack/apt-install zsh fish)
 
 .PHONY: test test-packages test-api-server test-interfaces

@@ -10,8 +10,8 @@ PARTS ?= seeds days code rounds suites released pods weekly
 fresh = 'seeds MINUTES=$(1) FIRST=$(NIGHTLY_SEED) $(2)'
 NIGHTLY_seeds = $(call fresh,30,OF=sim) $(call fresh,17,OF=oracle) $(call fresh,10,OF=test-mixed) \
 	$(call fresh,10,PKG=$(ORACLE) RUN=TestPoolUnderOverload) $(call fresh,3,PKG=$(CONFORMANCE)/goclient RUN=TestRolloutKeepsTheOrder) \
-	$(call fresh,5,PKG=./router/cluster RUN=TestFounding) $(call fresh,5,PKG=$(TENURE) RUN=TestSearchWithRandomFaultsAndElectionsNeverFindsTwoActiveInstances) \
-	$(call fresh,10,PKG=./controllers/internal/simulation RUN=TestGeneratedUpdates) $(call fresh,7,PKG=./router/wamp) fuzz
+	$(call fresh,5,PKG=./router/internal/cluster RUN=TestFounding) $(call fresh,5,PKG=$(TENURE) RUN=TestSearchWithRandomFaultsAndElectionsNeverFindsTwoActiveInstances) \
+	$(call fresh,10,PKG=./controllers/simulation RUN=TestGeneratedUpdates) $(call fresh,7,PKG=./router/wamp) fuzz
 NIGHTLY_days = $(call fresh,30,OF=day DAY_FLAGS=-parallel=2) 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4' day-matrix soak
 NIGHTLY_code = 'test LEVEL=long FIRST=$(NIGHTLY_SEED)' 'test-race LEVEL=long' test-flaws test-growth bench-call-all test-arm64 test-386
 NIGHTLY_rounds = test-rounds 'test-repeat WITHIN=30m'
@@ -69,7 +69,7 @@ fuzz:
 		go test "./$${target%:*}" -run '^$$' -fuzz "^$${target#*:}$$" -fuzztime $(FUZZTIME); \
 	done
 
-ARM64_PACKAGES := ./router/internal/base/eventloop ./router/transport ./router/wamp/...
+ARM64_PACKAGES := ./internal/netio/eventloop ./router/transport ./router/wamp/...
 ARM64_FAILOVER := ReplicaIsKilled|LostCallee|Unreachable|DeadHost|OneActiveInstance|StandbyWaitsForTheLease
 QEMU = $$(command -v qemu-aarch64)
 GO_TEST_ARM64 = ROUTER_TEST_EMULATOR=$(QEMU) GOARCH=arm64 $(GO_TEST) -exec $(QEMU) -count=1

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/ui"
+	"github.com/wamp-operator/wamp-operator/internal/view/ui"
 )
 
 // devSource supplies the data for the web page of a development cluster. It implements ui.Source.

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/httpserve"
+	"github.com/wamp-operator/wamp-operator/internal/netio/httpserve"
 )
 
 // restartRequest is a request to stop a router of a development cluster and to start it again.

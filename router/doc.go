@@ -3,7 +3,7 @@
 // several in one process. Routers share no global state except the GC setting.
 //
 // The goroutine of a connection reads a message (package session) and passes it to the session's
-// handler (internal/server/realms). The handler passes it to dealer or broker, which use router/cluster.
+// handler (internal/realms). The handler passes it to dealer or broker, which use router/internal/cluster.
 //
 // # Starting and stopping
 //

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/admin"
+	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 )
 
 const (

@@ -3,7 +3,7 @@ package router
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
+	"github.com/wamp-operator/wamp-operator/router/internal/realms"
 )
 
 // forgetNames periodically drops the counters and other state of names that no longer exist, such as deleted realms. It runs

@@ -9,7 +9,7 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
+	"github.com/wamp-operator/wamp-operator/router/internal/realms"
 )
 
 // memoryLimit returns how many bytes the router may use for all its clients together: the configured limit, or half of the

@@ -8,9 +8,9 @@ import (
 	"os"
 
 	"github.com/wamp-operator/wamp-operator/router/config"
-	"github.com/wamp-operator/wamp-operator/router/dealer"
-	"github.com/wamp-operator/wamp-operator/router/outgoing"
-	"github.com/wamp-operator/wamp-operator/router/tracing"
+	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/outgoing"
+	"github.com/wamp-operator/wamp-operator/router/internal/tracing"
 )
 
 // startOutgoing sets up the outgoing HTTP requests of webhooks and of procedures that HTTP services implement. Call it

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/admin"
-	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/config"
-	"github.com/wamp-operator/wamp-operator/router/internal/server/report"
+	"github.com/wamp-operator/wamp-operator/router/internal/admin"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/report"
 )
 
 // reports maps paths of the administration port to their handlers. It covers the paths for which admin.Source has no method.

@@ -11,8 +11,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/admin"
-	"github.com/wamp-operator/wamp-operator/router/internal/server/metrics"
+	"github.com/wamp-operator/wamp-operator/router/internal/admin"
+	"github.com/wamp-operator/wamp-operator/router/internal/metrics"
 )
 
 // State implements admin.Source.

@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -72,7 +72,7 @@ func reachesAdminPort(t *testing.T, pod map[string]string) bool {
 	t.Helper()
 	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "demo"}}
 	cluster.Spec.NetworkPolicy.Monitoring = []networkingv1.NetworkPolicyPeer{{IPBlock: &networkingv1.IPBlock{CIDR: "192.0.2.1/32"}}}
-	policy := ssa.Convert[networkingv1.NetworkPolicy](resource.NetworkPolicy(cluster))
+	policy := kubeapi.Convert[networkingv1.NetworkPolicy](resource.NetworkPolicy(cluster))
 	for _, rule := range policy.Spec.Ingress {
 		if rule.Ports[0].Port.IntValue() != resource.PortAdmin {
 			continue

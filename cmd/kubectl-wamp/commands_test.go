@@ -27,10 +27,10 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/kube"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/kube"
 	"github.com/wamp-operator/wamp-operator/controllers/ownership"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
-	"github.com/wamp-operator/wamp-operator/internal/incidents"
+	"github.com/wamp-operator/wamp-operator/internal/view/incidents"
 )
 
 var now = time.Date(2026, 11, 23, 3, 14, 0, 0, time.UTC)

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/instances"
+	"github.com/wamp-operator/wamp-operator/internal/rules/succession"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -127,7 +127,7 @@ func drain(d declaration, pattern string, force bool) (v1alpha1.Traffic, string,
 	traffic := append(v1alpha1.Traffic{entry}, without(d.traffic(), entry)...)
 
 	callees, complete := d.callees()
-	matches := func(c v1alpha1.CalleeStatus) bool { return instances.Match(pattern, c.Instance, c.AuthID) }
+	matches := func(c v1alpha1.CalleeStatus) bool { return succession.MatchInstance(pattern, c.Instance, c.AuthID) }
 	remains := func(c v1alpha1.CalleeStatus) bool {
 		return view.IsAvailable(&v1alpha1.RouterCalleeState{Unreachable: c.Unreachable, Drained: drainingEntry(traffic, c.Instance, c.AuthID) != ""})
 	}
@@ -190,7 +190,9 @@ func undrain(d declaration, pattern string) (v1alpha1.Traffic, string, error) {
 // drainingEntry finds the first entry of traffic that matches an instance. It returns the entry's pattern if its percent is
 // 0, and otherwise "".
 func drainingEntry(traffic v1alpha1.Traffic, instance, authID string) string {
-	at := slices.IndexFunc(traffic, func(share v1alpha1.TrafficShare) bool { return instances.Match(share.Instances, instance, authID) })
+	at := slices.IndexFunc(traffic, func(share v1alpha1.TrafficShare) bool {
+		return succession.MatchInstance(share.Instances, instance, authID)
+	})
 	if at < 0 || traffic[at].Percent != 0 {
 		return ""
 	}

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/kube"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/kube"
 )
 
 func TestResultOfAJobOutlastsABrokenLog(t *testing.T) {

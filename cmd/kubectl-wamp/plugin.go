@@ -25,8 +25,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/kube"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/tunnel"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/kube"
 )
 
 // plugin holds the flags and dependencies that all commands share.
@@ -83,7 +82,7 @@ func connect(p *plugin) (*kubeSession, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &kubeSession{Source: &kube.Source{Client: api, Dial: tunnel.Dialer{Config: config}.Dial}, namespace: namespace}
+	s := &kubeSession{Source: &kube.Source{Client: api, Dial: kube.PodDialer{Config: config}.Dial}, namespace: namespace}
 	return s, s.initRESTCalls(config)
 }
 

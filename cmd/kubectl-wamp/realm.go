@@ -21,7 +21,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
-	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/tunnel"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/kube"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	wamp "github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -308,5 +308,5 @@ func (a *realmAccess) dial(ctx context.Context, _, address string) (net.Conn, er
 	if err != nil {
 		return nil, err
 	}
-	return tunnel.WithDeadlines(c), nil
+	return kube.WithDeadlines(c), nil
 }

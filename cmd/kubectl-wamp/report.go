@@ -27,10 +27,10 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/terminal"
 )
 
 // The report requests the last logLines lines of each container's log, and keeps at most the last maxLogBytes of them.
@@ -238,7 +238,7 @@ func (a *archive) addObject(kind string, o client.Object) {
 func (a *archive) add(o *unstructured.Unstructured) {
 	redactObject(o)
 	name := "resources/" + strings.ToLower(o.GetKind()) + ".yaml"
-	text, err := printable.YAML(o.Object)
+	text, err := terminal.YAML(o.Object)
 	if err != nil {
 		a.noteMissing(name, err)
 		return

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/terminal"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -118,7 +118,7 @@ With the name of a WampService, it shows only the procedures of that service.
 
 // clearScreen clears the screen if w is a terminal, and otherwise does nothing.
 func clearScreen(w io.Writer) {
-	if printable.IsTerminal(w) {
+	if terminal.IsTerminal(w) {
 		fmt.Fprint(w, "\x1b[H\x1b[2J")
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/ui"
+	"github.com/wamp-operator/wamp-operator/internal/view/ui"
 )
 
 func uiCommand(p *plugin) *cobra.Command {

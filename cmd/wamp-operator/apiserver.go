@@ -11,7 +11,7 @@ import (
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/rest"
 
-	"github.com/wamp-operator/wamp-operator/controllers/rights"
+	"github.com/wamp-operator/wamp-operator/controllers/installation"
 )
 
 // apiServerRetry is the pause between attempts to reach the API server at startup.
@@ -57,7 +57,7 @@ func waitForAPIServer(ctx context.Context, log logr.Logger, config *rest.Config,
 // waitForRights blocks until the operator has its RBAC permissions in at least one namespace. It returns the permitted
 // namespaces, or an empty list if the operator watches all namespaces. Without permissions the caches would not sync, and
 // the operator would exit at each start. During the wait, the readiness probe lists the missing permissions.
-func waitForRights(ctx context.Context, log logr.Logger, watch *rights.Watch, probes string) ([]string, error) {
+func waitForRights(ctx context.Context, log logr.Logger, watch *installation.WatchRights, probes string) ([]string, error) {
 	stop := func() {}
 	for {
 		namespaces, err := watch.Begin(ctx)

@@ -22,8 +22,8 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/wamp-operator/wamp-operator/controllers"
+	"github.com/wamp-operator/wamp-operator/controllers/installation"
 	"github.com/wamp-operator/wamp-operator/controllers/metrics"
-	"github.com/wamp-operator/wamp-operator/controllers/rights"
 )
 
 func main() {
@@ -52,7 +52,7 @@ func main() {
 	if err == nil {
 		err = run(config, options)
 	}
-	if errors.Is(err, rights.ErrNamespaceBack) {
+	if errors.Is(err, installation.ErrNamespaceBack) {
 		ctrl.Log.Info("exiting to restart", "reason", err.Error())
 		return
 	}
@@ -81,7 +81,7 @@ func run(config *rest.Config, o options) error {
 	if err != nil {
 		return fmt.Errorf("creating a client: %w", err)
 	}
-	permissions := &rights.Watch{Client: reviewClient, Log: ctrl.Log.WithName("rights"), Namespaces: o.namespaces}
+	permissions := &installation.WatchRights{Client: reviewClient, Log: ctrl.Log.WithName("rights"), Namespaces: o.namespaces}
 	namespaces, err := waitForRights(ctx, ctrl.Log, permissions, o.probeAddress)
 	if err != nil {
 		return err

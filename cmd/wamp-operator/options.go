@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/wamp-operator/wamp-operator/controllers/scaler"
+	"github.com/wamp-operator/wamp-operator/controllers/keda"
 )
 
 // routerRepository is the repository of the default router image. Release builds override it with -ldflags.
@@ -26,7 +26,7 @@ type options struct {
 	probeAddress            string
 	leaderElection          bool
 	leaderElectionNamespace string
-	scaler                  scaler.Options
+	scaler                  keda.Options
 	logLevel                string
 	showVersion             bool
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
+	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
-	"github.com/wamp-operator/wamp-operator/router/outgoing"
 )
 
 func checkCommand() *cobra.Command {
@@ -158,7 +158,7 @@ func warningsOf(docs *config.Documents) []string {
 	if len(docs.Realms) == 0 {
 		warnings = append(warnings, "there is no WampRealm among the documents: nobody can join")
 	}
-	return slices.Concat(warnings, outgoing.Compile(docs).Problems, docs.Warnings(), docs.Unknown)
+	return slices.Concat(warnings, router.OutgoingProblems(docs), docs.Warnings(), docs.Unknown)
 }
 
 func warn(out io.Writer, warnings []string) {

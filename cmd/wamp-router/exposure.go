@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/majority"
+	"github.com/wamp-operator/wamp-operator/internal/rules/majority"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 

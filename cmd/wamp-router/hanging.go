@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/services"
+	"github.com/wamp-operator/wamp-operator/internal/rules/services"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/build"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
+	"github.com/wamp-operator/wamp-operator/internal/terminal"
 )
 
 // version is set by the build with -ldflags "-X main.version=…".
@@ -116,7 +116,7 @@ func (f *logFlags) logger(cmd *cobra.Command, otherwise slog.Level) (*slog.Logge
 func newLogger(to io.Writer, format string, level slog.Level) *slog.Logger {
 	options := &slog.HandlerOptions{Level: level}
 	if format == "json" {
-		return slog.New(slog.NewJSONHandler(printable.JSON{To: to}, options))
+		return slog.New(slog.NewJSONHandler(terminal.JSON{To: to}, options))
 	}
 	return slog.New(slog.NewTextHandler(to, options))
 }

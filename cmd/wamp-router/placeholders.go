@@ -3,7 +3,7 @@ package main
 import (
 	"fmt"
 
-	"github.com/wamp-operator/wamp-operator/internal/ownuris"
+	"github.com/wamp-operator/wamp-operator/internal/rules/permissions"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
@@ -11,7 +11,7 @@ import (
 // for some tokens. These are not warnings, because the manifest may be right: braces are valid in a URI.
 func placeholderNotes(docs *config.Documents) (notes []string) {
 	add := func(kind, name string, object any) {
-		for _, found := range ownuris.Notes(object) {
+		for _, found := range permissions.Notes(object) {
 			notes = append(notes, fmt.Sprintf("%s %s: %s: %s", kind, name, found.Field, found.Text))
 		}
 	}

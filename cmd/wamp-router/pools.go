@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/grants"
-	"github.com/wamp-operator/wamp-operator/internal/services"
+	"github.com/wamp-operator/wamp-operator/internal/rules/permissions"
+	"github.com/wamp-operator/wamp-operator/internal/rules/services"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
@@ -17,7 +17,7 @@ func poolNotes(docs *config.Documents) (notes []string) {
 	index := services.NewIndex(docs.Services, docs.Procedures, v1alpha1.PartitionAvailable)
 	attributes := map[string]map[string]bool{}
 	for _, realm := range docs.Realms {
-		attributes[realm.Spec.Realm] = grants.DeclaredAttributes(realm)
+		attributes[realm.Spec.Realm] = permissions.GrantedAttributes(realm)
 	}
 	add := func(resource string, spec *v1alpha1.WampProcedureSpec, service *v1alpha1.WampService) {
 		for _, note := range []string{coldStartNote(spec), fairnessNote(spec, attributes[spec.Realm]), shareNote(spec, service)} {

@@ -140,7 +140,7 @@ func TestBlockedRouterExitsWithItsStacks(t *testing.T) {
 // buildWithDeadlock builds a router whose control loop blocks forever a few seconds after the start, and returns the binary's path.
 func buildWithDeadlock(t *testing.T) string {
 	t.Helper()
-	path, err := filepath.Abs("../../router/cluster/node.go")
+	path, err := filepath.Abs("../../router/internal/cluster/node.go")
 	if err != nil {
 		t.Fatal(err)
 	}

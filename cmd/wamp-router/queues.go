@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/services"
+	"github.com/wamp-operator/wamp-operator/internal/rules/services"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/internal/shellwords"
+	"github.com/wamp-operator/wamp-operator/internal/terminal"
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
@@ -21,7 +21,7 @@ echo ready
 `
 
 // inBash starts an interactive bash in an empty folder, with this program as wamp.
-func inBash(t *testing.T) (term *terminal, folder string) {
+func inBash(t *testing.T) (term *testTerminal, folder string) {
 	if _, err := exec.LookPath("bash"); err != nil {
 		testrun.Missing(t, err)
 	}
@@ -41,7 +41,7 @@ func inBash(t *testing.T) (term *terminal, folder string) {
 }
 
 // typeAndExit types keys, clears the line, and waits until the shell has processed all of that.
-func typeAndExit(t *testing.T, term *terminal, keys string) {
+func typeAndExit(t *testing.T, term *testTerminal, keys string) {
 	t.Helper()
 	_, err := term.keyboard.WriteString(keys + "\x15exit 0\n")
 	must.Succeed(t, err)
@@ -76,7 +76,7 @@ func TestPastedCommandInBashRunsNothing(t *testing.T) {
 	term, folder := inBash(t)
 	var keys string
 	for _, name := range []string{"$(>one)", "'; >two; '", `\'; >three; '`, "!!", "x\x15>four\n", "x\x1b[201~\x15>five\n", "the end"} {
-		if line, ok := shellwords.Line("printf", "[%s]", name); ok {
+		if line, ok := terminal.CommandLine("printf", "[%s]", name); ok {
 			keys += line + "\n"
 		}
 	}

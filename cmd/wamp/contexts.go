@@ -17,7 +17,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
-	"github.com/wamp-operator/wamp-operator/internal/redact"
+	"github.com/wamp-operator/wamp-operator/internal/dialing"
 )
 
 // contexts is the content of contexts.yaml: named connection settings, similar to the contexts of a kubeconfig.
@@ -167,9 +167,9 @@ WAMP_CONFIG names.`,
 // withoutPasswords joins addresses with commas, and redacts their passwords. Each element may itself be a comma-separated
 // list.
 func withoutPasswords(addresses []string) string {
-	all := redact.Split(strings.Join(addresses, ","))
+	all := dialing.SplitAddresses(strings.Join(addresses, ","))
 	for i, address := range all {
-		all[i] = redact.Address(strings.TrimSpace(address))
+		all[i] = dialing.Redact(strings.TrimSpace(address))
 	}
 	return strings.Join(all, ",")
 }

@@ -23,18 +23,18 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// terminal is a process, usually wamp, that runs in a pseudo-terminal.
-type terminal struct {
+// testTerminal is a process, usually wamp, that runs in a pseudo-terminal.
+type testTerminal struct {
 	output
 	keyboard, tty *os.File
 	process       *exec.Cmd
 }
 
-func inTerminal(t *testing.T, args ...string) *terminal {
+func inTerminal(t *testing.T, args ...string) *testTerminal {
 	return programInTerminal(t, os.Args[0], args...)
 }
 
-func programInTerminal(t *testing.T, program string, args ...string) *terminal {
+func programInTerminal(t *testing.T, program string, args ...string) *testTerminal {
 	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	must.Succeed(t, err)
 	must.Succeed(t, unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0))
@@ -48,24 +48,24 @@ func programInTerminal(t *testing.T, program string, args ...string) *terminal {
 	p.Env, p.Stdin, p.Stdout, p.Stderr = append(os.Environ(), "TEST_RUN_MAIN=1"), tty, tty, tty
 	p.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 	must.Succeed(t, p.Start())
-	term := &terminal{keyboard: keyboard, tty: tty, process: p}
+	term := &testTerminal{keyboard: keyboard, tty: tty, process: p}
 	go func() { _, _ = io.Copy(term, keyboard) }()
 	return term
 }
 
-func (term *terminal) ctrlC(t *testing.T) {
+func (term *testTerminal) ctrlC(t *testing.T) {
 	_, err := term.keyboard.WriteString("\x03")
 	must.Succeed(t, err)
 }
 
-func (term *terminal) exits(t *testing.T, code int) {
+func (term *testTerminal) exits(t *testing.T, code int) {
 	t.Helper()
 	if err := term.process.Wait(); term.process.ProcessState.ExitCode() != code {
 		t.Errorf("got %v, want exit code %d:\n%s", err, code, term.String())
 	}
 }
 
-func (term *terminal) echoes(t *testing.T) bool {
+func (term *testTerminal) echoes(t *testing.T) bool {
 	state, err := unix.IoctlGetTermios(int(term.tty.Fd()), unix.TCGETS)
 	must.Succeed(t, err)
 	return state.Lflag&unix.ECHO != 0

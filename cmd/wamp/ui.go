@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/ui"
+	"github.com/wamp-operator/wamp-operator/internal/view/ui"
 )
 
 func uiCommand(p *globalOptions) *cobra.Command {

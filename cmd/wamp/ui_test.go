@@ -9,7 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/router/ui"
+	"github.com/wamp-operator/wamp-operator/internal/view/ui"
 )
 
 func TestPageNamesDocumentsThatDiffer(t *testing.T) {

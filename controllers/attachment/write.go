@@ -12,17 +12,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/oldcrd"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 )
 
 // Write applies the status of a WampRealm, WampProcedure or WampService, and emits events for the conditions that differ
 // between before and after. desired must carry the resourceVersion from which the status was computed. A stale cache then
 // causes a conflict instead of duplicate events.
 func Write(ctx context.Context, c client.Client, recorder events.EventRecorder, kind string, object client.Object, desired runtime.ApplyConfiguration, before, after []metav1.Condition) (ctrl.Result, error) {
-	err := oldcrd.ApplyStatus(ctx, c, desired)
+	err := kubeapi.ApplyStatus(ctx, c, desired)
 	switch {
-	case apierror.Classify(err) == apierror.Conflict:
+	case kubeapi.Classify(err) == kubeapi.Conflict:
 		return ctrl.Result{RequeueAfter: CacheLag}, nil
 	case apierrors.IsNotFound(err):
 		return ctrl.Result{}, nil

@@ -21,9 +21,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
 // ReasonAdopted is the reason of the event about an adopted object.
@@ -113,7 +112,7 @@ func (r *Reconciler) adoptOrphans(ctx context.Context, s *scope) error {
 // adoptIfNameTaken adopts the object that err names, if err is a NameTakenError and the object is an orphan. It then returns
 // errAdopting. Other errors are returned unchanged.
 func (r *Reconciler) adoptIfNameTaken(ctx context.Context, s *scope, err error) error {
-	var taken *ssa.NameTakenError
+	var taken *kubeapi.NameTakenError
 	if !errors.As(err, &taken) || taken.Owner != "" {
 		return err
 	}
@@ -156,8 +155,8 @@ func (r *Reconciler) adopt(ctx context.Context, s *scope, kind string, name type
 	owner.BlockOwnerDeletion = new(false)
 	adopted.OwnerReferences = []metav1.OwnerReference{*owner}
 	adopted.ManagedFields = takeOverFields(adopted.ManagedFields)
-	err = r.Client.Patch(ctx, adopted, client.MergeFromWithOptions(object, client.MergeFromWithOptimisticLock{}), client.FieldOwner(ssa.FieldOwner))
-	if apierror.Classify(err) == apierror.Forbidden {
+	err = r.Client.Patch(ctx, adopted, client.MergeFromWithOptions(object, client.MergeFromWithOptimisticLock{}), client.FieldOwner(kubeapi.FieldOwner))
+	if kubeapi.Classify(err) == kubeapi.Forbidden {
 		return false, fmt.Errorf("%s %s has no owner and cannot be adopted (%s): %w", kind, name, err.Error(), errAdoptionForbidden)
 	}
 	if err != nil {
@@ -175,7 +174,7 @@ func (r *Reconciler) adopt(ctx context.Context, s *scope, kind string, name type
 // left without a manager and remain on the object.
 func takeOverFields(entries []metav1.ManagedFieldsEntry) []metav1.ManagedFieldsEntry {
 	applied := func(e metav1.ManagedFieldsEntry) bool {
-		return e.Manager == ssa.FieldOwner && e.Operation == metav1.ManagedFieldsOperationApply
+		return e.Manager == kubeapi.FieldOwner && e.Operation == metav1.ManagedFieldsOperationApply
 	}
 	if slices.ContainsFunc(entries, applied) {
 		return entries
@@ -196,9 +195,9 @@ func takeOverFields(entries []metav1.ManagedFieldsEntry) []metav1.ManagedFieldsE
 		if len(annotationFields) > 0 {
 			fields["f:metadata"] = map[string]any{"f:annotations": annotationFields}
 		}
-		entries[i].Manager = ssa.FieldOwner
+		entries[i].Manager = kubeapi.FieldOwner
 		entries[i].Operation = metav1.ManagedFieldsOperationApply
-		entries[i].FieldsV1 = ssa.Convert[metav1.FieldsV1](fields)
+		entries[i].FieldsV1 = kubeapi.Convert[metav1.FieldsV1](fields)
 		break
 	}
 	return entries

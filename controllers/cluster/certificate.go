@@ -19,9 +19,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
 // certificatePollInterval is the polling interval while cert-manager has not issued the listener's certificate. Certificate objects
@@ -43,7 +42,7 @@ func (r *Reconciler) applyCertificate(ctx context.Context, s *scope) error {
 	name := types.NamespacedName{Namespace: s.name.Namespace, Name: resource.CertificateName(s.name.Name)}
 	bounded, cancel := context.WithTimeout(ctx, certificateTimeout)
 	defer cancel()
-	var missing *ssa.KindMissingError
+	var missing *kubeapi.KindMissingError
 	if !resource.WantsCertificate(s.cluster) {
 		if s.keepsRouterSettings() {
 			return nil // the routers cannot be updated, so their certificate must still be renewed
@@ -59,7 +58,7 @@ func (r *Reconciler) applyCertificate(ctx context.Context, s *scope) error {
 		maxAge = certificatePollInterval
 	}
 	current, err := r.thirdPartyApplier.Apply(bounded, s.cluster, resource.Certificate(s.cluster), maxAge)
-	var taken *ssa.NameTakenError
+	var taken *kubeapi.NameTakenError
 	switch {
 	case errors.As(err, &missing):
 		s.requeueAfter(missing.Again)
@@ -173,8 +172,8 @@ func (r *Reconciler) certificateSecret(ctx context.Context, s *scope, name types
 	if secret.Annotations[annotationCertificateName] == name.Name && !ownedBy(secret, s.cluster) {
 		// A Secret from an earlier operator release lacks the owner reference. Some API servers let a client add one only if
 		// it may delete the Secret. The Secret then stays without an owner.
-		err := r.Client.Apply(ctx, resource.CertificateSecretOwner(s.cluster, secret), client.FieldOwner(ssa.FieldOwner), client.ForceOwnership)
-		if err != nil && apierror.Classify(err) != apierror.Forbidden {
+		err := r.Client.Apply(ctx, resource.CertificateSecretOwner(s.cluster, secret), client.FieldOwner(kubeapi.FieldOwner), client.ForceOwnership)
+		if err != nil && kubeapi.Classify(err) != kubeapi.Forbidden {
 			return false, fmt.Errorf("making the WampCluster an owner of Secret %s: %w", name, err)
 		}
 	}

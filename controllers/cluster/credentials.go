@@ -14,9 +14,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
 // credential is the value that the operator last read from or wrote to one of its own Secrets. These Secrets are not in the
@@ -75,7 +75,7 @@ func (r *Reconciler) ensureAdminSecret(ctx context.Context, s *scope) error {
 	if len(value) == 0 {
 		value = resource.NewAdminToken()
 	}
-	if err := r.Client.Apply(ctx, resource.AdminSecret(s.cluster, value), client.FieldOwner(ssa.FieldOwner), client.ForceOwnership); err != nil {
+	if err := r.Client.Apply(ctx, resource.AdminSecret(s.cluster, value), client.FieldOwner(kubeapi.FieldOwner), client.ForceOwnership); err != nil {
 		return fmt.Errorf("applying Secret %s: %w", name, err)
 	}
 	*token = credential{value: value, checked: s.now}
@@ -126,7 +126,7 @@ func (r *Reconciler) publishCredentials(ctx context.Context, s *scope) error {
 	}
 	published.checked = time.Time{} // a write that returns an error may still have been stored
 	desired := resource.CredentialsSecret(s.cluster, want)
-	if err := r.Client.Apply(ctx, desired, client.FieldOwner(ssa.FieldOwner), client.ForceOwnership); err != nil {
+	if err := r.Client.Apply(ctx, desired, client.FieldOwner(kubeapi.FieldOwner), client.ForceOwnership); err != nil {
 		return fmt.Errorf("applying Secret %s: %w", name, err)
 	}
 	*published = credential{value: want, checked: s.now}
@@ -135,7 +135,7 @@ func (r *Reconciler) publishCredentials(ctx context.Context, s *scope) error {
 }
 
 func nameTaken(secret *corev1.Secret, cluster *v1alpha1.WampCluster) error {
-	taken := &ssa.NameTakenError{Kind: "Secret", Name: client.ObjectKeyFromObject(secret)}
+	taken := &kubeapi.NameTakenError{Kind: "Secret", Name: client.ObjectKeyFromObject(secret)}
 	if controller := metav1.GetControllerOf(secret); controller != nil {
 		taken.Owner = controller.Kind + " " + controller.Name
 		taken.Collected = controller.Kind == v1alpha1.KindWampCluster && controller.Name == cluster.Name

@@ -16,9 +16,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
 // gossipKey caches the content and resourceVersion of the gossip key's Secret, as last read or written.
@@ -103,7 +102,7 @@ func writtenByOthers(secret *corev1.Secret) bool {
 		var fields struct {
 			Data map[string]json.RawMessage `json:"f:data"`
 		}
-		if entry.Manager != ssa.FieldOwner || entry.FieldsV1 == nil || json.Unmarshal(entry.FieldsV1.GetRawBytes(), &fields) != nil {
+		if entry.Manager != kubeapi.FieldOwner || entry.FieldsV1 == nil || json.Unmarshal(entry.FieldsV1.GetRawBytes(), &fields) != nil {
 			continue
 		}
 		if _, ours := fields.Data["f:"+resource.GossipKey]; ours {
@@ -144,7 +143,7 @@ func (r *Reconciler) writeGossipKey(ctx context.Context, s *scope, state keyStat
 	if version != "" {
 		desired.WithResourceVersion(version)
 	}
-	if err := r.Client.Apply(ctx, desired, client.FieldOwner(ssa.FieldOwner), client.ForceOwnership); err != nil {
+	if err := r.Client.Apply(ctx, desired, client.FieldOwner(kubeapi.FieldOwner), client.ForceOwnership); err != nil {
 		// The write may have been stored despite the error, or someone else may have changed the Secret. Read it again in
 		// the next reconcile, and keep the last known keys until then.
 		s.memory.gossip.checked = time.Time{}
@@ -183,7 +182,7 @@ func (r *Reconciler) rotateGossipKey(ctx context.Context, s *scope) error {
 			why, reason = "gossip key replaced", ReasonKeyReplaced
 		}
 		err := r.writeGossipKey(ctx, s, next, m.version, why)
-		if apierror.Classify(err) == apierror.Conflict {
+		if kubeapi.Classify(err) == kubeapi.Conflict {
 			s.rotation = "The gossip key is being replaced. Its Secret was modified and is read again."
 			s.requeueAfter(time.Second)
 			return nil

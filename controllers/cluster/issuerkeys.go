@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/issuers"
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/issuers"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 

@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
 // ownSecretNames returns the Secrets that the operator writes and pods mount.
@@ -83,7 +83,7 @@ func (r *Reconciler) backUpKeys(ctx context.Context, s *scope) error {
 		}
 	}
 	desired := resource.KeysCopy(s.cluster, v1alpha1.FormatKeys(m.gossip.state.keys), m.admin.value, m.gossip.state.annotations())
-	if err := r.Client.Apply(ctx, desired, client.FieldOwner(ssa.FieldOwner), client.ForceOwnership); err != nil {
+	if err := r.Client.Apply(ctx, desired, client.FieldOwner(kubeapi.FieldOwner), client.ForceOwnership); err != nil {
 		m.keysBackup.checked = time.Time{}
 		return fmt.Errorf("applying Secret %s/%s: %w", s.name.Namespace, *desired.Name, err)
 	}

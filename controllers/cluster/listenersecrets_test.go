@@ -6,7 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/wamp-operator/wamp-operator/controllers/secrets"
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/secrets"
 )
 
 // Only a Secret that has changed since tracking began counts as a change, so a restarted operator annotates no pod.

@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 )
 
 // reasonObjectRefused is the reason of the event when the API server refuses an object that routers can run without, such as
@@ -35,7 +35,7 @@ func (r *Reconciler) applyOptional(s *scope, object, consequence string, apply f
 		return nil
 	}
 	err := apply()
-	if !apierror.Classify(err).IsDenial() {
+	if !kubeapi.Classify(err).IsDenial() {
 		if err == nil {
 			delete(s.memory.refusedObjects, object)
 		}

@@ -12,10 +12,9 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
 const (
@@ -80,7 +79,7 @@ func (r *Reconciler) patchPeersFile(ctx context.Context, s *scope, peers *v1alph
 	}
 	patched := stored.DeepCopy()
 	patched.Data[v1alpha1.RouterPeersFile] = string(content)
-	err = r.Client.Patch(ctx, patched, client.MergeFrom(stored), client.FieldOwner(ssa.FieldOwner))
+	err = r.Client.Patch(ctx, patched, client.MergeFrom(stored), client.FieldOwner(kubeapi.FieldOwner))
 	if err != nil {
 		return fmt.Errorf("updating %s in ConfigMap %s: %w", v1alpha1.RouterPeersFile, name, err)
 	}
@@ -94,12 +93,12 @@ func (r *Reconciler) peersAddress(ctx context.Context, s *scope) (string, error)
 	service := &corev1.Service{}
 	err := r.applier.Apply(ctx, s.cluster, resource.PeersService(s.cluster), service)
 	err = r.adoptIfNameTaken(ctx, s, err)
-	if apierror.Classify(err).IsDenial() && service.Spec.ClusterIP != "" {
+	if kubeapi.Classify(err).IsDenial() && service.Spec.ClusterIP != "" {
 		ctrl.LoggerFrom(ctx).Info("the peers Service cannot be updated", "reason", err.Error())
 		return service.Spec.ClusterIP, nil
 	}
-	var taken *ssa.NameTakenError
-	if apierror.Classify(err).IsDenial() || errors.As(err, &taken) && !taken.Collected {
+	var taken *kubeapi.NameTakenError
+	if kubeapi.Classify(err).IsDenial() || errors.As(err, &taken) && !taken.Collected {
 		ctrl.LoggerFrom(ctx).Info("routers find each other by DNS only: the peers Service cannot be applied", "reason", err.Error())
 		return "", nil
 	}

@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 )
 
 // phase is one step of a reconcile.
@@ -100,18 +99,18 @@ func (s *scope) reportFailures() error {
 	var permanent, denied, failed *conditions.State
 	var retried []error
 	for _, err := range s.failures {
-		var taken *ssa.NameTakenError
+		var taken *kubeapi.NameTakenError
 		switch {
 		case errors.As(err, &taken), errors.Is(err, errAdoptionForbidden):
 			permanent = cmp.Or(permanent, new(conditions.False(ReasonNameTaken, capitalized(err.Error())+".")))
 			s.requeueAfter(5 * time.Second) // poll, since no watch reports when the object that occupies the name is deleted
 		case errors.Is(err, errUndecodable), errors.Is(err, errInvalidSetting):
 			permanent = cmp.Or(permanent, new(conditions.False(ReasonRefused, err.Error()+".")))
-		case ssa.Refused(err) != nil:
+		case kubeapi.Refused(err) != nil:
 			// A retry would fail again. Correcting the spec triggers the next reconcile.
 			permanent = cmp.Or(permanent, new(conditions.False(ReasonRefused, fmt.Sprintf(
-				"The API server rejected an object of this WampCluster: %v. Correct its spec.", ssa.Refused(err)))))
-		case apierror.Classify(err).IsRefusal():
+				"The API server rejected an object of this WampCluster: %v. Correct its spec.", kubeapi.Refused(err)))))
+		case kubeapi.Classify(err).IsRefusal():
 			// A quota or a policy can change at any time, so the reconcile is retried.
 			denied = cmp.Or(denied, new(conditions.False(ReasonRefused, fmt.Sprintf(
 				"The API server denies a request for this WampCluster: %v. Check quotas, admission policies and the operator's role.", err))))

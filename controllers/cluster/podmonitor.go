@@ -6,8 +6,8 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
 // podMonitor applies the PodMonitor, or deletes it if the spec disables it. If the PodMonitor CRD is not installed, it only
@@ -19,7 +19,7 @@ func (r *Reconciler) podMonitor(ctx context.Context, s *scope) (err error) {
 		err = r.thirdPartyApplier.Remove(ctx, s.cluster, resource.PodMonitorKind, client.ObjectKey{
 			Namespace: s.name.Namespace, Name: resource.PodMonitorName(s.name.Name)})
 	}
-	var missing *ssa.KindMissingError
+	var missing *kubeapi.KindMissingError
 	if errors.As(err, &missing) {
 		s.requeueAfter(missing.Again)
 		return nil

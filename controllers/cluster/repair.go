@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/placement"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 )
 
 // reasonMovingRouter is the reason of the event that is emitted when a router is evicted to move it to another node or zone.
@@ -176,7 +176,7 @@ func (r *Reconciler) writeRecord(ctx context.Context, set *appsv1.StatefulSet, a
 	if err != nil {
 		return err
 	}
-	err = r.Client.Patch(ctx, set.DeepCopy(), client.RawPatch(types.MergePatchType, patch), client.FieldOwner(ssa.FieldOwner))
+	err = r.Client.Patch(ctx, set.DeepCopy(), client.RawPatch(types.MergePatchType, patch), client.FieldOwner(kubeapi.FieldOwner))
 	if err != nil {
 		return fmt.Errorf("writing the annotation %s of StatefulSet %s: %w", annotation, set.Name, err)
 	}

@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/scaling"
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/scaling"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 

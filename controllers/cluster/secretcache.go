@@ -15,8 +15,8 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
-	"github.com/wamp-operator/wamp-operator/controllers/secrets"
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/secrets"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
@@ -170,7 +170,7 @@ func (r *Reconciler) refreshSecret(ctx context.Context, s *scope, name types.Nam
 	}
 	kept := cachedSecret{secret: snapshot.Secret{Values: last.secret.Values}, stale: true}
 	lacksKey := slices.ContainsFunc(keys, func(key string) bool { return kept.secret.Values[key] == nil })
-	if apierror.Classify(err) != apierror.Forbidden {
+	if kubeapi.Classify(err) != kubeapi.Forbidden {
 		if lacksKey {
 			return cachedSecret{}, err
 		}

@@ -5,7 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/wamp-operator/wamp-operator/controllers/secrets"
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/secrets"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 

@@ -11,7 +11,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
@@ -58,8 +58,8 @@ func (r *Reconciler) defaultIPFamily(ctx context.Context, namespace string) (cor
 		Spec:       corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 1}}},
 	}
 	err := r.Client.Create(ctx, service, client.DryRunAll)
-	kind := apierror.Classify(err)
-	if kind.IsRefusal() || kind == apierror.DryRunUnsupported {
+	kind := kubeapi.Classify(err)
+	if kind.IsRefusal() || kind == kubeapi.DryRunUnsupported {
 		return "", nil // a Service that could not be recreated must not be deleted
 	}
 	if err != nil {

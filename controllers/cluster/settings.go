@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/weborigin"
+	"github.com/wamp-operator/wamp-operator/internal/rules/weborigin"
 )
 
 var errInvalidSetting = errors.New("the routers keep their settings until the spec is corrected")

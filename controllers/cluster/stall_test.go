@@ -11,7 +11,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/trial"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
@@ -88,21 +87,21 @@ func TestTrialState(t *testing.T) {
 	for name, test := range map[string]struct {
 		pods          []corev1.Pod
 		stalled       string
-		early, lately trial.State
+		early, lately trialPhase
 	}{
-		"no pod yet":                   {early: trial.Running, lately: trial.None},
-		"the pod is refused":           {stalled: ReasonPodRefused, early: trial.None, lately: trial.None},
-		"the pod is unschedulable":     {pods: []corev1.Pod{unschedulablePod()}, early: trial.None, lately: trial.None},
-		"a missing Secret":             {pods: router(waiting("CreateContainerConfigError", 0)), early: trial.None, lately: trial.None},
-		"a sidecar's image is missing": {pods: router(running, waiting("ErrImagePull", 0)), early: trial.None, lately: trial.None},
-		"a volume is awaited":          {pods: router(waiting("ContainerCreating", 0)), early: trial.Running, lately: trial.None},
-		"the image is missing":         {pods: router(waiting("ImagePullBackOff", 0)), early: trial.Failed, lately: trial.Failed},
-		"an unsigned image":            {pods: router(waiting("SignatureValidationFailed", 0)), early: trial.Failed, lately: trial.Failed},
-		"the registry is unavailable":  {pods: router(waiting("RegistryUnavailable", 0)), early: trial.Failed, lately: trial.Failed},
-		"a damaged image":              {pods: router(waiting("ImageInspectError", 0)), early: trial.Failed, lately: trial.Failed},
-		"a first crash":                {pods: router(waiting("CrashLoopBackOff", 1)), early: trial.Running, lately: trial.Failed},
-		"repeated crashes":             {pods: router(waiting("CrashLoopBackOff", crashLoopRestarts)), early: trial.Failed, lately: trial.Failed},
-		"the router never gets ready":  {pods: router(running), early: trial.Running, lately: trial.Failed},
+		"no pod yet":                   {early: trialRunning, lately: trialNone},
+		"the pod is refused":           {stalled: ReasonPodRefused, early: trialNone, lately: trialNone},
+		"the pod is unschedulable":     {pods: []corev1.Pod{unschedulablePod()}, early: trialNone, lately: trialNone},
+		"a missing Secret":             {pods: router(waiting("CreateContainerConfigError", 0)), early: trialNone, lately: trialNone},
+		"a sidecar's image is missing": {pods: router(running, waiting("ErrImagePull", 0)), early: trialNone, lately: trialNone},
+		"a volume is awaited":          {pods: router(waiting("ContainerCreating", 0)), early: trialRunning, lately: trialNone},
+		"the image is missing":         {pods: router(waiting("ImagePullBackOff", 0)), early: trialFailed, lately: trialFailed},
+		"an unsigned image":            {pods: router(waiting("SignatureValidationFailed", 0)), early: trialFailed, lately: trialFailed},
+		"the registry is unavailable":  {pods: router(waiting("RegistryUnavailable", 0)), early: trialFailed, lately: trialFailed},
+		"a damaged image":              {pods: router(waiting("ImageInspectError", 0)), early: trialFailed, lately: trialFailed},
+		"a first crash":                {pods: router(waiting("CrashLoopBackOff", 1)), early: trialRunning, lately: trialFailed},
+		"repeated crashes":             {pods: router(waiting("CrashLoopBackOff", crashLoopRestarts)), early: trialFailed, lately: trialFailed},
+		"the router never gets ready":  {pods: router(running), early: trialRunning, lately: trialFailed},
 	} {
 		cluster := &v1alpha1.WampCluster{}
 		cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionStalled, Reason: test.stalled}}

@@ -17,11 +17,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	applyconfiguration "github.com/wamp-operator/wamp-operator/api/v1alpha1/applyconfiguration/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/oldcrd"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
-	"github.com/wamp-operator/wamp-operator/internal/versions"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // status computes the WampCluster's status from an observation. It has no side effects.
@@ -81,7 +79,7 @@ func routerVersions(o observation, stored string) string {
 			reported = append(reported, state.Version)
 		}
 	}
-	slices.SortFunc(reported, versions.Compare)
+	slices.SortFunc(reported, view.CompareVersions)
 	return strings.Join(slices.Compact(reported), ",")
 }
 
@@ -108,10 +106,10 @@ func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 	desired := applyconfiguration.WampCluster(s.cluster.Name, s.cluster.Namespace).
 		WithUID(s.cluster.UID).
 		WithResourceVersion(s.cluster.ResourceVersion).
-		WithStatus(ssa.Convert[applyconfiguration.WampClusterStatusApplyConfiguration](next))
-	err := oldcrd.ApplyStatus(ctx, r.Client, desired)
+		WithStatus(kubeapi.Convert[applyconfiguration.WampClusterStatusApplyConfiguration](next))
+	err := kubeapi.ApplyStatus(ctx, r.Client, desired)
 	switch {
-	case apierror.Classify(err) == apierror.Conflict:
+	case kubeapi.Classify(err) == kubeapi.Conflict:
 		s.requeueAfter(settleDelay) // retry when the cache has the latest WampCluster
 		return nil
 	case apierrors.IsNotFound(err):

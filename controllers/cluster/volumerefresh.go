@@ -16,10 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
 // volumeRefreshes tracks the attempts to refresh each mounted volume of one pod: the snapshot, the gossip keys, the
@@ -122,9 +121,9 @@ func (r *Reconciler) annotate(ctx context.Context, pod *corev1.Pod, annotations 
 	if err != nil {
 		return err
 	}
-	err = r.Client.Patch(ctx, pod, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(ssa.FieldOwner))
-	kind := apierror.Classify(err)
-	if apierrors.IsNotFound(err) || kind == apierror.Conflict {
+	err = r.Client.Patch(ctx, pod, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(kubeapi.FieldOwner))
+	kind := kubeapi.Classify(err)
+	if apierrors.IsNotFound(err) || kind == kubeapi.Conflict {
 		return nil // the pod is gone, and a recreated pod mounts the current content anyway
 	}
 	if kind.IsDenial() {

@@ -13,10 +13,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/winners"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
 // conflicts caches the record of which object has won each conflict between duplicate declarations; see package winners.
@@ -29,12 +28,12 @@ type conflicts struct {
 	written string
 	// record lists the objects that currently take precedence over a duplicate declaration. It is newer than its ConfigMap
 	// until writeConflictWinners has stored it.
-	record winners.Record
+	record winnerRecord
 }
 
 // readConflictWinners reads the ConfigMap that records which of two duplicate declarations takes precedence. It triggers a
 // recompilation of the snapshot if someone else has edited the ConfigMap, or if a listed object was not restored from a
-// backup within winners.RestoreWindow.
+// backup within restoreWindow.
 func (r *Reconciler) readConflictWinners(ctx context.Context, s *scope) error {
 	m := &s.memory.conflicts
 	current := &corev1.ConfigMap{}
@@ -45,13 +44,13 @@ func (r *Reconciler) readConflictWinners(ctx context.Context, s *scope) error {
 	}
 	stored := ""
 	if err == nil && hasLabelsOf(current, s.name.Name) {
-		stored = current.Data[winners.File]
+		stored = current.Data[winnersFile]
 	}
 	overdue := len(m.record.NotYetRestored(s.cluster)) > 0 && !s.now.Before(restoreDeadline(s.cluster))
 	edited := stored != m.stored && stored != m.written
 	m.stored = stored
 	if edited {
-		m.record = winners.Parse(stored)
+		m.record = parseWinners(stored)
 	}
 	if edited || overdue {
 		s.memory.dirty.Store(true)
@@ -60,16 +59,16 @@ func (r *Reconciler) readConflictWinners(ctx context.Context, s *scope) error {
 }
 
 func restoreDeadline(cluster *v1alpha1.WampCluster) time.Time {
-	return cluster.CreationTimestamp.Add(winners.RestoreWindow)
+	return cluster.CreationTimestamp.Add(restoreWindow)
 }
 
 // compileWithConflictWinners compiles a snapshot in which the winners of earlier conflicts win again, even after a restore from a
 // backup. The older object wins a conflict, so it sets their creationTimestamp to the recorded value. It also adds new
 // winners to the record in memory.
 func compileWithConflictWinners(s *scope, info snapshot.ClusterInfo, realms []v1alpha1.WampRealm, procedures []v1alpha1.WampProcedure, services []v1alpha1.WampService) *snapshot.Snapshot {
-	objects := make(map[winners.Key]winners.Object, len(realms)+len(procedures)+len(services))
+	objects := make(map[winnerKey]winnerObject, len(realms)+len(procedures)+len(services))
 	add := func(kind string, meta *metav1.ObjectMeta, realm string) {
-		objects[winners.Key{Kind: kind, Namespace: meta.Namespace, Name: meta.Name}] = winners.Object{Meta: meta, Realm: realm}
+		objects[winnerKey{Kind: kind, Namespace: meta.Namespace, Name: meta.Name}] = winnerObject{Meta: meta, Realm: realm}
 	}
 	for i := range realms {
 		add(v1alpha1.KindWampRealm, &realms[i].ObjectMeta, realms[i].Spec.Realm)
@@ -84,7 +83,7 @@ func compileWithConflictWinners(s *scope, info snapshot.ClusterInfo, realms []v1
 
 	// Reserve the realm name of a winning WampRealm that has not been restored yet. Otherwise its clients would meanwhile
 	// join the realm of the WampRealm that lost the conflict.
-	reserved := map[string]winners.Entry{}
+	reserved := map[string]winnerEntry{}
 	for _, entry := range record.NotYetRestored(s.cluster) {
 		if entry.Kind != v1alpha1.KindWampRealm {
 			continue
@@ -97,20 +96,20 @@ func compileWithConflictWinners(s *scope, info snapshot.ClusterInfo, realms []v1
 	}
 	compiled := s.memory.compiler.CompileWithServices(info, realms, procedures, services)
 
-	var won []winners.Key
+	var won []winnerKey
 	for key, decided := range compiled.Entries {
 		if decided.Accepted.Reason != snapshot.ReasonConflict {
 			continue
 		}
-		loser := objects[winners.Key{Kind: key.Kind, Namespace: key.Namespace, Name: key.Name}]
+		loser := objects[winnerKey{Kind: key.Kind, Namespace: key.Namespace, Name: key.Name}]
 		awaited, isReserved := reserved[loser.Realm]
-		winner, named := winners.WinnerInMessage(decided.Accepted.Message)
+		winner, named := winnerInMessage(decided.Accepted.Message)
 		switch {
 		case isReserved && key.Kind == v1alpha1.KindWampRealm:
 			decided.Accepted.Message = fmt.Sprintf(
 				"The realm %q belonged to WampRealm %s/%s before the restore, and is kept for it until %s: restore that WampRealm, or remove its entry from ConfigMap %s/%s.",
 				awaited.Realm, awaited.Namespace, awaited.Name, restoreDeadline(s.cluster).UTC().Format(time.RFC3339),
-				s.name.Namespace, winners.ConfigMapName(s.name.Name))
+				s.name.Namespace, winnersConfigMapName(s.name.Name))
 			compiled.Entries[key] = decided
 		case named:
 			won = append(won, winner)
@@ -148,15 +147,15 @@ func (r *Reconciler) writeConflictWinners(ctx context.Context, s *scope) error {
 		case err != nil:
 			return fmt.Errorf("reading ConfigMap %s: %w", name, err)
 		case !hasLabelsOf(current, s.name.Name):
-			return &ssa.NameTakenError{Kind: "ConfigMap", Name: name}
-		case current.Data[winners.File] == text && len(current.OwnerReferences) == 0 && resource.HasCommonMetadata(current, s.cluster):
+			return &kubeapi.NameTakenError{Kind: "ConfigMap", Name: name}
+		case current.Data[winnersFile] == text && len(current.OwnerReferences) == 0 && resource.HasCommonMetadata(current, s.cluster):
 			return nil
 		}
 		m.written = text
 		// Build on an empty snapshot ConfigMap, to get the same labels and annotations.
-		desired := resource.SnapshotConfigMap(s.cluster, 0, nil, "").WithName(name.Name).WithData(map[string]string{winners.File: text})
+		desired := resource.SnapshotConfigMap(s.cluster, 0, nil, "").WithName(name.Name).WithData(map[string]string{winnersFile: text})
 		desired.OwnerReferences = nil
-		err = r.Client.Apply(ctx, desired, client.FieldOwner(ssa.FieldOwner), client.ForceOwnership)
+		err = r.Client.Apply(ctx, desired, client.FieldOwner(kubeapi.FieldOwner), client.ForceOwnership)
 		if err == nil && len(desired.OwnerReferences) > 0 { // an adoption or a restore has added an owner reference
 			err = r.Client.Patch(ctx, current, client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"ownerReferences":null}}`)))
 		}
@@ -185,13 +184,13 @@ func (r *Reconciler) releaseConflictWinners(ctx context.Context, cluster types.N
 }
 
 func conflictWinnersName(cluster types.NamespacedName) types.NamespacedName {
-	return types.NamespacedName{Namespace: cluster.Namespace, Name: winners.ConfigMapName(cluster.Name)}
+	return types.NamespacedName{Namespace: cluster.Namespace, Name: winnersConfigMapName(cluster.Name)}
 }
 
 // requestsForConflictWinners maps the ConfigMap with the winners of conflicts between declarations to its WampCluster. It uses a
 // label, because that ConfigMap has no owner reference.
 func requestsForConflictWinners(ctx context.Context, configMap client.Object) []ctrl.Request {
-	if configMap.GetName() != winners.ConfigMapName(configMap.GetLabels()[resource.LabelCluster]) {
+	if configMap.GetName() != winnersConfigMapName(configMap.GetLabels()[resource.LabelCluster]) {
 		return nil
 	}
 	return requestsForPod(ctx, configMap)

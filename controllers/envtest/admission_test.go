@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/controllers"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/placement"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 

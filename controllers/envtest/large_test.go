@@ -21,7 +21,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	applyconfiguration "github.com/wamp-operator/wamp-operator/api/v1alpha1/applyconfiguration/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -209,11 +209,11 @@ func (fx *fixture) rewriteStatuses(n int) time.Duration {
 			p.Status.Conditions[k].Message += " (again)"
 		}
 		desired[i] = applyconfiguration.WampProcedure(p.Name, p.Namespace).
-			WithStatus(ssa.Convert[applyconfiguration.WampProcedureStatusApplyConfiguration](p.Status))
+			WithStatus(kubeapi.Convert[applyconfiguration.WampProcedureStatusApplyConfiguration](p.Status))
 	}
 	begin := time.Now()
 	fx.inParallel(8, n, func(i int) error {
-		return admin.Status().Apply(fx.ctx, desired[i], client.FieldOwner(ssa.StatusFieldOwner), client.ForceOwnership)
+		return admin.Status().Apply(fx.ctx, desired[i], client.FieldOwner(kubeapi.StatusFieldOwner), client.ForceOwnership)
 	})
 	return time.Since(begin) / time.Duration(n)
 }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers"
-	"github.com/wamp-operator/wamp-operator/controllers/rights"
+	"github.com/wamp-operator/wamp-operator/controllers/installation"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -43,13 +43,13 @@ func (fx *fixture) readNamespaces(user string) {
 	})
 }
 
-func (fx *fixture) watchRights(user string, namespaces ...string) *rights.Watch {
+func (fx *fixture) watchRights(user string, namespaces ...string) *installation.WatchRights {
 	fx.t.Helper()
 	as := rest.CopyConfig(config)
 	as.Impersonate = rest.ImpersonationConfig{UserName: user}
 	c, err := client.New(as, client.Options{Scheme: controllers.NewScheme()})
 	fx.Expect(err).NotTo(HaveOccurred())
-	return &rights.Watch{Client: c, Log: testLogger(fx.t), Namespaces: namespaces, Every: 50 * time.Millisecond}
+	return &installation.WatchRights{Client: c, Log: testLogger(fx.t), Namespaces: namespaces, Every: 50 * time.Millisecond}
 }
 
 // If one watched namespace was deleted along with the operator's role there, the operator works in the others. Once it has its
@@ -80,7 +80,7 @@ func TestOneWatchedNamespaceIsGone(t *testing.T) {
 	fx.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: gone}})
 	fx.Consistently(ended, 300*time.Millisecond).ShouldNot(Receive(), "there is no role in the namespace yet")
 	fx.create(binding(fx.user, gone))
-	fx.Eventually(ended).Should(Receive(MatchError(rights.ErrNamespaceBack)))
+	fx.Eventually(ended).Should(Receive(MatchError(installation.ErrNamespaceBack)))
 }
 
 // An operator without its ClusterRole is not ready, and names the missing permissions. It becomes ready when the role is bound.

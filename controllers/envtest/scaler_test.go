@@ -25,8 +25,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/scaler"
-	"github.com/wamp-operator/wamp-operator/controllers/scaler/externalscaler"
+	"github.com/wamp-operator/wamp-operator/controllers/keda"
+	"github.com/wamp-operator/wamp-operator/controllers/keda/externalscaler"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -89,7 +89,7 @@ func newKEDA(t *testing.T, namespaces ...string) *scalerFixture {
 		t.Fatal(err)
 	}
 	fx := newFixtureWithoutOperator(t)
-	fx.scaler = scaler.Options{Listener: ln}
+	fx.scaler = keda.Options{Listener: ln}
 	fx.startOperator(namespaces...)
 	connection, err := grpc.NewClient(ln.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	fx.Expect(err).NotTo(HaveOccurred())
@@ -265,7 +265,7 @@ func TestScalerService(t *testing.T) {
 	fx.create(role, &rbacv1.RoleBinding{ObjectMeta: metav1.ObjectMeta{Namespace: fx.namespace, Name: "scaler"},
 		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: "scaler"},
 		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: operatorUser}}})
-	fx.scaler = scaler.Options{Listener: ln, Address: ":9443"}
+	fx.scaler = keda.Options{Listener: ln, Address: ":9443"}
 	fx.scaler.Endpoint.Service.Name = "scaler"
 	fx.Expect(fx.scaler.Locate(fx.namespace, "operator-0", "10.1.2.3")).To(Succeed())
 	fx.startOperator()

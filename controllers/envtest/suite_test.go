@@ -28,8 +28,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/controllers"
+	"github.com/wamp-operator/wamp-operator/controllers/keda"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
-	"github.com/wamp-operator/wamp-operator/controllers/scaler"
 	"github.com/wamp-operator/wamp-operator/internal/testing/apiserver"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
@@ -162,7 +162,7 @@ type fixture struct {
 	name      string
 	ownership time.Duration
 	// scaler configures the operator's KEDA scaler. The zero value disables the scaler.
-	scaler scaler.Options
+	scaler keda.Options
 	// readIssuers is the interval at which the operator refreshes the keys of token issuers.
 	readIssuers time.Duration
 	// standby makes the operator take part in a leader election, for which the test holds the Lease.

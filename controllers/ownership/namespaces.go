@@ -17,7 +17,7 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
@@ -218,7 +218,7 @@ func (n *Namespaces) write(ctx context.Context, c *claim, read *coordinationv1.L
 // terminating, admission refuses Leases, or the operator has the RBAC role of a release without these Leases. The operator
 // then works without a Lease.
 func ignoreRefusal(c *claim, err error) (string, error) {
-	refused := apierror.Classify(err).IsRefusal()
+	refused := kubeapi.Classify(err).IsRefusal()
 	if refused || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
 		return c.owner, nil
 	}

@@ -13,7 +13,7 @@ import (
 	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 )
 
 // CertificateKind is the GroupVersionKind of cert-manager's Certificate.
@@ -85,7 +85,7 @@ func Certificate(cluster *v1alpha1.WampCluster) *unstructured.Unstructured {
 // because cert-manager sets none by default. That is not a controller reference, because cert-manager can be configured to
 // make the Certificate the controller.
 func CertificateSecret(cluster *v1alpha1.WampCluster) *corev1.Secret {
-	owner := ssa.Convert[metav1.OwnerReference](ownerReference(cluster).WithController(false))
+	owner := kubeapi.Convert[metav1.OwnerReference](ownerReference(cluster).WithController(false))
 	return &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: CertificateName(cluster.Name), Namespace: cluster.Namespace,

@@ -8,8 +8,7 @@ import (
 	networkingv1ac "k8s.io/client-go/applyconfigurations/networking/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/ambient"
-	"github.com/wamp-operator/wamp-operator/controllers/ssa"
+	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 )
 
 // operatorPodLabels are two alternative label sets that select the operator's pods. Both are needed: the name label differs
@@ -52,7 +51,7 @@ func NetworkPolicy(cluster *v1alpha1.WampCluster) *networkingv1ac.NetworkPolicyA
 		WithFrom(operator...).
 		WithFrom(monitoring...)
 	var mesh []*networkingv1ac.NetworkPolicyIngressRuleApplyConfiguration
-	if ambient.Selects(nil, objectLabels(cluster, cluster.Spec.Pod.Labels)) {
+	if SelectsAmbient(nil, objectLabels(cluster, cluster.Spec.Pod.Labels)) {
 		admin.WithFrom(ambientProbes()...)
 		mesh = append(mesh, ambientTunnel(cluster, append(operator, routers)))
 	}
@@ -106,7 +105,7 @@ func ambientProbes() []*networkingv1ac.NetworkPolicyPeerApplyConfiguration {
 func peers(in []networkingv1.NetworkPolicyPeer) []*networkingv1ac.NetworkPolicyPeerApplyConfiguration {
 	out := make([]*networkingv1ac.NetworkPolicyPeerApplyConfiguration, 0, len(in))
 	for i := range in {
-		out = append(out, ssa.Convert[networkingv1ac.NetworkPolicyPeerApplyConfiguration](in[i]))
+		out = append(out, kubeapi.Convert[networkingv1ac.NetworkPolicyPeerApplyConfiguration](in[i]))
 	}
 	return out
 }

@@ -12,9 +12,9 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
-	"github.com/wamp-operator/wamp-operator/router/outgoing"
 )
 
 const fullRealm = withTicket + `, http: {}, eventHistory: [{uri: t}], anonymous: {role: r},
@@ -133,7 +133,7 @@ func generateSecrets(rnd *rand.Rand, s *Snapshot) Secrets {
 // checkServed checks that the routers get the declared realms unchanged, that these compile, and that no other namespace uses or declares a
 // procedure of the realm shop.
 func checkServed(t *testing.T, docs *config.Documents, declared []v1alpha1.WampRealm) {
-	outgoing.Compile(docs)
+	router.OutgoingProblems(docs)
 	for _, got := range docs.Realms {
 		auth.CompileWith(got, auth.Options{Secret: docs.Secret})
 		want := declared[slices.IndexFunc(declared, func(r v1alpha1.WampRealm) bool { return r.Name == got.Name })].DeepCopy()

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
+	"github.com/wamp-operator/wamp-operator/internal/view/linkhealth"
 )
 
 // The reasons of the notices about a connection between two routers that breaks or is slow.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
+	"github.com/wamp-operator/wamp-operator/internal/view/linkhealth"
 )
 
 // RouterRestarts is the reason of the notice about a router that keeps crashing. Between two crashes it looks healthy.

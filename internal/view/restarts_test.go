@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
+	"github.com/wamp-operator/wamp-operator/internal/view/linkhealth"
 )
 
 func TestRouterThatKeepsCrashingHasOneNotice(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/password"
+	"github.com/wamp-operator/wamp-operator/internal/password"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

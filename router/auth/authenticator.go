@@ -10,8 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/attributes"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/sizelimit"
+	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -118,7 +117,7 @@ type authenticatorResult struct {
 	extra  map[string]any
 	// attributes holds the facts about the client, such as its tenant, that were read from the authenticator's answer.
 	// attributeFields maps each attribute to its field in that answer, as declared by the realm that the client joins.
-	attributes      *attributes.Set
+	attributes      *AttributeSet
 	attributeFields map[string]string
 	storedCredentials
 }
@@ -153,7 +152,7 @@ func (r *Realm) askAuthenticator(ctx context.Context, by *authenticator, method 
 			URI: wamp.ErrAuthenticationFailed, Message: "the authenticator is not reachable", Cause: fmt.Errorf("%v: %w", by, err), Temporary: true}
 	case errors.As(err, &procErr):
 		return nil, refusalFromError(procErr)
-	case errors.Is(err, sizelimit.ErrUnreadableAnswer):
+	case errors.Is(err, transport.ErrUnreadableAnswer):
 		return nil, failed(fmt.Errorf("%v: %w", by, err), "the authenticator's answer is invalid")
 	case err != nil:
 		return nil, denied()
@@ -291,7 +290,7 @@ func (r *Realm) parseAuthenticatorResult(by *authenticator, method string, a *At
 	}
 	v.extra, _ = answer["extra"].(map[string]any)
 	v.attributeFields = realm.authenticators[by.method].attributeFields
-	if v.attributes, err = attributes.Select(v.attributeFields, func(path string) any { return claimAt(answer, path) }); err != nil {
+	if v.attributes, err = SelectAttributes(v.attributeFields, func(path string) any { return claimAt(answer, path) }); err != nil {
 		return nil, fmt.Errorf("in its answer, %w", err)
 	}
 	if v.storedCredentials, err = readCredentials(answer, method); err != nil {

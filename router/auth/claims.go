@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/wamp-operator/wamp-operator/router/internal/base/attributes"
 )
 
 // maxTokenSize is the size of the largest token that is read, in bytes.
@@ -107,8 +105,8 @@ func (i *issuer) authIDOf(p *verifiedToken) string {
 	return i.authIDPrefix + authID
 }
 
-func (i *issuer) attributesOf(p *verifiedToken) (*attributes.Set, error) {
-	return attributes.Select(i.attributeClaims, func(path string) any { return claimAt(p.claims, path) })
+func (i *issuer) attributesOf(p *verifiedToken) (*AttributeSet, error) {
+	return SelectAttributes(i.attributeClaims, func(path string) any { return claimAt(p.claims, path) })
 }
 
 // failedVerificationClaim returns the name of the claim that marks the authid as not verified, or "". That name is the name of the

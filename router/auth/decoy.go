@@ -10,7 +10,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/password"
+	"github.com/wamp-operator/wamp-operator/internal/password"
 )
 
 func newMAC(key []byte) hash.Hash { return hmac.New(sha256.New, key) }

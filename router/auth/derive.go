@@ -4,7 +4,7 @@ import (
 	"crypto/sha256"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/password"
+	"github.com/wamp-operator/wamp-operator/internal/password"
 )
 
 // DeriveCRA derives the key of a salted WAMP-CRA credential as it is stored in a Secret: PBKDF2

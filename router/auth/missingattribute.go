@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/internal/ownuris"
+	"github.com/wamp-operator/wamp-operator/internal/rules/permissions"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -30,10 +30,10 @@ func newMissingAttributeRules(declared *Role) *missingAttributeRules {
 	u := &missingAttributeRules{declared: declared}
 	for _, p := range declared.templated {
 		for i, component := range strings.Split(p.URI, ".") {
-			if name := ownuris.AttributeIn(component); name != "" {
+			if name := permissions.AttributeIn(component); name != "" {
 				u.attribute = name
 				u.positions = append(u.positions, i)
-				u.literalPrefixes = append(u.literalPrefixes, ownuris.LiteralHead(p))
+				u.literalPrefixes = append(u.literalPrefixes, permissions.LiteralHead(p))
 			}
 		}
 	}
@@ -76,9 +76,9 @@ func (r *missingAttributeRules) values(match wamp.Match, uri string) (values []s
 	}
 	switch match {
 	case wamp.Prefix: // the last component of a prefix may be incomplete
-		values = append(values, components[len(components)-1]+ownuris.DummyValue)
+		values = append(values, components[len(components)-1]+permissions.DummyValue)
 	case wamp.Wildcard:
-		values = append(values, ownuris.DummyValue)
+		values = append(values, permissions.DummyValue)
 	}
 	return values
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/ownuris"
+	"github.com/wamp-operator/wamp-operator/internal/rules/permissions"
 )
 
 // ProvenAuthID returns the authid if the client has proved it, and "" if it was generated or if the client was free
@@ -38,15 +38,15 @@ func (r *Role) WithAuthID(authID string) *Role { return r.ForClient(authID, nil)
 // ForClient returns the role with the placeholders in its permissions replaced for one client: {authid} by authID, and
 // {attribute:NAME} by the value in attributes, which may be nil. A permission grants nothing if its value is not one plain
 // URI component.
-func (r *Role) ForClient(authID string, attributes ownuris.Attributes) *Role {
+func (r *Role) ForClient(authID string, attributes permissions.Attributes) *Role {
 	if r == nil || len(r.templated) == 0 {
 		return r
 	}
-	if !ownuris.IsPlainComponent(authID) {
+	if !permissions.IsPlainComponent(authID) {
 		authID = ""
 	}
 	if r.missingAttribute != nil && attributes != nil {
-		if value := attributes.Get(r.missingAttribute.attribute); ownuris.ValueProblem(value) == "" {
+		if value := attributes.Get(r.missingAttribute.attribute); permissions.ValueProblem(value) == "" {
 			return r.expand(authID, value)
 		}
 	}
@@ -73,9 +73,9 @@ func (r *Role) expand(authID, value string) *Role {
 	var exact []v1alpha1.Permission
 	var ends map[string]Action
 	for _, p := range r.templated {
-		endsWithName := p.Match == v1alpha1.PatternPrefix && ownuris.EndsWithPlaceholder(p.URI)
+		endsWithName := p.Match == v1alpha1.PatternPrefix && permissions.EndsWithPlaceholder(p.URI)
 		var ok bool
-		if p.URI, ok = ownuris.Expand(p.URI, authID, value); !ok {
+		if p.URI, ok = permissions.Expand(p.URI, authID, value); !ok {
 			continue
 		}
 		switch {

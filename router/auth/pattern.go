@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/pattern"
+	"github.com/wamp-operator/wamp-operator/internal/pattern"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/pattern"
+	"github.com/wamp-operator/wamp-operator/internal/pattern"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

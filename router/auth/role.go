@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/ownuris"
+	"github.com/wamp-operator/wamp-operator/internal/rules/permissions"
 )
 
 // Role is a compiled set of permissions. It does not change.
@@ -58,7 +58,7 @@ func compileRole(r *v1alpha1.Role) *Role {
 	var own []v1alpha1.Permission
 	for i := range r.Permissions {
 		p := &r.Permissions[i]
-		if ownuris.HasPlaceholder(*p) {
+		if permissions.HasPlaceholder(*p) {
 			own = append(own, *p)
 			continue
 		}

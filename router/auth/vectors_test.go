@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/password"
+	"github.com/wamp-operator/wamp-operator/internal/password"
 )
 
 func unbase64(t *testing.T, text string) []byte {

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"log/slog"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // reservedExtra lists the authextra keys that Config.AuthExtra may not set, because their presence or absence changes how
 // routers treat a session.
-var reservedExtra = []string{"instance", "repeats_calls", move.SupportsMovesKey, move.ReplacedSessionKey}
+var reservedExtra = []string{"instance", "repeats_calls", wampext.SupportsMovesKey, wampext.ReplacedSessionKey}
 
 // copyAuthExtra replaces AuthExtra with a deep copy that can be encoded and has no reserved entry.
 func (cfg *Config) copyAuthExtra() error {

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/reread"
+	"github.com/wamp-operator/wamp-operator/internal/dialing"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
@@ -137,7 +137,7 @@ func (c *Client) dialAddress(ctx context.Context, at int, header http.Header) di
 	if err := c.holds.refusal(at); err != nil {
 		return dialResult{addressIndex: at, err: err}
 	}
-	dialer := &transport.Dialer{TLS: reread.Current(c.cfg.TLS), NetDial: c.cfg.NetDial, Header: header, Config: transport.Config{KeepAlive: c.cfg.KeepAlive}}
+	dialer := &transport.Dialer{TLS: dialing.CurrentTLS(c.cfg.TLS), NetDial: c.cfg.NetDial, Header: header, Config: transport.Config{KeepAlive: c.cfg.KeepAlive}}
 	began := time.Now()
 	conn, err := dialer.Dial(ctx, c.cfg.Addresses[at], c.cfg.Serialization)
 	if mayLackTLS(c.cfg.Addresses[at], err) {

@@ -13,10 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/bom"
-	"github.com/wamp-operator/wamp-operator/internal/redact"
-	"github.com/wamp-operator/wamp-operator/internal/reread"
-	"github.com/wamp-operator/wamp-operator/internal/tunnel"
+	"github.com/wamp-operator/wamp-operator/internal/dialing"
 )
 
 // maxSeconds is the largest duration that an environment variable may specify.
@@ -44,10 +41,10 @@ const maxSeconds = 24 * 60 * 60
 func ConfigFromEnv() (Config, error) {
 	host, _ := os.Hostname()
 	cfg := Config{
-		Addresses: redact.Fields(os.Getenv("WAMP_ADDRESS")),
+		Addresses: dialing.AddressFields(os.Getenv("WAMP_ADDRESS")),
 		Realm:     cmp.Or(os.Getenv("WAMP_REALM"), "realm1"),
 		Instance:  cmp.Or(os.Getenv("INSTANCE"), fmt.Sprintf("%s-%d", host, os.Getpid())),
-		Proxy:     os.Getenv(tunnel.ProxyEnvVar),
+		Proxy:     os.Getenv(dialing.ProxyEnvVar),
 	}
 	if len(cfg.Addresses) == 0 {
 		cfg.Addresses = []string{"ws://localhost:8080/ws"}
@@ -60,7 +57,7 @@ func ConfigFromEnv() (Config, error) {
 	cfg.MaxBackoff, backoffErr = secondsFromEnv("WAMP_MAX_BACKOFF")
 	cfg.paced = cfg.MaxBackoff > 0
 	if cfg.Proxy != "" {
-		_, proxyErr = tunnel.Parse(cfg.Proxy)
+		_, proxyErr = dialing.ParseProxy(cfg.Proxy)
 	}
 	return cfg, errors.Join(loginErr, tlsErr, silenceErr, redialErr, backoffErr, proxyErr)
 }
@@ -115,8 +112,8 @@ func ticketFromEnv(authID string) (*Login, error) {
 		return nil, err
 	}
 	return TicketFunc(authID, func() (string, error) {
-		ticket, err := reread.File(file)
-		return bom.TrimJWT(authID, strings.TrimSpace(string(ticket))), err
+		ticket, err := dialing.RereadFile(file)
+		return dialing.TrimJWT(authID, strings.TrimSpace(string(ticket))), err
 	}), nil
 }
 
@@ -133,7 +130,7 @@ func secretFromEnv(login func(secret string) (*Login, error)) (*Login, error) {
 }
 
 func cryptosignFromHex(authID, secret string) (*Login, error) {
-	seed, err := hex.DecodeString(strings.TrimSpace(bom.Trim(secret)))
+	seed, err := hex.DecodeString(strings.TrimSpace(dialing.TrimBOM(secret)))
 	if err != nil || len(seed) != ed25519.SeedSize {
 		return nil, errors.New("WAMP_SECRET_FILE: the key for cryptosign must be 32 bytes in hex")
 	}
@@ -146,7 +143,7 @@ func readSecret(variable, file string) (string, error) {
 	if file == "" {
 		return "", fmt.Errorf("WAMP_AUTHMETHOD=%s needs %s", os.Getenv("WAMP_AUTHMETHOD"), variable)
 	}
-	content, err := reread.File(file)
+	content, err := dialing.RereadFile(file)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", variable, err)
 	}
@@ -166,7 +163,7 @@ func tlsFromEnv() (*tls.Config, error) {
 		return nil, nil
 	}
 	if caFile != "" {
-		authorities, err := reread.Authorities(caFile)
+		authorities, err := dialing.Authorities(caFile)
 		if err != nil {
 			return nil, fmt.Errorf("WAMP_CA_FILE: %w", err)
 		}
@@ -178,7 +175,7 @@ func tlsFromEnv() (*tls.Config, error) {
 	if certFile == "" || keyFile == "" {
 		return nil, errors.New("WAMP_CERT_FILE and WAMP_KEY_FILE must be set together")
 	}
-	certificate, err := reread.Certificate(certFile, keyFile)
+	certificate, err := dialing.Certificate(certFile, keyFile)
 	if err != nil {
 		return nil, fmt.Errorf("WAMP_CERT_FILE and WAMP_KEY_FILE: %w", err)
 	}

@@ -8,7 +8,7 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -113,14 +113,14 @@ func (s *session) answerError(m *wamp.Message) error {
 	err := newError(m)
 	e, ok := errors.AsType[*Error](err)
 	if ok && m.Of == wamp.Register {
-		e.noLease, _ = m.Dict.Bool(refusals.NoLease)
+		e.noLease, _ = m.Dict.Bool(wampext.NoLease)
 	}
 	if !ok || m.Of != wamp.Call {
 		return err
 	}
 	e.isCalleeFailure = isCalleeFailure(e.URI)
-	markable := s.abilities.MarksRefusals && refusals.IsRefusalURI(e.URI) || s.abilities.MarksTimeouts && e.URI == wamp.ErrTimeout
-	e.notExecuted = markable && e.Kwargs[refusals.NotExecutedKey] == true
+	markable := s.abilities.MarksRefusals && wampext.IsRefusalURI(e.URI) || s.abilities.MarksTimeouts && e.URI == wamp.ErrTimeout
+	e.notExecuted = markable && e.Kwargs[wampext.NotExecutedKey] == true
 	return err
 }
 
@@ -137,7 +137,7 @@ func timeoutError(text string) *Error {
 func (e *Error) wrapInRuntimeError() *Error {
 	kwargs := Kwargs{}
 	maps.Copy(kwargs, e.Kwargs)
-	delete(kwargs, refusals.NotExecutedKey)
+	delete(kwargs, wampext.NotExecutedKey)
 	kwargs["cause"] = e.URI
 	return &Error{URI: runtimeError, Args: e.Args, Kwargs: kwargs}
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/wamp-operator/wamp-operator/internal/redact"
+	"github.com/wamp-operator/wamp-operator/internal/dialing"
 )
 
 // reservedHeaders lists the headers that a program may not set, because they are part of the WebSocket handshake or would
@@ -31,7 +31,7 @@ func (cfg *Config) copyHeader() error {
 	for _, address := range cfg.Addresses {
 		scheme, _, _ := strings.Cut(strings.ToLower(address), ":")
 		if !slices.Contains([]string{"ws", "wss", "ws+unix"}, scheme) {
-			return fmt.Errorf("headers need a WebSocket address, and %s is not one", redact.Address(address))
+			return fmt.Errorf("headers need a WebSocket address, and %s is not one", dialing.Redact(address))
 		}
 	}
 	return nil

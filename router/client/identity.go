@@ -3,7 +3,7 @@ package client
 import (
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 )
 
 // Identity identifies a caller or publisher, as verified by the router. It is the zero value unless the router discloses
@@ -17,10 +17,10 @@ type Identity struct {
 }
 
 // Caller returns the identity of the caller.
-func (i *Invocation) Caller() Identity { return i.identity("caller", contract.CallerAttributes) }
+func (i *Invocation) Caller() Identity { return i.identity("caller", wampext.CallerAttributes) }
 
 // Publisher returns the identity of the publisher.
-func (e *Event) Publisher() Identity { return e.identity("publisher", contract.PublisherAttributes) }
+func (e *Event) Publisher() Identity { return e.identity("publisher", wampext.PublisherAttributes) }
 
 func (m *Message) identity(role, attributesKey string) Identity {
 	session, _ := m.details.Uint(role)

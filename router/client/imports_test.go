@@ -11,7 +11,7 @@ import (
 func TestImports(t *testing.T) {
 	const own = "github.com/wamp-operator/wamp-operator/"
 	allowed := []string{
-		own + "internal", own + "router/client", own + "router/transport", own + "router/wamp", own + "router/internal/base",
+		own + "internal", own + "router/client", own + "router/transport", own + "router/wamp",
 		"github.com/gobwas/httphead", "github.com/gobwas/ws", "github.com/philhofer/fwd", "github.com/tinylib/msgp/msgp", "github.com/x448/float16",
 		"golang.org/x/crypto", "golang.org/x/net/idna", "golang.org/x/sys", "golang.org/x/text",
 	}

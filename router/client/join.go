@@ -8,19 +8,18 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/internal/redact"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/abilities"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
+	"github.com/wamp-operator/wamp-operator/internal/dialing"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // roles lists the roles and features that the client announces in HELLO (WAMP advanced profile, "Feature Announcement").
 var roles = map[string]any{
-	"caller": features("progressive_call_results", "call_canceling", "call_timeout", "caller_identification", move.RepeatFeature),
+	"caller": features("progressive_call_results", "call_canceling", "call_timeout", "caller_identification", wampext.RepeatFeature),
 	"callee": features(
 		"progressive_call_results", "call_canceling", "caller_identification", "pattern_based_registration", "shared_registration",
-		"registration_revocation", move.OverlapFeature,
+		"registration_revocation", wampext.OverlapFeature,
 	),
 	"publisher": features("publisher_identification", "publisher_exclusion", "subscriber_blackwhite_listing"),
 	"subscriber": features(
@@ -67,7 +66,7 @@ func (c *Client) logIn(ctx context.Context, d dialResult, predecessor uint64) (*
 	if err != nil {
 		conn.Abort()
 		<-conn.Done()
-		return nil, fmt.Errorf("joining realm %s at %s: %w", c.cfg.Realm, redact.Address(address), err)
+		return nil, fmt.Errorf("joining realm %s at %s: %w", c.cfg.Realm, dialing.Redact(address), err)
 	}
 	s := &session{
 		c: c, addressIndex: d.addressIndex, conn: conn, format: conn.Format(), ended: make(chan struct{}), restored: make(chan struct{}),
@@ -76,7 +75,7 @@ func (c *Client) logIn(ctx context.Context, d dialResult, predecessor uint64) (*
 	}
 	s.Session = Session{ID: uint64(welcome.ID), Address: address, extra: welcomeExtra(welcome)}
 	s.AuthID, s.AuthRole, s.agent = stringDetail(welcome, "authid"), stringDetail(welcome, "authrole"), stringDetail(welcome, "agent")
-	s.abilities = abilities.Read(welcome.Dict)
+	s.abilities = wampext.ReadAbilities(welcome.Dict)
 	s.supportsLeave = hasDealerFeature(welcome.Dict, leaveFeature)
 	s.ctx, s.cancelCtx = context.WithCancel(c.ctx)
 	s.watchdog = newSlowHandlerWatchdog(s.read, func() { s.conn.Flush(false) })
@@ -120,9 +119,9 @@ func (c *Client) handshake(conn transport.Conn, predecessor uint64, signature *s
 	if l.begin != nil {
 		attempt = l.begin()
 	}
-	authExtra := map[string]any{move.SupportsMovesKey: true}
+	authExtra := map[string]any{wampext.SupportsMovesKey: true}
 	maps.Copy(authExtra, c.cfg.AuthExtra)
-	setOption(authExtra, move.ReplacedSessionKey, predecessor)
+	setOption(authExtra, wampext.ReplacedSessionKey, predecessor)
 	maps.Copy(authExtra, attempt.extra)
 	if c.cfg.Instance != "" {
 		authExtra["instance"] = c.cfg.Instance

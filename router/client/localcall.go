@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -89,7 +89,7 @@ func localError(ctx context.Context, format wamp.Format, err error) error {
 	if err != nil {
 		answer.Args = []any{err.Error()}
 	}
-	if refusals.IsRefusalURI(e.URI) && e.Kwargs[refusals.NotExecutedKey] != nil {
+	if wampext.IsRefusalURI(e.URI) && e.Kwargs[wampext.NotExecutedKey] != nil {
 		return &Error{URI: wamp.ErrRuntime, Args: answer.Args}
 	}
 	return answer

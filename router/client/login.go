@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/password"
+	"github.com/wamp-operator/wamp-operator/internal/password"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -3,7 +3,7 @@ package client
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -15,11 +15,11 @@ const maxSuccessorBackoff = time.Second
 
 // isStopNotice reports whether m is the EVENT by which a stopping router asks the client to move to another router.
 func isStopNotice(m *wamp.Message) bool {
-	if m.ID != move.NoticeSubscription {
+	if m.ID != wampext.StopSubscription {
 		return false
 	}
 	topic, _ := m.Dict.Str("topic")
-	return topic == move.NoticeTopic
+	return topic == wampext.StopTopic
 }
 
 // beginMove handles a router's stop notice. It starts a goroutine that opens a session at another router and moves the
@@ -86,11 +86,11 @@ func (s *session) openSuccessor() *session {
 // completeMove calls wamp.session.prepare_move and wamp.session.move at the stopping router, after which s only finishes its
 // open calls. If the router refuses either step, the client keeps using s until s ends.
 func (s *session) completeMove() {
-	if s.callMoveStep(move.PrepareProcedure) != nil {
+	if s.callMoveStep(wampext.PrepareMoveProcedure) != nil {
 		return
 	}
 	s.setMoved(true)
-	if s.callMoveStep(move.Procedure) != nil {
+	if s.callMoveStep(wampext.MoveProcedure) != nil {
 		s.setMoved(false)
 		return
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/wamp-operator/wamp-operator/internal/tunnel"
+	"github.com/wamp-operator/wamp-operator/internal/dialing"
 )
 
 // applyProxy sets NetDial to a function that connects through Proxy. It does nothing if Proxy is empty or NetDial is already
@@ -14,7 +14,7 @@ func (cfg *Config) applyProxy() error {
 	if cfg.Proxy == "" || cfg.NetDial != nil {
 		return nil
 	}
-	proxy, err := tunnel.Parse(cfg.Proxy)
+	proxy, err := dialing.ParseProxy(cfg.Proxy)
 	if err != nil {
 		return err
 	}
@@ -22,7 +22,7 @@ func (cfg *Config) applyProxy() error {
 		if network == "unix" {
 			return new(net.Dialer).DialContext(ctx, network, address)
 		}
-		conn, err := tunnel.Dial(ctx, proxy, address)
+		conn, err := dialing.DialProxy(ctx, proxy, address)
 		if err != nil {
 			return nil, fmt.Errorf("proxy %s: %w", proxy.Host, err)
 		}

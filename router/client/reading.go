@@ -6,7 +6,7 @@ import (
 	"iter"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 )
 
 // Entry is a value that [Service.Events] yields: an event, a gap in the events, or only a new position in the history.
@@ -132,7 +132,7 @@ func (r *eventReader) yieldEntry(ctx context.Context, e *Event) bool {
 		r.noteGap(false)
 		return r.yield(Entry{Gap: true, Position: r.position}, nil)
 	}
-	position, hasHistory := e.details.Str(cursor.Key)
+	position, hasHistory := e.details.Str(wampext.PositionKey)
 	if first && !hasHistory && !r.yieldEntry(ctx, nil) {
 		return false
 	}
@@ -140,11 +140,11 @@ func (r *eventReader) yieldEntry(ctx context.Context, e *Event) bool {
 	if hasHistory {
 		r.position = strings.Clone(position)
 	}
-	if _, isNotice := e.details.Str(cursor.NoticeKey); isNotice {
+	if _, isNotice := e.details.Str(wampext.NoticeKey); isNotice {
 		return r.position == previous || r.yield(Entry{Position: r.position}, nil)
 	}
 	if hasHistory {
-		e.details = cursor.WithoutPosition(e.details)
+		e.details = wampext.WithoutPosition(e.details)
 	}
 	return r.yield(Entry{Event: e, Position: r.position}, nil)
 }

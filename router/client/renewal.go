@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -74,7 +74,7 @@ func (r *tokenRenewal) attempt() time.Duration {
 
 func (r *tokenRenewal) sendToken(token string) error {
 	sent := time.Now()
-	answer, err := r.s.roundTrip(r.s.ctx, requestHead{msgType: wamp.Call, uri: contract.RenewTokenProcedure}, &outgoingContent{args: []any{token}})
+	answer, err := r.s.roundTrip(r.s.ctx, requestHead{msgType: wamp.Call, uri: wampext.RenewTokenProcedure}, &outgoingContent{args: []any{token}})
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -191,7 +191,7 @@ func (c *retryingCall) mayRepeat(s *session, err error) bool {
 		return false
 	}
 	answer, ok := errors.AsType[*Error](err)
-	if ok && !s.abilities.MarksRefusals && refusals.IsRefusalURI(answer.URI) {
+	if ok && !s.abilities.MarksRefusals && wampext.IsRefusalURI(answer.URI) {
 		return true
 	}
 	return errors.Is(err, ErrLost) || errors.Is(err, ErrCanceled)

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/shrink"
+	"github.com/wamp-operator/wamp-operator/internal/collections"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -87,7 +87,7 @@ func (r *ServiceRegistration) Unregister() {
 	defer s.mu.Unlock()
 	r.registration.beginRelease()
 	if s.dynamicProcedures[key] == r.registration {
-		shrink.Delete(&s.dynamicProcedures, key, &s.dynamicProceduresPeak)
+		collections.DeleteAndShrink(&s.dynamicProcedures, key, &s.dynamicProceduresPeak)
 	}
 }
 

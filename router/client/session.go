@@ -10,10 +10,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/abilities"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/shrink"
+	"github.com/wamp-operator/wamp-operator/internal/collections"
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -37,7 +36,7 @@ type session struct {
 	conn         transport.Conn
 	silence      *silenceWatch // nil if Config.SilenceTimeout does not apply
 	// abilities holds the features and limits that the router announced in WELCOME.
-	abilities abilities.Abilities
+	abilities wampext.Abilities
 	// supportsLeave is true if the router offers the procedure wamp.service.leave.
 	supportsLeave bool
 	format        wamp.Format
@@ -72,7 +71,7 @@ type session struct {
 	unregistering map[wamp.ID]*Registration
 	pendingBinds  map[bindingKey]*pendingBind
 	// These peaks let the maps of the same names shrink after a burst.
-	proceduresPeak, topicsPeak, unregisteringPeak, pendingBindsPeak shrink.Peak
+	proceduresPeak, topicsPeak, unregisteringPeak, pendingBindsPeak collections.MapPeak
 	// dynamicRequests counts the unanswered REGISTER, UNREGISTER and SUBSCRIBE requests of dynamic bindings. dynamicAnswered,
 	// if not nil, is closed when the count reaches 0.
 	dynamicRequests int
@@ -89,7 +88,7 @@ type session struct {
 	// new session, or nil.
 	successor chan *session
 	// moved is true if the client is switching to another router, and this session accepts no request except the final call
-	// of move.Procedure.
+	// of wampext.MoveProcedure.
 	moved bool
 	// resendQueue lists the unexecuted calls to resend in the next session. Nothing is added once that session has taken the
 	// list, which sets resendQueueTaken.
@@ -127,7 +126,7 @@ func (s *session) request(b *scratch, r receiver) (wamp.ID, error) {
 }
 
 func (s *session) requestLocked(b *scratch, r receiver) (wamp.ID, error) {
-	if s.closing || s.closed || s.moved && b.m.URI != move.Procedure {
+	if s.closing || s.closed || s.moved && b.m.URI != wampext.MoveProcedure {
 		return 0, errNotBegun
 	}
 	s.lastRequest++

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/shrink"
+	"github.com/wamp-operator/wamp-operator/internal/collections"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -59,7 +59,7 @@ func (s *session) advancePending(out *scratch, t bindingKey) {
 	if pending.dynamicUnregisters > 0 {
 		return
 	}
-	shrink.Delete(&s.pendingBinds, t, &s.pendingBindsPeak)
+	collections.DeleteAndShrink(&s.pendingBinds, t, &s.pendingBindsPeak)
 	for _, r := range pending.deferred {
 		r.send(out)
 	}
@@ -126,7 +126,7 @@ func (r *unbindRequest) onAnswer(s *session, _ wamp.ID, m *wamp.Message, err err
 	defer s.mu.Unlock()
 	isGone := err == nil || errors.Is(err, errNoSuchRegistration)
 	if isGone && s.unregistering[r.id] == r.unregistering {
-		shrink.Delete(&s.unregistering, r.id, &s.unregisteringPeak)
+		collections.DeleteAndShrink(&s.unregistering, r.id, &s.unregisteringPeak)
 	}
 	if r.isDynamic() {
 		s.pendingBinds[r.key].dynamicUnregisters--

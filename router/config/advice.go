@@ -8,7 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/ownuris"
+	"github.com/wamp-operator/wamp-operator/internal/rules/permissions"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
@@ -34,7 +34,7 @@ func (d *Documents) addAdvice(from userDocument) {
 		d.advice = append(d.advice, fmt.Sprintf("%s:%d: %s: %s", from.path, lineOf(from.doc, field), field, fmt.Sprintf(format, args...)))
 	}
 	pattern := func(field, match, uri string) {
-		if text := ownuris.StarWarning(match, uri); text != "" {
+		if text := permissions.StarWarning(match, uri); text != "" {
 			warn(field, "%s", text)
 		}
 	}
@@ -47,7 +47,7 @@ func (d *Documents) addAdvice(from userDocument) {
 			pattern(fmt.Sprintf("spec.procedures[%d]", i), string(entry.Match), entry.URI)
 		}
 	case *v1alpha1.WampRealm:
-		for _, found := range slices.Concat(ownuris.PatternWarnings(&o.Spec), ownuris.Warnings(&o.Spec)) {
+		for _, found := range slices.Concat(permissions.PatternWarnings(&o.Spec), permissions.Warnings(&o.Spec)) {
 			if !found.Uncertain { // "wamp-router check" prints uncertain findings as notes
 				warn(found.Field, "%s", found.Text)
 			}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/grants"
+	"github.com/wamp-operator/wamp-operator/internal/rules/permissions"
 )
 
 // enforceGrants drops the resources and references in users' manifests that use a WampRealm of another namespace, unless
@@ -23,7 +23,7 @@ func (p *parser) enforceGrants() {
 		}
 		switch o := d.object.(type) {
 		case *v1alpha1.WampRealm:
-			served, missing := grants.Apply(o, realms)
+			served, missing := permissions.ApplyGrants(o, realms)
 			o.Spec = served.Spec
 			o.Annotations = served.Annotations
 			for _, err := range missing {

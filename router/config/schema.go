@@ -4,7 +4,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	_ "github.com/wamp-operator/wamp-operator/config/crd" // for package schemas
-	"github.com/wamp-operator/wamp-operator/internal/schemas"
+	"github.com/wamp-operator/wamp-operator/internal/rules/schemas"
 )
 
 // RefusedByKubernetes returns the values in the documents that the API server would refuse, as *Problem. Earlier releases

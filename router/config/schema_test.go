@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// This test tries only a few values. Package internal/schemas compares every field with the API server.
+// This test tries only a few values. Package internal/rules/schemas compares every field with the API server.
 func TestValuesThatKubernetesRefusesAreServedWithAWarning(t *testing.T) {
 	t.Parallel()
 	for entry, want := range map[string]string{

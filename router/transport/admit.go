@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
+	"github.com/wamp-operator/wamp-operator/internal/netio/socket"
 )
 
 // pendingConn holds the state of an accepted connection until its handshake ends. If the connection serves plain HTTP

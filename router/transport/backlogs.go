@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/internal/budget"
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 )
 
 // A backlog is the output that is queued for a slow peer. It is charged to the router's budget, Config.Memory, in pieces of

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/internal/budget"
 )
 
 // Config sets limits for connections and enables optional features. Zero fields have defaults.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -3,7 +3,7 @@ package transport
 import (
 	"net"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
+	"github.com/wamp-operator/wamp-operator/internal/netio/socket"
 )
 
 // Without a free file descriptor, /healthz and new clients would hang, and no other router could link to this one. So a

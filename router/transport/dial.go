@@ -15,7 +15,7 @@ import (
 	"github.com/gobwas/httphead"
 	"github.com/gobwas/ws"
 
-	"github.com/wamp-operator/wamp-operator/internal/redact"
+	"github.com/wamp-operator/wamp-operator/internal/dialing"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -58,7 +58,7 @@ func (d *Dialer) Dial(ctx context.Context, address string, f wamp.Format) (Conn,
 		d.cfg = own.withDefaults()
 		d.watcher = newWatcher(d.cfg.sweepInterval())
 	})
-	shown := redact.Address(address)
+	shown := dialing.Redact(address)
 	u, err := url.Parse(address)
 	if err != nil && shown != address { // the error would quote the password
 		return nil, fmt.Errorf("dialing %s: invalid URL: check the port, and percent-encode a password", shown)

@@ -7,7 +7,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop/looptest"
+	"github.com/wamp-operator/wamp-operator/internal/netio/eventloop/looptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

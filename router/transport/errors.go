@@ -3,8 +3,6 @@ package transport
 import (
 	"errors"
 	"fmt"
-
-	"github.com/wamp-operator/wamp-operator/router/internal/base/sizelimit"
 )
 
 var (
@@ -62,7 +60,7 @@ type ProtocolError struct {
 	Reason string    // a sentence without a full stop
 	// Oversized holds the first bytes of the message if that exceeded the size limit, and is otherwise nil. It is a field
 	// and not a wrapper of the ProtocolError, because programs may assert the type of the error that ends a connection.
-	Oversized *sizelimit.Error
+	Oversized *OversizeError
 }
 
 // attachOversizedPrefix stores head, the first bytes of an oversized message, in err. It does nothing unless err is a ProtocolError whose
@@ -70,7 +68,7 @@ type ProtocolError struct {
 func attachOversizedPrefix(err error, head []byte) {
 	broken, ok := errors.AsType[*ProtocolError](err)
 	if ok && broken.Oversized == nil {
-		broken.Oversized = sizelimit.NewError(errors.New(broken.Reason), head)
+		broken.Oversized = NewOversizeError(errors.New(broken.Reason), head)
 	}
 }
 

@@ -1,6 +1,6 @@
 package transport
 
-import "github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+import "github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 
 // Flush implements backlog.Flusher.
 func (cn *conn) Flush(now bool) {

@@ -3,7 +3,7 @@ package transport
 import (
 	"sync/atomic"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 )
 
 // heartbeat decides when a client gets a pong that it did not ask for (RFC 6455, section 5.5.3).
@@ -32,7 +32,7 @@ func (h *heartbeat) noteControl(kind frameKind, more bool) {
 	h.hasNewInput.Store(more)
 }
 
-// SendsHeartbeats implements contract.HeartbeatSender.
+// SendsHeartbeats implements HeartbeatSender.
 func (cn *conn) SendsHeartbeats() bool { return cn.heartbeat.clientPings.Load() }
 
 // heartbeatDue reports whether the client should get an unsolicited pong at this periodic check. Queued output makes the

@@ -10,8 +10,8 @@ import (
 
 	"github.com/gobwas/ws"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/bufcopy"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
+	"github.com/wamp-operator/wamp-operator/internal/budget"
+	"github.com/wamp-operator/wamp-operator/internal/netio/eventloop"
 )
 
 const (
@@ -192,7 +192,7 @@ func (cn *conn) appendFragment(payload []byte) error {
 		if err := cn.chargeBuffer(cap(in.fragments), size); err != nil {
 			return err
 		}
-		in.fragments = bufcopy.Resize(in.fragments, size)[:len(in.fragments)]
+		in.fragments = budget.Resize(in.fragments, size)[:len(in.fragments)]
 	}
 	in.fragments = append(in.fragments, payload...)
 	return nil
@@ -378,7 +378,7 @@ func (cn *conn) resize(size int) error {
 }
 
 func (in *inbound) move(size int) {
-	in.buf, in.r, in.w = bufcopy.Resize(in.buf[in.r:in.w], size), 0, in.w-in.r
+	in.buf, in.r, in.w = budget.Resize(in.buf[in.r:in.w], size), 0, in.w-in.r
 }
 
 // compact moves the unparsed data to the start of the buffer if the rest of the current frame needs the space. total is the

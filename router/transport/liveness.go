@@ -3,9 +3,9 @@ package transport
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
+	"github.com/wamp-operator/wamp-operator/internal/netio/liveness"
+	"github.com/wamp-operator/wamp-operator/internal/netio/socket"
 )
 
 const (

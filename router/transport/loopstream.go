@@ -5,7 +5,7 @@ import (
 	"errors"
 	"net"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
+	"github.com/wamp-operator/wamp-operator/internal/netio/eventloop"
 )
 
 // stream carries the bytes of a connection: a *socket.Socket or a *loopStream.

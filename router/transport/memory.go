@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/internal/budget"
 )
 
 // Buffers for received messages grow with the data that has arrived. A buffer that is larger than usual messages need is

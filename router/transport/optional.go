@@ -1,11 +1,10 @@
 package transport
 
 import (
-	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
+	"github.com/wamp-operator/wamp-operator/internal/netio/eventloop"
+	"github.com/wamp-operator/wamp-operator/internal/netio/liveness"
+	"github.com/wamp-operator/wamp-operator/internal/netio/socket"
 )
 
 // Package session finds these interfaces by type assertion.
@@ -13,15 +12,15 @@ var _ interface {
 	Suspender
 	backlog.EncodedSender
 	liveness.Source
-	contract.SendLimiter
-	contract.OutputReporter
-	contract.ReceiveLimiter
-	contract.RateLimiter
-	contract.LagReporter
-	contract.SpareBufferReporter
-	contract.DrainWaiter
-	contract.HeartbeatSender
-	contract.PauseAllower
+	SendLimiter
+	OutputReporter
+	ReceiveLimiter
+	RateLimiter
+	LagReporter
+	SpareBufferReporter
+	DrainWaiter
+	HeartbeatSender
+	PauseAllower
 } = (*conn)(nil)
 
 var _ interface {
@@ -32,4 +31,4 @@ var _ interface {
 
 var _ socket.HalfCloser = (*loopStream)(nil)
 
-var _ contract.RoundTripper = livenessConn{}
+var _ RoundTripper = livenessConn{}

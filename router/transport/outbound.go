@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
+	"github.com/wamp-operator/wamp-operator/internal/netio/socket"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -229,7 +229,7 @@ func (cn *conn) FarBehind() bool {
 	return cn.out.queued.Load() > int64(cn.cfg.HardLimit-cn.cfg.MaxMessage)/4 || cn.halfOfMemoryIsUsed()
 }
 
-// SpareBuffer implements contract.SpareBufferReporter.
+// SpareBuffer implements SpareBufferReporter.
 func (cn *conn) SpareBuffer() int64 {
 	if cn.halfOfMemoryIsUsed() {
 		return 0

@@ -3,7 +3,7 @@ package transport
 import (
 	"sync"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
+	"github.com/wamp-operator/wamp-operator/internal/netio/socket"
 )
 
 // A router cannot see a client read. It only sees the client's host, or a proxy, accept bytes, and their buffers hold
@@ -176,7 +176,7 @@ func (cn *conn) stalled(now int64) bool {
 	return hostGone || now > cn.limitForCallee(deadline)
 }
 
-// AllowPauses implements contract.PauseAllower.
+// AllowPauses implements PauseAllower.
 func (cn *conn) AllowPauses() { cn.peerReadSignals.mayPause.Store(true) }
 
 // pingsMayBeUnread reports whether the pings to a silent peer may still wait behind other output.

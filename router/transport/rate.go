@@ -3,8 +3,6 @@ package transport
 import (
 	"math"
 	"time"
-
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
 // rateLimiter is the token bucket of a connection's messages. It belongs to the reading goroutine.
@@ -16,7 +14,7 @@ type rateLimiter struct {
 	refilledAt  time.Time
 	paused      bool // true if the last message found the token bucket empty
 
-	policy   contract.RatePolicy // nil while no session is open
+	policy   RatePolicy // nil while no session is open
 	exempt   bool
 	warnedAt time.Time
 }
@@ -68,8 +66,8 @@ func (l *rateLimiter) warn() {
 	}
 }
 
-// SetRatePolicy implements contract.RateLimiter.
-func (cn *conn) SetRatePolicy(policy contract.RatePolicy) {
+// SetRatePolicy implements RateLimiter.
+func (cn *conn) SetRatePolicy(policy RatePolicy) {
 	if limiter := cn.in.limiter; limiter != nil {
 		limiter.policy = policy
 		limiter.exempt = policy != nil && policy.RateExempt()

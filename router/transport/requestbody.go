@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/internal/budget"
 )
 
 // requestBody is the body of an HTTP request, with its reservation in the router's memory budget.

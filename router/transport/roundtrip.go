@@ -4,7 +4,7 @@ package transport
 const roundTripPing = "trip"
 
 // BeginRoundTrip sends a ping, if the peer can be pinged, whose pong shows that the peer has read all earlier output. It
-// implements contract.RoundTripper.
+// implements RoundTripper.
 func (c livenessConn) BeginRoundTrip() {
 	c.p.peerReadSignals.roundTrips.Add(1)
 	if c.CanPing() {
@@ -12,5 +12,5 @@ func (c livenessConn) BeginRoundTrip() {
 	}
 }
 
-// OpenRoundTrips returns how many pings of BeginRoundTrip are unanswered. It implements contract.RoundTripper.
+// OpenRoundTrips returns how many pings of BeginRoundTrip are unanswered. It implements RoundTripper.
 func (c livenessConn) OpenRoundTrips() int { return max(0, int(c.p.peerReadSignals.roundTrips.Load())) }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -29,9 +28,9 @@ func (cn *conn) ReceiveLimit() int {
 	return cn.cfg.MaxMessage
 }
 
-// Output implements contract.OutputReporter.
-func (cn *conn) Output() contract.Output {
-	out := contract.Output{Unread: int(cn.out.queued.Load()), SoftLimit: cn.cfg.SoftLimit, HardLimit: cn.cfg.HardLimit, Closed: cn.closing.Load()}
+// Output implements OutputReporter.
+func (cn *conn) Output() Output {
+	out := Output{Unread: int(cn.out.queued.Load()), SoftLimit: cn.cfg.SoftLimit, HardLimit: cn.cfg.HardLimit, Closed: cn.closing.Load()}
 	if cn.kind == RawSocket {
 		out.MaxMessage = cn.framing.maxPayload()
 	}

@@ -13,9 +13,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
+	"github.com/wamp-operator/wamp-operator/internal/loglimit"
+	"github.com/wamp-operator/wamp-operator/internal/netio/eventloop"
+	"github.com/wamp-operator/wamp-operator/internal/netio/socket"
 )
 
 // Server accepts WebSocket and RawSocket connections, and long-poll sessions if they are enabled.

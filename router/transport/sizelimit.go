@@ -8,8 +8,6 @@ import (
 	"math"
 
 	"github.com/gobwas/ws"
-
-	"github.com/wamp-operator/wamp-operator/router/internal/base/sizelimit"
 )
 
 // sizeLimit is the maximum size of a received message, with the name of the option that sets it. A connection has a small
@@ -40,7 +38,7 @@ func (cn *conn) noteOversized() {
 	case cn.packing != nil && cn.packing.batch != unbatched:
 		head = nil
 	case deflated:
-		head, _ = io.ReadAll(io.LimitReader(flate.NewReaderDict(bytes.NewReader(head), cn.packing.deflate.window), sizelimit.HeadSize))
+		head, _ = io.ReadAll(io.LimitReader(flate.NewReaderDict(bytes.NewReader(head), cn.packing.deflate.window), oversizeHeadSize))
 	}
 	attachOversizedPrefix(in.err, head)
 }

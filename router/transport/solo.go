@@ -3,7 +3,7 @@ package transport
 import (
 	"errors"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
+	"github.com/wamp-operator/wamp-operator/internal/netio/eventloop"
 )
 
 // A connection tries to leave the shared event loop, and to wait in Go's network poller instead, after singleMessageStreak

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"net"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
+	"github.com/wamp-operator/wamp-operator/internal/netio/eventloop"
 )
 
 // ErrSuspended is returned by ReadOrSuspend instead of blocking. The event loop resumes the reader later.

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/netio/eventloop/looptest"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop/looptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/internal/budget"
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 )
 
 // watcher periodically checks all connections of a server or a dialer. It pings silent ones, and

@@ -6,8 +6,8 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
+	"github.com/wamp-operator/wamp-operator/internal/netio/socket"
 )
 
 const (

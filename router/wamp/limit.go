@@ -8,7 +8,7 @@ import (
 	"math/bits"
 	"runtime"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/bufcopy"
+	"github.com/wamp-operator/wamp-operator/internal/budget"
 )
 
 // ErrTooLarge is wrapped by the error of a conversion whose result would exceed its limit.
@@ -75,7 +75,7 @@ func (c *converter) checkpoint() bool {
 func (c *converter) reserve(n int) {
 	size := len(c.dst)
 	if cap(c.dst)-size < n {
-		c.dst = bufcopy.Resize(c.dst, min(size+size/2, max(size, c.limit))+n)[:size]
+		c.dst = budget.Resize(c.dst, min(size+size/2, max(size, c.limit))+n)[:size]
 	}
 }
 

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/semaphore"
+	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
 // transcodePermits limits how many large values are transcoded at once.
-var transcodePermits semaphore.Semaphore
+var transcodePermits budget.Semaphore
 
 // transcode converts the encoded value raw from one serialization to another.
 func transcode(to, from Format, raw []byte) ([]byte, error) {

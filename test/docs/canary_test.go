@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/internal/instances"
+	"github.com/wamp-operator/wamp-operator/internal/rules/succession"
 )
 
 // The Flagger recipe sends 95 % of the calls to the stable pods, by the names that Flagger gives them. The canary matches no entry, so
@@ -17,7 +17,7 @@ func TestCanaryRecipesMatchThePodsOfTheirTools(t *testing.T) {
 	_, section, _ := strings.Cut(page, "## Canaries with Flagger")
 	entry := share.FindStringSubmatch(section)
 	const stable, canary = "billing-primary-6c9b7f5d8-x2k4q", "billing-7d9f8c6b5-m8w7z"
-	if entry == nil || entry[2] != "95" || !instances.MatchName(entry[1], stable) || instances.MatchName(entry[1], canary) {
+	if entry == nil || entry[2] != "95" || !succession.MatchName(entry[1], stable) || succession.MatchName(entry[1], canary) {
 		t.Errorf("the entry %q does not give 95 %% to %s alone", entry, stable)
 	}
 	_, section, found := strings.Cut(page, "## Canaries with Argo Rollouts")

@@ -10,8 +10,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/wamp-operator/wamp-operator/internal/view/ui"
 	"github.com/wamp-operator/wamp-operator/router/client"
-	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
 const grayedOut = `!document.getElementById("stale").hidden && !!document.querySelector("main.stale") && !document.querySelector(".fine")`

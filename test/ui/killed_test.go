@@ -17,9 +17,9 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view/ui"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/client"
-	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
 // replicaVariable is the environment variable that makes the test binary run one replica. It holds the replica's settings as JSON.

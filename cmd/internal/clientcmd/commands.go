@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
-	"github.com/wamp-operator/wamp-operator/internal/redact"
+	"github.com/wamp-operator/wamp-operator/internal/dialing"
+	"github.com/wamp-operator/wamp-operator/internal/terminal"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -133,7 +133,7 @@ func (env *commandEnv) printFailures(cmd *cobra.Command) {
 }
 
 func failureOf(err error) failure {
-	out := failure{Message: printable.Text(errorMessage(err), "\n\t")}
+	out := failure{Message: terminal.Printable(errorMessage(err), "\n\t")}
 	if e, ok := errors.AsType[*client.Error](err); ok {
 		out.Error = e.URI
 		if p, err := wamp.NewPayload(wamp.JSON, e.Args, e.Kwargs); err == nil {
@@ -171,7 +171,7 @@ func (env *commandEnv) connectLongLived(cmd *cobra.Command) (*client.Client, err
 		}
 		cfg.OnConnect = func(s client.Session) {
 			if lost {
-				fmt.Fprintf(cmd.ErrOrStderr(), "connected again to %s\n", redact.Address(s.Address))
+				fmt.Fprintf(cmd.ErrOrStderr(), "connected again to %s\n", dialing.Redact(s.Address))
 			}
 			lost = false
 		}
@@ -245,7 +245,7 @@ func FormatError(err error) string {
 	if errors.As(err, new(*client.Error)) {
 		return sanitize(errorMessage(err))
 	}
-	return printable.Text(errorMessage(err), "\n\t")
+	return terminal.Printable(errorMessage(err), "\n\t")
 }
 
 func errorMessage(err error) string {

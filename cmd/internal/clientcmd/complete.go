@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wamp-operator/wamp-operator/internal/shellwords"
+	"github.com/wamp-operator/wamp-operator/internal/terminal"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -17,7 +17,7 @@ const CompletionTimeout = 3 * time.Second
 // Completions returns names as shell completions: sorted, without duplicates, and without names that contain shell
 // metacharacters.
 func Completions(names []string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	names = slices.DeleteFunc(names, func(name string) bool { return !shellwords.IsPlainName(name) })
+	names = slices.DeleteFunc(names, func(name string) bool { return !terminal.IsPlainName(name) })
 	slices.Sort(names)
 	return slices.Compact(names), cobra.ShellCompDirectiveNoFileComp
 }

@@ -10,7 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
+	"github.com/wamp-operator/wamp-operator/internal/terminal"
 )
 
 // format is the value of -o.
@@ -37,8 +37,8 @@ func (f format) print(w io.Writer, v any) error {
 
 // printJSON writes v as one line of JSON.
 func printJSON(w io.Writer, v any) error {
-	if printable.IsTerminal(w) {
-		w = printable.JSON{To: w}
+	if terminal.IsTerminal(w) {
+		w = terminal.JSON{To: w}
 	}
 	e := json.NewEncoder(w)
 	e.SetEscapeHTML(false)

@@ -18,7 +18,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wamp-operator/wamp-operator/internal/redact"
+	"github.com/wamp-operator/wamp-operator/internal/dialing"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -139,7 +139,7 @@ func (resp *responder) run(procedure string, options client.Options) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(resp.cmd.ErrOrStderr(), "registered %s at %s\n", sanitize(procedure), redact.Address(c.Session().Address))
+	fmt.Fprintf(resp.cmd.ErrOrStderr(), "registered %s at %s\n", sanitize(procedure), dialing.Redact(c.Session().Address))
 	if resp.env.instance != "" {
 		reportActive(ctx, resp.cmd, r, resp.env.instance)
 	}

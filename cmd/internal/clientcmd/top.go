@@ -14,7 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
+	"github.com/wamp-operator/wamp-operator/internal/terminal"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -176,7 +176,7 @@ func (env *commandEnv) refresh(cmd *cobra.Command, every time.Duration, times in
 		case env.output.isStructured():
 			err = env.output.print(out, screen)
 		default:
-			if printable.IsTerminal(out) {
+			if terminal.IsTerminal(out) {
 				fmt.Fprint(out, clearScreen)
 			}
 			err = screen.Write(out)

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
+	"github.com/wamp-operator/wamp-operator/internal/terminal"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -66,8 +66,8 @@ func formatValue(raw json.RawMessage) string {
 // printLine writes a line of a message's payload. On a terminal it escapes unprintable characters, except for line breaks,
 // tabs, and the Unicode spaces and joiners of ordinary text. Files and pipes get the line unchanged.
 func printLine(w io.Writer, line string) error {
-	if printable.IsTerminal(w) {
-		line = printable.Text(strings.ReplaceAll(line, "\r\n", "\n"), "\n\t\u00a0\u202f\u3000\u200c\u200d")
+	if terminal.IsTerminal(w) {
+		line = terminal.Printable(strings.ReplaceAll(line, "\r\n", "\n"), "\n\t\u00a0\u202f\u3000\u200c\u200d")
 	}
 	_, err := fmt.Fprintln(w, line)
 	return err
@@ -90,7 +90,9 @@ func table(w io.Writer, head []string, rows [][]string) error {
 
 // sanitize escapes line breaks and unprintable characters. The text comes from other clients, and must not be able to move
 // the terminal's cursor or forge lines of output.
-func sanitize(text string) string { return printable.Text(strings.ReplaceAll(text, "\n", `\n`), "") }
+func sanitize(text string) string {
+	return terminal.Printable(strings.ReplaceAll(text, "\n", `\n`), "")
+}
 
 // compact returns JSON without the line breaks and other white space that its sender put between values.
 func compact(raw json.RawMessage) string {

@@ -13,9 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
-	"github.com/wamp-operator/wamp-operator/internal/bom"
-	"github.com/wamp-operator/wamp-operator/internal/redact"
-	"github.com/wamp-operator/wamp-operator/internal/reread"
+	"github.com/wamp-operator/wamp-operator/internal/dialing"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -117,7 +115,7 @@ func (t *Target) Config(ask func() (string, error)) (cfg client.Config, err erro
 
 // urls splits t.Addresses at commas, and returns each address as a URL for client.Config.
 func (t *Target) urls() (urls []string) {
-	for _, address := range redact.Split(strings.Join(t.Addresses, ",")) {
+	for _, address := range dialing.SplitAddresses(strings.Join(t.Addresses, ",")) {
 		if address = strings.TrimSpace(address); address != "" {
 			urls = append(urls, withScheme(address))
 		}
@@ -155,7 +153,7 @@ func (t *Target) tls() (*tls.Config, error) {
 	}
 	cfg := &tls.Config{ServerName: t.ServerName}
 	if t.CAFile != "" {
-		authorities, err := reread.Authorities(t.CAFile)
+		authorities, err := dialing.Authorities(t.CAFile)
 		if err != nil {
 			return nil, err
 		}
@@ -164,7 +162,7 @@ func (t *Target) tls() (*tls.Config, error) {
 	if t.CertFile+t.KeyFile == "" {
 		return cfg, nil
 	}
-	certificate, err := reread.Certificate(t.CertFile, t.KeyFile)
+	certificate, err := dialing.Certificate(t.CertFile, t.KeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("the client certificate: %w", err)
 	}
@@ -203,7 +201,7 @@ func (t *Target) Login(ask func() (string, error)) (*client.Login, error) {
 		if t.SecretFile != "" {
 			return client.TicketFunc(t.AuthID, func() (string, error) {
 				ticket, err := readToken(t.SecretFile)
-				return bom.TrimJWT(t.AuthID, ticket), err
+				return dialing.TrimJWT(t.AuthID, ticket), err
 			}), nil
 		}
 		make = client.Ticket
@@ -232,7 +230,7 @@ func (t *Target) Login(ask func() (string, error)) (*client.Login, error) {
 	if t.SecretFile == "" {
 		return read()
 	}
-	current, err := reread.Files(read, t.SecretFile)
+	current, err := dialing.RereadFiles(read, t.SecretFile)
 	if err != nil {
 		return nil, err
 	}
@@ -253,5 +251,5 @@ func AdminToken(file string) (func() string, error) {
 	if file == "" {
 		return nil, nil
 	}
-	return reread.Files(func() (string, error) { return readToken(file) }, file)
+	return dialing.RereadFiles(func() (string, error) { return readToken(file) }, file)
 }

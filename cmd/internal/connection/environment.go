@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/internal/redact"
+	"github.com/wamp-operator/wamp-operator/internal/dialing"
 )
 
 // FromEnvironment returns the Target that the WAMP_* environment variables describe. The Python and JavaScript packages
@@ -68,7 +68,7 @@ func (t *Target) HasDisjointAddresses(other *Target) bool {
 }
 
 func listFromEnv(variable string) []string {
-	return redact.Fields(os.Getenv(variable))
+	return dialing.AddressFields(os.Getenv(variable))
 }
 
 // Files returns pointers to the fields that hold file paths.

@@ -10,16 +10,16 @@ import (
 	"golang.org/x/net/http/httpproxy"
 	"golang.org/x/net/proxy"
 
-	"github.com/wamp-operator/wamp-operator/internal/tunnel"
+	"github.com/wamp-operator/wamp-operator/internal/dialing"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
 // UseProxy makes cfg connect through the proxy in the environment variable WAMP_PROXY. If that is unset, HTTPS_PROXY (for
 // wss), HTTP_PROXY (for ws) and NO_PROXY apply, as in net/http.
 func UseProxy(cfg *client.Config) error {
-	cfg.Proxy = os.Getenv(tunnel.ProxyEnvVar)
+	cfg.Proxy = os.Getenv(dialing.ProxyEnvVar)
 	if cfg.Proxy != "" {
-		_, err := tunnel.Parse(cfg.Proxy)
+		_, err := dialing.ParseProxy(cfg.Proxy)
 		return err
 	}
 	proxyFor := httpproxy.FromEnvironment().ProxyFunc()
@@ -30,7 +30,7 @@ func UseProxy(cfg *client.Config) error {
 			continue // an invalid address is reported later, by the dial
 		}
 		u.Scheme = "http" + u.Scheme[len("ws"):]
-		if proxies[tunnel.HostPort(u)], err = proxyFor(u); err != nil {
+		if proxies[dialing.HostPort(u)], err = proxyFor(u); err != nil {
 			return err
 		}
 	}
@@ -50,7 +50,7 @@ func UseProxy(cfg *client.Config) error {
 
 func dialThroughProxy(ctx context.Context, via *url.URL, address string) (net.Conn, error) {
 	if via.Scheme == "http" || via.Scheme == "https" {
-		return tunnel.Dial(ctx, via, address)
+		return dialing.DialProxy(ctx, via, address)
 	}
 	socks, err := proxy.FromURL(via, proxy.Direct)
 	if err != nil {

@@ -18,18 +18,16 @@ import (
 	"golang.org/x/term"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/textinput"
-	"github.com/wamp-operator/wamp-operator/internal/bom"
-	"github.com/wamp-operator/wamp-operator/internal/reread"
+	"github.com/wamp-operator/wamp-operator/internal/dialing"
 )
 
 func readSecret(file string) (string, error) {
-	text, err := reread.File(file)
+	text, err := dialing.RereadFile(file)
 	if err != nil {
 		return "", fmt.Errorf("the secret: %w", err)
 	}
 	// The file is not converted, because a router may have the same bytes as its copy of the secret.
-	if textinput.IsUTF16(text) {
+	if clientcmd.IsUTF16(text) {
 		warnOfUTF16(file)
 	}
 	secret := strings.TrimRight(string(text), "\r\n")
@@ -91,7 +89,7 @@ func Prompt(cmd *cobra.Command, prompt string) (string, error) {
 
 // FirstLine reads a secret from the first line of standard input.
 func FirstLine(cmd *cobra.Command) (string, error) {
-	in := bufio.NewReader(textinput.NewReader(cmd.InOrStdin()))
+	in := bufio.NewReader(clientcmd.NewTextReader(cmd.InOrStdin()))
 	line, err := clientcmd.Interruptible(cmd.Context(), func() (string, error) { return in.ReadString('\n') })
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", fmt.Errorf("reading the secret: %w", err)
@@ -105,7 +103,7 @@ func FirstLine(cmd *cobra.Command) (string, error) {
 // parseKey parses a private key for cryptosign: either 32 bytes in hex (Autobahn's format) or PKCS #8 in PEM (OpenSSL's
 // format).
 func parseKey(text string) (ed25519.PrivateKey, error) {
-	text = bom.Trim(text)
+	text = dialing.TrimBOM(text)
 	if seed, err := hex.DecodeString(strings.TrimSpace(text)); err == nil && len(seed) == ed25519.SeedSize {
 		return ed25519.NewKeyFromSeed(seed), nil
 	}

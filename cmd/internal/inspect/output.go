@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
+	"github.com/wamp-operator/wamp-operator/internal/terminal"
 )
 
 // Output is the value of the flag -o: table, text, json or yaml.
@@ -41,13 +41,13 @@ func (o *Output) Print(w io.Writer, r Report) error {
 	case "json":
 		out, err = json.MarshalIndent(r, "", "  ")
 		out = append(out, '\n')
-		if printable.IsTerminal(w) {
-			w = printable.JSON{To: w}
+		if terminal.IsTerminal(w) {
+			w = terminal.JSON{To: w}
 		}
 	case "yaml":
-		out, err = printable.YAML(r)
-		if printable.IsTerminal(w) {
-			out = []byte(printable.Text(string(out), "\n"))
+		out, err = terminal.YAML(r)
+		if terminal.IsTerminal(w) {
+			out = []byte(terminal.Printable(string(out), "\n"))
 		}
 	default:
 		return r.Write(w)

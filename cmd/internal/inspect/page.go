@@ -15,7 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wamp-operator/wamp-operator/router/ui"
+	"github.com/wamp-operator/wamp-operator/internal/view/ui"
 )
 
 // WebUI holds the flags of the "ui" command, which serves the web UI.

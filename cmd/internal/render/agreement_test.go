@@ -6,9 +6,9 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
 	"github.com/wamp-operator/wamp-operator/internal/testing/servicestates"
 	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/internal/view/linkhealth"
 )
 
 func TestCommandsAgreeWithTheView(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/internal/callsettings"
-	"github.com/wamp-operator/wamp-operator/router/pattern"
+	"github.com/wamp-operator/wamp-operator/internal/pattern"
+	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

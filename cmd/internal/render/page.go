@@ -7,7 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/router/ui"
+	"github.com/wamp-operator/wamp-operator/internal/view/ui"
 )
 
 // Problems returns a WampCluster's unhealthy conditions for the web UI, the most important first, followed by any reasons

@@ -9,8 +9,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/terminal"
 )
 
 // width is the column at which text is wrapped.
@@ -54,7 +54,7 @@ func wrapped(prefix, sentence string) string {
 
 // sanitize escapes unprintable characters. Clients choose URIs and names, so these must not be able to move the terminal's
 // cursor.
-func sanitize(text string) string { return printable.Text(text, "") }
+func sanitize(text string) string { return terminal.Printable(text, "") }
 
 // plural returns a count with its noun, such as "1 callee" or "2 callees".
 func plural(n int, one string) string {

@@ -12,7 +12,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/admin/times"
 )
 
 // Top is the output of the "top" command: recent call rates and latencies of each declared procedure, or of one procedure
@@ -162,13 +161,13 @@ func (t *Top) add(to *TopProcedure, pod string, last, now *v1alpha1.RouterProced
 			Backlog: now.Backlog, BacklogMillis: now.BacklogMillis, RecentRefusals: now.RecentRefusals, Remedy: now.Remedy,
 		})
 	}
-	to.times = times.Sum(to.times, times.Since(now.Times, last.Times))
+	to.times = view.SumTimes(to.times, view.TimesSince(now.Times, last.Times))
 	before := map[uint64]v1alpha1.RouterCalleeFigures{}
 	for _, c := range last.Sessions {
 		before[c.Session] = c
 	}
 	for _, c := range now.Sessions {
-		recent, failed := times.CalleeSince(c, before[c.Session])
+		recent, failed := view.CalleeTimesSince(c, before[c.Session])
 		one := TopCallee{Router: pod, Session: c.Session, AuthID: c.AuthID, Address: c.Peer, TopCalls: TopCalls{
 			InFlight: c.Running, Waiting: c.Waiting, times: recent,
 		}}
@@ -185,7 +184,7 @@ func (c *TopCalls) addRates(rates view.Rates) {
 
 func (c *TopCalls) computePercentiles() {
 	if c.times.Count > 0 {
-		p50, p99 := times.Quantile(c.times, 0.5), times.Quantile(c.times, 0.99)
+		p50, p99 := view.TimeQuantile(c.times, 0.5), view.TimeQuantile(c.times, 0.99)
 		c.P50, c.P99 = &p50, &p99
 	}
 }
@@ -242,16 +241,16 @@ func FindTopSubject(c *routers.Cluster, realm, name string, match v1alpha1.Match
 func (t *Top) rankCallees() {
 	var all v1alpha1.RouterTimes
 	for i := range t.Callees {
-		all = times.Sum(all, t.Callees[i].times)
+		all = view.SumTimes(all, t.Callees[i].times)
 	}
 	for i := range t.Callees {
 		c := &t.Callees[i]
-		others := times.Since(all, c.times)
+		others := view.TimesSince(all, c.times)
 		switch {
 		case c.P50 == nil && c.InFlight > 0:
 			c.Note = "has not answered"
 		case c.P50 != nil && others.Count > 0:
-			if factor := *c.P50 / max(times.Quantile(others, 0.5), 1); factor >= slowFactor {
+			if factor := *c.P50 / max(view.TimeQuantile(others, 0.5), 1); factor >= slowFactor {
 				c.Note = fmt.Sprintf("slow: %.0f times as long as the others", factor)
 			}
 		}

@@ -8,9 +8,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/internal/instances"
+	"github.com/wamp-operator/wamp-operator/internal/rules/succession"
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/admin/times"
 )
 
 // TrafficEntry is an entry of spec.traffic, with statistics of the calls to its callees since the entry was declared.
@@ -43,7 +42,7 @@ func unusedTraffic(shares []v1alpha1.TrafficShare, callees []v1alpha1.RouterCall
 	used := make([]bool, len(shares))
 	for _, callee := range callees {
 		first := slices.IndexFunc(shares, func(share v1alpha1.TrafficShare) bool {
-			return instances.Match(share.Instances, callee.Instance, callee.AuthID)
+			return succession.MatchInstance(share.Instances, callee.Instance, callee.AuthID)
 		})
 		if first >= 0 {
 			used[first] = true
@@ -68,7 +67,7 @@ func NewTraffic(shares []v1alpha1.TrafficShare, figures map[string]*v1alpha1.Rou
 			for _, entry := range procedure.Traffic {
 				sum := sums[entry.Instances]
 				sum.Errors += entry.Errors + entry.Timeouts
-				sum.Times = times.Sum(sum.Times, entry.Times)
+				sum.Times = view.SumTimes(sum.Times, entry.Times)
 				sums[entry.Instances] = sum
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/internal/versions"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Versions is the output of the "version" command: the versions of the plugin, the operators and the routers.
@@ -58,7 +58,7 @@ func (v *Versions) Write(w io.Writer) error {
 		if len(c.Versions) == 0 {
 			rows = append(rows, []string{"routers", c.Namespace + "/" + c.Name, "", "none"})
 		}
-		for _, version := range slices.SortedFunc(maps.Keys(c.Versions), versions.Compare) {
+		for _, version := range slices.SortedFunc(maps.Keys(c.Versions), view.CompareVersions) {
 			rows = append(rows, []string{"routers", c.Namespace + "/" + c.Name, version, plural(c.Versions[version], "router")})
 		}
 	}

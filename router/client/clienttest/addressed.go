@@ -3,8 +3,8 @@ package clienttest
 import (
 	"slices"
 
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/client"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -66,12 +66,12 @@ func (r *router) findCallees(from *peer, m *wamp.Message) {
 	args, _ := wamp.Value{Format: m.Payload.Format, Raw: m.Payload.Args}.Walk()
 	first, _ := args.Next()
 	uri, _ := first.Str()
-	instance, _ := wamp.Dict{Format: m.Payload.Format, Raw: m.Payload.Kwargs}.Str(addressed.InstanceKey)
-	var callees []addressed.Callee
+	instance, _ := wamp.Dict{Format: m.Payload.Format, Raw: m.Payload.Kwargs}.Str(wampext.AddressedInstanceKey)
+	var callees []wampext.Addressee
 	for _, b := range r.calleesOf(uri) {
-		callees = append(callees, addressed.Callee{Session: b.id, Instance: b.instance})
+		callees = append(callees, wampext.Addressee{Session: b.id, Instance: b.instance})
 	}
-	list, refusal := addressed.Answer(uri, callees, instance)
+	list, refusal := wampext.AddressedAnswer(uri, callees, instance)
 	if refusal != nil {
 		from.refuseCall(m, refusal.URI, refusal.Text)
 		return

@@ -4,9 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
-	"github.com/wamp-operator/wamp-operator/router/pattern"
+	"github.com/wamp-operator/wamp-operator/internal/pattern"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -40,12 +39,12 @@ func (r *router) bestMatch(uri string) *binding {
 }
 
 func (r *router) call(from *peer, m *wamp.Message) {
-	if m.URI == addressed.FindProcedure {
+	if m.URI == wampext.FindCalleesProcedure {
 		r.findCallees(from, m)
 		return
 	}
 	callee := r.bestMatch(m.URI)
-	if session, names := m.Dict.Uint(addressed.Option); names {
+	if session, names := m.Dict.Uint(wampext.CalleeOption); names {
 		callee = r.calleeBySession(m.URI, wamp.ID(session))
 		if callee == nil {
 			from.refuseCall(m, wamp.ErrNoAvailableCallee, fmt.Sprintf("the session %d is no callee of %q", session, m.URI))
@@ -110,9 +109,9 @@ func (r *router) answer(m *wamp.Message) {
 // run.
 func (r *router) errorForCaller(uri string, payload wamp.Payload) (string, wamp.Payload) {
 	if r.realistic {
-		return refusals.ConvertCalleeError(uri, payload)
+		return wampext.ConvertCalleeError(uri, payload)
 	}
-	_, marked := wamp.Dict{Format: payload.Format, Raw: payload.Kwargs}.Get(refusals.NotExecutedKey)
+	_, marked := wamp.Dict{Format: payload.Format, Raw: payload.Kwargs}.Get(wampext.NotExecutedKey)
 	if marked && uri == wamp.ErrNoSuchProcedure {
 		payload.Kwargs = nil
 	}

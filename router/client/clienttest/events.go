@@ -4,7 +4,7 @@ import (
 	"maps"
 	"strconv"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -17,20 +17,20 @@ type event struct {
 
 func (r *router) subscribe(p *peer, m *wamp.Message) {
 	b := r.bind(&r.subscriptions, p, m, wamp.Subscribed)
-	position, follows := m.Dict.Str(cursor.Key)
+	position, follows := m.Dict.Str(wampext.PositionKey)
 	if b == nil || !follows {
 		return
 	}
 	b.wantsPositions = true
-	notice := cursor.StartNotice
+	notice := wampext.StartNotice
 	read, err := strconv.Atoi(position)
 	if err != nil || read < 0 || read > len(r.history) {
 		read = len(r.history)
 		if position != "" {
-			notice = cursor.GapNotice
+			notice = wampext.GapNotice
 		}
 	}
-	r.deliver(b, event{topic: b.uri, details: map[string]any{cursor.NoticeKey: notice}}, read)
+	r.deliver(b, event{topic: b.uri, details: map[string]any{wampext.NoticeKey: notice}}, read)
 	for i := read; i < len(r.history); i++ {
 		if b.matches(r.history[i].topic) {
 			r.deliver(b, r.history[i], i+1)
@@ -76,7 +76,7 @@ func (r *router) deliver(b *binding, e event, position int) {
 	details := map[string]any{"topic": e.topic}
 	maps.Copy(details, e.details)
 	if b.wantsPositions {
-		details[cursor.Key] = strconv.Itoa(position)
+		details[wampext.PositionKey] = strconv.Itoa(position)
 	}
 	b.peer.send(wamp.Message{Type: wamp.Event, ID: b.id, Publication: r.newID(), Payload: e.payload}, details)
 }

@@ -6,7 +6,7 @@ import (
 	"net"
 	"sync"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -80,7 +80,7 @@ func (p *peer) refuse(request *wamp.Message, uri, text string) {
 
 // refuseCall answers a call with an ERROR that marks it as not executed.
 func (p *peer) refuseCall(call *wamp.Message, uri, text string) {
-	p.send(wamp.Message{Type: wamp.Error, Of: wamp.Call, Request: call.Request, URI: uri, Payload: refusals.Payload(uri, text)}, nil)
+	p.send(wamp.Message{Type: wamp.Error, Of: wamp.Call, Request: call.Request, URI: uri, Payload: wampext.RefusalPayload(uri, text)}, nil)
 }
 
 func (p *peer) writeFrame(kind uint32, body []byte) {

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/wamp-operator/wamp-operator/internal/pattern"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/client/internal/inside"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/abilities"
-	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -94,7 +94,7 @@ func (r *router) handle(p *peer, m *wamp.Message) {
 			p.instance = instanceIn(m)
 		}
 		details := map[string]any{}
-		abilities.Abilities{MarksRefusals: true, AddressedCalls: true}.Announce(details)
+		wampext.Abilities{MarksRefusals: true, AddressedCalls: true}.Announce(details)
 		p.send(wamp.Message{Type: wamp.Welcome, ID: r.newID()}, details)
 	case wamp.Goodbye:
 		p.send(wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseGoodbyeAndOut}, nil)

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/password"
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/password"
 )
 
 // bondyRealm is a realm in a Bondy configuration, merged with the settings that it inherits from its prototype realm.

@@ -7,8 +7,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
-	"github.com/wamp-operator/wamp-operator/router/pattern"
+	"github.com/wamp-operator/wamp-operator/internal/pattern"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -25,7 +25,7 @@ type grant struct {
 // subscriptions, or let a caller pick a callee. Converted roles deny them, because a broad Bondy grant did not include them.
 var disruptingProcedures = []string{
 	"wamp.session.kill", "wamp.session.rebalance", "wamp.registration.remove_callee", "wamp.registration.switchover", "wamp.subscription.remove_subscriber",
-	addressed.FindProcedure,
+	wampext.FindCalleesProcedure,
 }
 
 // addRole adds a role to r with the union of the permissions of the given Bondy groups.

@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/password"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/password"
 )
 
 // bondyPart is a generated Bondy realm or prototype. The maps use lower-case names, while file, the input of the converter, also

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 )
 
 // rule is one permission of a Crossbar.io role. Crossbar.io stores permissions in two tables: wildcards keyed by the text
@@ -94,7 +94,7 @@ func (r *realm) denyNewProcedures(all []v1alpha1.Permission) []v1alpha1.Permissi
 	}
 	for _, p := range []struct{ uri, like string }{
 		{"wamp.session.rebalance", "wamp.session.kill"}, {"wamp.registration.switchover", "wamp.registration.remove_callee"},
-		{addressed.FindProcedure, "wamp.registration.remove_callee"},
+		{wampext.FindCalleesProcedure, "wamp.registration.remove_callee"},
 	} {
 		if mayCall(p.uri) && !mayCall(p.like) {
 			r.note(r.nextRolePath()+".permissions", "%s is not in Crossbar.io. It is denied like %s.", p.uri, p.like)

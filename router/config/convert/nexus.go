@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 )
 
 // templateRealm is the name of the realm generated for a nexus configuration that has a realm_template but no realms.
@@ -66,7 +66,7 @@ func nexusRealm(r *realm, from *value) {
 			v1alpha1.Permission{URI: "wamp.registration.remove_callee", Match: v1alpha1.PatternExact, Allow: nothing},
 			v1alpha1.Permission{URI: "wamp.session.rebalance", Match: v1alpha1.PatternExact, Allow: nothing},
 			v1alpha1.Permission{URI: "wamp.registration.switchover", Match: v1alpha1.PatternExact, Allow: nothing},
-			v1alpha1.Permission{URI: addressed.FindProcedure, Match: v1alpha1.PatternExact, Allow: nothing},
+			v1alpha1.Permission{URI: wampext.FindCalleesProcedure, Match: v1alpha1.PatternExact, Allow: nothing},
 			v1alpha1.Permission{URI: "wamp.subscription.remove_subscriber", Match: v1alpha1.PatternExact, Allow: nothing},
 		)})
 		r.Spec.Anonymous = &v1alpha1.AnonymousAccess{Role: role}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
-	"github.com/wamp-operator/wamp-operator/internal/schemas/schematest"
+	"github.com/wamp-operator/wamp-operator/internal/rules/schemas/schematest"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )

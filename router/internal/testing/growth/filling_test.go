@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/internal/schemas"
-	"github.com/wamp-operator/wamp-operator/internal/schemas/schematest"
+	"github.com/wamp-operator/wamp-operator/internal/rules/schemas"
+	"github.com/wamp-operator/wamp-operator/internal/rules/schemas/schematest"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 

@@ -9,10 +9,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/namehash"
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/cluster/member"
-	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -125,7 +126,7 @@ func (fx *fixture) owner() int {
 	if fx.match != "" {
 		match = registry.Prefix
 	}
-	slot := registry.SlotOf(registry.RegistrationID(routertest.Realm, match, procedure))
+	slot := registry.SlotOf(namehash.RegistrationID(routertest.Realm, match, procedure))
 	score := func(i int) uint64 {
 		return registry.Score(registry.HashOf(member.ID(fx.cluster.Router(i).State().Member)), slot)
 	}

@@ -14,9 +14,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"github.com/wamp-operator/wamp-operator/router/cluster/link"
-	"github.com/wamp-operator/wamp-operator/router/cluster/membership"
-	"github.com/wamp-operator/wamp-operator/router/internal/shared/fabric"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/link"
+	"github.com/wamp-operator/wamp-operator/router/internal/gossip"
 )
 
 const (
@@ -228,10 +227,9 @@ func (n *Net) IntN(most int) int { return n.rng.IntN(most) }
 func (n *Net) Chance(p float64) bool { return p > 0 && n.rng.Float64() < p }
 
 // A Host provides the network for the cluster node that runs on it.
-var _ fabric.Network = (*Host)(nil)
 
 func (h *Host) Listen(address string) (net.Listener, error) {
-	_, port, err := membership.SplitAddress(address)
+	_, port, err := gossip.SplitAddress(address)
 	if err != nil {
 		return nil, err
 	}

@@ -6,8 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -104,7 +103,7 @@ func (s *session) call(j *job, then func()) {
 			return
 		}
 		c.record.Addressee = &c.named.record
-		options[addressed.Option] = uint64(c.named.id)
+		options[wampext.CalleeOption] = uint64(c.named.id)
 	}
 	r.calls, r.lastEvent = append(r.calls, c), r.now()
 	m := &wamp.Message{Type: wamp.Call, URI: j.uri(), Dict: s.dict(options), Payload: s.payload(uint64(c.id), 0, j.size)}
@@ -179,7 +178,7 @@ func (c *call) receive(m *wamp.Message, args []any) {
 		c.outcome, c.message = strings.Clone(m.URI), fmt.Sprintf("%.1000s", fmt.Sprint(args))
 		c.outcome = c.standardOutcome()
 	}
-	if c.outcome == wamp.ErrTimeout && refusals.IsNotExecuted(m.Payload) {
+	if c.outcome == wamp.ErrTimeout && wampext.IsNotExecuted(m.Payload) {
 		c.checkRefusal()
 	}
 	r.rules.Answered(c.record, c.outcome, r.now())

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -130,7 +130,7 @@ func (r *poolRun) noteAnswer(c *poolCall, m *wamptest.Message) {
 	case m == nil:
 	case m.Type == wamp.Result:
 		c.outcome = succeeded
-	case m.URI == wamp.ErrTimeout && m.Kwargs[refusals.NotExecutedKey] == true:
+	case m.URI == wamp.ErrTimeout && m.Kwargs[wampext.NotExecutedKey] == true:
 		c.outcome = refusedByQueue
 	default:
 		c.outcome = m.URI

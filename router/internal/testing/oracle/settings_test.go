@@ -13,7 +13,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -145,7 +145,7 @@ func (c *call) standardOutcome() string {
 	r := c.from.run
 	switch {
 	case !r.has(crossbarDialect) || c.overHTTP:
-	case c.outcome == refusals.CrossbarOverloaded, c.outcome == wamp.ErrCanceled && strings.Contains(c.message, "no result within"):
+	case c.outcome == wampext.CrossbarOverloaded, c.outcome == wamp.ErrCanceled && strings.Contains(c.message, "no result within"):
 		return wamp.ErrTimeout
 	case c.outcome == wamp.ErrTimeout:
 		r.failf("dialect", "the error is not that of Crossbar.io: %v", c)

@@ -11,8 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/cluster/member"
-	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/internal/namehash"
+	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -97,7 +98,7 @@ func urisByOwner(cluster *processCluster, policy string) map[int][]string {
 	owned := map[int][]string{}
 	for i := range namesPerPolicy {
 		uri := sharedURI(policy, i)
-		slot := registry.SlotOf(registry.RegistrationID(routertest.Realm, registry.Exact, uri))
+		slot := registry.SlotOf(namehash.RegistrationID(routertest.Realm, registry.Exact, uri))
 		owner := 0
 		for router, hash := range hashes {
 			if registry.Score(hash, slot) > registry.Score(hashes[owner], slot) {

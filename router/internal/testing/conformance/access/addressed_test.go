@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/client"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 )
 
 func TestAuthorizerDecidesOnAddressedCalls(t *testing.T) {
@@ -25,14 +25,14 @@ func TestAuthorizerDecidesOnAddressedCalls(t *testing.T) {
 		if err != nil || outcomes[0].Err != nil {
 			t.Fatalf("CallAll = %v, %v, want a successful outcome", outcomes, err)
 		}
-		for _, denied := range []string{uri, addressed.FindProcedure} {
+		for _, denied := range []string{uri, wampext.FindCalleesProcedure} {
 			r.set(func(asked, _ string) any { return asked != denied })
 			r.takeRequests()
-			_, ofList := caller.Call(t.Context(), addressed.FindProcedure, uri)
+			_, ofList := caller.Call(t.Context(), wampext.FindCalleesProcedure, uri)
 			if asked := r.takeRequests(); !slices.Contains(asked, "shop user call "+denied+" <nil>") {
 				t.Errorf("the authorizer was asked %q, want a request to call %s", asked, denied)
 			}
-			_, ofCall := caller.Call(t.Context(), uri, client.Options{addressed.Option: outcomes[0].Session})
+			_, ofCall := caller.Call(t.Context(), uri, client.Options{wampext.CalleeOption: outcomes[0].Session})
 			if !errors.Is(ofList, client.ErrNotAuthorized) || !errors.Is(ofCall, client.ErrNotAuthorized) {
 				t.Errorf("without permission for %s, listing the callees returned %v and calling one returned %v, want not_authorized for both", denied, ofList, ofCall)
 			}

@@ -27,7 +27,7 @@ import (
 // The tests in this file check that a role without permissions can neither learn nor change anything. They read the procedures,
 // topics, arguments and routes to try from the router's source, so new ones are covered automatically.
 
-const routerSource = "../../../.."
+const routerSource = "../../.."
 
 // eachNode calls visit for each AST node of the non-test Go files in the given directories.
 func eachNode(t *testing.T, visit func(ast.Node), folders ...string) {
@@ -71,7 +71,7 @@ func metaURIs(t *testing.T) []string {
 		if metaURI.MatchString(uri) && !strings.HasPrefix(uri, "wamp.error.") && !strings.HasPrefix(uri, "wamp.close.") {
 			found[uri] = true
 		}
-	}, "meta", "dealer", "broker", "internal/base/contract")
+	}, "meta", "dealer", "broker", "../../internal/wampext")
 	if !found["wamp.session.kill"] || !found["wamp.session.on_join"] || !found["wamp.service.lease"] {
 		t.Fatalf("parsing the router's source found the meta URIs %v, but some known ones are missing", found)
 	}

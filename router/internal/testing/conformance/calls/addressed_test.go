@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -92,7 +91,7 @@ func (p *pool) join(replica int, name string) *poolWorker {
 
 // send starts a call that is addressed to a session. The call also has a routing key, which the router must ignore.
 func (p *pool) send(session wamp.ID, order string) <-chan *wamptest.Message {
-	_, answer := p.caller.StartOptions(poolURI, map[string]any{addressed.Option: uint64(session), "rkey": "key"}, nil, order)
+	_, answer := p.caller.StartOptions(poolURI, map[string]any{wampext.CalleeOption: uint64(session), "rkey": "key"}, nil, order)
 	return answer
 }
 
@@ -109,14 +108,14 @@ func (p *pool) refusedAtOnce(answer <-chan *wamptest.Message, uri, text string) 
 	p.t.Helper()
 	began := time.Now()
 	m := wamptest.Receive(p.t, answer)
-	marked := m.Kwargs[refusals.NotExecutedKey] == true
-	if m.URI != uri || marked != refusals.IsRefusalURI(uri) || !strings.Contains(fmt.Sprint(m.Args), text) || time.Since(began) > time.Second {
+	marked := m.Kwargs[wampext.NotExecutedKey] == true
+	if m.URI != uri || marked != wampext.IsRefusalURI(uri) || !strings.Contains(fmt.Sprint(m.Args), text) || time.Since(began) > time.Second {
 		p.t.Errorf("after %v: %q %v %v; want %s with %q", time.Since(began), m.URI, m.Args, m.Kwargs, uri, text)
 	}
 }
 
 func (p *pool) find(args ...any) <-chan *wamptest.Message {
-	return p.caller.StartCall(addressed.FindProcedure, args...)
+	return p.caller.StartCall(wampext.FindCalleesProcedure, args...)
 }
 
 func (p *pool) lists(answer <-chan *wamptest.Message, want ...*poolWorker) {
@@ -306,7 +305,7 @@ func TestFindCalleesByName(t *testing.T) {
 		p.refusedAtOnce(p.find(poolURI, "d"), wamp.ErrNoAvailableCallee, `"d"`)
 		p.refusedAtOnce(p.find(poolURI, ""), wamp.ErrInvalidArgument, "is empty")
 		p.refusedAtOnce(p.find("pool..work"), wamp.ErrInvalidURI, "")
-		if _, err := p.caller.CallWith(addressed.FindProcedure, []any{poolURI}, map[string]any{"name": "b"}); wamptest.URI(err) != wamp.ErrInvalidArgument {
+		if _, err := p.caller.CallWith(wampext.FindCalleesProcedure, []any{poolURI}, map[string]any{"name": "b"}); wamptest.URI(err) != wamp.ErrInvalidArgument {
 			t.Errorf("finding callees with an unknown keyword: got error %v, want %v", err, wamp.ErrInvalidArgument)
 		}
 
@@ -337,8 +336,8 @@ func TestAddressedCallOfAPattern(t *testing.T) {
 func TestAddressMustBeASession(t *testing.T) {
 	withPool(t, routertest.OpenRealm, func(t *testing.T, p *pool) {
 		for _, value := range []any{nil, 0, -1, "a", 1.5, []any{uint64(p.a.ID)}, uint64(1) << 60} {
-			_, answer := p.caller.StartOptions(poolURI, map[string]any{addressed.Option: value}, nil, "answer")
-			p.refusedAtOnce(answer, wamp.ErrInvalidArgument, addressed.Option)
+			_, answer := p.caller.StartOptions(poolURI, map[string]any{wampext.CalleeOption: value}, nil, "answer")
+			p.refusedAtOnce(answer, wamp.ErrInvalidArgument, wampext.CalleeOption)
 		}
 		p.hadCalls(0, 0, 0)
 	})
@@ -353,11 +352,11 @@ func TestAddressingNeedsBothPermissions(t *testing.T) {
 		p.send(p.b.ID, "keep")
 		waiting := p.send(p.b.ID, "answer")
 		time.Sleep(time.Second)
-		p.cluster.Declare(denying(addressed.FindProcedure, ""))
+		p.cluster.Declare(denying(wampext.FindCalleesProcedure, ""))
 		time.Sleep(time.Second)
 		p.b.Yield(wamptest.Receive(t, p.b.kept))
 		for _, answer := range []<-chan *wamptest.Message{waiting, p.find(poolURI), p.send(p.a.ID, "answer")} {
-			p.refusedAtOnce(answer, wamp.ErrNotAuthorized, addressed.FindProcedure)
+			p.refusedAtOnce(answer, wamp.ErrNotAuthorized, wampext.FindCalleesProcedure)
 		}
 		p.cluster.Declare(denying(poolURI, "register"))
 		time.Sleep(time.Second)

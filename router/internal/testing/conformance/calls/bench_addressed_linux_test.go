@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -99,14 +99,14 @@ func (p *measuredPool) callAll(busy bool) time.Duration {
 		p.awaitRouting()
 	}
 	began := p.processorTime()
-	list, err := p.callers[0].Call(addressed.FindProcedure, suite.URI)
+	list, err := p.callers[0].Call(wampext.FindCalleesProcedure, suite.URI)
 	must.Succeed(p.b, err)
 	callees := list.Args[0].([]any)
 	if len(callees) != p.workers {
 		p.b.Fatalf("%d of %d workers are listed", len(callees), p.workers)
 	}
 	for _, callee := range callees {
-		options := map[string]any{addressed.Option: callee.(map[string]any)["session"], "timeout": 60_000}
+		options := map[string]any{wampext.CalleeOption: callee.(map[string]any)["session"], "timeout": 60_000}
 		_, answer := p.callers[0].StartOptions(suite.URI, options, nil, "answer")
 		answers = append(answers, answer)
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -42,7 +42,7 @@ func wantPending(t *testing.T, messages <-chan *wamptest.Message, want int, what
 }
 
 func TestQueueRefusesEachKindOfCaller(t *testing.T) {
-	for dialect, uri := range map[string]string{"WAMP": wamp.ErrTimeout, "Crossbar": refusals.CrossbarOverloaded} {
+	for dialect, uri := range map[string]string{"WAMP": wamp.ErrTimeout, "Crossbar": wampext.CrossbarOverloaded} {
 		t.Run(dialect, func(t *testing.T) {
 			realm := "  http: {}\n  dialect: " + dialect
 			withJobs(t, realm, "invoke: first, concurrency: 1, queue: {timeout: 200ms}", func(t *testing.T, c *routertest.Cluster) {
@@ -54,7 +54,7 @@ func TestQueueRefusesEachKindOfCaller(t *testing.T) {
 				began := time.Now()
 				refusal := wamptest.Receive(t, caller.StartCall(queuedURI))
 				took := time.Since(began).Truncate(50 * time.Millisecond)
-				if refusal.URI != uri || refusal.Kwargs[refusals.NotExecutedKey] != true || took != 200*time.Millisecond {
+				if refusal.URI != uri || refusal.Kwargs[wampext.NotExecutedKey] != true || took != 200*time.Millisecond {
 					t.Errorf("the call ended with %s %v %v after %v, want %s marked as not executed after 200 ms", refusal.URI, refusal.Args, refusal.Kwargs, took, uri)
 				}
 				response, err := c.HTTP().Post("http://"+c.Address(0)+"/realm1/call/"+queuedURI, "application/json", strings.NewReader("{}"))
@@ -68,7 +68,7 @@ func TestQueueRefusesEachKindOfCaller(t *testing.T) {
 
 				payload := wamp.MustPayload(wamp.MessagePack, refusal.Args, refusal.Kwargs)
 				_ = worker.Send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: invocation.Request, URI: uri, Payload: payload})
-				if passedOn := wamptest.Receive(t, running); passedOn.Kwargs[refusals.NotExecutedKey] != nil {
+				if passedOn := wamptest.Receive(t, running); passedOn.Kwargs[wampext.NotExecutedKey] != nil {
 					t.Error("a refusal that a callee passes on claims that its call did not run")
 				}
 				wantPending(t, invocations, 0, "invocations of refused calls")

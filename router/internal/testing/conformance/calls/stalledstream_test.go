@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/netio/liveness"
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -89,8 +89,8 @@ func TestWaitOfARequestBehindAStalledStream(t *testing.T) {
 		},
 		"callee that has asked for a lease": {
 			prepare: func(s stalledStream) {
-				must.Value(s.callee.Call(contract.LeaseProcedure, suite.URI))
-				must.Value(s.callee.Call(contract.ReleaseProcedure, suite.URI))
+				must.Value(s.callee.Call(wampext.LeaseProcedure, suite.URI))
+				must.Value(s.callee.Call(wampext.ReleaseProcedure, suite.URI))
 			},
 			want: 3 * time.Second,
 		},

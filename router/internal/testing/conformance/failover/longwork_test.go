@@ -11,7 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -324,7 +324,7 @@ func (w *longWorkFixture) expectCanceled(reply <-chan *wamptest.Message, text st
 		return
 	}
 	m := <-reply
-	if m.URI != wamp.ErrCanceled || !strings.Contains(fmt.Sprint(m.Args), text) || m.Kwargs[refusals.NotExecutedKey] != nil {
+	if m.URI != wamp.ErrCanceled || !strings.Contains(fmt.Sprint(m.Args), text) || m.Kwargs[wampext.NotExecutedKey] != nil {
 		w.t.Errorf("the call ended with %s %v %v, want canceled with %q and no not-executed mark", m.URI, m.Args, m.Kwargs, text)
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 var scaleTo = flag.Int("scale.to", 4, "to how many routers TestScalingTheRoutersOneAtATimeFailsNoCall grows")
 
-// No call fails while the cluster is scaled in the operator's steps (controllers/internal/scaling), although routers learn each
+// No call fails while the cluster is scaled in the operator's steps (controllers/cluster/scaling), although routers learn each
 // replica count at different times. The exclusive service keeps its instance and its term, and roundrobin calls need no hold.
 func TestScalingTheRoutersOneAtATimeFailsNoCall(t *testing.T) {
 	testrun.Need(t, testrun.Gate)

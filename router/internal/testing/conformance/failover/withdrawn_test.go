@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -146,7 +146,7 @@ func registerHanging(t *testing.T, callee *wamptest.Client, uri string) wamp.ID 
 func isRefused(answer <-chan *wamptest.Message) bool {
 	select {
 	case m := <-answer:
-		return m.URI == wamp.ErrUnavailable && m.Kwargs[refusals.NotExecutedKey] == true
+		return m.URI == wamp.ErrUnavailable && m.Kwargs[wampext.NotExecutedKey] == true
 	default:
 		return false
 	}

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/netio/eventloop/looptest"
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop/looptest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"

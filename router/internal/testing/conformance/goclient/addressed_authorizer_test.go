@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/client"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
@@ -93,7 +93,7 @@ func TestSlowAuthorizerDoesNotStallTheCallerOfAll(t *testing.T) {
 	}{
 		"authorizer decides on the list and the procedure": {"other", false, 2 * requests},
 		"authorizer decides on the list":                   {"work", false, requests},
-		"authorizer decides on the procedure":              {addressed.FindProcedure, false, requests},
+		"authorizer decides on the procedure":              {wampext.FindCalleesProcedure, false, requests},
 		"cached":                                           {"other", true, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -118,7 +118,7 @@ func TestSlowAuthorizerDoesNotStallTheCallerOfAll(t *testing.T) {
 							t.Errorf("the call of instance %s failed: %v", o.Instance, o.Err)
 						}
 					}
-					if _, err := caller.Call(t.Context(), addressed.FindProcedure, client.Kwargs{addressed.ProcedureKey: "work"}); err != nil {
+					if _, err := caller.Call(t.Context(), wampext.FindCalleesProcedure, client.Kwargs{wampext.AddressedProcedureKey: "work"}); err != nil {
 						t.Errorf("listing the callees with a keyword argument: %v", err)
 					}
 				})

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/client"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
@@ -182,8 +182,8 @@ func TestCanceledCallsHoldUpNoRepeat(t *testing.T) {
 func TestCallerWithoutTheFeatureKeepsItsWaitingCalls(t *testing.T) {
 	t.Parallel()
 	withBatchFixture(t, "", time.Second, func(s *batchFixture) {
-		caller := s.JoinWith(0, map[string]any{"authextra": map[string]any{move.SupportsMovesKey: true}})
-		caller.Expect(move.NoticeSubscription, func(*wamptest.Message) {})
+		caller := s.JoinWith(0, map[string]any{"authextra": map[string]any{wampext.SupportsMovesKey: true}})
+		caller.Expect(wampext.StopSubscription, func(*wamptest.Message) {})
 		const calls = 8
 		var answers []<-chan *wamptest.Message
 		for n := range calls {
@@ -191,7 +191,7 @@ func TestCallerWithoutTheFeatureKeepsItsWaitingCalls(t *testing.T) {
 		}
 		stopped := s.Drain(0)
 		time.Sleep(1500 * time.Millisecond)
-		for _, step := range []string{move.PrepareProcedure, move.Procedure} {
+		for _, step := range []string{wampext.PrepareMoveProcedure, wampext.MoveProcedure} {
 			if _, err := caller.Call(step); err != nil {
 				s.t.Errorf("calling %s: %v", step, err)
 			}

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 )
 
 // A stopping router answers an HTTP call that arrives during the last steps of its drain. A load balancer does not move an open
@@ -58,7 +58,7 @@ func TestHTTPCallThatStillWaitsAtTheDeadlineIsMarkedAsNotExecuted(t *testing.T) 
 		time.Sleep(time.Second)
 		stopped := s.Drain(0)
 		err := postWork(s.HTTP(), s.Address(0), "1")
-		if err == nil || !strings.Contains(err.Error(), "status 503") || !strings.Contains(err.Error(), refusals.NotExecutedKey) {
+		if err == nil || !strings.Contains(err.Error(), "status 503") || !strings.Contains(err.Error(), wampext.NotExecutedKey) {
 			s.t.Errorf("got %v, want a refusal", err)
 		}
 		<-stopped

@@ -8,8 +8,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/client"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
@@ -114,7 +114,7 @@ func TestCalleeWithoutTheFeatureAnswersBeforeItMoves(t *testing.T) {
 		const work = 4 * time.Second
 		began := time.Now()
 		time.AfterFunc(work, func() { old.Yield(invocation) })
-		must.Value(old.Call(move.PrepareProcedure))
+		must.Value(old.Call(wampext.PrepareMoveProcedure))
 		if took := time.Since(began); took < work {
 			s.t.Errorf("the move was prepared after %v, while an invocation was open", took)
 		}

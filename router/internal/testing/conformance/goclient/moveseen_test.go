@@ -8,8 +8,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/client"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -44,9 +44,9 @@ func withMoveFixture(t *testing.T, more string, test func(*moveFixture)) {
 // tryJoin opens a session that is able to move. It is anonymous if authID is empty. predecessor may be nil.
 func (s *moveFixture) tryJoin(router int, authID string, predecessor *wamptest.Client) (*wamptest.Client, error) {
 	defer time.Sleep(200 * time.Millisecond)
-	extra := map[string]any{move.SupportsMovesKey: true}
+	extra := map[string]any{wampext.SupportsMovesKey: true}
 	if predecessor != nil {
-		extra[move.ReplacedSessionKey] = uint64(predecessor.ID)
+		extra[wampext.ReplacedSessionKey] = uint64(predecessor.ID)
 	}
 	conn := s.Dial(router, wamp.JSON)
 	if authID == "" {
@@ -67,7 +67,7 @@ func (s *moveFixture) join(router int, authID string, predecessor *wamptest.Clie
 // busy returns a session at router 0 with an open call.
 func (s *moveFixture) busy(authID string) *wamptest.Client {
 	c := s.join(0, authID, nil)
-	c.Expect(move.NoticeSubscription, func(*wamptest.Message) {})
+	c.Expect(wampext.StopSubscription, func(*wamptest.Message) {})
 	c.StartCall("com.example.hang")
 	return c
 }
@@ -85,8 +85,8 @@ func (s *moveFixture) drain() (finish func()) {
 
 func (s *moveFixture) move(old *wamptest.Client) {
 	s.t.Helper()
-	must.Value(old.Call(move.PrepareProcedure))
-	must.Value(old.Call(move.Procedure))
+	must.Value(old.Call(wampext.PrepareMoveProcedure))
+	must.Value(old.Call(wampext.MoveProcedure))
 }
 
 func (s *moveFixture) isListed(c *wamptest.Client) bool {
@@ -267,7 +267,7 @@ func TestAuthenticatorDoesNotSeeThatAClientMoves(t *testing.T) {
 	withMoveFixture(t, "", func(s *moveFixture) {
 		for value, want := range map[any]string{true: "map[instance:a]", "e2-e4": "map[instance:a moves:e2-e4]"} {
 			login := wamptest.WithTicket("ann", "secret")
-			login.Extra = map[string]any{"instance": "a", move.SupportsMovesKey: value}
+			login.Extra = map[string]any{"instance": "a", wampext.SupportsMovesKey: value}
 			must.Value(wamptest.LogIn(s.t, s.Dial(0, wamp.JSON), routertest.Realm, login))
 			if got := fmt.Sprint(<-s.extras); got != want {
 				s.t.Errorf("the authenticator saw the authextra %s, want %s", got, want)

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -18,11 +18,11 @@ func TestHTTPNeitherAddressesNorIsAddressed(t *testing.T) {
 		rewrite(serviceYAML(newHTTPBackend(t), "retries: 0"))
 		awaitCallees(t, len(dev.Routers), dev.Routers...)
 		caller := suite.Join(t, dev, 0)
-		if m, err := caller.Call(addressed.FindProcedure, suite.URI); wamptest.URI(err) != wamp.ErrNoSuchProcedure {
+		if m, err := caller.Call(wampext.FindCalleesProcedure, suite.URI); wamptest.URI(err) != wamp.ErrNoSuchProcedure {
 			t.Errorf("listing the callees of an HTTP service returned %v, %v, want no_such_procedure", m, err)
 		}
 		for _, session := range suite.Listed(dev.Routers[0]) {
-			_, answer := caller.StartOptions(suite.URI, map[string]any{addressed.Option: session}, nil)
+			_, answer := caller.StartOptions(suite.URI, map[string]any{wampext.CalleeOption: session}, nil)
 			suite.Fails(t, caller, answer, wamp.ErrNoAvailableCallee)
 		}
 

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/client"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -40,7 +40,7 @@ func TestHTTPServiceDeclinesOnlyCallsThatHaveNotRun(t *testing.T) {
 			}
 		}
 		m := wamptest.Receive(t, answer)
-		if _, marked := m.Kwargs[refusals.NotExecutedKey]; m.Type != c.want || marked != c.marked {
+		if _, marked := m.Kwargs[wampext.NotExecutedKey]; m.Type != c.want || marked != c.marked {
 			t.Errorf("with the statuses %v, the call got %v %s %v, want %v with the not-executed mark: %v", c.statuses, m.Type, m.URI, m.Kwargs, c.want, c.marked)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -30,7 +30,7 @@ func newAttributeObservers(t *testing.T, c *routertest.Cluster, at int) *attribu
 	w := &attributeObservers{t: t, seen: make(chan any, 10)}
 	client := c.Join(at)
 	called := func(m *wamptest.Message) any {
-		w.seen <- wamptest.Details(m)[contract.CallerAttributes]
+		w.seen <- wamptest.Details(m)[wampext.CallerAttributes]
 		return nil
 	}
 	provide(client, "named.call", nil, called)
@@ -44,7 +44,7 @@ func newAttributeObservers(t *testing.T, c *routertest.Cluster, at int) *attribu
 		return false
 	})
 	for _, topic := range []string{"named.topic", "open.topic"} {
-		must.Value(client.Subscribe(topic, func(m *wamptest.Message) { w.seen <- wamptest.Details(m)[contract.PublisherAttributes] }))
+		must.Value(client.Subscribe(topic, func(m *wamptest.Message) { w.seen <- wamptest.Details(m)[wampext.PublisherAttributes] }))
 	}
 	return w
 }
@@ -68,7 +68,7 @@ func (w *attributeObservers) expectTenant(what, tenant string) {
 
 // forgery returns a dictionary that claims attributes in many ways, together with the entries of base.
 func forgery(random *rand.Rand, base dict) dict {
-	names := []string{contract.CallerAttributes, contract.PublisherAttributes, "attributes", "tenant", "org", "extra", "caller", "details"}
+	names := []string{wampext.CallerAttributes, wampext.PublisherAttributes, "attributes", "tenant", "org", "extra", "caller", "details"}
 	values := []any{"forged", dict{"tenant": "forged"}, dict{"org": "forged", "id": "forged", "added": "forged"}, dict{}, nil}
 	forged := dict{}
 	for range random.IntN(12) {
@@ -170,7 +170,7 @@ func TestOnlyTheCalleeThatAsksGetsAttributes(t *testing.T) {
 	run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
 		for at, asks := range []bool{false, true, false} {
 			provide(c.Join(at), "open.pool", dict{"invoke": "roundrobin", "disclose_caller": asks}, func(m *wamptest.Message) any {
-				_, told := wamptest.Details(m)[contract.CallerAttributes]
+				_, told := wamptest.Details(m)[wampext.CallerAttributes]
 				return told == asks
 			})
 		}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -17,7 +17,7 @@ import (
 const life = 100 * time.Second
 
 func renew(client *wamptest.Client, fresh any) error {
-	return errorOf(client.Call(contract.RenewTokenProcedure, fresh))
+	return errorOf(client.Call(wampext.RenewTokenProcedure, fresh))
 }
 
 // endsAt waits for the end of a session, which must come in the last 20 s before an expiry.
@@ -59,12 +59,12 @@ func TestRenewalKeepsSessionLeaseAndStream(t *testing.T) {
 		stream(t, instance, "open.watch")
 		var results atomic.Int64
 		_, ended := c.Join(1).StartOptions("open.watch", dict{"receive_progress": true}, func(*wamptest.Message) { results.Add(1) })
-		takeLease := func() dict { return must.Value(instance.Call(contract.LeaseProcedure, "open.watch")).Args[0].(dict) }
+		takeLease := func() dict { return must.Value(instance.Call(wampext.LeaseProcedure, "open.watch")).Args[0].(dict) }
 		term := takeLease()["term"]
 		for second := range 150 {
 			time.Sleep(time.Second)
 			if second%50 == 49 {
-				left := must.Value(instance.Call(contract.RenewTokenProcedure, token(life, nil))).Args[0].(int64)
+				left := must.Value(instance.Call(wampext.RenewTokenProcedure, token(life, nil))).Args[0].(int64)
 				if left <= 99_000 || left > 100_000 {
 					t.Errorf("the session expires in %d ms, want about 100 s", left)
 				}
@@ -132,8 +132,8 @@ func TestNewRulesJudgeTheLatestToken(t *testing.T) {
 	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		stays := must.Value(logIn(t, c, "", token(life, nil)))
 		goes := must.Value(logIn(t, c, "", token(life, dict{"group": "user"})))
-		must.Value(stays.Call(contract.RenewTokenProcedure, token(2*life, dict{"group": "user"})))
-		must.Value(goes.Call(contract.RenewTokenProcedure, token(2*life, nil)))
+		must.Value(stays.Call(wampext.RenewTokenProcedure, token(2*life, dict{"group": "user"})))
+		must.Value(goes.Call(wampext.RenewTokenProcedure, token(2*life, nil)))
 		c.Declare(strings.Replace(documents, "roleClaim: role", "roleClaim: group", 1))
 		if end := goes.End(); end.URI != wamp.CloseKilled {
 			t.Errorf("the session has ended with %s, want %v", end.URI, wamp.CloseKilled)
@@ -187,7 +187,7 @@ func TestRenewalAsksTheAuthorizerAgain(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		a.revokes.Store(true)
 		must.Value(client.Publish("asked.revoked.own", nil))
-		must.Value(client.Call(contract.RenewTokenProcedure, token(life, nil)))
+		must.Value(client.Call(wampext.RenewTokenProcedure, token(life, nil)))
 		for uri, want := range map[string]bool{"asked.kept": true, "asked.revoked": false} {
 			must.Value(other.Publish(uri, nil))
 			time.Sleep(2 * time.Second)
@@ -213,7 +213,7 @@ func TestSilentAuthorizerExtendsNoSession(t *testing.T) {
 		a.silent.Store(true)
 		fresh := token(2*life, nil)
 		for _, client := range []*wamptest.Client{gives, retries} {
-			first := client.StartCall(contract.RenewTokenProcedure, fresh)
+			first := client.StartCall(wampext.RenewTokenProcedure, fresh)
 			if err := renew(client, fresh); wamptest.URI(err) != wamp.ErrUnavailable {
 				t.Errorf("a second renewal at once: got error %v, want %v", err, wamp.ErrUnavailable)
 			}
@@ -223,7 +223,7 @@ func TestSilentAuthorizerExtendsNoSession(t *testing.T) {
 		}
 		a.silent.Store(false)
 		time.Sleep(10 * time.Second)
-		must.Value(retries.Call(contract.RenewTokenProcedure, fresh))
+		must.Value(retries.Call(wampext.RenewTokenProcedure, fresh))
 		endsAt(t, gives, expiry)
 		endsAt(t, retries, expiry.Add(life))
 	})

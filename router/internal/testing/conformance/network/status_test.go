@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/incidents"
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/internal/view/incidents"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -22,7 +22,7 @@ const (
 func (s *shop) pollRefused(worker *wamptest.Client) {
 	s.t.Helper()
 	for range polls {
-		_, answer := s.caller.StartOptions("orders.get", map[string]any{addressed.Option: uint64(worker.ID)}, nil)
+		_, answer := s.caller.StartOptions("orders.get", map[string]any{wampext.CalleeOption: uint64(worker.ID)}, nil)
 		s.expect("the answer", wamptest.Receive(s.t, answer).URI, wamp.ErrNoAvailableCallee)
 		time.Sleep(time.Second)
 	}
@@ -61,7 +61,7 @@ func TestOtherRefusalsOfAddressedCallsAreAProblem(t *testing.T) {
 			runShop(t, routertest.Config{Replicas: 2}, blueAndGreen+", concurrency: 1, queue: {timeout: 100ms}", func(s *shop) {
 				worker := s.instance(0, "blue", handle)
 				for range polls {
-					s.caller.StartOptions("orders.get", map[string]any{addressed.Option: uint64(worker.ID)}, nil)
+					s.caller.StartOptions("orders.get", map[string]any{wampext.CalleeOption: uint64(worker.ID)}, nil)
 					time.Sleep(time.Second)
 				}
 				s.expectProblems(`Calls(Unserved|Fail): .*`)

@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
+	"github.com/wamp-operator/wamp-operator/internal/netio/socket"
 )
 
 // emulator is the path of the program that runs this test binary, as in make test-arm64, or empty.

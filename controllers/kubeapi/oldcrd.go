@@ -1,0 +1,36 @@
+package kubeapi
+
+import (
+	"context"
+	"regexp"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// This code writes statuses to CRDs that may be older than the operator.
+
+// undeclaredField matches the API server's error for a status field that the CRD's schema lacks.
+var undeclaredField = regexp.MustCompile(`\.status\.(\w+): field not declared in schema`)
+
+// ApplyStatus applies a status without the fields that the CRD lacks. An operator that was installed with
+// crds.install=false can be newer than the CRDs, and server-side apply refuses the whole status for one unknown field.
+func ApplyStatus(ctx context.Context, c client.Client, desired runtime.ApplyConfiguration) error {
+	for {
+		err := c.Status().Apply(ctx, desired, client.FieldOwner(StatusFieldOwner), client.ForceOwnership)
+		if err == nil {
+			return nil
+		}
+		match := undeclaredField.FindStringSubmatch(err.Error())
+		if match == nil {
+			return err
+		}
+		object := Convert[unstructured.Unstructured](desired)
+		if _, found, _ := unstructured.NestedFieldNoCopy(object.Object, "status", match[1]); !found {
+			return err
+		}
+		unstructured.RemoveNestedField(object.Object, "status", match[1])
+		desired = client.ApplyConfigurationFromUnstructured(object)
+	}
+}

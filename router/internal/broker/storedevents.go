@@ -1,0 +1,119 @@
+package broker
+
+import (
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// eventOverhead is the approximate memory, in bytes, that a stored event uses besides its content.
+const eventOverhead = 400
+
+// cloneEvent returns a deep copy of e that stays valid after the sender reuses its buffers.
+func cloneEvent(e *cluster.Event) *cluster.Event {
+	own := *e
+	own.Via = nil
+	own.Publisher = nil
+	own.Topic = strings.Clone(e.Topic)
+	own.Details, own.Options, own.Payload = e.Details.Clone(), e.Options.Clone(), e.Payload.Clone()
+	own.Everywhere = true
+	return &own
+}
+
+func eventSize(e *cluster.Event) int {
+	return eventOverhead + len(e.Topic) + len(e.Details.Raw) + len(e.Options.Raw) + e.Payload.Size()
+}
+
+// compareEvents orders events by timestamp, and then by publication id. So events that two routers published in the same
+// microsecond have the same order on every router.
+func compareEvents(a, b *cluster.Event) int {
+	switch {
+	case a.Stamp != b.Stamp:
+		if a.Stamp < b.Stamp {
+			return -1
+		}
+		return 1
+	case a.Publication < b.Publication:
+		return -1
+	case a.Publication > b.Publication:
+		return 1
+	}
+	return 0
+}
+
+// Kept yields all retained events and history events of this router, for transfer to a router that has just started.
+func (b *Broker) Kept(yield func(e *cluster.Event) bool) {
+	for _, e := range b.retained.all() {
+		if !yield(e) {
+			return
+		}
+	}
+	for _, e := range b.historyWithSummary() {
+		if !yield(withoutRetain(e)) {
+			return
+		}
+	}
+}
+
+// withoutRetain returns the history event e without the option retain. The receiving router must not retain it, because a
+// newer event may have replaced it.
+func withoutRetain(e *cluster.Event) *cluster.Event {
+	if retain, _ := e.Options.Bool("retain"); !retain {
+		return e
+	}
+	w := wamp.StartDict(e.Options.Format, nil)
+	for key, value := range e.Options.All() {
+		if key != "retain" {
+			w.Value(key, value)
+		}
+	}
+	past := *e
+	past.Options = w.Dict()
+	return &past
+}
+
+// Keep stores a retained or history event copied from another router, unless this router already stores that event or its
+// replacement. The event is delivered only to resumable subscriptions.
+func (b *Broker) Keep(e *cluster.Event) {
+	if e.Topic == historySummaryTopic {
+		b.applyHistorySummary(e.Options)
+		return
+	}
+	o, err := parseForwarded(e.Options)
+	if err != nil {
+		return
+	}
+	defer b.makeRoom(e.Via)
+	if o.retain {
+		b.unlessSuperseded(e, true, func() {
+			b.retained.mu.Lock()
+			defer b.retained.mu.Unlock()
+			if b.realmExists() {
+				b.retained.put(b.fitToStore(e, b.limits.RetainedBytes))
+			}
+		})
+	}
+	if !o.audience.selectsBySessionID() {
+		b.recordCopied(e)
+	}
+}
+
+// clock issues strictly increasing timestamps (stamps), in Unix microseconds.
+type clock struct{ last atomic.Uint64 }
+
+// next returns a timestamp that is greater than all that c has issued.
+func (c *clock) next() uint64 { return c.after(0) }
+
+// after returns a timestamp that is greater than all that c has issued, and greater than stamp, which may come from another
+// router.
+func (c *clock) after(stamp uint64) uint64 {
+	for {
+		now, last := uint64(time.Now().UnixMicro()), c.last.Load()
+		if now = max(now, last+1, stamp+1); c.last.CompareAndSwap(last, now) {
+			return now
+		}
+	}
+}

@@ -1,0 +1,66 @@
+package calls
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// paused reports whether calls for the callee e must wait, because it is reconnecting, is drained, is handing over, or is
+// not confirmed as the elected active instance.
+func (rt *Router) paused(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry) bool {
+	if v.Drained(e) { // a router with an older spec.traffic may have chosen e
+		return true
+	}
+	if !v.Guarded || e.Member != rt.self {
+		return v.Paused(e)
+	}
+	_, ok := rt.table.Admits(p, e.Stamp, rt.clock.Now)
+	return !ok
+}
+
+// finishing reports whether the callee e is finishing its calls before a handover: it is still registered and elected, but
+// gets no new calls.
+func finishing(v *registry.CalleeList, e *registry.Entry) bool {
+	return !e.Left() && (v.Tenure(e).Phase == registry.Finishing || e.Standing().Paused)
+}
+
+// Admitted reports whether the callee may get the call now. If the procedure elects an active callee, it also returns the
+// election term. The callee must call it under the mutex that guards its open invocations, so that no invocation begins
+// after a handover has found the callee idle. Admitted itself takes no lock.
+func (d *Delivery) Admitted() (term uint64, ok bool) {
+	if d.procedure == nil || !d.procedure.Callees().Guarded {
+		return 0, true
+	}
+	return d.calls.table.Admits(d.procedure, d.Stamp, d.calls.clock.Now)
+}
+
+// Finishing reports whether a local session is finishing its calls of registration before another instance becomes active.
+// If so, it also returns the session's election term.
+func (d *Delivery) Finishing(registration, session wamp.ID) (term uint64, ok bool) {
+	p, ok := d.calls.table.Procedures.Get(registration)
+	if !ok {
+		return 0, false
+	}
+	v := p.Callees()
+	e := v.Find(func(e *registry.Entry) bool { return e.Handle != nil && e.Session == session })
+	if e == nil || !finishing(v, e) {
+		return 0, false
+	}
+	return d.calls.table.TermOf(v, e, d.calls.clock.Now)
+}
+
+func takesCallbacks(v *registry.CalleeList, e *registry.Entry) bool {
+	return finishing(v, e) && v.Tenure(e).Callbacks
+}
+
+// AdmittedAsCallback reports whether a callee in a handover may still get this call, and returns its election term. Such a
+// callee accepts calls from other services, because its open calls may be waiting for them. It must be called under the
+// mutex that guards the callee's open invocations.
+func (d *Delivery) AdmittedAsCallback() (term uint64, ok bool) {
+	v := d.procedure.Callees()
+	e := v.FindLocal(d.Stamp)
+	if e != nil && takesCallbacks(v, e) {
+		return d.calls.table.TermOf(v, e, d.calls.clock.Now)
+	}
+	return 0, false
+}

@@ -1,0 +1,92 @@
+package control
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// LeaseRequest is a local session's request for the lease of a procedure or its service. The lease allows one instance at a
+// time to run background work.
+type LeaseRequest struct {
+	Procedure registry.ProcedureKey
+	Session   wamp.ID
+	// Wait is true for a long poll: the answer is delayed until the lease's state changes, at most for a fifth of the
+	// lease's duration.
+	Wait bool
+	// Age is how long the request has waited behind other requests of its session.
+	Age time.Duration
+}
+
+// Leased answers a LeaseRequest. If Error is not nil, the other fields have no meaning.
+type Leased struct {
+	Error *registry.Error
+	// Held is true if the callee holds the lease, for Duration from when it sent the request. Otherwise Term is 0.
+	Held     bool
+	Term     uint64
+	Duration time.Duration
+	// Recalled is true if a handover waits for the callee to release the lease.
+	Recalled bool
+	// Exclusive is true if no other callee can become active while the lease lasts, even if routers or the network fail.
+	Exclusive bool
+}
+
+// Lease acquires or renews the lease for background work, if the session is the active callee. done is called once. Two
+// consecutive answers with Held set have the same Term, unless the callee has released the lease between them.
+func (m *Machine) Lease(r LeaseRequest, done func(Leased)) {
+	m.countRequestAsPong(r.Session)
+	request := election.LeaseRequest{Procedure: r.Procedure, Session: r.Session, Wait: r.Wait, Age: r.Age}
+	m.election.Lease(request, func(grant election.LeaseResult) { done(Leased(grant)) })
+	m.EndStep()
+}
+
+// ReleaseLease ends a local session's lease for a procedure or its service, if it holds one. It also answers the session's
+// pending requests for that lease, so that none of them acquires the lease again.
+func (m *Machine) ReleaseLease(procedure registry.ProcedureKey, session wamp.ID) {
+	m.countRequestAsPong(session)
+	m.election.Release(procedure, session)
+	m.EndStep()
+}
+
+// RecallLeases asks a local session to release its leases before the router disconnects it. It reports whether the session
+// still holds any lease.
+func (m *Machine) RecallLeases(session wamp.ID) (lasts bool) {
+	defer m.EndStep()
+	_, listed := m.Table.Sessions.Get(session)
+	return listed && m.Own.sessions[session] != nil && m.election.StopJobs(session)
+}
+
+// HandOver starts a handover of each procedure or service for which a local session that is about to end is the active
+// callee and has a successor. done is called once. accepted is false if an earlier HandOver of the session is still in
+// progress.
+func (m *Machine) HandOver(session wamp.ID, done func(accepted bool)) {
+	defer m.EndStep()
+	_, listed := m.Table.Sessions.Get(session)
+	if !listed || m.Own.sessions[session] == nil {
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { done(true) })
+		return
+	}
+	if !m.election.Leave(session, func() { done(true) }) {
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { done(false) })
+	}
+}
+
+// LeaseState describes the lease of a procedure or service, for status reports.
+type LeaseState struct {
+	// Session is the session that holds the lease, or 0.
+	Session wamp.ID
+	// Recalled is true if a handover waits for the lease to be released. It is set only at the callee's own router.
+	Recalled bool
+}
+
+// LeaseOf returns the state of the lease of a procedure or a service.
+func (m *Machine) LeaseOf(key registry.ProcedureKey) LeaseState {
+	p, ok := m.Table.Find(key)
+	if ok {
+		key = m.electionOf(p).Key
+	}
+	session, recalled := m.election.LeaseOf(key)
+	return LeaseState{Session: session, Recalled: recalled}
+}

@@ -1,0 +1,106 @@
+package simulation
+
+import (
+	"context"
+	"runtime/debug"
+	"sync"
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"github.com/wamp-operator/wamp-operator/internal/budget"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func TestMain(m *testing.M) {
+	testrun.Parallel(4)
+	debug.SetGCPercent(400) // simulations allocate many short-lived objects on a small heap
+	goleak.VerifyTestMain(m)
+}
+
+// plainCallee is embedded by callees that support neither progressive calls nor canceling.
+type plainCallee struct{}
+
+func (plainCallee) Continue(*cluster.Delivery) error { return nil }
+
+func (plainCallee) Interrupt(*cluster.Interruption) bool { return false }
+
+func (plainCallee) Release(wamp.ID, cluster.Caller) {}
+
+func (plainCallee) Load(wamp.ID) (open, limit int) { return 0, 0 }
+
+// plainCaller is embedded by callers that never stop waiting for their answer.
+type plainCaller struct{ freeCaller }
+
+func (plainCaller) Open() bool { return true }
+
+func (plainCaller) Sent(uint64) {}
+
+func (plainCaller) Room() cluster.Waiter { return nil }
+
+// freeCaller is embedded by callers that may call everything, and whose calls take no memory.
+type freeCaller struct{}
+
+func (freeCaller) Memory() *budget.Budget { return nil }
+
+func (freeCaller) Role() []byte { return nil }
+
+func (freeCaller) Refusal(string) *registry.Error { return nil }
+
+// echo is a callee that answers every call with its own name.
+type echo struct {
+	plainCallee
+	name string
+	mu   sync.Mutex
+	fail error
+}
+
+func (e *echo) Deliver(d *cluster.Delivery) error {
+	e.mu.Lock()
+	err := e.fail
+	e.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	payload, _ := wamp.NewPayload(wamp.MessagePack, []any{e.name}, nil)
+	caller := d.Caller
+	go caller.Answer(&cluster.Answer{Payload: payload})
+	return nil
+}
+
+func (e *echo) WaitRoom(context.Context) error { return nil }
+
+// answered is a caller that sends a copy of each answer to its channel.
+type answered chan *cluster.Answer
+
+func (a answered) Open() bool { return true }
+
+func (a answered) Sent(uint64) {}
+
+func (a answered) Room() cluster.Waiter { return nil }
+
+func (a answered) Memory() *budget.Budget { return nil }
+
+func (a answered) Role() []byte { return nil }
+
+func (a answered) Refusal(string) *registry.Error { return nil }
+
+func (a answered) Answer(x *cluster.Answer) {
+	c := *x
+	c.Payload = x.Payload.Clone()
+	a <- &c
+}
+
+// holdCaller is a caller that can stop waiting. It records the number that the node assigns to its call.
+type holdCaller struct {
+	answered
+	number uint64
+	closed bool
+}
+
+func (c *holdCaller) Open() bool { return !c.closed }
+
+func (c *holdCaller) Sent(n uint64) { c.number = n }

@@ -1,0 +1,46 @@
+package dealer
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// CallRef identifies a call at its callee's router. Caller and Request are set if the caller is on the same router.
+// Otherwise Replica names the caller's router, and Number is the id that this other router has assigned to the call.
+type CallRef struct {
+	Caller, Request wamp.ID
+	Replica         string
+	Number          uint64
+}
+
+// EachDelivery calls f for the calls that the session works on as a callee, and for those that are queued for
+// it. f must not block.
+func (cl *calleeSide) EachDelivery(f func(call CallRef, procedure string, running bool)) {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	for _, inv := range cl.invocations.All() {
+		f(refOf(inv.caller), inv.registration.uri, true)
+	}
+	if cl.queuedCalls == 0 {
+		return
+	}
+	for _, reg := range cl.registrations {
+		for _, queued := range reg.queue {
+			f(refOf(queued.delivery.Caller), reg.uri, false)
+		}
+	}
+}
+
+// refOf returns the CallRef of a call. It returns the zero value if the router itself made the call, or if the caller has
+// given up.
+func refOf(caller cluster.Caller) CallRef {
+	switch c := caller.(type) {
+	case *call:
+		return CallRef{Caller: c.client.session.ID, Request: c.request}
+	case calls.RemoteCaller:
+		replica, number := c.Origin()
+		return CallRef{Replica: replica, Number: number}
+	}
+	return CallRef{}
+}

@@ -1,0 +1,60 @@
+package dealer
+
+import (
+	"errors"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/access"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// registerOptions are REGISTER.Options.
+type registerOptions struct {
+	invoke           cluster.Policy
+	match            cluster.Match
+	discloseCaller   bool
+	forwardTimeout   bool
+	force            bool // force_reregister
+	concurrency      uint64
+	authorizerAnswer *access.Answer // nil unless an authorizer allowed the REGISTER
+	// internal is true for a procedure that the router itself serves, which needs no permission.
+	internal bool
+}
+
+// parseRegister reads REGISTER.Options. Unknown options are ignored, as the WAMP specification
+// requires. Unknown values are refused.
+func parseRegister(options wamp.Dict) (o registerOptions, err error) {
+	for key, value := range options.All() {
+		switch key {
+		case "invoke":
+			o.invoke, err = parseOption(key, value, cluster.ParsePolicy)
+		case "match":
+			o.match, err = parseOption(key, value, cluster.ParseMatch)
+		case "disclose_caller":
+			o.discloseCaller, err = boolOption(key, value)
+		case "forward_timeout":
+			o.forwardTimeout, err = boolOption(key, value)
+		case "force_reregister":
+			o.force, err = boolOption(key, value)
+		case "concurrency":
+			o.concurrency, err = uintOption(key, value)
+			if err == nil && o.concurrency == 0 && !value.IsNull() {
+				err = errors.New("option concurrency must be at least 1; leave it out for no limit")
+			}
+		}
+		if err != nil {
+			return registerOptions{}, err
+		}
+	}
+	return o, nil
+}
+
+func (o *registerOptions) flags() (f cluster.RegistrationFlags) {
+	if o.discloseCaller {
+		f |= cluster.DiscloseCaller
+	}
+	if o.forwardTimeout {
+		f |= cluster.ForwardTimeout
+	}
+	return f
+}

@@ -1,0 +1,125 @@
+package dealer
+
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/internal/netio/liveness"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// The methods in this file detect and handle a callee that has stopped responding. They may be called from any goroutine.
+
+// SilenceLimits returns how long this callee may be unresponsive: the strictest limits among its confirmed registrations.
+// The argument maps registration ids to their declared limits.
+func (cl *calleeSide) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limits liveness.Limits) {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	add := func(id wamp.ID) {
+		reg := cl.registrations[id]
+		if reg != nil && reg.confirmed {
+			limits = limits.Min(declared[reg.declarationID])
+		}
+	}
+	figures := cl.dealer.stats.Load()
+	covered := figures != nil && len(figures.servicePatterns) > 0
+	if !covered && len(declared) < len(cl.registrations) { // iterate over the smaller map; either can be very large
+		for id := range declared {
+			add(id)
+		}
+		return limits
+	}
+	for id := range cl.registrations {
+		add(id)
+	}
+	return limits
+}
+
+// GiveUpCalls reports the open invocations of an unresponsive callee as lost, so that the callers' routers send them to
+// another callee. It considers only registrations for which canResend returns true. Late answers are dropped. Calls that
+// cannot be resent stay open, since the callee may still answer.
+func (cl *calleeSide) GiveUpCalls(canResend func(registration wamp.ID) bool) {
+	var lost []cluster.Caller
+	cl.mu.Lock()
+	var ids []wamp.ID // collected first, because cl.invocations must not change during the iteration
+	for id, inv := range cl.invocations.All() {
+		if inv.resendable(canResend) {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	for _, id := range ids {
+		inv := cl.invocations.Get(id)
+		c := trackerOf(inv.caller)
+		if c != nil {
+			c.clearCallee(cl)
+		}
+		lost = append(lost, inv.caller)
+		cl.abandonInvocation(id, inv, wamp.ErrCanceled)
+	}
+	cl.unlock(nil)
+	for _, caller := range lost {
+		answer := failure(wamp.ErrCanceled, "the callee became unreachable before it answered")
+		answer.Lost = true
+		caller.Answer(answer)
+	}
+}
+
+// CanGiveUpCalls reports whether the session has an open invocation that GiveUpCalls would have resent to another callee.
+func (cl *calleeSide) CanGiveUpCalls(canResend func(registration wamp.ID) bool) bool {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	for _, inv := range cl.invocations.All() {
+		if inv.resendable(canResend) {
+			return true
+		}
+	}
+	return false
+}
+
+func (i *invocation) resendable(canResend func(registration wamp.ID) bool) bool {
+	return !i.notResendable && i.caller.Open() && canResend(i.registration.id)
+}
+
+// WhenResponsive calls f when the callee has answered a ping, or at once if it cannot be pinged.
+func (cl *calleeSide) WhenResponsive(f func()) {
+	conn := cl.session.Liveness()
+	if conn != nil {
+		conn.Watch().WhenResponsive(f)
+		return
+	}
+	f()
+}
+
+// Probe pings the callee, and runs the callback when the callee responds. It returns false if the callee cannot be pinged.
+// It implements control.Pingable.
+func (cl *calleeSide) Probe(answered func()) bool {
+	conn := cl.session.Liveness()
+	if conn == nil || conn.Watch() == nil || !conn.CanPing() {
+		return false
+	}
+	cl.WhenResponsive(func() { go answered() })
+	return true
+}
+
+// Drop closes the connection of an unresponsive callee. It implements control.Pingable.
+func (cl *calleeSide) Drop(why string) {
+	conn := cl.session.Liveness()
+	if conn != nil {
+		conn.Drop(why)
+		return
+	}
+	go cl.session.Expire(why)
+}
+
+var _ control.Suspectable = (*Client)(nil)
+
+// SetLivenessDoubt sets the action to take if the session does not answer its current ping. It implements
+// control.Suspectable.
+func (cl *calleeSide) SetLivenessDoubt(d liveness.SuspicionLevel) {
+	conn := cl.session.Liveness()
+	if conn != nil {
+		conn.Watch().SetDoubt(d)
+	}
+}

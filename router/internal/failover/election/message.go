@@ -1,0 +1,114 @@
+package election
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/failover/tenure"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Message is an election message between routers: a *VoteRequest, *Vote, *News or *LeaseAck. Unless the connection breaks,
+// messages arrive in order, and after the sender's earlier registration changes.
+type Message any
+
+// Envelope is a message with its receiver.
+type Envelope struct {
+	To      *registry.Member
+	Message Message
+}
+
+// The messages with which routers request votes, vote, and acknowledge lease renewals.
+type (
+	VoteRequest = tenure.VoteRequest
+	Vote        = tenure.Vote
+	LeaseAck    = tenure.LeaseAck
+)
+
+// News is a message between routers with the election state that belongs to no registration: the lease, the largest term,
+// and the take-over positions of disconnected instances. The names of its fields are part of the protocol.
+type News struct {
+	Election Key
+	// LargestTerm is the largest term in which the election has had an active callee. Places holds the take-over positions
+	// of disconnected instances. Both are sent only to a newly connected router.
+	LargestTerm uint64
+	Places      []RememberedPosition `cbor:",omitempty"`
+	// Replicas is the cluster size that the sender assumes; see control/quorum.go. It is part of this message because
+	// routers before 0.6.0 ignore unknown fields, but not unknown messages.
+	Replicas int `cbor:",omitempty"`
+	// The remaining fields announce that a lease was taken, renewed or released; see tenure.LeaseUpdate. Serial is 0 if the
+	// message has no lease.
+	Session      wamp.ID
+	Term, Serial uint64
+	Remaining    time.Duration
+	Scope        Scope
+	Confirm      bool
+}
+
+func newsOf(l *tenure.LeaseUpdate) *News {
+	return &News{
+		Election: l.Election, Session: l.Session, Term: l.Term, Serial: l.Serial,
+		Remaining: l.Remaining, Scope: l.Scope, Confirm: l.Confirm,
+	}
+}
+
+func (n *News) lease() *tenure.LeaseUpdate {
+	return &tenure.LeaseUpdate{
+		CandidateID: tenure.CandidateID{Election: n.Election, Session: n.Session}, Term: n.Term, Serial: n.Serial,
+		Remaining: n.Remaining, Scope: n.Scope, Confirm: n.Confirm,
+	}
+}
+
+// Receive handles a message of another router.
+func (m *Machine) Receive(from *registry.Member, message Message) {
+	switch message := message.(type) {
+	case *VoteRequest:
+		m.ledger.OnVoteRequest(from, message)
+	case *Vote:
+		m.onVote(from, message)
+	case *News:
+		m.onNews(from, message)
+	case *LeaseAck:
+		m.onLeaseAck(from, message)
+	}
+}
+
+// InitialSyncMessages returns the messages that bring a newly connected router up to date on terms, leases and the take-over positions
+// of disconnected instances. They must be sent ahead of this router's list of registrations.
+func (m *Machine) InitialSyncMessages() (messages []Message) {
+	if m.ledger.EndedTerm() != 0 {
+		messages = append(messages, &Vote{Ended: m.ledger.EndedTerm()})
+	}
+	all := map[Key]*News{}
+	for _, l := range m.ledger.Leases() {
+		all[l.Election] = newsOf(l)
+	}
+	for key, el := range m.elections {
+		if m.ledger.LargestTerm(key) == 0 {
+			continue
+		}
+		if all[key] == nil {
+			all[key] = &News{Election: key}
+		}
+		all[key].LargestTerm = m.ledger.LargestTerm(key)
+		all[key].Places = m.positionsOf(el)
+	}
+	for _, key := range sortedKeys(all) {
+		messages = append(messages, all[key])
+	}
+	return messages
+}
+
+func (m *Machine) onNews(from *registry.Member, news *News) {
+	if news.LargestTerm != 0 {
+		el := m.election(news.Election)
+		m.ledger.NoteLargestTerm(el.key, news.LargestTerm)
+		for _, p := range news.Places {
+			m.rememberPosition(el, p)
+		}
+		m.enqueue(el)
+	}
+	if news.Serial != 0 {
+		m.ledger.OnLeaseUpdate(from, news.lease())
+	}
+}

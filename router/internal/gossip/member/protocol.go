@@ -1,0 +1,14 @@
+package member
+
+// This code defines the version numbers of the protocol between routers.
+//
+// Two routers use the highest version that both support. A router without a common version is refused, by gossip and on
+// links, and both sides log that. membership/versions.go explains how gossip announces the versions, and how to raise the
+// oldest one.
+
+const (
+	// CurrentProtocol is the protocol version of this release, for links and for the routers' data in gossip.
+	CurrentProtocol = 8
+	// OldestProtocol is the oldest version that this release supports, that of release 0.15.0.
+	OldestProtocol = 8
+)

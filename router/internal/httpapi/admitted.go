@@ -1,0 +1,71 @@
+package httpapi
+
+import (
+	"errors"
+	"sync"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/broker"
+	"github.com/wamp-operator/wamp-operator/router/internal/session"
+)
+
+// errRevoked is the cause with which a request is canceled when its sender loses access to the realm.
+var errRevoked = errors.New("the realm no longer admits the sender of this request")
+
+// errStopped is the error for a call that is still open when a stopping router gives up waiting for it.
+var errStopped = errors.New("the router stopped before the callee answered")
+
+// activeRequests is the set of a realm's HTTP requests that are authenticated and have not ended.
+type activeRequests struct{ requests sync.Map }
+
+func (a *activeRequests) add(q *request) { a.requests.Store(q, nil) }
+
+func (a *activeRequests) remove(q *request) { a.requests.Delete(q) }
+
+func (a *activeRequests) all() (requests []*request) {
+	for q := range a.requests.Range {
+		requests = append(requests, q.(*request))
+	}
+	return requests
+}
+
+// Recheck ends the requests and streams that the realm's current access rules no longer allow.
+func (r *Realm) Recheck() {
+	for _, q := range r.admitted.all() {
+		q.recheck()
+	}
+}
+
+func (req *request) recheck() {
+	if rules := req.realm.Access.Load(); !rules.HTTP() || !rules.StillAdmits(req.session.Identity) {
+		req.end(errRevoked)
+	} else if req.subscriber != nil {
+		req.subscriber.Recheck()
+	}
+}
+
+// Evict ends the open streams and CloudEvents batches of the clients that match the filter v.
+func (r *Realm) Evict(v broker.Eviction) {
+	for _, q := range r.admitted.all() {
+		if q.longLived && v.Selects(q.session) {
+			q.end(errRevoked)
+		}
+	}
+}
+
+// Streams maps the session of each open event stream to its broker client.
+func (r *Realm) Streams() map[*session.Session]*broker.Client {
+	streams := map[*session.Session]*broker.Client{}
+	for _, q := range r.admitted.all() {
+		if q.subscriber != nil {
+			streams[q.session] = q.subscriber
+		}
+	}
+	return streams
+}
+
+// end cancels the request with cause, and interrupts a write that is blocked because the client does not read. It does not
+// block, and may be called from any goroutine.
+func (req *request) end(cause error) {
+	req.cancel(cause)
+	req.output.interrupt()
+}

@@ -1,0 +1,36 @@
+package meta
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// noteJob reports a change in the state of the caller's background job to Config.Jobs, if that is set.
+func (m *Meta) noteJob(kind JobEventKind, caller *session.Session, procedure cluster.ProcedureKey) {
+	if m.jobs != nil {
+		m.jobs(JobEvent{Kind: kind, Session: caller.ID, Realm: caller.Realm, Match: procedure.Match, URI: procedure.URI})
+	}
+}
+
+// noteJobFailure reports a job failure if a lease call sets the argument "failed". An invalid value is treated as false,
+// because rejecting the call could make the job lose its lease.
+func (m *Meta) noteJobFailure(a *arguments, procedure cluster.ProcedureKey) {
+	failed, _ := a.boolean("failed")
+	if failed {
+		m.noteJob(JobFailed, a.caller, procedure)
+	}
+}
+
+// noteLease reports the outcome of a lease request to Config.Jobs: the job holds the lease, waits for it, or was refused.
+func (m *Meta) noteLease(caller *session.Session, procedure cluster.ProcedureKey, l *control.Leased) {
+	switch {
+	case l.Held:
+		m.noteJob(JobHoldsLease, caller, procedure)
+	case l.Error == nil:
+		m.noteJob(JobAwaitsLease, caller, procedure)
+	case l.Error.URI == wamp.ErrInvalidArgument || l.Error.URI == wamp.ErrNoSuchRegistration:
+		m.noteJob(JobRefused, caller, procedure)
+	}
+}

@@ -1,0 +1,157 @@
+package meta
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/broker"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// killCommand builds the command that ends a session. It parses the arguments "reason", which becomes GOODBYE.Reason, and
+// "message", which becomes part of GOODBYE.Details.
+func (a *arguments) killCommand(position int) (command, error) {
+	o := command{Do: doKill, Reason: wamp.CloseKilled}
+	if a.caller.Crossbar() {
+		o.Reason = session.CloseNormal
+	}
+	if v, ok := a.get(position, "reason"); ok {
+		reason, isText := v.Str()
+		switch err := a.checkURI("reason", reason, wamp.Exact); {
+		case err == nil:
+			o.Reason = reason
+		case isText && a.caller.Crossbar() && a.caller.URIFits(reason) == nil:
+			o.Message = reason // Crossbar.io also accepts a reason that is not a URI
+		default:
+			return o, err
+		}
+	}
+	message, _, err := a.str(nextPosition(position), "message", false)
+	o.Message = cmp.Or(message, o.Message)
+	return o, err
+}
+
+// nextPosition returns the position of the following argument. An argument that follows a keyword-only argument is
+// keyword-only too.
+func nextPosition(position int) int {
+	if position == keywordOnly {
+		return keywordOnly
+	}
+	return position + 1
+}
+
+func (m *Meta) sessionKill(a *arguments) (result, error) {
+	id, err := a.id(0, "session", true)
+	if err != nil {
+		return result{}, err
+	}
+	o, err := a.killCommand(1)
+	if err != nil {
+		return result{}, err
+	}
+	if id == a.caller.ID {
+		return result{}, &cluster.Error{URI: wamp.ErrNoSuchSession, Message: fmt.Sprintf("%d is your own session: leave with GOODBYE", id)}
+	}
+	_, listed := m.realm.Session(id)
+	if !listed && !m.isMoving(a.caller.Realm, id) && !m.isHTTPEventStream(id) {
+		return result{}, noSuchSession(id)
+	}
+	// Broadcast the kill to all routers before sending it to the session's own router. A session that is moving to another
+	// router is not in the session list, and its client could otherwise continue in its new session.
+	m.evict(a, &o, broker.Eviction{Session: id})
+	m.realm.SendToSession(id, o.encode())
+	return result{}, nil
+}
+
+func (m *Meta) isMoving(realm string, id wamp.ID) bool {
+	sessions, ok := m.connected.(MovingSessions)
+	return ok && sessions.IsMoving(realm, id)
+}
+
+// evictStream ends the HTTP event stream with this id. It returns false if id does not belong to such a stream.
+func (m *Meta) evictStream(id wamp.ID) bool {
+	if _, listed := m.realm.Session(id); listed || !m.isHTTPEventStream(id) {
+		return false
+	}
+	m.broker.Evict(broker.Eviction{Session: id})
+	return true
+}
+
+// isHTTPEventStream reports whether id belongs to an HTTP event stream, which subscribes without appearing in the session list. The
+// caller must have checked that id is not in that list.
+func (m *Meta) isHTTPEventStream(id wamp.ID) bool {
+	for s := range m.realm.Subscriptions {
+		if slices.Contains(s.Sessions, id) {
+			return true
+		}
+	}
+	return false
+}
+
+// evict applies a kill to the selected clients that are not in the session list, such as HTTP event streams.
+func (m *Meta) evict(a *arguments, kill *command, selected broker.Eviction) {
+	selected.Killer = a.caller.ID
+	selected.Reason = kill.Reason
+	selected.Message = kill.Message
+	m.broker.Evict(selected)
+}
+
+// killMatching ends the sessions for which wanted returns true, except for the caller's own, and returns their ids. If
+// unlisted is not nil, it also evicts the matching clients outside the session list, such as HTTP event streams.
+func (m *Meta) killMatching(a *arguments, position int, unlisted *broker.Eviction, wanted func(*cluster.SessionInfo) bool) ([]wamp.ID, error) {
+	o, err := a.killCommand(position)
+	if err != nil {
+		return nil, err
+	}
+	message, killed := o.encode(), []wamp.ID{}
+	for _, id := range m.sessions(func(info *cluster.SessionInfo) bool {
+		return info.Session != a.caller.ID && wanted(info)
+	}) {
+		if m.realm.SendToSession(id, message) {
+			killed = append(killed, id)
+		}
+	}
+	if unlisted != nil {
+		m.evict(a, &o, *unlisted)
+	}
+	return killed, nil
+}
+
+// unlessEmpty returns &v, or nil if v is the zero value. An empty authid or authrole would otherwise evict all clients.
+func unlessEmpty(v broker.Eviction) *broker.Eviction {
+	if v == (broker.Eviction{}) {
+		return nil
+	}
+	return &v
+}
+
+func (m *Meta) killByAuthID(a *arguments) (result, error) {
+	authID, _, err := a.str(0, "authid", true)
+	if err != nil {
+		return result{}, err
+	}
+	unlisted := unlessEmpty(broker.Eviction{AuthID: authID})
+	killed, err := m.killMatching(a, 1, unlisted, func(info *cluster.SessionInfo) bool { return info.AuthID == authID })
+	return singleResult(killed), err
+}
+
+func (m *Meta) killByAuthRole(a *arguments) (result, error) {
+	role, _, err := a.str(0, "authrole", true)
+	if err != nil {
+		return result{}, err
+	}
+	unlisted := unlessEmpty(broker.Eviction{AuthRole: role})
+	killed, err := m.killMatching(a, 1, unlisted, func(info *cluster.SessionInfo) bool { return info.AuthRole == role })
+	if m.crossbar() {
+		return singleResult(killed), err
+	}
+	return singleResult(len(killed)), err
+}
+
+func (m *Meta) killAll(a *arguments) (result, error) {
+	killed, err := m.killMatching(a, 0, &broker.Eviction{}, func(*cluster.SessionInfo) bool { return true })
+	return singleResult(len(killed)), err
+}

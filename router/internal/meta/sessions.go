@@ -1,0 +1,108 @@
+package meta
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Info returns the description of s that is replicated to all routers (WAMP advanced profile, "Session Meta API").
+func Info(s *session.Session) *cluster.SessionInfo {
+	details := map[string]any{
+		"session": uint64(s.ID), "authid": s.Identity.AuthID, "authrole": s.Identity.Role.Name,
+		"authmethod": s.Identity.Method, "authprovider": s.Identity.Provider, "transport": replicatedTransportDetails(s),
+	}
+	if s.Identity.Instance != "" {
+		details["instance"] = s.Identity.Instance
+	}
+	if s.Identity.PodNamespace != "" {
+		details["pod_namespace"] = s.Identity.PodNamespace
+	}
+	if s.Crossbar() {
+		details["realm"], details["authextra"] = s.Realm, crossbarExtra(s)
+	}
+	return &cluster.SessionInfo{
+		Realm: s.Realm, Session: s.ID, AuthID: s.Identity.AuthID, AuthRole: s.Identity.Role.Name,
+		Details: string(wamp.MustDict(wamp.CBOR, details).Raw),
+	}
+}
+
+// replicatedTransportDetails returns the transport details of s that are replicated to all routers. For a connection through a proxy,
+// "peer" is the proxy's address, and the key [registry.ForwardedPeer] holds the client's.
+func replicatedTransportDetails(s *session.Session) map[string]any {
+	transport := s.PublicTransport()
+	if proxy := s.Info().Proxy; proxy != nil {
+		transport[registry.ForwardedPeer] = transport["peer"]
+		transport["peer"] = proxy.Network() + ":" + proxy.String()
+	}
+	return transport
+}
+
+// details decodes the session details for wamp.session.get and on_join. It sets transport.peer to the client's address, also
+// for a connection through a proxy.
+func details(info *cluster.SessionInfo) map[string]any {
+	d, err := wamp.Dict{Format: wamp.CBOR, Raw: []byte(info.Details)}.Decode()
+	if err != nil || len(d) == 0 { // a router of another version may send no usable details
+		return map[string]any{"session": uint64(info.Session), "authid": info.AuthID, "authrole": info.AuthRole}
+	}
+	transport, _ := d["transport"].(map[string]any)
+	if client, ok := transport[registry.ForwardedPeer]; ok {
+		transport["peer"] = client
+		delete(transport, registry.ForwardedPeer)
+	}
+	return d
+}
+
+// sessions returns the sorted ids of the realm's sessions for which wanted returns true.
+func (m *Meta) sessions(wanted func(*cluster.SessionInfo) bool) []wamp.ID {
+	ids := []wamp.ID{}
+	for info := range m.realm.Sessions {
+		if wanted(&info) {
+			ids = append(ids, info.Session)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// sessionsInRoles returns the ids of the sessions whose role is listed in the call's first argument, or of all sessions if that
+// argument is omitted.
+func (m *Meta) sessionsInRoles(a *arguments) ([]wamp.ID, error) {
+	roles, filter, err := a.strings(0, "filter_authroles")
+	if err != nil {
+		return nil, err
+	}
+	return m.sessions(func(info *cluster.SessionInfo) bool {
+		return !filter || slices.Contains(roles, info.AuthRole)
+	}), nil
+}
+
+func (m *Meta) sessionCount(a *arguments) (result, error) {
+	ids, err := m.sessionsInRoles(a)
+	return singleResult(len(ids)), err
+}
+
+func (m *Meta) sessionList(a *arguments) (result, error) {
+	ids, err := m.sessionsInRoles(a)
+	return singleResult(ids), err
+}
+
+func (m *Meta) sessionGet(a *arguments) (result, error) {
+	id, err := a.id(0, "session", true)
+	if err != nil {
+		return result{}, err
+	}
+	info, ok := m.realm.Session(id)
+	if !ok {
+		return result{}, noSuchSession(id)
+	}
+	return singleResult(details(&info)), nil
+}
+
+func noSuchSession(id wamp.ID) error {
+	return &cluster.Error{URI: wamp.ErrNoSuchSession, Message: fmt.Sprintf("the realm has no session %d", id)}
+}

@@ -1,0 +1,79 @@
+package realms
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	// minorityCheckInterval is how often a router checks for sessions that it cannot serve without a majority. A session is closed
+	// one check after it was found, so that its last answers arrive, and so that a short split closes no session.
+	minorityCheckInterval = 500 * time.Millisecond
+
+	minorityGoodbye = "this router cannot reach more than half of the routers: connect again to reach another one"
+)
+
+// WatchMinority runs until the router closes. While the router is in the minority of a split, it tells two kinds of clients
+// to reconnect: callees of exclusive procedures, and callers whose calls it had to refuse. Both can work only on the
+// majority's side. All other sessions stay.
+func (st *Set) WatchMinority() {
+	ticker := time.NewTicker(minorityCheckInterval)
+	defer ticker.Stop()
+	var due map[wamp.ID]bool
+	for {
+		select {
+		case <-st.ctx.Done():
+			return
+		case <-ticker.C:
+			due = st.sendToMajority(due)
+		}
+	}
+}
+
+// sendToMajority tells the sessions in due to reconnect, if the router is still on the minority side of a network partition.
+// It returns the sessions that are due at the next check: the remaining callees of exclusive procedures, and the callers
+// that were refused for lack of a majority.
+func (st *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
+	var refused []wamp.ID
+	for realm := range st.All {
+		refused = append(refused, realm.Dealer.TakeRefusedInMinority()...)
+	}
+	if !st.Node.Minority() {
+		return nil
+	}
+	next = st.Node.ExclusiveCallees()
+	for _, id := range refused {
+		next[id] = true
+	}
+	sent := 0
+	for id := range due {
+		delete(next, id)
+		if s, _, _, ok := st.Session(id); ok && s.Open() {
+			s.Expire(minorityGoodbye)
+			sent++
+		}
+	}
+	if sent > 0 {
+		st.Log.Warn("sending clients away because this router is in the minority", "sessions", sent)
+	}
+	return next
+}
+
+// noteExclusiveInMinority schedules the session to be closed if its REGISTER message is for a procedure with
+// failover.exclusive, and the router is on the minority side of a network partition.
+func (h *handler) noteExclusiveInMinority(register *wamp.Message) {
+	if !h.set.Node.Minority() {
+		return
+	}
+	name, _ := register.Dict.Str("match")
+	match, err := wamp.ParseMatch(name)
+	if err != nil {
+		return
+	}
+	d := h.set.Node.Declaration(cluster.ProcedureKey{Realm: h.realm.Name, Match: match, URI: register.URI})
+	if d != nil && d.Failover != nil && d.Failover.Exclusive {
+		h.realm.Dealer.NoteRefusedInMinority(h.session.ID)
+	}
+}

@@ -1,0 +1,159 @@
+package report
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/internal/view/incidents"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+)
+
+// The Recorders of a cluster's routers send each other messages, with facts that only the sender can observe. A message may
+// be lost, which makes a history less precise and has no other effect. A Recorder requests a reply from each router that has
+// sent nothing yet, and learns from the reply that the router's release supports these messages.
+
+const (
+	// maxPeerMessageBytes limits the messages that the Recorders of different routers exchange: both the total size of the
+	// queued incoming messages, and the size of each outgoing message.
+	maxPeerMessageBytes = 8 << 20
+	// historyCopies is the number of routers to which a stopping router sends its incident history.
+	historyCopies = 2
+	// historyTransferTimeout is the longest time that a stopping router waits for its incident history to be sent to other
+	// routers.
+	historyTransferTimeout = 500 * time.Millisecond
+)
+
+// peerMessage is a JSON message from one router's Recorder to another's. Later releases may add fields.
+type peerMessage struct {
+	// WantsReply is set by routers of 0.15.0, which report no absent job until each other router has replied.
+	WantsReply bool `json:"greets,omitempty"`
+	// InstanceExits lists the instances at the sending router that have stopped or crashed.
+	InstanceExits []formerInstance `json:"departures,omitempty"`
+	// ReleasedLeases lists the services and procedures whose job has released its lease at the sending router.
+	ReleasedLeases []view.Subject `json:"ran,omitempty"`
+	// History is the sending router's incident history, if that router is stopping.
+	History *incidents.History `json:"history,omitempty"`
+}
+
+type receivedPeerMessage struct {
+	from    cluster.MemberID
+	content string
+}
+
+// ReceivePeerMessage queues a message from another router's Recorder, or drops it if the queue is full. It never blocks.
+func (r *Recorder) ReceivePeerMessage(from *registry.Member, content string) {
+	r.updatePending(func(p *pendingChanges) {
+		if p.peerMessageBytes+len(content) <= maxPeerMessageBytes {
+			p.peerMessageBytes += len(content)
+			p.peerMessages = append(p.peerMessages, receivedPeerMessage{from.ID, strings.Clone(content)})
+		}
+	})
+}
+
+// applyPeerMessages applies the messages received from other routers' Recorders, and replies to those that request it.
+func (r *Recorder) applyPeerMessages(received []receivedPeerMessage) {
+	for _, one := range received {
+		var n peerMessage
+		if json.Unmarshal([]byte(one.content), &n) != nil {
+			continue
+		}
+		if sender := r.members[one.from]; sender != nil && n.WantsReply {
+			r.send(&peerMessage{}, sender)
+		}
+		r.recordInstanceExits(n.InstanceExits)
+		r.Jobs.recordLeasesHeld(n.ReleasedLeases)
+		if n.History != nil {
+			r.mu.Lock()
+			r.log.Inherit(n.History)
+			r.mu.Unlock()
+		}
+	}
+}
+
+// send sends n to the given routers, and returns for how many of them a link has accepted it.
+func (r *Recorder) send(n *peerMessage, to ...*memberState) (sent int) {
+	if len(to) == 0 {
+		return 0
+	}
+	encoded, err := json.Marshal(n)
+	if err != nil || len(encoded) > maxPeerMessageBytes {
+		return 0
+	}
+	content := string(encoded)
+	for _, member := range to {
+		if r.reporter.realms.Node.SendNote(member.Member, content) {
+			sent++
+		}
+	}
+	return sent
+}
+
+// peers returns the other routers for which selects returns true.
+func (r *Recorder) peers(selects func(*memberState) bool) (found []*memberState) {
+	for _, member := range r.members {
+		if selects(member) {
+			found = append(found, member)
+		}
+	}
+	return found
+}
+
+func (r *Recorder) broadcast(n *peerMessage) {
+	r.send(n, r.peers(func(*memberState) bool { return true })...)
+}
+
+// broadcastReleasedLeases tells all other routers which leases this router's sessions have released.
+func (r *Recorder) broadcastReleasedLeases() {
+	var ran []view.Subject
+	for _, key := range r.Jobs.takeReleased() {
+		subject, declared := r.reporter.subjectOf(key)
+		if declared {
+			ran = append(ran, subject)
+		}
+	}
+	if len(ran) > 0 {
+		r.Jobs.recordLeasesHeld(ran)
+		r.broadcast(&peerMessage{ReleasedLeases: ran})
+	}
+}
+
+// TransferHistory takes a last sample of this stopping router's call counts, and sends its incident history to other
+// routers. It waits at most historyTransferTimeout.
+func (r *Recorder) TransferHistory() {
+	r.mu.Lock()
+	recording := !r.since.IsZero()
+	r.mu.Unlock()
+	if !recording {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), historyTransferTimeout)
+	defer cancel()
+	done := make(chan struct{})
+	select {
+	case r.stopping <- done:
+	case <-ctx.Done():
+	}
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
+}
+
+// transferHistory takes a last sample of this stopping router's call counts, and sends its incident history to other
+// routers. It runs in the goroutine of Run.
+func (r *Recorder) transferHistory() {
+	r.recordChanges()
+	r.sample(time.Now())
+	r.logIncidents(true)
+	history := &peerMessage{History: r.HistoryOf(r.reporter, nil)}
+	sent := 0
+	for _, member := range r.peers(func(m *memberState) bool { return !m.Draining.Load() }) {
+		if sent < historyCopies {
+			sent += r.send(history, member)
+		}
+	}
+}

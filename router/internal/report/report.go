@@ -1,0 +1,116 @@
+// Package report builds the reports that a router's administration port serves to the operator, kubectl wamp and the web
+// page.
+package report
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/httpapi"
+	"github.com/wamp-operator/wamp-operator/router/internal/realms"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Reporter implements the part of admin.Source that describes realms and procedures.
+type Reporter struct {
+	realms      *realms.Set
+	http        *httpapi.Server
+	suggestions suggestions
+}
+
+// New returns a Reporter for the realms and the HTTP API of one router.
+func New(in *realms.Set, requests *httpapi.Server) *Reporter {
+	return &Reporter{realms: in, http: requests}
+}
+
+// Activity implements admin.Source.
+func (r *Reporter) Activity(registrations []uint64) v1alpha1.RouterActivity {
+	results, failures := r.realms.AnsweredCalls()
+	httpResults, httpFailures := r.http.Answered()
+	failures += httpFailures
+	out := v1alpha1.RouterActivity{Replica: r.realms.Replica, Calls: results + httpResults + failures, Errors: failures}
+	_, open := r.realms.OpenSessionsAndCalls()
+	for realm := range r.realms.All {
+		out.Open += open[realm.Name] + realm.HTTP.Open()
+	}
+	for _, id := range registrations {
+		if turn, deals := r.realms.Node.Turn(wamp.ID(id)); deals {
+			out.Rotations = append(out.Rotations, v1alpha1.RouterRotation{
+				Registration: id, Epoch: turn.Epoch, Turns: turn.Seq, LastTurn: turn.Stamp,
+			})
+		}
+	}
+	return out
+}
+
+// Realm implements admin.Source.
+func (r *Reporter) Realm(name, text string) (v1alpha1.RouterRealm, bool) {
+	out := v1alpha1.RouterRealm{Realm: name}
+	found := r.realms.Get(name)
+	if found == nil || found.Access.Load() == nil {
+		return out, false
+	}
+	for s := range found.Cluster.Sessions {
+		if strings.Contains(s.AuthID, text) || strings.Contains(s.AuthRole, text) || strings.Contains(s.Replica, text) || r.hasName(&s, text) {
+			out.Sessions = append(out.Sessions, v1alpha1.RouterRealmSession{
+				RouterSessionState: v1alpha1.RouterSessionState{AuthID: s.AuthID, AuthRole: s.AuthRole},
+				Session:            uint64(s.Session), Replica: s.Replica,
+			})
+		}
+	}
+	found.Cluster.Subscriptions(func(t cluster.SubscriptionInfo) bool {
+		if strings.Contains(t.Topic, text) {
+			out.Topics = append(out.Topics, v1alpha1.RouterTopic{
+				Topic: t.Topic, Match: v1alpha1.MatchPolicy(t.Match.String()), Subscribers: len(t.Sessions),
+			})
+		}
+		return true
+	})
+	out.SessionCount, out.TopicCount = len(out.Sessions), len(out.Topics)
+	slices.SortFunc(out.Sessions, func(a, b v1alpha1.RouterRealmSession) int {
+		return cmp.Or(strings.Compare(a.AuthID, b.AuthID), cmp.Compare(a.Session, b.Session))
+	})
+	slices.SortFunc(out.Topics, func(a, b v1alpha1.RouterTopic) int {
+		return cmp.Or(strings.Compare(a.Topic, b.Topic), strings.Compare(string(a.Match), string(b.Match)))
+	})
+	out.Sessions = out.Sessions[:min(len(out.Sessions), v1alpha1.MaxRouterRealmItems)]
+	for i := range out.Sessions {
+		listed := &out.Sessions[i]
+		name := r.realms.Node.CalleeName(&registry.CalleeInfo{Session: wamp.ID(listed.Session)})
+		listed.Instance = name.Instance
+		if info, ok := found.Cluster.Session(wamp.ID(listed.Session)); ok {
+			listed.Address = info.ClientAddress()
+		}
+		listed.Joined = r.realms.JoinedAt(wamp.ID(listed.Session))
+	}
+	out.Topics = out.Topics[:min(len(out.Topics), v1alpha1.MaxRouterRealmItems)]
+	return out, true
+}
+
+// hasName reports whether the instance name or the client address of s contains text.
+func (r *Reporter) hasName(s *registry.SessionInfo, text string) bool {
+	if !strings.Contains(s.Details, text) { // avoids decoding the details
+		return false
+	}
+	name := r.realms.Node.CalleeName(&registry.CalleeInfo{Session: s.Session})
+	return strings.Contains(name.Instance, text) || strings.Contains(s.ClientAddress(), text)
+}
+
+// Links implements admin.Source.
+func (r *Reporter) Links() v1alpha1.RouterLinks {
+	links := v1alpha1.RouterLinks{Replica: r.realms.Replica}
+	for _, l := range r.realms.Node.Links() {
+		links.Links = append(links.Links, v1alpha1.RouterLinkState{
+			Replica: l.Replica, Member: string(l.Member), Up: l.Up, Via: l.Via, Since: metav1.NewTime(l.Since),
+			SinceAgo: time.Since(l.Since).Microseconds(), Address: l.Address,
+		})
+	}
+	return links
+}

@@ -1,0 +1,95 @@
+package session
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// routingChangeTimeout bounds how long a CALL or PUBLISH waits for its session's earlier registrations and subscriptions to take
+// effect.
+const routingChangeTimeout = time.Second
+
+// pendingRoutingChanges tracks a session's pending changes to the routing state: its unanswered REGISTERs, UNREGISTERs and SUBSCRIBEs, and
+// its on_join event. They must be in effect on every router before the client's later calls and publications are handled,
+// even if the client does not wait for the answers.
+type pendingRoutingChanges struct {
+	open atomic.Int32
+	// timedOut is true if the last wait for the session's pending registrations and subscriptions timed out.
+	timedOut atomic.Bool
+
+	mu   sync.Mutex
+	wait *routingChangeWait // nil unless a message waits for pending registrations or subscriptions
+}
+
+type routingChangeWait struct {
+	done    chan struct{}
+	timeout *time.Timer
+}
+
+// BeginChange records that the session is about to request a change to the routing state, such as a registration. Its later
+// calls and publications wait for the matching EndChange.
+func (s *Session) BeginChange() {
+	if s.routingChanges.open.Add(1) == 1 {
+		s.routingChanges.timedOut.Store(false)
+	}
+}
+
+// EndChange records that a change to the routing state, such as a registration, has completed. It pairs with BeginChange,
+// and may be called from any goroutine.
+func (s *Session) EndChange() {
+	if s.routingChanges.open.Add(-1) == 0 {
+		s.endRoutingChangeWait()
+	}
+}
+
+func (s *Session) endRoutingChangeWait() {
+	c := &s.routingChanges
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.wait != nil {
+		c.wait.timeout.Stop()
+		close(c.wait.done)
+		c.wait = nil
+		s.Wake()
+	}
+}
+
+// beginRoutingChangeWait returns the shared, time-limited wait for the session's pending registrations and subscriptions to
+// take effect, and starts it if necessary. It returns nil if none is pending, or if waiting for them has already timed out.
+func (s *Session) beginRoutingChangeWait() *routingChangeWait {
+	c := &s.routingChanges
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.open.Load() == 0 || c.timedOut.Load() || flaw.Is(flaw.NoSessionRequestOrdering) {
+		return nil
+	}
+	if c.wait == nil {
+		c.wait = &routingChangeWait{done: make(chan struct{}), timeout: time.AfterFunc(routingChangeTimeout, func() {
+			c.timedOut.Store(true)
+			s.endRoutingChangeWait()
+		})}
+	}
+	return c.wait
+}
+
+// routingChangesInEffect reports whether m can be handled without waiting for the session's pending registrations and
+// subscriptions. After a false result, Wake is called when the wait ends.
+func (s *Session) routingChangesInEffect(m *wamp.Message) bool {
+	return s.routingChanges.open.Load() == 0 || m.Type != wamp.Call && m.Type != wamp.Publish || s.beginRoutingChangeWait() == nil
+}
+
+// AwaitChanges waits up to a second until the client's pending registrations and subscriptions are in effect. For CALL and
+// PUBLISH, the session has already waited before it calls Handler.Handle.
+func (s *Session) AwaitChanges() {
+	if w := s.beginRoutingChangeWait(); w != nil {
+		s.conn.Via().BeforeWait()
+		select {
+		case <-w.done:
+		case <-s.ctx.Done():
+		}
+	}
+}

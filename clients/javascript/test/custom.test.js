@@ -97,7 +97,7 @@ test('bad custom options of a publication are refused', async () => {
 });
 
 test('the names that routers reserve are refused only in events', async (t) => {
-  const source = readFileSync(`${__dirname}/../../../router/internal/broker/customoptions_reserved.go`, 'utf8');
+  const source = readFileSync(`${__dirname}/../../../router/internal/broker/reservedoptions.go`, 'utf8');
   const reserved = [...source.matchAll(/^\t"(_\w+)",/gm)].map(([, name]) => name);
   assert.deepEqual(RESERVED_IN_EVENTS.toSorted(), reserved.toSorted());
   const service = new Service();

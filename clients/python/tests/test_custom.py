@@ -116,7 +116,7 @@ class CustomEventTest(RouterTest):
                 PublishOptions(custom=custom)
 
     def test_names_that_routers_reserve_are_refused_only_in_events(self) -> None:
-        source = Path(__file__).parents[3] / "router/internal/broker/customoptions_reserved.go"
+        source = Path(__file__).parents[3] / "router/internal/broker/reservedoptions.go"
         reserved = re.findall(r'^\t"(_\w+)",', source.read_text(), re.MULTILINE)
         self.assertCountEqual(RESERVED_IN_EVENTS, reserved)
         for name in reserved:

@@ -167,6 +167,11 @@ spec: {replicas: 5, partitionPolicy: Majority}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
+metadata: {name: two-on-all-sides}
+spec: {replicas: 2, partitionPolicy: AllSides}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
 metadata: {name: with-realm-limits}
 spec: {realmLimits: [{realm: "*", sessions: 1000, memory: 16Mi}, {realm: shop, memory: 1.5Gi}]}
 ---

@@ -489,7 +489,7 @@ spec: {replicas: -1}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: bad-partition-policy, annotations: {says: "spec.partitionPolicy|\"Available\", \"Majority\"", validate: "must be one of Available, Majority"}}
+metadata: {name: bad-partition-policy, annotations: {says: "spec.partitionPolicy|\"Majority\", \"AllSides\"", validate: "must be one of Majority, AllSides"}}
 spec: {partitionPolicy: majority}
 ---
 apiVersion: wamp-operator.io/v1alpha1

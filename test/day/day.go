@@ -33,8 +33,7 @@ type Options struct {
 	Scenarios []string
 	// Timed enables the checks of how long takeovers and stops take. They need a machine that is not overloaded.
 	Timed bool
-	// Reports enables comparing the clients' observations with `wamp status`, `wamp events` and the web UI. It needs routers
-	// of 0.6.0 or later.
+	// Reports enables comparing the clients' observations with `wamp status`, `wamp events` and the web UI.
 	Reports bool
 	// Dir is an empty folder for the files and logs of all processes. journal.log has all records and actions.
 	Dir string

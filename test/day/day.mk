@@ -18,7 +18,7 @@ CELLS ?= */*
 MATRIX = bin/day-matrix -python '$(OLDEST_PYTHON)'
 
 .PHONY: day-matrix
-day-matrix: day-tools ## Measure each handover beside each kind of long work, and compare with the releases (CELLS='*/*' SEEDS=3 FIRST=1 SETTINGS=)
+day-matrix: day-tools ## Measure each handover beside each kind of long work, and compare with the previous release (CELLS='*/*' SEEDS=3 FIRST=1 SETTINGS=)
 	@$(MATRIX) -cells '$(CELLS)' -seeds $(or $(SEEDS),3) -first $(FIRST) -settings '$(SETTINGS)' $(MATRIX_FLAGS)
 
 MATRIX_SAMPLE = calls-6/sigterm,calls-15/release,streams/switchover,import/drain,reopened/drain

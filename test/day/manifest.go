@@ -45,7 +45,7 @@ func loadManifest(repo string, settings Settings) (*manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Drop the principals. Only the shop's web page uses them, and older routers would reject their attributes.
+	// Drop the principals, which only the shop's web page uses.
 	m.Realm.Principals = nil
 	if settings == Default {
 		return m, nil

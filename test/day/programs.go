@@ -22,7 +22,7 @@ type Programs struct {
 }
 
 // BuildPackages fills dir from the checkout at source: with its client packages, its shop's orders service, and the stock service built
-// with its Go client. source can be the repository itself, or an earlier release.
+// with its Go client. source can be the repository itself, or the previous release.
 func BuildPackages(ctx context.Context, repo, source, dir string) error {
 	// Copy the JavaScript package rather than use it in place, so that it loads Autobahn from NODE_PATH.
 	copies := map[string]string{

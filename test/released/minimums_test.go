@@ -9,8 +9,6 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/util/version"
-
-	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
 // sharedModules are the entries of go.mod that programs with the Go client often use themselves, with their names in the changelog.
@@ -73,11 +71,7 @@ func TestChangelogNamesRaisedMinimums(t *testing.T) {
 		}
 		return string(content)
 	}
-	notes, _, found := strings.Cut(text(root, "CHANGELOG.md"), "\n## "+previous.Tag+"\n")
-	if !found {
-		t.Fatalf("CHANGELOG.md has no section %s", previous.Tag)
-	}
-	for _, mention := range unannouncedMinimums(text("testdata", "v"+previous.Tag, "go.mod.txt"), text(root, "go.mod"), notes) {
+	for _, mention := range unannouncedMinimums(text(record, "go.mod.txt"), text(root, "go.mod"), currentNotes(t)) {
 		t.Errorf("go.mod raises a minimum for users of the Go client: restore it, or write %q and the reason into CHANGELOG.md", mention)
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
 var recordFrom = flag.String("programs", "", "with -write: folder of the programs whose command lines are recorded; default: those of this source")
@@ -96,26 +97,21 @@ func TestInterfacesOfCommandLines(t *testing.T) {
 		recordRuns(t, address, filepath.Join("testdata", "runs", *write+".yaml"))
 		return
 	}
-	files, err := filepath.Glob("testdata/runs/*.yaml")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no command lines in testdata/runs: %v", err)
-	}
 	programs := filepath.Dir(program(t, "wamp"))
-	for _, file := range files {
-		content, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var recorded []run
-		err = yaml.UnmarshalStrict(content, &recorded)
-		if err != nil || len(recorded) == 0 {
-			t.Fatalf("%s has %d command lines: %v", file, len(recorded), err)
-		}
-		for _, want := range recorded {
-			got := runScript(t, programs, address, want.Command)
-			if got != want {
-				t.Errorf("%s: %s\nnow:      status %d, %q\nreleased: status %d, %q", file, want.Command, got.Status, got.Output, want.Status, want.Output)
-			}
+	file := filepath.Join("testdata", "runs", "v"+previous.Tag+".yaml")
+	content, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var recorded []run
+	err = yaml.UnmarshalStrict(content, &recorded)
+	if err != nil || len(recorded) == 0 {
+		t.Fatalf("%s has %d command lines: %v", file, len(recorded), err)
+	}
+	for _, want := range recorded {
+		got := runScript(t, programs, address, want.Command)
+		if got != want {
+			t.Errorf("%s\nnow:      status %d, %q\nreleased: status %d, %q", want.Command, got.Status, got.Output, want.Status, want.Output)
 		}
 	}
 }

@@ -8,5 +8,5 @@
 // routers, and the remaining trials share a second cluster.
 //
 // judge.go applies two rules. With duringHandover set to Overlap or End, a cell must meet fixed limits. With default
-// settings, a cell must do no worse than the stored measurements of earlier releases (results.go).
+// settings, a cell must do no worse than the previous release in the same run.
 package matrix

@@ -15,17 +15,11 @@ const (
 type Verdict struct {
 	Cell     Cell
 	Declared bool
-	// Timed enables the checks of durations and the comparison with releases. They need a machine that is not overloaded.
+	// Timed enables the checks of durations and the comparison with the previous release. They need a machine that is not overloaded.
 	Timed   bool
 	Figures Figures
-	// Releases holds each baseline release's measurements for the same seeds, oldest first.
-	Releases []Baseline
-}
-
-// Baseline holds the measurements of a cell with an earlier release.
-type Baseline struct {
-	Release string
-	Figures Figures
+	// Previous holds the measurements with the previous release for the same seeds. It is nil if they were not taken.
+	Previous *Figures
 }
 
 // Misses returns a description of each requirement that the cell fails.
@@ -52,11 +46,9 @@ func (v Verdict) Misses() []string {
 		return misses
 	}
 	check(v.Cell.Traffic == "import" && !v.Cell.stopsRouter() && f.LongFailed > 0, "the import did not finish")
-	if v.Timed {
-		for _, r := range v.Releases {
-			figure := worse(f, r.Figures)
-			check(figure != "", "worse than %s in %s", r.Release, figure)
-		}
+	if v.Timed && v.Previous != nil {
+		figure := worse(f, *v.Previous)
+		check(figure != "", "worse than the previous release in %s", figure)
 	}
 	return misses
 }

@@ -1,8 +1,6 @@
 package matrix
 
 import (
-	"maps"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -16,9 +14,9 @@ func TestMisses(t *testing.T) {
 		name     string
 		cell     Cell
 		declared bool
-		// now and releases hold the current and the baseline measurements, each summed over three trials.
+		// now and previous hold the current and the baseline measurements, each summed over three trials.
 		now      Figures
-		releases []Figures
+		previous *Figures
 		// want is a substring of the only expected failure, or empty if there is none. If always is set, that failure is
 		// also expected without Timed.
 		want   string
@@ -33,26 +31,23 @@ func TestMisses(t *testing.T) {
 		{name: "declared work must not delay calls", cell: streams, declared: true, now: Figures{Wait: 4 * second}, want: "waited"},
 		{name: "declared work must not pause the job for long", cell: streams, declared: true, now: Figures{WithoutJob: 7 * second}, want: "paused"},
 		{name: "declared work must not delay the exit", cell: streams, declared: true, now: Figures{Lingered: 1}, want: "last call"},
-		{name: "hung handlers may fail about as many calls as the baseline", cell: Cell{"hung", stepDrain}, declared: true, now: Figures{Failed: 60}, releases: []Figures{{Failed: 55}}},
-		{name: "hung handlers must not fail many more calls than the baseline", cell: Cell{"hung", stepDrain}, declared: true, now: Figures{Failed: 90}, releases: []Figures{{Failed: 55}}, want: "failed calls"},
+		{name: "hung handlers may fail about as many calls as the baseline", cell: Cell{"hung", stepDrain}, declared: true, now: Figures{Failed: 60}, previous: &Figures{Failed: 55}},
+		{name: "hung handlers must not fail many more calls than the baseline", cell: Cell{"hung", stepDrain}, declared: true, now: Figures{Failed: 90}, previous: &Figures{Failed: 55}, want: "failed calls"},
 		{name: "an aborted import", cell: Cell{"import", stepDrain}, now: Figures{Failed: 1, LongFailed: 1}, want: "import", always: true},
 		{name: "an endless stream must end at a drain", cell: Cell{"endless", stepDrain}, now: Figures{Kept: 1}, want: "did not end", always: true},
 		{name: "a failback waits for a stream", cell: Cell{"endless", stepFailback}, now: Figures{Kept: 1}},
-		{name: "one failed call counts if the baseline has none", cell: streams, now: Figures{Failed: 1}, releases: []Figures{{}}, want: "failed calls"},
-		{name: "the better release counts", cell: streams, now: Figures{Killed: 3}, releases: []Figures{{}, {Killed: 3}}, want: "kills"},
-		{name: "failed calls outweigh a kill", cell: streams, now: Figures{Killed: 3}, releases: []Figures{{Failed: 3}}},
-		{name: "a kill outweighs time without a job", cell: streams, now: Figures{WithoutJob: 60 * second}, releases: []Figures{{Killed: 1}}},
-		{name: "time without a job outweighs a wait", cell: streams, now: Figures{WithoutJob: 9 * second}, releases: []Figures{{Wait: 60 * second}}, want: "job"},
-		{name: "a longer wait than the baseline fails", cell: streams, now: Figures{Wait: 9 * second}, releases: []Figures{{}}, want: "wait"},
-		{name: "a longer step than the baseline fails", cell: streams, now: Figures{Took: 60 * second}, releases: []Figures{{Took: 30 * second}}, want: "over"},
-		{name: "noise", cell: streams, now: Figures{Failed: 12, Wait: 2 * second, Took: 40 * second}, releases: []Figures{{Failed: 9, Took: 30 * second}}},
+		{name: "one failed call counts if the baseline has none", cell: streams, now: Figures{Failed: 1}, previous: &Figures{}, want: "failed calls"},
+		{name: "a kill counts if the baseline has none", cell: streams, now: Figures{Killed: 3}, previous: &Figures{}, want: "kills"},
+		{name: "failed calls outweigh a kill", cell: streams, now: Figures{Killed: 3}, previous: &Figures{Failed: 3}},
+		{name: "a kill outweighs time without a job", cell: streams, now: Figures{WithoutJob: 60 * second}, previous: &Figures{Killed: 1}},
+		{name: "time without a job outweighs a wait", cell: streams, now: Figures{WithoutJob: 9 * second}, previous: &Figures{Wait: 60 * second}, want: "job"},
+		{name: "a longer wait than the baseline fails", cell: streams, now: Figures{Wait: 9 * second}, previous: &Figures{}, want: "wait"},
+		{name: "a longer step than the baseline fails", cell: streams, now: Figures{Took: 60 * second}, previous: &Figures{Took: 30 * second}, want: "over"},
+		{name: "noise", cell: streams, now: Figures{Failed: 12, Wait: 2 * second, Took: 40 * second}, previous: &Figures{Failed: 9, Took: 30 * second}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			v := Verdict{Cell: c.cell, Declared: c.declared, Timed: true, Figures: c.now}
+			v := Verdict{Cell: c.cell, Declared: c.declared, Timed: true, Figures: c.now, Previous: c.previous}
 			v.Figures.Trials = 3
-			for _, figures := range c.releases {
-				v.Releases = append(v.Releases, Baseline{Figures: figures})
-			}
 			misses := v.Misses()
 			if c.want == "" && len(misses) > 0 || c.want != "" && (len(misses) != 1 || !strings.Contains(misses[0], c.want)) {
 				t.Errorf("Misses() = %q, want %q", misses, c.want)
@@ -114,22 +109,14 @@ func TestMeasure(t *testing.T) {
 	}
 }
 
-func TestResultsAreStored(t *testing.T) {
+func TestSum(t *testing.T) {
 	c := Cell{"streams", stepDrain}
-	figures := Figures{Trials: 1, Failed: 2, Killed: 1, WithoutJob: 300 * time.Millisecond, Wait: 4 * second, Took: stepLimit, Unfinished: 1}
-	written := Results{{"0.5.0", c, 1}: figures, {"0.5.0", c, 2}: figures}
-	path := filepath.Join(t.TempDir(), "results")
-	if err := written.Write(path); err != nil {
-		t.Fatal(err)
-	}
-	read, err := ReadResults(path)
-	if err != nil || !maps.Equal(read, written) {
-		t.Fatalf("ReadResults() = %v, %v; want %v", read, err, written)
-	}
-	if sum, complete := read.Sum("0.5.0", c, []uint64{1, 2}); !complete || sum.Failed != 4 {
+	figures := Figures{Trials: 1, Failed: 2}
+	results := Results{{"default", c, 1}: figures, {"default", c, 2}: figures, {"declared", c, 3}: figures}
+	if sum, complete := results.Sum("default", c, []uint64{1, 2}); !complete || sum.Failed != 4 {
 		t.Errorf("Sum() of both seeds = %+v, %t; want 4 failed calls, true", sum, complete)
 	}
-	if _, complete := read.Sum("0.5.0", c, []uint64{1, 3}); complete {
+	if _, complete := results.Sum("default", c, []uint64{1, 3}); complete {
 		t.Error("Sum() with a missing seed is complete, want incomplete")
 	}
 }

@@ -31,7 +31,7 @@ type Figures struct {
 	Took       time.Duration
 	Unfinished int
 
-	// The following measurements are not compared with those of earlier releases.
+	// The following measurements are not compared with those of the previous release.
 
 	// Drained counts the failed calls that were open for the whole drainTimeout of a stopping router.
 	Drained int

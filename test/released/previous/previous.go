@@ -16,9 +16,9 @@ import (
 
 const (
 	// Commit is the commit of the previous release, from which upgrades are tested.
-	Commit = "a0718fb1b2abf4b16ee2f310a8df40dcd67f5651"
+	Commit = "63402a80c73d88e92a3a763ca496018e7eac7f6d"
 	// Tag is the previous release's image tag, which equals its chart's appVersion.
-	Tag = "0.14.0"
+	Tag = "0.15.0"
 )
 
 // Image holds the reference of one of the previous release's images, and the path of its archive.
@@ -28,7 +28,7 @@ type Image struct{ Ref, Archive string }
 // history as far back as Commit.
 func Images(ctx context.Context, repo string) (operator, router Image, err error) {
 	const repository = "ghcr.io/wamp-operator"
-	dir, err := latest.cachedDir(ctx, repo, "images", func(src, out string) error {
+	dir, err := cachedDir(ctx, repo, "images", func(src, out string) error {
 		return run(ctx, src, "go", "run", "./hack/images", "-out", out, "-repo", repository, "-tag", Tag, "-version", "v"+Tag,
 			"wamp-operator=./cmd/wamp-operator", "wamp-router=./cmd/wamp-router")
 	})
@@ -43,12 +43,37 @@ func Images(ctx context.Context, repo string) (operator, router Image, err error
 
 // Router builds the previous release's wamp-router, and returns the binary's path.
 func Router(ctx context.Context, repo string) (string, error) {
-	return latest.Program(ctx, repo, "wamp-router")
+	return Program(ctx, repo, "wamp-router")
+}
+
+// Program builds the previous release's cmd/NAME unless it is cached, and returns the binary's path.
+func Program(ctx context.Context, repo, name string) (string, error) {
+	dir, err := cachedDir(ctx, repo, name, func(src, out string) error {
+		return run(ctx, src, "go", "build", "-trimpath", "-o", filepath.Join(out, name), "./cmd/"+name)
+	})
+	if err != nil {
+		return "", fmt.Errorf("building %s of release %s: %w", name, Tag, err)
+	}
+	return filepath.Join(dir, name), nil
+}
+
+// Checkout returns a directory with all files of the previous release. Callers must not write there.
+func Checkout(ctx context.Context, repo string) (string, error) {
+	dir, err := cachedDir(ctx, repo, "checkout", func(src, out string) error {
+		if err := os.Remove(out); err != nil {
+			return err
+		}
+		return os.Rename(src, out)
+	})
+	if err != nil {
+		return "", fmt.Errorf("unpacking release %s: %w", Tag, err)
+	}
+	return dir, nil
 }
 
 // Chart returns the directory of the release's chart.
 func Chart(ctx context.Context, repo string) (string, error) {
-	dir, err := latest.cachedDir(ctx, repo, "chart", func(src, out string) error {
+	dir, err := cachedDir(ctx, repo, "chart", func(src, out string) error {
 		return os.CopyFS(out, os.DirFS(filepath.Join(src, "charts", "wamp-operator")))
 	})
 	if err != nil {
@@ -58,8 +83,8 @@ func Chart(ctx context.Context, repo string) (string, error) {
 }
 
 // cachedDir returns a directory in the cache. If the directory does not exist yet, build fills it from the release's sources.
-func (r Release) cachedDir(ctx context.Context, repo, what string, build func(src, out string) error) (string, error) {
-	cache, err := r.cache()
+func cachedDir(ctx context.Context, repo, what string, build func(src, out string) error) (string, error) {
+	cache, err := releaseCache()
 	if err != nil {
 		return "", err
 	}
@@ -81,7 +106,7 @@ func (r Release) cachedDir(ctx context.Context, repo, what string, build func(sr
 	}
 	defer func() { _ = os.RemoveAll(tmp) }()
 	src, out := filepath.Join(tmp, "src"), filepath.Join(tmp, "out")
-	if err := Unpack(ctx, repo, r.Commit, src); err != nil {
+	if err := Unpack(ctx, repo, Commit, src); err != nil {
 		return "", err
 	}
 	if err := os.Mkdir(out, 0o755); err != nil {
@@ -93,8 +118,8 @@ func (r Release) cachedDir(ctx context.Context, repo, what string, build func(sr
 	return dir, os.Rename(out, dir)
 }
 
-// cache returns the release's directory in the cache of hack/kube.
-func (r Release) cache() (string, error) {
+// releaseCache returns the release's directory in the cache of hack/kube.
+func releaseCache() (string, error) {
 	dir := os.Getenv("WAMP_CACHE")
 	if dir == "" {
 		user, err := os.UserCacheDir()
@@ -103,7 +128,7 @@ func (r Release) cache() (string, error) {
 		}
 		dir = filepath.Join(user, "wamp-operator")
 	}
-	return filepath.Join(dir, "previous", r.Commit[:7]), nil
+	return filepath.Join(dir, "previous", Commit[:7]), nil
 }
 
 func lock(path string) (unlock func(), err error) {

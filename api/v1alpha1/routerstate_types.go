@@ -61,7 +61,7 @@ type RouterReplicaState struct {
 	// CertificateExpiredAt is the time, in seconds since 1970, at which the certificate that the router presents to clients
 	// expired. It is 0 without TLS, and while the certificate is valid.
 	CertificateExpiredAt int64 `json:"certificateExpiredAt,omitempty"`
-	// Features are the parts of the API that this router supports and that routers before 0.4.0 ignore.
+	// Features are the parts of the API that this router supports. The operator of 0.15.0 reads them.
 	Features []RouterFeature `json:"features,omitempty"`
 	// RefusedRegistrations has the latest refused REGISTER of each declared procedure within the last hour, the newest
 	// first. At most 50.
@@ -136,7 +136,7 @@ type RouterCalleeState struct {
 	// EjectedUntil is when an ejected callee gets calls again, in seconds since 1970; 0 for others.
 	EjectedUntil int64 `json:"ejectedUntil,omitempty"`
 	// EjectionIgnored is true if outlier detection has ejected the callee, but it still gets calls because too many callees
-	// are ejected. EjectedUntil is 0 then. It is never set for a procedure's only callee, or by routers before 0.6.0.
+	// are ejected. EjectedUntil is 0 then. It is never set for a procedure's only callee.
 	EjectionIgnored bool `json:"ejectionIgnored,omitempty"`
 	// Instance, AuthID and Address describe the callee's session.
 	Instance string `json:"instance,omitempty"`

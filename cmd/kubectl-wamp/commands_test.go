@@ -48,7 +48,7 @@ func serveAdminAPI(w http.ResponseWriter, r *http.Request) {
 		return
 	case r.URL.Path == "/v1/state":
 		answer = v1alpha1.RouterState{Complete: true, Procedures: []v1alpha1.RouterProcedureState{procedure}, Router: &v1alpha1.RouterReplicaState{
-			Replica: "demo-0", Version: "v0.5.0", Ready: true, Members: []string{"demo-0"}, ListHash: "1", Sessions: 3,
+			Replica: "demo-0", Version: "v1.5.0", Ready: true, Members: []string{"demo-0"}, ListHash: "1", Sessions: 3,
 		}}
 	case r.URL.Path == "/v1/history":
 		answer = incidents.History{Changes: []incidents.Change{{At: now.Add(-5 * time.Minute), Kind: incidents.RouterLost, Router: "demo-1"}}}
@@ -69,7 +69,7 @@ func newFakePlugin(t *testing.T, intercept interceptor.Funcs, more ...client.Obj
 	demo := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo"}, Spec: v1alpha1.WampClusterSpec{Replicas: &one}}
 	demo.Status.Conditions = []metav1.Condition{{Type: "Ready", Status: "True", Message: "1 router acts as one dealer."}}
 	operator := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "wamp-system", Name: "wamp-operator", Labels: operatorLabels}}
-	operator.Spec.Template.Spec.Containers = []corev1.Container{{Image: "wamp-operator:0.5.0"}}
+	operator.Spec.Template.Spec.Containers = []corev1.Container{{Image: "wamp-operator:1.5.0"}}
 	objects := append(more, demo, operator,
 		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo-admin"}, Data: map[string][]byte{"token": []byte("secret")}},
 		&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo-0", Labels: resource.Selector("demo")}, Status: corev1.PodStatus{Phase: corev1.PodRunning}},
@@ -116,7 +116,7 @@ func TestCommands(t *testing.T) {
 		"callees demo com.example.add":     {"demo-0 owns the rotation", "adder", "next", "60s"},
 		"callees demo com.example.add --realm realm1": {"adder"},
 		"explain subtract":                            {"is not Ready", "NO   it has a callee", "No callee has registered com.example.subtract"},
-		"version":                                     {"wamp-system/wamp-operator", "wamp-operator:0.5.0", "shop/demo", "v0.5.0"},
+		"version":                                     {"wamp-system/wamp-operator", "wamp-operator:1.5.0", "shop/demo", "v1.5.0"},
 		"version --client":                            {"kubectl-wamp"},
 		"__complete status d":                         {"demo"},
 		"__complete callees demo ":                    {"com.example.add", "com.example.subtract"},

@@ -116,7 +116,7 @@ func newRealmFixture(t *testing.T, intercept interceptor.Funcs, listener *v1alph
 		name := fmt.Sprintf("demo-%d", i)
 		s.addresses[name+":8080"], s.addresses[name+":9090"] = r.Address(), r.AdminAddress()
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, Labels: resource.Selector("demo")}}
-		pod.Spec.Containers = []corev1.Container{{Name: "router", Image: "wamp-router:0.5.0"}}
+		pod.Spec.Containers = []corev1.Container{{Name: "router", Image: "wamp-router:1.5.0"}}
 		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 		objects = append(objects, pod)
 	}
@@ -431,7 +431,7 @@ func TestBenchAsAJob(t *testing.T) {
 	}
 	c.expectNoJobs(t)
 	pod := c.job.Spec.Template
-	if pod.Spec.Containers[0].Image != "wamp-router:0.5.0" || strings.Contains(fmt.Sprint(pod), "sesame") {
+	if pod.Spec.Containers[0].Image != "wamp-router:1.5.0" || strings.Contains(fmt.Sprint(pod), "sesame") {
 		t.Errorf("pod template = %+v, want the routers' image and no password", pod)
 	}
 	if c.held == nil || c.held.Spec.Realm != "closed" || c.held.Spec.Hold == nil || c.held.OwnerReferences[0].Name != c.job.Name ||

@@ -110,7 +110,7 @@ func TestReport(t *testing.T) {
 	for name, want := range map[string]string{
 		"status.txt":                   "WampCluster shop/demo is Ready",
 		"procedures.txt":               "com.example.add",
-		"versions.txt":                 "wamp-operator:0.5.0",
+		"versions.txt":                 "wamp-operator:1.5.0",
 		"kubernetes.json":              "v1.37.2",
 		"events.txt":                   "about demo-0",
 		"resources/wampcluster.yaml":   "1 router acts as one dealer.",

@@ -94,9 +94,9 @@ func (s *service) shareOf(i instance) int32 {
 
 // compare returns the procedures that the instance other has registered and the instance i has not.
 //
-// The result comes from the routers' comparison of the two instances. If there is none, as with routers before 0.6.0,
-// compare returns the procedures that i lacks relative to all instances that receive calls. If sibling is true (both pods
-// have the same revision), that fallback is empty unless i lacks more procedures than other does.
+// The result comes from the routers' comparison of the two instances. Routers compare only a few distinct sets of
+// procedures. For the others, compare returns the procedures that i lacks relative to all instances that receive calls.
+// If sibling is true (both pods have the same revision), that fallback is empty unless i lacks more procedures than other does.
 func (s *service) compare(i, other instance, sibling bool) missingProcedures {
 	if i.ProcedureSet != "" && i.ProcedureSet == other.ProcedureSet {
 		return missingProcedures{}

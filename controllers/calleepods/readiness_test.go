@@ -81,7 +81,7 @@ func TestWhatAPodNeeds(t *testing.T) {
 	}
 }
 
-// The readiness gate also works with routers before 0.6.0, which report only the number of procedures that an instance lacks.
+// The readiness gate also works for instances that routers have not compared, from the number of procedures that each lacks.
 func TestSiblingWithoutComparisons(t *testing.T) {
 	s, pods := serviceOf([]string{"main 1 a", "main 1 a ready", "canary 2 ab ready"})
 	s.comparisons = nil

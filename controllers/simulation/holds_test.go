@@ -286,7 +286,7 @@ func TestRefusedNetworkPolicyHoldsOnlyAnotherPort(t *testing.T) {
 	})
 }
 
-// Release 0.13.0 changes the routers' port even if the NetworkPolicy is refused. Such a WampCluster must still get updates.
+// A stored NetworkPolicy can name another port than the routers use. Its WampCluster gets updates although the policy is refused.
 func TestRefusedNetworkPolicyWithAnEarlierPortHoldsNoUpdate(t *testing.T) {
 	simulate(t, 1, func(sim *simulator) {
 		c := sim.startCluster(1)

@@ -15,7 +15,7 @@ import (
 )
 
 // Unsupported is a field or value for which a router refuses a whole snapshot. It is parsed from the router's error message,
-// because released routers have no other way to report it.
+// because routers have no other way to report it.
 type Unsupported struct {
 	path    string // the field's path under spec, without list indexes
 	unknown bool   // true if the router does not support the field at all, whatever its value

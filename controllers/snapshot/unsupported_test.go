@@ -21,7 +21,7 @@ func TestObjectsThatRoutersRefuse(t *testing.T) {
 	procedures := []v1alpha1.WampProcedure{procedure("plain", "callee", "plain", "a", 1), procedure("plain", "service", "plain", "b", 1)}
 	procedures[1].Spec.Invoke = v1alpha1.InvokeRandom
 	procedures[1].Spec.HTTP = &v1alpha1.HTTPService{HTTPTarget: realms[1].Spec.Webhooks[0].HTTPTarget}
-	// These errors are worded as in routers of 0.1.0.
+	// These are the errors of a router that does not know a field or a value.
 	for problem, offender := range map[string]string{
 		`spec.webhooks[3].urlSecretRef: unknown field; known here: concurrency, headers`:    "hook",
 		`spec.tokens[0].audienceClaim: unknown field; known here: audience, authidClaim`:    "token",

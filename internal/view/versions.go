@@ -9,7 +9,7 @@ import (
 
 // This code orders the versions that programs report.
 
-// CompareVersions orders semantic versions by their numbers, so that v0.9.0 precedes v0.10.0. Other texts come first, in
+// CompareVersions orders semantic versions by their numbers, so that v1.9.0 precedes v1.10.0. Other texts come first, in
 // alphabetical order.
 func CompareVersions(a, b string) int {
 	first, second := parseVersion(a), parseVersion(b)

@@ -5,14 +5,13 @@ import "github.com/wamp-operator/wamp-operator/router/wamp"
 // This code defines the protocol by which a caller reaches one particular callee of a shared registration, or each
 // of them.
 //
-//  1. The caller checks that WELCOME has the ability AddressedCalls (package abilities). An older router would ignore the
+//  1. The caller checks that WELCOME has the ability AddressedCalls (see [Abilities]). Another WAMP router would ignore the
 //     option and choose a callee itself, so the check is repeated in each session in which a call is sent.
 //  2. It calls [FindCalleesProcedure] with the URI, and gets the sessions and instance names of its callees.
 //  3. It makes an ordinary call for each callee that it wants, with the session in [CalleeOption].
 //
 // Only the caller's router reads the option that names the callee. It routes the call to that callee as if an invocation
-// policy had chosen it. So the router that runs the procedure's round-robin rotation is not involved, and the callee's
-// router may be of any release.
+// policy had chosen it. So the router that runs the procedure's round-robin rotation is not involved.
 //
 // If the addressed session cannot take the call, the call is refused with wamp.error.no_available_callee. A retry would not
 // help, because a callee that reconnects has a new session id.

@@ -1,7 +1,7 @@
 package wampext
 
 // The keys in INVOCATION.Details and EVENT.Details for the attributes of a disclosed caller or publisher. With a leading
-// underscore a caller could forge them, because routers of every release forward such CALL options to the callee.
+// underscore a caller could forge them, because routers forward such CALL options to the callee.
 const (
 	CallerAttributes    = "caller_attributes"
 	PublisherAttributes = "publisher_attributes"

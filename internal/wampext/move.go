@@ -36,8 +36,8 @@ const (
 	// it can move. Its value is true.
 	SupportsMovesKey = "moves"
 	// OverlapFeature is announced by a callee that can move to another router while it still runs invocations with
-	// duringHandover: Overlap. Clients written for 0.7.0 assume that the old session has no invocations after a move, and
-	// may close it before they have answered.
+	// duringHandover: Overlap. Other clients may assume that the old session has no invocations after a move, and
+	// close it before they have answered.
 	OverlapFeature = "x_overlapping_moves"
 	// RepeatFeature is announced by a caller that repeats, in its new session, the queued calls that a stopping router has
 	// refused (see MustRepeatKey). It repeats them in order and before new calls.

@@ -16,7 +16,7 @@ import (
 //
 // A callee's library forwards that keyword argument, the [NotExecutedKey], with the error of a nested call. Therefore each error that
 // enters a router, from a callee or from another router, goes through [ConvertCalleeError], so that it cannot claim that the outer
-// call was not executed. Only the caller's router adds the mark, so routers of other releases cannot cause a false mark.
+// call was not executed. Only the caller's router adds the mark.
 
 const (
 	// NotExecutedKey is the keyword argument, with the value true, by which the caller's router states that a call was not executed.

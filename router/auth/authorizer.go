@@ -76,13 +76,6 @@ func (r *Role) AsksAboutRest(match wamp.Match, uri string) *Authorizer {
 	return r.authorizer
 }
 
-// Keeps reports whether an action that was allowed earlier, such as a registration, stays valid under this role. It does if
-// a permission allows it, or if the decision is left to an authorizer, which is not asked again. Keeps returns false for a
-// nil Role.
-func (r *Role) Keeps(action Action, match wamp.Match, uri string) bool {
-	return r.Asks(match, uri) != nil || r.AllowsPattern(action, match, uri)
-}
-
 // anyPermissionMatches reports whether a permission of the role matches uri or, if uri is a pattern, any URI of that
 // pattern.
 func (r *Role) anyPermissionMatches(match wamp.Match, uri string) bool {

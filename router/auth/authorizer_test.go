@@ -33,12 +33,9 @@ func TestPermissionsComeBeforeTheAuthorizer(t *testing.T) {
 		if asked := role.Asks(c.match, c.uri) != nil; asked != c.asked {
 			t.Errorf("%v %s: the authorizer is asked: %v, want %v", c.match, c.uri, asked, c.asked)
 		}
-		if keeps := role.Keeps(Publish, c.match, c.uri); keeps != c.asked {
-			t.Errorf("%v %s: Keeps() = %v, want %v", c.match, c.uri, keeps, c.asked)
-		}
 		role.authorizer = nil
 	}
-	if (*Role)(nil).Asks(wamp.Exact, "com.a") != nil || (*Role)(nil).Keeps(Call, wamp.Exact, "com.a") {
-		t.Error("a nil role has an authorizer or a permission, want neither")
+	if (*Role)(nil).Asks(wamp.Exact, "com.a") != nil {
+		t.Error("a nil role has an authorizer, want none")
 	}
 }

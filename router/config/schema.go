@@ -7,8 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/rules/schemas"
 )
 
-// RefusedByKubernetes returns the values in the documents that the API server would refuse, as *Problem. Earlier releases
-// served such documents, so a router serves them with a warning.
+// RefusedByKubernetes returns the values in the documents that the API server would refuse, as *Problem. Stored files
+// can have such values, so a router serves them with a warning.
 func (d *Documents) RefusedByKubernetes() []error { return d.schemaViolations }
 
 // NotServedAsWritten returns an error for each value that the API server would refuse and that a router would misinterpret,

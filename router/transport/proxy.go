@@ -14,7 +14,7 @@ import (
 // The PROXY protocol, versions 1 and 2: a load balancer sends a header with the client's address at
 // the start of a connection (https://www.haproxy.org/download/3.0/doc/proxy-protocol.txt).
 //
-// The header is parsed here because go-proxyproto 0.15 refuses headers that released routers accept: a line of version 1
+// The header is parsed here because go-proxyproto 0.15 refuses headers that proxies send: a line of version 1
 // that arrives in two reads or mixes address families, and version 2 with an unspecified family.
 
 const (

@@ -26,7 +26,7 @@ test('an instance name is resolved to a session, and a refused call is not retri
   await assert.rejects(call, { error: 'wamp.error.no_available_callee', notExecuted: true });
 });
 
-test('an older router gets no addressed call, also after a reconnect', async (t) => {
+test('a router without the ability gets no addressed call, also after a reconnect', async (t) => {
   const { service, join, welcome } = await setUp(t);
   const peer = await join(ABLE);
   const error = 'wamp.error.feature_not_supported';

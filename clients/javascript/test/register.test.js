@@ -304,21 +304,17 @@ test('a removed procedure leaves no reference to its handler', async (t) => {
   assert.deepEqual(handlers.map((handler) => handler.deref()), [undefined, undefined]);
 });
 
-test('the test client calls the procedures that a subclass with its own register has added', async () => {
-  class Gateway extends Service {
-    register(device) {
-      return register(this, `com.device.${device}`, () => device);
-    }
-  }
-  const service = new Gateway();
+test('the test client calls the procedures that register has added', async () => {
+  const service = new Service();
+  const registerDevice = (device) => register(service, `com.device.${device}`, () => device);
   const seen = [];
   service.use(({ uri }, next) => {
     seen.push(uri);
     return next();
   });
-  const early = service.register('early').ready();
+  const early = registerDevice('early').ready();
   const client = new TestClient(service, { realistic: true });
-  const late = service.register('late');
+  const late = registerDevice('late');
   const any = register(service, 'com.device.', () => 'any', { match: 'prefix' });
   await Promise.all([early, late.ready()]);
   assert.deepEqual([await client.call('com.device.early'), await client.call('com.device.late')], ['early', 'late']);

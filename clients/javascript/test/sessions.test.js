@@ -189,7 +189,7 @@ for (const [name, source, answer, want, abilities] of [
   ['an undecided token is sent again', () => 'second', (n) => n === 1 && 'authentication_failed', ['50 second', '55 second']],
   ['a denied token is sent once', () => 'second', () => 'authentication_denied', ['50 second']],
   ['a new token follows a denial', (s) => `at-${s}`, (n) => n === 1 && 'authentication_denied', ['50 at-50', '75 at-75', '125 at-125']],
-  ['an older router is sent none', (s) => `at-${s}`, () => null, [], {}],
+  ['a router without the ability is sent none', (s) => `at-${s}`, () => null, [], {}],
 ]) {
   test(`renewal: ${name}`, async (t) => assert.deepEqual(await renewals(t, source, answer, abilities), want));
 }

@@ -99,14 +99,6 @@ class AddressedTest(RouterTest):
 
 
 class TestClientTest(unittest.IsolatedAsyncioTestCase):
-    async def test_subclass_keeps_its_own_call_all(self) -> None:
-        class Own(TestClient):
-            async def call_all(self, *args: Any, **options: Any) -> Any:
-                return "own"
-
-        async with Own(Service("ws://unused")) as client:
-            self.assertEqual(await client.call_all("com.p"), "own")
-
     async def test_service_is_a_pool_of_one_and_stand_ins_have_names(self) -> None:
         service = Service("ws://unused", instance="own")
         service.procedure("com.own")(lambda: 1)

@@ -64,12 +64,3 @@ class HeadersTest(RouterTest):
             with self.assertRaisesRegex(ValueError, f"^headers: .*{want}") as caught:
                 Service(self.address, headers=headers)
             self.assertNotIn("sesame", str(caught.exception))
-
-    async def test_member_of_a_subclass_is_not_the_option(self) -> None:
-        class Scraper(Service):
-            @property
-            def headers(self) -> dict[str, str]:
-                return {"Cookie": "own"}
-
-        self.service = Scraper(self.address, redial_after=60)
-        self.assertNotIn("cookie", (await self.join()).http_headers)

@@ -357,13 +357,3 @@ class RegisterInTestClientTest(unittest.IsolatedAsyncioTestCase):
         with self.assertNoLogs("wamp_service", "WARNING"):
             async with TestClient(service, term=7) as client:
                 self.assertEqual(await client.call("com.d"), 7)
-
-    async def test_subclass_with_its_own_register_keeps_working(self) -> None:
-        class Users(Service):
-            def register(self, name: str) -> str:  # type: ignore[override]
-                return f"welcome, {name}"
-
-        service = Users("ws://unused")
-        service.procedure("com.register")(service.register)
-        async with TestClient(service) as client:
-            self.assertEqual(await client.call("com.register", "ann"), "welcome, ann")

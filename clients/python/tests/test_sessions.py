@@ -75,17 +75,6 @@ class StateTest(RouterTest):
         await self.until(lambda: len(seen) == 2)
         self.assertEqual(seen, ["refused", "stopped"])
 
-    async def test_program_can_keep_its_own_attribute_state(self) -> None:
-        service: Any = self.service
-        service.state = {"count": 1}
-        await self.join()
-        await soon(service.ready())
-        self.assertEqual(service.state, {"count": 1})
-
-    async def test_subclass_can_have_any_private_name(self) -> None:
-        private = [name for name in dir(self.service) if name.startswith("_") and not name.startswith("__")]
-        self.assertEqual(private, ["_wamp_service"])
-
     async def stop_with(self, step: Callable[[], Any], stop: Callable[[], Awaitable[Any]]) -> None:
         self.service.on_session(step)
         peer = await self.join()

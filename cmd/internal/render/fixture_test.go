@@ -41,7 +41,7 @@ func good(kinds ...string) (out []metav1.Condition) {
 func pod(name, node, waiting string) corev1.Pod {
 	p := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "shop"}}
 	p.Spec.NodeName = node
-	p.Spec.Containers = []corev1.Container{{Name: "router", Image: "ghcr.io/wamp-operator/wamp-router:0.5.0"}}
+	p.Spec.Containers = []corev1.Container{{Name: "router", Image: "ghcr.io/wamp-operator/wamp-router:1.5.0"}}
 	p.Status.Phase = corev1.PodRunning
 	p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 	if waiting != "" {
@@ -93,7 +93,7 @@ func healthy() *routers.Cluster {
 	names := []string{"demo-0", "demo-1", "demo-2"}
 	for i, name := range names {
 		c.States[name] = &v1alpha1.RouterState{Complete: true, Procedures: procedures, Router: &v1alpha1.RouterReplicaState{
-			Replica: name, Member: name + "-x", Version: "v0.5.0", Ready: true, Documents: v1alpha1.RouterDocumentsState{Hash: "newest"},
+			Replica: name, Member: name + "-x", Version: "v1.5.0", Ready: true, Documents: v1alpha1.RouterDocumentsState{Hash: "newest"},
 			Members: names, ListHash: "5f3a90c2d1", Sessions: 10 + i,
 		}}
 		links := &v1alpha1.RouterLinks{Replica: name}

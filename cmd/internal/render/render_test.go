@@ -63,7 +63,7 @@ func TestWhatIsPrinted(t *testing.T) {
 		"clusters":            NewClusters([]v1alpha1.WampCluster{broken().Object, healthy().Object}, map[string]time.Time{"shop": {}}, now),
 		"clusters-unattended": NewClusters([]v1alpha1.WampCluster{healthy().Object}, map[string]time.Time{"shop": now.Add(-7 * time.Minute)}, now),
 		"versions": &Versions{
-			Client: "v0.5.1", Operators: []Operator{{Namespace: "wamp-system", Name: "wamp-operator", Image: "ghcr.io/wamp-operator/wamp-operator:0.5.0", Ready: 1, Replicas: 2}},
+			Client: "v1.5.1", Operators: []Operator{{Namespace: "wamp-system", Name: "wamp-operator", Image: "ghcr.io/wamp-operator/wamp-operator:1.5.0", Ready: 1, Replicas: 2}},
 			Clusters: []RouterVersions{NewRouterVersions(broken()), NewRouterVersions(empty)}, Notes: []string{"A note."},
 		},
 	} {

@@ -169,22 +169,9 @@ func checkWithRule(decides rule) func(routers) string {
 	return func(r routers) string { return r.twoMajorities(decides) }
 }
 
-// No reachable state has two majorities. In a cluster mixed with release 0.9.0, two majorities are tolerated only if a router
-// has no snapshot and a cluster of 0.9.0 alone would have them too.
+// No reachable state has two majorities.
 func TestSearchFindsNoSecondMajority(t *testing.T) {
-	check := func(r routers) string {
-		alone := r.twoMajorities(currentRule)
-		if alone != "" {
-			return alone
-		}
-		lacksDocuments := r.where(func(_, count int) bool { return count == 0 }) != 0
-		mixed := r.twoMajorities(mixedRule)
-		if mixed == "" || lacksDocuments && r.twoMajorities(releasedRule) != "" {
-			return ""
-		}
-		return "beside 0.9.0, " + mixed
-	}
-	s := search{most: *searchRouters, check: check}
+	s := search{most: *searchRouters, check: checkWithRule(currentRule)}
 	if testing.Short() {
 		s.most = 4
 	}

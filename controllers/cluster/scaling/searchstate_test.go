@@ -127,33 +127,6 @@ func sideRule(withoutDocuments int64) rule {
 
 var currentRule = sideRule(majority.UnknownSize)
 
-// releasedRule is the rule of release 0.9.0. Its routers adopt a cluster size from any peer that they have heard from, even one
-// that is across the partition. All routers with ordinals beyond that size together raise the size by one.
-func releasedRule(r routers, self int, side routerSet) bool {
-	among := func(size int) bool {
-		counted := side & (only(size) - 1)
-		switch {
-		case self >= size:
-			return 2*side.size() > size+1
-		case size > 1 && counted != side:
-			return 2*side.size() > size+1 || 2*counted.size() > size
-		}
-		return 2*side.size() > size
-	}
-	own := int(r.counts[self])
-	largest := own
-	for number := range side.numbers() {
-		largest = max(largest, int(r.counts[number]))
-	}
-	notLarger := r.where(func(_, count int) bool { return count != 0 && count <= own })
-	return among(largest) || 2*notLarger.size() > own && among(own)
-}
-
-// mixedRule is the rule for a cluster in which each router may run either release.
-func mixedRule(r routers, self int, side routerSet) bool {
-	return currentRule(r, self, side) || releasedRule(r, self, side)
-}
-
 // twoMajorities returns two majorities that share no router, or "".
 func (r routers) twoMajorities(decides rule) string {
 	var majorities []routerSet

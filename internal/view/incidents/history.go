@@ -150,8 +150,7 @@ type History struct {
 	// Version grows whenever the content changes.
 	Version uint64   `json:"version"`
 	Changes []Change `json:"changes,omitempty"`
-	// Findings holds the problems, delays, manifest changes and session endings. They are separate from Changes because
-	// readers before 0.6.0 do not support these kinds.
+	// Findings holds the problems, delays, manifest changes and session endings. Changes holds the other kinds.
 	Findings []Change `json:"findings,omitempty"`
 	Impacts  []Impact `json:"impacts,omitempty"`
 	// Inherited holds the histories that stopping routers have passed to this router. They are not nested any further.

@@ -37,8 +37,7 @@ type peer struct {
 	lostAt        time.Time
 	hasFullStream bool // true if the state stream includes procedures and services
 	report        view.Report
-	// totals holds the router's counts of procedures and registrations. It is nil for routers before 0.6.0, whose state
-	// stream includes the undeclared procedures instead.
+	// totals holds the router's counts of procedures and registrations. It is nil until the router has reported them.
 	totals           *view.Totals
 	failedCalls      *view.EndedCalls // the router's failed and slow calls; nil until first fetched
 	links            []v1alpha1.RouterLinkState

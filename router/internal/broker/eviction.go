@@ -27,7 +27,7 @@ func (e Eviction) Selects(s *session.Session) bool {
 }
 
 // evictionTopic is the internal topic on which routers send each other an Eviction. Clients cannot publish to it. No
-// subscriber is eligible for its events, so older routers without support for it drop them.
+// subscriber is eligible for its events, so no client receives them.
 const evictionTopic = "wamp.router.evict"
 
 // OnEviction sets the function that disconnects the local clients that an Eviction selects. evict must not block. Call

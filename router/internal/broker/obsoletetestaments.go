@@ -13,7 +13,7 @@ import (
 // routers must store it too, or they would report a gap in that router's events. So each router stores it as a placeholder:
 // an event that keeps the testament's position, and for which no subscriber is eligible.
 
-// placeholderFor returns a shallow copy of e that reaches no subscriber. Routers of all releases read its options that way.
+// placeholderFor returns a shallow copy of e that reaches no subscriber.
 func placeholderFor(e *cluster.Event) *cluster.Event {
 	placeholder := *e
 	placeholder.Options = (&audience{eligibleAuthID: []string{}}).withStandardNames(e.Options)

@@ -9,7 +9,7 @@ import (
 
 // While a client moves between routers, other routers need facts about its sessions that clients must not see. A move record
 // is such a fact: a key paired with a session ID. It is stored as a session record in a hidden realm, whose name is not a
-// valid URI, so no client can join or list that realm. Routers of every release replicate session records, and drop them
+// valid URI, so no client can join or list that realm. Routers replicate session records, and drop them
 // when the router that wrote them is lost.
 
 // moveRecordKind is a kind of replicated record about clients that move between routers. Appended to a realm's name, it

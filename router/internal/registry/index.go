@@ -14,13 +14,12 @@ const maxUnindexedCallees = 8
 // listIndex holds precomputed results for a long callee list, to avoid linear searches.
 type listIndex struct {
 	// These fields are computed when the list is built, since package control reads them after each change.
-	summary      calleeSummary
-	nonStandbys  []*Entry  // the callees that are being elected, are active or are handing over
-	reconnecting []*Entry  // the callees that are reconnecting to another router
-	publicIDs    []wamp.ID // the distinct registration ids that clients see, except 0
-	services     []string  // the distinct services that the callees belong to
-	members      []*Member // the distinct routers of the callees
-	bySession    sessionTable
+	summary     calleeSummary
+	nonStandbys []*Entry  // the callees that are being elected, are active or are handing over
+	publicIDs   []wamp.ID // the distinct registration ids that clients see, except 0
+	services    []string  // the distinct services that the callees belong to
+	members     []*Member // the distinct routers of the callees
+	bySession   sessionTable
 	// backingArray holds the list's entries, including spare capacity. The next version of the list can append a callee
 	// there without copying. Only one list may do so, so extend sets backingArray to nil. Only the goroutine that changes
 	// the table uses it.
@@ -53,7 +52,7 @@ func (l *CalleeList) buildIndex() {
 // over the backing array. So an index is extended at most once, which makes it safe to append to its slices.
 func (index *listIndex) extend(entries []Entry) *listIndex {
 	next := &listIndex{
-		summary: index.summary, nonStandbys: index.nonStandbys, reconnecting: index.reconnecting, publicIDs: index.publicIDs, services: index.services,
+		summary: index.summary, nonStandbys: index.nonStandbys, publicIDs: index.publicIDs, services: index.services,
 		members: index.members, bySession: index.bySession, backingArray: index.backingArray,
 	}
 	index.backingArray = nil
@@ -71,9 +70,6 @@ func (index *listIndex) add(e *Entry) {
 		return
 	}
 	index.services = appendNew(index.services, e.state.Service)
-	if e.state.Away {
-		index.reconnecting = append(index.reconnecting, e)
-	}
 	if e.state.Phase != Standby {
 		index.nonStandbys = append(index.nonStandbys, e)
 	}
@@ -212,15 +208,6 @@ func (l *CalleeList) EachLocal(session wamp.ID, f func(*Entry)) {
 			f(e)
 		}
 	}
-}
-
-// FindAway is like Find, but considers only the callees that were sent to another router and may return.
-func (l *CalleeList) FindAway(which func(*Entry) bool) *Entry {
-	index := l.index.Load()
-	if index == nil {
-		return l.Find(func(e *Entry) bool { return e.Standing().Away && which(e) })
-	}
-	return findAmong(index.reconnecting, which)
 }
 
 // eachNonStandby calls f for each callee that is being elected, has been elected or is handing over.

@@ -43,7 +43,7 @@ func (t *Table) NameOf(e *Entry) CalleeName {
 }
 
 // ForwardedPeer is the key of an address from X-Forwarded-For in the "transport" of a session's details. The key "peer" then
-// holds the proxy's address. They are kept apart because routers of every release report "peer" to the operator as proof of
+// holds the proxy's address. They are kept apart because routers report "peer" to the operator as proof of
 // a callee's pod, and a header can be forged.
 const ForwardedPeer = "forwarded_peer"
 

@@ -54,7 +54,7 @@ func observable(v *CalleeList) []any {
 	always := func(*Entry) bool { return true }
 	all := []any{
 		v.Invoke, v.Flags, v.Held, v.Exclusive, v.Guarded, v.hasUnreachable, v.avoidsEjected, v.AllDrained(), v.summary(),
-		stampOf(v.Holder()), stampOf(v.FindAway(always)), stampOf(v.FindTenured(always)), v.publicIDs(nil), slices.Clone(v.Members()),
+		stampOf(v.Holder()), stampOf(v.FindTenured(always)), v.publicIDs(nil), slices.Clone(v.Members()),
 	}
 	for i := range v.Entries {
 		e := &v.Entries[i]

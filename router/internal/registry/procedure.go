@@ -138,7 +138,7 @@ type Entry struct {
 	Flags    RegistrationFlags
 	group    uint8 // the callee's spec.traffic group; AllCallees until one is assigned
 	// EjectedAsUnavailable is true if timeouts or unavailability alone suffice to eject the callee, without the errors in
-	// outlierDetection.errors. It is false while EjectedUntil is 0, and for callees at routers of 0.8.0.
+	// outlierDetection.errors. It is false while EjectedUntil is 0.
 	EjectedAsUnavailable bool
 	// EjectedUntil is when the callee's ejection ends, in Unix seconds, or 0 if it is not ejected. The callee's own replica
 	// resets it, so other replicas' clocks do not matter.

@@ -25,13 +25,9 @@ func (p *Procedure) PublicIDOf(e *Entry) wamp.ID {
 	return e.PublicID
 }
 
-// FindPublic returns the procedure with the given client-visible registration id. It also accepts the hash of the
-// procedure's name, which clients see if the cluster had a router of release 0.3.0 when the procedure was first registered.
+// FindPublic returns the procedure with the given client-visible registration id.
 func (t *Table) FindPublic(id wamp.ID) (*Procedure, bool) {
-	if p, ok := t.byPublicID.Get(id); ok {
-		return p, true
-	}
-	return t.Procedures.Get(id)
+	return t.byPublicID.Get(id)
 }
 
 // indexPublicIDs updates the index from client-visible registration ids to procedures, when the callee list of p is about to

@@ -99,7 +99,7 @@ type Standing struct {
 	// procedures that the WampService lists are compared first, and in a tie those that the last active instance served.
 	Incomplete bool `cbor:"25,keyasint,omitempty"`
 	// Barred is true if the instance's role lacks permission to register some procedures of the service. Drained is set too,
-	// so that routers of all releases skip the instance.
+	// so that all routers skip the instance.
 	Barred bool `cbor:"27,keyasint,omitempty"`
 	// Refused is the number of procedures that this instance keeps trying to register while other instances hold them, in a
 	// service with the policy single.

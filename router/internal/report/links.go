@@ -68,8 +68,7 @@ func (r *Recorder) isMemberSince(replica string, since time.Time) bool {
 }
 
 // recordBreaks adds the new breaks of the link to peer to the link's entry in the history of incidents, or begins a new
-// entry. The entry has the generic kind ProblemFound and names no service or procedure, so that tools of earlier releases
-// show its text too.
+// entry. The entry has the generic kind ProblemFound and names no service or procedure, so that its text is shown as it is.
 func (r *Recorder) recordBreaks(state *linkState, peer *linkhealth.Peer) {
 	ends := view.LinkEnds(r.reporter.realms.Replica, peer.Replica)
 	begins := peer.Latest.Last.Sub(state.entry.Until) > linkStableAfter

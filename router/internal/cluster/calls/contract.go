@@ -108,7 +108,7 @@ const (
 	// LastAttempt is set if an idempotent call will not be retried if this attempt is lost.
 	LastAttempt
 	// Addressed is set if the caller has named the one callee session that may get the call (LocalCaller.Addressee). It
-	// is still set if another router refuses the call and sends it back, because routers of every release preserve all
+	// is still set if another router refuses the call and sends it back, because routers preserve all
 	// flags.
 	Addressed
 	// ExtendsTimeout is set for each stream. Without it, a callee's router of 0.15.0 does not wait long for a slow caller.

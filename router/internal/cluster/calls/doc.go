@@ -65,9 +65,8 @@
 // of these functions omits a field. It does not check newWaitState.
 //
 // A new rule for selecting callees belongs in registry/selection.go, and in choose.go of this package. A new kind of frame
-// needs a type in package wire and a case in receive.go. The released interfaces in contract.go cannot change, so a new
-// method of the dealer goes into package contract, with a default in adapters.go. A call that does not wait must cost no
-// further allocation (TestAllocationsOfACallThatDoesNotWait).
+// needs a type in package wire and a case in receive.go. A call that does not wait must cost no further allocation
+// (TestAllocationsOfACallThatDoesNotWait).
 //
 // # Locks
 //

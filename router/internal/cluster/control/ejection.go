@@ -5,12 +5,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
-// SetEjected makes routers skip a failing local callee until the Unix time until, or ends that if until is 0. It returns
-// false if the callee has left.
-func (m *Machine) SetEjected(k registry.RecordKey, stamp uint64, until uint32) bool {
-	return Eject(m, &registry.Record{Key: k, Stamp: stamp}, until)
-}
-
 // Eject makes routers skip a failing local callee until the Unix time until, or ends that if until is 0. It also replicates
 // the kind of failure, callee.EjectedAsUnavailable. It returns false if the callee has left.
 func Eject(m *Machine, callee *registry.Record, until uint32) bool {

@@ -29,8 +29,8 @@ const (
 const hasPublicID = 0x80
 
 // ejectedAsUnavailable is the wire flag for a callee that was ejected for timeouts or unavailability, not only for the
-// application errors listed in outlierDetection.errors. It shares a varint with the ejection's end time, of which routers of
-// 0.8.0 read only the lower 32 bits.
+// application errors listed in outlierDetection.errors. It shares a varint with the ejection's end time, which has the lower
+// 32 bits.
 const ejectedAsUnavailable = 1 << 32
 
 var errMalformedList = errors.New("list is cut short or has values that do not exist")

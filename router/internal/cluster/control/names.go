@@ -51,7 +51,7 @@ func (m *Machine) choosePublicID(v *registry.CalleeList, approved []pendingGrant
 }
 
 // newApproval returns a successful answer to a registration request. The registration ID for clients, publicID, is encoded
-// in the field Text, since older routers would reject an additional field.
+// in the field Text, since the protocol has no field for it.
 func newApproval(stamp uint64, invoke registry.Policy, publicID wamp.ID) *registrationGrant {
 	return &registrationGrant{Stamp: stamp, Invoke: invoke, Text: strconv.FormatUint(uint64(publicID), 10)}
 }

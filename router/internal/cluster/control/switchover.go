@@ -76,10 +76,8 @@ func failedSwitch(uri, format string, args ...any) Switched {
 	return Switched{Error: &registry.Error{URI: uri, Message: fmt.Sprintf(format, args...)}}
 }
 
-// Switchover starts a switchover. done is called when the new callee is active, or the switchover has failed.
-func (m *Machine) Switchover(s Switchover, done func(Switched)) { m.StartSwitchover(s, done) }
-
-// StartSwitchover is like Switchover, but returns a number for CancelSwitchover.
+// StartSwitchover starts a switchover, and returns a number for CancelSwitchover. done is called when the new callee is active,
+// or the switchover has failed.
 func (m *Machine) StartSwitchover(s Switchover, done func(Switched)) (number uint64) {
 	defer m.EndStep()
 	m.lastRequestNumber++

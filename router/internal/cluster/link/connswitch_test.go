@@ -77,7 +77,8 @@ func TestMessageBeforeAMoveWaitsForNoHeartbeat(t *testing.T) {
 	for _, moves := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			sender, receiver := linkPair(func(c net.Conn) net.Conn { return c })
-			sender.SendControl(func(dst []byte) ([]byte, error) { return append(dst, 1), nil })
+			sender.QueueControl(func(dst []byte) ([]byte, error) { return append(dst, 1), nil })
+			sender.FlushControl(false)
 			if moves {
 				here, there := net.Pipe()
 				err := errors.Join(sender.switchToDirect(false, newStream(here, maxControl)), receiver.switchToDirect(false, newStream(there, maxControl)))

@@ -137,14 +137,8 @@ func (l *Link) FullFor(size int) bool { return l.calls.fullFor(size) }
 // WaitRoom blocks until the link is no longer full, or is closed.
 func (l *Link) WaitRoom(ctx context.Context) error { return l.calls.waitNotFull(ctx) }
 
-// SendControl sends a control message. Its first byte must not be 0, which marks a heartbeat.
-func (l *Link) SendControl(encode func(dst []byte) ([]byte, error)) {
-	if err := l.control.append(nil, 0, encode); err != nil {
-		l.Close(err)
-	}
-}
-
-// QueueControl is like SendControl, but only buffers the message. The caller must call FlushControl after its last message.
+// QueueControl buffers a control message. Its first byte must not be 0, which marks a heartbeat. The caller must call
+// FlushControl after its last message.
 func (l *Link) QueueControl(encode func(dst []byte) ([]byte, error)) {
 	if err := l.control.queue(0, encode); err != nil {
 		l.Close(err)

@@ -18,7 +18,7 @@ func TestCallsSkipAnUnreachableOrEjectedCallee(t *testing.T) {
 		"Unreachable": func(m *control.Machine, on uint32) { m.SetUnreachable(1, on != 0) },
 		"Ejected": func(m *control.Machine, until uint32) {
 			e, _ := m.OwnRecord(key)
-			m.SetEjected(key, e.Stamp, until)
+			control.Eject(m, &registry.Record{Key: key, Stamp: e.Stamp}, until)
 		},
 	}
 	for cause, mark := range marks {

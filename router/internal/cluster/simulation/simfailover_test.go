@@ -205,7 +205,7 @@ func (w *simFailover) makeRandomChange() {
 		w.switchovers[n]++
 		id := namehash.RegistrationID("realm1", registry.Exact, simStandbys[s.random.IntN(len(simStandbys))].uri)
 		n.step(func(m *control.Machine) {
-			m.Switchover(control.Switchover{Registration: id}, func(control.Switched) { w.switchovers[n]-- })
+			m.StartSwitchover(control.Switchover{Registration: id}, func(control.Switched) { w.switchovers[n]-- })
 		})
 	}
 }

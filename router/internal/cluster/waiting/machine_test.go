@@ -44,7 +44,7 @@ func TestScenarios(t *testing.T) {
 		{"a full connection does not count toward the queue timeout", "1s", "register; stall 0; call a1; wait 5s; free 0 1 => a1"},
 		{"a new callee does not restart the queue timeout", "1s", "register; key 0 a1; call b1; wait 600ms; register; cancel b1; wait 400ms => !a1"},
 		{"a resent call is exempt from the queue timeout", "1s", "register; resend a1; call b1; wait 5s => !b1; free 0 1 => a1"},
-		{"an arbiter of 0.7.0 delays the refusal", "1s", "register; downgrade 0; call a1; wait 1249ms; wait 1ms => !a1"},
+		{"an arbiter that does not confirm its limit delays the refusal", "1s", "register; mute 0; call a1; wait 1249ms; wait 1ms => !a1"},
 		{"queue is added", "none", "register; call a1; wait 5s; declare 1s; wait 999ms; wait 1ms => !a1"},
 		{"queue is removed", "1s", "register; call a1; declare none; wait 5s; free 0 1 => a1"},
 
@@ -134,8 +134,8 @@ func (p *pool) do(words []string, calls map[string]*request) {
 		p.run(duration)
 	case "declare":
 		p.declare(queues[words[1]])
-	case "downgrade":
-		p.workers[callee].old = true
+	case "mute":
+		p.workers[callee].muted = true
 	case "free":
 		p.workers[callee].room, _ = strconv.Atoi(words[2])
 		p.report(callee)

@@ -30,8 +30,8 @@ type worker struct {
 	room int
 	// lacks is the reason that the callee gives when it has no room.
 	lacks Reason
-	// old simulates a router of release 0.7.0, which ignores the newer fields of credit requests.
-	old bool
+	// muted simulates a router whose confirmation of the concurrency limit does not arrive.
+	muted bool
 }
 
 func newPool(t testing.TB, queue *callsettings.Queue) *pool {
@@ -108,8 +108,7 @@ func (w *worker) grant(now time.Time) Credit {
 
 func (p *pool) RequestCredit(_ wamp.ID, _ *registry.Member, stamp uint64, t CreditRequest) Credit {
 	w := p.workers[stamp-1]
-	if w.old {
-		t.Flows = 0
+	if w.muted {
 		t.Occupancy = 0
 	}
 	w.SetRequest("a", t, p.m.now)

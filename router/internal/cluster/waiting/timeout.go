@@ -15,8 +15,8 @@ import (
 // queue asks the callee's router whether the callee is at its limit, and refusals wait for the answer.
 
 // limitConfirmationWait is the longest time that the refusal of a timed-out queued call is postponed, for the callee's
-// router to confirm that the callee is at its concurrency limit. Routers of version 0.7.0 never confirm that, so after this
-// time the queue relies on its own guess.
+// router to confirm that the callee is at its concurrency limit. That router may be slow or lost, so after this time the
+// queue relies on its own guess.
 const limitConfirmationWait = 250 * time.Millisecond
 
 // Occupancy says whether calls wait because of a callee's concurrency limit. It is 0 in a message that neither asks for it

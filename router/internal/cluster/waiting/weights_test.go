@@ -15,7 +15,7 @@ func TestArbiterWeighsRoutersByTheirFlows(t *testing.T) {
 		"equal numbers of flows":     {flows: []int{2, 2, 2}, want: []int{400, 400, 400}, arbiters: 1, room: 1},
 		"different numbers of flows": {flows: []int{1, 2, 9}, want: []int{100, 200, 900}, arbiters: 1, room: 1},
 		"many places at once":        {flows: []int{1, 2, 9}, want: []int{100, 200, 900}, arbiters: 1, room: 100},
-		"a router of 0.7.0":          {flows: []int{0, 3}, want: []int{300, 900}, arbiters: 1, room: 1},
+		"a router without fairness":  {flows: []int{0, 3}, want: []int{300, 900}, arbiters: 1, room: 1},
 		"first turns of a big pool":  {flows: []int{1, 1}, want: []int{600, 600}, arbiters: 1200, room: 1},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -2,7 +2,7 @@ package election
 
 import "github.com/wamp-operator/wamp-operator/router/internal/registry"
 
-// The replicated flag Drained of a registration is set for several causes, because routers of all releases understand it.
+// The replicated flag Drained of a registration is set for several causes, because other routers treat them alike.
 // This file keeps the causes apart. Code that depends on one cause must check that cause, not the flag.
 
 // ineligibility holds the reasons why an instance must not become the active callee of a procedure or service. It is not

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// When calls are distributed by a key, routers of every release choose the callee by the Identity of its registration, or by
+// When calls are distributed by a key, routers choose the callee by the Identity of its registration, or by
 // the registration's sequence number if Identity is 0. Each registration has its own number, so the procedures of a service
 // would send one key to different instances. Therefore an instance publishes the same Identity for all its procedures, based
 // on its instance name or else on its session id.
@@ -28,8 +28,7 @@ func sessionIdentity(session wamp.ID) uint64 { return uint64(session) << 1 }
 
 // hasOlderCalleeWithSameName reports whether an older callee has the same instance name and principal as c. It compares the ages of
 // sessions, because processes that start together can register each procedure in a different order. It ignores whether the
-// other callee is currently treated as the name's owner: routers of earlier releases compare the ages of registrations, and
-// the two callees would pass the name back and forth.
+// other callee is currently treated as the name's owner, so that two callees cannot pass the name back and forth.
 func (m *Machine) hasOlderCalleeWithSameName(c *candidate) bool {
 	return slices.ContainsFunc(c.list.Named(c.instance), func(e *registry.Entry) bool {
 		return e.Standing().Principal == c.principal && !e.Left() && e.Member.Up.Load() && m.joinedBefore(e, c.entry)

@@ -6,7 +6,7 @@ import (
 )
 
 // An instance that is about to stop announces that before it unregisters. Its router then replaces it in a planned handover,
-// in which it still serves. Once it is a standby it is marked as drained, so that no router of any release chooses it again.
+// in which it still serves. Once it is a standby it is marked as drained, so that no router chooses it again.
 
 // gracefulShutdown tracks the handovers of a session that has announced that it is about to stop.
 type gracefulShutdown struct {

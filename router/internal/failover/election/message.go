@@ -33,8 +33,7 @@ type News struct {
 	// of disconnected instances. Both are sent only to a newly connected router.
 	LargestTerm uint64
 	Places      []RememberedPosition `cbor:",omitempty"`
-	// Replicas is the cluster size that the sender assumes; see control/quorum.go. It is part of this message because
-	// routers before 0.6.0 ignore unknown fields, but not unknown messages.
+	// Replicas is the cluster size that the sender assumes; see control/quorum.go.
 	Replicas int `cbor:",omitempty"`
 	// The remaining fields announce that a lease was taken, renewed or released; see tenure.LeaseUpdate. Serial is 0 if the
 	// message has no lease.

@@ -53,7 +53,7 @@
 // time that its router finds it backed at some moment T after that win. By rule 6, all votes counted until then arrived
 // before the win. One of these voters backed the winner too. But that voter has answered on the link of its vote, no earlier
 // than 0.8 s before T. So it has kept the holder's record from its vote until T, and by rule 2 has backed no other tenure,
-// which is a contradiction. The voters only need to follow rule 2, as every release does.
+// which is a contradiction. The voters only need to follow rule 2.
 //
 // The argument for "no return" compares majorities of different times. By rule 7, the electorate has not shrunk since the
 // other tenure won. So the suspended holder's voters would have been a majority at the time of that win, however many

@@ -59,7 +59,7 @@ type node struct {
 	index, run int
 	// behind is how far the router's clock lags behind the true time.
 	behind time.Duration
-	// slow is true if the router is short of CPU. impatient is true if it ends a suspended term at once, as older releases do.
+	// slow is true if the router is short of CPU. impatient is true if it ends a suspended term at once, which must be safe too.
 	slow, impatient bool
 	// wait is how long the router keeps a link that carries no packets.
 	wait  time.Duration

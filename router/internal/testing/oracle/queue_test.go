@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 )
 
-// addQueues sets spec.queue on some procedures. It is separate from generate, because routers of 0.7.0 refuse the field.
+// addQueues sets spec.queue on some procedures.
 func (p *plan) addQueues() {
 	g := &generator{rng: rand.New(rand.NewPCG(p.seed, 2))}
 	for _, procedure := range p.procedures {

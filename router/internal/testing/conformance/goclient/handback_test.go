@@ -177,7 +177,7 @@ func TestCanceledCallsHoldUpNoRepeat(t *testing.T) {
 	})
 }
 
-// The router hands waiting calls back only to a client that announces support for that. Other clients, such as that of 0.8.0,
+// The router hands waiting calls back only to a client that announces support for that. Other clients
 // would repeat the calls in any order.
 func TestCallerWithoutTheFeatureKeepsItsWaitingCalls(t *testing.T) {
 	t.Parallel()

@@ -99,8 +99,7 @@ func TestWhichCalleesMoveBesideAnOpenCall(t *testing.T) {
 	}
 }
 
-// A callee that does not announce support for moving with open invocations moves only after it has answered them. The Go client of
-// 0.7.0 is such a callee: its Shutdown waits only for the invocations of the current session.
+// A callee that does not announce support for moving with open invocations moves only after it has answered them.
 func TestCalleeWithoutTheFeatureAnswersBeforeItMoves(t *testing.T) {
 	withMoveFixture(t, routertest.Service("pool", overlappingPool), func(s *moveFixture) {
 		old := s.busy("ann")

@@ -32,7 +32,7 @@ func TestCallThatDelaysAHandoverIsNamed(t *testing.T) {
 		s.expectIncidents(began, "routine: "+delayedBy)
 		for router, ended := range askAll[view.EndedCalls](s, "/v1/ended") {
 			if len(ended.Groups)+len(ended.Totals) > 0 {
-				s.t.Errorf("router %s reports %+v, which commands of 0.6.0 show as failed calls", router, ended)
+				s.t.Errorf("router %s reports %+v, want no failed calls", router, ended)
 			}
 		}
 

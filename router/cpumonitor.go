@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// This code detects that the kernel throttles the process because it has used up its container's CPU limit. The
+// This file detects that the kernel throttles the process because it has used up its container's CPU limit. The
 // router announces throttling on its links, so that other routers do not mistake late heartbeats for a failure. The state
 // stream reports a limit that is too low.
 
@@ -18,7 +18,7 @@ const (
 	// lateSampleGap between two samples also triggers a search, because a new limit may have caused it.
 	limitLookupInterval = 5 * time.Second
 	lateSampleGap       = 90 * time.Millisecond
-	// throttledStateTTL is how long Monitor.Throttled stays true after the last throttling.
+	// throttledStateTTL is how long cpuMonitor.Throttled stays true after the last throttling.
 	throttledStateTTL = 3 * time.Second
 	// maxThrottlingGap is the pause after which further CPU throttling no longer counts as continuous with the earlier
 	// throttling.
@@ -28,12 +28,12 @@ const (
 	// once. After such a stall, other routers avoid a router unless it has announced that it is throttled.
 	longThrottling = 2 * time.Second
 	longStall      = 500 * time.Millisecond
-	// shortageWarningTTL is how long the Monitor keeps warning of a CPU limit that was too low.
+	// shortageWarningTTL is how long the cpuMonitor keeps warning of a CPU limit that was too low.
 	shortageWarningTTL = 10 * time.Minute
 )
 
 // cpuMonitor detects CPU throttling of the process. It has no goroutine: its methods read the cgroup's counters when a sample
-// is due, so some method must be called several times a second. It is safe for concurrent use. A nil *Monitor reports
+// is due, so some method must be called several times a second. It is safe for concurrent use. A nil *cpuMonitor reports
 // nothing.
 type cpuMonitor struct {
 	root fs.FS

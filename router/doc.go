@@ -29,9 +29,9 @@
 //   - An idle connection has no writer goroutine. In the event loop it has no reader and no buffer either. After a burst of
 //     clients or registrations the router collects garbage once and returns memory to the system (memory.go).
 //   - Registrations and subscriptions that arrive together are batched, both in the messages to the other routers and in the
-//     writes of their answers (package cluster/internal/core).
+//     writes of their answers (package core).
 //   - With many procedures the GC runs more often, but not while their number changes fast (gc.go).
-//   - Large buffers are copied in pieces, and at most half of the processors copy at a time (package semaphore).
+//   - Large buffers are copied in pieces, and at most half of the processors copy at a time (package budget).
 //
 // Apart from that, no setting of GOGC, GOMAXPROCS or the buffer sizes is better than the default. The number of reader
 // goroutines that work at the same time is not limited, because a limit raises the p99 latency of other clients.

@@ -10,9 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// This code defines the field indexes of the manager's cache.
-//
-// This package is not a public API.
+// This file defines the field indexes of the manager's cache.
 
 const (
 	// ClusterIndex indexes WampRealms, WampProcedures and WampServices by the WampCluster that they refer to.
@@ -21,7 +19,7 @@ const (
 	ProcedureIndex = "procedure"
 )
 
-// AddIndexes registers the indexes Cluster and Procedure with indexer.
+// AddIndexes registers the indexes ClusterIndex and ProcedureIndex with indexer.
 func AddIndexes(ctx context.Context, indexer client.FieldIndexer) error {
 	if err := indexer.IndexField(ctx, &v1alpha1.WampRealm{}, ClusterIndex, func(o client.Object) []string {
 		return []string{ByCluster(o.(*v1alpha1.WampRealm).Spec.ClusterRef.Key(o.GetNamespace()))}
@@ -51,10 +49,10 @@ func Services(ctx context.Context, cache client.Reader, selected ...client.ListO
 	return list.Items, err
 }
 
-// ByCluster returns the key of a WampCluster in the index Cluster.
+// ByCluster returns the key of a WampCluster in the index ClusterIndex.
 func ByCluster(cluster types.NamespacedName) string { return cluster.String() }
 
-// ByProcedure returns the key of a procedure in the index Procedure. Spaces are safe separators, because no part contains
+// ByProcedure returns the key of a procedure in the index ProcedureIndex. Spaces are safe separators, because no part contains
 // white space.
 func ByProcedure(cluster types.NamespacedName, key snapshot.ProcedureKey) string {
 	return cluster.String() + " " + key.Realm + " " + key.URI + " " + string(key.Match)

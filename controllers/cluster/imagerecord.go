@@ -8,12 +8,12 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// This code decides which WampCluster is the first to try out a new default router image, as a canary for the others.
+// This file decides which WampCluster is the first to try out a new default router image, as a canary for the others.
 //
 // An upgrade of the operator changes the image of every WampCluster without spec.image. If that image is missing, each
 // of them would lose a router. So one WampCluster replaces one router first, and the others wait for the outcome:
 //
-//   - The router becomes ready. The image is recorded in Record.WorkingImages and needs no further trial, not even after a
+//   - The router becomes ready. The image is recorded in imageRecord.WorkingImages and needs no further trial, not even after a
 //     later upgrade and a rollback.
 //   - The image cannot be pulled, or its router crashes or stays unready. The other WampClusters keep waiting.
 //   - The user sets spec.image to another image before the router is ready. That is treated as a failure, because it is how
@@ -22,14 +22,14 @@ import (
 //     image.
 //
 // A trial can fail only in a WampCluster that has stopped a ready router for it. So a WampCluster that was already broken
-// does not block the others. The state is stored as a Record on each StatefulSet, from which any operator process can
+// does not block the others. The state is stored as an imageRecord on each StatefulSet, from which any operator process can
 // continue.
 
 // imagesAnnotation is the StatefulSet annotation that stores, as JSON, which router images have worked in the WampCluster and
-// which one it is testing; see Record.
+// which one it is testing; see imageRecord.
 const imagesAnnotation = "wamp-operator.io/images"
 
-// maxWorkingImages is how many working router images a Record remembers. It equals the number of revisions that Helm keeps for
+// maxWorkingImages is how many working router images an imageRecord remembers. It equals the number of revisions that Helm keeps for
 // rollbacks.
 const maxWorkingImages = 10
 
@@ -45,7 +45,7 @@ type imageRecord struct {
 	Since       time.Time `json:"since,omitzero"`
 }
 
-// parseImageRecord returns the Record in the annotations of a StatefulSet. It is zero if they have no valid one.
+// parseImageRecord returns the imageRecord in the annotations of a StatefulSet. It is zero if they have no valid one.
 func parseImageRecord(annotations map[string]string) imageRecord {
 	var record imageRecord
 	err := json.Unmarshal([]byte(annotations[imagesAnnotation]), &record)
@@ -85,7 +85,7 @@ const (
 type trialCluster struct {
 	Name  types.NamespacedName
 	State trialPhase
-	// Failure describes why the new router image did not work in this WampCluster. It is set only if State is Failed.
+	// Failure describes why the new router image did not work in this WampCluster. It is set only if State is trialFailed.
 	Failure string
 	// Candidate is true if the WampCluster could be the canary for the new router image: it has not tried the image yet, can
 	// spare a router, and nothing blocks its rollout.

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// This code ensures that the same object wins a conflict between duplicate declarations after a restore from a backup.
+// This file ensures that the same object wins a conflict between duplicate declarations after a restore from a backup.
 //
 // If two objects declare the same realm or procedure, the older one wins and is served. A restore recreates all objects in
 // its own order, so their creationTimestamp no longer shows which was older. The operator therefore records each winner's
@@ -21,17 +21,17 @@ import (
 //
 // An entry is tied to its object's UID, so an object that is deleted and recreated loses its precedence. The exception is an
 // entry that was written for a WampCluster with another UID, which indicates a restore. Such an entry passes to the first
-// object with the same name and realm that appears within RestoreWindow.
+// object with the same name and realm that appears within restoreWindow.
 
 const (
-	// winnersFile is the ConfigMap key for the Record, which lists the objects that take precedence over a duplicate declaration of
+	// winnersFile is the ConfigMap key for the winnerRecord, which lists the objects that take precedence over a duplicate declaration of
 	// the same realm or procedure.
 	winnersFile = "winners.json"
 	// restoreWindow is how long after a WampCluster is restored from a backup its WampRealms, WampProcedures and
 	// WampServices may take to be restored too. An object that appears in time keeps its precedence over duplicate
 	// declarations of the same realm or procedure.
 	restoreWindow = time.Hour
-	// maxEntries limits the length of a Record, so that it fits in a ConfigMap even with the longest object names.
+	// maxEntries limits the length of a winnerRecord, so that it fits in a ConfigMap even with the longest object names.
 	maxEntries = 1200
 )
 
@@ -67,7 +67,7 @@ type winnerEntry struct {
 // winnerRecord lists the objects of one WampCluster that take precedence over another declaration of the same realm or procedure.
 type winnerRecord []winnerEntry
 
-// parseWinners decodes a Record from JSON. It returns nil if text is invalid.
+// parseWinners decodes a winnerRecord from JSON. It returns nil if text is invalid.
 func parseWinners(text string) winnerRecord {
 	var record winnerRecord
 	err := json.Unmarshal([]byte(text), &record)
@@ -77,7 +77,7 @@ func parseWinners(text string) winnerRecord {
 	return record
 }
 
-// Encode returns the record as JSON, for the ConfigMap key File.
+// Encode returns the record as JSON, for the ConfigMap key winnersFile.
 func (r winnerRecord) Encode() (string, error) {
 	text, err := json.Marshal(append(winnerRecord{}, r...))
 	return string(text), err

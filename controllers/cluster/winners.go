@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// conflicts caches the record of which object has won each conflict between duplicate declarations; see package winners.
+// conflicts caches the record of which object has won each conflict between duplicate declarations; see winnerrecord.go.
 type conflicts struct {
 	// stored is the last read content of the ConfigMap that lists the winners of conflicts between duplicate declarations,
 	// or "" if it did not exist.

@@ -11,10 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 )
 
-// This code checks that the operator has its RBAC permissions. Its role can disappear at run time, when a namespace or
+// This file checks that the operator has its RBAC permissions. Its role can disappear at run time, when a namespace or
 // another Helm release is deleted.
-//
-// This package is not a public API.
 
 // requiredPermissions lists the permissions without which no WampCluster can be reconciled. The role's other permissions are not checked,
 // so that users can narrow it, for example to certain Secrets.

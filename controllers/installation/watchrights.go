@@ -27,7 +27,7 @@ type WatchRights struct {
 	Log    logr.Logger
 	// Namespaces lists the namespaces to check. If it is empty, cluster-wide permissions are checked.
 	Namespaces []string
-	// RightsInterval is the interval between checks. If it is zero, the constant Every is used.
+	// Every is the interval between checks. If it is zero, the constant RightsInterval is used.
 	Every time.Duration
 
 	mu sync.Mutex

@@ -1,8 +1,6 @@
 // Package keda serves KEDA's external push scaler, so that a ScaledObject can scale callees by the
 // calls of their procedure or service. docs/autoscaling.md describes it for users.
 //
-// This package is not a public API.
-//
 // Only the leading operator pod serves the scaler, because only it has the routers' state. It writes its own address to the
 // EndpointSlice of the scaler's Service (endpoint.go), so KEDA never reaches a standby pod. When the leader stops, it ends
 // the gRPC streams without an error, and KEDA reopens them within two seconds.

@@ -10,10 +10,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// This code classifies the errors of the API server.
+// This file classifies the errors of the API server.
 //
 // An HTTP status code alone is ambiguous: a webhook chooses its own code, and several permanent refusals have the code 500.
-// So only Classify interprets codes and messages, and callers decide how to react to each Kind.
+// So only Classify interprets codes and messages, and callers decide how to react to each ErrorKind.
 
 // ErrorKind is the category of an error from the API server.
 type ErrorKind int

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// This code writes statuses to CRDs that may be older than the operator.
+// This file writes statuses to CRDs that may be older than the operator.
 
 // undeclaredField matches the API server's error for a status field that the CRD's schema lacks.
 var undeclaredField = regexp.MustCompile(`\.status\.(\w+): field not declared in schema`)

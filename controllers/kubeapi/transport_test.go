@@ -23,7 +23,7 @@ func (a fixedAnswer) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(bytes.NewReader(a))}, nil
 }
 
-// through returns an API response about the given kind after it has passed through Transport.
+// through returns an API response about the given kind after it has passed through TolerantTransport.
 func through(t *testing.T, kind string, answer []byte) []byte {
 	t.Helper()
 	path := "/apis/wamp-operator.io/v1alpha1/namespaces/wampclusters/" + strings.ToLower(kind) + "s"
@@ -38,7 +38,7 @@ func through(t *testing.T, kind string, answer []byte) []byte {
 	return text
 }
 
-// Objects with extreme field values, which an older API server may have stored, can be decoded after passing through Transport.
+// Objects with extreme field values, which an older API server may have stored, can be decoded after passing through TolerantTransport.
 func TestEveryExtremeDecodes(t *testing.T) {
 	t.Run("WampCluster", func(t *testing.T) { testExtremes[v1alpha1.WampCluster](t, v1alpha1.KindWampCluster) })
 	t.Run("WampRealm", func(t *testing.T) { testExtremes[v1alpha1.WampRealm](t, v1alpha1.KindWampRealm) })

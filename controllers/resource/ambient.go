@@ -2,10 +2,10 @@ package resource
 
 import "cmp"
 
-// This code finds out whether pods are part of a mesh in Istio's ambient mode.
+// This file finds out whether pods are part of a mesh in Istio's ambient mode.
 
 const (
-	// AmbientLabel enrolls a namespace or a pod in the mesh if its value is Enrolled.
+	// AmbientLabel enrolls a namespace or a pod in the mesh if its value is AmbientEnrolled.
 	AmbientLabel    = "istio.io/dataplane-mode"
 	AmbientEnrolled = "ambient"
 
@@ -19,7 +19,7 @@ func SelectsAmbient(namespace, pod map[string]string) bool {
 	return cmp.Or(pod[AmbientLabel], namespace[AmbientLabel]) == AmbientEnrolled
 }
 
-// AmbientRedirects reports whether a pod's annotations show that Istio currently redirects its traffic. Unlike Selects, it also
+// AmbientRedirects reports whether a pod's annotations show that Istio currently redirects its traffic. Unlike SelectsAmbient, it also
 // detects a mesh that is configured to enroll pods by other labels.
 func AmbientRedirects(annotations map[string]string) bool {
 	return annotations[annotationRedirection] == "enabled"

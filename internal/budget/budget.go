@@ -5,7 +5,7 @@
 // (realms.go). A realm's floor is the amount that it gets even when the router's budget is used up. Its cap, from
 // realmLimits, is its maximum. Every router accounts for all records of the cluster, and a session's own router refuses
 // requests that do not fit. Memory for converting a payload to another serialization is not accounted for: the receiver's
-// limit bounds the result, and package semaphore lets few large conversions run at once.
+// limit bounds the result, and a [Semaphore] lets few large conversions run at once.
 package budget
 
 import (
@@ -153,7 +153,7 @@ func (b *Budget) Limit() int64 {
 }
 
 // ConversionLimit returns how large a message may become when it is converted to another serialization: a quarter of the
-// budget, but enough for the largest message in base64. Conversions are not charged to the budget; package semaphore bounds
+// budget, but enough for the largest message in base64. Conversions are not charged to the budget; a Semaphore bounds
 // their number.
 func (b *Budget) ConversionLimit() int {
 	const least = 24 << 20

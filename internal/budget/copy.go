@@ -2,7 +2,7 @@ package budget
 
 import "runtime"
 
-// This code copies large buffers without stalling the process.
+// This file copies large buffers without stalling the process.
 
 // copyChunk is how many bytes are copied without a chance to preempt the goroutine.
 const copyChunk = 64 << 10

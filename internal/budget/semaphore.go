@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// This code bounds how many large messages a router encodes at once. Encoding briefly needs several times the size
+// This file bounds how many large messages a router encodes at once. Encoding briefly needs several times the size
 // of a message in memory. Waiting for a permit is faster than allocating that memory for all messages at once.
 
 const (

@@ -2,7 +2,7 @@ package collections
 
 import "sync"
 
-// This code provides a lock and a queue that serve groups, such as realms, in round-robin order.
+// This file provides a lock and a queue that serve groups, such as realms, in round-robin order.
 
 // FairLock is a mutex that serves groups of goroutines in round-robin order. The next goroutine of a group waits for one holder
 // from each other group, however many goroutines of those groups wait. Within a group, goroutines get the lock in the order

@@ -1,4 +1,3 @@
-// Package collections stores requests in progress by their ids, which mostly increase by one.
 package collections
 
 import (
@@ -6,6 +5,8 @@ import (
 	"iter"
 	"slices"
 )
+
+// This file stores requests in progress by their ids, which mostly increase by one.
 
 const (
 	minEntries     = 8    // the size of a ring's first allocation

@@ -2,7 +2,7 @@ package collections
 
 import "maps"
 
-// This code frees the memory of maps that a burst has grown. A Go map never releases capacity by itself.
+// This file frees the memory of maps that a burst has grown. A Go map never releases capacity by itself.
 
 const (
 	// smallMap is the size up to which a map is never copied, so that ordinary churn allocates nothing.

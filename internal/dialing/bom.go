@@ -2,7 +2,7 @@ package dialing
 
 import "strings"
 
-// This code removes the byte order mark with which some editors begin a file in UTF-8.
+// This file removes the byte order mark with which some editors begin a file in UTF-8.
 
 // TrimBOM removes a leading byte order mark from text. It is for formats in which the mark cannot be content, such as hex and
 // PEM.

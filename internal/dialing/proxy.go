@@ -1,4 +1,3 @@
-// Package dialing connects through an HTTP proxy with CONNECT (RFC 9110, section 9.3.6).
 package dialing
 
 import (
@@ -15,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 )
+
+// This file connects through an HTTP proxy with CONNECT (RFC 9110, section 9.3.6).
 
 // ProxyEnvVar is the environment variable that names the proxy of clients and commands.
 const ProxyEnvVar = "WAMP_PROXY"

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// This code masks passwords in the router addresses that clients print.
+// This file masks passwords in the router addresses that clients print.
 
 // mask replaces a password. url.URL.Redacted uses the same text.
 const mask = "xxxxx"

@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// This code keeps the certificates and secrets of clients current, by reading their files at each use.
+// This file keeps the certificates and secrets of clients current, by reading their files at each use.
 
 // pipeContents maps the path of each named pipe to the content last read from it. It is global, because a read drains the pipe for
 // the whole process.
@@ -29,7 +29,7 @@ func RereadFile(file string) ([]byte, error) {
 	return text, nil
 }
 
-// RereadFiles returns a function that calls read each time, to parse the current content of files. Files itself calls read once,
+// RereadFiles returns a function that calls read each time, to parse the current content of files. RereadFiles itself calls read once,
 // and returns that call's error.
 //
 // If a later read fails, the previous value stays in use and the failure is logged once: the files may be half replaced, or

@@ -34,7 +34,7 @@ func readPEM(file string) ([]byte, error) {
 
 // caFileByPool maps a weak pointer to each CertPool that Authorities has returned to the CA file from which it was loaded.
 // tls.Config has no callback for a client's root CAs, and programs clone it or pass it on, so the pool is the only key by
-// which the function Current can find the file.
+// which the function CurrentTLS can find the file.
 var caFileByPool sync.Map
 
 // source reloads the CA file from which a CertPool was created.
@@ -44,7 +44,7 @@ type source struct {
 	content  func() []byte
 }
 
-// Authorities loads the CA certificates in a PEM file, for tls.Config.RootCAs. Current reloads the file for a Config with
+// Authorities loads the CA certificates in a PEM file, for tls.Config.RootCAs. CurrentTLS reloads the file for a Config with
 // that pool.
 func Authorities(file string) (*x509.CertPool, error) {
 	content, err := RereadFiles(func() ([]byte, error) {

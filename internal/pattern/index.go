@@ -1,7 +1,5 @@
 // Package pattern indexes the URI patterns of registrations, subscriptions and permissions. It finds the prefix and wildcard
 // patterns that match a URI. The cost of a lookup does not depend on the number of patterns.
-//
-// This package is not a public API.
 package pattern
 
 import (

@@ -1,5 +1,3 @@
-// Package terminal checks and quotes client-chosen names, so that they cannot inject commands into an administrator's
-// shell.
 package terminal
 
 import (
@@ -7,6 +5,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 )
+
+// This file checks and quotes client-chosen names, so that they cannot inject commands into an administrator's
+// shell.
 
 // IsPlainName reports whether bash, zsh, fish and PowerShell all read a name, and each prefix of it, as one literal word
 // that is not a flag. Completion may offer only such names: a shell inserts the common prefix of several names without

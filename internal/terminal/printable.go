@@ -10,7 +10,7 @@ import (
 	"golang.org/x/term"
 )
 
-// This code escapes untrusted text, such as names chosen by WAMP clients, so that it is safe to print on a terminal.
+// This file escapes untrusted text, such as names chosen by WAMP clients, so that it is safe to print on a terminal.
 
 // Printable returns text with all unprintable characters escaped, except those in keep. Clients choose URIs and names, so these
 // must not be able to move the terminal's cursor.

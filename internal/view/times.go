@@ -8,9 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// This code adds and subtracts the histograms of call durations that routers report, and computes their quantiles.
-//
-// This package is not a public API.
+// This file adds and subtracts the histograms of call durations that routers report, and computes their quantiles.
 
 // TimesSince returns the difference of two histograms, now minus before. If the counters were reset in between, it returns the
 // newer histogram unchanged.

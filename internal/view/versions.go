@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 )
 
-// This code orders the versions that programs report.
+// This file orders the versions that programs report.
 
 // CompareVersions orders semantic versions by their numbers, so that v1.9.0 precedes v1.10.0. Other texts come first, in
 // alphabetical order.

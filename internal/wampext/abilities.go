@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This code encodes and decodes the extensions that a router announces in WELCOME, beyond the features of the WAMP
+// This file encodes and decodes the extensions that a router announces in WELCOME, beyond the features of the WAMP
 // specification.
 //
 // The keys begin with x_, because Autobahn|Python hides all other unknown details from the application.
@@ -46,7 +46,7 @@ type Abilities struct {
 	MaxMessageSize int
 	// TokenExpiresIn is the time until the session's token expires, or 0 if the session has no renewable token.
 	TokenExpiresIn time.Duration
-	// AddressedCalls is true if a call can name its callee; see package addressed.
+	// AddressedCalls is true if a call can name its callee; see addressed.go.
 	AddressedCalls bool
 }
 

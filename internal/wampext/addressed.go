@@ -2,7 +2,7 @@ package wampext
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
-// This code defines the protocol by which a caller reaches one particular callee of a shared registration, or each
+// This file defines the protocol by which a caller reaches one particular callee of a shared registration, or each
 // of them.
 //
 //  1. The caller checks that WELCOME has the ability AddressedCalls (see [Abilities]). Another WAMP router would ignore the
@@ -22,20 +22,20 @@ const (
 	// FindCalleesProcedure is the meta procedure that lists the callees of a URI. A role that may call it may also address calls to
 	// a particular callee.
 	FindCalleesProcedure = "wamp.registration.find_callees"
-	// AddressedProcedureKey is the name of the first argument of FindProcedure, the called URI.
+	// AddressedProcedureKey is the name of the first argument of FindCalleesProcedure, the called URI.
 	AddressedProcedureKey = "procedure"
-	// AddressedInstanceKey is the keyword argument of FindProcedure that asks for the one callee with this name.
+	// AddressedInstanceKey is the keyword argument of FindCalleesProcedure that asks for the one callee with this name.
 	AddressedInstanceKey = "instance"
 )
 
-// Addressee is an element of the result of FindProcedure.
+// Addressee is an element of the result of FindCalleesProcedure.
 type Addressee struct {
 	Session wamp.ID `json:"session"`
 	// Instance is empty if the callee has no name.
 	Instance string `json:"instance"`
 }
 
-// AddressedProcedureIn returns the URI argument from the payload of a FindProcedure call, or "" if it is missing.
+// AddressedProcedureIn returns the URI argument from the payload of a FindCalleesProcedure call, or "" if it is missing.
 func AddressedProcedureIn(p wamp.Payload) string {
 	if args, ok := (wamp.Value{Format: p.Format, Raw: p.Args}).Walk(); ok {
 		if first, ok := args.Next(); ok {

@@ -7,12 +7,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// AddressedRefusal is the WAMP error URI and message with which a call of FindProcedure fails.
+// AddressedRefusal is the WAMP error URI and message with which a call of FindCalleesProcedure fails.
 type AddressedRefusal struct {
 	URI, Text string
 }
 
-// AddressedAnswer builds the result of FindProcedure from all callees of uri. If instance is not empty, the result contains only the
+// AddressedAnswer builds the result of FindCalleesProcedure from all callees of uri. If instance is not empty, the result contains only the
 // callee with that name. If several sessions have that name, the call is refused: they may be two workers, or one worker
 // that has reconnected before its old session has ended.
 func AddressedAnswer(uri string, callees []Addressee, instance string) ([]any, *AddressedRefusal) {

@@ -1,6 +1,6 @@
 package wampext
 
-// This code defines the protocol by which a busy client leaves a stopping router without losing a call.
+// This file defines the protocol by which a busy client leaves a stopping router without losing a call.
 //
 // A move is a reconnect in which the old session stays open for the answers to its calls:
 //
@@ -25,7 +25,7 @@ package wampext
 // With [RepeatFeature], queued calls do not delay [PrepareMoveProcedure]. [MoveProcedure] hands back the calls that have reached no
 // callee: before its result, each gets wamp.error.unavailable with [MustRepeatKey]. The client repeats them in the new
 // session, in their original order and before any new call of the same procedures. It may first briefly set up the new
-// session, also with calls. The repeated calls keep their age in the queue: see package ages.
+// session, also with calls. The repeated calls keep their age in the queue: see ages.go in package departure.
 //
 // If the client cannot repeat calls in order ([RepeatFeature]), a queued call delays the result of [PrepareMoveProcedure],
 // unless spec.queue ends its wait before the router stops. The move's last step, [MoveProcedure], waits a second for such calls,
@@ -64,6 +64,6 @@ const (
 	MoveProcedure = "wamp.session.move"
 )
 
-// IsMoveProcedure reports whether uri is PrepareProcedure or Procedure. Calling them needs no permission, since they affect only
+// IsMoveProcedure reports whether uri is PrepareMoveProcedure or MoveProcedure. Calling them needs no permission, since they affect only
 // the caller's own session.
 func IsMoveProcedure(uri string) bool { return uri == PrepareMoveProcedure || uri == MoveProcedure }

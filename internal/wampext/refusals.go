@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This code lets a caller know that its call was not executed.
+// This file lets a caller know that its call was not executed.
 //
 // An error's URI cannot prove that a call was not executed: a callee's library may forward the error of a nested call after
 // the handler has done part of its work. So the caller's own router marks its refusals with a keyword argument, which,

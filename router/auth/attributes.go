@@ -13,17 +13,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This code stores the verified facts about a session, such as its tenant, which are passed to callees, subscribers
+// This file stores the verified facts about a session, such as its tenant, which are passed to callees, subscribers
 // and authorizers.
 
 // AttributeSet is the attributes of a session. It does not change, and nil is the empty set. The values are behind a pointer, so
-// that printing a struct with a Set reveals none.
+// that printing a struct with an AttributeSet reveals none.
 type AttributeSet struct {
 	// encoded is a CBOR dictionary with sorted keys and at least one entry.
 	encoded *[]byte
 }
 
-// NewAttributeSet returns a Set from a map of attribute names to values. It returns nil for an empty map.
+// NewAttributeSet returns an AttributeSet from a map of attribute names to values. It returns nil for an empty map.
 func NewAttributeSet(values map[string]string) *AttributeSet {
 	if len(values) == 0 {
 		return nil
@@ -35,7 +35,7 @@ func NewAttributeSet(values map[string]string) *AttributeSet {
 	return &AttributeSet{encoded: new(w.Dict().Raw)}
 }
 
-// SelectAttributes builds a Set from paths, which maps attribute names to the paths of their values. find returns the value at a path,
+// SelectAttributes builds an AttributeSet from paths, which maps attribute names to the paths of their values. find returns the value at a path,
 // or nil to skip the attribute. The error's text contains no attribute values.
 func SelectAttributes(paths map[string]string, find func(path string) any) (*AttributeSet, error) {
 	if len(paths) == 0 {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// This code computes the signatures of Standard Webhooks (https://www.standardwebhooks.com).
+// This file computes the signatures of Standard Webhooks (https://www.standardwebhooks.com).
 
 const secretPrefix = "whsec_"
 

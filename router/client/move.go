@@ -8,7 +8,7 @@ import (
 )
 
 // This file implements the client's side of a move: the client opens a session at another router while its calls at a
-// stopping router finish. Package move describes the protocol.
+// stopping router finish. Package wampext describes the protocol.
 
 // maxSuccessorBackoff is the longest pause between two attempts to open the session that replaces one at a stopping router.
 const maxSuccessorBackoff = time.Second

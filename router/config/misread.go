@@ -68,7 +68,7 @@ func gossipHostName(path string, root *yaml.Node) []*Problem {
 	host, _, _ := net.SplitHostPort(written.Cluster.Gossip)
 	advertised := net.ParseIP(cmp.Or(written.Cluster.Advertise, "127.0.0.1"))
 	// The name "localhost" is no problem if the advertised address is a loopback address, because gossip then binds only to
-	// loopback; see bindHost in package membership.
+	// loopback; see bindHost in package gossip.
 	loopback := host == "localhost" && advertised.IsLoopback()
 	if host == "" || loopback || net.ParseIP(host) != nil {
 		return nil

@@ -19,7 +19,7 @@ type OversizeError struct {
 	head  []byte
 }
 
-// NewOversizeError returns the Error for an oversized message that begins with head, which it copies. head may be empty.
+// NewOversizeError returns the OversizeError for an oversized message that begins with head, which it copies. head may be empty.
 func NewOversizeError(cause error, head []byte) *OversizeError {
 	return &OversizeError{cause: cause, head: bytes.Clone(head[:min(len(head), oversizeHeadSize)])}
 }

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// This code reads text that may be in UTF-16, which Windows PowerShell writes when it redirects output to a file.
+// This file reads text that may be in UTF-16, which Windows PowerShell writes when it redirects output to a file.
 
 // maxCharSize is the number of bytes of the longest character in UTF-16.
 const maxCharSize = 4

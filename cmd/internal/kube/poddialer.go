@@ -21,7 +21,7 @@ import (
 	"k8s.io/streaming/pkg/httpstream"
 )
 
-// This code makes connections to ports of pods through the API server, as kubectl port-forward
+// This file makes connections to ports of pods through the API server, as kubectl port-forward
 // does, but opens no port on this machine.
 
 // PodDialer opens port forwards to pods, with the credentials in Config.

@@ -1,5 +1,5 @@
 // Package kube reads the state of a WampCluster: its objects from the API server, and its routers' reports from the admin
-// ports of their pods.
+// ports of their pods. It reaches those ports through the API server, as kubectl port-forward does.
 package kube
 
 import (

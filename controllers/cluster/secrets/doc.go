@@ -2,8 +2,6 @@
 // other Secrets, and needs no informer cache for them. The watches deliver only metadata, and callers read a Secret's data
 // when they need it.
 //
-// This package is not a public API.
-//
 // Every change of a watched Secret is followed by at least one notification, even if the change happens while the watch is
 // broken. Notifications may be duplicated.
 package secrets

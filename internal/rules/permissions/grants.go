@@ -10,15 +10,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// This code enforces a WampRealm's spec.authGrants, which allows other realms to use its procedures as authenticators
+// This file enforces a WampRealm's spec.authGrants, which allows other realms to use its procedures as authenticators
 // or authorizers. Both the operator and routers that read files use it.
 
-// AttributesAnnotation lists the names of all client attributes that a realm declares, separated by spaces. Apply sets it
+// AttributesAnnotation lists the names of all client attributes that a realm declares, separated by spaces. ApplyGrants sets it
 // when it removes the only authenticator that declares one of them. Without it, the publish option eligible_NAME would trust
 // the value that a client claims in HELLO.
 const AttributesAnnotation = "wamp-operator.io/attributes"
 
-// GrantedAttributes returns the names of a realm's client attributes, including those of authenticators that Apply has
+// GrantedAttributes returns the names of a realm's client attributes, including those of authenticators that ApplyGrants has
 // removed.
 func GrantedAttributes(served *v1alpha1.WampRealm) map[string]bool {
 	names := DeclaredAttributes(&served.Spec)

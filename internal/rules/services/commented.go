@@ -2,7 +2,7 @@ package services
 
 import "bytes"
 
-// This code reads the snapshots of the operator of 0.15.0, which writes each WampService as YAML comments with a marker.
+// This file reads the snapshots of the operator of 0.15.0, which writes each WampService as YAML comments with a marker.
 
 // marker begins every line of a YAML document that is commented out.
 const marker = "#+ "

@@ -2,7 +2,7 @@ package succession
 
 import "strings"
 
-// This code matches the names of instances with the patterns of failover.prefer and traffic.
+// This file matches the names of instances with the patterns of failover.prefer and traffic.
 
 // MatchInstance reports whether a pattern selects a callee. In a pattern, '*' matches any text, including none. A pattern
 // of the form instance@authid also requires that authid, which is compared literally. A callee without an instance

@@ -7,6 +7,4 @@
 // /v1/ended returns the failed calls, GET /v1/history the incidents, and GET /v1/series the data for the charts.
 //
 // WAMP clients choose the names that the page shows, so the page renders them as text, never as HTML.
-//
-// This package is not a public API.
 package ui

@@ -8,6 +8,4 @@
 //     (sessions and topics).
 //   - Package router adds /v1/problems, /v1/declarations, /v1/calls, /v1/ended, /v1/history and /v1/series as
 //     [Config.Reports].
-//
-// This package is not a public API.
 package admin

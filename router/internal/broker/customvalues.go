@@ -9,11 +9,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This code defines which options of a publication reach its subscribers, and how routers carry them.
+// This file defines which options of a publication reach its subscribers, and how routers carry them.
 //
 // Routers keep an event's custom options as one dictionary among the options that they forward and store with the event.
-// They add them to EVENT.Details for each subscriber. So a receiver that does not ask for them, such as a webhook or an older
-// router, gets the event as it would without them.
+// They add them to EVENT.Details for each subscriber. So a receiver that does not ask for them, such as a webhook,
+// gets the event as it would without them.
 
 const (
 	// CustomKey is the forwarded option that holds the dictionary of custom options.
@@ -69,7 +69,7 @@ func WithoutCustom(forwarded wamp.Dict) wamp.Dict {
 	return rest
 }
 
-// AddCustomTo adds custom options, as Of returns them, to the details that w writes.
+// AddCustomTo adds custom options, as CustomOf returns them, to the details that w writes.
 func AddCustomTo(w *wamp.DictWriter, custom wamp.Dict) {
 	for name, value := range custom.All() {
 		text, _ := value.Str()

@@ -2,8 +2,6 @@
 // registers their subscriptions with the cluster, which forwards the events of other replicas. It also
 // stores retained events and the history of topics.
 //
-// This package is not a public API.
-//
 // Events of one publisher reach a subscriber in the order of their publication: each is written to
 // every subscriber before the publisher's next message is read. A client gets no EVENT before its
 // SUBSCRIBED and none after its UNSUBSCRIBED. Retained events follow SUBSCRIBED, before all later
@@ -29,7 +27,7 @@
 //
 // Each event of a history carries a timestamp (its stamp), the id of the publisher's router (its origin), and the stamp of
 // that origin's previous event. Each router accepts the events of an origin in that order, and so detects missing events
-// (sequencer.go). A position (package cursor) records how far a subscriber has read. A resumable subscription receives a
+// (sequencer.go). A position (package wampext) records how far a subscriber has read. A resumable subscription receives a
 // position with each event, so that its client can resume at any router (resumable.go).
 //
 // A gap notice is an EVENT that warns a resumable subscription that events may be missing. It also states whether a loss is

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// This code counts durations in the buckets of Prometheus' native histograms.
+// This file counts durations in the buckets of Prometheus' native histograms.
 
 // HistogramSchema is the resolution of the buckets: each is 2^(1/4) times as wide as the one before.
 const HistogramSchema = 2
@@ -120,7 +120,7 @@ func (h *Histogram) AddTo(c *Durations) {
 // BucketBound returns 2^exponent, in seconds.
 func BucketBound(exponent float64) float64 { return math.Exp2(exponent) }
 
-// UpTo returns how many durations were at most Bound(exponent). It is exact for multiples of 1/4.
+// UpTo returns how many durations were at most BucketBound(exponent). It is exact for multiples of 1/4.
 func (c *Durations) UpTo(exponent float64) uint64 {
 	n := c.Zero
 	for index, count := range c.Buckets {

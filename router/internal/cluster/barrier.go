@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
-// This code ensures that a session's on_join event arrives before its calls and events, and its on_leave event after
+// This file ensures that a session's on_join event arrives before its calls and events, and its on_leave event after
 // them.
 //
 // A link between two routers has two connections. A session's record travels on the control connection, and its calls and
@@ -64,7 +64,7 @@ func (c barrierConditions) includesRealm(realm string) bool {
 	return c&realmBits == 0 || c&realmBits == barrierOfRealm(realm)
 }
 
-// barrierConfig connects Barriers with their router. The functions must not block.
+// barrierConfig connects barriers with their router. The functions must not block.
 type barrierConfig struct {
 	Self  *registry.Member
 	Table *registry.Table
@@ -88,13 +88,13 @@ type barriers struct {
 	pending wire.Fences
 }
 
-// newBarriers returns the Barriers of a router.
+// newBarriers returns the barriers of a router.
 func newBarriers(config barrierConfig) *barriers {
 	return &barriers{config: config, done: map[uint64]func(){}, pending: wire.Fences{}}
 }
 
 // Send sends a barrier to each of the given routers that is up, except this router. It calls done once, when all have
-// answered or after Timeout. done must not block.
+// answered or after barrierTimeout. done must not block.
 func (b *barriers) Send(to []*registry.Member, conditions barrierConditions, done func()) {
 	to = slices.DeleteFunc(slices.Clone(to), func(m *registry.Member) bool { return m == b.config.Self || !m.Up.Load() })
 	b.mu.Lock()
@@ -143,7 +143,7 @@ func (b *barriers) onAnswer(from *registry.Member, number uint64) {
 	}
 }
 
-// onBarrier handles a barrier frame from another router. It answers once the Conditions that are encoded in number are met.
+// onBarrier handles a barrier frame from another router. It answers once the barrierConditions that are encoded in number are met.
 func (b *barriers) onBarrier(from *registry.Member, number uint64) {
 	conditions := barrierConditions(number)
 	send := func() { wire.Send(from, nil, wire.FenceAck{Number: number}) }

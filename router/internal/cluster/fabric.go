@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip"
 )
 
-// This code is the network that a router listens and dials on.
+// This file defines the network that a router listens and dials on.
 
 // Fabric is the network that a router uses. Tests replace it.
 type Fabric interface {

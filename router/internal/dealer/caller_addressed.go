@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file handles calls whose caller chooses the callee by its session id. See package addressed.
+// This file handles calls whose caller chooses the callee by its session id. See package wampext.
 
 // setTargetCallee stores in c the session id of the callee that the CALL's options name. If the option is invalid or not
 // permitted, it refuses the call and returns false.

@@ -14,7 +14,7 @@ import (
 )
 
 // When a session ends or moves to another router, its undelivered calls are "handed back": refused as not executed, so that
-// the client can repeat them. This file handles those refusals and the repeated calls. See package move.
+// the client can repeat them. This file handles those refusals and the repeated calls. See package wampext.
 
 // HandBackCall refuses a CALL as not executed, because its session is ending or moving to another router.
 func (cl *callerSide) HandBackCall(m *wamp.Message, text string) {

@@ -3,8 +3,6 @@
 // RESULT and ERROR. The dealer does not choose the callee of a call: the five invocation policies are in
 // router/internal/registry/policies.go.
 //
-// This package is not a public API.
-//
 // A [Client] has two sides (client.go). The files caller*.go handle the calls that a session makes, beginning with
 // callerSide.Call. The files callee*.go handle the session's registrations and invocations, beginning with
 // calleeSide.Deliver. The other files contain code and state that both sides, or all sessions of a realm, share.
@@ -19,7 +17,7 @@
 //   - every CALL ends in exactly one final RESULT or ERROR, and nothing follows it (caller_call.go,
 //     caller_progress.go).
 //
-// The open calls of a session are kept in a table (package ring) that only the *reading goroutine* changes: the goroutine
+// The open calls of a session are kept in a table (package collections) that only the *reading goroutine* changes: the goroutine
 // that reads the session's connection. So a call can end without taking its caller's mutex. A call that ends on another
 // goroutine only sets a flag, and its entry is reused later. caller_tracker.go tracks the location of each call, so that a
 // call that ends early can be interrupted.

@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// This code counts the calls that a queue refuses, and estimates the load that they would have caused.
+// This file counts the calls that a queue refuses, and estimates the load that they would have caused.
 
 const (
-	// keptSeconds is how long a refused call is included in Counts.Recent.
+	// keptSeconds is how long a refused call is included in SheddingCounts.Recent.
 	keptSeconds = 60
 	// rateSeconds is the shortest time over which a rate is measured. A HorizontalPodAutoscaler reads its metrics this
 	// often, so it misses no refusal.
@@ -35,7 +35,7 @@ type second struct {
 	refused uint64
 }
 
-// SheddingCounts holds a Meter's numbers of refused calls at one time.
+// SheddingCounts holds a SheddingMeter's numbers of refused calls at one time.
 type SheddingCounts struct {
 	// Total counts all refusals, and Recent those of the last minute.
 	Total, Recent uint64

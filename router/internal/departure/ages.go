@@ -7,7 +7,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 )
 
-// This code lets queued calls keep their waiting time when their caller moves from a stopping router to another router.
+// This file lets queued calls keep their waiting time when their caller moves from a stopping router to another router.
 // The stopping router refuses these calls and the client repeats them, which would otherwise put them last in the queue.
 //
 // The stopping router sends the URI and age of each refused call to the router of the client's new session. That session's
@@ -78,7 +78,7 @@ type Ages struct {
 	received time.Time
 }
 
-// DecodeAges parses the list of calls and waiting times that another router's Encode has produced. The times are counted back
+// DecodeAges parses the list of calls and waiting times that another router's EncodeAges has produced. The times are counted back
 // from now.
 func DecodeAges(encoded []byte, now time.Time) (Ages, error) {
 	var m message

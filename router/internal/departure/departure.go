@@ -7,6 +7,8 @@
 //
 // A stream can keep a session open until the drain deadline. The session's registrations keep serving meanwhile, unless
 // their calls are so long that the deadline would cut them off. Such calls wait for the client's next session.
+//
+// Calls that a client repeats at its next router keep their waiting time (ages.go).
 package departure
 
 import (

@@ -1,7 +1,5 @@
 // Package gossip finds the other routers of a cluster and reports which ones join, leave or die.
 //
-// This package is not a public API.
-//
 // It runs memberlist, looks up the names of the others, and tries their addresses until they are members. That
 // continues while the router serves, which is how a healed split is noticed. Routers without a common protocol
 // version are refused (versions.go).

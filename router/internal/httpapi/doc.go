@@ -1,8 +1,6 @@
 // Package httpapi serves realms to HTTP clients: calls and publications as single requests, and events as
 // streams, without a WAMP session.
 //
-// This package is not a public API.
-//
 // Each request gets its own [session.Session], which is in no session list and is not announced to the other routers. Dealer
 // and broker treat it like a WAMP client's session, so permissions, disclosure, timeouts, and held and retried calls work
 // the same. In place of a connection the session has an exchange, which stores the request's single answer.

@@ -13,7 +13,7 @@ import (
 )
 
 // This file implements the stopping router's side of a move, in which a client opens a session at another router while its
-// calls here finish. Package move describes the protocol.
+// calls here finish. Package wampext describes the protocol.
 
 const (
 	// moveNoticeDelay is how long a stopping router waits for a session's open calls before it asks the client to move to

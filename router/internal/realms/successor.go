@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file has the new router's side of a client's move away from a stopping router (package move). The client's old
+// This file has the new router's side of a client's move away from a stopping router (package wampext). The client's old
 // session is the predecessor, and its new session the successor.
 //
 // Other clients should see an ordinary reconnect: on_leave of the predecessor, and then on_join of the successor. So a

@@ -3,8 +3,6 @@
 // may act as the owner of a slot, a hash bucket of procedures. The owner accepts their registrations and runs their
 // round-robin rotations.
 //
-// This package is not a public API.
-//
 // The five invocation policies (single, first, last, roundrobin and random) are in policies.go.
 //
 // A [CalleeList] never changes: package control builds a new list and swaps it in atomically. Its callees are sorted by

@@ -48,7 +48,7 @@ func NewMember(id member.ID, replica string) *Member {
 	return &Member{ID: id, Hash: HashOf(id), Replica: replica}
 }
 
-// Link is the flow control of a connection to another member. Package peer adds the methods that send frames.
+// Link is the flow control of a connection to another member. Package wire adds the methods that send frames.
 type Link interface {
 	// Full reports whether too many bytes are waiting to be sent.
 	Full() bool

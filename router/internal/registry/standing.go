@@ -8,12 +8,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/rules/succession"
 )
 
-// This code defines the mutable state of a registration: whether the callee is active, reachable or reconnecting.
+// This file defines the mutable state of a registration: whether the callee is active, reachable or reconnecting.
 // Only the callee's router writes that state. It includes the settings that this router has derived from the WampProcedure,
 // so routers with different versions of the configuration still choose the same callee.
 //
-// This package contains only the data and its encoding. Package election moves a callee through the phases, and package
-// registry derives from them which callee gets the calls (registry/active.go).
+// This file contains only the data and its encoding. Package election moves a callee through the phases, and active.go
+// derives from them which callee gets the calls.
 
 // Phase is a callee's stage in the cycle from standby to active and back, for a procedure with one active callee.
 type Phase uint8

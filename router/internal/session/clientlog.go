@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
-// This code logs events that concern clients, such as refused connections and ended sessions. It limits the rate and
+// This file logs events that concern clients, such as refused connections and ended sessions. It limits the rate and
 // the length of the lines.
 
 // maxLoggedText is how many bytes are logged of each string that a client has chosen.

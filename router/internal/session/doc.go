@@ -2,8 +2,6 @@
 // and its end. It passes valid requests to a [Handler], which the router provides. A message that
 // violates the protocol ends the session with ABORT, and affects no other session.
 //
-// This package is not a public API.
-//
 // [Protocol] is the state machine of the session and does no I/O. [Session] runs it on a connection. One
 // goroutine reads the connection and calls the Handler, so that the requests of a session are handled in
 // order.

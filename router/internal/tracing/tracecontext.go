@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This code finds the W3C Trace Context in the options or details of a message.
+// This file finds the W3C Trace Context in the options or details of a message.
 
 // IsContextKey reports whether key is an option of the trace context. The leading underscore is optional, since some clients cannot
 // set options that begin with one.

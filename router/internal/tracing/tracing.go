@@ -1,6 +1,4 @@
-// Package tracing sends spans of calls to an OpenTelemetry collector.
-//
-// This package is not a public API.
+// Package tracing finds the trace context in WAMP messages, and sends spans of calls to an OpenTelemetry collector.
 package tracing
 
 import (

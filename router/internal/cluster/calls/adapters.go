@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Package contract defines the methods that the dealer implements in addition to Callee and Caller. The adapters in this
-// file supply defaults for other implementations.
+// LocalCallee and LocalCaller have the methods that the dealer implements in addition to Callee and Caller. The adapters in
+// this file supply defaults for other implementations.
 
 var _ RemoteCaller = (*remoteCaller)(nil)
 

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An addressed call names the session of its callee (package addressed). The caller's router looks that callee up, and sends
+// An addressed call names the session of its callee (package wampext). The caller's router looks that callee up, and sends
 // the call to it directly. So no other router chooses a callee, the round-robin order does not advance, and the call does
 // not count toward the shares of spec.traffic. In a queue it waits for that callee alone, as a call with a routing key does
 // if the setting whenBusy is Wait.

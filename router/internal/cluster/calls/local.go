@@ -67,6 +67,6 @@ type RemoteCaller interface {
 	// Invocation returns a pointer to the field in which the callee stores the id of the call's INVOCATION. The callee's
 	// lock guards the field.
 	Invocation() *wamp.ID
-	// Origin returns the name of the caller's router, and the call's number at that router, as passed to Caller.Sent.
+	// Origin returns the name of the caller's router, and the call's number at that router, as passed to LocalCaller.Sent.
 	Origin() (router string, call uint64)
 }

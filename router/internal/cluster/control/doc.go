@@ -3,8 +3,6 @@
 // input: a message, a change of membership, a request or the time. It leaves an [Output] that the caller must act on. So a
 // simulation can run whole clusters of machines on its own clock.
 //
-// This package is not a public API.
-//
 // # Registrations
 //
 // [Machine.Register] queues a registration request. At the end of the step it is sent to the procedure's owner, the one

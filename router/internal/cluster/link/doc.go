@@ -1,8 +1,6 @@
 // Package link connects each pair of routers with one connection for control messages and one for calls and
 // events. It transports opaque frames, and encrypts them with the keys of the cluster.
 //
-// This package is not a public API.
-//
 // The handshake names the cluster and both members, and chooses the highest protocol version that both support
 // (handshake.go). The two connections then form one [Link], and break together. Frames on one connection arrive in
 // order, and none is sent again on a later link. So a receiver gets a prefix of what was sent, followed by the news

@@ -1,10 +1,10 @@
-// Package wire defines the frames that routers exchange on the connection for calls and events.
+// Package wire defines and sends the frames that routers exchange on the connection for calls and events.
 //
 // Each kind of frame has a type, such as [Call] or [Answer], whose comment says who sends it to whom. Its method
 // Frame returns the [Frame] to send. A receiver switches on Frame.Kind, and calls the method of the same name to
 // get the type back:
 //
-//	peer.Send(to, via, wire.Fence{Number: 7})
+//	wire.Send(to, via, wire.Fence{Number: 7})
 //
 //	case wire.KindFence:
 //		fence := f.Fence()

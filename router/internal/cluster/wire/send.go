@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
-// This code sends frames to another router.
+// This file sends frames to another router.
 //
 // A member has at most one [Link] in use. Frames on it arrive in the order in which they were sent, or the link
 // breaks; then any number of the last ones are lost, and both routers learn of the break. Sending never blocks.

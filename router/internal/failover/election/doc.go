@@ -87,7 +87,7 @@
 //
 // # Names in the code
 //
-//   - A candidateState is known only to the candidate's own router. Package standing defines the state that is published.
+//   - A candidateState is known only to the candidate's own router. Package registry defines the state that is published.
 //   - A candidacy is the record that represents a session in the election of a service.
 //   - To evaluate a candidate is to recompute its published state and its phase from the current state.
 //   - A re-election is how a holder resumes. Partners are the holders whose elections an edit merges into one service.

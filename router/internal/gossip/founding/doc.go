@@ -2,8 +2,6 @@
 // there are none, enough replicas must have started to found a cluster together. The decision depends only on the known
 // state of the other replicas, and does no I/O.
 //
-// This package is not a public API.
-//
 // The aim is a single cluster, whatever DNS answers. A founding group must have more than half of the expected replicas, or
 // half of them including ordinal 0. Any two such groups share a replica, and so learn of each other through its links.
 // [Candidate.MayServe] implements these rules, and the rules for a cluster of unknown size.

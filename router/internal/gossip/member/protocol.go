@@ -1,9 +1,9 @@
 package member
 
-// This code defines the version numbers of the protocol between routers.
+// This file defines the version numbers of the protocol between routers.
 //
 // Two routers use the highest version that both support. A router without a common version is refused, by gossip and on
-// links, and both sides log that. membership/versions.go explains how gossip announces the versions, and how to raise the
+// links, and both sides log that. gossip/versions.go explains how gossip announces the versions, and how to raise the
 // oldest one.
 
 const (

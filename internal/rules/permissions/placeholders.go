@@ -1,4 +1,3 @@
-// Package permissions has the rules for permissions whose URI has the component {authid} or {attribute:NAME}.
 package permissions
 
 import (
@@ -9,6 +8,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
+
+// This file has the rules for permissions whose URI has the component {authid} or {attribute:NAME}.
 
 // Placeholder is replaced with the client's authid when it is a whole component of a permission's URI.
 const Placeholder = "{authid}"

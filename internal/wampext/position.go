@@ -1,12 +1,3 @@
-// Package wampext describes how far a subscriber has read the history of a realm.
-//
-// Routers receive the events of different publishers in different orders, so a single event cannot mark a subscriber's
-// position. But all events of one origin, the router at which they were published, have increasing timestamps (stamps). A
-// position holds a cursor, the last stamp, for each origin, like a vector clock.
-//
-// A position has one entry for each router process that has published events. So in an old cluster most entries never change
-// again. They form the tail of an immutable list, which each position shares with its predecessor. The work for an event
-// therefore depends only on the routers that still publish.
 package wampext
 
 import (
@@ -18,6 +9,16 @@ import (
 	"slices"
 	"time"
 )
+
+// This file describes how far a subscriber has read the history of a realm.
+//
+// Routers receive the events of different publishers in different orders, so a single event cannot mark a subscriber's
+// position. But all events of one origin, the router at which they were published, have increasing timestamps (stamps). A
+// position holds a cursor, the last stamp, for each origin, like a vector clock.
+//
+// A position has one entry for each router process that has published events. So in an old cluster most entries never change
+// again. They form the tail of an immutable list, which each position shares with its predecessor. The work for an event
+// therefore depends only on the routers that still publish.
 
 // Names in SUBSCRIBE.Options and EVENT.Details.
 const (

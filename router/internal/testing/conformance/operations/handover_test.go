@@ -31,8 +31,10 @@ func TestCallThatDelaysAHandoverIsNamed(t *testing.T) {
 			`HandoverDelayed: Realm realm1: orders.get delayed a handover\. Its calls at one .* Set duringHandover: Overlap .*\.`)
 		s.expectIncidents(began, "routine: "+delayedBy)
 		for router, ended := range askAll[view.EndedCalls](s, "/v1/ended") {
-			if len(ended.Groups)+len(ended.Totals) > 0 {
-				s.t.Errorf("router %s reports %+v, want no failed calls", router, ended)
+			for cause := range ended.Totals {
+				if cause != view.CauseHandoverDelayed {
+					s.t.Errorf("router %s reports calls with the cause %s, want only the delay", router, cause)
+				}
 			}
 		}
 

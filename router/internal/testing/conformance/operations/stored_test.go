@@ -1,0 +1,46 @@
+package operations_test
+
+import (
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/router"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A router serves a snapshot as the operator of 0.15.0 has written it. Its WampService is commented out, and its permissions with
+// placeholders are only in annotations: in that for attributes in the realm shop, and in that for authids in the realm fleet.
+func TestStoredSnapshotIsServed(t *testing.T) {
+	t.Parallel()
+	dev := suite.Start(t, 1, func(c *router.DevConfig) { c.Documents = []string{"testdata/snapshot-0.15.0"} })
+	r := dev.Routers[0]
+	for _, test := range []struct{ realm, authID, own, foreign string }{
+		{"shop", "ann", "shop.acme.orders", "shop.globex.orders"},
+		{"shop", "d1", "device.d1.status", "device.d2.status"},
+		{"fleet", "d1", "device.d1.status", "device.d2.status"},
+	} {
+		c, err := wamptest.LogIn(t, suite.Dial(t, r, wamp.JSON), test.realm, wamptest.WithTicket(test.authID, "ticket-of-"+test.authID))
+		must.Succeed(t, err)
+		if _, err := c.Publish(test.own, nil); err != nil {
+			t.Errorf("%s in %s publishes to %s: %v", test.authID, test.realm, test.own, err)
+		}
+		if _, err := c.Publish(test.foreign, nil); wamptest.URI(err) != wamp.ErrNotAuthorized {
+			t.Errorf("%s in %s publishes to %s: got %v, want %s", test.authID, test.realm, test.foreign, err, wamp.ErrNotAuthorized)
+		}
+	}
+
+	// Without the WampService, the second callee would be refused.
+	var backend *wamptest.Client
+	for _, name := range []string{"first", "last"} {
+		callee, err := wamptest.Enter(t, suite.Dial(t, r, wamp.JSON), wamptest.HelloWith("shop", wamp.JSON, nil), nil)
+		must.Succeed(t, err)
+		must.Value(callee.Register("orders.get", nil, func(m *wamptest.Message) { callee.Yield(m, name) }))
+		backend = callee
+	}
+	suite.Eventually(t, "the last callee gets the calls", func() bool {
+		result, err := backend.Call("orders.get")
+		return err == nil && result.Args[0] == "last"
+	})
+}

@@ -122,7 +122,7 @@ func TestNotesAboutTags(t *testing.T) {
 // user to run make deploy again.
 func TestImagesOfAnEarlierDeploy(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	const tag = "0.3.0-dev.0123456789abcdef"
+	const tag = "0.15.0-dev.0123456789abcdef"
 	out, err := helm(t, "template", "wamp-operator", ".", "--set", "image.tag="+tag)
 	if err == nil || !strings.Contains(string(out), "Run make deploy again") {
 		t.Errorf("helm template returned %v, want an error that recommends make deploy:\n%.300s", err, out)

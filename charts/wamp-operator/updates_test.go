@@ -28,10 +28,11 @@ func rightsIn(rules []rbacv1.PolicyRule) (rights []string) {
 	return rights
 }
 
-// An upgrade adds no permissions to those of 0.6.0 unless asked to, because an account can grant only the permissions that it has.
+// An upgrade adds no permissions to an installation without rbac.updates unless asked to, because an account can grant only the
+// permissions that it has.
 func TestUpgradeAddsNoRights(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	data, err := os.ReadFile("testdata/rules-0.6.0.yaml")
+	data, err := os.ReadFile("testdata/rules-without-updates.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -69,7 +69,7 @@ func startServing(t *testing.T, documents string) *testCluster {
 		t.Fatal(err)
 	}
 	dev, err := router.StartDev(router.DevConfig{
-		Replicas: 3, Listen: "127.0.0.1:0", Documents: []string{path}, OpenRealms: true, Version: "v0.5.0", Logger: slog.New(slog.DiscardHandler),
+		Replicas: 3, Listen: "127.0.0.1:0", Documents: []string{path}, OpenRealms: true, Version: "v1.2.3", Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -81,7 +81,7 @@ func TestPageOpenedAfterAnIncident(t *testing.T) {
 		b.do(chromedp.Navigate(s.page()))
 		b.await(time.Now(), "a healthy cluster", inFirstScreen(".verdict.fine", "All 3 services are served")+" && "+inFirstScreen(".services a", "search"))
 		b.await(time.Now(), "the figures of services and routers", `/^[1-9]/.test(document.querySelector(".services [data-label='calls/s']").textContent) && `+
-			text(".replicas td", "MiB")+" && "+text(".replicas [data-label=CPU]", "%")+" && "+text(".replicas td", "v0.5.0")+" && "+text(".chart.calls", "peak")+" && "+fitsWidth)
+			text(".replicas td", "MiB")+" && "+text(".replicas [data-label=CPU]", "%")+" && "+text(".replicas td", "v1.2.3")+" && "+text(".chart.calls", "peak")+" && "+fitsWidth)
 		b.saveScreenshots(fmt.Sprint("healthy-", window.width))
 		b.do(chromedp.Navigate("about:blank"))
 	}

@@ -13,7 +13,7 @@ runs:
     run: |
       mkdir -p ~/.cache
       chmod o+x "$HOME" ~/.cache
-  # A runner is promised only 14 GB of disk, and the builds of Kubernetes, the tools and the earlier releases can fill that.
+  # A runner is promised only 14 GB of disk, and the builds of Kubernetes, the tools and the previous release can fill that.
   - name: Remove unused SDKs
     shell: bash
     run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet /usr/local/.ghcup

@@ -6,7 +6,7 @@
 NIGHTLY_SEED ?= $(shell date -u +%y%m%d)0000000
 
 # The parts of make nightly, as steps of .ci/run. The workflow runs each part on a machine of its own.
-PARTS ?= seeds days code rounds suites released pods weekly
+PARTS ?= seeds days code rounds suites pods weekly
 fresh = 'seeds MINUTES=$(1) FIRST=$(NIGHTLY_SEED) $(2)'
 NIGHTLY_seeds = $(call fresh,30,OF=sim) $(call fresh,17,OF=oracle) $(call fresh,10,OF=test-mixed) \
 	$(call fresh,10,PKG=$(ORACLE) RUN=TestPoolUnderOverload) $(call fresh,3,PKG=$(CONFORMANCE)/goclient RUN=TestRolloutKeepsTheOrder) \
@@ -15,8 +15,7 @@ NIGHTLY_seeds = $(call fresh,30,OF=sim) $(call fresh,17,OF=oracle) $(call fresh,
 NIGHTLY_days = $(call fresh,30,OF=day DAY_FLAGS=-parallel=2) 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4' day-matrix soak
 NIGHTLY_code = 'test LEVEL=long FIRST=$(NIGHTLY_SEED)' 'test-race LEVEL=long' test-flaws test-growth bench-call-all test-arm64 test-386
 NIGHTLY_rounds = test-rounds 'test-repeat WITHIN=30m'
-NIGHTLY_suites = $(foreach suite,clients $(filter-out released e2e,$(SUITES)),'test-$(suite) LEVEL=long') chaos
-NIGHTLY_released = 'test-released LEVEL=long'
+NIGHTLY_suites = $(foreach suite,clients $(filter-out e2e,$(SUITES)),'test-$(suite) LEVEL=long') chaos
 # The long scenario is a step of its own, so that the other tests get a new cluster and their own timeout.
 NIGHTLY_pods = e2e-long 'test-e2e LEVEL=long TESTFLAGS=-skip=TestOneDealer'
 NIGHTLY_weekly = $(foreach day,$(WEEKDAYS),$(or $(WEEKLY_$(day)),$(error WEEKDAYS has "$(day)"; the days are 1 to 7)))
@@ -33,7 +32,7 @@ WEEKLY_7 = guarantees
 
 .PHONY: nightly
 nightly: export PROGRAMS_FROM := modules
-nightly: ## Run new seeds and the long tests, and check measured times against their limits, as root (PARTS='seeds days code rounds suites released pods weekly' WEEKDAYS='1 7')
+nightly: ## Run new seeds and the long tests, and check measured times against their limits, as root (PARTS='seeds days code rounds suites pods weekly' WEEKDAYS='1 7')
 	@.ci/run $(or $(foreach part,$(PARTS),$(or $(NIGHTLY_$(part)),$(error PARTS has "$(part)"; make help-all lists the parts))),$(error PARTS is empty))
 
 OF ?= $(if $(PKG),test,sim)

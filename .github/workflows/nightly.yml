@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [seeds, days, code, rounds, suites, released, pods, weekly]
+        part: [seeds, days, code, rounds, suites, pods, weekly]
     runs-on: ubuntu-24.04
     timeout-minutes: 350
     steps:
@@ -22,7 +22,7 @@ jobs:
     - uses: ./.github/actions/setup
       with:
         # The caches of the gate, since a repository has room for few.
-        cache: ${{ (matrix.part == 'pods' || matrix.part == 'weekly') && 'pods' || (matrix.part == 'suites' || matrix.part == 'released') && 'clients' || 'code' }}
+        cache: ${{ (matrix.part == 'pods' || matrix.part == 'weekly') && 'pods' || matrix.part == 'suites' && 'clients' || 'code' }}
     # Namespaces and system packages need root. sudo resets PATH and HOME. Ubuntu's Chromium is a snap.
     - name: make nightly PARTS=${{ matrix.part }}
       shell: bash # with pipefail

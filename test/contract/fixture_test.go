@@ -47,6 +47,8 @@ type setup struct {
 	documents    string // additional YAML documents for the routers to serve
 	tls          *v1alpha1.RouterTLS
 	configure    func(*v1alpha1.RouterConfiguration)
+	// partitionPolicy is that of the WampCluster, by default Majority.
+	partitionPolicy string
 	// shop replaces all documents with those of examples/shop, which need three routers.
 	shop bool
 }
@@ -55,7 +57,7 @@ const documents = `
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
 metadata: {name: contract}
-spec: {partitionPolicy: Majority, replicas: %d}
+spec: {partitionPolicy: %s, replicas: %d}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
@@ -108,7 +110,7 @@ func (f *fixture) start(s setup) {
 	f.t.Helper()
 	names := []string{"router-0", "router-1", "router-2"}[:cmp.Or(s.routers, 1)]
 	var all strings.Builder
-	fmt.Fprintf(&all, documents, len(names), s.realm)
+	fmt.Fprintf(&all, documents, cmp.Or(s.partitionPolicy, "Majority"), len(names), s.realm)
 	for _, name := range []string{"billing", "mail", "example"} {
 		fmt.Fprintf(&all, serviceDocument, name, cmp.Or(s.hold, "5m"), cmp.Or(s.lease, "5m"), cmp.Or(s.unresponsive, "5m"))
 	}

@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
@@ -20,6 +21,8 @@ type pendingConfirmation struct {
 	registrationKey *registry.RecordKey
 	// revoked is true if the registration was removed because it conflicts with another callee under the policy single.
 	revoked bool
+	// skipsUnreached is true if the request need not wait for routers to which no router has a link; see ConfirmAtReachable.
+	skipsUnreached bool
 }
 
 // Confirm calls done when every live router has acknowledged all registry changes that this router has made so far. It waits
@@ -27,6 +30,12 @@ type pendingConfirmation struct {
 // earlier changes.
 func (m *Machine) Confirm(done func()) {
 	m.queueConfirmation(pendingConfirmation{done: func(error) { done() }})
+}
+
+// ConfirmAtReachable is like Confirm, but does not wait for a router to which no router has a link, provided that another
+// router has acknowledged the changes. A killed router is in that state until it is declared gone.
+func (m *Machine) ConfirmAtReachable(done func()) {
+	m.queueConfirmation(pendingConfirmation{done: func(error) { done() }, skipsUnreached: true})
 }
 
 // ConfirmRegistration calls done when the other routers have acknowledged the new registration k. done gets an error if,
@@ -65,6 +74,7 @@ func (m *Machine) withdrawRegistration(k registry.RecordKey) bool {
 // answerConfirmations answers the client requests whose registry changes the other routers have acknowledged, or whose wait
 // has timed out, oldest first.
 func (m *Machine) answerConfirmations() {
+	m.answerDespiteUnreachedRouters()
 	if len(m.confirmations) == 0 {
 		return
 	}
@@ -93,6 +103,36 @@ func (m *Machine) answerConfirmations() {
 	if m.confirmations = m.confirmations[n:]; len(kept) > 0 {
 		m.confirmations = append(kept, m.confirmations...)
 	}
+}
+
+// answerDespiteUnreachedRouters answers the requests of ConfirmAtReachable that wait only for routers to which no router has a
+// link.
+func (m *Machine) answerDespiteUnreachedRouters() {
+	if len(m.confirmations) == 0 {
+		return
+	}
+	ackedByReached := m.Own.Version
+	var reached, unreached bool
+	for _, p := range m.Peers {
+		switch {
+		case !p.Live():
+		case p.Linked || m.ReachedByOthers(p):
+			reached = true
+			ackedByReached = min(ackedByReached, p.ackedVersion)
+		default:
+			unreached = true
+		}
+	}
+	if !reached || !unreached {
+		return
+	}
+	m.confirmations = slices.DeleteFunc(m.confirmations, func(w pendingConfirmation) bool {
+		confirmed := w.skipsUnreached && w.version <= ackedByReached
+		if confirmed {
+			m.Out.Callbacks = append(m.Out.Callbacks, func() { w.done(nil) })
+		}
+		return confirmed
+	})
 }
 
 // answerConfirmation answers the client request w if enough routers have acknowledged its registry change, or if it has

@@ -42,14 +42,6 @@ func decodeCommand(message []byte) (o command) {
 	return o
 }
 
-// Revoke removes a registration from a session on this replica. The callee gets the reason, an
-// error URI.
-func (m *Meta) Revoke(session, registration wamp.ID, reason string) {
-	if _, callee, _, ok := m.connected.Session(session); ok {
-		callee.Revoke(registration, reason)
-	}
-}
-
 // Message executes a command that a router sent to session id with Realm.SendToSession. It does nothing if the session has
 // ended.
 func (m *Meta) Message(id wamp.ID, message []byte) {

@@ -11,8 +11,8 @@ import (
 // An invocation is abandoned when its call has ended and the callee was not interrupted. The callee is still working. So
 // until it answers, the invocation counts against its concurrency limit, and handovers and drains wait for the invocation. A
 // callee may never answer, so abandoned invocations are limited in number, and are charged to the router's memory for
-// clients. With spec.queue, an interrupted invocation is abandoned too. callee_places.go and callee_forgotten.go limit how
-// long the router waits for the answer.
+// clients. Under a concurrency limit, an interrupted invocation is abandoned too. callee_places.go and callee_forgotten.go
+// limit how long the router waits for the answer.
 const (
 	// maxAbandoned is the maximum number of invocations that a session keeps open after their calls have ended.
 	maxAbandoned = 4096

@@ -190,7 +190,7 @@ func (cl *calleeSide) invokeQueuedChunks(w *queuedCall) error {
 			continue
 		}
 		if isRefusal(err) { // the callee will never get the rest of the call
-			cl.killInvocation(id, inv, wamp.ErrCanceled)
+			cl.interruptEndedCall(id, inv, wamp.ErrCanceled)
 		}
 		return err
 	}

@@ -46,7 +46,7 @@ func (cl *calleeSide) onChunkRefused(id wamp.ID, err error) {
 		return
 	}
 	caller := inv.caller
-	cl.killInvocation(id, inv, wamp.ErrCanceled)
+	cl.interruptEndedCall(id, inv, wamp.ErrCanceled)
 	cl.unlock(nil)
 	cl.refuseDelivery(caller, fmt.Errorf("a further piece: %w", err))
 }

@@ -76,7 +76,8 @@ func reachedTimeout(timeout, elapsed time.Duration) bool {
 }
 
 // recordInterrupt records for outlier detection that a call has timed out at the callee, or that its caller has given up.
-// sendsInterrupt is true if the callee gets INTERRUPT. With spec.queue, startAbandonTimer records the call's later failures.
+// sendsInterrupt is true if the callee gets INTERRUPT. In that case, and with spec.queue, startAbandonTimer records the call's
+// later failures.
 func (cl *calleeSide) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interruption, sendsInterrupt bool) {
 	reg := inv.registration
 	if !reg.detectsOutliers {
@@ -91,7 +92,7 @@ func (cl *calleeSide) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.In
 	for range cl.countUnanswered(inv, timeout, failed) {
 		cl.recordFailure(reg, inv.ejectionsAtDelivery)
 	}
-	if timedOut && !sendsInterrupt && reg.capacity() > 0 && !reg.countsInterruptedCalls() {
+	if timedOut && !sendsInterrupt && reg.capacity() > 0 && reg.overloadSettings.Queue == nil {
 		cl.watchTimedOutCalls(id, timeout)
 	}
 }

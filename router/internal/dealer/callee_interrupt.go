@@ -29,7 +29,6 @@ func (cl *calleeSide) Interrupt(i *cluster.Interruption) bool {
 	}
 	caller := inv.caller
 	sendsInterrupt := i.Mode != cluster.Skip && cl.session.Has(session.CalleeCanceling)
-	keepsPlace := sendsInterrupt && i.Mode == cluster.KillNoWait && inv.registration.countsInterruptedCalls()
 	cl.recordInterrupt(id, inv, i, sendsInterrupt)
 	if i.Reason == wamp.ErrTimeout || inv.isSlow(inv.age()) {
 		cl.recordDelivery(inv, i.Reason)
@@ -41,10 +40,8 @@ func (cl *calleeSide) Interrupt(i *cluster.Interruption) bool {
 	switch {
 	case !sendsInterrupt:
 		cl.abandonInvocation(id, inv, i.Reason)
-	case keepsPlace:
-		inv.interruptAndKeepOpen(cl, id, i.Reason)
-	case i.Mode == cluster.KillNoWait: // the callee need not answer
-		cl.killInvocation(id, inv, i.Reason)
+	case i.Mode == cluster.KillNoWait:
+		cl.interruptEndedCall(id, inv, i.Reason)
 	// Send only one INTERRUPT, even if the cancellation arrives by two routes.
 	case !inv.killed:
 		inv.killed = true

@@ -83,7 +83,7 @@ func (cl *calleeSide) deliverChunk(d *cluster.Delivery) (found bool, err error) 
 		err = cl.invokeNext(id, inv, payload, d.Flags)
 	}
 	if err != nil && isRefusal(err) { // the callee will never get the rest of the call
-		cl.killInvocation(id, inv, wamp.ErrCanceled)
+		cl.interruptEndedCall(id, inv, wamp.ErrCanceled)
 	}
 	cl.unlock(nil)
 	if err != nil && isRefusal(err) {

@@ -13,6 +13,10 @@ const (
 	// procedure's callees.
 	minOwnerBackoff = 5 * time.Millisecond
 	maxOwnerBackoff = 250 * time.Millisecond
+	// maxKeyedRefusals is how many callees at their concurrency limit a call with a selection key is offered to, one at a time.
+	// Each offer takes round trips that queue.timeout does not count. The number is larger than for other calls, because
+	// while all callees count as full, calls with other keys may miss their own idle callees.
+	maxKeyedRefusals = 4
 )
 
 // Path is the route of calls to the router To. Through is the router that chooses the callee and forwards the calls, or
@@ -106,13 +110,26 @@ func (q *Queue) noteRefusal(c *Call, refusal Refusal) {
 		q.notOwner = refusal.From
 	case why.LacksCapacity() && callee != nil:
 		q.block(callee, why)
-		if c.refusalCount > 1 && q.callees.Open() && !c.Request.Keyed(q.callees) {
+		if q.hasTriedEnoughCallees(c, why) {
 			q.blockEligible(c, why) // treat all eligible callees as full, or the payload would go to each and back
 		}
 	case why.LacksCapacity() && refusal.Callee == 0 && q.blockEligible(c, why): // the router that chooses the callees found all of them full
 	default:
 		q.ownerBackoffUntil = q.m.now.Add(ownerBackoffAfter(c, why))
 	}
+}
+
+// hasTriedEnoughCallees reports whether c, which a full callee has refused for the given reason, should wait for any callee of
+// its pool instead of being offered to the next one.
+func (q *Queue) hasTriedEnoughCallees(c *Call, why Reason) bool {
+	switch {
+	case !q.callees.Open():
+		return false
+	case !c.Request.Keyed(q.callees):
+		return c.refusalCount > 1
+	}
+	takesAnyCallee := why == Limit && !q.callees.KeyWaits && !c.class(q.callees).Addressed
+	return takesAnyCallee && c.refusalCount >= maxKeyedRefusals
 }
 
 // ownerBackoffAfter returns the backoff after the router that chooses the callees has sent c back. It is usually short,

@@ -3,7 +3,6 @@ package oracle
 import (
 	"fmt"
 	"strconv"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -194,22 +193,12 @@ func (r *poolRun) checkCalls() {
 			r.t.Fatalf("call %d at %v has no answer", number, a.at)
 		case c.outcome == refusedByQueue && c.worker != nil:
 			r.t.Fatalf("call %d at %v was refused and has run", number, a.at)
-		case c.outcome == refusedByQueue && (took < r.wait-10*ms || took > r.wait+r.routingTime(a) && !disturbed):
+		case c.outcome == refusedByQueue && (took < r.wait-10*ms || took > r.wait+100*ms && !disturbed):
 			r.t.Fatalf("call %d at %v was refused after %v, want %v", number, a.at, took, r.wait)
 		case c.outcome != refusedByQueue && c.outcome != succeeded && !disturbed:
 			r.t.Fatalf("call %d at %v ended in %s after %v, want success or a refusal; it began to run at %v", number, a.at, c.outcome, took, c.ran.from)
 		}
 	}
-}
-
-// routingTime returns how long routers may need to find that the callee of a call is busy. With a selection key, they find
-// one busy worker in each round trip, so that time grows with the pool while its workers fill up.
-func (r *poolRun) routingTime(a arrival) time.Duration {
-	const usual = 100 * ms
-	if a.at < r.steady.from && strings.Contains(r.policy, "by: Key") {
-		return max(usual, time.Duration(len(r.workers))*r.roundTrip)
-	}
-	return usual
 }
 
 // checkOrder checks the order guarantee P7. It exempts declined calls, and calls that overtake a returned call in transit.

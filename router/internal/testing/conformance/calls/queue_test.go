@@ -101,7 +101,8 @@ func TestInterruptedCallKeepsItsPlace(t *testing.T) {
 		// answers is when the callee answers the INTERRUPT, or 0 for never. freed is when the callee can get the next call.
 		answers, freed time.Duration
 	}{
-		"slot is freed at once without a queue":         {fields: "concurrency: 1", mode: "killnowait"},
+		"slot is kept without a queue":                  {fields: "concurrency: 1", mode: "kill", answers: 2 * time.Second, freed: 2 * time.Second},
+		"slot is kept for 30 seconds without a queue":   {fields: "concurrency: 1", mode: "kill", freed: 30 * time.Second},
 		"slot is freed at once without a limit":         {fields: "queue: {}", mode: "killnowait"},
 		"slot is kept until the callee answers":         {fields: "concurrency: 1, queue: {}", mode: "kill", answers: 2 * time.Second, freed: 2 * time.Second},
 		"slot is kept for 30 seconds without an answer": {fields: "instanceConcurrency: 1, queue: {}", mode: "kill", freed: 30 * time.Second},
@@ -256,5 +257,36 @@ func TestProceduresShareTheInstanceConcurrency(t *testing.T) {
 		wantPending(t, invocations, 2, "invocations after the limit was raised")
 		c.Declare(routertest.OpenRealm + routertest.Service("jobs", "invoke: roundrobin"))
 		wantPending(t, invocations, 6, "invocations after the limit was removed")
+	})
+}
+
+// A router finds the busy workers of a pool with a selection key by offering them the call. That must not take a round trip for
+// each worker.
+func TestLargeKeyedPoolRefusesInTime(t *testing.T) {
+	const (
+		workers   = 100
+		roundTrip = 2 * time.Millisecond
+		wait      = 10 * time.Millisecond
+	)
+	fields := "invoke: random, selection: {by: Key}, concurrency: 1, queue: {timeout: 10ms}"
+	withJobs(t, "", fields, func(t *testing.T, c *routertest.Cluster) {
+		for range workers {
+			manualWorker(t, c, 0, queuedURI)
+		}
+		neighbor := c.Join(0)
+		for range workers {
+			neighbor.StartCall(queuedURI)
+		}
+		caller := c.Join(1)
+		time.Sleep(time.Second)
+		c.Net.SetDelay(roundTrip/2, 0)
+
+		began := time.Now()
+		_, answer := caller.StartOptions(queuedURI, map[string]any{"rkey": "customer"}, nil)
+		refusal := wamptest.Receive(t, answer)
+		took := time.Since(began)
+		if most := wait + 12*roundTrip; refusal.Kwargs[wampext.NotExecutedKey] != true || took > most {
+			t.Errorf("the call ended with %s %v after %v, want a refusal within %v", refusal.URI, refusal.Args, took, most)
+		}
 	})
 }

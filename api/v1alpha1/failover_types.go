@@ -19,7 +19,8 @@ type Failover struct {
 	UnreachableAfter *metav1.Duration `json:"unreachableAfter,omitempty"`
 	// unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects frozen
 	// processes, and works behind proxies and sidecars. Set it higher than the longest time for which a handler blocks
-	// the callee's process. A duration from 1s to 1h. If unset, only limits.keepAlive applies.
+	// the callee's process. A duration from 1s to 1h. If unset, with invoke first or last, the active callee is
+	// disconnected after 10s, but only if it has a standby. Otherwise only limits.keepAlive applies.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32

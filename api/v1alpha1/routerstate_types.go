@@ -142,7 +142,7 @@ type RouterCalleeState struct {
 	Instance string `json:"instance,omitempty"`
 	AuthID   string `json:"authid,omitempty"`
 	Address  string `json:"address,omitempty"`
-	// Unreachable is true if the callee's host does not acknowledge TCP.
+	// Unreachable is true if the callee's host does not acknowledge TCP, or if its process is frozen.
 	Unreachable bool `json:"unreachable,omitempty"`
 	// Away is true if a router has disconnected the callee, and the routers keep its position in the list while it
 	// reconnects; see failover.returnWithin.

@@ -84,8 +84,8 @@ type WampProcedureSpec struct {
 	// +optional
 	Idempotent bool `json:"idempotent,omitempty"`
 	// hold is how long a call waits while the procedure has no callee, for example while the only one restarts. After
-	// that, the call fails with wamp.error.no_such_procedure. A duration from 0s to 5m. If unset or 0s, calls do not
-	// wait.
+	// that, the call fails with wamp.error.no_such_procedure. A duration from 0s to 5m; with 0s, calls do not wait.
+	// Defaults to 10s, or inside a WampService to the service's value.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
@@ -195,7 +195,7 @@ type CalleeStatus struct {
 	// address is the remote address of the callee's connection.
 	// +optional
 	Address string `json:"address,omitempty"`
-	// unreachable is true while the callee's host does not acknowledge TCP.
+	// unreachable is true while the callee's host does not acknowledge TCP, or its process is frozen.
 	// +optional
 	Unreachable bool `json:"unreachable,omitempty"`
 	// away is true while routers wait for the callee to reconnect; see failover.returnWithin.
@@ -223,7 +223,7 @@ type WampProcedureStatus struct {
 	// ejectedCallees is the number of callees that outlierDetection has ejected.
 	// +optional
 	EjectedCallees int32 `json:"ejectedCallees,omitempty"`
-	// unreachableCallees is the number of callees whose host does not acknowledge TCP.
+	// unreachableCallees is the number of callees whose host or process does not respond.
 	// +optional
 	UnreachableCallees int32 `json:"unreachableCallees,omitempty"`
 	// activeCallee is the callee that gets the calls with single, first and last, written as its router and session id

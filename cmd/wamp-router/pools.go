@@ -46,15 +46,15 @@ func poolNotes(docs *config.Documents) (notes []string) {
 // coldStartNote returns a note if spec.hold or spec.timeout would fail a call before an autoscaler has started the first
 // callee, or "". Without scalesToZero, it checks only procedures with "standbys: 0" and a spec.hold above the default.
 func coldStartNote(spec *v1alpha1.WampProcedureSpec) string {
-	holds := spec.Hold != nil && spec.Hold.Duration > 0
-	startsCold := view.NeedsNoCallee(spec) || holds && view.WantedCallees(spec) == 1 && spec.Hold.Duration > v1alpha1.DefaultServiceHold
+	hold := spec.EffectiveHold()
+	startsCold := view.NeedsNoCallee(spec) || view.WantedCallees(spec) == 1 && hold > v1alpha1.DefaultHold
 	switch {
 	case !startsCold:
-	case !holds:
-		return "with scalesToZero and no hold, calls fail at once while there is no callee: add a hold that is longer than a cold start"
-	case spec.Timeout != nil && spec.Timeout.Duration < spec.Hold.Duration:
+	case hold == 0:
+		return "with scalesToZero and hold: 0s, calls fail at once while there is no callee: set a hold that is longer than a cold start"
+	case spec.Timeout != nil && spec.Timeout.Duration < hold:
 		return fmt.Sprintf("timeout (%v) includes hold (%v), so the call that wakes the pool can fail first: raise timeout, and that of the callers, above hold",
-			spec.Timeout.Duration, spec.Hold.Duration)
+			spec.Timeout.Duration, hold)
 	}
 	return ""
 }

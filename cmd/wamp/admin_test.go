@@ -196,7 +196,7 @@ spec: {clusterRef: {name: dev}, realm: lab, anonymous: {role: guest}, roles: [{n
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
 metadata: {name: probe}
-spec: {clusterRef: {name: dev}, realm: lab, uri: com.probe}
+spec: {clusterRef: {name: dev}, realm: lab, uri: com.probe, hold: 0s}
 `
 
 func TestTopNeedsOnlyTheAdministrationToken(t *testing.T) {

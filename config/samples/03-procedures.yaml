@@ -1,6 +1,5 @@
 # The five invocation policies. Callees register these URIs with the same policy.
 # failover: {} disconnects a callee whose node is lost within seconds, so that its open calls do not hang.
-# hold lets calls wait while the callees reconnect. When a router restarts, all of them can be away at once.
 
 # Every call goes to the callee that registered next after the one before.
 apiVersion: wamp-operator.io/v1alpha1
@@ -14,7 +13,6 @@ spec:
   uri: com.example.rotate
   invoke: roundrobin
   failover: {}
-  hold: 10s
   rotation: Cluster # one for all replicas; with Replica each has its own, which is a hop less
 ---
 # The callee that registered first gets all calls; the others are hot standbys.
@@ -29,7 +27,6 @@ spec:
   uri: com.example.primary
   invoke: first
   failover: {}
-  hold: 10s
   standbys: 2
   timeout: 30s # ends a call that its callee does not answer
 ---
@@ -45,7 +42,6 @@ spec:
   uri: com.example.latest
   invoke: last
   failover: {}
-  hold: 10s
 ---
 # Any callee will do, and a call may be executed twice: when its callee dies it goes to another one.
 apiVersion: wamp-operator.io/v1alpha1
@@ -59,7 +55,6 @@ spec:
   uri: com.example.any
   invoke: random
   failover: {}
-  hold: 10s
   idempotent: true
   concurrency: 100 # open calls at each callee
   queue:

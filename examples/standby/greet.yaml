@@ -6,7 +6,6 @@ spec:
   realm: realm1
   uri: com.example.greet
   invoke: first      # one callee is active, the others stand by
-  failover: {}       # routers disconnect a callee within seconds if its node is lost
+  failover: {}       # a callee that freezes or loses its node is disconnected, so its calls do not hang
   timeout: 30s
-  hold: 10s          # calls wait while the callees reconnect
   idempotent: true   # a call that is lost with its callee goes to the standby

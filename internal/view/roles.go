@@ -22,7 +22,7 @@ const (
 	// RoleAway is an instance that is reconnecting. Meanwhile it keeps its position in the order in which instances become
 	// active.
 	RoleAway = "away"
-	// RoleUnreachable is on a host that does not respond.
+	// RoleUnreachable is frozen, or on a host that does not respond.
 	RoleUnreachable = "unreachable"
 	// RoleEjected is an instance that routers skip, because it has failed several calls in a row.
 	RoleEjected = "ejected"

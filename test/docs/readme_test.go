@@ -32,8 +32,8 @@ func TestFirstScreenCanBePasted(t *testing.T) {
 	}
 }
 
-// The first example is safe to copy: it sets hold and max_retry_delay. Without hold, its calls fail while the callees' router restarts.
-// Without max_retry_delay, Autobahn takes longer to reconnect after each restart.
+// The first example is safe to copy: it sets max_retry_delay. Without that, Autobahn takes longer to reconnect after each
+// restart of its router.
 func TestFirstExampleIsSafeToCopy(t *testing.T) {
 	t.Parallel()
 	applied := read(t, "../examples/standby/greet.yaml")
@@ -42,9 +42,8 @@ func TestFirstExampleIsSafeToCopy(t *testing.T) {
 			t.Errorf("%s does not show examples/standby/greet.yaml", page)
 		}
 	}
-	for _, setting := range []string{"  hold: 10s", `"max_retry_delay": 1}`} {
-		if !strings.Contains(read(t, "wamp.md"), setting) {
-			t.Errorf("the first example lacks %s", setting)
-		}
+	const setting = `"max_retry_delay": 1}`
+	if !strings.Contains(read(t, "wamp.md"), setting) {
+		t.Errorf("the first example lacks %s", setting)
 	}
 }

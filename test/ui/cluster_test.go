@@ -55,7 +55,7 @@ spec:
 	}
 	for name, invoke := range map[string]string{"orders": "first", "prices": "roundrobin", "mail": "single"} {
 		fmt.Fprintf(&text, "---\napiVersion: wamp-operator.io/v1alpha1\nkind: WampProcedure\nmetadata: {name: %s}\n"+
-			"spec: {clusterRef: {name: demo}, realm: shop, uri: com.shop.%s, invoke: %s}\n", name, name, invoke)
+			"spec: {clusterRef: {name: demo}, realm: shop, uri: com.shop.%s, invoke: %s, hold: 0s}\n", name, name, invoke)
 	}
 	text.WriteString(strings.Join(documents, "\n"))
 	return startServing(t, text.String())

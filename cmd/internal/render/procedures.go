@@ -47,7 +47,7 @@ type Procedure struct {
 	Active string `json:"active"`
 	// ActiveInstance is the instance name of the active callee, or authid@address if it has none.
 	ActiveInstance string `json:"activeInstance,omitempty"`
-	// Unreachable is the number of callees whose host does not acknowledge TCP.
+	// Unreachable is the number of callees whose host or process does not respond.
 	Unreachable int `json:"unreachable,omitempty"`
 	// Routers lists the routers that the procedure's callees are connected to.
 	Routers []RouterCalleeCount `json:"hosts,omitempty"`

@@ -121,7 +121,7 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 		}
 	}
 	if len(unreachable) > 0 {
-		s.Findings = append(s.Findings, fmt.Sprintf("The hosts of callees do not acknowledge TCP: %s. See %s callees.", joinAtMost(unreachable, 4), program(c)))
+		s.Findings = append(s.Findings, fmt.Sprintf("Callees or their hosts do not respond: %s. See %s callees.", joinAtMost(unreachable, 4), program(c)))
 	}
 	if len(ejected) > 0 {
 		s.Findings = append(s.Findings, fmt.Sprintf("Callees get no calls for a while because they failed several in a row: %s. "+

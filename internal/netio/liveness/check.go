@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	// pingAfter is how long a callee may send nothing before it is pinged, if it has a ping timeout (Limits.Unresponsive).
+	// pingAfter is how long a callee may send nothing before it is pinged, if it has a ping timeout (Limits.pingTimeout).
 	// That timeout runs from the ping, so a handler may block for its full length. After a new call the ping is sent sooner.
 	pingAfter = interval * 3 / 2
 	// A callee without an open call keeps no caller waiting, so it is pinged less often: after a silence of its ping timeout
@@ -58,6 +58,8 @@ type calleeChecker struct {
 	suspicion         suspectState
 	// unreachable is true if the callee was last reported as unreachable.
 	unreachable bool
+	// unresponsive is true if the callee was last reported as unresponsive.
+	unresponsive bool
 }
 
 // run checks the callee once, and reports whether it needs another check.
@@ -106,6 +108,7 @@ func (c *calleeChecker) run(elapsed time.Duration) bool {
 		c.conn.Drop(why)
 		return false
 	}
+	c.reportUnresponsive()
 	suspected := c.suspicion.level != NotSuspected
 	c.nothingUnanswered = c.limits != (Limits{}) && !suspected && !unacknowledged && !c.pinged && !c.ackTracker.waiting && !c.callee.HasUnansweredCall()
 	return pending || replaceable || suspected || c.ackTracker.unreachable || c.limits != (Limits{}) || c.keepAliveInterval != 0 ||
@@ -119,19 +122,32 @@ func (c *calleeChecker) setUnreachable(unreachable bool) {
 	}
 }
 
+// mustGiveWay reports whether the callee has left a ping unanswered for Limits.GiveWay.
+func (c *calleeChecker) mustGiveWay() bool {
+	return c.pinged && c.limits.GiveWay != 0 && c.quietTime >= c.limits.GiveWay
+}
+
+func (c *calleeChecker) reportUnresponsive() {
+	unresponsive := c.mustGiveWay()
+	if unresponsive || c.unresponsive {
+		c.unresponsive = unresponsive
+		c.callee.SetUnresponsive(unresponsive)
+	}
+}
+
 // needsNoSample reports whether this liveness check can skip reading the TCP state, because the kernel has sent nothing
 // since the last reading and no ping is due. That saves most system calls for a callee that only renews its lease. If the
-// callee is probed but has no timeouts (only Limits.Probed is set), the state is read less often, since it does no harm to
-// notice an unanswered probe a little later.
+// callee is probed but has no timeouts that end its session, the state is read less often, since it does no harm to notice
+// an unanswered probe a little later.
 func (c *calleeChecker) needsNoSample() bool {
 	if !c.nothingUnanswered || c.state.Load() != watchChecked {
 		return false
 	}
-	if c.limits == (Limits{Probed: true}) && c.sinceSample < idleSampleEvery {
+	if c.limits.Unreachable == 0 && c.limits.Unresponsive == 0 && c.sinceSample < idleSampleEvery {
 		return true
 	}
 	until := firstProbeAfter
-	if c.limits.Unresponsive != 0 {
+	if c.limits.pingTimeout() != 0 {
 		until = min(until, c.idlePingAfter())
 	}
 	return c.sinceInput > 0 && c.sinceInput < until
@@ -179,7 +195,7 @@ func (c *calleeChecker) setKeepAliveInterval(interval time.Duration) {
 // ping pings a quiet callee, and measures how long the answer takes. Bytes that the kernel has received
 // count as an answer, since a busy router may not have read them yet.
 func (c *calleeChecker) ping(answered, output bool, elapsed time.Duration) {
-	if c.limits.Unresponsive == 0 || answered || !c.conn.CanPing() {
+	if c.limits.pingTimeout() == 0 || answered || !c.conn.CanPing() {
 		c.pinged, c.quietTime = false, 0
 		return
 	}
@@ -197,7 +213,7 @@ func (c *calleeChecker) isQuietTooLong() bool {
 }
 
 func (c *calleeChecker) idlePingAfter() time.Duration {
-	return min(c.limits.Unresponsive/idlePingsPerLimit, maxIdlePingAfter)
+	return min(c.limits.pingTimeout()/idlePingsPerLimit, maxIdlePingAfter)
 }
 
 // timeUntilLimit returns how long after the last check the callee's silence will reach a limit, or 0 if no limit is approaching.
@@ -206,7 +222,7 @@ func (c *calleeChecker) timeUntilLimit() time.Duration {
 	if c.ackTracker.unreachable {
 		due = max(0, c.limits.Unreachable-c.ackTracker.silence)
 	}
-	if c.pinged && c.conn.Reading() {
+	if c.pinged && c.limits.Unresponsive != 0 && c.conn.Reading() {
 		due = stricter(due, c.limits.Unresponsive-c.quietTime)
 	}
 	return due
@@ -217,8 +233,10 @@ func (c *calleeChecker) disconnectReason() string {
 	switch l := c.limits; {
 	case l.Unreachable > 0 && c.ackTracker.unreachable && c.ackTracker.silence >= l.Unreachable:
 		return fmt.Sprintf("the callee's host acknowledged nothing for %v (failover.unreachableAfter)", l.Unreachable)
-	case c.pinged && c.quietTime >= l.Unresponsive:
+	case c.pinged && l.Unresponsive != 0 && c.quietTime >= l.Unresponsive:
 		return fmt.Sprintf("the callee did not answer a ping within %v (failover.unresponsiveAfter)", l.Unresponsive)
+	case c.mustGiveWay() && c.callee.BlocksStandby():
+		return fmt.Sprintf("the callee has a standby, and did not answer a ping within %v (failover.unresponsiveAfter)", l.GiveWay)
 	}
 	return c.suspicion.disconnectReason(c.limits)
 }

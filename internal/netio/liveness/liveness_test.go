@@ -80,6 +80,8 @@ func (p *peer) Limits() Limits           { return p.limits }
 func (p *peer) HasUnansweredCall() bool  { return !p.noCalls || p.called.Load() }
 func (p *peer) HasResendableCall() bool  { return false }
 func (p *peer) ResendCallsElsewhere()    {}
+func (p *peer) SetUnresponsive(bool)     {}
+func (p *peer) BlocksStandby() bool      { return false }
 
 func (p *peer) TCPState() (socket.TCPState, bool) {
 	p.mu.Lock()

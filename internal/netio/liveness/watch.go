@@ -50,6 +50,11 @@ type Callee interface {
 	Limits() Limits
 	// SetUnreachable is called when the callee becomes unreachable, and when it answers again.
 	SetUnreachable(bool)
+	// SetUnresponsive is called with true at every check while the callee has left a ping unanswered for Limits.GiveWay, and
+	// once with false when that has ended.
+	SetUnresponsive(bool)
+	// BlocksStandby reports whether a standby could take over from the callee, but only after the callee's session has ended.
+	BlocksStandby() bool
 	// HasUnansweredCall reports whether the callee has an unanswered call.
 	HasUnansweredCall() bool
 	// HasResendableCall reports whether the callee has an unanswered call that may be sent to another callee if this one becomes
@@ -63,6 +68,9 @@ type Callee interface {
 // Limits says how long a callee may be unreachable or unresponsive before its session is ended. 0 means no limit.
 type Limits struct {
 	Unreachable, Unresponsive time.Duration
+	// GiveWay is how long the callee may be unresponsive before other callees get its new calls. It ends the session only if
+	// the callee blocks a standby.
+	GiveWay time.Duration
 	// Probed is true if the host of an idle callee is probed even without a limit. A failure is then known before the next
 	// call, which can go to a standby. Probed never ends a session.
 	Probed bool
@@ -70,8 +78,16 @@ type Limits struct {
 
 // Min returns the stricter value of each limit.
 func (l Limits) Min(o Limits) Limits {
-	return Limits{stricter(l.Unreachable, o.Unreachable), stricter(l.Unresponsive, o.Unresponsive), l.Probed || o.Probed}
+	return Limits{
+		Unreachable:  stricter(l.Unreachable, o.Unreachable),
+		Unresponsive: stricter(l.Unresponsive, o.Unresponsive),
+		GiveWay:      stricter(l.GiveWay, o.GiveWay),
+		Probed:       l.Probed || o.Probed,
+	}
 }
+
+// pingTimeout returns how soon an unanswered ping has an effect, or 0 if the callee need not be pinged.
+func (l Limits) pingTimeout() time.Duration { return stricter(l.Unresponsive, l.GiveWay) }
 
 func stricter(a, b time.Duration) time.Duration {
 	if a == 0 || b == 0 {

@@ -72,6 +72,8 @@ type Declaration struct {
 	Service string
 	// Base holds the WampService's settings, or the WampProcedure's if Service is empty.
 	Base Settings
+	// HasDefaultHold is true if Service is empty and the WampProcedure states no hold.
+	HasDefaultHold bool
 	// Position is the 1-based index of this URI or pattern in the service's spec.procedures, or 0 if it is not listed there.
 	Position int
 	// Entry holds the overrides from the service's spec.procedures, and Procedure those from a WampProcedure with this name.
@@ -160,9 +162,11 @@ func (r *Realm) withoutRegistration(uri string, exact *Declaration) Settings {
 	settings := r.resolve(uri, best.Name, best, exact)
 	if best.Service == "" {
 		// A callee that registers any matching pattern would receive the call. So let the call wait for a callee for the
-		// longest spec.hold among those patterns.
+		// longest spec.hold that those patterns state. A pattern's default must not overrule a more specific "hold: 0s".
 		r.patterns.Each(uri, func(d *Declaration) {
-			settings.Hold = max(settings.Hold, r.resolve(uri, d.Name, d, exact).Hold)
+			if !d.HasDefaultHold {
+				settings.Hold = max(settings.Hold, r.resolve(uri, d.Name, d, exact).Hold)
+			}
 		})
 	}
 	return settings

@@ -51,7 +51,8 @@ func Declarations(all []*v1alpha1.WampService, procedures []*v1alpha1.WampProced
 		case service != nil:
 			byRealm[realm] = append(byRealm[realm], Declaration{Name: name, Service: service.ID(), Base: bases[service], Procedure: overrides})
 		default:
-			byRealm[realm] = append(byRealm[realm], Declaration{Name: name, Base: overrides.applyTo(Settings{})})
+			base := overrides.applyTo(Settings{Hold: v1alpha1.DefaultHold})
+			byRealm[realm] = append(byRealm[realm], Declaration{Name: name, Base: base, HasDefaultHold: !overrides.Hold.Set})
 		}
 	}
 	return byRealm

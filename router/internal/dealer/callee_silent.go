@@ -36,6 +36,21 @@ func (cl *calleeSide) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limit
 	return limits
 }
 
+// RegistrationsThatGiveWay returns the sorted ids of the confirmed registrations that have the limit GiveWay. The argument maps
+// registration ids to their declared limits.
+func (cl *calleeSide) RegistrationsThatGiveWay(declared map[wamp.ID]liveness.Limits) []wamp.ID {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	var ids []wamp.ID
+	for id, reg := range cl.registrations {
+		if reg.confirmed && declared[reg.declarationID].GiveWay != 0 {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
 // GiveUpCalls reports the open invocations of an unresponsive callee as lost, so that the callers' routers send them to
 // another callee. It considers only registrations for which canResend returns true. Late answers are dropped. Calls that
 // cannot be resent stay open, since the callee may still answer.

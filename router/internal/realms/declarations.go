@@ -49,9 +49,7 @@ func Declarations(procedures []*v1alpha1.WampProcedure) (map[cluster.ProcedureKe
 				Failures: int(*o.ConsecutiveFailures), Base: o.BaseEjectionTime.Duration, Most: o.MaxEjectionTime.Duration,
 			}
 		}
-		if p.Spec.Hold != nil {
-			d.Hold = p.Spec.Hold.Duration
-		}
+		d.Hold = p.Spec.EffectiveHold()
 		if p.Spec.Timeout != nil {
 			d.Timeout = p.Spec.Timeout.Duration
 		}

@@ -182,11 +182,18 @@ func setPolicy(to *callsettings.HandoverPolicy, from v1alpha1.HandoverPolicy) {
 	}
 }
 
-func (w *declarationSet) applyProcedure(s *callsettings.Settings, named name) {
+// procedure returns the WampProcedure with the given name, or nil.
+func (w *declarationSet) procedure(named name) *v1alpha1.WampProcedure {
 	for _, p := range w.procedures {
-		if (name{p.Spec.Match, p.Spec.URI}) != named {
-			continue
+		if (name{p.Spec.Match, p.Spec.URI}) == named {
+			return p
 		}
+	}
+	return nil
+}
+
+func (w *declarationSet) applyProcedure(s *callsettings.Settings, named name) {
+	if p := w.procedure(named); p != nil {
 		s.Idempotent = s.Idempotent || p.Spec.Idempotent
 		setDuration(&s.Hold, p.Spec.Hold)
 		setDuration(&s.Timeout, p.Spec.Timeout)
@@ -201,6 +208,9 @@ func (w *declarationSet) applyProcedure(s *callsettings.Settings, named name) {
 func (w *declarationSet) declaredBy(registration name, uri string) (s callsettings.Settings) {
 	service := w.serviceOf(registration)
 	if service == nil {
+		if w.procedure(registration) != nil {
+			s.Hold = 10 * time.Second
+		}
 		w.applyProcedure(&s, registration)
 		return s
 	}
@@ -250,7 +260,8 @@ func (w *declarationSet) settings(uri string, registration *name) callsettings.S
 	}
 	s := w.declaredBy(*best, uri)
 	for _, other := range declared {
-		if w.serviceOf(*best) == nil && other.matches(uri) {
+		statesHold := w.serviceOf(other) != nil || w.procedure(other).Spec.Hold != nil
+		if w.serviceOf(*best) == nil && other.matches(uri) && statesHold {
 			s.Hold = max(s.Hold, w.declaredBy(other, uri).Hold)
 		}
 	}

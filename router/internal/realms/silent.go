@@ -1,8 +1,10 @@
 package realms
 
 import (
+	"slices"
 	"sync/atomic"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/loglimit"
 	"github.com/wamp-operator/wamp-operator/internal/netio/liveness"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
@@ -21,7 +23,7 @@ type calleeLiveness struct {
 }
 
 // declareLivenessLimits applies failover.unreachableAfter and failover.unresponsiveAfter of the declared procedures, also to
-// callees that are already registered.
+// callees that are already registered. Without unresponsiveAfter, a callee of first or last gives way to its standbys.
 func (st *Set) declareLivenessLimits(declared map[cluster.ProcedureKey]cluster.Declaration) {
 	limits := map[wamp.ID]liveness.Limits{}
 	for key, d := range declared {
@@ -29,6 +31,9 @@ func (st *Set) declareLivenessLimits(declared map[cluster.ProcedureKey]cluster.D
 		if f := d.Failover; f != nil {
 			limit.Unreachable = f.UnreachableAfter
 			limit.Unresponsive = f.UnresponsiveAfter
+		}
+		if limit.Probed && limit.Unresponsive == 0 {
+			limit.GiveWay = v1alpha1.DefaultUnresponsiveAfter
 		}
 		if limit != (liveness.Limits{}) {
 			limits[st.Node.ProcedureID(key)] = limit
@@ -56,7 +61,7 @@ func (h *handler) allowPings() {
 // unwatchLiveness.
 func (h *handler) watchLiveness() {
 	if conn := h.session.Liveness(); conn != nil {
-		h.set.calleeLiveness.monitor.Watch(conn, watchedCallee{h})
+		h.set.calleeLiveness.monitor.Watch(conn, &watchedCallee{handler: h})
 	}
 }
 
@@ -67,37 +72,97 @@ func (h *handler) unwatchLiveness() {
 }
 
 // watchedCallee implements liveness.Callee.
-type watchedCallee struct{ *handler }
-
-func (c watchedCallee) Limits() liveness.Limits {
-	if declared := c.set.calleeLiveness.limits.Load(); declared != nil {
-		return c.dealer.SilenceLimits(*declared)
-	}
-	return liveness.Limits{}
+type watchedCallee struct {
+	*handler
+	// unreachable is true while all registrations of the session are marked as unreachable.
+	unreachable bool
+	// givenWay holds the sorted registrations that are marked as unreachable because the callee answers no ping.
+	givenWay []wamp.ID
 }
 
-func (c watchedCallee) SetUnreachable(unreachable bool) {
-	r, s := c.set, c.session
-	r.Node.SetUnreachable(s.ID, unreachable)
-	message := "callee is reachable again"
-	if unreachable {
-		message = "callee is unreachable"
-		r.calleeLiveness.unreachable.Add(1)
+func (c *watchedCallee) Limits() liveness.Limits {
+	declared := c.set.calleeLiveness.limits.Load()
+	if declared == nil {
+		return liveness.Limits{}
 	}
-	r.Log.Event(&r.calleeLiveness.logLimit, message, func() []any {
+	limits := c.dealer.SilenceLimits(*declared)
+	if limits.GiveWay != 0 && len(c.replaceableRegistrations()) == 0 {
+		limits.GiveWay = 0 // no other callee could take over, so the callee need not be pinged
+	}
+	return limits
+}
+
+// replaceableRegistrations returns the sorted registrations that have the limit GiveWay, and that another callee could take
+// over. No callee can while this one holds the lease. If it lets the lease expire, the election disconnects it.
+func (c *watchedCallee) replaceableRegistrations() []wamp.ID {
+	ids := c.dealer.RegistrationsThatGiveWay(*c.set.calleeLiveness.limits.Load())
+	return slices.DeleteFunc(ids, func(id wamp.ID) bool {
+		return !c.set.Node.HasSeveralCallees(id) || c.hasJob.Load() && c.set.Node.HoldsLease(id, c.session.ID)
+	})
+}
+
+func (c *watchedCallee) SetUnreachable(unreachable bool) {
+	c.unreachable = unreachable
+	c.markRegistrations()
+	if unreachable {
+		c.set.calleeLiveness.unreachable.Add(1)
+		c.log("callee is unreachable")
+		return
+	}
+	c.log("callee is reachable again")
+}
+
+// SetUnresponsive sends the callee's new calls to its standbys, or back. Its open calls stay with it, since it may only be
+// busy.
+func (c *watchedCallee) SetUnresponsive(unresponsive bool) {
+	var registrations []wamp.ID
+	if unresponsive {
+		registrations = c.replaceableRegistrations()
+	}
+	if slices.Equal(registrations, c.givenWay) {
+		return
+	}
+	began := len(c.givenWay) == 0
+	c.givenWay = registrations
+	c.markRegistrations()
+	switch {
+	case began:
+		c.set.calleeLiveness.unreachable.Add(1)
+		c.log("callee answers no ping; other callees get its new calls")
+	case !unresponsive:
+		c.log("callee is no longer passed over for an unanswered ping")
+	}
+}
+
+func (c *watchedCallee) BlocksStandby() bool {
+	return slices.ContainsFunc(c.replaceableRegistrations(), func(id wamp.ID) bool { return c.set.Node.IsElectedWithStandby(id, c.session.ID) })
+}
+
+// markRegistrations tells all routers for which of its registrations the callee counts as unreachable.
+func (c *watchedCallee) markRegistrations() {
+	if c.unreachable {
+		c.set.Node.SetUnreachable(c.session.ID, true)
+		return
+	}
+	c.set.Node.SetUnreachableFor(c.session.ID, c.givenWay)
+}
+
+func (c *watchedCallee) log(message string) {
+	s := c.session
+	c.set.Log.Event(&c.set.calleeLiveness.logLimit, message, func() []any {
 		return []any{"realm", s.Realm, "session", uint64(s.ID), "authid", session.TruncateName(s.Identity.AuthID)}
 	})
 }
 
-func (c watchedCallee) HasUnansweredCall() bool {
+func (c *watchedCallee) HasUnansweredCall() bool {
 	_, invocations := c.dealer.OpenCalls()
 	return invocations > 0
 }
 
-func (c watchedCallee) HasResendableCall() bool { return c.dealer.CanGiveUpCalls(c.canResend) }
-func (c watchedCallee) ResendCallsElsewhere()   { c.dealer.GiveUpCalls(c.canResend) }
+func (c *watchedCallee) HasResendableCall() bool { return c.dealer.CanGiveUpCalls(c.canResend) }
+func (c *watchedCallee) ResendCallsElsewhere()   { c.dealer.GiveUpCalls(c.canResend) }
 
-func (c watchedCallee) canResend(registration wamp.ID) bool {
+func (c *watchedCallee) canResend(registration wamp.ID) bool {
 	return c.realm.Cluster.CanResend(registration, c.session.ID)
 }
 

@@ -39,9 +39,7 @@ func (r *Run) documents() []any {
 	}
 	for i := range r.cfg.Lanes {
 		spec := map[string]any{"clusterRef": ours, "realm": load.Realm, "uri": load.LaneURI(i), "invoke": "roundrobin"}
-		if r.scenario.Hold > 0 {
-			spec["hold"] = r.scenario.Hold.String()
-		}
+		spec["hold"] = r.scenario.Hold.String()
 		if r.scenario.Idempotent {
 			spec["idempotent"] = true
 		}

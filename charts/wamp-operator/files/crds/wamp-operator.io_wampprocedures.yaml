@@ -239,7 +239,8 @@ spec:
                     description: |-
                       unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects frozen
                       processes, and works behind proxies and sidecars. Set it higher than the longest time for which a handler blocks
-                      the callee's process. A duration from 1s to 1h. If unset, only limits.keepAlive applies.
+                      the callee's process. A duration from 1s to 1h. If unset, with invoke first or last, the active callee is
+                      disconnected after 10s, but only if it has a standby. Otherwise only limits.keepAlive applies.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -250,8 +251,8 @@ spec:
               hold:
                 description: |-
                   hold is how long a call waits while the procedure has no callee, for example while the only one restarts. After
-                  that, the call fails with wamp.error.no_such_procedure. A duration from 0s to 5m. If unset or 0s, calls do not
-                  wait.
+                  that, the call fails with wamp.error.no_such_procedure. A duration from 0s to 5m; with 0s, calls do not wait.
+                  Defaults to 10s, or inside a WampService to the service's value.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -857,7 +858,7 @@ spec:
                       type: integer
                     unreachable:
                       description: unreachable is true while the callee's host does
-                        not acknowledge TCP.
+                        not acknowledge TCP, or its process is frozen.
                       type: boolean
                   required:
                   - replica
@@ -984,7 +985,7 @@ spec:
                 type: integer
               unreachableCallees:
                 description: unreachableCallees is the number of callees whose host
-                  does not acknowledge TCP.
+                  or process does not respond.
                 format: int32
                 type: integer
             type: object

@@ -936,7 +936,7 @@ spec:
                       type: integer
                     unreachable:
                       description: unreachable is true while the callee's host does
-                        not acknowledge TCP.
+                        not acknowledge TCP, or its process is frozen.
                       type: boolean
                   required:
                   - replica

@@ -214,10 +214,24 @@ func (m *Machine) SetUnreachable(session wamp.ID, unreachable bool) {
 	m.EndStep()
 }
 
+// SetUnreachableFor marks the given registrations of a session here as unreachable, and removes the mark from its others.
+// registrations must be sorted.
+func (m *Machine) SetUnreachableFor(session wamp.ID, registrations []wamp.ID) {
+	m.markUnreachable(session, func(id wamp.ID) bool {
+		_, found := slices.BinarySearch(registrations, id)
+		return found
+	})
+	m.EndStep()
+}
+
 func (m *Machine) setUnreachable(session wamp.ID, unreachable bool) {
+	m.markUnreachable(session, func(wamp.ID) bool { return unreachable })
+}
+
+func (m *Machine) markUnreachable(session wamp.ID, unreachable func(registration wamp.ID) bool) {
 	for p, e := range m.ownCallees(session) {
 		s := *e.Standing()
-		s.Unreachable = unreachable && s.Service == "" // a service's instance is marked once, not for each procedure
+		s.Unreachable = unreachable(p.ID) && s.Service == "" // a service's instance is marked once, not for each procedure
 		if s == *e.Standing() {
 			continue
 		}

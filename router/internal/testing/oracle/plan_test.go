@@ -168,7 +168,7 @@ func orForever(d time.Duration) time.Duration {
 }
 
 func (p *procedure) fields() string {
-	fields := []string{"invoke: " + p.invoke}
+	fields := []string{"invoke: " + p.invoke, "hold: " + p.hold.String()}
 	add := func(when bool, field string) {
 		if when {
 			fields = append(fields, field)
@@ -180,7 +180,6 @@ func (p *procedure) fields() string {
 	}
 	add(p.selection != "", "selection: {by: "+selection+"}")
 	add(p.concurrency > 0 && !p.calleeLimits, fmt.Sprint("concurrency: ", p.concurrency))
-	add(p.hold > 0, "hold: "+p.hold.String())
 	add(p.timeout > 0, "timeout: "+p.timeout.String())
 	add(p.idempotent, "idempotent: true")
 	add(p.outliers, "outlierDetection: {}")

@@ -25,7 +25,7 @@ type CalleeStatusApplyConfiguration struct {
 	AuthID *string `json:"authid,omitempty"`
 	// address is the remote address of the callee's connection.
 	Address *string `json:"address,omitempty"`
-	// unreachable is true while the callee's host does not acknowledge TCP.
+	// unreachable is true while the callee's host does not acknowledge TCP, or its process is frozen.
 	Unreachable *bool `json:"unreachable,omitempty"`
 	// away is true while routers wait for the callee to reconnect; see failover.returnWithin.
 	Away *bool `json:"away,omitempty"`

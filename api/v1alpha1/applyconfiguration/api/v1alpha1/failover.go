@@ -21,7 +21,8 @@ type FailoverApplyConfiguration struct {
 	UnreachableAfter *v1.Duration `json:"unreachableAfter,omitempty"`
 	// unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects frozen
 	// processes, and works behind proxies and sidecars. Set it higher than the longest time for which a handler blocks
-	// the callee's process. A duration from 1s to 1h. If unset, only limits.keepAlive applies.
+	// the callee's process. A duration from 1s to 1h. If unset, with invoke first or last, the active callee is
+	// disconnected after 10s, but only if it has a standby. Otherwise only limits.keepAlive applies.
 	UnresponsiveAfter *v1.Duration `json:"unresponsiveAfter,omitempty"`
 	// maxAttempts is the maximum number of deliveries of a call to an idempotent procedure, including the first. From
 	// 1 to 16. Defaults to 16.

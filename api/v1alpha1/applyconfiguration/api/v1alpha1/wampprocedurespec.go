@@ -55,8 +55,8 @@ type WampProcedureSpecApplyConfiguration struct {
 	// progressive result, are not sent again.
 	Idempotent *bool `json:"idempotent,omitempty"`
 	// hold is how long a call waits while the procedure has no callee, for example while the only one restarts. After
-	// that, the call fails with wamp.error.no_such_procedure. A duration from 0s to 5m. If unset or 0s, calls do not
-	// wait.
+	// that, the call fails with wamp.error.no_such_procedure. A duration from 0s to 5m; with 0s, calls do not wait.
+	// Defaults to 10s, or inside a WampService to the service's value.
 	Hold *v1.Duration `json:"hold,omitempty"`
 	// timeout is the maximum duration of a call, 1ms to 24h. It applies to calls that request no timeout or a longer
 	// one. On expiry the caller gets wamp.error.timeout and the callee is interrupted. Each progressive result resets

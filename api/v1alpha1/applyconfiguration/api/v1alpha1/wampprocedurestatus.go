@@ -21,7 +21,7 @@ type WampProcedureStatusApplyConfiguration struct {
 	Callees *int32 `json:"callees,omitempty"`
 	// ejectedCallees is the number of callees that outlierDetection has ejected.
 	EjectedCallees *int32 `json:"ejectedCallees,omitempty"`
-	// unreachableCallees is the number of callees whose host does not acknowledge TCP.
+	// unreachableCallees is the number of callees whose host or process does not respond.
 	UnreachableCallees *int32 `json:"unreachableCallees,omitempty"`
 	// activeCallee is the callee that gets the calls with single, first and last, written as its router and session id
 	// with a slash between them. It is "all" with roundrobin and random, and "none" if there is no callee.

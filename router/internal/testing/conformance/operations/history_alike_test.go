@@ -14,7 +14,7 @@ func declareMany(n int) (uris []string, documents string) {
 	documents = routertest.OpenRealm
 	for i := range n {
 		uris = append(uris, fmt.Sprintf("shop.p%03d", i))
-		documents += routertest.Procedure(uris[i], "invoke: first")
+		documents += routertest.Procedure(uris[i], "invoke: first, hold: 0s")
 	}
 	return uris, documents
 }

@@ -4,8 +4,9 @@
 // continues while the router serves, which is how a healed split is noticed. Routers without a common protocol
 // version are refused (versions.go).
 //
-// Gossip carries the members with their addresses, and the version of each member's registration list. The entries of a
-// list travel over the links. A router whose copy is older than the gossiped version fetches the list again.
+// Gossip carries the members with their addresses, and each member's registration list with its version. A whole list
+// travels in parts, each in one of memberlist's push/pull exchanges (lists.go, transport.go). Single changes travel over the
+// links. A router whose copy is older than the gossiped version asks for the whole list again.
 //
 // The reports of gossip can be late or wrong, so no decision about a call depends on them alone: package control also
 // uses the links, and what other members report about theirs.

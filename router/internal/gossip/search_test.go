@@ -22,8 +22,13 @@ func (loopback) Transport(string, int, *log.Logger) (memberlist.Transport, error
 
 func startMember(t *testing.T, cluster string, join ...string) *Gossip {
 	t.Helper()
+	return startNamedMember(t, cluster, cluster, join...)
+}
+
+func startNamedMember(t *testing.T, cluster, name string, join ...string) *Gossip {
+	t.Helper()
 	g, err := Start(&Config{
-		Cluster: cluster, Replica: cluster, ID: member.ID(cluster), Listen: "127.0.0.1:0", Advertise: "127.0.0.1", Join: join,
+		Cluster: cluster, Replica: name, ID: member.ID(name), Listen: "127.0.0.1:0", Advertise: "127.0.0.1", Join: join,
 		ListVersion: func() uint64 { return 0 }, Versions: member.Versions{Least: 3, Most: 3},
 		Network: loopback{}, Logger: slog.New(slog.DiscardHandler),
 	})

@@ -103,20 +103,20 @@ func (p *Procedure) Record(e *Entry) Record {
 	}
 }
 
-// Registrations returns the registrations at the given router, in no order. It may be called while package control changes
-// the table.
-func (t *Table) Registrations(who *Member) []Record {
-	return mapCalleesOfMember(t, who, (*Procedure).Record)
+// AppendRegistrations appends the registrations at the given router to dst, in no order. It may be called while package
+// control changes the table.
+func (t *Table) AppendRegistrations(dst []Record, who *Member) []Record {
+	return appendCalleesOfMember(dst, t, who, (*Procedure).Record)
 }
 
 // RegistrationKeys returns the keys of the registrations at the given router. The keys of one procedure are adjacent.
 func (t *Table) RegistrationKeys(who *Member) []RecordKey {
-	return mapCalleesOfMember(t, who, func(p *Procedure, e *Entry) RecordKey { return p.Record(e).Key })
+	return appendCalleesOfMember(nil, t, who, func(p *Procedure, e *Entry) RecordKey { return p.Record(e).Key })
 }
 
-// mapCalleesOfMember calls describe for each callee at the given router, and returns the results. It allocates the slice
+// appendCalleesOfMember calls describe for each callee at the given router, and appends the results to dst. It grows the slice
 // once, since it can be megabytes large.
-func mapCalleesOfMember[T any](t *Table, who *Member, describe func(*Procedure, *Entry) T) []T {
+func appendCalleesOfMember[T any](dst []T, t *Table, who *Member, describe func(*Procedure, *Entry) T) []T {
 	type callee struct {
 		of    *Procedure
 		entry *Entry
@@ -130,7 +130,7 @@ func mapCalleesOfMember[T any](t *Table, who *Member, describe func(*Procedure, 
 			}
 		}
 	})
-	all := slices.Grow([]T(nil), len(found))
+	all := slices.Grow(dst, len(found))
 	for _, one := range found {
 		all = append(all, describe(one.of, one.entry))
 	}

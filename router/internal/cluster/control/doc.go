@@ -14,8 +14,9 @@
 // with other changes. Requests that arrive together share one change and one ack from each member (batch.go).
 //
 // Subscriptions, sessions and testaments are records of the same lists. After a gap in the versions, the whole list is
-// fetched (transfer.go). Members tell each other which links they have. When none has had a link to a member for 50 ms,
-// that member is gone and its list is removed (gone.go). This is much faster than gossip.
+// fetched (transfer.go). Gossip usually carries that list, but the Machine receives it in its place among the link's
+// messages, and grants no registration until then. Members tell each other which links they have. When none has had a link to
+// a member for 50 ms, that member is gone and its list is removed (gone.go). This is much faster than gossip.
 //
 // # Owners
 //

@@ -3,6 +3,7 @@ package control
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 
 	"github.com/fxamacker/cbor/v2"
 
@@ -24,6 +25,10 @@ const (
 	minKeySize    = 4
 	minRecordSize = minKeySize + 4
 )
+
+// usualRecordOverhead is the encoded size of a registration without its URI and detail, in bytes. It allows eight bytes each
+// for the session and the stamp.
+const usualRecordOverhead = minRecordSize + 2*8
 
 // hasPublicID is set in the encoded policy byte of a record if the registration ID that clients see follows.
 const hasPublicID = 0x80
@@ -52,6 +57,12 @@ func (c *RecordsChange) encode() {
 }
 
 func (l *WholeList) append(b []byte) []byte {
+	// Growing step by step would leave several times the list's size as garbage.
+	size := 0
+	for i := range l.Records {
+		size += usualRecordOverhead + len(l.Records[i].Key.URI) + len(l.Records[i].Detail)
+	}
+	b = slices.Grow(b, size)
 	var w recordWriter
 	return w.records(binary.AppendUvarint(b, l.Version), l.Records)
 }
@@ -108,7 +119,8 @@ func parseRecordsChange(b []byte) (*RecordsChange, error) {
 	return d, r.end()
 }
 
-func parseWholeList(b []byte) (*WholeList, error) {
+// ParseWholeList decodes a whole list, whether gossip or a link has carried it.
+func ParseWholeList(b []byte) (*WholeList, error) {
 	r := recordReader{b: b}
 	f := &WholeList{Version: r.number(), Records: r.records()}
 	return f, r.end()

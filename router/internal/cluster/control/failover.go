@@ -92,8 +92,7 @@ func (m *Machine) summarizeMembers() election.PeerSummary {
 		}
 		s.Hash += registry.Score(p.Hash+state, 0)
 		s.CutOff = s.CutOff && !p.Up.Load()
-		awaitsList := !p.Synced && m.Now.Sub(p.upSince) < AckTimeout
-		if p.Linked && (awaitsList || m.Now.Before(p.syncedAt.Add(replayTime))) {
+		if p.Linked && (!p.Synced || m.Now.Before(p.syncedAt.Add(replayTime))) {
 			s.RegistrationsPending = true
 		}
 	}

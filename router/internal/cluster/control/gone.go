@@ -120,12 +120,15 @@ func (m *Machine) peersReachUnlinkedMember() bool {
 }
 
 // Merging reports whether this router is reconnecting after a network partition, and still lacks the links to some routers
-// or their registrations. It must not approve registrations then, since it does not know all callees. The state lasts at
-// most a few seconds.
+// or their registrations. It must not approve registrations then, since it does not know all callees.
 func (m *Machine) Merging() bool {
-	return m.awaitsMissingLinks() && m.Now.Sub(m.linkMissingSince) < MergeWait || slices.ContainsFunc(m.Peers, func(p *Peer) bool {
-		return p.Linked && !p.Synced && m.Now.Sub(p.upSince) < AckTimeout
-	})
+	return m.awaitsMissingLinks() && m.Now.Sub(m.linkMissingSince) < MergeWait || slices.ContainsFunc(m.Peers, m.awaitsList)
+}
+
+// awaitsList reports whether this router waits for the list of p. The wait has no time limit while the link is up, since the
+// link carries the list if gossip fails to. If the link breaks first, p gets MergeWait to reconnect, unless it is gone sooner.
+func (m *Machine) awaitsList(p *Peer) bool {
+	return p.listDue && (p.Linked || m.Now.Sub(p.DownSince) < MergeWait)
 }
 
 // checkGone removes the records of members to which no member has a link, and deletes those peers that gossip has found dead

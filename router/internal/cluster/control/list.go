@@ -271,6 +271,7 @@ func (m *Machine) setVersion(p *Peer, version uint64) {
 		m.election.NoteRegistrationsReceived()
 		m.dropGrants(func(_ wamp.ID, g *pendingGrant) bool { return g.to == p.ID && g.linkCount < p.linkCount })
 	}
+	p.listDue = p.partialCopy
 	p.Version, p.ackDue = version, true
 	m.ackDue = append(m.ackDue, p)
 }
@@ -292,13 +293,17 @@ func (m *Machine) sendAcks() {
 //
 // This is only a safety net against defects: a link loses no change without breaking, and each new link compares versions.
 func (m *Machine) CheckVersion(id member.ID, version uint64) {
-	if p := m.Peer(id); p != nil && p.Linked && p.Synced && p.Version < version && p.versionProbe == 0 {
+	if p := m.Peer(id); p != nil && p.Linked && p.isBehind(version) && p.versionProbe == 0 {
 		m.lastProbe++
 		p.versionProbe, p.gossipVersion = m.lastProbe, version
 		m.Send(p, &probe{Probe: m.lastProbe})
 	}
 	m.EndStep()
 }
+
+// isBehind reports whether the copy of p's records is older than version, or has not been confirmed on the current link.
+// Registrations wait for that confirmation, so its loss has to be repaired like that of a change.
+func (p *Peer) isBehind(version uint64) bool { return p.Version < version || !p.Synced }
 
 // onVersionProbeReply handles the answer to a probe that was sent because the local copy of p's registry records lagged behind
 // gossip. If the copy is still too old, an update was lost, and it requests all records again.
@@ -307,7 +312,7 @@ func (m *Machine) onVersionProbeReply(p *Peer, probe uint64) {
 		return
 	}
 	p.versionProbe = 0
-	if p.Version < p.gossipVersion {
+	if p.isBehind(p.gossipVersion) {
 		m.requestWholeList(p)
 	}
 }
@@ -316,6 +321,7 @@ func (m *Machine) onVersionProbeReply(p *Peer, probe uint64) {
 func (m *Machine) requestWholeList(p *Peer) {
 	if !m.Table.Flaw.Is(flaw.NoListFetch) && !p.wholeListRequested {
 		p.wholeListRequested = true
+		p.listDue = true
 		m.Send(p, &wholeListRequest{})
 	}
 }

@@ -43,11 +43,14 @@ type Peer struct {
 	records     map[registry.RecordKey]registry.Record
 	recordsPeak collections.MapPeak
 	Synced      bool
+	// listDue is true from the start of a link, and from a request for the whole list, until the copy is up to date or has
+	// been removed. Unlike Synced, it does not change when the link breaks.
+	listDue bool
 	// gossipVersion is a version of the peer's records that gossip has announced, but that has not arrived here.
 	// versionProbe is the number of the probe message whose answer shows whether the update was lost, or 0.
 	versionProbe, gossipVersion uint64
 	wholeListRequested          bool // true if a full copy of the peer's registry records was requested
-	// transfer is set while a full copy of this router's registry records is being prepared for the peer. It queues the
+	// transfer is set while a full copy of this router's registry records is being prepared or pushed for the peer. It queues the
 	// messages that must arrive after that copy.
 	transfer *ListTransfer
 	// partialCopy is true while the local copy of the peer's registry records is being replaced, and is a mix of old and new
@@ -132,6 +135,7 @@ func (m *Machine) LinkUp(id member.ID, replica string) {
 	p := m.AddPeer(id, replica)
 	p.Linked, p.greeted, p.Synced, p.Gone, p.ackedVersion = true, false, false, false, 0
 	p.versionProbe, p.wholeListRequested, p.transfer = 0, false, nil
+	p.listDue = true
 	p.answeredProbe = m.lastProbe
 	p.Dropped.Store(false)
 	p.DownSince = time.Time{}

@@ -87,7 +87,7 @@ func TestRefusalWaitsOnceForAMemberThatAnswersLate(t *testing.T) {
 	m.LinkUp("r1.1", "r1")
 	busy := m.Peer("r1.1")
 	busy.Up.Store(true)
-	busy.Synced = true
+	m.setVersion(busy, 0)
 	m.updateListsIncomplete()
 	key := registry.RecordKey{Realm: "r", URI: "a.b", Session: 1}
 	m.onRegisterRequest(busy, &registerRequest{RequestNumber: 1, Key: key, Invoke: registry.Single})

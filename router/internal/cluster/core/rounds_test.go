@@ -163,6 +163,8 @@ func (l *roundLink) Send(f *wire.Frame) bool {
 	return true
 }
 
+func (*roundLink) PushList([]byte) *control.PushedList { return nil }
+
 func (l *roundLink) SendMessage(m control.Message) {
 	encoded, err := control.Append(nil, m)
 	if err == nil {

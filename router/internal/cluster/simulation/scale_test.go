@@ -59,7 +59,7 @@ func TestClusterWithManyMembersRecoversInTimeAfterATenthOfItsRoutersFail(t *test
 	s.await(t, 5*time.Second, "own all slots once, with the lists of those that live", func() bool { return s.settled() && s.listsAgree() })
 	kept := 0
 	for _, n := range s.nodes {
-		kept += len(n.m.Table.Registrations(n.m.Self))
+		kept += len(n.m.Table.AppendRegistrations(nil, n.m.Self))
 	}
 	if seen := s.nodes[0].calleeCount(); seen != kept {
 		t.Errorf("the first member lists %d callees, want %d", seen, kept)

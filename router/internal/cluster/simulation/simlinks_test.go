@@ -445,6 +445,9 @@ func (l *simLink) Version() int { return member.CurrentProtocol }
 // SendMessage implements core.Link.
 func (l *simLink) SendMessage(m control.Message) { l.sendControl(l.from.encode(m)) }
 
+// PushList leaves the list to the link. The receiver's state machine cannot tell the two ways apart.
+func (*simLink) PushList([]byte) *control.PushedList { return nil }
+
 // FlushControl implements core.Link.
 func (*simLink) FlushControl(bool) {}
 

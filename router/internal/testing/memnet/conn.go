@@ -1,6 +1,7 @@
 package memnet
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -26,6 +27,8 @@ type flow struct {
 	broken   *reset
 	stopped  bool // the network drops this direction permanently
 	aborted  bool // the network has reset both ends
+	// lose, if not nil, selects the next write that vanishes; see Connection.LoseWrite.
+	lose []byte
 	// sourcePort and dialedPort are set only in the flow that starts at the dialing side.
 	sourcePort, dialedPort int
 
@@ -214,6 +217,10 @@ func (f *flow) put(b []byte) (n int, wait time.Duration, err error) {
 		return 0, 0, os.ErrDeadlineExceeded
 	case broken:
 		return 0, 0, syscall.ECONNRESET
+	}
+	if f.lose != nil && bytes.Contains(b, f.lose) {
+		f.lose = nil
+		return len(b), 0, nil
 	}
 	n = min(len(b), window-f.unread-f.unacked)
 	if n <= 0 {
@@ -404,7 +411,7 @@ func (h *Host) tryConnect(address string) (conn net.Conn, after time.Duration, e
 		}
 	}
 	to, port := n.at(address)
-	if to == nil || !n.passes(h, to) || !n.passes(to, h) {
+	if to == nil || !n.passes(h, to) || !n.passes(to, h) || n.path(h, to).blocks(port) {
 		return nil, -1, nil
 	}
 	after = n.transit() + n.transit() + n.path(h, to).Delay + n.path(to, h).Delay

@@ -18,9 +18,13 @@ type Path struct {
 	Delay time.Duration
 	// BytesPerSecond limits the bandwidth of each connection separately, as a fair queue does.
 	BytesPerSecond int
+	// BlockedPort, if not 0, is a port to which packets and connection attempts are dropped, as a firewall does.
+	BlockedPort int
 }
 
 func (p Path) drops(size int) bool { return p.MTU > 0 && size > p.MTU }
+
+func (p Path) blocks(port int) bool { return p.BlockedPort != 0 && port == p.BlockedPort }
 
 // sendingTime returns how long some bytes occupy the path.
 func (p Path) sendingTime(size int) time.Duration {
@@ -78,6 +82,14 @@ func (f *flow) stop() {
 	f.net.mu.Lock()
 	defer f.net.mu.Unlock()
 	f.stopped = true
+}
+
+// LoseWrite makes the next write that contains text vanish, in the direction from the side that dialed. TCP never does that. It
+// stands in for a defect that loses a message.
+func (c Connection) LoseWrite(text string) {
+	c.outbound.net.mu.Lock()
+	defer c.outbound.net.mu.Unlock()
+	c.outbound.lose = []byte(text)
 }
 
 // Reset makes the connection fail at both ends.

@@ -35,8 +35,8 @@ func (t *transport) WriteTo(b []byte, address string) (time.Time, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.packets++
-	to, _ := n.at(address)
-	if to == nil || t.host.gone || t.host.paused || n.Chance(n.loss) || n.path(t.host, to).drops(len(b)) {
+	to, port := n.at(address)
+	if to == nil || t.host.gone || t.host.paused || n.Chance(n.loss) || n.path(t.host, to).drops(len(b)) || n.path(t.host, to).blocks(port) {
 		n.lost++
 		return time.Now(), nil
 	}

@@ -90,6 +90,9 @@ func Run(ctx context.Context, cfg Config) error {
 			return fmt.Errorf("million: %w", err)
 		}
 	}
+	if err := cfg.joins(ctx); err != nil {
+		return err
+	}
 	if cfg.Only.MatchString("clients") {
 		var err error
 		if results.Clients, err = cfg.clients(ctx); err != nil {

@@ -43,7 +43,7 @@ async function connect(t, declare = () => {}) {
     at.send(PUBLISHED, (await at.expect(PUBLISH))[1], 1);
     await published;
   }
-  return { ...fixture, peer, retry, expectSilence };
+  return { ...fixture, peer, pauses, retry, expectSilence };
 }
 
 async function refuse(peer, type, error) {
@@ -159,6 +159,15 @@ test('unregister ends the retries of a refused procedure', async (t) => {
   await retry();
   await expectSilence();
   await assert.rejects(registration.ready(), CANCELED);
+});
+
+test('a procedure that is refused after unregister is not retried', async (t) => {
+  const { service, peer, pauses, expectSilence } = await connect(t);
+  register(service, 'com.p', () => 1).unregister();
+  await refuse(peer, REGISTER, EXISTS);
+  await expectSilence();
+  for (const endPause of pauses) endPause();
+  await expectSilence();
 });
 
 test('an unavailable router does not fail ready, and is logged only if that lasts', async (t) => {

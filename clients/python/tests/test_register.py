@@ -31,12 +31,13 @@ from .router import (
 )
 
 TAKEN = "wamp.error.procedure_already_exists"
+RETRY_PAUSE = 0.001
 
 
 class RegisterTest(RouterTest):
     async def asyncSetUp(self) -> None:
         await super().asyncSetUp()
-        patch = mock.patch("wamp_service._registrations._RETRY_PAUSE", 0.001)
+        patch = mock.patch("wamp_service._registrations._RETRY_PAUSE", RETRY_PAUSE)
         patch.start()
         self.addCleanup(patch.stop)
 
@@ -59,6 +60,12 @@ class RegisterTest(RouterTest):
         calling = asyncio.create_task(self.service.call("com.probe"))
         self.peer.send(RESULT, (await self.peer.expect(CALL))[1], {})
         await soon(calling)
+
+    async def expect_no_retry(self) -> None:
+        """Fails if the service repeats a request that the router has just refused."""
+        await self.expect_no_message()  # the service has read the refusal, and begun any pause
+        await asyncio.sleep(2 * RETRY_PAUSE)  # timers run in order, so that pause ends first
+        await self.expect_no_message()
 
     async def test_register_with_its_options_precedes_the_next_call(self) -> None:
         async def program() -> None:
@@ -184,8 +191,20 @@ class RegisterTest(RouterTest):
         with self.assertRaisesRegex(CallError, "wamp.error.canceled"):
             await soon(waiting)
         self.peer.send(ERROR, REGISTER, request, {}, TAKEN)
-        await self.expect_no_message()
-        await self.expect_no_message()
+        await self.expect_no_retry()
+
+    async def test_unregister_during_the_pause_ends_the_retries(self) -> None:
+        async def program() -> None:
+            registration = self.service.register("com.d", print)
+            with self.assertRaisesRegex(CallError, TAKEN):
+                await registration.ready()
+            registration.unregister()
+
+        await self.connect()
+        running = asyncio.create_task(program())
+        self.peer.send(ERROR, REGISTER, (await self.peer.expect(REGISTER))[1], {}, TAKEN)
+        await soon(running)
+        await self.expect_no_retry()
 
     async def test_canceling_ready_changes_nothing(self) -> None:
         await self.connect()

@@ -91,6 +91,35 @@ func TestMovedDeviceEndsUpAtItsNewGateway(t *testing.T) {
 	})
 }
 
+func TestUnregisterEndsTheRetriesOfARefusedProcedure(t *testing.T) {
+	for _, when := range []string{"before the refusal", "during the pause"} {
+		t.Run(when, func(t *testing.T) {
+			routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
+				owner := newService(c, "owner", 0)
+				refused := client.NewService(func(cfg *client.Config) { *cfg = virtual(c, 1) })
+				atOwner := addProcedure(t, owner, lamp, answering("owner"))
+				startService(t, owner)
+				startService(t, refused)
+				awaitReady(t, atOwner)
+
+				r := addProcedure(t, refused, lamp, answering("refused"))
+				if when == "during the pause" {
+					if err := r.Ready(within(t)); !errors.Is(err, client.ErrProcedureAlreadyExists) {
+						t.Fatalf("Ready = %v, want procedure_already_exists", err)
+					}
+				}
+				r.Unregister()
+				time.Sleep(500 * time.Millisecond)
+				atOwner.Unregister() // a retry would now succeed
+				time.Sleep(10 * time.Second)
+				if got := answerOf(t, dial(t, virtual(c, 2)), lamp); got != "wamp.error.no_such_procedure" {
+					t.Errorf("after Unregister %s, the answer is %q, want no_such_procedure", when, got)
+				}
+			})
+		})
+	}
+}
+
 func TestCallAfterRegisterFindsTheProcedure(t *testing.T) {
 	routertest.Everywhere(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		service := newService(c, "one", 0)

@@ -36,8 +36,8 @@ pattern in which * matches any text. A tool that applies the manifest may undo t
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: p.completeInstances,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return p.editTraffic(cmd, args[0], func(d declaration) (v1alpha1.Traffic, string, error) {
-				return drain(d, args[1], force)
+			return p.editTraffic(cmd, args[0], func(d declaration, verify verifier) (v1alpha1.Traffic, string, error) {
+				return drain(d, verify, args[1], force)
 			})
 		},
 	}
@@ -54,15 +54,15 @@ func undrainCommand(p *plugin) *cobra.Command {
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: p.completeInstances,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return p.editTraffic(cmd, args[0], func(d declaration) (v1alpha1.Traffic, string, error) {
-				return undrain(d, args[1])
+			return p.editTraffic(cmd, args[0], func(d declaration, verify verifier) (v1alpha1.Traffic, string, error) {
+				return undrain(d, verify, args[1])
 			})
 		},
 	}
 }
 
 // trafficEdit returns the new spec.traffic of a WampProcedure or WampService, and the line to print once that is stored.
-type trafficEdit func(declaration) (v1alpha1.Traffic, string, error)
+type trafficEdit func(declaration, verifier) (v1alpha1.Traffic, string, error)
 
 // editTraffic applies edit to spec.traffic of the named resource. It retries on a conflict, so that no concurrent edit is
 // lost.
@@ -88,7 +88,7 @@ func (s *kubeSession) editTraffic(ctx context.Context, out io.Writer, name strin
 	if d.procedure != nil && d.procedure.Status.Service != "" {
 		return fmt.Errorf("%s belongs to a WampService, which has the traffic of all its procedures: use wampservice/%s", d, d.procedure.Status.Service)
 	}
-	traffic, line, err := edit(d)
+	traffic, line, err := edit(d, func(check instanceCheck) error { return s.verifyInstances(ctx, d, check) })
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (s *kubeSession) writeTraffic(ctx context.Context, d declaration, traffic v
 	return s.Client.Patch(ctx, d.object(), client.RawPatch(types.MergePatchType, patch), client.FieldValidation("Strict"))
 }
 
-func drain(d declaration, pattern string, force bool) (v1alpha1.Traffic, string, error) {
+func drain(d declaration, verify verifier, pattern string, force bool) (v1alpha1.Traffic, string, error) {
 	if pattern == "" {
 		return nil, "", errors.New("INSTANCE is empty")
 	}
@@ -125,31 +125,45 @@ func drain(d declaration, pattern string, force bool) (v1alpha1.Traffic, string,
 	// The first matching entry applies, so put the draining entry first. An existing entry for the same pattern stays behind
 	// it, and applies again after undrain.
 	traffic := append(v1alpha1.Traffic{entry}, without(d.traffic(), entry)...)
-
-	callees, complete := d.callees()
-	matches := func(c v1alpha1.CalleeStatus) bool { return succession.MatchInstance(pattern, c.Instance, c.AuthID) }
-	remains := func(c v1alpha1.CalleeStatus) bool {
-		return view.IsAvailable(&v1alpha1.RouterCalleeState{Unreachable: c.Unreachable, Drained: drainingEntry(traffic, c.Instance, c.AuthID) != ""})
-	}
-	switch {
-	case force || !complete:
-	case !slices.ContainsFunc(callees, matches):
-		return nil, "", fmt.Errorf("no callee of %s has an instance name that matches %q: check its status, or use --force to drain it in advance", d, pattern)
-	case !slices.ContainsFunc(callees, remains):
-		return nil, "", fmt.Errorf("no callee of %s would be left to answer calls: start another one, or use --force", d)
-	case d.service != nil:
-		lost := lostProcedures(d.service, remains)
-		if lost != "" {
-			return nil, "", fmt.Errorf("no remaining instance of %s would serve %s: start one that does, mark them optional in spec.procedures, or use --force", d, lost)
+	if !force {
+		err := verify(func(instances []v1alpha1.InstanceStatus) error { return checkDrain(d, instances, traffic, pattern) })
+		if errors.Is(err, errInstancesUnknown) {
+			err = fmt.Errorf("%w; use --force to drain %q without a check", err, pattern)
+		}
+		if err != nil {
+			return nil, "", err
 		}
 	}
 	return traffic, fmt.Sprintf("%s: drained %s. It gets no new calls as soon as the condition Programmed is True.", d, pattern), nil
 }
 
-// lostProcedures lists, for an error message, the procedures that a service would lose if it kept only the instances for
-// which remains is true. It returns "" if none would be lost. At least one instance must remain.
-func lostProcedures(service *v1alpha1.WampService, remains func(v1alpha1.CalleeStatus) bool) string {
-	remaining := slices.DeleteFunc(slices.Clone(service.Status.InstanceList), func(i v1alpha1.InstanceStatus) bool { return !remains(i.CalleeStatus) })
+// checkDrain returns an error if pattern matches none of the instances, or if calls would go unanswered under traffic.
+func checkDrain(d declaration, instances []v1alpha1.InstanceStatus, traffic v1alpha1.Traffic, pattern string) error {
+	if !matchesAny(pattern, instances) {
+		return fmt.Errorf("no callee of %s has an instance name that matches %q: check its status, or use --force to drain it in advance", d, pattern)
+	}
+	remaining := slices.DeleteFunc(slices.Clone(instances), func(i v1alpha1.InstanceStatus) bool {
+		return !view.IsAvailable(&v1alpha1.RouterCalleeState{Unreachable: i.Unreachable, Drained: drainingEntry(traffic, i.Instance, i.AuthID) != ""})
+	})
+	if len(remaining) == 0 {
+		return fmt.Errorf("no callee of %s would be left to answer calls: start another one, or use --force", d)
+	}
+	if d.service == nil {
+		return nil
+	}
+	if lost := lostProcedures(d.service, remaining); lost != "" {
+		return fmt.Errorf("no remaining instance of %s would serve %s: start one that does, mark them optional in spec.procedures, or use --force", d, lost)
+	}
+	return nil
+}
+
+func matchesAny(pattern string, instances []v1alpha1.InstanceStatus) bool {
+	return slices.ContainsFunc(instances, func(i v1alpha1.InstanceStatus) bool { return succession.MatchInstance(pattern, i.Instance, i.AuthID) })
+}
+
+// lostProcedures lists, for an error message, the procedures that a service would lose if it kept only the remaining
+// instances. It returns "" if none would be lost. At least one instance must remain.
+func lostProcedures(service *v1alpha1.WampService, remaining []v1alpha1.InstanceStatus) string {
 	// The instance that lacks the fewest procedures takes over. If the active instance remains, it lacks none.
 	best := slices.MinFunc(remaining, func(a, b v1alpha1.InstanceStatus) int { return cmp.Compare(a.Lacks, b.Lacks) })
 	lost := best.LackedProcedures.URIs()
@@ -173,7 +187,7 @@ func lostProcedures(service *v1alpha1.WampService, remains func(v1alpha1.CalleeS
 	return fmt.Sprintf("%s and up to %d more", strings.Join(lost, ", "), unnamed)
 }
 
-func undrain(d declaration, pattern string) (v1alpha1.Traffic, string, error) {
+func undrain(d declaration, verify verifier, pattern string) (v1alpha1.Traffic, string, error) {
 	traffic := without(d.traffic(), v1alpha1.TrafficShare{Instances: pattern})
 	other := drainingEntry(traffic, pattern, "")
 	switch {
@@ -182,9 +196,33 @@ func undrain(d declaration, pattern string) (v1alpha1.Traffic, string, error) {
 	case other != "":
 		return traffic, fmt.Sprintf("%s: removed the entry for %s, but the entry %q still drains it.", d, pattern, other), nil
 	case len(traffic) == len(d.traffic()):
-		return traffic, fmt.Sprintf("%s: %s is not drained.", d, pattern), nil
+		return traffic, fmt.Sprintf("%s: %s is not drained.", d, pattern), checkUndrained(d, verify, pattern)
 	}
 	return traffic, fmt.Sprintf("%s: undrained %s.", d, pattern), nil
+}
+
+// checkUndrained is for a pattern that is not drained. It returns an error if the pattern matches no instance while others
+// are drained, because a mistyped name would leave the intended instance drained.
+func checkUndrained(d declaration, verify verifier, pattern string) error {
+	var drained []string
+	for _, share := range d.traffic() {
+		if share.Percent == 0 {
+			drained = append(drained, share.Instances)
+		}
+	}
+	if len(drained) == 0 {
+		return nil
+	}
+	err := verify(func(instances []v1alpha1.InstanceStatus) error {
+		if matchesAny(pattern, instances) {
+			return nil
+		}
+		return errors.New("no callee has an instance name that matches it")
+	})
+	if err != nil {
+		return fmt.Errorf("%s drains %q, but not %q: %w", d, drained, pattern, err)
+	}
+	return nil
 }
 
 // drainingEntry finds the first entry of traffic that matches an instance. It returns the entry's pattern if its percent is
@@ -208,17 +246,4 @@ func (d declaration) traffic() v1alpha1.Traffic {
 		return d.service.Spec.Traffic
 	}
 	return d.procedure.Spec.Traffic.Shares()
-}
-
-// callees returns the callees listed in the resource's status, and reports whether that list is complete.
-func (d declaration) callees() ([]v1alpha1.CalleeStatus, bool) {
-	if d.procedure != nil {
-		status := &d.procedure.Status
-		return status.CalleeList, int(status.Callees) == len(status.CalleeList)
-	}
-	var callees []v1alpha1.CalleeStatus
-	for i := range d.service.Status.InstanceList {
-		callees = append(callees, d.service.Status.InstanceList[i].CalleeStatus)
-	}
-	return callees, int(d.service.Status.Instances) == len(callees)
 }

@@ -49,6 +49,8 @@ func TestDrainAndUndrain(t *testing.T) {
 		{"drain wampservice/billing canary-*", "drained canary-*", false, drained},
 		{"drain billing stable-0", "would be left", true, drained},
 		{"undrain billing canary-0", `with the entry "canary-*"`, true, drained},
+		{"undrain billing canery-*", `drains ["canary-*"], but not "canery-*"`, true, drained},
+		{"undrain billing stable-0", "is not drained", false, drained},
 		{"drain billing stable-0 --force", "drained stable-0", false, append(v1alpha1.Traffic{{Instances: "stable-0"}}, drained...)},
 		{"undrain billing stable-0", "undrained stable-0", false, drained},
 		{"undrain billing canary-*", "undrained canary-*", false, v1alpha1.Traffic{canary}},
@@ -113,11 +115,12 @@ func TestDrainAsksForForceIfProceduresGoMissing(t *testing.T) {
 		service.Spec.Invoke = test.invoke
 		service.Status.InstanceList = append(test.others, instance("a", 0))
 		service.Status.Instances = int32(len(service.Status.InstanceList))
-		_, _, err := drain(declaration{service: service}, "a", false)
+		verify := func(check instanceCheck) error { return check(service.Status.InstanceList) }
+		_, _, err := drain(declaration{service: service}, verify, "a", false)
 		if (err != nil) != (test.lost != "") || err != nil && !strings.Contains(err.Error(), test.lost) {
 			t.Errorf("%s: error %v, want %q", name, err, test.lost)
 		}
-		_, _, err = drain(declaration{service: service}, "a", true)
+		_, _, err = drain(declaration{service: service}, verify, "a", true)
 		if err != nil {
 			t.Errorf("%s: drain with --force failed: %v", name, err)
 		}

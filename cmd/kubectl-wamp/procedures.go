@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -96,17 +97,24 @@ func (p *plugin) readLiveClusterWith(cmd *cobra.Command, name string, selection 
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := s.ReadClusterWith(cmd.Context(), types.NamespacedName{Namespace: s.namespace, Name: name}, selection)
+	c, err := s.readLiveCluster(cmd.Context(), types.NamespacedName{Namespace: s.namespace, Name: name}, selection)
+	return s, c, err
+}
+
+// readLiveCluster reads a WampCluster and the state of its routers, with the undeclared procedures that match selection. It
+// fails unless at least one router responds.
+func (s *kubeSession) readLiveCluster(ctx context.Context, name types.NamespacedName, selection view.Selection) (*routers.Cluster, error) {
+	c, err := s.ReadClusterWith(ctx, name, selection)
 	switch {
 	case err != nil:
-		return nil, nil, err
+		return nil, err
 	case c.QueryError != "":
-		return nil, nil, errors.New(c.QueryError)
+		return nil, errors.New(c.QueryError)
 	case len(c.States) > 0:
-		return s, c, nil
+		return c, nil
 	}
 	for pod, why := range c.Errors {
-		return nil, nil, fmt.Errorf("no router of WampCluster %s responds; %s: %s", name, pod, why)
+		return nil, fmt.Errorf("no router of WampCluster %s responds; %s: %s", name.Name, pod, why)
 	}
-	return nil, nil, fmt.Errorf("WampCluster %s has no running routers: see kubectl wamp status %s", name, name)
+	return nil, fmt.Errorf("WampCluster %[1]s has no running routers: see kubectl wamp status %[1]s", name.Name)
 }

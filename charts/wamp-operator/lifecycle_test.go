@@ -229,7 +229,7 @@ func TestLifecycle(t *testing.T) {
 		t.Fatalf("WampCluster spec = %+v (error: %v), want 2 replicas", cluster.Spec, err)
 	}
 
-	r.mustHelm(append([]string{"upgrade", "wamp-operator", chart}, values(`{"a":{"realm":"realm1","uri":"com.a","invoke":"first"},"c":{"realm":"realm1","uri":"com.c"}}`, "")...)...)
+	r.mustHelm(append([]string{"upgrade", "wamp-operator", chart}, values(`{"a":{"realm":"realm1","uri":"com.a","invoke":"first"},"c":{"realm":"realm1","uri":"com.c"}}`, `,"realms":{}`)...)...)
 	r.expectObjects(map[string]v1alpha1.InvocationPolicy{"a": "first", "c": "single"})
 	r.mustHelm("rollback", "wamp-operator", "1", "--timeout", "180s")
 	r.expectObjects(map[string]v1alpha1.InvocationPolicy{"a": "single", "b": "last"}, "realm1")
@@ -272,7 +272,7 @@ func TestLifecycle(t *testing.T) {
 
 	r.checkHelmTest()
 
-	r.mustHelm("upgrade", "wamp-operator", chart, "--reset-values", "--timeout", "180s")
+	r.mustHelm("upgrade", "wamp-operator", chart, "--set", "cluster.enabled=false", "--timeout", "180s")
 	if r.owner() != nil {
 		t.Error("with cluster.enabled=false the owner of the WampCluster is still there")
 	}

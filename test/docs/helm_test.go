@@ -57,7 +57,7 @@ func TestAdviceThatDropsValuesIsRecognized(t *testing.T) {
 }
 
 // Each Helm upgrade that the repository prints keeps the installed values. By default, an upgrade that passes one value drops all
-// others, and without cluster.enabled the chart deletes its WampCluster.
+// others.
 func TestPrintedUpgradesKeepValues(t *testing.T) {
 	t.Parallel()
 	skipped := []string{"bin", "dist", "node_modules", "testdata"}

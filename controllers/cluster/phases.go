@@ -16,7 +16,7 @@ import (
 type phase func(context.Context, *scope) error
 
 // runPhases runs each phase of a reconcile whose prerequisites have succeeded. For a paused WampCluster, it only keeps the
-// statuses up to date, and creates the routers' ConfigMap if a restore from a backup has omitted it.
+// statuses up to date, and creates the objects that a restore from a backup has omitted.
 func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	run := r.phaseRunner(ctx, s)
 	if !run(r.readRouters) {

@@ -2,6 +2,7 @@ package envtest
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	. "github.com/onsi/gomega"
@@ -54,7 +55,8 @@ func TestPause(t *testing.T) {
 	fx.Eventually(func() error { return admin.Get(fx.ctx, fx.key("demo"), &corev1.Service{}) }).Should(Succeed())
 }
 
-// A backup lacks the routers' ConfigMap. The operator creates it for a paused WampCluster too, and then leaves it alone.
+// A backup lacks the Services and the routers' ConfigMap. The operator creates them for a paused WampCluster too, and then
+// leaves them alone.
 func TestPausedClusterIsRestored(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -70,6 +72,13 @@ func TestPausedClusterIsRestored(t *testing.T) {
 	hash := fx.snapshot("demo")
 	before, err := files()
 	fx.Expect(err).NotTo(HaveOccurred())
+	service := func(name string) (corev1.ServiceSpec, error) {
+		found := &corev1.Service{}
+		err := admin.Get(fx.ctx, fx.key(name), found)
+		return found.Spec, err
+	}
+	oldPeers, err := service("demo-peers")
+	fx.Expect(err).NotTo(HaveOccurred())
 	fx.stop()
 
 	fx.patch(cluster, `{"spec":{"paused":true,"replicas":5}}`)
@@ -82,11 +91,19 @@ func TestPausedClusterIsRestored(t *testing.T) {
 		}
 	}
 	fx.Expect(files()).Error().To(HaveOccurred())
+	fx.Expect(service("demo")).Error().To(HaveOccurred())
 	fx.startOperator()
+	for _, name := range []string{"demo", "demo-headless", "demo-peers"} {
+		fx.Eventually(service).WithArguments(name).Should(HaveField("Selector", Not(BeEmpty())), name)
+	}
+	peers, err := service("demo-peers")
+	fx.Expect(err).NotTo(HaveOccurred())
+	before[v1alpha1.RouterPeersFile] = strings.Replace(before[v1alpha1.RouterPeersFile], oldPeers.ClusterIP, peers.ClusterIP, 1)
 	fx.Eventually(files).Should(Equal(before))
 
-	fx.patch(cluster, `{"spec":{"drainTimeout":"7s"}}`)
+	fx.patch(cluster, `{"spec":{"drainTimeout":"7s","service":{"port":80}}}`)
 	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionProgressing)).Should(HaveField("ObservedGeneration", cluster.Generation))
 	fx.Expect(files()).To(Equal(before))
+	fx.Expect(service("demo")).To(HaveField("Ports", ConsistOf(HaveField("Port", BeEquivalentTo(8080)))))
 	fx.Expect(cluster.Status.SnapshotHash).To(Equal(hash), "the restored snapshot is up to date")
 }

@@ -41,7 +41,7 @@ func ClientService(cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfigur
 	}
 	spec.WithLoadBalancerSourceRanges(shape.LoadBalancerSourceRanges...)
 	return withFamilies(corev1ac.Service(ClientServiceName(cluster.Name), cluster.Namespace).
-		WithLabels(objectLabels(cluster, nil)).
+		WithLabels(serviceLabels(cluster)).
 		WithAnnotations(objectAnnotations(cluster)).
 		WithAnnotations(cluster.Spec.Service.Annotations).
 		WithOwnerReferences(ownerReference(cluster)).

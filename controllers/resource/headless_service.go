@@ -25,7 +25,7 @@ func HeadlessService(cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfig
 			servicePortOf(PortNameAdmin, corev1.ProtocolTCP, PortAdmin),
 		)
 	return withFamilies(corev1ac.Service(HeadlessServiceName(cluster.Name), cluster.Namespace).
-		WithLabels(objectLabels(cluster, nil)).
+		WithLabels(serviceLabels(cluster)).
 		WithAnnotations(objectAnnotations(cluster)).
 		WithOwnerReferences(ownerReference(cluster)).
 		WithSpec(spec), cluster)

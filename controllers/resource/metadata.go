@@ -13,6 +13,15 @@ import (
 // removed from the spec, which an object's other labels and annotations cannot show.
 const annotationCommonMetadata = "wamp-operator.io/common-metadata"
 
+// labelExcludeFromBackup makes Velero skip an object.
+const labelExcludeFromBackup = "velero.io/exclude-from-backup"
+
+// serviceLabels returns the labels of a Service, which exclude it from Velero backups. Kubernetes copies them to the Service's
+// Endpoints and EndpointSlices. Restored into another namespace, those would lead the copy's programs to the original's routers.
+func serviceLabels(cluster *v1alpha1.WampCluster) map[string]string {
+	return objectLabels(cluster, map[string]string{labelExcludeFromBackup: "true"})
+}
+
 // objectLabels returns the labels of an owned object. It merges spec.commonMetadata.labels, specific, and the operator's own
 // labels, in increasing order of precedence.
 func objectLabels(cluster *v1alpha1.WampCluster, specific map[string]string) map[string]string {

@@ -22,7 +22,7 @@ func PeersService(cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfigura
 		WithSelector(Selector(cluster.Name)).
 		WithPorts(servicePortOf(PortNameGossip, corev1.ProtocolTCP, PortGossip).WithAppProtocol(appProtocolTCP))
 	return withFamilies(corev1ac.Service(PeersServiceName(cluster.Name), cluster.Namespace).
-		WithLabels(objectLabels(cluster, nil)).
+		WithLabels(serviceLabels(cluster)).
 		WithAnnotations(objectAnnotations(cluster)).
 		WithOwnerReferences(ownerReference(cluster)).
 		WithSpec(spec), cluster)

@@ -23,9 +23,6 @@ const (
 	clientCADir  = "/etc/wamp/client-ca"
 )
 
-// labelExcludeFromBackup makes Velero skip an object.
-const labelExcludeFromBackup = "velero.io/exclude-from-backup"
-
 // RouterConfiguration returns the content of router.yaml, which all routers of the cluster share. It does not depend on the
 // number of replicas, on realms or on procedures.
 func RouterConfiguration(cluster *v1alpha1.WampCluster) *v1alpha1.RouterConfiguration {
@@ -67,7 +64,8 @@ func RouterConfiguration(cluster *v1alpha1.WampCluster) *v1alpha1.RouterConfigur
 // not affect the pod template.
 //
 // A label excludes the ConfigMap from Velero backups, unless spec.commonMetadata overrides it. Both files contain the
-// addresses of this namespace's routers, so pods restored with them into another namespace would join the original cluster.
+// addresses of this namespace's routers, so they are of no use in another namespace. A router that gets them there waits,
+// unless it is of release 0.15.0, which joins the original cluster.
 func RouterConfigMap(cluster *v1alpha1.WampCluster, peers *v1alpha1.RouterPeers) *corev1ac.ConfigMapApplyConfiguration {
 	return corev1ac.ConfigMap(ConfigName(cluster.Name), cluster.Namespace).
 		WithLabels(map[string]string{labelExcludeFromBackup: "true"}).

@@ -89,3 +89,18 @@ func TestServiceFamilies(t *testing.T) {
 		cluster.Spec.Service.IPFamilies = []corev1.IPFamily{corev1.IPv6Protocol, corev1.IPv4Protocol}
 	}
 }
+
+// Kubernetes copies a Service's labels to its endpoints, which a restore into another namespace must not bring along. The
+// override that includes the routers' ConfigMap in backups does not apply.
+func TestBackupsSkipEveryService(t *testing.T) {
+	overridden := demo()
+	overridden.Spec.CommonMetadata = &v1alpha1.CommonMetadata{Labels: map[string]string{"velero.io/exclude-from-backup": "false"}}
+	for _, cluster := range []*v1alpha1.WampCluster{demo(), overridden} {
+		for _, service := range []any{ClientService(cluster), HeadlessService(cluster), PeersService(cluster)} {
+			got := as[corev1.Service](t, service)
+			if got.Labels["velero.io/exclude-from-backup"] != "true" {
+				t.Errorf("Service %s has the labels %v, want velero.io/exclude-from-backup=true", got.Name, got.Labels)
+			}
+		}
+	}
+}

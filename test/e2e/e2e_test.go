@@ -78,6 +78,7 @@ func runRoutineSteps(t *testing.T, h *harness) {
 	h.step(t, "Failover to the next standby", func(t *testing.T, ctx context.Context) { failover(t, ctx, main) })
 	h.stepAt(t, testrun.Gate, "Rotation is exact after failover", func(t *testing.T, ctx context.Context) { rotation(t, ctx, h.Demo) })
 	h.stepAt(t, testrun.Gate, "Refusals", func(t *testing.T, ctx context.Context) { refusals(t, ctx, h.Demo) })
+	h.localStepAt(t, testrun.Gate, "A restored copy stays apart", func(t *testing.T, ctx context.Context) { restoreCopy(t, ctx, main) })
 	h.step(t, "Principals", func(t *testing.T, ctx context.Context) { principals(t, ctx, h) })
 	h.step(t, "Another gossip key", func(t *testing.T, ctx context.Context) { replaceKey(t, ctx, h) })
 	h.localStep(t, "kubectl wamp", func(t *testing.T, ctx context.Context) { checkPlugin(t, ctx, main) })

@@ -227,9 +227,9 @@ func (c *candidate) holdsObsoleteTerm() bool {
 }
 
 // canFreeCandidateState reports whether c's local election state can be freed: c is a standby without timers or lease requests, and
-// its procedure either has no election or is covered by its service's election.
+// its procedure either has no election and awaits none, or is covered by its service's election.
 func (m *Machine) canFreeCandidateState(c *candidate) bool {
-	needsNoOwnElection := c.next.Service != "" || (!c.next.Declared && !c.list.Held)
+	needsNoOwnElection := c.next.Service != "" || (!c.next.Declared && !c.next.Deferring && !c.list.Held)
 	return needsNoOwnElection && c.phase == Standby && !c.next.Left && c.wakesAt.IsZero() && c.pollsAt.IsZero() && len(c.requests) == 0
 }
 

@@ -2,10 +2,12 @@ package election
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/tenure"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 const (
@@ -30,9 +32,41 @@ func (m *Machine) mayRequestVotes(c *candidate) bool {
 		return false
 	case c.previousTenure == nil && m.cachedNextActive(c.list) != c.entry:
 		return false
+	case m.awaitsUnelectedCallee(c):
+		m.pollAfter(c, pollInterval)
+		return false
 	}
 	resumes := c.previousTenure != nil || c.next.Cause == registry.Recovered
 	return !m.mustYieldToCompetitor(c, resumes, nil)
+}
+
+// awaitsUnelectedCallee reports whether c must leave the first election of a new service to a callee whose router lacks the
+// WampService. That is so if c's session is a standby behind that callee, and has entered the election with a procedure that
+// the callee lacks. If c won, neither instance might have all procedures of the other, and c would stay active.
+func (m *Machine) awaitsUnelectedCallee(c *candidate) bool {
+	s := m.declared[c.key]
+	if s == nil || c.pool || s.lastActiveRole != "" || (c.previousTenure != nil && c.previousTenure.Term != 0) {
+		return false
+	}
+	incumbents := map[wamp.ID]*registry.Entry{}
+	for key := range m.session(c.entry.Session).elections {
+		service, _ := m.declaredIn(key)
+		list := m.list(key)
+		if service != c.key || list.Held {
+			continue
+		}
+		incumbent := list.Active()
+		if incumbent != nil && incumbent.Session != c.entry.Session {
+			incumbents[incumbent.Session] = incumbent
+		}
+	}
+	for _, incumbent := range incumbents {
+		isLacking := func(key Key) bool { return m.list(key).SameSession(incumbent) == nil }
+		if slices.ContainsFunc(m.proceduresOf(c.key, c.entry.Session), isLacking) {
+			return true
+		}
+	}
+	return false
 }
 
 // mustYieldToCompetitor reports whether the candidate c must not ask for votes yet, because a session in another election

@@ -66,14 +66,13 @@ func (w *World) wasEndedByHandover(c *call, m *wamp.Message) bool {
 }
 
 // excludesRenamedRelease reports whether routers must keep a release that has renamed a procedure from becoming active. Routers
-// cannot do so if they forget which procedures the service has served, which happens if they all restart or if a procedure
-// has no election for a while. Such a release is then the active callee of its added procedure, so the next WampService merges two
-// active instances. With the policy last, it also wins each tie.
+// cannot do so if they forget which procedures the service has served, which happens if they all restart or if a pool has no
+// election for a while. With the policy last, such a release also wins each tie, for example in a merge with the added procedure.
 func (s *Scenario) excludesRenamedRelease() bool {
 	endsElection := func(next step) bool {
 		return slices.ContainsFunc(next.edited.homes, func(home string) bool { return !next.edited.elects(home) })
 	}
-	return s.Kind < Crashes && s.first.invoke != "last" && !slices.ContainsFunc(s.steps, endsElection)
+	return s.Kind < Crashes && s.first.invoke != "last" && (s.hasStandbys() || !slices.ContainsFunc(s.steps, endsElection))
 }
 
 // keepStreaming keeps one stream open until the callers stop. It opens a new stream after the previous one has ended.

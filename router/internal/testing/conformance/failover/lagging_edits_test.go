@@ -58,9 +58,27 @@ func TestJobOfANewServiceStartsOnlyWhenEveryRouterWithOneOfItsCalleesHasTheWampS
 	})
 }
 
-// A release with a further procedure is elected for a new service while the router of the former active callee lacks the
-// declaration. Once that router has it, the former callee only finishes its open calls.
-func TestCalleeWithoutATermGetsNoNewCallsBesideTheActiveInstanceOfANewService(t *testing.T) {
+// The active callee stays active when a new WampService first reaches the router of a release that has renamed a procedure.
+func TestNewServiceDoesNotActivateAReleaseThatLacksAProcedure(t *testing.T) {
+	t.Parallel()
+	for _, replicas := range [][]int{{0, 1, 2}, {1, 0, 2}, {1, 2, 0}} {
+		t.Run(fmt.Sprint("declared at ", replicas), func(t *testing.T) {
+			withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
+				f.fence.Undeclared = func(work *judge.Work) bool { return work.Term == 0 }
+				f.start(0, "older")
+				f.start(1, "newer", "svc.a", "svc.x")
+				f.declareInTurn(serviceOf("svc", svcPrefixEntry), replicas...)
+				time.Sleep(12 * time.Second)
+				f.expectServedBy("older", "svc.a", "svc.b")
+				f.expectOnlyCalled("older")
+			})
+		})
+	}
+}
+
+// A release with a further procedure does not become active for a new service while the router of the active callee lacks the
+// declaration. It takes over afterwards, in a handover.
+func TestReleaseWithAFurtherProcedureTakesOverANewServiceFromTheActiveCallee(t *testing.T) {
 	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 		f.fence.Undeclared = func(work *judge.Work) bool { return work.Term == 0 }
 		service := serviceOf("svc", svcPrefixEntry)
@@ -68,6 +86,30 @@ func TestCalleeWithoutATermGetsNoNewCallsBesideTheActiveInstanceOfANewService(t 
 		time.Sleep(time.Second)
 		job := f.start(1, "newer", "svc.a", "svc.b", "svc.x").runJob("svc.a", 0)
 		f.declareInTurn(service, 1, 2)
+		time.Sleep(time.Second)
+		job.expectTerm(0)
+
+		f.declareInTurn(service, 0)
+		time.Sleep(500 * time.Millisecond)
+		f.expectServedBy("older", "svc.a", "svc.b")
+		time.Sleep(10 * time.Second)
+		job.expectTerm(f.expectServedBy("newer", "svc.a", "svc.b", "svc.x"))
+	})
+}
+
+// A release is elected for a new service with a procedure of its own, while the router of the former active callee lacks the
+// declaration. It then registers the other procedures. Once that router has the declaration, the former callee only finishes
+// its open calls.
+func TestCalleeWithoutATermGetsNoNewCallsBesideTheActiveInstanceOfANewService(t *testing.T) {
+	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
+		f.fence.Undeclared = func(work *judge.Work) bool { return work.Term == 0 }
+		service := serviceOf("svc", svcPrefixEntry)
+		f.start(0, "older")
+		time.Sleep(time.Second)
+		newer := f.start(1, "newer", "svc.x")
+		f.declareInTurn(service, 1, 2)
+		newer.register("svc.a", "svc.b")
+		job := newer.runJob("svc.a", 0)
 		time.Sleep(time.Second)
 
 		slow := f.startCall("svc.b", 3*time.Second)

@@ -84,14 +84,19 @@ func (m *Machine) revokeConflictingCallees(p *registry.Procedure, r *registratio
 		return
 	}
 	for _, e := range v.Rivals() {
-		k := registry.RecordKey{Realm: p.Key.Realm, URI: p.Key.URI, Match: p.Key.Match, Session: e.Session}
 		m.logger.Info("revoking a callee: another callee registered the procedure while the cluster was split",
 			"procedure", p.Key.URI, "realm", p.Key.Realm, "replica", e.Member.Replica, "session", e.Session)
-		if e.Member == m.Self {
-			m.onRevoke(&revokeRequest{Key: k, Stamp: e.Stamp})
-		} else if q := m.Peer(e.Member.ID); q != nil {
-			m.Send(q, &revokeRequest{Key: k, Stamp: e.Stamp})
-		}
+		m.revoke(p, &e)
+	}
+}
+
+// revoke makes the router of the callee e revoke its registration of p.
+func (m *Machine) revoke(p *registry.Procedure, e *registry.Entry) {
+	request := &revokeRequest{Key: p.Record(e).Key, Stamp: e.Stamp}
+	if e.Member == m.Self {
+		m.onRevoke(request)
+	} else if q := m.Peer(e.Member.ID); q != nil {
+		m.Send(q, request)
 	}
 }
 

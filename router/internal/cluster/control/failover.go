@@ -53,6 +53,7 @@ type failoverState struct {
 	// deferredRegistrations holds the REGISTERs that wait until the other instances of a service with the policy single have finished
 	// registering.
 	deferredRegistrations []*serviceRegistration
+	displacements         displacements
 	liveness              pingState
 }
 
@@ -61,6 +62,7 @@ func newFailoverState() failoverState {
 		trackers: map[wamp.ID]*activeCalleeTracker{}, dirty: map[wamp.ID]struct{}{}, dirtyAtTick: map[wamp.ID]struct{}{},
 		unfinishedElections: map[registry.ProcedureKey]wamp.ID{},
 		localSwitchovers:    map[uint64]localSwitchover{}, liveness: newPingState(),
+		displacements: displacements{revoked: map[registry.RecordKey]time.Time{}},
 	}
 }
 
@@ -68,6 +70,7 @@ func (m *Machine) tickFailover() {
 	m.election.Tick()
 	m.expirePings()
 	m.retryDeferredRegistrations()
+	m.retryDisplacements()
 	maps.Copy(m.failover.dirty, m.failover.dirtyAtTick)
 	clear(m.failover.dirtyAtTick)
 }

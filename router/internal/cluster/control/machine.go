@@ -245,6 +245,7 @@ func (m *Machine) EndStep() {
 		m.computeDesiredSlots()
 	}
 	m.advanceRefresh()
+	m.continueDisplacements()
 	m.sendDueRegisterRequests()
 	m.advanceSlotClaim()
 	m.startSlotClaim()

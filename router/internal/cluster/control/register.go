@@ -48,6 +48,17 @@ func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags r
 	if m.failIfSessionEnding(c, done) {
 		return
 	}
+	r := &displacingRegistration{key: k, invoke: invoke, flags: flags, callee: c, done: done, deadline: m.Now.Add(OwnerTimeout)}
+	if !m.displaceDrainedCallees(r) {
+		m.requestRegistration(k, invoke, flags, c, done)
+	}
+}
+
+// requestRegistration handles a REGISTER that does not wait for a drained callee.
+func (m *Machine) requestRegistration(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
+	if m.failIfSessionEnding(c, done) {
+		return
+	}
 	service, single := m.singleServiceOf(k, invoke)
 	if single {
 		m.reportRegisterConflict(service, k)
@@ -180,6 +191,7 @@ func (m *Machine) removeSessionRecords(session wamp.ID, all, away bool) (more bo
 		m.RemoveOwn(registry.RecordKey{Kind: registry.SessionRecord, Realm: info.Realm, Session: session})
 	}
 	m.dropDeferredRegistrations(session)
+	m.dropDisplacements(session)
 	m.abandonRegisterRequests(session)
 	m.EndStep()
 	return false
@@ -426,5 +438,6 @@ func (m *Machine) cancelRegisterBackoff() {
 // Pending returns the number of the sessions' requests that are not answered yet. It excludes up to maxBlockedRegistrations requests that
 // only wait for a ping of another session of the same instance.
 func (m *Machine) Pending() int {
-	return len(m.pendingRegistrations) + m.dependentRequestCount + len(m.confirmations) + len(m.failover.deferredRegistrations) - min(m.blockedRegistrations.requests, maxBlockedRegistrations)
+	waitForRivals := len(m.failover.deferredRegistrations) + len(m.failover.displacements.waiting)
+	return len(m.pendingRegistrations) + m.dependentRequestCount + len(m.confirmations) + waitForRivals - min(m.blockedRegistrations.requests, maxBlockedRegistrations)
 }

@@ -26,8 +26,8 @@ func (s *Scenario) addEditsOfOptional(random *rand.Rand) {
 	}
 }
 
-// addDrainsOfSingle drains instances in some scenarios with the policy single. The last step ends the drain, because a drained
-// instance keeps its registrations, so that calls wait.
+// addDrainsOfSingle drains instances in some scenarios with the policy single. The last step ends the drain, because without a
+// standby the drained instance keeps serving.
 func (s *Scenario) addDrainsOfSingle(random *rand.Rand) {
 	if s.first.invoke != "single" || s.Kind == Edits || random.IntN(2) == 0 {
 		return

@@ -192,12 +192,6 @@ func (w *World) edit(next declaration, lag time.Duration) {
 		w.gaps[uri] = update(w.gaps[uri], w.declared.elects(w.declared.homes[i]), next.elects(next.homes[i]))
 		w.pools[uri] = update(w.pools[uri], !w.declared.pool(), !next.pool())
 	}
-	// With the policy single, calls have no callee while the registered instance is drained. That is no wait for a handover.
-	if w.scenario.first.invoke == "single" && w.declared.drained != "" && next.drained != w.declared.drained {
-		for c := range w.open {
-			c.waitsSince = w.driver.Now()
-		}
-	}
 	w.declared = next
 	w.driver.Declare(w.scenario.documents(next, w.replicas), lag, func() {
 		for _, g := range ending {
@@ -289,7 +283,7 @@ type call struct {
 
 	by   *session
 	sent time.Duration
-	// waitsSince is when the call was sent, or began to wait for a further handover.
+	// waitsSince is when the call was sent, or began to wait for a further handover; see restartWaits.
 	waitsSince time.Duration
 	// instance and term come from the result. After an error, instance is empty and failure describes the error.
 	instance string

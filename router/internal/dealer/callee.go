@@ -39,6 +39,8 @@ type calleeSide struct {
 	registrations    map[wamp.ID]*registration
 	// byClientVisibleID maps the id that the client received in REGISTERED to the registration.
 	byClientVisibleID map[wamp.ID]*registration
+	// burst is nil unless the session waits for the answers to REGISTERs of new procedures.
+	burst *registerBurst
 	// uris accounts for the memory of the registered URIs. It is nil before the first REGISTER.
 	uris *budget.URIs
 	// queueShrunk is closed when a registration's queue shrinks. It is nil while no goroutine waits for that.
@@ -139,7 +141,7 @@ func (cl *calleeSide) deliver(d *cluster.Delivery, payload wamp.Payload) error {
 	switch {
 	case reg.freeCapacity() <= 0 && d.Flags&cluster.Queue == 0:
 		return cluster.ErrLimit
-	case reg.busy() || !reg.confirmed && !flaw.Is(flaw.EarlyInvocation) || d.Early:
+	case reg.busy() || (!reg.confirmed || cl.mustAwaitTurn(reg)) && !flaw.Is(flaw.EarlyInvocation) || d.Early:
 		return cl.enqueue(reg, d)
 	}
 	return cl.invoke(reg, d, payload)

@@ -27,6 +27,8 @@ func (cl *calleeSide) Room(registration wamp.ID) (int, error) {
 		return 0, waiting.ErrPaused
 	case reg.freeCapacity() <= 0:
 		return 0, cluster.ErrLimit
+	case reg.inBurst:
+		return 0, cluster.ErrBusy
 	case cl.session.Full():
 		if !reg.awaitsSendBuffer {
 			reg.awaitsSendBuffer = true

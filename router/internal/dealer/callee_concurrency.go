@@ -36,6 +36,8 @@ type queuedCall struct {
 	// outOfOrder is true while the call is held back because an earlier call of the same caller has not arrived; see
 	// cluster.Delivery.
 	outOfOrder bool
+	// awaitsTurn is true while the call, or one that has arrived before it, waits for REGISTERED; see registerBurst.
+	awaitsTurn bool
 	since      time.Time // when the call was queued; zero if tracing is off
 }
 
@@ -105,7 +107,7 @@ func (cl *calleeSide) enqueue(reg *registration, d *cluster.Delivery) error {
 	call := *d
 	// A call that only waits for REGISTERED, or for an earlier call of its caller, is queued briefly. So its copy may exceed
 	// the memory budget.
-	call.Must = call.Must || !reg.confirmed || d.Early
+	call.Must = call.Must || !reg.confirmed || d.Early || cl.mustAwaitTurn(reg)
 	reserved, err := cl.reserve(&call, size)
 	if err != nil {
 		return err
@@ -118,6 +120,9 @@ func (cl *calleeSide) enqueue(reg *registration, d *cluster.Delivery) error {
 	}
 	if cl.dealer.tracer != nil {
 		w.since = time.Now()
+	}
+	if cl.mustAwaitTurn(reg) && !d.Early {
+		cl.awaitTurn(reg, w)
 	}
 	reg.queue = append(reg.queue, w)
 	cl.countQueued(reg, 1, w.size())
@@ -203,7 +208,7 @@ func (r *registration) popWritableCall() *queuedCall {
 	for at < len(r.queue) && r.queue[at].outOfOrder {
 		at++
 	}
-	if at == len(r.queue) {
+	if at == len(r.queue) || r.queue[at].awaitsTurn {
 		return nil
 	}
 	w := r.queue[at]
@@ -225,8 +230,11 @@ func (cl *calleeSide) Release(registration wamp.ID, caller cluster.Caller) {
 		for at, w := range reg.queue {
 			if w.outOfOrder && cluster.SameCall(w.delivery.Caller, caller) {
 				w.outOfOrder = false
+				if cl.mustAwaitTurn(reg) {
+					cl.awaitTurn(reg, w)
+				}
 				// Move the call to the end of the queue, since its caller's earlier calls may be queued behind it.
-				if !reg.confirmed || reg.busy() {
+				if !reg.confirmed || reg.busy() || w.awaitsTurn {
 					reg.queue = append(slices.Delete(reg.queue, at, at+1), w)
 				}
 				cl.dispatch(reg)

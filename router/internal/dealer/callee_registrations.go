@@ -52,6 +52,10 @@ type registration struct {
 	// again.
 	awaitsSendBuffer bool
 	paused           bool // only the session's own calls are accepted; see Client.Pause
+	inBurst          bool // the registration belongs to calleeSide.burst
+	// forbidden is true if the permissions forbade the registration when its latest REGISTER was answered. Its queued calls
+	// then wait for the revocation.
+	forbidden bool
 	// removed is true once the registration has ended. Its open invocations are then counted in Dealer.Finishing.
 	removed bool
 	failing bool // the callee has answered no call since a call timed out
@@ -186,6 +190,7 @@ func (cl *calleeSide) addRegistration(id wamp.ID, uri string, options *registerO
 		reg = &registration{id: cl.dealer.realm.HoldProcedureID(options.match, uri), uri: uri, match: options.match}
 		cl.applyOptions(reg, options)
 		cl.registrations[id] = reg
+		cl.joinBurst(reg)
 	}
 	reg.pendingRegisters++
 	return nil
@@ -234,6 +239,8 @@ func (cl *calleeSide) answerRegister(via *backlog.Via, id, request wamp.ID, opti
 		_ = send(cl.session, via, wamp.Message{Type: wamp.Registered, Request: request, ID: reg.clientVisibleID})
 	}
 	forbidden = reg.confirmed && !options.internal && cl.applyPermissions(reg)
+	reg.forbidden = forbidden
+	cl.advanceBurst()
 	if !forbidden {
 		cl.dispatch(reg)
 	}

@@ -2,9 +2,11 @@ package simulation
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -39,6 +41,15 @@ type simCallee struct {
 }
 
 func (c *simCallee) String() string { return c.client.String() }
+
+// wasRegistering reports whether a call that began at a time may have waited for REGISTERED, either of this registration or of
+// one that the session has requested together with it.
+func (c *simCallee) wasRegistering(at time.Time) bool {
+	together := func(other *simCallee) bool {
+		return (other.confirmed.IsZero() || other.confirmed.After(at)) && other.asked.Before(c.confirmed.Add(waiting.OrderWait))
+	}
+	return c.confirmed.After(at) || at.Sub(c.confirmed) < waiting.OrderWait && slices.ContainsFunc(c.client.callees, together)
+}
 
 // isRegistered reports whether the registration is confirmed and has not ended.
 func (c *simCallee) isRegistered() bool { return !c.confirmed.IsZero() && c.ended.IsZero() }

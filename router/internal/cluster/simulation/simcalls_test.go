@@ -235,7 +235,7 @@ func (w *simCluster) judgeDelivery(inv *simInvocation) {
 // markers ensure that, and this check covers far more pairs of calls.
 func (w *simCluster) judgeOrderAtRouter(inv *simInvocation) {
 	call := inv.call
-	if call.waited || len(call.returns) > 0 || inv.callee.confirmed.After(call.begun) {
+	if call.waited || len(call.returns) > 0 || inv.callee.wasRegistering(call.begun) {
 		return
 	}
 	at := inv.callee.node

@@ -30,6 +30,11 @@ type Caller struct {
 	// Waiting is the number of the session's calls in queues. BlockingLaterCalls is how many of them also hold up the
 	// session's later calls to other procedures of the same callee.
 	Waiting, BlockingLaterCalls atomic.Int32
+
+	// lastQueue is the queue that a call of the session has entered last. It is nil while no call waits.
+	lastQueue *Queue
+	// spansQueues is true if the session's waiting calls may be in several queues.
+	spansQueues bool
 }
 
 // Call is the queueing state of one call. It is kept after the call is sent. So a call that is refused and sent back regains
@@ -87,6 +92,9 @@ type Call struct {
 	// waited for a full or paused callee, or has waited for any callee in a backlog of more than CreditBytes. Otherwise the
 	// whole backlog would be sent to each new callee, only to be refused and sent back.
 	needsCredit bool
+	// wasHeld is true if the call has waited without a reachable callee or for a paused one, and has not found a callee full
+	// since. It is then ordered with the calls that are released together with it; see release.go.
+	wasHeld bool
 	// initialized is true once the call has been passed to Machine.Add.
 	initialized bool
 }
@@ -105,10 +113,10 @@ type Call struct {
 //     sub-queue (Queue.nextCallAndRequest), but the credit goes to the first call. So the oldest call must not be overtaken forever:
 //     its router would win every credit, and the others would starve, and so would that call itself (P5). Redeliveries are
 //     limited by the calls in flight. With fairness, flows pass each other, and arbiters ignore the age.
-//   - It must be transitive, and 0 only for a call and itself, because Machine.untrackOrder finds a call by binary search. So
+//   - It must be transitive, and 0 only for a call and itself, because Machine.untrackOrder finds a call in a search tree. So
 //     Position breaks all ties, and no rule can depend on whether two calls have the same caller.
-//   - It also orders the calls of one caller to different procedures of a callee whose connection is full (callorder.go). Calls
-//     usually join such a list at its end. Any other position costs time in proportion to its length.
+//   - It also orders the calls of one caller to different procedures of a callee whose connection is full, or whose calls were
+//     held (callorder.go).
 //   - Classes must be few, so a value from a client has to be mapped to a small range. A queue visits every sub-queue to
 //     find its first call. The first call of a new sub-queue costs O(callees) (Queue.blockEligibleForClass).
 func compare(a, b *Call) int {

@@ -3,6 +3,8 @@ package waiting
 import (
 	"slices"
 
+	"github.com/google/btree"
+
 	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -10,7 +12,8 @@ import (
 
 // WAMP orders the calls of one caller to one callee across procedures. So a call that waits only because the path to its
 // callee is full or changing holds up the caller's later calls to that callee. A call that waits at a concurrency limit does
-// not, because the callee's open invocations may depend on those later calls.
+// not, because the callee's open invocations may depend on those later calls. Nor does a held call, until it is released
+// (release.go).
 
 // callerCalleeKey identifies the calls of one caller to the session of one callee.
 type callerCalleeKey struct {
@@ -20,7 +23,36 @@ type callerCalleeKey struct {
 
 // orderedCalls lists one caller's waiting calls to one callee, across procedures, in sending order. A call that waits for an
 // earlier call is never first.
-type orderedCalls []*Call
+type orderedCalls struct {
+	// calls is a tree, because the released calls of each queue are inserted between those of the other queues.
+	calls *btree.BTreeG[*Call]
+	// creditBytes points to the bytes that are left of the credit with which the latest call was sent, or is nil. The lists of
+	// all callers that used this credit share the number.
+	creditBytes *int
+}
+
+// previous returns the last call that is sent before c, or nil. c need not be in the list, and l may be nil.
+func (l *orderedCalls) previous(c *Call) (found *Call) {
+	if l == nil {
+		return nil
+	}
+	l.calls.DescendLessOrEqual(c, func(other *Call) bool {
+		if other != c {
+			found = other
+		}
+		return found == nil
+	})
+	return found
+}
+
+// next returns the first call that is sent after c, or nil. c must not be in the list.
+func (l *orderedCalls) next(c *Call) (found *Call) {
+	l.calls.AscendGreaterOrEqual(c, func(other *Call) bool {
+		found = other
+		return false
+	})
+	return found
+}
 
 // calleeForOrdering returns the callee at which c must stay in order with its caller's other calls. It returns nil if the order
 // does not matter, or if several callees could receive c.
@@ -45,33 +77,34 @@ func (m *Machine) trackOrder(c *Call, callee *registry.Entry) {
 		m.untrackOrder(c)
 	}
 	c.orderedKey = key
-	if key != (callerCalleeKey{}) {
-		at, _ := slices.BinarySearchFunc(m.ordered[key], c, compare)
-		m.ordered[key] = slices.Insert(m.ordered[key], at, c)
-		c.Caller.BlockingLaterCalls.Add(1)
+	if key == (callerCalleeKey{}) {
+		return
 	}
+	list := m.ordered[key]
+	if list == nil {
+		const degree = 16
+		list = &orderedCalls{calls: btree.NewWithFreeListG(degree, (*Call).before, m.freeNodes)}
+		m.ordered[key] = list
+	}
+	list.calls.ReplaceOrInsert(c)
+	c.Caller.BlockingLaterCalls.Add(1)
 }
 
 // untrackOrder removes c from the ordered list of its caller's calls to one callee. If the next call of that list was waiting for
 // c, it is scheduled for routing.
 func (m *Machine) untrackOrder(c *Call) {
-	calls := m.ordered[c.orderedKey]
-	at, _ := slices.BinarySearchFunc(calls, c, compare)
-	if at == 0 {
-		calls[0] = nil
-		calls = calls[1:]
-	} else {
-		calls = slices.Delete(calls, at, at+1)
-	}
-	if len(calls) == 0 {
-		delete(m.ordered, c.orderedKey)
-	} else {
-		m.ordered[c.orderedKey] = calls
-	}
+	list := m.ordered[c.orderedKey]
+	list.calls.Delete(c)
 	c.Caller.BlockingLaterCalls.Add(-1)
-	if at < len(calls) && calls[at].State() == ForEarlierCall {
-		q := calls[at].queue
-		q.put(calls[at], &q.unrouted, ForCallee)
+	if list.calls.Len() == 0 {
+		list.calls.Clear(true)
+		delete(m.ordered, c.orderedKey)
+		return
+	}
+	next := list.next(c)
+	if next != nil && next.State() == ForEarlierCall {
+		q := next.queue
+		q.put(next, &q.unrouted, ForCallee)
 		q.markDirty()
 	}
 }
@@ -83,9 +116,8 @@ func (q *Queue) deferIfOvertaking(c *Call, callee *registry.Entry) bool {
 		q.m.trackOrder(c, nil)
 		return false
 	}
-	calls := q.m.ordered[callerCalleeKey{c.Caller, callee.Session}]
-	at, _ := slices.BinarySearchFunc(calls, c, compare)
-	if at == 0 || calls[at-1].queue == q && calls[at-1].State() == ForCapacity {
+	previous := q.m.ordered[callerCalleeKey{c.Caller, callee.Session}].previous(c)
+	if previous == nil || previous.queue == q && previous.State() == ForCapacity {
 		return false
 	}
 	q.m.trackOrder(c, callee)
@@ -107,8 +139,6 @@ func (q *Queue) refreshOrderedCalls() {
 			}
 		}
 	}
-	// Sorted calls are cheap to move: each leaves the front of one list for the end of another.
-	slices.SortFunc(chained, compare)
 	for _, c := range chained {
 		q.m.trackOrder(c, q.calleeForOrdering(c))
 	}

@@ -30,7 +30,7 @@ func (m *Machine) Check() error {
 		if q.dirty {
 			dirty++
 		}
-		if err := errors.Join(q.checkSchedule(), q.checkSubQueues(waiting), q.checkBlocked(), q.checkPolicy()); err != nil {
+		if err := errors.Join(q.checkSchedule(), q.checkSubQueues(waiting), q.checkBlocked(), q.checkPolicy(), q.checkService()); err != nil {
 			return fmt.Errorf("queue %s: %w", q.Key.URI, err)
 		}
 	}
@@ -41,6 +41,14 @@ func (m *Machine) Check() error {
 		return fmt.Errorf("%d queues are marked dirty, but the list of dirty queues has %d", dirty, len(m.dirty))
 	}
 	return m.checkCallers(waiting)
+}
+
+func (q *Queue) checkService() error {
+	s := q.service
+	if s != nil && (q.m.services[s.key] != s || s.queues[q.serviceIndex] != q) {
+		return errors.New("the queue is not listed among the queues of its service")
+	}
+	return nil
 }
 
 func (q *Queue) checkSchedule() error {
@@ -96,11 +104,8 @@ func (q *Queue) checkSubQueues(waiting map[*Caller]int32) error {
 func (q *Queue) checkSubQueue(l *subQueue, waiting map[*Caller]int32) error {
 	bytes := 0
 	for i, c := range l.calls {
-		var calls []*Call
-		if c.orderedKey != (callerCalleeKey{}) {
-			calls = q.m.ordered[c.orderedKey]
-		}
-		at, chained := slices.BinarySearchFunc(calls, c, compare)
+		list := q.m.ordered[c.orderedKey]
+		chained := list != nil && list.calls.Has(c)
 		switch {
 		case c.queue != q || c.subQueue != l || c.index != i || c.Request == nil:
 			return fmt.Errorf("call %d has the wrong queue, sub-queue or index, or no request", c.Position)
@@ -108,10 +113,13 @@ func (q *Queue) checkSubQueue(l *subQueue, waiting map[*Caller]int32) error {
 			return fmt.Errorf("call %d violates the heap order of its sub-queue", c.Position)
 		case chained != (c.orderedKey != callerCalleeKey{}):
 			return fmt.Errorf("call %d is missing from its ordered list", c.Position)
-		case l.state == ForEarlierCall && at == 0:
+		case l.state == ForEarlierCall && list.previous(c) == nil:
 			return fmt.Errorf("call %d waits for an earlier call, but has none in its ordered list", c.Position)
 		}
 		bytes += c.Size
+		if c.Caller != nil && c.Caller.lastQueue != q && !c.Caller.spansQueues {
+			return fmt.Errorf("the caller of call %d has calls in several queues, but is not marked so", c.Position)
+		}
 		waiting[c.Caller]++
 	}
 	if bytes != l.bytes {
@@ -238,7 +246,12 @@ func (q *Queue) checkIndexes(l *subQueue, members map[*flow]int) (timed int, err
 
 func (m *Machine) checkCallers(waiting map[*Caller]int32) error {
 	chained := map[*Caller]int32{}
-	for key, calls := range m.ordered {
+	for key, list := range m.ordered {
+		var calls []*Call
+		list.calls.Ascend(func(c *Call) bool {
+			calls = append(calls, c)
+			return true
+		})
 		stray := slices.ContainsFunc(calls, func(c *Call) bool { return c.orderedKey != key || c.queue == nil })
 		if stray || len(calls) == 0 || !slices.IsSortedFunc(calls, compare) {
 			return fmt.Errorf("the ordered list of calls to session %d is empty, is unsorted, or holds a call that does not belong to it", key.callee)

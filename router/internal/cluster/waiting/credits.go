@@ -29,6 +29,11 @@ type blockedCallee struct {
 	requestedAt time.Time
 	// granted is how many calls may be sent under the latest permission from the callee's router.
 	granted int
+	// earlyCredit is the number of calls of a permission that came while the registry still showed the callee as paused, or 0.
+	earlyCredit int
+	// spendAtAdvance is the value of Machine.advances from which the latest permission may be used, or 0 if that is not
+	// decided yet; see Queue.postponeCredit.
+	spendAtAdvance uint64
 	// oldestCallSince is when the oldest call began to wait, as last reported to the callee's router. Periodic repeats of a request do
 	// not update it.
 	oldestCallSince time.Time
@@ -254,6 +259,9 @@ func (q *Queue) noteReason(t *blockedCallee, why Reason) {
 	if why == Limit {
 		q.atLimitCount++
 	}
+	if why == Paused && q.service != nil {
+		q.service.wokenInTerm = 0
+	}
 	q.updateBlocked(t, why, t.occupancyAfter(why))
 	q.updatePausedList(t)
 }
@@ -320,10 +328,14 @@ func (q *Queue) exchangeCredits() bool {
 		}
 		q.m.workLeft--
 		t := q.due[0]
+		if t.index >= 0 && q.postponeCredit(t) {
+			break
+		}
 		q.due[0] = nil
 		q.due = q.due[1:]
 		t.due = false
-		if t.index >= 0 {
+		t.spendAtAdvance = 0
+		if t.index >= 0 && !q.setAsideEarlyCredit(t) {
 			q.exchangeCredit(t)
 		}
 	}
@@ -347,7 +359,8 @@ func (q *Queue) scheduleRenewals() {
 
 func (q *Queue) exchangeCredit(t *blockedCallee) {
 	fresh := t.requestedAt.IsZero()
-	settles := fresh || t.granted > 0
+	settles := fresh || t.granted > 0 || t.earlyCredit > 0
+	t.earlyCredit = 0
 	t.requestedAt = q.m.now
 	if t.reason == Gone {
 		t.granted = 0
@@ -403,9 +416,10 @@ func (q *Queue) isCreditOutdated(t *blockedCallee) bool {
 func (q *Queue) spendCredit(t *blockedCallee) {
 	left := t.granted
 	t.granted = 0
-	for bytes := 0; left > 0 && (bytes == 0 || q.m.workLeft > 0); q.m.workLeft-- {
+	bytesLeft := new(CreditBytes)
+	for ; left > 0 && (*bytesLeft == CreditBytes || q.m.workLeft > 0); q.m.workLeft-- {
 		c, _ := q.nextCallAndRequest(t)
-		if c == nil || bytes > 0 && bytes+c.Size > CreditBytes {
+		if c == nil || *bytesLeft < CreditBytes && c.Size > *bytesLeft {
 			return
 		}
 		// Make c wait for its caller's earlier calls of other procedures only if t is its only possible callee. Otherwise
@@ -419,7 +433,8 @@ func (q *Queue) spendCredit(t *blockedCallee) {
 		switch c.Request.Send(t.callee).Reason {
 		case 0, NoMemory:
 			left--
-			bytes += c.Size
+			*bytesLeft -= c.Size
+			q.m.shareCredit(c, bytesLeft)
 			q.endTurn(c, t)
 			q.m.Remove(c)
 		case Gone:

@@ -64,8 +64,9 @@
 // several callees, the queue sends a credit request for each eligible callee, and uses the first credit that arrives.
 //
 // A call is sent without a credit only if its callee is not blocked ([Queue.BlockedReason]), and the call has waited neither for
-// room nor among more than [CreditBytes] of held calls ([Call.NeedsCredit]). Credit requests and credits can be lost when a
-// link breaks. Therefore queues repeat their requests, and the arbiter drops a request that is not repeated.
+// room nor among more than [CreditBytes] of held calls ([Call.NeedsCredit]). Calls that are released together in several
+// queues share a credit. Credit requests and credits can be lost when a link breaks. Therefore
+// queues repeat their requests, and the arbiter drops a request that is not repeated.
 //
 // A call without any callee waits in the state [ForCallee], and is routed again when the callees change. It uses up its hold
 // time only while it is in that state and no callee is reachable. CANCEL, the timeout and the end of the caller's session
@@ -105,8 +106,9 @@
 // # Order across procedures
 //
 // WAMP orders the calls of one caller to one callee across procedures. An ordered list links such calls in different queues
-// (callorder.go). While a pattern has no callee, each called URI has a queue of its own. All of them hand their calls to the
-// pattern's queue before that sends one ([Queue.collectPatternCalls]).
+// (callorder.go). Calls that wait for a missing or paused callee join those lists when they are released (release.go). While a
+// pattern has no callee, each called URI has a queue of its own. All of them hand their calls to the pattern's queue before
+// that sends one ([Queue.collectPatternCalls]).
 //
 // # Work
 //

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/btree"
+
 	"github.com/wamp-operator/wamp-operator/internal/collections"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
@@ -51,7 +53,13 @@ type Machine struct {
 	// dirty lists each queue whose dirty flag is set, once, in the order in which Step processes them.
 	dirty []*Queue
 	// ordered maps a caller and a callee to the waiting calls between them that must stay in order. No list is empty.
-	ordered map[callerCalleeKey]orderedCalls
+	ordered map[callerCalleeKey]*orderedCalls
+	// freeNodes recycles the nodes of the trees in ordered, most of which exist only for a moment.
+	freeNodes *btree.FreeListG[*Call]
+	// services maps the key of a service to the queues of its procedures.
+	services map[registry.ProcedureKey]*serviceQueues
+	// advances counts how often Step has finished processing a queue.
+	advances uint64
 	// lastCollectedPattern is the pattern registration for which the queues of matching URIs were last searched, to move
 	// their calls to the pattern's queue. If a queue is opened for the same pattern again, that search is skipped.
 	lastCollectedPattern *registry.Procedure
@@ -67,7 +75,8 @@ type Machine struct {
 func New(router Router, self *registry.Member, table *registry.Table) *Machine {
 	return &Machine{
 		MaxCallsPerStep: DefaultCallsPerStep, router: router, self: self, table: table,
-		queues: map[registry.ProcedureKey]*Queue{}, ordered: map[callerCalleeKey]orderedCalls{},
+		queues: map[registry.ProcedureKey]*Queue{}, services: map[registry.ProcedureKey]*serviceQueues{},
+		ordered: map[callerCalleeKey]*orderedCalls{}, freeNodes: btree.NewFreeListG[*Call](btree.DefaultFreeListSize),
 		unserved: newQueueIndex(), wildcards: newQueueIndex(),
 	}
 }
@@ -107,8 +116,8 @@ func (m *Machine) Add(c *Call, called registry.ProcedureKey) {
 func (m *Machine) Remove(c *Call) {
 	q := c.queue
 	m.trackOrder(c, nil)
-	if c.Caller != nil {
-		c.Caller.Waiting.Add(-1)
+	if c.Caller != nil && c.Caller.Waiting.Add(-1) == 0 {
+		c.Caller.lastQueue = nil
 	}
 	q.dequeue(c)
 	if q.empty() || q.calls[ForCallee] > 0 {
@@ -148,6 +157,7 @@ func (m *Machine) Step() {
 			m.resumeFirst(q)
 			return
 		}
+		m.advances++
 	}
 }
 
@@ -217,6 +227,7 @@ func (m *Machine) close(q *Queue) {
 	}
 	m.deadlines.remove(q)
 	q.setIndex(nil)
+	q.leaveService()
 	m.router.QueueClosed(q)
 }
 

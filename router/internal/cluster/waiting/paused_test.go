@@ -21,6 +21,10 @@ func (p *pausedPool) TakesOwnCalls(*registry.Procedure, *registry.CalleeList, *r
 	return p.takesOwnCalls
 }
 
+func (*pausedPool) Paused(*registry.Procedure, *registry.CalleeList, *registry.Entry) bool {
+	return true
+}
+
 // ownRequest is a call that a paused callee makes to itself.
 type ownRequest struct {
 	request

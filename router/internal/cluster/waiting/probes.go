@@ -61,6 +61,9 @@ type pendingProbe struct {
 // Requeue queues a call that a router has refused. That router also refuses the calls in flight behind it, so the queue sends
 // nothing until those are delivered or back.
 func (m *Machine) Requeue(c *Call, called registry.ProcedureKey, refusal Refusal) {
+	if refusal.Reason.LacksCapacity() {
+		c.wasHeld = refusal.Reason == Paused
+	}
 	m.Add(c, called)
 	q := c.queue
 	q.refresh()
@@ -194,7 +197,7 @@ func (q *Queue) boundCallee(c *Call) *registry.Entry {
 	switch {
 	case t == nil: // the queue stopped waiting for the callee while c waited for an earlier call
 		callee = q.callees.Find(func(e *registry.Entry) bool { return e.Stamp == c.boundTo })
-	case t.reason == Busy:
+	case t.reason == Busy, t.reason == Limit: // a callee that reads again may reach its limit before it gets c
 		callee = t.callee
 	}
 	if callee != nil && !q.boundUntil.IsZero() && c.Request.IsEligible(q.callees, c.class(q.callees), callee) {

@@ -54,6 +54,7 @@ type Queue struct {
 	blockedSet
 	refusalState
 	retries
+	releaseState
 }
 
 // Len returns the number of calls in a state.
@@ -198,10 +199,17 @@ func (q *Queue) route(c *Call) {
 		to := q.m.queue(key)
 		to.put(c, &to.unrouted, ForCallee)
 		to.markDirty()
+		if c.mayBeReleasedWithOthers() { // other queues may send before that one routes c
+			q.m.trackOrder(c, to.calleeForOrdering(c))
+		}
 		return
 	}
-	if q.deferIfOvertaking(c, q.calleeForOrdering(c)) {
+	sole := q.calleeForOrdering(c)
+	if q.deferIfOvertaking(c, sole) {
 		return
+	}
+	if sole != nil && c.mayBeReleasedWithOthers() {
+		q.m.orderReleased(c)
 	}
 	callee := q.boundCallee(c)
 	if callee != nil {
@@ -257,6 +265,7 @@ func (q *Queue) awaitCapacity(c *Call, verdict SendResult) {
 	if q.trySendToPausedCaller(c, t) || q.trySendAsCallback(c, t) {
 		return
 	}
+	c.wasHeld = verdict.Reason == Paused || verdict.Reason == Busy && c.wasHeld
 	q.put(c, set, ForCapacity)
 	q.assignSubQueue(c.subQueue, t)
 	c.needsCredit = true

@@ -71,6 +71,7 @@ func (q *Queue) refresh() {
 	if ok {
 		list = p.Callees()
 	}
+	q.followService(list)
 	if !list.Served() {
 		p = nil
 		list = registry.NoCallees
@@ -108,6 +109,7 @@ func (q *Queue) refresh() {
 		q.moveToActiveCallee()
 	}
 	q.refreshBlocked()
+	q.endPauses()
 	switch {
 	case all:
 		q.rerouteAll()
@@ -202,6 +204,7 @@ func (q *Queue) updateReachable() {
 		for _, l := range slices.Concat(q.unrouted, q.unsorted) {
 			for _, c := range l.calls {
 				c.unroutedTime -= q.reachableFor(c)
+				q.markHeld(c)
 			}
 		}
 		q.reachableSince = time.Time{}

@@ -78,6 +78,10 @@ func (q *Queue) put(c *Call, set *subQueueSet, state State) {
 	l.bytes += c.Size
 	q.calls[state]++
 	l.calls.add(c)
+	c.Caller.noteQueue(q)
+	if c.wasHeld || !q.ReachesCallee() {
+		q.markHeld(c)
+	}
 	q.applyPolicy(c)
 	if q.chargedCall == nil {
 		q.chargeQueueMemory(c)

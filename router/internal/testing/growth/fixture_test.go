@@ -65,6 +65,8 @@ type fixture struct {
 	declared string
 	// fleet is nil unless the situation has many services.
 	fleet *fleet
+	// heldProcedures is the number of procedures whose calls prepareRelease holds and releases.
+	heldProcedures int
 
 	callerRouter, calleeRouter int
 	// caller makes the calls of the load. other is a session at the same router, and provider one at the

@@ -58,6 +58,7 @@ var operations = []operation{
 	{name: "all calls are canceled", needs: hasCalls, bulk: true, prepare: prepareCancelAll},
 	{name: "all calls time out", needs: hasCalls, bulk: true, prepare: prepareTimeoutOfAll},
 	{name: "caller of all calls leaves", needs: hasCalls, bulk: true, prepare: prepareCallerOfAllLeaves},
+	{name: "held calls of all procedures are released", needs: hasHeldProcedures, bulk: true, prepare: prepareRelease},
 	{name: "all services are renamed", needs: hasFleet, bulk: true, prepare: prepareRenameAll},
 	{name: "all services are created", needs: hasFleet, bulk: true, prepare: prepareCreateAll},
 	{name: "router of the active instances is replaced", needs: hasFleetAndPeers, bulk: true, once: true, prepare: prepareRouterReplaced},

@@ -57,9 +57,7 @@ func (r *run) newJudge() *judge.Judge {
 		OrderGivenUp: func(inv *judge.Invocation) bool {
 			return r.during(span{inv.Call.Life.From, inv.Life.From}, pause, split)
 		},
-		// Assume that every call may have waited in a queue, because clients cannot observe that. Package simulation
-		// can, and checks the order across procedures.
-		Waited: func(*judge.Invocation, *judge.Call) bool { return true },
+		Waited: func(inv *judge.Invocation, later *judge.Call) bool { return r.mayStillWait(callOf(inv.Call), callOf(later)) },
 	}
 	return &judge.Judge{
 		Exceptions: exceptions, Slack: slack, Transit: transit,
@@ -260,12 +258,10 @@ func (r *run) crossed(earlier, later *call) bool {
 		// Both calls have waited, so they can have crossed only when the router sent them on.
 		return waited.to-overtook < transit && r.calleeLeft(p, span{overtook, waited.to}.widen(transit))
 	}
-	redirects := p.concurrency > 0 || leaves
-	// The wait for a stalled callee ends after a second, or when that callee reads again and reaches its limit, or leaves.
-	if r.otherCalleeStalled(earlier) && (redirects || waited.to-waited.from >= time.Second) {
+	if waited.to-waited.from >= time.Second && r.otherCalleeStalled(earlier) {
 		return r.followedAtOnce(earlier)
 	}
-	return redirects && later.life.from-earlier.life.from < transit
+	return (p.concurrency > 0 || leaves) && later.life.from-earlier.life.from < transit
 }
 
 // calleeLeft reports whether a registration of a procedure ended within a span.

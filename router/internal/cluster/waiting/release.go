@@ -1,0 +1,173 @@
+package waiting
+
+import "github.com/wamp-operator/wamp-operator/router/internal/registry"
+
+// A call is held while its procedure has no reachable callee, or its callee is paused. A held call delays no call of another
+// procedure, because the hold may last long, and a handover may be waiting for a nested call.
+//
+// One event, such as the end of a handover, can release the calls of many queues. Those calls join the ordered lists of
+// callorder.go as they are routed. So no queue may send a released call before the other queues have routed theirs:
+//
+//  1. A released call needs a credit if its caller has calls in several queues (Machine.orderReleased). The callee's router
+//     gives none while it is still answering the REGISTERs that the callee has sent together.
+//  2. Before a queue spends a credit, it wakes the other queues of its service, and lets all scheduled queues go first
+//     (Queue.postponeCredit).
+//  3. The calls that follow in an ordered list use up the rest of the credit's bytes. Otherwise each change of procedure
+//     would cost a round trip for another credit.
+
+// releaseState is a queue's state for ordering its released calls with those of other queues.
+type releaseState struct {
+	// releasesCalls is true once any call in the queue has been held.
+	releasesCalls bool
+	// service lists the queue as service.queues[serviceIndex]. It is nil unless a service elects the procedure's callee.
+	service      *serviceQueues
+	serviceIndex int
+}
+
+// serviceQueues lists the queues of the procedures that have the active instance of one service as their callee.
+type serviceQueues struct {
+	key registry.ProcedureKey
+	// queues is never empty.
+	queues []*Queue
+	// wokenInTerm is the term of the active instance for which all queues were last woken. It is reset to 0 when one of them
+	// finds its callee paused.
+	wokenInTerm uint64
+}
+
+// noteQueue records that a call of the session has entered q. It does nothing if c is nil.
+func (c *Caller) noteQueue(q *Queue) {
+	if c == nil {
+		return
+	}
+	c.spansQueues = c.Waiting.Load() > 1 && (c.spansQueues || c.lastQueue != q)
+	c.lastQueue = q
+}
+
+// markHeld records that the call c is held in q.
+func (q *Queue) markHeld(c *Call) {
+	c.wasHeld = true
+	q.releasesCalls = true
+}
+
+// mayBeReleasedWithOthers reports whether c was held, and its caller may have such calls in other queues.
+func (c *Call) mayBeReleasedWithOthers() bool {
+	return c.wasHeld && c.Caller != nil && c.Caller.spansQueues
+}
+
+// orderReleased decides whether a released call needs a credit. c must be the next call of its caller to its sole callee.
+func (m *Machine) orderReleased(c *Call) {
+	calls := m.ordered[c.orderedKey]
+	c.needsCredit = calls == nil || calls.creditBytes == nil || *calls.creditBytes < c.Size
+	if !c.needsCredit {
+		*calls.creditBytes -= c.Size
+	}
+}
+
+// shareCredit lets the released calls that are ordered behind c use the bytes that are left of the credit for c.
+func (m *Machine) shareCredit(c *Call, bytesLeft *int) {
+	calls := m.ordered[c.orderedKey]
+	if calls != nil {
+		calls.creditBytes = bytesLeft
+	}
+}
+
+// hasSoleCallee reports whether all calls of the queue go to one callee.
+func (q *Queue) hasSoleCallee() bool { return !q.callees.Open() || len(q.callees.Entries) == 1 }
+
+// holdsForPause reports whether the calls for t are held by a pause, and will be ordered across procedures when it ends.
+func (q *Queue) holdsForPause(t *blockedCallee) bool {
+	return t.reason == Paused && !t.atLimitBeforePause && q.hasSoleCallee()
+}
+
+// endPauses releases the calls for each callee that the registry no longer shows as paused. If the callee's router disagrees,
+// it corrects the reason.
+func (q *Queue) endPauses() {
+	for _, t := range q.blocked {
+		if q.holdsForPause(t) && !q.m.router.Paused(q.procedure, q.callees, t.callee) {
+			t.granted = max(t.granted, t.earlyCredit)
+			q.setReason(t, Busy)
+			q.schedule(t)
+		}
+	}
+}
+
+// setAsideEarlyCredit keeps a credit from being spent while the registry still shows its callee as paused, because the other
+// queues cannot release their calls yet. It reports whether it did.
+func (q *Queue) setAsideEarlyCredit(t *blockedCallee) bool {
+	if t.granted == 0 || !q.holdsForPause(t) || !q.m.router.Paused(q.procedure, q.callees, t.callee) {
+		return false
+	}
+	t.earlyCredit = t.granted
+	t.granted = 0
+	t.requestedAt = q.m.now
+	return true
+}
+
+// postponeCredit reports whether other queues must route their released calls before q spends its credit for t. If so, it
+// schedules q behind them.
+func (q *Queue) postponeCredit(t *blockedCallee) bool {
+	m := q.m
+	if t.granted == 0 || !q.releasesCalls || t.reason == Limit || t.atLimitBeforePause {
+		return false
+	}
+	if t.spendAtAdvance == 0 {
+		if q.holdsForPause(t) {
+			m.CalleesChanged(q.Key, m.now)
+		}
+		q.wakeService(q.callees.Tenure(t.callee).Term)
+		t.spendAtAdvance = m.advances + 1 + uint64(len(m.dirty))
+	}
+	if m.advances >= t.spendAtAdvance {
+		return false
+	}
+	q.markDirty()
+	return true
+}
+
+// wakeService makes all queues of q's service look at their callees again, unless they have done so for this term. Their own
+// notices of a new active instance can come later than q's credit.
+func (q *Queue) wakeService(term uint64) {
+	if q.service == nil || q.service.wokenInTerm == term {
+		return
+	}
+	q.service.wokenInTerm = term
+	for _, other := range q.service.queues {
+		q.m.CalleesChanged(other.Key, q.m.now)
+	}
+}
+
+// followService lists q among the queues of the service that elects the active callee of list, if there is such a service.
+func (q *Queue) followService(list *registry.CalleeList) {
+	key, follows := list.Follows()
+	if q.service != nil && q.service.key == key {
+		return
+	}
+	q.leaveService()
+	if !follows {
+		return
+	}
+	q.service = q.m.services[key]
+	if q.service == nil {
+		q.service = &serviceQueues{key: key}
+		q.m.services[key] = q.service
+	}
+	q.serviceIndex = len(q.service.queues)
+	q.service.queues = append(q.service.queues, q)
+}
+
+// leaveService removes q from the queues of its service, if it has one.
+func (q *Queue) leaveService() {
+	s := q.service
+	if s == nil {
+		return
+	}
+	last := len(s.queues) - 1
+	s.queues[q.serviceIndex] = s.queues[last]
+	s.queues[q.serviceIndex].serviceIndex = q.serviceIndex
+	s.queues[last] = nil
+	s.queues = s.queues[:last]
+	if last == 0 {
+		delete(q.m.services, s.key)
+	}
+	q.service = nil
+}

@@ -1,0 +1,244 @@
+package failover_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// In these tests, the calls of one caller to several procedures wait, and are released together.
+
+var shopProcedures = []string{"shop.create", "shop.pay", "shop.ship"}
+
+// shop is an application with one caller, which numbers its calls. The callees record the order in which these arrive.
+type shop struct {
+	t      *testing.T
+	c      *routertest.Cluster
+	caller *wamptest.Client
+	// replies has the reply of each call, by its number.
+	replies []<-chan *wamptest.Message
+
+	mu      sync.Mutex
+	arrived map[*wamptest.Client][]int
+}
+
+// withShop runs a test on three replicas, once with the caller at each.
+func withShop(t *testing.T, documents string, test func(*shop)) {
+	t.Helper()
+	t.Parallel()
+	for replica := range 3 {
+		t.Run(fmt.Sprint("caller at ", replica), func(t *testing.T) {
+			cfg := routertest.Config{Replicas: 3, Documents: routertest.OpenRealm + documents}
+			routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
+				test(&shop{t: t, c: c, caller: c.Join(replica), arrived: map[*wamptest.Client][]int{}})
+			})
+		})
+	}
+}
+
+// startRegistering sends the REGISTERs of a callee together.
+func (s *shop) startRegistering(callee *wamptest.Client, options map[string]any, uris ...string) (replies []<-chan *wamptest.Message) {
+	for _, uri := range uris {
+		replies = append(replies, callee.StartRegister(uri, options, func(m *wamptest.Message) {
+			s.mu.Lock()
+			s.arrived[callee] = append(s.arrived[callee], int(wholeNumber(m.Args[0])))
+			s.mu.Unlock()
+			callee.Yield(m)
+		}))
+	}
+	return replies
+}
+
+// register registers procedures together, and returns the ids of the registrations.
+func (s *shop) register(callee *wamptest.Client, options map[string]any, uris ...string) (ids []wamp.ID) {
+	s.t.Helper()
+	for _, reply := range s.startRegistering(callee, options, uris...) {
+		registered, err := callee.Await(reply)
+		must.Succeed(s.t, err)
+		ids = append(ids, registered.ID)
+	}
+	return ids
+}
+
+// startInstance starts an instance of the service shop. Its procedure shop.slow calls shop.pay after 400 ms, and then answers.
+func (s *shop) startInstance(replica int) (*wamptest.Client, []wamp.ID) {
+	s.t.Helper()
+	callee := s.c.Join(replica)
+	ids := s.register(callee, nil, shopProcedures...)
+	slow, err := callee.Register("shop.slow", nil, func(m *wamptest.Message) {
+		time.AfterFunc(400*time.Millisecond, func() {
+			if len(m.Args) > 0 {
+				_, err := callee.Call("shop.pay", -1)
+				must.Succeed(s.t, err)
+			}
+			callee.Yield(m)
+		})
+	})
+	must.Succeed(s.t, err)
+	return callee, append(ids, slow)
+}
+
+// call makes n calls of the procedures in turn, with a pause after each.
+func (s *shop) call(n int, pause time.Duration, padding string) {
+	for i := range n {
+		s.replies = append(s.replies, s.caller.StartCall(shopProcedures[i%len(shopProcedures)], len(s.replies), padding))
+		time.Sleep(pause)
+	}
+}
+
+// expectInOrder waits until all calls have succeeded, and checks that a callee has got at least some of them, in order.
+func (s *shop) expectInOrder(callee *wamptest.Client, atLeast int) {
+	s.t.Helper()
+	for _, reply := range s.replies {
+		_, err := s.caller.Await(reply)
+		must.Succeed(s.t, err)
+	}
+	s.expectArrivedInOrder(callee, atLeast)
+}
+
+func (s *shop) expectArrivedInOrder(callee *wamptest.Client, atLeast int) {
+	s.t.Helper()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	got := s.arrived[callee]
+	if len(got) < atLeast || !slices.IsSorted(got) {
+		s.t.Errorf("the callee got %d calls, want at least %d in order: %.400s", len(got), atLeast, fmt.Sprint(got))
+	}
+}
+
+// beginSwitchover starts two instances, and a switchover that waits 400 ms for an open call. It returns the successor.
+func (s *shop) beginSwitchover(slowArgs ...any) *wamptest.Client {
+	s.startInstance(0)
+	successor, _ := s.startInstance(1)
+	time.Sleep(2 * time.Second)
+	other := s.c.Join(2)
+	other.StartCall("shop.slow", slowArgs...)
+	time.Sleep(20 * time.Millisecond)
+	other.StartCall(switchoverURI, "shop.create")
+	time.Sleep(80 * time.Millisecond)
+	return successor
+}
+
+// The caller goes on calling until well after the switchover.
+func TestSwitchoverKeepsTheOrderOfCallsAcrossProcedures(t *testing.T) {
+	withShop(t, routertest.Service("shop", ""), func(s *shop) {
+		successor := s.beginSwitchover()
+		s.call(600, time.Millisecond, "")
+		s.expectInOrder(successor, 600)
+	})
+}
+
+// The open call of the old instance calls that instance, while the calls of the other caller are held.
+func TestNestedCallPassesTheCallsThatASwitchoverHolds(t *testing.T) {
+	withShop(t, routertest.Service("shop", ""), func(s *shop) {
+		began := time.Now()
+		successor := s.beginSwitchover("nested")
+		s.call(30, time.Millisecond, "")
+		s.expectInOrder(successor, 30)
+		if took := time.Since(began); took > 3*time.Second {
+			s.t.Errorf("the test took %v, want at most 3s: the switchover has waited for a held call", took)
+		}
+	})
+}
+
+// The backlog is larger than one credit. It must not take a round trip between the routers for each change of procedure.
+func TestLargeBacklogKeepsItsOrderAndIsReleasedQuickly(t *testing.T) {
+	withShop(t, routertest.Service("shop", ""), func(s *shop) {
+		successor := s.beginSwitchover()
+		began := time.Now()
+		s.call(1500, 0, strings.Repeat("x", 400))
+		s.expectInOrder(successor, 1500)
+		if took := time.Since(began); took > 400*time.Millisecond {
+			s.t.Errorf("the calls took %v, of which the switchover explains 320ms", took)
+		}
+	})
+}
+
+func TestUnregistrationKeepsTheOrderOfCallsAcrossProcedures(t *testing.T) {
+	withShop(t, routertest.Service("shop", ""), func(s *shop) {
+		old, ids := s.startInstance(0)
+		successor, _ := s.startInstance(1)
+		time.Sleep(2 * time.Second)
+		s.c.Join(2).StartCall("shop.slow")
+		time.Sleep(20 * time.Millisecond)
+		for _, id := range ids {
+			must.Succeed(s.t, old.Unregister(id))
+		}
+		s.call(60, 3*time.Millisecond, "")
+		s.expectInOrder(successor, 60)
+	})
+}
+
+// The only callee restarts, and registers its procedures in another order than the caller uses them.
+func TestRestartKeepsTheOrderOfHeldCallsAcrossProcedures(t *testing.T) {
+	t.Parallel()
+	procedures := func(fields string) (documents string) {
+		for _, uri := range shopProcedures {
+			documents += routertest.Procedure(uri, fields+", hold: 10s")
+		}
+		return documents
+	}
+	for _, test := range []struct {
+		name, documents string
+		options         map[string]any
+	}{
+		{"service", routertest.Service("shop", ""), nil},
+		{"service with single", routertest.Service("shop", "invoke: single"), nil},
+		{"pool", routertest.Service("shop", "invoke: roundrobin"), nil},
+		{"patterns", routertest.Service("shop", ""), map[string]any{"match": "prefix"}},
+		{"single", procedures("invoke: single"), nil},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			withShop(t, test.documents, func(s *shop) {
+				old := s.c.Join(0)
+				s.register(old, test.options, shopProcedures...)
+				time.Sleep(time.Second)
+				old.Kill()
+				time.Sleep(100 * time.Millisecond)
+				s.call(60, time.Millisecond, "")
+				callee := s.c.Join(1)
+				s.register(callee, test.options, "shop.ship", "shop.pay", "shop.create")
+				s.expectInOrder(callee, 60)
+			})
+		})
+	}
+}
+
+// Without a hold, calls fail until their procedure has a callee. Some reach the callee's router before it has written
+// REGISTERED.
+func TestCallsThatArriveBeforeRegisteredKeepTheirOrderAcrossProcedures(t *testing.T) {
+	withShop(t, "", func(s *shop) {
+		callee := s.c.Join(1)
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			s.call(300, 20*time.Microsecond, "")
+		}()
+		s.register(callee, nil, "shop.ship", "shop.pay", "shop.create")
+		<-done
+		time.Sleep(time.Second)
+		s.expectArrivedInOrder(callee, 30)
+	})
+}
+
+// A call of a procedure that stays without a callee delays no call that is released.
+func TestReleasedCallsDoNotWaitForOneThatIsStillHeld(t *testing.T) {
+	withShop(t, routertest.Service("shop", ""), func(s *shop) {
+		s.caller.StartCall("shop.missing")
+		s.call(30, time.Millisecond, "")
+		began := time.Now()
+		callee, _ := s.startInstance(1)
+		s.expectInOrder(callee, 30)
+		if took := time.Since(began); took > 100*time.Millisecond {
+			s.t.Errorf("the released calls took %v, want at most 100ms", took)
+		}
+	})
+}

@@ -1,0 +1,29 @@
+package oracle
+
+import "slices"
+
+// mayStillWait reports whether a call may still have been waiting for its callee when a later call of another procedure or key
+// arrived there. Otherwise both were released together, or the later one was made after the release, so P7 demands their order.
+func (r *run) mayStillWait(earlier, later *call) bool {
+	inv := earlier.invocations[len(earlier.invocations)-1]
+	overtaking := later.invocations[len(later.invocations)-1]
+	between := span{overtaking.life.from, inv.life.from}
+	switch {
+	case earlier.procedure.concurrency > 0, inv.callee.stalls.overlaps(span{earlier.life.from, inv.life.from}.widen(slack)):
+		return true
+	case r.hadOtherCallee(inv, between), r.hadOtherCallee(overtaking, between):
+		return true // a call that may go to several callees is ordered only with the calls of its procedure
+	case earlier.procedure.failover: // the callee is elected after REGISTERED
+		return inv.registration.life.from+slack >= later.life.from || r.broken(between)
+	case inv.requested == overtaking.requested:
+		return inv.registration.life.from >= overtaking.life.from
+	}
+	return inv.registration.life.from >= later.life.from
+}
+
+// hadOtherCallee reports whether routers may have known another callee of an invocation's procedure within a span.
+func (r *run) hadOtherCallee(inv *invocation, when span) bool {
+	return slices.ContainsFunc(r.registrations[inv.procedure], func(other *registration) bool {
+		return other != inv.registration && span{other.requested, other.life.to}.overlaps(when.widen(slack))
+	})
+}

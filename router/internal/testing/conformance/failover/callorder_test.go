@@ -242,3 +242,34 @@ func TestReleasedCallsDoNotWaitForOneThatIsStillHeld(t *testing.T) {
 		}
 	})
 }
+
+// In a pool, calls that a stalled callee has returned wait for it, since later calls have gone to another callee. They go on
+// waiting when it reads again and reaches its concurrency limit.
+func TestCallsStayWithAStalledCalleeThatReachesItsLimit(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
+		s := &shop{t: t, c: c, caller: c.Join(2), arrived: map[*wamptest.Client][]int{}}
+		stalled := c.Join(0)
+		_, err := stalled.Register("shop.pay", map[string]any{"invoke": "roundrobin", "concurrency": 1}, func(m *wamptest.Message) {
+			time.AfterFunc(50*time.Millisecond, func() { stalled.Yield(m) })
+		})
+		must.Succeed(t, err)
+		other := c.Join(1)
+		s.register(other, map[string]any{"invoke": "roundrobin"}, "shop.pay")
+		reads := make(chan struct{})
+		_, err = stalled.Register("shop.upload", nil, func(*wamptest.Message) { <-reads })
+		must.Succeed(t, err)
+		uploader := c.Join(0)
+		for range 30 {
+			uploader.StartCall("shop.upload", strings.Repeat("x", 100_000))
+			time.Sleep(time.Millisecond)
+		}
+
+		for number := range 10 {
+			s.replies = append(s.replies, s.caller.StartCall("shop.pay", number))
+		}
+		time.Sleep(200 * time.Millisecond)
+		close(reads)
+		s.expectInOrder(other, 1)
+	})
+}

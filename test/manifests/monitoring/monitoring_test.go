@@ -218,6 +218,7 @@ func TestNothingForgotten(t *testing.T) {
 	leftOut := []string{
 		"wamp_operator_events_left_out_total", // A Kubernetes event reports the same condition.
 		"wamp_router_limit",                   // This metric only repeats the configuration.
+		"wamp_router_problems",                // This metric only counts the series of wamp_router_problem.
 		"wamp_router_procedure_calls_unmet",   // This metric is for autoscalers. The dashboard shows the refusals.
 		"wamp_router_retained_events",         // The dashboard shows the memory of retained events instead.
 		"wamp_router_history_events",          // The dashboard shows the memory of the history instead.

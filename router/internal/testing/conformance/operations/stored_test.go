@@ -36,7 +36,8 @@ func TestStoredSnapshotIsServed(t *testing.T) {
 	for _, name := range []string{"first", "last"} {
 		callee, err := wamptest.Enter(t, suite.Dial(t, r, wamp.JSON), wamptest.HelloWith("shop", wamp.JSON, nil), nil)
 		must.Succeed(t, err)
-		must.Value(callee.Register("orders.get", nil, func(m *wamptest.Message) { callee.Yield(m, name) }))
+		_, err = callee.Register("orders.get", nil, func(m *wamptest.Message) { callee.Yield(m, name) })
+		must.Succeed(t, err)
 		backend = callee
 	}
 	suite.Eventually(t, "the last callee gets the calls", func() bool {

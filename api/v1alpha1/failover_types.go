@@ -77,10 +77,11 @@ type Failover struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('5m')",message="must be a duration between 1s and 5m, for example 5s"
 	LeaseDuration *metav1.Duration `json:"leaseDuration,omitempty"`
 	// exclusive guarantees that only one callee at a time gets calls, even during a network partition. Take-over from a
-	// lost router takes one to two seconds. Requires invoke single, first or last, and partitionPolicy Majority in the
-	// WampCluster. Terms and leases do not depend on it.
+	// lost router takes one to two seconds. With false it is faster, and each side of a partition may have an active
+	// callee. Defaults to true with invoke single, first or last, and cannot be true otherwise. It has no effect with
+	// partitionPolicy AllSides. Terms and leases do not depend on it.
 	// +optional
-	Exclusive bool `json:"exclusive,omitempty"`
+	Exclusive *bool `json:"exclusive,omitempty"`
 }
 
 // ActiveCause is why the active callee of a procedure changed. Later releases may add values.

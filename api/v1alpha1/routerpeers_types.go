@@ -5,9 +5,9 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // RouterPeersFile is the name of the file with RouterPeers. It is in the folder of the RouterConfiguration.
 const RouterPeersFile = "peers.yaml"
 
-// RouterPeers is the file peers.yaml, next to the RouterConfiguration. It states how many routers to expect. With it,
-// starting routers that find no running cluster wait for one another, so they form a single cluster even if DNS fails.
-// Without it, each router begins to serve after a while, with the peers that it has found. The file is optional, and is
+// RouterPeers is the file peers.yaml, next to the RouterConfiguration. It states how many routers to expect.
+// Starting routers that find no running cluster wait for one another, so they form a single cluster even if DNS fails. Without
+// the operator, it also gives the size of the cluster unless a WampCluster does, and one of the two is required. The file is
 // reloaded when it changes.
 //
 // In Kubernetes the operator writes it into the ConfigMap with the configuration.

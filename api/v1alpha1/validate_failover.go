@@ -43,7 +43,7 @@ func (s *WampProcedureSpec) validateFailover(path *field.Path) (errs field.Error
 		errs = append(errs, field.Invalid(path.Child("maxAttempts"), *n, "must be between 1 and 16"))
 	}
 	ordered := s.Invoke == InvokeFirst || s.Invoke == InvokeLast
-	if f.Exclusive && !ordered && s.Invoke != InvokeSingle {
+	if f.Exclusive != nil && *f.Exclusive && !ordered && s.Invoke != InvokeSingle {
 		errs = append(errs, field.Invalid(path.Child("exclusive"), true, "exclusive may only be set when invoke is single, first or last"))
 	}
 	prefer := path.Child("prefer")

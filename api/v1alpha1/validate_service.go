@@ -12,7 +12,7 @@ const maxServiceProcedures = 2000
 // is an errors.Aggregate of *field.Error, each with the invalid field's path in Field and advice in Detail.
 func (s *WampService) Validate() error {
 	spec := field.NewPath("spec")
-	settings := s.Spec.ProcedureSpec(PartitionAvailable)
+	settings := s.Spec.ProcedureSpec()
 	return slices.Concat(
 		validateName(s.Name),
 		validateClusterRef(spec.Child("clusterRef"), s.Spec.ClusterRef),

@@ -24,7 +24,7 @@ const (
 )
 
 // Default sets the defaults of the CRD's schema, for objects read from a file. The default of failover.exclusive depends on
-// the WampCluster; see [WampServiceSpec.Exclusive].
+// the WampCluster; see [WampProcedureSpec.Exclusive].
 func (s *WampService) Default() {
 	spec := &s.Spec
 	spec.Invoke = cmp.Or(spec.Invoke, InvokeFirst)
@@ -53,18 +53,18 @@ func durationOr(d *metav1.Duration, otherwise time.Duration) *metav1.Duration {
 	return cmp.Or(d, &metav1.Duration{Duration: otherwise})
 }
 
-// Exclusive returns the effective value of failover.exclusive in a WampCluster with the given partition policy.
-func (s *WampServiceSpec) Exclusive(policy PartitionPolicy) bool {
-	if s.Failover != nil && s.Failover.Exclusive != nil {
-		return *s.Failover.Exclusive
+// Exclusive reports whether the active callee needs the votes of a majority of the routers, in a cluster that follows the
+// given partition policy. That is the default of spec.failover.
+func (s *WampProcedureSpec) Exclusive(policy PartitionPolicy) bool {
+	if policy == PartitionAllSides || s.Failover == nil || !s.Invoke.HasActiveCallee() {
+		return false
 	}
-	return policy == PartitionMajority && s.Invoke.HasActiveCallee()
+	return s.Failover.Exclusive == nil || *s.Failover.Exclusive
 }
 
-// ProcedureSpec returns the settings that the service's procedures have in a WampCluster with the given partition
-// policy, before entries of spec.procedures override them. URI and Match are empty. The result shares memory with s.
-// Call Default first.
-func (s *WampServiceSpec) ProcedureSpec(policy PartitionPolicy) WampProcedureSpec {
+// ProcedureSpec returns the settings that the service's procedures have, before entries of spec.procedures override them.
+// URI and Match are empty. The result shares memory with s. Call Default first.
+func (s *WampServiceSpec) ProcedureSpec() WampProcedureSpec {
 	spec := WampProcedureSpec{
 		ClusterRef:       s.ClusterRef,
 		Realm:            s.Realm,
@@ -97,7 +97,7 @@ func (s *WampServiceSpec) ProcedureSpec(policy PartitionPolicy) WampProcedureSpe
 			FailbackAfter:     f.FailbackAfter,
 			FinishWithin:      f.FinishWithin,
 			LeaseDuration:     f.LeaseDuration,
-			Exclusive:         s.Exclusive(policy),
+			Exclusive:         f.Exclusive,
 		}
 	}
 	return spec

@@ -262,9 +262,9 @@ type ServiceFailover struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('5m')",message="must be a duration between 1s and 5m, for example 5s"
 	LeaseDuration *metav1.Duration `json:"leaseDuration,omitempty"`
-	// exclusive guarantees that only one instance at a time gets calls, even during a network partition. Requires invoke
-	// single, first or last, and partitionPolicy Majority in the WampCluster. If unset, it is true where these
-	// requirements are met. Terms and leases do not depend on it.
+	// exclusive guarantees that only one instance at a time gets calls, even during a network partition. With false,
+	// take-over from a lost router is faster, and each side of a partition may have an active instance. Defaults to true
+	// with invoke single, first or last, and cannot be true otherwise. It has no effect with partitionPolicy AllSides.
 	// +optional
 	Exclusive *bool `json:"exclusive,omitempty"`
 }

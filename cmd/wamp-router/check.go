@@ -112,7 +112,9 @@ func load(file string, documents []string) (*config.Documents, []string, error) 
 		if err != nil {
 			return nil, nil, err
 		}
-		return docs, warningsOf(docs), nil
+		// Without a WampCluster, the size is in a file that only --config names.
+		partitioning, _ := docs.Partitioning(config.Routers{})
+		return docs, append(partitionWarnings(partitioning), warningsOf(docs)...), nil
 	}
 	cfg, err := config.LoadRouter(file)
 	if err != nil {
@@ -133,7 +135,16 @@ func load(file string, documents []string) (*config.Documents, []string, error) 
 	if err != nil {
 		return nil, nil, err
 	}
-	warnings := slices.Concat(unknown, adminWarnings(cfg), exposureWarnings(cfg, docs), replicaCountWarnings(peers, docs), ordinalWarnings(cfg, peers, docs))
+	routers := config.Routers{Peers: int(peers.Replicas)}
+	if cfg.Cluster == nil {
+		routers.Fixed = 1
+	}
+	partitioning, err := docs.Partitioning(routers)
+	if err != nil {
+		return nil, nil, &config.Problem{File: file, Path: "cluster", Message: err.Error()}
+	}
+	warnings := slices.Concat(unknown, adminWarnings(cfg), exposureWarnings(cfg, docs), partitionWarnings(partitioning),
+		replicaCountWarnings(peers, docs), ordinalWarnings(cfg, peers, partitioning))
 	return docs, slices.Concat(warnings, exemptionWarnings(cfg, docs), warningsOf(docs)), nil
 }
 

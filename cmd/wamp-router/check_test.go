@@ -63,7 +63,7 @@ func TestCheckWarnsOfWhatIsNotReady(t *testing.T) {
 		{"{name: wamp}, realm", "{name: wmap}, realm", "there is no WampCluster wmap"},
 		{"{name: pay}", "{name: pay, namespace: other}", "is in the namespace shop, not in other"},
 		{"pay}\nspec: {clusterRef: {", "pay, namespace: other}\nspec: {clusterRef: {namespace: shop, ", "does not allow the namespace other"},
-		{"invoke: first", "invoke: first, failover: {exclusive: true}", "set partitionPolicy: Majority"},
+		{"namespace: shop}}", "namespace: shop}, spec: {replicas: 2}}", "with AllSides, each router serves without the other"},
 		{"realm: realm1, uri", "realm: relam1, uri", "has the realm relam1"},
 		{"key: web", "key: wbe", "wbe"},
 	} {

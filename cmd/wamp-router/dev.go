@@ -35,7 +35,7 @@ above its client port, and serves a page that shows routers, callees and take-ov
 -f names files or folders with WampRealm, WampProcedure and WampService documents, as kubectl apply
 takes them; they are watched. Other kinds are skipped, and so are a folder's files without kind and
 apiVersion. Without -f there is one realm, realm1, open to everyone. If the files have no WampRealm,
-the realms that they name are open to everyone.
+the realms that they name are open to everyone. --replicas replaces spec.replicas of a WampCluster.
 
 A POST request to an administration port stops one router and starts it again 10 s later:
 

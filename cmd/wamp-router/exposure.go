@@ -44,22 +44,31 @@ func acceptsTickets(realm *v1alpha1.WampRealmSpec) bool {
 		slices.ContainsFunc(realm.Authenticators, func(a v1alpha1.Authenticator) bool { return slices.Contains(a.Methods, "ticket") })
 }
 
+// partitionWarnings returns a warning if two routers have no stated partition policy.
+func partitionWarnings(partitioning config.Partitioning) []string {
+	if partitioning.Warning == "" {
+		return nil
+	}
+	return []string{partitioning.Warning}
+}
+
 // replicaCountWarnings returns a warning if the peers file and the WampCluster specify different numbers of routers.
 func replicaCountWarnings(peers *v1alpha1.RouterPeers, docs *config.Documents) []string {
-	if peers.Replicas == 0 || docs.Cluster == nil || *docs.Cluster.Spec.Replicas == peers.Replicas {
+	partitioning, err := docs.Partitioning(config.Routers{Peers: int(peers.Replicas)})
+	if err != nil || peers.Replicas == 0 || partitioning.Size == 0 || partitioning.Size == int(peers.Replicas) {
 		return nil
 	}
 	return []string{fmt.Sprintf("%s has %s and WampCluster %s has %d, so routers disagree on what a majority is: set replicas to the same number in both",
-		v1alpha1.RouterPeersFile, pluralize(int(peers.Replicas), "router"), docs.Cluster.Name, *docs.Cluster.Spec.Replicas)}
+		v1alpha1.RouterPeersFile, pluralize(int(peers.Replicas), "router"), docs.Cluster.Name, partitioning.Size)}
 }
 
 // ordinalWarnings returns a warning if the ordinal in this router's name is not below the replica count. Such a router never
 // counts towards a majority.
-func ordinalWarnings(cfg *v1alpha1.RouterConfiguration, peers *v1alpha1.RouterPeers, docs *config.Documents) []string {
-	if cfg.Cluster == nil || docs.Cluster == nil || docs.Cluster.Spec.PartitionPolicy != v1alpha1.PartitionMajority {
+func ordinalWarnings(cfg *v1alpha1.RouterConfiguration, peers *v1alpha1.RouterPeers, partitioning config.Partitioning) []string {
+	if cfg.Cluster == nil || partitioning.Quorum() == 0 {
 		return nil
 	}
-	replicas := max(peers.Replicas, *docs.Cluster.Spec.Replicas)
+	replicas := max(int(peers.Replicas), partitioning.Size)
 	if majority.MinSize(peers.NamePrefix, cfg.Cluster.Replica) <= int64(replicas) {
 		return nil
 	}

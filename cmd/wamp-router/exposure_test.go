@@ -21,7 +21,7 @@ documents: [wamp.yaml]
 cluster: {name: shop, keyFile: key}
 `,
 		"peers.yaml": "{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: 3}",
-		"wamp.yaml":  deployed,
+		"wamp.yaml":  strings.Replace(deployed, "namespace: shop}}", "namespace: shop}, spec: {replicas: 3}}", 1),
 		"token":      "0123456789abcdef0123456789abcdef",
 		"key":        strings.Repeat("A", 43) + "=",
 	}
@@ -34,7 +34,7 @@ cluster: {name: shop, keyFile: key}
 		{", keyFile: key", "", "the cluster has no key", true},
 		{", tokenFile: token", "", "the administration port requires no token", false}, // the router itself logs this warning
 		{"127.0.0.1:8080", ":8080", "clients of realm realm1 send tickets", true},
-		{"replicas: 3", "replicas: 5", "peers.yaml has 5 routers and WampCluster wamp has 3", true},
+		{"RouterPeers, replicas: 3", "RouterPeers, replicas: 5", "peers.yaml has 5 routers and WampCluster wamp has 3", true},
 	} {
 		folder := t.TempDir()
 		for name, content := range protected {
@@ -66,7 +66,7 @@ func TestCheckWarnsOfANumberThatNeverCounts(t *testing.T) {
 	}{
 		{"router-2", "Majority", false},
 		{"router-3", "Majority", true},
-		{"router-3", "Available", false},
+		{"router-3", "AllSides", false},
 		{"host-3", "Majority", false},
 	} {
 		folder := t.TempDir()

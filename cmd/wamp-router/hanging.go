@@ -12,7 +12,7 @@ import (
 // open calls hang until the keep-alive ends its session. This is not a warning, because callees on unreliable networks
 // depend on that delay.
 func hangingCallNotes(docs *config.Documents) (notes []string) {
-	index := services.NewIndex(docs.Services, nil, v1alpha1.PartitionAvailable)
+	index := services.NewIndex(docs.Services, nil)
 	for _, p := range docs.Procedures {
 		spec := &p.Spec
 		shared := spec.Invoke != "" && spec.Invoke != v1alpha1.InvokeSingle && spec.HTTP == nil

@@ -201,8 +201,9 @@ func TestCheckOpensWhatIsNamed(t *testing.T) {
 	good := write("router.cfg", head+"admin: {tokenFile: token}\nunixSocket: {path: wamp.sock}\ncluster: {name: demo, keyFile: key}\n")
 	write("token", "open sesame")
 	write("key", "MDEyMzQ1Njc4OWFiY2RlZg==")
+	cluster := file(t, "cluster.yaml", "{apiVersion: wamp-operator.io/v1alpha1, kind: WampCluster, metadata: {name: demo}}")
 	var out bytes.Buffer
-	err := run(t.Context(), &out, "check", "-f", documents, "-f", folder, "--config", good)
+	err := run(t.Context(), &out, "check", "-f", cluster, "-f", documents, "-f", folder, "--config", good)
 	if err != nil || !strings.Contains(out.String(), "router.cfg is good\ngood: 1 realm") || !strings.Contains(out.String(), `write uri: "com..news", match: wildcard`) {
 		t.Errorf("check printed %q (error: %v), want a good configuration, one realm and advice on the wildcard", out.String(), err)
 	}
@@ -211,6 +212,7 @@ func TestCheckOpensWhatIsNamed(t *testing.T) {
 		{"tls: {certFile: token, keyFile: key, clientCAFile: key}", "the file holds no certificate"},
 		{"admin: {tokenFile: none}", "none: cannot be read"},
 		{"cluster: {name: demo, keyFile: token}", "the key is not base64"},
+		{"cluster: {name: demo}", "bad.cfg: cluster: the number of routers in the cluster is not given"},
 		{"unixSocket: {path: none/wamp.sock}", "the Unix socket cannot be made in this folder"},
 	} {
 		out.Reset()

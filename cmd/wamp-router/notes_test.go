@@ -16,6 +16,9 @@ func routerFile(t *testing.T, limits, peersKind string) string {
 	realm := file(t, "realm.yaml", version+`kind: WampRealm
 metadata: {name: shop}
 spec: {clusterRef: {name: shop}, realm: shop, anonymous: {role: backend}, roles: [{name: backend}]}
+---
+`+version+`kind: WampCluster
+metadata: {name: shop}
 `)
 	path := file(t, "router.yaml", version+`kind: RouterConfiguration
 listen: 127.0.0.1:8080

@@ -14,7 +14,7 @@ import (
 // poolNotes returns notes about queue fairness and scale-to-zero settings that cannot work as configured. A note appears
 // once per WampService, even if it applies to several of its procedures.
 func poolNotes(docs *config.Documents) (notes []string) {
-	index := services.NewIndex(docs.Services, docs.Procedures, v1alpha1.PartitionAvailable)
+	index := services.NewIndex(docs.Services, docs.Procedures)
 	attributes := map[string]map[string]bool{}
 	for _, realm := range docs.Realms {
 		attributes[realm.Spec.Realm] = permissions.GrantedAttributes(realm)

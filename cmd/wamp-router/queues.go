@@ -18,7 +18,7 @@ const (
 // concurrency limit. These are not warnings: a batch of calls may need its whole timeout, and callees can register with
 // their own limits.
 func queueNotes(docs *config.Documents) (notes []string) {
-	index := services.NewIndex(docs.Services, docs.Procedures, v1alpha1.PartitionAvailable)
+	index := services.NewIndex(docs.Services, docs.Procedures)
 	for _, p := range docs.Procedures {
 		service, spec := index.Lookup(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
 		if service == nil {

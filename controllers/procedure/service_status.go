@@ -26,7 +26,7 @@ const maxListedProcedures = 3
 func asProcedure(service *v1alpha1.WampService) *v1alpha1.WampProcedure {
 	procedure := &v1alpha1.WampProcedure{
 		ObjectMeta: service.ObjectMeta,
-		Spec:       service.Spec.ProcedureSpec(v1alpha1.PartitionAvailable),
+		Spec:       service.Spec.ProcedureSpec(),
 		Status: v1alpha1.WampProcedureStatus{
 			Callees:          service.Status.Instances,
 			ActiveInstance:   service.Status.ActiveInstance,

@@ -1,4 +1,4 @@
-# With this file a router that finds no others waits for them, instead of serving alone.
+# The number of routers. At startup they wait for each other, and only a majority of them serves.
 apiVersion: wamp-operator.io/v1alpha1
 kind: RouterPeers
 replicas: 3

@@ -25,7 +25,7 @@ func EvaluateProcedure(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterP
 // zero value.
 func EvaluateService(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) []Problem {
 	subject := Subject{Realm: service.Spec.Realm, Service: service.ID()}
-	spec := service.Spec.ProcedureSpec("")
+	spec := service.Spec.ProcedureSpec()
 	if spec.Invoke.HasActiveCallee() && len(state.Instances) > 0 && state.Active == 0 && len(state.Limitations) > 0 {
 		return []Problem{{
 			Reason: NoUsableCallee, Subject: subject, Summary: "no usable callee",

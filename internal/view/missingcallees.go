@@ -31,7 +31,7 @@ func ProcedureLacksOnlyCallee(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.
 // ServiceLacksOnlyInstance reports whether a WampService has "standbys: 0" and no instance, although neither scalesToZero
 // nor a long hold time for calls suggests that it is autoscaled. See MissingCallee.
 func ServiceLacksOnlyInstance(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) bool {
-	spec := service.Spec.ProcedureSpec("")
+	spec := service.Spec.ProcedureSpec()
 	startsCold := func(entry v1alpha1.ServiceProcedure) bool {
 		return entry.Hold != nil && entry.Hold.Duration > v1alpha1.DefaultHold
 	}

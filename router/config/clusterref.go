@@ -9,7 +9,6 @@ import (
 func (d *Documents) adviseOnCluster(object any, warn func(field, format string, args ...any)) {
 	var ref v1alpha1.ClusterReference
 	var namespace string
-	exclusive := false
 	switch o := object.(type) {
 	case *v1alpha1.WampRealm:
 		ref = o.Spec.ClusterRef
@@ -17,11 +16,9 @@ func (d *Documents) adviseOnCluster(object any, warn func(field, format string, 
 	case *v1alpha1.WampProcedure:
 		ref = o.Spec.ClusterRef
 		namespace = o.Namespace
-		exclusive = o.Spec.Failover != nil && o.Spec.Failover.Exclusive
 	case *v1alpha1.WampService:
 		ref = o.Spec.ClusterRef
 		namespace = o.Namespace
-		exclusive = o.Spec.Exclusive(d.PartitionPolicy())
 	default:
 		return
 	}
@@ -43,8 +40,5 @@ func (d *Documents) adviseOnCluster(object any, warn func(field, format string, 
 		warn("spec.clusterRef", "the WampCluster %s is in the namespace %s, not in %s: set clusterRef.namespace", cluster.Name, cluster.Namespace, key.Namespace)
 	case differ(namespace, cluster.Namespace) && (from == "" || from == v1alpha1.NamespacesFromSame):
 		warn("metadata.namespace", "the WampCluster %s does not allow the namespace %s: set its spec.allowedNamespaces", cluster.Name, namespace)
-	}
-	if exclusive && d.PartitionPolicy() != v1alpha1.PartitionMajority {
-		warn("spec.failover.exclusive", "exclusive does not hold in a split: set partitionPolicy: Majority in the WampCluster %s", cluster.Name)
 	}
 }

@@ -120,27 +120,18 @@ func TestClusterDocument(t *testing.T) {
 	cluster := func(name, spec string) string {
 		return "apiVersion: wamp-operator.io/v1alpha1\nkind: WampCluster\nmetadata: {name: " + name + "}\nspec: " + spec + "\n---\n"
 	}
-	for spec, want := range map[string]struct {
-		quorum  int
-		ignored bool
-	}{
-		"{}":            {0, false},
-		"{replicas: 5}": {0, false},
-		"{replicas: 5, partitionPolicy: Majority}":                                           {5, false},
-		"{partitionPolicy: Majority}":                                                        {3, false},
-		"{replicas: 0, partitionPolicy: Majority}":                                           {0, false},
-		"{replicas: 5, partitionPolicy: Majority, listener: {port: 8443}, drainTimeout: 1m}": {5, true},
+	for spec, ignored := range map[string]bool{
+		"{}": false,
+		"{replicas: 5, partitionPolicy: Majority}":                                           false,
+		"{replicas: 5, partitionPolicy: Majority, listener: {port: 8443}, drainTimeout: 1m}": true,
 	} {
 		docs, err := ParseDocuments("d.yaml", []byte(cluster("wamp", spec)+goodRealm))
-		if err != nil || len(docs.Realms) != 1 || docs.Cluster == nil || docs.Quorum() != want.quorum || (len(docs.Ignored) > 0) != want.ignored {
-			t.Errorf("%s: ParseDocuments() = %+v, %v, want one realm and a cluster with %+v", spec, docs, err, want)
+		if err != nil || len(docs.Realms) != 1 || docs.Cluster == nil || (len(docs.Ignored) > 0) != ignored {
+			t.Fatalf("%s: ParseDocuments() = %+v, %v, want one realm and a cluster, and a note: %t", spec, docs, err, ignored)
 		}
-		if want.ignored && docs.Ignored[0] != "d.yaml:1: routers use only spec.replicas, spec.partitionPolicy, spec.egress and spec.realmLimits of WampCluster wamp; its other fields are for the operator" {
+		if ignored && docs.Ignored[0] != "d.yaml:1: routers use only spec.replicas, spec.partitionPolicy, spec.egress and spec.realmLimits of WampCluster wamp; its other fields are for the operator" {
 			t.Errorf("note = %q, want the list of fields that routers use", docs.Ignored[0])
 		}
-	}
-	if docs, err := ParseDocuments("d.yaml", []byte(goodRealm)); err != nil || docs.Quorum() != 0 {
-		t.Errorf("ParseDocuments() without a WampCluster = %+v, %v, want quorum 0", docs, err)
 	}
 	for content, want := range map[string]string{
 		cluster("wamp", "{replicas: 65}"):              "d.yaml:4: spec.replicas: \"65\" is not valid: must be between 0 and 64",

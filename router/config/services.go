@@ -26,7 +26,7 @@ func (p *parser) checkServices() {
 	if len(p.docs.Services) == 0 {
 		return
 	}
-	claims := services.ConflictChecker{Policy: p.docs.PartitionPolicy()}
+	claims := services.ConflictChecker{}
 	locations := map[any]string{}
 	for _, d := range p.userDocuments {
 		if p.deniedByRealm[d.object] {
@@ -45,12 +45,4 @@ func (p *parser) checkServices() {
 				"the %s %s at %s %s", conflict.Kind, conflict.With.GetName(), locations[conflict.With], conflict.Reason)})
 		}
 	}
-}
-
-// PartitionPolicy returns the partition policy of the WampCluster, or Available without one.
-func (d *Documents) PartitionPolicy() v1alpha1.PartitionPolicy {
-	if d.Cluster == nil {
-		return v1alpha1.PartitionAvailable
-	}
-	return d.Cluster.Spec.PartitionPolicy
 }

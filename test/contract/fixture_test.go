@@ -122,7 +122,6 @@ func (f *fixture) start(s setup) {
 		all.Reset()
 		all.Write(manifest)
 	}
-	f.write("peers.yaml", fmt.Sprintf("{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: %d}", len(names)))
 	var err error
 	f.replicas, err = routerproc.Cluster{
 		Name: cluster, Host: f.ip, Replicas: names, Dir: f.dir, Documents: f.write("documents.yaml", all.String()+s.documents),

@@ -57,8 +57,6 @@ func (r *routers) configure(m *manifest) error {
 		cluster.Replicas = append(cluster.Replicas, routerName(i))
 		err = errors.Join(err, r.writeDocuments(i, documents))
 	}
-	peers := fmt.Sprintf("{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: %d}", routerCount)
-	err = errors.Join(err, os.WriteFile(r.file("peers.yaml"), []byte(peers), 0o600))
 	if r.secure {
 		err = errors.Join(err, r.writeCertificate(host), os.WriteFile(r.file("ticket"), []byte(ticket), 0o600))
 	}

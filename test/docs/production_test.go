@@ -27,7 +27,7 @@ func TestRolesOfTheManifestForProduction(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(docs.Services) != 1 || !docs.Services[0].Spec.Exclusive(docs.PartitionPolicy()) {
+	if len(docs.Services) != 1 || !new(docs.Services[0].Spec.ProcedureSpec()).Exclusive(docs.Cluster.Spec.PartitionPolicy) {
 		t.Error("the manifest has no exclusive service")
 	}
 	realm := auth.CompileWith(docs.Realms[0], auth.Options{Secret: docs.Secret})

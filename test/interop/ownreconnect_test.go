@@ -35,6 +35,7 @@ func newRestartableCluster(t *testing.T, realm string) []*restartableRouter {
 		return file
 	}
 	documents := write("realm.yaml", realm)
+	write("peers.yaml", "{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: 3}")
 	var routers []*restartableRouter
 	join := ""
 	for range 3 {
@@ -74,7 +75,10 @@ func TestOwnReconnectOfAutobahn(t *testing.T) {
 			routers := newRestartableCluster(t, fmt.Sprintf(reconnectRealm, setting))
 			var urls []string
 			for _, r := range routers {
-				r.start(t)
+				r.launch(t)
+			}
+			for _, r := range routers {
+				r.awaitReady(t)
 				urls = append(urls, fmt.Sprintf("ws://127.0.0.1:%d/ws", r.port))
 			}
 			probe := newReconnectProbe(t, urls[0], setting != "")

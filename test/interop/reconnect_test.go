@@ -99,7 +99,14 @@ documents: [%s]
 	return r
 }
 
+// start starts the router and waits until it is ready.
 func (r *restartableRouter) start(t *testing.T) {
+	t.Helper()
+	r.launch(t)
+	r.awaitReady(t)
+}
+
+func (r *restartableRouter) launch(t *testing.T) {
 	t.Helper()
 	process, err := routerproc.Start(routerproc.Options{Program: program, Configuration: r.file, Flags: onlyErrors})
 	if err != nil {
@@ -107,7 +114,11 @@ func (r *restartableRouter) start(t *testing.T) {
 	}
 	r.running = process
 	t.Cleanup(func() { _ = process.Kill() })
-	if err := process.AwaitReady(fmt.Sprintf("127.0.0.1:%d", r.port+1), patience); err != nil {
+}
+
+func (r *restartableRouter) awaitReady(t *testing.T) {
+	t.Helper()
+	if err := r.running.AwaitReady(fmt.Sprintf("127.0.0.1:%d", r.port+1), patience); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -20,6 +21,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view/ui"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
 // replicaVariable is the environment variable that makes the test binary run one replica. It holds the replica's settings as JSON.
@@ -28,6 +30,7 @@ const replicaVariable = "UI_TEST_REPLICA"
 type replica struct {
 	Name, Clients, Admin, Gossip string
 	Join                         []string
+	PeersFile                    string
 	// Version and Documents are as in router.DevConfig.
 	Version   string
 	Documents []string
@@ -40,14 +43,22 @@ func runReplica(text string) error {
 	if err := json.Unmarshal([]byte(text), &r); err != nil {
 		return err
 	}
-	dev, err := router.StartDev(router.DevConfig{
-		Replicas: 1, Listen: "127.0.0.1:0", Version: r.Version, Documents: r.Documents, OpenRealms: true, Logger: slog.New(slog.DiscardHandler),
-		Configure: func(_ int, c *v1alpha1.RouterConfiguration) { c.Cluster.Replica, c.Cluster.Join = r.Name, r.Join },
+	docs, err := r.documents()
+	if err != nil {
+		return err
+	}
+	at, err := router.Start(router.Config{
+		Documents: docs, PeersFile: r.PeersFile, Version: r.Version, Logger: slog.New(slog.DiscardHandler),
+		Configuration: &v1alpha1.RouterConfiguration{
+			Listen: "127.0.0.1:0", Admin: v1alpha1.RouterAdmin{Listen: "127.0.0.1:0"},
+			Cluster: &v1alpha1.RouterClusterConfiguration{
+				Name: "dev", Replica: r.Name, Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1", Join: r.Join,
+			},
+		},
 	})
 	if err != nil {
 		return err
 	}
-	at := dev.Routers[0]
 	r.Clients, r.Admin, r.Gossip = at.Address(), at.AdminAddress(), at.GossipAddress()
 	if err := json.NewEncoder(os.Stdout).Encode(r); err != nil {
 		return err
@@ -57,20 +68,34 @@ func runReplica(text string) error {
 	return nil
 }
 
+// documents loads the replica's documents, with open realms unless they have a WampRealm.
+func (r *replica) documents() (*config.Documents, error) {
+	docs, err := config.LoadDocuments(r.Documents)
+	if err != nil {
+		return nil, err
+	}
+	return docs, router.AddOpenRealms(docs)
+}
+
 // replicas are processes that form a cluster. It implements ui.Source.
 type replicas []*replica
 
 func startReplicas(t *testing.T, n int) replicas {
 	t.Helper()
-	return startReplicasLike(t, n, replica{Name: "shop"})
+	return startReplicasLike(t, n, replica{Name: "shop", Documents: []string{"../../router/dev.yaml"}})
 }
 
 // startReplicasLike starts n replicas with the version and the documents of model. Each is named model.Name plus its index.
 func startReplicasLike(t *testing.T, n int, model replica) (all replicas) {
 	t.Helper()
+	peers := filepath.Join(t.TempDir(), v1alpha1.RouterPeersFile)
+	content := fmt.Appendf(nil, "{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: %d}", n)
+	if err := os.WriteFile(peers, content, 0o600); err != nil {
+		t.Fatal(err)
+	}
 	var join []string
 	for i := range n {
-		text, err := json.Marshal(replica{Name: fmt.Sprintf("%s-%d", model.Name, i), Join: join, Version: model.Version, Documents: model.Documents})
+		text, err := json.Marshal(replica{Name: fmt.Sprintf("%s-%d", model.Name, i), Join: join, PeersFile: peers, Version: model.Version, Documents: model.Documents})
 		if err != nil {
 			t.Fatal(err)
 		}

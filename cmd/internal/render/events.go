@@ -75,7 +75,7 @@ func (e *Events) ReferToServices(declared []v1alpha1.WampService, filter EventFi
 			continue
 		}
 		service.Default()
-		index := services.NewIndex([]*v1alpha1.WampService{service}, nil, "")
+		index := services.NewIndex([]*v1alpha1.WampService{service}, nil)
 		if found, _ := index.Lookup(service.Spec.Realm, v1alpha1.MatchExact, filter.Name); found != nil {
 			e.Notes = append(e.Notes, fmt.Sprintf("%s belongs to WampService %s. Use that name to list its events.", filter.Name, service.ID()))
 		}

@@ -69,6 +69,9 @@ var processStart = time.Now()
 // Now returns the current time as a Moment.
 func Now() Moment { return Moment(time.Since(processStart)) + 1 }
 
+// Time converts m to a time with a monotonic clock reading.
+func (m Moment) Time() time.Time { return processStart.Add(time.Duration(m - 1)) }
+
 // Now returns when the goroutine read the messages that it is handling. It reads the clock once for all these messages. For
 // a nil Via it returns the current time.
 func (v *Via) Now() Moment {

@@ -28,7 +28,7 @@ func Declarations(all []*v1alpha1.WampService, procedures []*v1alpha1.WampProced
 	bases := map[*v1alpha1.WampService]Settings{}
 	for _, service := range all {
 		realm := service.Spec.Realm
-		spec := service.Spec.ProcedureSpec(v1alpha1.PartitionAvailable) // the partition policy does not affect Settings
+		spec := service.Spec.ProcedureSpec()
 		bases[service] = procedureOverrides(&spec).applyTo(Settings{})
 		id := service.ID()
 		for i := range service.Spec.Procedures {
@@ -38,7 +38,7 @@ func Declarations(all []*v1alpha1.WampService, procedures []*v1alpha1.WampProced
 			byRealm[realm] = append(byRealm[realm], Declaration{Name: name, Service: id, Base: bases[service], Position: i + 1, Entry: entryOverrides(entry)})
 		}
 	}
-	index := services.NewIndex(all, nil, v1alpha1.PartitionAvailable)
+	index := services.NewIndex(all, nil)
 	for _, p := range procedures {
 		realm := p.Spec.Realm
 		name := NameOf(p.Spec.Match, p.Spec.URI)

@@ -67,7 +67,7 @@ type Supporters struct {
 }
 
 // NewSupporters returns an empty set of supporters, such as voters, for a router with the given cluster size. size is 0 with
-// the partition policy Available.
+// the partition policy AllSides.
 func NewSupporters(size int64) Supporters {
 	return Supporters{ownClusterSize: size, largestClusterSize: size}
 }
@@ -84,7 +84,7 @@ func (s *Supporters) Add(v Voter) {
 	}
 }
 
-// IsMajority reports whether the added routers are a majority. It is always true with the partition policy Available.
+// IsMajority reports whether the added routers are a majority. It is always true with the partition policy AllSides.
 func (s *Supporters) IsMajority() bool {
 	return s.ownClusterSize == 0 || 2*s.eligibleForOwnSize.countBelow(s.ownClusterSize) > s.ownClusterSize || s.ExceedsHalfOf(s.largestClusterSize)
 }
@@ -94,7 +94,7 @@ func (s *Supporters) IsMajority() bool {
 func (s *Supporters) ExceedsHalfOf(size int64) bool { return 2*s.all.countBelow(size) > size }
 
 // IsComplete reports whether s contains all routers, going by the largest cluster size that any of them has loaded. It is
-// false with the partition policy Available.
+// false with the partition policy AllSides.
 func (s *Supporters) IsComplete() bool {
 	return s.ownClusterSize != 0 && s.all.countBelow(s.largestClusterSize) >= s.largestClusterSize
 }

@@ -94,7 +94,7 @@ func TestIsComplete(t *testing.T) {
 		{"three routers without numbers", sideOf(3, Voter{Size: 3}, Voter{Size: 3}, Voter{Size: 3}), true},
 		{"two of three routers, and one whose number is too high", sideOf(3, numbered(1, 3, 3)...), false},
 		{"three routers that already expect four", sideOf(3, numbered(0, 2, 4)...), false},
-		{"the policy Available", sideOf(0, Voter{}), false},
+		{"the policy AllSides", sideOf(0, Voter{}), false},
 	} {
 		got := test.side.IsComplete()
 		if got != test.want {

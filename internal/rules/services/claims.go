@@ -8,6 +8,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
@@ -24,9 +25,6 @@ type Conflict struct {
 // ConflictChecker admits the services and procedures of a cluster one by one, the oldest first, and refuses each that
 // conflicts with an earlier one. It does not compare procedures with each other. The zero value is empty.
 type ConflictChecker struct {
-	// Policy is the partition policy of the cluster.
-	Policy v1alpha1.PartitionPolicy
-
 	realms     map[string]*entries
 	procedures map[string]*uriIndex[*v1alpha1.WampProcedure] // by realm
 }
@@ -44,7 +42,7 @@ func (c *ConflictChecker) AddService(service *v1alpha1.WampService) *Conflict {
 		}
 	}
 	for procedure := range c.proceduresIn(service) {
-		err := checkProcedureAgainstService(service, procedure, c.Policy)
+		err := checkProcedureAgainstService(service, procedure)
 		if err != nil {
 			return &Conflict{Kind: v1alpha1.KindWampProcedure, With: procedure,
 				Reason: fmt.Sprintf("declares %s, and %v", procedure.Spec.URI, err)}
@@ -80,7 +78,7 @@ func (c *ConflictChecker) proceduresIn(service *v1alpha1.WampService) iter.Seq[*
 func (c *ConflictChecker) AddProcedure(procedure *v1alpha1.WampProcedure) *Conflict {
 	service := c.ServiceOf(procedure)
 	if service != nil {
-		err := checkProcedureAgainstService(service, procedure, c.Policy)
+		err := checkProcedureAgainstService(service, procedure)
 		if err != nil {
 			return &Conflict{Kind: v1alpha1.KindWampService, With: service,
 				Reason: fmt.Sprintf("contains %s, and %v", procedure.Spec.URI, err)}
@@ -112,8 +110,8 @@ func (c *ConflictChecker) ServiceOf(procedure *v1alpha1.WampProcedure) *v1alpha1
 // "invoke: single" is the default of a WampProcedure, and cannot be distinguished from an omitted field. So it is accepted
 // in a service with one active instance. It is refused if the instances share the calls, because a procedure that is meant
 // to have one callee would silently get several.
-func checkProcedureAgainstService(service *v1alpha1.WampService, procedure *v1alpha1.WampProcedure, policy v1alpha1.PartitionPolicy) error {
-	want := service.Spec.ProcedureSpec(policy)
+func checkProcedureAgainstService(service *v1alpha1.WampService, procedure *v1alpha1.WampProcedure) error {
+	want := service.Spec.ProcedureSpec()
 	have := &procedure.Spec
 	inherits := have.Invoke == v1alpha1.InvokeSingle && want.Invoke.HasActiveCallee()
 	switch {
@@ -126,7 +124,7 @@ func checkProcedureAgainstService(service *v1alpha1.WampService, procedure *v1al
 	case len(have.Traffic.Shares()) > 0 && !slices.Equal(have.Traffic.Shares(), want.Traffic.Shares()):
 		return errors.New("spec.traffic differs: set it in the WampService only")
 	}
-	field := differingFailover(have.Failover, want.Failover)
+	field := differingFailover(have.Failover, &want)
 	if field != "" {
 		return fmt.Errorf("spec.failover.%s differs: set it in the WampService only", field)
 	}
@@ -135,7 +133,8 @@ func checkProcedureAgainstService(service *v1alpha1.WampService, procedure *v1al
 
 // differingFailover returns the name of the first failover setting in which a WampProcedure contradicts its WampService, or
 // "". It ignores maxAttempts, which a procedure may override.
-func differingFailover(procedure, service *v1alpha1.Failover) string {
+func differingFailover(procedure *v1alpha1.Failover, inherited *v1alpha1.WampProcedureSpec) string {
+	service := inherited.Failover
 	// differs reports whether the procedure's value (have) contradicts the service's (want). It ignores the field's default
 	// (unset), which cannot be distinguished from an omitted field.
 	differs := func(have, want *metav1.Duration, unset time.Duration) bool {
@@ -145,7 +144,7 @@ func differingFailover(procedure, service *v1alpha1.Failover) string {
 	switch {
 	case procedure == nil:
 		return ""
-	case procedure.Exclusive && !service.Exclusive:
+	case ptr.Deref(procedure.Exclusive, false) && !inherited.Exclusive(v1alpha1.PartitionMajority):
 		return "exclusive"
 	case len(procedure.Prefer) > 0 && !slices.Equal(procedure.Prefer, service.Prefer):
 		return "prefer"

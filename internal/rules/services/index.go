@@ -19,16 +19,14 @@ type procedureKey struct {
 // Index finds the service and the settings of a procedure. It is immutable and safe for concurrent use. A nil
 // Index has no services.
 type Index struct {
-	policy     v1alpha1.PartitionPolicy
 	realms     map[string]*entries
 	procedures map[procedureKey]*v1alpha1.WampProcedure
 }
 
-// NewIndex returns the index of the services and procedures of a WampCluster with the given partition policy. They must be
-// free of conflicts; see [ConflictChecker].
-func NewIndex(services []*v1alpha1.WampService, procedures []*v1alpha1.WampProcedure, policy v1alpha1.PartitionPolicy) *Index {
+// NewIndex returns the index of the services and procedures of a WampCluster. They must be free of conflicts; see
+// [ConflictChecker].
+func NewIndex(services []*v1alpha1.WampService, procedures []*v1alpha1.WampProcedure) *Index {
 	index := &Index{
-		policy:     policy,
 		realms:     map[string]*entries{},
 		procedures: map[procedureKey]*v1alpha1.WampProcedure{},
 	}
@@ -62,7 +60,7 @@ func (i *Index) Lookup(realm string, match v1alpha1.MatchPolicy, uri string) (*v
 		return nil, v1alpha1.WampProcedureSpec{}
 	}
 	service := selecting[0].service
-	spec := service.Spec.ProcedureSpec(i.policy)
+	spec := service.Spec.ProcedureSpec()
 	spec.Match = match
 	spec.URI = uri
 	for _, entry := range selecting {

@@ -14,7 +14,7 @@ func TestAnyEntryMakesAProcedureOptional(t *testing.T) {
 		{URI: "shop.legacy.report", Idempotent: new(true)},
 	}}}
 	service.Default()
-	index := NewIndex([]*v1alpha1.WampService{service}, nil, v1alpha1.PartitionAvailable)
+	index := NewIndex([]*v1alpha1.WampService{service}, nil)
 	for uri, want := range map[string]bool{
 		"shop.order":         false,
 		"shop.export":        true,

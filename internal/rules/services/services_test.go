@@ -38,7 +38,7 @@ func TestLookupAppliesTheMostSpecificSetting(t *testing.T) {
 		{uri: com..health, match: wildcard, timeout: 2s},
 		{uri: org.plain}]`)
 	slow := newProcedure(t, `uri: com.a.slow, timeout: 9s, failover: {maxAttempts: 1}`)
-	index := NewIndex([]*v1alpha1.WampService{service}, []*v1alpha1.WampProcedure{slow}, v1alpha1.PartitionMajority)
+	index := NewIndex([]*v1alpha1.WampService{service}, []*v1alpha1.WampProcedure{slow})
 	for _, test := range []struct {
 		match      v1alpha1.MatchPolicy
 		uri        string
@@ -67,7 +67,7 @@ func TestLookupAppliesTheMostSpecificSetting(t *testing.T) {
 		if spec.Timeout.Duration != test.timeout || spec.Idempotent != test.idempotent || *spec.Failover.MaxAttempts != test.attempts {
 			t.Errorf("%s %s: timeout %v, idempotent %v, maxAttempts %d; want %v, %v, %d", test.match, test.uri, spec.Timeout, spec.Idempotent, *spec.Failover.MaxAttempts, test.timeout, test.idempotent, test.attempts)
 		}
-		if spec.Invoke != v1alpha1.InvokeFirst || !spec.Failover.Exclusive {
+		if spec.Invoke != v1alpha1.InvokeFirst || !spec.Exclusive(v1alpha1.PartitionMajority) {
 			t.Errorf("%s %s does not have the election of the service: %+v", test.match, test.uri, spec)
 		}
 	}
@@ -77,16 +77,16 @@ func TestLookupAppliesTheMostSpecificSetting(t *testing.T) {
 }
 
 func TestExclusiveByDefault(t *testing.T) {
-	// The two expected values are for the partition policies Available and Majority.
+	// The two expected values are for the partition policies AllSides and Majority.
 	for spec, want := range map[string][2]bool{
 		"invoke: first":                {false, true},
 		"invoke: single":               {false, true},
 		"invoke: roundrobin":           {false, false},
 		"failover: {exclusive: false}": {false, false},
-		"failover: {exclusive: true}":  {true, true},
+		"failover: {exclusive: true}":  {false, true},
 	} {
-		service := newService(t, spec)
-		got := [2]bool{service.Spec.Exclusive(v1alpha1.PartitionAvailable), service.Spec.Exclusive(v1alpha1.PartitionMajority)}
+		settings := newService(t, spec).Spec.ProcedureSpec()
+		got := [2]bool{settings.Exclusive(v1alpha1.PartitionAllSides), settings.Exclusive(v1alpha1.PartitionMajority)}
 		if got != want {
 			t.Errorf("%s: exclusive = %v, want %v", spec, got, want)
 		}
@@ -132,7 +132,9 @@ func TestWhatAProcedureMayRefine(t *testing.T) {
 		{"failover: {finishWithin: 1m}", "failover: {maxAttempts: 1}", ""},
 		{"failover: {prefer: [a]}", "invoke: first, failover: {prefer: [a], unresponsiveAfter: 10s}", ""},
 		{"failover: {prefer: [a]}", "invoke: first, failover: {prefer: [b]}", "failover.prefer"},
-		{"invoke: first", "failover: {exclusive: true}", "failover.exclusive"},
+		{"invoke: first", "failover: {exclusive: true}", ""},
+		{"failover: {exclusive: false}", "failover: {}", ""},
+		{"failover: {exclusive: false}", "failover: {exclusive: true}", "failover.exclusive"},
 		{"invoke: first", "failover: {returnWithin: 0s}", "failover.returnWithin"},
 	} {
 		service := newService(t, "procedures: [{uri: com., match: prefix}], "+test.service)

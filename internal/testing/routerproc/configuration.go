@@ -41,13 +41,16 @@ type Replica struct {
 	Configuration string
 }
 
-// Write chooses free ports, and writes the key and the configuration of each replica.
+// Write chooses free ports, and writes the key, the peers file and the configuration of each replica.
 func (c Cluster) Write() ([]Replica, error) {
 	keyFile := filepath.Join(c.Dir, c.Name+".key")
 	if err := os.WriteFile(keyFile, []byte("MDEyMzQ1Njc4OWFiY2RlZg=="), 0o600); err != nil {
 		return nil, err
 	}
 	n := len(c.Replicas)
+	if err := WritePeers(c.Dir, n); err != nil {
+		return nil, err
+	}
 	ports, err := testport.List(4 * n)
 	if err != nil {
 		return nil, err
@@ -90,6 +93,12 @@ func WriteConfiguration(path string, c v1alpha1.RouterConfiguration) error {
 		return fmt.Errorf("writing %s: %w", path, err)
 	}
 	return os.WriteFile(path, content, 0o600)
+}
+
+// WritePeers writes the peers file that gives the number of routers to those whose configurations are in dir.
+func WritePeers(dir string, replicas int) error {
+	content := fmt.Sprintf("{apiVersion: %s, kind: %s, replicas: %d}", v1alpha1.GroupVersion, v1alpha1.KindRouterPeers, replicas)
+	return os.WriteFile(filepath.Join(dir, v1alpha1.RouterPeersFile), []byte(content), 0o600)
 }
 
 // PrivateHost returns a loopback address for one cluster. A port is unbound between the test that found it free and the

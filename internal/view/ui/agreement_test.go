@@ -54,7 +54,7 @@ func TestProcedureIsScaledToZero(t *testing.T) {
 	} {
 		h := newHub(unreachableCluster{})
 		h.config.services = map[string]*v1alpha1.WampService{service.ID(): service}
-		h.config.index = services.NewIndex([]*v1alpha1.WampService{service}, nil, v1alpha1.PartitionAvailable)
+		h.config.index = services.NewIndex([]*v1alpha1.WampService{service}, nil)
 		d := NewDeclaration(&v1alpha1.WampProcedure{Spec: v1alpha1.WampProcedureSpec{
 			Realm: "shop", URI: test.uri, Match: v1alpha1.MatchExact, ScalesToZero: test.scalesToZero,
 		}})

@@ -99,7 +99,7 @@ func (p *peer) readConfig(ctx context.Context) {
 		service.Default()
 		next.services[service.ID()] = service
 	}
-	next.index = services.NewIndex(slices.Collect(maps.Values(next.services)), nil, "")
+	next.index = services.NewIndex(slices.Collect(maps.Values(next.services)), nil)
 
 	h.mu.Lock()
 	defer h.mu.Unlock()

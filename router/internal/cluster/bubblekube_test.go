@@ -85,15 +85,6 @@ type bubblePod struct {
 	host   *memnet.Host
 	began  time.Time
 	ready  bool
-	// expected is the number of replicas that the pod read at its start, which was at the time created.
-	expected int
-	created  time.Time
-}
-
-// mayOverlook reports whether p may still serve without other, because its outdated ConfigMap said that no such pod exists.
-// Like the sides of a split, they must merge soon.
-func (p *bubblePod) mayOverlook(other *bubblePod) bool {
-	return other.number >= p.expected && other.created.Before(p.created) && time.Since(p.created) < founding.JoinWait
 }
 
 func newBubbleKube(t *testing.T, seed uint64, f flaw.Flaw) *bubbleKube {
@@ -228,7 +219,7 @@ func (k *bubbleKube) create(number int) {
 		k.t.Fatal(err)
 	}
 	k.logf("%s starts at %s and reads %d replicas", replica, ip, peers.Replicas)
-	k.pods[number] = &bubblePod{Node: n, number: number, ip: ip, host: host, began: time.Now().Add(-old), expected: peers.Replicas, created: time.Now()}
+	k.pods[number] = &bubblePod{Node: n, number: number, ip: ip, host: host, began: time.Now().Add(-old)}
 	k.publish()
 }
 
@@ -281,7 +272,6 @@ func (k *bubbleKube) judge() {
 			ready = append(ready, p)
 		}
 	}
-	ready = slices.DeleteFunc(slices.Clone(ready), func(p *bubblePod) bool { return slices.ContainsFunc(ready, p.mayOverlook) })
 	for _, a := range ready {
 		for _, b := range ready {
 			if seen := a.Members(); !slices.Contains(seen, fmt.Sprintf("demo-%d", b.number)) && len(k.failed) < 5 {

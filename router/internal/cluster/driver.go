@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -25,6 +26,8 @@ type driver struct{ node *Node }
 
 // Now implements core.Driver.
 func (*driver) Now() time.Time { return time.Now() }
+
+func (*driver) ReadTime(via *backlog.Via) time.Time { return via.Now().Time() }
 
 // AfterFunc implements core.Driver.
 func (*driver) AfterFunc(d time.Duration, f func()) { time.AfterFunc(d, f) }

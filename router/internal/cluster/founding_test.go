@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
-	"github.com/wamp-operator/wamp-operator/router/internal/gossip/founding"
 )
 
 // inKube runs a scenario on a StatefulSet of three replicas. DNS caches answers for 30 seconds, unless the scenario changes that.
@@ -66,25 +65,6 @@ func TestReplacedIsReadyAtOnce(t *testing.T) {
 	}
 }
 
-// A replaced replica also becomes ready quickly with the configuration of an older operator, which has no Service and no replica
-// count.
-func TestReplacedIsReadyAtOnceUnguided(t *testing.T) {
-	t.Parallel()
-	inKube(t, func(k *bubbleKube) {
-		k.config = []kubeChange[founding.Peers]{{time.Now(), founding.Peers{}}}
-		k.dns = dnsFresh
-		k.launch(0, 1, 2)
-		k.awaitSettled(10 * time.Second)
-		k.dns = dnsCached
-		k.advance(31 * time.Second)
-		k.remove(false, 1)
-		k.launch(1)
-		if took := k.awaitSettled(10 * time.Second); took > 3*time.Second {
-			t.Errorf("the replica was ready after %v, want at most 3s", took)
-		}
-	})
-}
-
 // When a majority is replaced at once, the new replicas join the remaining one instead of forming a second cluster,
 // even if DNS lists only new pods.
 func TestMinorityThatServesIsFound(t *testing.T) {
@@ -100,6 +80,25 @@ func TestMinorityThatServesIsFound(t *testing.T) {
 		k.launch(0, 1)
 		k.awaitSettled(10 * time.Second)
 		k.advance(20 * time.Second)
+	})
+}
+
+// A replica whose outdated ConfigMap says that it is the only one finds the others before it serves, even if DNS is down and
+// the Service does not lead to them yet.
+func TestOutdatedReplicaCountFoundsNoSecondCluster(t *testing.T) {
+	t.Parallel()
+	inKube(t, func(k *bubbleKube) {
+		k.launch(0, 1, 2)
+		k.awaitSettled(10 * time.Second)
+		k.dns = dnsDown
+		k.remove(false, 0)
+		k.writeConfigMap(1, "")
+		k.net.Lock()
+		k.endpoints = []kubeChange[[]string]{{time.Now(), nil}}
+		k.net.Unlock()
+		k.launch(0)
+		k.awaitSettled(10 * time.Second)
+		k.advance(5 * time.Second)
 	})
 }
 

@@ -26,6 +26,7 @@ func TestMinorityRefuses(t *testing.T) {
 	callee := &echo{name: "here"}
 	for i, r := range []Registration{
 		{URI: "com.example.rotate", Invoke: registry.RoundRobin}, {URI: "com.example.first", Invoke: registry.First},
+		{URI: "com.example.random", Invoke: registry.Random},
 	} {
 		if err := register(t, here, r.URI, r.Invoke, wamp.ID(i+1), callee); err != nil {
 			t.Fatalf("registering while all replicas run: %v", err)
@@ -45,8 +46,11 @@ func TestMinorityRefuses(t *testing.T) {
 	if _, ok := nodes[0].Procedure(registry.ProcedureKey{Realm: "realm1", URI: "com.example.late"}); ok {
 		t.Error("the refused registration is on the list")
 	}
-	if got := call(t, here, "com.example.first"); got != "here" {
-		t.Errorf("a call with the policy first got %q in the minority, want the local callee's result", got)
+	if got := call(t, here, "com.example.first"); got != wamp.ErrUnavailable {
+		t.Errorf("a call with the policy first got %q in the minority, want %s", got, wamp.ErrUnavailable)
+	}
+	if got := call(t, here, "com.example.random"); got != "here" {
+		t.Errorf("a call with the policy random got %q in the minority, want the local callee's result", got)
 	}
 	if nodes[0].table.HasLease(time.Now()) {
 		t.Error("HasLease = true in the minority, want false")

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// In Majority mode, an isolated replica at once refuses calls that need the cluster-wide rotation. It still serves the calls that need
-// no owner: other policies, and local rotations. A call that was already lost is still reported as lost.
+// In Majority mode, an isolated replica at once refuses calls that need the cluster-wide rotation, or one active callee.
+// It still serves local rotations. A call that was already lost is still reported as lost.
 func TestMinorityRefusesTheRotationOfTheCluster(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -39,7 +39,7 @@ func TestMinorityRefusesTheRotationOfTheCluster(t *testing.T) {
 			t.Fatal("Minority = false for one of three replicas, want true")
 		}
 		began := time.Now()
-		for uri, want := range map[string]string{"x.cluster": wamp.ErrUnavailable, "x.own": "x.own", "x.first": "x.first"} {
+		for uri, want := range map[string]string{"x.cluster": wamp.ErrUnavailable, "x.own": "x.own", "x.first": wamp.ErrUnavailable} {
 			if got := call(t, realm, uri); got != want {
 				t.Errorf("%s in the minority: %s, want %s", uri, got, want)
 			}

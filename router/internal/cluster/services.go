@@ -168,9 +168,6 @@ func (n *Node) ListedProcedures(service registry.ProcedureKey) (keys []registry.
 	return keys
 }
 
-// MaySplit reports whether this router belongs to a cluster that keeps serving on both sides of a network partition.
-func (n *Node) MaySplit() bool { return n.gossip != nil && n.table.Quorum.Load() == 0 }
-
 // TrafficRule returns the entry of spec.traffic that applies to a callee of a procedure or service. It reports
 // false if there is none.
 func (n *Node) TrafficRule(key registry.ProcedureKey, session wamp.ID) (registry.TrafficRule, bool) {

@@ -32,7 +32,7 @@ func TestSurplus(t *testing.T) {
 		{name: "an ordinal is skipped", size: 3, linked: "r1 r3", want: skipped},
 		{name: "a router has been replaced", size: 3, linked: "a c", unlinked: "b"},
 		{name: "a router has restarted", size: 3, linked: "a b b"},
-		{name: "the policy is Available", linked: "a b c"},
+		{name: "the policy is AllSides", linked: "a b c"},
 	} {
 		n := &Node{table: registry.New(), self: registry.NewMember("r0.1", "r0")}
 		n.table.Quorum.Store(test.size)

@@ -28,7 +28,7 @@ const (
 	NoRevocation            // defect: two callees of a procedure with policy single both stay after a split has healed
 	LostDespiteLink         // defect: a member is declared lost although another member has a link to it
 	NoOwnershipCheck        // defect: a router whose process was paused does not check that it still owns its procedures
-	ServesBeforeDiscovery   // defect: a starting router serves after ten seconds, with whichever routers it has found
+	ServesBeforeDiscovery   // defect: a starting router serves at once, with whichever routers it has found
 	NoCrossPathOrdering     // defect: calls that take different paths may overtake each other
 	NoReadmission           // defect: an ejected callee never gets calls again
 	EjectionNotReplicated   // defect: other routers keep using a callee that was ejected for failing

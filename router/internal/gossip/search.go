@@ -60,15 +60,6 @@ func newSearch(c *Config) *search {
 		names: c.Join, peers: c.Peers, notServingReason: "looking for the other routers", changed: make(chan struct{}, 1),
 	}
 	s.findings.JoinTried = len(s.peers.Join) == 0
-	for _, name := range s.names {
-		host, _, err := net.SplitHostPort(name)
-		if err != nil {
-			host = strings.Trim(name, "[]")
-		}
-		if net.ParseIP(host) == nil {
-			s.findings.Names++
-		}
-	}
 	return s
 }
 
@@ -144,7 +135,7 @@ func (g *Gossip) JoinNamed(ctx context.Context) {
 		}
 		log.note(time.Now(), found.Err)
 		s.mu.Lock()
-		s.findings.Tried, s.findings.Missing, s.findings.Foreign, s.findings.Err = true, found.Missing, found.Foreign, found.Err
+		s.findings.Tried, s.findings.Foreign, s.findings.Err = true, found.Foreign, found.Err
 		s.lookup = lookup
 		s.mu.Unlock()
 		// Subtract the attempt's duration from the pause, so that a hanging attempt does not delay the detection of a healed
@@ -201,7 +192,6 @@ func (g *Gossip) joinNames(ctx context.Context) (found founding.Findings, lookup
 		if err == nil {
 			continue
 		}
-		found.Missing++
 		why := founding.OneLine(err)
 		if text, ok := g.parseIncompatible(why); ok {
 			found.Foreign = true
@@ -248,6 +238,7 @@ func (g *Gossip) JoinShared(ctx context.Context) {
 	for {
 		s.mu.Lock()
 		join, first := s.peers.Join, !s.findings.JoinTried
+		attempts := s.attemptsPerRound()
 		s.mu.Unlock()
 		if len(join) == 0 {
 			select {
@@ -269,7 +260,7 @@ func (g *Gossip) JoinShared(ctx context.Context) {
 			s.findings.JoinTried = s.findings.JoinTried || slices.Equal(join, s.peers.Join)
 			s.mu.Unlock()
 		} else {
-			for _, addr := range join {
+			for _, addr := range slices.Repeat(join, attempts) {
 				select {
 				case permits <- struct{}{}:
 					tries.Go(func() {
@@ -296,6 +287,15 @@ func (g *Gossip) JoinShared(ctx context.Context) {
 		case <-time.After(wait):
 		}
 	}
+}
+
+// attemptsPerRound returns how many connections JoinShared makes to each address at a time. As soon as an address works, a
+// starting replica makes many, since it may have to collect founding.MinContacts. s.mu must be held.
+func (s *search) attemptsPerRound() int {
+	if !s.serving && s.findings.Contacts > 0 && s.findings.Contacts < founding.MinContacts {
+		return initialJoinAttempts
+	}
+	return 1
 }
 
 // joinViaLoadBalancer makes one attempt to join through a load-balanced address from Peers.Join, and records the result.

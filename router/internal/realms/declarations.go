@@ -15,8 +15,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Declarations converts WampProcedures to the settings that package cluster routes by.
-func Declarations(procedures []*v1alpha1.WampProcedure) (map[cluster.ProcedureKey]cluster.Declaration, error) {
+// Declarations converts WampProcedures to the settings that package cluster routes by, under the given partition policy.
+func Declarations(procedures []*v1alpha1.WampProcedure, policy v1alpha1.PartitionPolicy) (map[cluster.ProcedureKey]cluster.Declaration, error) {
 	declared := make(map[cluster.ProcedureKey]cluster.Declaration, len(procedures))
 	rules := map[*v1alpha1.Traffic]*registry.Traffic{} // the procedures of a service share one set of traffic rules
 	for _, p := range procedures {
@@ -36,7 +36,7 @@ func Declarations(procedures []*v1alpha1.WampProcedure) (map[cluster.ProcedureKe
 		d.Selection, d.Key = selection(p.Spec.Selection)
 		d.KeyWaits = p.Spec.Selection != nil && p.Spec.Selection.WhenBusy == v1alpha1.BusyKeyWait
 		d.Pool = callsettings.PoolOf(&p.Spec)
-		d.Failover = failover(p.Spec.Failover)
+		d.Failover = failover(p.Spec.Failover, p.Spec.Exclusive(policy))
 		if rules[p.Spec.Traffic] == nil {
 			rules[p.Spec.Traffic] = traffic(p.Spec.Traffic)
 		}
@@ -119,7 +119,7 @@ func traffic(spec *v1alpha1.Traffic) *registry.Traffic {
 }
 
 // failover converts spec.failover to the registry's type. It returns nil if f is nil.
-func failover(f *v1alpha1.Failover) *registry.Failover {
+func failover(f *v1alpha1.Failover, exclusive bool) *registry.Failover {
 	if f == nil {
 		return nil
 	}
@@ -128,7 +128,7 @@ func failover(f *v1alpha1.Failover) *registry.Failover {
 		UnreachableAfter: duration(f.UnreachableAfter), UnresponsiveAfter: duration(f.UnresponsiveAfter),
 		MaxAttempts: int(ptr.Deref(f.MaxAttempts, 0)), ReturnWithin: duration(f.ReturnWithin),
 		Prefer: f.Prefer, FailbackAfter: duration(f.FailbackAfter), FinishWithin: duration(f.FinishWithin),
-		Exclusive: f.Exclusive, LeaseDuration: f.Lease(),
+		Exclusive: exclusive, LeaseDuration: f.Lease(),
 	}
 }
 

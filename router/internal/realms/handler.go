@@ -86,7 +86,7 @@ func (h *handler) Handle(m *wamp.Message) {
 		h.broker.Publish(m)
 	case wamp.Register:
 		h.watchLiveness()
-		h.noteExclusiveInMinority(m)
+		h.noteRegisterInMinority()
 		h.dealer.Register(m)
 	case wamp.Unregister:
 		h.dealer.Unregister(m)

@@ -3,7 +3,6 @@ package realms
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -16,8 +15,8 @@ const (
 )
 
 // WatchMinority runs until the router closes. While the router is in the minority of a split, it tells two kinds of clients
-// to reconnect: callees of exclusive procedures, and callers whose calls it had to refuse. Both can work only on the
-// majority's side. All other sessions stay.
+// to reconnect: callees of procedures that must have one serving callee, and clients whose calls or registrations it had to
+// refuse. Both can work only on the majority's side. All other sessions stay.
 func (st *Set) WatchMinority() {
 	ticker := time.NewTicker(minorityCheckInterval)
 	defer ticker.Stop()
@@ -33,8 +32,8 @@ func (st *Set) WatchMinority() {
 }
 
 // sendToMajority tells the sessions in due to reconnect, if the router is still on the minority side of a network partition.
-// It returns the sessions that are due at the next check: the remaining callees of exclusive procedures, and the callers
-// that were refused for lack of a majority.
+// It returns the sessions that are due at the next check: the remaining callees that need a majority, and the clients
+// that were refused for lack of one.
 func (st *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
 	var refused []wamp.ID
 	for realm := range st.All {
@@ -43,7 +42,7 @@ func (st *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
 	if !st.Node.Minority() {
 		return nil
 	}
-	next = st.Node.ExclusiveCallees()
+	next = st.Node.CalleesThatNeedMajority()
 	for _, id := range refused {
 		next[id] = true
 	}
@@ -61,19 +60,10 @@ func (st *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
 	return next
 }
 
-// noteExclusiveInMinority schedules the session to be closed if its REGISTER message is for a procedure with
-// failover.exclusive, and the router is on the minority side of a network partition.
-func (h *handler) noteExclusiveInMinority(register *wamp.Message) {
-	if !h.set.Node.Minority() {
-		return
-	}
-	name, _ := register.Dict.Str("match")
-	match, err := wamp.ParseMatch(name)
-	if err != nil {
-		return
-	}
-	d := h.set.Node.Declaration(cluster.ProcedureKey{Realm: h.realm.Name, Match: match, URI: register.URI})
-	if d != nil && d.Failover != nil && d.Failover.Exclusive {
+// noteRegisterInMinority schedules a session that sends REGISTER to be closed, if the router is on the minority side of a
+// network partition, where it refuses all registrations.
+func (h *handler) noteRegisterInMinority() {
+	if h.set.Node.Minority() {
 		h.realm.Dealer.NoteRefusedInMinority(h.session.ID)
 	}
 }

@@ -41,7 +41,7 @@ func ownersOf(realms []*v1alpha1.WampRealm) map[rolePattern][]string {
 // SetRules passes the optional procedures and the roles' permissions in docs to the election of active callees. Call Declare
 // afterwards.
 func (st *Set) SetRules(docs *config.Documents, realms map[string]*auth.Realm) {
-	index := services.NewIndex(docs.Services, nil, docs.PartitionPolicy())
+	index := services.NewIndex(docs.Services, nil)
 	st.services.Store(index)
 	st.Node.SetRules(electionRules{services: index, realms: realms, owners: ownersOf(docs.Realms)})
 }

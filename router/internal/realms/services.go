@@ -29,7 +29,7 @@ type procedureName struct {
 // effectiveProcedures returns the WampProcedures and the entries in spec.procedures of the WampServices, without duplicates.
 // A procedure that belongs to a service inherits the service's settings.
 func effectiveProcedures(docs *config.Documents) (all []effectiveProcedure) {
-	index := services.NewIndex(docs.Services, docs.Procedures, docs.PartitionPolicy())
+	index := services.NewIndex(docs.Services, docs.Procedures)
 	positions := map[procedureName]int{}
 	for _, p := range docs.Procedures {
 		service, spec := index.Lookup(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
@@ -61,16 +61,17 @@ func proceduresOf(all []effectiveProcedure) []*v1alpha1.WampProcedure {
 	return procedures
 }
 
-// DeclarationsOf converts the WampProcedures and WampServices of docs to the settings that package cluster routes by.
-func DeclarationsOf(docs *config.Documents) (map[cluster.ProcedureKey]cluster.Declaration, error) {
+// DeclarationsOf converts the WampProcedures and WampServices of docs to the settings that package cluster routes by, under the
+// given partition policy.
+func DeclarationsOf(docs *config.Documents, policy v1alpha1.PartitionPolicy) (map[cluster.ProcedureKey]cluster.Declaration, error) {
 	all := effectiveProcedures(docs)
-	declared, err := Declarations(proceduresOf(all))
+	declared, err := Declarations(proceduresOf(all), policy)
 	if err != nil {
 		return nil, err
 	}
 	// If a WampProcedure has the same pattern as a service's entry, its settings apply only to registrations of that very
 	// pattern. Procedures that merely match the pattern keep the service's settings.
-	unrefined := services.NewIndex(docs.Services, nil, docs.PartitionPolicy())
+	unrefined := services.NewIndex(docs.Services, nil)
 	var patterns []*v1alpha1.WampProcedure
 	for _, p := range all {
 		if p.isServicePattern {
@@ -78,7 +79,7 @@ func DeclarationsOf(docs *config.Documents) (map[cluster.ProcedureKey]cluster.De
 			patterns = append(patterns, &v1alpha1.WampProcedure{Spec: spec})
 		}
 	}
-	covering, err := Declarations(patterns)
+	covering, err := Declarations(patterns, policy)
 	if err != nil {
 		return nil, err
 	}
@@ -113,8 +114,8 @@ func DeclarationsOf(docs *config.Documents) (map[cluster.ProcedureKey]cluster.De
 		}
 	}
 	for _, service := range docs.Services {
-		spec := service.Spec.ProcedureSpec(docs.PartitionPolicy())
-		d, err := serviceDeclaration(service, &spec)
+		spec := service.Spec.ProcedureSpec()
+		d, err := serviceDeclaration(service, &spec, policy)
 		if err != nil {
 			return nil, err
 		}
@@ -125,10 +126,10 @@ func DeclarationsOf(docs *config.Documents) (map[cluster.ProcedureKey]cluster.De
 }
 
 // serviceDeclaration returns the cluster.Declaration for a WampService as a whole, with the settings in spec.
-func serviceDeclaration(service *v1alpha1.WampService, spec *v1alpha1.WampProcedureSpec) (*cluster.Declaration, error) {
+func serviceDeclaration(service *v1alpha1.WampService, spec *v1alpha1.WampProcedureSpec, policy v1alpha1.PartitionPolicy) (*cluster.Declaration, error) {
 	procedure := &v1alpha1.WampProcedure{Spec: *spec}
 	procedure.Spec.Match = v1alpha1.MatchExact
-	one, err := Declarations([]*v1alpha1.WampProcedure{procedure})
+	one, err := Declarations([]*v1alpha1.WampProcedure{procedure}, policy)
 	d := one[cluster.ProcedureKey{Realm: spec.Realm, URI: spec.URI}]
 	d.Service = service.ID()
 	return &d, err

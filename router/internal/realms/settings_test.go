@@ -271,7 +271,7 @@ func (w *declarationSet) settings(uri string, registration *name) callsettings.S
 // lookup returns the table in which a router with these declarations looks up the settings of calls.
 func (w *declarationSet) lookup(t *testing.T) *callsettings.Realm {
 	t.Helper()
-	declared, err := realms.DeclarationsOf(&config.Documents{Services: w.services, Procedures: w.procedures})
+	declared, err := realms.DeclarationsOf(&config.Documents{Services: w.services, Procedures: w.procedures}, v1alpha1.PartitionMajority)
 	if err != nil {
 		t.Fatal(err)
 	}

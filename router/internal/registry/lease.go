@@ -18,6 +18,8 @@ const (
 	// tens of milliseconds. After a longer pause, the router must check whether the other routers have declared it lost,
 	// which they do after member.BreakAfter.
 	StepTimeout = member.BreakAfter * 5 / 8
+	// majorityCacheTime is how far CacheMajority looks ahead. It spans several passes of the control loop.
+	majorityCacheTime = 100 * time.Millisecond
 )
 
 var processStart = time.Now()
@@ -27,17 +29,55 @@ var processStart = time.Now()
 func MonotonicNanos(t time.Time) int64 { return processStart.UnixNano() + int64(t.Sub(processStart)) }
 
 // HasLease reports whether this router may act as the owner of its slots (hash buckets of procedures). With partitionPolicy
-// Available it always may. With Majority, a majority of the routers must have confirmed a recent heartbeat. This permission
+// AllSides it always may. With Majority, a majority of the routers must have confirmed a recent heartbeat. This permission
 // expires before another router can take over.
 func (t *Table) HasLease(now time.Time) bool {
-	if t.Quorum.Load() == 0 || t.Flaw.Is(flaw.NoLease) {
-		return true
+	return t.majorityIsCertain(now) || t.majorityAnswered(now, func(m *Member) int64 { return m.LastConfirmed.Load() })
+}
+
+// MayServeUnelected reports whether this router may deliver a call to a callee of single, first or last that no majority has
+// elected. The other routers let another callee register for single only after a majority has been without links to this
+// router for longer than LeaseDuration. An answered link check rules that out as well as a confirmed heartbeat does. A router
+// counts only once its registrations have arrived, since they may show that the callee was replaced during a split.
+func (t *Table) MayServeUnelected(now time.Time) bool {
+	return t.majorityIsCertain(now) || t.majorityAnswered(now, func(m *Member) int64 {
+		if !m.HasCurrentList.Load() {
+			return 0
+		}
+		return max(m.LastConfirmed.Load(), m.LastLinkCheck.Load())
+	})
+}
+
+// CacheMajority lets HasLease and MayServeUnelected answer without counting routers, if both stay true for the next
+// majorityCacheTime. The control loop calls it after each input, since an input can change how routers count.
+func (t *Table) CacheMajority(now time.Time) {
+	until := now.Add(majorityCacheTime)
+	holds := t.Quorum.Load() != 0 && t.majorityAnswered(until, func(m *Member) int64 {
+		if !m.HasCurrentList.Load() {
+			return 0
+		}
+		return m.LastConfirmed.Load()
+	})
+	if holds {
+		t.majorityUntil.Store(MonotonicNanos(until))
+	} else {
+		t.majorityUntil.Store(0)
 	}
+}
+
+// majorityIsCertain reports whether this router needs no majority, or is known to have one at the time now.
+func (t *Table) majorityIsCertain(now time.Time) bool {
+	return t.Quorum.Load() == 0 || MonotonicNanos(now) < t.majorityUntil.Load() || t.Flaw.Is(flaw.NoLease)
+}
+
+// majorityAnswered reports whether this router and those that have answered it within LeaseDuration before now are a
+// majority. lastAnswered returns when the last message that a router has answered was sent, by MonotonicNanos.
+func (t *Table) majorityAnswered(now time.Time, lastAnswered func(*Member) int64) bool {
 	since := MonotonicNanos(now) - int64(LeaseDuration)
 	confirmers := t.Side()
 	t.Members.Range(func(_, v any) bool {
 		m := v.(*Member)
-		if m.LastConfirmed.Load() <= since {
+		if lastAnswered(m) <= since {
 			return true
 		}
 		confirmers.Add(m.Voter())
@@ -80,4 +120,25 @@ func (t *Table) responsive(now time.Time) bool {
 func (t *Table) MinorityError(what string) *Error {
 	return &Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
 		"%s: this router cannot reach more than half of the %d routers, and the cluster's partitionPolicy is Majority; connect to another router", what, t.Quorum.Load())}
+}
+
+// ActiveCalleeInDoubt reports whether calls of first or last must wait instead of going to a standby, because the callee before it
+// may still get calls at a router that this one cannot reach for now. An election makes that check unnecessary.
+func (t *Table) ActiveCalleeInDoubt(v *CalleeList) bool {
+	if !v.NeedsMajority || v.Held || !t.AnyMemberInDoubt.Load() {
+		return false
+	}
+	for i := range v.Entries {
+		if v.Invoke == Last {
+			i = len(v.Entries) - 1 - i
+		}
+		router := v.Entries[i].Member
+		if router.Up.Load() {
+			return false
+		}
+		if router.InDoubt.Load() {
+			return true
+		}
+	}
+	return false
 }

@@ -23,6 +23,11 @@ type Member struct {
 	Dropped atomic.Bool
 	// Connected is true while the links to the member are open, even if nothing arrives on them.
 	Connected atomic.Bool
+	// InDoubt is true, with partitionPolicy Majority, while calls cannot be sent to the member but another router has a link to
+	// it. The member may then still have a majority, and deliver calls to its callees.
+	InDoubt atomic.Bool
+	// HasCurrentList is true if the member's registrations have arrived on its current links.
+	HasCurrentList atomic.Bool
 	// LinkCount counts how often this peer has been connected, so that a change reveals a reconnect.
 	LinkCount atomic.Uint64
 	// Link is the current or last link to the member; nil before the first one.

@@ -111,13 +111,16 @@ type CalleeList struct {
 	// the routers. Guarded is true if a listed callee may be unable to take calls, as during a handover, so that
 	// Table.Admits must check each call.
 	Held, Exclusive, Guarded bool
-	hasUnreachable           bool
-	allDrained               bool           // every instance is drained, and has finished its calls
-	isFirstVersion           bool           // the procedure had no callees before this version of the list
-	newestWinsConflict       bool           // in a conflict under Single, the newest callee wins; see Survivor
-	avoidsEjected            ejectionFilter // which ejected callees get no calls; see Avoids
-	Concurrency              int32          // for LeastBusy, the declared limit of each callee; 0 if there is none
-	Entries                  []Entry        // in the order of registration (Stamp), then by session
+	// NeedsMajority is true if a split must not give the procedure two serving callees. That holds for single, first and last,
+	// unless failover.exclusive is false. Without Exclusive, the callee's router must check Table.MayServeUnelected.
+	NeedsMajority      bool
+	hasUnreachable     bool
+	allDrained         bool           // every instance is drained, and has finished its calls
+	isFirstVersion     bool           // the procedure had no callees before this version of the list
+	newestWinsConflict bool           // in a conflict under Single, the newest callee wins; see Survivor
+	avoidsEjected      ejectionFilter // which ejected callees get no calls; see Avoids
+	Concurrency        int32          // for LeastBusy, the declared limit of each callee; 0 if there is none
+	Entries            []Entry        // in the order of registration (Stamp), then by session
 
 	trafficSplit *trafficSplit // nil unless spec.traffic divides the callees
 	service      *election     // the service whose election chooses the active callee, or nil

@@ -64,7 +64,7 @@ func TestChoose(t *testing.T) {
 
 // After a split, both sides may have a callee of a single procedure. No call may go to the one that is about to be revoked.
 func TestSingleChoosesTheSurvivorAfterASplit(t *testing.T) {
-	for policy, want := range map[string]uint64{"Available": 10, "Majority": 20} {
+	for policy, want := range map[string]uint64{"AllSides": 10, "Majority": 20} {
 		table := New()
 		if policy == "Majority" {
 			table.Quorum.Store(3)

@@ -77,9 +77,15 @@ func (l *CalleeList) computeDerivedFields(invoke Policy, declared *Declaration) 
 	l.avoidsEjected = declared.effectiveEjections(&s, len(l.Entries))
 	l.Held = s.needsElection && !l.Open()
 	l.Exclusive = s.hasElectedExclusive || s.exclusive && !l.Open()
+	l.NeedsMajority = l.Exclusive || !l.Open() && !declared.allowsCalleeOnEachSide()
 	l.Guarded = l.Held || s.paused
 	l.hasUnreachable = s.unreachable
 	l.allDrained = l.Held && s.drained == len(l.Entries)
+}
+
+// allowsCalleeOnEachSide reports whether d has failover settings that are not exclusive. d may be nil.
+func (d *Declaration) allowsCalleeOnEachSide() bool {
+	return d != nil && d.Failover != nil && !d.Failover.Exclusive
 }
 
 // effectivePolicy returns the invocation policy of a callee list: the configured policy if it overrides the callees' own, or

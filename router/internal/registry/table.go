@@ -30,9 +30,14 @@ type Table struct {
 	realms  map[string]string // interned realm names; see internRealm
 
 	// Quorum is the cluster size, of which a majority is needed with partitionPolicy Majority. It is 0 with partitionPolicy
-	// Available. InMinority is true if this replica has been without a majority for a while.
+	// AllSides. InMinority is true if this replica has been without a majority for a while.
 	Quorum     atomic.Int64
 	InMinority atomic.Bool
+	// AnyMemberInDoubt is true while Member.InDoubt is true for some member.
+	AnyMemberInDoubt atomic.Bool
+	// majorityUntil is the time until which this router is known to have a majority, by MonotonicNanos, or 0; see
+	// CacheMajority.
+	majorityUntil atomic.Int64
 	// MinSize is the smallest replica count at which this router exists, given its ordinal, or 0 if it has no ordinal.
 	MinSize atomic.Int64
 	// LastStep is when the router's control loop last ran, by MonotonicNanos. After a pause of the process, calls are read

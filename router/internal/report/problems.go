@@ -135,7 +135,7 @@ func (f *ProblemFinder) useDocuments(docs *config.Documents) bool {
 	if docs == f.indexedDocuments {
 		return false
 	}
-	f.index = services.NewIndex(docs.Services, docs.Procedures, docs.PartitionPolicy())
+	f.index = services.NewIndex(docs.Services, docs.Procedures)
 	f.indexedDocuments = docs
 	return true
 }

@@ -14,8 +14,6 @@ import (
 
 var _ admin.ServiceSource = (*Reporter)(nil)
 
-const notExclusiveText = "failover.exclusive does not hold in a split, because the WampCluster does not have partitionPolicy: Majority."
-
 // ServiceOf implements admin.ServiceSource.
 func (r *Reporter) ServiceOf(named admin.ProcedureKey) (service admin.ServiceKey, itself bool) {
 	key := clusterKey(named)
@@ -114,9 +112,6 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 	state.Procedures = len(procedures)
 	state.ActiveChanges = r.activeChanges(key)
 	state.Lease = r.leaseState(key)
-	if state.Exclusive && node.MaySplit() {
-		state.Limitations = append(state.Limitations, notExclusiveText)
-	}
 
 	election, _ := node.Procedure(key)
 	instances := slices.SortedFunc(maps.Values(instancesOf(&election, procedures)), func(a, b *instance) int {

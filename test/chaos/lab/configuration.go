@@ -61,5 +61,8 @@ func (l *Lab) writeConfiguration(r *Replica) error {
 			c.Cluster.Join = append(c.Cluster.Join, fmt.Sprintf("%s.%d:%d", clusterNet, i+1, gossipPort))
 		}
 	}
+	if err := routerproc.WritePeers(l.cfg.Dir, l.cfg.Replicas); err != nil {
+		return err
+	}
 	return routerproc.WriteConfiguration(filepath.Join(l.cfg.Dir, r.Name+".yaml"), c)
 }

@@ -163,7 +163,7 @@ func startReplica(t *testing.T, name, documents string, others []*replica) *repl
 func TestRollingUpdateBehindALateProxy(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	documents := t.TempDir() + "/documents.yaml"
-	text := openRealm
+	text := openRealm + "\n---\n{apiVersion: wamp-operator.io/v1alpha1, kind: WampCluster, metadata: {name: dev}, spec: {replicas: 3}}"
 	for i := range heldLanes {
 		text += fmt.Sprintf("\n---\n{apiVersion: wamp-operator.io/v1alpha1, kind: WampProcedure, metadata: {name: lane%d}, spec: {clusterRef: {name: dev}, realm: chaos, uri: %s, invoke: roundrobin, hold: 5s}}",
 			i, LaneURI(i))

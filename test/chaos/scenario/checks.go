@@ -85,7 +85,7 @@ func (r *Run) judgeHistories(stalls []stall) error {
 		if h.Sides != nil { // Each side of a split is checked as a healthy cluster of its own, so the troubles are left out.
 			ops = h.Ops
 		}
-		if r.scenario.Majority {
+		if !r.scenario.AllSides {
 			ops = withoutMinority(ops)
 		}
 		v, fail := linearizable.Check(ops, linearizable.Options{Timeout: historyCheckTimeout, Sides: h.Sides, Dir: r.line.Dir})

@@ -24,13 +24,13 @@ func (r *Run) documents() []any {
 			"uri": "", "match": "prefix", "allow": []string{"call", "register", "publish", "subscribe"},
 		}}}},
 	})}
-	if r.scenario.Majority {
-		all = append(all, resource("WampCluster", "chaos", map[string]any{"replicas": r.cfg.Replicas, "partitionPolicy": "Majority"}))
+	if r.scenario.AllSides {
+		all = append(all, resource("WampCluster", "chaos", map[string]any{"replicas": r.cfg.Replicas, "partitionPolicy": "AllSides"}))
 	}
 	if r.scenario.Exclusive {
 		for uri, invoke := range exclusivePolicies {
 			all = append(all, resource("WampProcedure", uri, map[string]any{
-				"clusterRef": ours, "realm": load.Realm, "uri": uri, "invoke": invoke, "failover": map[string]any{"exclusive": true},
+				"clusterRef": ours, "realm": load.Realm, "uri": uri, "invoke": invoke, "failover": map[string]any{},
 			}))
 		}
 	}

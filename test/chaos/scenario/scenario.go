@@ -15,10 +15,11 @@ type Scenario struct {
 	About string
 	// Replicas is the size of the cluster. 0 means Config.Replicas.
 	Replicas int
-	// Idempotent, Hold and Majority say how procedures and cluster are declared.
-	Idempotent, Majority bool
+	// Idempotent, Hold and AllSides say how procedures and cluster are declared. Without AllSides, the cluster has the default
+	// partition policy, Majority.
+	Idempotent, AllSides bool
 	Hold                 time.Duration
-	// Exclusive declares further procedures with failover.exclusive.
+	// Exclusive declares further procedures with failover, which is exclusive by default.
 	Exclusive bool
 	// NoFailures requires that no call ends in an error. AnyRotation accepts any order of callees, for scenarios in which replicas can
 	// be considered lost at any time.

@@ -6,7 +6,6 @@ import (
 	"crypto/elliptic"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -60,8 +59,7 @@ func (c *cluster) start(program string) error {
 	for i := range routerCount {
 		config.Replicas = append(config.Replicas, fmt.Sprintf("router-%d", i))
 	}
-	peers := fmt.Sprintf("{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: %d}", routerCount)
-	if err := errors.Join(replaceFile(filepath.Join(c.dir, "peers.yaml"), []byte(peers)), c.writeDocuments()); err != nil {
+	if err := c.writeDocuments(); err != nil {
 		return err
 	}
 	c.replicas, err = config.Write()

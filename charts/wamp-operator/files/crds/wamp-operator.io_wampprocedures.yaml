@@ -150,8 +150,9 @@ spec:
                   exclusive:
                     description: |-
                       exclusive guarantees that only one callee at a time gets calls, even during a network partition. Take-over from a
-                      lost router takes one to two seconds. Requires invoke single, first or last, and partitionPolicy Majority in the
-                      WampCluster. Terms and leases do not depend on it.
+                      lost router takes one to two seconds. With false it is faster, and each side of a partition may have an active
+                      callee. Defaults to true with invoke single, first or last, and cannot be true otherwise. It has no effect with
+                      partitionPolicy AllSides. Terms and leases do not depend on it.
                     type: boolean
                   failbackAfter:
                     default: 30s

@@ -147,9 +147,9 @@ spec:
                 properties:
                   exclusive:
                     description: |-
-                      exclusive guarantees that only one instance at a time gets calls, even during a network partition. Requires invoke
-                      single, first or last, and partitionPolicy Majority in the WampCluster. If unset, it is true where these
-                      requirements are met. Terms and leases do not depend on it.
+                      exclusive guarantees that only one instance at a time gets calls, even during a network partition. With false,
+                      take-over from a lost router is faster, and each side of a partition may have an active instance. Defaults to true
+                      with invoke single, first or last, and cannot be true otherwise. It has no effect with partitionPolicy AllSides.
                     type: boolean
                   failbackAfter:
                     default: 30s

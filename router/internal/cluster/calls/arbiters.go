@@ -141,7 +141,7 @@ func (rt *Router) refreshCapacity(a *arbiter) (int, waiting.Reason) {
 	} else {
 		a.ShareByCallCount()
 	}
-	if rt.paused(p, v, e) {
+	if rt.paused(nil, p, v, e) {
 		return 0, waiting.Paused
 	}
 	room, err := sessionOf(e).Room(p.ID)
@@ -157,7 +157,7 @@ func (rt *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, or
 	// without checking that the caller's router was granted capacity, because none is granted during a pause.
 	case v.Guarded && takesCallbacks(v, e):
 		return rt.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
-	case rt.paused(p, v, e):
+	case rt.paused(r.writeBatch, p, v, e):
 		return waiting.Paused
 	// The router that chose e does not know yet that e is unreachable. Refuse the call, so that another callee gets it.
 	case e.Unreachable() && !v.Held && v.HasOther(&r.skip):

@@ -1,20 +1,30 @@
 package calls
 
 import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// paused reports whether calls for the callee e must wait, because it is reconnecting, is drained, is handing over, or is
-// not confirmed as the elected active instance.
-func (rt *Router) paused(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry) bool {
+// paused reports whether calls for the callee e must wait, because it is reconnecting, is drained, is handing over, is not
+// confirmed as the elected active instance, or may have been replaced on the other side of a split. via may be nil.
+func (rt *Router) paused(via *backlog.Via, p *registry.Procedure, v *registry.CalleeList, e *registry.Entry) bool {
 	if v.Drained(e) { // a router with an older spec.traffic may have chosen e
 		return true
 	}
-	if !v.Guarded || e.Member != rt.self {
+	if e.Member != rt.self {
 		return v.Paused(e)
 	}
-	_, ok := rt.table.Admits(p, e.Stamp, rt.clock.Now)
+	if v.NeedsMajority && !v.Exclusive && !rt.table.MayServeUnelected(rt.clock.ReadTime(via)) {
+		return true
+	}
+	if !v.Guarded {
+		return false
+	}
+	// Delivery.Admitted repeats this check with the current time.
+	_, ok := rt.table.Admits(p, e.Stamp, func() time.Time { return rt.clock.ReadTime(via) })
 	return !ok
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/namehash"
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
@@ -233,3 +234,5 @@ func TestMarkFromAnotherRouterIsRemoved(t *testing.T) {
 		t.Errorf("the caller got %s: %s, want %s: text", caller.uri, caller.text, wamp.ErrRuntime)
 	}
 }
+
+func (r *refusingLink) ReadTime(*backlog.Via) time.Time { return r.Now() }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/ordering"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
@@ -85,6 +86,9 @@ type Router struct {
 // Clock is the source of time. Tests replace it.
 type Clock interface {
 	Now() time.Time
+	// ReadTime returns when the goroutine of via read the messages that it is handling, which saves reading the clock for
+	// each call. It returns Now if via is nil.
+	ReadTime(via *backlog.Via) time.Time
 	AfterFunc(d time.Duration, f func())
 }
 

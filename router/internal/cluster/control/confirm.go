@@ -172,7 +172,7 @@ func (m *Machine) noMajorityError(k registry.RecordKey) error {
 }
 
 // majorityAcked reports whether more than half of the routers have acknowledged this router's registry changes up to
-// version. With partitionPolicy Available it is always true.
+// version. With partitionPolicy AllSides it is always true.
 func (m *Machine) majorityAcked(version uint64) bool {
 	return m.hasMajority(func(p *Peer) bool { return p.Linked && p.ackedVersion >= version })
 }

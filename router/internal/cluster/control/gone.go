@@ -46,10 +46,11 @@ func (m *Machine) noteUnlinked(p *Peer, from member.ID) {
 // hasLostMajority reports whether the disconnected router p has certainly stopped making decisions for its procedures. With
 // partitionPolicy Majority, p may make them only while a majority of the routers has recently confirmed its heartbeats. That
 // has ended once p has had no link at all for LeaseExpiry, or no link to a majority that includes this router. The second
-// condition keeps one router that reports its broken link late from prolonging the wait.
+// condition keeps one router that reports its broken link late from prolonging the wait. A router that has stopped in
+// order needs no wait.
 func (m *Machine) hasLostMajority(p *Peer) bool {
 	expired := func(since time.Time) bool { return m.Now.Sub(since) >= LeaseExpiry }
-	if expired(p.DownSince) {
+	if p.retired || expired(p.DownSince) {
 		return true
 	}
 	if !expired(p.unlinkedAt[m.Self.ID]) {
@@ -92,7 +93,7 @@ func (m *Machine) ReachedByOthers(p *Peer) bool {
 }
 
 // awaitsMissingLinks reports whether other routers are connected to a router that this one cannot reach. That router may still
-// own procedures, so this one must not take any over yet. With partitionPolicy Available, it returns false once that has
+// own procedures, so this one must not take any over yet. With partitionPolicy AllSides, it returns false once that has
 // lasted for goneAfterWithoutRelay.
 func (m *Machine) awaitsMissingLinks() bool {
 	if !m.peersReachUnlinkedMember() || m.Table.Flaw.Is(flaw.LostDespiteLink) {

@@ -21,17 +21,9 @@ func (h electionHost) Peers() []*registry.Member {
 	return peers
 }
 
-func (h electionHost) HasAllRegistrations() bool {
-	counted := map[string]bool{h.m.Self.Replica: true}
-	side := h.m.majorityTally(func(p *Peer) bool {
-		if !p.Synced || counted[p.Replica] {
-			return false
-		}
-		counted[p.Replica] = true
-		return true
-	})
-	return side.IsComplete()
-}
+func (h electionHost) HasAllRegistrations() bool { return h.m.syncedWithAllRouters() }
+
+func (h electionHost) FoundedCluster() bool { return h.m.foundedCluster() }
 
 func (h electionHost) IsReconnectingAfterPause(list *registry.CalleeList) bool {
 	return h.m.reconnectingAfterPause(list)

@@ -110,10 +110,12 @@ type Machine struct {
 	postponedRegisterRequests []postponedRegisterRequest
 	pendingGrants             map[registry.ProcedureKey][]pendingGrant // approved registrations that are not announced yet
 
-	confirmations  []pendingConfirmation // client requests that wait for other routers' acks, oldest first
-	started        time.Time             // when the machine handled its first input
-	ownershipCheck *ownershipCheck       // set while this router verifies that it still owns its procedures
-	lastMajorityAt time.Time             // when a majority of the routers last confirmed this router's heartbeats
+	confirmations    []pendingConfirmation // client requests that wait for other routers' acks, oldest first
+	started          time.Time             // when the machine handled its first input
+	metServingRouter bool                  // a router had finished starting when it linked to this one; see foundedCluster
+	founded          bool                  // foundedCluster has been true, and so stays true when a router is lost
+	ownershipCheck   *ownershipCheck       // set while this router verifies that it still owns its procedures
+	lastMajorityAt   time.Time             // when a majority of the routers last confirmed this router's heartbeats
 	// linkMissingSince is the time since which other members have had a link to a member that this one cannot reach.
 	linkMissingSince time.Time
 	minoritySince    time.Time             // since when there has been no majority; zero if there is one
@@ -239,6 +241,7 @@ func (m *Machine) EndStep() {
 	m.checkGone()
 	m.becomeReady()
 	m.updateListsIncomplete()
+	m.publishMajority()
 	if m.membershipChanged {
 		m.membershipChanged, m.slotsChanged = false, true
 		m.Out.MembersChanged = true

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
@@ -17,13 +18,14 @@ const (
 )
 
 // SetQuorum sets the cluster size for partitionPolicy Majority, under which a router must reach more than half of that many
-// routers. 0 selects partitionPolicy Available.
+// routers. 0 selects partitionPolicy AllSides.
 func (m *Machine) SetQuorum(replicas int) {
 	if m.Table.Quorum.Swap(int64(replicas)) != int64(replicas) {
 		for _, p := range m.Peers {
 			m.announceClusterSize(p)
 		}
 	}
+	m.publishMajority()
 	m.checkMajority()
 	m.EndStep()
 }
@@ -49,6 +51,25 @@ func (m *Machine) checkMajority() {
 			"replicas", m.Table.Quorum.Load(), "reached", m.linkedReplicas())
 		m.Out.MembersChanged = true
 	}
+}
+
+// publishMajority updates the values from which calls learn, without a lock, whether this router has a majority, and
+// which routers that it cannot reach may have one too.
+func (m *Machine) publishMajority() {
+	anyInDoubt := false
+	for _, p := range m.Peers {
+		p.HasCurrentList.Store(p.Linked && p.Synced)
+		inDoubt := m.Table.Quorum.Load() != 0 && !p.Up.Load() && !p.Gone && m.reportedLinked(p)
+		p.InDoubt.Store(inDoubt)
+		anyInDoubt = anyInDoubt || inDoubt
+	}
+	m.Table.AnyMemberInDoubt.Store(anyInDoubt)
+	m.Table.CacheMajority(m.Now)
+}
+
+// reportedLinked reports whether another router, which this one hears, has reported a link to p.
+func (m *Machine) reportedLinked(p *Peer) bool {
+	return slices.ContainsFunc(m.Peers, func(q *Peer) bool { return q != p && q.Up.Load() && q.Reaches[p.ID] })
 }
 
 // linkedToMajority reports whether this member and its linked peers form a majority. If so, heartbeats are late only because
@@ -82,5 +103,12 @@ func (m *Machine) releaseSlots() {
 // that owns a procedure may then still count a heartbeat confirmation from before the restart towards its majority, so this
 // router must not accept a new owner yet.
 func (m *Machine) inRestartGracePeriod() bool {
-	return m.Table.Quorum.Load() != 0 && m.Now.Sub(m.started) < LeaseExpiry
+	return m.Table.Quorum.Load() != 0 && m.Now.Sub(m.started) < LeaseExpiry && !m.foundedCluster()
+}
+
+// foundedCluster reports whether every router of the cluster was still starting when it linked to this one. None of them then
+// relies on a heartbeat confirmation or a vote from an earlier process of this router.
+func (m *Machine) foundedCluster() bool {
+	m.founded = m.founded || !m.metServingRouter && m.syncedWithAllRouters()
+	return m.founded
 }

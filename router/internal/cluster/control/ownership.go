@@ -57,7 +57,7 @@ func (m *Machine) checkOwnership(certainUntil time.Time) {
 }
 
 // resolveOwnership ends the check of whether this router still owns its procedures. It keeps them once enough peers have
-// answered, and gives them up if too many links broke. With partitionPolicy Available all peers must answer, since any of
+// answered, and gives them up if too many links broke. With partitionPolicy AllSides all peers must answer, since any of
 // them may have taken over alone. With Majority, more than half of the routers are enough, since no router can take over
 // without them.
 func (m *Machine) resolveOwnership() {

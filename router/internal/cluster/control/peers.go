@@ -34,6 +34,9 @@ type Peer struct {
 	unlinkedAt map[member.ID]time.Time
 	// Gone is true if the members agree that the peer is dead, although gossip has not detected that yet.
 	Gone bool
+	// retired is true if, when its link ended, the peer was stopping and had neither slots nor callees left. It then decides
+	// nothing any more, so nothing has to wait for its majority to expire.
+	retired bool
 	// Reaches is the set of members that the peer has links to.
 	Reaches map[member.ID]bool
 
@@ -179,6 +182,7 @@ func (m *Machine) LinkDown(id member.ID) {
 		return
 	}
 	m.noteDisconnection(p)
+	p.retired = p.Synced && p.state == Draining && !m.isServing(p) && len(m.Table.RegistrationKeys(p.Member)) == 0
 	p.Linked, p.greeted, p.Synced = false, false, false
 	p.DownSince = m.Now
 	m.noteUnlinked(p, m.Self.ID)
@@ -213,6 +217,7 @@ func (m *Machine) onGreet(p *Peer, g *Greet) {
 	}
 	m.onState(p, g.State)
 	m.onOwnedSlots(p, g.Owned)
+	m.metServingRouter = m.metServingRouter || g.State != Joining
 	p.Up.Store(true)
 	m.FlushOwn()
 	p.ackedVersion = 0

@@ -33,7 +33,7 @@ func (m *Machine) onClusterSize(p *Peer, size int) {
 }
 
 // hasMajority reports whether this router and the peers that satisfy the predicate form a majority. It is always true with
-// partitionPolicy Available.
+// partitionPolicy AllSides.
 func (m *Machine) hasMajority(supports func(*Peer) bool) bool {
 	side := m.majorityTally(supports)
 	return side.IsMajority()
@@ -48,4 +48,18 @@ func (m *Machine) majorityTally(supports func(*Peer) bool) majority.Supporters {
 		}
 	}
 	return side
+}
+
+// syncedWithAllRouters reports whether the registrations of every router of the cluster have arrived. It is always false with
+// partitionPolicy AllSides.
+func (m *Machine) syncedWithAllRouters() bool {
+	counted := map[string]bool{m.Self.Replica: true}
+	side := m.majorityTally(func(p *Peer) bool {
+		if !p.Synced || counted[p.Replica] {
+			return false
+		}
+		counted[p.Replica] = true
+		return true
+	})
+	return side.IsComplete()
 }

@@ -56,8 +56,8 @@ func TestSizeOfASilentPeerDoesNotCount(t *testing.T) {
 func TestPeerCountsOnceItHasReadItsDocuments(t *testing.T) {
 	t.Parallel()
 	for name, news := range map[string]Message{
-		"with Majority":  &electionUpdate{Replicas: 3},
-		"with Available": &stateChange{State: Ready},
+		"with Majority": &electionUpdate{Replicas: 3},
+		"with AllSides": &stateChange{State: Ready},
 	} {
 		m := newFirstOfThree()
 		confirm(m, m.Peer("r1.1"))

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -16,6 +17,7 @@ import (
 type quietDriver struct{}
 
 func (quietDriver) Now() time.Time                      { return time.Now() }
+func (quietDriver) ReadTime(*backlog.Via) time.Time     { return time.Now() }
 func (quietDriver) AfterFunc(d time.Duration, f func()) { time.AfterFunc(d, f) }
 func (quietDriver) Go(f func())                         { go f() }
 func (quietDriver) Output(control.Output)               {}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
@@ -134,7 +135,9 @@ func (r *roundRouter) admitDue() {
 	}
 }
 
-func (r *roundRouter) Now() time.Time                { return r.net.now }
+func (r *roundRouter) Now() time.Time                  { return r.net.now }
+func (r *roundRouter) ReadTime(*backlog.Via) time.Time { return r.Now() }
+
 func (*roundRouter) AfterFunc(time.Duration, func()) {}
 func (r *roundRouter) Go(f func())                   { r.net.later = append(r.net.later, f) }
 

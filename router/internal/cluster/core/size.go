@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
-// SetQuorum sets the cluster size of which partitionPolicy Majority requires a majority, or 0 for partitionPolicy Available.
+// SetQuorum sets the cluster size of which partitionPolicy Majority requires a majority, or 0 for partitionPolicy AllSides.
 // If the size grows, it records the time in c.clusterGrewAt.
 func (c *Core) SetQuorum(replicas int) {
 	grows := false

@@ -32,7 +32,7 @@ func TestSimulationNoticesUnansweredCallsIfRoutersKeepDeadConnections(t *testing
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for seed := range uint64(20) {
-		w := newSimCluster(seed, withAvailablePolicy(simFaults{stop: time.Second}))
+		w := newSimCluster(seed, withAllSidesPolicy(simFaults{stop: time.Second}))
 		w.size = 3
 		w.net.keepsDeadConnections = true
 		w.net.lateNotice = time.Second + simDeadConnectionAfter

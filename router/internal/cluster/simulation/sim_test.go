@@ -31,7 +31,7 @@ func TestSimulationOfCallsKeepsAllGuaranteesUnderRandomFaults(t *testing.T) {
 	var total simStats
 	failed := eachSeed(t, seeds, &total, func(seed uint64, options ...simOption) *simCluster {
 		if *simCalm {
-			options = append(options, withAvailablePolicy(simFaults{}))
+			options = append(options, withAllSidesPolicy(simFaults{}))
 		}
 		if *simFocus {
 			options = append(options, withFocusedLoad)

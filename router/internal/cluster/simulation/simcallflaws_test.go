@@ -14,8 +14,8 @@ import (
 func TestSimulationNoticesEachPlantedFlawInCallRouting(t *testing.T) {
 	needFlaws(t)
 	const seeds = 200
-	calm := withAvailablePolicy(simFaults{})
-	severed := withAvailablePolicy(simFaults{sever: 300 * time.Millisecond})
+	calm := withAllSidesPolicy(simFaults{})
+	severed := withAllSidesPolicy(simFaults{sever: 300 * time.Millisecond})
 	for _, test := range []struct {
 		name string
 		flaw flaw.Flaw
@@ -34,14 +34,14 @@ func TestSimulationNoticesEachPlantedFlawInCallRouting(t *testing.T) {
 		{"a queue resends refused calls while earlier calls are still on their way back", flaw.ResendsWithCallsInFlight, "P7 (order)", calm},
 		{
 			"calls take a new route before those on the old route have arrived",
-			flaw.EarlyPathSwitch, "P7 (order)", withAvailablePolicy(simFaults{join: time.Second, leave: time.Second}),
+			flaw.EarlyPathSwitch, "P7 (order)", withAllSidesPolicy(simFaults{join: time.Second, leave: time.Second}),
 		},
 		{"a call is rerouted because a connection's send buffer is full", flaw.ReroutesOnFullConnection, "P7 (order)", calm},
 		{"calls to different procedures of a callee are not ordered", flaw.NoCrossProcedureOrdering, "P7 (order)", calm},
 		{"calls queued for a pattern registration overtake calls queued under the exact URI", flaw.NoPatternQueueMerge, "P7 (order)", calm},
 		{"an INVOCATION does not wait for REGISTERED", flaw.EarlyInvocation, "before REGISTERED", calm},
 		{"calls lost with a link get no answer", flaw.NoLostAnswers, "P5 (unanswered)", severed},
-		{"a callee keeps the invocations of lost callers", flaw.KeepsOrphanedInvocations, "P5 (no interrupt)", withAvailablePolicy(simFaults{crash: time.Second})},
+		{"a callee keeps the invocations of lost callers", flaw.KeepsOrphanedInvocations, "P5 (no interrupt)", withAllSidesPolicy(simFaults{crash: time.Second})},
 		{"a cancellation does not reach another router", flaw.NoRemoteCancel, "P5", calm},
 		{"a lost idempotent call is not resent", flaw.NoResend, "P5 (wamp.error.canceled)", calm},
 		{"a call that its callee declines is not sent to another callee", flaw.NoReroute, "P6 (wamp.error.unavailable)", calm},

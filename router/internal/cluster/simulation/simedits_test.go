@@ -149,11 +149,15 @@ func (w *simEdits) compile(documents string) (map[registry.ProcedureKey]registry
 		return nil, 0
 	}
 	w.documents = docs
-	declared, err := realms.DeclarationsOf(docs)
+	partitioning, err := docs.Partitioning(config.Routers{})
 	if err != nil {
 		w.net.fail("%v in\n%s", err, documents)
 	}
-	return declared, docs.Quorum()
+	declared, err := realms.DeclarationsOf(docs, partitioning.Policy)
+	if err != nil {
+		w.net.fail("%v in\n%s", err, documents)
+	}
+	return declared, partitioning.Quorum()
 }
 
 func (w *simEdits) equipRouter(n *simNode) {

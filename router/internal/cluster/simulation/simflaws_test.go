@@ -21,7 +21,7 @@ func TestSimulationNoticesEachPlantedFlawInTheClusterProtocol(t *testing.T) {
 	}{
 		{
 			"calls are accepted from a replaced router that may no longer choose the callees",
-			flaw.NoFence, 8, 100, withAvailablePolicy(simFaults{flap: time.Second, oneWay: time.Second, slow: time.Second}),
+			flaw.NoFence, 8, 100, withAllSidesPolicy(simFaults{flap: time.Second, oneWay: time.Second, slow: time.Second}),
 		},
 		{"round robin restarts when another router takes over the procedure", flaw.RotationReset, 1, 5, withFaults(simFaults{crash: time.Second, join: time.Second})},
 		{"lost changes of a router's registrations are not fetched again", flaw.NoListFetch, 1, 5, withLostListChanges},
@@ -29,9 +29,9 @@ func TestSimulationNoticesEachPlantedFlawInTheClusterProtocol(t *testing.T) {
 		{"a restarted router reuses its former identity", flaw.ReusedName, 1, 20, withFaults(simFaults{crash: time.Second})},
 		{"REGISTERED does not wait for the other routers", flaw.NoAcks, 1, 5, withFaults(simFaults{sever: time.Second})},
 		{"a router in the minority of a split keeps choosing callees", flaw.NoLease, 1, 20, withMajorityPolicy(simFaults{split: 2 * time.Second})},
-		{"a second callee of a procedure with invoke single stays registered", flaw.NoRevocation, 1, 20, withAvailablePolicy(simFaults{split: 2 * time.Second})},
-		{"a router is declared dead although others reach it", flaw.LostDespiteLink, 1, 20, withAvailablePolicy(simFaults{oneWay: 500 * time.Millisecond})},
-		{"calls on different paths overtake each other", flaw.NoCrossPathOrdering, 1, 5, withAvailablePolicy(simFaults{})},
+		{"a second callee of a procedure with invoke single stays registered", flaw.NoRevocation, 1, 20, withAllSidesPolicy(simFaults{split: 2 * time.Second})},
+		{"a router is declared dead although others reach it", flaw.LostDespiteLink, 1, 20, withAllSidesPolicy(simFaults{oneWay: 500 * time.Millisecond})},
+		{"calls on different paths overtake each other", flaw.NoCrossPathOrdering, 1, 5, withAllSidesPolicy(simFaults{})},
 		{"an ejected callee is never readmitted", flaw.NoReadmission, 1, 5, withFailingCallees},
 		{"other routers are not told that a callee is ejected", flaw.EjectionNotReplicated, 1, 5, withFailingCallees},
 	} {
@@ -65,7 +65,7 @@ func withFaults(faults simFaults) simOption {
 	return func(w *simCluster) { w.faults, w.net.skew = faults, 0 }
 }
 
-func withAvailablePolicy(faults simFaults) simOption {
+func withAllSidesPolicy(faults simFaults) simOption {
 	return func(w *simCluster) {
 		withFaults(faults)(w)
 		w.net.quorum = 0
@@ -81,7 +81,7 @@ func withMajorityPolicy(faults simFaults) simOption {
 
 // withFailingCallees is a simOption whose only fault is callees that fail calls.
 func withFailingCallees(w *simCluster) {
-	withAvailablePolicy(simFaults{})(w)
+	withAllSidesPolicy(simFaults{})(w)
 	withOutliers(w)
 }
 

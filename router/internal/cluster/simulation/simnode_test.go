@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
@@ -451,3 +452,6 @@ func (n *simNode) removePendingCall(caller cluster.Caller) bool {
 	n.pending = slices.DeleteFunc(n.pending, func(p simPending) bool { return p.caller == caller })
 	return len(n.pending) < before
 }
+
+// ReadTime implements calls.Clock. Virtual time stands still while a router handles messages.
+func (n *simNode) ReadTime(*backlog.Via) time.Time { return n.Now() }

@@ -186,7 +186,7 @@ func (c *starvedCaller) Answer(a *cluster.Answer) {
 // runStarvedRotation checks without Majority that the calls of each router succeed, in one rotation.
 func runStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simCluster {
 	const procedures = 6
-	s := newStarvedFixture(seed, withAvailablePolicy, options)
+	s := newStarvedFixture(seed, withAllSidesPolicy, options)
 	routers := slices.Clone(s.net.nodes)
 	uri := func(procedure int) string { return fmt.Sprint("work.", procedure) }
 	// The two callees of a procedure share a router, so that turns arrive in the order in which they were dealt.
@@ -254,7 +254,7 @@ func TestCPUStarvedRouterRoutesCallsButDelaysNewRegistrationsRightAfterAStall(t 
 // Starved routers take over the slots of a lost router, although a claim takes several round trips, each of which spans a pause.
 func TestCPUStarvedRoutersTakeOverTheCallRoutingOfACrashedRouter(t *testing.T) {
 	t.Parallel()
-	s := newStarvedFixture(1, withAvailablePolicy, nil)
+	s := newStarvedFixture(1, withAllSidesPolicy, nil)
 	s.beginStarvation()
 	lost := s.start()
 	s.advance(starvationDuration / 2)

@@ -41,8 +41,9 @@ type routingSettings struct {
 	invoke             registry.Policy
 	selection          registry.Selection
 	waitForKeyedCallee bool
-	exclusive          bool
+	needsMajority      bool
 	minority           bool
+	calleeInDoubt      bool
 	traffic            registry.TrafficState
 	queue              callsettings.Queue
 }
@@ -87,7 +88,10 @@ func (q *Queue) refresh() {
 	if !q.invalid && q.changedAt.IsZero() && list == q.callees && reach == q.availabilityHash {
 		return
 	}
-	now := routingSettings{p, list.Invoke, list.Selection, list.KeyWaits, list.Exclusive, m.table.InMinority.Load(), list.TrafficState(), settingsOf(list.Pool)}
+	now := routingSettings{
+		p, list.Invoke, list.Selection, list.KeyWaits, list.NeedsMajority, m.table.InMinority.Load(), m.table.ActiveCalleeInDoubt(list),
+		list.TrafficState(), settingsOf(list.Pool),
+	}
 	all := q.invalid || now != q.rules
 	var candidates []*registry.Entry
 	byKey := list.Selection == registry.ByKey
@@ -131,6 +135,7 @@ func (q *Queue) hashAvailability(p *registry.Procedure, list *registry.CalleeLis
 		}
 	}
 	add(q.m.table.InMinority.Load())
+	add(q.m.table.ActiveCalleeInDoubt(list))
 	for _, member := range q.members {
 		add(member.Up.Load())
 		add(member.Draining.Load())

@@ -28,6 +28,8 @@ func (h ledgerHost) Peers() []*registry.Member { return h.m.host.Peers() }
 
 func (h ledgerHost) HasAllRegistrations() bool { return h.m.host.HasAllRegistrations() }
 
+func (h ledgerHost) FoundedCluster() bool { return h.m.host.FoundedCluster() }
+
 func (h ledgerHost) Exclusive(election Key) bool { return h.m.list(election).Exclusive }
 
 func (h ledgerHost) LeaseDuration(election Key) time.Duration {

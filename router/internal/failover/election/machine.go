@@ -21,6 +21,8 @@ type Host interface {
 	// HasAllRegistrations reports whether every other router has sent its list of registrations, and so its leases, on the current
 	// connections.
 	HasAllRegistrations() bool
+	// FoundedCluster reports whether all routers have started together, so that none has a vote from before this router's start.
+	FoundedCluster() bool
 	// IsReconnectingAfterPause reports whether the active callee in list may seem unreachable only because this process was
 	// paused, and has yet to reconnect to the other routers.
 	IsReconnectingAfterPause(list *registry.CalleeList) bool

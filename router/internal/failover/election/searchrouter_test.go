@@ -380,6 +380,9 @@ func (r *router) Peers() (peers []*registry.Member) {
 	return peers
 }
 
+// FoundedCluster implements Host. The search restarts routers of a running cluster.
+func (*router) FoundedCluster() bool { return false }
+
 // HasAllRegistrations implements Host.
 func (r *router) HasAllRegistrations() bool {
 	for i := range r.shared.scenario.size() {

@@ -258,7 +258,7 @@ func (s *scenario) expectedActive(version int, switched bool) (name string, insi
 }
 
 func (s *scenario) String() string {
-	policy := "Available"
+	policy := "AllSides"
 	if s.majority {
 		policy = "Majority"
 	}

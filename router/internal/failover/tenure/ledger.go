@@ -36,6 +36,8 @@ type Host interface {
 	Peers() []*registry.Member
 	// HasAllRegistrations reports whether every other router has sent its registrations and leases since it last connected.
 	HasAllRegistrations() bool
+	// FoundedCluster reports whether all routers have started together, so that none has a vote from before this router's start.
+	FoundedCluster() bool
 	// Exclusive reports whether an election's candidates are marked exclusive, so that the active callee needs the votes of
 	// a majority under the partition policy Majority.
 	Exclusive(election Key) bool

@@ -86,7 +86,7 @@ func (l *Ledger) HasRival(candidateID CandidateID) bool {
 
 // mayHaveVoted reports whether this router started so recently that a vote from before its restart may still be valid.
 func (l *Ledger) mayHaveVoted() bool {
-	return l.now.Sub(l.started) < VoteTTL && !l.table.Flaw.Is(flaw.EarlyVote)
+	return l.now.Sub(l.started) < VoteTTL && !l.host.FoundedCluster() && !l.table.Flaw.Is(flaw.EarlyVote)
 }
 
 // handedOverTerm returns the largest election term among the sessions that have stepped down as the active callee of s's

@@ -10,10 +10,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 )
 
-// Peers describes the expected replicas of a cluster, in addition to the names in Network.Join. The zero value means that
-// nothing is configured.
+// Peers describes the expected replicas of a cluster, in addition to the names in Network.Join.
 type Peers struct {
-	// Replicas is the number of replicas that the cluster should have, or 0 if it is not known.
+	// Replicas is the number of replicas that the cluster should have.
 	Replicas int
 	// NamePrefix is the common prefix of the replicas' names, which is followed by a number from 0:
 	// "demo-" for demo-0, demo-1 and so on. It is empty if the names have no numbers.
@@ -29,17 +28,12 @@ const (
 	// foundingWait is how long a majority of starting replicas waits for the rest, counted from the last new link. It must be
 	// longer than a load balancer needs to detect a replica.
 	foundingWait = 10 * time.Second
-	// minJoinsBeforeFounding is how many connections to Peers.Join must have succeeded before an incomplete group founds a cluster.
+	// MinContacts is how many connections to Peers.Join must have succeeded before a group founds a cluster.
 	// If a missing replica were serving, one of these connections would have reached it. The probability of missing it is
 	// 3e-11 for two of three replicas, and 3e-7 for many replicas of which one is missing.
-	minJoinsBeforeFounding = 30
-	// JoinWait is how long a replica tries frequently to join others. If the number of replicas is
-	// not known, it serves after this time without those that it cannot reach.
+	MinContacts = 30
+	// JoinWait is how long a starting replica tries frequently to join others.
 	JoinWait = 10 * time.Second
-	// StaticWait is how long a starting replica waits for the others if they are configured by several host names, and it
-	// has found no majority: the connected replicas, including itself, number at most half of those names. It exceeds
-	// JoinWait, since DNS may return old addresses, or none, for longer than that.
-	StaticWait = time.Minute
 )
 
 // Candidate describes a replica that does not serve yet, and its view of the other replicas.
@@ -59,13 +53,9 @@ type Candidate struct {
 // Findings is the state of the search for other replicas.
 type Findings struct {
 	Peers Peers
-	// Names is the number of host names in Network.Join, not counting IP addresses. Tried is true once every address that
-	// they resolve to has been tried.
-	Names int
+	// Tried is true once every address that the names in Network.Join resolve to has been tried.
 	Tried bool
-	// Missing is the number of addresses that could not be reached. Foreign is true if a replica without a common protocol
-	// version was found.
-	Missing int
+	// Foreign is true if a replica without a common protocol version was found.
 	Foreign bool
 	Err     error
 	// JoinTried is true once the first attempts to connect to the addresses in Peers.Join have ended. Contacts is how many
@@ -82,7 +72,9 @@ type Findings struct {
 // wrong DNS answers would create several clusters. So a replica joins any serving replica. If there is none, replicas found
 // a cluster together: all expected replicas, or after a while more than half of them, or half of them including ordinal 0.
 // Any two such groups share a replica, so they learn of each other through its links. A cluster that has lost its majority
-// could still be serving. An incomplete group rules that out by connecting to Peers.Join many times.
+// could still be serving. An incomplete group rules that out by connecting to Peers.Join many times. So does a complete
+// group, because Peers.Replicas may be outdated. If Peers.Join leads nowhere, as it may for a lone replica, that group waits
+// until the address would have led to any older replica.
 func (c *Candidate) MayServe() (ok bool, why string) {
 	switch {
 	case c.Serving:
@@ -91,13 +83,15 @@ func (c *Candidate) MayServe() (ok bool, why string) {
 		return false, c.Findings.withErrors("some routers are not reachable")
 	case c.Findings.Peers.Founder == c.Member && c.Member != "":
 		return true, ""
-	case c.Findings.Peers.Replicas == 0:
-		return c.mayServeWithUnknownSize()
 	}
 	present, expected, first := c.count()
+	hasJoinAddress := len(c.Findings.Peers.Join) > 0
 	switch {
-	case !c.Findings.JoinTried:
+	case !c.Findings.JoinTried, !hasJoinAddress && !c.Findings.Tried:
 		return false, "looking for the other routers"
+	case present >= expected && hasJoinAddress && c.Findings.Contacts < MinContacts && c.Running < foundingWait:
+		return false, c.Findings.withErrors(fmt.Sprintf(
+			"all %d expected routers have started: looking for others at %s", present, strings.Join(c.Findings.Peers.Join, ", ")))
 	case present >= expected:
 		return true, ""
 	case 2*present < expected || 2*present == expected && !first:
@@ -106,28 +100,12 @@ func (c *Candidate) MayServe() (ok bool, why string) {
 	case c.Unchanged < foundingWait:
 		return false, c.Findings.withErrors(fmt.Sprintf(
 			"no serving router was found, and %d of %d have started: waiting %v for the others%s", present, expected, foundingWait, c.missingReplicaRemark(expected)))
-	case len(c.Findings.Peers.Join) > 0 && c.Contacts < minJoinsBeforeFounding:
+	case hasJoinAddress && c.Contacts < MinContacts:
 		return false, c.Findings.withErrors(fmt.Sprintf(
 			"%d of %d routers have started%s, and whether another one serves is not known: %s leads to too few routers",
 			present, expected, c.missingReplicaRemark(expected), strings.Join(c.Findings.Peers.Join, ", ")))
 	}
 	return true, ""
-}
-
-// mayServeWithUnknownSize implements MayServe if the expected number of replicas is not known. The replica waits until it
-// has reached all addresses of the configured names, or until a timeout.
-func (c *Candidate) mayServeWithUnknownSize() (ok bool, why string) {
-	wait := JoinWait
-	if 2*(1+len(c.Starting)) <= c.Findings.Names && c.Findings.Names > 1 {
-		wait = StaticWait
-	}
-	if c.Findings.Tried && c.Findings.Missing == 0 && c.Findings.Err == nil || c.Running > wait {
-		return true, ""
-	}
-	if !c.Findings.Tried {
-		return false, "looking for the other routers"
-	}
-	return false, c.Findings.withErrors("some routers are not reachable")
 }
 
 // count returns how many replicas are starting, including this one, how many are expected, and whether ordinal 0 is among

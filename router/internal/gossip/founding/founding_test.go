@@ -12,9 +12,9 @@ func TestMayServe(t *testing.T) {
 	peers := func(replicas int) Peers {
 		return Peers{Replicas: replicas, NamePrefix: "demo-", Join: []string{"10.96.0.7:7946"}}
 	}
-	knocked := func(p Peers) Findings { return Findings{Peers: p, JoinTried: true} }
+	knocked := func(p Peers) Findings { return Findings{Peers: p, JoinTried: true, Tried: true, Contacts: MinContacts} }
 	dns := func(p Peers) Findings {
-		return Findings{Peers: p, JoinTried: true, Tried: true, Names: 1, Err: errors.New("DNS does not answer")}
+		return Findings{Peers: p, JoinTried: true, Tried: true, Contacts: MinContacts, Err: errors.New("DNS does not answer")}
 	}
 	for _, c := range []struct {
 		name string
@@ -42,14 +42,10 @@ func TestMayServe(t *testing.T) {
 		{"waits if an incompatible release is running", Candidate{Member: "demo-2.a", Replica: "demo-2",
 			Findings: Findings{Peers: Peers{Replicas: 1, Founder: "demo-2.a"}, JoinTried: true, Foreign: true, Err: errors.New("version 3")}}, "version 3"},
 		{"serves as two of three if the names have no ordinals", Candidate{Replica: "a-20", Starting: []string{"b-31"}, Findings: knocked(Peers{Replicas: 3}), Unchanged: long}, ""},
-
-		{"no replica count: serves if all names are reached", Candidate{Findings: Findings{JoinTried: true, Tried: true, Names: 1}}, ""},
-		{"no replica count: waits before the first lookup", Candidate{Findings: Findings{JoinTried: true, Names: 1}}, "looking for the other"},
-		{"no replica count: waits for JoinWait if DNS is down", Candidate{Findings: dns(Peers{}), Running: JoinWait}, "DNS does not answer"},
-		{"no replica count: serves after JoinWait if DNS is down", Candidate{Findings: dns(Peers{}), Running: JoinWait + 1}, ""},
-		{"waits for StaticWait if one of three names is reached", Candidate{Findings: Findings{Tried: true, Names: 3, Missing: 2}, Running: StaticWait}, "not reachable"},
-		{"serves after StaticWait if one of three names is reached", Candidate{Findings: Findings{Tried: true, Names: 3, Missing: 2}, Running: StaticWait + 1}, ""},
-		{"serves after JoinWait if two of three names are reached", Candidate{Starting: []string{"b"}, Findings: Findings{Tried: true, Names: 3, Missing: 1}, Running: JoinWait + 1}, ""},
+		{"waits as the only replica until the Service has led to enough routers", Candidate{Replica: "demo-0", Findings: Findings{Peers: peers(1), JoinTried: true}},
+			"looking for others at 10.96.0.7:7946"},
+		{"serves as the only replica if the Service leads nowhere for long", Candidate{Replica: "demo-0", Findings: Findings{Peers: peers(1), JoinTried: true}, Running: long}, ""},
+		{"waits for the first lookup if there is no Service", Candidate{Findings: Findings{Peers: Peers{Replicas: 1}, JoinTried: true}}, "looking for the other"},
 	} {
 		ok, why := c.s.MayServe()
 		if ok != (c.why == "") || !strings.Contains(why, c.why) {

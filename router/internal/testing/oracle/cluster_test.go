@@ -39,3 +39,6 @@ type virtualCluster struct{ *routertest.Cluster }
 func (c virtualCluster) Procedures(i int) []v1alpha1.RouterProcedureState {
 	return slices.Collect(c.Router(i).Procedures)
 }
+
+// Start restarts a replica, and waits until it is ready.
+func (c virtualCluster) Start(i int) { c.Cluster.Start(i) }

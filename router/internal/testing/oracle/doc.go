@@ -5,6 +5,8 @@
 // against docs/guarantees.md, from what its clients saw. The first two runs must also
 // agree wherever the outcome does not depend on a race.
 //
+// Every third seed has partitionPolicy AllSides, and the others have the default.
+//
 // TestNoSettingBreaksAGuarantee runs a smaller application once, with readers of an event history. Its seed also draws
 // settings that must not matter to the judge, such as the dialect. Each block of eight seeds covers all pairs of them.
 //

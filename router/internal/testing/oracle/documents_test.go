@@ -13,6 +13,9 @@ func (p *plan) documents() string { return p.documentsWith(p.othersFirst) }
 // application does not use.
 func (p *plan) documentsWith(others bool) string {
 	documents := p.realm(others)
+	if p.allSides {
+		documents += routertest.AllSides
+	}
 	for _, procedure := range p.procedures {
 		documents += declaration(procedure.uri, procedure.fields())
 	}

@@ -31,7 +31,7 @@ var (
 
 // newGenerator returns a generator whose plan has services and faults, but no workload yet.
 func newGenerator(seed uint64) *generator {
-	g := &generator{plan: &plan{seed: seed}, rng: rand.New(rand.NewPCG(seed, 0))}
+	g := &generator{plan: &plan{seed: seed, allSides: seed%3 == 0}, rng: rand.New(rand.NewPCG(seed, 0))}
 	for range 3 + g.rng.IntN(4) {
 		g.services = append(g.services, g.program())
 	}

@@ -51,7 +51,10 @@ func (r *run) newJudge() *judge.Judge {
 			callee := inv.Registration.Callee.Of.(*session)
 			return callee.left || callee.expired || r.broken(callOf(inv.Call).life)
 		},
-		Refused:    func(c *judge.Call) bool { return r.unexecutedInDrain(callOf(c)) || r.refusedForMemory(callOf(c)) },
+		GivenUp: func(c *judge.Call) bool { return r.answeredInMinority(callOf(c)) },
+		Refused: func(c *judge.Call) bool {
+			return r.unexecutedInDrain(callOf(c)) || r.refusedForMemory(callOf(c)) || r.answeredInMinority(callOf(c))
+		},
 		NoRoute:    func(c *judge.Call) bool { return r.addresseeLeaves(callOf(c)) },
 		Redirected: func(inv *judge.Invocation, later *judge.Call) bool { return r.crossed(callOf(inv.Call), callOf(later)) },
 		OrderGivenUp: func(inv *judge.Invocation) bool {

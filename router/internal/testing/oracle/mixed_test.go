@@ -105,6 +105,7 @@ func runMixed(t *testing.T, seed uint64, mayRepeat bool) (repeat bool) {
 	p := generate(seed)
 	p.addAddressed()
 	p.raiseMemory()
+	p.allSides = false // the previous release does not know that value
 	releases := mixtures[seed/2%uint64(len(mixtures))]
 	var faults []fault
 	if seed%2 == 0 {

@@ -32,6 +32,7 @@ type plan struct {
 	faults     []fault
 	memory     int64 // limits.memory; 0 is the default
 	eventSize  int   // bytes of padding in every eighth publication
+	allSides   bool  // partitionPolicy: AllSides instead of the default, Majority
 	roster     bool  // if true, programs subscribe to on_join, on_leave and goodbyeTopic
 
 	// Only generateWithSettings sets the following fields.
@@ -192,7 +193,7 @@ func (p *procedure) fields() string {
 
 func (p *plan) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d calls, limits.memory %d\n", len(p.jobs), p.memory)
+	fmt.Fprintf(&b, "%d calls, limits.memory %d, AllSides %t\n", len(p.jobs), p.memory, p.allSides)
 	for _, procedure := range p.procedures {
 		fmt.Fprintf(&b, "%s: %s", procedure.uri, procedure.fields())
 		if procedure.calleeLimits && procedure.concurrency > 0 {

@@ -289,7 +289,7 @@ func (r *run) broken(when span) bool { return r.during(when, kill, pause, split)
 
 // delayed reports whether messages of the sessions may have been late for a reason outside the routers.
 func (r *run) delayed(when span, sessions ...*session) bool {
-	return r.broken(when) || slices.ContainsFunc(sessions, func(s *session) bool { return s.stalls.overlaps(when.widen(slack)) })
+	return r.broken(when) || r.awaitsReplacement(when) || slices.ContainsFunc(sessions, func(s *session) bool { return s.stalls.overlaps(when.widen(slack)) })
 }
 
 // draining reports whether the replica of a session was in a drain.

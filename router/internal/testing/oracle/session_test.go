@@ -337,5 +337,9 @@ func (s *session) end() {
 			return
 		}
 	}
+	if r.inMinority(s, around(r.now(), 0)) {
+		s.expired = true
+		return
+	}
 	r.failf("dropped", "the router ended the session of %v without a fault", s)
 }

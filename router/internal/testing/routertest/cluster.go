@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -29,7 +30,8 @@ type Config struct {
 	Documents string
 	// Configure changes the configuration of a replica before each start.
 	Configure func(replica int, c *v1alpha1.RouterConfiguration)
-	// PeersFile is the path of a peers file that each replica reads when it starts. Default none.
+	// PeersFile is the path of a peers file that each replica reads when it starts. By default it gives only the number of
+	// replicas, so that a WampCluster in Documents may give another cluster size.
 	PeersFile string
 	// Seed decides the delays of the network.
 	Seed uint64
@@ -67,6 +69,9 @@ func Run(t *testing.T, cfg Config, test func(t *testing.T, c *Cluster)) {
 	if cfg.Logger == nil {
 		cfg.Logger = defaultLogger()
 	}
+	if cfg.PeersFile == "" {
+		cfg.PeersFile = WritePeers(t, max(1, cfg.Replicas))
+	}
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(beginning))
 		c := &Cluster{Net: memnet.New(cfg.Seed), t: t, cfg: cfg, documents: cfg.Documents, replicas: make([]*replica, max(1, cfg.Replicas))}
@@ -86,6 +91,17 @@ func Everywhere(t *testing.T, cfg Config, test func(t *testing.T, c *Cluster)) {
 	for _, cfg.Replicas = range []int{1, 3} {
 		t.Run(fmt.Sprintf("%d replicas", cfg.Replicas), func(t *testing.T) { Run(t, cfg, test) })
 	}
+}
+
+// WritePeers writes a peers file with the number of replicas, and returns its path.
+func WritePeers(t *testing.T, replicas int) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), v1alpha1.RouterPeersFile)
+	content := fmt.Sprintf("{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: %d}", replicas)
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
 }
 
 func defaultLogger() *slog.Logger {

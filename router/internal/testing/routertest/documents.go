@@ -44,3 +44,13 @@ metadata: {name: %[1]s}
 spec: {clusterRef: {name: test}, realm: realm1, procedures: [{uri: %[1]s., match: prefix}], %[2]s}
 `, name, fields)
 }
+
+// AllSides is a WampCluster whose routers keep serving on every side of a split, to be appended to other documents. Without it,
+// only a majority serves, unless there are two routers.
+const AllSides = `
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: test}
+spec: {partitionPolicy: AllSides}
+`

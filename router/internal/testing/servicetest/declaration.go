@@ -28,11 +28,11 @@ const (
 // An edit of these settings must not disturb calls or jobs.
 const (
 	notExclusive  = "exclusive: false"
-	available     = "partitionPolicy: Available"
+	allSides      = "partitionPolicy: AllSides"
 	longerSilence = "unreachableAfter: 4s, unresponsiveAfter: 20s"
 )
 
-var otherSettings = []string{notExclusive, available, longerSilence}
+var otherSettings = []string{notExclusive, allSides, longerSilence}
 
 // declaration is one version of the WampServices and WampProcedures. All have the same settings.
 type declaration struct {
@@ -120,10 +120,7 @@ func (s *Scenario) documents(d declaration, replicas int) string {
 	var b strings.Builder
 	b.WriteString(routertest.OpenRealm)
 	write := func(kind, name, spec string) { b.WriteString(document(kind, name, spec)) }
-	majority := s.Majority && d.setting != available
-	if majority {
-		write("WampCluster", "test", fmt.Sprintf("replicas: %d, partitionPolicy: Majority", replicas))
-	}
+	b.WriteString(clusterDocument(replicas, s.Majority && d.setting != allSides))
 	if !d.pool() {
 		d.canary = ""
 	}
@@ -138,9 +135,6 @@ func (s *Scenario) documents(d declaration, replicas int) string {
 	for _, name := range d.services() {
 		write("WampService", name, fmt.Sprintf("%s, procedures: [%s], failover: {%s}", common, d.entries(name, s.duringHandover), failover))
 	}
-	if d.setting != notExclusive { // only a WampService is exclusive by default
-		failover += fmt.Sprintf(", exclusive: %t", majority)
-	}
 	for _, uri := range d.proceduresOf(wampProcedure) {
 		spec := common + ", uri: " + uri
 		if !d.pool() {
@@ -149,6 +143,18 @@ func (s *Scenario) documents(d declaration, replicas int) string {
 		write("WampProcedure", uri, spec)
 	}
 	return b.String()
+}
+
+// clusterDocument returns the WampCluster. It states Majority only for two replicas, since that is the default for the others.
+func clusterDocument(replicas int, majority bool) string {
+	spec := fmt.Sprintf("replicas: %d", replicas)
+	switch {
+	case !majority:
+		spec += ", " + allSides
+	case replicas == 2:
+		spec += ", partitionPolicy: Majority"
+	}
+	return document("WampCluster", "test", spec)
 }
 
 func document(kind, name, spec string) string {

@@ -194,9 +194,7 @@ func (r *Recovery) documents(m manifest) string {
 	}
 	documents := routertest.OpenRealm + fmt.Sprintf("    - {name: %s, permissions: [{uri: %s, allow: [register]}]}\n",
 		workerRole, strings.Join(permissions, ", allow: [register]}, {uri: "))
-	if r.Scenario.Majority {
-		documents += document("WampCluster", "test", fmt.Sprintf("replicas: %d, partitionPolicy: Majority", r.Replicas))
-	}
+	documents += clusterDocument(r.Replicas, r.Scenario.Majority)
 	var entries []string
 	if r.byPrefix {
 		entries = append(entries, "{uri: svc., match: prefix}")

@@ -159,6 +159,10 @@ func startRouters(ctx context.Context, bin, dir string, replicas int, more strin
 		}
 		more += fmt.Sprintf("tls: {certFile: %q, keyFile: %[1]q}\n", file)
 	}
+	peers := fmt.Appendf(nil, "{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: %d}", replicas)
+	if err := os.WriteFile(filepath.Join(dir, "peers.yaml"), peers, 0o600); err != nil {
+		return err
+	}
 	for i := range replicas {
 		name := fmt.Sprintf("wamp-router-%d-of-%d", i, replicas)
 		port := ports[4*i:]

@@ -367,7 +367,7 @@ func TestAddressingNeedsBothPermissions(t *testing.T) {
 }
 
 func TestAddressedCallsInASplit(t *testing.T) {
-	for _, policy := range []string{"Available", "Majority"} {
+	for _, policy := range []string{"AllSides", "Majority"} {
 		t.Run(policy, func(t *testing.T) {
 			t.Parallel()
 			cluster := "---\n{apiVersion: wamp-operator.io/v1alpha1, kind: WampCluster, metadata: {name: test}, spec: {replicas: 3, partitionPolicy: " + policy + "}}\n"
@@ -379,7 +379,7 @@ func TestAddressedCallsInASplit(t *testing.T) {
 				larger.lists(larger.find(poolURI), p.b, p.c)
 				larger.answeredBy(p.c, larger.send(p.c.ID, "answer"))
 				larger.refusedAtOnce(larger.send(p.a.ID, "answer"), wamp.ErrNoAvailableCallee, "")
-				if policy == "Available" {
+				if policy == "AllSides" {
 					p.lists(p.find(poolURI), p.a)
 					p.answeredBy(p.a, p.send(p.a.ID, "answer"))
 					return

@@ -9,6 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -53,7 +54,7 @@ func joinCluster(t *testing.T, gossip string) *router.Router {
 				Name: wamptest.Cluster(t), Replica: "late", Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1", Join: []string{gossip},
 			},
 		},
-		Documents: docs, Version: "test", Logger: suite.Logger(),
+		Documents: docs, PeersFile: routertest.WritePeers(t, 2), Version: "test", Logger: suite.Logger(),
 	})
 	if err != nil {
 		t.Fatal(err)

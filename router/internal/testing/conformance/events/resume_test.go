@@ -129,11 +129,10 @@ func TestResumeAfterARollout(t *testing.T) {
 func TestResumeAfterTheLossOfAllReplicas(t *testing.T) {
 	withResumer(t, 10, func(_ *testing.T, c *routertest.Cluster, r *resumer) {
 		r.publish(0, "h.t", nil, "lost")
-		for _, step := range []func(int){c.Kill, c.Start} {
-			for i := range 3 {
-				step(i)
-			}
+		for i := range 3 {
+			c.Kill(i)
 		}
+		c.Start(0, 1, 2)
 		c.Settle()
 		r.publish(0, "h.t", nil, "new")
 		r.want(1, "gap", "new")

@@ -29,7 +29,7 @@ func (f *fenced) expectTermAbove(name string, old uint64) {
 }
 
 func TestShortCallsAndStreamsContinueWhileTheTermChangesAfterASplit(t *testing.T) {
-	withFenced(t, "first", routertest.Service("svc", "failover: {finishWithin: 4s}"), func(t *testing.T, f *fenced) {
+	withFenced(t, "first", routertest.AllSides+routertest.Service("svc", "failover: {finishWithin: 4s}"), func(t *testing.T, f *fenced) {
 		f.start(0, "a").offerStream("svc.watch")
 		f.start(1, "b").offerStream("svc.watch")
 		time.Sleep(2 * time.Second)
@@ -76,7 +76,7 @@ func TestActiveInstanceGetsANewTermAfterASplitOnlyOnceItsLongCallHasFinished(t *
 
 func TestActiveInstanceGetsANewTermAfterASplitEvenIfAnOpenStreamPostponesFailback(t *testing.T) {
 	service := routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 1s, finishWithin: 2s}")
-	withFenced(t, "first", service, func(t *testing.T, f *fenced) {
+	withFenced(t, "first", routertest.AllSides+service, func(t *testing.T, f *fenced) {
 		f.start(0, "west").offerStream("svc.watch")
 		time.Sleep(time.Second)
 		stream := f.openStream(2, "svc.watch")
@@ -96,7 +96,7 @@ func TestActiveInstanceGetsANewTermAfterASplitEvenIfAnOpenStreamPostponesFailbac
 // After a split, every preferred instance waits for failbackAfter again. That includes east-1, which was the standby of east-0 on
 // the cut-off router for longer than failbackAfter.
 func TestFailbackDelayRestartsForAllPreferredInstancesAfterASplit(t *testing.T) {
-	withFenced(t, "first", routertest.Service("svc", "failover: {prefer: ['east-*'], failbackAfter: 10s}"), func(_ *testing.T, f *fenced) {
+	withFenced(t, "first", routertest.AllSides+routertest.Service("svc", "failover: {prefer: ['east-*'], failbackAfter: 10s}"), func(_ *testing.T, f *fenced) {
 		f.start(1, "west")
 		time.Sleep(time.Second)
 		f.start(0, "east-0")

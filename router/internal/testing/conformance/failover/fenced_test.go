@@ -50,7 +50,7 @@ func withFenced(t *testing.T, invoke, documents string, test func(*testing.T, *f
 
 // eachPartitionPolicy runs a test once for each partitionPolicy, and passes it the WampCluster document that sets the policy.
 func eachPartitionPolicy(t *testing.T, test func(t *testing.T, cluster string)) {
-	t.Run("Available", func(t *testing.T) { test(t, "") })
+	t.Run("AllSides", func(t *testing.T) { test(t, routertest.AllSides) })
 	t.Run("Majority", func(t *testing.T) { test(t, majorityOfThree) })
 }
 

@@ -28,7 +28,7 @@ func TestCallsCarryTheSameTermAsTheLeaseOfTheJob(t *testing.T) {
 	})
 }
 
-// After a fault, the successor starts its job only when the old lease has expired, also with partitionPolicy: Available. The fence
+// After a fault, the successor starts its job only when the old lease has expired, also with partitionPolicy: AllSides. The fence
 // fails the test if the two jobs overlap.
 func TestSuccessorWaitsForTheLeaseWithTheDefaultPartitionPolicy(t *testing.T) {
 	t.Parallel()

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -18,7 +19,7 @@ func TestLosingTheTermCancelsOnlyCallsWhoseDuringHandoverIsEnd(t *testing.T) {
 		cluster string
 		apart   time.Duration
 	}{
-		"the standby takes over while the active instance's router is frozen": {"", 5 * time.Second},
+		"the standby takes over while the active instance's router is frozen": {routertest.AllSides, 5 * time.Second},
 		// A longer split would end the sessions in the minority.
 		"the active instance's router loses the majority": {majorityOfThree, 1200 * time.Millisecond},
 	} {

@@ -20,7 +20,7 @@ func clusterYAML(policy string) string {
 
 // With partitionPolicy: Majority, a replica that is left alone refuses registrations and roundrobin calls, and reports the minority
 // in /readyz and in its state. Calls that need no other replica still succeed. The replica becomes ready again when a majority is
-// back, or when the policy changes to Available.
+// back, or when the policy changes to AllSides.
 func TestRouterInTheMinorityIsNotReadyAndRefusesRegistrations(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -42,7 +42,7 @@ func TestRouterInTheMinorityIsNotReadyAndRefusesRegistrations(t *testing.T) {
 		t.Fatalf("with all replicas, /readyz returned %d %s, want 200 and no minority in the state", code, body)
 	}
 	c := suite.Join(t, dev, 0)
-	for uri, policy := range map[string]string{"com.example.rotate": "roundrobin", "com.example.first": "first"} {
+	for uri, policy := range map[string]string{"com.example.rotate": "roundrobin", "com.example.random": "random"} {
 		if _, err := c.Register(uri, map[string]any{"invoke": policy}, func(m *wamptest.Message) { c.Yield(m) }); err != nil {
 			t.Fatal(err)
 		}
@@ -59,21 +59,21 @@ func TestRouterInTheMinorityIsNotReadyAndRefusesRegistrations(t *testing.T) {
 		}
 	}
 	alone()
-	if _, err := c.Register("com.example.late", nil, nil); wamptest.URI(err) != wamp.ErrUnavailable || !strings.Contains(err.Error(), "partitionPolicy is Majority") {
+	// A replica in the minority ends the session of a client that it has refused, so these requests use new sessions.
+	if _, err := suite.Join(t, dev, 0).Register("com.example.late", nil, nil); wamptest.URI(err) != wamp.ErrUnavailable || !strings.Contains(err.Error(), "partitionPolicy is Majority") {
 		t.Errorf("REGISTER in the minority: got error %v, want unavailable that names the partitionPolicy", err)
 	}
-	// A replica in the minority ends the session of a caller that it has refused, so this call uses a new session.
 	if _, err := suite.Join(t, dev, 0).Call("com.example.rotate"); wamptest.URI(err) != wamp.ErrUnavailable {
 		t.Errorf("roundrobin call in the minority: got error %v, want %v", err, wamp.ErrUnavailable)
 	}
-	if _, err := c.Call("com.example.first"); err != nil {
-		t.Errorf("calling a procedure with policy first in the minority: %v", err)
+	if _, err := c.Call("com.example.random"); err != nil {
+		t.Errorf("calling a procedure with policy random in the minority: %v", err)
 	}
 
 	dev.Routers = dev.Routers[:1]
 	late := suite.LateReplica(t, dev, "late", suite.Logger(), func(c *v1alpha1.RouterConfiguration) { c.Documents = []string{folder} })
 	suite.Eventually(t, "two of three are a majority", func() bool { return left.State().Ready && late.State().Ready })
-	if _, err := c.Register("com.example.late", nil, func(m *wamptest.Message) { c.Yield(m) }); err != nil {
+	if _, err := c.Register("com.example.late", map[string]any{"invoke": "random"}, func(m *wamptest.Message) { c.Yield(m) }); err != nil {
 		t.Errorf("a registration in the majority: unexpected error: %v", err)
 	}
 	if _, err := c.Call("com.example.rotate"); err != nil {
@@ -82,7 +82,7 @@ func TestRouterInTheMinorityIsNotReadyAndRefusesRegistrations(t *testing.T) {
 
 	late.Close()
 	alone()
-	write("Available")
+	write("AllSides")
 	suite.Eventually(t, "ready without a majority", func() bool { s := left.State(); return s.Ready && !s.Minority })
 	if _, err := c.Call("com.example.rotate"); err != nil {
 		t.Errorf("calling a roundrobin procedure on a lone replica: %v", err)

@@ -10,7 +10,7 @@ import (
 // After a split, the active instance gets its new term within finishWithin, even if one procedure always has a long call open and
 // also answers short calls. Each long call finishes in its own term, and the calls of other procedures do not wait.
 func TestArrivingLongCallsDoNotPostponeTheNewTermAfterASplit(t *testing.T) {
-	withFenced(t, "first", routertest.Service("svc", ""), func(t *testing.T, f *fenced) {
+	withFenced(t, "first", routertest.AllSides+routertest.Service("svc", ""), func(t *testing.T, f *fenced) {
 		f.start(0, "a", "svc.a", "svc.b", "svc.mixed")
 		f.start(1, "b", "svc.a", "svc.b", "svc.mixed")
 		time.Sleep(2 * time.Second)

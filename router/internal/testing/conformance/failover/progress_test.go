@@ -147,9 +147,9 @@ func TestStandbyWithTheMostProceduresTakesOver(t *testing.T) {
 	}
 }
 
-// After a drain is undone, a procedure without failover is not exclusive. A router in the minority therefore still delivers calls
-// to its own callee (guarantee P6).
-func TestUndoingAnInstanceDrainLeavesANonExclusiveProcedureCallableOnASplitsMinoritySide(t *testing.T) {
+// After a drain is undone, a procedure without failover is not exclusive. So its standby does not wait for the votes of a
+// killed router to expire.
+func TestUndoingAnInstanceDrainKeepsTheTakeOverFromAKilledRouterFast(t *testing.T) {
 	plain := majorityOfThree + routertest.Procedure("svc.a", "invoke: first")
 	drained := majorityOfThree + routertest.Procedure("svc.a", "invoke: first, "+zeroTrafficFor("a"))
 	withFenced(t, "first", plain, func(_ *testing.T, f *fenced) {
@@ -161,9 +161,12 @@ func TestUndoingAnInstanceDrainLeavesANonExclusiveProcedureCallableOnASplitsMino
 			time.Sleep(3 * time.Second)
 			f.expectServedBy("b", "svc.a")
 		}
-		f.c.Split(2)
-		time.Sleep(4 * time.Second)
-		must.Succeed(f.t, f.startCall("svc.a", 0).await().err)
+		f.caller = f.c.Join(1)
+		f.c.Kill(2)
+		time.Sleep(100 * time.Millisecond)
+		began := time.Now()
+		f.expectServedBy("a", "svc.a")
+		expectWaitAtMost(f.t, time.Since(began), 100*time.Millisecond)
 	})
 }
 
@@ -201,7 +204,7 @@ func TestFailbackDelayRestartsWhenThePreferredInstancesRouterReturns(t *testing.
 		"the router is cut off for 30 s": 30 * time.Second,
 	} {
 		t.Run(fault, func(t *testing.T) {
-			withFenced(t, "first", routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 10s}"), func(_ *testing.T, f *fenced) {
+			withFenced(t, "first", routertest.AllSides+routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 10s}"), func(_ *testing.T, f *fenced) {
 				f.start(0, "east")
 				f.start(1, "west")
 				time.Sleep(11 * time.Second)
@@ -224,7 +227,7 @@ func TestFailbackDelayRestartsWhenThePreferredInstancesRouterReturns(t *testing.
 }
 
 func TestFailbackHappensWhenOnlyOneRouterIsLeft(t *testing.T) {
-	withFenced(t, "first", routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 2s}"), func(_ *testing.T, f *fenced) {
+	withFenced(t, "first", routertest.AllSides+routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 2s}"), func(_ *testing.T, f *fenced) {
 		f.start(2, "west")
 		time.Sleep(time.Second)
 		f.start(2, "east")
@@ -235,7 +238,7 @@ func TestFailbackHappensWhenOnlyOneRouterIsLeft(t *testing.T) {
 }
 
 func TestLossOfRoutersWithoutInstancesDelaysNoFailback(t *testing.T) {
-	withFenced(t, "first", routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 30s}"), func(_ *testing.T, f *fenced) {
+	withFenced(t, "first", routertest.AllSides+routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 30s}"), func(_ *testing.T, f *fenced) {
 		f.start(2, "west")
 		time.Sleep(time.Second)
 		f.start(2, "east")

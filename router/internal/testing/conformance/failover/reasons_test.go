@@ -186,7 +186,7 @@ func TestTakeOverDoesNotWaitForOpenCallsOnceFailoverSettingsAreRemoved(t *testin
 	plain := routertest.Procedure("svc.a", "invoke: first")
 	for name, fields := range map[string]string{
 		"an instance is drained and then undrained":    zeroTrafficFor("a"),
-		"a preferred instance is set and then removed": "failover: {prefer: [b], failbackAfter: 1s}",
+		"a preferred instance is set and then removed": "failover: {prefer: [b], failbackAfter: 1s, exclusive: false}",
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", plain, func(t *testing.T, f *fenced) {

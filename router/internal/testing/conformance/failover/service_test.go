@@ -243,7 +243,7 @@ func TestFailbackDelayGrowsWhenThePreferredInstanceKeepsCrashing(t *testing.T) {
 }
 
 func TestActiveCalleeHasTheLargestTermAfterASplitHeals(t *testing.T) {
-	withStandbys(t, "first", "failover: {}", "", func(t *testing.T, s *standbyService) {
+	withStandbys(t, "first", "failover: {}", routertest.AllSides, func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
 		standby := s.start(1, "b")
 		s.c.Split(1)

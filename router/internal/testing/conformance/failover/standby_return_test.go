@@ -117,7 +117,7 @@ func TestStandbyTakesOverIfOnlyAnotherPrincipalReconnectsUnderTheActiveInstances
 }
 
 func TestStandbyTakesOverAtOnceAfterACrash(t *testing.T) {
-	withStandbys(t, "first", "failover: {returnWithin: 1m}", "", func(t *testing.T, s *standbyService) {
+	withStandbys(t, "first", "failover: {returnWithin: 1m, exclusive: false}", "", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
 		s.start(1, "b")
 		active.Kill()

@@ -203,9 +203,9 @@ func TestAddingAndRemovingTheFailoverSettingUnderLoadFailsNoCall(t *testing.T) {
 func TestCalleeOnTheMajoritySideStaysActiveAfterASplitHeals(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ invoke, fields, inMinority string }{
-		"invoke single":                {"single", "", "a"},
-		"invoke first":                 {"first", "failover: {}", "a"},
-		"exclusive with invoke single": {"single", "failover: {exclusive: true}", wamp.ErrUnavailable},
+		"invoke single":                {"single", "failover: {exclusive: false}", "a"},
+		"invoke first":                 {"first", "failover: {exclusive: false}", "a"},
+		"exclusive with invoke single": {"single", "failover: {}", wamp.ErrUnavailable},
 		"exclusive with invoke first":  {"first", "failover: {exclusive: true}", wamp.ErrUnavailable},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -82,7 +82,7 @@ func TestRegisterAndSubscribeStartNoGoroutine(t *testing.T) {
 func TestLimitsOfSessionsHoldAcrossRoutersDuringABurst(t *testing.T) {
 	t.Parallel()
 	const rounds = 4 // The periodic batch can send the record by coincidence in at most one round.
-	perPrincipal := threeRouters("Available", fleetRealm)
+	perPrincipal := threeRouters("AllSides", fleetRealm)
 	perPrincipal.Configure = func(_ int, c *v1alpha1.RouterConfiguration) { c.Limits.SessionsPerPrincipal = new(int32(1)) }
 	perRealm := routertest.Config{Replicas: 3, Documents: fleetRealm + `
 ---

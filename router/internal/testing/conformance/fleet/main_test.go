@@ -19,7 +19,7 @@ const fleetRealm = routertest.OpenRealm + `    - {name: asking, authorizer: {pro
   authenticators: [{methods: [ticket], procedure: auth.login}]
 `
 
-var policies = []string{"Available", "Majority"}
+var policies = []string{"AllSides", "Majority"}
 
 // threeRouters returns the configuration of three routers with a partition policy.
 func threeRouters(policy, documents string) routertest.Config {

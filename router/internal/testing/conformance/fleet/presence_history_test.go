@@ -26,7 +26,7 @@ func TestNoSubscriberGetsTheTestamentOfAReturningRouterLast(t *testing.T) {
 	for name, fault := range outOfReach {
 		for _, retain := range []bool{true, false} {
 			t.Run(fmt.Sprint(name, ", retain: ", retain), func(t *testing.T) {
-				routertest.Run(t, threeRouters("Available", fleetRealm+statusHistory), func(t *testing.T, c *routertest.Cluster) {
+				routertest.Run(t, threeRouters("AllSides", fleetRealm+statusHistory), func(t *testing.T, c *routertest.Cluster) {
 					admitAll(c, 2)
 					options := map[string]any{"retain": retain}
 					var resuming []*watcher
@@ -67,7 +67,7 @@ func TestNewRouterReplaysATestamentThatWasTrueAtItsTime(t *testing.T) {
 	} {
 		for _, retain := range []bool{true, false} {
 			t.Run(fmt.Sprint(name, ", retain: ", retain), func(t *testing.T) {
-				routertest.Run(t, threeRouters("Available", fleetRealm+statusHistory), func(t *testing.T, c *routertest.Cluster) {
+				routertest.Run(t, threeRouters("AllSides", fleetRealm+statusHistory), func(t *testing.T, c *routertest.Cluster) {
 					admitAll(c, 1)
 					options := map[string]any{"retain": retain}
 					start := watchFrom(c, 1, status, "").read().firstPosition
@@ -91,7 +91,7 @@ func TestNewRouterReplaysATestamentThatWasTrueAtItsTime(t *testing.T) {
 // The history still holds an event of the newer session, which must not count as a reconnect of the older one.
 func TestNewRouterReplaysATestamentThatFollowsAClosedNewerSession(t *testing.T) {
 	t.Parallel()
-	routertest.Run(t, threeRouters("Available", fleetRealm+statusHistory), func(t *testing.T, c *routertest.Cluster) {
+	routertest.Run(t, threeRouters("AllSides", fleetRealm+statusHistory), func(t *testing.T, c *routertest.Cluster) {
 		admitAll(c, 1)
 		start := watchFrom(c, 1, status, "").read().firstPosition
 		older := announceWith(t, c, 0, map[string]any{})

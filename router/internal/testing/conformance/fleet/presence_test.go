@@ -88,7 +88,7 @@ func TestTestamentOverwritesWhatIsNotTheDevicesNewerState(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			routertest.Run(t, threeRouters("Available", fleetRealm+statusHistory), func(t *testing.T, c *routertest.Cluster) {
+			routertest.Run(t, threeRouters("AllSides", fleetRealm+statusHistory), func(t *testing.T, c *routertest.Cluster) {
 				admitAll(c, 2)
 				expect := watchEverywhere(t, c)
 				announce(c.Join(0))

@@ -107,7 +107,7 @@ func TestRepeatedCallsKeepTheirPositionAmongOthers(t *testing.T) {
 				s.begin(callers[n%len(callers)], n)
 				time.Sleep(70 * time.Millisecond)
 			}
-			<-s.Drain(0)
+			s.Restart(0)
 			<-s.Drain(1)
 			s.expect(calls)
 		})

@@ -53,11 +53,13 @@ func registerFailing(t *testing.T, callee *wamptest.Client, procedure, errorURI 
 func TestMinorityClosesTheConnectionOfARefusedCaller(t *testing.T) {
 	t.Parallel()
 	documents := openHTTPRealm + routertest.Procedure("shared", "invoke: roundrobin") +
+		routertest.Procedure("local", "invoke: random, enforcement: Override") + routertest.Procedure("busy", "invoke: random, enforcement: Override") +
 		"---\n{apiVersion: wamp-operator.io/v1alpha1, kind: WampCluster, metadata: {name: test}, spec: {replicas: 3, partitionPolicy: Majority}}\n"
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 		if _, err := c.Join(1).Register("shared", map[string]any{"invoke": "roundrobin"}, func(*wamptest.Message) {}); err != nil {
 			t.Fatal(err)
 		}
+		// A minority serves these two procedures, because they have the policy random.
 		suite.Provide(t, c.Join(0), "local", func(*wamptest.Message) any { return 1 })
 		registerFailing(t, c.Join(0), "busy", wamp.ErrUnavailable)
 		c.Split(0)

@@ -40,7 +40,9 @@ type testCluster struct {
 func (s setup) run(t *testing.T, test func(c *testCluster)) {
 	t.Helper()
 	documents := routertest.OpenRealm + routertest.Service("app", "invoke: first")
-	if s.majority {
+	if !s.majority {
+		documents += routertest.AllSides
+	} else {
 		documents += fmt.Sprintf(`---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
@@ -63,7 +65,7 @@ spec: {replicas: %d, partitionPolicy: Majority}
 	routertest.Run(t, config, func(t *testing.T, c *routertest.Cluster) { test(&testCluster{Cluster: c, t: t}) })
 }
 
-// withEachPolicy runs a test with the partition policies Available and Majority.
+// withEachPolicy runs a test with the partition policies AllSides and Majority.
 func (s setup) withEachPolicy(t *testing.T, test func(c *testCluster)) {
 	t.Helper()
 	for _, s.majority = range []bool{false, true} {

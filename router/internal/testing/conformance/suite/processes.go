@@ -30,7 +30,7 @@ func serveAsChild(path string) error {
 	if err != nil {
 		return err
 	}
-	r, err := router.Start(router.Config{Configuration: cfg, Version: "test", Logger: Logger()})
+	r, err := router.Start(router.Config{Configuration: cfg, PeersFile: config.PeersFile(path), Version: "test", Logger: Logger()})
 	if err != nil {
 		return err
 	}

@@ -131,7 +131,7 @@ func LateReplica(t *testing.T, dev *router.Dev, name string, log *slog.Logger, c
 		},
 	}
 	change(c)
-	r, err := router.Start(router.Config{Logger: log, Version: "test", Configuration: c})
+	r, err := router.Start(router.Config{Logger: log, Version: "test", Configuration: c, PeersFile: routertest.WritePeers(t, len(dev.Routers))})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -100,15 +101,32 @@ type failover struct {
 	what, aim string
 	limit     time.Duration
 	rounds    int
-	fail      func(c *cluster, victim int) error
-	mend      func(c *cluster, victim int, before string) error
+	// elected declares the procedure with `failover: {}`, so that a majority has to elect the standby.
+	elected bool
+	// fail breaks the replica, and mend repairs it. If both are nil, the active callee closes its connection instead.
+	fail func(c *cluster, victim int) error
+	mend func(c *cluster, victim int, before string) error
 	// calm is the recovery time after each repair, which keeps the faults independent. A replica that was silent for less than the
 	// failure timeout stays a member throughout.
 	calm time.Duration
 }
 
+func failoverURI(round int) string { return fmt.Sprintf("figures.failover.p%d", round) }
+
+// procedures returns a WampProcedure for each round, or nil if the procedures are undeclared.
+func (f failover) procedures() (all []*v1alpha1.WampProcedure) {
+	for round := 0; f.elected && round < f.rounds; round++ {
+		p := declared(fmt.Sprintf("p%d", round), failoverURI(round))
+		p.Spec.Invoke = v1alpha1.InvokeFirst
+		p.Spec.Failover = &v1alpha1.Failover{}
+		all = append(all, p)
+	}
+	return all
+}
+
 func (f failover) measure(ctx context.Context, b *Bench) ([]Row, error) {
-	c, err := b.cluster(ctx, 3)
+	f.rounds = b.rounds(f.rounds)
+	c, err := b.cluster(ctx, 3, f.procedures()...)
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +135,7 @@ func (f failover) measure(ctx context.Context, b *Bench) ([]Row, error) {
 	unanswered, calls, failed := 0, 0, 0
 	for round := range f.rounds {
 		victim := round % 3
-		uri := fmt.Sprintf("figures.failover.p%d", round)
+		uri := failoverURI(round)
 		first, err := c.callee(victim, uri, "first", number(active))
 		if err != nil {
 			return nil, err
@@ -139,7 +157,9 @@ func (f failover) measure(ctx context.Context, b *Bench) ([]Row, error) {
 		}
 		before := member(c.Replicas[victim])
 		broken := time.Now()
-		if err := f.fail(c, victim); err != nil {
+		if f.fail == nil {
+			first.crash()
+		} else if err := f.fail(c, victim); err != nil {
 			return nil, err
 		}
 		for _, w := range callers {
@@ -163,8 +183,10 @@ func (f failover) measure(ctx context.Context, b *Bench) ([]Row, error) {
 			calls, failed = calls+w.sent, failed+w.failed
 			waits = append(waits, w.longest)
 		}
-		if err := f.mend(c, victim, before); err != nil {
-			return nil, err
+		if f.mend != nil {
+			if err := f.mend(c, victim, before); err != nil {
+				return nil, err
+			}
 		}
 		first.crash() // Disconnect both callees, so that their registrations do not accumulate over the rounds.
 		second.crash()
@@ -184,9 +206,25 @@ func (f failover) measure(ctx context.Context, b *Bench) ([]Row, error) {
 
 func killed(ctx context.Context, b *Bench) ([]Row, error) {
 	return failover{
-		what: "replica killed (kill -9)", aim: "p99 < 100 ms", limit: 100 * time.Millisecond, rounds: 51,
+		what: "replica killed (kill -9)", aim: "p99 < 100 ms", limit: 100 * time.Millisecond, rounds: 51, calm: time.Second,
 		fail: func(c *cluster, i int) error { return c.Replicas[i].Kill() },
 		mend: func(c *cluster, i int, before string) error { return c.startAgain(c.Replicas[i], before) },
+	}.measure(ctx, b)
+}
+
+// killedElected is like killed, for a procedure with failover. Between the faults, the restarted replica waits out the votes
+// that it may have forgotten.
+func killedElected(ctx context.Context, b *Bench) ([]Row, error) {
+	return failover{
+		what: "replica killed (kill -9), `failover: {}`", aim: "p99 < 1.5 s", limit: 1500 * time.Millisecond, rounds: 21, elected: true, calm: 2 * time.Second,
+		fail: func(c *cluster, i int) error { return c.Replicas[i].Kill() },
+		mend: func(c *cluster, i int, before string) error { return c.startAgain(c.Replicas[i], before) },
+	}.measure(ctx, b)
+}
+
+func closedElected(ctx context.Context, b *Bench) ([]Row, error) {
+	return failover{
+		what: "callee's session closed, `failover: {}`", aim: "p99 < 50 ms", limit: 50 * time.Millisecond, rounds: 102, elected: true,
 	}.measure(ctx, b)
 }
 

@@ -4,6 +4,9 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/test/chaos/lab"
 )
 
 // ownerChange measures how long calls wait while the slots of a replica without clients move to another owner. The load is 24 roundrobin
@@ -117,11 +120,15 @@ func silent(ctx context.Context, b *Bench) ([]Row, error) {
 	return rows, err
 }
 
-// heal splits three replicas, registers on both sides, and measures from the end of the split until
+// heal splits three replicas with AllSides, registers on both sides, and measures from the end of the split until
 // all hold the same lists.
 func heal(ctx context.Context, b *Bench) ([]Row, error) {
 	const rounds = 15
-	c, err := b.cluster(ctx, 3)
+	allSides := fields{
+		"apiVersion": v1alpha1.GroupVersion.String(), "kind": "WampCluster", "metadata": fields{"name": "figures"},
+		"spec": fields{"partitionPolicy": v1alpha1.PartitionAllSides},
+	}
+	c, err := started(b.prepareLab(ctx, lab.Config{Replicas: 3, Documents: []any{openRealm(), allSides}}))
 	if err != nil {
 		return nil, err
 	}

@@ -44,6 +44,25 @@ func TestPiecesWaitBehindTheirCall(t *testing.T) {
 	}
 }
 
+// A progressive call that is interrupted because a piece cannot be converted keeps its place until the callee answers.
+func TestCallWithARefusedPieceKeepsItsPlace(t *testing.T) {
+	p := newPair(t, map[string]any{"concurrency": 1})
+	var upload answers
+	first := delivery(&upload)
+	first.Flags = cluster.Progress
+	if err := p.callee.Deliver(first); err != nil {
+		t.Fatal(err)
+	}
+	malformed := wamp.Payload{Format: wamp.CBOR, Args: []byte{0x81, 0x1c}}
+	if err := p.callee.Continue(&cluster.Delivery{Caller: &upload, Flags: cluster.Progress, Payload: malformed}); err != nil {
+		t.Fatal(err)
+	}
+	p.call(1, nil)
+	p.expect(t, "", "INVOCATION INTERRUPT")
+	p.yield(1)
+	p.expect(t, "", "INVOCATION")
+}
+
 // A caller that does not read its progressive results slows its callee down, but does not stop it.
 func TestProgressToACallerThatTakesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -11,6 +11,8 @@ func (r *run) mayStillWait(earlier, later *call) bool {
 	switch {
 	case earlier.procedure.concurrency > 0, inv.callee.stalls.overlaps(span{earlier.life.from, inv.life.from}.widen(slack)):
 		return true
+	case r.draining(inv.callee, between):
+		return true // a stopping router pauses its callees, and returns the calls that are on their way to them
 	case r.hadOtherCallee(inv, between), r.hadOtherCallee(overtaking, between):
 		return true // a call that may go to several callees is ordered only with the calls of its procedure
 	case earlier.procedure.failover: // the callee is elected after REGISTERED

@@ -16,13 +16,13 @@ import (
 const (
 	// fewProcedures is so many that each of three routers owns some.
 	fewProcedures = 30
-	// manyProcedures make a list of 2.2 MB, which needs two rounds of parallel exchanges.
+	// manyProcedures make a list of 2.2 MB, which needs three exchanges.
 	manyProcedures = 1100
 )
 
 var (
 	// slowPath lets each exchange succeed, but a list of manyProcedures takes more than a second.
-	slowPath = memnet.Path{Delay: 100 * time.Millisecond, BytesPerSecond: 1_000_000}
+	slowPath = memnet.Path{Delay: 50 * time.Millisecond, BytesPerSecond: 2_000_000}
 	// narrowPath makes the exchange of a full part time out.
 	narrowPath = memnet.Path{BytesPerSecond: 400_000}
 )
@@ -241,7 +241,7 @@ func duringExchange(t *testing.T, test func(c *testCluster)) {
 		c.registerList(manyProcedures)
 		c.splitAndHeal(slowPath)
 		before := c.Net.Sent(c.IP(0), c.IP(1))
-		c.Eventually("half of the list is sent", func() bool { return c.Net.Sent(c.IP(0), c.IP(1)) > before+1_000_000 })
+		c.Eventually("much of the first part is sent", func() bool { return c.Net.Sent(c.IP(0), c.IP(1)) > before+800_000 })
 		if c.wholeLists(1, "received", "push_pull")+c.wholeLists(0, "sent", "link") != 0 {
 			c.t.Fatal("the exchange has ended already")
 		}

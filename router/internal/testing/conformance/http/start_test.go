@@ -21,6 +21,8 @@ type delayedDocumentsHost struct {
 
 func (d *delayedDocumentsHost) WatchDocuments(apply func(*config.Documents, error)) { d.apply = apply }
 
+func (*delayedDocumentsHost) WatchKeys(func([][]byte, error)) {}
+
 func TestRequestWaitsForTheFirstDocuments(t *testing.T) {
 	t.Parallel()
 	documents, err := config.ParseDocuments("test.yaml", []byte(openHTTPRealm))

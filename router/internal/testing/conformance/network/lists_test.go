@@ -234,6 +234,35 @@ func TestRegistrationsWaitForTheListThatRepairsAGap(t *testing.T) {
 	})
 }
 
+func TestListArrivesDuringAKeyRotation(t *testing.T) {
+	t.Parallel()
+	old, next := []byte("0123456789abcdef"), []byte("fedcba9876543210")
+	t.Run("routers at different steps", func(t *testing.T) {
+		setup{routers: 3, encrypted: true}.withEachPolicy(t, func(c *testCluster) {
+			c.registerList(fewProcedures)
+			c.SetKeys(1, old, next)
+			c.SetKeys(2, old, next)
+			c.SetKeys(0, next, old)
+			c.splitAndHeal(memnet.Path{})
+			c.expectNoneGranted(c.startRivals(1))
+			c.expectList()
+			c.expectWay("push_pull")
+		})
+	})
+	t.Run("the key of a running exchange is removed", func(t *testing.T) {
+		duringExchange(t, func(c *testCluster) {
+			for _, keys := range [][][]byte{{old, next}, {next, old}, {next}} {
+				for router := range c.Size() {
+					c.SetKeys(router, keys...)
+				}
+			}
+			c.expectNoneGranted(c.startRivals(1))
+			c.expectList()
+			c.expectWay("link")
+		})
+	})
+}
+
 // duringExchange runs a test while r0 is in the middle of pushing its list to r1.
 func duringExchange(t *testing.T, test func(c *testCluster)) {
 	t.Helper()

@@ -33,6 +33,8 @@ type setup struct {
 type testCluster struct {
 	*routertest.Cluster
 	t *testing.T
+	// majority is true if the partition policy is Majority.
+	majority bool
 	// loads counts the calls of newLoad, so that each has its own URIs.
 	loads int
 }
@@ -62,7 +64,7 @@ spec: {replicas: %d, partitionPolicy: Majority}
 		}
 	}
 	config := routertest.Config{Replicas: s.routers, Seed: s.seed, Documents: documents, Configure: configure}
-	routertest.Run(t, config, func(t *testing.T, c *routertest.Cluster) { test(&testCluster{Cluster: c, t: t}) })
+	routertest.Run(t, config, func(t *testing.T, c *routertest.Cluster) { test(&testCluster{Cluster: c, t: t, majority: s.majority}) })
 }
 
 // withEachPolicy runs a test with the partition policies AllSides and Majority.

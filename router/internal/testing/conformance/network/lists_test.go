@@ -31,11 +31,24 @@ var (
 func listedURI(i int) string { return fmt.Sprint("listed.", strings.Repeat("x", 2000), i) }
 
 // registerList registers procedures with the policy single at r0.
-func (c *testCluster) registerList(procedures int) {
+func (c *testCluster) registerList(procedures int) { c.registerListAs("single", procedures) }
+
+// registerListForSplit is registerList for a callee that must outlast a split. A minority sends its callees with the policy
+// single away, so with Majority the policy is random. That excludes a rival with single as well.
+func (c *testCluster) registerListForSplit(procedures int) {
+	invoke := "single"
+	if c.majority {
+		invoke = "random"
+	}
+	c.registerListAs(invoke, procedures)
+}
+
+func (c *testCluster) registerListAs(invoke string, procedures int) {
+	options := map[string]any{"invoke": invoke}
 	callee := c.Join(0)
 	var replies []<-chan *wamptest.Message
 	for i := range procedures {
-		replies = append(replies, callee.StartRegister(listedURI(i), nil, func(m *wamptest.Message) { callee.Yield(m, "r0") }))
+		replies = append(replies, callee.StartRegister(listedURI(i), options, func(m *wamptest.Message) { callee.Yield(m, "r0") }))
 	}
 	for _, reply := range replies {
 		_, err := callee.Await(reply)
@@ -105,8 +118,8 @@ func (c *testCluster) startRivals(router int) (granted func() int) {
 			_, err := rival.Await(reply)
 			if err == nil {
 				count++
-			} else if !strings.Contains(err.Error(), wamp.ErrProcedureAlreadyExists) {
-				c.t.Fatalf("REGISTER failed with %.200v, want %s", err, wamp.ErrProcedureAlreadyExists)
+			} else if !strings.Contains(err.Error(), wamp.ErrProcedureAlreadyExists) && !strings.Contains(err.Error(), wamp.ErrInvocationPolicyMismatch) {
+				c.t.Fatalf("REGISTER failed with %.200v, want a refusal because of the existing callee", err)
 			}
 		}
 		return count
@@ -116,7 +129,7 @@ func (c *testCluster) startRivals(router int) (granted func() int) {
 func (c *testCluster) expectNoneGranted(granted func() int) {
 	c.t.Helper()
 	if count := granted(); count != 0 {
-		c.t.Errorf("%d procedures with the policy single got a second callee", count)
+		c.t.Errorf("%d registrations with the policy single were granted beside another callee", count)
 	}
 }
 
@@ -136,14 +149,12 @@ func TestListReachesAJoiningRouterByPushPull(t *testing.T) {
 func TestListsCrossAHealedSplitByPushPull(t *testing.T) {
 	t.Parallel()
 	setup{routers: 3, encrypted: true}.withEachPolicy(t, func(c *testCluster) {
-		c.registerList(fewProcedures)
-		l := c.newLoad()
+		c.registerListForSplit(fewProcedures)
 		c.splitAndHeal(memnet.Path{})
 		c.expectNoneGranted(c.startRivals(1))
 		c.expectList()
 		c.expectWay("push_pull")
-		l.send("small")
-		c.expectNoLoss(l, time.Second)
+		c.expectService()
 	})
 }
 
@@ -195,7 +206,7 @@ func TestRegistrationsWaitForALateList(t *testing.T) {
 	} {
 		t.Run(fault.name, func(t *testing.T) {
 			setup{routers: 3, encrypted: true}.withEachPolicy(t, func(c *testCluster) {
-				c.registerList(manyProcedures)
+				c.registerListForSplit(manyProcedures)
 				c.splitAndHeal(fault.path)
 				c.expectNoneGranted(c.startRivals(1))
 				c.expectList()
@@ -239,7 +250,7 @@ func TestListArrivesDuringAKeyRotation(t *testing.T) {
 	old, next := []byte("0123456789abcdef"), []byte("fedcba9876543210")
 	t.Run("routers at different steps", func(t *testing.T) {
 		setup{routers: 3, encrypted: true}.withEachPolicy(t, func(c *testCluster) {
-			c.registerList(fewProcedures)
+			c.registerListForSplit(fewProcedures)
 			c.SetKeys(1, old, next)
 			c.SetKeys(2, old, next)
 			c.SetKeys(0, next, old)
@@ -267,7 +278,7 @@ func TestListArrivesDuringAKeyRotation(t *testing.T) {
 func duringExchange(t *testing.T, test func(c *testCluster)) {
 	t.Helper()
 	setup{routers: 3, encrypted: true}.withEachPolicy(t, func(c *testCluster) {
-		c.registerList(manyProcedures)
+		c.registerListForSplit(manyProcedures)
 		c.splitAndHeal(slowPath)
 		before := c.Net.Sent(c.IP(0), c.IP(1))
 		c.Eventually("much of the first part is sent", func() bool { return c.Net.Sent(c.IP(0), c.IP(1)) > before+800_000 })

@@ -41,12 +41,14 @@
 //
 // # Splits
 //
-// By default each part of a split cluster continues by itself. When the parts meet again, the owner with the lower
-// epoch steps down, lists are exchanged, and of two callees of a single procedure one is revoked (conflicts.go). With the
-// partition policy Majority, a member decides only while more than half of the replicas have confirmed its heartbeats
-// within the last 0.8 s. That is its mandate, which HasLease calls a lease. The others replace it
-// when a majority has been without links to it for longer than that (majority.go, registry/lease.go). Package majority
-// decides which replicas count, also while their number changes (quorum.go).
+// With the partition policy Majority, the default, a member decides only while more than half of the replicas have confirmed
+// its heartbeats within the last 0.8 s. That is its mandate, which HasLease calls a lease. The others replace it when a
+// majority has been without links to it for longer than that (majority.go, registry/lease.go), or at once if it has stopped in
+// order (gone.go). A member also needs a majority to deliver calls of single, first and last. Package majority decides which
+// replicas count, also while their number changes (quorum.go).
+//
+// With AllSides, each part of a split cluster continues by itself. When the parts meet again, the owner with the lower epoch
+// steps down, lists are exchanged, and of two callees of a single procedure one is revoked (conflicts.go).
 //
 // # Invariants
 //

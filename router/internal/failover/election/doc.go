@@ -18,7 +18,7 @@
 //     procedures that its router declared for the election when the tenure began. The holder gets the calls. In a pool all
 //     instances get calls, so the election only decides which of the instances that request the lease runs the job.
 //   - A holder resumes when it ends its tenure and claims again at once, to get a new term or scope.
-//   - An election is strict if partitionPolicy is Majority, and it has failover.exclusive or belongs to a pool.
+//   - An election is strict if partitionPolicy is Majority, and it is exclusive (the default) or belongs to a pool.
 //
 // # Phases
 //

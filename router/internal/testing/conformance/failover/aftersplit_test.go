@@ -51,7 +51,7 @@ func TestShortCallsAndStreamsContinueWhileTheTermChangesAfterASplit(t *testing.T
 // long call once a call in a larger term has begun.
 func TestActiveInstanceGetsANewTermAfterASplitOnlyOnceItsLongCallHasFinished(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	withFenced(t, "first", routertest.Service("svc", ""), func(t *testing.T, f *fenced) {
+	withFenced(t, "first", routertest.AllSides+routertest.Service("svc", ""), func(t *testing.T, f *fenced) {
 		job := f.start(0, "a", "svc.a", "svc.b", "svc.long").runJob("svc.a", 0)
 		f.start(1, "b", "svc.a", "svc.b", "svc.long")
 		time.Sleep(2 * time.Second)

@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -412,7 +413,7 @@ func TestDuringHandoverSettingOfAURIAppliesWhenAPrefixRegistrationServesIt(t *te
 
 func TestHandoverLetsAFiniteStreamFinishAndCancelsAnEndlessOne(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	eachHandoverTrigger(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
+	eachHandoverTrigger(t, routertest.AllSides, "Wait", func(w *longWorkFixture, step string, take func() string) {
 		w.trackReply(w.call(workURI, 30*time.Second, 0, true), false)
 		endless := w.call(workURI, forever, 0, true)
 		time.Sleep(time.Second)
@@ -432,7 +433,7 @@ func TestHandoverLetsAFiniteStreamFinishAndCancelsAnEndlessOne(t *testing.T) {
 
 func TestSwitchoverDoesNotWaitForStreamsOfAProcedureThatStreamsEndlessly(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
+	withLongWork(t, routertest.AllSides, "Wait", func(_ *testing.T, w *longWorkFixture) {
 		old := w.call(workURI, forever, 0, true)
 		time.Sleep(time.Minute)
 		young := w.call(workURI, forever, 0, true)
@@ -450,7 +451,7 @@ func TestSwitchoverDoesNotWaitForStreamsOfAProcedureThatStreamsEndlessly(t *test
 
 func TestNearlyFinishedLongStreamCompletesDespiteAHandover(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	eachHandoverTrigger(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
+	eachHandoverTrigger(t, routertest.AllSides, "Wait", func(w *longWorkFixture, step string, take func() string) {
 		w.trackReply(w.call(workURI, 80*time.Second, 0, true), false)
 		time.Sleep(62 * time.Second)
 		w.trackReply(w.call(workURI, 15*time.Second, 0, true), false)

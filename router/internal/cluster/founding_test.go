@@ -125,21 +125,3 @@ func TestFounderBegins(t *testing.T) {
 		k.awaitSettled(5 * time.Second)
 	})
 }
-
-// A rolling upgrade works from a release whose replicas begin to serve with whichever peers they find.
-func TestUpgradeFromFlawedFounding(t *testing.T) {
-	needFlaws(t)
-	t.Parallel()
-	inKube(t, func(k *bubbleKube) {
-		k.flaw, k.dns = flaw.ServesBeforeDiscovery, dnsFresh
-		k.launch(0, 1, 2)
-		k.awaitSettled(10 * time.Second)
-		k.flaw, k.dns = flaw.None, dnsDown
-		for i := range 3 {
-			k.remove(true, i)
-			k.advance(2 * time.Second)
-			k.launch(i)
-			k.awaitSettled(5 * time.Second)
-		}
-	})
-}

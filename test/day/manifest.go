@@ -20,7 +20,7 @@ type Settings string
 const (
 	// Default uses examples/shop/wamp.yaml.
 	Default Settings = "default"
-	// Production adds all that examples/production.yaml sets: Majority, TLS, log-ins, limits, and the settings of its service.
+	// Production adds all that examples/production.yaml sets: TLS, log-ins, limits, and the settings of its service.
 	Production Settings = "production"
 )
 

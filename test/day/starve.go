@@ -30,7 +30,7 @@ func starveRouters(d *driver) {
 	})
 	d.step("starve all routers", func() {
 		hits := hitsNothing
-		// With Majority, calls may time out, because no vote returns within the 0.8 s for which it is valid.
+		// With Majority, the default, calls may time out, because no vote returns within the 0.8 s for which it is valid.
 		if d.manifest.Cluster.PartitionPolicy != v1alpha1.PartitionAllSides {
 			hits = ranOutOfTime
 			for _, service := range services {

@@ -1,7 +1,6 @@
 package goclient_test
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/client"
@@ -37,28 +36,27 @@ func TestRetainedEventReachesOnlyHandlersThatAsk(t *testing.T) {
 }
 
 func TestTypedMatchBesideAFollowedTopic(t *testing.T) {
-	logged := captureLog(t)
+	t.Parallel()
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		for _, test := range []struct {
 			followed, subscribed any
-			refused, warned      bool
+			refused              bool
 		}{
-			{"exact", client.MatchPrefix, false, false},
-			{client.MatchWildcard, client.MatchPrefix, false, false},
-			{"prefix", client.MatchPrefix, false, true},
-			{client.MatchWildcard, "wildcard", false, true},
-			{"exact", client.MatchExact, true, false},
-			{"prefix", "prefix", true, false},
-			{client.MatchPrefix, client.MatchPrefix, true, false},
+			{"exact", client.MatchPrefix, false},
+			{client.MatchWildcard, client.MatchPrefix, false},
+			{"prefix", client.MatchPrefix, true},
+			{client.MatchWildcard, "wildcard", true},
+			{"exact", client.MatchExact, true},
+			{"prefix", "prefix", true},
+			{client.MatchPrefix, client.MatchPrefix, true},
 		} {
 			subscriber := dial(t, virtual(c, 0))
 			if _, err := subscriber.Follow(t.Context(), "com.news", func(*client.Event) {}, nil, client.Options{"match": test.followed}); err != nil {
 				t.Fatal(err)
 			}
 			_, err := subscriber.Subscribe(t.Context(), "com.news", func(*client.Event) {}, client.Options{"match": test.subscribed})
-			log := logged()
-			if (err != nil) != test.refused || strings.Contains(log, "another subscription") != test.warned {
-				t.Errorf("%+v: Subscribe returned error %v and logged %q, want refused = %t and warned = %t", test, err, log, test.refused, test.warned)
+			if (err != nil) != test.refused {
+				t.Errorf("%+v: Subscribe returned error %v, want refused = %t", test, err, test.refused)
 			}
 		}
 	})

@@ -25,7 +25,7 @@ func registerWhenFree(c *routertest.Cluster, callee *wamptest.Client, uri, name 
 
 func TestCalleeThatCannotBeToldOfARevocationIsDisconnectedAfterASplit(t *testing.T) {
 	t.Parallel()
-	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: routertest.OpenRealm + routertest.AllSides}, func(t *testing.T, c *routertest.Cluster) {
 		callees := map[any]*wamptest.Client{"a": joinWithoutRevocation(c, 0), "b": joinWithoutRevocation(c, 1)}
 		registerWhenFree(c, callees["a"], suite.URI, "a")
 		c.Split(0)

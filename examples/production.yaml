@@ -3,8 +3,7 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
 metadata: {name: example}
 spec:
-  replicas: 3
-  partitionPolicy: Majority # one active instance also in a network split; needs three nodes
+  replicas: 3 # on three nodes, so that a majority survives the loss of one
   drainDelay: 5s # a proxy sends requests to a stopping router for some seconds; a load balancer may need 30s
   listener:
     tls: {secretName: example-tls}

@@ -1,8 +1,6 @@
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
 metadata: {name: example}
-spec:
-  partitionPolicy: Majority # one active instance also in a network split; run the routers on three nodes
 ---
 # Every client that reaches the routers can join. See docs/authentication.md before you expose them.
 apiVersion: wamp-operator.io/v1alpha1

@@ -44,7 +44,7 @@ annotations:
     - apiVersion: wamp-operator.io/v1alpha1
       kind: WampCluster
       metadata: {name: example}
-      spec: {replicas: 3, partitionPolicy: Majority}
+      spec: {replicas: 3}
     - apiVersion: wamp-operator.io/v1alpha1
       kind: WampRealm
       metadata: {name: example}

@@ -222,7 +222,8 @@ func TestLifecycle(t *testing.T) {
 	}
 	realm := `,"realms":{"realm1":{"anonymous":{"role":"guest"},"roles":[{"name":"guest"}]}}`
 	first := `{"a":{"realm":"realm1","uri":"com.a"},"b":{"realm":"realm1","uri":"com.b","invoke":"last"}}`
-	r.mustHelm(append([]string{"install", "wamp-operator", chart}, values(first, realm)...)...)
+	// Two routers need a policy only to be created, so the upgrades below leave it out.
+	r.mustHelm(append([]string{"install", "wamp-operator", chart, "--set", "cluster.spec.partitionPolicy=Majority"}, values(first, realm)...)...)
 	r.expectObjects(map[string]v1alpha1.InvocationPolicy{"a": "single", "b": "last"}, "realm1")
 	var cluster v1alpha1.WampCluster
 	if err := r.admin.Get(ctx, types.NamespacedName{Namespace: releaseNamespace, Name: "wamp"}, &cluster); err != nil || *cluster.Spec.Replicas != 2 {

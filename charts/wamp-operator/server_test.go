@@ -200,7 +200,7 @@ var combinations = map[string][]string{
 		`networkPolicy.metricsFrom=[{"namespaceSelector":{"matchLabels":{"a":"b"}}}]`, `serviceAccount={"name":"other","annotations":{"a":"b"}}`,
 		`metrics.serviceMonitor={"enabled":true,"labels":{"a":"b"},"interval":"30s"}`, `metrics.dashboard={"enabled":true,"annotations":{"a":"b"}}`,
 		`metrics.prometheusRule={"enabled":true,"labels":{"a":"b"},"alertLabels":{"team":"a"}}`,
-		`cluster={"enabled":true,"spec":{"replicas":2},"realms":{"realm1":{"anonymous":{"role":"guest"}}},"procedures":{"a":{"realm":"realm1","uri":"com.a"}}}`},
+		`cluster={"enabled":true,"spec":{"replicas":2,"partitionPolicy":"AllSides"},"realms":{"realm1":{"anonymous":{"role":"guest"}}},"procedures":{"a":{"realm":"realm1","uri":"com.a"}}}`},
 	"custom topology spread": {`replicas=2`, `podDisruptionBudget.enabled=false`,
 		`topologySpreadConstraints=[{"maxSkew":1,"topologyKey":"zone","whenUnsatisfiable":"DoNotSchedule","labelSelector":{"matchLabels":{"a":"b"}}}]`},
 }

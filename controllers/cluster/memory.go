@@ -37,11 +37,15 @@ type clusterState struct {
 	// clusterSize is the number of routers among which the compiled snapshot counts a majority, or 0 without partitionPolicy
 	// Majority.
 	clusterSize int32
-	compiler    snapshot.Compiler
-	compiled    *snapshot.Snapshot
-	throttle    throttle
-	secrets     secretCache
-	listener    listenerSecrets
+	// compiledPartition is the partition policy of the compiled snapshot. publishedPartition is that of the last snapshot
+	// that the operator tried to write, and is zero if there has been none.
+	compiledPartition, publishedPartition snapshot.Partition
+
+	compiler snapshot.Compiler
+	compiled *snapshot.Snapshot
+	throttle throttle
+	secrets  secretCache
+	listener listenerSecrets
 	// unsupported records the fields and values that routers have refused, so that objects which use them are left out of
 	// the snapshot.
 	unsupported unsupportedByImage

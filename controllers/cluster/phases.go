@@ -26,7 +26,7 @@ func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	writable := run(r.adoptOrphans, !paused)
 	rejections := run(r.checkRejectedPods)
 	planned := run(r.planScaling)
-	assessed := run(r.assessPlacement)
+	assessed := run(r.assessPlacement, planned)
 	winners := run(r.readConflictWinners)
 	compiled := run(r.compileSnapshot, planned, winners)
 

@@ -13,9 +13,14 @@ import (
 
 func contentWith(count scaling.Count) []byte {
 	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "demo"}}
-	cluster.Spec.PartitionPolicy = v1alpha1.PartitionMajority
 	info := snapshot.ClusterInfo{Cluster: cluster, Routers: count.Routers, RoutersSerial: count.Serial}
+	info.Partition.Policy = v1alpha1.PartitionMajority
 	return new(snapshot.Compiler).Compile(info, nil, nil).Parts[0]
+}
+
+func clusterSizeIn(part []byte) scaling.Count {
+	_, count := partitionIn(part)
+	return count
 }
 
 // Returning to an earlier router count yields a new snapshot, and repeating the current count does not. That holds even if the

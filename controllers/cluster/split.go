@@ -16,7 +16,7 @@ import (
 const (
 	openPortsAdvice = "allow the router pods to connect to each other on ports 7946 (TCP and UDP) and 7947."
 	// refusedInMinority is the part of a status message that lists the restrictions on routers without a majority.
-	refusedInMinority = "Routers in a minority get no new clients, and refuse registrations, roundrobin calls and calls of exclusive services and procedures."
+	refusedInMinority = "Routers in a minority get no new clients, and refuse registrations, roundrobin calls and calls that need one active callee."
 )
 
 // lacksMember reports whether the first named router's member list lacks the second router. Both must have reported their

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -31,6 +32,7 @@ func status(cluster *v1alpha1.WampCluster, s *scope, o observation) v1alpha1.Wam
 		Selector:           labels.SelectorFromSet(resource.Selector(cluster.Name)).String(),
 		UpdatedReplicas:    o.updated,
 		Version:            routerVersions(o, cluster.Status.Version),
+		PartitionPolicy:    cmp.Or(s.memory.publishedPartition.Policy, cluster.Status.PartitionPolicy),
 		SnapshotHash:       o.hash,
 	}
 	if o.generationUnobserved {

@@ -24,7 +24,7 @@ const ReasonWaitingForReference = "WaitingForReference"
 // because importing their constants would be an import cycle.
 var referenceReasons = []string{
 	"ClusterNotFound", "NamespaceNotAllowed", "RealmNotDeclared",
-	"SecretNotFound", "KeyNotFound", "HostNotAllowed", "RefNotPermitted", "MajorityRequired",
+	"SecretNotFound", "KeyNotFound", "HostNotAllowed", "RefNotPermitted",
 	"CertificateMissing", "CertManagerMissing", "IssuerNotRead",
 }
 

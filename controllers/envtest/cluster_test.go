@@ -49,6 +49,7 @@ func TestNothingRestartsRoutersWithoutNeed(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	cluster := fx.cluster("demo", 3)
+	cluster.Spec.PartitionPolicy = v1alpha1.PartitionAllSides // scales at once, whereas Majority waits for each router
 	fx.create(cluster)
 	set := &appsv1.StatefulSet{}
 	fx.Eventually(func() error { return admin.Get(fx.ctx, fx.key("demo"), set) }).Should(Succeed())

@@ -28,8 +28,13 @@ func (fx *fixture) create(objects ...client.Object) {
 	}
 }
 
+// cluster returns a WampCluster with the default partition policy. Two routers need a stated one, and get AllSides.
 func (fx *fixture) cluster(name string, replicas int32) *v1alpha1.WampCluster {
-	return &v1alpha1.WampCluster{ObjectMeta: fx.meta(name), Spec: v1alpha1.WampClusterSpec{Replicas: ptr.To(replicas)}}
+	cluster := &v1alpha1.WampCluster{ObjectMeta: fx.meta(name), Spec: v1alpha1.WampClusterSpec{Replicas: ptr.To(replicas)}}
+	if replicas == 2 {
+		cluster.Spec.PartitionPolicy = v1alpha1.PartitionAllSides
+	}
+	return cluster
 }
 
 func (fx *fixture) realm(name, realm, cluster string) *v1alpha1.WampRealm {

@@ -69,8 +69,8 @@ func TestUnusableCertificate(t *testing.T) {
 func TestScalingWhileANewCertificateIsMissing(t *testing.T) {
 	t.Parallel()
 	for policy, level := range map[v1alpha1.PartitionPolicy]testrun.Level{
-		v1alpha1.PartitionAvailable: testrun.Gate,
-		v1alpha1.PartitionMajority:  testrun.Long,
+		v1alpha1.PartitionAllSides: testrun.Gate,
+		v1alpha1.PartitionMajority: testrun.Long,
 	} {
 		t.Run(string(policy), func(t *testing.T) {
 			testrun.Need(t, level)

@@ -18,6 +18,7 @@ func TestMajority(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	cluster := fx.cluster("demo", 3)
+	cluster.Spec.PartitionPolicy = v1alpha1.PartitionAllSides
 	fx.create(cluster, fx.realm("realm1", "realm1", "demo"))
 	fx.startPods("demo", 3)
 	fx.Eventually(fx.served("demo", 3, cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
@@ -52,7 +53,7 @@ func TestMajority(t *testing.T) {
 	fx.routers.of("demo-1").report(func(s *v1alpha1.RouterReplicaState) { s.Minority, s.Ready = false, true })
 	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionConsistent)).ShouldNot(HaveField("Reason", "Minority"))
 
-	fx.patch(cluster, `{"spec":{"replicas":3,"partitionPolicy":"Available"}}`)
+	fx.patch(cluster, `{"spec":{"replicas":3,"partitionPolicy":"AllSides"}}`)
 	fx.Eventually(func() string { return fx.snapshot("demo") }).Should(Equal(snapshot), "without partitionPolicy Majority, the snapshot must be the original one")
 	fx.Expect(fx.template("demo")).To(Equal(template))
 }

@@ -21,6 +21,7 @@ func TestRoutersAreToldOfOneAnother(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	cluster := fx.cluster("demo", 3)
+	cluster.Spec.PartitionPolicy = v1alpha1.PartitionAllSides // scales at once, whereas Majority waits for each router
 	fx.create(cluster)
 	fx.startPods("demo", 3)
 	fx.Eventually(fx.served("demo", 3, cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))

@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -30,6 +31,7 @@ func TestRefusedPodAnnotationBlocksNoUpdate(t *testing.T) {
 	}
 	fx.startOperator()
 	cluster := fx.cluster("demo", 1)
+	cluster.Spec.PartitionPolicy = v1alpha1.PartitionAllSides // scales at once, whereas Majority waits for each router
 	fx.create(cluster)
 	fx.startPods("demo", 1) // the new router lacks the snapshot, so the operator annotates its pod
 	fx.Eventually(refused.Load).Should(BeTrue())

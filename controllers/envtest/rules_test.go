@@ -152,7 +152,7 @@ func TestDefaultsOfTheServer(t *testing.T) {
 	}}
 	g.Expect(apply(t, cluster, namespace, client.DryRunAll)).To(Succeed())
 	g.Expect(cluster.Object["spec"]).To(Equal(map[string]any{
-		"replicas": int64(3), "partitionPolicy": "Available", "drainTimeout": "20s",
+		"replicas": int64(3), "drainTimeout": "20s",
 		"listener":          map[string]any{"port": int64(8080)},
 		"allowedNamespaces": map[string]any{"from": "Same"},
 		"service":           map[string]any{"type": "ClusterIP"},

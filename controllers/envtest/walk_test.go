@@ -145,12 +145,15 @@ func (k *randomEditor) editCluster(o client.Object, _ bool) {
 	case 6:
 		spec.Image = pick(k.Rand, "", "example.com/wamp-router:2")
 	case 7:
-		spec.PartitionPolicy = pick(k.Rand, v1alpha1.PartitionAvailable, v1alpha1.PartitionMajority)
+		spec.PartitionPolicy = pick(k.Rand, v1alpha1.PartitionAllSides, v1alpha1.PartitionMajority)
 	case 8:
 		o.SetAnnotations(map[string]string{v1alpha1.AnnotationRotateGossipKey: fmt.Sprint(k.IntN(3))})
 	}
 	if spec.Replicas == nil {
 		spec.Replicas = &replicas
+	}
+	if o.GetUID() == "" && *spec.Replicas == 2 && spec.PartitionPolicy == "" { // the API server would refuse to create it
+		spec.PartitionPolicy = v1alpha1.PartitionAllSides
 	}
 }
 

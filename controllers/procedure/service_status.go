@@ -21,8 +21,7 @@ const (
 const maxListedProcedures = 3
 
 // asProcedure converts a WampService to a WampProcedure whose callees are the service's instances, so that the same code
-// computes the status of both kinds. The result has failover.exclusive only if the spec sets it explicitly, because only an
-// explicit value can conflict with the cluster's partitionPolicy. The default is derived from that policy.
+// computes the status of both kinds.
 func asProcedure(service *v1alpha1.WampService) *v1alpha1.WampProcedure {
 	procedure := &v1alpha1.WampProcedure{
 		ObjectMeta: service.ObjectMeta,

@@ -3,12 +3,14 @@ package simulation
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
@@ -31,6 +33,8 @@ type cluster struct {
 	status                   v1alpha1.WampClusterStatus
 	set                      appsv1.StatefulSet
 	snapshotHash, adminToken string
+	// published is the spec of the WampCluster in the snapshot, or zero if the snapshot has none.
+	published v1alpha1.WampClusterSpec
 
 	observations
 }
@@ -83,10 +87,30 @@ func (sim *simulator) readObjects(c *cluster) {
 	c.set = decode[appsv1.StatefulSet](sim.objects[key{"statefulsets", c.name}])
 	c.adminToken = string(sim.secret(resource.AdminSecretName(c.name))[resource.AdminToken])
 	snapshot := decode[corev1.ConfigMap](sim.objects[key{"configmaps", resource.SnapshotName(c.name, 0)}])
-	c.snapshotHash = v1alpha1.HashDocuments(map[string][]byte{
+	hash := v1alpha1.HashDocuments(map[string][]byte{
 		resource.SnapshotFile:    []byte(snapshot.Data[resource.SnapshotFile]),
 		resource.CredentialsFile: sim.secret(resource.CredentialsName(c.name))[resource.CredentialsFile],
 	})
+	if hash != c.snapshotHash {
+		c.snapshotHash = hash
+		c.published = clusterSpecIn(snapshot.Data[resource.SnapshotFile])
+	}
+}
+
+// clusterSpecIn returns the spec of the WampCluster in a snapshot, or zero if it has none.
+func clusterSpecIn(snapshot string) v1alpha1.WampClusterSpec {
+	for document := range strings.SplitSeq(snapshot, "\n---\n") {
+		var found v1alpha1.WampCluster
+		if yaml.Unmarshal([]byte(document), &found) == nil && found.Kind == v1alpha1.KindWampCluster {
+			return found.Spec
+		}
+	}
+	return v1alpha1.WampClusterSpec{}
+}
+
+// needsMajority reports whether the routers follow Majority. They take the snapshot literally.
+func (c *cluster) needsMajority() bool {
+	return c.published.PartitionPolicy == v1alpha1.PartitionMajority
 }
 
 func (sim *simulator) secret(name string) map[string][]byte {

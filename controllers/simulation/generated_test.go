@@ -26,10 +26,10 @@ func TestGeneratedUpdates(t *testing.T) {
 
 func runRandomUpdates(sim *simulator) {
 	sim.writeCertificates()
-	policy := pick(sim, v1alpha1.PartitionAvailable, v1alpha1.PartitionMajority)
+	policy := pick(sim, v1alpha1.PartitionAllSides, "")
 	replicas := pick[int32](sim, 1, 2, 3, 3, 3, 5)
-	sim.note("%d routers with the policy %s", replicas, policy)
-	c := sim.startCluster(replicas, withCertificate("web"), sim.drawMemoryLimit(), func(spec *v1alpha1.WampClusterSpec) { spec.PartitionPolicy = policy })
+	sim.note("%d routers with the policy %q", replicas, policy)
+	c := sim.startCluster(replicas, withCertificate("web"), sim.drawMemoryLimit(), withPolicy(policy))
 	original := c.spec
 	if sim.IntN(6) == 0 {
 		sim.disturb("all routers begin to crash")

@@ -47,7 +47,7 @@ func (sim *simulator) holdUpdateByOOMKill(limit string, changes ...func(*v1alpha
 
 func TestOOMKillOfANewRouterKeepsTheLastOldRouter(t *testing.T) {
 	for name, limit := range map[string]string{"a lower limit": "16Mi", "a release that needs more memory": "512Mi"} {
-		for _, policy := range []v1alpha1.PartitionPolicy{v1alpha1.PartitionAvailable, v1alpha1.PartitionMajority} {
+		for _, policy := range []v1alpha1.PartitionPolicy{v1alpha1.PartitionAllSides, v1alpha1.PartitionMajority} {
 			t.Run(fmt.Sprint(name, " with ", policy), func(t *testing.T) {
 				simulate(t, 1, func(sim *simulator) {
 					c, _ := sim.holdUpdateByOOMKill(limit, func(spec *v1alpha1.WampClusterSpec) { spec.PartitionPolicy = policy })

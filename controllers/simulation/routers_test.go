@@ -36,7 +36,7 @@ func (sim *simulator) runRouters(c *cluster) {
 		}
 	}
 	slices.Sort(members)
-	minority := c.spec.PartitionPolicy == v1alpha1.PartitionMajority && 2*len(members) <= int(*c.spec.Replicas)
+	minority := c.needsMajority() && 2*len(members) <= int(*c.published.Replicas)
 	for _, p := range c.pods {
 		state := v1alpha1.RouterReplicaState{Replica: p.name, Member: fmt.Sprint(p.uid, "-", p.exits), Version: "test"}
 		switch {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -14,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// runStatefulSet does the work of the StatefulSet controller with the strategy OnDelete. It never scales down.
+// runStatefulSet does the work of the StatefulSet controller with the strategy OnDelete.
 func (sim *simulator) runStatefulSet(c *cluster) {
 	if c.set.UID == "" || sim.controllerDown {
 		return
@@ -31,6 +33,19 @@ func (sim *simulator) runStatefulSet(c *cluster) {
 			sim.createPod(c, name)
 		}
 	}
+	for _, p := range c.pods {
+		ordinal, err := strconv.Atoi(strings.TrimPrefix(p.name, c.name+"-"))
+		if err == nil && ordinal >= int(*c.set.Spec.Replicas) && p.goneAt.IsZero() {
+			sim.note("the StatefulSet stops %s", p.name)
+			sim.terminate(p)
+		}
+	}
+}
+
+// terminate begins the graceful deletion of a pod.
+func (sim *simulator) terminate(p *pod) {
+	p.goneAt = time.Now().Add(sim.seconds(1, 10))
+	sim.patch(key{"pods", p.name}, object{"metadata": object{"deletionTimestamp": timestamp(time.Now().Add(30 * time.Second))}})
 }
 
 func (sim *simulator) createPod(c *cluster, name string) {
@@ -83,8 +98,7 @@ func (sim *simulator) stopPod(r request) *http.Response {
 		sim.note("the operator stops %s of edit %s", p.name, p.template.Labels[editLabel])
 		sim.checkStop(c, p)
 		c.stopped = append(c.stopped, p.name)
-		p.goneAt = time.Now().Add(sim.seconds(1, 10))
-		sim.patch(r.key, object{"metadata": object{"deletionTimestamp": timestamp(time.Now().Add(30 * time.Second))}})
+		sim.terminate(p)
 	}
 	return response(http.StatusOK, sim.objects[r.key])
 }

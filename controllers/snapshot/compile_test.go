@@ -412,12 +412,12 @@ func TestTheClusterIsToldWhereItMatters(t *testing.T) {
 	realms := []v1alpha1.WampRealm{realm("apps", "r", "realm1", 1)}
 	with := func(policy v1alpha1.PartitionPolicy, routers int32) *Snapshot {
 		d := info()
-		d.Cluster.Spec.PartitionPolicy, d.Routers = policy, routers
+		d.Partition.Policy, d.Routers = policy, routers
 		return compile(new(Compiler), d, realms, nil)
 	}
 	before := compile(new(Compiler), info(), realms, nil)
-	if s := with(v1alpha1.PartitionAvailable, 5); s.Hash != before.Hash || strings.Contains(string(s.Content), "WampCluster") {
-		t.Errorf("with partitionPolicy Available, want an unchanged snapshot without a WampCluster, got:\n%s", s.Content)
+	if s := with(v1alpha1.PartitionAllSides, 5); s.Hash != before.Hash || strings.Contains(string(s.Content), "WampCluster") {
+		t.Errorf("with partitionPolicy AllSides, want an unchanged snapshot without a WampCluster, got:\n%s", s.Content)
 	}
 	five := with(v1alpha1.PartitionMajority, 5)
 	var clusters []*v1alpha1.WampCluster

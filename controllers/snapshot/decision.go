@@ -78,6 +78,8 @@ func realmNameStillInUse(realm, namespace string) conditions.State {
 // and its size.
 type ClusterInfo struct {
 	Cluster *v1alpha1.WampCluster
+	// Partition is the partition policy to give to the routers. The spec alone does not decide it.
+	Partition Partition
 	// Routers is the number of routers among which a majority is counted. It can differ from spec.replicas during scaling:
 	// for example, a router is normally counted until it has stopped.
 	Routers int32

@@ -135,7 +135,7 @@ func TestClusterDocument(t *testing.T) {
 	}
 	for content, want := range map[string]string{
 		cluster("wamp", "{replicas: 65}"):              "d.yaml:4: spec.replicas: \"65\" is not valid: must be between 0 and 64",
-		cluster("wamp", "{partitionPolicy: majority}"): "d.yaml:4: spec.partitionPolicy: \"majority\" is not valid: must be one of Majority, AllSides, Available",
+		cluster("wamp", "{partitionPolicy: majority}"): "d.yaml:4: spec.partitionPolicy: \"majority\" is not valid: must be one of Majority, AllSides",
 		cluster("wamp", "{}") + cluster("other", "{}"): "d.yaml:6: the one WampCluster that a router belongs to is already declared at d.yaml:1: keep one of the two",
 	} {
 		if _, err := ParseDocuments("d.yaml", []byte(content)); err == nil || !strings.Contains(err.Error(), want) {

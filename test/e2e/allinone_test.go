@@ -17,7 +17,7 @@ func allInOne(t *testing.T, ctx context.Context, h *harness) {
 	h.Step("helm install with a WampCluster in the values")
 	s := &testCluster{harness: h, namespace: demo.OperatorNamespace, cluster: "inone"}
 	values := []string{
-		"cluster.enabled=true", "cluster.name=" + s.cluster, "cluster.spec.replicas=2",
+		"cluster.enabled=true", "cluster.name=" + s.cluster, "cluster.spec.replicas=2", "cluster.spec.partitionPolicy=AllSides",
 		"cluster.realms.realm1.anonymous.role=guest",
 		"cluster.realms.realm1.roles[0].name=guest",
 		"cluster.realms.realm1.roles[0].permissions[0].uri=com.",

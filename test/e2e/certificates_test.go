@@ -22,6 +22,7 @@ kind: WampCluster
 metadata: {name: secure}
 spec:
   replicas: 2
+  partitionPolicy: AllSides
   listener: {tls: {secretName: certificate}}
 ---
 `

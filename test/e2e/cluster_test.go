@@ -187,6 +187,18 @@ func (s *testCluster) awaitHealthy(t *testing.T, ctx context.Context, replicas i
 	})
 }
 
+// awaitPolicy waits until the status shows the given partition policy, and three healthy routers have loaded it.
+func (s *testCluster) awaitPolicy(t *testing.T, ctx context.Context, want v1alpha1.PartitionPolicy) {
+	t.Helper()
+	s.eventually(t, ctx, time.Minute, "the partition policy "+string(want), func() (bool, string) {
+		var c v1alpha1.WampCluster
+		s.get(t, ctx, "wampcluster/"+s.cluster, &c)
+		seen := fmt.Sprintf("%q, and %d routers have the snapshot", c.Status.PartitionPolicy, c.Status.ProgrammedReplicas)
+		return c.Status.PartitionPolicy == want && c.Status.ProgrammedReplicas == 3, seen
+	})
+	s.awaitHealthy(t, ctx, 3, time.Minute)
+}
+
 // disagreement checks the pods and fetches the routers' states. It describes why they do not form one dealer, or returns "" if they do.
 func (s *testCluster) disagreement(t *testing.T, ctx context.Context, replicas int) string {
 	t.Helper()

@@ -87,7 +87,7 @@ func (p *plugin) status(t *testing.T, ctx context.Context) {
 	t.Helper()
 	var status struct {
 		Ready      bool
-		Conditions []any
+		Conditions []struct{ Reason string }
 		Findings   []string
 		Lists      string
 		Routers    []struct {
@@ -98,8 +98,10 @@ func (p *plugin) status(t *testing.T, ctx context.Context) {
 		}
 	}
 	p.read(t, ctx, &status, "status", p.cluster)
-	if !status.Ready || status.Lists != "same" || len(status.Findings)+len(status.Conditions) > 0 || len(status.Routers) != 3 {
-		t.Errorf("kubectl wamp status = %+v, want Ready, 3 routers with the same lists, and no findings or conditions", status)
+	// One of two nodes always has the majority.
+	onTwoNodes := len(status.Conditions) == 1 && status.Conditions[0].Reason == "MajorityOnOneNode"
+	if !status.Ready || status.Lists != "same" || len(status.Findings) > 0 || !onTwoNodes || len(status.Routers) != 3 {
+		t.Errorf("kubectl wamp status = %+v, want Ready, 3 routers with the same lists, no findings, and only the condition MajorityOnOneNode", status)
 	}
 	for _, r := range status.Routers {
 		if !r.Heard || r.State != "ready" || r.Snapshot != "served" || len(r.Members) != 3 || len(r.Links) != 2 || r.Registrations == 0 {

@@ -31,14 +31,19 @@ func nftOf(node string) string {
 }
 
 // cutPodNetwork isolates a node's pods until repair is called. They can still reach each other, their kubelet and the API server.
-func (s *testCluster) cutPodNetwork(t *testing.T, ctx context.Context, node string) (repair func()) {
+// TCP to and from openPorts passes too.
+func (s *testCluster) cutPodNetwork(t *testing.T, ctx context.Context, node string, openPorts ...int) (repair func()) {
 	t.Helper()
+	ports := "6443"
+	for _, port := range openPorts {
+		ports += fmt.Sprint(", ", port)
+	}
 	repair = sync.OnceFunc(func() { s.inSandbox(t, context.WithoutCancel(ctx), nftOf(node)+"delete table inet pod_network") })
 	s.inSandbox(t, ctx, nftOf(node)+strings.Join([]string{
 		"add table inet pod_network",
 		"add chain inet pod_network cut { type filter hook forward priority 0 ; }",
-		"add rule inet pod_network cut tcp dport 6443 accept",
-		"add rule inet pod_network cut tcp sport 6443 accept",
+		"add rule inet pod_network cut tcp dport { " + ports + " } accept",
+		"add rule inet pod_network cut tcp sport { " + ports + " } accept",
 		`add rule inet pod_network cut iifname "veth*" oifname != "veth*" drop`,
 		`add rule inet pod_network cut iifname != "veth*" oifname "veth*" drop`,
 	}, " ; "))
@@ -102,8 +107,11 @@ func (l *serviceLog) end() time.Time {
 
 // podNetworkFails cuts off an operator together with two of three routers. That operator sees a majority, and considers the
 // other node's router lost. Once a kubelet has marked that router as ready again, the router must stay in the Service.
+// The cluster has AllSides meanwhile, because that router would not be ready in a minority.
 func podNetworkFails(t *testing.T, ctx context.Context, s *testCluster) {
 	s.Step("The pod network of a node with an operator and two routers fails")
+	s.do(t, ctx, "patch", "wampcluster", s.cluster, "--type=merge", "-p", `{"spec":{"partitionPolicy":"AllSides"}}`)
+	s.awaitPolicy(t, ctx, v1alpha1.PartitionAllSides)
 	routers := map[string]int{}
 	for _, pod := range s.pods(t, ctx) {
 		routers[pod.Spec.NodeName]++
@@ -134,19 +142,22 @@ func podNetworkFails(t *testing.T, ctx context.Context, s *testCluster) {
 
 	repair()
 	s.awaitHealthy(t, ctx, 3, time.Minute)
+	s.do(t, ctx, "patch", "wampcluster", s.cluster, "--type=merge", "-p", `{"spec":{"partitionPolicy":null}}`)
+	s.awaitPolicy(t, ctx, v1alpha1.PartitionMajority)
 	s.awaitDemoCallees(t, ctx)
 	if n := countRestarts(before, s.incarnations(t, ctx)); n != 0 {
 		t.Errorf("%v routers were restarted, want 0", n)
 	}
 }
 
-// plainCluster has the default partitionPolicy, and one router on each node.
+// plainCluster serves on all sides of a split, and one router on each node.
 const plainCluster = `
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
 metadata: {name: plain}
 spec:
   replicas: 3
+  partitionPolicy: AllSides
   pod:
     topologySpreadConstraints: [{maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: DoNotSchedule}]
 `

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/test/chaos/load"
@@ -27,7 +28,13 @@ spec: {replicas: 3}
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampService
 metadata: {name: billing}
-spec: {clusterRef: {name: demo}, realm: ` + load.Realm + `, procedures: [{uri: billing., match: prefix}]}
+spec: {clusterRef: {name: demo}, realm: ` + load.Realm + `, procedures: [{uri: ` + billingPrefix + `, match: prefix}]}
+---
+# The routers of either version must load the values that opt out of the defaults.
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: opted-out}
+spec: {clusterRef: {name: demo}, realm: ` + load.Realm + `, uri: ` + load.Realm + `.probe, invoke: first, hold: 0s, failover: {exclusive: false}}
 ---
 `
 
@@ -49,6 +56,7 @@ func upgrades(t *testing.T, h *harness) {
 		u.installPrevious(t, ctx)
 		u.upgradeOperator(t, ctx)
 		u.upgradeRouters(t, ctx)
+		oneInstanceStaysActive(t, ctx, u.testCluster)
 	})
 	h.localStep(t, "Upgrade is rolled back with its routers", u.rollBackRouters)
 }
@@ -77,14 +85,17 @@ func (u *upgraded) installPrevious(t *testing.T, ctx context.Context) {
 	u.Good("three routers of the previous version are one dealer")
 }
 
-// upgradeOperator upgrades the operator alone and rolls it back, which must restart no router.
+// upgradeOperator upgrades the operator alone and rolls it back. That switches the routers to Majority and back, and must
+// restart none.
 func (u *upgraded) upgradeOperator(t *testing.T, ctx context.Context) {
 	u.Step("helm upgrade with the router image pinned, and helm rollback, under load")
 	before := u.incarnations(t, ctx)
 	calls := u.traffic(t, ctx, nil)
+	endBilling := u.billingTraffic(t, ctx)
 	upgrade := func() {
 		u.upgradeAsPrinted(t, ctx, "", "--set", "router.image.tag="+previous.Tag)
 		u.keepsRouters(t, ctx, chartImage(t, u.harness, "wamp-operator"))
+		u.awaitPolicy(t, ctx, v1alpha1.PartitionMajority)
 		u.hasRemovedValue(t, ctx, true)
 	}
 	upgrade()
@@ -94,6 +105,7 @@ func (u *upgraded) upgradeOperator(t *testing.T, ctx context.Context) {
 		upgrade()
 	}
 	u.record(t, upgradeRestarts, countRestarts(before, u.incarnations(t, ctx)))
+	endBilling(upgradeFailed)
 	calls.end(t, ctx, upgradeFailed)
 }
 
@@ -116,6 +128,7 @@ func (u *upgraded) keepsRouters(t *testing.T, ctx context.Context, image string)
 func (u *upgraded) upgradeRouters(t *testing.T, ctx context.Context) {
 	u.Step("The routers of this version take the place of the previous ones, under load")
 	calls := u.traffic(t, ctx, nil)
+	endBilling := u.billingTraffic(t, ctx)
 	// Look for a mix of old and new routers only at LEVEL=long. They are all ready for just a moment, which a busy machine can miss.
 	var mixed func() []string
 	if testrun.AtLeast(testrun.Long) {
@@ -124,6 +137,7 @@ func (u *upgraded) upgradeRouters(t *testing.T, ctx context.Context) {
 	u.upgradeAsPrinted(t, ctx, valuesFile(t))
 	u.hasRemovedValue(t, ctx, false)
 	u.awaitRouterImage(t, ctx, chartImage(t, u.harness, "wamp-router"), 3*time.Minute)
+	endBilling(mixedFailed)
 	calls.end(t, ctx, mixedFailed)
 	u.resourcesKept(t, ctx)
 	if mixed == nil {
@@ -140,9 +154,11 @@ func (u *upgraded) upgradeRouters(t *testing.T, ctx context.Context) {
 func (u *upgraded) rollBackRouters(t *testing.T, ctx context.Context) {
 	u.Step("helm rollback to the first revision, with the routers, under load")
 	calls := u.traffic(t, ctx, nil)
+	endBilling := u.billingTraffic(t, ctx)
 	u.rollback(t, ctx, "1")
 	u.awaitOperatorImage(t, ctx, u.previousOperator)
 	u.awaitRouterImage(t, ctx, u.previousRouter, 3*time.Minute)
+	endBilling(mixedFailed)
 	calls.end(t, ctx, mixedFailed)
 	u.resourcesKept(t, ctx)
 

@@ -172,6 +172,16 @@ spec: {replicas: 2, partitionPolicy: AllSides}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
+metadata: {name: two-by-majority}
+spec: {replicas: 2, partitionPolicy: Majority}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: two-from-a-backup}
+spec: {replicas: 2, partitionPolicy: Available}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
 metadata: {name: with-realm-limits}
 spec: {realmLimits: [{realm: "*", sessions: 1000, memory: 16Mi}, {realm: shop, memory: 1.5Gi}]}
 ---

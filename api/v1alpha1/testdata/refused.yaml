@@ -494,6 +494,11 @@ spec: {partitionPolicy: majority}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
+metadata: {name: two-without-a-policy, annotations: {says: "spec.partitionPolicy|two routers have no useful majority", only: server}}
+spec: {replicas: 2}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
 metadata: {name: tiny-realm-memory, annotations: {says: "spec.realmLimits[0].memory|should match", validate: "must be between 1Mi and 1Ti"}}
 spec: {realmLimits: [{realm: shop, memory: 64Ki}]}
 ---

@@ -80,6 +80,16 @@ func HasOtherNode(router *corev1.Pod, nodes map[string]*corev1.Node) bool {
 	return false
 }
 
+// HaveSingleNode reports whether all routers share a node, and no other node would accept their pods. It reports false if
+// there are no routers, or if nodes is nil because they cannot be read.
+func HaveSingleNode(routers []*corev1.Pod, nodes map[string]*corev1.Node) bool {
+	if len(routers) == 0 || nodes == nil {
+		return false
+	}
+	elsewhere := func(pod *corev1.Pod) bool { return pod.Spec.NodeName != routers[0].Spec.NodeName }
+	return !slices.ContainsFunc(routers, elsewhere) && !HasOtherNode(routers[len(routers)-1], nodes)
+}
+
 // topology groups nodes into failure domains. Depending on level, a domain is a single node or a zone.
 type topology struct {
 	level Level
@@ -192,9 +202,14 @@ func (t topology) shortageMessage(replicas, needed, usable int) string {
 	case t.level == LevelZone:
 		remedy = "add a node in a third zone, since one of two always has half of the routers"
 	}
-	return fmt.Sprintf("%d routers need %d %ss that accept their pods, and there are fewer: %s. "+
+	message := fmt.Sprintf("%d routers need %d %ss that accept their pods, and there are fewer: %s. "+
 		"Karpenter adds one only if spec.pod.topologySpreadConstraints has %s with DoNotSchedule and minDomains: %d.",
 		replicas, needed, t.level, remedy, t.key(), needed)
+	if usable == 2 {
+		message += fmt.Sprintf(" To stay on two %ss and survive the loss of either, state partitionPolicy: AllSides, "+
+			"with which each side of a split has its own active instances.", t.level)
+	}
+	return message
 }
 
 // key returns the topology key for t.level: the hostname label or the zone label.

@@ -2,7 +2,7 @@
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
 metadata: {name: demo}
-spec: {replicas: 2}
+spec: {replicas: 2, partitionPolicy: AllSides}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm

@@ -1281,7 +1281,6 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: partitionPolicy
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.PartitionPolicy
-      default: Available
     - name: paused
       type:
         scalar: boolean
@@ -1331,6 +1330,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: observedGeneration
       type:
         scalar: numeric
+    - name: partitionPolicy
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.PartitionPolicy
     - name: procedures
       type:
         scalar: numeric

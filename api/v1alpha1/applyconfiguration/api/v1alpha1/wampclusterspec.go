@@ -15,11 +15,11 @@ import (
 type WampClusterSpecApplyConfiguration struct {
 	// replicas is the number of routers, from 0 to 64.
 	Replicas *int32 `json:"replicas,omitempty"`
-	// partitionPolicy is the behavior during a network partition. With Available, every side keeps serving. If both
-	// sides then register a procedure with invoke single, the newer registration is revoked when the partition heals.
-	// With Majority, only a side with more than half of spec.replicas is ready. The other routers refuse registrations
-	// and roundrobin calls with wamp.error.unavailable. Change this field only while all routers reach each other.
-	// With Majority, the operator adds or removes one router at a time, and a new router counts when it has joined.
+	// partitionPolicy is the behavior during a network partition. With Majority, only a side with more than half of
+	// spec.replicas is ready, so that one instance is active. The operator then adds or removes one router at a time.
+	// With AllSides, every side keeps serving, each with its own active instances. If unset or Available, the cluster
+	// follows Majority; status.partitionPolicy shows whether it has been switched yet. A new cluster of two routers
+	// must state a policy. Change this field only while all routers reach each other.
 	PartitionPolicy *apiv1alpha1.PartitionPolicy `json:"partitionPolicy,omitempty"`
 	// linkTimeout is how long routers wait for a silent router before they count it as lost, 800ms to 5s. Defaults to
 	// 800ms. A longer time rides out short network outages, and delays the take-over from a router that is frozen or

@@ -3,6 +3,7 @@
 package v1alpha1
 
 import (
+	apiv1alpha1 "github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	v1 "k8s.io/client-go/applyconfigurations/meta/v1"
 )
 
@@ -23,6 +24,9 @@ type WampClusterStatusApplyConfiguration struct {
 	UpdatedReplicas *int32 `json:"updatedReplicas,omitempty"`
 	// version is the version that the routers report. While they differ, it lists all versions, separated by commas.
 	Version *string `json:"version,omitempty"`
+	// partitionPolicy is the policy in force, Majority or AllSides. Without a stated policy, a cluster that serves on
+	// all sides is switched to Majority when all its routers are ready. One of two routers waits until it has three.
+	PartitionPolicy *apiv1alpha1.PartitionPolicy `json:"partitionPolicy,omitempty"`
 	// snapshotHash is the hash of the realms and procedures published to the routers.
 	SnapshotHash *string `json:"snapshotHash,omitempty"`
 	// programmedReplicas is the number of routers that serve the snapshot identified by snapshotHash.
@@ -90,6 +94,14 @@ func (b *WampClusterStatusApplyConfiguration) WithUpdatedReplicas(value int32) *
 // If called multiple times, the Version field is set to the value of the last call.
 func (b *WampClusterStatusApplyConfiguration) WithVersion(value string) *WampClusterStatusApplyConfiguration {
 	b.Version = &value
+	return b
+}
+
+// WithPartitionPolicy sets the PartitionPolicy field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the PartitionPolicy field is set to the value of the last call.
+func (b *WampClusterStatusApplyConfiguration) WithPartitionPolicy(value apiv1alpha1.PartitionPolicy) *WampClusterStatusApplyConfiguration {
+	b.PartitionPolicy = &value
 	return b
 }
 

@@ -1,0 +1,28 @@
+package v1alpha1
+
+import "testing"
+
+func TestPartitionPolicyInForce(t *testing.T) {
+	for _, c := range []struct{ spec, status, want PartitionPolicy }{
+		{"", PartitionMajority, PartitionMajority},
+		{PartitionAvailable, PartitionMajority, PartitionMajority},
+		{PartitionMajority, PartitionAllSides, PartitionAllSides},
+		{PartitionMajority, "", PartitionMajority},
+		{PartitionAvailable, "", PartitionAllSides},
+	} {
+		cluster := WampCluster{Spec: WampClusterSpec{PartitionPolicy: c.spec}, Status: WampClusterStatus{PartitionPolicy: c.status}}
+		if got := cluster.PartitionPolicyInForce(); got != c.want {
+			t.Errorf("with %q in the spec and %q in the status, the policy in force is %s, want %s", c.spec, c.status, got, c.want)
+		}
+	}
+}
+
+// Only the creation of such a cluster is refused. The operator validates clusters that were scaled to two.
+func TestValidateAcceptsTwoRoutersWithoutAPolicy(t *testing.T) {
+	cluster := &WampCluster{Spec: WampClusterSpec{Replicas: new(int32(2))}}
+	cluster.Name = "demo"
+	cluster.Default()
+	if err := cluster.Validate(); err != nil || cluster.Spec.PartitionPolicy != "" {
+		t.Errorf("Validate = %v with the policy %q, want no error and no policy", err, cluster.Spec.PartitionPolicy)
+	}
+}

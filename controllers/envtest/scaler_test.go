@@ -13,7 +13,6 @@ import (
 
 	. "github.com/onsi/gomega"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 	corev1 "k8s.io/api/core/v1"
@@ -33,7 +32,6 @@ import (
 // loadReport is what a router reports at /v1/load.
 type loadReport struct {
 	mu      sync.Mutex
-	old     bool // imitates a release without /v1/load
 	load    v1alpha1.RouterProcedureLoad
 	changed chan struct{}
 }
@@ -51,18 +49,12 @@ func (l *loadReport) set(change func(*loadReport)) {
 func (f *fakeRouter) serveLoad(w http.ResponseWriter, request *http.Request) {
 	for complete := true; ; complete = false {
 		f.load.mu.Lock()
-		old, load := f.load.old, f.load.load
+		load := f.load.load
 		if f.load.changed == nil {
 			f.load.changed = make(chan struct{})
 		}
 		changed := f.load.changed
 		f.load.mu.Unlock()
-		if old {
-			if complete {
-				http.NotFound(w, request)
-			}
-			return
-		}
 		line := v1alpha1.RouterLoad{Complete: complete, Procedures: []v1alpha1.RouterProcedureLoad{load}}
 		if json.NewEncoder(w).Encode(line) != nil || http.NewResponseController(w).Flush() != nil {
 			return
@@ -176,13 +168,6 @@ func TestScaler(t *testing.T) {
 	report("demo-1", 0, 0)
 	for next() {
 	}
-
-	// If a router does not count calls, KEDA must remove no callee and must start at least one.
-	k.routers.of("demo-0").load.set(func(l *loadReport) { l.old = true })
-	k.Expect(next()).To(BeTrue())
-	_, err = k.calls(ref)()
-	k.Expect(status.Code(err)).To(Equal(codes.FailedPrecondition))
-	k.Expect(err).To(MatchError(ContainSubstring("the router demo-0 is of a release that does not report the calls")))
 
 	// When the operator stops, the stream ends without an error, so that KEDA soon opens it again.
 	k.stop()

@@ -16,8 +16,16 @@ const (
 // inMinority reports whether the replica of a session may have known itself to be in a minority within a span.
 func (r *run) inMinority(s *session, when span) bool {
 	return !r.allSides && slices.ContainsFunc(r.outages, func(o *outage) bool {
-		cutOff := (o.kind == pause || o.kind == split) && o.replica == s.at
+		cutOff := (o.kind == pause || o.kind == split) && (o.replica == s.at || r.thirdIsKilled(s.at, o.replica, when))
 		return cutOff && span{o.from + minorityAfter, o.to}.overlaps(when)
+	})
+}
+
+// thirdIsKilled reports whether the replica other than a and b was killed, and was not back within a span. Then a and b are a
+// majority only if they reach each other.
+func (r *run) thirdIsKilled(a, b int, when span) bool {
+	return slices.ContainsFunc(r.outages, func(o *outage) bool {
+		return o.kind == kill && o.replica != a && o.replica != b && span{o.from + minorityAfter, o.settled}.overlaps(when)
 	})
 }
 

@@ -223,6 +223,7 @@ func TestNothingForgotten(t *testing.T) {
 		"wamp_router_retained_events",         // The dashboard shows the memory of retained events instead.
 		"wamp_router_history_events",          // The dashboard shows the memory of the history instead.
 		"wamp_router_sessions_refused_total",  // These refusals are rare, and the log has their details.
+		"wamp_router_whole_lists_total",       // This metric is for diagnosis: it says which way the lists travel.
 	}
 	for name := range exposed(t) {
 		own := strings.HasPrefix(name, "wamp_") && !strings.HasSuffix(name, "_bucket")

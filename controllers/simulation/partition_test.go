@@ -196,3 +196,27 @@ func TestRestoredPairServesOnAllSides(t *testing.T) {
 		sim.expectPolicy(c, v1alpha1.PartitionAllSides)
 	})
 }
+
+// An operator of 0.15.0 publishes no policy, and may leave status.partitionPolicy behind. After the next upgrade, that status must
+// not switch two routers to Majority.
+func TestSecondUpgradeIgnoresThePolicyFromBeforeTheRollback(t *testing.T) {
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startStoredCluster(2, func(*cluster) {})
+		sim.replace(key{"wampclusters", c.name}, "status", object{"partitionPolicy": string(v1alpha1.PartitionMajority)})
+		sim.restartOperator()
+		sim.wait(30 * time.Second)
+		sim.expectPolicy(c, v1alpha1.PartitionAllSides)
+	})
+}
+
+// The ConfigMap exists, but no longer records the policy.
+func TestEmptiedSnapshotDoesNotEndMajority(t *testing.T) {
+	simulate(t, 1, func(sim *simulator) {
+		c := sim.startCluster(3, withPolicy(""))
+		sim.scale(c, 2)
+		sim.replace(key{"configmaps", resource.SnapshotName(c.name, 0)}, "data", object{})
+		sim.restartOperator()
+		sim.wait(30 * time.Second)
+		sim.expectPolicy(c, v1alpha1.PartitionMajority)
+	})
+}

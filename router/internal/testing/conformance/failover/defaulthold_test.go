@@ -52,3 +52,25 @@ func TestCallWaitsByDefaultForACalleeThatReconnects(t *testing.T) {
 		wantAnswerOf(t, caller, reply, "after")
 	})
 }
+
+// No callee can register in a minority, so a call that waited there for one would only keep its caller from the majority.
+func TestMinorityRefusesACallInsteadOfHoldingIt(t *testing.T) {
+	t.Parallel()
+	for _, fields := range []string{"invoke: first", "invoke: first, failover: {}", "invoke: roundrobin"} {
+		withProcedure(t, fields, func(t *testing.T, c *routertest.Cluster) {
+			startFreezable(t, c, 1, "majority")
+			callers := []*wamptest.Client{c.Join(0), c.Join(0), c.Join(0)}
+			time.Sleep(2 * time.Second)
+			c.Split(0)
+			split := time.Now()
+			for i, caller := range callers {
+				time.Sleep(time.Until(split.Add(700*time.Millisecond + time.Duration(i)*15*time.Second)))
+				began := time.Now()
+				_, err := caller.Call(suite.URI)
+				if took := time.Since(began); wamptest.URI(err) != wamp.ErrUnavailable || took > 2*time.Second {
+					t.Errorf("call %d ended with %v after %v, want %s within 2s", i, err, took, wamp.ErrUnavailable)
+				}
+			}
+		})
+	}
+}

@@ -58,8 +58,10 @@ func TestDisconnectedCallerLearnsWhichCallsWereNotExecuted(t *testing.T) {
 					if isRefused(running) || isRefused(lost) {
 						t.Error("a call that has reached a callee is marked as not executed")
 					}
-					want := kind != "the client does not announce that it retries calls" && !strings.HasPrefix(ending, "the session is killed")
+					inMinority := !strings.HasPrefix(ending, "the session is killed")
+					retries := kind != "the client does not announce that it retries calls"
 					for name, answer := range map[string]<-chan *wamptest.Message{"queued": queued, "held": held} {
+						want := inMinority && (retries || name == "held") // a minority refuses the held calls of every client
 						if got := isRefused(answer); got != want {
 							t.Errorf("the %s call is marked as not executed: %t, want %t", name, got, want)
 						}

@@ -144,6 +144,9 @@ func (rt *Router) refreshCapacity(a *arbiter) (int, waiting.Reason) {
 	if rt.paused(nil, p, v, e) {
 		return 0, waiting.Paused
 	}
+	if rt.awaitsMajority(nil, v, e) {
+		return 0, waiting.Busy
+	}
 	room, err := sessionOf(e).Room(p.ID)
 	return room, reasonOf(err)
 }
@@ -159,6 +162,8 @@ func (rt *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, or
 		return rt.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
 	case rt.paused(r.writeBatch, p, v, e):
 		return waiting.Paused
+	case rt.awaitsMajority(r.writeBatch, v, e):
+		return waiting.Busy
 	// The router that chose e does not know yet that e is unreachable. Refuse the call, so that another callee gets it.
 	case e.Unreachable() && !v.Held && v.HasOther(&r.skip):
 		return waiting.Gone

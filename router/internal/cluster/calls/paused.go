@@ -8,20 +8,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// paused reports whether calls for the callee e must wait, because it is reconnecting, is drained, is handing over, is not
-// confirmed as the elected active instance, or may have been replaced on the other side of a split. via may be nil.
+// awaitsMajority reports whether calls for the local callee e must wait, because it may have been replaced on the other side
+// of a split. Such a callee counts as busy and not as paused, since that keeps each caller's order across procedures. via may
+// be nil.
+func (rt *Router) awaitsMajority(via *backlog.Via, v *registry.CalleeList, e *registry.Entry) bool {
+	return e.Member == rt.self && v.NeedsMajority && !v.Exclusive && !rt.table.MayServeUnelected(rt.clock.ReadTime(via))
+}
+
+// paused reports whether calls for the callee e must wait, because it is reconnecting, is drained, is handing over, or is
+// not confirmed as the elected active instance. via may be nil.
 func (rt *Router) paused(via *backlog.Via, p *registry.Procedure, v *registry.CalleeList, e *registry.Entry) bool {
 	if v.Drained(e) { // a router with an older spec.traffic may have chosen e
 		return true
 	}
-	if e.Member != rt.self {
+	if !v.Guarded || e.Member != rt.self {
 		return v.Paused(e)
-	}
-	if v.NeedsMajority && !v.Exclusive && !rt.table.MayServeUnelected(rt.clock.ReadTime(via)) {
-		return true
-	}
-	if !v.Guarded {
-		return false
 	}
 	// Delivery.Admitted repeats this check with the current time.
 	_, ok := rt.table.Admits(p, e.Stamp, func() time.Time { return rt.clock.ReadTime(via) })

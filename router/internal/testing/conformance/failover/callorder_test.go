@@ -273,3 +273,21 @@ func TestCallsStayWithAStalledCalleeThatReachesItsLimit(t *testing.T) {
 		s.expectInOrder(other, 1)
 	})
 }
+
+// The callee's router delivers no call of single while no majority answers it. After the longer splits, it refuses the calls.
+func TestShortSplitKeepsTheOrderOfCallsAcrossProcedures(t *testing.T) {
+	t.Parallel()
+	for split := 700 * time.Millisecond; split <= 1200*time.Millisecond; split += 50 * time.Millisecond {
+		routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
+			s := &shop{t: t, c: c, caller: c.Join(0), arrived: map[*wamptest.Client][]int{}}
+			callee := c.Join(0)
+			s.register(callee, nil, shopProcedures...)
+			time.Sleep(2 * time.Second)
+			c.Split(0)
+			time.AfterFunc(split, c.Heal)
+			s.call(300, 10*time.Millisecond, "")
+			time.Sleep(time.Second)
+			s.expectArrivedInOrder(callee, 50)
+		})
+	}
+}

@@ -132,12 +132,12 @@ func (t *Table) ActiveCalleeInDoubt(v *CalleeList) bool {
 		if v.Invoke == Last {
 			i = len(v.Entries) - 1 - i
 		}
-		router := v.Entries[i].Member
-		if router.Up.Load() {
-			return false
-		}
-		if router.InDoubt.Load() {
+		e := &v.Entries[i]
+		if e.Member.InDoubt.Load() {
 			return true
+		}
+		if e.Eligible() && !v.Avoids(e) && !e.Member.Draining.Load() { // calls pass over the others
+			return false
 		}
 	}
 	return false

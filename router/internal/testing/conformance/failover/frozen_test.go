@@ -214,3 +214,18 @@ func TestFrozenCalleeStaysActiveWhereALongerLimitIsDeclared(t *testing.T) {
 		wantAnswerOf(t, caller, caller.StartCall("svc.who"), "active")
 	})
 }
+
+// Router 2 cannot reach the router of the standby that has taken over. It must not use the next standby meanwhile.
+func TestBrokenPathBesideAFrozenCalleeGivesTheSecondStandbyNoCalls(t *testing.T) {
+	t.Parallel()
+	withProcedure(t, "invoke: first", func(t *testing.T, c *routertest.Cluster) {
+		startPair(t, c, "first")
+		startFreezable(t, c, 2, "spare")
+		caller := c.Join(2)
+		caller.StartCall(suite.URI, "freeze")
+		time.Sleep(takeOverWithin)
+		c.Net.Split([]string{c.IP(1)}, []string{c.IP(2)})
+		time.Sleep(700 * time.Millisecond) // until the links count as silent
+		wantAnswerOf(t, caller, caller.StartCall(suite.URI), "standby")
+	})
+}

@@ -14,12 +14,18 @@ import (
 // SilenceLimits returns how long this callee may be unresponsive: the strictest limits among its confirmed registrations.
 // The argument maps registration ids to their declared limits.
 func (cl *calleeSide) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limits liveness.Limits) {
+	cl.eachSilenceLimit(declared, func(_ wamp.ID, own liveness.Limits) { limits = limits.Min(own) })
+	return limits
+}
+
+// eachSilenceLimit calls visit, with mu held, for at least those confirmed registrations that have declared limits.
+func (cl *calleeSide) eachSilenceLimit(declared map[wamp.ID]liveness.Limits, visit func(registration wamp.ID, limits liveness.Limits)) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	add := func(id wamp.ID) {
 		reg := cl.registrations[id]
 		if reg != nil && reg.confirmed {
-			limits = limits.Min(declared[reg.declarationID])
+			visit(id, declared[reg.declarationID])
 		}
 	}
 	figures := cl.dealer.stats.Load()
@@ -28,25 +34,22 @@ func (cl *calleeSide) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limit
 		for id := range declared {
 			add(id)
 		}
-		return limits
+		return
 	}
 	for id := range cl.registrations {
 		add(id)
 	}
-	return limits
 }
 
 // RegistrationsThatGiveWay returns the sorted ids of the confirmed registrations that have the limit GiveWay. The argument maps
 // registration ids to their declared limits.
 func (cl *calleeSide) RegistrationsThatGiveWay(declared map[wamp.ID]liveness.Limits) []wamp.ID {
-	cl.mu.Lock()
-	defer cl.mu.Unlock()
 	var ids []wamp.ID
-	for id, reg := range cl.registrations {
-		if reg.confirmed && declared[reg.declarationID].GiveWay != 0 {
+	cl.eachSilenceLimit(declared, func(id wamp.ID, limits liveness.Limits) {
+		if limits.GiveWay != 0 {
 			ids = append(ids, id)
 		}
-	}
+	})
 	slices.Sort(ids)
 	return ids
 }

@@ -49,10 +49,8 @@ func (h *handler) windDown(ctx context.Context) {
 	}
 	plain := closingSession{h.dealer, h, deadline}
 	s := h.newLeavingCallee(plain, deadline)
-	if h.dealer.Registered() {
-		h.awaitLeases(ctx, now.Add(deadline.Sub(now)*3/4))
-		now = time.Now()
-	}
+	h.awaitLeases(ctx, now.Add(deadline.Sub(now)*3/4))
+	now = time.Now()
 	mover := h.newMover(s, deadline)
 	d := departure.New(mover, now, deadline, h.session.RepeatsCalls())
 	next := closeDelay{session: plain}
@@ -88,7 +86,8 @@ func (h *handler) windDown(ctx context.Context) {
 }
 
 // awaitLeases asks the session to release its leases, and waits until it has done so or deadline has passed. That lets its
-// job finish, while the session keeps working. deadline should leave time for the session's open calls.
+// job finish, while the session keeps working. deadline should leave time for the session's open calls. The session gets
+// no new lease afterwards. That matters even if it has no registration, since it can still register.
 func (h *handler) awaitLeases(ctx context.Context, deadline time.Time) {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()

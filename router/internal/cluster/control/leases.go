@@ -50,12 +50,12 @@ func (m *Machine) ReleaseLease(procedure registry.ProcedureKey, session wamp.ID)
 	m.EndStep()
 }
 
-// RecallLeases asks a local session to release its leases before the router disconnects it. It reports whether the session
-// still holds any lease.
+// RecallLeases asks a local session to release its leases before the router disconnects it, and keeps it from getting
+// new ones. It reports whether the session still holds any lease.
 func (m *Machine) RecallLeases(session wamp.ID) (lasts bool) {
 	defer m.EndStep()
 	_, listed := m.Table.Sessions.Get(session)
-	return listed && m.Own.sessions[session] != nil && m.election.StopJobs(session)
+	return listed && m.election.StopJobs(session)
 }
 
 // HandOver starts a handover of each procedure or service for which a local session that is about to end is the active

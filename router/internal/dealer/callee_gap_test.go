@@ -15,7 +15,7 @@ import (
 func calleeAwaitingGap(timeout time.Duration) (*calleeSide, *registration) {
 	reg := &registration{match: wamp.Prefix, durationHistory: &longcalls.History{}}
 	reg.durationHistory.NoteBegun(backlog.Now(), uint32(timeout.Milliseconds()), false)
-	reg.durationHistory.NoteAnswered(backlog.Now(), time.Millisecond, false)
+	reg.durationHistory.NoteAnswered(backlog.Now(), time.Millisecond, false, false)
 	return &calleeSide{handoverPause: &pauseAfterLongCall{awaitedSince: backlog.Now()}}, reg
 }
 

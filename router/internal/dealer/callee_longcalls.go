@@ -35,7 +35,7 @@ func (i *invocation) noteAnswered(took time.Duration, failed bool) {
 	if h == nil || i.handoverPolicy != callsettings.Wait {
 		return
 	}
-	h.NoteAnswered(i.since, took, i.streamed && !failed)
+	h.NoteAnswered(i.since, took, i.progress, i.streamed && !failed)
 }
 
 // noteInterrupted adds a call that has ended without an answer to the registration's statistics of call durations, which

@@ -50,6 +50,15 @@ type Call struct {
 	History   Summary
 }
 
+// mayBeEndless reports whether the call is a stream of a procedure that has never finished one. A call that allows progressive
+// results but has had none counts too, like a watch without events, if the callee has so far answered only other kinds of calls.
+func (c Call) mayBeEndless() bool {
+	if c.Streamed {
+		return !c.History.FinishesStreams
+	}
+	return c.Stream && c.History.Longer > 0 && !c.History.AnswersStreamCalls
+}
+
 // Summary holds the durations and timeouts of a registration's recent calls.
 type Summary struct {
 	// Shorter and Longer are the durations of the last two calls that have ended. Both are 0 until a call has ended.
@@ -63,6 +72,8 @@ type Summary struct {
 	Unanswered bool
 	// FinishesStreams is true if the callee has ever sent the final result of a stream.
 	FinishesStreams bool
+	// AnswersStreamCalls is true if the callee has ever answered a call that allowed progressive results, even without any.
+	AnswersStreamCalls bool
 }
 
 // Quick reports whether one of the last two calls took less than MaxQuickDuration.

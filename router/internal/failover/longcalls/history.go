@@ -12,9 +12,10 @@ type History struct {
 	// durations holds the durations of the last two calls that have ended, newest first. The very first call fills both elements.
 	durations [2]time.Duration
 	// newestAnswered is the latest start time of any call that the callee has answered.
-	newestAnswered  backlog.Moment
-	timeouts        timeouts
-	finishesStreams bool
+	newestAnswered     backlog.Moment
+	timeouts           timeouts
+	finishesStreams    bool
+	answersStreamCalls bool
 	// unanswered is true for each of the last two calls for which the callee sent no result at all.
 	unanswered [2]bool
 }
@@ -32,9 +33,10 @@ func (h *History) Summary() Summary {
 	}
 	return Summary{
 		Shorter: min(h.durations[0], h.durations[1]), Longer: max(h.durations[0], h.durations[1]), Unanswered: h.unanswered[0] && h.unanswered[1],
-		Timeout:         time.Duration(h.timeouts.last) * time.Millisecond,
-		ShortestTimeout: time.Duration(h.timeouts.shortest()) * time.Millisecond,
-		FinishesStreams: h.finishesStreams,
+		Timeout:            time.Duration(h.timeouts.last) * time.Millisecond,
+		ShortestTimeout:    time.Duration(h.timeouts.shortest()) * time.Millisecond,
+		FinishesStreams:    h.finishesStreams,
+		AnswersStreamCalls: h.answersStreamCalls,
 	}
 }
 
@@ -43,11 +45,13 @@ func (h *History) NoteBegun(now backlog.Moment, timeout uint32, duringHandover b
 	h.timeouts.add(now, timeout, duringHandover)
 }
 
-// NoteAnswered records a call that the callee has answered. finishedStream is true for the final result of a stream.
-func (h *History) NoteAnswered(began backlog.Moment, took time.Duration, finishedStream bool) {
+// NoteAnswered records a call that the callee has answered. streamCall is true if the call allowed progressive results, and
+// finishedStream is true for the final result of a stream.
+func (h *History) NoteAnswered(began backlog.Moment, took time.Duration, streamCall, finishedStream bool) {
 	h.add(took, false)
 	h.newestAnswered = max(h.newestAnswered, began)
 	h.finishesStreams = h.finishesStreams || finishedStream
+	h.answersStreamCalls = h.answersStreamCalls || streamCall
 }
 
 // NoteInterrupted records a call that has ended without an answer. Its age is only a lower bound of the time that the callee

@@ -15,11 +15,18 @@ func TestHistoryHasTheLastTwoCalls(t *testing.T) {
 		want Summary
 	}{
 		{"a young call is canceled", func() { h.NoteInterrupted(MaxQuickDuration-1, false) }, Summary{}},
-		{"the first answer", func() { h.NoteAnswered(1, 5*second, false) }, took(5 * second)},
+		{"the first answer", func() { h.NoteAnswered(1, 5*second, false, false) }, took(5 * second)},
 		{"a timeout", func() { h.NoteInterrupted(9*second, false) }, Summary{Shorter: 5 * second, Longer: 9 * second}},
 		{"a second, shorter timeout", func() { h.NoteInterrupted(second, false) }, Summary{Shorter: second, Longer: 9 * second, Unanswered: true}},
 		{"a stream is canceled", func() { h.NoteInterrupted(second, true) }, took(second)},
-		{"a stream finishes", func() { h.NoteAnswered(2, second, true) }, Summary{Shorter: second, Longer: second, FinishesStreams: true}},
+		{
+			"a call that allows a stream gets a plain answer", func() { h.NoteAnswered(2, second, true, false) },
+			Summary{Shorter: second, Longer: second, AnswersStreamCalls: true},
+		},
+		{
+			"a stream finishes", func() { h.NoteAnswered(3, second, true, true) },
+			Summary{Shorter: second, Longer: second, FinishesStreams: true, AnswersStreamCalls: true},
+		},
 	} {
 		step.note()
 		if got := h.Summary(); got != step.want {

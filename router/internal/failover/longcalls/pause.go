@@ -56,7 +56,7 @@ type OpenCalls struct {
 	// late is how many of the count calls began after the handover became due.
 	count, late int
 	Oldest      Call
-	// mayBeEndless is true if one of the calls is streaming, and the procedure has never finished a stream.
+	// mayBeEndless is true if one of the calls may be an endless stream.
 	mayBeEndless bool
 }
 
@@ -88,11 +88,16 @@ func (c *OpenCalls) keepsArriving() bool {
 	return c.count > 1 && (c.late > 0 || c.Oldest.History.Slow())
 }
 
+// awaitsEndlessStream reports whether the handover can afford to wait for a possibly endless stream, which no pause would end.
+func (c *OpenCalls) awaitsEndlessStream(s HandoverState) bool {
+	return c.mayBeEndless && !s.Urgent && s.awaitsGap()
+}
+
 // mayFinishWithoutPause reports whether the procedure is likely to run out of long calls without being paused. pausing is true if the
 // handover or the dealer has begun to pause procedures.
 func (c *OpenCalls) mayFinishWithoutPause(s HandoverState, pausing bool) bool {
 	quick := c.Oldest.History.Quick()
-	canWait := !s.Urgent && s.awaitsGap() && (c.mayBeEndless || (quick && !s.Gap.Trailed))
+	canWait := !s.Urgent && s.awaitsGap() && quick && !s.Gap.Trailed
 	return canWait || ((c.Oldest.Age >= s.Waited || (quick && !pausing)) && (c.mayBeEndless || c.count < continuousLoadCalls))
 }
 
@@ -117,7 +122,7 @@ func ByProcedure(calls []Call, waited time.Duration) map[Procedure]*OpenCalls {
 		if call.Age < waited {
 			l.late++
 		}
-		l.mayBeEndless = l.mayBeEndless || (call.Streamed && !call.History.FinishesStreams)
+		l.mayBeEndless = l.mayBeEndless || call.mayBeEndless()
 	}
 	return all
 }
@@ -142,7 +147,7 @@ func (p Pauses) Plan(open map[Procedure]*OpenCalls, s HandoverState) (servesOn b
 		}
 		_, paused := p[procedure]
 		outlasts := min(l.Oldest.Age, s.Waited) >= s.Limit
-		spared := outlasts || l.hasOutlier(s) || (s.Optional && !l.canPauseSafely(s))
+		spared := outlasts || l.hasOutlier(s) || l.awaitsEndlessStream(s) || (s.Optional && !l.canPauseSafely(s))
 		servesOn = servesOn || spared || (!paused && l.mayFinishWithoutPause(s, pausing))
 	}
 	if servesOn || s.AwaitsJob {

@@ -54,6 +54,14 @@ func TestPlan(t *testing.T) {
 		"an outlier ends the pause": {
 			calls: []Call{{Procedure: export, Age: 6 * second, Overtaken: true, History: took(2 * second)}}, before: Pauses{export: false}, servesOn: true,
 		},
+		"a stream that may be endless ends the pause": {
+			calls:     []Call{{Procedure: export, Age: 2 * second, Stream: true, History: took(2 * second)}},
+			situation: HandoverState{Waited: 3 * second}, before: Pauses{export: false}, servesOn: true,
+		},
+		"a call that only allows progressive results, like earlier ones, is paused for": {
+			calls:     []Call{{Procedure: export, Age: 2 * second, Stream: true, History: Summary{Shorter: second, Longer: second, AnswersStreamCalls: true}}},
+			situation: HandoverState{Waited: 3 * second}, want: Pauses{export: false},
+		},
 		"a slow job ends the pause":     {calls: exports, situation: HandoverState{AwaitsJob: true}, before: Pauses{export: false}},
 		"an overdue gap ends the pause": {calls: exports, situation: HandoverState{Gap: Gap{Overdue: true}}, before: Pauses{export: false}, servesOn: true},
 

@@ -86,7 +86,8 @@ func (w *longWorkFixture) startInstance(replica int, name string, more ...string
 	_, err := i.Register(workURI, map[string]any{"invoke": "first"}, func(m *wamptest.Message) {
 		w.countOpenWork(name, 1)
 		end := sync.OnceFunc(func() { w.countOpenWork(name, -1) })
-		if wamptest.Details(m)["receive_progress"] == true {
+		silent := len(m.Args) > 1
+		if wamptest.Details(m)["receive_progress"] == true && !silent {
 			i.YieldOptions(m, map[string]any{"progress": true})
 		}
 		answer := time.AfterFunc(time.Duration(wholeNumber(m.Args[0]))*time.Millisecond, func() {
@@ -150,6 +151,12 @@ func (w *longWorkFixture) watchJobs() {
 func (w *longWorkFixture) call(uri string, takes, timeout time.Duration, stream bool) <-chan *wamptest.Message {
 	options := map[string]any{"timeout": timeout.Milliseconds(), "receive_progress": stream}
 	_, reply := w.caller.StartOptions(uri, options, func(*wamptest.Message) {}, takes.Milliseconds())
+	return reply
+}
+
+// openSilentStream opens an endless stream that has no results, like a watch of something that does not change.
+func (w *longWorkFixture) openSilentStream() <-chan *wamptest.Message {
+	_, reply := w.caller.StartOptions(workURI, map[string]any{"receive_progress": true}, func(*wamptest.Message) {}, forever.Milliseconds(), "silent")
 	return reply
 }
 
@@ -662,6 +669,31 @@ func TestHandoverResumesPausedCallsWhenTheLastOpenCallRunsTooLong(t *testing.T) 
 		w.expectAtMost("the handover took another", w.awaitJobAt(successor), 20*time.Second)
 		w.stopAndExpectNoErrors()
 	})
+}
+
+// No pause ends an endless stream, so a procedure serves on while a handover waits for such a stream, even one without results.
+// If the procedure's other long calls have caused a pause, that pause ends with them.
+func TestHandoverDoesNotKeepAProcedurePausedForASilentStream(t *testing.T) {
+	t.Parallel()
+	for _, slowCalls := range []int{1, 3} {
+		t.Run(fmt.Sprint(slowCalls, " slow calls"), func(t *testing.T) {
+			withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
+				w.trackReply(w.call(workURI, 4*time.Second, 0, false), false)
+				time.Sleep(time.Second)
+				successor := handoverTriggers["drain"](w)
+				stream := w.openSilentStream()
+				for range slowCalls - 1 {
+					w.trackReply(w.call(workURI, 2*time.Second, 0, false), false)
+				}
+				time.Sleep(3 * time.Second)
+				w.startShortCalls(workURI)
+				w.expectAtMost("the handover took another", w.awaitJobAt(successor), 20*time.Second)
+				w.expectCanceled(stream, "finishWithin")
+				w.stopAndExpectNoErrors()
+				w.expectAtMost("a short call waited", w.longestWait, time.Second)
+			})
+		})
+	}
 }
 
 func TestStoppingRouterCancelsAStreamWhoseDuringHandoverIsEndSoItsCallerCanLeave(t *testing.T) {

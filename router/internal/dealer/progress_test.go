@@ -81,11 +81,6 @@ func TestProgressToACallerThatTakesNothing(t *testing.T) {
 	})
 }
 
-// callerWithoutRoom is a caller that reads no progressive result.
-type callerWithoutRoom struct{ answers }
-
-func (*callerWithoutRoom) Room() cluster.Waiter { return unknownCalleeWaiter{} }
-
 // No progressive result follows the final answer of a call, in any race between the callee and the timeout.
 func TestNoProgressAfterTheEnd(t *testing.T) {
 	p := newPair(t, nil)

@@ -25,7 +25,7 @@ spec:
 `
 
 // newRestartableCluster returns three routers that have not been started.
-func newRestartableCluster(t *testing.T, realm string) []*restartableRouter {
+func newRestartableCluster(t *testing.T, size int, realm string) []*restartableRouter {
 	dir := t.TempDir()
 	write := func(name, content string) string {
 		file := filepath.Join(dir, name)
@@ -35,10 +35,10 @@ func newRestartableCluster(t *testing.T, realm string) []*restartableRouter {
 		return file
 	}
 	documents := write("realm.yaml", realm)
-	write("peers.yaml", "{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: 3}")
+	write("peers.yaml", fmt.Sprintf("{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: %d}", size))
 	var routers []*restartableRouter
 	join := ""
-	for range 3 {
+	for range size {
 		port, err := freePort()
 		if err != nil {
 			t.Fatal(err)
@@ -72,7 +72,7 @@ func TestOwnReconnectOfAutobahn(t *testing.T) {
 	for name, setting := range map[string]string{"default": "", "Crossbar": "dialect: Crossbar", "PerSession": "ids: PerSession"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			routers := newRestartableCluster(t, fmt.Sprintf(reconnectRealm, setting))
+			routers := newRestartableCluster(t, 3, fmt.Sprintf(reconnectRealm, setting))
 			var urls []string
 			for _, r := range routers {
 				r.launch(t)
@@ -184,7 +184,7 @@ func (p *reconnectProbe) check(when string) {
 // a call when the connection closes.
 func TestAutobahnCallThatIsRacedAgainstTheCloseEnds(t *testing.T) {
 	t.Parallel()
-	router := newRestartableCluster(t, fmt.Sprintf(reconnectRealm, ""))[0]
+	router := newRestartableCluster(t, 1, fmt.Sprintf(reconnectRealm, ""))[0]
 	router.start(t)
 	caller := startExample(t, []string{"node", "autobahn/racescall.js", fmt.Sprintf("ws://127.0.0.1:%d/ws", router.port)})
 	caller.awaitOutput("answered")

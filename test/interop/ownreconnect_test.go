@@ -24,7 +24,7 @@ spec:
   %s
 `
 
-// newRestartableCluster returns three routers that have not been started.
+// newRestartableCluster returns size routers that have not been started.
 func newRestartableCluster(t *testing.T, size int, realm string) []*restartableRouter {
 	dir := t.TempDir()
 	write := func(name, content string) string {

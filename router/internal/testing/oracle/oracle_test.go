@@ -87,6 +87,9 @@ func (r *run) determined(c *call) bool {
 	if mayWait && c.declines > 0 {
 		return false // the call may be declined by every callee, or wait for one until its deadline
 	}
+	if c.declines > 0 && ends < transit {
+		return false // the callees' refusals race with the CANCEL or the timeout
+	}
 	return !c.from.floods && !c.from.stalls.overlaps(c.life) && (orForever(c.cancel)-c.deadline()).Abs() > slack && (c.cancel == 0 || !r.calleeStalled(p, c.life)) &&
 		(c.work > ends+slack && c.stream == 0 || c.work < ends-slack && !mayWait)
 }

@@ -15,6 +15,8 @@ func (r *run) mayStillWait(earlier, later *call) bool {
 		return true // a stopping router pauses its callees, and returns the calls that are on their way to them
 	case r.hadOtherCallee(inv, between), r.hadOtherCallee(overtaking, between):
 		return true // a call that may go to several callees is ordered only with the calls of its procedure
+	case r.awaitsRotation(earlier, between) && (overtaking.life.from-later.life.from < transit || between.to-between.from > transit):
+		return true // the later call has not waited, or was released well before
 	case earlier.procedure.failover: // the callee is elected after REGISTERED
 		return inv.registration.life.from+slack >= later.life.from || r.broken(between)
 	case inv.requested == overtaking.requested:
@@ -28,4 +30,13 @@ func (r *run) hadOtherCallee(inv *invocation, when span) bool {
 	return slices.ContainsFunc(r.registrations[inv.procedure], func(other *registration) bool {
 		return other != inv.registration && span{other.requested, other.life.to}.overlaps(when.widen(slack))
 	})
+}
+
+// awaitsRotation reports whether a call needs a router to choose its callee, and that may be a killed router which was not yet
+// replaced within a span.
+func (r *run) awaitsRotation(c *call, when span) bool {
+	p := c.procedure
+	chosenByKey := p.selection == "Key" && c.key != ""
+	rotates := p.invoke == "roundrobin" && !p.localRotation || p.selection == "LeastBusy"
+	return rotates && !chosenByKey && c.named == nil && r.awaitsReplacement(when)
 }

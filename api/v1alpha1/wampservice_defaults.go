@@ -9,12 +9,12 @@ import (
 
 // Defaults of a WampProcedure and of a WampService.
 const (
-	DefaultHold              = 10 * time.Second
-	DefaultUnresponsiveAfter = 10 * time.Second
-	DefaultUnreachableAfter  = 3 * time.Second
-	DefaultFailbackAfter     = 30 * time.Second
-	DefaultFinishWithin      = 20 * time.Second
-	DefaultLeaseDuration     = 5 * time.Second
+	DefaultServiceHold              = 10 * time.Second
+	DefaultServiceUnresponsiveAfter = 10 * time.Second
+	DefaultUnreachableAfter         = 3 * time.Second
+	DefaultFailbackAfter            = 30 * time.Second
+	DefaultFinishWithin             = 20 * time.Second
+	DefaultLeaseDuration            = 5 * time.Second
 )
 
 // Defaults that only a WampService has.
@@ -30,7 +30,7 @@ func (s *WampService) Default() {
 	spec.Invoke = cmp.Or(spec.Invoke, InvokeFirst)
 	spec.Enforcement = cmp.Or(spec.Enforcement, EnforceOverride)
 	spec.Rotation = cmp.Or(spec.Rotation, RotationCluster)
-	spec.Hold = durationOr(spec.Hold, DefaultHold)
+	spec.Hold = durationOr(spec.Hold, DefaultServiceHold)
 	spec.Standbys = cmp.Or(spec.Standbys, new(int32(1)))
 	spec.OutlierDetection.setDefaults()
 	for i := range spec.Procedures {
@@ -41,7 +41,7 @@ func (s *WampService) Default() {
 	spec.Failover = cmp.Or(spec.Failover, &ServiceFailover{})
 	f := spec.Failover
 	f.UnreachableAfter = durationOr(f.UnreachableAfter, DefaultUnreachableAfter)
-	f.UnresponsiveAfter = durationOr(f.UnresponsiveAfter, DefaultUnresponsiveAfter)
+	f.UnresponsiveAfter = durationOr(f.UnresponsiveAfter, DefaultServiceUnresponsiveAfter)
 	f.MaxAttempts = cmp.Or(f.MaxAttempts, new(int32(DefaultServiceMaxAttempts)))
 	f.ReturnWithin = durationOr(f.ReturnWithin, DefaultServiceReturnWithin)
 	f.FailbackAfter = durationOr(f.FailbackAfter, DefaultFailbackAfter)
@@ -103,10 +103,10 @@ func (s *WampServiceSpec) ProcedureSpec() WampProcedureSpec {
 	return spec
 }
 
-// EffectiveHold returns hold, or DefaultHold. For a WampProcedure inside a WampService, s must include what it inherits.
+// EffectiveHold returns hold, or DefaultServiceHold. For a WampProcedure inside a WampService, s must include what it inherits.
 // Default does not set the field, because an unset field is inherited.
 func (s *WampProcedureSpec) EffectiveHold() time.Duration {
-	return durationOr(s.Hold, DefaultHold).Duration
+	return durationOr(s.Hold, DefaultServiceHold).Duration
 }
 
 // Lease returns the duration of a lease: leaseDuration, or DefaultLeaseDuration.

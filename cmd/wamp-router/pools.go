@@ -47,7 +47,7 @@ func poolNotes(docs *config.Documents) (notes []string) {
 // callee, or "". Without scalesToZero, it checks only procedures with "standbys: 0" and a spec.hold above the default.
 func coldStartNote(spec *v1alpha1.WampProcedureSpec) string {
 	hold := spec.EffectiveHold()
-	startsCold := view.NeedsNoCallee(spec) || view.WantedCallees(spec) == 1 && hold > v1alpha1.DefaultHold
+	startsCold := view.NeedsNoCallee(spec) || view.WantedCallees(spec) == 1 && hold > v1alpha1.DefaultServiceHold
 	switch {
 	case !startsCold:
 	case hold == 0:

@@ -33,13 +33,13 @@ func ProcedureLacksOnlyCallee(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.
 func ServiceLacksOnlyInstance(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) bool {
 	spec := service.Spec.ProcedureSpec()
 	startsCold := func(entry v1alpha1.ServiceProcedure) bool {
-		return entry.Hold != nil && entry.Hold.Duration > v1alpha1.DefaultHold
+		return entry.Hold != nil && entry.Hold.Duration > v1alpha1.DefaultServiceHold
 	}
 	return len(state.Instances) == 0 && expectsOneCallee(&spec) && !slices.ContainsFunc(service.Spec.Procedures, startsCold)
 }
 
 func expectsOneCallee(spec *v1alpha1.WampProcedureSpec) bool {
-	return !spec.ScalesToZero && hasHoldAndZeroStandbys(spec) && spec.Hold.Duration <= v1alpha1.DefaultHold
+	return !spec.ScalesToZero && hasHoldAndZeroStandbys(spec) && spec.Hold.Duration <= v1alpha1.DefaultServiceHold
 }
 
 // hasHoldAndZeroStandbys reports whether spec.standbys is 0 and spec.hold is positive. The default hold of a WampProcedure does

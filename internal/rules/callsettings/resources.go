@@ -51,7 +51,7 @@ func Declarations(all []*v1alpha1.WampService, procedures []*v1alpha1.WampProced
 		case service != nil:
 			byRealm[realm] = append(byRealm[realm], Declaration{Name: name, Service: service.ID(), Base: bases[service], Procedure: overrides})
 		default:
-			base := overrides.applyTo(Settings{Hold: v1alpha1.DefaultHold})
+			base := overrides.applyTo(Settings{Hold: v1alpha1.DefaultServiceHold})
 			byRealm[realm] = append(byRealm[realm], Declaration{Name: name, Base: base, HasDefaultHold: !overrides.Hold.Set})
 		}
 	}

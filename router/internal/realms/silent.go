@@ -33,7 +33,7 @@ func (st *Set) declareLivenessLimits(declared map[cluster.ProcedureKey]cluster.D
 			limit.Unresponsive = f.UnresponsiveAfter
 		}
 		if limit.Probed && limit.Unresponsive == 0 {
-			limit.GiveWay = v1alpha1.DefaultUnresponsiveAfter
+			limit.GiveWay = v1alpha1.DefaultServiceUnresponsiveAfter
 		}
 		if limit != (liveness.Limits{}) {
 			limits[st.Node.ProcedureID(key)] = limit

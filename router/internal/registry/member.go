@@ -23,8 +23,8 @@ type Member struct {
 	Dropped atomic.Bool
 	// Connected is true while the links to the member are open, even if nothing arrives on them.
 	Connected atomic.Bool
-	// InDoubt is true, with partitionPolicy Majority, while calls cannot be sent to the member but another router has a link to
-	// it. The member may then still have a majority, and deliver calls to its callees.
+	// InDoubt is true, with partitionPolicy Majority, while calls cannot be sent to the member but it may still have a majority,
+	// and deliver calls to its callees. That is so if another router has a link to it, or if this router hears no majority.
 	InDoubt atomic.Bool
 	// HasCurrentList is true if the member's registrations have arrived on its current links.
 	HasCurrentList atomic.Bool

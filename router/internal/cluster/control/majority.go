@@ -59,12 +59,18 @@ func (m *Machine) publishMajority() {
 	anyInDoubt := false
 	for _, p := range m.Peers {
 		p.HasCurrentList.Store(p.Linked && p.Synced)
-		inDoubt := m.Table.Quorum.Load() != 0 && !p.Up.Load() && !p.Gone && m.reportedLinked(p)
+		inDoubt := m.Table.Quorum.Load() != 0 && !p.Up.Load() && !p.Gone && m.mayHaveMajority(p)
 		p.InDoubt.Store(inDoubt)
 		anyInDoubt = anyInDoubt || inDoubt
 	}
 	m.Table.AnyMemberInDoubt.Store(anyInDoubt)
 	m.Table.CacheMajority(m.Now)
+}
+
+// mayHaveMajority reports whether p, which this router cannot reach, may be linked to a majority. Any two majorities share a
+// router, so only a router that hears a majority can rule that out.
+func (m *Machine) mayHaveMajority(p *Peer) bool {
+	return m.reportedLinked(p) || !m.hasMajority(func(q *Peer) bool { return q.Up.Load() })
 }
 
 // reportedLinked reports whether another router, which this one hears, has reported a link to p.

@@ -168,6 +168,26 @@ func TestBrokenPathGivesTheStandbyNoCalls(t *testing.T) {
 	})
 }
 
+// Replica 4 reaches only the standby's router, which has lost its path to the active callee's. So no router tells replica 4
+// that the active callee still serves. The routers of both callees have a majority.
+func TestStandbyGetsNoCallsWhileARouterHasYetToNoticeItsMinority(t *testing.T) {
+	t.Parallel()
+	for _, invoke := range []string{"first", "last"} {
+		t.Run(invoke, func(t *testing.T) {
+			routertest.Run(t, routertest.Config{Replicas: 5}, func(t *testing.T, c *routertest.Cluster) {
+				s := newContest(t, c, invoke)
+				s.callFor(500 * time.Millisecond)
+				c.Net.Split([]string{c.IP(0)}, []string{c.IP(1)})
+				c.Net.Split([]string{c.IP(4)}, []string{c.IP(0), c.IP(2), c.IP(3)})
+				s.callFor(1500 * time.Millisecond)
+				if first, last := s.standby.served(); last.Sub(first) > 500*time.Millisecond {
+					t.Errorf("the standby got calls for %v beside the active callee, want at most 500ms", last.Sub(first))
+				}
+			})
+		})
+	}
+}
+
 func TestBothSidesOfASplitServeOnlyIfThatIsStated(t *testing.T) {
 	t.Parallel()
 	for name, documents := range map[string]string{

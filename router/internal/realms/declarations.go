@@ -36,7 +36,7 @@ func Declarations(procedures []*v1alpha1.WampProcedure, policy v1alpha1.Partitio
 		d.Selection, d.Key = selection(p.Spec.Selection)
 		d.KeyWaits = p.Spec.Selection != nil && p.Spec.Selection.WhenBusy == v1alpha1.BusyKeyWait
 		d.Pool = callsettings.PoolOf(&p.Spec)
-		d.Failover = failover(p.Spec.Failover, p.Spec.Exclusive(policy))
+		d.Failover = failover(&p.Spec, policy)
 		if rules[p.Spec.Traffic] == nil {
 			rules[p.Spec.Traffic] = traffic(p.Spec.Traffic)
 		}
@@ -118,17 +118,20 @@ func traffic(spec *v1alpha1.Traffic) *registry.Traffic {
 	return &registry.Traffic{Rules: rules}
 }
 
-// failover converts spec.failover to the registry's type. It returns nil if f is nil.
-func failover(f *v1alpha1.Failover, exclusive bool) *registry.Failover {
+// failover converts spec.failover to the registry's type. It returns nil if that field is not set.
+func failover(spec *v1alpha1.WampProcedureSpec, policy v1alpha1.PartitionPolicy) *registry.Failover {
+	f := spec.Failover
 	if f == nil {
 		return nil
 	}
+	withStandbys := v1alpha1.WampProcedureSpec{Invoke: v1alpha1.InvokeFirst, Failover: f}
 	duration := func(d *metav1.Duration) time.Duration { return ptr.Deref(d, metav1.Duration{}).Duration }
 	return &registry.Failover{
 		UnreachableAfter: duration(f.UnreachableAfter), UnresponsiveAfter: duration(f.UnresponsiveAfter),
 		MaxAttempts: int(ptr.Deref(f.MaxAttempts, 0)), ReturnWithin: duration(f.ReturnWithin),
 		Prefer: f.Prefer, FailbackAfter: duration(f.FailbackAfter), FinishWithin: duration(f.FinishWithin),
-		Exclusive: exclusive, LeaseDuration: f.Lease(),
+		Exclusive: spec.Exclusive(policy), LeaseDuration: f.Lease(),
+		ExclusiveUnlessPooled: !spec.Invoke.HasActiveCallee() && withStandbys.Exclusive(policy),
 	}
 }
 

@@ -60,6 +60,9 @@ type Failover struct {
 	FailbackAfter, FinishWithin         time.Duration
 	Exclusive                           bool
 	LeaseDuration                       time.Duration
+	// ExclusiveUnlessPooled takes the place of Exclusive if roundrobin or random is declared, but the callees still have the
+	// policy single, first or last. With enforcement Require, they keep the policy that they registered with.
+	ExclusiveUnlessPooled bool
 }
 
 // CallLimits are the declared settings of calls, by URI. A call may have no callee yet, so they

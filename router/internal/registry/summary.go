@@ -85,7 +85,7 @@ func (l *CalleeList) computeDerivedFields(invoke Policy, declared *Declaration) 
 
 // allowsCalleeOnEachSide reports whether d has failover settings that are not exclusive. d may be nil.
 func (d *Declaration) allowsCalleeOnEachSide() bool {
-	return d != nil && d.Failover != nil && !d.Failover.Exclusive
+	return d != nil && d.Failover != nil && !d.Failover.Exclusive && !d.Failover.ExclusiveUnlessPooled
 }
 
 // effectivePolicy returns the invocation policy of a callee list: the configured policy if it overrides the callees' own, or

@@ -46,6 +46,7 @@ func (m *Machine) applyConfiguration(c *candidate) {
 	s.Deferring = false
 	s.Declared = true
 	s.Exclusive = c.declared.Exclusive || m.isPool(c.key) // a pool must not run its job on both sides of a split
+	s.Exclusive = s.Exclusive || c.declared.ExclusiveUnlessPooled && hasStandbyPolicy(c.list)
 	if s.Left {
 		return
 	}

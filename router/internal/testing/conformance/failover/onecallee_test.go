@@ -188,6 +188,28 @@ func TestStandbyGetsNoCallsWhileARouterHasYetToNoticeItsMinority(t *testing.T) {
 	}
 }
 
+// With enforcement Require, running callees keep their policy when their procedure is declared as a pool.
+func TestSplitLeavesOneServingCalleeOfAProcedureThatIsToBecomeAPool(t *testing.T) {
+	t.Parallel()
+	for name, declared := range map[string]string{
+		"WampProcedure": routertest.Procedure(contestedURI, "invoke: roundrobin, enforcement: Require, failover: {}"),
+		"WampService":   routertest.Service("com.example", "invoke: roundrobin, enforcement: Require"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
+				s := newContest(t, c, "first")
+				c.Declare(routertest.OpenRealm + declared)
+				s.callFor(2 * time.Second)
+				c.Split(0)
+				s.callFor(5 * time.Second)
+				if overlap, err := s.overlap(); err != nil || overlap > 0 {
+					t.Errorf("both callees got calls for %v (error %v), want no overlap", overlap, err)
+				}
+			})
+		})
+	}
+}
+
 func TestBothSidesOfASplitServeOnlyIfThatIsStated(t *testing.T) {
 	t.Parallel()
 	for name, documents := range map[string]string{

@@ -35,6 +35,9 @@ type Table struct {
 	InMinority atomic.Bool
 	// AnyMemberInDoubt is true while Member.InDoubt is true for some member.
 	AnyMemberInDoubt atomic.Bool
+	// ListsOutdated is true while this router may lack a registration that has been confirmed to its callee, because the path
+	// to a router that others reach is broken.
+	ListsOutdated atomic.Bool
 	// majorityUntil is the time until which this router is known to have a majority, by MonotonicNanos, or 0; see
 	// CacheMajority.
 	majorityUntil atomic.Int64

@@ -242,6 +242,7 @@ func (m *Machine) EndStep() {
 	m.becomeReady()
 	m.updateListsIncomplete()
 	m.publishMajority()
+	m.updateListsOutdated()
 	if m.membershipChanged {
 		m.membershipChanged, m.slotsChanged = false, true
 		m.Out.MembersChanged = true

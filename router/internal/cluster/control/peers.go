@@ -239,6 +239,15 @@ func (m *Machine) updateListsIncomplete() {
 	m.Table.ListsIncomplete.Store(lacks)
 }
 
+// updateListsOutdated sets Table.ListsOutdated while the registrations of a router that others reach do not arrive here.
+func (m *Machine) updateListsOutdated() {
+	outdated := slices.ContainsFunc(m.Peers, func(p *Peer) bool {
+		arrive := p.Up.Load() && p.Synced
+		return !arrive && !p.Gone && m.reportedLinked(p)
+	})
+	m.Table.ListsOutdated.Store(outdated)
+}
+
 // SetLinkSilent notes whether a linked member has been silent for a moment. New calls avoid it
 // while it is.
 func (m *Machine) SetLinkSilent(id member.ID, silent bool) {

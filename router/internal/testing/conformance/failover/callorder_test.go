@@ -291,3 +291,41 @@ func TestShortSplitKeepsTheOrderOfCallsAcrossProcedures(t *testing.T) {
 		})
 	}
 }
+
+// A callee gets REGISTERED although the path from its router to the caller's is broken, and not yet relayed. The caller has
+// calls that wait for a stalled callee.
+func TestCallerWithWaitingCallsReachesANewCalleeBehindABrokenPath(t *testing.T) {
+	t.Parallel()
+	for name, documents := range map[string]string{"Majority": "", "AllSides": routertest.AllSides} {
+		t.Run(name, func(t *testing.T) {
+			routertest.Run(t, routertest.Config{Replicas: 3, Documents: routertest.OpenRealm + documents}, func(t *testing.T, c *routertest.Cluster) {
+				caller, callee := c.Join(0), c.Join(1)
+				reads := make(chan struct{})
+				defer close(reads)
+				_, err := c.Join(0).Register("shop.upload", nil, func(*wamptest.Message) { <-reads })
+				must.Succeed(t, err)
+				time.Sleep(2 * time.Second)
+				for range 30 {
+					caller.StartCall("shop.upload", strings.Repeat("x", 100_000))
+					time.Sleep(time.Millisecond)
+				}
+
+				c.Net.Split([]string{c.IP(0)}, []string{c.IP(1)})
+				var calls sync.WaitGroup
+				for i := range 12 { // enough for each router to own some
+					calls.Go(func() {
+						uri := fmt.Sprint("shop.new", i)
+						_, err := callee.Register(uri, nil, func(m *wamptest.Message) { callee.Yield(m) })
+						if err == nil {
+							_, err = caller.Call(uri)
+						}
+						if err != nil {
+							t.Errorf("registering and calling %s failed: %v", uri, err)
+						}
+					})
+				}
+				calls.Wait()
+			})
+		})
+	}
+}

@@ -297,10 +297,16 @@ func (r *run) followedAtOnce(c *call) bool {
 }
 
 // checkTraffic checks that payloads are not resent repeatedly between replicas. A payload may pass through an owner, be refused
-// once, and be lost in a fault.
+// once, and be lost in a fault. If its last callee leaves while it waits, it goes to the owner and back once more.
 func (r *run) checkTraffic() {
 	const idlePerSecond = 30_000
-	if sent, most := r.cluster.LinkBytes(), (4+len(r.outages))*r.payloadBytes+int(r.now().Seconds()+2)*idlePerSecond; sent > most {
+	most := (4+len(r.outages))*r.payloadBytes + int(r.now().Seconds()+2)*idlePerSecond
+	for _, c := range r.calls {
+		if r.lostLastCallee(c, c.life) {
+			most += 2 * (c.size + frameOverhead)
+		}
+	}
+	if sent := r.cluster.LinkBytes(); sent > most {
 		r.failf("traffic", "the replicas exchanged %d bytes for %d bytes of messages in %v, want at most %d", sent, r.payloadBytes, r.now(), most)
 	}
 }

@@ -168,9 +168,12 @@ func (s *session) ask(m *wamp.Message, reply func(*wamp.Message, []any)) {
 
 func (s *session) dict(options map[string]any) wamp.Dict { return wamp.MustDict(s.format, options) }
 
+// frameOverhead is the number of bytes that are allowed for the headers of a frame and a TLS record.
+const frameOverhead = 200
+
 // payload encodes the number of a call or session, the number of a piece, and padding.
 func (s *session) payload(of uint64, piece, size int) wamp.Payload {
-	s.run.payloadBytes += size + 200 // The 200 bytes allow for the headers of a frame and a TLS record.
+	s.run.payloadBytes += size + frameOverhead
 	return wamp.MustPayload(s.format, []any{of, piece, strings.Repeat("x", size)}, nil)
 }
 

@@ -60,7 +60,9 @@ func (r *run) newJudge() *judge.Judge {
 		OrderGivenUp: func(inv *judge.Invocation) bool {
 			return r.during(span{inv.Call.Life.From, inv.Life.From}, pause, split)
 		},
-		Waited: func(inv *judge.Invocation, later *judge.Call) bool { return r.mayStillWait(callOf(inv.Call), callOf(later)) },
+		Waited: func(inv *judge.Invocation, later *judge.Call) bool {
+			return r.mayStillWait(callOf(inv.Call), callOf(later))
+		},
 	}
 	return &judge.Judge{
 		Exceptions: exceptions, Slack: slack, Transit: transit,

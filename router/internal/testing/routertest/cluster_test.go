@@ -17,10 +17,11 @@ func serve(t *testing.T, callee *wamptest.Client, answer string) {
 
 func TestFaultsReachTheRouters(t *testing.T) {
 	t.Parallel()
+	start := func(c *Cluster, i int) { c.Start(i) }
 	for name, fault := range map[string]struct{ begin, end func(*Cluster, int) }{
-		"drain":     {func(c *Cluster, i int) { <-c.Drain(i) }, (*Cluster).Start},
-		"kill":      {(*Cluster).Kill, (*Cluster).Start},
-		"power off": {(*Cluster).PowerOff, (*Cluster).Start},
+		"drain":     {func(c *Cluster, i int) { <-c.Drain(i) }, start},
+		"kill":      {(*Cluster).Kill, start},
+		"power off": {(*Cluster).PowerOff, start},
 		"pause":     {(*Cluster).Pause, (*Cluster).Resume},
 		"split":     {func(c *Cluster, i int) { c.Split(i) }, func(c *Cluster, _ int) { c.Heal() }},
 	} {

@@ -125,7 +125,13 @@ func (t *Table) MinorityError(what string) *Error {
 // ActiveCalleeInDoubt reports whether calls of first or last must wait instead of going to a standby, because the callee before it
 // may still get calls at a router that this one cannot reach for now. An election makes that check unnecessary.
 func (t *Table) ActiveCalleeInDoubt(v *CalleeList) bool {
-	if !v.NeedsMajority || v.Held || !t.AnyMemberInDoubt.Load() {
+	if !v.NeedsMajority || v.Held {
+		return false
+	}
+	if v.Invoke != Single && t.LacksListAfterSplit.Load() {
+		return true
+	}
+	if !t.AnyMemberInDoubt.Load() {
 		return false
 	}
 	for i := range v.Entries {

@@ -118,11 +118,13 @@ type Machine struct {
 	lastMajorityAt   time.Time             // when a majority of the routers last confirmed this router's heartbeats
 	// linkMissingSince is the time since which other members have had a link to a member that this one cannot reach.
 	linkMissingSince time.Time
-	minoritySince    time.Time             // since when there has been no majority; zero if there is one
-	namePrefix       string                // precedes the ordinal in replica names, such as "demo-"
-	conflicts        registrationConflicts // conflicting registrations after a network partition
-	election         *election.Machine
-	failover         failoverState
+	// wasIsolated is true from the time when this router hears no majority until it has the lists of all routers that its peers reach.
+	wasIsolated   bool
+	minoritySince time.Time             // since when there has been no majority; zero if there is one
+	namePrefix    string                // precedes the ordinal in replica names, such as "demo-"
+	conflicts     registrationConflicts // conflicting registrations after a network partition
+	election      *election.Machine
+	failover      failoverState
 	// savedRotations keeps the round-robin positions of procedures whose last callee has left.
 	savedRotations     map[procedureRef]savedRotation
 	nextRotationExpiry time.Time

@@ -64,13 +64,44 @@ func (m *Machine) publishMajority() {
 		anyInDoubt = anyInDoubt || inDoubt
 	}
 	m.Table.AnyMemberInDoubt.Store(anyInDoubt)
+	m.publishMissingLists()
 	m.Table.CacheMajority(m.Now)
+}
+
+// publishMissingLists sets Table.LacksListAfterSplit. A router without a majority drops the lists of routers that still serve.
+// It can regain a majority before it reaches all of those again.
+func (m *Machine) publishMissingLists() {
+	isolated := m.Table.Quorum.Load() != 0 && !m.hearsMajority()
+	lacks := (isolated || m.wasIsolated) && m.Table.Quorum.Load() != 0 && m.peersReachUnlistedMember()
+	m.wasIsolated = isolated || lacks
+	m.Table.LacksListAfterSplit.Store(lacks)
+}
+
+// peersReachUnlistedMember reports whether a router that this one hears has a link to a router whose list this one does not have.
+func (m *Machine) peersReachUnlistedMember() bool {
+	for _, q := range m.Peers {
+		if !q.Up.Load() {
+			continue
+		}
+		for id := range q.Reaches {
+			p := m.Peer(id)
+			if id != m.Self.ID && (p == nil || !p.Synced && p.Version == 0) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// hearsMajority reports whether this router and those whose links are not silent form a majority.
+func (m *Machine) hearsMajority() bool {
+	return m.hasMajority(func(p *Peer) bool { return p.Up.Load() })
 }
 
 // mayHaveMajority reports whether p, which this router cannot reach, may be linked to a majority. Any two majorities share a
 // router, so only a router that hears a majority can rule that out.
 func (m *Machine) mayHaveMajority(p *Peer) bool {
-	return m.reportedLinked(p) || !m.hasMajority(func(q *Peer) bool { return q.Up.Load() })
+	return m.reportedLinked(p) || !m.hearsMajority()
 }
 
 // reportedLinked reports whether another router, which this one hears, has reported a link to p.

@@ -169,8 +169,9 @@ func TestBrokenPathGivesTheStandbyNoCalls(t *testing.T) {
 }
 
 // Replica 4 reaches only the standby's router, which has lost its path to the active callee's. So no router tells replica 4
-// that the active callee still serves. The routers of both callees have a majority.
-func TestStandbyGetsNoCallsWhileARouterHasYetToNoticeItsMinority(t *testing.T) {
+// that the active callee still serves. The routers of both callees have a majority. Replica 4 then drops the active callee's
+// list, and regains a majority through relays, which do not lead as far as that callee.
+func TestStandbyGetsNoCallsFromARouterThatIsFarFromTheActiveCallee(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"first", "last"} {
 		t.Run(invoke, func(t *testing.T) {
@@ -179,9 +180,14 @@ func TestStandbyGetsNoCallsWhileARouterHasYetToNoticeItsMinority(t *testing.T) {
 				s.callFor(500 * time.Millisecond)
 				c.Net.Split([]string{c.IP(0)}, []string{c.IP(1)})
 				c.Net.Split([]string{c.IP(4)}, []string{c.IP(0), c.IP(2), c.IP(3)})
-				s.callFor(1500 * time.Millisecond)
+				s.callFor(6 * time.Second)
+				c.Heal()
+				s.callFor(5 * time.Second)
 				if first, last := s.standby.served(); last.Sub(first) > 500*time.Millisecond {
 					t.Errorf("the standby got calls for %v beside the active callee, want at most 500ms", last.Sub(first))
+				}
+				if _, err := c.Join(4).Call(contestedURI); err != nil {
+					t.Errorf("call at replica 4 after the heal: %v", err)
 				}
 			})
 		})

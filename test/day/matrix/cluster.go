@@ -126,7 +126,8 @@ func (c *cluster) writeDocuments() error {
 	allow := []string{"call", "register", "subscribe"}
 	documents := []object{
 		{"apiVersion": "v1", "kind": "Secret", "metadata": object{"name": "issuer"}, "stringData": object{"keys": string(keys)}},
-		resource(v1alpha1.KindWampCluster, clusterName, object{"replicas": routerCount}),
+		// Majority is the default. It is stated so that the baseline follows it too.
+		resource(v1alpha1.KindWampCluster, clusterName, object{"replicas": routerCount, "partitionPolicy": v1alpha1.PartitionMajority}),
 		resource(v1alpha1.KindWampRealm, clusterName, object{
 			"clusterRef": object{"name": clusterName}, "realm": "realm1", "anonymous": object{"role": "all"},
 			"tokens": []object{{"issuer": issuer, "audience": clusterName, "role": "all", "keysRef": object{"name": "issuer", "key": "keys"}}},

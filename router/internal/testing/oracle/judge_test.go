@@ -248,6 +248,9 @@ func (r *run) mayBeSent(c *call, when span) bool {
 // another callee's router. A call is returned if its callee is at its concurrency limit, has left, or does not read.
 func (r *run) crossed(earlier, later *call) bool {
 	p := earlier.procedure
+	if r.newCalleeLeft(earlier, span{later.life.from, later.invocations[0].life.from}) {
+		return true
+	}
 	if !p.shared() || len(p.callees) <= 1 {
 		return false
 	}
@@ -267,6 +270,14 @@ func (r *run) crossed(earlier, later *call) bool {
 		return r.followedAtOnce(earlier)
 	}
 	return (p.concurrency > 0 || leaves) && later.life.from-earlier.life.from < transit
+}
+
+// newCalleeLeft reports whether a callee to which c may have been sent left within a span, while it still waited for REGISTERED.
+// Its router keeps calls until it has written REGISTERED, which takes a second after a router is lost, and then returns them.
+func (r *run) newCalleeLeft(c *call, when span) bool {
+	return slices.ContainsFunc(r.sessions, func(s *session) bool {
+		return s.unconfirmed[c.procedure] && s.left && s.life.from <= c.life.from && when.has(s.life.to)
+	})
 }
 
 // calleeLeft reports whether a registration of a procedure ended within a span.

@@ -257,6 +257,9 @@ func (s *resizeFixture) splitOffTheFirstHalf() {
 }
 
 func (s *resizeFixture) restartRandomRouter() {
+	if len(s.pods) == 1 {
+		return // P8 does not cover a lease that only a lost router knew
+	}
 	p := s.pods[s.net.random.IntN(len(s.pods))]
 	s.net.crash(p.simNode, s.net.oneIn(2))
 	s.startRouter(p, p.replica)

@@ -13,7 +13,7 @@ type Rule struct {
 	Source    string `yaml:"rule"`
 	Message   string `yaml:"message"`
 	FieldPath string `yaml:"fieldPath"`
-	// program is the compiled rule. It is nil for a transition rule (one that uses oldSelf), which does not apply to a new
+	// program is the compiled rule. It is nil for a transition rule (one that needs oldSelf), which does not apply to a new
 	// object.
 	program *cel.Program
 }
@@ -22,10 +22,12 @@ type Rule struct {
 func (r *Rule) UnmarshalYAML(n *yaml.Node) error {
 	type plain Rule
 	err := n.Decode((*plain)(r))
-	if err != nil || strings.Contains(r.Source, "oldSelf") {
+	// A file is checked as a new object, so only the rest of a rule that exempts updates decides.
+	source := strings.TrimPrefix(r.Source, "oldSelf.hasValue() || ")
+	if err != nil || strings.Contains(source, "oldSelf") {
 		return err
 	}
-	program, err := cel.Compile(r.Source)
+	program, err := cel.Compile(source)
 	r.program = &program
 	return err
 }

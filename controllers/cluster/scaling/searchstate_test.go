@@ -3,7 +3,6 @@ package scaling
 import (
 	"fmt"
 	"iter"
-	"math/bits"
 	"slices"
 	"strings"
 
@@ -21,8 +20,6 @@ type routerSet uint8
 func only(number int) routerSet { return 1 << number }
 
 func (s routerSet) has(number int) bool { return s&only(number) != 0 }
-
-func (s routerSet) size() int { return bits.OnesCount8(uint8(s)) }
 
 func (s routerSet) numbers() iter.Seq[int] {
 	return func(yield func(int) bool) {

@@ -46,8 +46,8 @@ func TestPodNamespaceComesWithANewImage(t *testing.T) {
 	released := fx.template("demo")
 	template := func() corev1.PodTemplateSpec { return fx.template("demo") }
 	fx.startOperator()
-	edit(`{"spec":{"replicas":5}}`)
-	fx.Eventually(fx.set("demo")).Should(HaveField("Spec.Replicas", HaveValue(BeEquivalentTo(5))))
+	edit(`{"spec":{"replicas":4}}`)
+	fx.Eventually(fx.set("demo")).Should(HaveField("Spec.Replicas", HaveValue(BeEquivalentTo(4))))
 	fx.Expect(template()).To(Equal(released))
 
 	edit(fmt.Sprintf(`{"spec":{"image":%q}}`, nextImage))

@@ -31,7 +31,6 @@ var demo = types.NamespacedName{Namespace: "shop", Name: "demo"}
 // router fakes the admin port of a router.
 type router struct {
 	state   *v1alpha1.RouterState
-	old     bool // serves only /v1/state
 	refuses bool // refuses connections
 	asked   atomic.Int32
 	settles int32 // the number of the first request that is answered with the list hash "same"
@@ -58,10 +57,12 @@ func (r *router) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 		answer = state
 	case "/v1/links":
 		answer = v1alpha1.RouterLinks{Replica: r.state.Router.Replica}
+	case "/v1/problems", "/v1/ended", "/v1/history", "/v1/figures":
+		answer = struct{}{}
 	case "/v1/callees":
 		answer = v1alpha1.RouterCallees{RouterProcedureState: v1alpha1.RouterProcedureState{URI: request.URL.Query().Get("uri")}, Deals: true}
 	}
-	if answer == nil || r.old && request.URL.Path != "/v1/state" {
+	if answer == nil {
 		w.WriteHeader(http.StatusNotFound)
 		return
 	}
@@ -104,11 +105,10 @@ func source(t *testing.T, routers map[string]*router, intercept interceptor.Func
 	}
 }
 
-// ReadCluster queries every router with the admin token. It records why a router did not answer, and still reads a router of an
-// older version.
+// ReadCluster queries every router with the admin token. It records why a router did not answer.
 func TestLook(t *testing.T) {
 	s := source(t, map[string]*router{
-		"demo-0": {state: state("demo-0", "a")}, "demo-1": {state: state("demo-1", "a"), old: true}, "demo-2": {refuses: true},
+		"demo-0": {state: state("demo-0", "a")}, "demo-1": {state: state("demo-1", "a")}, "demo-2": {refuses: true},
 		"demo-10": {state: &v1alpha1.RouterState{}},
 	}, interceptor.Funcs{},
 		&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo-3", Labels: resource.Selector("demo")}},
@@ -130,8 +130,8 @@ func TestLook(t *testing.T) {
 	if got := strings.Join(names, " "); got != "demo-0 demo-1 demo-2 demo-3 demo-10" {
 		t.Errorf("pods = %s, want demo-0 demo-1 demo-2 demo-3 demo-10", got)
 	}
-	if len(c.States) != 2 || c.States["demo-0"] == nil || c.States["demo-1"] == nil || len(c.Links) != 1 || c.Links["demo-0"] == nil {
-		t.Errorf("States = %v, Links = %v; want the states of demo-0 and demo-1, and the links of demo-0", c.States, c.Links)
+	if len(c.States) != 2 || c.States["demo-0"] == nil || c.States["demo-1"] == nil || len(c.Links) != 2 || c.Links["demo-0"] == nil {
+		t.Errorf("States = %v, Links = %v; want those of demo-0 and demo-1", c.States, c.Links)
 	}
 	if len(c.Errors) != 2 || !strings.Contains(c.Errors["demo-2"], "connection refused") || c.Errors["demo-10"] == "" || c.QueryError != "" {
 		t.Errorf("Errors = %v, QueryError = %q; want errors for demo-2 (connection refused) and demo-10, and no QueryError", c.Errors, c.QueryError)
@@ -145,8 +145,8 @@ func TestLook(t *testing.T) {
 	}
 	defer readers.Close()
 	details := readers.Callees(t.Context(), c, snapshot.ProcedureKey{Realm: "realm1", URI: "com.example.a"})
-	if len(details) != 1 || details["demo-0"].URI != "com.example.a" {
-		t.Errorf("Callees = %v, want only com.example.a from demo-0", details)
+	if len(details) != 2 || details["demo-0"].URI != "com.example.a" {
+		t.Errorf("Callees = %v, want com.example.a from demo-0 and demo-1", details)
 	}
 }
 

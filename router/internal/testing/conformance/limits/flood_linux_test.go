@@ -268,7 +268,8 @@ func floodedRouter(t *testing.T) *suite.Process {
 		Path: filepath.Join(dir, "router.yaml"),
 	}
 	for path, content := range map[string]string{
-		filepath.Join(dir, "docs.yaml"): suite.RealmYAML("realm1", suite.Everything) + floodDocuments + readerDocuments() + floodRealms,
+		filepath.Join(dir, "docs.yaml"):  suite.RealmYAML("realm1", suite.Everything) + floodDocuments + readerDocuments() + floodRealms,
+		filepath.Join(dir, "peers.yaml"): "{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: 1}",
 		r.Path: fmt.Sprintf(`apiVersion: wamp-operator.io/v1alpha1
 kind: RouterConfiguration
 listen: 127.0.0.1:%d

@@ -108,7 +108,7 @@ func planned(ctx context.Context, b *Bench) ([]Row, error) {
 
 func silent(ctx context.Context, b *Bench) ([]Row, error) {
 	rows, err := ownerChange{
-		what: "owner silent (SIGSTOP)", aim: "p99 < 2 s", limit: 2 * time.Second, rounds: 12,
+		what: "owner silent (SIGSTOP)", aim: "p99 < 1.5 s", limit: 1500 * time.Millisecond, rounds: 12,
 		leave:  func(c *cluster, i int) error { return c.Replicas[i].Pause() },
 		settle: 3 * time.Second,
 		back:   func(c *cluster, i int, _ string) error { return c.Replicas[i].Resume() },

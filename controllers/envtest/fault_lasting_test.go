@@ -173,7 +173,9 @@ func (m *lastingFaultFixture) editDuringFaults() {
 		m.Expect(service).To(And(HaveField("Spec.ExternalIPs", HaveLen(1)), HaveField("Annotations", HaveKey("theirs"))), "the fields of other managers must be kept")
 		m.Expect(m.set("demo")().Spec.PersistentVolumeClaimRetentionPolicy.WhenScaled).To(BeEquivalentTo("Delete"), "the fields of other managers must be kept")
 		if target.updates {
-			m.Eventually(m.routerUIDs).WithArguments(m.demo).ShouldNot(ContainElement(before), "the update must continue")
+			m.Eventually(m.routerUIDs).WithArguments(m.demo).ShouldNot(ContainElement(before), func() string {
+				return "the update must continue: " + m.statusOf(m.demo)()
+			})
 		}
 
 		m.faults.lasting.Store(nil)

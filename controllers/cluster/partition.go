@@ -16,7 +16,7 @@ type partitionView struct {
 	// spec is the WampCluster's spec, and replicas is the number of routers that it asks for.
 	spec     v1alpha1.WampClusterSpec
 	replicas int32
-	// previous is what the routers were last given. It is zero if they have been given nothing.
+	// previous is the partition policy of the last published snapshot. It is zero if there is none.
 	previous snapshot.Partition
 	// stopped is true if no router runs or is about to start.
 	stopped bool

@@ -20,7 +20,7 @@ type Partition struct {
 // NeedsMajority reports whether only a side with more than half of the routers serves.
 func (p Partition) NeedsMajority() bool { return p.Policy == v1alpha1.PartitionMajority }
 
-// PartitionOf returns the Partition that the spec of a snapshot's WampCluster records. The zero spec stands for a snapshot
+// PartitionOf returns the Partition that the spec of a snapshot's WampCluster records. The zero spec represents a snapshot
 // without a WampCluster.
 func PartitionOf(spec *v1alpha1.WampClusterSpec) Partition {
 	if spec.PartitionPolicy == v1alpha1.PartitionMajority {

@@ -121,7 +121,7 @@ func (c *listCarrier) receive(msg control.Message) (control.Message, error) {
 	return msg, nil
 }
 
-// take returns the list that a marker stands for.
+// take returns the list that a marker refers to.
 func (c *listCarrier) take(marker *control.PushedList) (control.Message, error) {
 	if c.inbox == nil {
 		return nil, errors.New("the router has pushed a list without an invitation")

@@ -29,7 +29,7 @@ func ParseScope(s string) (Scope, error) {
 	case "detached":
 		return Detached, nil
 	}
-	return 0, fmt.Errorf("unknown scope %q: use destroyed or detached", s)
+	return 0, fmt.Errorf("unknown scope %.40q: use destroyed or detached", s)
 }
 
 // testaments holds the testaments of one session. Only the goroutine that reads the session's connection accesses it, except
@@ -67,7 +67,7 @@ var testamentNumberBase = [...]uint64{Detached: 1 << 50, Destroyed: 1 << 51}
 // AddTestament stores an event that is published when the session ends or its replica fails. The
 // options are those of PUBLISH. Options and payload are copied.
 func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dict, scope Scope) *cluster.Error {
-	o, err := parseOptions(given)
+	o, err := parseClientOptions(given)
 	if err != nil {
 		return &cluster.Error{URI: wamp.ErrInvalidArgument, Message: "publish_options: " + err.Error()}
 	}

@@ -2,6 +2,8 @@ package meta
 
 import (
 	"bytes"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -25,5 +27,19 @@ func TestNullMatchOfALookupIsExact(t *testing.T) {
 		if match, err := a.match(1); err != nil || match != wamp.Exact {
 			t.Errorf("options %v: got %v, %v, want exact", options, match, err)
 		}
+	}
+}
+
+func TestListOfStringsIsLimited(t *testing.T) {
+	parse := func(items int) ([]string, error) {
+		payload := wamp.MustPayload(wamp.JSON, []any{slices.Repeat([]any{"backend"}, items)}, nil)
+		roles, _, err := newArguments(nil, "wamp.session.count", payload).strings(0, "filter_authroles")
+		return roles, err
+	}
+	if roles, err := parse(maxStrings); err != nil || len(roles) != maxStrings {
+		t.Errorf("at the limit: got %d roles and %v, want all", len(roles), err)
+	}
+	if _, err := parse(maxStrings + 1); err == nil || !strings.Contains(err.Error(), "filter_authroles must have at most 1024 items") {
+		t.Errorf("beyond the limit: got %v, want an error that names the argument and the limit", err)
 	}
 }

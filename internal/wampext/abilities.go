@@ -21,6 +21,7 @@ const (
 	maxMessageSizeKey     = "x_max_message_size"
 	tokenExpiresInKey     = "x_token_expires_in"
 	addressedCallsKey     = "x_addressed_calls"
+	resumesKey            = "x_resumes"
 
 	seconds      = "s"
 	milliseconds = "ms"
@@ -48,6 +49,8 @@ type Abilities struct {
 	TokenExpiresIn time.Duration
 	// AddressedCalls is true if a call can name its callee; see addressed.go.
 	AddressedCalls bool
+	// Resumes is true if a client may send PositionKey in every SUBSCRIBE: the router then still omits the client's own events.
+	Resumes bool
 }
 
 // Announce adds the abilities to WELCOME.Details.
@@ -57,6 +60,7 @@ func (a Abilities) Announce(details map[string]any) {
 	details[marksTimeoutsKey] = a.MarksTimeouts
 	details[drainsPublicationsKey] = a.DrainsPublications
 	details[addressedCallsKey] = a.AddressedCalls
+	details[resumesKey] = a.Resumes
 	if a.MaxMessageSize > 0 {
 		details[maxMessageSizeKey] = a.MaxMessageSize
 	}
@@ -73,7 +77,8 @@ func (a Abilities) Announce(details map[string]any) {
 // too large. Add a new key at the front, so that a client with a small message size limit keeps the keys that earlier
 // releases sent.
 var withdrawalOrder = []string{
-	addressedCallsKey, tokenExpiresInKey, marksTimeoutsKey, drainsPublicationsKey, maxMessageSizeKey, heartbeatsKey, marksRefusalsKey, timeoutUnitKey,
+	resumesKey, addressedCallsKey, tokenExpiresInKey, marksTimeoutsKey, drainsPublicationsKey, maxMessageSizeKey, heartbeatsKey,
+	marksRefusalsKey, timeoutUnitKey,
 }
 
 // WithdrawAbilities removes one announced extension from WELCOME.Details to make the message smaller. It returns false if there was
@@ -98,6 +103,7 @@ func ReadAbilities(details wamp.Dict) Abilities {
 	size, _ := details.Uint(maxMessageSizeKey)
 	expiresIn, _ := details.Uint(tokenExpiresInKey)
 	addresses, _ := details.Bool(addressedCallsKey)
+	resumes, _ := details.Bool(resumesKey)
 	return Abilities{
 		Heartbeats:         heartbeats,
 		MarksRefusals:      marks,
@@ -107,6 +113,7 @@ func ReadAbilities(details wamp.Dict) Abilities {
 		MaxMessageSize:     int(min(size, math.MaxInt)),
 		TokenExpiresIn:     time.Duration(min(expiresIn, uint64(math.MaxInt64/time.Millisecond))) * time.Millisecond,
 		AddressedCalls:     addresses,
+		Resumes:            resumes,
 	}
 }
 

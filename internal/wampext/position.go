@@ -24,6 +24,9 @@ import (
 const (
 	// PositionKey is the option or detail that holds an encoded Position. In SUBSCRIBE, an empty value means "from now on".
 	PositionKey = "_position"
+	// SubscriberKey is an option of a SUBSCRIBE with PositionKey. Its value is a random string that a client uses in all its
+	// sessions, so that a replay omits the events that its earlier sessions have published with exclude_me.
+	SubscriberKey = "_subscriber"
 	// NoticeKey marks an EVENT that is a notice from the router, and not a publication. Its value is StartNotice or
 	// GapNotice.
 	NoticeKey   = "_notice"

@@ -333,15 +333,32 @@ func (t *Table) Admits(p *Procedure, stamp uint64, now func() time.Time) (term u
 	if !v.Guarded {
 		return 0, true
 	}
-	e := v.FindLocal(stamp)
-	if e == nil || e.Left() || e.Standing().Paused {
-		return 0, false
-	}
-	election, candidate := v.electionEntry(e) // read once, so that both checks below see the same election state
-	if candidate == nil || election.Paused(candidate) {
+	election, candidate := v.activeCandidate(stamp)
+	if candidate == nil {
 		return 0, false
 	}
 	return t.TermOf(election, candidate, now)
+}
+
+// IsActive reports whether [Table.Admits] is true for a local callee of a guarded list, provided that its votes are still a
+// majority. It reads no clock and counts no votes.
+func (l *CalleeList) IsActive(stamp uint64) bool {
+	_, candidate := l.activeCandidate(stamp)
+	return candidate != nil
+}
+
+// activeCandidate returns the election of the local callee with the given stamp, and its entry there. The entry is nil if the
+// callee has left, is paused, or has not been sent its term yet.
+func (l *CalleeList) activeCandidate(stamp uint64) (election *CalleeList, candidate *Entry) {
+	e := l.FindLocal(stamp)
+	if e == nil || e.Left() || e.Standing().Paused {
+		return nil, nil
+	}
+	election, candidate = l.electionEntry(e)
+	if candidate == nil || election.Paused(candidate) || candidate.state != nil && candidate.state.awaitsActivationEvent {
+		return nil, nil
+	}
+	return election, candidate
 }
 
 // TermOf returns the term of the elected local callee e, or 0 if the procedure has no election. ok is false if e is not

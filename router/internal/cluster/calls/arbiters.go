@@ -141,7 +141,7 @@ func (rt *Router) refreshCapacity(a *arbiter) (int, waiting.Reason) {
 	} else {
 		a.ShareByCallCount()
 	}
-	if rt.paused(nil, p, v, e) {
+	if rt.pausedOrUnbacked(p, v, e) {
 		return 0, waiting.Paused
 	}
 	if rt.awaitsMajority(nil, v, e) {
@@ -160,7 +160,7 @@ func (rt *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, or
 	// without checking that the caller's router was granted capacity, because none is granted during a pause.
 	case v.Guarded && takesCallbacks(v, e):
 		return rt.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
-	case rt.paused(r.writeBatch, p, v, e):
+	case rt.paused(p, v, e):
 		return waiting.Paused
 	case rt.awaitsMajority(r.writeBatch, v, e):
 		return waiting.Busy

@@ -89,7 +89,7 @@ func (rt *Router) skipReason(p *registry.Procedure, v *registry.CalleeList, e *r
 	switch {
 	case q != nil && q.BlockedReason(e.Stamp) != 0:
 		return q.BlockedReason(e.Stamp)
-	case rt.paused(r.writeBatch, p, v, e):
+	case rt.paused(p, v, e):
 		return waiting.Paused
 	case q == nil || !r.wait.NeedsCredit():
 		return 0

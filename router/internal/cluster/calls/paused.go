@@ -16,18 +16,32 @@ func (rt *Router) awaitsMajority(via *backlog.Via, v *registry.CalleeList, e *re
 }
 
 // paused reports whether calls for the callee e must wait, because it is reconnecting, is drained, is handing over, or is
-// not confirmed as the elected active instance. via may be nil.
-func (rt *Router) paused(via *backlog.Via, p *registry.Procedure, v *registry.CalleeList, e *registry.Entry) bool {
+// not the elected active instance. It does not count e's votes, since Delivery.Admitted does that for each call.
+func (rt *Router) paused(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry) bool {
 	if v.Drained(e) { // a router with an older spec.traffic may have chosen e
 		return true
 	}
 	if !v.Guarded || e.Member != rt.self {
 		return v.Paused(e)
 	}
-	// Delivery.Admitted repeats this check with the current time.
-	_, ok := rt.table.Admits(p, e.Stamp, func() time.Time { return rt.clock.ReadTime(via) })
-	return !ok
+	current := p.Callees()
+	return current.Guarded && !current.IsActive(e.Stamp)
 }
+
+// pausedOrUnbacked is like paused, but also true for a local elected callee whose votes are no majority now.
+func (rt *Router) pausedOrUnbacked(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry) bool {
+	if rt.paused(p, v, e) {
+		return true
+	}
+	if e.Member != rt.self {
+		return false
+	}
+	_, admitted := rt.table.Admits(p, e.Stamp, rt.now)
+	return !admitted
+}
+
+// now returns the current time. Unlike Clock.Now, it reads only the monotonic clock.
+func (rt *Router) now() time.Time { return rt.clock.ReadTime(nil) }
 
 // finishing reports whether the callee e is finishing its calls before a handover: it is still registered and elected, but
 // gets no new calls.
@@ -42,7 +56,7 @@ func (d *Delivery) Admitted() (term uint64, ok bool) {
 	if d.procedure == nil || !d.procedure.Callees().Guarded {
 		return 0, true
 	}
-	return d.calls.table.Admits(d.procedure, d.Stamp, d.calls.clock.Now)
+	return d.calls.table.Admits(d.procedure, d.Stamp, d.calls.now)
 }
 
 // Finishing reports whether a local session is finishing its calls of registration before another instance becomes active.

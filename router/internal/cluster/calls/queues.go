@@ -301,13 +301,13 @@ func (queues *realmQueues) HoldBegan() {
 // Paused reports whether calls for callee must wait although it is registered, as during a handover. It implements
 // waiting.Router.
 func (queues *realmQueues) Paused(p *registry.Procedure, list *registry.CalleeList, callee *registry.Entry) bool {
-	return queues.x.paused(nil, p, list, callee)
+	return queues.x.pausedOrUnbacked(p, list, callee)
 }
 
 // TakesOwnCalls reports whether callee may get the calls that its own session makes: it is not paused, or is finishing its
 // open invocations before a handover. It implements waiting.Router.
 func (queues *realmQueues) TakesOwnCalls(p *registry.Procedure, list *registry.CalleeList, callee *registry.Entry) bool {
-	return !queues.x.paused(nil, p, list, callee) || finishing(list, callee)
+	return !queues.x.pausedOrUnbacked(p, list, callee) || finishing(list, callee)
 }
 
 // TakesCallbacks reports whether callee is finishing its open invocations, and meanwhile still accepts nested calls that

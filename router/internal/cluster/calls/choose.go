@@ -273,7 +273,7 @@ func (rt *Router) sendToCallee(p *registry.Procedure, e *registry.Entry, r *rout
 	r.unlockRotation(p)
 	call := wire.Call{Callee: e.Stamp, Key: r.skip.Key, Credited: r.credited}
 	r.toRequest(&call.Request, p)
-	rt.beginSend(r, &call.Request, e.Member, false)
+	rt.beginSend(r, &call.Request, e.Member, e.Session)
 	f := wire.NewFrame()
 	call.Fill(f)
 	if !rt.endSend(r, call.Number, e.Member, wire.SendFrame(e.Member, r.writeBatch, f)) {

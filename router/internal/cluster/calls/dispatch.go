@@ -150,19 +150,20 @@ func (rt *Router) dispatchRemote(p *registry.Procedure, e *registry.Entry, r *ro
 	r.toRequest(&turn.Request, p)
 	turn.Number = d.call
 	d.originNotified = d.origin != rt.self
-	if !rt.sendDispatchedCall(d.origin, e.Member, r, &turn) {
+	if !rt.sendDispatchedCall(d.origin, e, r, &turn) {
 		return waiting.Gone
 	}
 	balance.countSentCall(rt, p, e, next)
 	return 0
 }
 
-// sendDispatchedCall forwards a call whose callee this router has chosen to the callee's router, to. origin is the caller's router. It
+// sendDispatchedCall forwards a call whose callee this router has chosen to that callee's router. origin is the caller's router. It
 // returns false if the call must be routed elsewhere.
-func (rt *Router) sendDispatchedCall(origin, to *registry.Member, r *routing, turn *wire.DispatchedCall) bool {
+func (rt *Router) sendDispatchedCall(origin *registry.Member, callee *registry.Entry, r *routing, turn *wire.DispatchedCall) bool {
+	to := callee.Member
 	f := wire.NewFrame()
 	if origin == rt.self {
-		rt.beginSend(r, &turn.Request, to, false)
+		rt.beginSend(r, &turn.Request, to, callee.Session)
 		turn.Fill(f)
 		return rt.endSend(r, turn.Number, to, wire.SendFrame(to, r.writeBatch, f))
 	}

@@ -34,8 +34,13 @@ type openCall struct {
 	window *resultWindow
 }
 
-// hasLaterCalls reports whether the caller has sent further calls behind this one.
-func (c *openCall) hasLaterCalls() bool { return c.order != nil && c.order.paths.SentAfter(c.sentCall) }
+// laterCalls reports whether the caller has sent further calls behind this one. See [ordering.Session.SentAfter].
+func (c *openCall) laterCalls() (sent bool, soleCallee wamp.ID) {
+	if c.order == nil {
+		return false, 0
+	}
+	return c.order.paths.SentAfter(c.sentCall)
+}
 
 // openShards is the number of locks in openCalls. Consecutive calls cycle through all shards, so more shards would only use
 // more CPU cache.
@@ -125,14 +130,14 @@ func (o *openCalls) each(f func(uint64, openCall)) {
 // beginSend records a local caller's call as in flight to the given router, and completes request. It must be followed by
 // sending the frame, and by endSend with the result. The record is stored first because the answer can arrive at once.
 // receiverChooses is true if the receiving router chooses the callee.
-func (rt *Router) beginSend(r *routing, request *wire.Request, to *registry.Member, receiverChooses bool) {
+func (rt *Router) beginSend(r *routing, request *wire.Request, to *registry.Member, callee wamp.ID) {
 	request.Number = rt.lastNumber.Add(1)
 	if r.flags&Progress != 0 && r.progress == nil {
 		r.progress = newProgressiveCall()
 	}
 	open := openCall{callRecord: r.withState(stateInFlight), procedure: r.procedure, currentRouter: to, calleeUnknown: r.calleeUnknown}
 	if r.order != nil {
-		open.sentCall, request.WaitFor = rt.ordering.BeginSend(&r.order.paths, to, receiverChooses)
+		open.sentCall, request.WaitFor = rt.ordering.BeginSend(&r.order.paths, to, callee)
 	}
 	rt.open.set(request.Number, open)
 	r.caller.Sent(request.Number)

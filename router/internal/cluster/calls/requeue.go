@@ -84,12 +84,12 @@ func (rt *Router) requeueRefused(via *backlog.Via, from *registry.Member, refuse
 			return
 		}
 		r.calleeUnknown = c.calleeUnknown
-		refusal.HasLaterCalls = c.hasLaterCalls()
+		refusal.HasLaterCalls, refusal.LaterCallee = c.laterCalls()
 	case waiting.Unavailable: // the callee declined this call only; later calls are not refused
 		r.skip.Tried = append(r.skip.Tried, refused.Callee)
 		refusal = waiting.Refusal{}
 	case waiting.Busy:
-		refusal.HasLaterCalls = c.hasLaterCalls()
+		refusal.HasLaterCalls, refusal.LaterCallee = c.laterCalls()
 	}
 	if c.killed {
 		// The caller canceled the call while it was being sent back. Answer the caller, but still requeue the call: the

@@ -90,7 +90,7 @@ func TestMarkAheadOfItsCallIsRepeated(t *testing.T) {
 	owner := &registry.Member{Hash: 2}
 	owner.Link.Store(&link)
 	var s Session
-	k.BeginSend(&s, owner, true)
+	k.BeginSend(&s, owner, 0)
 	k.RecordLocalCall(&s)
 	s.FinishSend()
 	k.RecordLocalCall(&s)

@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Session tracks the paths on which one session has calls in flight. The zero value is ready to use.
@@ -24,6 +25,10 @@ type Session struct {
 	paths []*path
 	// callCount counts the session's calls, starting with its first call to another router.
 	callCount uint32
+	// lastCallee is the session that got all calls after the one with the number lastCalleeSince. It is 0 if the callee of the
+	// last call is unknown or local.
+	lastCallee      wamp.ID
+	lastCalleeSince uint32
 	// lastMarkers holds the last marker frame sent behind the calls on each path; new calls must not be delivered before these
 	// markers. It is cleared when no call is in flight and this router awaits none of the markers.
 	lastMarkers wire.OrderMarkers
@@ -59,11 +64,25 @@ func (c SentCall) End() {
 // HasRemoteCalls reports whether the session has ever sent a call to another router. If not, RecordLocalCall need not be called.
 func (s *Session) HasRemoteCalls() bool { return s.hasRemoteCalls.Load() }
 
-// SentAfter reports whether the session has sent a call after the given one.
-func (s *Session) SentAfter(d SentCall) bool {
+// SentAfter reports whether the session has sent a call after the given one. If all those calls went straight to one callee,
+// soleCallee is that callee's session, and otherwise 0.
+func (s *Session) SentAfter(d SentCall) (sent bool, soleCallee wamp.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.callCount != d.number
+	laterCalls := s.callCount - d.number
+	if s.callCount-s.lastCalleeSince >= laterCalls {
+		soleCallee = s.lastCallee
+	}
+	return laterCalls != 0, soleCallee
+}
+
+// count numbers the session's next call. callee is the session that gets it, or 0.
+func (s *Session) count(callee wamp.ID) {
+	if callee != s.lastCallee {
+		s.lastCallee = callee
+		s.lastCalleeSince = s.callCount
+	}
+	s.callCount++
 }
 
 // pathTo returns the session's path to the given router, and adds it if necessary. choosesCallee is true if that router
@@ -82,13 +101,14 @@ func (s *Session) pathTo(to *registry.Member, choosesCallee bool) *path {
 	return added
 }
 
-// BeginSend records a call that is about to be sent to the given router. choosesCallee is true if that router chooses the
-// callee. It returns the marker frames that follow the session's earlier calls, and must arrive before this call is
-// delivered. Session.FinishSend must be called afterwards.
-func (seq *Sequencer) BeginSend(s *Session, to *registry.Member, choosesCallee bool) (SentCall, wire.OrderMarkers) {
+// BeginSend records a call that is about to be sent to the given router. callee is the session that gets the call there, or 0
+// if that router chooses the callee. It returns the marker frames that follow the session's earlier calls, and must arrive
+// before this call is delivered. Session.FinishSend must be called afterwards.
+func (seq *Sequencer) BeginSend(s *Session, to *registry.Member, callee wamp.ID) (SentCall, wire.OrderMarkers) {
+	choosesCallee := callee == 0
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.callCount++
+	s.count(callee)
 	behind := seq.sendMarkersOnOtherPaths(s, to, choosesCallee)
 	p := s.pathTo(to, choosesCallee)
 	p.inFlight.Add(1)
@@ -105,7 +125,7 @@ func (s *Session) FinishSend() { s.unsent.Add(-1) }
 func (seq *Sequencer) RecordLocalCall(s *Session) wire.OrderMarkers {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.callCount++
+	s.count(0)
 	return seq.sendMarkersOnOtherPaths(s, nil, false)
 }
 

@@ -276,3 +276,30 @@ func TestDirectCallDoesNotOvertakeAnEarlierCallRoutedViaAThirdRouter(t *testing.
 		t.Errorf("the callee got the calls %v, want [1 2 3]", s.got)
 	}
 }
+
+// A call whose callee does not read goes to another callee at once, if no later call of its caller can have arrived there.
+// Otherwise call 3 would overtake it, and it would follow when the stalled callee leaves.
+func TestCallLeavesAStalledCalleeThatGotAllLaterCalls(t *testing.T) {
+	t.Parallel()
+	s := &keyFixture{orderFixture: newOrderFixture()}
+	stalled := &echo{fail: cluster.ErrBusy}
+	registerStalled := func(uri string, invoke registry.Policy) {
+		k := registry.RecordKey{Realm: "realm1", URI: uri, Session: 1}
+		s.third.step(func(m *control.Machine) { registerCallee(m, k, invoke, stalled, func(wamp.ID, error) {}) })
+		s.advance(100 * time.Millisecond)
+	}
+	registerStalled(fixtureURI, registry.RoundRobin)
+	registerStalled("x.single", registry.Single)
+	s.registerAs(fixtureURI, registry.RoundRobin, 2, &meteredCallee{room: 2, got: &s.got})
+	s.advance(time.Second)
+
+	s.call(1)
+	s.callWithKey("x.single", 2)
+	s.call(3)
+	s.advance(100 * time.Millisecond)
+	s.third.step(func(m *control.Machine) { m.UnregisterAll(1) })
+	s.advance(time.Second)
+	if !slices.Equal(s.got, []byte{1, 3}) {
+		t.Errorf("the other callee got the calls %v, want [1 3]", s.got)
+	}
+}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 const (
@@ -32,6 +33,8 @@ type Refusal struct {
 	Reason Reason
 	// HasLaterCalls is true if the caller has sent further calls after the refused call.
 	HasLaterCalls bool
+	// LaterCallee is the session to which all of those calls were sent, or 0 if they may have gone to several.
+	LaterCallee wamp.ID
 }
 
 // refusalState is the state that a queue keeps after other routers have refused and returned its calls.
@@ -71,7 +74,7 @@ func (m *Machine) Requeue(c *Call, called registry.ProcedureKey, refusal Refusal
 	q.noteRefusal(c, refusal)
 	q.probeAfterRefusal(refusal.From)
 	if refusal.Reason == Busy && c.Caller != nil && (c.boundTo != 0 || refusal.HasLaterCalls) {
-		q.bind(c, refusal.Callee)
+		q.bind(c, refusal)
 	}
 }
 
@@ -165,14 +168,13 @@ func (q *Queue) CheckOwnerBackoff(owner *registry.Member) bool {
 	return true
 }
 
-// bind restricts c to the callee whose connection was too full for it; stamp identifies that callee's registration. At
-// another callee, c could arrive behind later calls of its caller. The callee may never read again, so all of a queue's
-// restrictions end OrderWait after the last bind.
-func (q *Queue) bind(c *Call, stamp uint64) {
+// bind restricts c to the callee whose connection was too full for it. At another callee, c could arrive behind later calls of
+// its caller. The callee may never read again, so all of a queue's restrictions end OrderWait after the last bind.
+func (q *Queue) bind(c *Call, refusal Refusal) {
 	if flaw.Is(flaw.ReroutesOnFullConnection) {
 		return
 	}
-	t := q.byStamp[stamp]
+	t := q.byStamp[refusal.Callee]
 	if t == nil || t.reason == Gone || !q.callees.Open() || len(q.callees.Entries) == 1 {
 		return
 	}
@@ -182,7 +184,12 @@ func (q *Queue) bind(c *Call, stamp uint64) {
 		// must go there together with the later calls with that key.
 		return
 	}
-	c.boundTo = stamp
+	if c.boundTo == 0 && refusal.LaterCallee == t.callee.Session {
+		// No later call has reached another callee, so c is in order there. If c waited for this callee, which may leave,
+		// calls that are yet to be made would overtake it.
+		return
+	}
+	c.boundTo = refusal.Callee
 	q.boundUntil = q.m.now.Add(OrderWait)
 }
 

@@ -19,7 +19,7 @@ ROOMS = {"ann": ["com.club.chess"]}
 
 @service.procedure("com.club.authorize", invoke="roundrobin")
 async def authorize(session: dict[str, Any], uri: str, action: str, options: dict[str, Any]) -> dict[str, Any]:
-    if action not in ("publish", "subscribe") or options.get("match", "exact") != "exact":
+    if action not in ("publish", "subscribe"):
         return {"allow": False}
     return {"allow": uri in ROOMS.get(session["authid"], []), "cache": 60}
 

@@ -65,9 +65,9 @@ func (d Decision) With(answer *Answer) Decision {
 	switch {
 	case d.Ask == nil || answer == nil || answer.By != *d.Ask:
 		return d
-	case answer.Err != nil:
-		// The authorizer has failed, so refuse even the actions that static permissions allow. A pattern subscription that
-		// covered only the statically permitted topics would lose events unnoticed.
+	case answer.Err != nil, answer.UnconfirmedMatch != wamp.Exact:
+		// The authorizer has given no usable answer, so refuse even the actions that static permissions allow. A pattern
+		// subscription that covered only the statically permitted topics would lose events unnoticed.
 		return Decision{}
 	}
 	return Decision{May: d.May | answer.May}

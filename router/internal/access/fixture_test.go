@@ -83,13 +83,15 @@ func withFixture(t *testing.T, user string, test func(t *testing.T, s *fixture))
 // newFixture connects the backend, and registers an authorizer that initially allows everything.
 func newFixture(t *testing.T, c *routertest.Cluster) *fixture {
 	s := &fixture{Cluster: c, t: t, backend: c.Join(0)}
-	s.answer(func(question) any { return true })
+	s.answer(allowAll)
 	s.must(s.backend.Register("z.ask", nil, func(m *wamptest.Message) {
 		match, _ := m.Args[3].(map[string]any)["match"].(string)
 		s.backend.Yield(m, (*s.decide.Load())(question{m.Args[2].(string), cmp.Or(match, "exact"), m.Args[1].(string)}))
 	}))
 	return s
 }
+
+func allowAll(q question) any { return map[string]any{"allow": true, "match": q.match} }
 
 func (s *fixture) must(_ any, err error) {
 	s.t.Helper()

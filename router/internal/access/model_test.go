@@ -91,7 +91,7 @@ func (m *model) role() string {
 }
 
 func (m *model) answer(q question) any {
-	return map[string]any{"allow": m.authorizer[q], "cache": m.cache}
+	return map[string]any{"allow": m.authorizer[q], "cache": m.cache, "match": q.match}
 }
 
 func matches(match, pattern, uri string) bool {

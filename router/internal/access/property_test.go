@@ -29,12 +29,6 @@ func TestEveryWayInAgreesWithTheModel(t *testing.T) {
 				first.useAttribute(random, names[int(seed/2)%len(names)])
 				second.useAttribute(random, names[random.IntN(len(names))])
 			}
-			// The second authorizer must allow these too, because an authorizer cannot revoke a registration.
-			for _, q := range questions("register") {
-				if first.authorizer[q] && second.authorizer != nil {
-					second.authorizer[q] = true
-				}
-			}
 			t.Logf("roles:\n%s\n%s", first.role(), second.role())
 			withFixture(t, first.role(), func(_ *testing.T, s *fixture) {
 				s.answer(first.answer)

@@ -198,14 +198,22 @@ func TestProgressiveCallEndsWithItsPermission(t *testing.T) {
 	})
 }
 
-func TestClearedAnswersEndNoRegistration(t *testing.T) {
+func TestRevocationEndsARefusedRegistration(t *testing.T) {
 	t.Parallel()
-	withFixture(t, withAuthorizer, func(_ *testing.T, s *fixture) {
+	withFixture(t, withAuthorizer, func(t *testing.T, s *fixture) {
 		ann := s.ann()
-		s.must(ann.Register("a.work", nil, func(m *wamptest.Message) { ann.Yield(m) }))
-		s.answer(func(question) any { return false })
+		for _, uri := range []string{"a.kept", "a.revoked"} {
+			s.must(ann.Register(uri, nil, func(m *wamptest.Message) { ann.Yield(m) }))
+		}
+		s.answer(func(question) any { return 7 })
 		time.Sleep(settle)
-		s.must(s.backend.Call("a.work"))
+		s.must(s.backend.Call("a.revoked")) // a failing authorizer revokes nothing
+		s.answer(func(q question) any { return q.uri == "a.kept" })
+		time.Sleep(settle)
+		s.must(s.backend.Call("a.kept"))
+		if _, err := s.backend.Call("a.revoked"); wamptest.URI(err) != wamp.ErrNoSuchProcedure {
+			t.Errorf("the call of the revoked callee ended with %v, want no_such_procedure", err)
+		}
 	})
 }
 
@@ -243,7 +251,7 @@ func TestClearedRefusalRevokesNoSubscription(t *testing.T) {
 		s.answer(func(question) any { return false })
 		events := subscribe(s.ann(), "a", map[string]any{"match": "prefix"})
 		s.Declare(documents(permitted))
-		s.answer(func(question) any { return true })
+		s.answer(allowAll)
 		time.Sleep(settle)
 		s.Declare(documents(withAuthorizer))
 		time.Sleep(settle)

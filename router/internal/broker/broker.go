@@ -81,6 +81,8 @@ type Broker struct {
 	historyLogLimit       loglimit.Limit // rate limit for logging events that are too large for the history
 	optionWarnings        loglimit.Once
 
+	unappliedOptionLogLimit loglimit.Limit // rate limit for logging events that are published without an option
+
 	// hadPublisher is true once a local session has published or added a testament. From then on, this router notifies the
 	// others when it starts to keep an event history for further topics, because it may have published events on them
 	// without recording them; see newrules.go.
@@ -138,7 +140,6 @@ type Client struct {
 	// retainedWithoutTestament counts the session's retained events on topics where it has no testament yet. Only the first few
 	// (maxTaggedWithoutTestament) are tagged with the session's identity, in case a testament follows.
 	retainedWithoutTestament uint8
-	isHTTP                   bool   // true for the client of an HTTP request; see JoinHTTP
 	joinedAt                 uint64 // when the session joined, in Unix microseconds
 
 	// mu guards the session's subscriptions. It is held across Realm.Subscribe and Realm.Unsubscribe, so that the cluster

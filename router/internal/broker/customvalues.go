@@ -25,6 +25,8 @@ const (
 var (
 	errReserved  = errors.New("the name is reserved")
 	errNotString = errors.New("the value is not a string")
+
+	errCustomTooLarge = errors.New("the custom options are larger than 4 KiB: send large values as arguments")
 )
 
 // IsCustomName reports whether WAMP leaves an option's name to implementations (basic profile, "Extensibility").

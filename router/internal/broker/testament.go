@@ -82,6 +82,9 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 	}
 	e := cluster.Event{Topic: topic, Publication: wamp.RandomID(), Payload: payload}
 	c.setDetailsAndOptions(&e, &o, given)
+	if o.unapplied != nil {
+		return &cluster.Error{URI: o.unapplied.URI, Message: "publish_options: " + o.unapplied.Message}
+	}
 	if o.retain {
 		c.markOwner(&e)
 	}

@@ -48,8 +48,7 @@ func TestRefusedPublicationIsLoggedUnlessThePublisherGetsAnError(t *testing.T) {
 		"denied topic":            {"com.prices", map[string]any{}, []string{"topic=com.prices", "may not publish"}},
 		"reserved topic":          {"wamp.news", map[string]any{}, []string{"topic=wamp.news", "reserved"}},
 		"topic with a line break": {"com.a\nb", map[string]any{}, []string{`topic="com.a\nb"`}},
-		"denied disclosure":       {topicURI, map[string]any{"disclose_me": true}, []string{"may not disclose"}},
-		"malformed option":        {topicURI, map[string]any{"exclude_me": "no"}, []string{"must be a boolean"}},
+		"malformed audience":      {topicURI, map[string]any{"exclude_authid": "ann"}, []string{"must be a list"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b, log := brokerWithLog(&realm{}, Limits{})

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
+	"github.com/wamp-operator/wamp-operator/router/internal/tracing"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -69,9 +70,9 @@ func isPassthruAttribute(key string) bool {
 	return strings.HasPrefix(key, "ppt_") || strings.HasPrefix(key, "enc_")
 }
 
-// isCustom reports whether an option of CALL is forwarded to the callee unchanged. That applies to the W3C trace context, and
-// to names of at least four bytes that begin with an underscore, which are left to implementations (WAMP basic profile,
-// "Extensibility"). It does not apply to _term: callees trust that detail, so only the router may set it.
+// isCustom reports whether key names a custom option of CALL. That applies to names of at least four bytes that begin with an
+// underscore, which are left to implementations (WAMP basic profile, "Extensibility"), except for the trace context. It does not apply
+// to _term: callees trust that detail, so only the router may set it.
 func isCustom(key string) bool {
-	return len(key) > 3 && key[0] == '_' && key != termDetail || key == "traceparent" || key == "tracestate"
+	return len(key) > 3 && key[0] == '_' && key != termDetail && !tracing.IsContextKey(key)
 }

@@ -69,7 +69,7 @@ func (h *handler) Handle(m *wamp.Message) {
 			return
 		}
 		if m.URI == wampext.LeaseProcedure {
-			h.noteJob()
+			h.hasJob.Store(true)
 		}
 		if h.newCallMode.Load() != callsDropped {
 			h.call(m)

@@ -109,7 +109,9 @@ func TestAuthorizerDecides(t *testing.T) {
 	t.Parallel()
 	authorizedEverywhere(t, func(t *testing.T, join func(i int, realm string) *client.Client) {
 		ctx := t.Context()
-		r := &recordingAuthorizer{answer: func(uri, action string) any { return action == "register" || uri == "com.shop.open" }}
+		r := &recordingAuthorizer{answer: func(uri, action string) any {
+			return map[string]any{"allow": action == "register" || uri == "com.shop.open", "match": "prefix"}
+		}}
 		if _, err := join(0, "back").Register(ctx, "com.back.authorize", r.authorize); err != nil {
 			t.Fatal(err)
 		}

@@ -198,10 +198,30 @@ func TestTransactionHash(t *testing.T) {
 			t.Errorf("the call had the details %v and its repetition %v, want the caller's transaction_hash in both", original, repeat)
 		}
 
-		for _, dropped := range []any{nil, longest + "a", 7, []any{"a"}} {
-			caller.StartOptions("pay", map[string]any{"transaction_hash": dropped}, nil)
-			if hash, found := wamptest.Details(wamptest.Receive(t, invocations))["transaction_hash"]; found {
-				t.Errorf("transaction_hash %v was passed on as %v, want it dropped", dropped, hash)
+		caller.StartOptions("pay", map[string]any{"transaction_hash": nil}, nil)
+		if hash, found := wamptest.Details(wamptest.Receive(t, invocations))["transaction_hash"]; found {
+			t.Errorf("a transaction_hash of null was passed on as %v, want it absent", hash)
+		}
+	})
+}
+
+func TestCallOptionThatCannotTakeEffectIsRefused(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		callee := c.Join(0)
+		mustRegister(t, callee, "pay", nil, func(m *wamptest.Message) { callee.Yield(m) })
+		caller := c.Join(0)
+		for option, values := range map[string][]any{
+			"transaction_hash": {strings.Repeat("a", 257), 7, []any{"a"}},
+			"rkey":             {[]any{"a"}, map[string]any{"id": 1}},
+			"x_share_custom":   {"true"},
+			"no_retry":         {1},
+		} {
+			for _, value := range values {
+				_, reply := caller.StartOptions("pay", map[string]any{option: value}, nil)
+				if _, err := caller.Await(reply); wamptest.URI(err) != wamp.ErrInvalidArgument || !strings.Contains(err.Error(), option) {
+					t.Errorf("%s = %v: got the error %v, want invalid_argument that names the option", option, value, err)
+				}
 			}
 		}
 	})

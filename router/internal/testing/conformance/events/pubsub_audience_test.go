@@ -1,10 +1,14 @@
 package events_test
 
 import (
+	"log/slog"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -83,7 +87,8 @@ func TestAudienceByAttribute(t *testing.T) {
 			{map[string]any{"eligible_floor": []any{"1"}, "exclude_group": []any{"b"}}, [3]bool{true, false, false}},
 			{map[string]any{"eligible_floor": []any{"1"}, "eligible": []any{ids[1], ids[2]}}, [3]bool{false, true, false}},
 			{map[string]any{"eligible_authmethod": []any{"anonymous"}}, [3]bool{true, true, true}},
-			{map[string]any{"eligible_group": "a", "exclude_floor": []any{}}, [3]bool{true, true, true}}, // Both options are ignored, because neither is a list with strings.
+			{map[string]any{"eligible_group": nil, "exclude_floor": []any{}}, [3]bool{true, true, true}},
+			{map[string]any{"eligible_group": []any{}}, [3]bool{}},
 		} {
 			publication, err := publisher.Publish(suite.Topic, c.options)
 			if err != nil {
@@ -112,7 +117,8 @@ func TestPublishOptionsOfTheWrongType(t *testing.T) {
 	for _, options := range []map[string]any{
 		{"exclude": 7}, {"exclude": []any{"x"}}, {"eligible": []any{-1}}, {"eligible_authid": "x"},
 		{"exclude_authrole": []any{1}}, {"exclude_me": "no"}, {"disclose_me": 1}, {"retain": "x"}, {"acknowledge": "yes"},
-		{"ppt_serializer": "cbor"}, {"ppt_scheme": 1},
+		{"ppt_serializer": "cbor"}, {"ppt_scheme": 1}, {"eligible_group": "a"}, {"exclude_group": []any{1}}, {"x_share_custom": 1},
+		{"_text": strings.Repeat("x", 4092)},
 	} {
 		if _, err := publisher.Publish(suite.Topic, options); wamptest.URI(err) != wamp.ErrInvalidArgument {
 			t.Errorf("publishing with %v: got error %v, want %v", options, err, wamp.ErrInvalidArgument)
@@ -121,4 +127,51 @@ func TestPublishOptionsOfTheWrongType(t *testing.T) {
 	if _, err := publisher.Publish(suite.Topic, nil, "good"); err != nil || receive(t, got).Args[0] != "good" {
 		t.Errorf("the first event is not that of the valid publication; Publish error: %v", err)
 	}
+}
+
+func TestUnacknowledgedEventIsRefusedOnlyIfItsAudienceIsInDoubt(t *testing.T) {
+	t.Parallel()
+	const realm = `
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: realm1}
+spec:
+  clusterRef: {name: test}
+  realm: realm1
+  anonymous: {role: all}
+  roles: [{name: all, permissions: [{uri: com.news, allow: [publish, subscribe]}]}]
+`
+	var log suite.Logbook
+	routertest.Run(t, routertest.Config{Documents: realm, Logger: slog.New(slog.NewTextHandler(&log, nil))}, func(t *testing.T, c *routertest.Cluster) {
+		events := c.Join(0).Listen("com.news", nil)
+		publisher := c.Join(0)
+		for _, row := range []struct {
+			option  string
+			value   any
+			arrives bool
+			logged  string
+		}{
+			{"retain", "yes", true, "option retain must be"},
+			{"exclude_me", 0, true, "option exclude_me must be"},
+			{"disclose_me", 1, true, "option disclose_me must be"},
+			{"disclose_me", true, true, "may not disclose"},
+			{"_text", strings.Repeat("x", 4092), true, "larger than 4 KiB"},
+			{"eligible_authid", "ann", false, "option eligible_authid must be"},
+			{"eligible_group", "a", false, "option eligible_group must be"},
+			{"exclude_group", 7, false, "option exclude_group must be"},
+		} {
+			options := wamp.MustDict(wamp.MessagePack, map[string]any{row.option: row.value})
+			publisher.Start(&wamp.Message{Type: wamp.Publish, URI: "com.news", Dict: options, Payload: publisher.Payload(1)})
+			time.Sleep(time.Second)
+			if arrived := len(events) > 0; arrived != row.arrives {
+				t.Fatalf("%s: the event has arrived: %t, want %t", row.option, arrived, row.arrives)
+			}
+			if row.arrives {
+				expectCustomOptions(t, "the event with "+row.option, wamptest.Details(<-events), nil)
+			}
+			if !log.Has(row.logged) {
+				t.Errorf("%s: the log lacks %q", row.option, row.logged)
+			}
+		}
+	})
 }

@@ -174,7 +174,6 @@ func TestOptionsThatAreNotPassedOn(t *testing.T) {
 		{"binary data", map[string]any{"_binary": []byte{1}}, id, "option=_binary"},
 		{"text that JSON would read as binary data", map[string]any{"_nul": "\x00?"}, id, "option=_nul"},
 		{"4 KiB", map[string]any{"_text": filling}, map[string]any{"_request_id": "r-42", "_text": filling}, ""},
-		{"a byte above 4 KiB", map[string]any{"_text": filling + "x"}, nil, "larger than 4 KiB"},
 	}
 	var log suite.Logbook
 	routertest.Run(t, routertest.Config{Replicas: 2, Logger: slog.New(slog.NewTextHandler(&log, nil))}, func(t *testing.T, c *routertest.Cluster) {

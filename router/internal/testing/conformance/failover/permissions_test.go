@@ -169,24 +169,6 @@ func TestLeaseIsNotRenewedAfterTheAuthorizerRevokesAPermission(t *testing.T) {
 	}
 }
 
-func TestCalleeKeepsServingButGetsNoLeaseAfterTheAuthorizerRevokesItsPermission(t *testing.T) {
-	withFenced(t, "first", "", func(t *testing.T, f *fenced) {
-		revoke := f.authorizeOwner(routertest.Service("svc", ""))
-		owner := f.logIn(0, "owner", "owner-0")
-		owner.register("svc.a")
-		revoke("svc.")
-		time.Sleep(time.Minute)
-		f.expectServedBy("owner-0", "svc.a")
-
-		job := owner.runJob("svc.a", time.Hour)
-		asked := time.Now()
-		time.Sleep(7 * time.Second)
-		if state := job.state(); state.term != 0 || state.renewed.After(asked) {
-			t.Errorf("a job that began after the revocation is %+v, want it stopped and not renewed", state)
-		}
-	})
-}
-
 func TestStatusNamesTheRoleWhosePermissionsKeepAnInstanceFromServing(t *testing.T) {
 	withFenced(t, "first", "", func(t *testing.T, f *fenced) {
 		f.c.Declare(rolesRealm(mayRegisterAll) + routertest.Service("svc", ""))

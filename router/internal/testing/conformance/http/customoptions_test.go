@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func TestHTTPPublisherSendsNoCustomOptions(t *testing.T) {
+func TestHTTPPublisherSendsCustomOptions(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Documents: openHTTPRealm}, func(t *testing.T, c *routertest.Cluster) {
 		events := c.Join(0).Listen("com.news", nil)
@@ -21,13 +21,13 @@ func TestHTTPPublisherSendsNoCustomOptions(t *testing.T) {
 		if reply.Status != http.StatusOK {
 			t.Fatalf("the publication is answered with %d %s, want 200", reply.Status, reply.Text)
 		}
-		if details := wamptest.Details(wamptest.Receive(t, events)); len(details) > 0 {
-			t.Errorf("the event has the details %v, want none", details)
+		if details := wamptest.Details(wamptest.Receive(t, events)); details["_request_id"] != "r-42" {
+			t.Errorf("the event has the details %v, want the request id", details)
 		}
 	})
 }
 
-func TestServerSentEventsHaveNoCustomOptions(t *testing.T) {
+func TestServerSentEventsHaveCustomOptions(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Documents: openHTTPRealm}, func(t *testing.T, c *routertest.Cluster) {
 		publisher := c.Join(0)
@@ -46,8 +46,8 @@ func TestServerSentEventsHaveNoCustomOptions(t *testing.T) {
 		publish()
 		lines := bufio.NewScanner(response.Body)
 		for _, want := range []string{
-			`data: {"topic":"com.news","args":[1],"kwargs":{},"details":{"retained":true}}`,
-			`data: {"topic":"com.news","args":[1],"kwargs":{}}`,
+			`data: {"topic":"com.news","args":[1],"kwargs":{},"details":{"retained":true,"_request_id":"r-42"}}`,
+			`data: {"topic":"com.news","args":[1],"kwargs":{},"details":{"_request_id":"r-42"}}`,
 		} {
 			got := ""
 			for !strings.HasPrefix(got, "data: ") && lines.Scan() {

@@ -21,23 +21,51 @@ func (w requestWarnings) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func TestMisplacedOptionIsLoggedOnce(t *testing.T) {
+func TestOptionThatWouldBeDroppedIsRefused(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{Documents: realmWithHTTP + "  dialect: Crossbar\n"}, func(t *testing.T, c *routertest.Cluster) {
+		web := &suite.Web{T: t, Client: *c.HTTP(), Base: "http://" + c.Address(0) + "/realm1/"}
+		for _, test := range []struct{ path, body, refused string }{
+			{"publish/com.news?eligible_tenant=acme", "", "eligible_tenant"},
+			{"publish/com.news?retain=true", "", "retain"},
+			{"publish/com.news?_request_id=7", "", "_request_id"},
+			{"publish/com.news?stream=true", "", "stream"},
+			{"publish/com.news?webhook&excludeAuthid=ann", "{}", "excludeAuthid"},
+			{"publish/com.news?webhook&%65ligible_authid=ann;bob", "{}", "eligible_authid"},
+			{"publish/com.news?webhook&retain=true", "{}", "retain"},
+			{"publish/com.news?webhook&delivery=7", "{}", ""},
+			{"publish", `{"topic": "com.news", "eligible_authrole": ["staff"]}`, "eligible_authrole"},
+			{"publish", `{"topic": "com.news", "retain": true}`, "retain"},
+			{"publish?exclude=1", `{"topic": "com.news"}`, "exclude"},
+			{"publish?cache=1", `{"topic": "com.news", "comment": 1}`, ""},
+			{"call/wamp.session.count?rkey=7", "", "rkey"},
+			{"call/wamp.session.count?timeout=5", "", "timeout"},
+			{"call/wamp.session.count?stream=True", "", "stream"},
+			{"call/wamp.session.count?stream=false", "", ""},
+			{"call/wamp.session.count", `{"options": {"receive_progress": true}}`, "receive_progress"},
+		} {
+			want := http.StatusBadRequest
+			if test.refused == "" {
+				want = http.StatusOK
+			}
+			if r := web.Post(test.path, test.body); r.Status != want || !strings.Contains(r.Text, test.refused) {
+				t.Errorf("%v: the request got %d %s, want %d", test, r.Status, r.Text, want)
+			}
+		}
+	})
+}
+
+func TestOptionAmongTheDataIsLoggedOnce(t *testing.T) {
 	t.Parallel()
 	warnings := make(requestWarnings, 1000)
 	cfg := routertest.Config{Documents: realmWithHTTP + "  dialect: Crossbar\n", Logger: slog.New(slog.NewTextHandler(warnings, nil))}
 	routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
 		web := &suite.Web{T: t, Client: *c.HTTP(), Base: "http://" + c.Address(0) + "/realm1/"}
 		for _, test := range []struct{ path, body, option string }{
-			{"publish/com.news?eligible_tenant=acme", "", "eligible_tenant"},
-			{"publish/com.news?webhook&excludeAuthid=ann", "{}", "excludeAuthid"},
 			{"publish/com.news?webhook", `{"options": {"eligible": [1]}}`, "eligible"},
 			{"publish/com.news", `{"kwargs": {"eligible_tenant": ["acme"]}}`, "eligible_tenant"},
 			{"publish/com.news", `{"kwargs": {"options": {"exclude_authid": ["ann"]}}}`, "exclude_authid"},
-			{"publish", `{"topic": "com.news", "eligible_authrole": ["staff"]}`, "eligible_authrole"},
-			{"call/wamp.session.count?rkey=7", "", "rkey"},
-			{"call/wamp.session.count?stream=false", "", ""},
-			{"call/wamp.session.count?stream=True", "", "stream"},
-			{"publish/com.news?excluded=1", `{"kwargs": {"options": 1}, "options": {"eligible_authid": ["ann"]}}`, ""},
+			{"publish/com.news", `{"kwargs": {"options": 1}, "options": {"eligible_authid": ["ann"]}}`, ""},
 		} {
 			for range 2 {
 				if r := web.Post(test.path, test.body); r.Status != http.StatusOK {
@@ -52,7 +80,7 @@ func TestMisplacedOptionIsLoggedOnce(t *testing.T) {
 			}
 		}
 		for i := range 100 {
-			web.Post(fmt.Sprintf("publish/com.news?exclude_%d", i), "")
+			web.Post("publish/com.news", fmt.Sprintf(`{"kwargs": {"exclude_%d": 1}}`, i))
 		}
 		if len(warnings) > 64 {
 			t.Errorf("distinct option names caused %d log lines, want at most 64", len(warnings))

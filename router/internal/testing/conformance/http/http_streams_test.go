@@ -173,14 +173,19 @@ func TestOnlyTheQueryAsksForAStream(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, streaming(""), func(t *testing.T, c *routertest.Cluster) {
 		g := newGenerator(t, c)
-		for _, query := range []string{"", "?stream=false", "?other=true", "?stream", "?stream=1", "?stream=orders", "?stream=true&stream=false"} {
+		web := &suite.Web{T: t, Client: *c.HTTP(), Base: "http://" + c.Address(0) + "/realm1/"}
+		for _, query := range []string{"?other=true", "?stream", "?stream=1", "?stream=orders", "?stream=true&stream=false"} {
+			if r := web.Post("call/com.items"+query, ""); r.Status != http.StatusBadRequest {
+				t.Errorf("%s: the request got %d %s, want 400", query, r.Status, r.Text)
+			}
+		}
+		for _, query := range []string{"", "?stream=false"} {
 			pending := g.request(query, "")
 			invocation := g.invocations.Next(t)
 			g.item(invocation, "dropped")
 			g.Yield(invocation, "all")
 			(<-pending).wantJSON(http.StatusOK, `{"args":["all"]}`)
 		}
-		web := &suite.Web{T: t, Client: *c.HTTP(), Base: "http://" + c.Address(0) + "/realm1/"}
 		document := web.Send(http.MethodGet, "openapi.json", "").Text
 		for _, text := range []string{`"#/components/parameters/Stream"`, `"in":"query","name":"stream"`} {
 			if !strings.Contains(document, text) {

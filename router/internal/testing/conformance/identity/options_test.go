@@ -16,7 +16,7 @@ func TestAudienceOfTheWrongTypeIsRefused(t *testing.T) {
 	logger, logged := recordLog()
 	run(t, routertest.Config{Logger: logger}, func(t *testing.T, c *routertest.Cluster) {
 		events := joinAs(t, c, 0, ofTenant("42", "user"), dict{}).Listen("open.t", nil)
-		for _, option := range []string{"exclude_tenant", "eligible_tenant", "exclude_authid"} {
+		for _, option := range []string{"exclude_tenant", "eligible_tenant", "exclude_authid", "eligible_undeclared"} {
 			backend := c.Join(0)
 			for _, value := range []any{"42", 42, true, []any{42}, []any{"42", nil}, dict{"id": "42"}} {
 				_, publishing := backend.Publish("open.t", dict{option: value}, "acknowledged")
@@ -36,17 +36,32 @@ func TestAudienceOfTheWrongTypeIsRefused(t *testing.T) {
 	})
 }
 
-func TestMisplacedOptionsOfATestamentAreLoggedOnce(t *testing.T) {
-	logger, logged := recordLog()
-	run(t, routertest.Config{Logger: logger}, func(t *testing.T, c *routertest.Cluster) {
+func TestTestamentWithAnOptionThatCannotTakeEffectIsRefused(t *testing.T) {
+	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		events := c.Join(0).Listen("open.t", nil)
 		backend := c.Join(0)
-		for keyword, want := range map[string]int{"publish_options": 0, "publishOptions": 1, "options": 1} {
-			for range 2 {
-				must.Value(backend.CallWith("wamp.session.add_testament", []any{"open.t"}, dict{keyword: dict{"eligible_authid": []any{"ann"}}, "scope": "destroyed"}))
+		forAnn := dict{"eligible_authid": []any{"ann"}}
+		for _, row := range []struct {
+			args     []any
+			keywords dict
+			named    string
+		}{
+			{nil, forAnn, "eligible_authid"},
+			{nil, dict{"retain": true}, "retain"},
+			{nil, dict{"publishOptions": forAnn}, "publishOptions"},
+			{[]any{[]any{}, dict{}, dict{}}, dict{"publish_options": forAnn}, "given twice"},
+			{nil, dict{"publish_options": dict{"retain": "yes"}}, "retain"},
+			{nil, dict{"publish_options": dict{"_text": strings.Repeat("x", 5000)}}, "4 KiB"},
+		} {
+			_, err := backend.CallWith("wamp.session.add_testament", append([]any{"open.t"}, row.args...), row.keywords)
+			if wamptest.URI(err) != wamp.ErrInvalidArgument || !strings.Contains(err.Error(), row.named) {
+				t.Errorf("got the error %v, want invalid_argument with %q", err, row.named)
 			}
-			if got := strings.Count(logged(), " option="+keyword+" "); got != want || strings.Contains(logged(), "option=scope") {
-				t.Errorf("%s: want %d lines, and the router has logged:\n%s", keyword, want, logged())
-			}
+		}
+		backend.Kill()
+		time.Sleep(time.Second)
+		if len(events) > 0 {
+			t.Error("a refused testament is published")
 		}
 	})
 }
@@ -72,8 +87,7 @@ func TestDoubtfulAudienceIsLoggedOnce(t *testing.T) {
 			{"exclude-tenant", ann, 1, 2},
 			{"exlude_tenant", ann, 1, 2},
 			{"exclude_authids", ann, 1, 2},
-			{"eligible_attributes", dict{"tenant": ann}, 1, 2},
-			{"eligible_floor", []any{}, 1, 2},
+			{"eligible_floor", []any{}, 1, 0},
 			{"eligible_tenant", ann, 0, 0},
 			{"eligible_tenant", nil, 1, 0},
 			{"eligible_authid", ann, 0, 0},

@@ -68,7 +68,8 @@ func TestEventsSelectByVerifiedAttributes(t *testing.T) {
 		{dict{"exclude_tenant": []any{}}, "member rival guest stranger"},
 		{dict{"exclude_tenant": nil}, "member rival guest stranger"},
 		{dict{"eligible_region": []any{"eu"}}, "rival"},
-		{dict{"eligible_region": []any{}, "eligible_floor": "2", "eligible_room": nil}, "member rival guest stranger"},
+		{dict{"eligible_region": []any{}}, ""},
+		{dict{"exclude_region": []any{}, "eligible_room": nil}, "member rival guest stranger"},
 	}
 	declared := strings.Replace(withHistory, "wamp.session.add_testament", "wamp.subscription.get_events", 1)
 	run(t, routertest.Config{Replicas: 2, Documents: declared}, func(t *testing.T, c *routertest.Cluster) {

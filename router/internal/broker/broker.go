@@ -77,7 +77,6 @@ type Broker struct {
 	customOptionsLogLimit loglimit.Limit // rate limit for logging dropped custom options
 	testamentLogLimit     loglimit.Limit // rate limit for logging testaments that are not published
 	revocationLogLimit    loglimit.Limit // rate limit for logging revocations of which the subscriber is not notified
-	retainedReplyLogLimit loglimit.Limit // rate limit for logging retained events beyond Limits.RetainedReply
 	historyLogLimit       loglimit.Limit // rate limit for logging events that are too large for the history
 	optionWarnings        loglimit.Once
 
@@ -151,6 +150,10 @@ type Client struct {
 	uris *budget.URIs
 
 	subscribedQueue subscribedQueue
+	// reservedBytes is the sum of subscribeRequest.reservedBytes over the session's unanswered requests.
+	reservedBytes atomic.Int64
+	// subscriberKeyHash identifies the client across its sessions, or is 0; see ownevents.go.
+	subscriberKeyHash atomic.Uint64
 }
 
 // Join returns the broker's state of a new session.
@@ -203,7 +206,7 @@ func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 	if !b.unlessSuperseded(e, o.retain, func() { pressure, _ = b.deliverKeepingNewerRetained(e, &o, nil) }) && o.inHistory {
 		// A newer session has made the event obsolete, so it was not delivered. The event history still needs its position, or
 		// it would show a gap in the events from the publisher's router.
-		b.record(placeholderFor(e), 0)
+		b.record(placeholderFor(e), 0, nil)
 	}
 	if pressure.slow != nil && !pressure.slow.throttle.Exhausted() {
 		return pressure

@@ -104,7 +104,8 @@ func (b *Broker) beginPage(s *subscription, p historyPage) {
 	}
 }
 
-// sendStored sends one event of the history to s, and advances its position. It returns false if ctx has ended.
+// sendStored sends one event of the history to s, unless it is the client's own, and advances the position of s. It returns
+// false if ctx has ended.
 func (b *Broker) sendStored(ctx context.Context, s *subscription, e *cluster.Event) bool {
 	f := s.resumeState
 	f.sendMu.Lock()
@@ -113,6 +114,8 @@ func (b *Broker) sendStored(ctx context.Context, s *subscription, e *cluster.Eve
 		return false
 	}
 	f.position = f.position.With(e.Origin, sequenceOf(e))
-	b.sendToResumable(s, e, s.detailsWithPosition(e))
+	if sender, _ := e.Options.Uint(senderOption); !s.client.isSender(sender) {
+		b.sendToResumable(s, e, s.detailsWithPosition(e))
+	}
 	return true
 }

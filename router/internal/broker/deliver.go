@@ -27,6 +27,7 @@ type delivery struct {
 	// delivery, with their position in the history.
 	inHistory     bool
 	positionAfter *wampext.Position
+	retain        bool // the event becomes its topic's retained event
 
 	encoded [wamp.CBOR + 1]encodedEvent
 	m       wamp.Message // the EVENT to send, filled in for each subscriber's serialization
@@ -98,6 +99,7 @@ func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) backpress
 	d.publisher = o.localPublisher
 	d.broker = b
 	d.inHistory, d.positionAfter = o.inHistory, o.positionAfter
+	d.retain = o.retain
 	d.large = e.Via.TooMuchWork(e.Payload.Size() + len(e.Details.Raw))
 	d.m.Type = wamp.Event
 	d.m.Publication = e.Publication
@@ -155,12 +157,12 @@ func (d *delivery) sendToTopic(t *topic) {
 	if d.work > manySubscribers {
 		d.event.Via.BeforeLongWork()
 	}
+	if d.positionAfter != nil {
+		d.sendToResumables(subscribers)
+		return
+	}
 	for _, s := range subscribers {
 		if s.client == d.except || !d.audience.admits(s.client.session) || t.match != wamp.Exact && !d.mayReceive(s) {
-			continue
-		}
-		if d.positionAfter != nil {
-			d.writeToResumable(s)
 			continue
 		}
 		d.write(s, t.match != wamp.Exact, len(subscribers) > 1 && s.id == t.id)
@@ -190,11 +192,14 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 	if !s.subscribedSent {
 		d.sendSubscribedIfQueueFull(s)
 	}
+	if d.retain {
+		s.noteNewerRetained(d.event.Topic)
+	}
 	switch {
 	case s.ended || !pattern && !s.permitted():
 		s.mu.Unlock()
 		return
-	case d.inHistory && s.resumeState != nil:
+	case d.inHistory && s.resumeState.getsFromHistory(d.event):
 		s.mu.Unlock()
 		d.recordBackpressure(s)
 		return

@@ -28,7 +28,8 @@
 // Each event of a history carries a timestamp (its stamp), the id of the publisher's router (its origin), and the stamp of
 // that origin's previous event. Each router accepts the events of an origin in that order, and so detects missing events
 // (sequencer.go). A position (package wampext) records how far a subscriber has read. A resumable subscription receives a
-// position with each event, so that its client can resume at any router (resumable.go).
+// position with each event, so that its client can resume at any router (resumable.go). It does not receive the
+// events that its client has published with exclude_me (ownevents.go).
 //
 // A gap notice is an EVENT that warns a resumable subscription that events may be missing. It also states whether a loss is
 // proven (historylosses.go). A router that shuts down announces its last event. If a router leaves the cluster in any other

@@ -74,7 +74,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	}
 }
 
-// The history omits events whose audience lists session ids, because those ids mean nothing to a later reader.
+// History omits events whose audience lists session ids, because those ids mean nothing to a later reader.
 func TestHistoryLeavesOutEventsForSessions(t *testing.T) {
 	b := brokerWithHistory(HistoryRule{URI: topicURI})
 	publisher := joinAs(t, b, wamp.JSON, role("sender"))
@@ -119,7 +119,7 @@ func TestEventIsRememberedBeforeItIsDelivered(t *testing.T) {
 }
 
 func TestUnreadParsesEachAudienceOnce(t *testing.T) {
-	const rounds = 50
+	const rounds = 45 // all events must fit into the history
 	for _, format := range []wamp.Format{wamp.JSON, wamp.MessagePack, wamp.CBOR} {
 		b := brokerWithHistory(HistoryRule{URI: topicURI})
 		publisher := bareJoin(t, b, format)

@@ -115,21 +115,12 @@ func (c *Client) answering() bool {
 	return c.subscribedQueue.running
 }
 
-// Retained events that a full connection cannot take are skipped and counted as lost.
-func TestRetainedEventsStopAtAFullConnection(t *testing.T) {
+func TestRetainedEventsAreSentOldestFirst(t *testing.T) {
 	b := newBroker(&realm{})
 	for i := range 20 {
 		b.Keep(&cluster.Event{Topic: fmt.Sprintf("com.t%d", i), Stamp: uint64(20 - i), Publication: 1, Options: wamp.MustDict(wamp.JSON, retain)})
 	}
 	c := join(t, b, wamp.JSON)
-	c.conn.SetFull(true)
-	if sent := c.subscribe("com.", map[string]any{"match": "prefix", "get_retained": true}); len(sent) != 1 {
-		t.Errorf("sent %v to a full connection, want only SUBSCRIBED", types(sent))
-	}
-	if lost := b.Stats().Dropped["lost"]; lost != 20 {
-		t.Errorf("%d events are counted as lost, want 20", lost)
-	}
-	c.conn.SetFull(false)
 	sent := c.subscribe("com.", map[string]any{"match": "prefix", "get_retained": true})
 	if len(sent) != 21 || wamptest.Details(sent[1])["topic"] != "com.t19" || wamptest.Details(sent[20])["topic"] != "com.t0" {
 		t.Errorf("sent %v, want SUBSCRIBED and 20 events in the order of their stamps", types(sent))

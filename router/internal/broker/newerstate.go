@@ -78,9 +78,6 @@ func (b *Broker) redeliverRetained(state, late *cluster.Event) *redeliveredRetai
 		return nil // cannot happen: only events with valid options are retained
 	}
 	o.retain = false
-	// Decide now whether the history stores the event. Below, the publisher is excluded by session id, and events with such
-	// exclusions are never stored.
-	o.inHistory = !o.audience.selectsBySessionID() && b.history.Load().storesTopic(e.Topic)
 	if o.publisher != 0 {
 		if o.audience == nil {
 			o.audience = &audience{}

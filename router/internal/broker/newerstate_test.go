@@ -21,8 +21,6 @@ func (r realmWithSession) Session(id wamp.ID) (cluster.SessionInfo, bool) {
 	return cluster.SessionInfo{}, id == r.open
 }
 
-func (realmWithSession) SessionsOf(string, func(*cluster.SessionInfo) bool) {}
-
 func TestOnlyTheStateOfAYoungOpenSessionIsNewer(t *testing.T) {
 	const (
 		open  wamp.ID = 2

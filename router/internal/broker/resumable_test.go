@@ -68,38 +68,62 @@ func BenchmarkPublishAfterRestarts(b *testing.B) {
 	}
 }
 
-func TestFollowerGetsAGapNoticeForUnsentRetainedEvents(t *testing.T) {
-	b := brokerWithHistory(HistoryRule{URI: topicURI})
-	join(t, b, wamp.JSON).publish(topicURI, retain)
-	for full, want := range map[bool]string{false: wampext.StartNotice, true: wampext.GapNotice} {
-		c := join(t, b, wamp.JSON)
-		c.conn.SetFull(full)
-		sent := c.subscribe(topicURI, map[string]any{wampext.PositionKey: "", "get_retained": true})
-		if got := wamptest.Details(sent[len(sent)-1])[wampext.NoticeKey]; got != want {
-			t.Errorf("full is %v: got the notice %v, want %s", full, got, want)
+func TestSubscriberWithoutAHistoryHasNoResumeState(t *testing.T) {
+	b := brokerWithHistory(HistoryRule{URI: "h.", Match: wamp.Prefix}, HistoryRule{URI: "g..t", Match: wamp.Wildcard})
+	c := join(t, b, wamp.JSON)
+	// A SUBSCRIBE that needs one of these locks would never return.
+	b.sequencer.mu.Lock()
+	defer b.sequencer.mu.Unlock()
+	h := b.history.Load()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for match, uri := range map[wamp.Match]string{wamp.Exact: topicURI, wamp.Prefix: "com.", wamp.Wildcard: "com..news"} {
+		options := wamp.MustDict(wamp.JSON, map[string]any{"match": match.String(), wampext.PositionKey: ""})
+		m := &wamp.Message{Type: wamp.Subscribe, Request: 1, URI: uri, Dict: options}
+		c.PrepareSubscribe(m)
+		c.Subscribe(m)
+		if sent := c.conn.Sent(); len(sent) != 1 || c.subscriptionTo(match, uri).resumeState != nil {
+			t.Errorf("%v %s: got %v, want only SUBSCRIBED, and no resume state", match, uri, types(sent))
 		}
 	}
 }
 
+// Another router may load a history rule first. Its event is then sequenced here before the subscription gets positions.
+func TestEventThatIsInDeliveryWhenItsTopicGetsAHistoryArrives(t *testing.T) {
+	withReplicas(t, 10, func(a, b, _ *replica, _ *reader) {
+		b.SetHistory(nil)
+		subscriber := b.readFrom("")
+		e := a.accept("h.t", 1)
+		b.record(e, 0, nil)
+		b.SetHistory([]HistoryRule{{URI: "h.t"}})
+		b.deliver(e, &options{inHistory: true}, nil)
+		a.emit(2)
+		subscriber.want("1 2")
+	})
+}
+
 func TestResumedSubscriberGetsTheLastRetainedEventIfTheHistoryLacksIt(t *testing.T) {
-	bySession := map[string]any{"retain": true, "exclude": []any{1}}
+	bySession := map[string]any{"retain": true, "eligible": nil} // the test fills in the subscriber
 	byRole := map[string]any{"retain": true, "eligible_authrole": []any{"all"}}
 	for name, row := range map[string]struct {
 		// published holds the options of the events 0, 1, and so on.
 		published []map[string]any
 		want      []string
 	}{
-		"an event that excludes a session":           {[]map[string]any{bySession}, []string{"0"}},
+		"an event for a list of sessions":            {[]map[string]any{bySession}, []string{"0"}},
 		"the same after an event of the history":     {[]map[string]any{retain, bySession}, []string{"1", "0"}},
 		"the same before a newer one of the history": {[]map[string]any{bySession, byRole}, []string{"1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withReplicas(t, 10, func(a, b, _ *replica, start *reader) {
 				publisher := join(a.t, a.Broker, wamp.JSON)
+				subscriber := join(b.t, b.Broker, wamp.JSON)
 				for i, options := range row.published {
+					if _, selects := options["eligible"]; selects {
+						options = map[string]any{"retain": true, "eligible": []any{uint64(subscriber.session.ID)}}
+					}
 					publisher.publish("h.t", options, fmt.Sprint(i))
 				}
-				subscriber := join(b.t, b.Broker, wamp.JSON)
 				sent := subscriber.subscribe("h.t", map[string]any{wampext.PositionKey: start.at, "get_retained": true})
 				advanceTime(time.Millisecond)
 				events := slices.DeleteFunc(append(sent, subscriber.conn.Sent()...), func(m *wamptest.Message) bool { return len(m.Args) == 0 })
@@ -140,7 +164,8 @@ func TestResumedSubscriberGetsNoRetainedEventThatIsOlderThanItsPosition(t *testi
 		first.subscribe("h.t", map[string]any{wampext.PositionKey: start.at})
 		advanceTime(time.Millisecond)
 		publisher := join(a.t, a.Broker, wamp.JSON)
-		publisher.publish("h.t", map[string]any{"retain": true, "exclude": []any{1}}, "old")
+		resumed := join(b.t, b.Broker, wamp.JSON)
+		publisher.publish("h.t", map[string]any{"retain": true, "eligible": []any{uint64(resumed.session.ID)}}, "old")
 		advanceTime(time.Millisecond)
 		publisher.publish("h.t", nil, "new")
 		advanceTime(time.Millisecond)
@@ -149,7 +174,6 @@ func TestResumedSubscriberGetsNoRetainedEventThatIsOlderThanItsPosition(t *testi
 			position = cmp.Or(wamptest.Details(m)[wampext.PositionKey], position)
 		}
 
-		resumed := join(b.t, b.Broker, wamp.JSON)
 		sent := resumed.subscribe("h.t", map[string]any{wampext.PositionKey: position, "get_retained": true})
 		advanceTime(time.Millisecond)
 		events := slices.DeleteFunc(append(sent, resumed.conn.Sent()...), func(m *wamptest.Message) bool { return len(m.Args) == 0 })

@@ -42,6 +42,16 @@ func (r HistoryRule) sharesTopic(match wamp.Match, uri string) bool {
 	return services.Overlap(&stored, &wanted)
 }
 
+// storesAnyOf reports whether a topic, or some topic of a pattern, has a history. It takes no lock.
+func (h *history) storesAnyOf(match wamp.Match, uri string) bool {
+	if match == wamp.Exact {
+		return h.storesTopic(uri)
+	}
+	return slices.ContainsFunc(h.topics, func(t *topicHistory) bool {
+		return t.rule.overlaps(match, uri) && t.rule.sharesTopic(match, uri)
+	})
+}
+
 // covers reports whether a single history rule matches every topic that the given topic or pattern matches.
 func (h *history) covers(match wamp.Match, uri string) bool {
 	return slices.ContainsFunc(h.topics, func(t *topicHistory) bool {
@@ -57,8 +67,8 @@ func (h *history) bounds(match wamp.Match, uri string) (dropped wampext.Position
 	defer h.mu.Unlock()
 	applies := HistoryRule.sharesTopic
 	if !slices.ContainsFunc(h.topics, func(t *topicHistory) bool { return t.rule.sharesTopic(match, uri) }) {
-		// No history rule stores a topic of this pattern, but its subscribers still rely on getting history positions and
-		// warnings of gaps. So use the looser test, which assumes that a wildcard pattern overlaps any other pattern.
+		// No history rule stores a topic of this pattern, but callers of get_events still rely on getting history positions
+		// and warnings of gaps. So use the looser test, which assumes that a wildcard pattern overlaps any other pattern.
 		applies = HistoryRule.overlaps
 	}
 	for _, t := range h.topics {

@@ -183,22 +183,20 @@ func (r *retained) timestampOf(e *cluster.Event) uint64 {
 	return 0
 }
 
-// matching returns the retained events of a topic, or the newest limit events that match a pattern, the oldest first. It
-// examines at most Limits.Retained events. It checks neither permissions nor audiences, because publishers are blocked
-// meanwhile. Called with mu held.
-func (r *retained) matching(match wamp.Match, uri string, limit int) (found []*cluster.Event) {
+// matching returns the retained events of a topic or pattern, the oldest first. It examines at most Limits.Retained events. It
+// checks neither permissions nor audiences, because publishers are blocked meanwhile. Called with mu held.
+func (r *retained) matching(match wamp.Match, uri string) (found []*cluster.Event) {
 	if match == wamp.Exact {
 		for _, at := range r.byTopic[uri] {
 			found = append(found, at.Value.(*cluster.Event))
 		}
 		return found
 	}
-	for at := r.order.Back(); at != nil && len(found) < limit; at = at.Prev() {
+	for at := r.order.Front(); at != nil; at = at.Next() {
 		if e := at.Value.(*cluster.Event); pattern.Matches(match, uri, e.Topic) {
 			found = append(found, e)
 		}
 	}
-	slices.Reverse(found)
 	return found
 }
 
@@ -209,13 +207,16 @@ const (
 	sortedShare     = 8
 )
 
-// candidates returns retained events that match a pattern, the oldest first. They include all that are addressed to the
-// session. Called with mu held.
+// candidates returns retained events that match a topic or pattern, the oldest first. They include all that are addressed to
+// the session. Called with mu held.
 func (r *retained) candidates(to *session.Session, match wamp.Match, uri string) []*cluster.Event {
+	if match == wamp.Exact {
+		return r.matching(match, uri)
+	}
 	if found, ok := r.index.search(to, match, uri, max(minSortedEvents, r.order.Len()/sortedShare)); ok {
 		return found
 	}
-	return r.matching(match, uri, r.order.Len())
+	return r.matching(match, uri)
 }
 
 func (r *retained) all() []*cluster.Event {

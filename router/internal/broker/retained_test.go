@@ -106,7 +106,7 @@ func TestOwnRetainedEventIsNewer(t *testing.T) {
 }
 
 func TestRetainedEventsAreBounded(t *testing.T) {
-	b := New(Config{Name: "realm1", Realm: &realm{}, Limits: Limits{Retained: 3, RetainedBytes: 5000, RetainedReply: 2}})
+	b := New(Config{Name: "realm1", Realm: &realm{}, Limits: Limits{Retained: 3, RetainedBytes: 5000}})
 	publisher, c := join(t, b, wamp.JSON), join(t, b, wamp.JSON)
 	topics := func() (all []string) {
 		for e := range b.Kept {
@@ -136,8 +136,8 @@ func TestRetainedEventsAreBounded(t *testing.T) {
 		publisher.publish(fmt.Sprintf("com.t%d", i), retain)
 	}
 	sent := c.subscribe("com.", map[string]any{"match": "prefix", "get_retained": true})
-	if len(sent) != 3 || wamptest.Details(sent[1])["topic"] != "com.t1" || wamptest.Details(sent[2])["topic"] != "com.t2" {
-		t.Errorf("a prefix subscriber got %v, want SUBSCRIBED and the events of com.t1 and com.t2", types(sent))
+	if len(sent) != 4 || wamptest.Details(sent[1])["topic"] != "com.t0" || wamptest.Details(sent[3])["topic"] != "com.t2" {
+		t.Errorf("a prefix subscriber got %v, want SUBSCRIBED and the events of com.t0 to com.t2", types(sent))
 	}
 }
 
@@ -190,31 +190,32 @@ func TestClockFollowsRetainedEvents(t *testing.T) {
 	}
 }
 
-func TestRetainedEventsOfOthersDoNotCountTowardTheReply(t *testing.T) {
+func TestRetainedEventsOfOthersDoNotCountTowardTheLimit(t *testing.T) {
 	guest := role("guest", allow(v1alpha1.PatternPrefix, "com.", v1alpha1.ActionSubscribe), allow(v1alpha1.PatternPrefix, "com.secret."))
 	for prefix, options := range map[string]map[string]any{
 		"org.unmatched.": retain,
 		"com.secret.":    retain,
 		"com.addressed.": {"retain": true, "eligible_authrole": []any{"admin"}},
 	} {
-		b := New(Config{Name: "realm1", Realm: &realm{}, Limits: Limits{RetainedReply: 2}})
+		b := newBroker(&realm{})
 		publisher := join(t, b, wamp.JSON)
 		for _, name := range []string{"a", "b", "c"} {
 			publisher.publish("com.public."+name, retain, name)
-			publisher.publish(prefix+name, options, "hidden")
+			publisher.publish(prefix+name, options, strings.Repeat("hidden", 5000))
 		}
-		sent := joinAs(t, b, wamp.JSON, guest).subscribe("com.", map[string]any{"match": "prefix", "get_retained": true})
-		if got := firstArguments(sent[1:]); !slices.Equal(got, []string{"b", "c"}) {
-			t.Errorf("beside events on %s: got %v, want the two newest public events", prefix, got)
+		conn := &smallConn{Conn: wamptest.NewConn(wamp.JSON)}
+		sent := joinOver(t, b, conn, conn.Conn, wamptest.Hello("realm1", wamp.JSON), guest).subscribe("com.", allRetained)
+		if got := firstArguments(sent[1:]); !slices.Equal(got, []string{"a", "b", "c"}) {
+			t.Errorf("beside events on %s: got %v, want the public events", prefix, got)
 		}
 	}
 }
 
-// Publishers wait while a repeated SUBSCRIBE is answered, so that work must be bounded. The test counts allocations in place of time,
+// The work for a repeated SUBSCRIBE must not grow with the events of other users. The test counts allocations in place of time,
 // because reading an audience allocates.
 func TestRepeatedSubscriptionReadsALimitedNumberOfAudiences(t *testing.T) {
 	const users = 2000
-	b := New(Config{Name: "realm1", Realm: &realm{}, Limits: Limits{RetainedReply: 2}})
+	b := newBroker(&realm{})
 	publisher := join(t, b, wamp.JSON)
 	for i := range users {
 		user := fmt.Sprint("user", i)

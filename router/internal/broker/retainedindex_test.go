@@ -61,10 +61,10 @@ func TestIndexFindsTheSameRetainedEventsAsAScan(t *testing.T) {
 		for _, reader := range readers {
 			for _, p := range patterns {
 				selected := func(events []*cluster.Event) []wamp.ID {
-					return publications(b.selectRetained(&subscription{client: reader.Client}, subscribeRequest{events: events}))
+					return publications(reader.selectRetained(events, nil, nil))
 				}
 				got := selected(b.retained.candidates(reader.session, p.match, p.uri))
-				want := selected(b.retained.matching(p.match, p.uri, limit))
+				want := selected(b.retained.matching(p.match, p.uri))
 				if !slices.Equal(got, want) {
 					t.Errorf("seed %d, %v: the index finds the events %v, want %v", seed, p, got, want)
 				}

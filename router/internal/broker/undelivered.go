@@ -11,9 +11,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
-// errFull is logged for the retained events that are dropped because a new subscriber's send buffer is full.
-var errFull = errors.New("the outbound buffer of the connection is full")
-
 // recordUndelivered counts and logs an event that a subscriber does not get, since the publisher is not
 // notified. err may be nil. A closed connection is logged only at debug level.
 func (b *Broker) recordUndelivered(r Reason, topic string, to *session.Session, err error) {

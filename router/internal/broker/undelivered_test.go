@@ -131,21 +131,6 @@ func TestRevokedSubscriptionIsLoggedUnlessTheSubscriberIsNotified(t *testing.T) 
 	expectLogLine(t, log, "no longer permitted", topicURI)
 }
 
-func TestRetainedEventsBeyondTheLimitOfAReplyAreLogged(t *testing.T) {
-	b, log := brokerWithLog(&realm{}, Limits{RetainedReply: 2})
-	publisher := join(t, b, wamp.JSON)
-	options := map[string]any{"match": "prefix", "get_retained": true}
-	publisher.publish("com.private", map[string]any{"retain": true, "eligible_authid": []any{"other"}})
-	publisher.publish("com.a", retain)
-	publisher.publish("com.b", retain)
-	join(t, b, wamp.JSON).listen("com.", options)
-	expectEmptyLog(t, log)
-
-	publisher.publish("com.c", retain)
-	join(t, b, wamp.JSON).listen("com.", options)
-	expectLogLine(t, log, "more retained events", "topic=com.", "sent=2")
-}
-
 func TestEventThatIsTooLargeForTheHistoryIsLogged(t *testing.T) {
 	b, log := brokerWithLog(&realm{}, Limits{HistoryBytes: 2000})
 	b.SetHistory([]HistoryRule{{URI: topicURI}})

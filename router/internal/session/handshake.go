@@ -173,6 +173,7 @@ func (s *Session) welcomeDetails() map[string]any {
 		MarksTimeouts:      s.MarksTimeouts(),
 		DrainsPublications: true,
 		AddressedCalls:     true,
+		Resumes:            true,
 		MaxMessageSize:     s.receiveLimit(),
 		TokenExpiresIn:     s.tokenExpiresIn(),
 	}.Announce(details)

@@ -269,9 +269,8 @@ func TestEventThatFitsOnlyWithoutCustomOptions(t *testing.T) {
 	}
 }
 
-// Retained events are sent without their custom options if the options would overflow the send buffer. 400 small events fit
-// into its 1 MiB, but not with 4 kB of options each.
-func TestCustomOptionsDisplaceNoRetainedEvent(t *testing.T) {
+// With their options, the retained events exceed outboundSoft.
+func TestAllRetainedEventsKeepTheirCustomOptions(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		options := map[string]any{"_text": strings.Repeat("o", 4000)}
@@ -280,17 +279,9 @@ func TestCustomOptionsDisplaceNoRetainedEvent(t *testing.T) {
 			publishWithOptions(t, publisher, fmt.Sprintf("com.state.%03d", i), []any{i}, options, map[string]any{"retain": true})
 		}
 		c.Net.SetDelay(10*time.Millisecond, 0)
-		for _, row := range []struct {
-			prefix string
-			events int
-			want   map[string]any
-		}{{"com.state.0", 100, options}, {"com.state.", 400, nil}} {
-			events := c.Join(0).Listen(row.prefix, map[string]any{"match": "prefix", "get_retained": true})
-			time.Sleep(10 * time.Second)
-			if len(events) != row.events {
-				t.Fatalf("%d retained events of %s have arrived, want %d", len(events), row.prefix, row.events)
-			}
-			expectCustomOptions(t, "a retained event of "+row.prefix, wamptest.Details(<-events), row.want)
+		events := c.Join(0).Listen("com.state.", map[string]any{"match": "prefix", "get_retained": true})
+		for range 400 {
+			expectCustomOptions(t, "a retained event", wamptest.Details(wamptest.Receive(t, events)), options)
 		}
 	})
 }

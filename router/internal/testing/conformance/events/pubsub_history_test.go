@@ -64,7 +64,7 @@ func TestEventHistory(t *testing.T) {
 		if _, err := suite.Join(t, dev, 0).Publish("com.example.b", map[string]any{"exclude_authrole": []any{"guest"}}, 99); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := suite.Join(t, dev, 0).Publish("com.example.a", map[string]any{"exclude": []any{1}}, 98); err != nil {
+		if _, err := suite.Join(t, dev, 0).Publish("com.example.a", map[string]any{"eligible": []any{1}}, 98); err != nil {
 			t.Fatal(err)
 		}
 		for i := range dev.Routers {

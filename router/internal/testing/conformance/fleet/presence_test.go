@@ -225,15 +225,14 @@ func TestTestamentBesideAProcessOfTheSameInstance(t *testing.T) {
 	}
 }
 
-// A new session suppresses a testament that is not retained only if its authid is not shared. Only such an authid shows that
-// the testament is about one device.
+// A testament that is not retained may be a message, such as "one user less", so no new session suppresses it.
 func TestTestamentsThatAreNotRetained(t *testing.T) {
 	t.Parallel()
 	for name, x := range map[string]struct {
 		before, after []string
 		want          []any
 	}{
-		"own authid":    {[]string{"d1"}, []string{"d1"}, []any{"+", "+"}},
+		"own authid":    {[]string{"d1"}, []string{"d1"}, []any{"+", "+", "-"}},
 		"shared authid": {[]string{"all", "all"}, []string{"all", "all"}, []any{"+", "+", "+", "+", "-", "-"}},
 	} {
 		t.Run(name, func(t *testing.T) {

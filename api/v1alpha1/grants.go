@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
@@ -17,17 +18,24 @@ const (
 
 var namespacePattern = regexp.MustCompile(`^([*]|[-a-z0-9]+)$`)
 
-// CheckAuthGrants returns an error if r uses an authenticator or authorizer in a realm of another namespace, and that
-// realm's spec.authGrants does not allow it. realms maps each spec.realm in the cluster to its WampRealm.
+// AnnotationAuthRealms is an annotation of a WampRealm. It lists the realms of other namespaces whose authenticators and
+// authorizers the WampRealm trusts, each as NAMESPACE/REALM, separated by white space. Realm names are not tied to namespaces,
+// so without it any namespace could declare a missing realm and receive the clients' credentials. It is no field of the spec,
+// because the CRDs of 0.15.0 would prune that before an upgrade and after a rollback.
+const AnnotationAuthRealms = "wamp-operator.io/auth-realms"
+
+// CheckAuthGrants returns an error if r uses an authenticator or authorizer in a realm of another namespace, unless both sides
+// agree: that realm by its spec.authGrants, and r by AnnotationAuthRealms. realms maps each spec.realm in the cluster to its
+// WampRealm.
 func (r *WampRealm) CheckAuthGrants(realms map[string]*WampRealm) error {
 	for _, a := range r.Spec.Authenticators {
-		if err := realms[a.Realm].checkAuthGrant("authenticator", a.Procedure, r.Namespace); err != nil {
+		if err := r.checkAuthReference("authenticator", a.Procedure, realms[a.Realm]); err != nil {
 			return err
 		}
 	}
 	for _, role := range r.Spec.Roles {
 		if a := role.Authorizer; a != nil {
-			if err := realms[a.Realm].checkAuthGrant("authorizer", a.Procedure, r.Namespace); err != nil {
+			if err := r.checkAuthReference("authorizer", a.Procedure, realms[a.Realm]); err != nil {
 				return err
 			}
 		}
@@ -35,8 +43,25 @@ func (r *WampRealm) CheckAuthGrants(realms map[string]*WampRealm) error {
 	return nil
 }
 
+// checkAuthReference returns an error if r may not call a procedure of the realm provider, which is nil if it does not exist.
+func (r *WampRealm) checkAuthReference(use, procedure string, provider *WampRealm) error {
+	if provider == nil || provider.isIn(r.Namespace) {
+		return nil
+	}
+	if err := provider.checkAuthGrant(use, procedure, r.Namespace); err != nil {
+		return err
+	}
+	// The WampCluster's namespace needs no entry: it holds the gossip key and all credentials, and so controls every realm.
+	entry := provider.Namespace + "/" + provider.Spec.Realm
+	if provider.isIn(r.Spec.ClusterRef.Key(r.Namespace).Namespace) || slices.Contains(strings.Fields(r.Annotations[AnnotationAuthRealms]), entry) {
+		return nil
+	}
+	return fmt.Errorf("the %s %s is in the realm %s of the namespace %s: if that namespace may decide on this realm's clients, add %s to the annotation %s of WampRealm %s/%s",
+		use, procedure, provider.Spec.Realm, provider.Namespace, entry, AnnotationAuthRealms, r.Namespace, r.Name)
+}
+
 func (r *WampRealm) checkAuthGrant(use, procedure, namespace string) error {
-	if r == nil || r.isIn(namespace) || slices.ContainsFunc(r.Spec.AuthGrants, func(g AuthGrant) bool {
+	if slices.ContainsFunc(r.Spec.AuthGrants, func(g AuthGrant) bool {
 		return g.Procedure == procedure && listsNamespace(g.Namespaces, namespace)
 	}) {
 		return nil
@@ -48,7 +73,7 @@ func (r *WampRealm) checkAuthGrant(use, procedure, namespace string) error {
 // CheckProcedureNamespace returns an error if WampProcedures and WampServices of a namespace may not declare
 // procedures of the realm.
 func (r *WampRealm) CheckProcedureNamespace(namespace string) error {
-	if r.isIn(namespace) || len(r.Spec.ProcedureNamespaces) == 0 || listsNamespace(r.Spec.ProcedureNamespaces, namespace) {
+	if r.isIn(namespace) || listsNamespace(r.Spec.ProcedureNamespaces, namespace) {
 		return nil
 	}
 	return fmt.Errorf("the realm %s accepts no WampProcedures or WampServices of the namespace %s: add it to spec.procedureNamespaces of WampRealm %s/%s",

@@ -88,8 +88,8 @@ type (
 type RouterAdmin struct {
 	// Listen is the address of the admin port. Default ":9090".
 	Listen string `json:"listen,omitempty"`
-	// TokenFile holds the bearer token that /debug/pprof and all paths below /v1/ require. If it is unset, they need no
-	// authentication.
+	// TokenFile holds the bearer token that /debug/pprof and all paths below /v1/ require. If it is unset, they answer only
+	// requests from a loopback address.
 	TokenFile string `json:"tokenFile,omitempty"`
 }
 
@@ -115,7 +115,7 @@ type RouterClusterConfiguration struct {
 	// headless Service is sufficient.
 	Join []string `json:"join,omitempty"`
 	// KeyFile holds a base64-encoded key of 16, 24 or 32 bytes. It encrypts gossip, and the TLS identity for links between
-	// routers is derived from it. If it is unset, both are unencrypted. During a key rotation the file holds several keys,
-	// one per line: the router uses the first, and accepts all. The file is reloaded when it changes.
+	// routers is derived from it. It is required unless Gossip and Links are loopback addresses. During a key rotation the
+	// file holds several keys, one per line: the router uses the first, and accepts all. The file is reloaded when it changes.
 	KeyFile string `json:"keyFile,omitempty"`
 }

@@ -217,8 +217,8 @@ type WampRealmSpec struct {
 	// +kubebuilder:validation:MaxItems=16
 	AuthGrants []AuthGrant `json:"authGrants,omitempty"`
 	// procedureNamespaces lists the namespaces whose WampProcedures and WampServices may declare procedures in this
-	// realm. The WampRealm's own namespace is always allowed; list only that one to exclude all others. If unset,
-	// every namespace that the WampCluster allows is allowed.
+	// realm. The WampRealm's own namespace is always allowed, and by default no other one. "*" matches
+	// every namespace that the WampCluster allows.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=256

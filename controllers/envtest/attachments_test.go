@@ -50,7 +50,9 @@ func TestNamespaces(t *testing.T) {
 	other := newNamespace(t, nil)
 	fx := newFixture(t, other)
 	cluster := fx.cluster("demo", 0)
-	fx.create(cluster, fx.realm("realm1", "realm1", "demo"))
+	realm := fx.realm("realm1", "realm1", "demo")
+	realm.Spec.ProcedureNamespaces = []string{other}
+	fx.create(cluster, realm)
 	stranger := fx.procedure("stranger", "com.example.add", "demo", v1alpha1.InvokeFirst)
 	stranger.Namespace = other
 	stranger.Spec.ClusterRef.Namespace = fx.namespace

@@ -60,6 +60,7 @@ func (l *actionRunner) createClusters() {
 
 func (l *actionRunner) actionRealm(x string) *v1alpha1.WampRealm {
 	realm := l.realm("realm-"+x, "realm1", x)
+	realm.Spec.ProcedureNamespaces = []string{l.other}
 	realm.Spec.Roles = []v1alpha1.Role{{Name: "user"}}
 	realm.Spec.Principals = []v1alpha1.Principal{{AuthID: "principal", Role: "user",
 		Ticket: &v1alpha1.TicketCredential{SecretRef: v1alpha1.SecretKeyReference{Name: "secret-" + x, Key: "x"}}}}

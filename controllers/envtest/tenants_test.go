@@ -84,6 +84,29 @@ func TestRealmOfAnotherNamespaceWaitsForRouters(t *testing.T) {
 	fx.Eventually(fx.served("demo", 1, second, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
 }
 
+// A realm is served without an authenticator of another namespace until its annotation names that namespace. The annotation
+// changes no generation.
+func TestAuthenticatorOfAnotherNamespaceNeedsTheAnnotation(t *testing.T) {
+	t.Parallel()
+	other := newNamespace(t, nil)
+	fx := newFixture(t, other)
+	cluster := fx.cluster("demo", 0)
+	cluster.Spec.AllowedNamespaces.From = v1alpha1.NamespacesFromAll
+	shop := fx.realm("shop", "shop", "demo")
+	shop.Spec.Authenticators = []v1alpha1.Authenticator{{Methods: []v1alpha1.AuthMethod{"ticket"}, Procedure: "login", Realm: "accounts"}}
+	accounts := fx.realm("accounts", "accounts", "demo")
+	accounts.Namespace = other
+	accounts.Spec.ClusterRef.Namespace = fx.namespace
+	accounts.Spec.AuthGrants = []v1alpha1.AuthGrant{{Procedure: "login", Namespaces: []string{"*"}}}
+	fx.create(cluster, accounts, shop)
+	fx.Eventually(fx.condition(shop, v1alpha1.ConditionResolvedRefs)).Should(And(
+		be(metav1.ConditionFalse, "RefNotPermitted"), HaveField("Message", ContainSubstring("add "+other+"/accounts to the annotation"))))
+	fx.Expect(fx.condition(shop, v1alpha1.ConditionAccepted)()).To(be(metav1.ConditionTrue, "Accepted"))
+
+	fx.patch(shop, `{"metadata":{"annotations":{"wamp-operator.io/auth-realms":"`+other+`/accounts"}}}`)
+	fx.Eventually(fx.condition(shop, v1alpha1.ConditionResolvedRefs)).Should(be(metav1.ConditionTrue, "Resolved"))
+}
+
 func TestQuantitiesThatCannotBeDecoded(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

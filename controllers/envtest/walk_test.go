@@ -162,6 +162,7 @@ func (k *randomEditor) editRealm(o client.Object, fresh bool) {
 	if fresh {
 		realm.Spec.ClusterRef = v1alpha1.ClusterReference{Name: pick(k.Rand, walkClusters...), Namespace: k.namespace}
 		realm.Spec.Realm = pick(k.Rand, "realm1", "realm1", "realm2")
+		realm.Spec.ProcedureNamespaces = []string{"*"}
 	}
 	realm.Spec.Roles = []v1alpha1.Role{{Name: pick(k.Rand, "user", "guest")}}
 	realm.Spec.Principals = nil

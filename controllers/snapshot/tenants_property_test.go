@@ -88,7 +88,7 @@ func TestGeneratedTenantsStopNoOther(t *testing.T) {
 }
 
 func generateTenants(t *testing.T, rnd *rand.Rand) ([]v1alpha1.WampRealm, []v1alpha1.WampProcedure) {
-	realms := []v1alpha1.WampRealm{tenant(t, "shop", withTicket+", procedureNamespaces: [shop]")}
+	realms := []v1alpha1.WampRealm{tenant(t, "shop", withTicket)}
 	realms[0].ObjectMeta = meta("shop", "shop", 2) // make shop the oldest realm, so that it wins conflicts
 	procedures := []v1alpha1.WampProcedure{procedure("shop", "p", "shop", "p", 1)}
 	for i := range 8 {

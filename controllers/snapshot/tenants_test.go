@@ -104,7 +104,8 @@ func TestOnlyTheOffenderIsRefused(t *testing.T) {
 func TestProcedureNamespaces(t *testing.T) {
 	t.Parallel()
 	for spec, want := range map[string][2]string{
-		"":                            {ReasonAccepted, ReasonConflict},
+		"":                            {ReasonNamespaceNotAllowed, ReasonAccepted},
+		`procedureNamespaces: ["*"]`:  {ReasonAccepted, ReasonConflict},
 		"procedureNamespaces: [lab]":  {ReasonAccepted, ReasonConflict},
 		"procedureNamespaces: [shop]": {ReasonNamespaceNotAllowed, ReasonAccepted},
 	} {
@@ -188,6 +189,7 @@ func TestMissingGrantDisablesOnlyItsProcedure(t *testing.T) {
 	t.Parallel()
 	lab := tenant(t, "lab", `roles: [{name: r, authorizer: {procedure: may, realm: shop}}], anonymous: {role: r},
 		authenticators: [{methods: [ticket], procedure: login, realm: shop}, {methods: [wampcra], procedure: own}]`)
+	lab.Annotations = map[string]string{v1alpha1.AnnotationAuthRealms: "shop/shop"}
 	// All cases share one compiler, so that the grants change while the realm lab stays cached.
 	compiler := new(Compiler)
 	for _, c := range []struct{ grants, served, reason, says string }{
@@ -209,6 +211,36 @@ func TestMissingGrantDisablesOnlyItsProcedure(t *testing.T) {
 		refs := s.Entries[tenantKey("lab")].ResolvedRefs
 		if strings.Join(served, " ") != c.served || spec.Anonymous == nil || refs.Reason != c.reason || !strings.Contains(refs.Message, c.says) {
 			t.Errorf("routers call %q, and ResolvedRefs = %+v; want %+v", served, refs, c)
+		}
+	}
+}
+
+// While the realm of an authenticator or authorizer is missing, any namespace can declare its name, and grant its use to all.
+func TestAnotherNamespaceCapturesNoReference(t *testing.T) {
+	t.Parallel()
+	shop := tenant(t, "shop", `roles: [{name: r, authorizer: {procedure: may, realm: accounts}}], authenticators: [{methods: [ticket], procedure: login, realm: accounts}]`)
+	// All cases share one compiler, because an annotation changes without a new generation.
+	compiler := new(Compiler)
+	for _, c := range []struct {
+		owner, annotation string
+		served            bool
+	}{
+		{"shop", "", true},
+		{"lab", "", false},
+		{"lab", "people/accounts lab/other", false},
+		{"lab", "people/other\nlab/accounts", true},
+		{"apps", "", true}, // the WampCluster's namespace
+	} {
+		shop.Annotations = map[string]string{v1alpha1.AnnotationAuthRealms: c.annotation}
+		accounts := realm(c.owner, "accounts", "accounts", 1)
+		accounts.Spec.AuthGrants = []v1alpha1.AuthGrant{{Procedure: "login", Namespaces: []string{"*"}}, {Procedure: "may", Namespaces: []string{"*"}}}
+		s := compile(compiler, sharedCluster(), []v1alpha1.WampRealm{shop, accounts}, nil)
+		expect(t, s, tenantKey("shop"), ReasonAccepted)
+		spec := load(t, s).Realms[1].Spec
+		refs := s.Entries[tenantKey("shop")].ResolvedRefs
+		named := refs.Reason == ReasonRefNotPermitted && strings.Contains(refs.Message, "add lab/accounts to the annotation wamp-operator.io/auth-realms of WampRealm shop/shop")
+		if (len(spec.Authenticators) > 0) != c.served || (spec.Roles[0].Authorizer != nil) != c.served || named == c.served {
+			t.Errorf("%+v: routers get %+v, and ResolvedRefs = %+v", c, spec, refs)
 		}
 	}
 }

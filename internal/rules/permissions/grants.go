@@ -28,14 +28,14 @@ func GrantedAttributes(served *v1alpha1.WampRealm) map[string]bool {
 	return names
 }
 
-// ApplyGrants returns realm without the authenticators and authorizers that call into another realm without permission in its
-// spec.authGrants, and an error for each. Removing them can only reduce access, so the result is safe to serve. realms maps
-// each spec.realm to its WampRealm.
+// ApplyGrants returns realm without the authenticators and authorizers that WampRealm.CheckAuthGrants refuses, and an error
+// for each. Removing them can only reduce access, so the result is safe to serve. realms maps each spec.realm to its WampRealm.
 func ApplyGrants(realm *v1alpha1.WampRealm, realms map[string]*v1alpha1.WampRealm) (served *v1alpha1.WampRealm, missing []error) {
 	if realm.CheckAuthGrants(realms) == nil {
 		return realm, nil
 	}
 	lacksGrant := func(part v1alpha1.WampRealmSpec) bool {
+		part.ClusterRef = realm.Spec.ClusterRef
 		err := (&v1alpha1.WampRealm{ObjectMeta: realm.ObjectMeta, Spec: part}).CheckAuthGrants(realms)
 		if err != nil {
 			missing = append(missing, err)

@@ -758,8 +758,8 @@ spec:
               procedureNamespaces:
                 description: |-
                   procedureNamespaces lists the namespaces whose WampProcedures and WampServices may declare procedures in this
-                  realm. The WampRealm's own namespace is always allowed; list only that one to exclude all others. If unset,
-                  every namespace that the WampCluster allows is allowed.
+                  realm. The WampRealm's own namespace is always allowed, and by default no other one. "*" matches
+                  every namespace that the WampCluster allows.
                 items:
                   maxLength: 63
                   type: string

@@ -54,8 +54,8 @@ type WampRealmSpecApplyConfiguration struct {
 	// RefNotPermitted. At most 16.
 	AuthGrants []AuthGrantApplyConfiguration `json:"authGrants,omitempty"`
 	// procedureNamespaces lists the namespaces whose WampProcedures and WampServices may declare procedures in this
-	// realm. The WampRealm's own namespace is always allowed; list only that one to exclude all others. If unset,
-	// every namespace that the WampCluster allows is allowed.
+	// realm. The WampRealm's own namespace is always allowed, and by default no other one. "*" matches
+	// every namespace that the WampCluster allows.
 	ProcedureNamespaces []string `json:"procedureNamespaces,omitempty"`
 }
 

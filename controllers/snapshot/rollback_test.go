@@ -1,0 +1,60 @@
+package snapshot
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"k8s.io/apiextensions-apiserver/pkg/apis/apiextensions"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema"
+	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/pruning"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+)
+
+// storedByPreviousRelease returns a WampRealm as the API server stores it with the CRD of the previous release, which prunes
+// the fields that it does not know.
+func storedByPreviousRelease(t *testing.T, written v1alpha1.WampRealm) (stored v1alpha1.WampRealm) {
+	t.Helper()
+	files, err := filepath.Glob("../../test/released/testdata/v*/crds/wamprealms.yaml")
+	if err != nil || len(files) != 1 {
+		t.Fatalf("found the CRDs %q (error: %v), want that of the previous release", files, err)
+	}
+	content, err := os.ReadFile(files[0])
+	must.Succeed(t, err)
+	var crd apiextensionsv1.CustomResourceDefinition
+	must.Succeed(t, yaml.Unmarshal(content, &crd))
+	var properties apiextensions.JSONSchemaProps
+	must.Succeed(t, apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(crd.Spec.Versions[0].Schema.OpenAPIV3Schema, &properties, nil))
+	structural, err := schema.NewStructural(&properties)
+	must.Succeed(t, err)
+	object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&written)
+	must.Succeed(t, err)
+	pruning.Prune(object, structural, true)
+	must.Succeed(t, runtime.DefaultUnstructuredConverter.FromUnstructured(object, &stored))
+	return stored
+}
+
+// What lets namespaces share a realm can be written before an upgrade, and is still there after a rollback.
+func TestSharingSurvivesThePreviousRelease(t *testing.T) {
+	t.Parallel()
+	lab := tenant(t, "lab", `authenticators: [{methods: [ticket], procedure: login, realm: shop}]`)
+	lab.Annotations = map[string]string{v1alpha1.AnnotationAuthRealms: "shop/shop"}
+	shop := tenant(t, "shop", `authGrants: [{procedure: login, namespaces: [lab]}], procedureNamespaces: [lab]`)
+	realms := []v1alpha1.WampRealm{storedByPreviousRelease(t, lab), storedByPreviousRelease(t, shop)}
+	s := compile(new(Compiler), sharedCluster(), realms, []v1alpha1.WampProcedure{procedure("lab", "p", "shop", "p", 1)})
+	if docs := load(t, s); len(docs.Realms[0].Spec.Authenticators) != 1 || len(docs.Procedures) != 1 {
+		t.Errorf("the snapshot lacks the authenticator or the procedure of lab:\n%s", s.Content)
+	}
+	// The operator of the previous release writes none of these. Routers must not need them, since they outlive a rollback.
+	for _, name := range []string{v1alpha1.AnnotationAuthRealms, "authGrants", "procedureNamespaces"} {
+		if bytes.Contains(s.Content, []byte(name)) {
+			t.Errorf("the snapshot has %s:\n%s", name, s.Content)
+		}
+	}
+}

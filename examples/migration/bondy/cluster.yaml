@@ -10,4 +10,3 @@ spec:
     webSocket: {allowedOrigins: [https://shop.example.com]}
   limits: {messageSize: 1Mi}
   service: {type: LoadBalancer}
-  networkPolicy: {clients: [{ipBlock: {cidr: 10.0.0.0/8}}]}   # in place of cidr of sources

@@ -5,7 +5,6 @@ spec:
   clusterRef: {name: shop}
   realm: com.shop
   anonymous: {role: anonymous}
-  # Without counterpart: cidr of sources. Use networkPolicy of the WampCluster.
   principals:
   - authid: linda
     role: staff

@@ -12,19 +12,18 @@ import (
 
 // bondyRealm is a realm in a Bondy configuration, merged with the settings that it inherits from its prototype realm.
 type bondyRealm struct {
-	uri                string
-	config             *value
-	prototype          *value // nil if the realm has no prototype
-	methods            []string
-	groups             map[string][]string // maps a group to itself and its parent groups
-	groupOrder         []string            // group names, in the order of the file
-	inherited          map[string]bool     // the groups that only the prototype defines
-	users              []*value
-	usernames          map[string]bool
-	sources            map[string][]*value // log-in rules, keyed by user name or bondyAll
-	restrictsAddresses bool                // true if any log-in rule restricts client addresses
-	grants             []bondyGrant
-	securityDisabled   bool // true if security_enabled is false
+	uri              string
+	config           *value
+	prototype        *value // nil if the realm has no prototype
+	methods          []string
+	groups           map[string][]string // maps a group to itself and its parent groups
+	groupOrder       []string            // group names, in the order of the file
+	inherited        map[string]bool     // the groups that only the prototype defines
+	users            []*value
+	usernames        map[string]bool
+	sources          map[string][]*value // log-in rules, keyed by user name or bondyAll
+	grants           []bondyGrant
+	securityDisabled bool // true if security_enabled is false
 }
 
 func convertBondy(out *output, root *value) error {
@@ -103,7 +102,6 @@ func newBondyRealm(all map[string]*value, from *value) *bondyRealm {
 			for _, user := range foldedNames(source, "usernames") {
 				if part == from || user == bondyAll {
 					r.sources[user] = append(r.sources[user], source)
-					r.restrictsAddresses = r.restrictsAddresses || limitsAddresses(source)
 				}
 			}
 		}
@@ -128,16 +126,35 @@ func (b *bondyRealm) memberships(groups []string) []string {
 // defaultMethods lists the authentication methods of a Bondy realm that does not set authmethods.
 var defaultMethods = []string{"anonymous", "password", "oauth2", "wampcra", "ticket"}
 
-// allowed reports whether Bondy lets user log in by method. The realm must enable the method and, unless security is
-// disabled, an entry of its "sources" must allow it for the user. For anonymous clients, that entry must cover all
-// addresses.
+// allowed reports whether Bondy lets user log in by method from all addresses. A WampRealm cannot restrict a log-in to some.
 func (b *bondyRealm) allowed(user, method string) bool {
-	if !slices.Contains(b.methods, method) && (b.methods != nil || !slices.Contains(defaultMethods, method)) {
-		return false
-	}
-	return b.securityDisabled || slices.ContainsFunc(slices.Concat(b.sources[user], b.sources[bondyAll]), func(source *value) bool {
-		return source.stringField("authmethod") == method && (user != bondyAnonymous || !limitsAddresses(source))
+	return b.enables(method) && (b.securityDisabled || slices.ContainsFunc(b.sourcesOf(user, method), func(source *value) bool {
+		return !limitsAddresses(source)
+	}))
+}
+
+// enables reports whether the realm's authmethods include method.
+func (b *bondyRealm) enables(method string) bool {
+	return slices.Contains(b.methods, method) || b.methods == nil && slices.Contains(defaultMethods, method)
+}
+
+// sourcesOf returns the entries of the realm's "sources" that allow method for user.
+func (b *bondyRealm) sourcesOf(user, method string) []*value {
+	return slices.DeleteFunc(slices.Concat(b.sources[user], b.sources[bondyAll]), func(source *value) bool {
+		return source.stringField("authmethod") != method
 	})
+}
+
+// keepsLogin reports whether the log-in of user by method is converted. It warns if only the cidr of a source prevents that.
+func (b *bondyRealm) keepsLogin(r *realm, user, method string) bool {
+	if b.allowed(user, method) {
+		return true
+	}
+	if sources := b.sourcesOf(user, method); b.enables(method) && len(sources) > 0 {
+		r.warn("spec.principals", "%s could log in by %s only from %s, so that log-in is left out. To allow it from all addresses, write the cidr 0.0.0.0/0 and convert again.",
+			user, method, sources[0].stringField("cidr"))
+	}
+	return false
 }
 
 func limitsAddresses(source *value) bool {
@@ -183,10 +200,6 @@ func (b *bondyRealm) convert(out *output, all map[string]*value) {
 			r.warn("spec.principals", "Without counterpart: the method trust. Each principal needs a password or key.")
 		}
 	}
-	if b.restrictsAddresses {
-		r.note("spec.principals", "Without counterpart: cidr of sources. Use networkPolicy of the WampCluster.")
-		out.restrictPort("Sources restricted log-ins by cidr, which is possible only for the whole port.")
-	}
 	if names := b.config.unread("description", "meta", "comment", "password_opts", "sso_realm_uri"); len(names) > 0 {
 		r.note("spec.tokens", "Without counterpart: %s.", strings.Join(names, ", "))
 	}
@@ -220,8 +233,6 @@ func (b *bondyRealm) addUser(out *output, r *realm, from *value, all map[string]
 	if title == "" {
 		title = "user"
 	}
-	ticket, cra := password != "" && b.allowed(name, "password"), password != "" && b.allowed(name, "wampcra")
-	signs := len(keys) > 0 && b.allowed(name, "cryptosign")
 	switch {
 	case !validAuthID(name):
 		r.note("spec.principals", "%q is left out: no authid has white space or more than 255 characters.", name)
@@ -234,8 +245,12 @@ func (b *bondyRealm) addUser(out *output, r *realm, from *value, all map[string]
 		r.note("spec.principals", "%s is left out: there is no password and no key in the file.", name)
 		out.hint("the user %s of %s has no password and no key in the file", name, b.uri)
 		return
-	case !ticket && !cra && !signs:
-		r.warn("spec.principals", "%s is left out: authmethods and sources allow none of password, wampcra and cryptosign with its credentials.", name)
+	}
+	ticket := password != "" && b.keepsLogin(r, name, "password")
+	cra := password != "" && b.keepsLogin(r, name, "wampcra")
+	signs := len(keys) > 0 && b.keepsLogin(r, name, "cryptosign")
+	if !ticket && !cra && !signs {
+		r.warn("spec.principals", "%s is left out: authmethods and sources allow none of password, wampcra and cryptosign with its credentials from all addresses.", name)
 		return
 	}
 	if ticket {

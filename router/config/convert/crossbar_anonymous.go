@@ -26,7 +26,7 @@ func (c *crossbar) convertAnonymous(r *realm) {
 		}
 	}
 	safe := slices.DeleteFunc(slices.Clone(all), func(g anonymousAccess) bool {
-		return g.endpoint.exposure == exposureSocket || c.listener.isMoreOpenThan(g.endpoint) || !slices.ContainsFunc(all, func(kept anonymousAccess) bool {
+		return c.listener.isMoreOpenThan(g.endpoint) || !slices.ContainsFunc(all, func(kept anonymousAccess) bool {
 			return kept.endpoint == c.listener.chosenEndpoint() && allowsNoMoreThan(g.role, kept.role)
 		})
 	})

@@ -74,7 +74,7 @@ func (c *crossbar) convertTransport(worker workerScope, from *value) {
 // client certificates.
 func (c *crossbar) finishListener() {
 	for _, point := range c.accessPoints {
-		if options := point.config.object("options"); point.config == nil || c.listener.isMoreOpenThan(point.endpoint) {
+		if options := point.config.object("options"); point.config == nil || !c.listener.resembles(point.endpoint) {
 			options.skip()
 		} else {
 			c.listener.addOptions(c.output, point.kind, point.config, options)

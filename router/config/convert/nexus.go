@@ -32,15 +32,15 @@ func convertNexus(out *output, root *value) error {
 		out.clusterDoc.note("spec.realms", "Without counterpart: realm_template. Add a WampRealm for each realm that clients use.")
 		out.hint("realms are not created on demand: add a WampRealm for each one that clients use")
 	}
+	public := nexusListener(out, root)
 	for _, realm := range realms {
-		nexusRealm(out.realm(realm.required("uri")), realm)
+		nexusRealm(out.realm(realm.required("uri")), realm, public)
 	}
 	if len(realms) == 0 {
 		r := out.realm(templateRealm)
 		r.note("spec.realm", "made of realm_template: write the name that clients use")
-		nexusRealm(r, template)
+		nexusRealm(r, template, public)
 	}
-	nexusListener(out, root)
 	router.skip("realms", "realm_template")
 	if rest := root.unreadRecursive(); len(rest) > 0 {
 		out.clusterDoc.note("spec", "Without counterpart: %s.", strings.Join(rest, ", "))
@@ -48,7 +48,8 @@ func convertNexus(out *output, root *value) error {
 	return nil
 }
 
-func nexusRealm(r *realm, from *value) {
+// nexusRealm converts a realm of nexus. public is false if the router listened only on local or private addresses.
+func nexusRealm(r *realm, from *value, public bool) {
 	if from.isTrue("anonymous_auth") {
 		const role = "anonymous"
 		all := []v1alpha1.Action{v1alpha1.ActionCall, v1alpha1.ActionRegister, v1alpha1.ActionPublish, v1alpha1.ActionSubscribe}
@@ -69,7 +70,11 @@ func nexusRealm(r *realm, from *value) {
 			v1alpha1.Permission{URI: wampext.FindCalleesProcedure, Match: v1alpha1.PatternExact, Allow: nothing},
 			v1alpha1.Permission{URI: "wamp.subscription.remove_subscriber", Match: v1alpha1.PatternExact, Allow: nothing},
 		)})
-		r.Spec.Anonymous = &v1alpha1.AnonymousAccess{Role: role}
+		if public {
+			r.Spec.Anonymous = &v1alpha1.AnonymousAccess{Role: role}
+		} else {
+			r.warn("spec.anonymous", "Clients of a local or private address had the role %s without credentials. Here they need a ticket or key, unless you give that role to everybody in spec.anonymous.", role)
+		}
 	} else {
 		r.note("spec.principals", "Add principals and their roles: anonymous_auth is false, and authenticators of nexus are Go code.")
 	}
@@ -92,8 +97,9 @@ func nexusRealm(r *realm, from *value) {
 	}
 }
 
-// nexusListener converts nexus's WebSocket and RawSocket options to the WampCluster's listener.
-func nexusListener(out *output, root *value) {
+// nexusListener converts nexus's WebSocket and RawSocket options to the WampCluster's listener. It reports false if nexus
+// listened only on local or private addresses.
+func nexusListener(out *output, root *value) (public bool) {
 	var l listener
 	for _, transport := range []struct{ name, address string }{{"websocket", "address"}, {"rawsocket", "tcp_address"}} {
 		from := root.object(transport.name)
@@ -126,6 +132,7 @@ func nexusListener(out *output, root *value) {
 		out.clusterDoc.note("spec.limits", "out_queue_size counts messages; here outboundSoft and outboundHard count bytes.")
 	}
 	l.finish(out, "cert_file", "key_file")
+	return len(l.endpoints) == 0 || slices.ContainsFunc(l.endpoints, func(e *endpoint) bool { return !l.isMoreOpenThan(e) })
 }
 
 // nexusOrigins converts nexus's allow_origins patterns, which match only host and port, to origins with a scheme.

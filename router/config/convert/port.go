@@ -70,11 +70,18 @@ func (l *listener) chosenEndpoint() *endpoint {
 	return slices.MaxFunc(l.endpoints, func(a, b *endpoint) int { return a.rank() - b.rank() })
 }
 
-// isMoreOpenThan reports whether the new listener accepts connections that e did not. If so, the credentials and access
-// rights of e must not be carried over.
+// isMoreOpenThan reports whether the new listener may accept connections that e did not. If so, the credentials and access
+// rights of e must not be carried over. The listener always counts as public: only a NetworkPolicy could restrict it, and
+// neither a standalone router nor every Kubernetes network enforces that.
 func (l *listener) isMoreOpenThan(e *endpoint) bool {
+	return e.exposure < exposurePublic || !l.resembles(e)
+}
+
+// resembles reports whether e was as widely reachable as the endpoint that becomes the listener, and required no other client
+// certificates.
+func (l *listener) resembles(e *endpoint) bool {
 	chosen := l.chosenEndpoint()
-	return e.exposure < chosen.exposure || len(e.clientCAFiles()) > 0 && !slices.Equal(e.clientCAFiles(), chosen.clientCAFiles())
+	return e.exposure == chosen.exposure && (len(e.clientCAFiles()) == 0 || slices.Equal(e.clientCAFiles(), chosen.clientCAFiles()))
 }
 
 // setPort sets the listener's port number. If the chosen endpoint was not public, it also restricts the port with a
@@ -101,18 +108,19 @@ func (l *listener) setPort(o *output, chosen *endpoint) {
 		o.hint("there is one port now: clients of port %s have to change their address", strings.Join(others, ", "))
 	}
 	if chosen.exposure != exposurePublic {
-		o.restrictPort("The router listened only on a local or private address.")
+		o.restrictPort()
 	}
 }
 
 // restrictPort sets a NetworkPolicy that admits only labelled pods to the client port. The old router's restrictions by IP
 // address do not carry over to Kubernetes.
-func (o *output) restrictPort(why string) {
+func (o *output) restrictPort() {
 	label := o.cluster.Name + "-client"
 	o.cluster.Spec.NetworkPolicy.Clients = []networkingv1.NetworkPolicyPeer{{
 		PodSelector: &metav1.LabelSelector{MatchLabels: map[string]string{label: "true"}},
 	}}
-	o.warn("spec.networkPolicy", "%s Here only pods of the same namespace with the label %s=true can connect, where NetworkPolicies are enforced: decide on spec.networkPolicy.clients.", why, label)
+	o.warn("spec.networkPolicy", "The router listened only on a local or private address. Here only pods of the same namespace with the label %s=true can connect, where NetworkPolicies are enforced: decide on spec.networkPolicy.clients.", label)
+	o.warn("spec.networkPolicy", "Not every network enforces that, so no log-in of the original works here. To keep the log-ins, as behind a proxy, write the address 0.0.0.0 in the original and convert it again.")
 }
 
 // setTLS copies the chosen endpoint's TLS settings to the listener. certificate and key are the names of the input's fields

@@ -90,7 +90,8 @@ func compareAccess(source model, docs *config.Documents) (allowed int, err error
 // role.
 func admittedClients(docs *config.Documents, realm *v1alpha1.WampRealm) map[modelClient]string {
 	cluster := docs.Cluster.Spec
-	guest := modelClient{outside: len(cluster.NetworkPolicy.Clients) == 0, method: "anonymous"}
+	// A NetworkPolicy keeps no client out where it is not enforced.
+	guest := modelClient{outside: true, method: "anonymous"}
 	if tls := cluster.Listener.TLS; tls != nil && tls.ClientAuth == v1alpha1.ClientAuthRequire {
 		guest.authority = authorityOf(int(cluster.Listener.Port))
 	}

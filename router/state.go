@@ -112,7 +112,11 @@ func (r *Router) NotServing() []string {
 	var missing []string
 	if !r.hasJoined() {
 		why := "the router has not joined the others yet"
-		if waits := r.node.Waiting(); waits != "" && !r.node.Minority() {
+		waits := r.node.AddressConflict()
+		if waits == "" && !r.node.Minority() { // a minority is reported below
+			waits = r.node.Waiting()
+		}
+		if waits != "" {
 			why += ": " + waits
 		}
 		missing = append(missing, why)

@@ -31,6 +31,14 @@ func (n *Node) Lookup() gossip.Lookup {
 	return n.gossip.Search.LastLookup()
 }
 
+// AddressConflict names a live router of another name that announces this router's address, or returns "".
+func (n *Node) AddressConflict() string {
+	if n.gossip == nil {
+		return ""
+	}
+	return n.gossip.Search.Findings().AddressConflict
+}
+
 // waitToServe checks repeatedly whether this replica may serve, until it does. Each check is queued
 // behind the membership events, so that it considers all members found so far.
 func (n *Node) waitToServe() {

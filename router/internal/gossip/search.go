@@ -34,7 +34,8 @@ const (
 
 // search finds other replicas by the names in Network.Join and by the addresses in Peers.Join.
 type search struct {
-	names []string
+	names  []string
+	rivals rivals
 
 	mu             sync.Mutex
 	peers          founding.Peers
@@ -89,6 +90,7 @@ func (s *search) Findings() founding.Findings {
 	state := s.findings
 	state.Foreign = state.Foreign || !s.incompatibleAt.IsZero() && time.Since(s.incompatibleAt) < incompatibleTTL
 	state.Peers = s.peers
+	state.AddressConflict = s.rivals.conflict()
 	return state
 }
 

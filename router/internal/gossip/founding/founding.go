@@ -58,6 +58,8 @@ type Findings struct {
 	// Foreign is true if a replica without a common protocol version was found.
 	Foreign bool
 	Err     error
+	// AddressConflict names a live replica of another name that announces this one's address. It is empty if there is none.
+	AddressConflict string
 	// JoinTried is true once the first attempts to connect to the addresses in Peers.Join have ended. Contacts is how many
 	// attempts have reached a replica so far. JoinErr is the error of the last attempt.
 	JoinTried bool
@@ -77,6 +79,8 @@ type Findings struct {
 // until the address would have led to any older replica.
 func (c *Candidate) MayServe() (ok bool, why string) {
 	switch {
+	case c.Findings.AddressConflict != "":
+		return false, c.Findings.AddressConflict
 	case c.Serving:
 		return true, ""
 	case c.Findings.Foreign:

@@ -25,7 +25,10 @@ func newTransport(h *Host, l *listener) *transport {
 	return t
 }
 
-func (t *transport) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
+func (t *transport) FinalAdvertiseAddr(configured string, _ int) (net.IP, int, error) {
+	if ip := net.ParseIP(configured).To4(); ip != nil {
+		return ip, t.streams.port, nil
+	}
 	return net.ParseIP(t.host.ip).To4(), t.streams.port, nil
 }
 

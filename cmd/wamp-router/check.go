@@ -135,6 +135,9 @@ func load(file string, documents []string) (*config.Documents, []string, error) 
 	if err != nil {
 		return nil, nil, err
 	}
+	if err := docs.CheckTLS(cfg); err != nil {
+		return nil, nil, &config.Problem{File: file, Path: "tls", Message: err.Error()}
+	}
 	routers := config.Routers{Peers: int(peers.Replicas)}
 	if cfg.Cluster == nil {
 		routers.Fixed = 1
@@ -143,7 +146,7 @@ func load(file string, documents []string) (*config.Documents, []string, error) 
 	if err != nil {
 		return nil, nil, &config.Problem{File: file, Path: "cluster", Message: err.Error()}
 	}
-	warnings := slices.Concat(unknown, adminWarnings(cfg), exposureWarnings(cfg, docs), partitionWarnings(partitioning),
+	warnings := slices.Concat(unknown, exposureWarnings(cfg, docs), partitionWarnings(partitioning),
 		replicaCountWarnings(peers, docs), ordinalWarnings(cfg, peers, partitioning))
 	return docs, slices.Concat(warnings, exemptionWarnings(cfg, docs), warningsOf(docs)), nil
 }

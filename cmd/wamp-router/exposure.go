@@ -10,25 +10,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// adminWarnings returns a warning if other machines can read the admin port without a token. Only "check" needs it, because
-// a router logs its own warning at startup.
-func adminWarnings(cfg *v1alpha1.RouterConfiguration) []string {
-	if cfg.Admin.TokenFile != "" || isLoopback(cfg.Admin.Listen) {
+// exposureWarnings warns if clients send tickets over the network without TLS.
+func exposureWarnings(cfg *v1alpha1.RouterConfiguration, docs *config.Documents) []string {
+	if cfg.TLS != nil || isLoopback(cfg.Listen) {
 		return nil
 	}
-	return []string{"the administration port requires no token and shows all procedures and callees: set admin.tokenFile, or admin.listen to 127.0.0.1:9090"}
-}
-
-// exposureWarnings warns if other machines can reach the cluster ports without a key, or if clients send tickets over the
-// network without TLS.
-func exposureWarnings(cfg *v1alpha1.RouterConfiguration, docs *config.Documents) []string {
 	var warnings []string
-	if c := cfg.Cluster; c != nil && c.KeyFile == "" && (!isLoopback(c.Gossip) || !isLoopback(c.Links)) {
-		warnings = append(warnings, "the cluster has no key, so any host that reaches its ports can join as a router and read all calls: set cluster.keyFile")
-	}
-	if cfg.TLS != nil || isLoopback(cfg.Listen) {
-		return warnings
-	}
 	for _, realm := range docs.Realms {
 		if acceptsTickets(&realm.Spec) {
 			warnings = append(warnings, fmt.Sprintf("clients of realm %s send tickets or tokens, and the port for clients has no TLS: "+

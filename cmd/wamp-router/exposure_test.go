@@ -1,6 +1,9 @@
 package main
 
 import (
+	"context"
+	"crypto/x509"
+	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -8,10 +11,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testcert"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-func TestCheckAndServeWarnOfAnOpenCluster(t *testing.T) {
+func TestCheckAndServeWarnOfAnExposedCluster(t *testing.T) {
 	protected := map[string]string{
 		"router.yaml": `apiVersion: wamp-operator.io/v1alpha1
 kind: RouterConfiguration
@@ -25,16 +30,12 @@ cluster: {name: shop, keyFile: key}
 		"token":      "0123456789abcdef0123456789abcdef",
 		"key":        strings.Repeat("A", 43) + "=",
 	}
-	for _, c := range []struct {
-		right, wrong, want string
-		logged             bool
-	}{
+	for _, c := range []struct{ right, wrong, want string }{
 		{},
-		{", keyFile: key", ", gossip: '127.0.0.1:7946', links: '[::1]:7947'", "", false},
-		{", keyFile: key", "", "the cluster has no key", true},
-		{", tokenFile: token", "", "the administration port requires no token", false}, // the router itself logs this warning
-		{"127.0.0.1:8080", ":8080", "clients of realm realm1 send tickets", true},
-		{"RouterPeers, replicas: 3", "RouterPeers, replicas: 5", "peers.yaml has 5 routers and WampCluster wamp has 3", true},
+		{", keyFile: key", ", gossip: '127.0.0.1:7946', links: '[::1]:7947'", ""},
+		{", tokenFile: token", "", ""},
+		{"127.0.0.1:8080", ":8080", "clients of realm realm1 send tickets"},
+		{"RouterPeers, replicas: 3", "RouterPeers, replicas: 5", "peers.yaml has 5 routers and WampCluster wamp has 3"},
 	} {
 		folder := t.TempDir()
 		for name, content := range protected {
@@ -43,18 +44,49 @@ cluster: {name: shop, keyFile: key}
 			}
 		}
 		path := filepath.Join(folder, "router.yaml")
-		var out, log strings.Builder
+		var out strings.Builder
 		err := run(t.Context(), &out, "check", "--strict", "--config", path)
 		if (err != nil) != (c.want != "") || !strings.Contains(out.String(), c.want) {
 			t.Errorf("%q in place of %q: check --strict returned %v, want the warning %q:\n%s", c.wrong, c.right, err, c.want, &out)
 		}
-		cfg, err := config.LoadRouter(path)
-		if err != nil {
-			t.Fatal(err)
+		if log := warningsOfServe(t, path); !strings.Contains(log, c.want) || c.want == "" && log != "" {
+			t.Errorf("%q in place of %q: serve logs %q, want %q", c.wrong, c.right, log, c.want)
 		}
-		logWarnings(slog.New(slog.NewTextHandler(&log, nil)), path, cfg)
-		if c.logged && !strings.Contains(log.String(), c.want) || !c.logged && log.Len() > 0 {
-			t.Errorf("%q in place of %q: serve logs %q, want the warning logged = %t", c.wrong, c.right, &log, c.logged)
+	}
+}
+
+// warningsOfServe returns the warnings that serve logs about a configuration file.
+func warningsOfServe(t *testing.T, path string) string {
+	t.Helper()
+	cfg, err := config.LoadRouter(path)
+	must.Succeed(t, err)
+	docs, err := config.LoadDocuments(cfg.Documents)
+	must.Succeed(t, err)
+	var log strings.Builder
+	logWarnings(slog.New(slog.NewTextHandler(&log, nil)), path, cfg, docs)
+	return log.String()
+}
+
+func TestCheckAndServeRefuseLessTLSThanTheWampClusterDemands(t *testing.T) {
+	const require = "{secretName: tls, clientCA: {configMapName: ca}, clientAuth: Require}"
+	own := testcert.SelfSigned(&x509.Certificate{DNSNames: []string{"localhost"}})
+	certificate, key := file(t, "tls.crt", string(own.PEM())), file(t, "tls.key", string(own.KeyPEM()))
+	server := fmt.Sprintf("certFile: %q, keyFile: %q, clientCAFile: %[1]q", certificate, key)
+	for _, c := range []struct{ cluster, router, want string }{
+		{"{secretName: tls}", "null", "set tls.certFile and tls.keyFile"},
+		{require, "{" + server + "}", "tls.clientAuth: Require"},
+		{require, "{" + server + ", clientAuth: Require}", ""},
+	} {
+		cluster := file(t, "cluster.yaml", "{apiVersion: wamp-operator.io/v1alpha1, kind: WampCluster, metadata: {name: wamp}, spec: {listener: {tls: "+c.cluster+"}}}")
+		path := file(t, "router.yaml", fmt.Sprintf(`{apiVersion: wamp-operator.io/v1alpha1, kind: RouterConfiguration, listen: "127.0.0.1:0",
+  admin: {listen: "127.0.0.1:0"}, drainTimeout: 0s, documents: [%q], tls: %s}`, cluster, c.router))
+		stopped, stop := context.WithCancel(t.Context())
+		stop() // a router that has started ends at once
+		for command, ctx := range map[string]context.Context{"check": t.Context(), "serve": stopped} {
+			err := run(ctx, io.Discard, command, "--config", path)
+			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+				t.Errorf("%+v: %s returned %v", c, command, err)
+			}
 		}
 	}
 }
@@ -71,7 +103,7 @@ func TestCheckWarnsOfANumberThatNeverCounts(t *testing.T) {
 	} {
 		folder := t.TempDir()
 		for name, content := range map[string]string{
-			"router.yaml": "{apiVersion: wamp-operator.io/v1alpha1, kind: RouterConfiguration, documents: [wamp.yaml], cluster: {name: shop, replica: " + c.replica + "}}",
+			"router.yaml": "{apiVersion: wamp-operator.io/v1alpha1, kind: RouterConfiguration, documents: [wamp.yaml], cluster: {name: shop, gossip: '127.0.0.1:1', links: '127.0.0.1:2', replica: " + c.replica + "}}",
 			"peers.yaml":  "{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: 3, namePrefix: router-}",
 			"wamp.yaml":   strings.Replace(deployed, "namespace: shop}}", "namespace: shop}, spec: {partitionPolicy: "+c.policy+"}}", 1),
 		} {

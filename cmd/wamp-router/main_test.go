@@ -212,7 +212,8 @@ func TestCheckOpensWhatIsNamed(t *testing.T) {
 		{"tls: {certFile: token, keyFile: key, clientCAFile: key}", "the file holds no certificate"},
 		{"admin: {tokenFile: none}", "none: cannot be read"},
 		{"cluster: {name: demo, keyFile: token}", "the key is not base64"},
-		{"cluster: {name: demo}", "bad.cfg: cluster: the number of routers in the cluster is not given"},
+		{"cluster: {name: demo}", "cluster.keyFile: Required value"},
+		{"cluster: {name: demo, keyFile: key}", "bad.cfg: cluster: the number of routers in the cluster is not given"},
 		{"unixSocket: {path: none/wamp.sock}", "the Unix socket cannot be made in this folder"},
 	} {
 		out.Reset()

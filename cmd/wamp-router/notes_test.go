@@ -1,7 +1,6 @@
 package main
 
 import (
-	"log/slog"
 	"os"
 	"strings"
 	"testing"
@@ -38,18 +37,13 @@ func TestCheckAndServeNoteWhatIsMisread(t *testing.T) {
 		{"{}", "RouterPeer", "peers.yaml:3: the kind RouterPeer is not RouterPeers"},
 	} {
 		path := routerFile(t, c.limits, c.kind)
-		var out, log strings.Builder
+		var out strings.Builder
 		err := run(t.Context(), &out, "check", "--strict", "--config", path)
 		if err != nil || !strings.Contains(out.String(), c.want) {
 			t.Errorf("%+v: check returned %v, want success and %q:\n%s", c, err, c.want, &out)
 		}
-		cfg, err := config.LoadRouter(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		logWarnings(slog.New(slog.NewTextHandler(&log, nil)), path, cfg)
-		if !strings.Contains(log.String(), c.want) || c.want == "" && log.Len() > 0 {
-			t.Errorf("%+v: serve logs %q, want %q", c, &log, c.want)
+		if log := warningsOfServe(t, path); !strings.Contains(log, c.want) || c.want == "" && log != "" {
+			t.Errorf("%+v: serve logs %q, want %q", c, log, c.want)
 		}
 	}
 }

@@ -45,7 +45,7 @@ func startRestoredRouter(t *testing.T) *restoredRouter {
 	t.Helper()
 	t.Setenv("POD_NAMESPACE", "copy")
 	r := &restoredRouter{admin: "127.0.0.1:" + freePort(t), clients: "127.0.0.1:" + freePort(t), gossip: "127.0.0.1:" + freePort(t)}
-	r.file = file(t, "router.yaml", r.configuration(`cluster: {name: shop/demo, join: [demo-headless.shop.svc], gossip: "`+r.gossip+`"}`))
+	r.file = file(t, "router.yaml", r.configuration(`cluster: {name: shop/demo, keyFile: key, join: [demo-headless.shop.svc], gossip: "`+r.gossip+`"}`))
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan error)
 	go func() { ended <- run(ctx, io.Discard, "serve", "--config", r.file) }()

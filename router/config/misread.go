@@ -2,7 +2,6 @@ package config
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -66,11 +65,7 @@ func gossipHostName(path string, root *yaml.Node) []*Problem {
 	}
 	_ = root.Decode(&written) // LoadRouter reports errors
 	host, _, _ := net.SplitHostPort(written.Cluster.Gossip)
-	advertised := net.ParseIP(cmp.Or(written.Cluster.Advertise, "127.0.0.1"))
-	// The name "localhost" is no problem if the advertised address is a loopback address, because gossip then binds only to
-	// loopback; see bindHost in package gossip.
-	loopback := host == "localhost" && advertised.IsLoopback()
-	if host == "" || loopback || net.ParseIP(host) != nil {
+	if host == "" || gossipsOnLoopback(host, written.Cluster.Advertise) || net.ParseIP(host) != nil {
 		return nil
 	}
 	const field = "cluster.gossip"

@@ -162,8 +162,11 @@ func validateRouter(cfg *v1alpha1.RouterConfiguration) error {
 		if d := c.LinkTimeout; d != nil && (d.Duration < v1alpha1.DefaultLinkTimeout || d.Duration > v1alpha1.MaxLinkTimeout) {
 			wrong(path.Child("linkTimeout"), d.Duration, "write a duration between 800ms and 5s, for example 4s")
 		}
-		if c.Advertise != "" && net.ParseIP(c.Advertise) == nil {
+		if ip := net.ParseIP(c.Advertise); c.Advertise != "" && (ip == nil || ip.IsUnspecified()) {
 			wrong(path.Child("advertise"), c.Advertise, "write an IP address that the other routers can reach")
+		}
+		if err := CheckClusterKey(c); err != nil {
+			errs = append(errs, field.Required(path.Child("keyFile"), err.Error()))
 		}
 	}
 	return errs.ToAggregate()

@@ -17,7 +17,7 @@ func TestLoadRouter(t *testing.T) {
 	t.Setenv("POD_NAME", "wamp-0")
 	t.Setenv("POD_IP", "10.1.2.3")
 	dir := t.TempDir()
-	cfg, err := LoadRouter(write(t, dir, "router.yaml", header+"documents: [docs, /etc/abs]\ndrainTimeout: 3s\ncluster:\n  name: default/wamp\n"))
+	cfg, err := LoadRouter(write(t, dir, "router.yaml", header+"documents: [docs, /etc/abs]\ndrainTimeout: 3s\ncluster:\n  name: default/wamp\n  keyFile: key\n"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,6 +45,9 @@ func TestRouterProblems(t *testing.T) {
 		{header + "cluster: {name: c, linkTimeout: 6s}\n", "r.yaml:3: cluster.linkTimeout: \"6s\" is not valid: write a duration between 800ms and 5s"},
 		{header + "drainDelay: -1s\n", "r.yaml:3: drainDelay: \"-1s\" is not valid: write how long to go on serving"},
 		{header + "cluster:\n  advertise: here\n", "r.yaml:4: cluster.advertise: \"here\" is not valid"},
+		{header + "cluster: {name: c, keyFile: k, advertise: 0.0.0.0}\n", `r.yaml:3: cluster.advertise: "0.0.0.0" is not valid`},
+		{header + "cluster: {name: c, keyFile: k, advertise: '::'}\n", `r.yaml:3: cluster.advertise: "::" is not valid`},
+		{header + "cluster: {name: c}\n", "r.yaml:3: cluster.keyFile: Required value: without a key, any host could join"},
 		{header + "limits: {messageSize: 32Mi}\n", `r.yaml:3: limits.messageSize: "32Mi" is not valid: must be between 1Ki and 16Mi`},
 		{header + "limits: {messageSize: big}\n", `r.yaml:3: limits.messageSize: "big" cannot be read`},
 		{header + "limits:\n  connections: 5\n  callsInFlight: -1\n", `r.yaml:5: limits.callsInFlight: "-1" is not valid: must be between 0 (no limit) and 10000000`},

@@ -10,17 +10,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/httpserve"
 )
 
-// withAccessCheck wraps serve in a check of the bearer token. If the web page is served without a token, it checks the Host header
-// instead.
+// withAccessCheck wraps serve in a check of the bearer token. Without a token, it checks the Host header too, because a
+// website can point its own name at 127.0.0.1, and so read the port through a browser on the router's machine.
 func (s *Server) withAccessCheck(serve http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if s.cfg.Page != nil && s.cfg.Token == nil && !httpserve.HostAllowed(r.Host) {
-			http.Error(w, fmt.Sprintf("the host name %q is not allowed: use the IP address", r.Host), http.StatusForbidden)
-			return
-		}
 		if err := s.authorized(r); err != nil {
 			w.Header().Set("WWW-Authenticate", "Bearer")
 			http.Error(w, err.Error(), http.StatusUnauthorized)
+			return
+		}
+		if s.cfg.Token == nil && !httpserve.HostAllowed(r.Host) {
+			http.Error(w, fmt.Sprintf("the host name %q is not allowed: use the IP address", r.Host), http.StatusForbidden)
 			return
 		}
 		serve(w, r)

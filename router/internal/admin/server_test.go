@@ -118,6 +118,27 @@ func TestStateAsksForTheToken(t *testing.T) {
 }
 
 // /v1/callees requires a realm and a URI. The match policy defaults to exact.
+func TestStateWithoutATokenIsForLoopback(t *testing.T) {
+	for _, c := range []struct {
+		peer, host string
+		want       int
+	}{
+		{"127.0.0.1:1", "localhost:9090", http.StatusOK},
+		{"[::1]:1", "[::1]:9090", http.StatusOK},
+		{"10.0.0.1:1", "localhost:9090", http.StatusUnauthorized},
+		{"unknown", "localhost:9090", http.StatusUnauthorized},
+		{"127.0.0.1:1", "site.example:9090", http.StatusForbidden},
+	} {
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+c.host+"/v1/realms", http.NoBody)
+		r.RemoteAddr = c.peer
+		answer := httptest.NewRecorder()
+		server(source{}, nil).http.Handler.ServeHTTP(answer, r)
+		if answer.Code != c.want {
+			t.Errorf("%+v: got %d %q", c, answer.Code, answer.Body)
+		}
+	}
+}
+
 func TestCalleesAskForAProcedure(t *testing.T) {
 	for query, want := range map[string]int{
 		"": 400, "?realm=realm1": 400, "?uri=com.example.a": 400, "?realm=realm1&uri=com.example.a&match=regex": 400,

@@ -13,7 +13,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
 )
 
-const documentsFile = "documents.yaml"
+const (
+	documentsFile  = "documents.yaml"
+	adminTokenFile = "admin-token"
+	// adminToken needs no secrecy, because only the lab's own network namespaces reach the routers.
+	adminToken = "token-of-the-lab"
+)
 
 // writeDocuments writes the routers' documents as JSON, which is valid YAML.
 func (l *Lab) writeDocuments() error {
@@ -43,7 +48,7 @@ func (l *Lab) Declare(documents ...any) error {
 func (l *Lab) writeConfiguration(r *Replica) error {
 	c := v1alpha1.RouterConfiguration{
 		Listen:       fmt.Sprintf(":%d", clientPort),
-		Admin:        v1alpha1.RouterAdmin{Listen: fmt.Sprintf(":%d", adminPort)},
+		Admin:        v1alpha1.RouterAdmin{Listen: fmt.Sprintf(":%d", adminPort), TokenFile: adminTokenFile},
 		Documents:    []string{documentsFile},
 		DrainTimeout: &metav1.Duration{Duration: l.cfg.DrainTimeout},
 		Limits:       l.cfg.Limits,

@@ -104,6 +104,9 @@ func (l *Lab) build() (err error) {
 	if err := l.write("key", []byte(base64.StdEncoding.EncodeToString(key)+"\n")); err != nil {
 		return err
 	}
+	if err := l.write(adminTokenFile, []byte(adminToken)); err != nil {
+		return err
+	}
 	if err := l.writeDocuments(); err != nil {
 		return err
 	}

@@ -58,6 +58,7 @@ func (w *watcher) follow(ctx context.Context) {
 	if err != nil {
 		return
 	}
+	request.Header.Set("Authorization", "Bearer "+adminToken)
 	response, err := w.client.Do(request)
 	if err != nil {
 		return

@@ -20,7 +20,8 @@ func (l *Lab) Status(ctx context.Context, program string) (diagnosis.Status, err
 		admins = append(admins, adminAddress(r.number))
 		names[adminAddress(r.number)] = r.Name
 	}
-	cmd := exec.CommandContext(ctx, program, "status", "-o", "json", "--admin", strings.Join(admins, ","))
+	cmd := exec.CommandContext(ctx, program, "status", "-o", "json", "--admin", strings.Join(admins, ","),
+		"--admin-token-file", filepath.Join(l.cfg.Dir, adminTokenFile))
 	cmd.Env = []string{"WAMP_CONFIG=" + filepath.Join(l.cfg.Dir, "contexts.yaml")}
 	var stdout, stderr strings.Builder
 	cmd.Stdout = &stdout

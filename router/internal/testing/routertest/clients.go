@@ -74,10 +74,21 @@ func (c *Cluster) HTTP() *http.Client {
 	return &http.Client{Transport: &http.Transport{DialContext: c.NetDial, DisableKeepAlives: true, DisableCompression: true}}
 }
 
+// AdminRequest returns a GET request to the admin port of replica i, with the token.
+func (c *Cluster) AdminRequest(i int, path string) *http.Request {
+	c.t.Helper()
+	request, err := http.NewRequestWithContext(context.Background(), http.MethodGet, "http://"+c.IP(i)+adminPort+path, http.NoBody)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	request.Header.Set("Authorization", "Bearer "+adminToken)
+	return request
+}
+
 // Admin sends a GET request to the admin port of replica i and returns the body. Any status but 200 fails the test.
 func (c *Cluster) Admin(i int, path string) string {
 	c.t.Helper()
-	response, err := c.HTTP().Get("http://" + c.IP(i) + adminPort + path)
+	response, err := c.HTTP().Do(c.AdminRequest(i, path))
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -48,7 +48,9 @@ type Cluster struct {
 	t       *testing.T
 	cfg     Config
 	clients *memnet.Host
-	running sync.WaitGroup
+	// tokenFile holds adminToken.
+	tokenFile string
+	running   sync.WaitGroup
 
 	mu        sync.Mutex
 	documents string
@@ -72,9 +74,13 @@ func Run(t *testing.T, cfg Config, test func(t *testing.T, c *Cluster)) {
 	if cfg.PeersFile == "" {
 		cfg.PeersFile = WritePeers(t, max(1, cfg.Replicas))
 	}
+	tokenFile := filepath.Join(t.TempDir(), "admin-token")
+	if err := os.WriteFile(tokenFile, []byte(adminToken), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(beginning))
-		c := &Cluster{Net: memnet.New(cfg.Seed), t: t, cfg: cfg, documents: cfg.Documents, replicas: make([]*replica, max(1, cfg.Replicas))}
+		c := &Cluster{Net: memnet.New(cfg.Seed), t: t, cfg: cfg, tokenFile: tokenFile, documents: cfg.Documents, replicas: make([]*replica, max(1, cfg.Replicas))}
 		c.clients = c.ClientHost(ClientIP)
 		t.Cleanup(c.stop)
 		for i := range c.replicas {

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"crypto/ed25519"
 	"encoding/base64"
-	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -24,11 +23,7 @@ func TestUnknownTokenKeyReachesTheStateStream(t *testing.T) {
 		time.Sleep(5 * time.Second) // wait for the state changes of the startup to end
 		operator := c.HTTP()
 		operator.Timeout = 3 * time.Second
-		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+c.IP(0)+":9090/v1/state?watch=true", nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		stream, err := operator.Do(request)
+		stream, err := operator.Do(c.AdminRequest(0, "/v1/state?watch=true"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,10 +6,13 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -33,7 +36,13 @@ func needIPv6(t *testing.T) {
 func TestReplicasOverIPv6(t *testing.T) {
 	t.Parallel()
 	needIPv6(t)
-	pod := func(_ int, c *v1alpha1.RouterConfiguration) { c.Cluster.Gossip, c.Cluster.Links = "[::]:0", ":0" }
+	key := filepath.Join(t.TempDir(), "key")
+	must.Succeed(t, os.WriteFile(key, []byte("MDEyMzQ1Njc4OWFiY2RlZg=="), 0o600))
+	pod := func(_ int, c *v1alpha1.RouterConfiguration) {
+		c.Cluster.Gossip = "[::]:0"
+		c.Cluster.Links = ":0"
+		c.Cluster.KeyFile = key
+	}
 	for how, configure := range map[string]func(int, *v1alpha1.RouterConfiguration){"one address": nil, "all addresses": pod} {
 		t.Run(how, func(t *testing.T) {
 			dev := suite.Start(t, 3, func(c *router.DevConfig) { c.Listen, c.Configure = "[::1]:0", configure })

@@ -12,25 +12,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 )
 
-// A starting router reports what its administrator must know: that the admin port is reachable without a token, that no realm
-// is served yet, and which port is already in use.
+// A starting router reports what its administrator must know: that no realm is served yet, and which port is already in use.
 func TestWhatARouterTellsWhenItStarts(t *testing.T) {
 	t.Parallel()
-	const open, nobody = "requires no token", "no realm is served until they are corrected"
+	const nobody = "no realm is served until they are corrected"
 	folder := t.TempDir()
 	for _, c := range []struct {
-		admin, document string
-		open, nobody    bool
+		document string
+		nobody   bool
 	}{
-		{"127.0.0.1:0", suite.RealmYAML("realm1", suite.Everything), false, false},
-		{"0.0.0.0:0", suite.RealmYAML("realm1", suite.Everything), true, false},
-		{"127.0.0.1:0", "kind: Nothing\n", false, true},
+		{suite.RealmYAML("realm1", suite.Everything), false},
+		{"kind: Nothing\n", true},
 	} {
 		(&suite.Served{T: t, Path: filepath.Join(folder, "docs.yaml")}).Write(c.document)
 		var log logbuffer.Buffer
 		r, err := router.Start(router.Config{
 			Configuration: &v1alpha1.RouterConfiguration{
-				Listen: "127.0.0.1:0", Admin: v1alpha1.RouterAdmin{Listen: c.admin}, Documents: []string{folder},
+				Listen: "127.0.0.1:0", Admin: v1alpha1.RouterAdmin{Listen: "127.0.0.1:0"}, Documents: []string{folder},
 			},
 			Version: "test", Logger: slog.New(slog.NewTextHandler(&log, nil)),
 		})
@@ -41,7 +39,7 @@ func TestWhatARouterTellsWhenItStarts(t *testing.T) {
 			d := r.State().Documents
 			return d.Hash != "" || d.Error != ""
 		})
-		if said := log.String(); strings.Contains(said, open) != c.open || strings.Contains(said, nobody) != c.nobody {
+		if said := log.String(); strings.Contains(said, nobody) != c.nobody {
 			t.Errorf("%+v: the log does not have exactly the row's warnings: %s", c, said)
 		}
 		_, err = router.Start(router.Config{

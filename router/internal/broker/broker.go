@@ -24,6 +24,8 @@ type Realm interface {
 	Publish(e *cluster.Event)
 	SetTestament(t cluster.Testament)
 	RemoveTestament(session wamp.ID, number uint64)
+	AbsentSince() time.Time
+	ConfirmRevocation() error
 }
 
 // Config configures the broker of one realm on one replica.
@@ -44,6 +46,7 @@ type Broker struct {
 	realm  Realm
 	access *atomic.Pointer[auth.Realm]
 	limits Limits
+	began  time.Time
 
 	// mu serializes changes to the following indexes of subscribed topics and patterns. Publishers read topics, patterns and
 	// patternCount without it.
@@ -56,7 +59,8 @@ type Broker struct {
 	// topicWatch holds the topics and the callback that were passed to Watch, or nil.
 	topicWatch       atomic.Pointer[topicWatch]
 	exporter         atomic.Pointer[func(*cluster.Event)] // receives events for webhooks; see SetExport
-	evict            func(Eviction)                       // ends HTTP event streams; see OnEviction
+	evict            func(Eviction)                       // ends clients; see OnEviction
+	revocations      revocationLog
 	retained         retained
 	retainedLosses   retainedLosses
 	history          atomic.Pointer[history]
@@ -94,6 +98,7 @@ func New(c Config) *Broker {
 	if b.log == nil {
 		b.log = slog.New(slog.DiscardHandler)
 	}
+	b.began = time.Now()
 	b.memory = b.limits.Store.join(b)
 	b.retained.init(b.limits, b.noteLoss, b.memory)
 	b.sequencer.ownRouterID = rand.Uint32() | 1
@@ -110,8 +115,8 @@ type topicWatch struct {
 	call   func()
 }
 
-// Watch makes the events on topics reach every router, even without subscribers, and runs the callback for each such event
-// on this router. The callback must return quickly. Watch replaces the topics of an earlier Watch.
+// Watch makes the events on topics revocations, which reach every router, and runs the callback for each such event on this
+// router. The callback must return quickly. Watch replaces the topics of an earlier Watch.
 func (b *Broker) Watch(topics map[string]bool, call func()) {
 	if len(topics) == 0 {
 		b.topicWatch.Store(nil)
@@ -194,7 +199,10 @@ func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 		b.handleAnnouncement(e.Options)
 		return nil
 	case evictionTopic:
-		b.handleEviction(e)
+		b.revoke(&revocation{id: e.Publication, at: time.Now(), eviction: parseEviction(e.Options)}, true)
+		return nil
+	case revocationTopic:
+		b.receiveRevocationCopy(e)
 		return nil
 	}
 	o, err := parseForDelivery(e.Options, b.rules())

@@ -2,6 +2,7 @@ package broker
 
 import (
 	"strings"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/fanout"
@@ -9,16 +10,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Eviction selects clients to disconnect that are not in the cluster's session list: HTTP event streams, and sessions that
-// are moving to another router. Their router is unknown, so an Eviction is sent to all routers. The zero value selects all
-// such clients.
+// Eviction selects clients to disconnect. It is sent to all routers, because the cluster's session list lacks HTTP event streams,
+// sessions that are moving to another router, and those of routers that are out of reach. The zero value selects all clients.
 type Eviction struct {
 	Session          wamp.ID
 	AuthID, AuthRole string
 	// Killer is the session that has asked for the eviction. Reason and Message are for GOODBYE.
 	Killer          wamp.ID
 	Reason, Message string
+	// At is the time of the kill if this router has learned of it late, and otherwise zero.
+	At time.Time
 }
+
+// Precedes reports whether the eviction spares a client that was admitted at the given time, because it is older.
+func (e Eviction) Precedes(admitted time.Time) bool { return !e.At.IsZero() && e.At.Before(admitted) }
+
+// JoinedAt returns when the client's session has joined. It may be called from any goroutine.
+func (c *Client) JoinedAt() time.Time { return time.UnixMicro(int64(c.joinedAt)) }
 
 // Selects reports whether s matches the eviction's Session, AuthID and AuthRole. A zero field matches any session.
 func (e Eviction) Selects(s *session.Session) bool {
@@ -34,40 +42,46 @@ const evictionTopic = "wamp.router.evict"
 // OnEviction before the broker is used.
 func (b *Broker) OnEviction(evict func(Eviction)) { b.evict = evict }
 
-// Evict ends the HTTP event streams and moving sessions that v selects, on all routers. Unless v names one session, Evict
-// waits until no later message can overtake the eviction. Otherwise a delayed eviction could end a client that was allowed
-// to connect after the kill.
-func (b *Broker) Evict(v Eviction) {
+// Evict ends the clients that v selects, on all routers. It waits until no later message can overtake the eviction, which could
+// otherwise end a client that was allowed to connect after the kill. It returns an error if a router might never get the eviction.
+func (b *Broker) Evict(v Eviction) *cluster.Error {
 	e := &cluster.Event{
-		Topic: evictionTopic, Publication: wamp.RandomID(), Everywhere: true, Payload: wamp.Payload{Format: wamp.CBOR},
-		Options: wamp.MustDict(wamp.CBOR, map[string]any{
-			"eligible": []any{}, "session": uint64(v.Session), "authid": v.AuthID, "authrole": v.AuthRole,
-			"killer": uint64(v.Killer), "reason": v.Reason, "message": v.Message,
-		}),
+		Topic: evictionTopic, Publication: wamp.RandomID(), Everywhere: true, Publisher: new(fanout.Publisher),
+		Payload: wamp.Payload{Format: wamp.CBOR}, Options: wamp.MustDict(wamp.CBOR, v.options()),
 	}
-	if v.Session == 0 {
-		e.Publisher = new(fanout.Publisher)
-	}
-	b.handleEviction(e)
+	b.revoke(&revocation{id: e.Publication, at: time.Now(), eviction: v.clone()}, false)
 	b.realm.Publish(e)
 	if e.Publisher.HasQueued() {
 		e.Publisher.AwaitDelivery(nil)
 	}
+	return b.confirmRevocation(e.Publication)
 }
 
-func (b *Broker) handleEviction(e *cluster.Event) {
-	if b.evict == nil {
-		return
+// options returns the options of the event that carries the eviction.
+func (e Eviction) options() map[string]any {
+	return map[string]any{
+		"eligible": []any{}, "session": uint64(e.Session), "authid": e.AuthID, "authrole": e.AuthRole,
+		"killer": uint64(e.Killer), "reason": e.Reason, "message": e.Message,
 	}
-	id, _ := e.Options.Uint("session")
-	v := Eviction{Session: wamp.ID(id)}
-	v.AuthID, _ = e.Options.Str("authid")
-	v.AuthRole, _ = e.Options.Str("authrole")
-	killer, _ := e.Options.Uint("killer")
-	v.Killer = wamp.ID(killer)
-	reason, _ := e.Options.Str("reason")
-	message, _ := e.Options.Str("message")
-	v.Reason = strings.Clone(reason) // copy the strings, which outlive the event's buffer
-	v.Message = strings.Clone(message)
-	b.evict(v)
+}
+
+// parseEviction reads the result of Eviction.options.
+func parseEviction(options wamp.Dict) Eviction {
+	id, _ := options.Uint("session")
+	killer, _ := options.Uint("killer")
+	v := Eviction{Session: wamp.ID(id), Killer: wamp.ID(killer)}
+	v.AuthID, _ = options.Str("authid")
+	v.AuthRole, _ = options.Str("authrole")
+	v.Reason, _ = options.Str("reason")
+	v.Message, _ = options.Str("message")
+	return v.clone()
+}
+
+// clone returns a copy whose strings share no memory with a message.
+func (e Eviction) clone() Eviction {
+	e.AuthID = strings.Clone(e.AuthID)
+	e.AuthRole = strings.Clone(e.AuthRole)
+	e.Reason = strings.Clone(e.Reason)
+	e.Message = strings.Clone(e.Message)
+	return e
 }

@@ -58,6 +58,10 @@ func (r *realm) Publish(e *cluster.Event) {
 	r.published = append(r.published, own)
 }
 
+func (*realm) AbsentSince() time.Time { return time.Time{} }
+
+func (*realm) ConfirmRevocation() error { return nil }
+
 func (r *realm) SetTestament(t cluster.Testament) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -44,8 +44,14 @@ func compareEvents(a, b *cluster.Event) int {
 	return 0
 }
 
-// Kept yields all retained events and history events of this router, for transfer to a router that has just started.
+// Kept yields all revocations, retained events and history events of this router, for transfer to a router that has just started or
+// is linked again.
 func (b *Broker) Kept(yield func(e *cluster.Event) bool) {
+	for _, r := range b.revocations.all() {
+		if !yield(r.copyEvent()) {
+			return
+		}
+	}
 	for _, e := range b.retained.all() {
 		if !yield(e) {
 			return
@@ -78,6 +84,10 @@ func withoutRetain(e *cluster.Event) *cluster.Event {
 // Keep stores a retained or history event copied from another router, unless this router already stores that event or its
 // replacement. The event is delivered only to resumable subscriptions.
 func (b *Broker) Keep(e *cluster.Event) {
+	if e.Topic == revocationTopic {
+		b.receiveRevocationCopy(e)
+		return
+	}
 	if e.Topic == historySummaryTopic {
 		b.applyHistorySummary(e.Options)
 		return

@@ -76,6 +76,9 @@ type Host interface {
 	ObservePeers(live func() []*registry.Member)
 	// RouterReconnected is called when a router that was unreachable is connected again. It must not block.
 	RouterReconnected(control.RouterReconnection)
+	// RevocationsInDoubt is called when a router is linked again that does not pass on the revocations that this one has missed. It must
+	// not block.
+	RevocationsInDoubt()
 }
 
 // The types through which the dealer passes calls to the cluster and receives them. Package calls documents their fields and

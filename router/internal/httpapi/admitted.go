@@ -46,7 +46,7 @@ func (req *request) recheck() {
 // Evict ends the open streams and CloudEvents batches of the clients that match the filter v.
 func (r *Realm) Evict(v broker.Eviction) {
 	for _, q := range r.admitted.all() {
-		if q.longLived && v.Selects(q.session) {
+		if q.longLived && v.Selects(q.session) && !v.Precedes(q.began) {
 			q.end(errRevoked)
 		}
 	}

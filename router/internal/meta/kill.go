@@ -61,23 +61,18 @@ func (m *Meta) sessionKill(a *arguments) (result, error) {
 	}
 	// Broadcast the kill to all routers before sending it to the session's own router. A session that is moving to another
 	// router is not in the session list, and its client could otherwise continue in its new session.
-	m.evict(a, &o, broker.Eviction{Session: id})
+	_, _, _, local := m.connected.Session(id)
+	err = m.evict(a, &o, broker.Eviction{Session: id})
 	m.realm.SendToSession(id, o.encode())
-	return result{}, nil
+	if local {
+		return result{}, nil
+	}
+	return result{}, err
 }
 
 func (m *Meta) isMoving(realm string, id wamp.ID) bool {
 	sessions, ok := m.connected.(MovingSessions)
 	return ok && sessions.IsMoving(realm, id)
-}
-
-// evictStream ends the HTTP event stream with this id. It returns false if id does not belong to such a stream.
-func (m *Meta) evictStream(id wamp.ID) bool {
-	if _, listed := m.realm.Session(id); listed || !m.isHTTPEventStream(id) {
-		return false
-	}
-	m.broker.Evict(broker.Eviction{Session: id})
-	return true
 }
 
 // isHTTPEventStream reports whether id belongs to an HTTP event stream, which subscribes without appearing in the session list. The
@@ -92,11 +87,15 @@ func (m *Meta) isHTTPEventStream(id wamp.ID) bool {
 }
 
 // evict applies a kill to the selected clients that are not in the session list, such as HTTP event streams.
-func (m *Meta) evict(a *arguments, kill *command, selected broker.Eviction) {
+// It returns an error if a router might never get the kill.
+func (m *Meta) evict(a *arguments, kill *command, selected broker.Eviction) error {
 	selected.Killer = a.caller.ID
 	selected.Reason = kill.Reason
 	selected.Message = kill.Message
-	m.broker.Evict(selected)
+	if err := m.broker.Evict(selected); err != nil {
+		return err
+	}
+	return nil
 }
 
 // killMatching ends the sessions for which wanted returns true, except for the caller's own, and returns their ids. If
@@ -115,9 +114,9 @@ func (m *Meta) killMatching(a *arguments, position int, unlisted *broker.Evictio
 		}
 	}
 	if unlisted != nil {
-		m.evict(a, &o, *unlisted)
+		err = m.evict(a, &o, *unlisted)
 	}
-	return killed, nil
+	return killed, err
 }
 
 // unlessEmpty returns &v, or nil if v is the zero value. An empty authid or authrole would otherwise evict all clients.

@@ -95,6 +95,7 @@ func FuzzArguments(f *testing.F) {
 type empty struct{}
 
 func (empty) Refresh(context.Context)                           {}
+func (empty) WatchRouterOf(wamp.ID) func() bool                 { return func() bool { return true } }
 func (empty) ConfirmChanges(context.Context, wamp.ID)           {}
 func (empty) Session(wamp.ID) (cluster.SessionInfo, bool)       { return cluster.SessionInfo{}, false }
 func (empty) Sessions(func(cluster.SessionInfo) bool)           {}

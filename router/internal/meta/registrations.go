@@ -121,14 +121,14 @@ func (m *Meta) removeCallee(a *arguments) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
+	stayedInReach := m.realm.WatchRouterOf(callee)
 	if !slices.ContainsFunc(p.Callees, func(c cluster.CalleeInfo) bool { return c.Session == callee }) || !m.remove(p.Registration, callee, reason) {
 		return result{}, &cluster.Error{URI: m.notAttachedErrorURI(callee, wamp.ErrNoSuchRegistration), Message: fmt.Sprintf("the session %d is not a callee of %s", callee, p.URI)}
 	}
-	awaitRemoval(func() bool {
+	return result{}, awaitRemoval(stayedInReach, func() bool {
 		current, _ := m.realm.Registration(p.Registration)
 		return slices.ContainsFunc(current.Callees, func(c cluster.CalleeInfo) bool { return c.Session == callee })
 	})
-	return result{}, nil
 }
 
 func (m *Meta) remove(registration, callee wamp.ID, reason string) bool {
@@ -153,10 +153,14 @@ const (
 )
 
 // awaitRemoval waits up to removalWait until listed returns false. Once this router no longer lists a callee or subscriber,
-// the router of that session has removed it too.
-func awaitRemoval(listed func() bool) {
+// the router of that session has removed it too, unless it is out of reach. In that case awaitRemoval returns an error.
+func awaitRemoval(stayedInReach, listed func() bool) error {
 	end := time.Now().Add(removalWait)
 	for listed() && time.Now().Before(end) {
 		time.Sleep(removalPollInterval)
 	}
+	if !stayedInReach() {
+		return &cluster.Error{URI: wamp.ErrUnavailable, Message: "the router of the session is out of reach: repeat the call later, or kill the session"}
+	}
+	return nil
 }

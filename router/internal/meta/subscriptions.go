@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/broker"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -110,13 +111,27 @@ func (m *Meta) removeSubscriber(a *arguments) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
+	if _, listed := m.realm.Session(subscriber); !listed && slices.Contains(s.Sessions, subscriber) { // an HTTP event stream
+		return result{}, m.removeStream(s, subscriber)
+	}
+	stayedInReach := m.realm.WatchRouterOf(subscriber)
 	o := command{Do: doUnsubscribe, Match: s.Match, URI: s.Topic, Reason: reason}
-	if !slices.Contains(s.Sessions, subscriber) || !m.evictStream(subscriber) && !m.realm.SendToSession(subscriber, o.encode()) {
+	if !slices.Contains(s.Sessions, subscriber) || !m.realm.SendToSession(subscriber, o.encode()) {
 		return result{}, &cluster.Error{URI: m.notAttachedErrorURI(subscriber, wamp.ErrNoSuchSubscription), Message: fmt.Sprintf("the session %d is not a subscriber of %s", subscriber, s.Topic)}
 	}
-	awaitRemoval(func() bool {
-		current, _ := m.realm.SubscriptionOf(s.Match, s.Topic)
-		return slices.Contains(current.Sessions, subscriber)
-	})
-	return result{}, nil
+	return result{}, awaitRemoval(stayedInReach, func() bool { return m.hasSubscriber(s, subscriber) })
+}
+
+// removeStream ends the HTTP event stream with this id, which subscribes to s.
+func (m *Meta) removeStream(s cluster.SubscriptionInfo, stream wamp.ID) error {
+	if err := m.broker.Evict(broker.Eviction{Session: stream}); err != nil {
+		return err
+	}
+	// An eviction also reaches a router that returns.
+	return awaitRemoval(func() bool { return true }, func() bool { return m.hasSubscriber(s, stream) })
+}
+
+func (m *Meta) hasSubscriber(s cluster.SubscriptionInfo, subscriber wamp.ID) bool {
+	current, _ := m.realm.SubscriptionOf(s.Match, s.Topic)
+	return slices.Contains(current.Sessions, subscriber)
 }

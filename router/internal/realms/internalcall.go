@@ -16,9 +16,19 @@ var noAnswerErrors = map[string]bool{
 	wamp.ErrNetworkFailure: true, wamp.ErrTimeout: true, wamp.ErrUnavailable: true,
 }
 
-// CallInternal implements auth.Caller: it calls an authenticator or authorizer, which may be connected to any router.
+// CallInternal implements auth.Caller for log-ins: it calls an authenticator.
 func (st *Set) CallInternal(ctx context.Context, realm, procedure string, args []any, kwargs map[string]any) ([]any, map[string]any, error) {
-	found := st.Get(realm)
+	st.authenticatorCalls.Add(1)
+	defer st.authenticatorCalls.Add(-1)
+	return procedureCaller{st}.CallInternal(ctx, realm, procedure, args, kwargs)
+}
+
+// procedureCaller calls authenticators and authorizers, which may be connected to any router.
+type procedureCaller struct{ set *Set }
+
+// CallInternal implements auth.Caller.
+func (c procedureCaller) CallInternal(ctx context.Context, realm, procedure string, args []any, kwargs map[string]any) ([]any, map[string]any, error) {
+	found := c.set.Get(realm)
 	// Refuse calls into a deleted realm here. They could otherwise succeed, because an internal call skips the permission
 	// check, and other routers may still have callees in that realm.
 	if found == nil || found.Access.Load() == nil {

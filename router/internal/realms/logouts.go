@@ -2,12 +2,13 @@ package realms
 
 import (
 	"cmp"
-	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -20,6 +21,10 @@ import (
 //     refuse the client, whose cookie may belong to another device. Kills during the second call are ignored, because an
 //     authenticator that allows one session for each user kills at every call.
 //   - If the kill arrives later, it ends the session as if that had been in the list.
+
+// cookieCheckMargin is how long before a session has joined its authenticator may have read the cookie. It exceeds the time that an
+// authenticator has for its answer.
+const cookieCheckMargin = 6 * time.Second
 
 // logouts applies wamp.session.kill_by_authid and similar calls to clients that log in with a session cookie, even during
 // the log-in.
@@ -100,8 +105,6 @@ func (l *logouts) apply(realm string, kill broker.Eviction) {
 	if kill.Session != 0 { // a kill by session ID cannot concern a log-in in progress
 		return
 	}
-	kill.AuthID = strings.Clone(kill.AuthID) // the strings point into the buffer of an event
-	kill.AuthRole = strings.Clone(kill.AuthRole)
 	mark := &KillCheckpoint{realm: realm, kill: kill}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -109,7 +112,7 @@ func (l *logouts) apply(realm string, kill broker.Eviction) {
 	l.last.Store(mark)
 	end := func(sessions map[*handler]struct{}) {
 		for h := range sessions {
-			if kill.Selects(h.session) && kill.Killer != h.session.ID {
+			if kill.Selects(h.session) && kill.Killer != h.session.ID && !kill.Precedes(h.broker.JoinedAt().Add(-cookieCheckMargin)) {
 				go h.logOut(kill)
 			}
 		}
@@ -123,6 +126,50 @@ func (l *logouts) apply(realm string, kill broker.Eviction) {
 			end(sessions)
 		}
 	}
+}
+
+// evictListed ends the sessions of a realm that kill selects. The killer's router also sends a command for each session in its list,
+// but that list lacks the sessions of a router that is out of reach. evictListed does not block.
+func (st *Set) evictListed(in *Realm, kill broker.Eviction) {
+	var selected []*handler
+	for _, h := range st.killCandidates(in, kill) {
+		if h.realm == in && kill.Selects(h.session) && kill.Killer != h.session.ID && !kill.Precedes(h.broker.JoinedAt()) {
+			selected = append(selected, h)
+		}
+	}
+	if len(selected) == 0 {
+		return
+	}
+	go func() {
+		for _, h := range selected {
+			h.logOut(kill)
+		}
+	}()
+}
+
+// killCandidates returns local sessions, among which are all that kill selects.
+func (st *Set) killCandidates(in *Realm, kill broker.Eviction) []*handler {
+	var ids []wamp.ID
+	switch {
+	case kill.Session != 0:
+		ids = append(ids, kill.Session)
+	case kill.AuthID != "":
+		in.Cluster.SessionsOf(kill.AuthID, func(info *cluster.SessionInfo) bool {
+			ids = append(ids, info.Session)
+			return true
+		})
+	default:
+		return st.allIn(in)
+	}
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	var local []*handler
+	for _, id := range ids {
+		if h := st.handlers[id]; h != nil {
+			local = append(local, h)
+		}
+	}
+	return local
 }
 
 // logOut ends the session because of kill. It spares the session if the same client sent the kill from its other session

@@ -91,6 +91,8 @@ type Set struct {
 	calleeLiveness calleeLiveness
 	exitReasons    calleeExitReasons
 	logouts        logouts
+	// authenticatorCalls counts the open calls of authenticators.
+	authenticatorCalls atomic.Int64
 	// services indexes the WampServices that the router serves.
 	services atomic.Pointer[services.Index]
 
@@ -120,7 +122,7 @@ type principalKey struct{ realm, authID string }
 // New returns an empty Set, whose background work ends with ctx.
 func New(ctx context.Context, cfg Config) *Set {
 	r := &Set{Config: cfg, ctx: ctx, handlers: map[wamp.ID]*handler{}, perPrincipal: map[principalKey]int{}}
-	r.Authorizers = access.NewAuthorizers(r, cfg.Log.Logger)
+	r.Authorizers = access.NewAuthorizers(procedureCaller{r}, cfg.Log.Logger)
 	r.logouts.init()
 	r.calleeLiveness.monitor = liveness.NewMonitor()
 	return r

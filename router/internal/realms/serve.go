@@ -58,6 +58,7 @@ func (st *Set) serve(access map[string]*auth.Realm, history map[string][]broker.
 			found.Broker.OnEviction(func(v broker.Eviction) {
 				st.logouts.apply(name, v)
 				found.evict(v)
+				st.evictListed(found, v)
 			})
 			found.Broker.SetExport(st.Exporter(name))
 			found.Access.Store(rules)

@@ -13,4 +13,7 @@ const (
 	OldestProtocol = 8
 	// PushedListsProtocol is the first version in which whole lists travel by push/pull.
 	PushedListsProtocol = 9
+	// RevocationsProtocol is the first version in which routers keep session kills and the revocations of authorizers, and pass them
+	// to routers that have missed them.
+	RevocationsProtocol = 9
 )

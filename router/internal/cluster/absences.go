@@ -1,0 +1,90 @@
+package cluster
+
+import (
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+)
+
+// maxAbsence is how long a router that has lost its link is expected to return.
+const maxAbsence = 24 * time.Hour
+
+// absences tracks the routers that have lost their link to this one, and may still serve clients. A crashed router looks the same, until
+// a new process links under its name. The zero value is ready to use. It is safe for concurrent use.
+type absences struct {
+	mu sync.Mutex
+	// byReplica holds the latest link of each replica, except for replicas that have stopped in order.
+	byReplica map[string]replicaLink
+}
+
+type replicaLink struct {
+	member *registry.Member
+	// upSince identifies the link among those to member.
+	upSince time.Time
+	// brokeAt is zero while the link is up.
+	brokeAt time.Time
+	// keepsRevocations is false if the link's version is below member.RevocationsProtocol.
+	keepsRevocations bool
+}
+
+// linkUp records a new link to m. It reports whether m returns from an absence, and cannot pass on the revocations of that time.
+func (a *absences) linkUp(m *registry.Member, l *nodeLink) (mayHaveMissedRevocations bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.expire()
+	if a.byReplica == nil {
+		a.byReplica = map[string]replicaLink{}
+	}
+	last, known := a.byReplica[m.Replica]
+	a.byReplica[m.Replica] = replicaLink{member: m, upSince: l.UpSince, keepsRevocations: l.Version() >= member.RevocationsProtocol}
+	return known && last.member.ID == m.ID && !last.keepsRevocations
+}
+
+// linkDown records that the link l to m has ended. It does nothing if a newer link has replaced l.
+func (a *absences) linkDown(m *registry.Member, l *nodeLink) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	current := a.byReplica[m.Replica]
+	switch {
+	case current.member != m || !current.upSince.Equal(l.UpSince):
+	case m.Draining.Load():
+		delete(a.byReplica, m.Replica)
+	default:
+		current.brokeAt = time.Now()
+		a.byReplica[m.Replica] = current
+	}
+}
+
+func (a *absences) expire() {
+	maps.DeleteFunc(a.byReplica, func(_ string, l replicaLink) bool { return !l.brokeAt.IsZero() && time.Since(l.brokeAt) > maxAbsence })
+}
+
+// earliest returns when the longest absence began, or the zero time if no router is absent.
+func (a *absences) earliest() time.Time {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.expire()
+	var since time.Time
+	for _, l := range a.byReplica {
+		if !l.brokeAt.IsZero() && (since.IsZero() || l.brokeAt.Before(since)) {
+			since = l.brokeAt
+		}
+	}
+	return since
+}
+
+// unreachedOlderRouter returns the name of an absent or silent router that would not catch up on revocations, or "".
+func (a *absences) unreachedOlderRouter() string {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.expire()
+	for replica, l := range a.byReplica {
+		if !l.keepsRevocations && (!l.brokeAt.IsZero() || !l.member.Up.Load()) {
+			return replica
+		}
+	}
+	return ""
+}

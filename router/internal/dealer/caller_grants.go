@@ -98,7 +98,7 @@ func (cl *callerSide) StreamGrants() (grants []access.Grant, recheck func()) {
 	return grants, func() {
 		for _, extras := range streams {
 			extras.mu.Lock()
-			extras.stream.rules = nil
+			extras.stream.rules = 0
 			extras.mu.Unlock()
 		}
 	}

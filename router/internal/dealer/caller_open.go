@@ -44,6 +44,13 @@ func (cl *callerSide) EachOpenCall(f func(OpenCall)) {
 	}
 }
 
+// CallIsOpen reports whether the call with the given request id has no answer yet. Only the goroutine that reads the
+// connection may call it.
+func (cl *callerSide) CallIsOpen(request wamp.ID) bool {
+	c, ok := cl.calls.Find(request)
+	return ok && c.Open()
+}
+
 // ReadsStream reports whether the session has an open call of at least the given age that has received a progressive result.
 // It ignores streams with `duringHandover: End`, which the router may cancel; see EndOwnStreams.
 func (cl *callerSide) ReadsStream(age time.Duration) bool {

@@ -53,7 +53,7 @@ func (s *Session) breakDeadlock() bool {
 	if in.handlerNotReady {
 		timeout = inboxPoll
 	}
-	if s.admitter == nil || time.Since(in.progressAt) < timeout || !s.admitter.HasOpenInvocations() && len(s.protocol.progressive) == 0 && !s.PeerClosed() {
+	if s.admitter == nil || time.Since(in.progressAt) < timeout || !s.admitter.HasOpenInvocations() && len(s.protocol.progressive.ids) == 0 && !s.PeerClosed() {
 		return false
 	}
 	for e := in.requests.Back(); e != nil; e = e.Prev() {

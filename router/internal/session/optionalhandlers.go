@@ -17,6 +17,8 @@ type CallAdmitter interface {
 	CallTimeout(m *wamp.Message) time.Duration
 	// RefuseCall sends an ERROR for a CALL that will not be passed to Handle.
 	RefuseCall(m *wamp.Message, uri, text string)
+	// CallIsOpen reports whether the call with the given request id was handled and has no answer yet.
+	CallIsOpen(request wamp.ID) bool
 	// HasOpenInvocations reports whether the client has invocations to answer.
 	HasOpenInvocations() bool
 	// EndCalls ends the session's registrations, invocations and calls before Handler.Leave is called.

@@ -98,17 +98,6 @@ func TestProgressiveCallsRepeatTheirID(t *testing.T) {
 	if step, err := p.Receive(call(1, false)); step != Handle || err != nil {
 		t.Errorf("Receive() of a new call with the id of a completed call = %v, %v, want Handle", step, err)
 	}
-	for id := wamp.ID(5); id < 5+2*maxProgressiveCalls; id++ {
-		if _, err := p.Receive(call(id, true)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if n := len(p.progressive); n != maxProgressiveCalls {
-		t.Errorf("%d progressive calls are remembered, want %d", n, maxProgressiveCalls)
-	}
-	if step, err := p.Receive(call(4+2*maxProgressiveCalls, false)); step != Continue || err != nil {
-		t.Errorf("Receive() of a piece of the newest call = %v, %v, want Continue", step, err)
-	}
 	p = open(t)
 	if step, err := p.Receive(call(1, true)); step != Handle || err != nil {
 		t.Errorf("Receive() of a progressive call without the announced feature = %v, %v, want Handle", step, err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/realms"
+	"github.com/wamp-operator/wamp-operator/router/internal/session"
 )
 
 // memoryLimit returns how many bytes the router may use for all its clients together: the configured limit, or half of the
@@ -60,6 +61,7 @@ func (r *Router) releaseMemory() {
 		r.memory.SetLimit(memoryLimit(r.cfg.Configuration)) // a pod's memory limit may change while it runs
 		r.realms.Limits.Dealer.Calls.SetLimit(realms.CallsLimit(r.memory))
 		r.realms.Limits.Realms.Resize()
+		r.sessions.LoginMemory.SetLimit(session.LoginMemoryLimit(r.memory))
 		joined, changed := clients.observe(r.clients.Stats.Open.Load()), changes.observe(r.node.ListChanges())
 		if joined || changed {
 			debug.FreeOSMemory()

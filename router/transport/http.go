@@ -54,6 +54,7 @@ type httpConn struct {
 	peeked           []byte // octets that were already read, and that Read has not returned yet
 	methodPrefix     []byte // the first bytes, until they are known to be an HTTP method
 	methodRecognized bool
+	head             headerMeter
 }
 
 var errNotHTTP = errors.New("the first octets are no HTTP request")
@@ -62,12 +63,18 @@ func (c *httpConn) Read(b []byte) (n int, err error) {
 	if len(b) == 0 {
 		return 0, nil
 	}
+	if c.head.exhausted() {
+		c.refuseHead()
+		return 0, io.EOF
+	}
+	b = c.head.clip(b)
 	if len(c.peeked) > 0 {
 		n = copy(b, c.peeked)
 		c.peeked = c.peeked[n:]
 	} else {
 		n, err = c.Conn.Read(b)
 	}
+	c.head.count(b[:n])
 	if late := net.Error(nil); err != nil && errors.As(err, &late) && late.Timeout() && !c.pending.gotRequest.Load() {
 		c.pending.timedOut.Store(true)
 	}
@@ -124,9 +131,6 @@ func (q *connQueue) Close() error {
 
 func (q *connQueue) Addr() net.Addr { return &net.TCPAddr{} }
 
-// maxHeaderBytes bounds the request line and the headers of a request.
-const maxHeaderBytes = 16 << 10
-
 func (s *Server) startHTTP() {
 	s.httpConns = &connQueue{conns: make(chan net.Conn), done: make(chan struct{})}
 	s.http = &http.Server{
@@ -153,10 +157,17 @@ func (s *Server) startHTTP() {
 
 type pendingConnKey struct{}
 
-// httpState handles connections that end in net/http without an upgrade.
+// httpState follows a connection from request to request, and handles its end in net/http without an upgrade.
 func (s *Server) httpState(nc net.Conn, state http.ConnState) {
-	if c, ok := nc.(*httpConn); ok && state == http.StateClosed {
+	c := nc.(*httpConn)
+	switch state {
+	case http.StateActive:
+		c.head.complete = true
+	case http.StateIdle:
+		c.head = headerMeter{}
+	case http.StateClosed:
 		s.refuse(c.pending, errors.New("no WebSocket upgrade"))
+	case http.StateNew, http.StateHijacked:
 	}
 }
 
@@ -175,6 +186,11 @@ Connect with a WAMP client library.
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	from := r.Context().Value(pendingConnKey{}).(*pendingConn)
 	from.gotRequest.Store(true)
+	if hasTooManyHeaders(r) {
+		w.Header().Set("Connection", "close")
+		http.Error(w, headerLimitText, http.StatusRequestHeaderFieldsTooLarge)
+		return
+	}
 	if from.trusted {
 		defer s.endForwarded(from)
 		if err := s.beginForwarded(from, r.Header); err != nil {

@@ -60,6 +60,9 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*attempt, e
 		if err != nil {
 			return "", nil, &session.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "AUTHENTICATE.Extra cannot be read: " + err.Error()}
 		}
+		if refusal := s.HoldForLogin(decodedSize(decoded)); refusal != nil {
+			return "", nil, refusal
+		}
 		a.ticket = signature
 		return signature, decoded, nil
 	}

@@ -80,6 +80,9 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	if err != nil {
 		return nil, &session.Refusal{URI: wamp.ErrAuthenticationFailed, Message: err.Error()}
 	}
+	if refusal := s.HoldForLogin(decodedSize(attempt.Extra)); refusal != nil {
+		return nil, refusal
+	}
 	identity, err := g.authenticate(ctx, s, &hello, attempt, func() (auth.Identity, error) { return rules.Admit(s.JoinContext(), &attempt.Attempt) })
 	if err != nil {
 		if g.Realms.RefusesNewSessions.Load() {

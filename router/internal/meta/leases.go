@@ -36,7 +36,10 @@ func (m *Meta) leaseTarget(a *arguments) (leaseTarget, error) {
 	_, isURI, _ := a.str(0, "registration", false)
 	if isURI {
 		match, uri, err := a.procedureName()
-		return leaseTarget{procedure: cluster.ProcedureKey{Match: match, URI: strings.Clone(uri)}, description: fmt.Sprintf("%q", uri)}, err
+		if err != nil {
+			return leaseTarget{}, err // before uri is copied, since it may be as long as the message
+		}
+		return leaseTarget{procedure: cluster.ProcedureKey{Match: match, URI: strings.Clone(uri)}, description: fmt.Sprintf("%q", uri)}, nil
 	}
 	service, given, err := a.str(keywordOnly, "service", false)
 	if err != nil {

@@ -97,6 +97,8 @@ type joinState struct {
 	ctx             context.Context
 	cancel          context.CancelFunc
 	challengeMethod string
+	// held is the number of bytes that HoldForLogin has counted. charged is the part of it that the budgets cover.
+	held, charged int
 }
 
 func (s *Session) join(router Router, hello Hello) (Handler, *Refusal) {
@@ -104,8 +106,12 @@ func (s *Session) join(router Router, hello Hello) (Handler, *Refusal) {
 	s.joinState = &joinState{ctx: ctx, cancel: cancel}
 	defer func() {
 		s.joinState.cancel()
+		s.releaseLoginMemory()
 		s.joinState = nil
 	}()
+	if refusal := s.HoldForLogin(len(s.frame)); refusal != nil {
+		return nil, refusal
+	}
 	return router.Join(s, hello)
 }
 
@@ -144,6 +150,9 @@ func (s *Session) Challenge(method string, extra map[string]any) (signature stri
 	}
 	if step != Verify {
 		return "", wamp.Dict{}, clientGone
+	}
+	if refusal := s.HoldForLogin(len(s.frame)); refusal != nil {
+		return "", wamp.Dict{}, refusal
 	}
 	return strings.Clone(m.Text), m.Dict.Clone(), nil
 }

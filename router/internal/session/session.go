@@ -97,6 +97,8 @@ type Config struct {
 	Authorizers *access.Authorizers
 	// Memory is the budget to which waiting requests and queued outgoing messages are charged. Nil means no limit.
 	Memory *budget.Budget
+	// LoginMemory limits the part of Memory that large log-ins may use. It has no parent. Nil means no limit.
+	LoginMemory *budget.Budget
 }
 
 func (c Config) withDefaults() Config {

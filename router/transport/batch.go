@@ -3,6 +3,7 @@ package transport
 import (
 	"bytes"
 	"encoding/binary"
+	"iter"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -55,6 +56,31 @@ func (bt batching) split(b []byte) (message, rest []byte, sep byte, err error) {
 		return nil, nil, 0, protocolError(CloseInvalidData, "a message of a batch is announced with %d bytes, and %d are left", n, len(b))
 	}
 	return b[:n:n], b[n:], 0, nil
+}
+
+// check returns an error if b is a malformed batch.
+func (bt batching) check(b []byte) (err error) {
+	for bt != unbatched && len(b) > 0 && err == nil {
+		_, b, _, err = bt.split(b)
+	}
+	return err
+}
+
+// messages yields the messages in b, which has passed check. A list of them could take 24 times the size of b.
+func (bt batching) messages(b []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		if bt == unbatched {
+			yield(b)
+			return
+		}
+		for len(b) > 0 {
+			message, rest, _, _ := bt.split(b)
+			if !yield(message) {
+				return
+			}
+			b = rest
+		}
+	}
 }
 
 // indexSeparator returns the index of the first separator of either kind, or -1. Searching all of b for the unused kind

@@ -116,3 +116,18 @@ func TestBatchAnswersWithTheSeparatorOfTheClient(t *testing.T) {
 		expect(t, nc, "\x81\x0a[50,1,{}]"+sep)
 	}
 }
+
+func TestMessagesOfABatchAreNotListed(t *testing.T) {
+	const count = 100_000
+	batch := []byte(strings.Repeat("\x1e", count))
+	messages := 0
+	allocations := testing.AllocsPerRun(1, func() {
+		messages = 0
+		for range batchLines.messages(batch) {
+			messages++
+		}
+	})
+	if err := batchLines.check(batch); err != nil || messages != count || allocations > 10 {
+		t.Errorf("got %d messages with %v allocations and the error %v, want %d with next to none", messages, allocations, err, count)
+	}
+}

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"net"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
@@ -78,12 +79,16 @@ func (cn *conn) probeInterval() time.Duration {
 	return defaultProbeInterval
 }
 
-// checkHost drops the peer if its host has acknowledged nothing for three times KeepAlive, the time that two unanswered
-// pings take. It is for peers that pings cannot test. With data in flight, the kernel would keep trying for a quarter of an
-// hour.
+// checkHost drops the peer if its host is gone. It is for peers that pings cannot test.
 func (cn *conn) checkHost() {
-	c := livenessConn{cn}
-	if s, ok := c.TCPState(); ok && s.SinceAck >= 3*cn.cfg.KeepAlive && max(s.Probes, s.Timeouts) >= 2 {
-		c.Drop("the peer's host acknowledged nothing for three times limits.keepAlive")
+	if cn.cfg.hostIsGone(rawConn(cn.nc)) {
+		livenessConn{cn}.Drop("the peer's host acknowledged nothing for three times limits.keepAlive")
 	}
+}
+
+// hostIsGone reports whether the peer's host has acknowledged nothing for three times KeepAlive, the time that two unanswered
+// pings take. With data in flight, the kernel would keep trying for a quarter of an hour.
+func (c *Config) hostIsGone(raw net.Conn) bool {
+	s, ok := socket.ReadTCPState(raw)
+	return ok && c.KeepAlive > 0 && s.SinceAck >= 3*c.KeepAlive && max(s.Probes, s.Timeouts) >= 2
 }

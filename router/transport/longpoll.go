@@ -189,23 +189,14 @@ func (s *Server) pollSend(w http.ResponseWriter, r *http.Request, p *longPollSes
 		return
 	}
 	defer body.release()
-	b := body.bytes
-	messages := [][]byte{b}
-	if p.batch != unbatched {
-		messages = messages[:0]
-		for len(b) > 0 {
-			m, rest, _, err := p.batch.split(b)
-			if err != nil {
-				http.Error(w, err.Error()+".", http.StatusBadRequest)
-				return
-			}
-			messages, b = append(messages, m), rest
-		}
+	if err := p.batch.check(body.bytes); err != nil {
+		http.Error(w, err.Error()+".", http.StatusBadRequest)
+		return
 	}
 	// Clear the response's write deadline, because p.send blocks until the session has read the messages. That wait is the
 	// back-pressure on the client.
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{})
-	err := p.send(messages)
+	err := p.send(p.batch.messages(body.bytes))
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(s.cfg.WriteTimeout))
 	if err != nil {
 		http.Error(w, "The session has ended.", http.StatusNotFound)

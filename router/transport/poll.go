@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"iter"
 	"math"
 	"net"
 	"os"
@@ -91,10 +92,10 @@ func (p *longPollSession) awaitFetched(stop <-chan struct{}) {
 }
 
 // send passes messages to the session, which reads them at its own speed.
-func (p *longPollSession) send(messages [][]byte) error {
+func (p *longPollSession) send(messages iter.Seq[[]byte]) error {
 	p.sending.Lock()
 	defer p.sending.Unlock()
-	for _, m := range messages {
+	for m := range messages {
 		head := binary.BigEndian.AppendUint32(nil, uint32(len(m)))
 		if len(m) <= busyReadBufferSize { // copy a small message behind its header, to save a write
 			head, m = append(head, m...), nil

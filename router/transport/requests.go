@@ -85,6 +85,15 @@ func (r *Request) ExtendAnswer(w http.ResponseWriter, n int) {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(time.Duration(r.readBy-now) + r.server.cfg.WriteTimeout))
 }
 
+// CloseIfHostIsGone closes the connection if the client's host has acknowledged nothing for three times Config.KeepAlive. A
+// handler that streams its response calls it periodically, because such a client cannot be pinged.
+func (r *Request) CloseIfHostIsGone() {
+	if r.server.cfg.hostIsGone(r.from.nc) {
+		r.server.Stats.Silences.Add(1)
+		_ = r.from.nc.Close()
+	}
+}
+
 // handshakePollInterval is the polling interval of AwaitHandshakes.
 const handshakePollInterval = 5 * time.Millisecond
 

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"net"
 	"net/netip"
 	"sync"
@@ -34,7 +35,7 @@ type sender struct {
 const sweepInterval = 10 * time.Second
 
 func newRateLimit(perSecond, burst int, exempt func(*session.Session) bool) *rateLimit {
-	return &rateLimit{rate: perSecond, burst: max(burst, perSecond), exempt: exempt, senders: map[sender]*rate.Limiter{}}
+	return &rateLimit{rate: perSecond, burst: cmp.Or(burst, perSecond), exempt: exempt, senders: map[sender]*rate.Limiter{}}
 }
 
 // limitedByAddress reports whether a request is rate-limited by its client's address instead of its principal.

@@ -80,6 +80,8 @@ type Server struct {
 	stopStreamedCalls context.CancelFunc
 
 	results, failures atomic.Uint64
+
+	openAPIPermit chan struct{} // holds a value while an OpenAPI document is built
 }
 
 // New returns a Server.
@@ -88,7 +90,8 @@ func New(cfg Config) *Server {
 	return &Server{
 		streamedCallsCtx: refusing, stopStreamedCalls: beginRefusing,
 		cfg: cfg, rateLimit: newRateLimit(cfg.Rate, cfg.Burst, cfg.RateExempt), endStreams: make(chan struct{}), stop: make(chan struct{}),
-		uploads: newUploadBudgets(cfg.Memory.Limit()), responseBudget: responseBudget{memory: cfg.Memory, large: map[*responseReservation]struct{}{}},
+		openAPIPermit: make(chan struct{}, 1),
+		uploads:       newUploadBudgets(cfg.Memory.Limit()), responseBudget: responseBudget{memory: cfg.Memory, large: map[*responseReservation]struct{}{}},
 	}
 }
 

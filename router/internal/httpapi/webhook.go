@@ -104,7 +104,7 @@ func stripeVerifier(_ *http.Request, value string, now time.Time) (signatureVeri
 		case "t":
 			stamp = text
 		case "v1":
-			if signature, err := hex.DecodeString(text); err == nil {
+			if signature, err := hex.DecodeString(text); err == nil && len(signature) == sha256.Size {
 				signatures = append(signatures, signature)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
+	"net/url"
 	"strings"
 	"time"
 
@@ -41,7 +42,7 @@ type Tracer struct {
 // Start returns a Tracer. The Tracer connects to c.Endpoint when it has spans to send, and drops spans while it cannot
 // connect.
 func Start(ctx context.Context, c Config) (*Tracer, error) {
-	exporter, err := otlptracegrpc.New(ctx, otlptracegrpc.WithEndpointURL(c.Endpoint))
+	exporter, err := otlptracegrpc.New(ctx, otlptracegrpc.WithEndpointURL(withDefaultPort(c.Endpoint)))
 	if err != nil {
 		return nil, err
 	}
@@ -51,10 +52,23 @@ func Start(ctx context.Context, c Config) (*Tracer, error) {
 		c.Logger.Warn("OTEL_RESOURCE_ATTRIBUTES is malformed", "error", err)
 	}
 	provider := trace.NewTracerProvider(
-		trace.WithBatcher(exporter, trace.WithBatchTimeout(time.Second)), trace.WithSampler(trace.AlwaysSample()),
+		trace.WithSpanProcessor(newSpanQueue(exporter, c.Logger)), trace.WithSampler(trace.AlwaysSample()),
 		trace.WithResource(about),
 	)
 	return &Tracer{provider: provider, tracer: provider.Tracer("github.com/wamp-operator/wamp-operator/router"), perMillion: c.PerMillion}, nil
+}
+
+// otlpPort is the standard port of OTLP over gRPC.
+const otlpPort = "4317"
+
+// withDefaultPort adds otlpPort to an http URL without a port. gRPC would dial 443, even without TLS.
+func withDefaultPort(endpoint string) string {
+	u, err := url.Parse(endpoint)
+	if err != nil || u.Scheme != "http" || u.Port() != "" {
+		return endpoint
+	}
+	u.Host = net.JoinHostPort(u.Hostname(), otlpPort)
+	return u.String()
 }
 
 // newResource returns the OpenTelemetry resource that identifies the router in all spans. OTEL_SERVICE_NAME and

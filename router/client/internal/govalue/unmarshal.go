@@ -1,0 +1,219 @@
+package govalue
+
+import (
+	"bytes"
+	"encoding"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"reflect"
+	"strconv"
+	"strings"
+
+	jsonv2 "github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	jsonv1 "github.com/go-json-experiment/json/v1"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+var (
+	plainUnmarshalOptions = unmarshalOptions()
+	// binaryUnmarshalOptions are slower, because unmarshalBinary runs for every part of a value.
+	binaryUnmarshalOptions = unmarshalOptions(jsonv2.UnmarshalFromFunc(unmarshalBinary))
+)
+
+// unmarshalOptions returns the rules of encoding/json without its errors, for which the input would be read twice.
+func unmarshalOptions(further ...*jsonv2.Unmarshalers) jsonv2.Options {
+	common := jsonv2.JoinUnmarshalers(jsonv2.UnmarshalFromFunc(unmarshalAny), jsonv2.UnmarshalFromFunc(unmarshalNumber))
+	return jsonv2.JoinOptions(
+		jsonv1.DefaultOptionsV1(),
+		jsonv1.ReportErrorsWithLegacySemantics(false),
+		jsonv2.WithUnmarshalers(jsonv2.JoinUnmarshalers(common, jsonv2.JoinUnmarshalers(further...))),
+	)
+}
+
+// unmarshal decodes v by way of WAMP's JSON.
+func unmarshal(v wamp.Value, into any) error {
+	text, err := toJSON(v)
+	if err != nil {
+		return err
+	}
+	options := plainUnmarshalOptions
+	if bytes.Contains(text, []byte(binaryPrefix)) {
+		options = binaryUnmarshalOptions
+	}
+	if jsonv2.Unmarshal(text, into, options) == nil {
+		return nil
+	}
+	// The first attempt also fails for 3.0 in an integer field, and for struct tags that only encoding/json tolerates.
+	if text, err = withoutWholeFloats(text); err != nil {
+		return err
+	}
+	return jsonv2.Unmarshal(text, into, options, jsonv1.ReportErrorsWithLegacySemantics(true))
+}
+
+// toJSON converts v to JSON. It fails for NaN and infinity, which would become null, and then 0 in a struct.
+func toJSON(v wamp.Value) ([]byte, error) {
+	converted, err := wamp.Payload{Format: v.Format, Args: v.Raw}.In(wamp.JSON)
+	if err != nil {
+		return nil, err
+	}
+	if !mayHoldNonFinite(v) || !bytes.Contains(converted.Args, []byte("null")) {
+		return converted.Args, nil
+	}
+	value, err := v.AnyExact()
+	if err != nil {
+		return nil, err
+	}
+	if _, err := Encodable(value); errors.As(err, new(notFiniteError)) {
+		return nil, err
+	}
+	return converted.Args, nil
+}
+
+// floatMarkers lists the bytes with which a float begins in each binary serialization.
+var floatMarkers = map[wamp.Format][]byte{wamp.MessagePack: {0xca, 0xcb}, wamp.CBOR: {0xf9, 0xfa, 0xfb}}
+
+// mayHoldNonFinite is a quick test that never misses NaN or infinity. In floats of all sizes, their exponents begin with five
+// bits of 1.
+func mayHoldNonFinite(v wamp.Value) bool {
+	const exponentBits = 0b0111_1100
+	for _, marker := range floatMarkers[v.Format] {
+		for _, rest, _ := bytes.Cut(v.Raw, []byte{marker}); len(rest) > 0; _, rest, _ = bytes.Cut(rest, []byte{marker}) {
+			if rest[0]&exponentBits == exponentBits {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// withoutWholeFloats rewrites the floats in text that have no fraction as integers, because some languages have only floats.
+func withoutWholeFloats(text []byte) ([]byte, error) {
+	dec := jsontext.NewDecoder(bytes.NewBuffer(text), jsonv1.DefaultOptionsV1())
+	var out []byte
+	copied := 0
+	for {
+		token, err := dec.ReadToken()
+		if err != nil {
+			return nil, err
+		}
+		if token.Kind() == '0' && strings.ContainsAny(token.String(), ".eE") {
+			number := token.String()
+			if f, _ := strconv.ParseFloat(number, 64); f == math.Trunc(f) && math.Abs(f) <= maxExactInteger {
+				end := int(dec.InputOffset())
+				out = append(out, text[copied:end-len(number)]...)
+				out = strconv.AppendFloat(out, f, 'f', 0, 64)
+				copied = end
+			}
+		}
+		if dec.StackDepth() == 0 {
+			return append(out, text[copied:]...), nil
+		}
+	}
+}
+
+// unmarshalAny fills an empty interface as encoding/json does, except for the values that this would change.
+func unmarshalAny(dec *jsontext.Decoder, into *any) error {
+	if reflect.ValueOf(*into).Kind() == reflect.Pointer { // encoding/json decodes into the pointer's target
+		return errors.ErrUnsupported
+	}
+	text, err := dec.ReadValue()
+	if err != nil {
+		return err
+	}
+	value, err := wamp.Value{Format: wamp.JSON, Raw: text}.AnyExact()
+	*into = withFloats(value)
+	return err
+}
+
+// withFloats replaces the integers in v with float64, where that keeps their value.
+func withFloats(v any) any {
+	switch v := v.(type) {
+	case int64:
+		if v > -maxExactInteger && v < maxExactInteger {
+			return float64(v)
+		}
+	case []any:
+		for i, e := range v {
+			v[i] = withFloats(e)
+		}
+	case map[string]any:
+		for key, e := range v {
+			v[key] = withFloats(e)
+		}
+	}
+	return v
+}
+
+// unmarshalNumber reads a json.Number, which the mirror of json/v2 takes for a string.
+func unmarshalNumber(dec *jsontext.Decoder, into *json.Number) error {
+	return jsonv2.UnmarshalDecode(dec, (*jsonv1.Number)(into))
+}
+
+// unmarshalBinary stores binary data in a slice of bytes, and keeps it out of strings. pointer points to any part of a value.
+func unmarshalBinary(dec *jsontext.Decoder, pointer any) error {
+	switch pointer := pointer.(type) {
+	case *json.RawMessage: // it keeps WAMP's form, so that the data is binary again when it is sent on
+		return errors.ErrUnsupported
+	case json.Unmarshaler:
+		text, err := dec.ReadValue()
+		if err != nil {
+			return err
+		}
+		return pointer.UnmarshalJSON(withPlainBase64(text))
+	}
+	target := reflect.ValueOf(pointer).Elem()
+	_, readsText := pointer.(encoding.TextUnmarshaler)
+	if !readsText && target.Kind() != reflect.String && !isByteSlice(target.Type()) {
+		return errors.ErrUnsupported
+	}
+	data, ok := peekBinary(dec)
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	if err := dec.SkipValue(); err != nil {
+		return err
+	}
+	if !isByteSlice(target.Type()) || readsText {
+		return At(pathOf(dec.StackPointer()), fmt.Errorf("cannot decode binary data into %s", target.Type()))
+	}
+	target.SetBytes(data)
+	return nil
+}
+
+// peekBinary returns the next value without consuming it, if that is binary data. dec must have all its input in its buffer.
+func peekBinary(dec *jsontext.Decoder) ([]byte, bool) {
+	text, ok := bytes.CutPrefix(bytes.TrimLeft(dec.UnreadBuffer(), ",: \t\r\n"), []byte(binaryPrefix))
+	if !ok {
+		return nil, false
+	}
+	text, _, _ = bytes.Cut(text, []byte(`"`))
+	if bytes.Contains(text, []byte(`\/`)) { // PHP escapes slashes
+		text = bytes.ReplaceAll(text, []byte(`\/`), []byte("/"))
+	}
+	data, err := base64.StdEncoding.AppendDecode([]byte{}, text)
+	return data, err == nil
+}
+
+// withPlainBase64 returns text with its binary data as base64 strings, from which encoding/json fills a []byte.
+func withPlainBase64(text []byte) []byte {
+	dec := jsontext.NewDecoder(bytes.NewBuffer(text), jsonv1.DefaultOptionsV1())
+	var out []byte
+	copied := 0
+	for dec.PeekKind() != 0 {
+		if _, ok := peekBinary(dec); ok {
+			start := int(dec.InputOffset())
+			start += bytes.IndexByte(text[start:], '"')
+			out = append(out, text[copied:start+1]...)
+			copied = start + len(binaryPrefix)
+		}
+		if _, err := dec.ReadToken(); err != nil {
+			break
+		}
+	}
+	return append(out, text[copied:]...)
+}

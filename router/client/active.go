@@ -35,8 +35,9 @@ func (r *Registration) OnActive(ctx context.Context, f func(Activation)) error {
 	if _, err := r.c.Call(ctx, getActiveProcedure, r.uri, w.matchKwargs()); err != nil {
 		return fmt.Errorf("%s: %w", getActiveProcedure, err)
 	}
-	var err error
-	if w.events, err = r.c.Subscribe(ctx, onActiveTopic, w.handleEvent); err != nil {
+	w.events = r.c.newSubscription(onActiveTopic, eventHandlers{handler: w.handleEvent}, []Options{{resumeOption: false}})
+	w.events.queue.hooks = nil // the handler is not the program's
+	if err := r.c.addBinding(ctx, &w.events.binding); err != nil {
 		return fmt.Errorf("%s: %w", onActiveTopic, err)
 	}
 	r.c.mu.Lock()

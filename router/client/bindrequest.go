@@ -33,8 +33,8 @@ func (b *binding) requestIn(s *session) *bindRequest {
 		return r
 	}
 	options := b.options
-	if b.resumeOptions != nil {
-		options = b.resumeOptions()
+	if b.subscription != nil {
+		options = b.subscription.optionsIn(s)
 	}
 	err := s.checkURI(b.uri)
 	if err == nil && options != nil {
@@ -94,6 +94,9 @@ func (r *bindRequest) send(out *scratch) {
 		return
 	}
 	s.pendingBindFor(r.key).binds++
+	if r.b.subscription != nil {
+		s.lastSubscribe.Store(r)
+	}
 	if r.b.dynamic != nil {
 		s.dynamicRequests++
 	}
@@ -124,6 +127,7 @@ func (r *bindRequest) onAnswer(s *session, _ wamp.ID, m *wamp.Message, err error
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.pendingBinds[r.key].binds--
+	s.lastSubscribe.CompareAndSwap(r, nil)
 	if err != nil {
 		r.fail(err)
 	} else {
@@ -183,8 +187,8 @@ func (r *bindRequest) wait(ctx context.Context) error {
 // sendLeadingRequests sends the requests that precede the calls and publications of s: those of subscriptions, and of the
 // procedures of Service.Register. c.orderMu must be held.
 //
-// It sends at most parallelRequests, and restoreAll paces the others. Behind more of them, calls would time out at a router
-// that throttles the client, retained events would exceed outboundSoft, and other router products would drop answers.
+// It sends at most parallelRequests at once, because the retained events of more would overfill the router's buffer, and other
+// router products would drop answers. Calls and publications wait for the remaining subscriptions: see awaitSubscriptions.
 func (c *Client) sendLeadingRequests(s *session) {
 	leading := c.bindings()
 	// The other procedures lead only to get ahead of dynamic ones, which could use up the router's limit of registrations.
@@ -194,4 +198,38 @@ func (c *Client) sendLeadingRequests(s *session) {
 	for _, b := range leading[:min(len(leading), parallelRequests)] {
 		b.requestIn(s)
 	}
+	subscriptions := slices.DeleteFunc(leading, func(b *binding) bool { return b.msgType == wamp.Register })
+	if len(subscriptions) <= parallelRequests || s.wasCurrent {
+		return
+	}
+	s.subscribed = make(chan struct{})
+	go func() {
+		defer close(s.subscribed)
+		// restoreAll, or the code that has made the subscription, reports a refusal.
+		_ = inParallel(len(subscriptions), func(i int) error { return subscriptions[i].ensureEstablished(s.ctx, s) })
+	}()
+}
+
+// awaitSubscriptions blocks until a call or publication can no longer overtake a SUBSCRIBE in s, or s has ended.
+func (s *session) awaitSubscriptions(ctx context.Context) error {
+	if s.subscribed == nil || isClosed(s.subscribed) {
+		return nil
+	}
+	return s.c.await(ctx, s.subscribed)
+}
+
+// isSubscribing reports whether a call that is made now would wait for a SUBSCRIBE, in the client or at the router.
+func (s *session) isSubscribing() bool {
+	return s.lastSubscribe.Load() != nil || s.subscribed != nil && !isClosed(s.subscribed)
+}
+
+// awaitSubscribed is like awaitSubscriptions, but also waits for the router's answers.
+func (s *session) awaitSubscribed(ctx context.Context) error {
+	if err := s.awaitSubscriptions(ctx); err != nil {
+		return err
+	}
+	if last := s.lastSubscribe.Load(); last != nil {
+		_ = last.wait(ctx) // a refusal does not concern the call
+	}
+	return ctx.Err()
 }

@@ -1,6 +1,8 @@
 package client
 
 import (
+	"runtime"
+	"sync"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -10,22 +12,25 @@ import (
 func TestSessionIsKnownWhileItsFirstRequestsAreSent(t *testing.T) {
 	c := newClient(Config{})
 	defer c.stop()
-	var sub Subscription
-	sub.prepare(c, "\xff", nil) // an invalid URI is not sent, so the session needs no connection
-	var seen Session
-	sub.resumeOptions = func() Options {
-		seen = c.Session()
-		return nil
-	}
+	sub := c.newSubscription("\xff", eventHandlers{}, nil) // an invalid URI is not sent, so the session needs no connection
 	if err := c.keepBinding(&sub.binding); err != nil {
 		t.Fatal(err)
 	}
 	s := &session{Session: Session{ID: 7}, c: c, ctx: t.Context(), format: wamp.MessagePack}
 
-	c.setCurrent(s)
-	if seen.ID != s.ID {
-		t.Errorf("Session().ID = %d while the first requests are sent, want %d", seen.ID, s.ID)
+	sub.topic.mu.Lock() // the request cannot be prepared without its position
+	var setting sync.WaitGroup
+	setting.Go(func() { c.setCurrent(s) })
+	for isOpen := false; !isOpen; runtime.Gosched() {
+		sub.mu.Lock()
+		isOpen = sub.request != nil
+		sub.mu.Unlock()
 	}
+	if got := c.Session().ID; got != s.ID {
+		t.Errorf("Session().ID = %d while the first requests are sent, want %d", got, s.ID)
+	}
+	sub.topic.mu.Unlock()
+	setting.Wait()
 	c.clearCurrent(s)
 	if got := c.Session().ID; got != 0 {
 		t.Errorf("Session().ID = %d after the session's end, want 0", got)

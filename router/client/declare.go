@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -40,7 +38,7 @@ func (s *Service) declare(add func()) {
 	add()
 }
 
-// Procedure declares a procedure. An error of the handler fails only that call, and is logged unless it is an [*Error].
+// Procedure declares a procedure. An error of the handler fails only that call: see [Handler].
 // Arguments that do not decode are logged at most every 10 s. The service's jobs use the lease of the first procedure that
 // belongs to a WampService, and do not run while the router refuses that procedure's registration.
 // To add a procedure while the service runs, use [Service.Register].
@@ -60,7 +58,8 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 		s.declaredKeys[key] = true
 		candidate := s.leaseCandidates.add(uri)
 		bind := func(ctx context.Context) (*binding, error) {
-			r, err := s.client.Register(ctx, uri, handler, all)
+			r := s.client.newRegistration(uri, handler, []Options{all})
+			err := s.client.addBinding(ctx, &r.binding)
 			candidate.recordRegister(r, err)
 			if err != nil {
 				return nil, err
@@ -77,23 +76,16 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 	})
 }
 
-// serviceHandler wraps handler for a Service. The wrapper adds the invocation to the context, runs the hooks, and logs each
-// error except an *Error that the handler or a hook returns deliberately.
+// serviceHandler wraps handler for a Service. The wrapper adds the invocation to the context, runs the hooks, and logs
+// invalid arguments.
 func (s *Service) serviceHandler(handler Handler) Handler {
 	var refused argumentErrorLog
 	return func(ctx context.Context, call *Invocation) (any, error) {
 		s.runningHandlers.Add(1)
 		defer s.runningHandlers.Add(-1)
 		result, err := s.hooks.call(context.WithValue(ctx, invocationKey{}, call), call, handler)
-		if err == nil || ctx.Err() != nil {
-			return result, err
-		}
-		answer, chosen := errors.AsType[*Error](err)
-		_, invalid := errors.AsType[argumentError](err)
-		if invalid {
+		if _, invalid := errors.AsType[argumentError](err); invalid && ctx.Err() == nil {
 			refused.write(call.Procedure, err)
-		} else if !chosen || answer != nil && (answer.notExecuted || answer.isCalleeFailure) {
-			slog.Error("WAMP handler failed", "uri", call.Procedure, "error", err)
 		}
 		return result, err
 	}
@@ -102,16 +94,16 @@ func (s *Service) serviceHandler(handler Handler) Handler {
 // Subscribe declares a subscription, which Run establishes. See [Client.Subscribe]. To subscribe while the service runs, use
 // [Service.AddSubscription].
 func (s *Service) Subscribe(topic string, handler func(*Event), options ...SubscribeOptions) {
-	s.declareSubscription(topic, options, func() *Subscription { return &Subscription{handler: handler, hooks: &s.hooks} })
+	s.declareSubscription(topic, options, eventHandlers{handler: handler})
 }
 
-// Follow declares a subscription that resumes from the topic's history after a reconnect. See [Client.Follow].
+// Follow declares a subscription that reports where events may be missing. See [Client.Follow].
 func (s *Service) Follow(topic string, handler func(*Event), onGap func(), options ...SubscribeOptions) {
-	s.declareSubscription(topic, options, func() *Subscription { return newResumingSubscription(handler, onGap, &s.hooks) })
+	s.declareSubscription(topic, options, eventHandlers{handler: handler, onGap: onGap, follows: true})
 }
 
-// declareSubscription declares a subscription. create returns a new Subscription for each attempt to subscribe.
-func (s *Service) declareSubscription(topic string, options []SubscribeOptions, create func() *Subscription) {
+// declareSubscription declares a subscription. Each attempt to subscribe uses a new Subscription.
+func (s *Service) declareSubscription(topic string, options []SubscribeOptions, handlers eventHandlers) {
 	var all Options
 	for _, o := range options {
 		all = merged(all, o.Options())
@@ -120,11 +112,10 @@ func (s *Service) declareSubscription(topic string, options []SubscribeOptions, 
 	var next *Subscription
 	var nextErr error
 	announce := func() {
-		next = create()
-		next.prepare(s.client, topic, []Options{all})
+		next = s.client.newSubscription(topic, handlers, []Options{all})
 		nextErr = s.client.keepBinding(&next.binding)
 	}
-	latest := new(atomic.Pointer[Subscription])
+	wasSubscribed := false
 	bind := func(ctx context.Context) (*binding, error) {
 		if next == nil {
 			announce()
@@ -138,16 +129,14 @@ func (s *Service) declareSubscription(topic string, options []SubscribeOptions, 
 			return nil, err
 		}
 		// The previous subscription was revoked and its position in the history is lost, so report a gap.
-		if latest.Swap(sub) != nil {
-			sub.queueMu.Lock()
-			defer sub.queueMu.Unlock()
-			sub.queueGap()
+		if wasSubscribed {
+			sub.queue.addGap()
 		}
+		wasSubscribed = true
 		return &sub.binding, nil
 	}
 	s.declare(func() {
 		s.subscriptions = append(s.subscriptions, declaration{name: "subscription to " + topic, bind: bind, announce: announce})
-		s.latestSubscriptions = append(s.latestSubscriptions, latest)
 	})
 }
 

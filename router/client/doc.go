@@ -21,9 +21,10 @@
 //
 // Call, Publish and Error take arguments as Go values. Numbers, strings, booleans, nil, []byte, []any and map[string]any are
 // sent as the corresponding WAMP types. A value of any other type, such as a struct, is sent as encoding/json encodes it,
-// and [Message.Decode] decodes it again. A []byte is binary in slices and maps, and base64 text in a struct.
+// and [Message.Decode] decodes it again. A []byte is binary data at any depth. NaN, infinity and strings that are not
+// UTF-8 are refused.
 //
-// The argument list may also contain one value of each of these types: [Kwargs], the keyword arguments; [CallOptions] or
+// The argument list may also contain values of these types: [Kwargs], the keyword arguments; [CallOptions] or
 // [PublishOptions]; [Options], the message's options by their names in the WAMP specification; and, for calls, [Progress]
 // and [Instance].
 //

@@ -33,9 +33,11 @@ type dynamicBinding struct {
 
 func (b *binding) isDynamicRegistration() bool { return b.dynamic != nil && b.msgType == wamp.Register }
 
+// makeDynamic makes b a dynamic binding, which has the given name in errors.
+func (b *binding) makeDynamic(name string) { b.dynamic = &dynamicBinding{b: b, name: name} }
+
 // addDynamic records b for all later sessions, and sends its request if the client is connected. It does not block.
-func (c *Client) addDynamic(b *binding, name string) error {
-	b.dynamic = &dynamicBinding{b: b, name: name}
+func (c *Client) addDynamic(b *binding) error {
 	c.orderMu.Lock()
 	defer c.orderMu.Unlock()
 	if err := c.keepBinding(b); err != nil {

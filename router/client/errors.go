@@ -3,12 +3,10 @@ package client
 import (
 	"errors"
 	"fmt"
-	"log/slog"
-	"maps"
-	"runtime/debug"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
+	"github.com/wamp-operator/wamp-operator/router/client/internal/govalue"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -48,10 +46,6 @@ var errNotBegun = errors.New("the session is over")
 // errNoSuchRegistration matches the answer to an UNREGISTER for a registration that the router has just revoked.
 var errNoSuchRegistration = &Error{URI: wamp.ErrNoSuchRegistration}
 
-// runtimeError is the error URI that a caller receives when a handler returns an ordinary Go error. Autobahn uses the same
-// URI.
-const runtimeError = "wamp.error.runtime_error"
-
 // Error is a WAMP error from a router or a callee. A [Handler] can return an *Error to choose the URI and arguments that its
 // caller receives.
 //
@@ -67,6 +61,9 @@ type Error struct {
 	// (timeout or unavailable). A handler that passes such an error on must answer with another URI, or outlier detection
 	// would count the failure against this client.
 	isCalleeFailure bool
+	// isUnplanned is true if a request of this client failed with a URI that begins with "wamp.". Its text is not meant for the
+	// caller of a handler that returns the error.
+	isUnplanned bool
 	// noLease is true if this error refused a REGISTER, and the router stated that the session can hold no lease for the
 	// procedure.
 	noLease bool
@@ -98,7 +95,7 @@ func (e *Error) Error() string {
 func newError(m *wamp.Message) error {
 	e := &Error{URI: strings.Clone(m.URI)}
 	var err error
-	if e.Args, e.Kwargs, err = m.Payload.Decode(); err != nil {
+	if e.Args, e.Kwargs, err = govalue.Arguments(m.Payload); err != nil {
 		return fmt.Errorf("%s with arguments that cannot be read: %w", e.URI, err)
 	}
 	if text, _ := m.Dict.Str("message"); len(e.Args) == 0 && text != "" {
@@ -112,6 +109,9 @@ func newError(m *wamp.Message) error {
 func (s *session) answerError(m *wamp.Message) error {
 	err := newError(m)
 	e, ok := errors.AsType[*Error](err)
+	if ok {
+		e.isUnplanned = strings.HasPrefix(e.URI, "wamp.")
+	}
 	if ok && m.Of == wamp.Register {
 		e.noLease, _ = m.Dict.Bool(wampext.NoLease)
 	}
@@ -129,28 +129,5 @@ func isCalleeFailure(uri string) bool { return uri == wamp.ErrTimeout || uri == 
 
 // timeoutError returns a wamp.error.timeout with the given text, for a timeout that the client itself has detected.
 func timeoutError(text string) *Error {
-	return &Error{URI: wamp.ErrTimeout, Args: []any{text}, isCalleeFailure: true}
-}
-
-// wrapInRuntimeError wraps e in a wamp.error.runtime_error, with e's URI in the keyword argument "cause". A handler answers with it
-// when its own call has failed with e.
-func (e *Error) wrapInRuntimeError() *Error {
-	kwargs := Kwargs{}
-	maps.Copy(kwargs, e.Kwargs)
-	delete(kwargs, wampext.NotExecutedKey)
-	kwargs["cause"] = e.URI
-	return &Error{URI: runtimeError, Args: e.Args, Kwargs: kwargs}
-}
-
-// argumentError marks an error as the caller's fault.
-type argumentError struct{ error }
-
-func (e argumentError) Unwrap() error { return e.error }
-
-// errPanic is the error that a caller receives when the handler panics. The panic's value may contain secrets, so it is only
-// logged.
-var errPanic = errors.New("the handler panicked")
-
-func logPanic(uri string, value any) {
-	slog.Error("panic in WAMP handler", "uri", uri, "panic", value, "stack", string(debug.Stack()))
+	return &Error{URI: wamp.ErrTimeout, Args: []any{text}, isCalleeFailure: true, isUnplanned: true}
 }

@@ -71,7 +71,8 @@ func (c *Client) logIn(ctx context.Context, d dialResult, predecessor uint64) (*
 	s := &session{
 		c: c, addressIndex: d.addressIndex, conn: conn, format: conn.Format(), ended: make(chan struct{}), restored: make(chan struct{}),
 		procedures: map[wamp.ID][]*Registration{}, topics: map[wamp.ID][]*Subscription{},
-		unregistering: map[wamp.ID]*Registration{}, pendingBinds: map[bindingKey]*pendingBind{},
+		unregistering: map[wamp.ID]*Registration{}, unsubscribing: map[wamp.ID]*Subscription{},
+		pendingBinds: map[bindingKey]*pendingBind{},
 	}
 	s.Session = Session{ID: uint64(welcome.ID), Address: address, extra: welcomeExtra(welcome)}
 	s.AuthID, s.AuthRole, s.agent = stringDetail(welcome, "authid"), stringDetail(welcome, "authrole"), stringDetail(welcome, "agent")

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
+	"github.com/wamp-operator/wamp-operator/router/client/internal/govalue"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -55,42 +57,40 @@ func callLocally(ctx context.Context, handler Handler, outer *Invocation, proced
 
 	defer func() {
 		if value := recover(); value != nil {
-			logPanic(procedure, value)
-			err = localError(ctx, format, errPanic)
+			err = call.localError(ctx, newPanicError(value))
 		}
 	}()
 	value, err := handler(ctx, call)
 	if err != nil {
-		return nil, localError(ctx, format, err)
+		return nil, call.localError(ctx, err)
 	}
-	answer, err := splitResults(value)
-	if err != nil {
-		return nil, localError(ctx, format, err)
+	answer, err := call.finalResult(value)
+	if err == nil {
+		payload, _, err = answer.payload(format, nil)
 	}
-	payload, _, err = answer.payload(format, nil)
 	if err != nil {
-		return nil, localError(ctx, format, err)
+		return nil, call.localError(ctx, asResultError(procedure, err))
 	}
 	return newResult(&wamp.Message{Payload: payload}), nil
 }
 
 // localError converts the error of a directly called handler to the error that the caller would have received through a
 // router. The result never matches ErrNotExecuted, because the handler has run.
-func localError(ctx context.Context, format wamp.Format, err error) error {
+func (i *Invocation) localError(ctx context.Context, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() != nil {
 		return timeoutError("no result within the timeout")
 	}
-	e := toAnswer(err, ctx.Err())
-	answer := &Error{URI: e.URI, isCalleeFailure: isCalleeFailure(e.URI)}
-	payload, err := e.payload(format)
+	e := i.s.toAnswer(i.Procedure, err, ctx.Err())
+	answer := &Error{URI: e.URI, isCalleeFailure: isCalleeFailure(e.URI), isUnplanned: strings.HasPrefix(e.URI, "wamp.")}
+	payload, err := e.payload(i.s.format)
 	if err == nil {
-		answer.Args, answer.Kwargs, err = payload.Decode()
+		answer.Args, answer.Kwargs, err = govalue.Arguments(payload)
 	}
 	if err != nil {
 		answer.Args = []any{err.Error()}
 	}
 	if wampext.IsRefusalURI(e.URI) && e.Kwargs[wampext.NotExecutedKey] != nil {
-		return &Error{URI: wamp.ErrRuntime, Args: answer.Args}
+		return &Error{URI: wamp.ErrRuntime, Args: answer.Args, isUnplanned: true}
 	}
 	return answer
 }

@@ -28,9 +28,8 @@ type Incoming struct {
 
 var errNoResult = errors.New("a hook has returned nil, but next has not returned")
 
-// Use adds a hook to all handlers of [Service.Procedure], [Service.Register], [Service.Subscribe], [Service.AddSubscription]
-// and [Service.Follow]. Hooks do not run for handlers that are added through [Service.Client]. The first hook is the
-// outermost. Unlike a function that wraps a handler of [Func], a hook leaves the procedure in [Service.Signatures].
+// Use adds a hook to all handlers of the service, including those that are added through [Service.Client]. The first hook is
+// the outermost. Unlike a function that wraps a handler of [Func], a hook leaves the procedure in [Service.Signatures].
 func (s *Service) Use(hook Hook) {
 	if hook == nil {
 		panic("client: the hook is nil")
@@ -40,6 +39,14 @@ func (s *Service) Use(hook Hook) {
 
 // hooks is the middleware chain of a Service, with the outermost hook first.
 type hooks []Hook
+
+// around returns a handler that runs handler inside the hooks, including those that are added later. h may be nil.
+func (h *hooks) around(handler Handler) Handler {
+	if h == nil {
+		return handler
+	}
+	return func(ctx context.Context, call *Invocation) (any, error) { return h.call(ctx, call, handler) }
+}
 
 // call runs the handler of a procedure inside the hooks.
 func (h hooks) call(ctx context.Context, call *Invocation, handler Handler) (any, error) {
@@ -58,7 +65,7 @@ func (h *hooks) event(e *Event, handler func(*Event)) error {
 	}
 	incoming := &Incoming{Message: &e.Message, URI: e.Topic, IsEvent: true, Sender: e.Publisher()}
 	_, err := h.runChain(e.Context(), incoming, func(ctx context.Context) (any, error) {
-		own := *e // do not modify e, which may still be copied for other subscriptions
+		own := *e // a hook may call next several times at once
 		own.ctx = ctx
 		handler(&own)
 		return nil, nil

@@ -97,6 +97,7 @@ func (s *session) completeMove() {
 	s.mu.Lock()
 	clear(s.procedures)
 	clear(s.topics)
+	clear(s.unsubscribing)
 	s.mu.Unlock()
 	s.cancelCtx()
 }

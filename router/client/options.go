@@ -1,16 +1,19 @@
 package client
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client/internal/inside"
 )
 
 // CallOptions are the options of a call. Pass them in its argument list.
 type CallOptions struct {
 	// Timeout limits the whole call, including retries and the wait for a connection. If it is zero, only the context limits
 	// the call. If the router fails to report the timeout, the client ends the call after a grace period of a quarter of
-	// Timeout, at most a second.
+	// Timeout, at most a second. Timeout does not run while the call waits for the session's earlier subscriptions.
 	Timeout time.Duration
 	// Retry repeats the call, with a back-off, while the router refuses it: see [ErrNotExecuted]. Repeats end at Timeout or
 	// at the context's deadline, and without either after 10 s.
@@ -28,6 +31,21 @@ type CallOptions struct {
 	DiscloseMe bool
 }
 
+// over returns o, with the values of earlier in the fields that o leaves zero. earlier may be nil.
+func (o CallOptions) over(earlier *CallOptions) CallOptions {
+	if earlier == nil {
+		return o
+	}
+	return CallOptions{
+		Timeout:         cmp.Or(o.Timeout, earlier.Timeout),
+		Retry:           o.Retry || earlier.Retry,
+		Idempotent:      o.Idempotent || earlier.Idempotent,
+		TransactionHash: cmp.Or(o.TransactionHash, earlier.TransactionHash),
+		RoutingKey:      cmp.Or(o.RoutingKey, earlier.RoutingKey),
+		DiscloseMe:      o.DiscloseMe || earlier.DiscloseMe,
+	}
+}
+
 func (o CallOptions) options() Options {
 	options := Options{}
 	setOption(options, "transaction_hash", o.TransactionHash)
@@ -38,7 +56,8 @@ func (o CallOptions) options() Options {
 
 // PublishOptions are the options of a publication. Pass them in its argument list.
 type PublishOptions struct {
-	// Acknowledge waits until the router has accepted the event.
+	// Acknowledge states the default: Publish waits until the router has accepted the event. To turn that off, pass
+	// Options{"acknowledge": false}.
 	Acknowledge bool
 	// IncludeMe sends the event to the publisher's own subscriptions too.
 	IncludeMe bool
@@ -46,6 +65,19 @@ type PublishOptions struct {
 	Retain bool
 	// DiscloseMe reveals the publisher's identity to the subscribers.
 	DiscloseMe bool
+}
+
+// over is like CallOptions.over.
+func (o PublishOptions) over(earlier *PublishOptions) PublishOptions {
+	if earlier == nil {
+		return o
+	}
+	return PublishOptions{
+		Acknowledge: o.Acknowledge || earlier.Acknowledge,
+		IncludeMe:   o.IncludeMe || earlier.IncludeMe,
+		Retain:      o.Retain || earlier.Retain,
+		DiscloseMe:  o.DiscloseMe || earlier.DiscloseMe,
+	}
 }
 
 func (o PublishOptions) options() Options {
@@ -107,13 +139,22 @@ type SubscribeOptions struct {
 	Match Match
 	// GetRetained asks for the event that the topic has retained.
 	GetRetained bool
+	// NoResume skips the events that were published while the client was not connected, even if the topic has a history. A
+	// handler still gets them if another subscription of the client to the same topic resumes.
+	NoResume bool
 }
+
+// resumeOption is the entry of a subscription's Options for SubscribeOptions.NoResume. It is not sent to the router.
+const resumeOption = "resume"
 
 // Options returns the options in the form that [Client.Subscribe] and [Client.Follow] take.
 func (o SubscribeOptions) Options() Options {
 	options := Options{}
 	setOption(options, "match", string(o.Match))
 	setOption(options, "get_retained", o.GetRetained)
+	if o.NoResume {
+		options[resumeOption] = false
+	}
 	return options
 }
 
@@ -130,6 +171,26 @@ func merged(under, over Options) Options {
 	options := make(Options, len(under)+len(over))
 	maps.Copy(options, under)
 	maps.Copy(options, over)
+	return options
+}
+
+// isCustomOption reports whether routers pass an option with this name on to callees and subscribers, without a meaning of
+// their own for it.
+func isCustomOption(name string) bool {
+	switch name {
+	case "_traceparent", "_tracestate", "_thruway_eligible_authids", "_thruway_eligible_authroles":
+		return false
+	}
+	return len(name) > 3 && name[0] == '_'
+}
+
+// withCustomMark returns the options of a call or publication, with the mark that makes routers pass on their custom options.
+func withCustomMark(options Options) Options {
+	for name := range options {
+		if isCustomOption(name) {
+			return merged(Options{inside.ShareCustomOption: true}, options)
+		}
+	}
 	return options
 }
 

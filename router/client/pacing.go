@@ -2,6 +2,7 @@ package client
 
 import (
 	"errors"
+	"math/rand/v2"
 	"net/http"
 	"strconv"
 	"sync"
@@ -13,12 +14,21 @@ import (
 // however they fail. It also honors the Retry-After of a refused handshake.
 
 // connectedBackoff returns the limit of the back-off for everything but a long outage. It limits the pauses between attempts
-// to restore registrations and subscriptions, and a session that has lasted longer resets the back-off.
+// to restore registrations and subscriptions.
 func (c *Client) connectedBackoff() time.Duration {
 	if c.cfg.paced {
 		return min(c.cfg.MaxBackoff, serviceBackoff)
 	}
 	return c.cfg.MaxBackoff
+}
+
+// wasStable reports whether a session that has ended after the time lasted resets the back-off. A link that stalls after each
+// log-in must not keep the pauses short, so the session has to outlast the longest pause, unless its router has stopped.
+func (c *Client) wasStable(s *session, lasted time.Duration) bool {
+	if s.isRouterStopping() || s.isMoving() {
+		return lasted > c.connectedBackoff()
+	}
+	return lasted > c.cfg.MaxBackoff
 }
 
 // connectPaced continues connectAndRun for a paced client, after each address has failed once.
@@ -50,19 +60,27 @@ type addressHold struct {
 	refusal error
 }
 
-// record holds the address back for the time that err asks for, but at most for limit.
+// record holds the address back for about the time that err asks for, but at most for limit.
 func (h *addressHolds) record(at int, err error, limit time.Duration) {
 	refusal, ok := errors.AsType[retryAfterError](err)
 	if !ok {
 		return
 	}
-	delay := parseRetryAfter(refusal.RetryAfter(), limit)
+	delay := spreadDelay(parseRetryAfter(refusal.RetryAfter(), limit), limit)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.byAddress == nil {
 		h.byAddress = map[int]addressHold{}
 	}
 	h.byAddress[at] = addressHold{until: time.Now().Add(delay), refusal: err}
+}
+
+// spreadDelay returns a random time from asked to one and a half times that, because a server names the same time to all
+// clients. It leaves a fifth of limit for that range, and never exceeds limit.
+func spreadDelay(asked, limit time.Duration) time.Duration {
+	shortest := min(max(asked, 0), limit*4/5)
+	longest := min(shortest*3/2, limit)
+	return shortest + rand.N(longest-shortest+1)
 }
 
 // refusal returns the error with which the address was refused, or nil if the address is not held back.

@@ -93,7 +93,7 @@ func (p *readingProgress) report() []any {
 	}
 	for sub, position := range p.positions {
 		topic := newTopicKey(sub.uri, sub.options)
-		entries = append(entries, map[string]any{"topic": topic.uri, "match": topic.match, "position": position, "waiting": sub.unhandled.Load()})
+		entries = append(entries, map[string]any{"topic": topic.uri, "match": topic.match, "position": position, "waiting": sub.queue.unhandled.Load()})
 	}
 	return entries[:min(len(entries), maxProgressEntries)]
 }

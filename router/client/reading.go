@@ -57,6 +57,17 @@ type eventReader struct {
 	receivedAny bool
 }
 
+// readingLoop is the part of an eventReader that its subscription uses. The handler of such a subscription also receives the
+// router's notices, and each event keeps its position in its details.
+type readingLoop struct {
+	// start is the position at which the subscription begins.
+	start string
+	// overflow is a sentinel that the handler receives as its last event when the queue is full.
+	overflow *Event
+	// onLoss is called as soon as the router reports a gap in which events were certainly lost.
+	onLoss func()
+}
+
 // read connects a new client, subscribes at r.position, and yields the entries. It returns true if the loop has fallen so
 // far behind that it has to subscribe again.
 func (r *eventReader) read(parent context.Context) (again bool) {
@@ -85,10 +96,10 @@ func (r *eventReader) read(parent context.Context) (again bool) {
 		}
 	}
 	defer close(processed)
-	f := &followState{onGap: func() { offer(nil) }, position: r.position, overflow: new(Event), onLoss: func() { r.noteGap(true) }}
-	sub := &Subscription{handler: offer, following: f}
-	sub.resumeOptions = sub.withPosition
-	if _, err := c.subscribe(ctx, sub, r.topic, []Options{r.options}); err != nil {
+	sub := c.newSubscription(r.topic, eventHandlers{handler: offer, onGap: func() { offer(nil) }, follows: true}, []Options{r.options})
+	loop := &readingLoop{start: r.position, overflow: new(Event), onLoss: func() { r.noteGap(true) }}
+	sub.queue.loop = loop
+	if err := c.addBinding(ctx, &sub.binding); err != nil {
 		r.fail(ctx, err)
 		return false
 	}
@@ -105,7 +116,7 @@ func (r *eventReader) read(parent context.Context) (again bool) {
 			r.fail(ctx, sub.Err())
 			return false
 		case e := <-arrived:
-			if e == f.overflow {
+			if e == loop.overflow {
 				return r.position != "" || r.yieldEntry(ctx, nil)
 			}
 			if !r.yieldEntry(ctx, e) {

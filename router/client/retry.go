@@ -33,6 +33,10 @@ type retryingCall struct {
 	body      outgoingContent
 	options   CallOptions
 
+	// callerCtx is the program's context. ctx also ends at timeoutAt, and is replaced when that moves.
+	callerCtx, ctx context.Context
+	// stopTimers releases ctx and graceCtx. endGrace makes graceCtx end with ctx.
+	stopTimers, endGrace func()
 	// timeoutAt is the time at which CallOptions.Timeout expires, or zero without a Timeout.
 	timeoutAt time.Time
 	// graceCtx ends a little after CallOptions.Timeout. If the router's own timeout error says whether the call was
@@ -63,50 +67,85 @@ func (c *Client) callWithOptions(ctx context.Context, procedure string, body out
 	}
 	a.body.call = nil
 	a.body.options = merged(a.options.options(), body.options)
-	endGrace := func() {}
+	a.callerCtx = ctx
+	a.ctx = ctx
 	if a.options.Timeout > 0 {
-		a.timeoutAt = time.Now().Add(a.options.Timeout)
-		var cancel, cancelGrace context.CancelFunc
-		a.graceCtx, cancelGrace = context.WithDeadline(ctx, a.timeoutAt.Add(min(a.options.Timeout/4, maxTimeoutGrace)))
-		defer cancelGrace()
-		ctx, cancel = context.WithDeadlineCause(ctx, a.timeoutAt, errCallTimeout)
-		defer cancel()
-		endGrace = func() { context.AfterFunc(ctx, cancelGrace) }
+		a.startTimers(time.Now().Add(a.options.Timeout))
+		defer func() { a.stopTimers() }()
 	}
 	if body.progress != nil {
 		a.body.progress = func(part *Result) {
-			if !a.streamed {
+			if !a.streamed && a.endGrace != nil {
 				// The router restarts its timeout with each progressive result, so its timeout error will not come at
 				// CallOptions.Timeout. Do not wait for that error beyond the Timeout.
-				endGrace()
+				a.endGrace()
 			}
 			a.streamed = true
 			body.progress(part)
 		}
 	}
-	result, err := a.run(ctx)
+	result, err := a.run()
 	if err != nil {
-		return nil, a.finalError(ctx, err)
+		return nil, a.finalError(a.ctx, err)
 	}
 	return result, nil
 }
 
+// startTimers makes the call time out at timeoutAt.
+func (c *retryingCall) startTimers(timeoutAt time.Time) {
+	graceCtx, cancelGrace := context.WithDeadline(c.callerCtx, timeoutAt.Add(min(c.options.Timeout/4, maxTimeoutGrace)))
+	ctx, cancel := context.WithDeadlineCause(c.callerCtx, timeoutAt, errCallTimeout)
+	c.timeoutAt = timeoutAt
+	c.ctx = ctx
+	c.graceCtx = graceCtx
+	c.endGrace = func() { context.AfterFunc(ctx, cancelGrace) }
+	c.stopTimers = func() {
+		cancel()
+		cancelGrace()
+	}
+}
+
+// awaitSubscriptions waits for the earlier subscriptions of s while the Timeout is paused, and returns how long that took.
+func (c *retryingCall) awaitSubscriptions(s *session) (time.Duration, error) {
+	if !s.isSubscribing() {
+		return 0, nil
+	}
+	began := time.Now()
+	if c.timeoutAt.IsZero() {
+		err := s.awaitSubscriptions(c.callerCtx)
+		return time.Since(began), err
+	}
+	err := s.awaitSubscribed(c.callerCtx)
+	waited := time.Since(began)
+	c.stopTimers()
+	c.startTimers(c.timeoutAt.Add(waited))
+	return waited, err
+}
+
 // run sends the call until it is answered or must not be repeated.
-func (c *retryingCall) run(ctx context.Context) (*Result, error) {
+func (c *retryingCall) run() (*Result, error) {
 	defer c.body.leaveResendQueue()
-	lastRepeat, limited := ctx.Deadline()
+	lastRepeat, limited := c.ctx.Deadline()
 	if !limited {
 		lastRepeat = time.Now().Add(defaultRetryTime)
 	}
 	backoff := firstRetryPause
 	for {
-		s, err := c.connect(ctx, lastRepeat)
+		s, err := c.connect(c.ctx, lastRepeat)
 		if err != nil {
 			return nil, err
 		}
+		waited, err := c.awaitSubscriptions(s)
+		if err != nil {
+			return nil, err
+		}
+		lastRepeat = lastRepeat.Add(waited)
+		if limited {
+			lastRepeat, _ = c.ctx.Deadline()
+		}
 		sent := time.Now()
 		hadRun := c.mayHaveRun
-		result, err := c.send(ctx, s)
+		result, err := c.send(c.ctx, s)
 		firstLoss := c.mayHaveRun && !hadRun
 		routerStops := errors.Is(err, errNotBegun) || errors.Is(err, ErrUnavailable) && s.isMoving()
 		if !limited && (firstLoss || routerStops) {
@@ -125,8 +164,8 @@ func (c *retryingCall) run(ctx context.Context) (*Result, error) {
 		if time.Until(lastRepeat) < wait+firstRetryPause {
 			return nil, err
 		}
-		if !pause(ctx, wait) {
-			return nil, ctx.Err()
+		if !pause(c.ctx, wait) {
+			return nil, c.ctx.Err()
 		}
 		backoff = min(2*backoff, maxRetryPause)
 	}
@@ -140,7 +179,7 @@ func (c *retryingCall) connect(ctx context.Context, lastRepeat time.Time) (*sess
 		connecting, cancel = context.WithDeadlineCause(ctx, lastRepeat, errCallTimeout)
 		defer cancel()
 	}
-	s, err := c.c.sessionFor(ctx, connecting, requestHead{msgType: wamp.Call, uri: c.procedure}, &c.body)
+	s, err := c.c.sessionAfterResends(ctx, connecting, requestHead{msgType: wamp.Call, uri: c.procedure}, &c.body)
 	if errors.Is(err, context.DeadlineExceeded) && errors.Is(context.Cause(connecting), errCallTimeout) {
 		return nil, timeoutError("not connected to a router")
 	}

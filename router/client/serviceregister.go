@@ -24,7 +24,7 @@ type ServiceRegistration struct {
 // the service's later calls and publications, unless an earlier request for uri is still unanswered. The handler is treated
 // like one of [Service.Procedure]: it runs inside the hooks, and a stop waits for its calls.
 //
-// Each new session registers the procedure again, and sends only its first 64 requests ahead of calls and publications. If
+// Each new session registers the procedure again, and sends its first 64 requests ahead of calls and publications. If
 // the router refuses or revokes it, the service logs that and asks again each second. [Service.Ready], [Service.Signatures]
 // and jobs ignore the procedure. Use a URI that no WampService selects, or else a procedure that only a standby has makes
 // that standby active.
@@ -40,16 +40,22 @@ func (s *Service) Register(uri string, handler Handler, options ...RegisterOptio
 		return nil, fmt.Errorf("registering %q: %w", uri, err)
 	}
 	r := s.client.newRegistration(uri, s.warningOfFailover(uri, s.serviceHandler(handler)), []Options{all})
+	r.makeDynamic("procedure " + uri)
 	key := r.key()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.unregistered.Load() {
 		return nil, ErrClosed
 	}
-	if s.declaredKeys[key] || s.dynamicProcedures[key] != nil {
+	replaced := s.client.claimForOnConnect(&r.binding)
+	existing := s.dynamicProcedures[key]
+	if s.declaredKeys[key] || existing != nil && &existing.binding != replaced {
 		return nil, &Error{URI: wamp.ErrProcedureAlreadyExists, Args: []any{fmt.Sprintf("the service already has a handler for %q", uri)}}
 	}
-	if err := s.client.addDynamic(&r.binding, "procedure "+uri); err != nil {
+	if replaced != nil && !r.takeOver(replaced) {
+		replaced.beginRelease()
+	}
+	if err := s.client.addDynamic(&r.binding); err != nil {
 		return nil, err
 	}
 	s.dynamicProcedures[key] = r

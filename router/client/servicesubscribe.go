@@ -14,9 +14,8 @@ type ServiceSubscription struct {
 // request before the service's later calls and publications. The handler is treated like one of [Service.Subscribe]: it runs
 // inside the hooks, and a stop waits for its events.
 //
-// Each new session subscribes again, and sends only its first 64 requests ahead of calls and publications. If the router
-// refuses or revokes the subscription, the service logs that and asks again each second. [Service.Ready] ignores the
-// subscription.
+// Each new session subscribes again. If the router refuses or revokes the subscription, the service logs that and asks again
+// each second. [Service.Ready] ignores the subscription.
 //
 // AddSubscription returns an error for an invalid topic or option, and [ErrClosed] once the service has stopped. A service
 // cannot both follow a topic and subscribe to it: AddSubscription then fails, or Run if it is called later.
@@ -32,9 +31,12 @@ func (s *Service) AddSubscription(topic string, handler func(*Event), options ..
 	if err != nil {
 		return nil, fmt.Errorf("subscribing to %q: %w", topic, err)
 	}
-	sub := &Subscription{handler: handler, hooks: &s.hooks, busySet: &s.busyDynamicSubscriptions}
-	sub.prepare(s.client, topic, []Options{all})
-	if err := s.client.addDynamic(&sub.binding, "subscription to "+topic); err != nil {
+	sub := s.client.newSubscription(topic, eventHandlers{handler: handler}, []Options{all})
+	sub.makeDynamic("subscription to " + topic)
+	if err := sub.replaceEarlierRun(); err != nil {
+		return nil, err
+	}
+	if err := s.client.addDynamic(&sub.binding); err != nil {
 		return nil, err
 	}
 	return &ServiceSubscription{subscription: sub}, nil

@@ -57,6 +57,15 @@ type session struct {
 	// gate, if not nil, delays the resent calls until this session is set up. It is assigned before the session becomes
 	// current.
 	gate *resendGate
+	// subscribed is closed when the router has answered the SUBSCRIBE of each subscription that is older than the session. It is
+	// nil if all of those were sent before the session became current, and is assigned by then.
+	subscribed chan struct{}
+	// wasCurrent is true once the session has become current. Client.orderMu guards it.
+	wasCurrent bool
+	// lastSubscribe is the latest SUBSCRIBE that was sent, or nil once it is answered.
+	lastSubscribe atomic.Pointer[bindRequest]
+	// loggedGap is true once the log states that a topic without a history may have lost events before this session.
+	loggedGap atomic.Bool
 
 	mu                 sync.Mutex
 	lastRequest        wamp.ID
@@ -69,6 +78,8 @@ type session struct {
 	// unregistering maps an id to the last Registration that used it, which keeps handling invocations until UNREGISTERED
 	// arrives.
 	unregistering map[wamp.ID]*Registration
+	// unsubscribing maps an id to its last Subscription, if a stop has ended that. It gets events until UNSUBSCRIBED arrives.
+	unsubscribing map[wamp.ID]*Subscription
 	pendingBinds  map[bindingKey]*pendingBind
 	// These peaks let the maps of the same names shrink after a burst.
 	proceduresPeak, topicsPeak, unregisteringPeak, pendingBindsPeak collections.MapPeak
@@ -166,14 +177,18 @@ func (s *session) checkURI(uri string) error {
 // connection because of it, and so fail every other call too.
 func (s *session) checkSize(m *wamp.Message) error {
 	const envelope = 40 // type, ids and separators
-	limit := s.c.cfg.MaxMessageSize
-	if s.abilities.MaxMessageSize > 0 {
-		limit = min(limit, s.abilities.MaxMessageSize)
-	}
+	limit := s.maxMessageSize()
 	if n := m.Payload.Size() + len(m.Dict.Raw) + len(m.URI) + envelope; n > limit {
 		return fmt.Errorf("%w: %d bytes, limit %d", transport.ErrTooLarge, n, limit)
 	}
 	return nil
+}
+
+func (s *session) maxMessageSize() int {
+	if s.abilities.MaxMessageSize > 0 {
+		return min(s.c.cfg.MaxMessageSize, s.abilities.MaxMessageSize)
+	}
+	return s.c.cfg.MaxMessageSize
 }
 
 // handleSendError returns the error for a request that could not be sent. If the connection is closed, it makes new requests

@@ -124,6 +124,9 @@ func (r *unbindRequest) onAnswer(s *session, _ wamp.ID, m *wamp.Message, err err
 	defer out.via.Flush()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if r.key.msgType == wamp.Subscribe {
+		delete(s.unsubscribing, r.id)
+	}
 	isGone := err == nil || errors.Is(err, errNoSuchRegistration)
 	if isGone && s.unregistering[r.id] == r.unregistering {
 		collections.DeleteAndShrink(&s.unregistering, r.id, &s.unregisteringPeak)

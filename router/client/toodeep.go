@@ -18,7 +18,7 @@ func (s *session) handleUndecoded(m *wamp.Message, cause error) (reads bool, err
 	m.Payload = wamp.MustPayload(s.format, []any{cause.Error()}, nil)
 	switch m.Type {
 	case wamp.Invocation:
-		s.fail(m.Request, argumentError{cause}, nil)
+		s.fail(m.Request, "", argumentError{cause}, nil)
 		return true, nil
 	case wamp.Event:
 		s.dropEvent(m.ID, cause)
@@ -40,8 +40,6 @@ func (s *session) dropEvent(subscription wamp.ID, cause error) {
 	s.mu.Unlock()
 	for _, sub := range subs {
 		slog.Warn("dropping a WAMP event that cannot be read", "topic", sub.uri, "error", cause)
-		sub.queueMu.Lock()
-		sub.queueGap()
-		sub.queueMu.Unlock()
+		sub.queue.addGap()
 	}
 }

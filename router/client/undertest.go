@@ -72,7 +72,7 @@ func (u *serviceUnderTest) Idle(ctx context.Context) bool {
 	for _, c := range clients {
 		// Use an invalid UNSUBSCRIBE as a barrier: its ERROR arrives after all events that the router has already sent.
 		_, _ = c.roundTrip(ctx, requestHead{msgType: wamp.Unsubscribe, id: wamp.MaxID}, &outgoingContent{})
-		if !c.hasHandledEvents() {
+		if c.hasBusyQueues() {
 			return false
 		}
 	}
@@ -81,22 +81,4 @@ func (u *serviceUnderTest) Idle(ctx context.Context) bool {
 
 func (u *serviceUnderTest) AwaitChanges(ctx context.Context) {
 	u.service.client.awaitDynamicRequests(ctx)
-}
-
-// hasHandledEvents reports whether no event waits for a handler or is being handled.
-func (c *Client) hasHandledEvents() bool {
-	s := c.current.Load()
-	if s == nil {
-		return true
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, subs := range s.topics {
-		for _, sub := range subs {
-			if sub.isRunning() {
-				return false
-			}
-		}
-	}
-	return true
 }

@@ -61,7 +61,7 @@ func (s stock) reserve(ctx context.Context, call *client.Invocation, orderID str
 	if err != nil {
 		return 0, err
 	}
-	return cents, s.service.Publish(ctx, "com.shop.news.reserved", orderID, order.Item, client.PublishOptions{Acknowledge: true})
+	return cents, s.service.Publish(ctx, "com.shop.news.reserved", orderID, order.Item)
 }
 
 // catalog streams the pages of the catalog. Progress waits while the caller is behind.
@@ -86,7 +86,7 @@ func (s stock) announceOffers(ctx context.Context, lease *client.Lease) error {
 			return nil
 		case now := <-ticker.C:
 			// With the lease's context, an announcement that has begun is completed when the job has to finish.
-			err := s.service.Publish(lease.Context(), "com.shop.news.offer", now.Format(time.RFC3339Nano), "lamp", client.PublishOptions{Acknowledge: true})
+			err := s.service.Publish(lease.Context(), "com.shop.news.offer", now.Format(time.RFC3339Nano), "lamp")
 			if err != nil {
 				return err
 			}

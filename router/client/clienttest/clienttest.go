@@ -5,7 +5,8 @@
 //	result, err := c.Call("com.example.price", "lamp")
 //
 // Values are encoded and decoded as they are with a real router. The package does not simulate permissions, retained events,
-// or the filtering of subscribers by session, authid or role.
+// or the filtering of subscribers by session, authid or role. The caller of a handler that fails gets the cause, which a real
+// caller does not.
 package clienttest
 
 import (
@@ -48,7 +49,7 @@ func New(t testing.TB, service *client.Service) *Client {
 	t.Helper()
 	c := &Client{t: t, router: newRouter(), driver: client.NewService()}
 	t.Cleanup(c.router.wait)
-	c.driver.Subscribe("", c.record, client.SubscribeOptions{Match: client.MatchPrefix})
+	c.driver.Subscribe("", c.record, client.SubscribeOptions{Match: client.MatchPrefix, NoResume: true})
 	c.driverInternals = c.run(c.driver, true)
 	c.service = c.run(service, false)
 	// Interrupt open calls before the service stops, or it would wait forever for a call that streams results without end.
@@ -146,7 +147,7 @@ func (c *Client) CallContext(ctx context.Context, procedure string, args ...any)
 func (c *Client) Publish(topic string, args ...any) {
 	c.t.Helper()
 	c.service.AwaitChanges(c.t.Context())
-	c.must(c.driver.Publish(c.t.Context(), topic, append(slices.Clip(args), client.PublishOptions{Acknowledge: true})...))
+	c.must(c.driver.Publish(c.t.Context(), topic, append(slices.Clip(args), client.Options{"acknowledge": true})...))
 	c.awaitIdle(c.service)
 }
 

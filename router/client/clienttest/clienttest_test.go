@@ -52,8 +52,17 @@ func TestValuesAreEncodedAndValidated(t *testing.T) {
 	if _, err := c.Call("com.example.double", "two"); !errors.Is(err, client.ErrInvalidArgument) {
 		t.Errorf("call with a wrong argument = %v, want ErrInvalidArgument", err)
 	}
-	if _, err := c.Call("com.example.other"); !errors.Is(err, client.ErrRuntime) {
-		t.Errorf("call whose result cannot be encoded = %v, want ErrRuntime", err)
+	if _, err := c.Call("com.example.other"); !errors.Is(err, &client.Error{URI: "wamp.error.invalid_payload"}) {
+		t.Errorf("call whose result cannot be encoded = %v, want invalid_payload", err)
+	}
+}
+
+func TestCallerSeesTheCauseOfAFailure(t *testing.T) {
+	service := client.NewService()
+	service.Procedure("com.example.fail", func(context.Context, *client.Invocation) (any, error) { return nil, errors.New("no database") })
+	const want = "wamp.error.runtime_error: no database"
+	if _, err := clienttest.New(t, service).Call("com.example.fail"); err == nil || err.Error() != want {
+		t.Errorf("the call returned %v, want %s", err, want)
 	}
 }
 

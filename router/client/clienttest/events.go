@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
+	"github.com/wamp-operator/wamp-operator/router/client/internal/inside"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -49,6 +50,7 @@ func (r *router) publish(from *peer, m *wamp.Message) {
 	e := event{topic: m.URI, details: r.details(from, m, "publisher"), payload: m.Payload}
 	recorded := e
 	recorded.details, _ = m.Dict.Decode()
+	delete(recorded.details, inside.ShareCustomOption)
 	admitted := r.admitsService(recorded.details)
 	// Only the service under test reads the event history, so store only the events that it may receive.
 	if admitted {
@@ -58,7 +60,7 @@ func (r *router) publish(from *peer, m *wamp.Message) {
 	for _, b := range r.subscriptions {
 		switch {
 		case !b.matches(e.topic):
-		case b.peer == from && !b.wantsPositions && (excludeMe || !given):
+		case b.peer == from && (excludeMe || !given):
 		case b.peer.isTest:
 			r.deliver(b, recorded, 0)
 		case admitted:

@@ -48,7 +48,7 @@ type binding struct {
 	match wamp.Match
 	// instance is the callee's instance name, if the binding is a registration.
 	instance string
-	// wantsPositions is true for a subscription whose events carry their history positions, as Follow and Events request.
+	// wantsPositions is true for a subscription whose events carry their history positions.
 	wantsPositions bool
 	// concurrency is the registration's limit of concurrent calls, or 0 for no limit. openInvocations counts its unanswered
 	// invocations.
@@ -94,7 +94,7 @@ func (r *router) handle(p *peer, m *wamp.Message) {
 			p.instance = instanceIn(m)
 		}
 		details := map[string]any{}
-		wampext.Abilities{MarksRefusals: true, AddressedCalls: true}.Announce(details)
+		wampext.Abilities{MarksRefusals: true, AddressedCalls: true, Resumes: true}.Announce(details)
 		p.send(wamp.Message{Type: wamp.Welcome, ID: r.newID()}, details)
 	case wamp.Goodbye:
 		p.send(wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseGoodbyeAndOut}, nil)

@@ -86,7 +86,7 @@ func (s *schemas) addOverrides(t reflect.Type) error {
 	case implements[encoding.TextMarshaler](t):
 		s.overrides[t] = &jsonschema.Schema{Type: "string"}
 	case kind == reflect.Slice && t.Elem().Kind() == reflect.Uint8 && !encodesItself(t.Elem()):
-		s.overrides[t] = &jsonschema.Schema{Types: []string{"null", "string"}}
+		s.overrides[t] = &jsonschema.Schema{Types: []string{"null", "string"}, Description: "Binary data: U+0000, followed by base64."}
 	case kind == reflect.Struct:
 		return s.addStructOverride(t)
 	case kind == reflect.Map:

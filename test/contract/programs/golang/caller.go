@@ -98,7 +98,7 @@ func (c *command) run(service *client.Service) (any, error) {
 		args = append(args, value)
 	}
 	if c.Do == "publish" {
-		return nil, service.Publish(context.Background(), c.URI, append(args, c.Custom, client.PublishOptions{Acknowledge: true})...)
+		return nil, service.Publish(context.Background(), c.URI, append(args, c.Custom)...)
 	}
 	kwargs := client.Kwargs{}
 	for name, value := range c.Kwargs {

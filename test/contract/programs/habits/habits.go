@@ -13,6 +13,9 @@ import (
 
 const notes = "com.witness.notes"
 
+// unacknowledged makes a publication like one that Python or JavaScript does not await.
+var unacknowledged = client.Options{"acknowledge": false}
+
 // habit is the action that the program repeats in each turn.
 type habit func(p *program, ctx context.Context, turn string) error
 
@@ -93,14 +96,14 @@ func (p *program) single(ctx context.Context, call *client.Invocation) (any, err
 	case "block":
 		time.Sleep(3 * time.Second)
 	case "publish":
-		_ = p.service.Publish(ctx, notes, item)
+		_ = p.service.Publish(ctx, notes, item, unacknowledged)
 	}
 	return item, nil
 }
 
 func (p *program) ignoresPublications(ctx context.Context, turn string) error {
 	for n := range 3 {
-		_ = p.service.Publish(ctx, notes, itemOf(turn, n))
+		_ = p.service.Publish(ctx, notes, itemOf(turn, n), unacknowledged)
 		time.Sleep(10 * time.Millisecond)
 	}
 	return nil
@@ -108,7 +111,7 @@ func (p *program) ignoresPublications(ctx context.Context, turn string) error {
 
 func (p *program) awaitsPublications(ctx context.Context, turn string) error {
 	for n := range 3 {
-		if err := p.service.Publish(ctx, notes, itemOf(turn, n), client.PublishOptions{Acknowledge: true}); err != nil {
+		if err := p.service.Publish(ctx, notes, itemOf(turn, n)); err != nil {
 			return err
 		}
 	}
@@ -122,7 +125,7 @@ func (p *program) publishesBeforeStart(ctx context.Context, turn string) error {
 }
 
 func (p *program) publishesAndStops(ctx context.Context, turn string) error {
-	_ = p.service.Publish(ctx, notes, itemOf(turn, 0))
+	_ = p.service.Publish(ctx, notes, itemOf(turn, 0), unacknowledged)
 	p.stop()
 	return nil
 }

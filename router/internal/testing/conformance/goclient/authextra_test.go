@@ -92,8 +92,8 @@ func TestAuthExtra(t *testing.T) {
 		}
 
 		cfg.AuthExtra = map[string]any{"model": make(chan int)}
-		if _, err := client.Dial(t.Context(), cfg); !strings.Contains(fmt.Sprint(err), "Config.AuthExtra: model") {
-			t.Errorf("Dial with a value that cannot be encoded: got error %v, want one that names Config.AuthExtra: model", err)
+		if _, err := client.Dial(t.Context(), cfg); !strings.Contains(fmt.Sprint(err), "Config.AuthExtra: kwargs.model") {
+			t.Errorf("Dial with a value that cannot be encoded: got error %v, want one that names Config.AuthExtra: kwargs.model", err)
 		}
 	})
 }

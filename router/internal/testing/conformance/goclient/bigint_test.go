@@ -1,6 +1,7 @@
 package goclient_test
 
 import (
+	"encoding/json"
 	"math/big"
 	"strings"
 	"testing"
@@ -36,8 +37,8 @@ func TestBigIntegersAreDecodedExactly(t *testing.T) {
 					t.Errorf("%v: %s became %v and %v, want it unchanged", format, digits, &alone, nested.Wei)
 				}
 				rounded, _ := sent.Float64()
-				if float != rounded || untyped != rounded || list[0] != rounded {
-					t.Errorf("%v: got %v, %#v and %#v, want the float %v", format, float, untyped, list[0], rounded)
+				if float != rounded || untyped != json.Number(digits) || list[0] != json.Number(digits) {
+					t.Errorf("%v: got %v, %#v and %#v, want the float %v and twice all digits", format, float, untyped, list[0], rounded)
 				}
 			}
 		}

@@ -19,8 +19,8 @@ func TestResultThatCannotBeEncodedIsLogged(t *testing.T) {
 		slog.SetDefault(slog.New(slog.NewTextHandler(log, nil)))
 		callee := dial(t, virtual(c, 0))
 		register(t, callee, "com.odd", func(context.Context, *client.Invocation) (any, error) { return make(chan int), nil })
-		if _, err := callee.Call(t.Context(), "com.odd"); !errors.Is(err, client.ErrRuntime) {
-			t.Errorf("the call ends with %v, want ErrRuntime", err)
+		if _, err := callee.Call(t.Context(), "com.odd"); !errors.Is(err, &client.Error{URI: "wamp.error.invalid_payload"}) {
+			t.Errorf("the call ends with %v, want invalid_payload", err)
 		}
 		if line := receive(t, log); !strings.Contains(line, "com.odd") || !strings.Contains(line, "chan int") {
 			t.Errorf("log line = %q, want it to name com.odd and chan int", line)

@@ -127,9 +127,8 @@ func TestHandlersAnswer(t *testing.T) {
 		"one":                          {value: "x", want: "[x] map[]"},
 		"several":                      {value: client.Args{1, "x", client.Kwargs{"y": 2}}, want: "[1 x] map[y:2]"},
 		"named":                        {value: client.Kwargs{"y": 2}, want: "[] map[y:2]"},
-		"error":                        {err: errors.New("no luck"), want: "wamp.error.runtime_error: no luck"},
 		"wrapped application error":    {err: fmt.Errorf("wrapped: %w", &client.Error{URI: "com.example.error.full", Args: []any{"full", 3}}), want: "com.example.error.full: full"},
-		"value that cannot be encoded": {value: make(chan int), want: "wamp.error.runtime_error: a value of type chan int: json: unsupported type: chan int"},
+		"value that cannot be encoded": {value: make(chan int), want: "wamp.error.invalid_payload: the answer of com.example.answer cannot be sent: result: a value of type chan int cannot be sent"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := register(t, c, "com.example.answer", func(context.Context, *client.Invocation) (any, error) { return h.value, h.err })
@@ -323,7 +322,7 @@ func TestEvents(t *testing.T) {
 	first, second := subscribe("com.example.news", one), subscribe("com.example.news", other)
 	subscribe("com.example.", all, client.Options{"match": "prefix"})
 	for i := range 500 {
-		if err := publisher.Publish(within(t), "com.example.news", i); err != nil {
+		if err := publisher.Publish(within(t), "com.example.news", i, client.Options{"acknowledge": false}); err != nil {
 			t.Fatal(err)
 		}
 	}

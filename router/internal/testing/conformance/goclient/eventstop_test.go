@@ -3,10 +3,13 @@ package goclient_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
@@ -67,15 +70,70 @@ func TestStopGivesUpOnABlockedEventHandler(t *testing.T) {
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		service := newService(c, "one", 0)
 		service.Subscribe("com.placed", func(*client.Event) { <-t.Context().Done() })
-		stop := startService(t, service)
-		publish(t, dial(t, virtual(c, 0)), "com.placed", 1)
+		stop := startFailingService(t, service)
+		publisher := dial(t, virtual(c, 0))
+		publish(t, publisher, "com.placed", 1)
+		publish(t, publisher, "com.placed", 2)
 		time.Sleep(time.Second)
 		began := time.Now()
-		stop()
-		if took := time.Since(began); took.Round(time.Second) != 5*time.Second {
-			t.Errorf("the stop took %v, want 5 s", took)
+		if err := stop(); !strings.Contains(fmt.Sprint(err), "dropped 2 events of com.placed") {
+			t.Errorf("Run returned %v, want an error about 2 events of com.placed", err)
+		}
+		if took := time.Since(began); took.Round(time.Second) != 20*time.Second {
+			t.Errorf("the stop took %v, want 20 s", took)
 		}
 	})
+}
+
+// startFailingService is like startService, but its result returns the error of Run.
+func startFailingService(t *testing.T, service *client.Service) func() error {
+	ctx, cancel := context.WithCancel(t.Context())
+	ended := make(chan error, 1)
+	go func() { ended <- service.Run(ctx) }()
+	receive(t, service.Ready())
+	return func() error {
+		cancel()
+		return <-ended
+	}
+}
+
+func TestStopFinishesABacklogOfEvents(t *testing.T) {
+	t.Parallel()
+	const events = 100
+	for _, kind := range []string{"Service", "Service.Client", "Client"} {
+		routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+			var handled atomic.Int32
+			handler := func(*client.Event) {
+				time.Sleep(150 * time.Millisecond)
+				handled.Add(1)
+			}
+			service := newService(c, "one", 0)
+			if kind == "Service" {
+				service.Subscribe("com.placed", handler)
+			}
+			stop := startService(t, service)
+			switch kind {
+			case "Service.Client":
+				must.Value(service.Client().Subscribe(t.Context(), "com.placed", handler))
+			case "Client":
+				subscriber := dial(t, virtual(c, 0))
+				must.Value(subscriber.Subscribe(t.Context(), "com.placed", handler))
+				stop = func() { must.Succeed(t, subscriber.Shutdown(t.Context())) }
+			}
+			publisher := dial(t, virtual(c, 0))
+			for i := range events - 1 {
+				publish(t, publisher, "com.placed", i)
+			}
+			// The last event is in transit when the stop begins.
+			c.Net.SetDelay(networkDelay, 0)
+			must.Succeed(t, publisher.Publish(t.Context(), "com.placed", client.Options{"acknowledge": false}))
+			time.Sleep(networkDelay * 3 / 2)
+			stop()
+			if n := handled.Load(); n != events {
+				t.Errorf("%s: %d of %d events were handled", kind, n, events)
+			}
+		})
+	}
 }
 
 // A subscription that is busy when the stop begins still gets the events of a call that was open by then.
@@ -136,7 +194,8 @@ func TestStopRefusesAnEventHandlersCallOfItsOwnService(t *testing.T) {
 	})
 }
 
-// A call that begins while a stop waits for event handlers gets only the remainder of that waiting time.
+// A call that begins while a stop waits for event handlers gets 5 s after they have returned. The call of a handler gets the
+// time of its event.
 func TestStopLimitsLateCalls(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
@@ -144,9 +203,9 @@ func TestStopLimitsLateCalls(t *testing.T) {
 		call, stop   time.Duration
 		want         error
 	}{
-		{"slow call in a handler", "handler", time.Minute, 5 * time.Second, client.ErrClosed},
-		{"slow call in a goroutine", "goroutine", time.Minute, 5 * time.Second, client.ErrClosed},
-		{"slow call in OnConnect", "OnConnect", time.Minute, 5 * time.Second, client.ErrClosed},
+		{"slow call in a handler", "handler", time.Minute, 20 * time.Second, client.ErrClosed},
+		{"slow call in a goroutine", "goroutine", time.Minute, 7 * time.Second, client.ErrClosed},
+		{"slow call in OnConnect", "OnConnect", time.Minute, 7 * time.Second, client.ErrClosed},
 		{"quick call in a goroutine", "goroutine", 2 * time.Second, 3 * time.Second, nil},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -180,12 +239,14 @@ func TestStopLimitsLateCalls(t *testing.T) {
 					time.Sleep(time.Second)
 					callFrom("handler")
 				})
-				stop := startService(t, service)
+				stop := startFailingService(t, service)
 				go callFrom("goroutine")
 				publish(t, other, "com.placed", 1)
 				time.Sleep(time.Second)
 				began := time.Now()
-				stop()
+				if err := stop(); (err != nil) != (test.caller == "handler") {
+					t.Errorf("Run returned %v, want an error only for an unfinished handler", err)
+				}
 				if took := time.Since(began); took.Round(time.Second) != test.stop {
 					t.Errorf("the stop took %v, want %v", took, test.stop)
 				}

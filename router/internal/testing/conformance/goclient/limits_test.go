@@ -62,7 +62,7 @@ func TestDroppedEventsAreLogged(t *testing.T) {
 		}
 		publisher := dial(t, virtual(c, 0))
 		for range 66_000 {
-			if err := publisher.Publish(t.Context(), "tick"); err != nil {
+			if err := publisher.Publish(t.Context(), "tick", client.Options{"acknowledge": false}); err != nil {
 				t.Fatal(err)
 			}
 		}

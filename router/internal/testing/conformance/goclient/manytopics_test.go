@@ -3,16 +3,18 @@ package goclient_test
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
 // The router needs 12 s to read all SUBSCRIBE requests of a session.
-func TestManyTopicsUnderARateLimitDelayNeitherCallsNorProcedures(t *testing.T) {
+func TestManyTopicsUnderARateLimitDoNotTimeCallsOut(t *testing.T) {
 	t.Parallel()
 	throttled := routertest.Config{Configure: func(_ int, c *v1alpha1.RouterConfiguration) {
 		c.Limits.MessagesPerSecond = new(int32(50))
@@ -24,9 +26,7 @@ func TestManyTopicsUnderARateLimitDelayNeitherCallsNorProcedures(t *testing.T) {
 		}
 		service.Procedure(lamp, answering("on"))
 		call := func(uri string) error {
-			ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second)
-			defer cancel()
-			_, err := service.Call(ctx, uri)
+			_, err := service.Call(t.Context(), uri, client.CallOptions{Timeout: 8 * time.Second})
 			return err
 		}
 
@@ -42,6 +42,34 @@ func TestManyTopicsUnderARateLimitDelayNeitherCallsNorProcedures(t *testing.T) {
 		c.Start(0)
 		if err := call(lamp); err != nil {
 			t.Errorf("the call of the service's procedure after a reconnect failed: %v", err)
+		}
+	})
+}
+
+func TestCallOvertakesNoSubscription(t *testing.T) {
+	t.Parallel()
+	const topics = 300
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		other := dial(t, virtual(c, 0))
+		register(t, other, "com.announce", func(ctx context.Context, _ *client.Invocation) (any, error) {
+			for i := range topics {
+				if err := other.Publish(ctx, fmt.Sprint("com.devices.d", i), client.Options{"acknowledge": false}); err != nil {
+					return nil, err
+				}
+			}
+			return nil, nil
+		})
+		c.Net.SetDelay(networkDelay, 0)
+		service := newService(c, "one", 0)
+		var received atomic.Int32
+		for i := range topics {
+			service.Subscribe(fmt.Sprint("com.devices.d", i), func(*client.Event) { received.Add(1) })
+		}
+		runInBackground(t, service)
+		must.Value(service.Call(t.Context(), "com.announce"))
+		time.Sleep(time.Second)
+		if n := received.Load(); n != topics {
+			t.Errorf("%d of %d events arrived", n, topics)
 		}
 	})
 }

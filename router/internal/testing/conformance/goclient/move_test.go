@@ -113,7 +113,7 @@ func TestMoveKeepsTheOrder(t *testing.T) {
 			time.AfterFunc(350*time.Millisecond, c.Net.Heal)
 			for n := 0; n < messages; n += 2 {
 				caller.Go(t.Context(), ignore, "com.example.note", n)
-				if err := caller.Publish(t.Context(), "com.example.noted", n+1); err != nil {
+				if err := caller.Publish(t.Context(), "com.example.noted", n+1, client.Options{"acknowledge": false}); err != nil {
 					t.Fatal(err)
 				}
 				time.Sleep(time.Millisecond)

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"strings"
 	"sync/atomic"
@@ -323,20 +322,20 @@ func TestTextThatIsNotUTF8FailsAlone(t *testing.T) {
 	})
 }
 
-func TestIntegerBeyondAllDoublesIsInfinite(t *testing.T) {
+func TestIntegerBeyondAllDoublesKeepsItsDigits(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		cfg := virtual(c, 0)
 		cfg.Serialization = wamp.JSON
 		caller := dial(t, cfg)
 		register(t, caller, "echo", echo)
-		for _, digits := range []int{400, 4300} {
+		for _, digits := range []int{400, 4299} {
 			result, err := caller.Call(within(t), "echo", json.Number(strings.Repeat("9", digits)))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := result.Args()[0]; got != math.Inf(1) {
-				t.Errorf("%d digits arrive as %v, want infinity", digits, got)
+			if got := result.Args()[0]; got != json.Number(strings.Repeat("9", digits)) {
+				t.Errorf("%d digits arrive as %.40v, want them unchanged", digits, got)
 			}
 		}
 	})

@@ -139,9 +139,12 @@ func TestServiceRetriesEachSecondUnlessTheVariableApplies(t *testing.T) {
 
 func TestClientWithMaxBackoffLeavesItsRouterAtOnceAfterAnOutage(t *testing.T) {
 	t.Setenv("WAMP_MAX_BACKOFF", "30")
-	for name, end := range map[string]func(*routertest.Cluster, int){
-		"planned stop": func(c *routertest.Cluster, router int) { <-c.Drain(router) },
-		"crash":        (*routertest.Cluster).Kill,
+	for name, test := range map[string]struct {
+		session time.Duration
+		end     func(*routertest.Cluster, int)
+	}{
+		"planned stop": {2 * time.Second, func(c *routertest.Cluster, router int) { <-c.Drain(router) }},
+		"crash":        {31 * time.Second, (*routertest.Cluster).Kill},
 	} {
 		t.Run(name, func(t *testing.T) {
 			routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
@@ -160,10 +163,10 @@ func TestClientWithMaxBackoffLeavesItsRouterAtOnceAfterAnOutage(t *testing.T) {
 				if _, err := service.Client().Call(within(t), "wamp.session.count"); err != nil {
 					t.Fatal(err)
 				}
-				time.Sleep(2 * time.Second)
+				time.Sleep(test.session)
 
 				first := service.Client().Session()
-				end(c, router())
+				test.end(c, router())
 				time.Sleep(time.Second)
 				if now := service.Client().Session(); now.ID == 0 || now.ID == first.ID {
 					t.Errorf("session a second after the router's end = %+v, want a new one", now)
@@ -171,4 +174,23 @@ func TestClientWithMaxBackoffLeavesItsRouterAtOnceAfterAnOutage(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestShortSessionsDoNotResetTheBackoff(t *testing.T) {
+	t.Setenv("WAMP_MAX_BACKOFF", "30")
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		o := &outage{cluster: c, failure: func(ctx context.Context, address string) (net.Conn, error) {
+			conn, err := c.NetDial(ctx, "tcp", address)
+			if err == nil {
+				time.AfterFunc(3*time.Second, func() { _ = conn.Close() })
+			}
+			return conn, err
+		}}
+		o.down.Store(true)
+		runInBackground(t, o.service(nil, 0))
+		time.Sleep(2 * time.Minute)
+		if n := len(o.attemptsDuring(3 * time.Minute)); n < 5 || n > 11 {
+			t.Errorf("%d sessions in three minutes, want 5 to 11", n)
+		}
+	})
 }

@@ -33,9 +33,9 @@ func TestRetryAfterDelaysTheNextAttemptOnlyWithTheVariable(t *testing.T) {
 		header      func() string
 		least, most time.Duration
 	}{
-		"seconds":         {"30", fixed("20"), 20 * time.Second, 20 * time.Second},
-		"date":            {"30", inTwentySeconds, 19 * time.Second, 20 * time.Second},
-		"above the limit": {"30", fixed("99999999999999999999"), 30 * time.Second, 30 * time.Second},
+		"seconds":         {"30", fixed("20"), 20 * time.Second, 30 * time.Second},
+		"date":            {"30", inTwentySeconds, 19 * time.Second, 30 * time.Second},
+		"above the limit": {"30", fixed("99999999999999999999"), 24 * time.Second, 30 * time.Second},
 		"invalid":         {"30", fixed("-5"), 0, time.Second},
 		"only the option": {"", fixed("20"), 0, time.Second},
 	} {
@@ -71,11 +71,30 @@ func TestRetryAfterDelaysOnlyTheAddressThatSentIt(t *testing.T) {
 		service := o.service(nil, 0, 1)
 		runInBackground(t, service)
 		counts := map[string]int{}
-		for _, attempt := range o.attemptsDuring(29 * time.Second) {
+		for _, attempt := range o.attemptsDuring(23 * time.Second) {
 			counts[attempt.address]++
 		}
 		if counts[c.Address(0)] != 1 || counts[c.Address(1)] < 8 {
 			t.Errorf("attempts = %v, want 1 at %s and at least 8 at the other address", counts, c.Address(0))
 		}
 	})
+}
+
+func TestClientsWithTheSameRetryAfterReturnAtDifferentTimes(t *testing.T) {
+	t.Setenv("WAMP_MAX_BACKOFF", "30")
+	for _, header := range []string{"4", "3600"} {
+		routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+			const clients = 30
+			o := &outage{cluster: c, failure: func(context.Context, string) (net.Conn, error) { return refuseHandshake(header), nil }}
+			o.down.Store(true)
+			for range clients {
+				runInBackground(t, o.service(nil, 0))
+			}
+			time.Sleep(time.Second)
+			second := o.attemptsDuring(30 * time.Second)[:clients]
+			if spread := second[clients-1].at.Sub(second[0].at); spread < time.Second {
+				t.Errorf("Retry-After %s: all clients returned within %v, want at least a second", header, spread)
+			}
+		})
+	}
 }

@@ -1,0 +1,155 @@
+package client
+
+import (
+	"log/slog"
+	"sync"
+	"sync/atomic"
+)
+
+// maxQueuedEvents and maxQueuedEventBytes limit the queue of events that wait for a subscription's handler.
+const (
+	maxQueuedEvents     = 1 << 16
+	maxQueuedEventBytes = 128 << 20
+)
+
+// eventQueue passes the events of a subscription to its handler, one at a time.
+type eventQueue struct {
+	c   *Client
+	uri string
+	// owner is the subscription whose handlers get the events. It changes when a subscription of Config.OnConnect is replaced.
+	owner atomic.Pointer[Subscription]
+	// hooks points to the hooks of the Service, or is nil.
+	hooks *hooks
+	// loop is nil except for Service.Events.
+	loop *readingLoop
+	// unhandled counts the events that the handler has not finished, including the batch that run has already taken from the
+	// queue.
+	unhandled atomic.Int64
+	// abandoned is true once a stop has given up on the remaining events.
+	abandoned atomic.Bool
+
+	mu sync.Mutex
+	// events holds nil for a call of onGap.
+	events []*Event
+	bytes  int // total size of the queued events
+	// running is true while a goroutine runs the method run. Client.busyQueues has the queue for that time.
+	running bool
+	dropped uint64
+	// loggedDrops is the total number of dropped events as of the last log line about them.
+	loggedDrops uint64
+	// overflowed is true once loop.overflow is queued, which is the last event.
+	overflowed bool
+}
+
+// add queues an event for the handler, or drops it if the queue is full.
+func (q *eventQueue) add(e *Event) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	isFull := len(q.events) >= maxQueuedEvents || q.bytes >= maxQueuedEventBytes
+	switch {
+	case q.overflowed:
+	case !isFull:
+		q.bytes += e.size()
+		q.unhandled.Add(1)
+		q.enqueue(e)
+	case q.loop != nil:
+		q.overflowed = true
+		q.unhandled.Add(1)
+		q.enqueue(q.loop.overflow)
+	default:
+		if q.dropped == q.loggedDrops {
+			slog.Warn("dropping WAMP events because their handler is too slow", "topic", q.uri, "waiting", q.unhandled.Load())
+		}
+		q.dropped++
+		q.enqueueGap()
+	}
+}
+
+// addGap queues a call of onGap, if the subscription has that function.
+func (q *eventQueue) addGap() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.enqueueGap()
+}
+
+// enqueueGap implements addGap. Consecutive gaps are merged. q.mu must be held.
+func (q *eventQueue) enqueueGap() {
+	n := len(q.events)
+	if q.owner.Load().handlers.onGap != nil && !q.overflowed && (n == 0 || q.events[n-1] != nil) {
+		q.enqueue(nil)
+	}
+}
+
+// enqueue appends e to the queue, and starts the goroutine that calls the handler unless it is running. q.mu must be held.
+func (q *eventQueue) enqueue(e *Event) {
+	q.events = append(q.events, e)
+	if !q.running {
+		q.running = true
+		q.c.busyQueues.add(q)
+		go q.run()
+	}
+}
+
+func (q *eventQueue) run() {
+	var spare []*Event
+	for {
+		q.mu.Lock()
+		events := q.events
+		q.events = spare[:0]
+		q.bytes = 0
+		if len(events) == 0 {
+			q.logDropped()
+			q.running = false
+			q.events = nil
+			q.c.busyQueues.remove(q)
+			q.mu.Unlock()
+			return
+		}
+		q.mu.Unlock()
+		for i, e := range events {
+			events[i] = nil
+			if !q.abandoned.Load() {
+				q.deliver(e)
+			}
+		}
+		spare = events
+	}
+}
+
+func (q *eventQueue) deliver(e *Event) {
+	defer func() {
+		if value := recover(); value != nil {
+			newPanicError(value).log("uri", q.uri)
+		}
+	}()
+	handlers := &q.owner.Load().handlers
+	if e == nil {
+		if handlers.onGap != nil {
+			handlers.onGap()
+		}
+		return
+	}
+	defer q.unhandled.Add(-1)
+	if q.c.cfg.Tracer != nil {
+		q.handleInSpan(e, handlers.handler)
+		return
+	}
+	_ = q.hooks.event(e, handlers.handler) // a handler's error is already logged; only a Tracer would need it
+}
+
+func (q *eventQueue) handleInSpan(e *Event, handler func(*Event)) {
+	operation := Operation{URI: e.Topic, Declared: q.uri, IsEvent: true, Address: q.c.routerAddress()}
+	ctx, end := q.c.cfg.Tracer.StartHandling(e.Context(), operation, e.traceContext())
+	e.ctx = ctx
+	var err error = &panicError{}
+	defer func() { end(err) }()
+	err = q.hooks.event(e, handler)
+}
+
+// logDropped logs how many events were dropped since it last logged, if any. q.mu must be held.
+func (q *eventQueue) logDropped() {
+	if q.dropped > q.loggedDrops {
+		slog.Warn("WAMP events were dropped because their handler was too slow", "topic", q.uri, "dropped", q.dropped-q.loggedDrops)
+		q.loggedDrops = q.dropped
+	}
+}

@@ -1,0 +1,102 @@
+package client
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+)
+
+// This file lets a stopping client handle the events that have arrived.
+
+const (
+	// eventDeadline is the time after the beginning of a stop until which events are handled. The wait needs a limit because a
+	// handler may be blocked on a channel that is no longer read.
+	eventDeadline = 20 * time.Second
+	// lateWorkGrace is how long a stop waits for open publications, for handlers whose session is lost, and for calls that begin
+	// after the last invocation is answered. Events get at least as long.
+	lateWorkGrace = 5 * time.Second
+)
+
+// timeForEvents returns how long a stop that has begun at the given time may still wait for events.
+func timeForEvents(began time.Time) time.Duration {
+	return max(eventDeadline-time.Since(began), lateWorkGrace)
+}
+
+// waitWhile waits until busy reports false or limit has passed, and returns what is left of limit.
+func waitWhile(limit time.Duration, busy func() bool) time.Duration {
+	deadline := time.Now().Add(limit)
+	for busy() && time.Now().Before(deadline) {
+		time.Sleep(pausePollInterval)
+	}
+	return time.Until(deadline)
+}
+
+// queueSet is a set of queues. Its zero value is empty.
+type queueSet struct {
+	mu     sync.Mutex
+	queues map[*eventQueue]struct{}
+}
+
+func (s *queueSet) add(q *eventQueue) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.queues == nil {
+		s.queues = map[*eventQueue]struct{}{}
+	}
+	s.queues[q] = struct{}{}
+}
+
+func (s *queueSet) remove(q *eventQueue) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.queues, q)
+}
+
+func (s *queueSet) list() []*eventQueue {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Keys(s.queues))
+}
+
+// hasBusyQueues reports whether an event or a gap waits for a handler, or is being handled.
+func (c *Client) hasBusyQueues() bool { return len(c.busyQueues.list()) > 0 }
+
+// finishBusySubscriptions ends the subscriptions whose handlers are running, and reports whether they may have more events to
+// handle. It keeps idle subscriptions, since a handler or an open call may depend on their events.
+func (c *Client) finishBusySubscriptions() bool {
+	for _, q := range c.busyQueues.list() {
+		sub := q.owner.Load()
+		sub.finishing.Store(true)
+		sub.beginRelease()
+	}
+	if s := c.current.Load(); s != nil {
+		s.mu.Lock()
+		unanswered := len(s.unsubscribing)
+		s.mu.Unlock()
+		if unanswered > 0 {
+			return true
+		}
+	}
+	return c.hasBusyQueues()
+}
+
+// dropUnhandledEvents keeps further handlers from starting. It logs the events that remain, and returns an error if there are
+// any.
+func (c *Client) dropUnhandledEvents() error {
+	var failures []error
+	for _, q := range c.busyQueues.list() {
+		q.abandoned.Store(true)
+		q.mu.Lock()
+		q.logDropped()
+		q.mu.Unlock()
+		if n := q.unhandled.Load(); n > 0 {
+			slog.Error("WAMP client has stopped before its events were handled", "topic", q.uri, "events", n)
+			failures = append(failures, fmt.Errorf("dropped %d events of %s: not handled before the end of the stop", n, q.uri))
+		}
+	}
+	return errors.Join(failures...)
+}

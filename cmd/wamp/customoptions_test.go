@@ -21,27 +21,10 @@ func TestSubscribePrintsCustomOptionsOnlyAsJSONOrYAML(t *testing.T) {
 		ended := make(chan int, 1)
 		go func() { ended <- run(args, strings.NewReader(""), &events, &said) }()
 		said.until(t, "subscribed to")
-		expect(t, "", "", "publish", "com.news", "open", "--option", `_request_id="4711"`, "--address", address,
+		expect(t, "", "", "publish", "com.news", "open", "--option", "_request_id=4711", "--address", address,
 			"--option", "_traceparent=00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01")
 		if code := <-ended; code != 0 || !regexp.MustCompile(want).MatchString(events.String()) {
 			t.Errorf("subscribe exited with %d and printed %q, want 0 and a match for %s", code, events.String(), want)
-		}
-	}
-}
-
-func TestPublishWarnsOnceOfACustomOptionThatIsNotAString(t *testing.T) {
-	address := start(t)
-	for option, want := range map[string]int{
-		"_request_id=4711":                1,
-		"_request_id=-":                   1,
-		"_request_id=r-42":                0,
-		`_request_id="4711"`:              0,
-		"retain=true":                     0,
-		`_thruway_eligible_authids=["a"]`: 0,
-	} {
-		code, _, said := execute(t, "1\n2\n", "publish", "com.news", "--lines", "--option", option, "--address", address)
-		if got := strings.Count(said, "is not a string"); code != 0 || got != want {
-			t.Errorf("--option %s: exit code %d and the output %q, want 0 and %d warnings", option, code, said, want)
 		}
 	}
 }

@@ -174,7 +174,7 @@ func TestRegisterRunsAProgram(t *testing.T) {
 		{name: "json", script: "cat", want: `{"args":["x",1],"procedure":"com.example.run"}` + "\n"},
 		{name: "text", script: "echo done", want: "done\n"},
 		{name: "nothing", script: "true"},
-		{name: "fails", script: "echo no such thing >&2; exit 3", failed: "wamp: wamp.error.runtime_error: no such thing\n"},
+		{name: "fails", script: "echo no such thing >&2; exit 3", failed: "wamp: wamp.error.runtime_error: the handler failed (reference N)\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var said output
@@ -184,6 +184,7 @@ func TestRegisterRunsAProgram(t *testing.T) {
 			}()
 			said.until(t, "registered")
 			code, out, failed := execute(t, "", "call", "com.example.run", "--address", address, "x", "1")
+			failed = regexp.MustCompile(`[0-9a-f]{12}`).ReplaceAllString(failed, "N")
 			if c.name == "json" {
 				var v map[string]any
 				_ = json.Unmarshal([]byte(out), &v)

@@ -65,7 +65,11 @@ Start it with --duration 0 before a rolling update to see what clients notice of
 			if len(args) > 0 {
 				b.procedure, b.args = args[0], nil
 				for _, a := range args[1:] {
-					b.args = append(b.args, parseArgument(a))
+					v, err := parseArgument(a)
+					if err != nil {
+						return err
+					}
+					b.args = append(b.args, v)
 				}
 			}
 			return b.run(t, cmd)

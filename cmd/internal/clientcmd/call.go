@@ -35,7 +35,7 @@ a row for each, and ends with code 1 if one has failed.
 			if cmd.Flags().Changed("instance") && instance == "" {
 				return errors.New("--instance is empty: write the name of a worker")
 			}
-			m, err := with.parse(cmd, args[1:])
+			m, err := with.parse(args[1:])
 			if err != nil {
 				return err
 			}

@@ -11,34 +11,47 @@ import (
 func TestTimeoutNamesItsLine(t *testing.T) {
 	cmd := &cobra.Command{}
 	cmd.SetContext(t.Context())
-	err := eachLine(cmd, strings.NewReader("\n\nslow\n"), &message{setStdinValue: func(any) {}}, func() error { return context.DeadlineExceeded })
+	err := eachLine(cmd, strings.NewReader("\n\nslow\n"), discardingMessage(), func() error { return context.DeadlineExceeded })
 	const want = "line 3: timed out waiting for an answer; see --timeout"
 	if FormatError(err) != want || failureOf(err).Message != want || ExitCode(err) != ExitTimeout {
 		t.Errorf("exit code = %d, message = %q; want %d, %q", ExitCode(err), FormatError(err), ExitTimeout, want)
 	}
 }
 
-func TestPiecesOfJSONAreSentWithOneWarning(t *testing.T) {
-	for input, wantWarnings := range map[string]int{
-		"{\n  \"id\": 1\n}\n{\n  \"id\": 2\n}\n": 1,
-		"[\n  1\n]\n":                            1,
-		"{\"id\": 1}\n[1]\n":                     0,
-		"[INFO] started\ntext {\n":               0,
+func discardingMessage() *message {
+	return &message{stdin: &slot{parse: parseArgument, set: func(any) {}}}
+}
+
+func TestAmbiguousLineIsRefused(t *testing.T) {
+	for input, want := range map[string]struct {
+		sent    int
+		refusal string
+	}{
+		"{\n  \"id\": 1\n}\n":               {0, `line 1: "{" is not valid JSON`},
+		"[\n  1\n]\n":                       {0, `line 1: "[" is not valid JSON`},
+		"1\n[a, [b]]\n":                     {1, `line 2: "[a, [b]]" is not valid JSON`},
+		"one\rtwo\r":                        {0, "line 1: a carriage return"},
+		"{\"id\": 1}\r\n[1,\r2]\n":          {2, ""},
+		"[INFO] started [main]\ntext {\n":   {2, ""},
+		"\"{not: JSON}\"\n[unclosed text\n": {2, ""},
 	} {
-		var stderr strings.Builder
 		cmd := &cobra.Command{}
 		cmd.SetContext(t.Context())
-		cmd.SetErr(&stderr)
 		sent := 0
-		err := eachLine(cmd, strings.NewReader(input), &message{setStdinValue: func(any) {}}, func() error {
+		err := eachLine(cmd, strings.NewReader(input), discardingMessage(), func() error {
 			sent++
 			return nil
 		})
-		if err != nil || sent != strings.Count(input, "\n") {
-			t.Errorf("%q: sent %d lines with the error %v, want all lines", input, sent, err)
+		if sent != want.sent || (err != nil) != (want.refusal != "") || err != nil && !strings.HasPrefix(err.Error(), want.refusal) {
+			t.Errorf("%q: sent %d lines with the error %v, want %+v", input, sent, err, want)
 		}
-		if got := strings.Count(stderr.String(), "line 1 is sent as text"); got != wantWarnings || strings.Count(stderr.String(), "\n") != got {
-			t.Errorf("%q: standard error = %q, want %d warnings about line 1", input, &stderr, wantWarnings)
+	}
+}
+
+func TestCustomOptionIsText(t *testing.T) {
+	for text, want := range map[string]string{"4711": "4711", `"4711"`: "4711", "true": "true", "{a}": "{a}", "r-42": "r-42"} {
+		if got, err := parseOption("_request_id", text); got != want {
+			t.Errorf("%s became %#v with the error %v, want %q", text, got, err, want)
 		}
 	}
 }

@@ -23,14 +23,14 @@ import (
 )
 
 const (
-	// shutdownTimeout is how long running calls may take to finish after the command is interrupted.
+	// shutdownTimeout is how long running calls and unprinted events may take after the command is interrupted.
 	shutdownTimeout = 10 * time.Second
 	// duplicateSignalWindow is how long further signals are ignored after the first. timeout(1) signals its child and then
 	// its process group, so the same signal arrives twice.
 	duplicateSignalWindow = 500 * time.Millisecond
 	// maxOutputBytes limits the standard output of a program that answers a call. More output makes the call fail.
 	maxOutputBytes = 16 << 20
-	// maxStderrBytes is how much of the end of a failed program's standard error is sent to the caller.
+	// maxStderrBytes is how much of the end of a failed program's standard error is logged.
 	maxStderrBytes = 1024
 )
 
@@ -66,7 +66,8 @@ is lost.
 
 A program gets {"procedure": …, "args": […], "kwargs": {…}} on its standard input, and what it
 prints is the result: a JSON value if it is valid JSON, else text. No part of a call is put on its
-command line. If it fails, the caller gets wamp.error.runtime_error with the end of its standard error.`,
+command line. If it fails, the end of its standard error is logged under a reference. The caller gets
+wamp.error.runtime_error with only that reference.`,
 		Example: `  ` + name + ` register com.example.add -- jq '.args | add'
   ` + name + ` register com.example.open --value true
   ` + name + ` register com.example.echo --echo --invoke roundrobin`,
@@ -89,8 +90,12 @@ command line. If it fails, the caller gets wamp.error.runtime_error with the end
 		ValidArgsFunction: t.completeProcedures,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a.cmd, a.program, a.parallel = cmd, args[1:], make(chan struct{}, max(parallel, 1))
-			for _, v := range values {
-				a.values = append(a.values, parseArgumentWithWarning(cmd, v))
+			for _, text := range values {
+				v, err := parseArgument(text)
+				if err != nil {
+					return fmt.Errorf("--value: %w", err)
+				}
+				a.values = append(a.values, v)
 			}
 			if len(a.program) > 0 {
 				if _, err := exec.LookPath(a.program[0]); err != nil {
@@ -158,6 +163,11 @@ func (resp *responder) run(procedure string, options client.Options) error {
 	err = c.Shutdown(ending)
 	stop()
 	watching.Wait()
+	resp.printMu.Lock()
+	defer resp.printMu.Unlock()
+	if err == nil && resp.answered < resp.maxCalls {
+		return resp.cmd.Context().Err()
+	}
 	return err
 }
 
@@ -275,7 +285,7 @@ func (resp *responder) execute(ctx context.Context, c call) (any, error) {
 	if text == "" {
 		return nil, nil
 	}
-	return parseArgument(text), nil
+	return parseValue(text), nil
 }
 
 // limitedBuffer is a writer that keeps at most limit bytes: the first ones, or the last ones if keepTail is set.

@@ -192,7 +192,7 @@ func (env *commandEnv) refresh(cmd *cobra.Command, every time.Duration, times in
 func (ec *eventCounter) subscribe(ctx context.Context, c *client.Client, timeout time.Duration) string {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	_, err := c.Subscribe(ctx, "", ec.onEvent, client.Options{"match": "prefix"})
+	_, err := c.Subscribe(ctx, "", ec.onEvent, client.SubscribeOptions{Match: client.MatchPrefix, NoResume: true}.Options())
 	if err != nil {
 		return "no topics are shown: " + err.Error()
 	}

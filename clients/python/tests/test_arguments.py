@@ -1,28 +1,39 @@
 """Tests calls whose arguments do not fit the handler's signature."""
 
+import asyncio
 import functools
 import inspect
 from typing import Any
-from unittest import mock
 
 from wamp_service import CallError
 from wamp_service.testing import TestClient
 
-from .router import INVOCATION, YIELD, RouterTest
+from .router import CALL, ERROR, EVENT, INVOCATION, RESULT, SUBSCRIBE, SUBSCRIBED, RouterTest, soon
 
 
 class ArgumentsTest(RouterTest):
-    @mock.patch("wamp_service._options._warned", set())
-    async def test_encrypted_payload_is_logged_once(self) -> None:
+    async def test_encrypted_payload_fails_its_call_and_reaches_no_handler(self) -> None:
+        heard: list[str] = []
         self.service.procedure("com.p")(lambda customer="all": customer)
+        self.service.subscribe("com.t")(lambda customer="all": heard.append(customer))
         peer = await self.join()
+        peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 5)
         await peer.accept_registration()
-        plain: list[Any] = [{}]
-        encrypted: list[Any] = [{"enc_algo": "cryptobox"}, "\0AQI="]
-        for request, (rest, warnings) in enumerate([(plain, 0), (encrypted, 1), (encrypted, 1)], 1):
-            peer.send(INVOCATION, request, 1, *rest)
-            self.assertEqual((await peer.expect(YIELD))[3], ["all"])
-            self.assertEqual(str(self.log).count("enc_algo"), warnings)
+        encrypted = [{"enc_algo": "cryptobox"}, "\0AQI="]
+        text = "an encrypted payload (enc_algo) cannot be read"
+        peer.send(INVOCATION, 1, 1, *encrypted)
+        self.assertEqual((await peer.expect(ERROR))[4:], ["wamp.error.invalid_argument", [text]])
+
+        peer.send(EVENT, 5, 1, *encrypted)
+        peer.send(EVENT, 5, 2, {}, ["ann"])
+        await self.until(lambda: heard)
+        self.assertEqual(heard, ["ann"])
+        self.assertIn(f"dropped an event of com.t: {text}", self.log)
+
+        calling = asyncio.create_task(self.service.call("com.other", timeout=None))
+        peer.send(RESULT, (await peer.expect(CALL))[1], *encrypted)
+        with self.assertRaisesRegex(CallError, "invalid_payload: an encrypted payload"):
+            await soon(calling)
 
     async def test_only_wrong_arguments_are_blamed_on_the_caller_behind_a_decorator(self) -> None:
         def add(left: int, right: int) -> int:

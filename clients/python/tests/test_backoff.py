@@ -3,6 +3,7 @@
 import asyncio
 import email.utils
 import os
+import time
 import unittest
 from unittest import mock
 
@@ -59,15 +60,22 @@ class BackoffTest(unittest.TestCase):
     def test_retry_after_is_honored_up_to_the_limit(self) -> None:
         for header, want in [
             ("20", 20),
-            ("9" * 5000, 30),
+            ("9" * 5000, 24),
             (email.utils.formatdate(1e9 + 12, usegmt=True), 12),
             ("Sun Sep  9 01:46:52 2001", 12),
             (email.utils.formatdate(0, usegmt=True), 0),
             ("-5", 0),
             ("soon", 0),
         ]:
-            with self.subTest(header[:40]):
+            with self.subTest(header[:40]), mock.patch("random.uniform", min):
                 self.assertAlmostEqual(self.attempts("a", 30, 1, a=header)[1][0], want, delta=0.06)
+
+    def test_clients_with_the_same_retry_after_return_at_different_times_within_the_limit(self) -> None:
+        for header, first, last in ("4", 4, 6), ("22", 22, 30), ("30", 24, 30), ("3600", 24, 30):
+            returns = [self.attempts("a", 30, 1, a=header)[1][0] for _ in range(200)]
+            with self.subTest(header):
+                self.assertTrue(first <= min(returns) and max(returns) <= last)
+                self.assertGreater(max(returns) - min(returns), (last - first) / 2)
 
     def test_retry_after_delays_only_its_address(self) -> None:
         attempts = self.attempts("ab", 30, 100, a="20")
@@ -119,6 +127,20 @@ class RetryAfterTest(RouterTest):
 
         self.peer.send(EVENT, 1 << 53, 1, {"topic": "wamp.session.on_stop"})
         await soon(refusals.get())
+
+    async def test_only_a_session_that_outlasts_the_limit_resets_the_pauses(self) -> None:
+        self.service = Service(self.address, redial_after=60, max_backoff=30)
+        ahead = 0
+        clock = mock.Mock(monotonic=lambda: time.monotonic() + ahead)
+        with mock.patch("wamp_service._connection.time", clock):
+            await self.join()
+            for lasted, reason, pauses in (2, "killed", 1), (31, "killed", 0), (2, "system_shutdown", 0):
+                await self.until(lambda: self.service.session)
+                ahead += lasted
+                with mock.patch.object(Backoff, "pause", return_value=0) as pause:
+                    self.peer.send(GOODBYE, {}, f"wamp.close.{reason}")
+                    await self.join()
+                self.assertEqual(pause.call_count, pauses, (lasted, reason))
 
     async def test_stop_of_a_router_right_after_a_long_outage_causes_no_long_pause(self) -> None:
         self.service = Service(self.address, redial_after=60, max_backoff=HOUR)

@@ -7,8 +7,6 @@ from collections.abc import AsyncIterator, Iterable, Iterator
 from datetime import date
 from typing import Any
 
-from wamp_service._json import estimate_size, fields
-
 from .router import ERROR, INVOCATION, YIELD, RouterTest
 
 LIMIT = 1000
@@ -66,16 +64,16 @@ class CollectedStreamsTest(RouterTest):
         self.peer.send(INVOCATION, 2, 1, {}, [most + 1])
         self.assertEqual((await self.peer.expect(ERROR))[4], TOO_LARGE)
 
-    async def test_items_count_with_their_latest_content(self) -> None:
-        def items() -> Iterator[list[str]]:
-            for _ in range(10):
-                item = ["x" * (LIMIT // 2)]
-                yield item
-                item.clear()
+    async def test_item_is_sent_as_it_was_when_yielded(self) -> None:
+        def totals() -> Iterator[dict[str, int]]:
+            state = {"total": 0}
+            for number in 1, 2, 3:
+                state["total"] += number
+                yield state
 
-        await self.serve(items)
+        await self.serve(totals)
         self.peer.send(INVOCATION, 1, 1, {})
-        self.assertEqual((await self.peer.expect(YIELD))[3], [[[]] * 10])
+        self.assertEqual((await self.peer.expect(YIELD))[3], [[{"total": 1}, {"total": 3}, {"total": 6}]])
 
     @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs pydantic")
     async def test_model_with_an_iterable_keeps_its_items(self) -> None:
@@ -93,14 +91,3 @@ class CollectedStreamsTest(RouterTest):
         self.peer.send(INVOCATION, 1, 1, {})
         page = {"rows": [1, 2]}
         self.assertEqual((await self.peer.expect(YIELD))[3], [[{"2026-01-02": page}, *[page] * 50]])
-
-    @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs pydantic")
-    async def test_model_counts_with_the_fields_that_are_sent(self) -> None:
-        import pydantic
-
-        class Document(pydantic.BaseModel):
-            text: str = pydantic.Field(repr=False)
-            embedding: str = pydantic.Field(exclude=True)
-
-        document = Document(text="x" * 100, embedding="y" * 5000)
-        self.assertEqual(estimate_size(document), len(fields(document)))

@@ -37,6 +37,7 @@ class CustomTest(RouterTest):
             peer.send(RESULT, retry[1], {})
             await soon(calling)
             self.assertEqual([first[2]["_request_id"], retry[2]["_request_id"]], ["r1", "r1"], kind)
+            self.assertIs(retry[2]["x_share_custom"], True)
 
     async def test_handler_gets_the_options_and_its_own_call_does_not(self) -> None:
         @self.service.procedure("com.inner")
@@ -74,7 +75,7 @@ class CustomEventTest(RouterTest):
         retry = await peer.expect(PUBLISH)
         peer.send(PUBLISHED, retry[1], 1)
         await soon(publishing)
-        want = {"acknowledge": True, "retain": True, "_request_id": "r1"}
+        want = {"acknowledge": True, "retain": True, "_request_id": "r1", "x_share_custom": True}
         self.assertEqual([first[2], retry[2]], [want, want])
 
     async def test_subscriber_gets_the_options_and_its_own_publication_does_not(self) -> None:

@@ -2,7 +2,7 @@ import asyncio
 from contextvars import ContextVar
 from typing import Any
 
-from wamp_service import CallError, Lease, PublishOptions, _options
+from wamp_service import CallError, Lease, PublishOptions
 
 from .router import (
     ERROR,
@@ -134,13 +134,6 @@ class PublishTest(RouterTest):
         self.assertEqual(await self.published(1, options, options="data"), [sent, [1], {"options": "data"}])
         with self.assertRaisesRegex(TypeError, "eligible_authid: 'ann' is not a list"):
             PublishOptions(eligible_authid="ann")
-
-    async def test_keyword_with_the_name_of_an_option_is_data_and_warns_once(self) -> None:
-        _options._warned.clear()
-        await self.join()
-        for _ in range(2):
-            self.assertEqual(await self.published(retain=True), [{"acknowledge": True}, [], {"retain": True}])
-        self.assertEqual("".join(self.log).count("PublishOptions(retain="), 1)
 
 
 class ReadingTest(RouterTest):

@@ -373,23 +373,32 @@ class IterablesTest(unittest.TestCase):
         _json.dumps([Row() for _ in range(20)])
         self.assertLessEqual(max(alive), 2)
 
-    def test_bytes_that_arrive_as_text_are_logged_once(self) -> None:
+    def test_bytes_are_sent_as_bytes_or_refused(self) -> None:
         class Node(BaseModel):
             type: bytes
             children: "list[Node]" = []
 
-        cases: list[tuple[Any, object, int]] = [
-            (Iterable[bytes], [b"a"], 1),
-            (Iterable[Node] | None, [Node(type=b"a")], 1),
-            (set[tuple[int, bytes]], {(1, b"a")}, 1),
-            (list[frozenset[frozenset[bytes]]], [[[b"a"]]], 1),
-            (set[bytes], {b"a"}, 0),
-            (list[tuple[int, bytes]], [(1, b"a")], 0),
-            (tuple[Iterable[int], Node], ([1], Node(type=b"a")), 0),
+        refused: list[tuple[Any, object]] = [
+            (Iterable[bytes], [b"a"]),
+            (Iterable[Node] | None, [Node(type=b"a")]),
+            (set[tuple[int, bytes]], {(1, b"a")}),
+            (list[frozenset[frozenset[bytes]]], [[[b"a"]]]),
         ]
-        for annotation, value, warnings in cases:
+        for annotation, value in refused:
             kind = pydantic.create_model("Holder", data=(annotation, ...))
-            with self.subTest(annotation), mock.patch("wamp_service._tasks.log.warning") as warning:
-                for _ in range(2):
-                    self.assertEqual(b"\\u0000" in _json.dumps(kind(data=value)), not warnings)
-                self.assertEqual(warning.call_count, warnings)
+            for _ in range(2):
+                with self.subTest(annotation), self.assertRaisesRegex(Exception, "Holder has bytes .*; use a list"):
+                    _json.dumps(kind(data=value))
+        sent: list[tuple[Any, object]] = [
+            (set[bytes], {b"a"}),
+            (deque[bytes], [b"a"]),
+            (list[tuple[int, bytes]], [(1, b"a")]),
+            (tuple[Iterable[int], Node], ([1], Node(type=b"a"))),
+            (Iterable[Any], [Node(type=b"a")]),
+            (Any, iter([b"a"])),
+            (Any, {(1, b"a")}),
+        ]
+        for annotation, value in sent:
+            kind = pydantic.create_model("Holder", data=(annotation, ...))
+            with self.subTest(annotation):
+                self.assertIn(b'"\\u0000YQ=="', _json.dumps(kind(data=value)))

@@ -60,7 +60,7 @@ class ResultsTest(unittest.IsolatedAsyncioTestCase):
                 ]:
                     with self.subTest(annotation=annotation, value=value):
                         self.assertEqual(await answer(annotation, given), sent)
-                self.assertEqual(await answer(kind, value, validate_results=False), row)
+                self.assertEqual(await answer(kind, value, validate_results=False), want)
 
     async def test_mismatch_names_the_field_and_not_the_value(self) -> None:
         for annotation, value, field in [

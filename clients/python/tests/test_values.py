@@ -100,11 +100,14 @@ class ValuesTest(RouterTest):
             rng = random.Random(seed)
             payload = f"[0,{draw_value(rng, MAX_DEPTH - 1)}],{draw_object(rng, MAX_DEPTH)}"
             try:
-                self.assertEqual((await self.deliver_in_all_messages(self.service, OWN, payload))[0], YIELD)
+                answer = await self.deliver_in_all_messages(self.service, OWN, payload)
+                if answer[0] != YIELD:  # the handler has returned NaN or an infinity
+                    self.assertEqual(answer[4], ApplicationError.INVALID_PAYLOAD)
+                    self.assertRegex(payload, "NaN|Infinity|1e9")
                 await soon(self.events.get())
                 answer = await self.deliver_in_all_messages(self.session, AUTOBAHN, payload)
                 if answer[0] != YIELD:
-                    self.assertEqual(answer[4], ApplicationError.INVALID_ARGUMENT)
+                    self.assertIn(answer[4], [ApplicationError.INVALID_ARGUMENT, ApplicationError.INVALID_PAYLOAD])
             except Exception as error:
                 raise AssertionError(f"FIRST={seed} SEEDS=1 python -m unittest {self.id()}") from error
 

@@ -13,7 +13,7 @@ from ._connection import Connection
 from ._errors import CallError
 from ._tasks import cancel
 
-# The longest transaction hash for a call to all callees. Routers drop a transaction hash of more than 256 bytes, and
+# The longest transaction hash for a call to all callees. Routers take no transaction hash of more than 256 bytes, and
 # call_all appends a dot and a session id of up to 16 digits.
 _MAX_CALL_ALL_HASH = 256 - 17
 

@@ -7,6 +7,10 @@ from datetime import timezone
 
 _FIRST_BACKOFF = 0.05
 _DEFAULT_MAX_BACKOFF = 1.0
+# A server names the same Retry-After to all clients, so each lengthens it by a random factor of up to this.
+_RETRY_AFTER_SPREAD = 1.5
+# The largest share of max_backoff that a Retry-After can ask for. The rest leaves room for the random part.
+_RETRY_AFTER_SHARE = 0.8
 
 
 class Backoff:
@@ -60,7 +64,9 @@ class Backoff:
     def note_retry_after(self, address: str, header: str) -> None:
         """Delays the next attempt at an address that has refused a handshake with the header Retry-After."""
         if self._max_backoff:
-            self._not_before[address] = time.monotonic() + min(_parse_retry_after(header), self._max_backoff)
+            shortest = min(_parse_retry_after(header), _RETRY_AFTER_SHARE * self._max_backoff)
+            longest = min(_RETRY_AFTER_SPREAD * shortest, self._max_backoff)
+            self._not_before[address] = time.monotonic() + random.uniform(shortest, longest)
 
     def _is_paced(self, urgent: bool) -> bool:
         return self._max_backoff is not None and not urgent

@@ -143,7 +143,7 @@ class Connection:
                 if self._open_successor():
                     continue
                 self._report(session.address, f"{session.address}: {session.cause or 'the router is stopping'}")
-                if time.monotonic() - joined > _STABLE_AFTER:
+                if time.monotonic() - joined > self._stable_after(session):
                     self._begin_round(session.address)
                 else:
                     await asyncio.sleep(self._backoff.pause(urgent=session.router_is_stopping))
@@ -161,6 +161,13 @@ class Connection:
             with contextlib.suppress(Disconnected):
                 session.leave()
         await asyncio.gather(*(wait_any(session.ended, timeout=_LEAVE_TIMEOUT) for session in sessions))
+
+    def _stable_after(self, session: Session) -> float:
+        """Returns the seconds that a session must have lasted to reset the pauses.
+
+        A shorter session than max_backoff lets them grow, so that a link that fails after each log-in is paced too.
+        """
+        return max(_STABLE_AFTER, 0 if session.router_is_stopping else self._settings.max_backoff or 0)
 
     def _usable(self, ending: Session | None = None) -> Session | None:
         session = self.session

@@ -1,9 +1,12 @@
 """The error of a failed request."""
 
+import secrets
 from collections.abc import Mapping, Sequence
 from typing import Any
 
 from autobahn.wamp.exception import ApplicationError
+
+from ._tasks import log
 
 CANCELED = "wamp.error.canceled"
 TIMEOUT = "wamp.error.timeout"
@@ -15,6 +18,7 @@ NO_SUCH_PROCEDURE = "wamp.error.no_such_procedure"
 NO_SUCH_REGISTRATION = "wamp.error.no_such_registration"
 NO_AVAILABLE_CALLEE = "wamp.error.no_available_callee"
 FEATURE_NOT_SUPPORTED = "wamp.error.feature_not_supported"
+RUNTIME_ERROR = "wamp.error.runtime_error"
 INVALID_ARGUMENT = "wamp.error.invalid_argument"
 INVALID_PAYLOAD = "wamp.error.invalid_payload"
 PAYLOAD_SIZE_EXCEEDED = "wamp.error.payload_size_exceeded"
@@ -70,13 +74,31 @@ def is_connection_error(error: CallError) -> bool:
 
 
 class PayloadError(Exception):
-    """A message cannot be sent. `error` is INVALID_PAYLOAD or PAYLOAD_SIZE_EXCEEDED."""
+    """A message cannot be sent. `error` is INVALID_PAYLOAD or PAYLOAD_SIZE_EXCEEDED.
 
-    def __init__(self, error: str, reason: str) -> None:
-        super().__init__(reason)
+    cause is an exception from converting a value. Its text can quote that value, so a peer gets only `reason`.
+    """
+
+    def __init__(self, error: str, reason: str, cause: Exception | None = None) -> None:
+        super().__init__(f"{reason}: {cause}" if cause else reason)
         self.error = error
+        self.reason = reason
 
     def for_caller(self) -> Exception:
         """Returns the exception to raise from the call or publication whose arguments cannot be sent."""
         text = f"the arguments cannot be sent: {self}"
         return TypeError(text) if self.error == INVALID_PAYLOAD else CallError(self.error, [text], not_executed=True)
+
+
+class UnsendableError(TypeError):
+    """A value has no form in WAMP. The text names types, and quotes no data."""
+
+
+def log_failure(procedure: str, error: BaseException) -> str:
+    """Logs an unexpected error of a handler, and returns the text for its caller.
+
+    The error's own text can hold secrets, so the caller gets only a reference to the log line.
+    """
+    reference = secrets.token_hex(6)
+    log.error("the handler of %s failed (reference %s)", procedure, reference, exc_info=error)
+    return f"the handler failed (reference {reference})"

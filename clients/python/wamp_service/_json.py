@@ -10,14 +10,15 @@ import datetime
 import decimal
 import enum
 import json
+import math
 import threading
 import uuid
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ._errors import INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, PayloadError
-from ._models import BINARY, as_objects, dump, is_model
-from ._options import Options, warn_once
+from ._errors import INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, PayloadError, UnsendableError
+from ._models import BINARY, binary_as_text, dump, is_model
+from ._options import Options
 
 WELCOME = 2
 GOODBYE = 6
@@ -40,6 +41,8 @@ INVOCATION = 68
 INTERRUPT = 69
 YIELD = 70
 
+ENCRYPTED = "an encrypted payload (enc_algo) cannot be read"
+
 # UTF-8 has no form for half a surrogate pair. This error handler writes it as an escape of JSON.
 _ESCAPE = "backslashreplace"
 
@@ -48,7 +51,7 @@ Message = list[Any]
 
 
 class _Encoding(threading.local):
-    """The per-thread state of one call of the function fields."""
+    """The per-thread state of one call of _encode."""
 
     def __init__(self) -> None:
         # Maps the id of each pydantic model with an iterator to the model and its dump. A second dump would find the
@@ -70,9 +73,9 @@ def _dump_once(model: Any) -> Any:
 
 
 def _to_json(value: Any) -> Any:
-    """Converts a value of a non-JSON type for sending, or raises TypeError."""
+    """Converts a value of a non-JSON type for sending, or raises UnsendableError."""
     if isinstance(value, BINARY):
-        return "\0" + base64.b64encode(value).decode()
+        return binary_as_text(value)
     if isinstance(value, enum.Enum):
         return value.value
     if isinstance(value, datetime.date | datetime.time):
@@ -85,75 +88,110 @@ def _to_json(value: Any) -> Any:
         return value._to_data()
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
-    raise TypeError(f"a value of type {type(value).__name__} cannot be sent")
+    raise UnsendableError(f"a value of type {type(value).__name__} cannot be sent")
 
 
-def _to_size(value: Any) -> Any:
-    """Like _to_json, but for a size estimate.
-
-    It omits values that only pydantic can serialize, since that may consume an iterator.
-    """
-    if is_model(value):
-        return as_objects(value)
-    if isinstance(value, set | frozenset):
-        return list(value)
-    try:
-        return _to_json(value)
-    except TypeError:
-        return 0
-
-
-def _converted(value: Any, convert: Callable[[Any], Any]) -> Any:
-    """Returns a copy of value in which convert has replaced each key and value of a non-JSON type."""
+def _converted(value: Any) -> Any:
+    """Returns a copy of value in which _to_json has replaced each key and value of a non-JSON type."""
     if isinstance(value, str | int | float | None):
         return value
     if isinstance(value, dict):
-        return {_converted(key, convert): _converted(item, convert) for key, item in value.items()}
+        return {_converted(key): _converted(item) for key, item in value.items()}
     if isinstance(value, list | tuple):
-        return tuple(_converted(item, convert) for item in value)
-    return _converted(convert(value), convert)
+        return tuple(_converted(item) for item in value)
+    return _converted(_to_json(value))
 
 
-_encoder = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, default=_to_json)
-_size_encoder = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, default=_to_size)
+_encoder = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_to_json)
 
 
-def fields(*values: Any) -> bytes:
-    """Encodes values as message fields, each preceded by a comma. It raises PayloadError."""
+def _encode(values: Sequence[Any], roots: Mapping[str, Any]) -> bytes:
+    """Encodes values as message fields. roots has the same data, under the names with which an error's place begins."""
     try:
         try:
             text = _encoder.encode(values)
         except TypeError:  # the encoder converts values, but no keys
-            text = _encoder.encode(_converted(values, _to_json))
+            text = _encoder.encode(_converted(values))
         return b"," + text[1:-1].encode("utf-8", _ESCAPE)
     except Exception as error:
-        raise PayloadError(INVALID_PAYLOAD, f"not valid JSON: {error}") from None
+        raise _explain(error, roots) from None
     finally:
         _encoding.dumps.clear()
 
 
-def dumps(value: Any) -> bytes:
-    """Returns one value as JSON. It raises PayloadError."""
-    return fields(value)[1:]
-
-
-def estimate_size(value: Any) -> int:
-    """Returns a low estimate of the bytes that value adds to a JSON list. It does not modify value."""
-    try:
+def _explain(error: Exception, roots: Mapping[str, Any]) -> PayloadError:
+    """Returns the error for data that the encoder has refused, with the place of the first value at fault."""
+    for name, value in roots.items():
         try:
-            text = _size_encoder.encode(value)
-        except TypeError:  # the encoder converts values, but no keys
-            text = _size_encoder.encode(_converted(value, _to_size))
-        return len(text.encode("utf-8", _ESCAPE)) + 1
-    except Exception:  # the list is encoded later, which reports the error
-        return 1
+            _check(value, name, set())
+        except PayloadError as located:
+            return located
+        except RecursionError:
+            return PayloadError(INVALID_PAYLOAD, f"{name}: the value is nested too deeply")
+    return PayloadError(INVALID_PAYLOAD, "not valid JSON", error)
+
+
+def _check(value: Any, place: str, enclosing: set[int]) -> None:
+    """Raises PayloadError if value cannot be encoded. enclosing has the ids of the values that contain it."""
+    if id(value) in enclosing:
+        raise PayloadError(INVALID_PAYLOAD, f"{place}: the value contains itself")
+    try:
+        parts = _parts(value)
+    except UnsendableError as error:
+        raise PayloadError(INVALID_PAYLOAD, f"{place}: {error}") from None
+    except RecursionError:
+        raise
+    except Exception as error:
+        reason = f"{place}: the value of type {type(value).__name__} cannot be converted"
+        raise PayloadError(INVALID_PAYLOAD, reason, error) from None
+    enclosing.add(id(value))
+    for step, part in parts:
+        _check(part, place + step, enclosing)
+    enclosing.remove(id(value))
+
+
+def _parts(value: Any) -> list[tuple[str, Any]]:
+    """Returns the values directly inside a value, each with its step in a place. It raises if value is at fault."""
+    if isinstance(value, dict):
+        return [(_step(key), item) for key, item in value.items()]
+    if isinstance(value, list | tuple):
+        return [(f"[{index}]", item) for index, item in enumerate(value)]
+    if not isinstance(value, str | int | float | None):
+        return [("", _to_json(value))]
+    if isinstance(value, float) and not math.isfinite(value):
+        raise UnsendableError(f"{json.dumps(value)} is not a finite number")
+    _encoder.encode(value)  # an integer can have too many digits
+    return []
+
+
+def _step(key: Any) -> str:
+    try:
+        [text] = json.loads(_encoder.encode({_converted(key): None}))
+    except (TypeError, ValueError):
+        raise UnsendableError(f"a key of type {type(key).__name__} cannot be sent") from None
+    return f".{text}" if text.isidentifier() else f"[{json.dumps(text)}]"
+
+
+def fields(*values: Any) -> bytes:
+    """Encodes values as message fields, each preceded by a comma. It raises PayloadError."""
+    return _encode(values, {})
+
+
+def dumps(value: Any, name: str = "value") -> bytes:
+    """Returns one value as JSON. It raises PayloadError, whose place begins with name."""
+    return _encode([value], {name: value})[1:]
 
 
 def payload(args: Sequence[Any], kwargs: Mapping[str, Any] | None = None) -> bytes:
     """Encodes args and kwargs as the trailing fields of a message. It raises PayloadError."""
     if kwargs:
-        return fields(args, kwargs)
-    return fields(args) if args else b""
+        return _encode([args, kwargs], {"args": args, "kwargs": kwargs})
+    return _encode([args], {"args": args}) if args else b""
+
+
+def result(value: Any) -> bytes:
+    """Like payload, for the only value of a result."""
+    return _encode([[value]], {"result": value})
 
 
 def encode(kind: int, request: int, rest: bytes, max_size: int) -> bytes:
@@ -196,12 +234,13 @@ def _with_bytes(value: Any) -> Any:
     return value
 
 
+def is_encrypted(message: Message, index: int) -> bool:
+    """Reports whether a message has an opaque payload in place of the arguments, which begin at an index."""
+    return len(message) > index and not isinstance(message[index], list | None)
+
+
 def arguments(message: Message, index: int) -> tuple[list[Any], dict[str, Any]]:
-    """Returns the positional and keyword arguments of a message, which begin at an index."""
+    """Returns the positional and keyword arguments of a message, which begin at an index. Check is_encrypted first."""
     args = message[index] if len(message) > index else None
     kwargs = message[index + 1] if len(message) > index + 1 else None
-    if not isinstance(args, list):
-        if args is not None:
-            warn_once("enc_algo", "an encrypted payload (enc_algo) cannot be read, and is treated as no arguments")
-        args = []
-    return args, kwargs if isinstance(kwargs, dict) else {}
+    return args if isinstance(args, list) else [], kwargs if isinstance(kwargs, dict) else {}

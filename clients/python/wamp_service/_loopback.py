@@ -10,6 +10,7 @@ from ._calls import ADDRESSED_CALLS, CALLEE, FINAL_REFUSAL, FIND_CALLEES
 from ._connection import Connection, OnDown, Serve
 from ._errors import CANCELED, INVALID_ARGUMENT, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE
 from ._json import Message
+from ._options import SHARE_CUSTOM
 from ._publications import RESERVED_IN_EVENTS, attribute_in
 from ._registrations import SIMULATED_TERMS
 from ._session import Session
@@ -264,7 +265,8 @@ class Router:
                 self._send_event(session, subscription, each, {"_position": str(index)})
 
     def _publish(self, publisher: Session, msg: Message) -> None:
-        options = {name: value for name, value in msg[2].items() if name not in ("acknowledge", *RESERVED_IN_EVENTS)}
+        internal = ("acknowledge", SHARE_CUSTOM, *RESERVED_IN_EVENTS)
+        options = {name: value for name, value in msg[2].items() if name not in internal}
         event = Published(msg[3], *_json.arguments(msg, 4), options)
         if publisher is not self.client:
             self.published.append(event)

@@ -8,19 +8,21 @@ and as JSON with base64, which runs all serializers. Where the two agree, the bi
 import base64
 import dataclasses
 import functools
+import math
 import sys
 import weakref
 from collections import deque
 from collections.abc import Iterator
 from typing import Any
 
-from ._tasks import log
+from ._errors import UnsendableError
 
 BINARY = (bytes, bytearray, memoryview)
-_COLLECTIONS = (list, tuple, set, frozenset)
+_COLLECTIONS = (list, tuple, set, frozenset, deque)
 _NON_SCHEMA_KEYS = ("default", "metadata", "expected", "members")  # the parts of a core schema that hold no schemas
-_SCALARS = frozenset([str, int, float, bool, type(None)])
-# The classes that _warn_of_bytes_as_text has checked.
+SCALARS = frozenset([str, int, float, bool, type(None)])
+_CONFIG: Any = {"ser_json_bytes": "base64", "ser_json_inf_nan": "constants"}
+# The classes that _refuse_bytes_as_text has checked.
 _checked: "weakref.WeakSet[type]" = weakref.WeakSet()
 
 
@@ -47,7 +49,7 @@ def exposes_input(schema: Any) -> bool:
     return any(exposes_input(part) for key, part in schema.items() if key not in (*_NON_SCHEMA_KEYS, "serialization"))
 
 
-def as_objects(model: Any) -> Any:
+def _as_objects(model: Any) -> Any:
     """Returns the fields that dump sends, as Python objects. Unlike dump, it consumes no iterator."""
     return _writer(model)(by_alias=True)
 
@@ -60,7 +62,7 @@ def dump(model: Any) -> tuple[Any, bool]:
     """Returns a model as JSON's types and bytes, and whether that may have consumed an iterator of the model."""
     kind: type[Any] = type(model)
     try:
-        objects = as_objects(model)
+        objects = _as_objects(model)
     except TypeError:  # pydantic can write a set of models only as JSON
         written = _writer(model)(mode="json", by_alias=True)
         # If the two dumps differ, the model has binary data, which would arrive as text.
@@ -68,33 +70,43 @@ def dump(model: Any) -> tuple[Any, bool]:
             raise
         return written, False
     if kind not in _checked:
-        _warn_of_bytes_as_text(kind)
+        _refuse_bytes_as_text(kind)
     found: set[type] = set()
     _collect_types(objects, found)
-    # _collect_types does not look inside a deque, so assume that a deque holds an iterator.
-    consumes = any(issubclass(each, Iterator | deque) for each in found)
-    if any(issubclass(each, BINARY) for each in found):
+    consumes = any(issubclass(each, Iterator) for each in found)
+    # pydantic would write bytes as text, and an untyped NaN as null. An iterator can hold either.
+    changes_values = float in found or any(issubclass(each, BINARY) for each in found)
+    if changes_values or (consumes and not has_own_dump(kind)):
         return _dump_with_bytes(model, objects), consumes
     return _writer(model)(mode="json", by_alias=True), consumes
 
 
-def _dump_with_bytes(model: Any, objects: Any) -> Any:
-    """Dumps a model that has binary data. objects is the result of as_objects."""
-    written = _dump_with_base64(model)
+def has_own_dump(kind: type) -> bool:
+    """Reports whether a model class overrides model_dump."""
     plain_dump = sys.modules["pydantic"].BaseModel.model_dump
-    if getattr(type(model), "model_dump", plain_dump) is plain_dump:
+    return getattr(kind, "model_dump", plain_dump) is not plain_dump
+
+
+def binary_as_text(data: bytes | bytearray | memoryview) -> str:
+    """Returns the string that WAMP's JSON has for binary data."""
+    return "\0" + base64.b64encode(data).decode()
+
+
+def _dump_with_bytes(model: Any, objects: Any) -> Any:
+    """Dumps a model, and keeps its binary data and its NaN. objects is the result of _as_objects."""
+    written = _dump_with_base64(model)
+    if not has_own_dump(type(model)):
         return _with_bytes(written, objects)
     # A model_dump of the program's own may add, change or remove fields, which the serializer does not know.
-    plain = plain_dump(model, by_alias=True)
+    plain = sys.modules["pydantic"].BaseModel.model_dump(model, by_alias=True)
     return _with_changes(_with_bytes(written, plain), plain, objects)
 
 
-def _warn_of_bytes_as_text(kind: type[Any]) -> None:
-    """Warns if a model class has bytes that dump would send as text.
+def _refuse_bytes_as_text(kind: type[Any]) -> None:
+    """Raises UnsendableError if a model class has bytes that dump would send as text.
 
     It inspects types and not values, because an iterator can be read only once.
     """
-    _checked.add(kind)
     # A pydantic 1 model has no core schema, but can get here if a library has added model_dump to it.
     schema = getattr(kind, "__pydantic_core_schema__", None)
     parts = list(_schemas_in(schema, {}))
@@ -104,10 +116,8 @@ def _warn_of_bytes_as_text(kind: type[Any]) -> None:
             continue
         inside = {each["type"] for each in _schemas_in(part.get("items_schema"), dict(definitions))}
         if "bytes" in inside and (part["type"] == "generator" or inside & {"tuple", "frozenset"}):
-            log.warning(
-                "%s has bytes in an iterable or a set of tuples, which arrive as text; use a list", kind.__name__
-            )
-            return
+            raise UnsendableError(f"{kind.__name__} has bytes in an iterable or a set of tuples; use a list")
+    _checked.add(kind)
 
 
 def _schemas_in(schema: Any, definitions: dict[str, Any]) -> Iterator[dict[str, Any]]:
@@ -159,14 +169,15 @@ def _as_json(value: Any) -> Any:
 
 
 def _collect_types(value: Any, found: set[type]) -> None:
-    """Adds the types inside nested dicts and collections to found. For speed, it skips items of JSON's scalar types."""
+    """Adds the types inside nested dicts and collections to found, except for the scalars that JSON can express."""
     if isinstance(value, dict):
         value = value.values()
     elif not isinstance(value, _COLLECTIONS):
-        found.add(type(value))
+        if type(value) is not float or not math.isfinite(value):
+            found.add(type(value))
         return
     for item in value:
-        if type(item) not in _SCALARS:
+        if type(item) not in SCALARS or (type(item) is float and not math.isfinite(item)):
             _collect_types(item, found)
 
 
@@ -196,9 +207,9 @@ def _base64_serializer(kind: type[Any]) -> Any:
 
     schema = kind.__pydantic_core_schema__
     try:
-        return SchemaSerializer(_with_base64(schema, None), {"ser_json_bytes": "base64"}, _use_prebuilt=False)
+        return SchemaSerializer(_with_base64(schema, None), _CONFIG, _use_prebuilt=False)
     except TypeError:  # an older pydantic, which reuses the serializer of each class that it recognizes
-        return SchemaSerializer(_with_base64(schema, set()), {"ser_json_bytes": "base64"})
+        return SchemaSerializer(_with_base64(schema, set()), _CONFIG)
 
 
 class _ClassProxy(type):
@@ -228,7 +239,7 @@ def _with_base64(schema: Any, replaced: set[type] | None) -> Any:
         return {name: _with_base64(part, replaced) for name, part in schema.items()}
     copy = {key: part if key in _NON_SCHEMA_KEYS else _with_base64(part, replaced) for key, part in schema.items()}
     if kind in ("model", "dataclass", "typed-dict"):
-        copy["config"] = {**copy.get("config", {}), "ser_json_bytes": "base64"}
+        copy["config"] = {**_CONFIG, **copy.get("config", {}), "ser_json_bytes": "base64"}
     if kind in ("model", "dataclass") and replaced is not None:
         replaced.add(schema["cls"])
         copy["cls"] = _ClassProxy(schema["cls"].__name__, (), {"original": schema["cls"], "originals": replaced})
@@ -238,9 +249,14 @@ def _with_base64(schema: Any, replaced: set[type] | None) -> Any:
 
 
 def _with_models_dumped(value: Any) -> Any:
-    """Dumps the models inside an untyped value. pydantic would use their own serializers, without base64."""
+    """Dumps the models inside an untyped value. pydantic would use their own serializers, without base64.
+
+    Binary data gets its final form here, because _with_bytes cannot find it inside an iterator.
+    """
+    if isinstance(value, BINARY):
+        return binary_as_text(value)
     if isinstance(value, dict):
         return {key: _with_models_dumped(item) for key, item in value.items()}
-    if isinstance(value, list | tuple):
+    if isinstance(value, (*_COLLECTIONS, Iterator)):
         return [_with_models_dumped(item) for item in value]
-    return dump(value)[0] if is_model(value) else value
+    return _with_models_dumped(dump(value)[0]) if is_model(value) else value

@@ -1,7 +1,7 @@
 """Finds the options among the arguments of a call or publication.
 
-Options are recognized by their type, so that no keyword is reserved. A keyword that only looks like an option stays
-data, because an application may mean it so, and causes a warning.
+Options are recognized by their type. A keyword that only looks like an option is refused, because the request would
+succeed without its effect. Data with such a name goes into the parameter kwargs.
 """
 
 import dataclasses
@@ -11,11 +11,8 @@ from typing import Any, ClassVar
 
 from autobahn.wamp import types
 
-from ._tasks import log
-
-# The most warnings to log about options. They quote keyword names, which can come from a program's input.
-_MAX_WARNINGS = 1000
-_warned: set[str] = set()
+# The option with which a client allows routers to pass its custom options on, even if its role has an authorizer.
+SHARE_CUSTOM = "x_share_custom"
 # The option names that WAMP leaves to implementations (basic profile, "Extensibility").
 _CUSTOM_NAME = re.compile(r"_[a-z0-9_]{3,}")
 _RESERVED_IN_CALLS = ("_term", "_traceparent", "_tracestate")
@@ -68,7 +65,7 @@ class CallOptions(Options):
     def _to_wamp(self) -> dict[str, Any]:
         options = {"rkey": self.routing_key, "disclose_me": self.disclose_me, "instance": self.instance}
         if self.custom:
-            options.update(self.custom)
+            options.update({**self.custom, SHARE_CUSTOM: True})
         return {name: value for name, value in options.items() if value is not None}
 
     @staticmethod
@@ -99,11 +96,9 @@ _OPTION_TYPES = (CallOptions, types.CallOptions, types.PublishOptions)
 
 
 def take_options(
-    kind: type[Options], uri: str, args: Sequence[Any], kwargs: Mapping[str, Any]
+    kind: type[Options], args: Sequence[Any], kwargs: Mapping[str, Any]
 ) -> tuple[Sequence[Any], Mapping[str, Any], dict[str, Any]]:
     """Returns the arguments without the options, and the options under their names in WAMP."""
-    if kwargs:
-        _warn_of_keywords(kind, uri, kwargs)
     found = [value for value in (*args, *kwargs.values()) if isinstance(value, (kind, _OPTION_TYPES))]
     if not found:
         return args, kwargs, {}
@@ -119,21 +114,23 @@ def take_options(
     return args, {name: value for name, value in kwargs.items() if value is not options}, options._to_wamp()
 
 
-def _warn_of_keywords(kind: type[Options], uri: str, kwargs: Mapping[str, Any]) -> None:
-    """Warns of the keywords that look like options, also in a dictionary named options or kwargs."""
-    for keywords in kwargs, kwargs.get("options"), kwargs.get("kwargs"):
-        if not isinstance(keywords, dict):
+def keywords(
+    kind: type[Options], uri: str, kwargs: Mapping[str, Any] | None, more: Mapping[str, Any]
+) -> dict[str, Any]:
+    """Returns the keyword arguments of a request: the entries of its parameter kwargs, and its other keywords.
+
+    It raises TypeError if one of the others looks like an option, also inside a dictionary named options.
+    """
+    if kwargs is not None and not isinstance(kwargs, Mapping):
+        raise TypeError('kwargs is not a mapping; for data with that name, pass kwargs={"kwargs": ...}')
+    for keyword, value in more.items():
+        if isinstance(value, Options):
             continue
-        for name, value in keywords.items():
+        for name in value if keyword == "options" and isinstance(value, Mapping) else [keyword]:
             field = kind._field_for(name) if isinstance(name, str) else None
-            if field and not isinstance(value, Options):
-                shown = name if name.isidentifier() else repr(name)
-                advice = f"for the option, pass {kind.__name__}({field}=...)"
-                warn_once(name, f"{shown} is sent as data of {uri}; {advice}")
-
-
-def warn_once(subject: str, text: str) -> None:
-    """Logs a warning, unless this process has logged one about the subject."""
-    if subject not in _warned and len(_warned) < _MAX_WARNINGS:
-        _warned.add(subject)
-        log.warning("%s", text)
+            if field:
+                raise TypeError(
+                    f"{name} would be sent as data of {uri}; for the option, pass {kind.__name__}({field}=...), "
+                    f'and for data, kwargs={{"{keyword}": ...}}'
+                )
+    return {**kwargs, **more} if kwargs else dict(more)

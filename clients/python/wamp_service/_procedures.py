@@ -13,7 +13,17 @@ from autobahn.wamp.exception import ApplicationError
 from autobahn.wamp.types import CallResult
 
 from . import _json, _traces
-from ._errors import CANCELED, INVALID_ARGUMENT, INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, CallError, PayloadError
+from ._declared import Shape, result_shape
+from ._errors import (
+    CANCELED,
+    INVALID_ARGUMENT,
+    INVALID_PAYLOAD,
+    PAYLOAD_SIZE_EXCEEDED,
+    RUNTIME_ERROR,
+    CallError,
+    PayloadError,
+    log_failure,
+)
 from ._json import Message
 from ._local import LocalSession
 from ._middleware import Chain, Incoming
@@ -21,12 +31,11 @@ from ._refusals import RefusalLog
 from ._results import result_converter
 from ._runtime import Runtime
 from ._session import Request, Session
-from ._tasks import discard_error, log
+from ._tasks import discard_error
 from ._threads import Worker
 from ._types import MismatchError, Parameters
 from ._uris import is_uri
 
-_RUNTIME_ERROR = "wamp.error.runtime_error"
 _END = object()
 # The maximum characters of an error text. An encoder's or validator's error can quote a value of any size.
 _MAX_TEXT = 300
@@ -122,6 +131,11 @@ class Procedure:
     def __str__(self) -> str:
         return f"register {self.uri}"
 
+    @functools.cached_property
+    def _shape(self) -> Shape:
+        # The first call resolves the annotation, which can name a class that the module defines after the handler.
+        return result_shape(self._handler)
+
     def is_open(self, session: Session) -> bool:
         return self._session is session and self._registration in session.callees
 
@@ -189,12 +203,11 @@ class Procedure:
                     return
                 # The call was not canceled: the handler has awaited a canceled task. Send a runtime error, because
                 # CANCELED would make the caller retry an idempotent call.
-                log.error("the handler of %s failed", procedure, exc_info=error)
-                text = "the handler has awaited something that was canceled"
-                session.send(_json.ERROR, request, _error(_RUNTIME_ERROR, [text]))
+                text = self._report(procedure, error, "the handler has awaited something that was canceled")
+                session.send(_json.ERROR, request, _error(RUNTIME_ERROR, [text]))
             except BaseException as error:  # converting the handler's error to an ERROR message has failed
-                log.error("the handler of %s failed", procedure, exc_info=error)
-                session.send(_json.ERROR, request, _error(_RUNTIME_ERROR, ["the handler failed"]))
+                text = self._report(procedure, error, "the handler failed")
+                session.send(_json.ERROR, request, _error(RUNTIME_ERROR, [text]))
 
         task.add_done_callback(on_done)
 
@@ -234,6 +247,8 @@ class Procedure:
         self, session: Session | LocalSession, msg: Message, execution: _Execution, worker: Worker
     ) -> bytes:
         """Runs the handler, and returns the fields of its final YIELD."""
+        if _json.is_encrypted(msg, 4):
+            raise MismatchError(_json.ENCRYPTED)
         args, kwargs = _json.arguments(msg, 4)
         if self._parameters:
             args, kwargs = self._parameters.convert(args, kwargs)
@@ -244,10 +259,9 @@ class Procedure:
             execution.streaming = True
             # Free the thread permit, so that a caller that reads the stream slowly does not block other handlers.
             worker.release_permit()
-            return await _stream(session, msg[1], execution.invocation, result)
-        if self._convert_result:
-            result = self._convert_result(result)
-        return b",{}" + _payload(result)
+            return await _stream(session, msg[1], execution.invocation, result, self._shape.items)
+        convert = self._convert_result or self._shape.restrict
+        return b",{}" + _payload(convert(result))
 
     def _error_uri(self, msg: Message, error: Exception) -> str:
         """Returns the URI that the caller gets for an exception."""
@@ -255,31 +269,35 @@ class Procedure:
             return error.error
         if isinstance(error, CallError) and error.error.startswith("wamp."):
             # The URI is from a nested call that the handler made. The caller must not mistake it for its own outcome.
-            return _RUNTIME_ERROR
+            return RUNTIME_ERROR
         if isinstance(error, ApplicationError) and is_uri(error.error):
             return cast(str, error.error)
         if isinstance(error, MismatchError) or (isinstance(error, TypeError) and self._is_mismatch(msg, error)):
             return INVALID_ARGUMENT
-        return _RUNTIME_ERROR
+        return RUNTIME_ERROR
 
     def _failure(self, msg: Message, invocation: Invocation, error: Exception) -> bytes:
         """Returns the fields of the ERROR for an exception. It raises PayloadError."""
         uri = self._error_uri(msg, error)
         if isinstance(error, PayloadError):
-            text = f"the answer of {invocation.procedure} cannot be sent: {error}"
-            self._refusals[uri].write(text)
+            subject = f"the answer of {invocation.procedure} cannot be sent"
+            self._refusals[uri].write(f"{subject}: {error}")
+            text = f"{subject}: {error if self._runtime.shows_causes else error.reason}"
             return _error(uri, [text[:_MAX_TEXT]])
         if isinstance(error, CallError) and error.error.startswith("wamp."):
-            log.error("the handler of %s failed", invocation.procedure, exc_info=error)
-            return _error(uri, [str(error)], {"cause": error.error})
+            return _error(uri, [self._report(invocation.procedure, error, str(error))], {"cause": error.error})
         if isinstance(error, ApplicationError) and uri == error.error:
             return _error(uri, error.args, error.kwargs)
         if uri == INVALID_ARGUMENT:
             text = str(error)[:_MAX_TEXT]
             self._refusals[uri].write(f"refused the arguments of {invocation.procedure}: {text}")
             return _error(uri, [text])
-        log.error("the handler of %s failed", invocation.procedure, exc_info=error)
-        return _error(uri, [f"{type(error).__name__}: {error}"])
+        return _error(uri, [self._report(invocation.procedure, error)])
+
+    def _report(self, procedure: str, error: BaseException, cause: str = "") -> str:
+        """Logs an unexpected error, and returns the text for the caller. A test gets cause, or the error's text."""
+        text = log_failure(procedure, error)
+        return (cause or f"{type(error).__name__}: {error}") if self._runtime.shows_causes else text
 
     def _is_mismatch(self, msg: Message, error: TypeError) -> bool:
         """Reports whether an error means that the arguments of a call do not fit the handler's parameters."""
@@ -305,34 +323,32 @@ class Procedure:
 
 
 async def _stream(
-    session: Session | LocalSession, request: int, invocation: Invocation, items: AsyncGenerator[Any, Any]
+    session: Session | LocalSession, request: int, invocation: Invocation, items: AsyncGenerator[Any, Any], shape: Shape
 ) -> bytes:
     """Sends each item as a partial result, and returns the fields of the final YIELD.
 
     A caller without receive_progress gets a list of all items, if that fits into a message.
     """
     progressive = invocation.details.get("receive_progress")
-    collected = []
-    size = 0  # the JSON size of collected; an estimate, because an item can change after it was yielded
+    collected = bytearray()  # each item is encoded at once, because the handler may change it after the yield
     async with contextlib.aclosing(items):
         if invocation.canceled:  # the session ended while the handler was preparing the generator
             raise asyncio.CancelledError
         async for item in items:
             if invocation.canceled:  # the generator has caught its cancellation
                 raise asyncio.CancelledError
+            item = shape.restrict(item)
             if progressive:
                 session.send(_json.YIELD, request, b',{"progress":true}' + _payload(item))
             else:
-                collected.append(item)
-                size += _json.estimate_size(item)
-                # The estimate exceeds the limit, so measure exactly. encode raises PayloadError if the items are really
-                # too large.
-                if size > session.max_message_size:
-                    size = len(_json.encode(_json.YIELD, request, _payload(collected), session.max_message_size))
+                collected += b"," + _json.dumps(item, "result")
+                if len(collected) > session.max_message_size:
+                    reason = f"the items exceed the limit of {session.max_message_size} bytes for a message"
+                    raise PayloadError(PAYLOAD_SIZE_EXCEEDED, reason)
             await session.wait_until_writable()
             # Yield, so that a generator that never waits does not block the renewal of the jobs' lease.
             await asyncio.sleep(0)
-    return b",{}" if progressive else b",{}" + _payload(collected)
+    return b",{}" if progressive else b",{},[[%b]]" % collected[1:]
 
 
 async def _in_thread(worker: Worker, generator: Any) -> AsyncGenerator[Any, None]:
@@ -349,7 +365,7 @@ async def _in_thread(worker: Worker, generator: Any) -> AsyncGenerator[Any, None
 def _payload(value: Any) -> bytes:
     if isinstance(value, CallResult):
         return _json.payload(value.results, value.kwresults)
-    return _json.payload([value])
+    return _json.result(value)
 
 
 def _error(uri: str, args: Sequence[Any], kwargs: Mapping[str, Any] | None = None) -> bytes:

@@ -320,6 +320,7 @@ class Run:
 
     def _begin_session(self, session: Session) -> Coroutine[Any, Any, None]:
         """Sends the requests that have to precede the program's, and returns the coroutine that serves the session."""
+        session.has_hooks = bool(self.runtime.hooks)
         if not self.stopping.is_set():
             self.subscriptions.subscribe_all(session)
             if self.registrations.wanted:

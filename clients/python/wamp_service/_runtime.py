@@ -23,6 +23,8 @@ class Runtime:
     # Called with each logged error that reaches no caller. The test client re-raises these errors, and assertRaises
     # closes the coroutines in a traceback. So call it only from a coroutine that is about to return.
     on_failure: Callable[[Exception], None] = lambda _: None
+    # True if a caller gets the text of a handler's unexpected error. Only the test client sets it.
+    shows_causes: bool = False
     # Maps each running handler's task to the URI of its procedure or topic. A stopping service waits for these tasks.
     running: dict[asyncio.Task[None], str] = field(default_factory=dict)
 

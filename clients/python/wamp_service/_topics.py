@@ -7,6 +7,7 @@ drops events.
 """
 
 import asyncio
+import logging
 from collections.abc import Callable
 from dataclasses import dataclass
 
@@ -14,6 +15,7 @@ from . import _json
 from ._backlog import Backlog
 from ._errors import CallError
 from ._json import Message
+from ._refusals import RefusalLog
 from ._session import Session
 from ._tasks import discard_error, log
 
@@ -116,6 +118,7 @@ class Topic:
         self._request: _Subscribe | None = None  # the latest SUBSCRIBE, until open has seen its answer
         self._lack_retained: list[Inbox] = []  # the inboxes whose retained events are yet to be requested
         self._get_retained: list[Inbox] = []  # the inboxes for which the last SUBSCRIBE requested retained events
+        self._unreadable = RefusalLog(logging.ERROR)
 
     def __str__(self) -> str:
         return f"subscribe to {self.uri}"
@@ -297,6 +300,9 @@ class Topic:
                 self._on_change()
                 return
             self.position = details["_position"]
+        if _json.is_encrypted(msg, 4):
+            self._unreadable.write(f"dropped an event of {self.uri}: {_json.ENCRYPTED}")
+            return
         notice = details.get("_notice")
         decoded: Message | None = msg
         for inbox in self._get_retained if details.get("retained") else self.inboxes:

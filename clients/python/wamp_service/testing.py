@@ -148,6 +148,7 @@ class TestClient:
         declared = dataclasses.replace(lifecycle.declared, jobs=[])
         lifecycle.run = Run(lifecycle.settings, declared, lifecycle.current, self._router.connect)
         lifecycle.run.runtime.on_failure = self._failures.append
+        lifecycle.run.runtime.shows_causes = True
         lifecycle.in_thread = False
         lifecycle.run.start(asyncio.get_running_loop())
         while lifecycle.run.status.state != "ready":

@@ -1,0 +1,313 @@
+"""Removes from a result the fields that the handler's return annotation does not declare.
+
+It validates nothing, and needs no pydantic. A value that does not resemble its annotation is left alone.
+"""
+
+import builtins
+import collections.abc
+import dataclasses
+import functools
+import inspect
+import sys
+import types
+import typing
+from collections import ChainMap
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import Any
+
+from ._models import SCALARS, dump, has_own_dump, is_model
+
+# The forms that only qualify their first argument.
+_QUALIFIERS = ("Annotated", "Final", "NotRequired", "ReadOnly", "Required")
+
+
+class _Unresolved(type):
+    """A name that an annotation uses and the running program lacks, such as an import under TYPE_CHECKING.
+
+    It matches the classes with that name.
+    """
+
+    def __getattr__(cls, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        return _Unresolved(name, (), {})
+
+    def __getitem__(cls, _: object) -> Any:
+        return cls
+
+
+class _Names(ChainMap[str, Any]):
+    def __missing__(self, name: str) -> Any:
+        return _Unresolved(name, (), {})
+
+
+@dataclasses.dataclass(frozen=True)
+class _Hint:
+    """An annotation, with the meanings of its names and type variables."""
+
+    annotation: Any
+    names: dict[str, Any]
+    variables: "Mapping[Any, _Hint]" = dataclasses.field(default_factory=dict)
+
+    @property
+    def kind(self) -> Any:
+        return typing.get_origin(self.annotation) or self.annotation
+
+    @property
+    def arguments(self) -> "list[_Hint]":
+        return [self.beside(argument) for argument in typing.get_args(self.annotation)]
+
+    def beside(self, annotation: Any) -> "_Hint":
+        return _Hint(annotation, self.names, self.variables)
+
+    def bindings(self, parameters: Iterable[Any]) -> "dict[Any, _Hint]":
+        return dict(zip(parameters, self.arguments, strict=False))
+
+    def alternatives(self) -> "Iterator[_Hint]":
+        """Yields the members of a union, or the annotation itself, without aliases and qualifiers."""
+        annotation = self.annotation
+        kind = self.kind
+        if isinstance(annotation, str | typing.ForwardRef):
+            inner = [self.beside(self._evaluate(getattr(annotation, "__forward_arg__", annotation)))]
+        elif isinstance(annotation, typing.TypeVar):
+            inner = [self.variables.get(annotation) or self.beside(annotation.__bound__ or Any)]
+        elif kind in (typing.Union, types.UnionType):
+            inner = self.arguments
+        elif kind in (collections.abc.Awaitable, collections.abc.Coroutine):
+            inner = self.arguments[-1:]
+        elif typing.get_origin(annotation) and getattr(kind, "__name__", None) in _QUALIFIERS:
+            inner = self.arguments[:1]
+        elif isinstance(annotation, typing.NewType):
+            inner = [self.beside(annotation.__supertype__)]
+        elif type(kind).__name__ == "TypeAliasType":
+            inner = [_Hint(kind.__value__, _names_of(kind), self.bindings(kind.__type_params__))]
+        else:
+            yield self
+            inner = [self.beside(kind.model_fields["root"].annotation)] if _is_root_model(kind) else []
+        for hint in inner:
+            yield from hint.alternatives()
+
+    def _evaluate(self, source: str) -> Any:
+        variables = {variable.__name__: variable for variable in self.variables}
+        try:
+            return eval(source, {}, _Names(variables, self.names, vars(builtins), vars(collections.abc), vars(typing)))
+        except Exception:  # Python allows any text as an annotation
+            return Any
+
+
+class Shape:
+    """The fields that one or several annotations declare, at any depth. Nested shapes are built at their first use."""
+
+    def __init__(self, hints: Iterable[_Hint]) -> None:
+        members = [member for hint in hints for member in hint.alternatives()]
+        if any(member.kind in (Any, object) for member in members):
+            members = []
+        self._classes = [member for member in members if isinstance(member.kind, type)]
+        records = [member for member in self._classes if _has_fields(member.kind)]
+        self._records = [_Record(each) if each.arguments else _plain_record(each.kind) for each in records]
+        self._unresolved = {each.kind.__name__ for each in self._classes if isinstance(each.kind, _Unresolved)}
+        others = [member for member in self._classes if not _has_fields(member.kind)]
+        self._mappings = [member for member in others if issubclass(member.kind, Mapping)]
+        self._sequences = [member for member in others if _is_sequence(member.kind)]
+        # pydantic writes the fields of these classes by their annotations, so an instance needs no further work.
+        self._models = {each.kind for each in self._classes if "__pydantic_serializer__" in vars(each.kind)}
+        self._restricts = bool(self._records or self._unresolved or self._mappings or self._sequences)
+
+    @functools.cached_property
+    def items(self) -> "Shape":
+        """The shape of the items of a list or stream."""
+        return Shape(hint for member in self._sequences for hint in _item_hints(member))
+
+    @functools.cached_property
+    def _values(self) -> "Shape":
+        return Shape(each.arguments[-1] if each.arguments else each.beside(Any) for each in self._mappings)
+
+    @functools.cached_property
+    def _positions(self) -> "list[Shape]":
+        """The shape of each item, if the only sequence is a tuple of a fixed length."""
+        [only, *others] = self._sequences
+        if others or not issubclass(only.kind, tuple) or ... in typing.get_args(only.annotation):
+            return []
+        return [Shape([hint]) for hint in _item_hints(only)]
+
+    def restrict(self, value: Any) -> Any:
+        """Returns value, or a copy for sending that has only the declared fields."""
+        kind = type(value)
+        if not self._restricts or kind in SCALARS or kind in self._models:
+            return value
+        if isinstance(value, list | tuple):
+            return self._restrict_sequence(value)
+        if isinstance(value, dict):
+            return self._restrict_dict(value)
+        if is_model(value):
+            written = dump(value)[0]
+        elif dataclasses.is_dataclass(kind):
+            written = {field.name: getattr(value, field.name) for field in dataclasses.fields(kind)}
+        else:
+            return value
+        record = self._record_of(kind)
+        return record.restrict(written, value) if record and isinstance(written, dict) else self.restrict(written)
+
+    def _restrict_sequence(self, value: list[Any] | tuple[Any, ...]) -> Any:
+        if self._sequences and len(self._positions) == len(value):
+            return [shape.restrict(item) for shape, item in zip(self._positions, value, strict=True)]
+        return [self.items.restrict(item) for item in value] if self.items._restricts else value
+
+    def _restrict_dict(self, value: dict[Any, Any]) -> Any:
+        if self._mappings:
+            values = self._values
+            return {key: values.restrict(item) for key, item in value.items()} if values._restricts else value
+        record = max(self._records, key=lambda record: record.shared_keys(value), default=None)
+        return record.restrict(value, value) if record and record.shared_keys(value) else value
+
+    def _record_of(self, kind: type) -> "_Record | None":
+        """Returns the declared class that is nearest to kind among its bases."""
+        for base in kind.__mro__:
+            for record in self._records:
+                if record.kind is base:
+                    return record
+            if base.__name__ in self._unresolved and _has_fields(base):
+                return _plain_record(base)
+        return None
+
+
+class _Record:
+    """The fields of a pydantic model, a dataclass or a TypedDict."""
+
+    def __init__(self, hint: _Hint) -> None:
+        self.kind = hint.kind
+        self._hint = hint
+        self._keys = _keys_of(self.kind)
+        self._model_fields = _model_fields(self.kind)
+        self._allows_extra = getattr(self.kind, "model_config", {}).get("extra") == "allow"
+        decorators = getattr(self.kind, "__pydantic_decorators__", None)
+        self._writes_own_keys = bool(decorators and (decorators.model_serializers or has_own_dump(self.kind)))
+
+    @functools.cached_property
+    def _shapes(self) -> dict[str, Shape]:
+        return {name: Shape([hint]) for name, hint in _field_hints(self._hint).items()}
+
+    def shared_keys(self, value: dict[Any, Any]) -> int:
+        return len(self._keys.keys() & value.keys())
+
+    def restrict(self, written: dict[Any, Any], source: Any) -> dict[Any, Any]:
+        """Returns the declared entries of written, which has the fields of the object or dictionary source."""
+        is_dict = source is written
+        keys = self._keys if is_dict else _keys_of(type(source))
+        model_fields = {} if is_dict else _model_fields(type(source))
+        extra = getattr(source, "__pydantic_extra__", None) or {}
+        kept = {}
+        for key, item in written.items():
+            name = keys.get(key)
+            if name is None:
+                if self._allows_extra or (self._writes_own_keys and key not in extra and not is_dict):
+                    kept[key] = item
+            elif name in self._keys:
+                # pydantic has written an inherited field by its annotation, perhaps with a serializer of other keys.
+                own = model_fields.get(name)
+                is_inherited = (
+                    own and name in self._model_fields and own.annotation == self._model_fields[name].annotation
+                )
+                kept[key] = item if is_inherited or name not in self._shapes else self._shapes[name].restrict(item)
+        return kept
+
+
+@functools.lru_cache(1024)
+def _plain_record(kind: type) -> _Record:
+    return _Record(_Hint(kind, {}))
+
+
+def result_shape(handler: Callable[..., Any]) -> Shape:
+    """Returns the shape of a handler's result. The items of a stream have the shape items."""
+    try:
+        annotation = inspect.signature(handler, **_lazily()).return_annotation
+    except (TypeError, ValueError):  # a built-in function can lack a signature
+        annotation = Any
+    function = inspect.unwrap(handler)
+    while isinstance(function, functools.partial):
+        function = inspect.unwrap(function.func)
+    return Shape([_Hint(annotation, getattr(function, "__globals__", None) or _names_of(function))])
+
+
+def _lazily() -> dict[str, Any]:
+    """Returns the option of inspect with which Python 3.14 does not fail on an undefined name in an annotation."""
+    if sys.version_info >= (3, 14):
+        import annotationlib
+
+        return {"annotation_format": annotationlib.Format.FORWARDREF}
+    return {}
+
+
+def _annotations_of(kind: type) -> dict[str, Any]:
+    """Returns the annotations in the body of a class."""
+    if sys.version_info >= (3, 14):
+        import annotationlib
+
+        return annotationlib.get_annotations(kind, format=annotationlib.Format.FORWARDREF)
+    return inspect.get_annotations(kind)
+
+
+def _names_of(definition: Any) -> dict[str, Any]:
+    return getattr(sys.modules.get(getattr(definition, "__module__", "")), "__dict__", {})
+
+
+def _is_root_model(kind: Any) -> bool:
+    return getattr(kind, "__pydantic_root_model__", False) is True
+
+
+def _has_fields(kind: type) -> bool:
+    if issubclass(kind, dict):
+        return hasattr(kind, "__total__")  # a TypedDict, of typing or of typing_extensions
+    is_model_class = "__pydantic_serializer__" in vars(kind) and kind.__module__ != "pydantic.main"
+    return dataclasses.is_dataclass(kind) or (is_model_class and not _is_root_model(kind))
+
+
+def _is_sequence(kind: type) -> bool:
+    if issubclass(kind, str | bytes | bytearray | Mapping) or hasattr(kind, "__pydantic_serializer__"):
+        return False
+    return issubclass(kind, Iterable | collections.abc.AsyncIterable)
+
+
+def _item_hints(sequence: _Hint) -> list[_Hint]:
+    if not issubclass(sequence.kind, tuple):
+        return sequence.arguments[:1] or [sequence.beside(Any)]
+    if hasattr(sequence.kind, "_fields"):  # a NamedTuple
+        return list(_field_hints(sequence).values())
+    return sequence.arguments or [sequence.beside(Any)]
+
+
+def _model_fields(kind: type) -> dict[str, Any]:
+    """Returns pydantic's FieldInfo for each field of a class. It is empty if the class is not pydantic's."""
+    if "__pydantic_serializer__" not in vars(kind):
+        return {}
+    return getattr(kind, "__pydantic_fields__", None) or getattr(kind, "model_fields", {})
+
+
+def _field_hints(hint: _Hint) -> dict[str, _Hint]:
+    """Returns the annotations of the fields of a class, inherited ones included."""
+    kind = hint.kind
+    variables = hint.bindings(getattr(kind, "__parameters__", ()))
+    own = _Hint(kind, _names_of(kind), variables)
+    if _model_fields(kind):
+        return {name: own.beside(field.annotation) for name, field in _model_fields(kind).items()}
+    hints = {name: own.beside(annotation) for name, annotation in _annotations_of(kind).items()}
+    for base in map(own.beside, vars(kind).get("__orig_bases__", kind.__bases__)):
+        if isinstance(base.kind, type) and _has_fields(base.kind):
+            inherited = _field_hints(base)
+            # The annotations of a TypedDict repeat those of its bases, without their names and type variables.
+            hints = {**hints, **inherited} if issubclass(kind, dict) else {**inherited, **hints}
+    return hints
+
+
+@functools.lru_cache(1024)
+def _keys_of(kind: type) -> dict[str, str]:
+    """Maps the name and the aliases of each field of a class to its name."""
+    if "__pydantic_serializer__" not in vars(kind):
+        names = [f.name for f in dataclasses.fields(kind)] if dataclasses.is_dataclass(kind) else _annotations_of(kind)
+        return {name: name for name in names}
+    computed = {name: each.info for name, each in vars(kind)["__pydantic_decorators__"].computed_fields.items()}
+    fields = {**_model_fields(kind), **computed}
+    keys = {name: name for name in fields}
+    for attribute in "alias", "serialization_alias":
+        keys.update({getattr(field, attribute, None) or name: name for name, field in fields.items()})
+    return keys

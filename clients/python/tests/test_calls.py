@@ -155,7 +155,7 @@ class CallsTest(RouterTest):
         for request in [self.call(large=large), asyncio.create_task(self.service.publish("com.t", large))]:
             error = await self.failure(request)
             self.assertEqual((error.error, error.not_executed), ("wamp.error.payload_size_exceeded", True))
-        with self.assertRaisesRegex(TypeError, "not valid JSON"):
+        with self.assertRaisesRegex(TypeError, "kwargs.value: a value of type object cannot be sent"):
             await self.call(value=object())
         with self.assertRaisesRegex(TypeError, "transaction_hash: 7"):
             await self.call(transaction_hash=7)

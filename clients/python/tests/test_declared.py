@@ -148,7 +148,7 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
         import pydantic
 
         class Account(pydantic.BaseModel):
-            key: bytes = pydantic.Field(b"\xff", serialization_alias="Key")
+            key: bytes = pydantic.Field(default=b"\xff", serialization_alias="Key")
             owner: User = ANN
 
             @pydantic.computed_field
@@ -164,7 +164,7 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
                 return "h"
 
         class Hiding(Account):
-            key: bytes = pydantic.Field(b"\xff", exclude=True)
+            key: bytes = pydantic.Field(default=b"\xff", exclude=True)
 
         class Versioned(pydantic.BaseModel):
             @pydantic.model_serializer(mode="wrap")

@@ -5,7 +5,7 @@ import gc
 
 from wamp_service import CallError
 
-from .router import ERROR, PUBLISH, RouterTest, soon
+from .router import ERROR, GOODBYE, PUBLISH, PUBLISHED, RouterTest, soon
 
 
 class LostPublicationsTest(RouterTest):
@@ -37,16 +37,47 @@ class LostPublicationsTest(RouterTest):
         self.assertEqual(sum(line.startswith("cannot publish to com.t: ") for line in self.log), 1)
         self.assertEqual(self.unretrieved, [])
 
-    async def test_refusal_and_a_failed_task_of_the_program_are_still_reported_by_asyncio(self) -> None:
+    async def test_refusal_is_logged_and_a_failed_task_of_the_program_is_reported_by_asyncio(self) -> None:
         async def loop() -> None:
             await self.service.publish("com.t")
 
         tasks = [asyncio.create_task(self.service.publish("com.t"))]
         self.peer.send(ERROR, PUBLISH, (await self.peer.expect(PUBLISH))[1], {}, "wamp.error.not_authorized")
         await self.abandon(tasks)
+        self.assertIn("cannot publish to com.t: wamp.error.not_authorized", self.log)
         tasks.append(asyncio.create_task(loop()))
         await self.peer.expect(PUBLISH)
         self.peer.drop()
         await self.abandon(tasks)
-        errors = [text.partition(":")[0] for text in self.unretrieved]
-        self.assertEqual(errors, ["wamp.error.not_authorized", "wamp.error.session_lost"])
+        self.assertEqual([text.partition(":")[0] for text in self.unretrieved], ["wamp.error.session_lost"])
+
+    async def test_publish_nowait_keeps_the_order_and_a_stop_finishes_it(self) -> None:
+        async def program() -> None:
+            item = [0]
+            self.service.publish_nowait("com.t", item)
+            item[0] = 1
+            await self.service.publish("com.t", item)
+            await asyncio.to_thread(self.service.publish_nowait, "com.t", [2])
+            self.service.publish_nowait("com.t", [3])
+            await self.service.stop()
+
+        await soon(self.service.ready())
+        running = asyncio.create_task(program())
+        for number in range(4):
+            publish = await self.peer.expect(PUBLISH)
+            self.assertEqual(publish[4], [[number]])
+            self.peer.send(PUBLISHED, publish[1], 1)
+        await self.peer.expect(GOODBYE)
+        self.peer.drop()
+        await soon(running)
+        self.assertEqual(self.log, [])
+
+    async def test_async_with_raises_if_its_stop_loses_a_publication(self) -> None:
+        self.service.publish_nowait("com.t")
+        leaving = asyncio.create_task(self.service.__aexit__(None, None, None))
+        self.peer.send(ERROR, PUBLISH, (await self.peer.expect(PUBLISH))[1], {}, "wamp.error.not_authorized")
+        await self.peer.expect(GOODBYE)
+        self.peer.drop()
+        with self.assertRaisesRegex(RuntimeError, "not awaited has failed"):
+            await soon(leaving)
+        self.assertEqual(self.log, ["cannot publish to com.t: wamp.error.not_authorized"])

@@ -4,6 +4,8 @@ import asyncio
 import os
 import sys
 import unittest
+from typing import Any
+from unittest import mock
 
 from .router import RouterTest, soon
 from .test_threads import start_python
@@ -11,8 +13,9 @@ from .test_threads import start_python
 # The placeholder in this script is the router's address.
 FAILS_AFTER_A_SIGNAL = """
 import asyncio, signal
-from wamp_service import Service
+from wamp_service import Service, _main
 
+_main._MAIN_WAIT = 0
 service = Service("%s")
 
 async def main():
@@ -39,6 +42,30 @@ Service("%s").run(main, lifespan=%s)
 
 
 class ProgramTest(RouterTest):
+    def setUp(self) -> None:
+        patch = mock.patch("wamp_service._main._MAIN_WAIT", 0)
+        patch.start()
+        self.addCleanup(patch.stop)
+
+    async def exit_status(self, main: Any) -> object:
+        def run() -> object:
+            with self.assertRaises(SystemExit) as caught:
+                self.service.run(main)
+            return caught.exception.code
+
+        return await soon(asyncio.to_thread(run))
+
+    async def test_error_survives_a_short_cleanup_after_stop(self) -> None:
+        async def main() -> None:
+            try:
+                raise OSError("disk full")
+            finally:
+                await self.service.stop()
+                await asyncio.sleep(0.01)
+
+        with mock.patch("wamp_service._main._MAIN_WAIT", 60), self.assertRaisesRegex(OSError, "disk full"):
+            await soon(asyncio.to_thread(self.service.run, main))
+
     async def test_exit_prints_no_traceback(self) -> None:
         for lifespan in "None", "contextlib.AsyncExitStack":
             program = await start_python(EXITS % (self.address, lifespan))
@@ -53,14 +80,9 @@ class ProgramTest(RouterTest):
                 await self.service.stop()
                 await asyncio.Event().wait()
 
-        def run() -> None:
-            with self.assertRaises(SystemExit) as caught:
-                self.service.run(main)
-            self.assertEqual(caught.exception.code, 2)
+        self.assertEqual(await self.exit_status(main), 2)
 
-        await soon(asyncio.to_thread(run))
-
-    async def test_error_whose_cleanup_is_canceled_is_only_logged(self) -> None:
+    async def test_error_whose_cleanup_is_canceled_is_logged_and_fails(self) -> None:
         async def main() -> None:
             try:
                 raise EOFError("end of input")
@@ -69,7 +91,7 @@ class ProgramTest(RouterTest):
                 await asyncio.Event().wait()
 
         with self.assertLogs("wamp_service", "ERROR") as logged:
-            await soon(asyncio.to_thread(self.service.run, main))
+            self.assertEqual(await self.exit_status(main), 1)
         self.assertIn("EOFError: end of input", logged.output[0])
 
     async def test_error_that_main_has_handled_is_no_failure(self) -> None:
@@ -103,11 +125,11 @@ class ProgramTest(RouterTest):
             await work
 
         with self.assertLogs("wamp_service", "WARNING") as logged:
-            await soon(asyncio.to_thread(self.service.run, main))
+            self.assertEqual(await self.exit_status(main), 1)
         self.assertIn("main has awaited something that was canceled", logged.output[0])
 
     @unittest.skipUnless(os.name == "posix", "needs signals")
-    async def test_error_after_a_signal_is_only_logged(self) -> None:
+    async def test_error_after_a_signal_is_logged(self) -> None:
         program = await start_python(FAILS_AFTER_A_SIGNAL % self.address)
-        self.assertEqual(program.returncode, 0)
+        self.assertEqual(program.returncode, 143)
         self.assertIn("OSError: disk full", program.stderr)

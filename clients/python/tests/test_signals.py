@@ -20,7 +20,7 @@ async def main():
     signal.raise_signal(signal.SIGINT)
     try:
         await asyncio.Event().wait()
-    finally:
+    except asyncio.CancelledError:
         %s
 
 service.run(main)

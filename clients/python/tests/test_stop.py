@@ -15,6 +15,8 @@ from .router import (
     SUBSCRIBED,
     UNREGISTER,
     UNREGISTERED,
+    UNSUBSCRIBE,
+    UNSUBSCRIBED,
     YIELD,
     RouterTest,
     soon,
@@ -196,29 +198,50 @@ class StopTest(RouterTest):
             await self.until(lambda: "still stopping: waiting for the jobs" in self.log)
             release.set()
 
-    async def test_stop_logs_the_events_and_the_additions_that_come_too_late(self) -> None:
+    async def stop_behind_events(self) -> tuple[list[int], asyncio.Event, "asyncio.Task[None]"]:
+        """Stops a service whose handler waits in the first of four events. The last one follows the UNSUBSCRIBE."""
+        handled: list[int] = []
         release = asyncio.Event()
-        self.service.procedure("com.p")(release.wait)
-        self.service.subscribe("com.news")(print)
+
+        @self.service.subscribe("com.news")
+        async def handle(number: int) -> None:
+            await release.wait()
+            handled.append(number)
+
         peer = await self.join()
         peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 5)
-        await peer.accept_registration()
         await soon(self.service.ready())
-        peer.send(INVOCATION, 1, 1, {})
-        stopping = asyncio.create_task(self.service.stop())
-        unregister = await peer.expect(UNREGISTER)
+        for number in range(3):
+            peer.send(EVENT, 5, 1, {}, [number])
+        stopping = asyncio.create_task(self.service.__aexit__(None, None, None))
+        unsubscribe = await peer.expect(UNSUBSCRIBE)
+        peer.send(EVENT, 5, 1, {}, [3])
+        peer.send(UNSUBSCRIBED, unsubscribe[1])
+        return handled, release, stopping
+
+    async def test_stop_finishes_the_events_that_have_arrived_and_logs_late_additions(self) -> None:
+        handled, release, stopping = await self.stop_behind_events()
         self.service.subscribe("com.late")(print)
         self.service.register("com.device", print)
-        for number in 1, 2:
-            peer.send(EVENT, 5, number, {})
-        peer.send(UNREGISTERED, unregister[1])
         release.set()
-        await peer.expect(YIELD)
-        await peer.expect(GOODBYE)
-        peer.drop()
+        await self.peer.expect(GOODBYE)
+        self.peer.drop()
         await soon(stopping)
-        subjects = ["not subscribing to com.late", "not registering com.device", "dropping events of com.news"]
+        self.assertEqual(handled, [0, 1, 2, 3])
+        subjects = ["not subscribing to com.late", "not registering com.device"]
         self.assertEqual(self.log, [f"{subject}: the service is stopping" for subject in subjects])
+
+    @mock.patch("wamp_service._run._EVENT_GRACE", 0)
+    async def test_events_that_remain_after_the_grace_are_reported(self) -> None:
+        handled, release, stopping = await self.stop_behind_events()
+        await self.until(lambda: self.log)
+        release.set()
+        await self.peer.expect(GOODBYE)
+        self.peer.drop()
+        with self.assertRaisesRegex(RuntimeError, "the stop has dropped events"):
+            await soon(stopping)
+        self.assertEqual(handled, [0])
+        self.assertEqual(self.log, ["dropped 3 events of com.news: not handled within 0 s of the stop"])
 
     async def test_slow_stop_logs_the_stream_that_the_program_reads(self) -> None:
         async def read() -> None:

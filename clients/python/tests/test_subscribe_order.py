@@ -3,7 +3,7 @@
 import asyncio
 from typing import Any
 
-from wamp_service import Subscription
+from wamp_service import CallError, Subscription
 
 from .router import (
     CALL,
@@ -85,15 +85,15 @@ class SubscribeOrderTest(RouterTest):
             self.peer.drop()
             await self.until(lambda: not self.service.session)
 
-    async def test_call_at_the_start_follows_only_64_topics(self) -> None:
+    async def test_call_at_the_start_follows_all_topics(self) -> None:
         for i in range(100):
             self.subscribe(f"com.t{i}")
         await self.service.start()
         self.start(self.service.call("com.p"))
         await self.welcome()
-        await self.expect(*[SUBSCRIBE] * 64, CALL, *[SUBSCRIBE] * 36)
+        await self.expect(*[SUBSCRIBE] * 100, CALL)
 
-    async def test_call_follows_only_64_added_topics(self) -> None:
+    async def test_call_follows_all_added_topics(self) -> None:
         async def program() -> None:
             for i in range(100):
                 self.subscribe(f"com.t{i}")
@@ -101,7 +101,18 @@ class SubscribeOrderTest(RouterTest):
 
         await self.connect()
         self.start(program())
-        await self.expect(*[SUBSCRIBE] * 64, CALL, *[SUBSCRIBE] * 36)
+        await self.expect(*[SUBSCRIBE] * 100, CALL)
+
+    async def test_timeout_begins_when_earlier_subscriptions_are_answered(self) -> None:
+        await self.connect()
+        self.subscribe()
+        calling = asyncio.create_task(self.service.call("com.p", timeout=0.01))
+        subscribing, _ = await self.expect(SUBSCRIBE, CALL)
+        await asyncio.wait([calling], timeout=0.05)
+        self.assertFalse(calling.done())
+        self.peer.send(SUBSCRIBED, subscribing, 5)
+        with self.assertRaisesRegex(CallError, "wamp.error.timeout"):
+            await soon(calling)
 
     async def test_call_in_the_first_moment_of_a_session_follows(self) -> None:
         async def program() -> None:

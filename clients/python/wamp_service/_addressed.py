@@ -74,6 +74,7 @@ async def _find_callees(call: Call, connection: Connection) -> list[dict[str, An
     except CallError as error:
         error.not_executed = True
         raise
+    call.postpone(find.postponed)
     return callees
 
 

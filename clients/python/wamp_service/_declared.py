@@ -67,8 +67,10 @@ class _Hint:
         """Yields the members of a union, or the annotation itself, without aliases and qualifiers."""
         annotation = self.annotation
         kind = self.kind
-        if isinstance(annotation, str | typing.ForwardRef):
-            inner = [self.beside(self._evaluate(getattr(annotation, "__forward_arg__", annotation)))]
+        if isinstance(annotation, str):
+            inner = [self.beside(self._evaluate(annotation))]
+        elif isinstance(annotation, typing.ForwardRef):
+            inner = [self.beside(annotation.__forward_arg__)]
         elif isinstance(annotation, typing.TypeVar):
             inner = [self.variables.get(annotation) or self.beside(annotation.__bound__ or Any)]
         elif kind in (typing.Union, types.UnionType):
@@ -193,8 +195,9 @@ class _Record:
     def restrict(self, written: dict[Any, Any], source: Any) -> dict[Any, Any]:
         """Returns the declared entries of written, which has the fields of the object or dictionary source."""
         is_dict = source is written
-        keys = self._keys if is_dict else _keys_of(type(source))
-        model_fields = {} if is_dict else _model_fields(type(source))
+        kind: type = type(source)
+        keys = self._keys if is_dict else _keys_of(kind)
+        model_fields = _model_fields(kind)
         extra = getattr(source, "__pydantic_extra__", None) or {}
         kept = {}
         for key, item in written.items():

@@ -15,6 +15,7 @@ from ._json import Message
 from ._middleware import Chain, Incoming
 from ._refusals import RefusalLog
 from ._runtime import Runtime
+from ._steps import StepRun
 from ._tasks import is_foreign_cancellation, log
 from ._threads import Worker
 from ._topics import Inbox
@@ -28,7 +29,7 @@ class Event:
     topic: str
     """The topic of the publication, also if the handler has subscribed to a pattern."""
     position: str | None
-    """With resume, the event's position in the history. Pass it to subscribe or events to continue after the event."""
+    """The event's position in the history, if any. Pass it to subscribe or events to continue after the event."""
     details: dict[str, Any]
     """All details of the EVENT, such as publisher_authid."""
     args: list[Any] = field(default_factory=list, repr=False, compare=False)
@@ -62,13 +63,19 @@ class SubscriptionDeclaration:
     match: str
     handler: Callable[..., Any]
     on_gap: Callable[[], Any] | None
-    # The history position of the last event passed to the handler, where the next start of the Service resumes. None
-    # without resume.
+    # The history position of the last event passed to the handler, where the next start of the Service resumes. It is
+    # None with resume=False, and stays empty if resumes_by_default is true.
     position: str | None
     retained: bool
     exclusive: bool  # true if it began at a saved position, so that no other handler can share the topic
+    resumes_by_default: bool  # true if the program has not set resume
     on_refused: Callable[[CallError], Any] | None = None
+    made_in: StepRun | None = None  # the run of the on_session step that has subscribed
     ended: bool = False  # set by unsubscribe, from any thread
+
+    def save_position(self, position: str | None) -> None:
+        if not self.resumes_by_default:
+            self.position = position
 
 
 class EventHandler(Inbox):
@@ -77,12 +84,23 @@ class EventHandler(Inbox):
     def __init__(self, declaration: SubscriptionDeclaration, runtime: Runtime) -> None:
         resumes = declaration.position is not None
         super().__init__(declaration.uri, runtime.max_backlog, resumes, declaration.retained, bool(declaration.on_gap))
+        self.resumes_by_default = declaration.resumes_by_default
+        self.position = declaration.position  # the history position of the last event passed to the handler
         self.declaration = declaration
         self._parameters = Parameters(self.uri, declaration.handler) if runtime.validate else None
         self._runtime = runtime
         self.delivering = False  # true while a task delivers the queued events
         self._mismatches = RefusalLog(logging.ERROR)
         self._reports: set[asyncio.Task[None]] = set()  # the running calls of on_refused
+
+    def adopt(self, successor: "EventHandler") -> None:
+        """Takes over the function and the options of successor, and keeps its own queue."""
+        self.declaration = successor.declaration
+        self.resumes = successor.resumes
+        self.resumes_by_default = successor.resumes_by_default
+        self.retained = successor.retained
+        self._reports_drops = successor._reports_drops
+        self._parameters = successor._parameters
 
     def on_arrival(self) -> None:
         if self.queue and not self.delivering and not self.declaration.ended:
@@ -111,7 +129,8 @@ class EventHandler(Inbox):
         inherited = contextvars.copy_context()
         while self.queue and not self.declaration.ended:
             event = event_of(self.uri, *self.take())
-            self.declaration.position = event.position
+            self.position = event.position
+            self.declaration.save_position(event.position)
             await self._process(event)
             # Yield, so that a long queue of events does not delay the renewal of the jobs' lease.
             await asyncio.sleep(0)
@@ -152,7 +171,7 @@ class EventHandler(Inbox):
             elif self.declaration.on_gap:
                 await worker.invoke(self.declaration.on_gap, (), {})
             else:
-                log.warning("events of %s may be missing", self.uri)
+                self._runtime.gaps.write(f"events of {self.uri} may be missing")
         finally:
             worker.close()
 

@@ -3,7 +3,6 @@
 import asyncio
 import atexit
 import dataclasses
-import logging
 import os
 import threading
 import weakref
@@ -16,8 +15,8 @@ from ._errors import CANCELED, CallError
 from ._events import Event, SubscriptionDeclaration
 from ._jobs import Lease
 from ._procedures import Invocation, ProcedureDeclaration
-from ._refusals import RefusalLog
 from ._run import Declarations, Run
+from ._steps import replaces
 from ._sync import start_in_thread
 from ._sync_streams import close_abandoned_streams
 from ._tasks import on_loop
@@ -62,7 +61,6 @@ class Lifecycle:
         self.current: ContextVar[Invocation | Event | Lease | None] = ContextVar("wamp_service", default=None)
         self.run = Run(settings, declared, self.current)  # the latest Run, which may not have started yet
         self.in_thread = False  # true if sync or autostart has started the run in a background thread
-        self.lost_publications = RefusalLog(logging.WARNING)
         self._given_instance = given_instance
         self._starting = threading.Lock()
         self._process = os.getpid()  # the pid of the process that owns self.run
@@ -114,17 +112,21 @@ class Lifecycle:
         key = (declaration.uri, declaration.match)
         with self._starting:
             others = self.declared.subscriptions.get(key, [])
+            earlier = next((other for other in others if replaces(declaration.made_in, other.made_in)), None)
+            others = [other for other in others if other is not earlier]
             if others and (declaration.exclusive or others[0].exclusive):
                 raise ValueError(f"{declaration.uri} already has a handler, and a saved position cannot be shared")
             if self.run.active:
-                self.run.subscribe(declaration)
+                self.run.subscribe(declaration, earlier)
             self.declared.subscriptions[key] = [*others, declaration]
 
     def unsubscribe(self, declaration: SubscriptionDeclaration) -> None:
         self.notice_fork()
-        declaration.ended = True
         key = (declaration.uri, declaration.match)
         with self._starting:
+            if declaration not in self.declared.subscriptions.get(key, []):
+                return  # a later run of its on_session step has replaced it
+            declaration.ended = True
             others = [other for other in self.declared.subscriptions.pop(key, []) if other is not declaration]
             if others:
                 self.declared.subscriptions[key] = others
@@ -133,7 +135,9 @@ class Lifecycle:
     def register(self, declaration: ProcedureDeclaration) -> None:
         self.notice_fork()
         with self._starting:
-            self.declared.check_unused(declaration.uri, declaration.match)
+            earlier = self.declared.registrations.get((declaration.uri, declaration.match))
+            if not earlier or not replaces(declaration.made_in, earlier.made_in):
+                self.declared.check_unused(declaration.uri, declaration.match)
             if self.run.active:
                 self.run.register(declaration)
             self.declared.registrations[declaration.uri, declaration.match] = declaration

@@ -251,12 +251,13 @@ class Router:
                 self._send_event(session, subscription, each, {"retained": True})
         if position is None or not is_new:
             return
-        start = (
-            int(position) if position else len(self._history) if self._start_position is None else self._start_position
-        )
+        # Only the session of a reading job lacks the option _subscriber.
+        pinned = None if "_subscriber" in options else self._start_position
+        default = len(self._history) if pinned is None else pinned
+        start = int(position) if position else default
         # A position beyond the end of the history is from an earlier test, so report a gap.
         if start > len(self._history):
-            start = len(self._history) if self._start_position is None else self._start_position
+            start = default
             self._send(session, _json.EVENT, subscription, 0, {"_notice": "gap", "_position": str(start)})
         else:
             self._send(session, _json.EVENT, subscription, 0, {"_notice": "start", "_position": str(start)})
@@ -353,6 +354,7 @@ class _Session(Session):
         self.abilities = {
             "roles": {},
             "x_marks_refusals": True,
+            "x_resumes": True,
             ADDRESSED_CALLS: True,
             FINAL_REFUSAL: NO_SUCH_PROCEDURE,
             SIMULATED_TERMS: True,

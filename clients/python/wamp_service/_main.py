@@ -3,6 +3,7 @@
 import asyncio
 import logging
 import os
+import signal
 import sys
 import threading
 import time
@@ -26,6 +27,8 @@ Runs = Callable[[], list[Run]]
 _EXIT_WARNING_DELAY = 2.0
 # How many seconds sys.exit waits for handlers and jobs. A program may exit because one of them hangs.
 _EXIT_WAIT = 5.0
+# How many seconds a main function that expects the stop gets to return, once the services have stopped.
+_MAIN_WAIT = 5.0
 
 
 class Startable(Protocol):
@@ -43,8 +46,12 @@ def run_until_signal(services: Sequence[Startable], runs: Runs, main: Main | Non
         logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s")
         log.setLevel(logging.INFO)
     signals = Signals()
+    program = Program(lambda: signals.received)
     try:
-        run_resuming(_run(services, runs, main, lifespan, signals), signals.on_interrupt)
+        run_resuming(_run(services, runs, main, program, lifespan, signals), signals.on_interrupt)
+    except SystemExit as exiting:
+        if exiting.code or not any(run.describe_loss(at_any_time=not signals.received) for run in runs()):
+            raise
     except Exception:
         signals.raise_own_interrupt()  # the interrupt came first, and has probably caused the error
         raise
@@ -54,6 +61,9 @@ def run_until_signal(services: Sequence[Startable], runs: Runs, main: Main | Non
         signals.wait_for_repeats()
         if threading.current_thread() is threading.main_thread() and threads_blocking_exit():
             threading.Thread(target=_watch_exit, args=(signals.ignored,), name="wamp-exit", daemon=True).start()
+    status = _exit_status(runs(), program if main else None, signals.received)
+    if status:
+        raise SystemExit(status)
 
 
 def refuse_import_by_child() -> None:
@@ -95,7 +105,12 @@ def _name_of(thread: threading.Thread) -> str:
 
 
 async def _run(
-    services: Sequence[Startable], runs: Runs, main: Main | None, lifespan: Lifespan | None, signals: Signals
+    services: Sequence[Startable],
+    runs: Runs,
+    main: Main | None,
+    program: Program,
+    lifespan: Lifespan | None,
+    signals: Signals,
 ) -> None:
     if threading.current_thread() is threading.main_thread():  # only the main thread gets signals
         signals.install()
@@ -103,7 +118,7 @@ async def _run(
         if lifespan is not None:
             await _unless_stopped(stack.enter_async_context(lifespan()), signals.stop)
         if not signals.stop.is_set():
-            await _serve(services, runs, main, signals, lifespan is not None)
+            await _serve(services, runs, main, program, signals, lifespan is not None)
 
 
 async def _unless_stopped(start: Awaitable[Any], stop: asyncio.Event) -> None:
@@ -133,46 +148,61 @@ async def _wait_before_exit(runs: list[Run]) -> None:
     with suppress(asyncio.CancelledError):  # _serve cancels main when the services have stopped
         await asyncio.gather(*(wait_any(run.may_exit, timeout=_EXIT_WAIT) for run in runs))
     if not all(run.may_exit.is_set() for run in runs):
-        log.warning("sys.exit cancels the handlers and jobs that are still running")
+        log.warning("sys.exit cancels the handlers, jobs and publications that are still open")
 
 
 async def _serve(
-    services: Sequence[Startable], runs: Runs, main: Main | None, signals: Signals, has_lifespan: bool
+    services: Sequence[Startable], runs: Runs, main: Main | None, program: Program, signals: Signals, has_lifespan: bool
 ) -> None:
     stop = signals.stop
 
     async def run_main(running: Awaitable[Any]) -> None:
         try:
-            await Program(lambda: signals.received).run(running)
+            await program.run(running)
         except SystemExit:
             # Wait for the handlers first. SystemExit cancels all tasks at once, so the lifespan context would exit
-            # while they still run.
-            if has_lifespan:
+            # while they still run, and open events would be lost.
+            if has_lifespan or any(run.has_open_events for run in runs()):
                 stop.set()
                 await _wait_before_exit(runs())
             raise
 
-    def on_main_done(task: "asyncio.Task[None]") -> None:
+    def on_main_done(done: "asyncio.Task[None]") -> None:
         stop.set()
-        if not task.cancelled():
+        if not done.cancelled():
             # Retrieve the exception: after SystemExit nothing else does, and asyncio would log a traceback.
-            task.exception()
+            done.exception()
 
-    program = None
+    task = None
     try:
         for service in services:
             await service.start()
         if main:
-            program = asyncio.create_task(run_main(main()))
-            program.add_done_callback(on_main_done)
+            task = asyncio.create_task(run_main(main()))
+            task.add_done_callback(on_main_done)
         await wait_any(stop, *(run.stopping for run in runs()))
-        if program and program.done():
+        if task and task.done():
             log.info("stopping: main has ended")
         elif not stop.is_set():
             log.info("stopping: the program has called stop")
     finally:
         await asyncio.gather(*(service.stop() for service in services))
-    if program:
-        await cancel(program)
-        if not program.cancelled():
-            program.result()
+    if task:
+        if program.expects_stop:
+            await asyncio.wait([task], timeout=_MAIN_WAIT)
+        await cancel(task)
+        if not task.cancelled():
+            task.result()
+
+
+def _exit_status(runs: list[Run], program: Program | None, received: int) -> int:
+    """Returns the exit status of a run without an exception, and logs why it is not 0. received is a signal, or 0."""
+    if program and received and not program.returned:
+        log.warning("main was interrupted by %s", signal.Signals(received).name)
+        return 128 + received
+    # A service that runs for weeks has logged its earlier losses long ago. A script has to report all of them.
+    is_script = program is not None and not received
+    losses = [loss for run in runs if (loss := run.describe_loss(at_any_time=is_script))]
+    if losses:
+        log.error("exiting with status 1: %s", losses[0])
+    return 1 if losses or (program and program.failed) else 0

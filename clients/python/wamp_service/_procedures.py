@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import functools
 import inspect
+import itertools
 import logging
 from collections.abc import AsyncGenerator, Callable, Mapping, Sequence
 from dataclasses import dataclass
@@ -31,6 +32,7 @@ from ._refusals import RefusalLog
 from ._results import result_converter
 from ._runtime import Runtime
 from ._session import Request, Session
+from ._steps import StepRun
 from ._tasks import discard_error
 from ._threads import Worker
 from ._types import MismatchError, Parameters
@@ -81,6 +83,7 @@ class ProcedureDeclaration:
     match: str
     handler: Callable[..., Any]
     options: dict[str, Any]  # the options of REGISTER
+    made_in: StepRun | None = None  # the run of the on_session step that has registered it
 
 
 class _Execution:
@@ -114,6 +117,7 @@ class Procedure:
         self.uri = declaration.uri
         self.match = declaration.match
         self._handler = declaration.handler
+        self._concurrency: int | None = declaration.options.get("concurrency")
         self._parameters = Parameters(self.uri, self._handler) if runtime.validate else None
         self._convert_result = result_converter(self.uri, self._handler) if runtime.validate_results else None
         self._runtime = runtime
@@ -188,6 +192,8 @@ class Procedure:
         # Track the task directly, because Runtime.spawn would add a second done callback to each call.
         self._runtime.running[task] = self.uri
         execution.task = task
+        if self._concurrency:
+            self._count_toward_concurrency(task)
         session.interrupts[request] = execution.interrupt
 
         def on_done(_: object) -> None:
@@ -211,9 +217,32 @@ class Procedure:
 
         task.add_done_callback(on_done)
 
+    def _count_toward_concurrency(self, task: "asyncio.Task[None]") -> None:
+        key = (self.uri, self.match)
+        calls = self._runtime.limited.setdefault(key, {})
+        calls[task] = self.declaration
+
+        def forget(_: object) -> None:
+            del calls[task]
+            if not calls:
+                del self._runtime.limited[key]
+
+        task.add_done_callback(forget)
+
+    async def _wait_for_replaced_handlers(self, task: "asyncio.Task[None]", concurrency: int) -> None:
+        """Keeps the concurrency while an earlier handler of the URI runs. Routers count only for one registration."""
+        calls = self._runtime.limited.get((self.uri, self.match), {})
+        while task in calls and next(iter(calls.values())) is not self.declaration:
+            earlier = list(itertools.takewhile(lambda other: other is not task, calls))
+            if len(earlier) < concurrency:
+                return
+            await asyncio.wait(earlier, return_when=asyncio.FIRST_COMPLETED)
+
     async def _answer(self, session: Session | LocalSession, msg: Message, execution: _Execution) -> None:
         invocation = execution.invocation
         self._runtime.current.set(invocation)
+        if self._concurrency:
+            await self._wait_for_replaced_handlers(execution.task, self._concurrency)
         try:
             with _traces.handling(
                 invocation.procedure, "SERVER", invocation.details, self.uri, self._runtime.address
@@ -348,7 +377,7 @@ async def _stream(
             await session.wait_until_writable()
             # Yield, so that a generator that never waits does not block the renewal of the jobs' lease.
             await asyncio.sleep(0)
-    return b",{}" if progressive else b",{},[[%b]]" % collected[1:]
+    return b",{}" if progressive else b",{},[[%b]]" % bytes(collected[1:])
 
 
 async def _in_thread(worker: Worker, generator: Any) -> AsyncGenerator[Any, None]:

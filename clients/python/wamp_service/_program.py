@@ -1,9 +1,8 @@
-"""Reports the error of a main function whose cleanup is canceled.
+"""Records how a main function ends.
 
-If main stops its service in a finally block and then awaits something else, Service.run cancels main. An error that
-main was raising then survives only as the __context__ of the CancelledError. So does an error that main was handling in
-an except block, which is not a failure. The two cases look alike, so the error is logged, and only a SystemExit sets
-the exit status.
+If main stops its service in a finally block and then awaits something else for long, Service.run cancels main. An error
+that main was raising then survives only as the __context__ of the CancelledError. So does an error that main was
+handling in an except block. The two cases look alike, so both are logged and count as a failure.
 """
 
 import asyncio
@@ -21,20 +20,30 @@ _current: ContextVar["Program | None"] = ContextVar("wamp_service_main", default
 class Program:
     """One run of a main function."""
 
-    def __init__(self, signaled: Callable[[], bool]) -> None:
+    def __init__(self, signaled: Callable[[], object]) -> None:
+        self.task: asyncio.Task[Any] | None = None
+        self.returned = False
+        self.failed = False  # true if main has ended with an error that was only logged
+        self.expects_stop = False  # true once main has called stop or read stopping, so that it may end by itself
         self.failure: BaseException | None = None  # the exception that was being handled when main last called stop
         self._signaled = signaled
 
     async def run(self, main: Awaitable[Any]) -> None:
         _current.set(self)
+        self.task = asyncio.current_task()
         # If the event loop was started in an except block, that exception must not be taken for an error of main.
         outer = sys.exc_info()[1]
         try:
             await main
+        except CallError as stopped:
+            if not self._signaled() or not _is_not_connected(stopped):
+                raise
+            return
         except asyncio.CancelledError as canceled:
             error = canceled.__context__
             if error is outer or not isinstance(error, Exception | SystemExit):
                 if is_foreign_cancellation() and not self._signaled():
+                    self.failed = True
                     log.warning("main has awaited something that was canceled", exc_info=True)
                 raise
             if error is not self.failure:
@@ -42,9 +51,11 @@ class Program:
                     log.warning("main was canceled while it handled %s: %s", type(error).__name__, error)
                 raise
         else:
+            self.returned = True
             return
         if isinstance(error, SystemExit) and not self._signaled():
             raise error
+        self.failed = True
         log.error("main was canceled during its cleanup after this error; call stop last", exc_info=error)
 
 
@@ -52,8 +63,17 @@ def note_stop(already_stopping: bool) -> None:
     """Records the exception being handled when main calls stop, unless an earlier stop has caused it."""
     program = _current.get()
     error = sys.exc_info()[1]
-    if program and error and not (already_stopping and _is_not_connected(error)):
+    if not program:
+        return
+    program.expects_stop = program.expects_stop or asyncio.current_task() is program.task
+    if error and not (already_stopping and _is_not_connected(error)):
         program.failure = error
+
+
+def note_stopping_read() -> None:
+    program = _current.get()
+    if program:
+        program.expects_stop = True
 
 
 def _is_not_connected(error: BaseException) -> bool:

@@ -68,7 +68,10 @@ class Registrations:
         if entry and (entry.answer or entry.procedure is wanted):
             return
         if entry and entry.registration is not None:
-            self._send_unregister(entry)
+            if wanted and not entry.retry and wanted.declaration.options == entry.procedure.declaration.options:
+                entry.procedure = wanted  # the registration stays, so that no call finds the procedure missing
+            else:
+                self._send_unregister(entry)
             return
         if entry:
             _cancel_retry(entry)

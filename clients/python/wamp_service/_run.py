@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import dataclasses
+import time
 from collections.abc import Callable, Coroutine
 from contextvars import ContextVar
 from dataclasses import dataclass, field
@@ -11,10 +12,11 @@ from typing import Any
 from ._addressed import Outcome, call_all, call_instance
 from ._calls import Call
 from ._connection import Connect, Connection
-from ._errors import NOT_CONNECTED, UNAVAILABLE, CallError, SessionLostError
+from ._errors import CANCELED, NOT_CONNECTED, UNAVAILABLE, CallError, SessionLostError
 from ._events import EventHandler, SubscriptionDeclaration
 from ._jobs import Job, Jobs, Lease
 from ._local import LocalSession
+from ._losses import Losses
 from ._middleware import Hook
 from ._procedures import Invocation, Procedure, ProcedureDeclaration
 from ._publications import Publication, Publisher
@@ -24,6 +26,7 @@ from ._runtime import Runtime
 from ._session import Session
 from ._settings import Settings
 from ._state import Listener, Status
+from ._steps import StepRun, current_run
 from ._subscriptions import Subscriptions
 from ._tasks import cancel, is_foreign_cancellation, log, running_loop, wait_any
 from ._threads import Threads, Worker
@@ -36,6 +39,11 @@ _MAX_CALLBACK_BACKOFF = 30.0
 _STOPPED_PAUSE = 0.1
 # The interval in seconds at which a slow stop checks and logs the jobs, handlers or requests that delay it.
 _STOP_CHECK = 5.0
+# The seconds after the beginning of a stop in which the handlers of waiting events may begin. Kubernetes kills a pod
+# after 30 s by default.
+_EVENT_GRACE = 20.0
+# The seconds that waiting events get if the jobs or the handover have used up _EVENT_GRACE.
+_MIN_EVENT_GRACE = 1.0
 
 
 @dataclass
@@ -95,7 +103,8 @@ class Run:
         self.task: asyncio.Task[None] | None = None  # set by start, and done when the service has stopped
         self.ready = asyncio.Event()
         self.stopping = asyncio.Event()
-        # Set when sys.exit may proceed: the service has stopped, or its stop waits only for outgoing requests.
+        self.losses = Losses(self.stopping)
+        # Set when sys.exit may proceed: the service has stopped, or its stop waits only for outgoing calls.
         self.may_exit = asyncio.Event()
         self.readers: dict[asyncio.Task[None], Reader] = {}
         # The tasks that run the on_session functions, one for each session. A stop does not wait for them.
@@ -111,6 +120,10 @@ class Run:
         self._jobs: Jobs | None = None
         self._requests: set[Call | Publication] = set()  # the open requests, which keep the connection open
         self._requests_ended = asyncio.Event()  # set when the last open request ends after _closed
+        self._unawaited: set[asyncio.Task[None]] = set()  # the tasks of publish_nowait
+        # The number of open requests that begin in the next pass of the event loop. New requests have to follow them.
+        self._deferred = 0
+        self._stop_began: float | None = None  # in monotonic time
         self._jobs_returned = False  # true once a stop has finished waiting for the jobs, if any
         self._unregistered = False  # true once a stopping service has begun to unregister
         self._closed = False  # jobs and handlers have finished, and new calls are refused
@@ -119,6 +132,24 @@ class Run:
     def active(self) -> bool:
         """Whether the run has started and not yet stopped."""
         return self.task is not None and not self.task.done() and not self.task.get_loop().is_closed()
+
+    @property
+    def has_open_events(self) -> bool:
+        """Whether a received event is not handled yet, or a published one is not accepted yet."""
+        return self.subscriptions.busy or self._is_publishing()
+
+    def _is_publishing(self) -> bool:
+        return any(isinstance(request, Publication) for request in self._requests)
+
+    def describe_loss(self, at_any_time: bool) -> str:
+        """Describes what the finished stop has lost without an error, or returns "".
+
+        With at_any_time, a publication that was lost before the stop counts too.
+        """
+        if self.subscriptions.has_dropped:
+            return "the stop has dropped events"
+        lost = self.losses.at_any_time if at_any_time else self.losses.during_stop
+        return "a publication that was not awaited has failed" if lost else ""
 
     def start(self, loop: asyncio.AbstractEventLoop) -> None:
         declared = self._declarations
@@ -139,6 +170,7 @@ class Run:
 
     async def stop(self) -> None:
         self.stopping.set()
+        self._stop_began = self._stop_began or time.monotonic()
         asking = {asyncio.current_task()}
         # A state listener that calls stop waits for this Run to end, so the Run must not wait for that listener.
         self.status.running -= asking
@@ -162,11 +194,14 @@ class Run:
             with contextlib.suppress(RuntimeError):  # the loop is closed
                 self.loop.call_soon_threadsafe(function)
 
-    def subscribe(self, declaration: SubscriptionDeclaration) -> None:
-        """Adds a handler to the running service, from any thread."""
+    def subscribe(self, declaration: SubscriptionDeclaration, earlier: SubscriptionDeclaration | None) -> None:
+        """Adds a handler to the running service, from any thread. It replaces the handler of earlier, if any."""
         handler = EventHandler(declaration, self.runtime)
         self.call_on_loop(self.ready.clear)
-        self.call_on_loop(lambda: self.subscriptions.add(handler))
+        if earlier:
+            self.call_on_loop(lambda: self.subscriptions.replace(earlier, handler))
+        else:
+            self.call_on_loop(lambda: self.subscriptions.add(handler))
         self.call_on_loop(self._changed.set)
 
     def _subscribe_added(self) -> None:
@@ -217,20 +252,65 @@ class Run:
         finally:
             self._end_request(publication)
 
-    async def _begin_request(self, request: Call | Publication) -> None:
-        """Records a request as open, and sends due SUBSCRIBEs first. It raises if the service is not running."""
+    def publish_nowait(self, publication: Publication) -> None:
+        """Begins a publication whose failure is only logged, from any thread."""
+        self._check_started()
+        if self.active:
+            self.call_on_loop(lambda: self._begin_unawaited(publication))
+        else:
+            self.losses.add(publication.topic, _stopped())
+
+    def _begin_unawaited(self, publication: Publication) -> None:
+        if self._closed:
+            self.losses.add(publication.topic, _stopped())
+            return
+        # Record the request before its task begins, so that a stop waits for it and later requests follow it.
+        self._requests.add(publication)
+        self._deferred += 1
+        task = asyncio.create_task(self._publish_unawaited(publication))
+        self._unawaited.add(task)
+        task.add_done_callback(self._unawaited.discard)
+        task.add_done_callback(lambda _: self._end_request(publication))
+
+    async def _publish_unawaited(self, publication: Publication) -> None:
+        self._deferred -= 1
+        self._subscribe_added()
+        try:
+            await self._publisher.publish(publication)
+        except CallError as error:
+            self.losses.add(publication.topic, error)
+        except asyncio.CancelledError:
+            self.losses.add(publication.topic, CallError(CANCELED, ["the event loop has ended before the service"]))
+            raise
+
+    def _check_started(self) -> None:
         if not self.task:
             raise RuntimeError("the Service is not started: use run(main), start() or async with")
+
+    async def _begin_request(self, request: Call | Publication) -> None:
+        """Records a request as open, and sends due SUBSCRIBEs first. It raises if the service is not running."""
+        self._check_started()
         if self._closed or not self.active:
             await asyncio.sleep(_STOPPED_PAUSE)
-            raise CallError(NOT_CONNECTED, ["the service has stopped"], not_executed=True)
+            raise _stopped()
         self._requests.add(request)
+        if self._deferred:
+            self._deferred += 1
+            try:
+                await asyncio.sleep(0)
+            except asyncio.CancelledError:
+                self._end_request(request)
+                raise
+            finally:
+                self._deferred -= 1
         self._subscribe_added()
 
     def _end_request(self, request: Call | Publication) -> None:
         self._requests.remove(request)
         if self._closed and not self._requests:
             self._requests_ended.set()
+        elif self._closed and not self._is_publishing():
+            self.may_exit.set()
 
     async def _run(self) -> None:
         self.status.set("connecting")
@@ -246,14 +326,17 @@ class Run:
             self._closed = True
             self.connection.shorten_waits()
             if self._requests:
-                self.may_exit.set()
+                if not self._is_publishing():
+                    self.may_exit.set()
                 await self._requests_ended.wait()
             await asyncio.gather(self.connection.leave(), *self.readers)
         finally:
             self._closed = True
+            self.subscriptions.close("the event loop has ended before the service")
             self.registrations.close()
             await cancel(connecting, explaining, *self.readers)
             self.runtime.threads.close()
+            self.losses.close()
             self.status.set("stopped")
         await self._wait_for_handlers()
         await asyncio.sleep(0)  # lets async listeners start, which may call stop
@@ -308,11 +391,18 @@ class Run:
 
     async def _finish_handlers(self) -> None:
         self._unregistered = True
-        self.subscriptions.close()
+        elapsed = time.monotonic() - (self._stop_began or time.monotonic())
+        grace = max(_EVENT_GRACE - elapsed, _MIN_EVENT_GRACE)
+        reason = f"not handled within {_EVENT_GRACE:g} s of the stop"
+        deadline = asyncio.get_running_loop().call_later(grace, self.subscriptions.close, reason)
         session = self.connection.session
         closing = [procedure.close(session) for procedure in self._procedures.values()] if session else []
-        await asyncio.gather(*closing, self.registrations.unregister_all())
+        await asyncio.gather(
+            *closing, self.registrations.unregister_all(), self.subscriptions.unsubscribe_all(session, grace)
+        )
         await self._wait_for_handlers()
+        deadline.cancel()
+        self.subscriptions.close(reason)
 
     async def _wait_for_handlers(self) -> None:
         while self.runtime.running:
@@ -385,14 +475,15 @@ class Run:
         """Runs the on_session callbacks in order, and retries any that fails."""
         session.hold.exempt_context()
         await self.registrations.wait_for_answers()
-        for step in self._declarations.session_callbacks:
+        for index, step in enumerate(self._declarations.session_callbacks):
             backoff = _FIRST_BACKOFF
-            while not self.stopping.is_set() and not await self._try_session_callback(step):
+            while not self.stopping.is_set() and not await self._try_session_callback(index, step):
                 await wait_any(self.stopping, timeout=backoff)
                 backoff = min(2 * backoff, _MAX_CALLBACK_BACKOFF)
         session.hold.end()
 
-    async def _try_session_callback(self, step: Callable[[], Any]) -> bool:
+    async def _try_session_callback(self, index: int, step: Callable[[], Any]) -> bool:
+        current_run.set(StepRun((index, step)))
         try:
             with contextlib.closing(Worker(self.runtime.threads, step)) as worker:
                 await worker.invoke(step, (), {})
@@ -421,6 +512,10 @@ class Run:
     def _missing(self, session: Session) -> list[Procedure | Topic]:
         procedures = [procedure for procedure in self._procedures.values() if not procedure.is_open(session)]
         return [*self.subscriptions.missing(session), *procedures]
+
+
+def _stopped() -> CallError:
+    return CallError(NOT_CONNECTED, ["the service has stopped"], not_executed=True)
 
 
 async def _open(handler: Procedure | Topic, session: Session, refusals: dict[Procedure | Topic, str]) -> None:

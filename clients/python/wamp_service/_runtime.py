@@ -1,13 +1,18 @@
 """The settings and state that all handlers of one run of a Service share."""
 
 import asyncio
+import logging
 from collections.abc import Callable, Coroutine
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any
 
 from ._middleware import Hook
+from ._refusals import RefusalLog
 from ._threads import Threads
+
+# The most topics with a gap to name in the log at once. A reconnect can cause a gap in each of thousands.
+_MAX_LOGGED_GAPS = 10
 
 
 @dataclass
@@ -27,6 +32,10 @@ class Runtime:
     shows_causes: bool = False
     # Maps each running handler's task to the URI of its procedure or topic. A stopping service waits for these tasks.
     running: dict[asyncio.Task[None], str] = field(default_factory=dict)
+    # Maps the URI and match of each procedure with a concurrency to the tasks of its open calls, oldest first, and
+    # each task to the declaration whose handler it runs. No inner dictionary is empty.
+    limited: dict[tuple[str, str], dict[asyncio.Task[None], object]] = field(default_factory=dict)
+    gaps: RefusalLog = field(default_factory=lambda: RefusalLog(logging.WARNING, _MAX_LOGGED_GAPS))
 
     def spawn(self, uri: str, coroutine: Coroutine[Any, Any, None]) -> "asyncio.Task[None]":
         task = asyncio.create_task(coroutine)

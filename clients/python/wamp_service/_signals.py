@@ -20,7 +20,7 @@ class Signals:
 
     def __init__(self) -> None:
         self.stop = asyncio.Event()
-        self.received = False
+        self.received = 0  # the number of the first signal
         self.ignored: int | None = None  # the number of the latest signal that has counted as a repeat
         # The signal handlers in effect unless the program installs its own. None of them raises KeyboardInterrupt.
         self._own_handlers: list[Any] = []
@@ -38,7 +38,7 @@ class Signals:
         def on_signal(received: int, *_: object) -> None:
             if self.received:
                 return
-            self.received = True
+            self.received = received
             self._repeats_until = time.monotonic() + _REPEAT_WINDOW
             for number in _NUMBERS:
                 signal.signal(number, self._on_later_signal)

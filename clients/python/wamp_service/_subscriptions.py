@@ -1,16 +1,13 @@
 """The subscriptions of one run of a Service."""
 
-from collections.abc import Callable, Iterable
-from itertools import islice
+import asyncio
+import secrets
+from collections.abc import Callable
 
 from ._events import EventHandler, SubscriptionDeclaration
 from ._session import Session
-from ._tasks import log
+from ._tasks import cancel, log
 from ._topics import Topic
-
-# The number of topics whose requests are sent ahead of the program's calls. Behind more of them, calls would time out
-# at a router that throttles the client. Run._serve sends the requests of the other topics.
-_MAX_LEADING = 64
 
 
 class Subscriptions:
@@ -25,7 +22,9 @@ class Subscriptions:
         self._handlers: dict[SubscriptionDeclaration, EventHandler] = {}
         self._added: dict[Topic, None] = {}  # the topics of the handlers that were added since the last subscribe_added
         self._left: set[Topic] = set()  # the topics that have lost a handler, and may need an UNSUBSCRIBE
+        self._subscriber = secrets.token_hex(16)
         self._closed = False
+        self.has_dropped = False  # true if close has dropped events
 
     @property
     def busy(self) -> bool:
@@ -45,22 +44,36 @@ class Subscriptions:
             return
         key = (declaration.uri, declaration.match)
         if key not in self._topics:
-            self._topics[key] = Topic(*key, lambda: self._note_change(key))
+            self._topics[key] = Topic(*key, lambda: self._note_change(key), self._subscriber)
         self._handlers[declaration] = handler
         self._topics[key].add(handler, declaration.position)
         self._added[self._topics[key]] = None
+
+    def replace(self, earlier: SubscriptionDeclaration, successor: EventHandler) -> None:
+        """Passes the queue of a handler to its successor, without unsubscribing."""
+        handler = self._handlers.pop(earlier, None)
+        if not handler or not handler.topic:
+            self.add(successor)
+            return
+        handler.adopt(successor)
+        self._handlers[handler.declaration] = handler
+        handler.declaration.save_position(handler.position or "" if handler.resumes else None)
+        handler.topic.add(handler, "" if handler.resumes else None)
+        self._added[handler.topic] = None
 
     def subscribe_added(self, session: Session | None) -> None:
         """Sends the SUBSCRIBE of topics that have a new handler. Without a session, subscribe_all does so later."""
         if session and self._added:
             self._unsubscribe_left(session)
-            _subscribe_leading(self._added, session)
+            for topic in self._added:
+                topic.subscribe_now(session)
         self._added.clear()
 
     def subscribe_all(self, session: Session) -> None:
         """Begins to subscribe to all topics in a new session."""
         self._added.clear()
-        _subscribe_leading(self._topics.values(), session)
+        for topic in self._topics.values():
+            topic.subscribe_now(session)
 
     def remove(self, declaration: SubscriptionDeclaration) -> None:
         handler = self._handlers.pop(declaration, None)
@@ -91,7 +104,15 @@ class Subscriptions:
         self._dirty_topics = missing
         return list(missing.values())
 
-    def close(self) -> None:
+    async def unsubscribe_all(self, session: Session | None, timeout: float) -> None:
+        """Ends all subscriptions for the rest of the run, and waits for the router. The handlers keep their queues."""
+        self._closed = True
+        closing = [asyncio.create_task(topic.close(session)) for topic in self._topics.values()]
+        if closing:
+            await asyncio.wait(closing, timeout=timeout)
+            await cancel(*closing)
+
+    def close(self, reason: str) -> None:
         """Drops the events whose handlers have not begun, and saves the history positions for the next start."""
         self._closed = True
         by_topic: dict[Topic, list[EventHandler]] = {}
@@ -100,30 +121,24 @@ class Subscriptions:
                 by_topic.setdefault(handler.topic, []).append(handler)
         for topic, handlers in by_topic.items():
             slowest = max(handlers, key=lambda handler: len(handler.queue))
-            position = slowest.declaration.position if slowest.queue else topic.position
+            position = slowest.position if slowest.queue else topic.position
             for handler in handlers:
-                handler.declaration.position = position
+                handler.declaration.save_position(position)
         for declaration, handler in list(self._handlers.items()):
-            if handler.queue:
-                count = len(handler.queue) + handler.dropped
-                log.warning("dropped %d events of %s: the service is stopping", count, handler.uri)
-            if handler.topic:
-                handler.topic.reports_next_drop = True
+            count = handler.dropped
+            while handler.queue:
+                count += "_notice" not in handler.queue.pop()[1][3]
+            if count and not declaration.ended:
+                self.has_dropped = True
+                log.error("dropped %d events of %s: %s", count, handler.uri, reason)
             self.remove(declaration)
 
     def _unsubscribe_left(self, session: Session) -> None:
         """Sends due UNSUBSCRIBEs, so that topics that replace others stay within the router's limit."""
-        sent = 0
-        while self._left and sent < _MAX_LEADING:
-            if self._left.pop().unsubscribe_now(session):
-                sent += 1
+        while self._left:
+            self._left.pop().unsubscribe_now(session)
 
     def _note_change(self, key: tuple[str, str]) -> None:
         if key in self._topics:
             self._dirty_topics[key] = self._topics[key]
         self._on_change()
-
-
-def _subscribe_leading(topics: Iterable[Topic], session: Session) -> None:
-    for topic in islice(topics, _MAX_LEADING):
-        topic.subscribe_now(session)

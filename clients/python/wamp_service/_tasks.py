@@ -39,11 +39,10 @@ def discard_error(future: "asyncio.Future[Any]") -> None:
         future.exception()
 
 
-def discard_error_of_own_task(code: CodeType) -> None:
-    """Applies discard_error to the current task, if it was created directly for the coroutine function with code."""
+def own_task(code: CodeType) -> "asyncio.Task[Any] | None":
+    """Returns the current task, if it was created directly for the coroutine function with code."""
     task = asyncio.current_task()
-    if task and getattr(task.get_coro(), "cr_code", None) is code:
-        task.add_done_callback(discard_error)
+    return task if task and getattr(task.get_coro(), "cr_code", None) is code else None
 
 
 def is_foreign_cancellation() -> bool:

@@ -1,7 +1,7 @@
 """Subscribes to topics, and queues their events.
 
 A session has one subscription for each topic or pattern, so a Topic passes its events on to several inboxes. An inbox
-is the queue of one handler or job. If an inbox with the option resume is full, the Topic unsubscribes. When there is
+is the queue of one handler or job. If an inbox that resumes is full, the Topic unsubscribes. When there is
 room, it subscribes again at its position, and the router sends the missed events from the history. Any other full inbox
 drops events.
 """
@@ -31,6 +31,7 @@ class Inbox:
     def __init__(self, uri: str, limit: int, resumes: bool, retained: bool, reports_drops: bool) -> None:
         self.uri = uri
         self.resumes = resumes
+        self.resumes_by_default = False  # if true, it resumes only at routers that announce x_resumes
         self.retained = retained
         self.queue: Backlog[str | None] = Backlog(limit)
         self.topic: Topic | None = None  # set while the inbox gets events
@@ -87,24 +88,25 @@ class _Subscribe:
 
     session: Session
     epoch: int  # the value of Topic._epoch when it was sent
-    resumes: bool  # true if it has a history position, even the empty one
+    position: str | None  # its option _position
     answer: "asyncio.Future[Message]"
 
 
 class Topic:
     """A topic or pattern, with its subscription in the current session.
 
-    It calls on_change when a SUBSCRIBE or UNSUBSCRIBE is due.
+    It calls on_change when a SUBSCRIBE or UNSUBSCRIBE is due. subscriber identifies a client across its sessions, so
+    that routers omit its own events from a replay.
     """
 
-    def __init__(self, uri: str, match: str, on_change: Callable[[], None]) -> None:
+    def __init__(self, uri: str, match: str, on_change: Callable[[], None], subscriber: str | None = None) -> None:
         self.uri = uri
         self.inboxes: list[Inbox] = []
         # The history position of the last queued event. It is empty until a router has sent a position, and None if no
-        # handler has the option resume.
+        # handler resumes.
         self.position: str | None = None
-        # Set when a stopping service removes the handlers, and cleared once a later event has been logged as dropped.
-        self.reports_next_drop = False
+        self._subscriber = subscriber
+        self._closed = False  # true once a stopping service has begun to unsubscribe
         self._match = match
         self._on_change = on_change
         # True while unsubscribed because a handler's queue was full. The history keeps the missed events.
@@ -124,11 +126,14 @@ class Topic:
         return f"subscribe to {self.uri}"
 
     def add(self, inbox: Inbox, position: str | None) -> None:
+        """Adds an inbox, or applies the new options of one that the topic has."""
         if self.position is None:
             self.position = position
-        inbox.topic = self
-        self.inboxes.append(inbox)
-        if inbox.retained:
+        if inbox.topic is not self:
+            inbox.topic = self
+            self.inboxes.append(inbox)
+        # An inbox with a saved position has seen the retained events that precede it.
+        if inbox.retained and not position and inbox not in self._lack_retained:
             self._lack_retained.append(inbox)
         self._on_change()
 
@@ -164,28 +169,27 @@ class Topic:
         if not self.inboxes or self._paused or self._is_up_to_date(session):
             return
         request = self._request_in(session)
+        position = self._position_for(session)
         if request and not request.answer.done():
             # If the topic was left since that request, the answer to a second SUBSCRIBE marks where the events for the
-            # new handlers begin. But a router reads only the first one's history position. So with a position, open
-            # has to unsubscribe first, which needs the id from the answer.
-            if request.epoch == self._epoch or request.resumes or self.position is not None:
+            # new handlers begin. But a router reads only the first one's history position. So for another position,
+            # open has to unsubscribe first, which needs the id from the answer.
+            if request.epoch == self._epoch or position or position != request.position:
                 return
         elif self._is_outdated(session):
             if not session.autobahn_is_subscribing(self.uri):
                 self._send_unsubscribe(session)
-            elif self.position is not None:
+            elif position or self._insists_on_resume():
                 return
         self._send_subscribe(session)
 
-    def unsubscribe_now(self, session: Session) -> bool:
-        """Ends the subscription if no handler is left and no SUBSCRIBE is open, and reports whether it has."""
+    def unsubscribe_now(self, session: Session) -> None:
+        """Ends the subscription if no handler is left and no SUBSCRIBE is open."""
         request = self._request_in(session)
         if self.inboxes or (request and not request.answer.done()) or not self._is_outdated(session):
-            return False
-        if session.autobahn_is_subscribing(self.uri):
-            return False
-        self._send_unsubscribe(session)
-        return True
+            return
+        if not session.autobahn_is_subscribing(self.uri):
+            self._send_unsubscribe(session)
 
     async def open(self, session: Session) -> None:
         while not self.is_open(session):
@@ -199,6 +203,28 @@ class Topic:
             else:
                 await self._unsubscribe(session)
 
+    async def close(self, session: Session | None) -> None:
+        """Unsubscribes for good. The inboxes still get the events that precede the router's answer."""
+        self._closed = True
+        if not session:
+            return
+        request = self._request_in(session)
+        if request:
+            await asyncio.wait([request.answer])
+        if self._is_subscribed(session):
+            await self._unsubscribe(session)
+
+    def _insists_on_resume(self) -> bool:
+        return any(inbox.resumes and not inbox.resumes_by_default for inbox in self.inboxes)
+
+    def _position_for(self, session: Session) -> str | None:
+        """Returns the option _position for a SUBSCRIBE, or None.
+
+        A router without x_resumes would send the client its own events, so it gets the option only on request.
+        """
+        by_default = session.resumes and any(inbox.resumes for inbox in self.inboxes)
+        return self.position if by_default or self._insists_on_resume() else None
+
     def _request_in(self, session: Session) -> _Subscribe | None:
         return self._request if self._request and self._request.session is session else None
 
@@ -210,6 +236,8 @@ class Topic:
                 self._request = None
 
     def _is_up_to_date(self, session: Session) -> bool:
+        if self._closed:
+            return True
         if self._is_subscribed(session):
             return self._subscribed_epoch == self._epoch and not self._lack_retained
         return not self.inboxes or self._paused
@@ -225,7 +253,13 @@ class Topic:
         epoch = self._epoch
         # If true, this SUBSCRIBE only fetches the retained events.
         again = self._is_subscribed(session) and not self._is_outdated(session)
+        position = self._position_for(session)
+        if position is None and self.position and not again:
+            self.position = ""  # a later router would replay what this subscription delivers
         asking = [inbox for inbox in (self._lack_retained if again else self.inboxes) if inbox.retained]
+        if position and not again:
+            # The router omits the retained events that precede the position. A second SUBSCRIBE fetches them all.
+            asking = [inbox for inbox in asking if inbox not in self._lack_retained]
 
         def on_subscribed(subscribed: Message, _: bytes) -> None:
             if session.retired.is_set() or epoch < self._subscribed_epoch:
@@ -251,13 +285,15 @@ class Topic:
                     inbox.put_gap("")
 
         options: dict[str, object] = {} if self._match == "exact" else {"match": self._match}
-        if self.position is not None:
-            options["_position"] = self.position
+        if position is not None:
+            options["_position"] = position
+            if self._subscriber and session.resumes:
+                options["_subscriber"] = self._subscriber
         if asking:
             options["get_retained"] = True
         answer = session.request(_json.SUBSCRIBE, _json.fields(options, self.uri), on_subscribed).answer
         answer.add_done_callback(discard_error)  # open awaits only the latest request, and not during a stop
-        self._request = _Subscribe(session, epoch, self.position is not None, answer)
+        self._request = _Subscribe(session, epoch, position, answer)
 
     async def _unsubscribe(self, session: Session) -> None:
         answer = self._send_unsubscribe(session)
@@ -289,9 +325,9 @@ class Topic:
     def _receive(self, msg: Message, data: bytes) -> None:
         details = msg[3]
         if self._subscribed_epoch != self._epoch:
-            if self.reports_next_drop and "_notice" not in details:
-                self.reports_next_drop = False
-                log.warning("dropping events of %s: the service is stopping", self.uri)
+            # If a second SUBSCRIBE continues this subscription, the router sends no second start notice.
+            if self.position == "" and self._session is not None:
+                self.position = details.get("_position", "")
             return
         if "_position" in details and self.position is not None:
             if self._must_pause():

@@ -1,0 +1,209 @@
+"""Tests that subscriptions resume by default, and that the steps of on_session replace their earlier handlers."""
+
+import asyncio
+from typing import Any
+
+from wamp_service import Subscription
+
+from .router import (
+    ERROR,
+    EVENT,
+    INVOCATION,
+    REGISTER,
+    SUBSCRIBE,
+    SUBSCRIBED,
+    UNREGISTER,
+    UNREGISTERED,
+    YIELD,
+    RouterTest,
+    soon,
+)
+from .test_events import accept
+
+
+class ResumeTest(RouterTest):
+    async def reconnect(self, resumes: bool) -> Any:
+        """Begins a session at a router with or without x_resumes, and returns the options of its SUBSCRIBE."""
+        if hasattr(self, "peer"):
+            self.peer.drop()
+        return await accept(await self.join(x_resumes=resumes))
+
+    async def test_default_resumes_only_at_a_router_that_announces_it(self) -> None:
+        got: list[object] = []
+        self.service.subscribe("com.t", on_gap=lambda: got.append("gap"))(got.append)
+        first = await self.reconnect(True)
+        self.assertEqual(first["_position"], "")
+        self.peer.send(EVENT, 5, 1, {"_position": "a"}, [1])
+        await self.until(lambda: got == [1])
+        self.assertEqual(await self.reconnect(True), {"_position": "a", "_subscriber": first["_subscriber"]})
+        self.peer.send(EVENT, 5, 1, {"_position": "b"}, [2])
+        await self.until(lambda: got == [1, 2])
+        self.assertEqual(await self.reconnect(False), {})
+        await self.until(lambda: got == [1, 2, "gap"])
+        self.assertEqual(await self.reconnect(True), first)
+
+    async def test_true_resumes_at_any_router(self) -> None:
+        self.service.subscribe("com.t", resume=True)(print)
+        self.assertEqual(await self.reconnect(False), {"_position": ""})
+
+    async def test_false_never_resumes(self) -> None:
+        self.service.subscribe("com.t", resume=False)(print)
+        self.assertEqual(await self.reconnect(True), {})
+        with self.assertRaisesRegex(ValueError, "resume=False"):
+            self.service.subscribe("com.t", resume=False, on_gap=print)
+
+    async def test_reconnect_without_a_history_is_logged(self) -> None:
+        self.service.subscribe("com.t")(print)
+        await self.reconnect(True)
+        await soon(self.service.ready())
+        await self.reconnect(True)
+        await self.until(lambda: "events of com.t may be missing" in self.log)
+
+    async def test_handler_that_joins_during_an_outage_gets_all_retained_events(self) -> None:
+        got: list[int] = []
+        self.service.subscribe("com.t")(got.append)
+        await self.reconnect(True)
+        self.peer.send(EVENT, 5, 1, {"_position": "a"}, [1])
+        await self.until(lambda: got)
+        self.peer.drop()
+        await self.until(lambda: not self.service.session)
+        self.service.subscribe("com.t", retained=True)(print)
+        self.assertNotIn("get_retained", await self.reconnect(True))
+        self.assertIn("get_retained", await accept(self.peer))
+
+    async def test_handler_of_autobahn_gets_no_notice(self) -> None:
+        got: list[object] = []
+        self.service.subscribe("com.t")(lambda *_: None)
+        await self.reconnect(True)
+        session: Any = self.service.session
+        subscribing = session.subscribe(lambda *args: got.append(args), "com.t")
+        await accept(self.peer)
+        await soon(subscribing)
+        self.peer.send(EVENT, 5, 1, {"_position": "a", "_notice": "start"})
+        self.peer.send(EVENT, 5, 2, {"_position": "b"}, [1])
+        await self.until(lambda: got)
+        self.assertEqual(got, [(1,)])
+
+    async def test_leaving_and_returning_within_a_round_trip_keeps_the_order_and_the_position(self) -> None:
+        await self.join(x_resumes=True)
+        await soon(self.service.ready())
+        left = self.service.subscribe("com.t")
+        left(print)
+        first = await self.peer.expect(SUBSCRIBE)
+        left.unsubscribe()
+        self.service.subscribe("com.t")(print)
+        self.service.publish_nowait("com.other")
+        second = await self.peer.expect(SUBSCRIBE)
+        self.peer.send(SUBSCRIBED, first[1], 5)
+        self.peer.send(EVENT, 5, 1, {"_position": "a", "_notice": "start"})
+        self.peer.send(SUBSCRIBED, second[1], 5)
+        await soon(self.service.ready())
+        self.assertEqual((await self.reconnect(True))["_position"], "a")
+
+
+class StepsTest(RouterTest):
+    async def test_each_run_of_a_step_replaces_its_own_subscriptions(self) -> None:
+        got: list[str] = []
+        handles: list[Subscription] = []
+
+        def subscribe(name: str) -> None:
+            async def hear() -> None:
+                got.append(name)
+
+            handles.append(self.service.subscribe("com.t"))
+            handles[-1](hear)
+
+        async def twice() -> None:
+            subscribe(f"first {len(handles)}")
+            subscribe(f"second {len(handles)}")
+
+        subscribe("outside")
+        self.service.on_session(twice)
+        self.service.on_session(lambda: subscribe(f"thread {len(handles)}"))
+        await accept(await self.join())
+        await self.until(lambda: len(handles) == 4)
+        self.peer.drop()
+        await accept(await self.join())
+        await self.until(lambda: len(handles) == 7)
+        await soon(self.service.ready())
+        for replaced in handles[1:4]:
+            replaced.unsubscribe()
+        self.peer.send(EVENT, 5, 1, {})
+        await self.until(lambda: "thread 6" in got)
+        self.assertEqual(sorted(got), ["first 4", "outside", "second 5", "thread 6"])
+        self.assertTrue(self.peer.inbox.empty())
+
+    async def test_successor_takes_over_the_queue(self) -> None:
+        got: list[tuple[int, int]] = []
+        runs = 0
+        proceed = asyncio.Event()
+
+        @self.service.on_session
+        async def step() -> None:
+            nonlocal runs
+            runs += 1
+            run = runs
+
+            @self.service.subscribe("com.t")
+            async def hear(number: int) -> None:
+                got.append((run, number))
+                await proceed.wait()
+
+        await accept(await self.join())
+        for number in range(3):
+            self.peer.send(EVENT, 5, 1, {}, [number])
+        await self.until(lambda: got)
+        self.peer.sendClose()
+        await accept(await self.join())
+        await self.until(lambda: runs == 2)
+        proceed.set()
+        await self.until(lambda: len(got) == 3)
+        self.assertEqual(got, [(1, 0), (2, 1), (2, 2)])
+
+    async def test_retry_and_later_session_replace_a_registration_without_unregistering(self) -> None:
+        runs: list[int] = []
+
+        @self.service.on_session
+        async def step() -> None:
+            run = len(runs)
+            self.service.register("com.p", lambda: run)
+            runs.append(run)
+            if run == 0:
+                raise OSError("the first attempt fails")
+
+        for want in 1, 2:
+            await (await self.join()).accept_registration()
+            await self.until(lambda want=want: want in runs)  # type: ignore[misc]
+            self.peer.send(INVOCATION, 1, 1, {})
+            self.assertEqual((await self.peer.expect(YIELD))[3], [want])
+            with self.assertRaisesRegex(ValueError, "already has a handler"):
+                self.service.register("com.p", print)
+            self.peer.drop()
+
+    async def test_call_of_an_unregistered_handler_counts_toward_concurrency(self) -> None:
+        began: list[int] = []
+        proceed = asyncio.Event()
+
+        async def work(number: int) -> None:
+            began.append(number)
+            await proceed.wait()
+
+        first = self.service.register("com.p", work, concurrency=1)
+        peer = await self.join()
+        await peer.accept_registration(1)
+        peer.send(INVOCATION, 1, 1, {}, [1])
+        await self.until(lambda: began)
+        first.unregister()
+        self.service.register("com.p", work, concurrency=1)
+        peer.send(UNREGISTERED, (await peer.expect(UNREGISTER))[1])
+        await peer.accept_registration(2)
+        peer.send(INVOCATION, 2, 2, {}, [2])
+        # The refusal of this request shows that the service has read the second call.
+        probe = self.service.register("com.probe", print)
+        peer.send(ERROR, REGISTER, (await peer.expect(REGISTER))[1], {}, "wamp.error.not_authorized")
+        await asyncio.gather(probe.ready(), return_exceptions=True)
+        probe.unregister()
+        during = list(began)
+        proceed.set()
+        self.assertEqual([(await peer.expect(YIELD))[1] for _ in range(2)], [1, 2])
+        self.assertEqual(during, [1])

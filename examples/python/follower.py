@@ -5,7 +5,7 @@ from wamp_service import Service
 service = Service()
 
 
-@service.subscribe("com.example.greeting", resume=True, on_gap=lambda: print("events may be missing", flush=True))
+@service.subscribe("com.example.greeting", on_gap=lambda: print("events may be missing", flush=True))
 async def on_greeting(*args: object) -> None:
     print("event", *args, flush=True)
 

@@ -59,11 +59,12 @@ func retryAfter(t *testing.T, f *fleet) {
 		t.Errorf("the address that asked for an hour got %d attempts, want 1", attempts)
 	}
 
-	for name, fr := range map[string]*front{"Retry-After": asksLittle, "WAMP_MAX_BACKOFF": asksTooMuch} {
+	// A longer Retry-After than the setting gets a random 80 to 100% of the setting.
+	for fr, want := range map[*front]time.Duration{asksLittle: pause, asksTooMuch: pause * 8 / 10} {
 		times := awaitRefusals(t, fr, 2)
 		// A timer of Node.js can fire a little early.
-		if got := times[1].Sub(times[0]); got < pause-50*time.Millisecond {
-			t.Errorf("the client paused for %v, want the %v of %s", got, pause, name)
+		if got := times[1].Sub(times[0]); got < want-50*time.Millisecond {
+			t.Errorf("the client paused for %v, want at least %v", got, want)
 		}
 	}
 }

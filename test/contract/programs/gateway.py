@@ -1,6 +1,7 @@
 """A gateway that adds and removes a procedure for each device. See ../devices_test.go."""
 
 import asyncio
+import contextlib
 import json
 import os
 import sys
@@ -72,10 +73,11 @@ async def main() -> None:
     commands = asyncio.StreamReader()
     await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(commands), sys.stdin)
     running = set()
-    async for line in commands:
-        task = asyncio.create_task(obey(json.loads(line)))
-        running.add(task)
-        task.add_done_callback(running.discard)
+    with contextlib.suppress(asyncio.CancelledError):  # the service has stopped
+        async for line in commands:
+            task = asyncio.create_task(obey(json.loads(line)))
+            running.add(task)
+            task.add_done_callback(running.discard)
 
 
 service.run(main)

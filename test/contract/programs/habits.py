@@ -122,7 +122,7 @@ async def single(action: str, item: str) -> object:
     if action == "block":
         time.sleep(3)  # noqa: ASYNC251
     if action == "publish":
-        ignore(service.publish(NOTES, item))
+        service.publish_nowait(NOTES, item)
     return item
 
 
@@ -253,12 +253,13 @@ async def main() -> None:
         ignore(practice(turn))
     lines = asyncio.StreamReader()
     await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(lines), sys.stdin)
-    async for line in lines:
-        turn = line.decode().strip()
-        if waiting:
-            waiting.pop().set_result(turn)
-        else:
-            ignore(practice(turn))
+    with contextlib.suppress(asyncio.CancelledError):  # the service has stopped
+        async for line in lines:
+            turn = line.decode().strip()
+            if waiting:
+                waiting.pop().set_result(turn)
+            else:
+                ignore(practice(turn))
 
 
 service.run(main)

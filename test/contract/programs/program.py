@@ -1,6 +1,7 @@
 """The service and the caller of the contract suite. See ../doc.go."""
 
 import asyncio
+import contextlib
 import json
 import os
 import sys
@@ -18,6 +19,16 @@ printing = threading.Lock()
 def emit(event: str, **fields: Any) -> None:
     with printing:
         print(json.dumps({"event": event, **fields}), flush=True)
+
+
+def until_stopped(main: Callable[[], Awaitable[None]]) -> Callable[[], Awaitable[None]]:
+    """Makes an endless main function return at the stop, so that the exit status is 0."""
+
+    async def run_main() -> None:
+        with contextlib.suppress(asyncio.CancelledError):
+            await main()
+
+    return run_main
 
 
 def executed(service: Service, id: str) -> dict[str, Any]:
@@ -174,7 +185,7 @@ def serve() -> None:
         emit("ready")
         await asyncio.Event().wait()
 
-    run(*services, main=main)
+    run(*services, main=until_stopped(main))
 
 
 def describe_outcome(outcome: Outcome) -> dict[str, Any]:
@@ -228,7 +239,7 @@ def call() -> None:
             task.add_done_callback(running.discard)
         await asyncio.Event().wait()
 
-    service.run(main)
+    service.run(until_stopped(main))
 
 
 {"service": serve, "caller": call}[sys.argv[1]]()

@@ -98,15 +98,15 @@ def run(connection: socket.socket) -> None:
 
     async def main() -> None:
         threading.Thread(target=read_orders, args=[asyncio.get_running_loop()], daemon=True).start()
-        await service.ready()
-        record("ready")
-        if settings["moves"]:
-            first = service.session
-            while service.session in (first, None):
-                await asyncio.sleep(0.25)
-            record("moved")
-        # Block until service.run cancels this task.
-        await asyncio.Event().wait()
+        with contextlib.suppress(asyncio.CancelledError):  # the service has stopped
+            await service.ready()
+            record("ready")
+            if settings["moves"]:
+                first = service.session
+                while service.session in (first, None):
+                    await asyncio.sleep(0.25)
+                record("moved")
+            await asyncio.Event().wait()
 
     service.run(main)
     record("stopped")

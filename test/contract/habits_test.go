@@ -36,6 +36,8 @@ type habit struct {
 	// exits is true if the habit ends the process, and status is then its exit status.
 	exits  bool
 	status int
+	// lossFails lists the languages in which the exit status is 1 after a line that matches lossLog.
+	lossFails []string
 
 	// slowLink is true if the outcome depends on the order of the program's messages.
 	slowLink bool
@@ -55,12 +57,14 @@ var (
 
 	atStart = []programState{starting}
 	atStop  = []programState{stopping}
+	// beforeStop is for the habits that need a declared subscription, which a stopping service has ended.
+	beforeStop = []programState{starting, connected, routerKilled}
 )
 
 const (
 	// lostPublication matches the report of a lost event. Go does not learn of one, and logs only the lost connection.
 	lostPublication = `(?i)publish|publication|WAMP client is retrying`
-	// droppedAtStop matches the report of Python and JavaScript, which handle no event once a stopping service has unregistered.
+	// droppedAtStop matches the report of Python and JavaScript, which add no subscription once a stopping service has unregistered.
 	droppedAtStop = "the service is stopping"
 	// refusedByWitness is the error of com.witness.refuse.
 	refusedByWitness = `com\.witness\.error\.full`
@@ -86,7 +90,7 @@ var habitTable = []habit{
 	{name: "IgnoresPublications", items: upTo(3), lossLog: lostPublication},
 	{name: "AwaitsPublications", items: upTo(3)},
 	{name: "ForgetsAwait", languages: onlyPython, logs: "'Service.publish' was never awaited", logsOnce: true},
-	{name: "PublishesAndStops", items: upTo(1), mayLose: atStart, lossLog: lostPublication, exits: true},
+	{name: "PublishesAndStops", items: upTo(1), mayLose: atStart, lossLog: lostPublication, exits: true, lossFails: onlyPython},
 	{name: "PublishesInHandler", items: upTo(1), lossLog: lostPublication},
 	{name: "PublishesFromThread", languages: onlyPython, items: upTo(3), mayLose: atStop, lossLog: "read_sensor"},
 
@@ -108,7 +112,7 @@ var habitTable = []habit{
 	{name: "RegistersThenCalls", items: upTo(3), mayLose: atStop, slowLink: true},
 
 	// Handlers
-	{name: "FailsInEventHandler", items: upTo(1), logs: "handler broke", mayLose: atStop, lossLog: droppedAtStop},
+	{name: "FailsInEventHandler", items: upTo(1), logs: "handler broke", states: beforeStop},
 	{name: "CallsInEventHandler", items: upTo(1), mayLose: atStop, lossLog: droppedAtStop},
 	{name: "ReturnsUnencodable", fails: `wamp\.error\.`, logs: `com\.app\.single`, logsOnce: true},
 	{name: "ExitsInHandler", exits: true, status: 3},
@@ -152,7 +156,7 @@ func TestHabits(t *testing.T) {
 				t.Parallel()
 				f := newFixture(t)
 				f.command, f.env = l.program(t, "habits", goHabitsProgram)
-				newTrial(f, h).run()
+				newTrial(f, h, l.family()).run()
 			})
 		}
 	}

@@ -29,6 +29,7 @@ const (
 type trial struct {
 	*fixture
 	habit   habit
+	family  string // of the program's language
 	front   *front
 	witness *witness
 	program *process
@@ -44,9 +45,9 @@ type turn struct {
 	logStart int
 }
 
-func newTrial(f *fixture, h habit) *trial {
+func newTrial(f *fixture, h habit, family string) *trial {
 	f.start(setup{})
-	tr := &trial{fixture: f, habit: h, front: f.startFront(0), witness: &witness{endFeeds: make(chan struct{})}}
+	tr := &trial{fixture: f, habit: h, family: family, front: f.startFront(0), witness: &witness{endFeeds: make(chan struct{})}}
 	tr.front.slow.Store(h.slowLink)
 	tr.witness.join(f)
 	return tr
@@ -204,8 +205,12 @@ func (tr *trial) awaitRegistered(registered bool) {
 func (tr *trial) awaitExit() {
 	tr.t.Helper()
 	testwait.Poll(tr.t, verdictTimeout, pollInterval, "the program to exit", func() bool { return !tr.program.running() })
-	if state := tr.program.cmd.ProcessState; state.ExitCode() != tr.habit.status {
-		tr.t.Fatalf("in the turn %q, the program ended with %v, want the exit status %d", tr.lastTurn(), state, tr.habit.status)
+	want := tr.habit.status
+	if slices.Contains(tr.habit.lossFails, tr.family) && tr.expectLog(tr.habit.lossLog, 0) == nil {
+		want = 1
+	}
+	if state := tr.program.cmd.ProcessState; state.ExitCode() != want {
+		tr.t.Fatalf("in the turn %q, the program ended with %v, want the exit status %d", tr.lastTurn(), state, want)
 	}
 }
 

@@ -10,7 +10,6 @@ from typing import Any, TypeVar
 from unittest import mock
 
 from autobahn.asyncio.websocket import WebSocketServerFactory, WebSocketServerProtocol
-
 from wamp_service import Service
 
 HELLO = 1

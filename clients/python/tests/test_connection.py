@@ -3,7 +3,6 @@ import socket
 from unittest import mock
 
 from autobahn.exception import Disconnected
-
 from wamp_service._session import Session
 from wamp_service._transport import Protocol
 

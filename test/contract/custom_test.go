@@ -8,18 +8,22 @@ import (
 )
 
 // A publisher's custom options reach a subscriber at another router, and do not leak into later events. Options above the
-// routers' limit of 4 KiB are dropped, but their event still arrives.
+// routers' limit of 4 KiB fail their publication.
 func customEventOptions(t *testing.T, f *fixture) {
 	f.start(setup{routers: 2})
 	subscriber := f.caller(addressEnv(f.address(1)), "FOLLOW=com.news")
 	publisher := f.caller(addressEnv(f.address(0)))
+	tooLarge := callOf("too large", "com.news", -1).as("publish")
+	tooLarge.Custom = map[string]string{"_padding": strings.Repeat("x", 4096)}
+	if got, want := publisher.do(tooLarge).Error, "wamp.error.invalid_argument"; got != want {
+		t.Errorf("publishing with options above the limit: got the error %q, want %q", got, want)
+	}
 	events := []struct {
 		custom map[string]string
 		want   string
 	}{
 		{map[string]string{"_request_id": "r-42 für €", "_lang": "de"}, "r-42 für €"},
 		{nil, ""},
-		{map[string]string{"_request_id": "r-43", "_padding": strings.Repeat("x", 4096)}, ""},
 		{map[string]string{"_request_id": "r-44"}, "r-44"},
 	}
 	for i, e := range events {

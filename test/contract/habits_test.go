@@ -90,7 +90,7 @@ var habitTable = []habit{
 	{name: "IgnoresPublications", items: upTo(3), lossLog: lostPublication},
 	{name: "AwaitsPublications", items: upTo(3)},
 	{name: "ForgetsAwait", languages: onlyPython, logs: "'Service.publish' was never awaited", logsOnce: true},
-	{name: "PublishesAndStops", items: upTo(1), mayLose: atStart, lossLog: lostPublication, exits: true, lossFails: onlyPython},
+	{name: "PublishesAndStops", items: upTo(1), mayLose: atStart, lossLog: lostPublication, exits: true, lossFails: exceptGo},
 	{name: "PublishesInHandler", items: upTo(1), lossLog: lostPublication},
 	{name: "PublishesFromThread", languages: onlyPython, items: upTo(3), mayLose: atStop, lossLog: "read_sensor"},
 

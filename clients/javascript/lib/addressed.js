@@ -10,30 +10,30 @@ const { abortReason, throwIfAborted } = require('./signals');
 /** @import { CallAllOptions, Outcome } from '..' */
 /** @import { Caller } from './calls' */
 /** @import { TraceOptions } from './traces' */
-/** @import { Warnings } from './warnings' */
 /** @typedef {{instance: string, session: number}} Callee */
 
 // The key of the method of Service and TestClient that implements callAll. It is a symbol, so that it cannot collide with a method of a
 // subclass.
 const CALL_ALL = Symbol('callAll');
-// The longest transaction hash for a call to all callees. Routers drop a transaction hash of more than 256 bytes, and callAll appends a dot
-// and a session id of up to 16 digits.
+// The longest transaction hash for a call to all callees. Routers refuse a transaction hash of more than 256 bytes, and callAll appends a
+// dot and a session id of up to 16 digits.
 const MAX_CALL_ALL_HASH = 256 - 17;
 
 /**
  * Looks up the callee whose instance name is call.instance, calls it, and returns the result.
  * @param {Call} call
- * @param {Caller & {warnings: Warnings}} caller
+ * @param {Caller} caller
  * @param {TraceOptions | undefined} trace
  */
 async function callInstance(call, caller, trace) {
   const options = { kwargs: { instance: call.instance }, idempotent: true, signal: call.signal };
-  const find = new Call(FIND_CALLEES, [call.uri], options, call.timeout, caller.warnings);
+  const find = new Call(FIND_CALLEES, [call.uri], options, call.timeout);
   call.begin();
   call.onCancel = (reason) => find.cancel(reason);
   caller.requests.add(); // a stopping service must not disconnect between the look-up and the call itself
   try {
     const [{ session }] = await awaitCallees(find.perform(caller, undefined));
+    call.postpone(find.postponed);
     call.callee = session;
     return await call.perform(caller, trace);
   } finally {
@@ -59,10 +59,9 @@ async function callAll(service, uri, args = [], options = {}) {
  * @param {string} uri
  * @param {readonly any[]} args
  * @param {CallAllOptions} options
- * @param {Warnings} warnings
  */
-function prepareCallAll(uri, args, options, warnings) {
-  const call = new Call(uri, args, options, DEFAULT_TIMEOUT, warnings);
+function prepareCallAll(uri, args, options) {
+  const call = new Call(uri, args, options, DEFAULT_TIMEOUT);
   if (call.instance !== undefined) throw new TypeError('callAll takes no instance: use call for one worker');
   const size = byteLength(options.transactionHash ?? '');
   if (size > MAX_CALL_ALL_HASH) {
@@ -75,16 +74,17 @@ function prepareCallAll(uri, args, options, warnings) {
 /**
  * Asks the router for all callees of the call's procedure, and sends a copy of the call to each.
  * @param {Call} call
- * @param {Warnings} warnings
  * @param {(call: Call) => Promise<any>} perform
  * @returns {Promise<Outcome[]>}
  */
-async function callEach(call, warnings, perform) {
+async function callEach(call, perform) {
   const { signal } = call;
   call.begin();
-  const callees = await awaitCallees(perform(new Call(FIND_CALLEES, [call.uri], { idempotent: true, signal }, call.timeout, warnings)));
+  const find = new Call(FIND_CALLEES, [call.uri], { idempotent: true, signal }, call.timeout);
+  const callees = await awaitCallees(perform(find));
+  call.postpone(find.postponed);
   throwIfAborted(signal);
-  const parts = callees.map((callee) => ({ ...callee, part: call.copyFor(callee.session, warnings) }));
+  const parts = callees.map((callee) => ({ ...callee, part: call.copyFor(callee.session) }));
   // One listener cancels the calls to all workers, because Node.js warns of a signal with many listeners.
   const onAbort = () => parts.forEach(({ part }) => part.cancel(abortReason(signal)));
   signal?.addEventListener('abort', onAbort);

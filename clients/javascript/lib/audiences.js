@@ -1,18 +1,24 @@
-// Converts the options that select an event's subscribers by attribute, and detects mistakes that would send the event to all subscribers.
+// Converts the options that select an event's subscribers by attribute.
 'use strict';
 const { text } = require('./errors');
 
 /** @import { Attributes, Kwargs, PublishOptions } from '..' */
-/** @import { Warnings } from './warnings' */
 
 const ATTRIBUTE_OPTIONS = /** @type {const} */ (['eligibleAttributes', 'excludeAttributes']);
 
 /**
- * Reports whether a name looks like an option that selects subscribers, in WAMP's spelling or the package's.
- * @param {string} name
+ * Reports whether an option of publish is left out. It throws for an eligible option that is null or undefined: the program has probably
+ * failed to look up the audience, and the event would reach everybody.
+ * @param {PublishOptions} options
+ * @param {keyof PublishOptions} option
  */
-function selectsSubscribers(name) {
-  return /^(eligible|exclude)($|_|[A-Z])/.test(name) && name !== 'exclude_me' && name !== 'excludeMe';
+function isOmitted(options, option) {
+  const value = options[option];
+  if (value !== undefined && value !== null) return false;
+  if (option in options && option.startsWith('eligible')) {
+    throw new TypeError(`${option}: ${value} is not an audience; omit the option to reach everybody`);
+  }
+  return true;
 }
 
 /**
@@ -32,8 +38,8 @@ function toAttributeOptions(options) {
   /** @type {Record<string, unknown>} */
   const converted = {};
   for (const option of ATTRIBUTE_OPTIONS) {
+    if (isOmitted(options, option)) continue;
     const given = options[option];
-    if (given === undefined) continue;
     if (typeof given !== 'object' || given === null || Array.isArray(given) || Object.keys(given).length === 0) {
       throw new TypeError(`${option}: ${text(given)} is not an object such as {tenant: ["acme"]}`);
     }
@@ -64,36 +70,4 @@ function admitsAttributes(options, attributes) {
   });
 }
 
-/**
- * Warns of subscriber filters that have no effect, because they are undefined or inside kwargs. It does not throw, since that may be
- * intended.
- * @param {string} topic
- * @param {PublishOptions} options
- * @param {Warnings} warnings
- */
-function warnOfIgnoredAudience(topic, options, warnings) {
-  for (const [name, value] of Object.entries(options)) {
-    if (value === undefined && selectsSubscribers(name)) {
-      warnings.inOptions(topic, `the option ${name} is undefined, and does not restrict who gets the event`);
-    }
-  }
-  for (const name of Object.keys(options.kwargs ?? {}).filter(selectsSubscribers)) {
-    warnings.inOptions(topic, `${JSON.stringify(name)} in kwargs is sent as data; options such as eligibleAttributes go beside kwargs`);
-  }
-}
-
-/**
- * Throws if the fourth argument of publish restricts who gets the event. Autobahn takes its options there, but this package ignores them,
- * so the event would reach unintended subscribers.
- * @param {unknown} misplaced
- */
-function refuseMisplacedAudience(misplaced) {
-  for (const [name, value] of Object.entries(misplaced ?? {})) {
-    const restrictsNothing = value === undefined || value === null || (name.startsWith('exclude') && value.length === 0);
-    if (selectsSubscribers(name) && !restrictsNothing) {
-      throw new TypeError(`${name} is in the fourth argument of publish; pass options such as eligibleAuthid in the third`);
-    }
-  }
-}
-
-module.exports = { ATTRIBUTE_OPTIONS, admitsAttributes, attributeIn, refuseMisplacedAudience, toAttributeOptions, warnOfIgnoredAudience };
+module.exports = { ATTRIBUTE_OPTIONS, admitsAttributes, attributeIn, isOmitted, toAttributeOptions };

@@ -35,6 +35,7 @@ function checkChoice(name, value, choices) {
  * @param {string[]} known
  */
 function checkOptions(options, known) {
+  if (typeof options !== 'object' || options instanceof Map) throw new TypeError('the options must be an object');
   for (const name of Object.keys(options)) checkChoice('option', name, known);
 }
 
@@ -56,15 +57,14 @@ function checkFunction(handler) {
  * Returns the arguments of a call or publication as the last fields of its message.
  * @param {unknown} args
  * @param {unknown} kwargs
- * @param {import('./json').OnLoss} onLoss
  */
-function encodeArguments(args, kwargs, onLoss) {
+function encodeArguments(args, kwargs) {
   if (!Array.isArray(args)) throw new TypeError(`the arguments must be an array, got ${text(args)}`);
   if (kwargs !== undefined && (typeof kwargs !== 'object' || kwargs === null || Array.isArray(kwargs))) {
     throw new TypeError(`kwargs must be an object, got ${text(kwargs)}`);
   }
   try {
-    return payload(args, kwargs, onLoss);
+    return payload(args, kwargs);
   } catch (error) {
     throw error instanceof PayloadError ? error.forCaller() : error;
   }

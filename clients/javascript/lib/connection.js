@@ -160,8 +160,7 @@ class Connection {
       const session = successor ?? (await this.#join());
       const began = performance.now();
       successor = session && (await this.#runSession(session));
-      const stable = session && (session.routerStopping.isSet || performance.now() - began > STABLE_AFTER);
-      if (stable) {
+      if (session && this.#wasStable(session, performance.now() - began)) {
         this.#connectTimeout = this.#firstTimeout;
         this.#timeoutFactor = 1;
         this.#rotation.restart(session.address);
@@ -169,6 +168,18 @@ class Connection {
         await waitAny([this.#leaving], this.#rotation.fail());
       }
     }
+  }
+
+  /**
+   * Reports whether a session resets the backoff. With maxBackoff it must have lasted that long, unless its router has stopped. Otherwise
+   * a fleet whose sessions stall after the log-in would reconnect without pauses.
+   * @param {Session} session
+   * @param {number} duration in milliseconds
+   */
+  #wasStable(session, duration) {
+    if (session.routerStopping.isSet) return true;
+    const maxBackoff = PLANNED_STOP.test(session.cause) ? 0 : (this.#settings.maxBackoff ?? 0);
+    return duration > Math.max(STABLE_AFTER, maxBackoff);
   }
 
   /** Ends the sessions with GOODBYE, whose answer shows that the router has read all results. */

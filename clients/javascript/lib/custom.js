@@ -26,4 +26,12 @@ function copyCustom(given, reserved) {
   return Object.fromEntries(entries);
 }
 
-module.exports = { RESERVED_IN_CALLS, RESERVED_IN_EVENTS, copyCustom };
+/**
+ * Returns the WAMP options for custom options. Without the mark x_share_custom, a router shows them only to the role's authorizer, if any.
+ * @param {Record<string, string> | undefined} custom
+ */
+function toSharedOptions(custom) {
+  return custom && Object.keys(custom).length > 0 ? { ...custom, x_share_custom: true } : undefined;
+}
+
+module.exports = { RESERVED_IN_CALLS, RESERVED_IN_EVENTS, copyCustom, toSharedOptions };

@@ -2,7 +2,7 @@
 'use strict';
 const { describe } = require('./node/values');
 
-/** @import { Kwargs } from '..' */
+/** @import { Kwargs, Logger } from '..' */
 
 const CANCELED = 'wamp.error.canceled';
 const TIMEOUT = 'wamp.error.timeout';
@@ -11,10 +11,12 @@ const FEATURE_NOT_SUPPORTED = 'wamp.error.feature_not_supported';
 const NO_SUCH_PROCEDURE = 'wamp.error.no_such_procedure';
 const NO_AVAILABLE_CALLEE = 'wamp.error.no_available_callee';
 const NOT_CONNECTED = 'wamp.error.not_connected';
+const RUNTIME_ERROR = 'wamp.error.runtime_error';
 const INVALID_ARGUMENT = 'wamp.error.invalid_argument';
 const INVALID_PAYLOAD = 'wamp.error.invalid_payload';
 const PAYLOAD_SIZE_EXCEEDED = 'wamp.error.payload_size_exceeded';
 const MAX_CAUSES = 10;
+const REFERENCE_LENGTH = 12;
 
 class ApplicationError extends Error {
   /**
@@ -63,16 +65,22 @@ class NoTokenError extends Error {}
 class PayloadError extends Error {
   /**
    * @param {string} error INVALID_PAYLOAD or PAYLOAD_SIZE_EXCEEDED
-   * @param {string} reason
+   * @param {string} reason it quotes no value and no error of the program, because a remote caller may get it
+   * @param {unknown} [cause] the details for the program itself
    */
-  constructor(error, reason) {
-    super(reason);
+  constructor(error, reason, cause) {
+    super(reason, cause === undefined ? undefined : { cause });
     this.error = error;
+  }
+
+  /** The cause as the end of an error text, or '' if there is none. */
+  get details() {
+    return this.cause === undefined ? '' : ` (${text(this.cause)})`;
   }
 
   /** Returns the error for the call or publication whose arguments cannot be sent. */
   forCaller() {
-    const message = `the arguments cannot be sent: ${this.message}`;
+    const message = `the arguments cannot be sent: ${this.message}${this.details}`;
     return this.error === INVALID_PAYLOAD ? new TypeError(message, { cause: this }) : new CallError(this.error, [message], {}, true);
   }
 
@@ -162,9 +170,38 @@ function trace(error) {
   return [first, ...causesOf(error).map(text)].join('\ncaused by ');
 }
 
+/**
+ * Returns random hexadecimal digits for a name that need not be secret.
+ * @param {number} length
+ */
+function randomDigits(length) {
+  return Array.from({ length }, () => Math.floor(16 * Math.random()).toString(16)).join('');
+}
+
+/**
+ * Logs a handler's unexpected error with a new reference, and returns the text for the caller. The error's own text may hold a secret.
+ * @param {Logger} logger
+ * @param {string} procedure
+ * @param {string} description of the error
+ */
+function reportFailure(logger, procedure, description) {
+  const reference = randomDigits(REFERENCE_LENGTH);
+  logger.error(`the handler of ${procedure} failed (reference ${reference}): ${description}`);
+  return `the handler failed (reference ${reference})`;
+}
+
+/**
+ * Reports whether an error is a wamp.* error from a nested call of a handler. The caller must not mistake its URI for the outcome of the
+ * outer call.
+ * @param {unknown} error
+ */
+function isNested(error) {
+  return error instanceof CallError && error.error.startsWith('wamp.');
+}
+
 module.exports = {
   CANCELED, FEATURE_NOT_SUPPORTED, INVALID_ARGUMENT, INVALID_PAYLOAD, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE, PAYLOAD_SIZE_EXCEEDED,
-  TIMEOUT, UNAVAILABLE,
+  RUNTIME_ERROR, TIMEOUT, UNAVAILABLE,
   ApplicationError, CallError, NoTokenError, PayloadError, SessionLostError, markStopError, isCanceledByStop, isFromConnection, isFromStop,
-  notConnected, text, trace,
+  isNested, notConnected, randomDigits, reportFailure, text, trace,
 };

@@ -3,12 +3,14 @@
 const { toAttributes } = require('./attributes');
 const { Backlog } = require('./backlog');
 const { trace } = require('./errors');
+const { ENCRYPTED, isEncrypted } = require('./json');
 const { runHooks, sender } = require('./middleware');
 const { platform } = require('./node/index');
 const { handling } = require('./traces');
 
 /** @import { CallError, Event, EventHandler, Hook, Incoming, Kwargs } from '..' */
 /** @import { Owner } from './procedures' */
+/** @import { Origin } from './steps' */
 
 /**
  * @typedef {object} SubscriptionDeclaration
@@ -16,7 +18,9 @@ const { handling } = require('./traces');
  * @property {string} match
  * @property {EventHandler<any, Kwargs, Required<Event>>} handler
  * @property {string | undefined} position the history position of the last event passed to the handler, where the next start of the Service
- *   resumes. It is undefined without resume
+ *   resumes. It is undefined with resume: false
+ * @property {boolean} [byDefault] true without the option resume. It then resumes only at a router that announces x_resumes
+ * @property {Origin} [origin] the run of an onSession step that has made it
  * @property {Hook[]} [hooks] undefined for the subscription of Service.events
  * @property {boolean} [retained]
  * @property {boolean} [saved] true if it began at a saved position, so that no other handler can share the topic
@@ -31,7 +35,7 @@ const { handling } = require('./traces');
 
 /** A handler that gets the events of a topic one after the other, in order. */
 class Subscription {
-  /** The history position of the last queued event. The queue outlives the session. It is undefined without resume. */
+  /** The history position of the last queued event. The queue outlives the session. It is undefined with resume: false. */
   position;
   /** Whether a router has accepted the topic's subscription since this handler was added. */
   confirmed = false;
@@ -47,8 +51,8 @@ class Subscription {
   #dropped = 0;
   #delivering = false;
   #closed = false;
-  /** Set by close, and cleared once a later event has been logged as dropped. */
-  #reportsNextDrop = false;
+  /** The number of events in #queue, which also holds notices. */
+  #waiting = 0;
 
   /**
    * @param {SubscriptionDeclaration} declaration
@@ -57,6 +61,8 @@ class Subscription {
   constructor(declaration, owner) {
     this.declaration = declaration;
     this.position = declaration.position;
+    /** Whether the handler continues from a position, and so has had the retained events that the history covers. */
+    this.continues = Boolean(declaration.position);
     this.#owner = owner;
     this.#queue = new Backlog(owner.maxBacklog);
   }
@@ -66,19 +72,18 @@ class Subscription {
     return this.#queue.full && this.#dropped === 0;
   }
 
-  /** Drops the events whose handler has not begun, because the service is stopping. */
+  /** Ends the subscription at the end of a stop, and returns the number of events that were never handled. */
   close() {
-    const { declaration } = this;
-    const waiting = this.#queue.length;
-    if (waiting > 0) this.#owner.logger.warn(`dropped ${waiting + this.#dropped} events of ${declaration.uri}: the service is stopping`);
-    else declaration.position = this.position;
-    this.#reportsNextDrop = true;
+    const unhandled = this.#waiting + this.#dropped;
+    if (this.#queue.length === 0) this.declaration.position = this.position;
     this.end();
+    return unhandled;
   }
 
   /** Drops the events whose handler has not begun, and all later ones. */
   end() {
     this.#closed = true;
+    this.#waiting = 0;
     this.#queue = new Backlog(this.#owner.maxBacklog);
   }
 
@@ -89,13 +94,7 @@ class Subscription {
    */
   receive(details, data, message) {
     const notice = details._notice;
-    if (this.#closed) {
-      if (this.#reportsNextDrop && notice === undefined) {
-        this.#reportsNextDrop = false;
-        this.#owner.logger.warn(`dropping events of ${this.declaration.uri}: the service is stopping`);
-      }
-      return;
-    }
+    if (this.#closed) return;
     if (notice === 'gap' && details._lost) this.declaration.onLoss?.();
     if (this.position !== undefined) this.position = details._position ?? this.position;
     if (notice === undefined && (this.#dropped > 0 || this.#queue.full)) this.#drop();
@@ -104,7 +103,7 @@ class Subscription {
     else if (this.declaration.onPosition && this.#dropped === 0 && !this.#queue.full) this.#push('position');
   }
 
-  /** Queues a notice that events may be missing, if the subscription has the option resume. */
+  /** Queues a notice that events may be missing, unless the subscription has resume: false. */
   reportGap() {
     if (this.position !== undefined && this.#dropped === 0 && !this.#closed) this.#push('gap');
   }
@@ -136,7 +135,10 @@ class Subscription {
    */
   #push(kind, data, message) {
     this.#queue.push({ kind, position: this.position }, data, message);
-    if (kind === 'event') this.declaration.onQueued?.();
+    if (kind === 'event') {
+      this.#waiting++;
+      this.declaration.onQueued?.();
+    }
     if (!this.#delivering) void this.#deliver();
   }
 
@@ -151,6 +153,7 @@ class Subscription {
       await platform.yieldToLoop();
       if (this.#queue.length === 0) break; // end() has cleared the queue meanwhile
       const { note, message } = this.#queue.pop();
+      if (note.kind === 'event') this.#waiting--;
       if (!this.#queue.halfFull) this.#resumeQueueing();
       declaration.position = note.position;
       try {
@@ -190,6 +193,7 @@ class Subscription {
  * @param {string | undefined} position
  */
 function handleEvent({ uri, handler, hooks }, [, , , details, args, kwargs], position) {
+  if (isEncrypted(args)) throw new Error(`dropped an event: ${ENCRYPTED}`);
   /** @type {Required<Event>} */
   const event = { topic: details.topic ?? uri, position, attributes: toAttributes(details.publisher_attributes), details };
   if (!hooks?.length) return handler(args ?? [], kwargs ?? {}, event);

@@ -9,14 +9,17 @@ const { Topic } = require('./topics');
 
 /** @import { SubscriptionDeclaration } from './events' */
 /** @import { Jobs } from './jobs' */
-/** @import { Declarations, Run, SessionCallback } from './run' */
+/** @import { Declarations, Run } from './run' */
 /** @import { Session } from './session' */
+/** @import { Step } from './steps' */
 /** @typedef {WeakMap<object, string>} Refusals maps a procedure or topic to the error URI of its last refusal in a session */
 
 const FIRST_BACKOFF = 100;
 const MAX_BACKOFF = 2000;
 const FIRST_CALLBACK_BACKOFF = 500;
 const MAX_CALLBACK_BACKOFF = 30_000;
+// The most topics that the log line about a gap names.
+const MAX_NAMED_TOPICS = 10;
 
 class Handlers {
   /** Maps "<match> <uri>" to the procedure. @type {Map<string, Procedure>} */
@@ -31,6 +34,8 @@ class Handlers {
   #topics = new Map();
   /** The topics that may need a SUBSCRIBE. All others are up to date in the session #checkedSession. @type {Set<Topic>} */
   #dirtyTopics = new Set();
+  /** The topics whose possibly missed events are not logged yet. @type {Set<string>} */
+  #gaps = new Set();
   /** @type {Session | undefined} */
   #checkedSession;
   /** @type {Map<SubscriptionDeclaration, {topic: Topic, subscription: Subscription}>} */
@@ -69,15 +74,36 @@ class Handlers {
   }
 
   /**
-   * Drops the queued events, and unregisters the procedures.
+   * Unregisters the procedures, and takes no further subscriptions.
    * @param {Session | undefined} session
    */
   async close(session) {
     this.#serving = false;
     this.#closed = true;
-    for (const { subscription } of this.#subscriptions.values()) subscription.close();
     if (!session) return;
     await Promise.all([...[...this.procedures.values()].map((procedure) => procedure.close(session)), this.registrations?.close()]);
+  }
+
+  /**
+   * Unsubscribes from all topics. Their queued events are still handled.
+   * @param {Session | undefined} session
+   */
+  async closeTopics(session) {
+    if (session) await Promise.all([...this.#topics.values()].map((topic) => topic.close(session)));
+  }
+
+  /**
+   * Drops and logs the events that are still queued, and reports whether there were any.
+   * @param {string} reason
+   */
+  dropEvents(reason) {
+    let lost = false;
+    for (const [{ uri }, { subscription }] of this.#subscriptions) {
+      const count = subscription.close();
+      if (count > 0) this.#run.logger.error(`dropped ${count} events of ${uri}: ${reason}`);
+      lost ||= count > 0;
+    }
+    return lost;
   }
 
   /**
@@ -89,12 +115,16 @@ class Handlers {
     return added ? new Procedure(added, this.#run) : this.procedures.get(key);
   }
 
-  /** @param {SubscriptionDeclaration} declaration */
+  /**
+   * Adds a subscription. One whose handler was replaced keeps its queue and its position.
+   * @param {SubscriptionDeclaration} declaration
+   */
   subscribe(declaration) {
     if (this.#closed && this.#run.active) this.#run.logger.warn(`not subscribing to ${declaration.uri}: the service is stopping`);
     if (!this.#serving) return;
     const topic = this.#topic(declaration);
-    const subscription = new Subscription(declaration, this.#run);
+    const subscription = this.#subscriptions.get(declaration)?.subscription ?? new Subscription(declaration, this.#run);
+    subscription.position = declaration.position === undefined ? undefined : (subscription.position ?? '');
     this.#subscriptions.set(declaration, { topic, subscription });
     topic.add(subscription);
     this.#dirtyTopics.add(topic);
@@ -118,7 +148,7 @@ class Handlers {
     const key = `${match} ${uri}`;
     const known = this.#topics.get(key);
     if (known) return known;
-    const topic = new Topic(uri, match, () => {
+    const onChange = () => {
       if (topic.idle) {
         this.#topics.delete(key);
         this.#dirtyTopics.delete(topic);
@@ -126,19 +156,20 @@ class Handlers {
         this.#dirtyTopics.add(topic);
       }
       this.#changed.set();
-    });
+    };
+    const topic = new Topic(uri, match, onChange, () => this.#gaps.add(uri));
     this.#topics.set(key, topic);
     return topic;
   }
 
-  /** @param {SessionCallback} step */
+  /** @param {Step} step */
   addSessionCallback(step) {
     if (this.#callbackSession) void this.#runSessionCallback(step, this.#callbackSession);
   }
 
   /**
    * Runs an onSession callback, and retries it until it succeeds, the session is no longer current or the service stops.
-   * @param {SessionCallback} step
+   * @param {Step} step
    * @param {Session} session
    */
   async #runSessionCallback(step, session) {
@@ -146,13 +177,14 @@ class Handlers {
     let backoff = FIRST_CALLBACK_BACKOFF;
     while (this.#declared.sessionCallbacks.has(step) && !session.retired.isSet && !stopping.isSet) {
       try {
-        await session.hold.runExempt(() => step.run.call(null));
+        await session.hold.runExempt(() => this.#declared.stepRuns.run(step));
         return;
       } catch (error) {
         logger.error(`a step of onSession failed; next attempt in ${backoff / 1000} s: ${trace(error)}`);
       }
       await waitAny([session.retired, stopping], backoff);
       backoff = Math.min(2 * backoff, MAX_CALLBACK_BACKOFF);
+      if (!session.retired.isSet) this.#declared.stepRuns.beginRound();
     }
   }
 
@@ -180,6 +212,7 @@ class Handlers {
       // These are sent after the others, so that thousands of them do not delay the Service's readiness and its jobs.
       this.registrations ??= new Registrations(added, session, this.#run);
       await Promise.all(answers);
+      this.#logGaps();
       if (jobs) this.#updateLeaseCandidates(jobs, session, refusals);
       this.#noteAnswered(session);
       if (missing.every((handler) => handler.isOpen(session)) && !this.#changed.isSet) {
@@ -213,6 +246,15 @@ class Handlers {
     return [...topics, ...[...this.procedures.values()].filter((procedure) => !procedure.isOpen(session))];
   }
 
+  /** Logs one line for all topics that may have missed events, because a client can have thousands. */
+  #logGaps() {
+    if (this.#gaps.size === 0) return;
+    const named = [...this.#gaps].slice(0, MAX_NAMED_TOPICS);
+    const others = this.#gaps.size > named.length ? ` and ${this.#gaps.size - named.length} more topics` : '';
+    this.#run.logger.warn(`events of ${named.join(', ')}${others} may be missing`);
+    this.#gaps.clear();
+  }
+
   /** @param {Session} session */
   #noteAnswered(session) {
     if (this.#answeredSession === session || session.retired.isSet) return;
@@ -227,6 +269,7 @@ class Handlers {
   #runSessionCallbacks(session) {
     if (session.retired.isSet) return;
     this.#callbackSession = session;
+    this.#declared.stepRuns.beginSession();
     const steps = [...this.#declared.sessionCallbacks].map((step) => this.#runSessionCallback(step, session));
     void Promise.all(steps).then(() => session.hold.end());
   }

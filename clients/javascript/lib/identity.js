@@ -1,7 +1,8 @@
 // Handles the program's authextra for HELLO, and the client's identity from WELCOME.
 'use strict';
+const { encodeValue } = require('./encoding');
 const { text } = require('./errors');
-const { programFields } = require('./json');
+const { decode } = require('./json');
 
 /** @import { Kwargs, SessionIdentity } from '..' */
 /** @import { Warnings } from './warnings' */
@@ -13,7 +14,7 @@ const WELCOME_DETAILS = Symbol('welcomeDetails');
 const OWN_ENTRIES = ['instance', 'repeats_calls', 'moves', 'succeeds'];
 
 /**
- * Returns a copy of the option authextra for JSON.stringify.
+ * Returns a copy of the option authextra.
  * @param {unknown} given
  * @param {Warnings} warnings
  * @returns {Kwargs}
@@ -22,11 +23,11 @@ function readAuthExtra(given, warnings) {
   if (given === undefined) return {};
   let copy;
   try {
-    copy = JSON.parse(programFields([given], warnings.inValues('authextra')).slice(1));
+    [copy] = decode(`[${encodeValue(given, 'authextra')}]`);
   } catch (error) {
     throw new TypeError(`authextra cannot be sent: ${text(error)}`, { cause: error });
   }
-  if (typeof copy !== 'object' || copy === null || Array.isArray(copy)) throw new TypeError('authextra must be an object');
+  if (typeof copy !== 'object' || copy === null || Symbol.iterator in copy) throw new TypeError('authextra must be an object');
   const ignored = OWN_ENTRIES.filter((name) => name in copy);
   if (ignored.length > 0) warnings.inOptions('authextra', `ignoring entries that the package sets itself: ${ignored.join(', ')}`);
   return copy;

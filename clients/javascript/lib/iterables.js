@@ -1,29 +1,31 @@
 // Decides which results of a handler are streams, and reads them.
 'use strict';
+const { INVALID_PAYLOAD, PayloadError } = require('./errors');
 const { abortReason, throwIfAborted } = require('./signals');
 
 /**
  * Reports whether a handler's result is sent item by item. An async iterable other than a generator is sent as one value if it has toJSON,
- * or the procedure has the option returns.
+ * or the procedure has the option returns. It throws PayloadError if the result may be meant either way:
  *
- * It is also one value if it has fields with data. It may be a page from a paginating library, whose iterator would fetch all further
- * pages. Such an object can also be a stream with public state, so it causes a warning.
- *
- * A handler may by accident return a Node.js stream that the program is using, because methods such as pause() return their stream. Reading
- * it would take items from the program and destroy the stream. So a stream in use is sent as one value, unless the caller has asked for
- * partial results.
+ * - An async iterable with data in its fields may be a page from a paginating library, whose iterator would fetch all further pages. It
+ *   can also be a stream with public state.
+ * - A handler may by accident return a Node.js stream that the program is using, because methods such as pause() return their stream.
+ *   Reading it would take items from the program and destroy the stream. So it is read only if the caller has asked for partial results.
  * @param {any} result
  * @param {boolean} hasSchema whether the procedure has the option returns
  * @param {boolean} takesProgress whether the caller has asked for partial results
- * @param {() => void} warn
  */
-function isStream(result, hasSchema, takesProgress, warn) {
-  if (isGenerator(result)) return true;
+function isStream(result, hasSchema, takesProgress) {
+  if (isGenerator(result)) {
+    // Unchecked items could have fields that the schema would remove.
+    if (hasSchema) throw new PayloadError(INVALID_PAYLOAD, 'result: returns describes one result, and the handler streams');
+    return true;
+  }
   if (typeof result?.[Symbol.asyncIterator] !== 'function') return false;
   if (hasSchema || typeof result.toJSON === 'function' || Array.isArray(result)) return false;
-  const streams = isNodeStream(result) ? takesProgress || !isUsed(result) : isWebStream(result) || !Object.values(result).some(isData);
-  if (!streams) warn();
-  return streams;
+  if (isNodeStream(result) ? takesProgress || !isUsed(result) : isWebStream(result) || !Object.values(result).some(isData)) return true;
+  const kind = isNodeStream(result) ? 'a stream that is in use' : 'an async iterable with data';
+  throw new PayloadError(INVALID_PAYLOAD, `result: ${kind} cannot be sent; return its data, or stream it with yield* in a generator`);
 }
 
 /**
@@ -37,7 +39,7 @@ function isUsed(stream) {
 }
 
 /**
- * Reports whether a field is encoded as anything but {}. An empty array is data, so that an empty page of results is sent like a full one.
+ * Reports whether a field is encoded as anything but {}. An empty array is data, so that an empty page of results counts like a full one.
  * @param {any} field
  */
 function isData(field) {

@@ -15,15 +15,18 @@ const latestRuns = new WeakMap();
  */
 async function run(services, main) {
   if (!Array.isArray(services)) throw new TypeError('run takes an array of services');
+  const logger = () => latestRuns.get(services[0])?.logger ?? console;
   const signaled = new Flag();
-  const onStopped = platform.onSignal((signal) => {
-    latestRuns.get(services[0])?.logger.info(`stopping: received ${signal}`);
-    for (const service of services) latestRuns.get(service)?.expectExit();
-    signaled.set();
-  });
+  /** @type {Promise<unknown> | undefined} */
   let program;
   let returned = new Flag();
   let interrupted = false;
+  const onStopped = platform.onSignal((signal, status) => {
+    latestRuns.get(services[0])?.logger.info(`stopping: received ${signal}`);
+    for (const service of services) latestRuns.get(service)?.expectExit();
+    if (program && !returned.isSet) failUnlessFinished(program, signal, status, logger());
+    signaled.set();
+  });
   try {
     for (const service of services) service.start();
     if (main) {
@@ -32,17 +35,36 @@ async function run(services, main) {
     }
     await waitAny([signaled, returned, ...services.flatMap((service) => latestRuns.get(service)?.stopping ?? [])]);
     interrupted = !returned.isSet;
+    for (const { losses } of services.flatMap((service) => latestRuns.get(service) ?? [])) losses.strict = Boolean(main) && !signaled.isSet;
   } finally {
     await Promise.all(services.map((service) => service.stop()));
     onStopped();
   }
   if (returned.isSet) {
     await program?.catch((error) => {
-      if (!interrupted || !isCanceledByStop(error)) throw error;
+      const causedByStop = signaled.isSet ? isFromStop(error) : isCanceledByStop(error);
+      if (!interrupted || !causedByStop) throw error;
     });
   } else if (program) {
-    await watchLateFailure(program, latestRuns.get(services[0])?.logger ?? console, signaled.isSet);
+    await watchLateFailure(program, logger(), signaled.isSet);
   }
+}
+
+/**
+ * Gives the process the exit status of a signal unless the main function returns, so that a scheduler notices an unfinished batch.
+ * @param {Promise<unknown>} program
+ * @param {string} signal
+ * @param {number} status
+ * @param {import('..').Logger} logger
+ */
+function failUnlessFinished(program, signal, status, logger) {
+  let finished = false;
+  program.then(() => (finished = true), () => {});
+  platform.atExit?.(() => {
+    if (finished) return 0;
+    logger.warn(`main was interrupted by ${signal}`);
+    return status;
+  });
 }
 
 /**
@@ -75,7 +97,7 @@ function reportLateFailure(error, logger, setsStatus) {
     return;
   }
   logger.error(`main failed: ${trace(error)}`);
-  if (setsStatus) platform.markFailed?.();
+  if (setsStatus) platform.atExit?.(() => 1);
 }
 
 module.exports = { latestRuns, run };

@@ -69,14 +69,19 @@ export interface Platform {
   dialer(options: ServiceOptions, environment: Environment): Dial;
   /** Like AsyncLocalStorage. In a browser, a value lasts only until the function's first await. */
   createStorage<T>(): { getStore(): T | undefined; run<R>(value: T, action: () => R): R; disable?(): void };
+  /** Whether a value of createStorage lasts across await. */
+  hasAsyncContext: boolean;
   /** Resolves after one pass of the event loop. */
   yieldToLoop(): Promise<void>;
-  /** Calls a function at SIGTERM or Ctrl-C. The function that it returns is called when the services have stopped. */
-  onSignal(signaled: (signal: string) => void): () => void;
-  /** Sets the exit status to 1, unless the program has chosen one. */
-  markFailed?(): void;
+  /**
+   * Calls a function at SIGTERM or Ctrl-C, with the exit status of a program that the signal cuts short. The function that it returns is
+   * called when the services have stopped.
+   */
+  onSignal(signaled: (signal: string, status: number) => void): () => void;
+  /** Calls check when the process exits. The highest result of all checks is the exit status, unless the program has chosen one. */
+  atExit?(check: () => number): void;
   Result: typeof Result;
   /** Reports whether a thrown value is an autobahn.Error, which has a URI and arguments. */
   isLibraryError(error: unknown): boolean;
-  createAdapter?(host: Session): SessionAdapter;
+  createAdapter?(host: Session, hasHooks: boolean): SessionAdapter;
 }

@@ -2,10 +2,13 @@
 'use strict';
 const { toAttributes } = require('./attributes');
 const { isUri } = require('./checks');
-const { ApplicationError, CANCELED, CallError, PayloadError, text, trace } = require('./errors');
+const { encodeValue } = require('./encoding');
+const {
+  ApplicationError, CANCELED, INVALID_ARGUMENT, PAYLOAD_SIZE_EXCEEDED, PayloadError, RUNTIME_ERROR, isNested, reportFailure, text, trace,
+} = require('./errors');
 const { waitAny } = require('./flag');
 const { isStream, itemsOf } = require('./iterables');
-const { encode, fields, itemSize, payload } = require('./json');
+const { ENCRYPTED, fields, isEncrypted, payload } = require('./json');
 const { ERROR, REGISTER, UNREGISTER, YIELD } = require('./messages');
 const { runHooks, sender } = require('./middleware');
 const { platform } = require('./node/index');
@@ -18,16 +21,24 @@ const { Throttle } = require('./warnings');
 /** @import { Handler, Hook, Incoming, Invocation, Kwargs, Logger, ProcedureOptions } from '..' */
 /** @import { Connection } from './connection' */
 /** @import { RunningHandlers } from './stopping' */
-/** @import { OnLoss } from './json' */
 /** @import { LocalSession } from './local' */
 /** @import { Request, Session } from './session' */
 /** @import { Source } from './traces' */
 /** @import { Warnings } from './warnings' */
 /** @typedef {Handler<any, Kwargs, unknown, Required<Invocation>>} CalledHandler */
 /** @typedef {{uri: string, match: string, handler: CalledHandler, options: ProcedureOptions, hooks?: Hook[]}} ProcedureDeclaration */
-/** @typedef {{connection: Connection, handlers: RunningHandlers, logger: Logger, warnings: Warnings, maxBacklog: number}} Owner */
 
-const RUNTIME_ERROR = 'wamp.error.runtime_error';
+/**
+ * The Run that a handler belongs to.
+ * @typedef {object} Owner
+ * @property {Connection} connection
+ * @property {RunningHandlers} handlers
+ * @property {Logger} logger
+ * @property {Warnings} warnings
+ * @property {number} maxBacklog
+ * @property {boolean} showsCauses whether callers get the texts of unexpected errors, as those of a test client do
+ */
+
 // A generator is paused while more bytes than this wait to be sent.
 const MAX_BACKLOG = 1 << 20;
 const BACKLOG_POLL = 10;
@@ -38,9 +49,7 @@ class Procedure {
   #hooks;
   #options;
   #owner;
-  #onLoss;
   #badArguments = new Throttle((line) => this.#owner.logger.warn(line));
-  #warnOfIterable = () => this.#owner.warnings.inIterable(this.uri);
   /** The session to which #registration belongs. @type {Session | undefined} */
   #session;
   #registration = 0;
@@ -59,7 +68,6 @@ class Procedure {
     this.#hooks = hooks;
     this.#options = options;
     this.#owner = owner;
-    this.#onLoss = owner.warnings.inValues(uri);
   }
 
   /** Whether the router has refused the REGISTER with x_no_lease, which means that jobs cannot get a lease through this procedure. */
@@ -175,15 +183,15 @@ class Procedure {
    */
   async #answer(session, request, args, kwargs, invocation) {
     const schemas = this.#options;
+    if (isEncrypted(args)) throw new ArgumentError(INVALID_ARGUMENT, [ENCRYPTED]);
     if (schemas.args) args = await validate('args', schemas.args, args);
     if (schemas.kwargs) kwargs = await validate('kwargs', schemas.kwargs, kwargs);
     /** @type {any} */
     let result = this.#handler(args, kwargs, invocation);
     if (typeof result?.then === 'function') result = await result;
-    const streams = isStream(result, Boolean(schemas.returns), Boolean(invocation.details.receive_progress), this.#warnOfIterable);
-    if (streams) result = await stream(session, request, result, invocation, this.#onLoss);
-    else if (schemas.returns) result = await validateResult(schemas.returns, result);
-    const rest = `,{}${toPayload(result, this.#onLoss)}`;
+    const streams = isStream(result, Boolean(schemas.returns), Boolean(invocation.details.receive_progress));
+    if (schemas.returns) result = await validateResult(schemas.returns, result);
+    const rest = `,{}${streams ? await stream(session, request, result, invocation) : toPayload(result)}`;
     if (this.#hooks.length === 0) session.send(YIELD, request, rest);
     return rest;
   }
@@ -204,8 +212,8 @@ class Procedure {
         session.send(ERROR, request, this.#failure(unsendable, invocation));
       }
     } catch {
-      this.#owner.logger.error(`the handler of ${invocation.procedure} failed with an error that cannot be described`);
-      session.send(ERROR, request, toError(RUNTIME_ERROR, ['the handler failed']));
+      const message = reportFailure(this.#owner.logger, invocation.procedure, 'the error cannot be described');
+      session.send(ERROR, request, toError(RUNTIME_ERROR, [message]));
     }
   }
 
@@ -215,32 +223,21 @@ class Procedure {
    * @param {Invocation} invocation
    */
   #failure(error, invocation) {
-    const { logger } = this.#owner;
+    const { logger, showsCauses } = this.#owner;
     if (error instanceof PayloadError) {
       const message = error.forAnswer(invocation.procedure);
-      logger.error(message);
-      return toError(error.error, [message]);
+      logger.error(message + error.details);
+      return toError(error.error, [showsCauses ? message + error.details : message]);
     }
     if (error instanceof ArgumentError) {
       this.#badArguments.log(`refused the arguments of ${invocation.procedure}: ${JSON.stringify(error.args[0])}`);
     }
-    if (isApplicationError(error)) {
-      return fields({}, error.error) + payload(error.args, error.kwargs, this.#owner.warnings.inErrors(this.uri));
-    }
+    if (isApplicationError(error)) return fields({}, error.error) + payload(error.args, error.kwargs);
     if (errorUri(error, invocation) === CANCELED) return toError(CANCELED, ['the handler was canceled']);
-    logger.error(`the handler of ${invocation.procedure} failed: ${trace(error)}`);
-    if (isNested(error)) return toError(RUNTIME_ERROR, [error.message], { cause: error.error });
-    return toError(RUNTIME_ERROR, [text(error)]);
+    const message = reportFailure(logger, invocation.procedure, trace(error));
+    if (isNested(error)) return toError(RUNTIME_ERROR, [showsCauses ? error.message : message], { cause: error.error });
+    return toError(RUNTIME_ERROR, [showsCauses ? text(error) : message]);
   }
-}
-
-/**
- * Reports whether an error is a wamp.* error from a nested call of the handler. The caller must not mistake its URI for the outcome of the
- * outer call.
- * @param {unknown} error
- */
-function isNested(error) {
-  return error instanceof CallError && error.error.startsWith('wamp.');
 }
 
 /**
@@ -269,22 +266,22 @@ function errorUri(error, invocation) {
  * @param {number} request
  * @param {AsyncIterable<any> | Iterable<any>} items
  * @param {Invocation} invocation
- * @param {OnLoss} onLoss
+ * @returns {Promise<string>} the payload of the final YIELD
  */
-async function stream(session, request, items, { details, signal }, onLoss) {
-  const collected = [];
-  let size = 0; // the JSON size of collected; an estimate, because an item can change after it was yielded
+async function stream(session, request, items, { details, signal }) {
+  let collected = ''; // each item is encoded at once, because the handler may change it afterwards
+  let size = 0; // of collected, in bytes
   for await (const item of itemsOf(items, signal)) {
     throwIfAborted(signal);
     if (details.receive_progress) {
-      session.send(YIELD, request, `,{"progress":true}${toPayload(item, onLoss)}`);
+      session.send(YIELD, request, `,{"progress":true}${toPayload(item)}`);
     } else {
-      collected.push(item);
-      size += itemSize(item);
+      const encoded = `,${encodeValue(item, 'result')}`;
+      collected += encoded;
+      size += byteLength(encoded);
     }
-    // The estimate exceeds the limit, so measure exactly. encode throws PayloadError if the items are really too large.
     if (size > session.maxMessageSize) {
-      size = byteLength(encode(YIELD, request, toPayload(collected, onLoss), session.maxMessageSize));
+      throw new PayloadError(PAYLOAD_SIZE_EXCEEDED, `the items have more than the limit of ${session.maxMessageSize} bytes`);
     }
     while (session.backlog > MAX_BACKLOG && !signal.aborted) await waitAny([], BACKLOG_POLL);
     if ('throttleForLease' in session) await session.throttleForLease();
@@ -292,15 +289,12 @@ async function stream(session, request, items, { details, signal }, onLoss) {
     await platform.yieldToLoop();
     throwIfAborted(signal);
   }
-  return details.receive_progress ? new platform.Result() : collected;
+  return details.receive_progress ? '' : `,[[${collected.slice(1)}]]`;
 }
 
-/**
- * @param {unknown} value
- * @param {OnLoss} onLoss
- */
-function toPayload(value, onLoss) {
-  return value instanceof platform.Result ? payload(value.args, value.kwargs, onLoss) : payload([value], undefined, onLoss);
+/** @param {unknown} value */
+function toPayload(value) {
+  return value instanceof platform.Result ? payload(value.args, value.kwargs) : `,[${encodeValue(value, 'result')}]`;
 }
 
 /**

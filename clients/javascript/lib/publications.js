@@ -1,18 +1,18 @@
 // Publishes events, and retries a publication if it is certain that no router has published it.
 'use strict';
-const { ATTRIBUTE_OPTIONS, toAttributeOptions, warnOfIgnoredAudience } = require('./audiences');
+const { ATTRIBUTE_OPTIONS, isOmitted, toAttributeOptions } = require('./audiences');
 const { DEFAULT_TIMEOUT } = require('./calls');
 const { checkOptions, checkUri, encodeArguments } = require('./checks');
-const { RESERVED_IN_EVENTS, copyCustom } = require('./custom');
+const { RESERVED_IN_EVENTS, copyCustom, toSharedOptions } = require('./custom');
 const { SessionLostError, notConnected, text } = require('./errors');
 const { waitAny } = require('./flag');
 const { PUBLISH } = require('./messages');
 
 /** @import { PublishOptions } from '..' */
 /** @import { Connection } from './connection' */
+/** @import { PublishPromise } from './losses' */
 /** @import { Request, Session } from './session' */
 /** @import { TraceOptions } from './traces' */
-/** @import { Warnings } from './warnings' */
 
 /** @typedef {{name: string, expected: string, accepts: (value: any) => boolean}} OptionRule */
 
@@ -44,45 +44,19 @@ const OPTIONS = ['kwargs', 'custom', ...Object.keys(WAMP_OPTIONS), ...ATTRIBUTE_
 
 /**
  * Returns a copy of the options for PUBLISH.
- * @param {string} topic
  * @param {PublishOptions} options
- * @param {Warnings} warnings
  */
-function toWampOptions(topic, options, warnings) {
+function toWampOptions(options) {
   /** @type {Record<string, unknown>} */
   const converted = {};
-  for (const option in WAMP_OPTIONS) {
-    const value = options[/** @type {keyof PublishOptions} */ (option)]; // also finds options on the prototype
-    if (value === undefined) continue;
+  for (const option of /** @type {(keyof PublishOptions)[]} */ (Object.keys(WAMP_OPTIONS))) {
+    if (isOmitted(options, option)) continue;
+    const value = options[option];
     const { name, expected, accepts } = WAMP_OPTIONS[option];
-    if (accepts(value)) {
-      converted[name] = Array.isArray(value) ? [...value] : value;
-      continue;
-    }
-    const mismatch = `${option}: ${text(value)} is not ${expected}`;
-    // The options may be an instance of a class, with an unrelated method of this name or a getter that returns null. Treat both as unset.
-    const isUnset = (!value || typeof value === 'function') && !Object.keys(options).includes(option);
-    if (!isUnset) throw new TypeError(mismatch);
-    warnings.inOptions(topic, `ignoring the inherited option ${mismatch}`);
+    if (!accepts(value)) throw new TypeError(`${option}: ${text(value)} is not ${expected}`);
+    converted[name] = Array.isArray(value) ? [...value] : value;
   }
   return Object.assign(converted, toAttributeOptions(options));
-}
-
-/**
- * Returns a copy of the custom options.
- * @param {string} topic
- * @param {PublishOptions} options
- * @param {Warnings} warnings
- */
-function customOf(topic, options, warnings) {
-  try {
-    return copyCustom(options.custom, RESERVED_IN_EVENTS);
-  } catch (/** @type {any} */ error) {
-    // The options may be an instance of a class, with an unrelated member of this name.
-    if (Object.keys(options).includes('custom')) throw error;
-    warnings.inOptions(topic, `ignoring the inherited option ${error.message}`);
-    return undefined;
-  }
 }
 
 /** An event to publish, with the session and request of the latest attempt to send it. */
@@ -93,23 +67,21 @@ class Publication {
   session;
   /** @type {Request | undefined} */
   request;
-  /** The promise that Service.publish has returned. @type {Promise<void> | undefined} */
+  /** The promise that Service.publish has returned. @type {PublishPromise | undefined} */
   outcome;
 
   /**
    * @param {string} topic
    * @param {readonly any[]} args
    * @param {PublishOptions} options
-   * @param {Warnings} warnings
    */
-  constructor(topic, args, options, warnings) {
+  constructor(topic, args, options) {
     checkUri(topic);
     checkOptions(options, OPTIONS);
     this.topic = topic;
-    this.options = toWampOptions(topic, options, warnings);
-    this.custom = customOf(topic, options, warnings);
-    this.payload = encodeArguments(args, options.kwargs ?? undefined, warnings.inValues(topic));
-    warnOfIgnoredAudience(topic, options, warnings);
+    this.options = toWampOptions(options);
+    this.custom = copyCustom(options.custom, RESERVED_IN_EVENTS);
+    this.payload = encodeArguments(args, options.kwargs ?? undefined);
   }
 
   /** Whether it is certain that the event has reached no subscriber and no history. */
@@ -120,7 +92,7 @@ class Publication {
   /** @param {Session} session */
   send(session) {
     if (!this.unsent || session === this.session) return;
-    const options = JSON.stringify({ acknowledge: true, ...this.options, ...this.custom, ...this.trace });
+    const options = JSON.stringify({ acknowledge: true, ...this.options, ...toSharedOptions(this.custom), ...this.trace });
     this.session = session;
     this.request = session.request(PUBLISH, `,${options},${JSON.stringify(this.topic)}${this.payload}`);
     this.request.answer.catch(() => {}); // avoids an unhandled rejection before the publishing task awaits the answer

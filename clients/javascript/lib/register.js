@@ -6,6 +6,7 @@ const { Flag, waitAny } = require('./flag');
 /** @import { Hook, ProcedureOptions, Registration } from '..' */
 /** @import { CalledHandler } from './procedures' */
 /** @import { Run } from './run' */
+/** @import { Origin } from './steps' */
 
 // The key of the method of Service that implements register. It is a symbol, so that it cannot collide with a method of a subclass.
 const ADD_PROCEDURE = Symbol('register');
@@ -14,6 +15,10 @@ const ADD_PROCEDURE = Symbol('register');
 class RegistrationDeclaration {
   /** True once the program has called unregister. */
   removed = false;
+  /** The run of an onSession step that has added the procedure. @type {Origin | undefined} */
+  origin;
+  /** The procedure with which a later run of that step has replaced this one. @type {RegistrationDeclaration | undefined} */
+  successor;
   /** The error URI of the refusal that was logged last. An accepted REGISTER resets it. @type {string | undefined} */
   loggedRefusal;
   #changed = new Flag();
@@ -35,6 +40,14 @@ class RegistrationDeclaration {
     this.hooks = hooks;
   }
 
+  /**
+   * Reports whether another declaration can take over this one's registration at the router.
+   * @param {RegistrationDeclaration} other
+   */
+  handsOverTo({ options }) {
+    return this.successor !== undefined && options.invoke === this.options.invoke && options.concurrency === this.options.concurrency;
+  }
+
   /** Makes the callers of ready check again. */
   notify() {
     this.#changed.set();
@@ -52,13 +65,17 @@ class RegistrationDeclaration {
     return accepted;
   }
 
-  /** @param {() => Run} latestRun */
+  /**
+   * @param {() => Run} latestRun
+   * @returns {Promise<void>}
+   */
   async #awaitAcceptance(latestRun) {
     for (;;) {
+      if (this.successor) return this.successor.#awaitAcceptance(latestRun);
       const run = latestRun();
       if (this.removed) throw new CallError(CANCELED, [`${this.uri} was unregistered`], {}, true);
       if (run.stopping.isSet) throw markStopError(new CallError(CANCELED, [`the service of ${this.uri} has stopped`], {}, true));
-      if (run.isRegistered(this)) return;
+      if (run.isRegistered(this)) return undefined;
       await waitAny([this.#changed, run.stopping]);
     }
   }

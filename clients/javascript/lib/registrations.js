@@ -36,6 +36,8 @@ class Entry {
   failures = 0;
   /** The timer of the next attempt. @type {ReturnType<typeof setTimeout> | undefined} */
   retry;
+  /** It is created at the first call, which many of thousands of procedures never get. @type {Procedure | undefined} */
+  procedure;
 
   /** @param {RegistrationDeclaration} declaration */
   constructor(declaration) {
@@ -95,7 +97,8 @@ class Registrations {
     clearTimeout(entry?.retry);
     const wanted = this.#closed ? undefined : this.#declared.get(key);
     if (entry?.id) {
-      if (entry.declaration !== wanted) void this.#unregister(entry);
+      if (wanted && entry.declaration.handsOverTo(wanted)) this.#replaceHandler(entry, wanted);
+      else if (entry.declaration !== wanted) void this.#unregister(entry);
     } else if (wanted && !this.#run.stopping.isSet) {
       void this.#register(entry?.declaration === wanted ? entry : new Entry(wanted));
     } else {
@@ -108,6 +111,16 @@ class Registrations {
     this.#closed = true;
     for (const key of this.#entries.keys()) this.update(key);
     await waitAny([settled(this.#openRequests.idle()), this.#session.retired]);
+  }
+
+  /**
+   * @param {Entry} entry
+   * @param {RegistrationDeclaration} declaration
+   */
+  #replaceHandler(entry, declaration) {
+    entry.declaration = declaration;
+    entry.procedure = undefined;
+    declaration.notify();
   }
 
   /** @param {Entry} entry */
@@ -152,16 +165,14 @@ class Registrations {
    * @param {number} id
    */
   #attach(entry, id) {
-    const { declaration } = entry;
-    /** It is created at the first call, which many of thousands of procedures never get. @type {Procedure | undefined} */
-    let procedure;
+    const { uri } = entry.declaration;
     entry.id = id;
     entry.refusal = undefined;
-    declaration.loggedRefusal = undefined;
+    entry.declaration.loggedRefusal = undefined;
     this.#session.callees.set(id, (message) => {
-      if (message[3]._term) this.#run.warnings.inOptions(declaration.uri, ELECTED);
-      procedure ??= new Procedure(declaration, this.#run);
-      procedure.begin(this.#session, message);
+      if (message[3]._term) this.#run.warnings.inOptions(uri, ELECTED);
+      entry.procedure ??= new Procedure(entry.declaration, this.#run);
+      entry.procedure.begin(this.#session, message);
     });
     this.#session.onRevoked.set(id, () => this.#onRevoked(entry));
   }

@@ -3,6 +3,10 @@
 
 const FIRST_BACKOFF = 50;
 const DEFAULT_MAX_BACKOFF = 1000;
+// A server sends the same Retry-After to all clients, so each waits a random time of up to this multiple of it.
+const RETRY_AFTER_SPREAD = 1.5;
+// A Retry-After counts as at most this fraction of maxBackoff, which leaves room for that random time.
+const MAX_RETRY_AFTER_FRACTION = 0.8;
 
 class AddressRotation {
   #addresses;
@@ -75,7 +79,9 @@ class AddressRotation {
    */
   postpone(address, retryAfter) {
     if (this.#maxBackoff === undefined || retryAfter === undefined) return;
-    this.#delayedUntil.set(address, performance.now() + Math.min(parseRetryAfter(retryAfter), this.#maxBackoff));
+    const least = Math.min(parseRetryAfter(retryAfter), MAX_RETRY_AFTER_FRACTION * this.#maxBackoff);
+    const most = Math.min(RETRY_AFTER_SPREAD * least, this.#maxBackoff);
+    this.#delayedUntil.set(address, performance.now() + least + Math.random() * (most - least));
   }
 
   forgetDelays() {

@@ -3,27 +3,31 @@
 const { callEach, callInstance } = require('./addressed');
 const { Connection } = require('./connection');
 const { Deadlines } = require('./deadlines');
-const { isFromConnection, markStopError, notConnected } = require('./errors');
+const { isFromConnection, markStopError, notConnected, randomDigits } = require('./errors');
 const { Counter, Flag, settled, waitAny } = require('./flag');
 const { Handlers } = require('./handlers');
 const { Jobs } = require('./jobs');
 const { fields } = require('./json');
 const { LocalSession } = require('./local');
+const { Losses } = require('./losses');
 const { CALL } = require('./messages');
+const { platform } = require('./node/index');
 const { Publisher } = require('./publications');
 const { scopes } = require('./scope');
+const { StepRuns } = require('./steps');
 const { RunningHandlers, explainSlowStop } = require('./stopping');
 const { sending } = require('./traces');
 
 /** @import { Hook, Job, State } from '..' */
 /** @import { Call } from './calls' */
 /** @import { SubscriptionDeclaration } from './events' */
+/** @import { PublishPromise } from './losses' */
 /** @import { ProcedureDeclaration } from './procedures' */
 /** @import { Publication } from './publications' */
 /** @import { RegistrationDeclaration } from './register' */
+/** @import { Session } from './session' */
 /** @import { Settings } from './settings' */
-
-/** @typedef {{run: () => unknown}} SessionCallback a function added with onSession */
+/** @import { Step } from './steps' */
 
 /**
  * The handlers, jobs and hooks declared on a Service, which all its runs share.
@@ -31,7 +35,8 @@ const { sending } = require('./traces');
  * @property {Map<string, ProcedureDeclaration>} procedures by match and URI
  * @property {Map<string, RegistrationDeclaration>} registrations the procedures of the function register, by match and URI
  * @property {Set<SubscriptionDeclaration>} subscriptions
- * @property {Set<SessionCallback>} sessionCallbacks
+ * @property {Set<Step>} sessionCallbacks
+ * @property {StepRuns} stepRuns
  * @property {Job[]} jobs
  * @property {Hook[]} hooks the outermost one first
  */
@@ -43,10 +48,22 @@ const STOPPED_PAUSE = 100;
 const CLEAN_UP_TIME = 5000;
 // After a restart, the milliseconds to wait for the previous run's session to end. An open stream can keep that session open forever.
 const RESTART_TIMEOUT = 2000;
+// No event handler begins later than this many milliseconds after the start of a stop, which leaves time to log the remaining events within
+// Kubernetes' default grace period. If jobs have used up that time, the queued events still get MIN_EVENT_TIME.
+const EVENT_TIME = 20_000;
+const MIN_EVENT_TIME = 1000;
 
 /** @returns {Declarations} */
 function noDeclarations() {
-  return { procedures: new Map(), registrations: new Map(), subscriptions: new Set(), sessionCallbacks: new Set(), jobs: [], hooks: [] };
+  return {
+    procedures: new Map(),
+    registrations: new Map(),
+    subscriptions: new Set(),
+    sessionCallbacks: new Set(),
+    stepRuns: new StepRuns(),
+    jobs: [],
+    hooks: [],
+  };
 }
 
 /** The connection, handlers and jobs of a started Service. Each start uses a new Run. */
@@ -58,6 +75,8 @@ class Run {
   /** Counts the open calls, streams and publications, and the jobs' iterations of Service.events. */
   requests = new Counter();
   deadlines = new Deadlines();
+  losses = new Losses();
+  showsCauses = false;
   /** Set by start. It settles when the service has stopped. @type {Promise<void> | undefined} */
   running;
   /** Whether the run has started and not yet stopped. */
@@ -83,6 +102,8 @@ class Run {
   #unregistered = false;
   /** Jobs and handlers have finished, and new calls are refused. */
   #closed = new Flag();
+  /** Set at the timeout of Service.stop. */
+  #disconnected = new Flag();
   /** When the service has stopped, in the time of performance.now. */
   #stoppedAt = Infinity;
   /** True if the function run will end the process. */
@@ -130,6 +151,7 @@ class Run {
       this.#stoppingRun = undefined;
     });
     this.active = true;
+    this.losses.strict = false;
     this.#report('connecting');
     this.running = this.#run();
   }
@@ -139,9 +161,10 @@ class Run {
     this.#expectsExit = true;
   }
 
-  /** Ends the sessions of a stopping run and of earlier ones. That fails open calls, and aborts handlers and jobs. */
+  /** Ends the sessions of a stopping run and of earlier ones. That fails open calls, aborts handlers and jobs, and drops events. */
   disconnect() {
     this.#stoppingRun?.disconnect();
+    this.#disconnected.set();
     void this.connection.leave();
   }
 
@@ -173,7 +196,7 @@ class Run {
     return this.#served.registrations?.isRegistered(declaration) ?? false;
   }
 
-  /** @param {SessionCallback} step */
+  /** @param {Step} step */
   addSessionCallback(step) {
     this.#served.addSessionCallback(step);
   }
@@ -193,7 +216,8 @@ class Run {
     let lastRefusal;
     // A refused log-in does not fail the job: the refusal may be temporary, and a restarted job may have lost its position in the topic's
     // history.
-    const reader = new Run({ ...this.#settings, instance: `${instance}-events`, logger: quiet }, declared, (_, refusal) => {
+    const settings = { ...this.#settings, instance: `${instance}-events`, subscriber: randomDigits(32), logger: quiet };
+    const reader = new Run(settings, declared, (_, refusal) => {
       if (refusal && refusal !== lastRefusal) {
         logger.warn(`the session for reading ${declaration.uri} was refused: ${refusal}; the job gets no events until a log-in succeeds`);
       }
@@ -222,7 +246,7 @@ class Run {
     if (!this.running || this.#closed.isSet) await this.#refuse();
     this.requests.add();
     try {
-      return await callEach(call, this.warnings, (each) => this.#perform(each));
+      return await callEach(call, (each) => this.#perform(each));
     } finally {
       this.requests.done();
     }
@@ -262,8 +286,13 @@ class Run {
    * @param {Error} error
    */
   #reportLoss(publication, error) {
-    publication.outcome?.catch(() => {});
+    if (publication.outcome) this.countLoss(publication.outcome);
     this.warnings.inConnection(publication.topic, error);
+  }
+
+  /** @param {PublishPromise} outcome of a publication that has failed */
+  countLoss(outcome) {
+    this.losses.add(outcome, this.stopping.isSet);
   }
 
   /** Rejects a request of a service that is not started or has stopped. */
@@ -289,11 +318,12 @@ class Run {
     const connecting = this.connection.run();
     const finished = new Flag();
     void explainSlowStop(this.stopping, finished, () => this.#describeStopBlockers(), this.logger);
+    const eventDeadline = waitAny([this.stopping]).then(() => performance.now() + EVENT_TIME);
     // A stopping service keeps answering calls until its jobs have returned, because no standby takes over before then.
     await (this.#jobs?.run() ?? waitAny([this.stopping]));
     this.#jobsReturned = true;
     await this.#handOver();
-    await this.#finishHandlers();
+    await this.#finishHandlers(await eventDeadline);
     this.#closed.set();
     this.connection.shortenWaits();
     await this.requests.idle();
@@ -337,10 +367,24 @@ class Run {
     return new LocalSession(procedure, { _term: outer.term ?? 0 }, this.connection.maxMessageSize);
   }
 
-  async #finishHandlers() {
+  /**
+   * Unsubscribes, and waits until the events that have arrived are handled or their time is up.
+   * @param {Session | undefined} session
+   * @param {number} deadline
+   */
+  async #finishEvents(session, deadline) {
+    const ends = Math.max(deadline, performance.now() + MIN_EVENT_TIME);
+    const handled = this.#served.closeTopics(session).then(() => this.handlers.idle());
+    await waitAny([settled(handled), this.#disconnected], ends - performance.now());
+    if (this.#disconnected.isSet) this.#served.dropEvents('not handled before the timeout of the stop');
+    else if (this.#served.dropEvents(`not handled within ${EVENT_TIME / 1000} s of the stop`)) platform.atExit?.(() => 1);
+  }
+
+  /** @param {number} eventDeadline */
+  async #finishHandlers(eventDeadline) {
     this.#unregistered = true;
     const session = this.connection.session;
-    await this.#served.close(session);
+    await Promise.all([this.#served.close(session), this.#finishEvents(session, eventDeadline)]);
     await this.handlers.idle();
     while (session && session.invocations.size > 0) { // invocations of procedures registered through Autobahn
       session.answered.clear();

@@ -35,14 +35,16 @@ async function validate(name, schema, value) {
 }
 
 /**
- * Returns a handler's result as converted by schema, or rejects with PayloadError.
+ * Returns a handler's result as converted by schema, or rejects with PayloadError. The messages of some libraries quote the value, so the
+ * caller gets only its place.
  * @param {Schema} schema
  * @param {unknown} value
  */
 async function validateResult(schema, value) {
   const result = await schema['~standard'].validate(value);
   if (!result.issues) return result.value;
-  throw new PayloadError(INVALID_PAYLOAD, describeIssues('returns', result.issues));
+  const places = Array.from(result.issues, ({ path }) => ({ path, message: 'does not fit the schema' }));
+  throw new PayloadError(INVALID_PAYLOAD, describeIssues('returns', places), describeIssues('returns', result.issues));
 }
 
 /**

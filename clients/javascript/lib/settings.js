@@ -2,7 +2,7 @@
 'use strict';
 const { DEFAULT_LIMIT } = require('./backlog');
 const { checkOptions, checkPositiveInteger, isDuration } = require('./checks');
-const { NoTokenError, text } = require('./errors');
+const { NoTokenError, randomDigits, text } = require('./errors');
 const { readHeaders } = require('./headers');
 const { readAuthExtra } = require('./identity');
 const { platform } = require('./node/index');
@@ -19,6 +19,9 @@ const OPTIONS = [
   'headers', 'maxBackoff',
 ];
 
+// A lower value of the option maxBackoff would speed reconnects up, and was probably meant as seconds.
+const MIN_MAX_BACKOFF = 1000;
+
 /** @param {string} level */
 const toStderr = (level) => (/** @type {string} */ message) => console.error('%s %s %s', new Date().toISOString(), level, message);
 
@@ -34,6 +37,9 @@ function readSettings(options, env) {
   checkOptions(options, OPTIONS);
   checkPositiveInteger('maxMessageSize', options.maxMessageSize);
   checkPositiveInteger('maxBacklog', options.maxBacklog);
+  if (typeof options.maxBackoff === 'number' && options.maxBackoff < MIN_MAX_BACKOFF) {
+    throw new TypeError(`maxBackoff: ${options.maxBackoff} is less than ${MIN_MAX_BACKOFF}; the unit is milliseconds`);
+  }
   const defaults = platform.defaults();
   const logger = options.logger ?? defaultLogger;
   const warnings = new Warnings(logger);
@@ -41,6 +47,8 @@ function readSettings(options, env) {
     addresses: addresses(options.address, env.WAMP_ADDRESS || defaults.address),
     realm: options.realm || env.WAMP_REALM || 'realm1',
     instance: options.instance || env.INSTANCE || defaults.instance,
+    /** Identifies the Service across its sessions, so that a replay of the history omits its own events. */
+    subscriber: randomDigits(32),
     dial: platform.dialer(options, env),
     headers: readHeaders(options.headers),
     login: login(options, env, logger),

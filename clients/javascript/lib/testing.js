@@ -25,8 +25,9 @@ const { sending } = require('./traces');
 /** @import { SubscriptionDeclaration } from './events' */
 /** @import { ProcedureDeclaration } from './procedures' */
 /** @import { Publication } from './publications' */
-/** @import { Declarations, SessionCallback } from './run' */
+/** @import { Declarations } from './run' */
 /** @import { Settings } from './settings' */
+/** @import { Step } from './steps' */
 /** @import { TestCallee } from './testpools' */
 /** @typedef {{topic: string, position: string, data: string}} Delivered */
 
@@ -34,6 +35,7 @@ const MATCHES = ['exact', 'prefix', 'wildcard'];
 
 /** A run without a connection, whose calls and publications stay in the process. */
 class TestRun extends Run {
+  showsCauses = true;
   /** @type {api.Published[]} */
   published = [];
   /** Maps each URI to the mock handlers that the test has added with standIn, oldest first. @type {Map<string, TestCallee[]>} */
@@ -50,7 +52,7 @@ class TestRun extends Run {
   failures = [];
   /** Maps "<match> <uri>" to the procedure. @type {Map<string, Procedure>} */
   #procedures = new Map();
-  /** The onSession callbacks that have begun. @type {Map<SessionCallback, Promise<unknown>>} */
+  /** The onSession callbacks that have begun. @type {Map<Step, Promise<unknown>>} */
   #startedCallbacks = new Map();
   /** Settles when the handlers have processed the Service's own events. @type {Promise<unknown>} */
   #ownEvents = Promise.resolve();
@@ -127,7 +129,7 @@ class TestRun extends Run {
 
   /** @param {Call} call */
   callAll(call) {
-    return callEach(call, this.warnings, (each) => this.call(each));
+    return callEach(call, (each) => this.call(each));
   }
 
   /** @param {Publication} publication */
@@ -256,7 +258,7 @@ class TestClient {
    * @returns {Promise<any>}
    */
   async call(uri, args = [], { caller, term = 1, ...options } = {}) {
-    return this.#invoke(new Call(uri, args, options, DEFAULT_TIMEOUT, this.#run.warnings), caller, term);
+    return this.#invoke(new Call(uri, args, options, DEFAULT_TIMEOUT), caller, term);
   }
 
   /**
@@ -265,8 +267,7 @@ class TestClient {
    * @param {api.TestCallOptions} options
    */
   [CALL_ALL](uri, args, { caller, term = 1, ...options }) {
-    const { warnings } = this.#run;
-    return callEach(prepareCallAll(uri, args, options, warnings), warnings, (each) => this.#invoke(each, caller, term));
+    return callEach(prepareCallAll(uri, args, options), (each) => this.#invoke(each, caller, term));
   }
 
   /**
@@ -275,8 +276,8 @@ class TestClient {
    * @param {api.TestCallOptions} options
    */
   stream(uri, args = [], { caller, term = 1, ...options } = {}) {
-    const { warnings, maxBacklog } = this.#run;
-    return openStream(() => new Call(uri, args, options, null, warnings), (call) => this.#invoke(call, caller, term), maxBacklog);
+    const { maxBacklog } = this.#run;
+    return openStream(() => new Call(uri, args, options, null), (call) => this.#invoke(call, caller, term), maxBacklog);
   }
 
   /**
@@ -299,7 +300,7 @@ class TestClient {
     checkOptions(options, ['kwargs', 'publisher', 'custom', ...ATTRIBUTE_OPTIONS]);
     const custom = copyCustom(options.custom, RESERVED_IN_EVENTS);
     const run = this.#run;
-    const payload = encodeArguments(args, options.kwargs, run.warnings.inValues(topic));
+    const payload = encodeArguments(args, options.kwargs);
     if (run.realistic) await run.runSessionCallbacks();
     if (!admitsAttributes(toAttributeOptions(options), run.serviceAttributes)) return String(run.history.length);
     const event = run.store(topic, { ...custom, ...disclose('publisher', options.publisher) }, payload);

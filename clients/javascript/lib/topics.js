@@ -6,7 +6,7 @@
 'use strict';
 const { SessionLostError } = require('./errors');
 const { fields } = require('./json');
-const { SUBSCRIBE } = require('./messages');
+const { SUBSCRIBE, UNSUBSCRIBE } = require('./messages');
 const { topicKey } = require('./sharing');
 
 /** @import { Subscription } from './events' */
@@ -19,6 +19,7 @@ class Topic {
   #match;
   #key;
   #onChange;
+  #onGap;
   /** The history position of the last received event, or undefined if no handler resumes. @type {string | undefined} */
   #position;
   /** The session to which #id belongs. @type {Session | undefined} */
@@ -31,6 +32,8 @@ class Topic {
   #outdated = false;
   /** True while unsubscribed because the only handler's queue was full. The routers' history keeps the missed events. */
   #paused = false;
+  /** True once the service is stopping, and sends no further SUBSCRIBE. */
+  #closed = false;
   /** The handlers for which retained events are yet to be requested in #session. @type {Set<Subscription>} */
   #wantRetained = new Set();
   /** The handlers for which the last answered SUBSCRIBE requested retained events. @type {Set<Subscription>} */
@@ -40,13 +43,15 @@ class Topic {
    * @param {string} uri
    * @param {string} match
    * @param {() => void} onChange is called when the topic needs a new SUBSCRIBE, or is no longer used
+   * @param {() => void} onGap is called if a handler without onGap may have missed events while the topic was not subscribed
    */
-  constructor(uri, match, onChange) {
+  constructor(uri, match, onChange, onGap) {
     this.uri = uri;
     this.action = `subscribe to ${uri}`;
     this.#match = match;
     this.#key = topicKey(uri, match);
     this.#onChange = onChange;
+    this.#onGap = onGap;
   }
 
   /** Whether the topic has no handler and no pending SUBSCRIBE. */
@@ -54,7 +59,10 @@ class Topic {
     return this.subscriptions.size === 0 && !this.#pendingSubscribe;
   }
 
-  /** @param {Subscription} subscription */
+  /**
+   * Adds a subscription, or applies the options of its new handler.
+   * @param {Subscription} subscription
+   */
   add(subscription) {
     const { position } = subscription;
     if (this.subscriptions.size === 0) {
@@ -64,8 +72,9 @@ class Topic {
     this.subscriptions.add(subscription);
     // Resume a topic that was paused for a handler's full queue, so that the new handler does not wait for the slow one.
     this.#paused = false;
-    subscription.confirmed = this.#id !== 0 && !this.#outdated && !this.#session?.retired.isSet;
+    subscription.confirmed ||= this.#id !== 0 && !this.#outdated && !this.#session?.retired.isSet;
     if (subscription.declaration.retained) this.#wantRetained.add(subscription);
+    else this.#wantRetained.delete(subscription);
     if (position === undefined) return;
     this.#position ??= position;
     if (position === '') subscription.position = this.#position;
@@ -74,7 +83,7 @@ class Topic {
 
   /**
    * Discards the history positions and starts with new events, because the handlers had reached different positions when the Service
-   * stopped.
+   * stopped, or the topic does not resume at the current router.
    */
   #forgetPositions() {
     this.#position = '';
@@ -95,7 +104,7 @@ class Topic {
 
   /** @param {Session} session */
   isOpen(session) {
-    if (this.subscriptions.size === 0 || this.#paused) return true;
+    if (this.subscriptions.size === 0 || this.#paused || this.#closed) return true;
     return this.#isSubscribed(session) && this.#wantRetained.size === 0 && !this.#outdated;
   }
 
@@ -107,6 +116,21 @@ class Topic {
     while (!this.isOpen(session)) await (this.#pendingSubscribe ?? this.#subscribe(session));
   }
 
+  /**
+   * Unsubscribes because the service is stopping. The handlers still get the events that precede the router's answer.
+   * @param {Session} session
+   */
+  async close(session) {
+    this.#closed = true;
+    await Promise.allSettled([this.#pendingSubscribe]);
+    if (!this.#isSubscribed(session)) return;
+    const id = this.#id;
+    const sharedWithAutobahn = session.autobahnSubscribes(id) || session.openSubscribes.has(this.#key);
+    // Ignore an error: the subscription is gone in that case too.
+    if (!sharedWithAutobahn) await session.request(UNSUBSCRIBE, fields(id)).answer.catch(() => {});
+    session.subscribers.delete(id);
+  }
+
   /** @param {Session} session */
   #isSubscribed(session) {
     return this.#session === session && session.subscribers.has(this.#id);
@@ -115,9 +139,16 @@ class Topic {
   /** @param {Session} session */
   #subscribe(session) {
     const fresh = !this.#isSubscribed(session);
-    const wanting = session === this.#session ? this.#wantRetained : this.subscriptions;
-    const retained = new Set([...wanting].filter((subscription) => subscription.declaration.retained));
-    const options = { match: this.#match, _position: this.#position, get_retained: retained.size > 0 || undefined };
+    const resumes = this.#resumesIn(session);
+    // A position that this router does not advance would later replay the events that it has delivered.
+    if (fresh && !resumes && this.#position) this.#forgetPositions();
+    const retained = this.#chooseRetained(session, fresh);
+    const options = {
+      match: this.#match,
+      _position: resumes ? this.#position : undefined,
+      _subscriber: resumes ? session.settings.subscriber : undefined,
+      get_retained: retained.size > 0 || undefined,
+    };
     const { answer, id: request } = session.request(SUBSCRIBE, fields(options, this.uri), ([, , id]) => {
       this.#session = session;
       this.#id = id;
@@ -134,6 +165,29 @@ class Topic {
       for (const subscription of [...this.subscriptions]) void subscription.reportRefusal(error);
     });
     return answer;
+  }
+
+  /**
+   * Reports whether SUBSCRIBE has a position. A router without x_resumes sends a resuming client its own events, so there a handler must
+   * have asked for that.
+   * @param {Session} session
+   */
+  #resumesIn(session) {
+    const offered = session.abilities.x_resumes === true;
+    return [...this.subscriptions].some(({ position, declaration }) => position !== undefined && (offered || !declaration.byDefault));
+  }
+
+  /**
+   * Returns the handlers that get the retained events of the next SUBSCRIBE. One that resumes brings only those that the history does not
+   * cover, so a new handler gets them from a further SUBSCRIBE.
+   * @param {Session} session
+   * @param {boolean} fresh
+   */
+  #chooseRetained(session, fresh) {
+    const wanting = session === this.#session ? this.#wantRetained : this.subscriptions;
+    const partial = fresh && Boolean(this.#position);
+    const isNew = (/** @type {Subscription} */ subscription) => this.#wantRetained.has(subscription) && !subscription.continues;
+    return new Set([...wanting].filter((subscription) => subscription.declaration.retained && !(partial && isNew(subscription))));
   }
 
   /** Records that the SUBSCRIBE has succeeded or failed, and reports whether its subscription is still wanted. */
@@ -153,7 +207,10 @@ class Topic {
     this.#getRetained = retained;
     for (const subscription of this.subscriptions) {
       // Without a history position, events missed since the previous subscription cannot be fetched, so report a gap.
-      if (fresh && subscription.confirmed && subscription.position === '') subscription.reportGap();
+      if (fresh && subscription.confirmed && subscription.position === '') {
+        if (subscription.declaration.onGap) subscription.reportGap();
+        else this.#onGap();
+      }
       if (retained.has(subscription)) this.#wantRetained.delete(subscription);
       subscription.confirmed = true;
       subscription.refusal = undefined;

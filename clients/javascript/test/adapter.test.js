@@ -25,10 +25,10 @@ test('an encrypted result that is passed on fails only its call', async (t) => {
   await peer.acceptRegistration(1);
   await service.ready();
   await Promise.all([service.session.register('com.guest', () => service.session.call('com.secret')), peer.acceptRegistration(2)]);
-  for (const registration of [1, 2]) {
+  for (const [registration, error] of [[1, 'wamp.error.runtime_error'], [2, 'wamp.error.invalid_payload']]) {
     peer.send(INVOCATION, registration, registration, {});
     peer.send(RESULT, (await peer.expect(CALL))[1], { enc_algo: 'cryptobox' }, '\0AQI=');
-    assert.equal((await peer.expect(ERROR))[4], 'wamp.error.invalid_payload');
+    assert.equal((await peer.expect(ERROR))[4], error);
   }
 });
 
@@ -64,6 +64,29 @@ test('a handler of Autobahn cannot change the event that the package delivers', 
   await service.ready();
   await Promise.all([service.session.subscribe('com.t', (args) => args.shift()), peer.acceptSubscription(1, [{}, 'a', 'b'])]);
   assert.deepEqual(await received, ['a', 'b']);
+});
+
+test("a handler of Autobahn gets no notice of the package's subscription", async (t) => {
+  const { service, join } = await setUp(t);
+  service.subscribe('com.t', () => {});
+  const peer = await join({ x_resumes: true });
+  await peer.acceptSubscription(1);
+  await service.ready();
+  const got = [];
+  await Promise.all([service.session.subscribe('com.t', (args) => got.push(args)), peer.acceptSubscription(1)]);
+  peer.sendTogether([EVENT, 1, 1, { _notice: 'start', _position: 'a' }], [EVENT, 1, 2, { _position: 'b' }, ['event']]);
+  await until(() => got.length > 0);
+  assert.deepEqual(got, [['event']]);
+});
+
+test('a Service with hooks refuses handlers of Autobahn, and still makes its calls', async (t) => {
+  const { service, join } = await setUp(t);
+  service.use((_, next) => next());
+  const peer = await join();
+  await service.ready();
+  assert.throws(() => service.session.register('com.p', () => {}), /would run without the hooks/);
+  assert.throws(() => service.session.subscribe('com.t', () => {}), /would run without the hooks/);
+  await Promise.all([service.session.call('com.next'), peer.answer('com.next')]);
 });
 
 /** Each of these functions subscribes a handler, and resolves with a function that unsubscribes it. */

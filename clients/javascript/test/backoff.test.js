@@ -7,6 +7,7 @@ const { test } = require('node:test');
 const { setImmediate: nextTurn } = require('node:timers/promises');
 const { Connection } = require('../lib/connection');
 const { waitAny } = require('../lib/flag');
+const { AddressRotation } = require('../lib/route');
 const { readSettings } = require('../lib/settings');
 const { EVENT, GOODBYE, WELCOME } = require('./router');
 
@@ -86,17 +87,18 @@ test('without the setting, pauses stay below a second and Retry-After is ignored
 });
 
 test('the option is in milliseconds, and wins over the variable', async (t) => {
-  const attempts = await simulate(t, { maxBackoff: 20 }, { WAMP_MAX_BACKOFF: '30' })(1000);
-  assert.ok(attempts.length >= 50 && Math.max(...pauses(attempts)) <= 20, `${pauses(attempts)}`);
+  const attempts = await simulate(t, { maxBackoff: 1000 }, { WAMP_MAX_BACKOFF: '30' })(MINUTE);
+  assert.ok(attempts.length >= 50 && Math.max(...pauses(attempts)) <= 1000, `${pauses(attempts)}`);
+  assert.throws(() => readSettings({ maxBackoff: 30 }, {}), /maxBackoff: 30 is less than 1000; the unit is milliseconds/);
   assert.throws(() => readSettings({ maxBackoff: '30' }, {}), /maxBackoff: 30 is not a positive number of milliseconds/);
 });
 
 for (const [header, least, most] of [
-  ['7', 7000, 7000],
-  ['3600', 30_000, 30_000],
-  ['Sun, 06 Nov 1994 08:49:12 GMT', 12_000, 12_000],
-  ['Sunday, 06-Nov-94 08:49:12 GMT', 12_000, 12_000],
-  ['Sun Nov  6 08:49:12 1994', 12_000, 12_000],
+  ['7', 7000, 10_500],
+  ['3600', 24_000, 30_000],
+  ['Sun, 06 Nov 1994 08:49:12 GMT', 12_000, 18_000],
+  ['Sunday, 06-Nov-94 08:49:12 GMT', 12_000, 18_000],
+  ['Sun Nov  6 08:49:12 1994', 12_000, 18_000],
   ['Sun, 06 Nov 1994 08:00:00 GMT', 25, 50],
   ['in 5', 25, 50],
   ['-5', 25, 50],
@@ -107,13 +109,38 @@ for (const [header, least, most] of [
   });
 }
 
+for (const [header, least, most] of [['4', 4000, 6000], ['60', 24_000, 30_000]]) {
+  test(`the pauses after "Retry-After: ${header}" spread from ${least} to ${most} ms`, () => {
+    const delays = Array.from({ length: 200 }, () => {
+      const rotation = new AddressRotation(['ws://a'], true, 30_000);
+      rotation.postpone(rotation.next(), header);
+      return rotation.fail();
+    });
+    const fifth = (most - least) / 5;
+    assert.ok(Math.min(...delays) < least + fifth && Math.max(...delays) > most - fifth && Math.max(...delays) <= most, `${delays}`);
+  });
+}
+
+for (const [reason, lasts, grows] of [['killed', 2000, true], ['killed', 31_000, false], ['system_shutdown', 2000, false]]) {
+  test(`pauses ${grows ? 'grow' : 'do not grow'} while sessions end with ${reason} after ${lasts} ms`, async (t) => {
+    const advance = simulate(t, { maxBackoff: 30_000 }, {}, () => true);
+    let [session] = await advance(lasts);
+    for (let i = 0; i < 6; i++) {
+      session.send(GOODBYE, {}, `wamp.close.${reason}`);
+      [session] = await advance(lasts + 2000);
+    }
+    session.send(GOODBYE, {}, `wamp.close.${reason}`);
+    assert.equal((await advance(1000)).length, grows ? 0 : 1);
+  });
+}
+
 test('Retry-After delays only the address that has sent it', async (t) => {
   const options = { address: 'ws://a ws://b', spread: false, maxBackoff: 30_000 };
   const advance = simulate(t, options, {}, (address) => (address === 'ws://a' ? '20' : undefined));
   const [first, ...others] = (await advance(19_999)).map((attempt) => attempt.address);
   assert.deepEqual([first, new Set(others)], ['ws://a', new Set(['ws://b'])]);
   assert.ok(others.length >= 8, `${others.length} attempts`);
-  assert.equal((await advance(MINUTE))[0].address, 'ws://a');
+  assert.ok((await advance(2 * MINUTE)).some((attempt) => attempt.address === 'ws://a'));
 });
 
 for (const [name, message, next] of [
@@ -126,7 +153,7 @@ for (const [name, message, next] of [
     const advance = simulate(t, { address: 'ws://a ws://b', spread: false, maxBackoff: 30_000 }, {}, () => answers.shift());
     const [, session] = await advance(5000);
     session.send(...message);
-    const [attempt] = await advance(0);
+    const [attempt] = await advance(next === 'ws://a' ? 0 : 100);
     assert.equal(attempt.address, next);
   });
 }

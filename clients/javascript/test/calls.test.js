@@ -164,7 +164,7 @@ test('mistakes are reported, and nothing is sent', async (t) => {
   await service.ready();
   await assert.rejects(service.call('com.p', 'world'), /must be an array/);
   await assert.rejects(service.call('com.p', [], { amount: 1 }), /"amount" is not one of/);
-  await assert.rejects(service.call('com.p', [1n]), { name: 'TypeError', message: /BigInt/ });
+  await assert.rejects(service.call('com.p', [NaN]), { name: 'TypeError', message: /args\[0\]: NaN/ });
   await assert.rejects(service.call('com.p', [], { transactionHash: 7 }), /transactionHash: 7/);
   const large = 'é'.repeat(8 << 20);
   const tooLarge = { error: 'wamp.error.payload_size_exceeded', notExecuted: true };

@@ -56,15 +56,3 @@ test('an array that just fits is sent', async (t) => {
   peer.send(INVOCATION, 2, 1, {}, [most + 1]);
   assert.equal((await peer.expect(ERROR))[4], TOO_LARGE);
 });
-
-test('the size limit applies to the latest content of items that change', async (t) => {
-  const peer = await serve(t, function* () {
-    for (let i = 0; i < 10; i++) {
-      const item = ['x'.repeat(LIMIT / 2)];
-      yield item;
-      item.pop();
-    }
-  });
-  peer.send(INVOCATION, 1, 1, {});
-  assert.deepEqual((await peer.expect(YIELD))[3], [Array(10).fill([])]);
-});

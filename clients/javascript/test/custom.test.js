@@ -27,6 +27,7 @@ for (const [kind, begin] of Object.entries({
     peer.send(RESULT, retry[1], {});
     await calling;
     assert.deepEqual([first[2]._request_id, retry[2]._request_id], ['r1', 'r1']);
+    assert.deepEqual([first[2].x_share_custom, retry[2].x_share_custom], [true, true]);
   });
 }
 
@@ -58,7 +59,7 @@ test('each attempt of a publication has the custom options', async (t) => {
   const retry = await peer.expect(PUBLISH);
   peer.send(PUBLISHED, retry[1], 1);
   await publishing;
-  const want = { acknowledge: true, retain: true, _request_id: 'r1' };
+  const want = { acknowledge: true, retain: true, _request_id: 'r1', x_share_custom: true };
   assert.deepEqual([first[2], retry[2]], [want, want]);
 });
 
@@ -108,15 +109,4 @@ test('the names that routers reserve are refused only in events', async (t) => {
     await assert.rejects(service.publish('com.news', [], { custom: { [name]: 'x' } }), new TypeError(`custom: "${name}" is reserved`));
   }
   assert.equal(await client.call('com.p', [], { custom: { _position: 'x' } }), 'x');
-});
-
-test('a method named custom of the options is ignored with a warning', async (t) => {
-  const { service, join, log } = await setUp(t);
-  const peer = await join();
-  const publishing = service.publish('com.news', [], Object.create({ custom() {} }));
-  const sent = await peer.expect(PUBLISH);
-  peer.send(PUBLISHED, sent[1], 1);
-  await publishing;
-  assert.deepEqual(sent[2], { acknowledge: true });
-  assert.match(log.join(), /ignoring the inherited option custom/);
 });

@@ -28,8 +28,7 @@ function drawPayload(seed) {
   const list = (depth) => `[${several(() => value(depth - 1))}]`;
   const object = (depth) => `{${several(() => `${JSON.stringify(pick(KEYS))}:${value(depth - 1)}`)}}`;
   const value = (depth) => (depth === 0 ? leaf() : pick([leaf, list, object])(depth));
-  const encrypted = '"\\u0000AQI="'; // an encrypted payload is binary data instead of an argument list
-  return pick([encrypted, list(1), list(4), `${list(1)},${object(1)}`, `${list(4)},${object(4)}`]);
+  return pick([list(1), list(4), `${list(1)},${object(1)}`, `${list(4)},${object(4)}`]);
 }
 
 test('any delivered value leaves the session alive', async (t) => {
@@ -59,6 +58,8 @@ test('any delivered value leaves the session alive', async (t) => {
     const [result, failure] = await calls;
     assert.equal(result.status, 'fulfilled', replay);
     assert.ok(failure.reason instanceof CallError && failure.reason.error === 'com.error', replay);
-    assert.equal(peer.inbox.shift()[0], YIELD, replay);
+    const answer = peer.inbox.shift();
+    const echoesInfinity = answer[0] === ERROR && answer[5][0].endsWith('Infinity is not a finite number'); // from 1e999
+    assert.ok(answer[0] === YIELD || echoesInfinity, replay);
   }
 });

@@ -17,18 +17,20 @@ for (const [state, code, cause] of [
   ['without a router', `service.start(); ${publishThrice} service.stop({ timeout: 0 });`, 'wamp.error.not_connected'],
   ['after a signal', `service.run().then(() => { ${publishThrice} }); process.kill(process.pid);`, 'wamp.error.not_connected'],
 ]) {
-  test(`ignored publications ${state} are logged once, and do not end the process`, async (t) => {
+  test(`ignored publications ${state} are logged once, and fail the process only at its end`, async (t) => {
     const { address } = await setUp(t);
-    const { status, log } = await runCode(address, code);
-    assert.equal(status, 0, log);
+    const { status, log } = await runCode(address, `${code} process.on('beforeExit', () => console.error('not crashed'));`);
+    assert.equal(status, 1, log);
+    assert.match(log, /not crashed/);
     assert.equal(log.split(`WARNING cannot publish to com.t: ${cause}`).length, 2, log);
   });
 }
 
-for (const [stop, code, want] of [['stop', 'service.stop()', 1], ['signal', 'process.kill(process.pid)', 0]]) {
-  test(`an ignored publication 5 s after a ${stop} gives the status ${want}`, async (t) => {
+for (const [stop, code, want] of [['stop', 'service.stop()', true], ['signal', 'process.kill(process.pid)', false]]) {
+  test(`an ignored publication 5 s after a ${stop} ${want ? 'ends' : 'does not end'} the process`, async (t) => {
     const { address } = await setUp(t);
-    const { status, log } = await runCode(address, `
+    const { log } = await runCode(address, `
+      process.on('beforeExit', () => console.error('not crashed'));
       service.run().then(async () => {
         const stoppedAt = performance.now();
         performance.now = () => stoppedAt;
@@ -40,7 +42,7 @@ for (const [stop, code, want] of [['stop', 'service.stop()', 1], ['signal', 'pro
       });
       ${code};`);
     assert.match(log, /cleaned up/);
-    assert.equal(status, want, log);
+    assert.equal(!log.includes('not crashed'), want, log);
   });
 }
 
@@ -56,7 +58,7 @@ test('an ignored ready does not end the process at a removal or stop', async (t)
 });
 
 for (const [cause, code, want] of [
-  ['a signal', 'process.kill(process.pid)', 0], ['a stop', 'service.stop()', 0], ['a removal', 'registration.unregister()', 1],
+  ['a signal', 'process.kill(process.pid)', 143], ['a stop', 'service.stop()', 0], ['a removal', 'registration.unregister()', 1],
 ]) {
   test(`a main function that awaits ready at ${cause} gives the status ${want}`, async (t) => {
     const { address } = await setUp(t);
@@ -69,19 +71,30 @@ for (const [cause, code, want] of [
   });
 }
 
-test('a lost session fails an awaited publication, and an ignored one does not end the process', async (t) => {
-  const { address, welcome } = await setUp(t);
-  const running = runCode(address, `service.run(() => {
-    service.publish('com.ignored');
-    return service.publish('com.awaited').catch((error) => console.error('caught', error.error));
-  });`);
-  const peer = await welcome();
-  await peer.expect(PUBLISH);
-  await peer.expect(PUBLISH);
-  peer.socket.terminate();
-  const { status, log } = await running;
-  assert.equal(status, 0, log);
-  assert.match(log, /cannot publish to com.ignored: wamp.error.session_lost[^]*caught wamp.error.session_lost/);
+for (const [name, code, want] of [
+  ['a script that ignores it', 'service.run(() => { service.publish("com.t"); return lost; })', 1],
+  ['a script that catches it', 'service.run(async () => { try { await service.publish("com.t"); } catch {} })', 0],
+  ['a late handler', 'service.run(() => { const p = service.publish("com.t"); return lost.then(() => p.catch(String)); })', 0],
+  ['a service that ignores it', 'service.run(); service.publish("com.t"); lost.then(() => process.kill(process.pid))', 0],
+]) {
+  test(`a publication that is lost with its session gives the status ${want} to ${name}`, async (t) => {
+    const { address, welcome } = await setUp(t);
+    const running = runCode(address, `
+      const lost = service.ready().then(() => new Promise((resolve) => service.onState(resolve))).then(() => sleep(1));
+      ${code};`);
+    const peer = await welcome();
+    await peer.expect(PUBLISH);
+    peer.socket.terminate();
+    const { status, log } = await running;
+    assert.equal(status, want, log);
+    assert.match(log, /cannot publish to com.t: wamp.error.session_lost/);
+  });
+}
+
+test('a script that ignores a publication which cannot be encoded has the status 1', async (t) => {
+  const { address } = await setUp(t);
+  const { status, log } = await runCode(address, 'service.run(() => void service.publish("com.t", [NaN]));');
+  assert.equal(status, 1, log);
 });
 
 test("a router's refusal of an ignored publication ends the process", async (t) => {
@@ -179,24 +192,21 @@ test('a slow stop names the calls and streams that it waits for', async (t) => {
   ]);
 });
 
-test('a stopping service logs the events, subscriptions and procedures that come too late', async (t) => {
+test('a stopping service logs the subscriptions and procedures that come too late', async (t) => {
   const { service, join, log } = await setUp(t);
-  service.subscribe('com.news', () => {});
   service.procedure('com.p', () => {});
   const peer = await join();
-  await peer.acceptSubscription(5);
   await peer.acceptRegistration(1);
   await service.ready();
   void service.stop();
   await peer.expect(UNREGISTER);
   service.subscribe('com.late', () => {});
   register(service, 'com.added', () => {});
-  peer.sendTogether([EVENT, 5, 1, {}], [EVENT, 5, 2, {}], [INVOCATION, 1, 1, {}]);
+  peer.send(INVOCATION, 1, 1, {});
   await peer.expect(YIELD);
   assert.deepEqual(log.filter((line) => line.endsWith('the service is stopping')), [
     'not subscribing to com.late: the service is stopping',
     'not registering com.added: the service is stopping',
-    'dropping events of com.news: the service is stopping',
   ]);
 });
 

@@ -35,7 +35,7 @@ test('whatever a handler throws or returns fails only its call', async (t) => {
     [() => Promise.reject(new ApplicationError('no URI')), 'wamp.error.runtime_error'],
     [() => Promise.reject(new ApplicationError('com.own', [circular])), 'wamp.error.invalid_payload'],
     [() => circular, 'wamp.error.invalid_payload'],
-    [function* () { yield 1n; }, 'wamp.error.invalid_payload'],
+    [function* () { yield NaN; }, 'wamp.error.invalid_payload'],
     [() => 'x'.repeat(16 << 20), 'wamp.error.payload_size_exceeded'],
     [function* () { yield 'x'.repeat(16 << 20); }, 'wamp.error.payload_size_exceeded'],
     [() => Promise.reject(Object.defineProperty(new Error(), 'stack', { get: assert.fail })), 'wamp.error.runtime_error'],
@@ -200,7 +200,7 @@ test("Autobahn's registrations and subscriptions work beside those of the packag
   await until(() => got.length === 3);
   assert.deepEqual(got.sort(), ['Autobahn 1', 'package 1', 'package 2']);
 
-  session.register('com.p', ([valid]) => (valid ? 7 : 1n));
+  session.register('com.p', ([valid]) => (valid ? 7 : NaN));
   await peer.acceptRegistration();
   peer.send(INVOCATION, 1, 1, {}, [true]);
   assert.deepEqual((await peer.expect(YIELD))[3], [7]);

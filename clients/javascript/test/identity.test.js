@@ -14,7 +14,7 @@ test('HELLO has a copy of authextra, without the entries of the package', async 
 });
 
 test('authextra that cannot be sent is refused at once', () => {
-  for (const authextra of ['acme', ['acme'], new Date(), new Map([['org', 'acme']]), { count: 1n }]) {
+  for (const authextra of ['acme', ['acme'], new Date(), new Map([['org', 'acme']]), { count: NaN }]) {
     assert.throws(() => new Service({ authextra }), /^TypeError: authextra/);
   }
 });

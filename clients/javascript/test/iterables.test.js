@@ -7,8 +7,8 @@ const { ApplicationError, Service } = require('..');
 const { TestClient } = require('../testing');
 const { until } = require('./router');
 
-function serve(t, handler, options, warn = () => {}) {
-  const service = new Service({ logger: { info() {}, warn, error() {} } });
+function serve(t, handler, options) {
+  const service = new Service({ logger: { info() {}, warn() {}, error() {} } });
   service.procedure('com.p', handler, options);
   const client = new TestClient(service);
   t.after(() => client.close());
@@ -91,14 +91,11 @@ const USES = {
 };
 
 for (const [state, use] of Object.entries(USES)) {
-  test(`a stream of Node.js that ${state} stays a value for a plain call`, async (t) => {
+  test(`a stream of Node.js that ${state} fails a plain call, and is left alone`, async (t) => {
     const feed = use(Object.assign(new PassThrough(), { name: 'feed' }));
     const { destroyed } = feed;
-    const warnings = [];
-    const client = serve(t, () => feed, {}, (line) => warnings.push(line));
-    assert.equal((await client.call('com.p', [], { timeout: 60_000 })).name, 'feed');
+    await assert.rejects(serve(t, () => feed).call('com.p', [], { timeout: 60_000 }), /invalid_payload.*in use.*yield\*/);
     assert.equal(feed.destroyed, destroyed);
-    assert.match(warnings[0], /com\.p.*yield\*/);
   });
 }
 
@@ -122,17 +119,18 @@ class Page {
   [Symbol.asyncIterator] = twoItems;
 }
 
-test('an async iterable with data arrives as its fields, and one warning says how to stream it', async (t) => {
+test('an async iterable with data fails its call, and the error says how to stream it', async (t) => {
   const pages = [{ data: [1], response: {} }, { data: [] }, { total: 0 }, { cursor: null }, { body: { id: 1 } }, { at: new Date(0) }];
   for (const fields of pages) {
     for (const page of [new Page(fields), { ...new Page(fields), next() {} }]) {
-      const warnings = [];
-      const client = serve(t, () => page, {}, (line) => warnings.push(line));
-      const sent = JSON.parse(JSON.stringify(fields));
-      assert.deepEqual(await client.call('com.p', [], { timeout: null }), sent);
-      assert.deepEqual(await Readable.from(client.stream('com.p')).toArray(), [sent]);
-      assert.equal(warnings.length, 1);
-      assert.match(warnings[0], /com\.p.*yield\*/);
+      const client = serve(t, () => page);
+      await assert.rejects(client.call('com.p', [], { timeout: null }), /invalid_payload.*yield\*/);
+      await assert.rejects(client.stream('com.p').next(), /invalid_payload.*yield\*/);
     }
   }
+});
+
+test('a generator cannot bypass the option returns', async (t) => {
+  const returns = { '~standard': { validate: () => ({ value: [] }) } };
+  await assert.rejects(serve(t, () => twoItems(), { returns }).call('com.p', [], { timeout: null }), /returns describes one result/);
 });

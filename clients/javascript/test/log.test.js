@@ -17,7 +17,7 @@ test('the log has the causes of an error without their properties, and the calle
   const peer = await join();
   await peer.acceptRegistration();
   peer.send(INVOCATION, 1, 1, {});
-  assert.deepEqual((await peer.expect(ERROR))[5], ['TypeError: fetch failed']);
+  assert.doesNotMatch((await peer.expect(ERROR))[5].join(), /fetch|address|refused/);
   assert.match(log.join('\n'), /\ncaused by AggregateError: no address\ncaused by Error: connection refused$/m);
   assert.doesNotMatch(log.join('\n'), /sesame/);
 });

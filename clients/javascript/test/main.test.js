@@ -22,7 +22,8 @@ const signaled = 'process.kill(process.pid); while (!service.stopping) await sle
 
 for (const [name, work, status, logged] of [
   ['a call that found no router before the stop', 'await service.call("com.p", [], { timeout: 1 })', 1, /ERROR .*not_connected/],
-  ['an error after a signal', `${signaled}; throw new Error("no disk")`, 0, /ERROR .*no disk/],
+  ['an error after a signal', `${signaled}; throw new Error("no disk")`, 143, /ERROR .*no disk/],
+  ['a return after a signal', signaled, 0],
   ['an abort', 'await sleep(1, null, { signal: AbortSignal.abort() })', 0, /WARNING .*AbortError/],
   ['a call that the stop has ended', 'service.stop({ timeout: 0 }); await service.call("com.p")', 0],
   ['a publication that the stop has ended', `service.stop({ timeout: 0 }); await ${wrapped}`, 0],
@@ -34,6 +35,18 @@ for (const [name, work, status, logged] of [
     assert.equal(outcome.status, status, outcome.log);
     if (logged) assert.match(outcome.log, logged);
     else assert.doesNotMatch(outcome.log, /main/);
+  });
+}
+
+for (const [name, main, signal, want] of [
+  ['awaits a call', 'for (;;) await service.call("com.p")', 'SIGTERM', 143],
+  ['never ends', 'await new Promise(() => {})', 'SIGINT', 130],
+]) {
+  test(`a main function that ${name} at ${signal} gives the exit status ${want}`, async (t) => {
+    const { address } = await setUp(t);
+    const { status, log } = await runCode(address, `service.run(async () => { process.kill(process.pid, '${signal}'); ${main} });`);
+    assert.equal(status, want, log);
+    assert.match(log, new RegExp(`main was interrupted by ${signal}`));
   });
 }
 

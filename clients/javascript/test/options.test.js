@@ -36,47 +36,44 @@ test('malformed attributes are refused', async (t) => {
   const badValues = ['acme', undefined, null, [42], [undefined], new Array(1)].map((tenant) => ({ tenant }));
   const badNames = ['', 'authid', 'authrole'].map((name) => ({ [name]: ['a'] }));
   for (const option of ['eligibleAttributes', 'excludeAttributes']) {
-    for (const value of [null, {}, 'acme', [['acme']], new Map([['tenant', ['acme']]]), ...badValues, ...badNames]) {
+    for (const value of [{}, 'acme', [['acme']], new Map([['tenant', ['acme']]]), ...badValues, ...badNames]) {
       await assert.rejects(service.publish('com.t', [], { [option]: value }), new RegExp(`^TypeError: ${option}`));
     }
   }
   await assert.rejects(service.publish('com.t', [], { excludeAttributes: { me: ['a'] } }), /"me" is not/);
 });
 
-test("an audience in the place of Autobahn's options is refused", async (t) => {
-  const { service } = await connect(t);
-  for (const options of [{ eligible_authid: ['ann'] }, { eligible: [] }, { exclude_tenant: ['a'] }, { eligibleAuthid: ['ann'] }]) {
-    await assert.rejects(service.publish('com.t', [], {}, options), /^TypeError: .* fourth argument/);
+test("an option in the place of Autobahn's options is refused", async (t) => {
+  const { service, publish } = await connect(t);
+  for (const options of [{ eligible_authid: ['ann'] }, { retain: true }, { timeout: 1 }]) {
+    await assert.rejects(service.publish('com.t', [], {}, options), /^TypeError: .* fourth argument of publish/);
+    await assert.rejects(service.call('com.p', [], { timeout: 1 }, options), /^TypeError: .* fourth argument of call/);
+    await assert.rejects(service.stream('com.p', [], { timeout: 1 }, options).next(), /^TypeError: .* fourth argument of stream/);
   }
+  await assert.rejects(service.call('com.p', [], 5000), /options must be an object/);
+  assert.deepEqual(await publish({}, {}), {});
 });
 
-test('an option without effect that a program may mean is logged once', async (t) => {
-  const { publish, log } = await connect(t);
-  for (const [warning, ...options] of [
-    [/eligibleAuthid is undefined/, { eligibleAuthid: undefined }],
-    [/eligibleAttributes is undefined/, { eligibleAttributes: undefined }],
-    [/"eligible_tenant" in kwargs is sent as data/, { kwargs: { eligible_tenant: ['acme'] } }],
-    [/ignores its fourth argument/, {}, { acknowledge: true, exclude_me: true, exclude: [], eligible: undefined }],
-  ]) {
-    assert.deepEqual([await publish(...options), await publish(...options)], [{}, {}]);
-    assert.equal(log.length, 1);
-    assert.match(log.pop(), warning);
+test('an audience that is null or undefined is refused, and such an exclusion excludes no subscriber', async (t) => {
+  const { service, publish, log } = await connect(t);
+  for (const value of [null, undefined]) {
+    for (const option of ['eligible', 'eligibleAuthid', 'eligibleAuthrole', 'eligibleAttributes']) {
+      await assert.rejects(service.publish('com.t', [], { [option]: value }), /omit the option to reach everybody/);
+    }
+    assert.deepEqual(await publish({ exclude: value, excludeAuthid: value, excludeAttributes: value }), {});
   }
-  await publish({ excludeMe: undefined, kwargs: { excluded: true } }, {});
   assert.deepEqual(log, []);
 });
 
-test('each attempt of a call has its options, and misplaced ones are logged', async (t) => {
-  const { service, peer, log } = await connect(t);
-  const calling = service.call('com.p', [], { routingKey: 0, discloseMe: true, timeout: null, kwargs: { rkey: 1 } }, { rkey: 2 });
+test('each attempt of a call has its options', async (t) => {
+  const { service, peer } = await connect(t);
+  const calling = service.call('com.p', [], { routingKey: 0, discloseMe: true, timeout: null });
   const first = await peer.expect(CALL);
   peer.send(ERROR, CALL, first[1], {}, 'wamp.error.no_such_procedure', [], { refused_by_router: true });
   const second = await peer.expect(CALL);
   peer.send(RESULT, second[1], {});
   await calling;
   for (const [, , options] of [first, second]) assert.deepEqual([options.rkey, options.disclose_me], [0, true]);
-  service.stream('com.p', [], {}, { rkey: 2 });
-  assert.match(log.join(), /call ignores its fourth.*"rkey" in kwargs.*stream ignores its fourth/);
   for (const options of [{ routingKey: null }, { routingKey: NaN }, { routingKey: {} }, { discloseMe: 1 }]) {
     await assert.rejects(service.call('com.p', [], options), TypeError);
   }
@@ -92,11 +89,9 @@ test('an audience counts also if a getter of a class returns it', async (t) => {
   assert.deepEqual(await publish(new ForAnn()), { eligible_authid: ['ann'] });
 });
 
-test('an inherited method or null is no option', async (t) => {
-  const { service, publish, log } = await connect(t);
-  assert.deepEqual(await publish(Object.create({ retain() {}, exclude: null })), {});
-  assert.match(log.join(), /ignoring the inherited option retain/);
-  for (const options of [{ exclude: null }, Object.create({ eligibleAuthid: 'ann' })]) {
-    await assert.rejects(service.publish('com.t', [], options), TypeError);
+test('a malformed inherited option is refused', async (t) => {
+  const { service } = await connect(t);
+  for (const inherited of [{ retain() {} }, { eligibleAuthid: 'ann' }, { eligible: null }]) {
+    await assert.rejects(service.publish('com.t', [], Object.create(inherited)), TypeError);
   }
 });

@@ -7,7 +7,8 @@ const { CallError } = require('..');
 const { Flag } = require('../lib/flag');
 const { renewToken } = require('../lib/tokens');
 const {
-  ABORT, AUTHENTICATE, CALL, CHALLENGE, ERROR, EVENT, GOODBYE, INVOCATION, PUBLISH, RESULT, WELCOME, YIELD, setUp, until,
+  ABORT, AUTHENTICATE, CALL, CHALLENGE, ERROR, EVENT, GOODBYE, INVOCATION, PUBLISH, RESULT, UNSUBSCRIBE, UNSUBSCRIBED, WELCOME, YIELD,
+  setUp, until,
 } = require('./router');
 
 const timeout = 600_000;
@@ -89,6 +90,7 @@ test('a service whose successor is lost moves and connects again, and its stop w
   assert.equal(next.hello.authextra.succeeds, undefined);
   await next.acceptSubscription(5);
   service.stop();
+  next.send(UNSUBSCRIBED, (await next.expect(UNSUBSCRIBE))[1]);
   old.send(RESULT, request, {}, [7]);
   assert.equal(await open, 7);
   await Promise.all([old.expect(GOODBYE), next.expect(GOODBYE)]);

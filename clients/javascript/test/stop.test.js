@@ -6,7 +6,8 @@ const { setTimeout: sleep } = require('node:timers/promises');
 const { ApplicationError, callAll } = require('..');
 const { platform } = require('../lib/node/index');
 const {
-  CALL, EVENT, GOODBYE, INVOCATION, RESULT, SUBSCRIBE, SUBSCRIBED, UNREGISTER, UNREGISTERED, YIELD, setUp, until,
+  CALL, EVENT, GOODBYE, INVOCATION, RESULT, SUBSCRIBE, SUBSCRIBED, UNREGISTER, UNREGISTERED, UNSUBSCRIBE, UNSUBSCRIBED, YIELD,
+  runCode, setUp, until,
 } = require('./router');
 
 const timeout = 600_000;
@@ -69,7 +70,7 @@ test('a local call fails like any other', async (t) => {
   const cases = [
     [() => Promise.reject(new ApplicationError('com.own')), 'com.own', timeout],
     [() => Promise.reject(new Error('handler broke')), 'wamp.error.runtime_error', timeout],
-    [() => 1n, 'wamp.error.invalid_payload', timeout],
+    [() => NaN, 'wamp.error.invalid_payload', timeout],
     [(signal) => once(signal, 'abort'), 'wamp.error.timeout', 10],
   ];
   service.procedure('com.inner', ([i], _, invocation) => cases[i][0](invocation.signal));
@@ -123,22 +124,69 @@ test('a service starts again, and resumes behind the last event that it has hand
   let handled = 0;
   service.subscribe('com.t', async () => {
     handled++;
-    await until(() => service.stopping);
+    await until(() => log.join().includes('dropped'));
   }, { resume: true });
   let peer = await join();
   assert.throws(() => service.start(), /already started/);
   const [, request] = await peer.expect(SUBSCRIBE);
   peer.sendTogether([SUBSCRIBED, request, 5], [EVENT, 5, 1, { _position: 'a' }], [EVENT, 5, 2, { _position: 'b' }]);
   await until(() => handled === 1);
-  const stopped = service.stop();
+  const stopped = service.stop({ timeout: 0 });
+  await peer.expect(UNSUBSCRIBE);
   await peer.expect(GOODBYE);
   peer.send(GOODBYE, {}, 'wamp.close.goodbye_and_out');
   await stopped;
-  assert.match(log.join(), /dropped 1 events of com.t/);
+  assert.match(log.join(), /dropped 1 events of com.t: not handled before the timeout of the stop/);
   service.start();
   peer = await welcome();
   assert.equal((await peer.expect(SUBSCRIBE))[2]._position, 'a');
   assert.equal(service.stopping, false);
+});
+
+test('a stop unsubscribes, and finishes the events that have arrived until then', async (t) => {
+  const { service, join, log } = await setUp(t);
+  service.subscribe('com.t', async ([number]) => {
+    await until(() => service.stopping);
+    await service.call('com.p', [number], { timeout });
+  });
+  const peer = await join();
+  await peer.acceptSubscription(5, [{}, 1], [{}, 2]);
+  await service.ready();
+  void service.stop();
+  const [, request] = await peer.expect(UNSUBSCRIBE);
+  for (const number of [1, 2]) assert.deepEqual(await peer.answer('com.p'), [number]);
+  await sleep(20); // the queue is empty meanwhile
+  peer.sendTogether([EVENT, 5, 1, {}, [3]], [UNSUBSCRIBED, request]);
+  assert.deepEqual(await peer.answer('com.p'), [3]);
+  await peer.expect(GOODBYE);
+  assert.doesNotMatch(log.join(), /dropp/);
+});
+
+test('the events that remain 20 s after a signal are logged, and give the status 1', async (t) => {
+  const { address, welcome } = await setUp(t);
+  const running = runCode(address, `
+    const { timers } = require('node:test').mock;
+    service.subscribe('com.t', async ([number]) => {
+      console.error('handling', number);
+      if (number === 1) {
+        timers.enable({ apis: ['setTimeout'] });
+        process.kill(process.pid);
+        while (!service.stopping) await new Promise(setImmediate);
+      }
+      await service.call('com.p', [], { timeout: null });
+      timers.tick(number === 1 ? 15_000 : 5001);
+    });
+    service.run();`);
+  const peer = await welcome();
+  await peer.acceptSubscription(5, ...[1, 2, 3, 4].map((number) => [{}, number]));
+  peer.send(UNSUBSCRIBED, (await peer.expect(UNSUBSCRIBE))[1]);
+  await peer.answer('com.p');
+  await peer.answer('com.p');
+  await peer.expect(GOODBYE);
+  peer.socket.terminate();
+  const { status, log } = await running;
+  assert.match(log, /handling 2\n.*ERROR dropped 2 events of com.t: not handled within 20 s of the stop/);
+  assert.equal(status, 1, log);
 });
 
 test('run logs the signal at which it stops', async (t) => {
@@ -167,6 +215,7 @@ test('a stop that lasts 5 s logs the handlers that it waits for', async (t) => {
   const setInterval = t.mock.method(globalThis, 'setInterval');
   peer.send(EVENT, 5, 1, {}, ['event']);
   await peer.expect(UNREGISTER);
+  await peer.expect(UNSUBSCRIBE);
   peer.sendTogether([INVOCATION, 1, 1, {}, ['first']], [INVOCATION, 2, 1, {}, ['second']]);
   await until(() => running.size === 3);
   const { arguments: [check], result: timer } = setInterval.mock.calls.find((call) => call.arguments[1] === 5000);
@@ -203,6 +252,7 @@ test('a loop of requests lets a handler finish after the timeout of a stop', asy
   await peer.acceptSubscription(1, [{}]);
   await until(() => finish);
   service.stop({ timeout: 0 });
+  await peer.expect(UNSUBSCRIBE);
   await peer.expect(GOODBYE);
   peer.send(GOODBYE, {}, 'wamp.close.goodbye_and_out');
   await until(() => !service.session);

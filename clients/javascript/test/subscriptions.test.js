@@ -177,11 +177,3 @@ test('a subscription costs about as much as a procedure, however many there are'
   });
   assert.ok(subscriptions < 15 * procedures, `${subscriptions} µs against ${procedures} µs`);
 });
-
-test('a saved position that is null causes a warning', async (t) => {
-  const { service, log } = await setUp(t);
-  service.subscribe('com.resumed', () => {}, { resume: true });
-  assert.deepEqual(log, []);
-  service.subscribe('com.t', () => {}, { resume: null, onGap() {} });
-  assert.match(log.join(), /com.t: resume is null/);
-});

@@ -7,9 +7,8 @@ const { setImmediate } = require('node:timers/promises');
 const { z } = require('zod');
 const { ApplicationError, Result } = require('..');
 const browser = require('../lib/browser/values');
-const { payload } = require('../lib/json');
-const { Warnings } = require('../lib/warnings');
-const { CALL, ERROR, INVOCATION, PUBLISH, YIELD, setUp } = require('./router');
+const { decode, payload: encode } = require('../lib/json');
+const { CALL, ERROR, EVENT, INVOCATION, PUBLISH, RESULT, YIELD, setUp, until } = require('./router');
 
 test('arguments are encoded on entry', async (t) => {
   const { service, join } = await setUp(t);
@@ -24,53 +23,108 @@ test('arguments are encoded on entry', async (t) => {
   assert.deepEqual((await peer.expect(CALL))[4], [[1, 2]]);
 });
 
-const EMPTIED = [
+class Money {
+  #cents = 5;
+
+  get cents() {
+    return this.#cents;
+  }
+}
+
+const UNSENDABLE = [
   new Map([[1, 2]]), new Set([1]), new Blob(['a']).stream(), new Error('text'), /a/, new URLSearchParams('a=1'), [1].values(),
-];
-const DIMINISHED = [
-  new Float32Array(1), Readable.from([]), NaN, Infinity, [() => {}], [Symbol('a')], new Date(NaN),
+  new Float32Array(1), Readable.from([]), NaN, Infinity, -Infinity, Symbol('a'), new Date(NaN), Promise.resolve(1), new Money(),
   Object.assign(new Error('text'), { code: 'ENOENT' }),
 ];
 
-function encode(args, kwargs, warnings = []) {
-  return payload(args, kwargs, new Warnings({ warn: (line) => warnings.push(line) }).inValues('com.p'));
-}
+test('a value that would arrive changed is refused at any depth, with its place', () => {
+  for (const value of UNSENDABLE) {
+    assert.throws(() => encode([1, value]), { error: 'wamp.error.invalid_payload', message: /^args\[1\]: / });
+    assert.throws(() => encode([{ a: [0, { 'b c': value }] }]), { message: /^args\[0\]\.a\[1\]\["b c"\]: / });
+    assert.throws(() => encode([], { limit: { toJSON: () => value } }), { message: /^kwargs\.limit: / });
+  }
+  assert.throws(() => encode([[() => {}]]), { message: 'args[0][0]: a function cannot be sent' });
+  assert.throws(() => encode([], new Map([[1, 2]])), /kwargs: a value of type Map cannot be sent/);
+});
 
-test('a value that loses content is sent as JSON.stringify writes it, with one warning', () => {
-  for (const [i, value] of [...DIMINISHED, ...EMPTIED.flatMap((nested) => [{ nested }, [nested]])].entries()) {
-    const warnings = [];
-    assert.equal(encode([value], { value }, warnings), `,${JSON.stringify([value])},${JSON.stringify({ value })}`, `value ${i}`);
-    assert.equal(warnings.length, 1, `value ${i}`);
+test('a result or error that would arrive changed fails its call', async (t) => {
+  const { service, join } = await setUp(t);
+  const answers = [
+    ['result.average: NaN is not a finite number', () => ({ average: NaN })],
+    ['result: a function cannot be sent', () => () => {}],
+    ['kwargs.why: a value of type Error cannot be sent', () => Promise.reject(new ApplicationError('com.no', [], { why: new Error() }))],
+    ['the arguments are not an array', () => new Result({ id: 1 })],
+  ];
+  service.procedure('com.p', ([i]) => answers[i][1]());
+  const peer = await join();
+  await peer.acceptRegistration();
+  for (const [i, [reason]] of answers.entries()) {
+    peer.send(INVOCATION, 1, 1, {}, [i]);
+    const [, , , , uri, args] = await peer.expect(ERROR);
+    assert.deepEqual([uri, args], ['wamp.error.invalid_payload', [`the answer of com.p cannot be sent: ${reason}`]]);
   }
 });
 
-test('a whole argument that would become {} is refused, like a value that JSON.stringify refuses', () => {
-  for (const [i, value] of [...EMPTIED, 1n].entries()) {
-    assert.throws(() => encode([value]), { error: 'wamp.error.invalid_payload' }, `argument ${i}`);
-    assert.throws(() => encode([], { value }), { error: 'wamp.error.invalid_payload' }, `keyword argument ${i}`);
+test('an integer that a number would change arrives as a BigInt, and is sent with the same digits', () => {
+  const numbers = ['0', '-9007199254740991', '9007199254740992', '1000000000000000000', '1e+21', '1.2345678901234568e+300'];
+  // A number would round 1234567890123456800 to ...768, and print 2^63 as ...6000.
+  const bigints = ['9007199254740993', '-1234567890123456789', '1234567890123456800', '9223372036854775808', '1'.padEnd(400, '0')];
+  for (const [texts, parse] of [[numbers, Number], [bigints, BigInt]]) {
+    for (const digits of texts) {
+      const text = `[${digits},{"__proto__":[${digits}],"a\\\\":"\\" ${digits} ","b":"\\u0000AQ=="},"${digits}"]`;
+      const [value, object, string] = decode(text);
+      assert.deepEqual([value, string], [parse(digits), digits]);
+      assert.deepEqual(Object.values(object), [[parse(digits)], `" ${digits} `, Buffer.of(1)]);
+      assert.equal(encode([value, object, string]), `,${text}`);
+    }
   }
-  assert.throws(() => encode([], new Map([[1, 2]])), /type Map cannot be sent/);
+  assert.deepEqual(decode(`[${'9'.repeat(4301)}]`), ['9'.repeat(4301)]);
 });
 
-test('each URI has one warning, and an error keeps its URI', async (t) => {
-  const { service, join, log } = await setUp(t);
-  service.procedure('com.p', ([fails]) => {
-    if (fails) throw new ApplicationError('com.conflict', [], { cause: new Error('text') });
-    return { average: NaN };
+test('a large number stays that number', () => {
+  const numbers = [2 ** 60, -(2 ** 63), 1_700_000_000_123 * 1e6, 1e20, 1e21];
+  assert.deepEqual(decode(encode(numbers).slice(1)), numbers);
+});
+
+test('a BigInt does not change how the values beside it are sent', () => {
+  const values = [new Date(0), { a: undefined, b() {}, c: [undefined, null] }, new Array(2), 'a"\n', true, -0];
+  assert.equal(encode([values, 5n]), `,[${JSON.stringify(values)},5]`);
+});
+
+test('a plain call of a stream gets each item as it was when it was yielded', async (t) => {
+  const { service, join } = await setUp(t);
+  service.procedure('com.p', function* () {
+    const sum = { total: 0 };
+    for (const n of [1, 2, 3]) {
+      sum.total += n;
+      yield sum;
+    }
   });
   const peer = await join();
   await peer.acceptRegistration();
-  peer.send(INVOCATION, 1, 1, {}, [false]);
-  assert.deepEqual((await peer.expect(YIELD))[3], [{ average: null }]);
-  peer.send(INVOCATION, 2, 1, {}, [true]);
-  assert.deepEqual((await peer.expect(ERROR)).slice(4), ['com.conflict', [], { cause: {} }]);
-  for (let i = 0; i < 2; i++) {
-    service.publish('com.t', [NaN]).catch(() => {});
-    assert.deepEqual((await peer.expect(PUBLISH))[4], [null]);
+  peer.send(INVOCATION, 1, 1, {});
+  assert.deepEqual((await peer.expect(YIELD))[3], [[{ total: 1 }, { total: 3 }, { total: 6 }]]);
+});
+
+test('an encrypted payload reaches no handler and no caller', async (t) => {
+  const { service, join, log } = await setUp(t);
+  const handler = t.mock.fn();
+  service.procedure('com.p', handler);
+  service.subscribe('com.t', handler);
+  const peer = await join();
+  await peer.acceptSubscription(5);
+  await peer.acceptRegistration();
+  const encrypted = { enc_algo: 'cryptobox' };
+  peer.send(INVOCATION, 1, 1, encrypted, '\0AQI=');
+  assert.equal((await peer.expect(ERROR))[4], 'wamp.error.invalid_argument');
+  peer.send(EVENT, 5, 1, encrypted, '\0AQI=');
+  await until(() => handler.mock.callCount() > 0 || /dropped an event: an encrypted payload/.test(log.join()));
+  assert.equal(handler.mock.callCount(), 0);
+  for (const [progress, request] of [[false, () => service.call('com.q')], [true, () => service.stream('com.q').next()]]) {
+    const failed = assert.rejects(request(), { error: 'wamp.error.invalid_payload' });
+    peer.send(RESULT, (await peer.expect(CALL))[1], { ...encrypted, progress }, '\0AQI=');
+    await failed;
   }
-  assert.deepEqual(log.filter((line) => line.includes('JSON')), [
-    'com.p: NaN in the property "average" loses its content in JSON', 'com.t: NaN loses its content in JSON',
-  ]);
 });
 
 test('a refused publication rejects, and is logged for a program that does not await it', async (t) => {
@@ -107,9 +161,7 @@ test('other values are sent as JSON.stringify writes them, and are not changed',
     scale = () => {};
   }
   const values = [new Point(), new Date(0), new URL('ws://a/'), Object.create(null), new String('a'), [undefined], { toJSON: () => [1] }];
-  const warnings = [];
-  assert.equal(encode(values, undefined, warnings), `,${JSON.stringify(values)}`);
-  assert.deepEqual(warnings, []);
+  assert.equal(encode(values), `,${JSON.stringify(values)}`);
   const binary = Object.freeze({ a: Object.freeze([Buffer.of(0, 1).subarray(1)]), b: Uint8Array.of(1).buffer });
   assert.equal(encode([binary]), `,${JSON.stringify([{ a: ['\0AQ=='], b: '\0AQ==' }])}`);
 });

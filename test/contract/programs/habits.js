@@ -30,7 +30,7 @@ service.subscribe('com.app.events', async ([item]) => {
 });
 
 service.procedure('com.app.single', ([action, item]) => {
-  if (action === 'unencodable') return 3n;
+  if (action === 'unencodable') return new Set();
   if (action === 'exit') process.exit(3);
   if (action === 'stop') {
     service.stop();

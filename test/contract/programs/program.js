@@ -69,7 +69,7 @@ function addProcedures(service) {
       const error = new Error('handler broke');
       throw Object.assign(error, { request: { error } });
     }
-    return kind === 'large' ? 'x'.repeat(2 << 20) : { count: 3n };
+    return kind === 'large' ? 'x'.repeat(2 << 20) : { count: new Set() };
   });
   service.procedure('com.billing.block', makeCharge(service));
   service.procedure('com.billing.count', async function* ([n]) {

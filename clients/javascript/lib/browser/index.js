@@ -58,6 +58,7 @@ const platform = {
       },
     };
   },
+  hasAsyncContext: false,
   yieldToLoop: () => new Promise((resolve) => {
     if (typeof MessageChannel === 'undefined') { // as in React Native
       setTimeout(resolve, 0);

@@ -1,22 +1,21 @@
 // The Session of Autobahn that service.session returns. It has no connection of its own: it uses the package's session.
 'use strict';
 const autobahn = require('autobahn');
-const { INVALID_PAYLOAD, PayloadError, trace } = require('../errors');
-const { fields, programFields } = require('../json');
+const { encodeValue } = require('../encoding');
+const { ApplicationError, INVALID_PAYLOAD, PayloadError, RUNTIME_ERROR, isNested, reportFailure, trace } = require('../errors');
+const { fields, payload } = require('../json');
 const {
-  CALL, CANCEL, ERROR, EVENT, GOODBYE, HELLO, INVOCATION, RESULT, SUBSCRIBE, SUBSCRIBED, UNREGISTER, UNREGISTERED, UNSUBSCRIBE,
-  UNSUBSCRIBED, WELCOME, YIELD,
+  CALL, CANCEL, ERROR, EVENT, GOODBYE, HELLO, INVOCATION, PUBLISH, RESULT, SUBSCRIBE, SUBSCRIBED, UNREGISTER, UNREGISTERED,
+  UNSUBSCRIBE, UNSUBSCRIBED, WELCOME, YIELD,
 } = require('../messages');
 const { topicKey } = require('../sharing');
 
 /** @import { SessionAdapter } from '../platform' */
 /** @import { Session } from '../session' */
 
-// The label used instead of a URI in warnings, because YIELD and ERROR do not name their procedure.
-const SOURCE = 'service.session';
-// Maps a message type to the index of its arguments among the fields after the request id. Autobahn itself checks the arguments of CALL and
-// PUBLISH.
-const ARGS_AT = { [YIELD]: 1, [ERROR]: 2 };
+// Maps a message type to the index of its arguments among the fields after the request id.
+/** @type {Record<number, number>} */
+const ARGS_AT = { [YIELD]: 1, [ERROR]: 2, [CALL]: 2, [PUBLISH]: 2 };
 
 /** @implements {SessionAdapter} */
 class AutobahnAdapter {
@@ -35,8 +34,11 @@ class AutobahnAdapter {
    */
   #calls = new Set();
 
-  /** @param {Session} host */
-  constructor(host) {
+  /**
+   * @param {Session} host
+   * @param {boolean} hasHooks
+   */
+  constructor(host, hasHooks) {
     this.#host = host;
     this.#transport = {
       send: (/** @type {any[]} */ message) => this.#send(message),
@@ -48,8 +50,36 @@ class AutobahnAdapter {
     };
     this.session = new autobahn.Session(this.#transport, defer, undefined, onError, onError);
     this.session._new_request_id = () => host.nextId();
+    if (hasHooks) Object.assign(this.session, { register: refuseHandler, subscribe: refuseHandler });
+    else this.#guardEndpoints();
     this.session.join(host.settings.realm);
     this.#transport.onmessage([WELCOME, host.id, host.abilities]);
+  }
+
+  /** Keeps a handler's unexpected error from its caller. Autobahn would send all properties of the error. */
+  #guardEndpoints() {
+    const register = this.session.register.bind(this.session);
+    this.session.register = (/** @type {string} */ uri, /** @type {any} */ endpoint, /** @type {unknown} */ options) => {
+      const guarded = async (/** @type {unknown[]} */ ...call) => {
+        try {
+          return await endpoint(...call);
+        } catch (error) {
+          throw this.#toAutobahnError(uri, error);
+        }
+      };
+      return register(uri, typeof endpoint === 'function' ? guarded : endpoint, options);
+    };
+  }
+
+  /**
+   * @param {string} uri
+   * @param {any} error
+   */
+  #toAutobahnError(uri, error) {
+    if (error instanceof autobahn.Error) return error;
+    if (error instanceof ApplicationError && !isNested(error)) return new autobahn.Error(error.error, error.args, error.kwargs);
+    const message = reportFailure(this.#host.settings.logger, uri, trace(error));
+    return new autobahn.Error(RUNTIME_ERROR, [message], isNested(error) ? { cause: error.error } : {});
   }
 
   /** @param {number} subscription */
@@ -63,7 +93,8 @@ class AutobahnAdapter {
     if (type === ERROR && message[1] === CALL && !this.#calls.delete(message[2])) return;
     if (type === RESULT && !this.#calls.has(message[1])) return;
     if (type === RESULT && !message[2].progress) this.#calls.delete(message[1]);
-    if (type === EVENT && !this.#subscriptions.has(message[1])) return;
+    // A notice belongs to the package's subscription with the same id, and Autobahn would take it for an event.
+    if (type === EVENT && (!this.#subscriptions.has(message[1]) || message[3]._notice !== undefined)) return;
     if (type === SUBSCRIBED) this.#endSubscribe(message[1], message[2]);
     if (type === ERROR && message[1] === SUBSCRIBE) this.#endSubscribe(message[2]);
     if (type === UNSUBSCRIBED && message[1] === 0 && !this.#subscriptions.delete(message[2].subscription)) return;
@@ -93,7 +124,7 @@ class AutobahnAdapter {
     } else if (type === YIELD && !rest[1].progress) {
       this.#answer(YIELD, rest[0], rest.slice(1));
     } else {
-      this.#host.send(type, rest[0], programFields(rest.slice(1), this.#host.settings.warnings.inValues(SOURCE), ARGS_AT[type]));
+      this.#host.send(type, rest[0], encodeFields(type, rest.slice(1)));
       if (type === SUBSCRIBE) this.#beginSubscribe(rest[0], topicKey(rest[2], rest[1].match));
     }
   }
@@ -138,17 +169,30 @@ class AutobahnAdapter {
   #answer(type, request, rest) {
     try {
       if (type === ERROR && typeof rest[1] !== 'string') throw new PayloadError(INVALID_PAYLOAD, "the error's URI is not a string");
-      const { warnings } = this.#host.settings;
-      const onLoss = type === ERROR ? warnings.inErrors(SOURCE) : warnings.inValues(SOURCE);
-      this.#host.send(type, request, programFields(rest, onLoss, ARGS_AT[type]));
+      this.#host.send(type, request, encodeFields(type, rest));
     } catch (error) {
       const failure = error instanceof PayloadError ? error : new PayloadError(INVALID_PAYLOAD, 'not valid JSON');
       const cause = failure.forAnswer('a handler');
-      this.#host.settings.logger.error(cause);
+      this.#host.settings.logger.error(cause + failure.details);
       this.#host.send(ERROR, request, fields({}, failure.error, [cause]));
     }
     this.#host.forget(request);
   }
+}
+
+function refuseHandler() {
+  throw new Error('a handler of service.session would run without the hooks; use register(service, ...) or service.subscribe');
+}
+
+/**
+ * Encodes the fields that follow the request id in a message of Autobahn. It throws PayloadError.
+ * @param {number} type
+ * @param {unknown[]} values
+ */
+function encodeFields(type, values) {
+  const argsAt = ARGS_AT[type] ?? values.length;
+  const head = values.slice(0, argsAt).map((value) => `,${encodeValue(value, 'options')}`);
+  return head.join('') + payload(values[argsAt], values[argsAt + 1]);
 }
 
 /** Returns a deferred result as Autobahn expects one. Partial results go to the promise's onProgress. */

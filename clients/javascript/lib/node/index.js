@@ -1,7 +1,7 @@
 // The Platform implementation for Node.js. package.json replaces this file with ../browser/index.js in a page.
 'use strict';
 const { AsyncLocalStorage } = require('node:async_hooks');
-const { hostname } = require('node:os');
+const { constants, hostname } = require('node:os');
 const { setImmediate } = require('node:timers/promises');
 const autobahn = require('autobahn');
 const { AutobahnAdapter } = require('./adapter');
@@ -21,6 +21,13 @@ const SILENCE_WITHOUT_HEARTBEATS = 30_000;
 
 // The number of run() calls that have received a stop signal and have not returned yet.
 let stoppingRuns = 0;
+/** The functions that were passed to atExit. @type {(() => number)[]} */
+const exitChecks = [];
+
+function setExitStatus() {
+  const status = exitChecks.reduce((highest, check) => Math.max(highest, check()), 0);
+  if (status > 0) process.exitCode ??= status;
+}
 
 /** @type {import('../platform').Platform} */
 const platform = {
@@ -32,18 +39,19 @@ const platform = {
   login: readLogin,
   dialer,
   createStorage: () => new AsyncLocalStorage(),
+  hasAsyncContext: true,
   yieldToLoop: () => setImmediate(),
   onSignal(signaled) {
     let received = false;
     const unlisten = () => SIGNALS.forEach((signal) => process.off(signal, listener));
-    /** @param {string} signal */
+    /** @param {NodeJS.Signals} signal */
     function listener(signal) {
       if (received) return;
       received = true;
       // A later signal ends the process. Keep listening until then even if the stop is quicker, for the sake of the program's clean-up.
       setTimeout(unlisten, SAME_SIGNAL_WITHIN).unref();
       stoppingRuns++;
-      signaled(signal);
+      signaled(signal, 128 + constants.signals[signal]);
     }
     SIGNALS.forEach((signal) => process.on(signal, listener));
     return () => {
@@ -55,12 +63,13 @@ const platform = {
       if (stoppingRuns === 0) setTimeout(() => process.exit(), EXIT_AFTER).unref();
     };
   },
-  markFailed() {
-    process.exitCode ??= 1;
+  atExit(check) {
+    if (exitChecks.length === 0) process.once('exit', setExitStatus);
+    exitChecks.push(check);
   },
   Result: autobahn.Result,
   isLibraryError: (error) => error instanceof autobahn.Error,
-  createAdapter: (host) => new AutobahnAdapter(host),
+  createAdapter: (host, hasHooks) => new AutobahnAdapter(host, hasHooks),
 };
 
 module.exports = { platform };

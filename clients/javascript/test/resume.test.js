@@ -1,0 +1,77 @@
+// Tests what a subscription without the option resume gets after a reconnect, and the calls that are sent behind subscriptions.
+'use strict';
+const assert = require('node:assert/strict');
+const { test } = require('node:test');
+const { setTimeout: sleep } = require('node:timers/promises');
+const { CALL, SUBSCRIBE, SUBSCRIBED, setUp, until } = require('./router');
+
+const RESUMES = { x_resumes: true };
+
+for (const options of [{}, { resume: null }]) {
+  test(`a subscription with ${JSON.stringify(options)} resumes at the routers that offer it`, async (t) => {
+    const { service, join } = await setUp(t);
+    const got = [];
+    service.subscribe('com.t', ([name]) => got.push(name), { ...options, onGap: () => got.push('gap') });
+    const sent = [];
+    for (const [abilities, name, position] of [[RESUMES, 'a', '1'], [RESUMES, 'b', '2'], [{}, 'c'], [RESUMES, 'd', '4']]) {
+      const peer = await join(abilities);
+      sent.push(await peer.acceptSubscription(5, [{ _position: position }, name]));
+      await until(() => got.includes(name));
+      peer.socket.terminate();
+    }
+    assert.deepEqual(sent.map((each) => each._position), ['', '1', undefined, '']);
+    assert.deepEqual(got, ['a', 'b', 'gap', 'c', 'gap', 'd']);
+    assert.match(sent[0]._subscriber, /^[0-9a-f]{32}$/);
+    assert.equal(sent[1]._subscriber, sent[0]._subscriber);
+  });
+}
+
+test('one line logs the topics without a history, except those with resume: false', async (t) => {
+  const { service, join, log } = await setUp(t);
+  service.subscribe('com.never', () => {}, { resume: false });
+  for (let i = 0; i < 12; i++) service.subscribe(`com.t${i}`, () => {});
+  for (const session of [1, 2]) {
+    const peer = await join(RESUMES);
+    assert.deepEqual(await peer.acceptSubscription(100), { match: 'exact' });
+    for (let i = 0; i < 12; i++) await peer.acceptSubscription(i + 1);
+    await until(() => log.filter((line) => line.startsWith('ready')).length === session);
+    peer.socket.terminate();
+  }
+  const gaps = log.filter((line) => line.includes('missing'));
+  assert.equal(gaps.length, 1);
+  assert.match(gaps[0], /^events of com.t0, .*, com.t9 and 2 more topics may be missing$/);
+});
+
+test('a handler that is added during an outage gets all retained events', async (t) => {
+  const { service, join } = await setUp(t);
+  const got = [];
+  service.subscribe('com.t', () => got.push('first'));
+  let peer = await join(RESUMES);
+  await peer.acceptSubscription(5, [{ _position: '1' }]);
+  await until(() => got.length === 1);
+  peer.socket.terminate();
+  await until(() => service.state === 'connecting');
+  service.subscribe('com.t', ([name]) => got.push(name), { retained: true });
+  peer = await join(RESUMES);
+  assert.equal((await peer.acceptSubscription(5)).get_retained, undefined);
+  assert.equal((await peer.acceptSubscription(5, [{ retained: true }, 'state'])).get_retained, true);
+  await until(() => got.length === 2);
+  assert.deepEqual(got, ['first', 'state']);
+});
+
+test("a call's timeout runs once the earlier subscriptions are answered", async (t) => {
+  const { service, join } = await setUp(t);
+  const peer = await join();
+  await service.ready();
+  service.subscribe('com.earlier', () => {});
+  let error;
+  service.call('com.p', [], { timeout: 20 }).catch((failure) => (error = failure.error));
+  service.subscribe('com.later', () => {});
+  const [, request] = await peer.expect(SUBSCRIBE, 'com.earlier');
+  await peer.expect(CALL);
+  await sleep(60);
+  assert.equal(error, undefined);
+  peer.send(SUBSCRIBED, request, 5);
+  await until(() => error);
+  assert.equal(error, 'wamp.error.timeout');
+});

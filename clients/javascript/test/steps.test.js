@@ -1,0 +1,141 @@
+// Tests the subscriptions and registrations that steps of onSession make.
+'use strict';
+const assert = require('node:assert/strict');
+const { test } = require('node:test');
+const { setImmediate } = require('node:timers/promises');
+const { register } = require('..');
+const { platform: browser } = require('../lib/browser/index');
+const { platform } = require('../lib/node/index');
+const { scopes } = require('../lib/scope');
+const { EVENT, INVOCATION, REGISTER, UNREGISTER, UNREGISTERED, YIELD, setUp, until } = require('./router');
+
+/** Publishes an event to the subscription 5, and returns the sorted names of the handlers that have got it. */
+async function receivers(service, peer, got) {
+  peer.send(EVENT, 5, 1, {});
+  await Promise.all([service.call('com.p', [], { timeout: null }), peer.answer('com.p')]); // also fails at an UNSUBSCRIBE
+  await setImmediate();
+  return got.splice(0).sort();
+}
+
+function simulateBrowser(t) {
+  const storage = browser.createStorage();
+  t.mock.method(scopes, 'run', storage.run);
+  t.mock.method(scopes, 'getStore', storage.getStore);
+  platform.hasAsyncContext = false;
+  t.after(() => (platform.hasAsyncContext = true));
+}
+
+for (const where of ['Node.js', 'a browser']) {
+  test(`in ${where}, a step replaces only the subscriptions of its earlier runs, also after an await`, async (t) => {
+    if (where === 'a browser') simulateBrowser(t);
+    const { service, join } = await setUp(t);
+    const got = [];
+    const ends = [];
+    let session = 0;
+    const subscribe = (name) => ends.push(service.subscribe('com.t', () => got.push(name)));
+    service.subscribe('com.t', () => got.push('outside'));
+    service.onSession(async () => {
+      subscribe(`a${session}`);
+      await setImmediate();
+      subscribe(`b${session}`);
+    });
+    service.onSession(() => subscribe(`c${session}`));
+    for (session = 1; session <= 3; session++) {
+      const peer = await join();
+      await peer.acceptSubscription(5);
+      await until(() => ends.length === 3 * session);
+      for (const end of ends.slice(0, -3)) end();
+      assert.deepEqual(await receivers(service, peer, got), [`a${session}`, `b${session}`, `c${session}`, 'outside']);
+      if (session === 3) {
+        ends.at(-1)();
+        assert.deepEqual(await receivers(service, peer, got), ['a3', 'c3', 'outside']);
+      }
+      peer.socket.terminate();
+    }
+  });
+}
+
+test('the new handler takes over the queue and the position', async (t) => {
+  const { service, join } = await setUp(t);
+  const got = [];
+  let runs = 0;
+  service.onSession(() => {
+    const run = ++runs;
+    service.subscribe('com.t', async ([name]) => {
+      got.push(`${name} in ${run}`);
+      await until(() => runs > 1);
+    }, { resume: `saved ${run}` });
+  });
+  let peer = await join();
+  await peer.acceptSubscription(5, [{ _position: '1' }, 'a'], [{ _position: '2' }, 'b']);
+  await until(() => got.length === 1);
+  for (const session of [2, 3]) {
+    peer.socket.terminate();
+    peer = await join();
+    assert.equal((await peer.acceptSubscription(5))._position, '2');
+    await until(() => runs === session && got.length === 2);
+  }
+  assert.deepEqual(got, ['a in 1', 'b in 2']);
+});
+
+test('the retry of a failed step replaces its subscription', async (t) => {
+  const { service, join } = await setUp(t);
+  const got = [];
+  let runs = 0;
+  service.onSession(() => {
+    const run = ++runs;
+    service.subscribe('com.t', () => got.push(run));
+    if (run === 1) throw new Error('not yet');
+  });
+  const peer = await join();
+  await peer.acceptSubscription(5);
+  await until(() => runs === 2);
+  assert.deepEqual(await receivers(service, peer, got), [2]);
+});
+
+test('a run that a later one has overtaken adds no handler', async (t) => {
+  const { service, join } = await setUp(t);
+  const got = [];
+  let runs = 0;
+  let finished = 0;
+  service.onSession(async () => {
+    const run = ++runs;
+    if (run === 1) await until(() => finished > 0);
+    service.subscribe('com.t', () => got.push(run));
+    finished++;
+  });
+  let peer = await join();
+  await until(() => runs === 1);
+  peer.socket.terminate();
+  peer = await join();
+  await peer.acceptSubscription(5);
+  await until(() => finished === 2);
+  assert.deepEqual(await receivers(service, peer, got), [2]);
+});
+
+test('a step replaces its registration, and registers again only with other options', async (t) => {
+  const { service, join, log } = await setUp(t);
+  const registrations = [];
+  service.onSession(async () => {
+    await setImmediate();
+    const run = registrations.length + 1;
+    registrations.push(register(service, 'com.p', () => run, { concurrency: run < 3 ? 1 : 2 }));
+  });
+  for (const session of [1, 2, 3]) {
+    const peer = await join();
+    await peer.acceptRegistration(1);
+    await until(() => registrations.length === session || log.join().includes('failed'));
+    registrations.at(-2)?.unregister();
+    if (session === 3) {
+      peer.send(UNREGISTERED, (await peer.expect(UNREGISTER))[1]);
+      await until(() => peer.inbox.length > 0);
+      assert.deepEqual([peer.inbox[0][0], peer.inbox[0][2].concurrency], [REGISTER, 2]);
+      await peer.acceptRegistration(1);
+    }
+    await registrations.at(-1).ready();
+    peer.send(INVOCATION, 1, 1, {});
+    assert.deepEqual((await peer.expect(YIELD))[3], [session]);
+    peer.socket.terminate();
+  }
+  assert.throws(() => register(service, 'com.p', () => {}), /already has a handler/);
+});

@@ -32,7 +32,7 @@ spec:
 	}
 }
 
-func TestCheckFailsOnlyForTokensThatAreKnownToGetAConfinedRole(t *testing.T) {
+func TestCheckFailsOnlyForTokensThatAreKnownToHaveUnusableAuthIDs(t *testing.T) {
 	const realm = `
 apiVersion: v1
 kind: Secret
@@ -57,9 +57,8 @@ spec:
 	}{
 		{[]string{"authidClaim: email, role: device"}, "an email address has a dot", true},
 		{[]string{"authidClaim: email, roleClaim: groups"}, "note: realm fleet: spec.tokens[0].authidClaim", false},
-		{[]string{"role: device", "roleClaim: groups"}, "note: realm fleet: spec.tokens[1]", false},
-		{[]string{"roleClaim: groups", "role: device"}, "note: realm fleet: spec.tokens[1]", false},
-		{[]string{"roleClaim: groups", "role: device", "role: device"}, "users of https://1.example and https://2.example", true},
+		{[]string{"role: staff", "role: staff"}, "spec.tokens[1]: tokens of https://1.example are refused", true},
+		{[]string{"role: staff", "role: staff, authidPrefix: 'partner:'"}, "good: 1 realm", false},
 	} {
 		documents := realm
 		for i, fields := range c.issuers {

@@ -118,7 +118,7 @@ func TestMissingSecrets(t *testing.T) {
 			s[scramName] = Secret{Reason: ReasonSecretUnreadable, Trouble: "the operator may not."}
 		}, ReasonSecretUnreadable,
 			[]string{"carol cannot authenticate with scram: the operator may not."}},
-		{"all Secrets are missing", func(s Secrets) { clear(s) }, ReasonSecretNotFound, []string{"And 1 more are missing."}},
+		{"all Secrets are missing", func(s Secrets) { clear(s) }, ReasonSecretNotFound, []string{"And 1 more."}},
 	} {
 		secrets := referencedSecrets()
 		c.change(secrets)

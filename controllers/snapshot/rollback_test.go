@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"bytes"
+	"maps"
 	"os"
 	"path/filepath"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/rules/permissions"
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
@@ -56,5 +58,17 @@ func TestSharingSurvivesThePreviousRelease(t *testing.T) {
 		if bytes.Contains(s.Content, []byte(name)) {
 			t.Errorf("the snapshot has %s:\n%s", name, s.Content)
 		}
+	}
+}
+
+// The statement that two issuers have the same users can be written before an upgrade, and is still there after a rollback.
+func TestSameUsersSurviveThePreviousRelease(t *testing.T) {
+	t.Parallel()
+	shop := tenant(t, "shop", twoIssuers)
+	shop.Annotations = map[string]string{permissions.SameUsersAnnotation: "https://a.example https://b.example"}
+	s := compile(new(Compiler), sharedCluster(), []v1alpha1.WampRealm{storedByPreviousRelease(t, shop)}, nil)
+	served := load(t, s).Realms[0]
+	if refused := permissions.RefusedLogins(served); len(refused) > 0 || !maps.Equal(served.Annotations, shop.Annotations) {
+		t.Errorf("routers get the annotations %v and refuse %v, want %v and no refusal", served.Annotations, refused, shop.Annotations)
 	}
 }

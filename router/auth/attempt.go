@@ -25,14 +25,14 @@ type Attempt struct {
 	Session uint64
 	// Connection is the client's connection.
 	Connection *transport.Info
-	// AnyOrigin reports whether pages of every web site may connect.
-	AnyOrigin bool
 	// Origins lists the origins of the web pages that may connect.
 	Origins []string
 	// OnCookie is called with the value of a session cookie before an authenticator is asked about it. It may be nil.
 	OnCookie func(value string)
 	// OnInvalidCookie is called with the name of a session cookie that is ignored because of its value. It may be nil.
 	OnInvalidCookie func(name string)
+	// OnUntrustedPage is called with the origin of a page whose cookies do not count. It may be nil.
+	OnUntrustedPage func(origin string)
 	// Transport returns the description of the connection for authenticators; it may be nil.
 	Transport func() map[string]any
 	// Challenge sends a CHALLENGE, at most once. Admit returns its errors unchanged.
@@ -52,6 +52,8 @@ type Attempt struct {
 	ignoresCookies bool
 	// byCookie is true if the value of a session cookie is used as the client's ticket.
 	byCookie bool
+	// ignoredCookie explains why a cookie does not count for the client's page. It is empty if there is no such cookie.
+	ignoredCookie string
 }
 
 // Admit returns the identity of a client, or why it is refused: a *Refusal, or the error of
@@ -65,9 +67,6 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 	}
 	if len(methods) == 0 {
 		methods = []string{Anonymous}
-	}
-	if r.fallsBackToTenantRealms(methods[:min(len(methods), maxMethods)], a) {
-		return r.tenantRealms.Admit(ctx, a)
 	}
 	// Build the fake principal that unknown names are challenged with even if the name is known, so that timing does not
 	// reveal which names exist.
@@ -122,7 +121,7 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 	}
 	switch open {
 	case "":
-		return Identity{}, noMatchingMethod(methods, missing)
+		return Identity{}, noMatchingMethod(methods, orElse(missing, a.ignoredCookie))
 	case Certificate:
 		return Identity{}, a.deniedCertificate()
 	}

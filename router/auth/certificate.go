@@ -77,7 +77,7 @@ func (r *Realm) admitCertificate(a *Attempt) (Identity, bool) {
 		return Identity{}, false
 	}
 	certificate := certificateOf(a.Connection.TLS)
-	if certificate == nil {
+	if certificate == nil || a.isUnlistedPage() {
 		return Identity{}, false
 	}
 	holds := func(p *principal) bool { return p.certificate.matches(certificate) }
@@ -90,6 +90,7 @@ func (r *Realm) admitCertificate(a *Attempt) (Identity, bool) {
 		p = r.orderedPrincipals[first]
 	}
 	id := p.identity(Certificate)
+	id.Expires = certificate.notAfter
 	id.verification = &loginVerification{ownsCredential: holds}
 	return id, true
 }
@@ -103,6 +104,9 @@ func (a *Attempt) deniedCertificate() error {
 	certificate := certificateOf(a.Connection.TLS)
 	if certificate == nil {
 		return denied()
+	}
+	if a.isUnlistedPage() {
+		return refusedToken("%s", a.untrustedPageAdvice("certificate"))
 	}
 	return refusedToken("these credentials are not accepted: the certificate has the subject %.1024q", certificate.subject)
 }

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-
-	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
 // An authenticator can name the session cookie of a web application. A client that would otherwise be anonymous then
@@ -24,7 +22,7 @@ func (r *Realm) sessionCookie(a *Attempt) (*authenticator, string) {
 		if by == nil {
 			continue
 		}
-		if value := a.cookie(by.cookie); value != "" && a.trustsSessionCookies() {
+		if value := a.cookie(by.cookie); value != "" && a.acceptsCookie() {
 			return by, value
 		}
 	}
@@ -89,31 +87,25 @@ func (a *Attempt) cookie(name string) string {
 	return found[len(found)-1].Value
 }
 
-// trustsSessionCookies reports whether a request comes from a page of the router's own host or of a listed origin, or
-// from no page at all.
-func (a *Attempt) trustsSessionCookies() bool {
-	request := a.headers()
-	if origin := request.Get("Origin"); origin != "" {
-		return a.trustsOrigin(request) || transport.ListsOrigin(a.Origins, origin)
-	}
-	// Requests for links, images and scripts have no Origin, so check Sec-Fetch-Site. That header is available only during a
-	// connection's first session.
-	return a.Connection != nil && a.Connection.Request != nil && request.Get("Sec-Fetch-Site") != "cross-site"
-}
-
-// transportFor returns the transport details to pass to an authenticator. It removes the authenticator's session cookie if
-// the request comes from an untrusted page.
+// transportFor returns the transport details to pass to an authenticator. If the request comes from an untrusted page, it
+// removes the authenticator's session cookie. It removes all cookies unless the allowed origins admit that page, because
+// an authenticator may read a cookie that it has not declared.
 func (a *Attempt) transportFor(by *authenticator) map[string]any {
 	about := a.Transport()
-	if by.cookie == "" || a.trustsSessionCookies() {
-		return about
-	}
 	cookies, _ := about["http_cookies"].(map[string]any)
-	delete(cookies, by.cookie)
 	headers, _ := about["http_headers_received"].(map[string]any)
-	delete(headers, "cookie")
-	if others := withoutCookie(a.headers(), by.cookie); others != "" && headers != nil {
-		headers["cookie"] = others
+	switch {
+	case a.headers().Get("Cookie") == "" || a.trustsCookies():
+	case a.isUnlistedPage():
+		a.noteIgnoredCookie()
+		clear(cookies)
+		delete(headers, "cookie")
+	case by.cookie != "":
+		delete(cookies, by.cookie)
+		delete(headers, "cookie")
+		if others := withoutCookie(a.headers(), by.cookie); others != "" && headers != nil {
+			headers["cookie"] = others
+		}
 	}
 	return about
 }
@@ -143,5 +135,5 @@ func withoutCookie(request http.Header, name string) string {
 // cookie that this other realm would not accept. asked is the authenticator's declaration in the realm that the client
 // requested, and selected is its declaration in the other realm.
 func (a *Attempt) evadesCookieRules(asked, selected *authenticator) bool {
-	return asked.cookie != selected.cookie && (a.byCookie || a.cookie(selected.cookie) != "" && !a.trustsSessionCookies())
+	return asked.cookie != selected.cookie && (a.byCookie || a.cookie(selected.cookie) != "" && !a.trustsCookies())
 }

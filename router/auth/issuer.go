@@ -2,9 +2,7 @@ package auth
 
 import (
 	"context"
-	"crypto"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,6 +13,8 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/jwks"
+	"github.com/wamp-operator/wamp-operator/internal/rules/permissions"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -26,13 +26,19 @@ type issuer struct {
 	authIDClaim, roleClaim, cookie string
 	audienceClaim, role            string
 	authIDPrefix                   string
+	// refusal explains why the realm refuses all tokens of the issuer, or is empty.
+	refusal string
+	// foreignPrefixes lists the beginnings of authids that belong to the users of other issuers.
+	foreignPrefixes []string
 	// attributeClaims maps each client attribute to the claim that holds its value.
 	attributeClaims map[string]string
 	verifier        *oidc.IDTokenVerifier
 	// keysErr is the reason why the issuer's public keys could not be loaded, or nil.
 	keysErr error
-	keyIDs  []string
-	// unknownKeyAt is when a token last named a key that is not in keyIDs, in seconds since 1970.
+	keys    jwks.Set
+	// signatures verifies the signature of a token with keys, and nothing else.
+	signatures oidc.StaticKeySet
+	// unknownKeyAt is when a token was last signed with a key that is not in keys, in seconds since 1970.
 	unknownKeyAt atomic.Int64
 }
 
@@ -80,30 +86,31 @@ func (r *Realm) newServiceAccountIssuer(authID string, secrets *secrets) *issuer
 // setKeys loads the issuer's public keys from a JSON Web Key Set, and skips unusable keys. err is the error, if any, from
 // reading the set.
 func (i *issuer) setKeys(set []byte, err error) {
-	var keys struct {
-		Keys []json.RawMessage `json:"keys"`
-	}
 	if err == nil {
-		if err = json.Unmarshal(set, &keys); err != nil {
-			err = fmt.Errorf("its keys are not a JSON Web Key Set: %w", err)
-		}
-	}
-	var public []crypto.PublicKey
-	for _, raw := range keys.Keys {
-		var key jose.JSONWebKey
-		if json.Unmarshal(raw, &key) == nil && key.IsPublic() && key.Valid() && key.Use != "enc" {
-			public = append(public, key.Key)
-			i.keyIDs = append(i.keyIDs, key.KeyID)
-		}
-	}
-	if err == nil && len(public) == 0 {
-		err = errors.New("the JSON Web Key Set has no public key for signatures")
+		i.keys, err = jwks.Parse(set)
 	}
 	i.keysErr = err
-	i.verifier = oidc.NewVerifier(i.name, &oidc.StaticKeySet{PublicKeys: public}, &oidc.Config{
+	for _, key := range i.keys.Keys {
+		i.signatures.PublicKeys = append(i.signatures.PublicKeys, key.Key)
+	}
+	i.verifier = oidc.NewVerifier(i.name, &i.signatures, &oidc.Config{
 		SupportedSigningAlgs: algorithms,
 		SkipClientIDCheck:    true, // the audience is checked separately, because it may be in another claim
 	})
+}
+
+// checkAuthID returns a *Refusal if an authid of this issuer could also be that of another issuer's user.
+func (i *issuer) checkAuthID(authID string) error {
+	if i.refusal != "" {
+		return refusedToken("%s", i.refusal)
+	}
+	for _, prefix := range i.foreignPrefixes {
+		if strings.HasPrefix(authID, prefix) {
+			return refusedToken("the authid begins with %q, the authidPrefix of another issuer: choose prefixes that no other authid begins with, "+
+				"or list both issuers in the WampRealm's annotation %s if their users are the same", prefix, permissions.SameUsersAnnotation)
+		}
+	}
+	return nil
 }
 
 // missingKeysRefusal returns the temporary refusal for tokens that arrive while the issuer's public keys are missing.
@@ -141,12 +148,22 @@ func (i *issuer) verify(ctx context.Context, token string) (*verifiedToken, erro
 	if _, isText := claims["sub"].(string); !isText && claims["sub"] != nil {
 		return nil, refusedToken("the claim sub of the token is not a text, which RFC 7519 requires")
 	}
-	if id := headerField(token, "kid"); id != "" && !slices.Contains(i.keyIDs, id) {
+	if i.lacksKeyOf(ctx, token) {
 		i.unknownKeyAt.Store(time.Now().Unix())
 		return nil, &Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the router does not have the key of the token yet: try again", Temporary: true,
-			Cause: fmt.Errorf("issuer %s: unknown key %.100q", i.name, id)}
+			Cause: fmt.Errorf("issuer %s: %s", i.name, i.keys.Explain(fmt.Sprintf("unknown key %.100q", headerField(token, "kid"))))}
 	}
 	return nil, refusedToken("the signature of the token is not by a key of its issuer, or the token is not valid yet or has no expiry")
+}
+
+// lacksKeyOf reports whether a token may be signed with a key that the router does not have yet. An issuer with a single key
+// may leave out kid (OpenID Connect Core, section 10.1), and then only the signature reveals a new key.
+func (i *issuer) lacksKeyOf(ctx context.Context, token string) bool {
+	if id := headerField(token, "kid"); id != "" {
+		return !slices.ContainsFunc(i.keys.Keys, func(key jose.JSONWebKey) bool { return key.KeyID == id })
+	}
+	_, err := i.signatures.VerifySignature(ctx, token)
+	return err != nil
 }
 
 // UnknownTokenKeys yields each issuer for which a client has presented a token signed with an unknown key, and the Unix time

@@ -3,6 +3,7 @@ package auth
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/rules/permissions"
@@ -29,6 +30,15 @@ func (r *authenticatorResult) verifiesAuthID(a *Attempt, method string) bool {
 		return a.AuthID == "" || r.keys != nil
 	}
 	return a.AuthID != ""
+}
+
+// CheckAuthID returns a *Refusal if a client with that authid cannot have the role, because a permission would give its URIs
+// to a client with a shorter authid.
+func (r *Role) CheckAuthID(authID string) error {
+	if r.hasAuthIDPrefix && strings.Contains(authID, ".") {
+		return refusedToken("%s", permissions.DottedAuthIDRefusal(authID, r.Name))
+	}
+	return nil
 }
 
 // WithAuthID returns a copy of r that also grants the permissions with {authid}, expanded with a client's proven authid.

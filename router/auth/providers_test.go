@@ -85,6 +85,7 @@ func TestUnknownKeyIsTemporary(t *testing.T) {
 		temporary bool
 	}{
 		"unknown key id":                        {"2", nil, true},
+		"unknown key without a key id":          {"", nil, true},
 		"forged token with a known key id":      {"1", nil, false},
 		"expired token with an unknown key id":  {"2", map[string]any{"exp": 1000}, false},
 		"wrong audience with an unknown key id": {"2", map[string]any{"aud": "other"}, false},

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/go-jose/go-jose/v4"
+
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
@@ -14,7 +16,7 @@ func TestTokenOfARequestNeedsNoName(t *testing.T) {
 	for want, token := range map[string]string{
 		"alice@example.com as user":  sign(t, issuerKey, nil),
 		"the token expired":          sign(t, issuerKey, map[string]any{"exp": 1000}),
-		"not by a key of its issuer": sign(t, otherKey, nil),
+		"not by a key of its issuer": sign(t, jose.JSONWebKey{Key: otherKey, KeyID: "1"}, nil),
 		"add it to spec.tokens":      sign(t, issuerKey, map[string]any{"iss": "https://other.example.com"}),
 	} {
 		for _, name := range []string{"", "alice"} {

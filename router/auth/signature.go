@@ -14,9 +14,6 @@ type SignedRequest struct {
 	// Action and URI are the requested action and its procedure or topic.
 	Action Action
 	URI    string
-	// Ambiguous is true if the request's body may be other signed text, such as a WAMP-CRA challenge, that is being replayed
-	// as a webhook. A signature made with the principal's WAMP-CRA secret is then not accepted.
-	Ambiguous bool
 	// Proves reports whether the request was signed with the given secret. It is called for unknown names too.
 	Proves func(secret []byte) bool
 }
@@ -30,55 +27,69 @@ type signingKey struct {
 	action Action
 	uri    string // empty allows all URIs
 	secret []byte
+	digest secretDigest
 }
 
-func newSigningKey(declared *v1alpha1.SignatureCredential, secret []byte) signingKey {
-	key := signingKey{scheme: declared.Scheme, action: Publish, uri: declared.URI, secret: secret}
+func newSigningKey(declared *v1alpha1.SignatureCredential, secret []byte, digest secretDigest) signingKey {
+	key := signingKey{scheme: declared.Scheme, action: Publish, uri: declared.URI, secret: secret, digest: digest}
 	if declared.Action == v1alpha1.ActionCall {
 		key.action = Call
 	}
 	return key
 }
 
-// secretsFor returns the secrets with which the principal may sign a request. A nil principal has none.
-func (p *principal) secretsFor(q *SignedRequest) (secrets [][]byte) {
+// keysFor returns the keys with which the principal may sign a request. A nil principal has none.
+func (p *principal) keysFor(q *SignedRequest) (keys []signingKey) {
 	if p == nil {
 		return nil
 	}
-	// A genuine webhook never targets a meta procedure, but an attacker could replay a captured webhook there.
-	diverted := q.webhook() && strings.HasPrefix(q.URI, "wamp.")
-	if p.signing == nil && p.cra != nil && !q.Ambiguous && !diverted {
-		return [][]byte{p.cra.hmacKey()}
+	if p.signing == nil && p.cra != nil && !q.webhook() {
+		return []signingKey{{secret: p.cra.hmacKey(), digest: p.secrets[WampCRA]}}
 	}
 	for _, key := range p.signing {
 		if key.scheme == q.Scheme && key.action == q.Action && (key.uri == "" || key.uri == q.URI) {
-			secrets = append(secrets, key.secret)
+			keys = append(keys, key)
 		}
 	}
-	return secrets
+	return keys
 }
 
 // AdmitSigned authenticates a signed request. The method of its identity is WampCRA.
 func (r *Realm) AdmitSigned(q SignedRequest) (Identity, error) {
 	p := r.principals[q.AuthID]
-	secrets := p.secretsFor(&q)
-	if len(secrets) == 0 {
-		q.Proves(r.decoySecret(WampCRA, q.AuthID)) // so that unknown names take the same time
+	keys := p.keysFor(&q)
+	if len(keys) == 0 {
+		return Identity{}, r.refuseWithoutKey(p, &q)
 	}
-	if !slices.ContainsFunc(secrets, q.Proves) {
+	proved := slices.IndexFunc(keys, func(key signingKey) bool { return q.Proves(key.secret) })
+	if proved < 0 {
 		return Identity{}, denied()
-	}
-	if p.signing == nil && q.webhook() && r.warn != nil {
-		if _, again := r.warnedAuthIDs.LoadOrStore(p.authID, true); !again {
-			r.warn("principal " + p.authID + " signs webhooks with its wampcra secret, so a captured one is valid for every URI of its role: move the secret to http.signatures")
-		}
 	}
 	q.Proves, q.URI = nil, strings.Clone(q.URI) // do not keep the request's body alive
 	id := p.identity(WampCRA)
-	id.verification = &loginVerification{}
+	id.verification = &loginVerification{secret: &provenSecret{digest: keys[proved].digest}}
+	id.verification.secret.accepted = func(now *principal) (digests []secretDigest) {
+		for _, key := range now.keysFor(&q) {
+			digests = append(digests, key.digest)
+		}
+		return digests
+	}
 	id.verification.recheck = func(r *Realm) bool {
 		now := r.principals[q.AuthID]
-		return len(now.secretsFor(&q)) > 0 && now.matchesIdentity(id)
+		return len(now.keysFor(&q)) > 0 && now.matchesIdentity(id)
 	}
 	return id, nil
+}
+
+// refuseWithoutKey returns the refusal for a request for which p, which may be nil, has no key. It always verifies one
+// signature, so that unknown names take the same time as known ones.
+func (r *Realm) refuseWithoutKey(p *principal, q *SignedRequest) error {
+	if p == nil || p.cra == nil || !q.webhook() {
+		q.Proves(r.decoySecret(WampCRA, q.AuthID))
+		return denied()
+	}
+	if !q.Proves(p.cra.hmacKey()) {
+		return denied()
+	}
+	return refusedToken("a wampcra secret cannot sign webhooks: give the principal a secret for this URI in http.signatures")
 }

@@ -1,29 +1,32 @@
 package auth
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-func TestWebhookWithTheSecretOfWampCRA(t *testing.T) {
+// The signature of a webhook does not cover its URI, so a secret that is not bound to one URI must not sign it.
+func TestWampCRASecretSignsNoWebhook(t *testing.T) {
 	t.Parallel()
-	r, warnings := realmWithPrincipals(t), 0
-	r.warn = func(string) { warnings++ }
+	r := realmWithPrincipals(t)
+	const advice = "give the principal a secret for this URI in http.signatures"
 	for _, c := range []struct {
-		scheme   v1alpha1.SignatureScheme
-		uri      string
-		admitted bool
-		warnings int
+		scheme v1alpha1.SignatureScheme
+		valid  bool
+		want   string
 	}{
-		{v1alpha1.SchemeCrossbar, "wamp.session.kill_all", true, 0},
-		{v1alpha1.SchemeGitHub, "wamp.session.kill_all", false, 0},
-		{v1alpha1.SchemeGitHub, "com.example.push", true, 1},
-		{v1alpha1.SchemeStripe, "com.example.paid", true, 1},
+		{v1alpha1.SchemeCrossbar, true, "alice as user"},
+		{v1alpha1.SchemeGitHub, true, advice},
+		{v1alpha1.SchemeGitLab, true, advice},
+		{v1alpha1.SchemeStripe, true, advice},
+		{v1alpha1.SchemeStandardWebhooks, true, advice},
+		{v1alpha1.SchemeGitHub, false, "these credentials are not accepted"},
 	} {
-		_, err := r.AdmitSigned(SignedRequest{AuthID: "alice", Scheme: c.scheme, Action: Call, URI: c.uri, Proves: func([]byte) bool { return true }})
-		if (err == nil) != c.admitted || warnings != c.warnings {
-			t.Errorf("case %+v: got %d warnings and the error %v", c, warnings, err)
+		request := SignedRequest{AuthID: "alice", Scheme: c.scheme, Action: Call, URI: "com.example.push", Proves: func([]byte) bool { return c.valid }}
+		if got := describeAdmission(r.AdmitSigned(request)); !strings.HasSuffix(got, c.want) {
+			t.Errorf("%s, valid signature %t: AdmitSigned() = %s, want %s", c.scheme, c.valid, got, c.want)
 		}
 	}
 }

@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/rules/permissions"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -40,7 +40,10 @@ func (r *Realm) compileTokens(declared *v1alpha1.WampRealm, secrets *secrets) {
 		r.tokens.roles = append(r.tokens.roles, role.Name)
 	}
 	for i := range declared.Spec.Tokens {
-		r.tokens.issuers = append(r.tokens.issuers, r.newIssuer(&declared.Spec.Tokens[i], secrets))
+		by := r.newIssuer(&declared.Spec.Tokens[i], secrets)
+		by.refusal = permissions.IssuerRefusal(declared, i)
+		by.foreignPrefixes = permissions.ForeignPrefixes(declared, i)
+		r.tokens.issuers = append(r.tokens.issuers, by)
 	}
 	for i := range declared.Spec.Principals {
 		p := &declared.Spec.Principals[i]
@@ -128,6 +131,9 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 	if id.AuthID = by.authIDOf(proof); id.AuthID == "" {
 		return Identity{}, refusedToken("the token has no text in the claim %s, which is the authid", by.authIDClaim)
 	}
+	if err := by.checkAuthID(id.AuthID); err != nil {
+		return Identity{}, err
+	}
 	if id.Role = by.roleOf(r, proof, a.AuthRole); id.Role == nil {
 		return Identity{}, refusedToken("the token has no role of the realm in the claim %s", by.roleClaim)
 	}
@@ -137,7 +143,7 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 	id.verification.recheck = func(now *Realm) bool {
 		return slices.ContainsFunc(now.tokens.issuers, func(i *issuer) bool {
 			if i.name != by.name || i.audience != by.audience || !slices.Contains(i.audiencesOf(proof.claims), i.audience) ||
-				i.authIDOf(proof) != id.AuthID || i.failedVerificationClaim(proof) != "" {
+				i.authIDOf(proof) != id.AuthID || i.failedVerificationClaim(proof) != "" || i.checkAuthID(id.AuthID) != nil {
 				return false
 			}
 			role := i.roleOf(now, proof, id.Role.Name)
@@ -199,29 +205,16 @@ func (r *Realm) admitByRequestToken(ctx context.Context, a *Attempt) (id Identit
 		return id, true, err
 	}
 	request := a.Connection.Request
-	if a.ignoresCookies || !a.trustsOrigin(request) {
+	if a.ignoresCookies {
 		return Identity{}, false, nil
 	}
 	for _, cookie := range (&http.Request{Header: request}).Cookies() {
-		if by := r.tokens.issuerFor(cookie.Value); by != nil && by.cookie == cookie.Name {
+		if by := r.tokens.issuerFor(cookie.Value); by != nil && by.cookie == cookie.Name && a.acceptsCookie() {
 			id, err := r.admitToken(ctx, a, by, cookie.Value)
 			return id, true, err
 		}
 	}
 	return Identity{}, false, nil
-}
-
-// trustsOrigin reports whether the request's cookies may authenticate it. Browsers send cookies with the requests of any web
-// page. So if every origin is allowed, only pages on the router's own host are trusted. The origin "null" is never trusted:
-// local files have it, and so do frames that any page can create.
-func (a *Attempt) trustsOrigin(request http.Header) bool {
-	origin := request.Get("Origin")
-	if origin == "" || !a.AnyOrigin && origin != "null" {
-		return true
-	}
-	page, err := url.Parse(origin)
-	own, _ := url.Parse("//" + request.Get("Host"))
-	return err == nil && own != nil && own.Hostname() != "" && strings.EqualFold(page.Hostname(), own.Hostname())
 }
 
 // admitTicket challenges the client for its ticket and verifies it, provided that the ticket could be an issuer's token.

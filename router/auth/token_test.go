@@ -126,6 +126,7 @@ func TestTicketIsAToken(t *testing.T) {
 	}
 	other := ed25519.NewKeyFromSeed(make([]byte, 32))
 	good := sign(t, issuerKey, nil)
+	named := sign(t, jose.JSONWebKey{Key: issuerKey, KeyID: "1"}, nil)
 	for name, c := range map[string]struct{ authID, ticket, want string }{
 		"user token": {"", good, "alice@example.com as user"},
 		"user token with a different authid in HELLO": {"mallory", good, "alice@example.com as user"},
@@ -138,8 +139,8 @@ func TestTicketIsAToken(t *testing.T) {
 		"pod token for the API server":                      {"", sign(t, issuerKey, with(map[string]any{"aud": kubernetes})), `request one with the audience "demo.shop.svc"`},
 		"pod token for both the routers and the API server": {"", sign(t, issuerKey, with(map[string]any{"aud": []string{ownService, kubernetes}})), `the audience "demo.shop.svc" alone`},
 		"token of an unknown ServiceAccount":                {"", sign(t, issuerKey, with(map[string]any{"sub": "system:serviceaccount:dev:billing-pods"})), "system:serviceaccount:dev:billing-pods"},
-		"token signed with an unknown key":                  {"", sign(t, other, nil), "the signature of the token is not by a key of its issuer"},
-		"token with a modified signature":                   {"", good[:len(good)-8] + "AAAAAAAA", "the signature of the token is not by a key of its issuer"},
+		"token signed with an unknown key":                  {"", sign(t, other, nil), "does not have the key of the token yet"},
+		"token with a modified signature":                   {"", named[:len(named)-8] + "AAAAAAAA", "the signature of the token is not by a key of its issuer"},
 		"token without a role":                              {"", sign(t, issuerKey, map[string]any{"realm_access": 7}), "no role of the realm in the claim realm_access.roles"},
 		"token without an authid":                           {"", sign(t, issuerKey, map[string]any{"email": 7}), "no text in the claim email"},
 		"token of an unknown issuer":                        {"", sign(t, issuerKey, map[string]any{"iss": "https://evil.example.com"}), `no tokens of the issuer "https://evil.example.com"`},
@@ -181,23 +182,18 @@ func TestTokenOfTheRequest(t *testing.T) {
 	r := withTokens(t, func(r *v1alpha1.WampRealm) { r.Spec.Anonymous = &v1alpha1.AnonymousAccess{Role: "guest"} })
 	good, old := sign(t, issuerKey, nil), sign(t, issuerKey, map[string]any{"exp": 1000})
 	for name, c := range map[string]struct {
-		header    http.Header
-		anyOrigin bool
-		want      string
+		header http.Header
+		want   string
 	}{
-		"header":                      {http.Header{"Authorization": {"Bearer " + good}}, false, "alice@example.com as user"},
-		"expired header":              {http.Header{"Authorization": {"bearer " + old}}, false, "the token expired"},
-		"header of a proxy":           {http.Header{"Authorization": {"Bearer of something else"}}, false, "guest-1 as guest"},
-		"password":                    {http.Header{"Authorization": {"Basic YTpi"}}, false, "guest-1 as guest"},
-		"cookie":                      {http.Header{"Cookie": {"a=b; session=" + good}}, false, "alice@example.com as user"},
-		"another cookie":              {http.Header{"Cookie": {"other=" + good}}, false, "guest-1 as guest"},
-		"cookie from the same origin": {http.Header{"Cookie": {"session=" + good}, "Origin": {"https://shop.example"}, "Host": {"shop.example:8443"}}, true, "alice@example.com as user"},
-		"cookie from a listed origin": {http.Header{"Cookie": {"session=" + good}, "Origin": {"https://app.example"}, "Host": {"shop.example"}}, false, "alice@example.com as user"},
-		"cookie from the null origin": {http.Header{"Cookie": {"session=" + good}, "Origin": {"null"}, "Host": {"shop.example"}}, false, "guest-1 as guest"},
-		"cookie from a foreign origin when all origins are allowed": {http.Header{"Cookie": {"session=" + good}, "Origin": {"https://evil.example"}, "Host": {"shop.example"}}, true, "guest-1 as guest"},
+		"header":            {http.Header{"Authorization": {"Bearer " + good}}, "alice@example.com as user"},
+		"expired header":    {http.Header{"Authorization": {"bearer " + old}}, "the token expired"},
+		"header of a proxy": {http.Header{"Authorization": {"Bearer of something else"}}, "guest-1 as guest"},
+		"password":          {http.Header{"Authorization": {"Basic YTpi"}}, "guest-1 as guest"},
+		"cookie":            {http.Header{"Cookie": {"a=b; session=" + good}}, "alice@example.com as user"},
+		"another cookie":    {http.Header{"Cookie": {"other=" + good}}, "guest-1 as guest"},
 	} {
 		a := (&scriptedClient{}).attempt("", respondWith(""))
-		a.Connection, a.AnyOrigin = &transport.Info{Request: c.header}, c.anyOrigin
+		a.Connection = &transport.Info{Request: c.header}
 		if got := describeAdmission(r.Admit(t.Context(), a)); !strings.Contains(got, c.want) {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}

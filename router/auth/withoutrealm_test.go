@@ -22,13 +22,12 @@ func TestTenantsDoNotDisableLoginsWithoutRealm(t *testing.T) {
 	if lobby := WithoutRealm([]*Realm{in("lab"), in("platform"), in("shop")}); lobby == nil || lobby.authenticators[Ticket].realm != "platform" {
 		t.Errorf("WithoutRealm() = %+v, want the authenticator of the cluster's namespace", lobby)
 	}
-	if WithoutRealm([]*Realm{in("lab"), in("shop")}) != nil {
-		t.Error("one tenant gets the tickets of another")
+	if WithoutRealm([]*Realm{in("lab")}) != nil {
+		t.Error("a tenant gets the tickets of clients that name no realm")
 	}
 }
 
-// A client that names no realm joins the realm in the cluster's namespace whenever that realm can admit the client. This holds even
-// if a tenant has an authenticator for another of the client's methods.
+// A client that names no realm can join only a realm in the cluster's namespace, whichever authenticators the tenants have.
 func TestTenantsTakeNoClientsWithoutRealm(t *testing.T) {
 	t.Parallel()
 	in := func(namespace string, methods ...v1alpha1.AuthMethod) *Realm {
@@ -47,10 +46,10 @@ func TestTenantsTakeNoClientsWithoutRealm(t *testing.T) {
 	}{
 		"a static key":                             {in("platform"), aliceKey, []string{Cryptosign}, "platform"},
 		"a static key after a ticket":              {in("platform"), aliceKey, []string{Ticket, Cryptosign}, "platform"},
-		"a key that is not static":                 {in("platform"), otherKey, []string{Cryptosign}, "lab"},
-		"a ticket before a key that is not static": {in("platform"), otherKey, []string{Ticket, Cryptosign}, "lab"},
+		"a key that is not static":                 {in("platform"), otherKey, []string{Cryptosign}, ""},
+		"a ticket before a key that is not static": {in("platform"), otherKey, []string{Ticket, Cryptosign}, ""},
 		"both realms have an authenticator":        {in("platform", v1alpha1.AuthCryptosign), otherKey, []string{Ticket, Cryptosign}, "platform"},
-		"only the tenant has the method":           {in("platform", v1alpha1.AuthCryptosign), otherKey, []string{Ticket}, "lab"},
+		"only the tenant has the method":           {in("platform", v1alpha1.AuthCryptosign), otherKey, []string{Ticket}, ""},
 	} {
 		a := new(scriptedClient).attempt("alice", func(extra map[string]any) (string, map[string]any) {
 			text, _ := extra["challenge"].(string)
@@ -60,7 +59,7 @@ func TestTenantsTakeNoClientsWithoutRealm(t *testing.T) {
 		a.Extra, a.Caller = map[string]any{"pubkey": public(c.key)}, selectsItsRealm{}
 		a.OtherRealm = func(name string) *Realm { return map[string]*Realm{"lab": lab, "platform": c.platform}[name] }
 		if id, err := WithoutRealm([]*Realm{lab, c.platform}).Admit(t.Context(), a); id.Realm != c.want {
-			t.Errorf("%s: realm %q, %v; want %s", name, id.Realm, err, c.want)
+			t.Errorf("%s: realm %q, %v; want %q", name, id.Realm, err, c.want)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func (d *Documents) addAdvice(from userDocument) {
 			pattern(fmt.Sprintf("spec.procedures[%d]", i), string(entry.Match), entry.URI)
 		}
 	case *v1alpha1.WampRealm:
-		for _, found := range slices.Concat(permissions.PatternWarnings(&o.Spec), permissions.Warnings(&o.Spec)) {
+		for _, found := range slices.Concat(permissions.RefusedLogins(o), permissions.PatternWarnings(&o.Spec), permissions.Warnings(&o.Spec)) {
 			if !found.Uncertain { // "wamp-router check" prints uncertain findings as notes
 				warn(found.Field, "%s", found.Text)
 			}

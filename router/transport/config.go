@@ -51,8 +51,7 @@ type Config struct {
 	// from web pages and are always accepted. If Origins is empty, pages on the host named in the request's Host header may
 	// connect, from any port.
 	Origins []string
-	// LocalPages also allows pages of this machine, on any port, and pages from files. It is for
-	// development: a sandboxed frame of another site looks like a page from a file.
+	// LocalPages also allows pages of this machine, on any port, and the origin file://. It is for development.
 	LocalPages bool
 	// Compression enables permessage-deflate on WebSockets when it is not nil.
 	Compression *Compression

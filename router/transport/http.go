@@ -265,7 +265,7 @@ func (s *Server) upgrade(w http.ResponseWriter, r *http.Request) {
 	}
 	l := connParams{
 		nc: nc, kind: WebSocket, format: format, framing: newWSFraming(format, false, deflate != nil),
-		packing: newPacking(batch, deflate), peeked: early, header: keepHeader(r.Header), request: wholeHeader(r), remote: a.remote, proxy: a.proxy,
+		packing: newPacking(batch, deflate), peeked: early, header: keepHeader(r), request: wholeHeader(r), remote: a.remote, proxy: a.proxy,
 	}
 	if err := nc.SetDeadline(time.Time{}); err != nil {
 		s.refuse(a, err)
@@ -333,10 +333,15 @@ func (c compactHeader) expand() http.Header {
 }
 
 // keepHeader copies the headers that sessions use. They are kept for the lifetime of the session.
-func keepHeader(h http.Header) compactHeader {
+func keepHeader(r *http.Request) compactHeader {
 	kept := compactHeader{}
-	for _, name := range []string{"Origin", "Cookie", "User-Agent", "X-Forwarded-For"} {
-		for _, v := range h.Values(name) {
+	names := []string{"Origin", "Cookie", "User-Agent", "X-Forwarded-For"}
+	if r.Header.Get("Origin") != "" { // each log-in compares the page's origin with the router's own
+		kept = append(kept, [2]string{"Host", strings.Clone(r.Host)})
+		names = append(names, "X-Forwarded-Proto")
+	}
+	for _, name := range names {
+		for _, v := range r.Header.Values(name) {
 			kept = append(kept, [2]string{name, strings.Clone(v)})
 		}
 	}

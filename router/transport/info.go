@@ -37,7 +37,7 @@ type Info struct {
 	// not empty.
 	TLS *tls.ConnectionState
 	// Header has the headers Origin, Cookie, User-Agent and X-Forwarded-For of the HTTP request
-	// with which the connection began, if any. It must not be changed.
+	// with which the connection began, if any. With Origin, it also has Host and X-Forwarded-Proto. It must not be changed.
 	Header http.Header
 	// Request holds all headers of the HTTP request that opened the connection, including Host. It is nil once the session
 	// has joined. It must not be changed.

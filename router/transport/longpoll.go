@@ -153,7 +153,7 @@ func (s *Server) newPoll(opener *pendingConn, r *http.Request, f wamp.Format, k 
 	p := &longPollSession{id: rand.Text(), batch: k, httpEnd: far, timeout: s.cfg.LongPoll.IdleTimeout, fetched: make(chan struct{}, 1)}
 	l := connParams{
 		nc: &pollPipeConn{Conn: near, local: opener.nc.LocalAddr()}, kind: LongPoll, format: f, framing: &pollFraming{batch: k},
-		header: keepHeader(r.Header), request: wholeHeader(r), remote: opener.remote, proxy: opener.proxy,
+		header: keepHeader(r), request: wholeHeader(r), remote: opener.remote, proxy: opener.proxy,
 	}
 	if opener.tls != nil {
 		state := opener.tls.ConnectionState()

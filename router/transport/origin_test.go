@@ -85,11 +85,11 @@ func TestOrigins(t *testing.T) {
 	}
 }
 
-// In development mode, pages from localhost and from files may connect, and pages of other sites may not.
+// In development mode, pages from localhost may connect, and pages and sandboxed frames of other sites may not.
 func TestLocalPages(t *testing.T) {
 	for origin, want := range map[string]bool{
 		"http://localhost:5173": true, "https://app.localhost": true, "http://127.0.0.1:3000": true, "http://[::1]:3000": true,
-		"null": true, "file://": true, "capacitor://localhost": true, "http://router:3000": true,
+		"null": false, "file://": true, "capacitor://localhost": true, "http://router:3000": true,
 		"http://localhost.evil.example": false, "https://evil.example": false, "http://192.0.2.1": false, "http://evillocalhost": false,
 	} {
 		r := &http.Request{Host: "router:8080", Header: http.Header{"Origin": {origin}}}

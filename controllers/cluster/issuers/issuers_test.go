@@ -87,7 +87,7 @@ func TestReadIssuer(t *testing.T) {
 				return 200, discovery(self, self+"/keys")
 			}
 			return 200, keySet(t)
-		}, "it has no public key for signatures"},
+		}, "has no public key for signatures"},
 		"no key set": {func(path, self string) (int, string) {
 			if path == document {
 				return 200, discovery(self, self+"/keys")

@@ -38,50 +38,38 @@ func Warnings(realm *v1alpha1.WampRealmSpec) []Finding {
 }
 
 func authIDWarnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
-	confined := rolesUsingAuthID(realm)
+	confined := rolesWith(realm, HasAuthID)
+	dotless := rolesWith(realm, IsAuthIDPrefix)
 	for i := range realm.Principals {
 		p := &realm.Principals[i]
-		if IsPlainComponent(p.AuthID) || !slices.Contains(confined, p.Role) {
+		refused := strings.Contains(p.AuthID, ".") && slices.Contains(dotless, p.Role) // see RefusedLogins
+		if refused || IsPlainComponent(p.AuthID) || !slices.Contains(confined, p.Role) {
 			continue
 		}
-		text := fmt.Sprintf("the authid %q %s, so it gets nothing from %s in the role %s", p.AuthID, ComponentProblem(p.AuthID), Placeholder, p.Role)
-		if head, _, dotted := strings.Cut(p.AuthID, "."); dotted && head != "" {
-			text += fmt.Sprintf(", and its URIs are below those of the authid %q", head)
-		}
-		const remedy = ": rename the principal, or give it a role without " + Placeholder
-		found = append(found, Finding{Field: fmt.Sprintf("spec.principals[%d].authid", i), Text: text + remedy})
+		found = append(found, Finding{Field: fmt.Sprintf("spec.principals[%d].authid", i), Text: fmt.Sprintf(
+			"the authid %q %s, so it gets nothing from %s in the role %s: rename the principal, or give it a role without %[3]s",
+			p.AuthID, ComponentProblem(p.AuthID), Placeholder, p.Role)})
 	}
-	var earlier []*v1alpha1.TokenIssuer
 	for i := range realm.Tokens {
 		t := &realm.Tokens[i]
 		uncertain := !slices.Contains(confined, t.Role)
-		if uncertain && (t.RoleClaim == "" || len(confined) == 0) {
+		if t.AuthIDClaim != "email" || uncertain && (t.RoleClaim == "" || len(confined) == 0) {
 			continue
 		}
-		if t.AuthIDClaim == "email" {
-			found = append(found, Finding{Field: fmt.Sprintf("spec.tokens[%d].authidClaim", i), Uncertain: uncertain, Text: fmt.Sprintf(
-				"an email address has a dot, so it gets nothing from %s: use a claim without dots, such as sub", Placeholder)})
+		effect := "gets nothing from " + Placeholder
+		if slices.Contains(dotless, t.Role) || uncertain && len(dotless) > 0 {
+			effect = "cannot log in to a role that has a prefix with " + Placeholder
 		}
-		overlaps := func(e *v1alpha1.TokenIssuer) bool { return e.Issuer != t.Issuer && e.AuthIDPrefix == t.AuthIDPrefix }
-		same := slices.IndexFunc(earlier, func(e *v1alpha1.TokenIssuer) bool { return overlaps(e) && slices.Contains(confined, e.Role) })
-		if same < 0 {
-			uncertain = true
-			same = slices.IndexFunc(earlier, overlaps)
-		}
-		if same >= 0 {
-			found = append(found, Finding{Field: fmt.Sprintf("spec.tokens[%d]", i), Uncertain: uncertain, Text: fmt.Sprintf(
-				"users of %s and %s can have the same authid, and then share the URIs of %s: give each issuer its own authidPrefix",
-				earlier[same].Issuer, t.Issuer, Placeholder)})
-		}
-		earlier = append(earlier, t)
+		found = append(found, Finding{Field: fmt.Sprintf("spec.tokens[%d].authidClaim", i), Uncertain: uncertain, Text: fmt.Sprintf(
+			"an email address has a dot, so it %s: use a claim without dots, such as sub", effect)})
 	}
 	return found
 }
 
-// rolesUsingAuthID returns the names of the roles with {authid} in a permission.
-func rolesUsingAuthID(realm *v1alpha1.WampRealmSpec) (names []string) {
+// rolesWith returns the names of the roles that have a permission for which matches is true.
+func rolesWith(realm *v1alpha1.WampRealmSpec, matches func(v1alpha1.Permission) bool) (names []string) {
 	for i := range realm.Roles {
-		if slices.ContainsFunc(realm.Roles[i].Permissions, HasAuthID) {
+		if slices.ContainsFunc(realm.Roles[i].Permissions, matches) {
 			names = append(names, realm.Roles[i].Name)
 		}
 	}
@@ -136,7 +124,7 @@ func notesOnRoles(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 			}
 		}
 	}
-	if a := realm.Anonymous; a != nil && slices.Contains(rolesUsingAuthID(realm), a.Role) {
+	if a := realm.Anonymous; a != nil && slices.Contains(rolesWith(realm, HasAuthID), a.Role) {
 		found = append(found, Finding{Field: "spec.anonymous.role", Text: fmt.Sprintf(
 			"anonymous clients prove no authid, so they get nothing from %s in the role %s", Placeholder, a.Role)})
 	}

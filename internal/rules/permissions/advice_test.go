@@ -21,18 +21,13 @@ func checkFindings(t *testing.T, spec string, found []Finding, want string) {
 
 func TestWarnings(t *testing.T) {
 	for spec, want := range map[string]string{
-		"principals: [{authid: john, role: own}, {authid: john.doe, role: plain}]":                   "",
-		"principals: [{authid: john.doe, role: own}]":                                                `"john.doe" has a dot`,
-		"principals: [{authid: 'a#b', role: own}]":                                                   "not valid as a component",
-		"principals: [{authid: jane.doe, role: own}]":                                                "or give it a role without {authid}",
-		"tokens: [{issuer: a, authidClaim: email, role: own}]":                                       "spec.tokens[0].authidClaim",
-		"tokens: [{issuer: a, authidClaim: email, roleClaim: groups}]":                               "spec.tokens[0].authidClaim",
-		"tokens: [{issuer: a, authidClaim: email, role: plain}]":                                     "",
-		"tokens: [{issuer: a, role: own}, {issuer: b, roleClaim: groups}]":                           "its own authidPrefix",
-		"tokens: [{issuer: a, role: own, authidPrefix: x}, {issuer: b, role: own, authidPrefix: x}]": "its own authidPrefix",
-		"tokens: [{issuer: a, role: own}, {issuer: b, role: own, authidPrefix: x}]":                  "",
-		"tokens: [{issuer: a, role: own}, {issuer: b, role: plain}]":                                 "",
-		"tokens: [{issuer: a, role: own, audience: x}, {issuer: a, role: own, audience: z}]":         "",
+		"principals: [{authid: john, role: own}, {authid: john.doe, role: plain}]": "",
+		"principals: [{authid: john.doe, role: own}]":                              `"john.doe" has a dot`,
+		"principals: [{authid: 'a#b', role: own}]":                                 "not valid as a component",
+		"principals: [{authid: jane.doe, role: own}]":                              "or give it a role without {authid}",
+		"tokens: [{issuer: a, authidClaim: email, role: own}]":                     "spec.tokens[0].authidClaim",
+		"tokens: [{issuer: a, authidClaim: email, roleClaim: groups}]":             "spec.tokens[0].authidClaim",
+		"tokens: [{issuer: a, authidClaim: email, role: plain}]":                   "",
 	} {
 		var realm v1alpha1.WampRealmSpec
 		if err := yaml.UnmarshalStrict([]byte(roles+spec), &realm); err != nil {

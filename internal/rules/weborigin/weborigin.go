@@ -36,6 +36,12 @@ func Parse(text string) (o Origin, ok bool) {
 	return o, err == nil && isValidHostName(o.Host)
 }
 
+// IsLoopback reports whether the origin's host is the machine on which the browser runs.
+func (o Origin) IsLoopback() bool {
+	ip, err := netip.ParseAddr(o.Host)
+	return o.Host == "localhost" || strings.HasSuffix(o.Host, ".localhost") || err == nil && ip.IsLoopback()
+}
+
 // isValidHostName reports whether a name consists of valid labels. Underscores are not standard, but
 // some internal names have them.
 func isValidHostName(name string) bool {

@@ -56,7 +56,7 @@ func TestSignaturesHaveOnePurpose(t *testing.T) {
 			{"webhook that names its own target", "POST call?webhook=shared", call, 400},
 			{"webhook as a stream", "GET events/a.push?webhook=shared", "{}", 400},
 			{"webhook nested too deeply", "POST publish/a.push?webhook=hook", strings.Repeat("[", wamp.MaxDepth) + strings.Repeat("]", wamp.MaxDepth), 400},
-			{"webhook with wampcra", "POST publish/a.push?webhook=shared", "{}", 200},
+			{"webhook with wampcra", "POST publish/a.push?webhook=shared", "{}", 401},
 			{"log-in as a webhook", "POST publish/a.push?webhook=shared", challenge, 401},
 			{"signed request as a webhook", "POST publish/a.push?webhook=shared", "shared2020-01-01T00:00:00Z12" + call, 401},
 			{"call", "POST call?" + signedQuery("hook", "second", call), call, 200},

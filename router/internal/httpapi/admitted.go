@@ -1,9 +1,11 @@
 package httpapi
 
 import (
+	"context"
 	"errors"
 	"sync"
 
+	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 )
@@ -15,11 +17,20 @@ var errRevoked = errors.New("the realm no longer admits the sender of this reque
 var errStopped = errors.New("the router stopped before the callee answered")
 
 // activeRequests is the set of a realm's HTTP requests that are authenticated and have not ended.
-type activeRequests struct{ requests sync.Map }
+type activeRequests struct {
+	requests sync.Map
+	// secrets ends the long-lived requests whose secret was replaced.
+	secrets auth.SecretWatch
+}
 
 func (a *activeRequests) add(q *request) { a.requests.Store(q, nil) }
 
-func (a *activeRequests) remove(q *request) { a.requests.Delete(q) }
+func (a *activeRequests) remove(q *request) {
+	a.requests.Delete(q)
+	if q.longLived {
+		a.secrets.Forget(&q.session.Identity)
+	}
+}
 
 func (a *activeRequests) all() (requests []*request) {
 	for q := range a.requests.Range {
@@ -36,10 +47,26 @@ func (r *Realm) Recheck() {
 }
 
 func (req *request) recheck() {
-	if rules := req.realm.Access.Load(); !rules.HTTP() || !rules.StillAdmits(req.session.Identity) {
+	rules := req.realm.Access.Load()
+	if !rules.HTTP() || !rules.StillAdmits(req.session.Identity) {
 		req.end(errRevoked)
-	} else if req.subscriber != nil {
+		return
+	}
+	if req.longLived {
+		req.realm.admitted.secrets.Check(req.ctx, rules, &req.session.Identity, req.endForReplacedSecret)
+	}
+	if req.subscriber != nil {
 		req.subscriber.Recheck()
+	}
+}
+
+// endForReplacedSecret ends an event stream at once. Any other request may finish until ctx ends.
+func (req *request) endForReplacedSecret(ctx context.Context) {
+	if !req.operation.stream {
+		<-ctx.Done()
+	}
+	if req.ctx.Err() == nil {
+		req.end(errRevoked)
 	}
 }
 

@@ -3,7 +3,6 @@ package login
 import (
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -34,7 +33,7 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*attempt, e
 		Session:    uint64(wamp.RandomID()),
 		Connection: s.Info(), Transport: func() map[string]any { return connectionDetails(s, g.Realms.Access(hello.Realm).Crossbar()) },
 		Caller: g.Realms, AuthenticatorWait: g.AuthenticatorWait, OtherRealm: g.Realms.Access,
-		Origins: g.Origins, AnyOrigin: slices.Contains(g.Origins, "*"),
+		Origins:   g.Origins,
 		AwaitTurn: g.permitWaiter(s, hello, &a.ticket),
 	}
 	a.OnCookie = func(value string) {
@@ -42,6 +41,7 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*attempt, e
 		a.killCheckpoint = g.Realms.CurrentKillCheckpoint()
 	}
 	a.OnInvalidCookie = func(name string) { g.logInvalidCookie(hello.Realm, name) }
+	a.OnUntrustedPage = func(origin string) { g.logUntrustedPage(hello.Realm, origin) }
 	var err error
 	if a.Extra, err = transport.DecodeExtra(hello.AuthExtra); err != nil {
 		return nil, fmt.Errorf("HELLO.Details.authextra cannot be read: %w", err)

@@ -41,7 +41,16 @@ func applyLaterKills(admission context.Context, s *session.Session, in *httpapi.
 // value, which is a secret.
 func (g *Gate) logInvalidCookie(realm, name string) {
 	const message = "ignoring a session cookie whose value has a character that RFC 6265 forbids, such as a backslash"
-	if g.invalidCookies.First(message, realm+" "+name) {
+	if g.ignoredCookies.First(message, realm+" "+name) {
 		g.Log.Warn(message, "realm", realm, "cookie", name)
+	}
+}
+
+// logUntrustedPage warns of a page whose cookies do not count, once for each realm and origin.
+func (g *Gate) logUntrustedPage(realm, origin string) {
+	const message = "ignoring the cookies of a page of another origin: if the page is yours, add its origin to allowedOrigins"
+	origin = session.TruncateName(origin)
+	if g.ignoredCookies.First(message, realm+" "+origin) {
+		g.Log.Warn(message, "realm", realm, "origin", origin)
 	}
 }

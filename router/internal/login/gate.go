@@ -50,8 +50,8 @@ type Gate struct {
 	uncheckedLogLimit loglimit.Limit
 	// invalidInstanceLogLimit rate-limits the log lines about invalid instance names.
 	invalidInstanceLogLimit loglimit.Limit
-	// invalidCookies remembers the session cookies for which an invalid value was already logged.
-	invalidCookies loglimit.Once
+	// ignoredCookies remembers the ignored cookies that were already logged.
+	ignoredCookies loglimit.Once
 }
 
 // New returns a Gate. Delays of failed authentications end with ctx.
@@ -72,6 +72,9 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 		if err := s.CheckURI(hello.Realm, wamp.Exact); err != nil {
 			refusal = &session.Refusal{URI: wamp.ErrInvalidURI, Message: "HELLO: " + err.Error()}
 		}
+		if hello.Realm == "" {
+			refusal.Message += "; " + realmAdvice
+		}
 		g.recordLogin(s, &hello, false, "", 0, refusal)
 		refusal.Logged = true
 		return nil, refusal
@@ -87,6 +90,9 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	if err != nil {
 		if g.Realms.RefusesNewSessions.Load() {
 			return nil, session.Stopping()
+		}
+		if hello.Realm == "" {
+			err = adviseRealm(err)
 		}
 		if rules.Crossbar() {
 			err = asCrossbar(err, &hello)
@@ -146,6 +152,9 @@ func (g *Gate) authenticate(ctx context.Context, s *session.Session, hello *sess
 		}
 	}
 	identity, err := g.admitAgainAfterKill(a, hello.Realm, admit)
+	if err == nil {
+		err = identity.Role.CheckAuthID(identity.AuthID)
+	}
 	ctx = cmp.Or(s.JoinContext(), ctx) // the log-in's deadline may have been extended while it queued for the authenticator
 	var delay time.Duration
 	var refused *auth.Refusal

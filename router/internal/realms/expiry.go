@@ -20,10 +20,14 @@ const (
 	nonCalleeLeadDivisor = 10
 	// tokenExpired is the GOODBYE message for a session whose token expires.
 	tokenExpired = "the token has expired: connect again with a new one"
+	// certificateExpired is the GOODBYE message for a session whose client certificate expires.
+	certificateExpired = "the certificate has expired: connect again with a new one"
+	// secretReplaced is the GOODBYE message for a session whose ticket, password or secret was replaced.
+	secretReplaced = "the secret of this log-in was replaced: connect again with the new one"
 )
 
 // tokenExpiry holds the timer that ends a session when its token expires, unless the client renews the token in time. See
-// renewal.go.
+// renewal.go. A client certificate is treated as a token that cannot be renewed.
 type tokenExpiry struct {
 	// renewing is true while a renewal waits for the authorizer.
 	renewing atomic.Bool
@@ -84,7 +88,19 @@ func (h *handler) expire(token *auth.Identity) {
 	ctx, cancel := context.WithDeadline(h.session.Context(), token.Expires)
 	defer cancel()
 	h.windDown(ctx)
-	h.session.Expire(tokenExpired)
+	if token.HasToken() {
+		h.session.Expire(tokenExpired)
+	} else {
+		h.session.Expire(certificateExpired)
+	}
+}
+
+// endForReplacedSecret ends the session when it has no open calls, and at the latest when ctx ends.
+func (h *handler) endForReplacedSecret(ctx context.Context) {
+	if h.session.Open() {
+		h.windDown(ctx)
+		h.session.Expire(secretReplaced)
+	}
 }
 
 // beginEnd marks the session as ending, after which no renewal succeeds. It returns false, and does nothing, if token has

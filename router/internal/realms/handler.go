@@ -20,7 +20,7 @@ type handler struct {
 	realm   *Realm
 	dealer  *dealer.Client
 	broker  *broker.Client
-	expiry  *tokenExpiry // nil unless the client's token expires
+	expiry  *tokenExpiry // nil unless the client's token or certificate expires
 	// previous and next link the handlers of the realm's sessions; see sessionList. Set.mu guards them.
 	previous, next *handler
 	// newCallMode says whether new calls are passed on or, while the session closes, held back or dropped.

@@ -49,7 +49,7 @@ func (st *Set) admitSession(s *session.Session, in *Realm, identity auth.Identit
 		return nil, session.Stopping()
 	case rules == nil:
 		return nil, NoSuchRealm(in.Name)
-	case !rules.StillAdmits(identity): // the realm's credentials have changed during the log-in
+	case !rules.StillAdmits(identity) || rules.HasReplacedSecret(&identity): // the realm's credentials have changed during the log-in
 		return nil, &session.Refusal{URI: wamp.ErrAuthenticationDenied, Message: "these credentials are no longer accepted"}
 	}
 	replaces := succeeds != nil && succeeds.isFirstReplacement && !in.moves.replacedSessions[succeeds.predecessor]
@@ -118,6 +118,7 @@ func NoSuchRealm(name string) *session.Refusal {
 
 func (st *Set) leave(h *handler) {
 	st.logouts.remove(h)
+	h.realm.secrets.Forget(&h.session.Identity)
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	delete(st.handlers, h.session.ID)

@@ -49,6 +49,7 @@ type Realm struct {
 	invalidationTopics map[string]bool
 	accessRechecks     accessRechecker
 	moves              moveTracker
+	secrets            auth.SecretWatch
 }
 
 // Config holds the settings and dependencies of a Set.

@@ -59,7 +59,7 @@ func (h *handler) verifyToken(p wamp.Payload) (auth.Identity, error) {
 	token, given := firstStringArg(p)
 	rules := h.realm.Access.Load()
 	switch {
-	case h.expiry == nil:
+	case !h.session.Identity.HasToken():
 		return auth.Identity{}, &auth.Refusal{URI: wamp.ErrInvalidArgument, Message: "this session has not logged in with a token"}
 	case !given:
 		return auth.Identity{}, &auth.Refusal{URI: wamp.ErrInvalidArgument, Message: "the first argument must be the token, as a string"}

@@ -109,12 +109,14 @@ func (st *Set) applyDeclared(in *Realm) {
 	}
 }
 
-// killUnadmitted ends the sessions that the new rules would not admit.
+// killUnadmitted ends the sessions that the new rules would not admit, and schedules the end of those whose secret they replace.
 func (st *Set) killUnadmitted(from *Realm, rules *auth.Realm) {
 	for _, h := range st.allIn(from) {
 		if !rules.StillAdmits(h.identity()) {
 			h.session.Kill(wamp.CloseKilled, "the realm no longer admits "+h.session.Identity.AuthID+" with this authentication method or role, or these attributes")
+			continue
 		}
+		from.secrets.Check(h.session.Context(), rules, &h.session.Identity, h.endForReplacedSecret)
 	}
 }
 

@@ -199,7 +199,7 @@ func (s *Session) welcomeDetails() map[string]any {
 
 // tokenExpiresIn returns the time until the token of the log-in expires, or 0 without a token.
 func (s *Session) tokenExpiresIn() time.Duration {
-	if s.Identity.Expires.IsZero() {
+	if !s.Identity.HasToken() {
 		return 0
 	}
 	return max(time.Until(s.Identity.Expires), time.Millisecond)

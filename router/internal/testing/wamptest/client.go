@@ -448,6 +448,9 @@ func (c *Client) End() *Message {
 	return c.end
 }
 
+// Done returns a channel that is closed when the session has ended.
+func (c *Client) Done() <-chan struct{} { return c.done }
+
 // Tell publishes an event without asking for an acknowledgment.
 func (c *Client) Tell(topic string, args ...any) error {
 	c.mu.Lock()

@@ -29,7 +29,7 @@ func (s *authCluster) reloadDocuments(t *testing.T) {
 	})
 }
 
-// A changed secret applies to new logins. Existing sessions stay connected.
+// A changed secret applies to new logins at once. Existing sessions stay for a while.
 func TestSecretsRotate(t *testing.T) {
 	t.Parallel()
 	withAuthCluster(t, false, func(t *testing.T, s *authCluster) {

@@ -41,17 +41,15 @@ func TestDeviceUsesOnlyItsOwnURIs(t *testing.T) {
 		must.Value(d1.Register("device.d1.files.", prefix, ignore))
 		must.Value(d1.Call("device.d1.reboot"))
 		must.Value(d10.Register("device.d10.reboot", nil, ignore))
-		dotted := must.Value(logIn(t, c, 1, "d1.files", "device"))
 		for what, err := range map[string]error{
-			"call":                                 errorOf(d1.Call("device.d10.reboot")),
-			"register":                             errorOf(d1.Register("device.d10.halt", nil, ignore)),
-			"prefix":                               errorOf(d1.Register("device.d1", prefix, ignore)),
-			"wildcard":                             errorOf(d1.Register("device..halt", map[string]any{"match": "wildcard"}, ignore)),
-			"publish":                              errorOf(d1.Publish("device.d10.status", nil)),
-			"subscribe":                            errorOf(d1.SubscribeWith("device.", prefix, ignore)),
-			"testament":                            errorOf(d1.Call("wamp.session.add_testament", "device.d10.status", []any{}, map[string]any{})),
-			"placeholder":                          errorOf(d1.Publish("device.{authid}.status", nil)),
-			"authid that spans two URI components": errorOf(dotted.Publish("device.d1.files.x", nil)),
+			"call":        errorOf(d1.Call("device.d10.reboot")),
+			"register":    errorOf(d1.Register("device.d10.halt", nil, ignore)),
+			"prefix":      errorOf(d1.Register("device.d1", prefix, ignore)),
+			"wildcard":    errorOf(d1.Register("device..halt", map[string]any{"match": "wildcard"}, ignore)),
+			"publish":     errorOf(d1.Publish("device.d10.status", nil)),
+			"subscribe":   errorOf(d1.SubscribeWith("device.", prefix, ignore)),
+			"testament":   errorOf(d1.Call("wamp.session.add_testament", "device.d10.status", []any{}, map[string]any{})),
+			"placeholder": errorOf(d1.Publish("device.{authid}.status", nil)),
 		} {
 			if wamptest.URI(err) != wamp.ErrNotAuthorized {
 				t.Errorf("%s: got error %v, want %v", what, err, wamp.ErrNotAuthorized)

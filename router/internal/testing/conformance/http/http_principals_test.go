@@ -146,7 +146,9 @@ func TestPrincipalsOfRequests(t *testing.T) {
 func TestWebhooks(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")
-	hooks := strings.NewReplacer("role: reader", "role: user").Replace(webRealm)
+	hooks := strings.Replace(webRealm, "role: reader, wampcra: {secretRef: {name: web, key: app}}", `role: user, http: {signatures: [
+      {scheme: GitHub, action: publish, uri: com.example.push, secretRef: {name: web, key: app}},
+      {scheme: GitHub, action: publish, uri: com.other, secretRef: {name: web, key: app}}]}`, 1)
 	if err := os.WriteFile(file, []byte(hooks), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -38,7 +38,8 @@ func deniedCalls(c *routertest.Cluster) []view.CallGroup {
 }
 
 func TestDenialNamesTheDot(t *testing.T) {
-	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+	exact := strings.Replace(documents, `"device.{authid}.", match: prefix`, `"device.{authid}.inbox"`, 1)
+	run(t, routertest.Config{Documents: exact}, func(t *testing.T, c *routertest.Cluster) {
 		for _, denied := range []struct {
 			authID, uri string
 			blames      bool

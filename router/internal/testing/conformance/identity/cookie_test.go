@@ -80,7 +80,8 @@ func TestSessionCookieCountsOnlyForTrustedPages(t *testing.T) {
 					counts bool
 				}{
 					{http.Header{}, true},
-					{http.Header{"Origin": {"http://" + c.IP(0) + ":3000"}}, true},
+					{http.Header{"Origin": {"http://" + c.Address(0)}}, true},
+					{http.Header{"Origin": {"http://" + c.IP(0) + ":3000"}}, false},
 					{http.Header{"Origin": {listedPage}, "Sec-Fetch-Site": {"cross-site"}}, true},
 					{http.Header{"Sec-Fetch-Site": {"same-origin"}}, true},
 					{http.Header{"Sec-Fetch-Site": {"cross-site"}}, false},
@@ -144,6 +145,33 @@ func TestAuthenticatorWithoutCookieStillSeesAllCookies(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// By default a page on another port of the router's host may connect. No authenticator sees its cookies, declared or not.
+func TestPageOfAnotherPortHasNoCookies(t *testing.T) {
+	for _, fields := range []string{"methods: [anonymous]", "methods: [ticket], cookie: sessionid"} {
+		t.Run(fields, func(t *testing.T) {
+			logger, logged := recordLog()
+			run(t, routertest.Config{Documents: routertest.OpenRealm + siteRealm("site", fields), Logger: logger}, func(t *testing.T, c *routertest.Cluster) {
+				admitAnn(c)
+				if _, err := visit(t, c, 0, "site", "http://"+c.IP(0)+":3000"); err == nil {
+					t.Error("a page of another port has logged in with the user's cookie")
+				}
+				if !strings.Contains(logged(), "add its origin to allowedOrigins") {
+					t.Errorf("the log does not name the remedy:\n%s", logged())
+				}
+				conn := dialWith(t, c, 0, http.Header{"Cookie": {cookies}, "Origin": {"http://" + c.Address(0)}})
+				for session := range 2 {
+					must.Succeed(t, conn.Send(wamptest.Hello("site", wamp.JSON)))
+					if answer := wamptest.Read(t, conn); answer.Type != wamp.Welcome {
+						t.Fatalf("session %d of the site's own page got %s, want WELCOME", session, answer.URI)
+					}
+					must.Succeed(t, conn.Send(&wamp.Message{Type: wamp.Goodbye, URI: "wamp.close.normal"}))
+					wamptest.Read(t, conn)
+				}
+			})
+		})
+	}
 }
 
 func TestAnotherRealmIsNoWayAroundTheOrigin(t *testing.T) {

@@ -57,7 +57,7 @@ apiVersion: v1
 kind: Secret
 metadata: {name: login}
 stringData: {ann: ticket of ann, bob: ticket of bob, keys: '%s'}
-`, must.Value(json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: suite.LoginKey.Public()}}})))
+`, must.Value(json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: suite.LoginKey.Public(), KeyID: "1"}}})))
 
 func errorOf[T any](_ T, err error) error { return err }
 
@@ -65,7 +65,7 @@ func errorOf[T any](_ T, err error) error { return err }
 func token(valid time.Duration, changes dict) string {
 	claims := dict{"iss": staff, "aud": "wamp", "sub": "42", "role": "user", "org": dict{"id": "initech"}, "exp": time.Now().Add(valid).Unix()}
 	maps.Copy(claims, changes)
-	signer := must.Value(jose.NewSigner(jose.SigningKey{Algorithm: jose.EdDSA, Key: suite.LoginKey}, nil))
+	signer := must.Value(jose.NewSigner(jose.SigningKey{Algorithm: jose.EdDSA, Key: jose.JSONWebKey{Key: suite.LoginKey, KeyID: "1"}}, nil))
 	return must.Value(jwt.Signed(signer).Claims(claims).Serialize())
 }
 

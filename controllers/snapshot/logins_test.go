@@ -1,0 +1,41 @@
+package snapshot
+
+import (
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/rules/permissions"
+)
+
+const twoIssuers = `tokens: [
+  {issuer: "https://a.example", audience: wamp, role: r, keysRef: {name: s, key: k}},
+  {issuer: "https://b.example", audience: wamp, role: r, keysRef: {name: s, key: k}}]`
+
+func TestConditionNamesTheLoginsThatRoutersRefuse(t *testing.T) {
+	t.Parallel()
+	const dotted = `roles: [{name: r, permissions: [{uri: "user.{authid}.", match: prefix, allow: [subscribe]}]}],
+  principals: [{authid: john.doe, role: r, certificate: {names: [john]}}]`
+	var compiler Compiler // shared, because an annotation changes without a new generation
+	for i, c := range []struct{ spec, sameUsers, reason, message string }{
+		{twoIssuers, "", ReasonAuthIDConflict, "In spec.tokens[1], tokens of https://b.example are refused"},
+		{twoIssuers, "https://a.example https://b.example", ReasonResolved, ""},
+		{twoIssuers, "https://a.example https://misspelt.example", ReasonAuthIDConflict, permissions.SameUsersAnnotation},
+		{dotted, "", ReasonAuthIDConflict, `the authid "john.doe" has a dot`},
+	} {
+		shop := tenant(t, "shop", c.spec)
+		shop.Annotations = map[string]string{permissions.SameUsersAnnotation: c.sameUsers}
+		s := compiler.Compile(sharedCluster(), []v1alpha1.WampRealm{shop}, nil)
+		s.Resolve("salt", Secrets{types.NamespacedName{Namespace: "shop", Name: "s"}: secretOf("keys")})
+		expect(t, s, tenantKey("shop"), ReasonAccepted)
+		got := s.Entries[tenantKey("shop")].ResolvedRefs
+		if got.Reason != c.reason || got.IsTrue() != (c.message == "") || !strings.Contains(got.Message, c.message) {
+			t.Errorf("case %d: ResolvedRefs = %+v, want the reason %s and %q", i, got, c.reason, c.message)
+		}
+		if refused := permissions.RefusedLogins(load(t, s).Realms[0]); (len(refused) == 0) != got.IsTrue() {
+			t.Errorf("case %d: routers refuse %v, but ResolvedRefs is %s", i, refused, got.Status)
+		}
+	}
+}

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	applyconfiguration "github.com/wamp-operator/wamp-operator/api/v1alpha1/applyconfiguration/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 )
 
@@ -69,7 +70,7 @@ func TestOnlyALastingGapWithoutACalleeIsAWarning(t *testing.T) {
 						before := *stored
 						*stored = conditions.Merge(before, 1, time.Now(), conditions.Typed{Type: v1alpha1.ConditionAvailable, State: available})
 						mustSucceed(t, c.Update(t.Context(), object))
-						_, err := Write(t.Context(), c, recorder, kind, object, nil, before, *stored)
+						_, err := Write(t.Context(), c, recorder, kind, object, applyconfiguration.WampProcedure("any", "any"), before, *stored)
 						mustSucceed(t, err)
 						time.Sleep(s.lasts)
 					}
@@ -106,10 +107,10 @@ func newDeclaration(kind string) (client.Object, *[]metav1.Condition) {
 func newClient(t *testing.T, object client.Object) client.Client {
 	scheme := runtime.NewScheme()
 	mustSucceed(t, v1alpha1.AddToScheme(scheme))
-	ignoreApply := func(context.Context, client.Client, string, runtime.ApplyConfiguration, ...client.SubResourceApplyOption) error {
+	ignoreApply := func(context.Context, client.Client, string, client.Object, client.Patch, ...client.SubResourcePatchOption) error {
 		return nil
 	}
-	return fake.NewClientBuilder().WithScheme(scheme).WithObjects(object).WithInterceptorFuncs(interceptor.Funcs{SubResourceApply: ignoreApply}).Build()
+	return fake.NewClientBuilder().WithScheme(scheme).WithObjects(object).WithInterceptorFuncs(interceptor.Funcs{SubResourcePatch: ignoreApply}).Build()
 }
 
 func mustSucceed(t *testing.T, err error) {

@@ -2,6 +2,7 @@ package envtest
 
 import (
 	"bytes"
+	"encoding/json"
 	"io"
 	"net/http"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -56,6 +58,23 @@ func TestStatusIsWrittenWithAnOlderCRD(t *testing.T) {
 		fx.Expect(admin.Get(fx.ctx, fx.key("add"), add)).To(Succeed())
 		return add.Status
 	}).Should(And(HaveField("ActiveCallee", HavePrefix("demo-0/")), HaveField("ActiveName", BeEmpty())))
+}
+
+// A name that was encoded twice has control characters, which the API server refuses in the JSON of an apply.
+func TestStatusIsWrittenWithAGarbledAuthID(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	fx.startDemo()
+	add := fx.procedure("add", "com.example.add", "demo", v1alpha1.InvokeFirst)
+	fx.create(add)
+	state := callees("com.example.add", v1alpha1.InvokeFirst, "demo-0")
+	state.Callees[0].AuthID = "Ã\u0089lodie"
+	fx.routers.of("demo-0").register(state)
+	fx.routers.of("demo-1").register(state)
+	fx.Eventually(func() []byte {
+		fx.Expect(admin.Get(fx.ctx, fx.key("add"), add)).To(Succeed())
+		return must.Value(json.Marshal(add.Status))
+	}).Should(ContainSubstring("Ã\u0089lodie"))
 }
 
 func TestClusterStatusIsWrittenWithAnOlderCRD(t *testing.T) {

@@ -17,8 +17,13 @@ var undeclaredField = regexp.MustCompile(`\.status\.(\w+): field not declared in
 // ApplyStatus applies a status without the fields that the CRD lacks. An operator that was installed with
 // crds.install=false can be newer than the CRDs, and server-side apply refuses the whole status for one unknown field.
 func ApplyStatus(ctx context.Context, c client.Client, desired runtime.ApplyConfiguration) error {
+	object := Convert[unstructured.Unstructured](desired)
 	for {
-		err := c.Status().Apply(ctx, desired, client.FieldOwner(StatusFieldOwner), client.ForceOwnership)
+		patch, err := applyPatch(object)
+		if err != nil {
+			return err
+		}
+		err = c.Status().Patch(ctx, object, patch, client.FieldOwner(StatusFieldOwner), client.ForceOwnership)
 		if err == nil {
 			return nil
 		}
@@ -26,11 +31,9 @@ func ApplyStatus(ctx context.Context, c client.Client, desired runtime.ApplyConf
 		if match == nil {
 			return err
 		}
-		object := Convert[unstructured.Unstructured](desired)
 		if _, found, _ := unstructured.NestedFieldNoCopy(object.Object, "status", match[1]); !found {
 			return err
 		}
 		unstructured.RemoveNestedField(object.Object, "status", match[1])
-		desired = client.ApplyConfigurationFromUnstructured(object)
 	}
 }

@@ -252,7 +252,9 @@ func TestScalerService(t *testing.T) {
 		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: operatorUser}}})
 	fx.scaler = keda.Options{Listener: ln, Address: ":9443"}
 	fx.scaler.Endpoint.Service.Name = "scaler"
-	fx.Expect(fx.scaler.Locate(fx.namespace, "operator-0", "10.1.2.3")).To(Succeed())
+	fx.Expect(fx.scaler.Locate(fx.namespace, "operator-0", "fd00::3,10.1.2.3")).To(Succeed())
+	// The Service has the family IPv4, but the pod's first address and an earlier EndpointSlice have IPv6.
+	fx.create(&discoveryv1.EndpointSlice{ObjectMeta: fx.meta("scaler"), AddressType: discoveryv1.AddressTypeIPv6})
 	fx.startOperator()
 	slice := &discoveryv1.EndpointSlice{}
 	addresses := func() []discoveryv1.Endpoint {

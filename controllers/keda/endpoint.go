@@ -3,7 +3,8 @@ package keda
 import (
 	"context"
 	"fmt"
-	"net"
+	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -23,9 +24,13 @@ import (
 type Endpoint struct {
 	// Service names the scaler's Service. If the name is empty, no EndpointSlice is written.
 	Service types.NamespacedName
-	// PodName and PodIP identify this operator pod, and Port is the scaler's port on it.
-	PodName, PodIP string
-	Port           int32
+	// PodName is the name of this operator pod. PodIPs has its address in each IP family, and Port is the scaler's port on it.
+	PodName string
+	PodIPs  []netip.Addr
+	Port    int32
+
+	// published is the address that was last written. Only publish changes it, and withdraw runs after that has returned.
+	published netip.Addr
 
 	client client.Client
 	live   client.Reader
@@ -45,10 +50,7 @@ func (e *Endpoint) publish(ctx context.Context) {
 		return
 	}
 	for {
-		err := e.write(ctx, applydiscoveryv1.Endpoint().
-			WithAddresses(e.PodIP).
-			WithConditions(applydiscoveryv1.EndpointConditions().WithReady(true)).
-			WithTargetRef(applycorev1.ObjectReference().WithKind("Pod").WithNamespace(e.Service.Namespace).WithName(e.PodName)))
+		err := e.write(ctx)
 		pause := endpointRefresh
 		if err != nil && ctx.Err() == nil {
 			e.log.Error(err, "the Service of the scaler may not lead here", "service", e.Service)
@@ -73,7 +75,7 @@ func (e *Endpoint) withdraw() {
 	patch := fmt.Appendf(nil, `[
 		{"op": "test", "path": "/endpoints/0/targetRef/name", "value": %q},
 		{"op": "test", "path": "/endpoints/0/addresses/0", "value": %q},
-		{"op": "remove", "path": "/endpoints/0"}]`, e.PodName, e.PodIP)
+		{"op": "remove", "path": "/endpoints/0"}]`, e.PodName, e.published)
 	slice := &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{Namespace: e.Service.Namespace, Name: e.Service.Name}}
 	err := e.client.Patch(ctx, slice, client.RawPatch(types.JSONPatchType, patch), client.FieldOwner(endpointOwner))
 	if client.IgnoreNotFound(err) != nil && !apierrors.IsInvalid(err) { // Invalid: a JSON Patch "test" failed, so this pod is not listed
@@ -81,21 +83,43 @@ func (e *Endpoint) withdraw() {
 	}
 }
 
-func (e *Endpoint) write(ctx context.Context, endpoint *applydiscoveryv1.EndpointApplyConfiguration) error {
+func (e *Endpoint) write(ctx context.Context) error {
 	service := &corev1.Service{}
 	if err := e.live.Get(ctx, e.Service, service); err != nil {
 		return fmt.Errorf("reading the Service %s: %w", e.Service, err)
 	}
-	family := discoveryv1.AddressTypeIPv4
-	if net.ParseIP(e.PodIP).To4() == nil {
-		family = discoveryv1.AddressTypeIPv6
+	i := slices.IndexFunc(e.PodIPs, func(ip netip.Addr) bool {
+		return len(service.Spec.IPFamilies) == 0 || string(service.Spec.IPFamilies[0]) == string(familyOf(ip))
+	})
+	if i < 0 {
+		return fmt.Errorf("the Service %s has the IP family %s, and this pod has only the addresses %v", e.Service, service.Spec.IPFamilies[0], e.PodIPs)
 	}
+	e.published = e.PodIPs[i]
+	endpoint := applydiscoveryv1.Endpoint().
+		WithAddresses(e.published.String()).
+		WithConditions(applydiscoveryv1.EndpointConditions().WithReady(true)).
+		WithTargetRef(applycorev1.ObjectReference().WithKind("Pod").WithNamespace(e.Service.Namespace).WithName(e.PodName))
 	slice := applydiscoveryv1.EndpointSlice(e.Service.Name, e.Service.Namespace).
 		WithLabels(map[string]string{discoveryv1.LabelServiceName: e.Service.Name, discoveryv1.LabelManagedBy: endpointOwner}).
 		WithOwnerReferences(applymetav1.OwnerReference().
 			WithAPIVersion("v1").WithKind("Service").WithName(service.Name).WithUID(service.UID)).
-		WithAddressType(family).
+		WithAddressType(familyOf(e.published)).
 		WithPorts(applydiscoveryv1.EndpointPort().WithName("scaler").WithPort(e.Port).WithProtocol(corev1.ProtocolTCP)).
 		WithEndpoints(endpoint)
+	err := e.client.Apply(ctx, slice, client.FieldOwner(endpointOwner), client.ForceOwnership)
+	if !apierrors.IsInvalid(err) {
+		return err
+	}
+	// The family of an EndpointSlice is immutable, so one of the other family has to be replaced.
+	if e.client.Delete(ctx, &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{Namespace: e.Service.Namespace, Name: e.Service.Name}}) != nil {
+		return err
+	}
 	return e.client.Apply(ctx, slice, client.FieldOwner(endpointOwner), client.ForceOwnership)
+}
+
+func familyOf(ip netip.Addr) discoveryv1.AddressType {
+	if ip.Is4() {
+		return discoveryv1.AddressTypeIPv4
+	}
+	return discoveryv1.AddressTypeIPv6
 }

@@ -1,6 +1,7 @@
 package keda
 
 import (
+	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,7 +19,7 @@ func TestDeletedEndpointSliceIsWrittenAgain(t *testing.T) {
 		g := NewWithT(t)
 		service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "wamp-system", Name: "scaler", UID: "1"}}
 		api := fake.NewClientBuilder().WithObjects(service).Build()
-		e := &Endpoint{Service: client.ObjectKeyFromObject(service), PodName: "operator-0", PodIP: "10.1.2.3", Port: 9443, client: api, live: api}
+		e := &Endpoint{Service: client.ObjectKeyFromObject(service), PodName: "operator-0", PodIPs: []netip.Addr{netip.MustParseAddr("10.1.2.3")}, Port: 9443, client: api, live: api}
 		go e.publish(t.Context())
 		synctest.Wait()
 		slice := &discoveryv1.EndpointSlice{}

@@ -7,9 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -41,15 +43,20 @@ type Options struct {
 
 func (o *Options) enabled() bool { return o.Listener != nil || o.Address != "" && o.Address != "0" }
 
-// Locate fills in o.Endpoint with this pod's namespace, name, IP address and scaler port. It does nothing if the scaler is
-// disabled or has no Service.
-func (o *Options) Locate(podNamespace, podName, podIP string) error {
+// Locate fills in o.Endpoint with this pod's namespace, name, IP addresses and scaler port. podIPs is a list with commas. It
+// does nothing if the scaler is disabled or has no Service.
+func (o *Options) Locate(podNamespace, podName, podIPs string) error {
 	e := &o.Endpoint
 	if !o.enabled() || e.Service.Name == "" {
 		return nil
 	}
-	if podNamespace == "" || net.ParseIP(podIP) == nil {
-		return fmt.Errorf("the Service %q of the scaler cannot lead here: the operator runs outside of a pod, or POD_IP (%q) is not its address", e.Service.Name, podIP)
+	var addresses []netip.Addr
+	for text := range strings.SplitSeq(podIPs, ",") {
+		ip, err := netip.ParseAddr(text)
+		if podNamespace == "" || err != nil {
+			return fmt.Errorf("the Service %q of the scaler cannot lead here: the operator runs outside of a pod, or POD_IP (%q) is not its address", e.Service.Name, podIPs)
+		}
+		addresses = append(addresses, ip)
 	}
 	_, port, err := net.SplitHostPort(o.Address)
 	if err != nil {
@@ -59,7 +66,10 @@ func (o *Options) Locate(podNamespace, podName, podIP string) error {
 	if err != nil {
 		return fmt.Errorf("the port of the scaler: %w", err)
 	}
-	e.Service.Namespace, e.PodName, e.PodIP, e.Port = podNamespace, podName, podIP, int32(number)
+	e.Service.Namespace = podNamespace
+	e.PodName = podName
+	e.PodIPs = addresses
+	e.Port = int32(number)
 	return nil
 }
 

@@ -70,10 +70,10 @@ spec:
             fieldRef:
               fieldPath: spec.nodeName
         {{- if (.Values.scaler).enabled }}
-        - name: POD_IP # that the Service of the scaler leads to
+        - name: POD_IP # one for each IP family; the Service of the scaler leads to that of its own family
           valueFrom:
             fieldRef:
-              fieldPath: status.podIP
+              fieldPath: status.podIPs
         {{- end }}
         {{- with .Values.extraEnv }}
         {{- toYaml . | nindent 8 }}

@@ -74,6 +74,35 @@ func TestUpgradeDeletesNothingByOmission(t *testing.T) {
 	}
 }
 
+// An upgrade gives the operator all namespaces only if it states the empty list.
+func TestUpgradeWidensNoScopeByOmission(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
+	r := installer(t)
+	_, err := r.upgradeCluster(".", []string{`watchNamespaces=["` + releaseNamespace + `"]`})
+	must.Succeed(t, err)
+	defer r.mustHelm("uninstall", "wamp-operator", "--no-hooks")
+	debug := []string{`logLevel="debug"`}
+	for _, step := range []struct {
+		values, flags       []string
+		refused, restricted bool
+	}{
+		{debug, nil, true, true},
+		{debug, []string{"--reset-then-reuse-values"}, false, true},
+		{debug, []string{"--reuse-values"}, false, true},
+		{[]string{`watchNamespaces=[]`}, nil, false, false},
+		{debug, nil, false, false},
+	} {
+		out, err := r.upgradeCluster(".", step.values, step.flags...)
+		if (err != nil) != step.refused || strings.Contains(out, "in place of "+releaseNamespace+", because watchNamespaces is unset") != step.refused {
+			t.Fatalf("%+v: the upgrade returned %v:\n%s", step, err, out)
+		}
+		manifest, err := r.output("get", "manifest", "wamp-operator")
+		if err != nil || strings.Contains(manifest, "--watch-namespaces=") != step.restricted {
+			t.Fatalf("%+v: the release has the wrong scope (error: %v)", step, err)
+		}
+	}
+}
+
 // chartWithClusterDefaults returns a copy of the chart with the defaults that release 0.15.0 has below cluster. Helm stores
 // them with a release, and --reuse-values brings them back.
 func chartWithClusterDefaults(t *testing.T) string {

@@ -5,7 +5,7 @@ The argument is the list of those values and the stored ConfigMap with the manif
 */ -}}
 {{- define "wamp-operator.refuseOmissions" -}}
 {{- $values := index . 0 }}
-{{- $advice := "Helm forgets the earlier values if an upgrade passes any. Add --reset-then-reuse-values, or pass them all with --reset-values --values FILE." }}
+{{- $advice := include "wamp-operator.omissionAdvice" . }}
 {{- $keys := dict "WampRealm" "realms" "WampProcedure" "procedures" "WampService" "services" }}
 {{- range dig "data" "manifests.yaml" "" (index . 1) | splitList "\n---\n" | compact }}
 {{- $stored := fromYaml . }}
@@ -25,4 +25,26 @@ The argument is the list of those values and the stored ConfigMap with the manif
 {{- fail (printf "this upgrade would clear the spec of %s, because cluster.spec is unset. %s To clear it, set cluster.spec to {}" $object $advice) }}
 {{- end }}
 {{- end }}
+{{- end -}}
+
+{{- /*
+Fails if an upgrade would give the operator all namespaces only because watchNamespaces is unset. That value has no default,
+so that an omission differs from the empty list. A flag in extraArgs restricts the operator too.
+*/ -}}
+{{- define "wamp-operator.refuseWiderScope" -}}
+{{- $flag := "--watch-namespaces=" }}
+{{- if and .Release.IsUpgrade (kindIs "invalid" .Values.watchNamespaces) (not (contains $flag (join " " .Values.extraArgs))) }}
+{{- $stored := lookup "apps/v1" "Deployment" .Release.Namespace (include "wamp-operator.name" .) }}
+{{- range dig "spec" "template" "spec" "containers" list $stored }}
+{{- range .args }}
+{{- if hasPrefix $flag . }}
+{{- fail (printf "this upgrade would let the operator watch all namespaces in place of %s, because watchNamespaces is unset. %s To watch all, pass --set-json 'watchNamespaces=[]'" (trimPrefix $flag .) (include "wamp-operator.omissionAdvice" $)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{- define "wamp-operator.omissionAdvice" -}}
+Helm forgets the earlier values if an upgrade passes any. Add --reset-then-reuse-values, or pass them all with --reset-values --values FILE.
 {{- end -}}

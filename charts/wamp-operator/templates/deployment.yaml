@@ -1,3 +1,4 @@
+{{- include "wamp-operator.refuseWiderScope" . -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:

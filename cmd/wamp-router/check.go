@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
+	"github.com/wamp-operator/wamp-operator/internal/terminal"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
@@ -38,6 +39,7 @@ router would misread it, such as a fraction in place of a whole number.`,
 			if file == "" && len(documents) == 0 {
 				return errors.New("check needs -f FILE, or --config FILE")
 			}
+			out := cmd.OutOrStdout()
 			var warnings []string
 			// Standard input may never end.
 			docs, err := clientcmd.Interruptible(cmd.Context(), func() (docs *config.Documents, err error) {
@@ -57,7 +59,7 @@ router would misread it, such as a fraction in place of a whole number.`,
 				var external []string
 				warnings, external = withoutExternalSecrets(warnings, docs)
 				for _, secret := range external {
-					fmt.Fprintf(cmd.OutOrStdout(), "note: Secret %s must come from elsewhere\n", secret)
+					printNote(out, "Secret "+secret+" must come from elsewhere")
 				}
 			}
 			var fetchedKeys []string
@@ -65,15 +67,15 @@ router would misread it, such as a fraction in place of a whole number.`,
 			if externalSecrets && file == "" {
 				warnings, fetchedKeys = withoutFetchedKeys(warnings)
 			}
-			warn(cmd.OutOrStdout(), warnings)
-			noteMisread(cmd.OutOrStdout(), file)
+			warn(out, warnings)
+			noteMisread(out, file)
 			for _, realm := range docs.Realms {
 				for _, narrowed := range realm.NarrowedPermissions() {
-					fmt.Fprintf(cmd.OutOrStdout(), "note: realm %s: %s\n", realm.Spec.Realm, narrowed)
+					printNote(out, "realm "+realm.Spec.Realm+": "+narrowed)
 				}
 			}
 			for _, note := range slices.Concat(fetchedKeys, placeholderNotes(docs), undeclaredNames(docs), hangingCallNotes(docs), queueNotes(docs), poolNotes(docs), proxyNotes(file, docs), docs.Ignored) {
-				fmt.Fprintln(cmd.OutOrStdout(), "note:", note)
+				printNote(out, note)
 			}
 			if docs.Refused > 0 {
 				return fmt.Errorf("%s to another namespace would be refused", pluralize(docs.Refused, "reference"))
@@ -82,9 +84,9 @@ router would misread it, such as a fraction in place of a whole number.`,
 				return fmt.Errorf("%s, and --strict allows none", pluralize(len(warnings), "warning"))
 			}
 			if file != "" {
-				fmt.Fprintf(cmd.OutOrStdout(), "%s is good\n", file)
+				fmt.Fprintf(out, "%s is good\n", file)
 			}
-			fmt.Fprintln(cmd.OutOrStdout(), "good:", countDocuments(docs))
+			fmt.Fprintln(out, "good:", countDocuments(docs))
 			return nil
 		},
 	}
@@ -177,9 +179,14 @@ func warningsOf(docs *config.Documents) []string {
 
 func warn(out io.Writer, warnings []string) {
 	for _, warning := range warnings {
-		fmt.Fprintln(out, "warning:", warning)
+		fmt.Fprintln(out, "warning:", printable(warning))
 	}
 }
+
+func printNote(out io.Writer, text string) { fmt.Fprintln(out, "note:", printable(text)) }
+
+// printable escapes the control characters in a message, which may quote a file that someone else has written.
+func printable(text string) string { return terminal.Printable(text, "\n\t") }
 
 // noteMisread prints a note for each value in the configuration file that a router would not read as written. They are notes
 // rather than warnings, so that --strict keeps accepting files that routers already run with.
@@ -188,6 +195,6 @@ func noteMisread(out io.Writer, file string) {
 		return
 	}
 	for _, misread := range config.Misread(file) {
-		fmt.Fprintln(out, "note:", misread)
+		printNote(out, misread.Error())
 	}
 }

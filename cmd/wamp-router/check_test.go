@@ -98,7 +98,7 @@ func TestCheckReadsStandardInput(t *testing.T) {
 		"alone":           {deployed, "good: 1 realm, 1 procedure", []string{"-f", "-"}},
 		"beside a file":   {realm, "good: 1 realm, 1 procedure", []string{"-f", secretAndOthers, "-f", "-"}},
 		"with a mistake":  {strings.Replace(realm, "realm:", "relm:", 1), "standard input:6: spec.relm", []string{"-f", "-"}},
-		"with no content": {"", "warning: there is no WampRealm", []string{"-f", "-"}},
+		"with no content": {"\n", "standard input: the input is empty", []string{"-f", secretAndOthers, "-f", "-"}},
 		"with too much":   {strings.Repeat("#", 17<<20), "standard input: this is more than", []string{"-f", "-"}},
 	} {
 		var out strings.Builder
@@ -111,6 +111,22 @@ func TestCheckReadsStandardInput(t *testing.T) {
 		}
 		if !strings.Contains(out.String(), c.want) {
 			t.Errorf("%s: the output lacks %q:\n%s", name, c.want, &out)
+		}
+	}
+}
+
+func TestCheckEscapesControlCharacters(t *testing.T) {
+	for name, content := range map[string]string{
+		"an error":  realm + `  "a\e[2J": 1`,
+		"a warning": strings.Replace(deployed, "{name: wamp}, realm", `{name: "a\e[2J"}, realm`, 1),
+		"a note":    deployed + "---\n" + `{apiVersion: v1, kind: "Other\e[2J"}`,
+	} {
+		var out strings.Builder
+		if err := run(t.Context(), &out, "check", "-f", file(t, "odd.yaml", content)); err != nil {
+			out.WriteString(errorText(err))
+		}
+		if strings.Contains(out.String(), "\x1b") || !strings.Contains(out.String(), `\u001b[2J`) {
+			t.Errorf("%s: check printed %q, want the escape character spelled out", name, &out)
 		}
 	}
 }

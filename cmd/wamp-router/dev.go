@@ -141,7 +141,7 @@ func describeDocuments(out io.Writer, docs *config.Documents, openRealms bool) {
 	for _, ignored := range docs.Ignored {
 		// Print only the notes about skipped input. The other entries concern the WampCluster, or were printed as warnings.
 		if strings.Contains(ignored, " is skipped: ") {
-			fmt.Fprintln(out, "note:", ignored)
+			printNote(out, ignored)
 		}
 	}
 	if ignored := ignoredSettings(docs.Cluster); len(ignored) > 0 {

@@ -27,14 +27,19 @@ func main() {
 	defer stop()
 	root := command()
 	if err := root.ExecuteContext(ctx); err != nil {
-		text := err.Error()
-		if strings.Contains(text, "\n") { // start a multi-line error on its own line
-			text = "\n" + text
-		}
-		writeLast(root.ErrOrStderr(), fmt.Sprintln("wamp-router:", text))
+		writeLast(root.ErrOrStderr(), errorText(err))
 		os.Exit(1)
 	}
 	writeLast(root.ErrOrStderr(), "")
+}
+
+// errorText returns the lines with which the program reports err.
+func errorText(err error) string {
+	text := printable(err.Error())
+	if strings.Contains(text, "\n") { // start a multi-line error on its own line
+		text = "\n" + text
+	}
+	return fmt.Sprintln("wamp-router:", text)
 }
 
 func command() *cobra.Command {

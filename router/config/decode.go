@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 
 	"go.yaml.in/yaml/v3"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -224,8 +226,15 @@ func (d *decoder) noteFraction(n *yaml.Node, read reflect.Value, path string) {
 	}
 }
 
+// slowQuantity matches a quantity with a huge exponent or very many digits, which takes minutes to parse.
+var slowQuantity = regexp.MustCompile(`[eE][-+]?0*[1-9]\d{3}|\d{100}`)
+
 // customType decodes a value whose type implements json.Unmarshaler, such as a duration or a time.
 func (d *decoder) customType(n *yaml.Node, t reflect.Type, path string) any {
+	if t == reflect.TypeFor[resource.Quantity]() && slowQuantity.MatchString(n.Value) {
+		d.problem(n, path, "%.40q is out of range: write a quantity such as 500m or 2Gi", n.Value)
+		return nil
+	}
 	value := d.untyped(n, path)
 	raw, err := json.Marshal(value)
 	if err == nil {

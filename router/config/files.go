@@ -1,8 +1,10 @@
 package config
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -62,6 +64,9 @@ func readFiles(paths []string) ([]file, error) {
 			}
 			read = append(read, info)
 			content, err := readFile(name)
+			if err == nil && info.Mode()&os.ModeNamedPipe != 0 {
+				err = checkPiped(name, content)
+			}
 			if err != nil {
 				return nil, err
 			}
@@ -73,18 +78,32 @@ func readFiles(paths []string) ([]file, error) {
 }
 
 func readFile(path string) ([]byte, error) {
-	info, err := os.Stat(path)
+	f, err := os.Open(path)
 	if err != nil {
 		return nil, readError(path, err)
 	}
-	if info.Size() > maxFileSize {
-		return nil, &Problem{File: path, Message: fmt.Sprintf("%d bytes are more than the %d that a file may have: split it", info.Size(), maxFileSize)}
-	}
-	content, err := os.ReadFile(path)
+	defer f.Close()
+	return readLimited(path, f)
+}
+
+// readLimited reads at most maxFileSize bytes. It does not rely on a file's size, which a pipe or a device lacks.
+func readLimited(name string, input io.Reader) ([]byte, error) {
+	content, err := io.ReadAll(io.LimitReader(input, maxFileSize+1))
 	if err != nil {
-		return nil, readError(path, err)
+		return nil, readError(name, err)
+	}
+	if len(content) > maxFileSize {
+		return nil, &Problem{File: name, Message: fmt.Sprintf("this is more than the %d bytes that a file may have: split it", maxFileSize)}
 	}
 	return content, nil
+}
+
+// checkPiped returns an error if a pipe has delivered nothing, as it does when the command before it fails.
+func checkPiped(name string, content []byte) error {
+	if len(bytes.TrimSpace(content)) > 0 {
+		return nil
+	}
+	return &Problem{File: name, Message: "the input is empty: check the command that writes it"}
 }
 
 func readError(path string, err error) error {

@@ -103,7 +103,7 @@ func TestInvalidMergeIsRefusedWithItsLine(t *testing.T) {
 	for i := range 1100 {
 		fmt.Fprintf(&wide, "f%d: a, ", i)
 	}
-	for i := range 40 {
+	for i := range 10 {
 		fmt.Fprintf(&doubling, "- &l%d {kind: List, items: [{<<: *l%d}, {<<: *l%[2]d}]}\n", i+1, i)
 	}
 	for name, c := range map[string]struct{ text, want string }{

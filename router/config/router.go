@@ -41,6 +41,9 @@ func LoadRouter(path string) (*v1alpha1.RouterConfiguration, error) {
 	if len(doc.Content) == 0 {
 		return nil, &Problem{File: path, Message: "the file is empty: write at least kind: " + v1alpha1.KindRouterConfiguration}
 	}
+	if problem := new(aliasMeter).check(path, &doc); problem != nil {
+		return nil, problem
+	}
 	root := doc.Content[0]
 	kind, kindLine := topLevelField(root, "kind")
 	if kind != v1alpha1.KindRouterConfiguration {

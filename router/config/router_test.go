@@ -57,6 +57,8 @@ func TestRouterProblems(t *testing.T) {
 		{header + "limits: {uriLength: 100}\n", `limits.uriLength: "100" is not valid: must be between 255 and 65535`},
 		{header + "limits: {uriComponents: 0}\n", `limits.uriComponents: "0" is not valid: must be between 8 and 1024`},
 		{header + "limits: {callMemory: 0}\n", `limits.callMemory: "0" is not valid: must be between 64Ki and 4Gi`},
+		{header + "limits: {memory: '1e999999999'}\n", `limits.memory: "1e999999999" is out of range`},
+		{header + "documents: [&a " + strings.Repeat("x", 1<<16) + strings.Repeat(", *a", 300) + "]\n", "write fewer aliases"},
 		{header + "limits: {memory: 1Mi}\n", `limits.memory: "1Mi" is not valid: must be between 16Mi and 1Ti`},
 		{header + "limits: {handshakeTimeout: 1h}\n", `limits.handshakeTimeout: "1h0m0s" is not valid: must be a time from 100ms to 5m, for example 10s`},
 		{header + "limits: {keepAlive: 1ms}\n", `limits.keepAlive: "1ms" is not valid: must be a time from 1s to 1h`},

@@ -1,0 +1,32 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestAliasesOfALongText(t *testing.T) {
+	const secret = "---\n{apiVersion: v1, kind: Secret, metadata: {name: s%d}, stringData: {k: %s}}\n"
+	anchor := "&a " + strings.Repeat("x", 1<<16)
+	secrets := func(n int) string {
+		content := fmt.Appendf(nil, secret, 0, anchor)
+		for i := range n {
+			content = fmt.Appendf(content, secret, i+1, "*a")
+		}
+		return string(content)
+	}
+	for name, c := range map[string]struct {
+		content string
+		refused bool
+	}{
+		"in a list":         {goodRealm + "  procedureNamespaces: [" + anchor + strings.Repeat(", *a", 300) + "]", true},
+		"in many documents": {secrets(300), true},
+		"in a few":          {secrets(10), false},
+	} {
+		_, err := ParseDocuments("d.yaml", []byte(c.content))
+		if (err != nil) != c.refused || err != nil && !strings.Contains(err.Error(), "write fewer aliases") {
+			t.Errorf("%s: ParseDocuments() = %.200v", name, err)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package broker
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -68,5 +69,14 @@ func TestAttributesForOlderRouters(t *testing.T) {
 				t.Errorf("%s %v: parseForwarded() = %+v, %v, want the original audience", format, given, passed.audience, err)
 			}
 		}
+	}
+}
+
+func TestAcknowledgedEventThatCannotBeRetainedIsRefused(t *testing.T) {
+	r := &realm{}
+	c := join(t, New(Config{Name: "realm1", Realm: r, Limits: Limits{RetainedBytes: 1000}}), wamp.JSON)
+	c.publish(topicURI, map[string]any{"acknowledge": true, "retain": true}, strings.Repeat("x", 1000))
+	if sent := c.conn.Sent(); len(sent) != 1 || sent[0].URI != wamp.ErrPayloadSizeExceeded || len(r.published) > 0 {
+		t.Errorf("answered %v and published %d events, want only the error payload_size_exceeded", types(sent), len(r.published))
 	}
 }

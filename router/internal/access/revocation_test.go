@@ -1,6 +1,7 @@
 package access_test
 
 import (
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -213,6 +214,66 @@ func TestRevocationEndsARefusedRegistration(t *testing.T) {
 		s.must(s.backend.Call("a.kept"))
 		if _, err := s.backend.Call("a.revoked"); wamptest.URI(err) != wamp.ErrNoSuchProcedure {
 			t.Errorf("the call of the revoked callee ended with %v, want no_such_procedure", err)
+		}
+	})
+}
+
+func TestRevocationEndsARefusedStreamOfResults(t *testing.T) {
+	t.Parallel()
+	for _, calleeAt := range []int{0, 1} {
+		for _, allowed := range []bool{true, false} {
+			withFixture(t, withAuthorizer, func(t *testing.T, s *fixture) {
+				callee := s.Join(calleeAt)
+				callee.On(wamp.Interrupt, func(*wamptest.Message) {})
+				invocations := make(chan *wamptest.Message, 2)
+				s.must(callee.Register("a.feed", nil, func(m *wamptest.Message) {
+					callee.YieldOptions(m, map[string]any{"progress": true}, "early")
+					invocations <- m
+				}))
+				items := &inbox{}
+				s.ann().StartOptions("a.feed", map[string]any{"receive_progress": true}, func(m *wamptest.Message) { items.add(m.Args[0]) })
+				response, err := s.send(t.Context(), http.MethodPost, "call/a.feed?stream=true", "", asAnn)
+				s.must(response, err)
+				defer response.Body.Close()
+				s.answer(func(question) any { return allowed })
+				time.Sleep(settle)
+				for range cap(invocations) {
+					m := wamptest.Receive(t, invocations)
+					callee.YieldOptions(m, map[string]any{"progress": true}, "late")
+					callee.Yield(m)
+				}
+				body, err := io.ReadAll(response.Body)
+				s.must(body, err)
+				time.Sleep(settle)
+				if got := items.take(); slices.Contains(got, "late") != allowed || strings.Contains(string(body), "late") != allowed {
+					t.Errorf("callee at router %d, still allowed: %t: the session got %q, and the HTTP client %s", calleeAt, allowed, got, body)
+				}
+			})
+		}
+	}
+}
+
+func TestRevocationEndsAWaitingHTTPCall(t *testing.T) {
+	t.Parallel()
+	withFixture(t, withAuthorizer, func(t *testing.T, s *fixture) {
+		work := make(chan *wamptest.Message, 2)
+		s.must(s.backend.Register("a.work", map[string]any{"concurrency": 1}, func(m *wamptest.Message) {
+			if len(m.Args) > 0 {
+				work <- m
+				return
+			}
+			s.backend.Yield(m)
+		}))
+		s.Join(1).StartCall("a.work", "blocks the callee")
+		first := wamptest.Receive(t, work)
+		status := make(chan int, 1)
+		go func() { status <- s.status(http.MethodPost, "call/a.work", "", asAnn) }()
+		time.Sleep(settle)
+		s.answer(func(question) any { return false })
+		time.Sleep(settle)
+		s.backend.Yield(first)
+		if got := <-status; got != http.StatusForbidden {
+			t.Errorf("status %d, want 403", got)
 		}
 	})
 }

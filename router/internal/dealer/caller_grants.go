@@ -11,7 +11,8 @@ import (
 )
 
 // A call can wait for a long time. If an authorizer allowed the call and then invalidates its cached answers, the router
-// asks the authorizer again, as it does for subscriptions. The new answer applies when the call leaves its queue.
+// asks the authorizer again, as it does for subscriptions. The new answer applies when the call leaves its queue, and at the next
+// piece of a progressive call or result.
 
 // callAuthorization is an authorizer's answer for an open call.
 type callAuthorization struct {
@@ -50,8 +51,8 @@ func (cl *callerSide) storeAuthorization(c *call, uri string, answer *access.Ans
 	g.all = append(g.all, c.authorization)
 }
 
-// CallGrants returns the session's open calls that an authorizer has allowed. It leaves out calls that are running at a
-// callee on this router and cannot go to another callee. It may be called from any goroutine.
+// CallGrants returns the session's open calls that an authorizer has allowed. It leaves out plain calls that are running
+// at a callee on this router and cannot go to another callee. It may be called from any goroutine.
 func (cl *callerSide) CallGrants() []access.Grant {
 	g := cl.authorizations.Load()
 	if g == nil {
@@ -62,7 +63,8 @@ func (cl *callerSide) CallGrants() []access.Grant {
 	var grants []access.Grant
 	for _, grant := range g.all {
 		c := grant.call
-		if c.Open() && !c.isAtLastCallee() {
+		isProgressive := c.extras != nil && c.extras.stream.uri != ""
+		if c.Open() && (isProgressive || !c.isAtLastCallee()) {
 			grants = append(grants, access.Grant{Request: grant.request, Answer: &grant.answer})
 		}
 	}
@@ -82,26 +84,12 @@ func (c *call) isAtLastCallee() bool {
 	return inv != nil && (inv.copy == nil || !inv.copy.reroute)
 }
 
-// StreamGrants returns the session's open progressive calls that an authorizer has allowed. Only the goroutine that reads
-// the connection may call it. recheck may be called from any goroutine. It makes each of these calls check its permission
-// again at its next CALL message or progressive result, and end if it is no longer allowed.
-func (cl *callerSide) StreamGrants() (grants []access.Grant, recheck func()) {
-	var streams []*callExtras
-	if g := cl.authorizations.Load(); g != nil {
-		for _, grant := range g.all { // no lock is needed, because only this goroutine changes g.all
-			if c := grant.call; c.Open() && c.extras != nil && c.extras.stream.uri != "" {
-				grants = append(grants, access.Grant{Request: grant.request, Answer: &grant.answer})
-				streams = append(streams, c.extras)
-			}
-		}
+// latestAnswer returns the authorizer's latest answer for the call, or nil if it needed none.
+func (c *call) latestAnswer() *access.Answer {
+	if c.authorization == nil {
+		return nil
 	}
-	return grants, func() {
-		for _, extras := range streams {
-			extras.mu.Lock()
-			extras.stream.rules = 0
-			extras.mu.Unlock()
-		}
-	}
+	return c.authorization.answer.Load()
 }
 
 // revoked reports whether the authorizer that allowed the call has refused it since.

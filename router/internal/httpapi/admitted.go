@@ -7,6 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
+	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 )
 
@@ -88,6 +89,17 @@ func (r *Realm) Streams() map[*session.Session]*broker.Client {
 		}
 	}
 	return streams
+}
+
+// Callers maps the session of each open call to its dealer client.
+func (r *Realm) Callers() map[*session.Session]*dealer.Client {
+	callers := map[*session.Session]*dealer.Client{}
+	for _, q := range r.admitted.all() {
+		if caller := q.startedCaller.Load(); caller != nil {
+			callers[q.session] = caller
+		}
+	}
+	return callers
 }
 
 // end cancels the request with cause, and interrupts a write that is blocked because the client does not read. It does not

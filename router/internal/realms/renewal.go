@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -39,13 +38,10 @@ func (h *handler) renewToken(m *wamp.Message) {
 		return
 	}
 	h.session.AwaitChanges() // wait for pending REGISTERs, which store their old authorizer answers again when they complete
-	streams, recheckStreams := h.dealer.StreamGrants()
 	h.expiry.renewing.Store(true)
 	go func() {
 		var err error = errNotReauthorized
-		answered := h.authorizeAgain(streams)
-		recheckStreams()
-		if answered {
+		if h.authorizeAgain() {
 			err = h.applyRenewedToken(&renewed)
 		}
 		h.expiry.renewing.Store(false)
@@ -87,15 +83,9 @@ func firstStringArg(p wamp.Payload) (string, bool) {
 
 // authorizeAgain asks the authorizer again about all access that it had allowed the session, and revokes the subscriptions
 // and registrations that are no longer allowed. It reports whether the authorizer answered every call.
-func (h *handler) authorizeAgain(streams []access.Grant) bool {
+func (h *handler) authorizeAgain() bool {
 	round := newAccessRecheckRound()
-	round.reauthorize(h.session, h.broker.Grants(), h.broker.RecheckGrant)
-	round.reauthorize(h.session, h.dealer.Grants(), h.dealer.RecheckGrant)
-	round.reauthorize(h.session, streams, func(access.Request) {})
-	if !round.wait() { // await these answers before asking about the open calls, which may include the same streaming calls
-		return false
-	}
-	round.reauthorize(h.session, h.dealer.CallGrants(), func(access.Request) {})
+	round.reauthorizeSession(h)
 	return round.wait()
 }
 

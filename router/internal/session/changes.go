@@ -20,6 +20,8 @@ type pendingRoutingChanges struct {
 	open atomic.Int32
 	// timedOut is true if the last wait for the session's pending registrations and subscriptions timed out.
 	timedOut atomic.Bool
+	// hasSubscription is true if a SUBSCRIBE has been among the changes since open was last 0.
+	hasSubscription atomic.Bool
 
 	mu   sync.Mutex
 	wait *routingChangeWait // nil unless a message waits for pending registrations or subscriptions
@@ -35,7 +37,20 @@ type routingChangeWait struct {
 func (s *Session) BeginChange() {
 	if s.routingChanges.open.Add(1) == 1 {
 		s.routingChanges.timedOut.Store(false)
+		s.routingChanges.hasSubscription.Store(false)
 	}
+}
+
+// BeginSubscription is like BeginChange, for a subscription. The timeout of a call does not run while it waits for one.
+func (s *Session) BeginSubscription() {
+	s.BeginChange()
+	s.routingChanges.hasSubscription.Store(true)
+}
+
+// isSubscribing reports whether a new call would wait for a subscription of the session.
+func (s *Session) isSubscribing() bool {
+	c := &s.routingChanges
+	return s.inbox != nil && s.inbox.subscribes > 0 || c.open.Load() > 0 && c.hasSubscription.Load() && !c.timedOut.Load()
 }
 
 // EndChange records that a change to the routing state, such as a registration, has completed. It pairs with BeginChange,

@@ -113,6 +113,31 @@ func TestAnswersPassARequestThatWaitsForAChange(t *testing.T) {
 	})
 }
 
+func TestTimeoutStartsAfterTheEarlierSubscriptions(t *testing.T) {
+	t.Parallel()
+	cfg := partlyAuthorized
+	cfg.Replicas = 3
+	routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
+		user, callee := c.Join(0), c.Join(0)
+		provideAuthorizer(t, c, trueAfter(2*time.Second))
+		suite.Provide(t, callee, "free.echo", trueAfter(0))
+		suite.Provide(t, callee, "free.slow", trueAfter(time.Minute))
+		callAfterSubscribing := func(topic string, subscribedAfter time.Duration) {
+			t.Helper()
+			short := map[string]any{"timeout": 200}
+			user.Start(&wamp.Message{Type: wamp.Subscribe, URI: topic})
+			_, answered := user.StartOptions("free.echo", short, nil)
+			_, slow := user.StartOptions("free.slow", short, nil)
+			endsIn(t, user, answered, "", subscribedAfter)
+			endsIn(t, user, slow, wamp.ErrTimeout, 200*time.Millisecond)
+		}
+		callAfterSubscribing("asked.topic", 2*time.Second)
+		c.Pause(2)
+		time.AfterFunc(400*time.Millisecond, func() { c.Resume(2) })
+		callAfterSubscribing("free.topic", 400*time.Millisecond)
+	})
+}
+
 // The router asks the authorizer about several requests of a session at once, and still handles them in order. The burst is several
 // times the size of the session's inbox, and the authorizer answers out of order.
 func TestAuthorizerIsAskedAheadAndOrderIsKept(t *testing.T) {

@@ -69,7 +69,8 @@ func (r *Router) Drain(ctx context.Context) {
 	r.node.AwaitReturns(ctx)
 	r.recorder.TransferHistory()
 	r.awaitCallsInTransit()
-	r.http.Drain(ctx) // wait for HTTP requests again: load balancers keep sending them on open connections
+	r.http.Drain(ctx)     // wait for HTTP requests again: load balancers keep sending them on open connections
+	r.webhooks.Drain(ctx) // those requests may have published events
 }
 
 // drainHTTP waits for the answers to HTTP requests, including those whose connection was just accepted.

@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/outgoing"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/tracing"
 )
 
@@ -18,7 +19,16 @@ import (
 func (r *Router) startOutgoing(limits *dealer.Limits) {
 	api, _ := netip.ParseAddr(os.Getenv("KUBERNETES_SERVICE_HOST")) // not set outside Kubernetes
 	r.egress = outgoing.NewClient(r.sessions.Agent, api)
-	r.webhooks = outgoing.NewWebhooks(r.egress, r.memory, r.log)
+	r.webhooks = outgoing.NewWebhooks(r.egress, r.memory, outgoing.Peers{
+		Live: func() []*registry.Member { return r.realms.LivePeers() },
+		Send: func(to *registry.Member, content string) bool { return r.node.SendNote(to, content) },
+	}, r.log)
+	otherNotes := r.realms.OnPeerMessage
+	r.realms.OnPeerMessage = func(from *registry.Member, content string) {
+		if !r.webhooks.ReceiveNote(from, content) {
+			otherNotes(from, content)
+		}
+	}
 	r.realms.Exporter = r.webhooks.Exporter
 	r.realms.Services = outgoing.NewServices(outgoing.ServicesConfig{
 		Client: r.egress, Sessions: r.sessions, Logger: r.log,
@@ -42,7 +52,8 @@ func (r *Router) planOutgoing(docs *config.Documents) *outgoing.Plan {
 	return plan
 }
 
-// drainOutgoing waits for the open calls of HTTP services and for the queues of webhooks, until ctx ends.
+// drainOutgoing waits for the open calls of HTTP services, until ctx ends. The queued events of webhooks are delivered, or
+// handed to other routers.
 func (r *Router) drainOutgoing(ctx context.Context) {
 	r.realms.Services.Drain(ctx)
 	r.webhooks.Drain(ctx)

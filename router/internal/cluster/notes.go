@@ -5,14 +5,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
-// SendNote sends a part of this router's incident history to another router. It returns false if there is no open link.
+// SendNote sends a message that the cluster does not interpret to another router. It returns false if there is no open link.
 func (n *Node) SendNote(to *registry.Member, content string) bool {
 	return wire.Send(to, nil, wire.Note{Content: content})
 }
 
-// receiveIncidentHistory reports whether f carries a part of another router's incident history. If so, it passes the content
-// to the Host.
-func (n *Node) receiveIncidentHistory(from *registry.Member, f *wire.Frame) bool {
+// receiveNote reports whether f is a note from another router. If so, it passes the content to the Host, which handles
+// incident histories and the handover of webhook events.
+func (n *Node) receiveNote(from *registry.Member, f *wire.Frame) bool {
 	if f.Kind != wire.KindNote {
 		return false
 	}

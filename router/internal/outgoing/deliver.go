@@ -1,6 +1,7 @@
 package outgoing
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"slices"
@@ -34,29 +35,33 @@ type goneURL struct {
 	until time.Time
 }
 
-// deliver sends an event until it is accepted, rejected or too old, or the webhook is closed.
-func (w *webhook) deliver(e *event) {
+// deliver sends an event until it is accepted, rejected or too old. It returns false if ctx ends first, or if the event must
+// return to the queue.
+func (w *webhook) deliver(ctx context.Context, e *event) bool {
 	pauses, rejected := newBackoff(maxWebhookBackoff), 0
-	for w.ctx.Err() == nil {
+	for ctx.Err() == nil {
 		w.logOverflows()
 		spec, changed := w.current()
+		if w.mustYield(e) {
+			return false
+		}
 		expires := e.at.Add(spec.maxAge)
 		if !time.Now().Before(expires) {
 			w.expired.Add(1)
 			w.logLimit.Warn(w.log, "event dropped: not delivered within maxAge", "topic", e.uri, "publication", e.publication)
-			return
+			return true
 		}
 		if gone := w.gone.Load(); gone != nil && gone.url == spec.url && time.Now().Before(gone.until) && !w.draining.Load() {
-			pause(w.ctx, min(time.Until(gone.until), time.Until(expires)), changed)
+			pause(ctx, min(time.Until(gone.until), time.Until(expires)), changed)
 			continue
 		}
 		body, err := e.encode("topic")
 		if err != nil {
 			w.rejected.Add(1)
 			w.logLimit.Warn(w.log, "event dropped: it cannot be sent as JSON", "topic", e.uri, "publication", e.publication, "error", err)
-			return
+			return true
 		}
-		a := w.send(spec, e, body)
+		a := w.send(ctx, spec, e, body)
 		w.requests.add(a)
 		if a.status == http.StatusGone {
 			w.gone.Store(&goneURL{spec.url, time.Now().Add(pauseAfterStatusGone)})
@@ -67,28 +72,29 @@ func (w *webhook) deliver(e *event) {
 		switch {
 		case a.succeeded():
 			w.delivered.Add(1)
-			return
+			return true
 		case a.status == http.StatusGone, rejected == maxRejections:
 			w.rejected.Add(1)
 			w.logLimit.Warn(w.log, "event dropped: rejected by the receiver", "topic", e.uri, "publication", e.publication, "status", a.status)
-			return
-		case w.ctx.Err() != nil:
-			return
+			return true
+		case ctx.Err() != nil:
+			return false
 		}
 		d := min(max(pauses.NextBackOff(), retryAfter(a.header)), maxRetryAfter, time.Until(expires))
 		if w.draining.Load() {
 			d = min(d, maxDrainBackoff)
 		}
 		w.logLimit.Warn(w.log, "webhook request failed", "error", a.String(), "retryIn", d.Round(time.Millisecond), "queued", w.queued.Load())
-		pause(w.ctx, d, changed)
+		pause(ctx, d, changed)
 	}
+	return false
 }
 
-func (w *webhook) send(spec *webhookSpec, e *event, body []byte) *attempt {
+func (w *webhook) send(ctx context.Context, spec *webhookSpec, e *event, body []byte) *attempt {
 	w.memory.Force(len(body))
 	defer w.memory.Give(len(body))
 	r := &request{id: strconv.FormatUint(uint64(e.publication), 10), method: spec.method, url: spec.url, header: jsonHeader, body: body, details: e.details}
-	return w.client.send(w.ctx, &spec.target, r, discardBody)
+	return w.client.send(ctx, &spec.target, r, discardBody)
 }
 
 func discardBody(response *http.Response) error {

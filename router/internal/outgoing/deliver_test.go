@@ -14,7 +14,7 @@ import (
 func TestEventThatIsTooLargeAsJSONIsRejected(t *testing.T) {
 	withHooks(t, http.StatusOK, func(t *testing.T, h *hooks) {
 		h.Close()
-		h.Webhooks = NewWebhooks(h.client, budget.New(1<<30, nil), h.log)
+		h.Webhooks = NewWebhooks(h.client, budget.New(1<<30, nil), h.peers, h.log)
 		h.declare(1, "a")
 		controls := strings.Repeat("\x01", maxConverted/5) // each control character takes six bytes in JSON
 		h.Exporter("realm")(&cluster.Event{Topic: "a", Publication: 7, Payload: wamp.MustPayload(wamp.MessagePack, []any{controls}, nil)})

@@ -2,10 +2,9 @@ package outgoing
 
 import (
 	"cmp"
-	"context"
 	"log/slog"
-	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
@@ -23,18 +22,23 @@ type Webhooks struct {
 	client *Client
 	memory *budget.Budget
 	log    *slog.Logger
+	peers  Peers
+
+	lastRequest  atomic.Uint64 // the number of the last request to another router
+	openRequests sync.Map      // maps the number of an unanswered request to its chan receivedAnswer
 
 	mu  sync.Mutex
 	all map[webhookKey]*webhook
 	// byRealm maps a realm's name to its webhooks. The functions returned by Exporter keep these slices, so Apply replaces
 	// them instead of modifying them.
-	byRealm map[string][]*webhook
-	closed  bool
+	byRealm  map[string][]*webhook
+	draining bool
+	closed   bool
 }
 
 // NewWebhooks returns a Webhooks without any webhook. Queued events are charged to the given memory budget.
-func NewWebhooks(client *Client, memory *budget.Budget, log *slog.Logger) *Webhooks {
-	return &Webhooks{client: client, memory: memory, log: log, all: map[webhookKey]*webhook{}}
+func NewWebhooks(client *Client, memory *budget.Budget, peers Peers, log *slog.Logger) *Webhooks {
+	return &Webhooks{client: client, memory: memory, peers: peers, log: log, all: map[webhookKey]*webhook{}}
 }
 
 // Apply adds, updates and removes webhooks to match p. A webhook that keeps its name keeps its queue. Each webhook gets an
@@ -78,18 +82,6 @@ func (ws *Webhooks) Exporter(realm string) func(*cluster.Event) {
 			w.offer(e)
 		}
 	}
-}
-
-// Drain makes all webhooks retry failed requests sooner, and waits until their queues are empty or ctx ends.
-func (ws *Webhooks) Drain(ctx context.Context) {
-	ws.mu.Lock()
-	for _, w := range ws.all {
-		w.drain()
-	}
-	ws.mu.Unlock()
-	await(ctx, func() bool {
-		return !slices.ContainsFunc(ws.Stats(), func(s WebhookStats) bool { return s.Queued > 0 })
-	})
 }
 
 // Close aborts the requests and drops the queues.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -27,17 +28,22 @@ type hooks struct {
 }
 
 func withHooks(t *testing.T, status int, test func(t *testing.T, h *hooks)) {
-	synctest.Test(t, func(t *testing.T) {
-		h := &hooks{t: t, status: status, Webhooks: NewWebhooks(&Client{}, budget.New(8<<20, nil), slog.New(slog.DiscardHandler))}
-		h.client.current.Store(&http.Client{Transport: h})
-		defer func() {
-			if h.Close(); h.memory.Used() != 0 {
-				t.Errorf("%d bytes are still charged after Close, want 0", h.memory.Used())
-			}
-		}()
-		h.declare(1, "a", "b")
-		test(t, h)
+	synctest.Test(t, func(t *testing.T) { test(t, newHooks(t, status)) })
+}
+
+// newHooks returns a router without peers that has the webhooks a and b.
+func newHooks(t *testing.T, status int) *hooks {
+	alone := Peers{Live: func() []*registry.Member { return nil }}
+	h := &hooks{t: t, status: status, Webhooks: NewWebhooks(&Client{}, budget.New(8<<20, nil), alone, slog.New(slog.DiscardHandler))}
+	h.client.current.Store(&http.Client{Transport: h})
+	t.Cleanup(func() {
+		h.Close()
+		if h.memory.Used() != 0 {
+			t.Errorf("%d bytes are still charged after Close, want 0", h.memory.Used())
+		}
 	})
+	h.declare(1, "a", "b")
+	return h
 }
 
 func (h *hooks) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -1,6 +1,6 @@
 package wire
 
-// Note carries a part of the sender's incident history to another router. It is not acknowledged, and no call depends on it.
+// Note carries incident history or a handover of webhook events to another router. It is not acknowledged, and no call depends on it.
 type Note struct {
 	Content string
 }

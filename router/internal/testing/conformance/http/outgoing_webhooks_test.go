@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -187,6 +188,48 @@ func TestOutgoingWebhooks(t *testing.T) {
 		expect("", "com.example.gone", 200)
 		<-stopped
 	})
+}
+
+func TestStoppingRouterHandsOverWebhookEvents(t *testing.T) {
+	t.Parallel()
+	var receiverIsUp atomic.Bool
+	const events = 3
+	delivered := make(chan string, 10*events)
+	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !receiverIsUp.Load() {
+			w.Header().Set("Retry-After", "1")
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
+		}
+		body, _ := io.ReadAll(r.Body)
+		delivered <- r.Header.Get("Webhook-Id") + " " + string(body)
+	}))
+	t.Cleanup(receiver.Close)
+	dev := suite.Start(t, 2, suite.Documents(t, loopbackEgress+webhookRealm(&httpBackend{Server: receiver})))
+	publisher := wamptest.Join(t, suite.RawSocket(dev.Routers[0]), "shop", wamp.CBOR)
+	var want []string
+	for i := range events {
+		id, err := publisher.Publish("com.example.paid", nil, i)
+		if err != nil {
+			t.Fatal(err)
+		}
+		want = append(want, fmt.Sprintf(`%d {"topic":"com.example.paid","args":[%d],"kwargs":{}}`, id, i))
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), suite.Patience)
+	defer cancel()
+	dev.Routers[0].Drain(ctx)
+	dev.Routers[0].Close()
+	receiverIsUp.Store(true)
+	for _, event := range want {
+		select {
+		case got := <-delivered:
+			if got != event {
+				t.Errorf("the receiver got %s, want %s", got, event)
+			}
+		case <-time.After(suite.Patience):
+			t.Fatalf("the receiver did not get %s", event)
+		}
+	}
 }
 
 // When a replica is killed, each other replica sends its sessions' testaments to the webhook, with the same ID.

@@ -67,7 +67,7 @@ type Principal struct {
 	// +optional
 	ServiceAccount *ServiceAccountCredential `json:"serviceAccount,omitempty"`
 	// http holds secrets for webhooks and signed HTTP requests. They cannot open a session or an event stream. If http
-	// is set, the principal's wampcra secret is not accepted for signed HTTP requests.
+	// is unset, the principal's wampcra secret is accepted for signed requests of the scheme Crossbar.
 	// +optional
 	HTTP *HTTPCredentials `json:"http,omitempty"`
 	// attributes are facts about the principal, such as its tenant. A change ends the principal's sessions.

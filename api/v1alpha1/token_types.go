@@ -36,8 +36,8 @@ type TokenIssuer struct {
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:MinLength=1
 	AuthIDClaim string `json:"authidClaim,omitempty"`
-	// authidPrefix is put before the value of authidClaim, for example "staff:". It keeps the users of this issuer apart
-	// from those of other issuers and from principals. At most 63 characters, without white space, '.' and '#'.
+	// authidPrefix is put before the value of authidClaim, for example "staff:". Each further issuer needs its own, unless
+	// the annotation wamp-operator.io/same-users lists both. At most 63 characters, without white space, '.' and '#'.
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[^\\\\s.#]*$')",message="must be text without white space, '.' and '#', for example staff:"
@@ -58,8 +58,8 @@ type TokenIssuer struct {
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:MinLength=1
 	Role string `json:"role,omitempty"`
-	// cookie is the name of a cookie that may carry the token, for browsers. If the listener allows every origin,
-	// the cookie is accepted only from pages of the router's own host.
+	// cookie is the name of a cookie that may carry the token, for browsers. It is accepted only from pages of the
+	// router's own origin, and from those that the listener's allowedOrigins lists.
 	// +optional
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9_.-]+$')",message="must be the name of a cookie, for example session"

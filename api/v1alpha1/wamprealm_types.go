@@ -171,7 +171,7 @@ type WampRealmSpec struct {
 	// +optional
 	Anonymous *AnonymousAccess `json:"anonymous,omitempty"`
 	// principals lists the identities that may join, at most 512 with unique authids. Use an authenticator for more.
-	// Changes apply to new sessions. Removing a principal or changing its role ends its sessions.
+	// Removing a principal or changing its role ends its sessions. Replacing its secret does so after two minutes.
 	// +optional
 	// +listType=map
 	// +listMapKey=authid

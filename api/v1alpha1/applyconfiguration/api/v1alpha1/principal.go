@@ -32,7 +32,7 @@ type PrincipalApplyConfiguration struct {
 	// header of the WebSocket request. The token's only audience must be CLUSTER.NAMESPACE.svc of the WampCluster.
 	ServiceAccount *ServiceAccountCredentialApplyConfiguration `json:"serviceAccount,omitempty"`
 	// http holds secrets for webhooks and signed HTTP requests. They cannot open a session or an event stream. If http
-	// is set, the principal's wampcra secret is not accepted for signed HTTP requests.
+	// is unset, the principal's wampcra secret is accepted for signed requests of the scheme Crossbar.
 	HTTP *HTTPCredentialsApplyConfiguration `json:"http,omitempty"`
 	// attributes are facts about the principal, such as its tenant. A change ends the principal's sessions.
 	Attributes *PrincipalAttributesApplyConfiguration `json:"attributes,omitempty"`

@@ -24,8 +24,8 @@ type TokenIssuerApplyConfiguration struct {
 	// authidClaim is the claim whose value becomes the authid of the client. Defaults to sub. Choose one that users
 	// cannot change. With email or phone_number, a token that marks the value as not verified is refused.
 	AuthIDClaim *string `json:"authidClaim,omitempty"`
-	// authidPrefix is put before the value of authidClaim, for example "staff:". It keeps the users of this issuer apart
-	// from those of other issuers and from principals. At most 63 characters, without white space, '.' and '#'.
+	// authidPrefix is put before the value of authidClaim, for example "staff:". Each further issuer needs its own, unless
+	// the annotation wamp-operator.io/same-users lists both. At most 63 characters, without white space, '.' and '#'.
 	AuthIDPrefix *string `json:"authidPrefix,omitempty"`
 	// attributes selects facts about the client, such as its tenant, from the token. A change ends the sessions whose
 	// attributes it alters.
@@ -36,8 +36,8 @@ type TokenIssuerApplyConfiguration struct {
 	RoleClaim *string `json:"roleClaim,omitempty"`
 	// role is the role of clients whose token names no role of this realm. If unset, they are refused.
 	Role *string `json:"role,omitempty"`
-	// cookie is the name of a cookie that may carry the token, for browsers. If the listener allows every origin,
-	// the cookie is accepted only from pages of the router's own host.
+	// cookie is the name of a cookie that may carry the token, for browsers. It is accepted only from pages of the
+	// router's own origin, and from those that the listener's allowedOrigins lists.
 	Cookie *string `json:"cookie,omitempty"`
 	// keysRef references a Secret key that holds the issuer's public keys as a JSON Web Key Set. If set, the operator
 	// does not contact the issuer. Required for routers outside Kubernetes.

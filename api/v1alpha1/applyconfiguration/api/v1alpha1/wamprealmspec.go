@@ -33,7 +33,7 @@ type WampRealmSpecApplyConfiguration struct {
 	// anonymous, if set, admits unauthenticated clients.
 	Anonymous *AnonymousAccessApplyConfiguration `json:"anonymous,omitempty"`
 	// principals lists the identities that may join, at most 512 with unique authids. Use an authenticator for more.
-	// Changes apply to new sessions. Removing a principal or changing its role ends its sessions.
+	// Removing a principal or changing its role ends its sessions. Replacing its secret does so after two minutes.
 	Principals []PrincipalApplyConfiguration `json:"principals,omitempty"`
 	// authenticators lists procedures that authenticate clients not listed in principals.
 	Authenticators []AuthenticatorApplyConfiguration `json:"authenticators,omitempty"`

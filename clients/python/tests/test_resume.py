@@ -126,11 +126,13 @@ class StepsTest(RouterTest):
         await accept(await self.join())
         await self.until(lambda: len(handles) == 7)
         await soon(self.service.ready())
-        for replaced in handles[1:4]:
-            replaced.unsubscribe()
-        self.peer.send(EVENT, 5, 1, {})
-        await self.until(lambda: "thread 6" in got)
-        self.assertEqual(sorted(got), ["first 4", "outside", "second 5", "thread 6"])
+        for _ in range(2):
+            self.peer.send(EVENT, 5, 1, {})
+            await self.until(lambda: "thread 6" in got)
+            self.assertEqual(sorted(got), ["first 4", "outside", "second 5", "thread 6"])
+            got.clear()
+            for replaced in handles[1:4]:
+                replaced.unsubscribe()
         self.assertTrue(self.peer.inbox.empty())
 
     async def test_successor_takes_over_the_queue(self) -> None:

@@ -2,6 +2,7 @@
 
 import asyncio
 import gc
+import threading
 
 from wamp_service import CallError
 
@@ -57,7 +58,9 @@ class LostPublicationsTest(RouterTest):
             self.service.publish_nowait("com.t", item)
             item[0] = 1
             await self.service.publish("com.t", item)
-            await asyncio.to_thread(self.service.publish_nowait, "com.t", [2])
+            thread = threading.Thread(target=self.service.publish_nowait, args=["com.t", [2]])
+            thread.start()
+            thread.join()
             self.service.publish_nowait("com.t", [3])
             await self.service.stop()
 

@@ -4,8 +4,9 @@ import asyncio
 import contextlib
 import dataclasses
 import time
+from collections import deque
 from collections.abc import Callable, Coroutine
-from contextvars import ContextVar
+from contextvars import Context, ContextVar, copy_context
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -120,6 +121,9 @@ class Run:
         self._jobs: Jobs | None = None
         self._requests: set[Call | Publication] = set()  # the open requests, which keep the connection open
         self._requests_ended = asyncio.Event()  # set when the last open request ends after _closed
+        # The publications of publish_nowait that the event loop has not seen yet. Any thread appends. The loop begins
+        # them before any other request, because code that has joined that thread can run before the thread's callback.
+        self._handed_over: deque[tuple[Context, Publication]] = deque()
         self._unawaited: set[asyncio.Task[None]] = set()  # the tasks of publish_nowait
         # The number of open requests that begin in the next pass of the event loop. New requests have to follow them.
         self._deferred = 0
@@ -256,9 +260,15 @@ class Run:
         """Begins a publication whose failure is only logged, from any thread."""
         self._check_started()
         if self.active:
-            self.call_on_loop(lambda: self._begin_unawaited(publication))
+            self._handed_over.append((copy_context(), publication))
+            self.call_on_loop(self._begin_handed_over)
         else:
             self.losses.add(publication.topic, _stopped())
+
+    def _begin_handed_over(self) -> None:
+        while self._handed_over:
+            context, publication = self._handed_over.popleft()
+            context.run(self._begin_unawaited, publication)
 
     def _begin_unawaited(self, publication: Publication) -> None:
         if self._closed:
@@ -293,6 +303,7 @@ class Run:
         if self._closed or not self.active:
             await asyncio.sleep(_STOPPED_PAUSE)
             raise _stopped()
+        self._begin_handed_over()
         self._requests.add(request)
         if self._deferred:
             self._deferred += 1
@@ -323,6 +334,7 @@ class Run:
             self._jobs_returned = True
             await self._hand_over()
             await self._finish_handlers()
+            self._begin_handed_over()
             self._closed = True
             self.connection.shorten_waits()
             if self._requests:

@@ -38,7 +38,7 @@ so that an omission differs from the empty list. A flag in extraArgs restricts t
 {{- range dig "spec" "template" "spec" "containers" list $stored }}
 {{- range .args }}
 {{- if hasPrefix $flag . }}
-{{- fail (printf "this upgrade would let the operator watch all namespaces in place of %s, because watchNamespaces is unset. %s To watch all, pass --set-json 'watchNamespaces=[]'" (trimPrefix $flag .) (include "wamp-operator.omissionAdvice" $)) }}
+{{- fail (printf "this upgrade would let the operator watch all namespaces in place of %s, because watchNamespaces is unset. %s To watch all, set watchNamespaces to []" (trimPrefix $flag .) (include "wamp-operator.omissionAdvice" $)) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -76,6 +76,10 @@ func (it *item) double() (f float64, ok bool) {
 		if whole, _ := big.NewFloat(f).Int(nil); whole.Cmp(it.big) == 0 {
 			return f, true
 		}
+		// JavaScript writes a smaller double as an integer, padded with zeros. A larger integer, such as 10^23, is meant exactly.
+		if math.Abs(f) >= 1e21 {
+			return f, false
+		}
 	}
 	return f, significantDigits(digits) == significantDigits(strconv.FormatFloat(f, 'e', -1, 64))
 }

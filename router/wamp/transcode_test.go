@@ -74,6 +74,7 @@ func TestValuesBetweenSerializations(t *testing.T) {
 		{"2^70 of JSON", JSON, "1180591620717411303424", map[Format]string{CBOR: "x:c249400000000000000000", MessagePack: "x:cb4450000000000000"}},
 		{"2^70+1", CBOR, "x:c249400000000000000001", map[Format]string{JSON: "1180591620717411303425", MessagePack: "x:b6" + hex.EncodeToString([]byte("1180591620717411303425"))}},
 		{"a double as JavaScript writes it into JSON", JSON, "123456789012345680000", map[Format]string{MessagePack: "x:cb441ac53a7e04bcda"}},
+		{"a round integer that no double holds", JSON, "100000000000000000000000", map[Format]string{MessagePack: "x:b831" + strings.Repeat("30", 23)}},
 		{"a small big integer", CBOR, "x:c243010000", map[Format]string{JSON: "65536", MessagePack: "x:ce00010000"}},
 		{"2^1024", CBOR, "x:c2588101" + strings.Repeat("00", 128), map[Format]string{JSON: `"` + new(big.Int).Lsh(big.NewInt(1), 1024).String() + `"`}},
 		{"an integer with more than maxDigits digits", JSON, digits, map[Format]string{CBOR: "x:7910cd" + hex.EncodeToString([]byte(digits))}},

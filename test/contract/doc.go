@@ -9,7 +9,8 @@
 // of the WampService pool. With LISTEN=1 it has event handlers. The caller reads one command a line and runs all
 // concurrently. With FOLLOW it follows a topic, and AUTHEXTRA has its authextra as JSON.
 //
-// Two further programs have tables of their own: habits, in habits_test.go, and gateway, in fleet_test.go.
+// Two further programs have tables of their own: habits, in habits_test.go, and gateway, in fleet_test.go. The program values belongs
+// to the property test in values_test.go.
 //
 // No assertion depends on the speed of the machine. Leases and timeouts last minutes, unless a scenario needs one to run
 // out. Such a scenario asserts only what holds after any number of further failovers.

@@ -44,8 +44,10 @@ for (const where of ['Node.js', 'a browser']) {
       const peer = await join();
       await peer.acceptSubscription(5);
       await until(() => ends.length === 3 * session);
-      for (const end of ends.slice(0, -3)) end();
-      assert.deepEqual(await receivers(service, peer, got), [`a${session}`, `b${session}`, `c${session}`, 'outside']);
+      const want = [`a${session}`, `b${session}`, `c${session}`, 'outside'];
+      assert.deepEqual(await receivers(service, peer, got), want);
+      for (const end of ends.slice(0, -3)) end(); // those of replaced handlers do nothing
+      assert.deepEqual(await receivers(service, peer, got), want);
       if (session === 3) {
         ends.at(-1)();
         assert.deepEqual(await receivers(service, peer, got), ['a3', 'c3', 'outside']);

@@ -260,7 +260,7 @@ func (q *Queue) noteReason(t *blockedCallee, why Reason) {
 		q.atLimitCount++
 	}
 	if why == Paused && q.service != nil {
-		q.service.wokenInTerm = 0
+		q.service.foundPause = true
 	}
 	q.updateBlocked(t, why, t.occupancyAfter(why))
 	q.updatePausedList(t)

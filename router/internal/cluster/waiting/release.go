@@ -1,6 +1,10 @@
 package waiting
 
-import "github.com/wamp-operator/wamp-operator/router/internal/registry"
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+)
 
 // A call is held while its procedure has no reachable callee, or its callee is paused. A held call delays no call of another
 // procedure, because the hold may last long, and a handover may be waiting for a nested call.
@@ -29,9 +33,11 @@ type serviceQueues struct {
 	key registry.ProcedureKey
 	// queues is never empty.
 	queues []*Queue
-	// wokenInTerm is the term of the active instance for which all queues were last woken. It is reset to 0 when one of them
-	// finds its callee paused.
+	// wokenInTerm is the term of the active instance for which all queues were last woken, and wokenAt is when.
 	wokenInTerm uint64
+	wokenAt     time.Time
+	// foundPause is true if one of the queues has found its callee paused since wokenAt.
+	foundPause bool
 }
 
 // noteQueue records that a call of the session has entered q. It does nothing if c is nil.
@@ -124,14 +130,20 @@ func (q *Queue) postponeCredit(t *blockedCallee) bool {
 	return true
 }
 
-// wakeService makes all queues of q's service look at their callees again, unless they have done so for this term. Their own
-// notices of a new active instance can come later than q's credit.
+// wakeService makes all queues of q's service look at their callees again, unless they have done so for this term and found no
+// pause since. Their own notices of a new active instance can come later than q's credit.
+//
+// It does so at most once in PollInterval for a term. A queue whose pause the registry does not show takes each wake-up for the
+// end of that pause, and so delays q's calls until its callee's router has answered. q then needs a new credit.
 func (q *Queue) wakeService(term uint64) {
-	if q.service == nil || q.service.wokenInTerm == term {
+	s := q.service
+	if s == nil || s.wokenInTerm == term && (!s.foundPause || q.m.now.Sub(s.wokenAt) < PollInterval) {
 		return
 	}
-	q.service.wokenInTerm = term
-	for _, other := range q.service.queues {
+	s.wokenInTerm = term
+	s.wokenAt = q.m.now
+	s.foundPause = false
+	for _, other := range s.queues {
 		q.m.CalleesChanged(other.Key, q.m.now)
 	}
 }

@@ -5,7 +5,6 @@ const { Service } = require('wamp-service');
 const service = new Service();
 
 service.subscribe('com.example.greeting', (args) => console.log('event', ...args), {
-  resume: true,
   onGap: () => console.log('events may be missing'),
 });
 

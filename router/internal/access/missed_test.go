@@ -209,13 +209,17 @@ func TestRechecksYieldToLogins(t *testing.T) {
 			asked.Add(1)
 			s.backend.Yield(m, true)
 		}))
-		s.must(s.backend.Register("z.login", nil, func(m *wamptest.Message) { s.backend.Yield(m, "user") }))
+		s.must(s.backend.Register("z.login", nil, func(m *wamptest.Message) {
+			time.Sleep(work)
+			s.backend.Yield(m, "user")
+		}))
 		const subscriptions = 300
 		ann := s.ann()
 		for i := range subscriptions {
 			subscribe(ann, fmt.Sprint("a.", i), nil)
 		}
 		s.must(s.backend.Publish("z.ask.clear", nil))
+		c.Eventually("the rechecks begin", func() bool { return asked.Load() > subscriptions })
 		var logins atomic.Int32
 		done := make(chan struct{})
 		for range 4 {

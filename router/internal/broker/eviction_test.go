@@ -24,8 +24,7 @@ func TestKillerWaitsForAQueuedEviction(t *testing.T) {
 		link := &congestedRealm{sent: make(chan fanout.Header, 1)}
 		returned := make(chan bool, 1)
 		go func() {
-			New(Config{Name: "realm1", Realm: link}).Evict(Eviction{AuthID: "ann"})
-			returned <- true
+			returned <- New(Config{Name: "realm1", Realm: link}).Evict(Eviction{AuthID: "ann"}) == nil
 		}()
 		synctest.Wait()
 		if len(returned) > 0 {

@@ -6,6 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 const (
@@ -121,6 +122,10 @@ func (rt *Router) refuseForbidden(r *routing) bool {
 	refusal := r.caller.Refusal(rt.procedureName(r))
 	if refusal == nil {
 		return false
+	}
+	if refusal.URI == wamp.ErrUnavailable {
+		r.fail(refusal.URI, refusal.Message)
+		return true
 	}
 	text := refusal.Message
 	if r.lostAttempts > 0 {

@@ -11,7 +11,7 @@ import (
 )
 
 // Renaming a role ends its sessions. Unlike a kill, that lets a client repeat a waiting call.
-func TestWaitingCallIsRepeatedAfterItsRoleIsRenamed(t *testing.T) {
+func TestWaitingCallsAreRepeatedAfterTheirRoleIsRenamed(t *testing.T) {
 	t.Parallel()
 	documents := routertest.OpenRealm + routertest.Service("desk", "invoke: first, hold: 30s")
 	routertest.Run(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
@@ -19,11 +19,14 @@ func TestWaitingCallIsRepeatedAfterItsRoleIsRenamed(t *testing.T) {
 		cfg.OnError = func(error) {}
 		caller := dial(t, cfg)
 		first := caller.Session().ID
-		ended := make(chan error, 1)
-		go func() {
-			_, err := caller.Call(t.Context(), "desk.work", client.CallOptions{Retry: true, Timeout: time.Minute})
-			ended <- err
-		}()
+		const calls = 5
+		ended := make(chan error, calls)
+		for range calls {
+			go func() {
+				_, err := caller.Call(t.Context(), "desk.work", client.CallOptions{Retry: true, Timeout: time.Minute})
+				ended <- err
+			}()
+		}
 		time.Sleep(time.Second)
 		c.Declare(strings.NewReplacer("role: all", "role: staff", "name: all", "name: staff").Replace(documents))
 		time.Sleep(time.Second)
@@ -31,8 +34,10 @@ func TestWaitingCallIsRepeatedAfterItsRoleIsRenamed(t *testing.T) {
 			t.Error("the session has outlasted its role")
 		}
 		register(t, dial(t, virtual(c, 0)), "desk.work", func(context.Context, *client.Invocation) (any, error) { return nil, nil })
-		if err := receive(t, ended); err != nil {
-			t.Errorf("the waiting call failed: %v", err)
+		for range calls {
+			if err := receive(t, ended); err != nil {
+				t.Errorf("a waiting call failed: %v", err)
+			}
 		}
 	})
 }

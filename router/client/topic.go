@@ -147,10 +147,12 @@ func (t *topic) giveUpResuming(s *session) {
 
 // trackPosition records e's position in the event history, and reports a gap if events may be missing. It returns the queues of
 // the topic, and whether their handlers get e.
-func (t *topic) trackPosition(e *Event) (queues []*eventQueue, isForHandlers bool) {
+func (t *topic) trackPosition(s *session, e *Event) (queues []*eventQueue, isForHandlers bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.wantsPositions || e.details.Raw == nil && !t.resuming {
+	// The router's subscription may stem from an earlier SUBSCRIBE, which has asked for positions.
+	mayHavePositions := t.wantsPositions || s.abilities.Resumes
+	if !mayHavePositions || e.details.Raw == nil && !t.resuming {
 		return t.queues, true
 	}
 	var loop *readingLoop

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"encoding/json"
+	"errors"
 	"math"
 	"math/big"
 	"net"
@@ -167,6 +168,7 @@ func TestValueThatWouldChangeIsRefusedWithItsPlace(t *testing.T) {
 		{[]any{reading{Name: "caf\xe9"}}, "[0].name: a string is not valid UTF-8"},
 		{dict{"a": dict{"caf\xe9": 1}}, `a["caf\xe9"]: a string`},
 		{dict{"a": make(chan int)}, "a: a value of type chan int cannot be sent"},
+		{struct{ Err error }{errors.New("no luck")}, "Err: an error would arrive"},
 		{cyclic, "cyclic"},
 	} {
 		if _, err := govalue.Encodable(test.value); err == nil || !strings.Contains(err.Error(), test.want) || len(err.Error()) > 200 {

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"slices"
 	"strconv"
-	"sync"
 
 	jsonv2 "github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -18,32 +18,35 @@ import (
 )
 
 var (
-	plainMarshalOptions = marshalOptions()
-	// binaryMarshalOptions are slower, because marshalBinary runs for every part of a value. A function for []byte alone
-	// would miss named types, such as ed25519.PublicKey.
-	binaryMarshalOptions = marshalOptions(jsonv2.MarshalToFunc(marshalBinary))
-
-	// binaryTypes caches the results of mayHoldBinary by reflect.Type.
-	binaryTypes sync.Map
-)
-
-func marshalOptions(further ...*jsonv2.Marshalers) jsonv2.Options {
-	return jsonv2.JoinOptions(
+	plainMarshalOptions = jsonv2.JoinOptions(
 		jsonv1.DefaultOptionsV1(),
 		jsontext.AllowInvalidUTF8(false),
 		jsontext.EscapeForHTML(false),
 		jsontext.EscapeForJS(false),
-		jsonv2.WithMarshalers(jsonv2.JoinMarshalers(append(further, jsonv2.MarshalToFunc(marshalFloat), jsonv2.MarshalToFunc(marshalNumber))...)),
 	)
-}
+	specialMarshalers     = jsonv2.JoinMarshalers(jsonv2.MarshalToFunc(marshalFloat), jsonv2.MarshalToFunc(marshalNumber), jsonv2.MarshalToFunc(refuseOpaqueError))
+	specialMarshalOptions = jsonv2.JoinOptions(plainMarshalOptions, jsonv2.WithMarshalers(specialMarshalers))
+	// binaryMarshalOptions run marshalBinary for every part of a value. A function for []byte alone would miss named types, such
+	// as ed25519.PublicKey.
+	binaryMarshalOptions = jsonv2.JoinOptions(plainMarshalOptions,
+		jsonv2.WithMarshalers(jsonv2.JoinMarshalers(specialMarshalers, jsonv2.MarshalToFunc(marshalBinary))))
+
+	errOpaqueError = errors.New("an error would arrive as an empty dictionary; send its text")
+)
 
 // marshal encodes v in WAMP's JSON.
 func marshal(v any) (any, error) {
+	holds := contentsOf(reflect.TypeOf(v))
 	options := plainMarshalOptions
-	if isBinaryType(reflect.TypeOf(v)) {
+	if holds.binary {
 		options = binaryMarshalOptions
+	} else if holds.special {
+		options = specialMarshalOptions
 	}
 	text, err := jsonv2.Marshal(v, options)
+	if holds.float && !holds.binary && !holds.special && err == nil && hasLongInteger(text) { // see marshalFloat
+		text, err = jsonv2.Marshal(v, specialMarshalOptions)
+	}
 	if err != nil {
 		return nil, locateMarshalError(v, options, err)
 	}
@@ -62,6 +65,9 @@ func locateMarshalError(v any, options jsonv2.Options, cause error) error {
 	}
 	if unsupported, ok := errors.AsType[*jsonv1.UnsupportedTypeError](cause); ok && !IsFromMethod(cause) {
 		cause = fmt.Errorf("a value of type %s cannot be sent", unsupported.Type)
+	}
+	if errors.Is(cause, errOpaqueError) {
+		cause = errOpaqueError
 	}
 	_, err := jsonv2.Marshal(v, options, jsonv1.ReportErrorsWithLegacySemantics(false))
 	if semantic, ok := errors.AsType[*jsonv2.SemanticError](err); ok {
@@ -98,37 +104,33 @@ func marshalNumber(enc *jsontext.Encoder, n *json.Number) error {
 	return jsonv2.MarshalEncode(enc, jsonv1.Number(*n))
 }
 
+// refuseOpaqueError fails for an error whose fields are all unexported, such as those of errors.New.
+func refuseOpaqueError(_ *jsontext.Encoder, pointer error) error {
+	t := reflect.TypeOf(pointer).Elem()
+	if t.Kind() != reflect.Struct || encodesItself(t) || slices.ContainsFunc(reflect.VisibleFields(t), reflect.StructField.IsExported) {
+		return errors.ErrUnsupported
+	}
+	return errOpaqueError
+}
+
 // isQuoted reports whether the current field has the option "string" in its tag.
 func isQuoted(enc *jsontext.Encoder) bool {
 	quoted, _ := jsonv2.GetOption(enc.Options(), jsonv2.StringifyNumbers)
 	return quoted
 }
 
-func isBinaryType(t reflect.Type) bool {
-	known, ok := binaryTypes.Load(t)
-	if !ok {
-		known = mayHoldBinary(t, map[reflect.Type]bool{})
-		binaryTypes.Store(t, known)
-	}
-	return known.(bool)
-}
-
-// mayHoldBinary reports whether a value of type t can contain a slice of bytes. It skips the types in visited.
-func mayHoldBinary(t reflect.Type, visited map[reflect.Type]bool) bool {
-	if visited[t] {
-		return false
-	}
-	visited[t] = true
-	switch t.Kind() {
-	case reflect.Interface:
-		return true
-	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
-		return isByteSlice(t) || mayHoldBinary(t.Elem(), visited)
-	case reflect.Struct:
-		for field := range t.Fields() {
-			if (field.IsExported() || field.Anonymous) && mayHoldBinary(field.Type, visited) {
-				return true
-			}
+// hasLongInteger reports whether JSON text may have an integer with as many digits as maxExactInteger.
+func hasLongInteger(text []byte) bool {
+	const long = 16
+	run := 0
+	for i, c := range text {
+		if c < '0' || c > '9' {
+			run = 0
+			continue
+		}
+		run++
+		if run == long && (i < long || text[i-long] != '.') {
+			return true
 		}
 	}
 	return false

@@ -20,20 +20,13 @@ import (
 )
 
 var (
-	plainUnmarshalOptions = unmarshalOptions()
-	// binaryUnmarshalOptions are slower, because unmarshalBinary runs for every part of a value.
-	binaryUnmarshalOptions = unmarshalOptions(jsonv2.UnmarshalFromFunc(unmarshalBinary))
+	// plainUnmarshalOptions are the rules of encoding/json without its errors, for which the input would be read twice.
+	plainUnmarshalOptions   = jsonv2.JoinOptions(jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false))
+	specialUnmarshalers     = jsonv2.JoinUnmarshalers(jsonv2.UnmarshalFromFunc(unmarshalAny), jsonv2.UnmarshalFromFunc(unmarshalNumber))
+	specialUnmarshalOptions = jsonv2.JoinOptions(plainUnmarshalOptions, jsonv2.WithUnmarshalers(specialUnmarshalers))
+	binaryUnmarshalOptions  = jsonv2.JoinOptions(plainUnmarshalOptions,
+		jsonv2.WithUnmarshalers(jsonv2.JoinUnmarshalers(specialUnmarshalers, jsonv2.UnmarshalFromFunc(unmarshalBinary))))
 )
-
-// unmarshalOptions returns the rules of encoding/json without its errors, for which the input would be read twice.
-func unmarshalOptions(further ...*jsonv2.Unmarshalers) jsonv2.Options {
-	common := jsonv2.JoinUnmarshalers(jsonv2.UnmarshalFromFunc(unmarshalAny), jsonv2.UnmarshalFromFunc(unmarshalNumber))
-	return jsonv2.JoinOptions(
-		jsonv1.DefaultOptionsV1(),
-		jsonv1.ReportErrorsWithLegacySemantics(false),
-		jsonv2.WithUnmarshalers(jsonv2.JoinUnmarshalers(common, jsonv2.JoinUnmarshalers(further...))),
-	)
-}
 
 // unmarshal decodes v by way of WAMP's JSON.
 func unmarshal(v wamp.Value, into any) error {
@@ -44,6 +37,8 @@ func unmarshal(v wamp.Value, into any) error {
 	options := plainUnmarshalOptions
 	if bytes.Contains(text, []byte(binaryPrefix)) {
 		options = binaryUnmarshalOptions
+	} else if contentsOf(reflect.TypeOf(into)).special {
+		options = specialUnmarshalOptions
 	}
 	if jsonv2.Unmarshal(text, into, options) == nil {
 		return nil

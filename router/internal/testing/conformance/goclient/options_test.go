@@ -112,3 +112,18 @@ func TestPlainCallOfAStreamGetsItsItems(t *testing.T) {
 		}
 	})
 }
+
+func TestGoSendsTheArgumentsOfItsMoment(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		peer := dial(t, virtual(c, 0))
+		results := make(chan string, 1)
+		order := map[string]any{"id": 1}
+		done := func(result *client.Result, err error) { results <- fmt.Sprint(must.Value(result, err).Args()) }
+		peer.Go(t.Context(), done, "com.late", order, client.CallOptions{Retry: true})
+		time.Sleep(time.Second)
+		order["id"] = 2
+		register(t, peer, "com.late", echo)
+		expectEvents(t, results, "[map[id:1]]")
+	})
+}

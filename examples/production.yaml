@@ -12,7 +12,6 @@ spec:
       requests: {cpu: 500m, memory: 256Mi}
       limits: {memory: 1Gi} # no CPU limit: a throttled router slows down all its clients
   limits:
-    connections: 7000
     messageSize: 1Mi # the client packages learn this limit, so a larger result fails only its call
 ---
 apiVersion: wamp-operator.io/v1alpha1

@@ -113,7 +113,7 @@ func (m *cpuMonitor) sample() {
 	defer m.mu.Unlock()
 	previous := m.limit
 	switch {
-	case current.group.dir != previous.group.dir || current.millicores != previous.millicores:
+	case current.group.Dir != previous.group.Dir || current.millicores != previous.millicores:
 		if !search {
 			return // another goroutine has found a new limit meanwhile
 		}

@@ -52,10 +52,14 @@ func memoryShort() bool {
 	if limit == math.MaxInt64 {
 		limit = machineMemory()
 	}
+	return limit > 0 && mappedMemory() > limit/2
+}
+
+// mappedMemory returns the bytes that the Go runtime compares with its memory limit.
+func mappedMemory() int64 {
 	samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	metrics.Read(samples)
-	used := samples[0].Value.Uint64() - samples[1].Value.Uint64()
-	return limit > 0 && used > uint64(limit)/2
+	return int64(samples[0].Value.Uint64() - samples[1].Value.Uint64())
 }
 
 // gcSetting tracks the GC percentage, which all routers of a process share. The percentage is lowered while at least one

@@ -120,9 +120,9 @@ func EvaluateDenials(subject Subject, groups []CallGroup) []Problem {
 
 // RouterFullProblem returns the problem of a router that refuses clients because it has reached a limit of its own.
 func RouterFullProblem(router, limit string, refused uint64, since, last time.Time) Problem {
-	what := "request"
-	if limit == "limits.connections" {
-		what = "connection"
+	what := "connection"
+	if limit == "limits.memory" {
+		what = "request"
 	}
 	return Problem{
 		Reason: RouterFull, Router: router, Summary: router + " is full", Cause: limit, Since: since, Last: last,

@@ -29,6 +29,7 @@ type pendingConn struct {
 	served        atomic.Bool // an HTTP request was served, so closing is not counted as a refusal
 	timedOut      atomic.Bool // the handshake took too long
 	originRefused atomic.Bool // the request's Origin header was refused
+	opening       openingMark // set until the handshake ends or a plain HTTP request arrives
 
 	// trusted is true if the connection comes from Config.TrustedProxies. Between requests, such a connection is not counted
 	// toward MaxPerAddress. Only the goroutine that serves its requests accesses its address fields (remote, network,
@@ -63,6 +64,7 @@ type connLimitError string
 const (
 	errTotalLimit     connLimitError = "This router has reached its limit of connections. Try again later."
 	errAddressLimit   connLimitError = "This router has reached its limit of connections from your address."
+	errMemoryLimit    connLimitError = "This router has reached its limit of connections, because its memory is nearly used up. Try again later."
 	errOpenFilesLimit connLimitError = "This router has reached its limit of connections, because it may open no more files. Try again later."
 )
 
@@ -70,6 +72,7 @@ func (e connLimitError) Error() string { return string(e) }
 
 // admit starts the handshake of a new connection.
 func (s *Server) admit(nc net.Conn) {
+	hasMemory := s.awaitSpareMemory()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
@@ -77,6 +80,11 @@ func (s *Server) admit(nc net.Conn) {
 		return
 	}
 	a := &pendingConn{nc: nc, remote: nc.RemoteAddr(), local: nc.LocalAddr().Network() == "unix"}
+	if !hasMemory {
+		s.Stats.RefusedFull.Add(1)
+		s.refuseWithReason(a, errMemoryLimit)
+		return
+	}
 	if s.freeDescriptors(nc) < reservedDescriptors {
 		s.Stats.RefusedFull.Add(1)
 		s.refuseWithReason(a, errOpenFilesLimit)
@@ -87,6 +95,7 @@ func (s *Server) admit(nc net.Conn) {
 		s.refuseWithReason(a, err)
 		return
 	}
+	a.opening.set(&s.Stats)
 	s.handshaking[nc] = a
 	s.handlers.Add(1)
 	go func() {
@@ -164,6 +173,7 @@ func (s *Server) uncountAddress(from netip.Prefix) {
 
 // endHandshake removes the connection from s.handshaking, so that Shutdown no longer closes it abruptly.
 func (s *Server) endHandshake(a *pendingConn) {
+	a.opening.clear(&s.Stats)
 	s.mu.Lock()
 	delete(s.handshaking, a.nc)
 	s.mu.Unlock()
@@ -206,7 +216,7 @@ func (s *Server) refuse(a *pendingConn, err error) {
 // with mu held.
 func (s *Server) refuseWithReason(a *pendingConn, err error) {
 	s.Stats.Refused.Add(1)
-	if s.refusing.Add(1) > maxConcurrentRefusals || s.freeDescriptors(a.nc) < reservedDescriptors/2 {
+	if s.refusing.Add(1) > s.concurrentRefusals(err) || s.freeDescriptors(a.nc) < reservedDescriptors/2 {
 		s.refusing.Add(-1)
 		_ = a.nc.Close()
 		return

@@ -144,6 +144,8 @@ type conn struct {
 
 	noPings atomic.Bool // true if the peer must not be pinged, because its library may fail
 
+	opening openingMark // set until the first session has joined; servers only
+
 	heartbeat heartbeat
 }
 

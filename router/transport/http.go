@@ -186,6 +186,10 @@ Connect with a WAMP client library.
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	from := r.Context().Value(pendingConnKey{}).(*pendingConn)
 	from.gotRequest.Store(true)
+	wantsUpgrade := strings.EqualFold(r.Header.Get("Upgrade"), "websocket")
+	if !wantsUpgrade {
+		from.opening.clear(&s.Stats)
+	}
 	if hasTooManyHeaders(r) {
 		w.Header().Set("Connection", "close")
 		http.Error(w, headerLimitText, http.StatusRequestHeaderFieldsTooLarge)
@@ -207,7 +211,6 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	wantsUpgrade := strings.EqualFold(r.Header.Get("Upgrade"), "websocket")
 	if s.Requests != nil && !wantsUpgrade {
 		if handle := s.Requests(r.URL.EscapedPath()); handle != nil {
 			s.serveRequest(w, r, handle)

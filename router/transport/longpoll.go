@@ -106,6 +106,11 @@ func (s *Server) openPoll(w http.ResponseWriter, r *http.Request) {
 func (s *Server) startPoll(w http.ResponseWriter, r *http.Request, f wamp.Format, k batching) {
 	opener := r.Context().Value(pendingConnKey{}).(*pendingConn)
 	opener.served.Store(true)
+	if !s.awaitSpareMemory() {
+		s.Stats.RefusedFull.Add(1)
+		s.refuseOverLimit(w, errMemoryLimit)
+		return
+	}
 	if err := s.countConn(); err != nil {
 		s.Stats.RefusedFull.Add(1)
 		s.refuseOverLimit(w, err)
@@ -168,6 +173,7 @@ func (s *Server) newPoll(opener *pendingConn, r *http.Request, f wamp.Format, k 
 func (s *Server) servePoll(a *pendingConn, p *longPollSession, l *conn) {
 	s.Stats.Accepted.Add(1)
 	l.network = a.network
+	l.opening.set(&s.Stats)
 	s.run(l)
 	p.end()
 	p.awaitFetched(s.httpConns.done)

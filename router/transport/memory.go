@@ -163,6 +163,7 @@ func (cn *conn) releaseInputMemory() {
 
 // Joined implements Conn.
 func (cn *conn) Joined() {
+	cn.opening.clear(cn.stats)
 	cn.request.Store(nil)
 	cn.in.use = bufferStale
 	cn.setInputLimits(&cn.cfg.sessionLimit, maxUnchargedInSession)

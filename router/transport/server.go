@@ -38,6 +38,12 @@ type Server struct {
 	// Requests, if not nil, returns the handler for a plain HTTP request with the given escaped path, or nil if there is
 	// none. It is not called for WebSocket upgrades or long-poll requests.
 	Requests func(path string) RequestHandler
+	// SpareMemory, if not nil, returns how many more bytes connections may take. While there are none, new connections are refused
+	// as at Config.MaxConnections. It is called for each new connection.
+	SpareMemory func() int64
+	// OverMemory, if not nil, reports whether the process uses more memory than it should, garbage included. Meanwhile the server
+	// takes new connections slowly, because even a refusal leaves garbage.
+	OverMemory func() bool
 	// Stats holds the counters of all connections. It may be read at any time.
 	Stats Stats
 
@@ -56,6 +62,7 @@ type Server struct {
 	addresses   map[netip.Prefix]int        // maps each network to its number of connections, if MaxPerAddress is set
 	polls       map[string]*longPollSession // maps ids to long-poll sessions
 	refusing    atomic.Int64                // connections that are being refused
+	admittedAt  atomic.Int64                // when there last was spare memory for a new connection, as of monotonic
 
 	descriptorLimit int // the process's limit of open files
 	proxyWarnings   loglimit.Limit
@@ -104,6 +111,9 @@ func (s *Server) Serve(ln net.Listener) error {
 		case err == nil:
 			pause = 0
 			s.admit(nc)
+			if s.OverMemory != nil && s.OverMemory() {
+				time.Sleep(overMemoryPause)
+			}
 		case s.isClosed():
 			return ErrServerClosed
 		case errors.Is(err, net.ErrClosed):
@@ -177,6 +187,7 @@ func (s *Server) serve(a *pendingConn, l connParams) {
 	s.moveToEventLoop(&l)
 	p := newConn(l, s.cfg, &s.Stats, s.watcher)
 	p.network = a.takeNetwork()
+	p.opening.set(&s.Stats)
 	s.endHandshake(a)
 	if s.isClosed() { // Shutdown may have missed this connection
 		p.Abort()
@@ -197,6 +208,7 @@ func (s *Server) run(p *conn) {
 
 // finish ends a connection whose handler has returned.
 func (s *Server) finish(p *conn) {
+	p.opening.clear(&s.Stats)
 	p.releaseInputMemory()
 	p.Close()
 	<-p.done

@@ -18,10 +18,13 @@ type Stats struct {
 	BytesOut    atomic.Uint64
 
 	// The following counters divide Refused by the setting that caused the refusal.
-	RefusedFull    atomic.Uint64 // refused because of MaxConnections or the limit of open files
+	RefusedFull    atomic.Uint64 // refused because of MaxConnections, the limit of open files or Server.SpareMemory
 	RefusedAddress atomic.Uint64 // refused because of MaxPerAddress
 	RefusedOrigin  atomic.Uint64 // refused because of Origins
 	RefusedSlow    atomic.Uint64 // refused because of HandshakeTimeout
+
+	// RefusedNoMemory counts the part of RefusedFull that Server.SpareMemory has caused.
+	RefusedNoMemory atomic.Uint64
 
 	// RefusedOther counts the failed handshakes that no more specific Refused counter covers.
 	RefusedOther atomic.Uint64
@@ -40,4 +43,7 @@ type Stats struct {
 	// Starved counts the connections that were dropped because their large message stalled while memory was short.
 	// MemoryRefused includes them.
 	Starved atomic.Uint64
+
+	// opening counts the connections that are in their handshake or have not logged in yet; see openingMark.
+	opening atomic.Int64
 }

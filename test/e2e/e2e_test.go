@@ -88,6 +88,7 @@ func runRoutineSteps(t *testing.T, h *harness) {
 	h.localStep(t, "Both families", func(t *testing.T, ctx context.Context) { bothFamilies(t, ctx, h) })
 	h.localStep(t, "Another certificate", func(t *testing.T, ctx context.Context) { certificateRenewed(t, ctx, h) })
 	h.localStep(t, "An update hangs", func(t *testing.T, ctx context.Context) { updateHangs(t, ctx, main) })
+	h.localStep(t, "A memory limit that is too low", func(t *testing.T, ctx context.Context) { memoryLimitTooLow(t, ctx, h) })
 	h.localStep(t, "Behind Traefik", func(t *testing.T, ctx context.Context) { behindTraefik(t, ctx, h) })
 }
 

@@ -64,8 +64,8 @@ var (
 		"means that the client stopped reading. silence means that the client answered no ping. oversize means that a "+
 		"message was too large. memory means that the client stalled while sending a large message, and the router "+
 		"needed the memory.", "reason")
-	descRefused = describe("connections_refused_total", "Connections that the router refused. The reasons are full (limits.connections), address "+
-		"(limits.connectionsPerAddress), origin (a web page that is not allowed), timeout (a slow handshake) and other "+
+	descRefused = describe("connections_refused_total", "Connections that the router refused. The reasons are full (limits.connections or lack of memory), "+
+		"address (limits.connectionsPerAddress), origin (a web page that is not allowed), timeout (a slow handshake) and other "+
 		"(an invalid handshake).", "reason")
 	descRateLimitPauses = describe("message_rate_pauses_total", "Times that reading from a client was paused because it sent more than limits.messagesPerSecond.")
 	descLoopStalls      = describe("event_loop_stalls_total", "Times that the event loop made no progress for 10 ms while it had work, usually for lack of CPU.")

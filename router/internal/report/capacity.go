@@ -27,11 +27,12 @@ func (r *refusalTracker) update(count uint64, now time.Time) bool {
 	return now.Sub(r.last) <= view.ProblemShownFor
 }
 
-// capacityMonitor detects that the router refuses clients because of limits.memory or limits.connections. It ignores limits
-// per session or address, which do not mean that the router is full.
+// capacityMonitor detects that the router refuses clients because of limits.memory, limits.connections or its container's
+// memory limit. It ignores limits per session or address, which do not mean that the router is full.
 type capacityMonitor struct {
 	clients             *transport.Stats
 	memory, connections refusalTracker
+	container           refusalTracker
 }
 
 func (m *capacityMonitor) find(r *Reporter) []view.Problem {
@@ -42,7 +43,10 @@ func (m *capacityMonitor) find(r *Reporter) []view.Problem {
 	}
 	lacksMemory := m.memory.update(memory, now)
 	lacksConnections := m.connections.update(m.clients.RefusedFull.Load(), now)
+	lacksContainerMemory := m.container.update(m.clients.RefusedNoMemory.Load(), now)
 	switch {
+	case lacksContainerMemory:
+		return problem("the memory limit of its container", &m.container)
 	case lacksMemory:
 		return problem("limits.memory", &m.memory)
 	case lacksConnections:

@@ -1,0 +1,76 @@
+package container
+
+import (
+	"cmp"
+	"context"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
+)
+
+const (
+	// limitInterval is how often the container's memory limit is reread, because a running pod can be resized.
+	limitInterval = time.Minute
+	// kernelInterval is how often the kernel's memory is reread. It is short, because thousands of clients connect in a second.
+	kernelInterval = 200 * time.Millisecond
+	// untouchedBytes is memory that Go counts against its limit but does not use, mostly the table of heap profiles. It matters
+	// only in a small container.
+	untouchedBytes = 2 << 20
+	// noLimitV1 is below the value with which version 1 of control groups shows that there is no memory limit.
+	noLimitV1 = 1 << 62
+)
+
+// BoundMemory keeps Go's soft memory limit at 90 % of the container's limit until ctx ends, so that the process is not
+// OOM-killed for memory that the GC could free. The limit is lower while the kernel needs much of the container's memory for the
+// process's sockets. BoundMemory returns the limit, which is math.MaxInt64 if the container has none. It changes nothing if
+// GOMEMLIMIT is set.
+func BoundMemory(ctx context.Context) (int64, error) {
+	usable := &usableMemory{root: os.DirFS("/"), readLimit: memlimit.FromCgroup}
+	return memlimit.Set(memlimit.WithProvider(usable.bytes), memlimit.WithRefreshInterval(ctx, kernelInterval))
+}
+
+// usableMemory finds the part of the container's memory limit that the kernel leaves to the process. It is not safe for
+// concurrent use.
+type usableMemory struct {
+	root      fs.FS
+	readLimit memlimit.Provider
+
+	readAt   time.Time // when the following fields were set
+	limit    uint64
+	err      error
+	group    Cgroup
+	hasGroup bool
+}
+
+func (u *usableMemory) bytes() (uint64, error) {
+	if time.Since(u.readAt) >= limitInterval {
+		u.readAt = time.Now()
+		u.limit, u.err = u.readLimit()
+		u.group, u.hasGroup = FindCgroup(u.root, "memory", Cgroup.limitsMemory)
+	}
+	if u.err != nil || !u.hasGroup {
+		return u.limit, u.err
+	}
+	// Sockets take at most a third. More than that is caches, which the kernel can free.
+	kernel := min(uint64(u.group.kernelMemory()), u.limit/3)
+	// The tenth that Go's limit leaves free covers the kernel's first twentieth.
+	return u.limit - (kernel - min(kernel, u.limit/20)) + untouchedBytes, nil
+}
+
+func (c Cgroup) limitsMemory() bool {
+	limit := ParseNumber(cmp.Or(c.Read("memory.max"), c.Read("memory.limit_in_bytes")))
+	return limit > 0 && limit < noLimitV1
+}
+
+// kernelMemory returns the bytes that the kernel's own structures take of the group's limit, without the data in sockets.
+func (c Cgroup) kernelMemory() int64 {
+	if v1 := c.Read("memory.kmem.usage_in_bytes"); v1 != "" {
+		return ParseNumber(v1)
+	}
+	if all := c.Statistic("memory.stat", "kernel"); all > 0 {
+		return all
+	}
+	return c.Statistic("memory.stat", "slab") // Linux before 5.18 has no total
+}

@@ -3,8 +3,9 @@ package v1alpha1
 // Authorizer is a procedure that authorizes requests. Its arguments are the session (a dictionary with session,
 // authid, authrole, authmethod, authprovider and realm), the URI, the action (call, register, publish or subscribe)
 // and the options of the request. It returns a boolean, or a dictionary with allow and optionally disclose
-// (identify the caller or publisher) and cache (true for the rest of the session, or a number of seconds). An
-// error, or no answer within 5 seconds, denies the request.
+// (identify the caller or publisher) and cache (true for the rest of the session, or a number of seconds). To
+// allow a prefix or wildcard request, the dictionary must repeat the request's option match, except in the dialect
+// Crossbar. An error, or no answer within 5 seconds, denies the request.
 type Authorizer struct {
 	// procedure is the URI to call. Publishing to PROCEDURE.clear clears the cached answers on all routers.
 	// +required

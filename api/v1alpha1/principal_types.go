@@ -226,7 +226,7 @@ type Authenticator struct {
 	Attributes *AuthenticatorAttributes `json:"attributes,omitempty"`
 	// cookie is the name of a web application's session cookie. If a client without other credentials sends it, the
 	// procedure gets its value as details.ticket, and must return an authid. The cookie counts only for pages of the
-	// router's own host and of origins that allowedOrigins lists, never for "*". Requires ticket or anonymous in methods.
+	// router's own origin and of those that allowedOrigins lists, never for "*". Requires ticket or anonymous in methods.
 	// +optional
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9_.-]+$')",message="must be the name of a cookie, for example session"

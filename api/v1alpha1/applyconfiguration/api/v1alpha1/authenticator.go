@@ -32,7 +32,7 @@ type AuthenticatorApplyConfiguration struct {
 	Attributes *AuthenticatorAttributesApplyConfiguration `json:"attributes,omitempty"`
 	// cookie is the name of a web application's session cookie. If a client without other credentials sends it, the
 	// procedure gets its value as details.ticket, and must return an authid. The cookie counts only for pages of the
-	// router's own host and of origins that allowedOrigins lists, never for "*". Requires ticket or anonymous in methods.
+	// router's own origin and of those that allowedOrigins lists, never for "*". Requires ticket or anonymous in methods.
 	Cookie *string `json:"cookie,omitempty"`
 }
 

@@ -17,7 +17,7 @@ func TestOldestIdleConnectionIsClosed(t *testing.T) {
 	s := server(source{}, nil)
 	s.http.ReadTimeout = time.Hour
 	go func() { _ = s.Serve(ln) }()
-	defer s.http.Close()
+	defer func() { _ = s.http.Close() }()
 	idle := make([]net.Conn, maxIdleConns+1)
 	for i := range idle {
 		if idle[i], err = net.Dial("tcp", ln.Addr().String()); err != nil {

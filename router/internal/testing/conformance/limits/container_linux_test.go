@@ -57,6 +57,7 @@ type containedRouter struct {
 	memory    int
 	address   string
 	bystander *wamptest.Client
+	dials     atomic.Uint32
 }
 
 func startContained(t *testing.T, memory int, documents string) *containedRouter {
@@ -105,7 +106,9 @@ func (r *containedRouter) survive(t *testing.T, what string, load func()) {
 
 // send opens a connection that lasts until the test ends, writes text, and returns the first n bytes of the answer.
 func (r *containedRouter) send(t *testing.T, text string, n int) (net.Conn, string) {
-	nc, err := net.DialTimeout("tcp", r.address, suite.Patience)
+	// With a single source address, the kernel would search ever longer for a free port.
+	source := &net.TCPAddr{IP: net.IPv4(127, 0, 1, byte(1+r.dials.Add(1)%250))}
+	nc, err := (&net.Dialer{LocalAddr: source, Timeout: suite.Patience}).Dial("tcp", r.address)
 	if err != nil {
 		t.Errorf("connecting: %v", err)
 		return nil, ""

@@ -10,11 +10,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/httpserve"
 )
 
+// exitDrainTimeout limits the drain at the end of [Dev.Run]. It is short, since all routers stop together.
+const exitDrainTimeout = 2 * time.Second
+
 // restartRequest is a request to stop a router of a development cluster and to start it again.
 type restartRequest struct {
 	// downtime is how long the router stays stopped.
 	downtime time.Duration
-	// drain is true if the router stops gracefully, as in a rolling update. Otherwise it stops at once.
+	// drain is true if the router stops gracefully, as in a rolling update. Otherwise it is killed.
 	drain bool
 }
 
@@ -56,22 +59,20 @@ func (d *Dev) requestRestart(w http.ResponseWriter, r *http.Request) {
 func (d *Dev) runRouter(ctx context.Context, i int) error {
 	for {
 		r := d.Routers[i]
-		running, stop := context.WithCancel(ctx)
-		ended := make(chan error, 1)
-		go func() { ended <- r.Run(running) }()
 		var request restartRequest
 		select {
-		case err := <-ended:
-			stop()
+		case err := <-r.listenerErrors:
+			r.Close()
 			return err
+		case <-ctx.Done():
+			drainAndClose(ctx, r, min(r.drainTimeout(), exitDrainTimeout))
+			return nil
 		case request = <-d.restarts[r.replica()]:
 		}
-		if !request.drain {
-			r.Close()
-		}
-		stop()
-		if err := <-ended; err != nil { // an error is expected if r.Close above has closed the listeners
-			r.log.Debug("router ended with an error", "error", err)
+		if request.drain {
+			drainAndClose(ctx, r, r.drainTimeout())
+		} else {
+			kill(r)
 		}
 		r.log.Warn("router stopped on request", "down", request.downtime)
 		select {
@@ -87,6 +88,30 @@ func (d *Dev) runRouter(ctx context.Context, i int) error {
 		d.source.replace(i, next)
 		next.log.Warn("router started again")
 	}
+}
+
+// drainAndClose drains r within timeout, and closes it. If exit ends meanwhile, the rest of the drain takes about
+// exitDrainTimeout at most.
+func drainAndClose(exit context.Context, r *Router, timeout time.Duration) {
+	defer r.Close()
+	drain, cancel := context.WithTimeout(context.WithoutCancel(exit), timeout)
+	defer cancel()
+	stop := context.AfterFunc(exit, func() {
+		select {
+		case <-drain.Done():
+		case <-time.After(exitDrainTimeout - goodbyeWait):
+			cancel()
+		}
+	})
+	defer stop()
+	r.Drain(drain)
+}
+
+// kill stops r as SIGKILL would stop its process: clients, other routers and webhooks get no last message.
+func kill(r *Router) {
+	r.webhooks.Close() // the other routers publish the testaments of r's sessions
+	r.node.Kill(r.clients.Abort)
+	r.Close()
 }
 
 // restartConfig returns the configuration for a router that replaces the stopped router, with the same name and ports.

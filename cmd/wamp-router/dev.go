@@ -37,11 +37,12 @@ takes them; they are watched. Other kinds are skipped, and so are a folder's fil
 apiVersion. Without -f there is one realm, realm1, open to everyone. If the files have no WampRealm,
 the realms that they name are open to everyone. --replicas replaces spec.replicas of a WampCluster.
 
-A POST request to an administration port stops one router and starts it again 10 s later:
+A POST request to an administration port kills one router, as SIGKILL would, and starts it again 10 s later:
 
   curl -X POST http://127.0.0.1:8101/restart/dev-0
 
-?down=1m sets the pause, and ?drain=true stops the router as a rolling update does.`,
+?down=1m sets the pause. ?drain=true stops the router as a rolling update does: it waits for open
+calls for 20 s, or for the spec.drainTimeout that a WampCluster had when dev started. Ctrl-C waits 2 s.`,
 		Example: "  wamp-router dev\n  wamp-router dev --replicas 1 -f config/samples",
 		Args:    noArguments("-f"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -157,7 +158,7 @@ func ignoredSettings(cluster *v1alpha1.WampCluster) []string {
 	var ignored []string
 	for field, value := range reflect.ValueOf(cluster.Spec).Fields() {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-		if !value.IsZero() && !slices.Contains([]string{"replicas", "partitionPolicy", "egress", "realmLimits"}, name) {
+		if !value.IsZero() && !slices.Contains([]string{"replicas", "partitionPolicy", "egress", "realmLimits", "drainTimeout"}, name) {
 			ignored = append(ignored, "spec."+name)
 		}
 	}

@@ -13,6 +13,7 @@ kind: WampCluster
 metadata: {name: demo}
 spec:
   replicas: 3
+  drainTimeout: 1m
   partitionPolicy: Majority
   egress: {allow: [{host: hooks.example.com}]}
   realmLimits: [{realm: shop, sessions: 10}]

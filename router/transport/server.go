@@ -220,16 +220,7 @@ func (s *Server) finish(p *conn) {
 // 1001) and waits until their handlers have returned. When ctx ends first, it aborts the remaining
 // connections and returns the error of ctx. Send GOODBYE to the sessions before.
 func (s *Server) Shutdown(ctx context.Context) error {
-	s.init()
-	s.mu.Lock()
-	s.closed = true
-	for ln := range s.listeners {
-		_ = ln.Close()
-	}
-	for nc := range s.handshaking {
-		_ = nc.Close()
-	}
-	s.mu.Unlock()
+	s.stopAccepting()
 	s.watcher.each(func(p *conn) { p.CloseWith(CloseGoingAway, "the router is shutting down") })
 	done := make(chan struct{})
 	go func() {
@@ -246,4 +237,25 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		s.loop.Close()
 	}
 	return ctx.Err()
+}
+
+// Abort stops accepting connections, and closes every connection without a close frame, as the death of the process would.
+// It does not wait for their handlers. Call Shutdown afterwards.
+func (s *Server) Abort() {
+	s.stopAccepting()
+	s.watcher.each((*conn).Abort)
+}
+
+// stopAccepting closes the listeners, and the connections that are in their handshake or serve HTTP requests.
+func (s *Server) stopAccepting() {
+	s.init()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.closed = true
+	for ln := range s.listeners {
+		_ = ln.Close()
+	}
+	for nc := range s.handshaking {
+		_ = nc.Close()
+	}
 }

@@ -63,6 +63,12 @@ func NewMesh(self Hello, ln net.Listener, config *tls.Config, f Dialer, logger *
 
 // Close closes all links and waits until they have ended.
 func (m *Mesh) Close() {
+	m.Cut()
+	m.wg.Wait()
+}
+
+// Cut closes all links, and prevents new ones. It does not wait until they have ended.
+func (m *Mesh) Cut() {
 	m.stop()
 	_ = m.listener.Close()
 	m.mu.Lock()
@@ -74,7 +80,6 @@ func (m *Mesh) Close() {
 	}
 	m.mu.Unlock()
 	m.relays.close()
-	m.wg.Wait()
 }
 
 // Connect records a member's address. If this member has the smaller ID, it also dials the member, and redials whenever the

@@ -19,6 +19,9 @@ type callAuthorization struct {
 	call    *call
 	request access.Request
 	answer  atomic.Pointer[access.Answer]
+	// isProgressive is true if the call or its result comes in pieces. It is a copy, because call.extras may still be set while
+	// another goroutine reads the authorization.
+	isProgressive bool
 }
 
 // callAuthorizations holds the authorizer's answers for the calls of one session. Entries of ended calls are removed whenever the
@@ -37,6 +40,7 @@ func (cl *callerSide) storeAuthorization(c *call, uri string, answer *access.Ans
 		return
 	}
 	c.authorization = &callAuthorization{call: c, request: access.Request{Action: auth.Call, URI: strings.Clone(uri)}}
+	c.authorization.isProgressive = c.extras != nil && c.extras.stream.uri != ""
 	c.authorization.answer.Store(answer)
 	if cl.authorizations.Load() == nil {
 		cl.authorizations.Store(&callAuthorizations{})
@@ -63,8 +67,7 @@ func (cl *callerSide) CallGrants() []access.Grant {
 	var grants []access.Grant
 	for _, grant := range g.all {
 		c := grant.call
-		isProgressive := c.extras != nil && c.extras.stream.uri != ""
-		if c.Open() && (isProgressive || !c.isAtLastCallee()) {
+		if c.Open() && (grant.isProgressive || !c.isAtLastCallee()) {
 			grants = append(grants, access.Grant{Request: grant.request, Answer: &grant.answer})
 		}
 	}

@@ -6,7 +6,11 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -98,6 +102,58 @@ func TestUnansweredSubscribesShareTheRoomForRetainedEvents(t *testing.T) {
 			t.Errorf("got %v, want twice SUBSCRIBED and 3 events", types(sent))
 		}
 	})
+}
+
+func TestManyRetainedEventsWaitForTheRoutersMemory(t *testing.T) {
+	const limit = 1 << 20
+	for name, row := range map[string]struct {
+		topics  int
+		fullFor time.Duration
+		took    time.Duration
+		want    string
+		newRole *v1alpha1.Role
+	}{
+		"memory becomes free":          {4, time.Second, time.Second, "", nil},
+		"memory stays full":            {4, time.Minute, 10 * time.Second, wamp.ErrUnavailable, nil},
+		"events within the soft limit": {2, time.Minute, 0, "", nil},
+		"the permission ends":          {4, time.Second, time.Second, wamp.ErrUnavailable, &v1alpha1.Role{Name: "all"}},
+		"an authorizer takes over": {
+			4, time.Second, time.Second, wamp.ErrUnavailable, &v1alpha1.Role{Name: "all", Authorizer: &v1alpha1.Authorizer{Procedure: "com.ask"}},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				memory := budget.New(limit, nil)
+				b := New(Config{Name: "realm1", Realm: &realm{}, Limits: Limits{Store: NewStore(memory)}})
+				retainStates(join(t, b, wamp.JSON), "com.d", row.topics, strings.Repeat("x", 1500))
+				c, _ := joinWithSmallBuffer(t, b)
+				stored := memory.Used()
+				memory.Force(limit)
+				time.AfterFunc(row.fullFor, func() {
+					if row.newRole != nil {
+						c.session.Access.Store(auth.Compile(&v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{Roles: []v1alpha1.Role{*row.newRole}}}))
+					}
+					memory.Give(limit)
+				})
+
+				began := time.Now()
+				sent := c.subscribe("com.", allRetained)
+				if took := time.Since(began).Round(time.Second); took != row.took {
+					t.Errorf("the answer took %v, want %v", took, row.took)
+				}
+				if row.want == "" && len(sent) != 1+row.topics {
+					t.Errorf("got %v, want SUBSCRIBED and %d events", types(sent), row.topics)
+				}
+				if row.want != "" && (len(sent) != 1 || sent[0].URI != row.want) {
+					t.Errorf("got %v, want only the error %s", types(sent), row.want)
+				}
+				time.Sleep(2 * time.Minute)
+				if memory.Used() != stored {
+					t.Errorf("%d bytes are charged, want the %d of the stored events", memory.Used(), stored)
+				}
+			})
+		})
+	}
 }
 
 func TestRepeatedSubscribeSendsNoReplacedRetainedEvent(t *testing.T) {

@@ -347,7 +347,7 @@ func TestNexus(t *testing.T) {
 }
 
 func TestNexusTemplateAlone(t *testing.T) {
-	result, docs := converted(t, `{"router": {"realm_template": {"anonymous_auth": true}}}`)
+	result, docs := converted(t, `{"websocket": {"address": ":8080"}, "router": {"realm_template": {"anonymous_auth": true}}}`)
 	if len(docs.Realms) != 1 || docs.Realms[0].Spec.Anonymous == nil || !bytes.Contains(result.Documents, []byte("made of realm_template")) {
 		t.Errorf("want one realm with the template's access, and a comment:\n%s", result.Documents)
 	}

@@ -48,7 +48,7 @@ func convertNexus(out *output, root *value) error {
 	return nil
 }
 
-// nexusRealm converts a realm of nexus. public is false if the router listened only on local or private addresses.
+// nexusRealm converts a realm of nexus. public is true if the router listened on a public address.
 func nexusRealm(r *realm, from *value, public bool) {
 	if from.isTrue("anonymous_auth") {
 		const role = "anonymous"
@@ -97,8 +97,8 @@ func nexusRealm(r *realm, from *value, public bool) {
 	}
 }
 
-// nexusListener converts nexus's WebSocket and RawSocket options to the WampCluster's listener. It reports false if nexus
-// listened only on local or private addresses.
+// nexusListener converts nexus's WebSocket and RawSocket options to the WampCluster's listener. It reports whether nexus
+// listened on a public address.
 func nexusListener(out *output, root *value) (public bool) {
 	var l listener
 	for _, transport := range []struct{ name, address string }{{"websocket", "address"}, {"rawsocket", "tcp_address"}} {
@@ -132,7 +132,7 @@ func nexusListener(out *output, root *value) (public bool) {
 		out.clusterDoc.note("spec.limits", "out_queue_size counts messages; here outboundSoft and outboundHard count bytes.")
 	}
 	l.finish(out, "cert_file", "key_file")
-	return len(l.endpoints) == 0 || slices.ContainsFunc(l.endpoints, func(e *endpoint) bool { return !l.isMoreOpenThan(e) })
+	return slices.ContainsFunc(l.endpoints, func(e *endpoint) bool { return !l.isMoreOpenThan(e) })
 }
 
 // nexusOrigins converts nexus's allow_origins patterns, which match only host and port, to origins with a scheme.

@@ -22,6 +22,9 @@ const (
 	exposurePublic
 )
 
+// sharedAddressSpace is not routed on the Internet (RFC 6598). VPNs such as Tailscale use it.
+var sharedAddressSpace = netip.MustParsePrefix("100.64.0.0/10")
+
 // exposureOf classifies the bind address of a TCP port. An address that cannot be classified, such as a host name or a
 // variable, is treated as private.
 func exposureOf(host string) exposure {
@@ -31,7 +34,7 @@ func exposureOf(host string) exposure {
 		return exposurePublic
 	case host == "localhost" || ip.IsLoopback():
 		return exposureLoopback
-	case err != nil || ip.IsPrivate() || ip.IsLinkLocalUnicast():
+	case err != nil || ip.IsPrivate() || ip.IsLinkLocalUnicast() || sharedAddressSpace.Contains(ip):
 		return exposurePrivate
 	}
 	return exposurePublic

@@ -47,6 +47,8 @@ func TestResultIsTheStricterOne(t *testing.T) {
 		"ticket only on a private port":              {one(at("port: 8080, interface: 10.0.0.5", ann)), "authid: ann", "hunter2", "new secret"},
 		"authenticator only on loopback":             {one(at("port: 8080, interface: '::1'", "auth: {anonymous: {type: dynamic, authenticator: com.login}}")), "", "procedure: com.login", "Only port 8080 asked"},
 		"nexus, anonymous on loopback":               {"websocket: {address: 'localhost:8080'}\nrouter: {realms: [{uri: shop, anonymous_auth: true}]}", "name: anonymous", open, "had the role anonymous"},
+		"nexus, no listener":                         {"router: {realms: [{uri: shop, anonymous_auth: true}]}", "name: anonymous", open, "had the role anonymous"},
+		"anonymous access only in a VPN":             {one(at("port: 8080, interface: 100.101.102.103", "")), "", open, "write the address 0.0.0.0"},
 		"Bondy, cidr": {`{uri: shop, users: [{username: ann, password: hunter2}], sources: [{usernames: all, authmethod: password, cidr: 127.0.0.0/8}], ` + grants + `}`,
 			"", "hunter2", "only from 127.0.0.0/8"},
 		"empty auth":                           {one(at("port: 8080", "auth: {}")), open, "", ""},

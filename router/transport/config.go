@@ -52,6 +52,7 @@ type Config struct {
 	// connect, from any port.
 	Origins []string
 	// LocalPages also allows pages of this machine, on any port, and the origin file://. It is for development.
+	// Unless Origins is set, it refuses the other pages that reach the server by a public host name.
 	LocalPages bool
 	// Compression enables permessage-deflate on WebSockets when it is not nil.
 	Compression *Compression

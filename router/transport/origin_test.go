@@ -99,6 +99,39 @@ func TestLocalPages(t *testing.T) {
 	}
 }
 
+// A web site can point its own name at the machine of a development router. Its pages then have the router's origin, and their
+// GET requests have no Origin at all.
+func TestLocalPagesExcludePublicNames(t *testing.T) {
+	for host, want := range map[string]bool{
+		"localhost:8080": true, "192.0.2.1:8080": true, "[2001:db8::1]:8080": true, "router:8080": true,
+		"shop.test": true, "Laptop.Local:8080": true, "host.docker.internal:8080": true,
+		"site.example:8080": false, "localhost.site.example": false, "site.latest": false, "site.example.:8080": false,
+	} {
+		for _, c := range []struct {
+			method string
+			header http.Header
+			want   bool
+		}{
+			{http.MethodGet, http.Header{"Origin": {"http://" + host}, "Upgrade": {"websocket"}}, want},
+			{http.MethodPost, http.Header{"Origin": {"http://" + host}}, want},
+			{http.MethodGet, nil, want},
+			{http.MethodGet, http.Header{"Origin": {"http://localhost:5173"}}, true},
+			{http.MethodGet, http.Header{"Upgrade": {"websocket"}}, true},
+			{http.MethodPost, nil, true},
+		} {
+			r := &http.Request{Method: c.method, Host: host, Header: c.header}
+			if got := (&Config{LocalPages: true}).originAllowed(r); got != c.want {
+				t.Errorf("%s at %s with %v is allowed: %v, want %v", c.method, host, c.header, got, c.want)
+			}
+		}
+	}
+	address := startServer(t, &Server{Handler: echo, Config: Config{LocalPages: true}})
+	r, body := request(t, connect(t, address), "GET /ws HTTP/1.1\r\nHost: site.example\r\n"+upgradeHeaders("http://site.example"))
+	if r.StatusCode != http.StatusForbidden || !strings.Contains(body, "Use localhost") {
+		t.Errorf("response = %s %q, want 403 that names the remedy", r.Status, body)
+	}
+}
+
 // The refusal of an origin states the cause and the remedy.
 func TestOriginRefused(t *testing.T) {
 	s := &Server{Handler: echo}

@@ -42,14 +42,17 @@ func (a *Attempt) isOwnOrigin(origin string) bool {
 		return true
 	}
 	// A page of https can reach the router only with TLS, which a proxy may have ended without a header that says so.
-	return page.Port == own.Port && (page.Scheme == "https" || page.Scheme == "http" && !a.wasEncrypted())
+	return page.Port == own.Port && (page.Scheme == "https" || page.Scheme == "http" && a.usedPlainHTTP(own.Port))
 }
 
-// wasEncrypted reports whether the client is known to have used TLS. The headers need no trusted proxy, because pages cannot
-// set them and they only reduce trust.
-func (a *Attempt) wasEncrypted() bool {
+// usedPlainHTTP reports whether the client is known to have sent its request without TLS. port is that of the header Host, and
+// empty for the default port of either scheme. X-Forwarded-Proto needs no trusted proxy, because pages cannot set it.
+func (a *Attempt) usedPlainHTTP(port string) bool {
+	if a.Connection.TLS != nil {
+		return false
+	}
 	scheme, _, _ := strings.Cut(strings.ToLower(a.headers().Get("X-Forwarded-Proto")), ",")
-	return a.Connection.TLS != nil || scheme == "https" || scheme == "wss"
+	return scheme == "http" || scheme == "ws" || scheme == "" && port != ""
 }
 
 // acceptsCookie reports whether a log-in cookie that the client has sent counts, and notes it otherwise.
@@ -78,6 +81,10 @@ func (a *Attempt) untrustedPageAdvice(credential string) string {
 	origin := a.headers().Get("Origin")
 	if origin == weborigin.Null {
 		return fmt.Sprintf("the %s does not count for a file or a sandboxed frame: serve the page over HTTP", credential)
+	}
+	if a.Connection.TLS == nil && origin == "http://"+a.headers().Get("Host") {
+		return fmt.Sprintf("the %s does not count for a page without TLS, since the request may have used TLS: "+
+			"if the site has none, add %.200q to allowedOrigins", credential, origin)
 	}
 	return fmt.Sprintf("the %s does not count for a page of another origin: add %.200q to allowedOrigins", credential, origin)
 }

@@ -30,6 +30,8 @@ type issuer struct {
 	refusal string
 	// foreignPrefixes lists the beginnings of authids that belong to the users of other issuers.
 	foreignPrefixes []string
+	// foreignPrincipals holds the realm's principals by authid, or is nil if they are users of this issuer.
+	foreignPrincipals map[string]*principal
 	// attributeClaims maps each client attribute to the claim that holds its value.
 	attributeClaims map[string]string
 	verifier        *oidc.IDTokenVerifier
@@ -99,10 +101,14 @@ func (i *issuer) setKeys(set []byte, err error) {
 	})
 }
 
-// checkAuthID returns a *Refusal if an authid of this issuer could also be that of another issuer's user.
+// checkAuthID returns a *Refusal if an authid of this issuer could also be that of a principal, or of another issuer's user.
 func (i *issuer) checkAuthID(authID string) error {
 	if i.refusal != "" {
 		return refusedToken("%s", i.refusal)
+	}
+	if i.foreignPrincipals[authID] != nil {
+		return refusedToken("the authid %.200q is that of a principal: give the issuer an authidPrefix, "+
+			"or list it and %q in the WampRealm's annotation %s if their users are the same", authID, permissions.PrincipalsEntry, permissions.SameUsersAnnotation)
 	}
 	for _, prefix := range i.foreignPrefixes {
 		if strings.HasPrefix(authID, prefix) {

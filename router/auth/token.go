@@ -43,6 +43,9 @@ func (r *Realm) compileTokens(declared *v1alpha1.WampRealm, secrets *secrets) {
 		by := r.newIssuer(&declared.Spec.Tokens[i], secrets)
 		by.refusal = permissions.IssuerRefusal(declared, i)
 		by.foreignPrefixes = permissions.ForeignPrefixes(declared, i)
+		if !permissions.SharesUsersWithPrincipals(declared, by.name) {
+			by.foreignPrincipals = r.principals
+		}
 		r.tokens.issuers = append(r.tokens.issuers, by)
 	}
 	for i := range declared.Spec.Principals {

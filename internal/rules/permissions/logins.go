@@ -17,6 +17,9 @@ import (
 // and after a rollback.
 const SameUsersAnnotation = "wamp-operator.io/same-users"
 
+// PrincipalsEntry is the entry of SameUsersAnnotation for the realm's principals. It cannot be an issuer, which is a URL.
+const PrincipalsEntry = "principals"
+
 // RefusedLogins finds the principals and token issuers of a realm that cannot log anyone in because of their authids.
 func RefusedLogins(realm *v1alpha1.WampRealm) (found []Finding) {
 	for i := range realm.Spec.Principals {
@@ -73,34 +76,42 @@ func ForeignPrefixes(realm *v1alpha1.WampRealm, index int) (prefixes []string) {
 	return prefixes
 }
 
+// SharesUsersWithPrincipals reports whether a token of an issuer may have the authid of a principal.
+func SharesUsersWithPrincipals(realm *v1alpha1.WampRealm, issuer string) bool {
+	return haveSameUsers(realm, issuer, PrincipalsEntry)
+}
+
 func haveSameUsers(realm *v1alpha1.WampRealm, issuer, other string) bool {
 	listed := strings.Fields(realm.Annotations[SameUsersAnnotation])
 	return issuer == other || slices.Contains(listed, issuer) && slices.Contains(listed, other)
 }
 
-// issuersOf returns the distinct names of a realm's token issuers.
-func issuersOf(realm *v1alpha1.WampRealm) (names []string) {
+// userSourcesOf returns the distinct names of a realm's token issuers, and PrincipalsEntry if it has principals.
+func userSourcesOf(realm *v1alpha1.WampRealm) (names []string) {
 	for i := range realm.Spec.Tokens {
 		names = append(names, realm.Spec.Tokens[i].Issuer)
+	}
+	if len(realm.Spec.Principals) > 0 {
+		names = append(names, PrincipalsEntry)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
 }
 
 // SameUsersForSnapshot returns the value of SameUsersAnnotation for the operator's snapshot, and whether the snapshot needs
-// it. A realm with several issuers always does, even if the value is empty; see RestoreSameUsers.
+// it. A realm with several sources of users always does, even if the value is empty; see RestoreSameUsers.
 func SameUsersForSnapshot(realm *v1alpha1.WampRealm) (value string, needed bool) {
-	issuers := issuersOf(realm)
-	needed = len(issuers) > 1
+	sources := userSourcesOf(realm)
+	needed = len(sources) > 1
 	listed := strings.Fields(realm.Annotations[SameUsersAnnotation])
-	return strings.Join(slices.DeleteFunc(issuers, func(name string) bool { return !slices.Contains(listed, name) }), " "), needed
+	return strings.Join(slices.DeleteFunc(sources, func(name string) bool { return !slices.Contains(listed, name) }), " "), needed
 }
 
-// RestoreSameUsers completes a realm of a snapshot. The operator of 0.15.0 treats the users of all issuers as the same, and
+// RestoreSameUsers completes a realm of a snapshot. The operator of 0.15.0 treats all users with one authid as the same, and
 // does not copy SameUsersAnnotation. Routers read its snapshots during an upgrade and a rollback, and must then not refuse
 // the issuers that the WampRealm lists there.
 func RestoreSameUsers(realm *v1alpha1.WampRealm) {
-	if issuers := issuersOf(realm); len(issuers) > 1 && !metav1.HasAnnotation(realm.ObjectMeta, SameUsersAnnotation) {
-		metav1.SetMetaDataAnnotation(&realm.ObjectMeta, SameUsersAnnotation, strings.Join(issuers, " "))
+	if sources := userSourcesOf(realm); len(sources) > 1 && !metav1.HasAnnotation(realm.ObjectMeta, SameUsersAnnotation) {
+		metav1.SetMetaDataAnnotation(&realm.ObjectMeta, SameUsersAnnotation, strings.Join(sources, " "))
 	}
 }

@@ -50,6 +50,24 @@ func TestFurtherIssuerNeedsAPrefixOrTheSameUsers(t *testing.T) {
 	})
 }
 
+func TestTokenCannotHaveTheAuthIDOfAPrincipal(t *testing.T) {
+	same := strings.Replace(documents, "metadata: {", `metadata: {annotations: {wamp-operator.io/same-users: "`+staff+` principals"}, `, 1)
+	run(t, routertest.Config{Documents: same}, func(t *testing.T, c *routertest.Cluster) {
+		ofAnn := token(time.Hour, dict{"sub": "ann"})
+		byToken := must.Value(logIn(t, c, "", ofAnn))
+
+		c.Declare(documents)
+		wantDenied(t, errorOf(logIn(t, c, "", ofAnn)), "is that of a principal")
+		wantKilled(t, byToken)
+		web := suite.Web{T: t, Client: *c.HTTP(), Base: "http://" + c.Address(0) + "/realm1/"}
+		if reply := web.Post("publish/open.news", "[]", "Authorization: Bearer "+ofAnn); reply.Status != http.StatusUnauthorized {
+			t.Errorf("the HTTP request got %d %s, want 401", reply.Status, reply.Text)
+		}
+		must.Value(logIn(t, c, "ann", "ticket of ann"))
+		must.Value(logIn(t, c, "", token(time.Hour, dict{"iss": customers, "sub": "ann"})))
+	})
+}
+
 func TestNameWithADotCannotHaveARoleWithAnAuthIDPrefix(t *testing.T) {
 	prefixed := strings.Replace(documents, "authid: bob, role: user", "authid: bob.smith, role: device", 1)
 	exact := strings.Replace(prefixed, `"device.{authid}.", match: prefix`, `"device.{authid}"`, 1)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
 // certificates describes the TLS client certificates with which a principal may log in.
@@ -93,6 +94,19 @@ func (r *Realm) admitCertificate(a *Attempt) (Identity, bool) {
 	id.Expires = certificate.notAfter
 	id.verification = &loginVerification{ownsCredential: holds}
 	return id, true
+}
+
+// LimitToCertificate makes the identity expire no later than the verified client certificate of its connection, whatever the
+// method of the log-in. It returns a *Refusal if that certificate has expired since the handshake.
+func (id *Identity) LimitToCertificate(connection *transport.Info) error {
+	switch expiry := connection.CertificateExpiry(); {
+	case expiry.IsZero():
+	case time.Now().After(expiry):
+		return refusedToken("the certificate has expired: connect again with a new one")
+	case id.Expires.IsZero() || expiry.Before(id.Expires):
+		id.Expires = expiry
+	}
+	return nil
 }
 
 // deniedCertificate returns the refusal of a client's certificate. The message shows the subject in the form that a

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"time"
 )
 
 // Kind is the transport that a connection uses.
@@ -42,6 +43,17 @@ type Info struct {
 	// Request holds all headers of the HTTP request that opened the connection, including Host. It is nil once the session
 	// has joined. It must not be changed.
 	Request http.Header
+}
+
+// CertificateExpiry returns when the client certificate expires that the TLS handshake has verified. It returns the zero time if
+// there is none.
+func (i *Info) CertificateExpiry() time.Time { return certificateExpiry(i.TLS) }
+
+func certificateExpiry(state *tls.ConnectionState) time.Time {
+	if state == nil || len(state.VerifiedChains) == 0 {
+		return time.Time{}
+	}
+	return state.VerifiedChains[0][0].NotAfter
 }
 
 // ErrNoBinding: the connection does not have the requested channel binding.

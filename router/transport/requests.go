@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"crypto/tls"
 	"net/http"
 	"time"
 )
@@ -27,7 +28,18 @@ type Request struct {
 func (s *Server) serveRequest(w http.ResponseWriter, r *http.Request, handle RequestHandler) {
 	from := r.Context().Value(pendingConnKey{}).(*pendingConn)
 	from.served.Store(true)
+	if from.tls != nil {
+		closeBeforeCertificateExpires(w, from.tls.ConnectionState())
+	}
 	handle(w, &Request{Request: r, server: s, from: from})
+}
+
+// closeBeforeCertificateExpires ends keep-alive if the connection's next request could come after the expiry of its client
+// certificate. That request would be refused, although the client may have a new certificate for a new connection.
+func closeBeforeCertificateExpires(w http.ResponseWriter, state tls.ConnectionState) {
+	if expiry := certificateExpiry(&state); !expiry.IsZero() && time.Until(expiry) < 2*httpIdleTimeout {
+		w.Header().Set("Connection", "close")
+	}
 }
 
 // Info returns the properties of the connection and the headers of the request.

@@ -153,7 +153,7 @@ func (g *Gate) authenticate(ctx context.Context, s *session.Session, hello *sess
 	}
 	identity, err := g.admitAgainAfterKill(a, hello.Realm, admit)
 	if err == nil {
-		err = identity.Role.CheckAuthID(identity.AuthID)
+		err = cmp.Or(identity.Role.CheckAuthID(identity.AuthID), identity.LimitToCertificate(s.Info()))
 	}
 	ctx = cmp.Or(s.JoinContext(), ctx) // the log-in's deadline may have been extended while it queued for the authenticator
 	var delay time.Duration

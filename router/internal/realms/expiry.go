@@ -88,7 +88,7 @@ func (h *handler) expire(token *auth.Identity) {
 	ctx, cancel := context.WithDeadline(h.session.Context(), token.Expires)
 	defer cancel()
 	h.windDown(ctx)
-	if token.HasToken() {
+	if token.HasToken() && !token.Expires.Equal(h.session.Info().CertificateExpiry()) {
 		h.session.Expire(tokenExpired)
 	} else {
 		h.session.Expire(certificateExpired)

@@ -65,7 +65,11 @@ func (h *handler) verifyToken(p wamp.Payload) (auth.Identity, error) {
 		return auth.Identity{}, errSessionEnds
 	}
 	h.session.Via().BeforeWait() // checking a signature takes a while
-	return rules.Renew(h.session.Context(), h.session.Identity, token)
+	renewed, err := rules.Renew(h.session.Context(), h.session.Identity, token)
+	if err == nil {
+		err = renewed.LimitToCertificate(h.session.Info())
+	}
+	return renewed, err
 }
 
 // firstStringArg returns a copy of the first argument, and whether that is a string.

@@ -54,3 +54,12 @@ func TestSnapshotStatesWhetherAnIssuerHasThePrincipalsUsers(t *testing.T) {
 		}
 	}
 }
+
+func TestSnapshotNamesTheRolesWhoseAuthorizerIsLeftOut(t *testing.T) {
+	t.Parallel()
+	lab := tenant(t, "lab", `roles: [{name: plain}, {name: asked, authorizer: {procedure: authorize, realm: shop}}]`)
+	s := compile(new(Compiler), sharedCluster(), []v1alpha1.WampRealm{lab, tenant(t, "shop", `roles: [{name: r}]`)}, nil)
+	if got := load(t, s).Realms[0].Annotations["wamp-operator.io/removed-authorizers"]; got != "asked" {
+		t.Errorf("the snapshot names the roles %q, want asked:\n%s", got, s.Content)
+	}
+}

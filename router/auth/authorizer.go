@@ -40,6 +40,11 @@ func (r *Realm) Authorizers(yield func(Authorizer) bool) {
 // HasAuthorizer reports whether the role has an authorizer. A nil Role has none.
 func (r *Role) HasAuthorizer() bool { return r != nil && r.authorizer != nil }
 
+// DeclaresAuthorizer reports whether the role has an authorizer, or declares one that it may not use. A nil Role does not.
+func (r *Role) DeclaresAuthorizer() bool {
+	return r != nil && (r.authorizer != nil || r.lostAuthorizer)
+}
+
 // Asks returns the authorizer procedure that must decide on a request for a URI or pattern. It returns nil if the role has
 // no authorizer, or if one of the role's permissions matches any URI of the pattern. The permissions then decide on the
 // whole pattern.

@@ -28,6 +28,8 @@ type Role struct {
 	wildcardFirst bool
 
 	authorizer *Authorizer // asked if no permission matches; may be nil
+	// lostAuthorizer is true if the role declares an authorizer that it may not use; see permissions.ApplyGrants.
+	lostAuthorizer bool
 
 	// templated lists the permissions with placeholders, such as {authid}. They grant nothing until ForClient expands them.
 	templated []v1alpha1.Permission

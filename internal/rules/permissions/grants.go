@@ -18,6 +18,10 @@ import (
 // the value that a client claims in HELLO.
 const AttributesAnnotation = "wamp-operator.io/attributes"
 
+// RemovedAuthorizersAnnotation lists the roles whose authorizer ApplyGrants has removed, separated by spaces. Without it, the
+// custom options that their clients mean for the authorizer, such as credentials, would reach callees and subscribers.
+const RemovedAuthorizersAnnotation = "wamp-operator.io/removed-authorizers"
+
 // GrantedAttributes returns the names of a realm's client attributes, including those of authenticators that ApplyGrants has
 // removed.
 func GrantedAttributes(served *v1alpha1.WampRealm) map[string]bool {
@@ -47,10 +51,15 @@ func ApplyGrants(realm *v1alpha1.WampRealm, realms map[string]*v1alpha1.WampReal
 	spec.Authenticators = slices.DeleteFunc(spec.Authenticators, func(a v1alpha1.Authenticator) bool {
 		return lacksGrant(v1alpha1.WampRealmSpec{Authenticators: []v1alpha1.Authenticator{a}})
 	})
+	var roles []string
 	for i := range spec.Roles {
 		if lacksGrant(v1alpha1.WampRealmSpec{Roles: spec.Roles[i : i+1]}) {
 			spec.Roles[i].Authorizer = nil
+			roles = append(roles, spec.Roles[i].Name)
 		}
+	}
+	if len(roles) > 0 {
+		metav1.SetMetaDataAnnotation(&served.ObjectMeta, RemovedAuthorizersAnnotation, strings.Join(roles, " "))
 	}
 	if names := GrantedAttributes(realm); len(names) > len(GrantedAttributes(served)) {
 		metav1.SetMetaDataAnnotation(&served.ObjectMeta, AttributesAnnotation, strings.Join(slices.Sorted(maps.Keys(names)), " "))

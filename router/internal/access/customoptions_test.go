@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
@@ -73,4 +74,32 @@ func TestRoleWithAnAuthorizerSharesOnlyMarkedCustomOptions(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Clients still send their credentials for an authorizer that is left out because its namespace has not granted its use.
+func TestRoleWithARefusedAuthorizerWithholdsCustomOptions(t *testing.T) {
+	t.Parallel()
+	const realms = `
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: realm1, namespace: shop}
+spec:
+  clusterRef: {name: dev, namespace: platform}
+  realm: realm1
+  anonymous: {role: user}
+  roles:
+  - {name: user, authorizer: {procedure: authorize, realm: accounts}, permissions: [{uri: news, allow: [publish, subscribe]}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: accounts, namespace: lab}
+spec: {clusterRef: {name: dev, namespace: platform}, realm: accounts}
+`
+	routertest.Run(t, routertest.Config{Documents: realms}, func(t *testing.T, c *routertest.Cluster) {
+		events := c.Join(0).Listen("news", nil)
+		must.Value(c.Join(0).Publish("news", map[string]any{"_token": "secret"}))
+		if details := wamptest.Details(wamptest.Receive(t, events)); details["_token"] != nil {
+			t.Errorf("the event has the details %v, want no token", details)
+		}
+	})
 }

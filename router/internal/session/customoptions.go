@@ -10,7 +10,7 @@ import (
 // SharesCustomOptions reports whether the custom options of a request for uri may reach its callee or subscribers, and logs a
 // refusal. In a role with an authorizer they may be credentials, so the request needs access.ShareCustomOption.
 func (s *Session) SharesCustomOptions(uri string, options wamp.Dict) bool {
-	if !s.Role().HasAuthorizer() {
+	if !s.Role().DeclaresAuthorizer() {
 		return true
 	}
 	shared, _ := options.Bool(access.ShareCustomOption)

@@ -57,7 +57,6 @@ func (r *run) authorize(ctx context.Context, replica int, registered func()) {
 		return
 	}
 	send := func(m *wamp.Message) { socket.send(frameMessage, wamp.Append(make([]byte, 4), format, m)) }
-	answer := wamp.MustPayload(format, []any{map[string]any{"allow": true, "disclose": true, "cache": r.authorizerCaches}}, nil)
 	send(wamptest.Hello(authorizerRealm, format))
 	for {
 		var m wamp.Message
@@ -75,9 +74,26 @@ func (r *run) authorize(ctx context.Context, replica int, registered func()) {
 		case m.Type == wamp.Registered:
 			registered()
 		case m.Type == wamp.Invocation:
+			answer := wamp.MustPayload(format, []any{r.allow(m.Payload)}, nil)
 			time.AfterFunc(r.authorizerDelay, func() { send(&wamp.Message{Type: wamp.Yield, Request: m.Request, Payload: answer}) })
 		case m.Type != wamp.Interrupt:
 			return
 		}
 	}
+}
+
+// allow returns the answer that allows a request. It repeats the request's match, which a pattern needs.
+func (r *run) allow(request wamp.Payload) map[string]any {
+	const optionsArgument = 3
+	answer := map[string]any{"allow": true, "disclose": true, "cache": r.authorizerCaches}
+	args, _, err := request.Decode()
+	if err != nil || len(args) <= optionsArgument {
+		return map[string]any{"allow": false}
+	}
+	options, _ := args[optionsArgument].(map[string]any)
+	match, isPattern := options["match"]
+	if isPattern {
+		answer["match"] = match
+	}
+	return answer
 }

@@ -197,7 +197,7 @@ func (r *run) mayBeLost(c *call) bool {
 		end := around(s.life.to, slack)
 		// A waiting call is also sent to a new callee that leaves before it has read REGISTERED.
 		wasNew := s.unconfirmed[c.procedure] && c.life.overlaps(end)
-		if (s.left || s.expired) && (wasNew || r.mayBeSent(c, end)) {
+		if (s.left || s.expired) && (wasNew || r.mayBeSent(c, end) || r.leftBehindUnregister(s, c)) {
 			return true
 		}
 	}
@@ -205,6 +205,22 @@ func (r *run) mayBeLost(c *call) bool {
 		when := o.widen(slack)
 		return o.kind != drain && (r.mayBeSent(c, when) || r.lostLastCallee(c, when))
 	})
+}
+
+// leftBehindUnregister reports whether a callee sent GOODBYE while its UNREGISTER of c's procedure had no answer, and its router may
+// have handled both only after c was sent. UNREGISTER waits up to a second for the session's own calls of the procedure, and those
+// may wait for a killed router to be replaced.
+func (r *run) leftBehindUnregister(s *session, c *call) bool {
+	if s.crashes || !r.awaitsReplacement(around(s.life.to, 0)) {
+		return false
+	}
+	for _, reg := range s.registrations {
+		unanswered := reg.procedure == c.procedure && reg.life.to < s.life.to
+		if unanswered && r.mayBeSent(c, span{s.life.to, reg.life.to + time.Second}) {
+			return true
+		}
+	}
+	return false
 }
 
 // lostLastCallee reports whether the last callee of a procedure left within a span, while a call waited for it. Like a new

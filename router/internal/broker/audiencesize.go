@@ -34,18 +34,30 @@ func exceedsAudienceLimit(d wamp.Dict) bool {
 	}
 	items := 0
 	for key, value := range d.All() {
-		list, isList := value.Elements()
-		if !isList || !selectsSubscribers(key) {
+		if !selectsSubscribers(key) {
 			continue
 		}
-		for range list {
-			items++
-			if items > maxAudienceItems {
-				return true
-			}
+		items += max(1, countItems(value)) // an option without items is parsed too
+		if items > maxAudienceItems {
+			return true
 		}
 	}
 	return false
+}
+
+// countItems returns the length of a list, or 0 for another value. It stops counting beyond maxAudienceItems.
+func countItems(value wamp.Value) (items int) {
+	list, isList := value.Elements()
+	if !isList {
+		return 0
+	}
+	for range list {
+		items++
+		if items > maxAudienceItems {
+			break
+		}
+	}
+	return items
 }
 
 // selectsSubscribers reports whether key may name a publish option that selects subscribers.

@@ -20,6 +20,7 @@ func TestItemsOfAnAudienceAreLimited(t *testing.T) {
 		"session ids":        {map[string]any{"exclude": slices.Repeat([]any{1}, maxAudienceItems+1)}, true},
 		"an attribute":       {map[string]any{"eligible_team": names(maxAudienceItems + 1)}, true},
 		"Thruway's name":     {map[string]any{thruwayAuthRoles: names(maxAudienceItems + 1)}, true},
+		"an empty list":      {map[string]any{"exclude_authid": names(maxAudienceItems), "exclude_authrole": []any{}}, true},
 		"two lists together": {map[string]any{"exclude_authid": names(maxAudienceItems), "exclude_authrole": names(1)}, true},
 	} {
 		publisher := join(t, newBroker(&realm{}), wamp.MessagePack)

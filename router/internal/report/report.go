@@ -50,15 +50,17 @@ func (r *Reporter) Activity(registrations []uint64) v1alpha1.RouterActivity {
 	return out
 }
 
-// Realm implements admin.Source.
+// Realm implements admin.Source. The search for text ignores case.
 func (r *Reporter) Realm(name, text string) (v1alpha1.RouterRealm, bool) {
 	out := v1alpha1.RouterRealm{Realm: name}
 	found := r.realms.Get(name)
 	if found == nil || found.Access.Load() == nil {
 		return out, false
 	}
+	text = strings.ToLower(text)
+	matches := func(value string) bool { return text == "" || strings.Contains(strings.ToLower(value), text) }
 	for s := range found.Cluster.Sessions {
-		if strings.Contains(s.AuthID, text) || strings.Contains(s.AuthRole, text) || strings.Contains(s.Replica, text) || r.hasName(&s, text) {
+		if matches(s.AuthID) || matches(s.AuthRole) || matches(s.Replica) || r.hasName(&s, matches) {
 			out.Sessions = append(out.Sessions, v1alpha1.RouterRealmSession{
 				RouterSessionState: v1alpha1.RouterSessionState{AuthID: s.AuthID, AuthRole: s.AuthRole},
 				Session:            uint64(s.Session), Replica: s.Replica,
@@ -66,7 +68,7 @@ func (r *Reporter) Realm(name, text string) (v1alpha1.RouterRealm, bool) {
 		}
 	}
 	found.Cluster.Subscriptions(func(t cluster.SubscriptionInfo) bool {
-		if strings.Contains(t.Topic, text) {
+		if matches(t.Topic) {
 			out.Topics = append(out.Topics, v1alpha1.RouterTopic{
 				Topic: t.Topic, Match: v1alpha1.MatchPolicy(t.Match.String()), Subscribers: len(t.Sessions),
 			})
@@ -94,13 +96,13 @@ func (r *Reporter) Realm(name, text string) (v1alpha1.RouterRealm, bool) {
 	return out, true
 }
 
-// hasName reports whether the instance name or the client address of s contains text.
-func (r *Reporter) hasName(s *registry.SessionInfo, text string) bool {
-	if !strings.Contains(s.Details, text) { // avoids decoding the details
+// hasName reports whether the instance name or the client address of s matches.
+func (r *Reporter) hasName(s *registry.SessionInfo, matches func(string) bool) bool {
+	if !matches(s.Details) { // avoids decoding the details
 		return false
 	}
 	name := r.realms.Node.CalleeName(&registry.CalleeInfo{Session: s.Session})
-	return strings.Contains(name.Instance, text) || strings.Contains(s.ClientAddress(), text)
+	return matches(name.Instance) || matches(s.ClientAddress())
 }
 
 // Links implements admin.Source.

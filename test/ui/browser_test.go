@@ -3,6 +3,7 @@ package ui
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"os"
 	"os/exec"
 	"sync"
@@ -52,6 +53,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+	slog.SetDefault(slog.New(slog.DiscardHandler)) // callees log each error of their handlers
 	code := m.Run()
 	if ctx, err := chromium(); err == nil {
 		_ = chromedp.Cancel(ctx)
@@ -129,6 +131,20 @@ func (b *browser) click(selector, content string) {
 	b.Helper()
 	find := fmt.Sprintf("[...document.querySelectorAll(%q)].find(e => e.textContent.includes(%q))", selector, content)
 	b.await(time.Now(), content, "(e => (e?.click(), !!e))("+find+")")
+}
+
+// run runs statements in the page.
+func (b *browser) run(script string) {
+	b.Helper()
+	b.do(chromedp.Evaluate[chromedp.Void](script))
+}
+
+// expect fails the test unless an expression is true in the page now.
+func (b *browser) expect(what, expression string) {
+	b.Helper()
+	if !value[bool](b, "!!("+expression+")") {
+		b.Errorf("want %s, but the page shows:\n%s", what, value[string](b, "document.body.innerText"))
+	}
 }
 
 // filter types content into the search field that matches the selector.

@@ -26,6 +26,9 @@ const patience = 3 * time.Minute
 type testCluster struct {
 	*testing.T
 	dev *router.Dev
+	// clients and admins hold the routers' addresses, which stay the same when a restart replaces an element of dev.Routers.
+	clients []string
+	admins  []string
 }
 
 // start starts a cluster with the realm shop and any additional documents.
@@ -80,19 +83,24 @@ func startServing(t *testing.T, documents string) *testCluster {
 	if err := dev.Ready(ready); err != nil {
 		t.Fatal(err)
 	}
-	return &testCluster{T: t, dev: dev}
+	s := &testCluster{T: t, dev: dev}
+	for _, r := range dev.Routers {
+		s.clients = append(s.clients, "ws://"+r.Address()+"/ws")
+		s.admins = append(s.admins, "http://"+r.AdminAddress())
+	}
+	return s
 }
 
 // page returns the address of the page. The last replica serves it, since the tests stop the first ones.
 func (s *testCluster) page() string {
-	return "http://" + s.dev.Routers[len(s.dev.Routers)-1].AdminAddress() + "/"
+	return s.admins[len(s.admins)-1] + "/"
 }
 
 // join connects a client to a replica.
 func (s *testCluster) join(at int, name string) *client.Client {
 	s.Helper()
 	c, err := client.Dial(s.Context(), client.Config{
-		Addresses: []string{"ws://" + s.dev.Routers[at].Address() + "/ws"}, Realm: "shop", Login: client.Ticket(name, "ticket of "+name),
+		Addresses: []string{s.clients[at]}, Realm: "shop", Login: client.Ticket(name, "ticket of "+name),
 	})
 	if err != nil {
 		s.Fatal(err)

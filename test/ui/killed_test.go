@@ -29,8 +29,10 @@ const replicaVariable = "UI_TEST_REPLICA"
 
 type replica struct {
 	Name, Clients, Admin, Gossip string
-	Join                         []string
-	PeersFile                    string
+	// Page is the URL at which the replica's process serves a page of itself and the Earlier replicas.
+	Page      string
+	Earlier   replicas
+	PeersFile string
 	// Version and Documents are as in router.DevConfig.
 	Version   string
 	Documents []string
@@ -47,12 +49,16 @@ func runReplica(text string) error {
 	if err != nil {
 		return err
 	}
+	var join []string
+	for _, other := range r.Earlier {
+		join = append(join, other.Gossip)
+	}
 	at, err := router.Start(router.Config{
 		Documents: docs, PeersFile: r.PeersFile, Version: r.Version, Logger: slog.New(slog.DiscardHandler),
 		Configuration: &v1alpha1.RouterConfiguration{
 			Listen: "127.0.0.1:0", Admin: v1alpha1.RouterAdmin{Listen: "127.0.0.1:0"},
 			Cluster: &v1alpha1.RouterClusterConfiguration{
-				Name: "dev", Replica: r.Name, Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1", Join: r.Join,
+				Name: "dev", Replica: r.Name, Gossip: "127.0.0.1:0", Links: "127.0.0.1:0", Advertise: "127.0.0.1", Join: join,
 			},
 		},
 	})
@@ -60,6 +66,7 @@ func runReplica(text string) error {
 		return err
 	}
 	r.Clients, r.Admin, r.Gossip = at.Address(), at.AdminAddress(), at.GossipAddress()
+	r.Page = httptest.NewServer(ui.New(append(r.Earlier, &r))).URL + "/"
 	if err := json.NewEncoder(os.Stdout).Encode(r); err != nil {
 		return err
 	}
@@ -93,9 +100,8 @@ func startReplicasLike(t *testing.T, n int, model replica) (all replicas) {
 	if err := os.WriteFile(peers, content, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	var join []string
 	for i := range n {
-		text, err := json.Marshal(replica{Name: fmt.Sprintf("%s-%d", model.Name, i), Join: join, PeersFile: peers, Version: model.Version, Documents: model.Documents})
+		text, err := json.Marshal(replica{Name: fmt.Sprintf("%s-%d", model.Name, i), Earlier: all, PeersFile: peers, Version: model.Version, Documents: model.Documents})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -121,7 +127,6 @@ func startReplicasLike(t *testing.T, n int, model replica) (all replicas) {
 		if err != nil {
 			t.Fatalf("reading the addresses of replica %d: %v", i, err)
 		}
-		join = append(join, r.Gossip)
 		all = append(all, r)
 	}
 	return all

@@ -15,7 +15,7 @@ import (
 // joinAs connects a callee with an instance name.
 func (s *testCluster) joinAs(at int, instance string) *client.Client {
 	s.Helper()
-	c, err := client.Dial(s.Context(), client.Config{Addresses: []string{"ws://" + s.dev.Routers[at].Address() + "/ws"}, Realm: "shop", Instance: instance})
+	c, err := client.Dial(s.Context(), client.Config{Addresses: []string{s.clients[at]}, Realm: "shop", Instance: instance})
 	if err != nil {
 		s.Fatal(err)
 	}

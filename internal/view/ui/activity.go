@@ -127,7 +127,12 @@ func (p *peer) readActivity(ctx context.Context, registrations []uint64) {
 	h, now := p.hub, time.Now()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if err != nil || ctx.Err() != nil || !p.connected {
+	if ctx.Err() != nil || !p.connected {
+		return
+	}
+	if err != nil {
+		p.activity = activity{} // the last rates no longer describe the present
+		h.notifyPages(func(page *page) { page.activityChanged = true })
 		return
 	}
 	p.activity.calls.add(now, view.Tally{Calls: got.Calls, Errors: got.Errors})

@@ -90,3 +90,17 @@ func TestBreaksOfALinkAreANotice(t *testing.T) {
 		t.Errorf("the notices are %+v, want one informational notice with the title %q", got, want)
 	}
 }
+
+// A router that hangs has last reported that it is ready. The other routers know better.
+func TestRouterThatOthersHaveLostIsNotReady(t *testing.T) {
+	h := newHub(unreachableCluster{})
+	for name, members := range map[string][]string{"a": {"a", "b"}, "b": {"a", "b"}, "c": {"a", "b", "c"}} {
+		state := &v1alpha1.RouterReplicaState{Ready: true, Members: members}
+		h.peers[name] = &peer{Router: Router{Name: name}, hub: h, connected: true, report: view.Report{Router: state}}
+	}
+	for name, want := range map[string]string{"a": "ready", "b": "ready", "c": "cut off"} {
+		if got := h.peers[name].view().State; got != want {
+			t.Errorf("the state of %s is %q, want %q", name, got, want)
+		}
+	}
+}

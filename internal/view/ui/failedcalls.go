@@ -10,8 +10,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// maxShownCallGroups is the maximum number of groups of failed or slow calls in one response to a browser.
-const maxShownCallGroups = 100
+// groupsPerLookup is the maximum number of groups of calls whose callees one request to a router looks up. It limits the length
+// of the URL.
+const groupsPerLookup = 100
 
 // callGroupView is a group of failed or slow calls.
 type callGroupView struct {
@@ -64,20 +65,20 @@ func (h *hub) notices() []problemView {
 	return out
 }
 
-// calls handles GET /calls. It responds with the latest groups of failed calls or, with slow=true, of slow calls.
+// calls handles GET /calls. It responds with the groups of failed calls or, with slow=true, of slow calls. It sends all groups
+// that the routers keep, so that the page's filter finds each of them.
 func (s *Server) calls(w http.ResponseWriter, r *http.Request) {
 	all := func(*peer) bool { return true }
 	answers := fetchAll[view.EndedCalls](r.Context(), s.hub, "/v1/ended", all)
 	slow := r.URL.Query().Get("slow") == "true"
 	groups := slices.DeleteFunc(view.MergeEndedCalls(answers).Groups, func(g view.CallGroup) bool { return !g.Cause.IsListed(!slow, slow) })
-	total := len(groups)
-	groups = groups[:min(total, maxShownCallGroups)]
-	if total > 0 {
-		view.FillInCallees(groups, fetchAll[view.Deliveries](r.Context(), s.hub, "/v1/deliveries?"+view.DeliveriesQuery(groups).Encode(), all))
+	answered := func(p *peer) bool { return answers[p.Name] != nil } // a hanging router would delay each lookup
+	for batch := range slices.Chunk(groups, groupsPerLookup) {
+		view.FillInCallees(batch, fetchAll[view.Deliveries](r.Context(), s.hub, "/v1/deliveries?"+view.DeliveriesQuery(batch).Encode(), answered))
 	}
 	shown := make([]callGroupView, len(groups))
 	for i := range groups {
 		shown[i] = callGroupView{CallGroup: groups[i], Failed: groups[i].Cause.IsFailedCall(), Hint: groups[i].Hint()}
 	}
-	reply(w, map[string]any{"groups": shown, "total": total, "routers": len(answers)})
+	reply(w, map[string]any{"groups": shown, "routers": len(answers)})
 }

@@ -22,7 +22,8 @@ const (
 
 // historyView is the cluster's list of incidents, as sent to a browser.
 type historyView struct {
-	// Since is the start of the oldest router's incident history. It is zero if no router has reported a history.
+	// Since is how far back Incidents goes: to the start of the oldest router's history, unless older incidents are left out. It
+	// is zero if no router has reported a history.
 	Since time.Time `json:"since,omitzero"`
 	// Incidents lists the latest incidents, the newest first.
 	Incidents []incidentView `json:"incidents"`
@@ -74,12 +75,16 @@ func (h *hub) history() *historyView {
 	}
 	all := slices.Collect(maps.Values(h.histories))
 	found := incidents.Merge(all)
-	found = found[:min(len(found), shownIncidents)]
+	since := incidents.RecordingStart(all)
+	if len(found) > shownIncidents {
+		found = found[:shownIncidents]
+		since = found[shownIncidents-1].Began
+	}
 	views := make([]incidentView, len(found))
 	for i, incident := range found {
 		incident.Subjects = incident.Subjects[:min(len(incident.Subjects), shownSubjects)]
 		views[i] = incidentView{Incident: incident, Title: incident.Title, Clauses: incident.Clauses}
 	}
-	h.mergedHistory = &historyView{Since: incidents.RecordingStart(all), Incidents: views}
+	h.mergedHistory = &historyView{Since: since, Incidents: views}
 	return h.mergedHistory
 }

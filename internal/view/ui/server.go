@@ -25,7 +25,9 @@ var embedded embed.FS
 const (
 	// writeTimeout is how long a write to a browser may stall before its event stream is closed.
 	writeTimeout = 10 * time.Second
-	heartbeat    = 15 * time.Second
+	// heartbeat is the interval at which an empty message is sent. A page that receives nothing for three intervals shows that
+	// it is not live; see silenceLimit in assets/store.js.
+	heartbeat = 2 * time.Second
 	// messageInterval is the shortest time between two messages to a page. activityInterval is the interval at which updated
 	// counters are sent if no other change triggers a message.
 	messageInterval  = 40 * time.Millisecond
@@ -117,7 +119,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 		case <-p.ended:
 			return
 		case <-idle.C:
-			if write([]byte(":\n\n")) != nil {
+			if write([]byte("data: {}\n\n")) != nil {
 				return
 			}
 			continue

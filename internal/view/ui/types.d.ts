@@ -27,6 +27,7 @@ interface ProblemView {
   text: string;
   severity: Severity;
   since?: string;
+  last?: string;
   procedure?: Key;
   service?: string;
   commands?: Command[];
@@ -198,13 +199,25 @@ interface CallGroup {
   last: string;
   failed: boolean;
   hint?: string;
-  latest: { caller: string; instance?: string; waitedSeconds: number; ranSeconds: number; traceId?: string; timedOutWaiting?: boolean }[];
+  resolved?: boolean;
+  latest: EndedCall[];
+}
+
+interface EndedCall {
+  caller: string;
+  instance?: string;
+  waitedSeconds: number;
+  ranSeconds: number;
+  tookSeconds?: number;
+  traceId?: string;
+  timedOutWaiting?: boolean;
 }
 
 interface EndedCalls {
   groups: CallGroup[];
-  total: number;
   routers: number;
+  since?: string;
+  wholeHour?: boolean;
 }
 
 interface Incident {
@@ -289,6 +302,12 @@ interface Wanted {
   ranked?: boolean;
   /** window selects the undeclared procedures to fetch. The server sends no other undeclared procedures. */
   window?: ProcedureWindow;
+}
+
+/** ViewMemory is the state of a view that a reload or the Back button restores. */
+interface ViewMemory {
+  scroll: number;
+  values: Record<string, object | undefined>;
 }
 
 interface View {

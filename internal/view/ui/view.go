@@ -26,7 +26,7 @@ type clusterView struct {
 type routerView struct {
 	Name     string `json:"name"`
 	Location string `json:"place,omitempty"`
-	// State is "ready", "draining", "minority", "starting", "connecting", "out of reach", or the state of the pod.
+	// State is "ready", "draining", "minority", "cut off", "starting", "connecting", "out of reach", or the state of the pod.
 	State     string     `json:"state"`
 	Reason    string     `json:"why,omitempty"`
 	Connected bool       `json:"heard"`
@@ -80,6 +80,9 @@ func (p *peer) view() routerView {
 	case p.State != "":
 	case p.report.Router.Minority:
 		out.State = "minority"
+	case p.report.Router.Ready && p.hub.isolated(p): // a router that hangs cannot report this itself
+		out.State = "cut off"
+		out.Reason = "most other routers have lost it"
 	case p.report.Router.Ready:
 		out.State = "ready"
 	default:

@@ -1,9 +1,10 @@
 // The page's entry point. It shows the view that the URL fragment selects, and handles the header and the keyboard shortcuts.
-import { byId, plural, setText } from "./dom.js";
+import { byId, el, plural, setText, time } from "./dom.js";
 import { connect, connecting, stale, store, watch } from "./store.js";
 import { callsView } from "./calls.js";
 import { sentence } from "./events.js";
 import { eventsView } from "./incidents.js";
+import { enter, restoreScroll } from "./memory.js";
 import { overview } from "./overview.js";
 import { serviceView } from "./service.js";
 import { proceduresView } from "./procedures.js";
@@ -15,21 +16,22 @@ const name = byId("name");
 const state = byId("state");
 const announce = byId("announce");
 /**
- * views maps the first segment of the URL fragment to a view's title, its constructor, and the navigation tab to highlight.
- * @type {Record<string, {title: string, make: (path: string[]) => View, tab: string}>}
+ * views maps the first segment of the URL fragment to a view's title, its constructor, the navigation tab to highlight, and
+ * the number of further segments that the view needs.
+ * @type {Record<string, {title: string, make: (path: string[]) => View, tab: string, segments?: number}>}
  */
 const views = {
   services: { title: "Services", make: overview, tab: "services" },
-  service: { title: "Service", make: serviceView, tab: "services" },
+  service: { title: "Service", make: serviceView, tab: "services", segments: 1 },
   events: { title: "Incidents", make: eventsView, tab: "events" },
   procedures: { title: "Procedures", make: proceduresView, tab: "procedures" },
-  procedure: { title: "Procedure", make: procedureView, tab: "procedures" },
+  procedure: { title: "Procedure", make: procedureView, tab: "procedures", segments: 3 },
   calls: { title: "Calls", make: callsView, tab: "calls" },
   realm: { title: "Sessions & topics", make: realmView, tab: "realm" },
+  unknown: { title: "No such view", make: unknownView, tab: "" },
 };
 
-/** @type {Record<string, string | undefined>} */
-const shortcuts = { 1: "#/", 2: "#/procedures", 3: "#/realm", 4: "#/events", 5: "#/calls" };
+const tabs = [...byId("nav").querySelectorAll("a")]; // the keys 1, 2 and so on open them in this order
 
 /** @type {View | undefined} */
 let view;
@@ -37,23 +39,42 @@ let kind = "services"; // the current view's key in views
 /** @type {string | undefined} */
 let currentHash; // the URL fragment of the current view
 
+/** @returns {View} */
+function unknownView() {
+  const node = el("p", { role: "status" }, "This address names no view. ", el("a", { href: "#/" }, "Show the services →"));
+  return { node, update() {} };
+}
+
+/**
+ * decodeSegment decodes a segment of the URL fragment. A segment that is not validly encoded, such as "100%", is taken literally.
+ * @param {string} segment
+ */
+function decodeSegment(segment) {
+  try {
+    return decodeURIComponent(segment);
+  } catch {
+    return segment;
+  }
+}
+
 function openView() {
   if (location.hash === currentHash) return;
   currentHash = location.hash;
   const [path] = location.hash.replace(/^#\/?/, "").split("?");
-  const parts = path.split("/").map(decodeURIComponent);
-  kind = Object.hasOwn(views, parts[0]) ? parts[0] : "services";
+  const [first, ...segments] = (path || "services").split("/").map(decodeSegment);
+  kind = Object.hasOwn(views, first) && segments.length >= (views[first].segments ?? 0) ? first : "unknown";
   view?.close?.();
-  view = views[kind].make(parts.slice(1));
+  enter(kind === "procedures" ? kind : undefined); // the link "← Procedures" also returns to the list as the user left it
+  view = views[kind].make(segments);
   main.replaceChildren(view.node);
   view.update({ cluster: true, services: true, history: true, set: true, procedures: new Set(store.procedures.keys()), activity: true, events: store.events });
-  for (const a of document.querySelectorAll("#nav a")) {
+  for (const a of tabs) {
     if (a.getAttribute("data-view") === views[kind].tab) a.setAttribute("aria-current", "page");
     else a.removeAttribute("aria-current");
   }
   updateTitle();
   watch(view.wanted?.());
-  scrollTo(0, 0);
+  restoreScroll();
 }
 
 function updateTitle() {
@@ -74,6 +95,8 @@ function updateStatusPill() {
     if (c.problems.length) text += `, ${plural(c.problems.length, "problem")}`;
   }
   main.classList.toggle("stale", stale());
+  const reason = store.live ? "no router answers" : `the server of this page has not answered since ${time(store.heardAt)}`;
+  setText(byId("stale"), stale() ? `Not live: ${reason}. This is the last known state.` : "");
   byId("stale").hidden = !stale();
   state.className = "pill " + tone;
   setText(state, text);
@@ -98,8 +121,8 @@ document.querySelector(".skip")?.addEventListener("click", (e) => {
 });
 addEventListener("keydown", (e) => {
   if (e.ctrlKey || e.metaKey || e.altKey || e.target instanceof HTMLInputElement || e.target instanceof HTMLSelectElement) return;
-  const to = shortcuts[e.key];
-  if (to) location.hash = to;
+  const tab = tabs[Number(e.key) - 1];
+  if (tab) location.hash = tab.hash;
   else if (e.key === "/") {
     if (kind === "services" || kind === "procedure") {
       location.hash = "#/procedures";

@@ -5,6 +5,30 @@ const SVG = "http://www.w3.org/2000/svg";
 /** @typedef {Record<string, string | number | boolean | undefined | ((event: any) => unknown)> | null} Props */
 
 /**
+ * handlers maps an element to its event handlers, by event type. patch can move a handler to another element, so a handler
+ * must find its element through event.currentTarget.
+ * @type {WeakMap<EventTarget, Record<string, (event: Event) => unknown>>}
+ */
+const handlers = new WeakMap();
+
+/**
+ * @this {EventTarget}
+ * @param {Event} event
+ */
+function dispatch(event) {
+  handlers.get(this)?.[event.type]?.(event);
+}
+
+/**
+ * @param {Element} node
+ * @param {Record<string, (event: Event) => unknown>} byType
+ */
+function setHandlers(node, byType) {
+  handlers.set(node, byType);
+  for (const type of Object.keys(byType)) node.addEventListener(type, dispatch);
+}
+
+/**
  * @template {Element} E
  * @param {E} node
  * @param {Props | undefined} props
@@ -12,7 +36,7 @@ const SVG = "http://www.w3.org/2000/svg";
  */
 function fill(node, props, children) {
   for (const [name, value] of Object.entries(props ?? {})) {
-    if (typeof value === "function") node.addEventListener(name.slice("on".length), value);
+    if (typeof value === "function") setHandlers(node, { ...handlers.get(node), [name.slice("on".length)]: value });
     else if (value === true) node.setAttribute(name, "");
     else if (value !== false && value != null) node.setAttribute(name, String(value));
   }
@@ -36,18 +60,70 @@ export function setText(node, value) {
 }
 
 /**
- * patch sets the children of parent. Unchanged children stay in the DOM, so that they keep their focus and text selection.
+ * patch makes the children of parent look like the given new nodes. It updates the present nodes in place, so that they keep the
+ * focus and the text selection. Give the items of a list the attribute data-key, so that each keeps its node when the order changes.
  * @param {Element} parent
  * @param {(Node | string)[]} children
  */
 export function patch(parent, children) {
-  const next = children.filter(Boolean).map((child) => (typeof child === "string" ? new Text(child) : child));
-  for (const [i, child] of next.entries()) {
-    const present = parent.childNodes[i];
-    if (!present) parent.append(child);
-    else if (!present.isEqualNode(child)) present.replaceWith(child);
+  /** @type {Map<string, ChildNode[]>} */
+  const unused = new Map();
+  for (const present of parent.childNodes) {
+    const identity = identityOf(present);
+    const alike = unused.get(identity) ?? [];
+    alike.push(present);
+    unused.set(identity, alike);
   }
-  while (parent.childNodes.length > next.length) parent.lastChild?.remove();
+  const next = children.filter(Boolean).map((child) => {
+    const wanted = typeof child === "string" ? new Text(child) : child;
+    const present = unused.get(identityOf(wanted))?.shift();
+    if (present) update(present, wanted);
+    return present ?? wanted;
+  });
+  for (const node of [...unused.values()].flat()) node.remove();
+  arrange(parent, next);
+}
+
+/**
+ * identityOf returns a text that is equal for two nodes if one may be updated to look like the other. A link never gets another target.
+ * @param {Node} node
+ */
+function identityOf(node) {
+  return node instanceof Element ? `${node.nodeName} ${node.getAttribute("data-key") ?? node.getAttribute("href") ?? ""}` : node.nodeName;
+}
+
+/**
+ * update gives present the attributes, event handlers and content of wanted.
+ * @param {Node} present
+ * @param {Node} wanted
+ */
+function update(present, wanted) {
+  if (present.isEqualNode(wanted)) return;
+  if (!(present instanceof Element && wanted instanceof Element)) {
+    present.nodeValue = wanted.nodeValue;
+    return;
+  }
+  for (const name of present.getAttributeNames()) {
+    if (!wanted.hasAttribute(name)) present.removeAttribute(name);
+  }
+  for (const { name, value } of wanted.attributes) {
+    if (present.getAttribute(name) !== value) present.setAttribute(name, value);
+  }
+  setHandlers(present, handlers.get(wanted) ?? {});
+  patch(present, [...wanted.childNodes]);
+}
+
+/**
+ * arrange puts nodes into parent in the given order. A node that is moved loses the focus, so the others move around the focused one.
+ * @param {Element} parent has no children that are not in nodes
+ * @param {Node[]} nodes
+ */
+function arrange(parent, nodes) {
+  let place = parent.firstChild;
+  for (const node of nodes) {
+    if (node === place || node.contains(document.activeElement)) place = node.nextSibling;
+    else parent.insertBefore(node, place);
+  }
 }
 
 /**
@@ -116,6 +192,42 @@ export function callCells(f) {
     f.p99 == null ? "" : duration(f.p99),
     f.waiting ? count(f.waiting) : "",
   ];
+}
+
+/**
+ * nameText returns a name for a table cell. A long name wraps, and so neither widens its table nor squeezes other columns.
+ * @param {string | undefined} name
+ */
+export const nameText = (name) => name && el("span", { class: "name" }, name);
+
+const segmenter = new Intl.Segmenter("en");
+
+/**
+ * shorten returns text if it fits, or else "…" and the longest end of text that fits. It keeps the end, where the names of pods
+ * differ, and never cuts an emoji or a letter with its accents.
+ * @param {string} text
+ * @param {(candidate: string) => boolean} fits
+ */
+export function shorten(text, fits) {
+  if (fits(text)) return text;
+  let end = "";
+  for (const { segment } of [...segmenter.segment(text)].reverse()) {
+    if (!fits(`…${segment}${end}`)) break;
+    end = segment + end;
+  }
+  return `…${end}`;
+}
+
+const secondFormat = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
+const dayFormat = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
+
+/**
+ * time formats a timestamp as a time of day, preceded by the date unless that is today.
+ * @param {string | number} timestamp
+ */
+export function time(timestamp) {
+  const at = new Date(timestamp);
+  return at.toDateString() === new Date().toDateString() ? secondFormat.format(at) : `${dayFormat.format(at)}, ${secondFormat.format(at)}`;
 }
 
 const clockFormat = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit", fractionalSecondDigits: 3 });

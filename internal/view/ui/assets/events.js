@@ -19,7 +19,7 @@ const causes = {
   Unreachable: "the callee went silent",
   Ejected: "the callee failed its calls",
   Recovered: "it recovered",
-  Drain: "the router is stopping",
+  Drain: "the router was stopping",
   NotReturned: "the callee did not return",
   Switchover: "switchover",
   Failback: "failback",
@@ -60,7 +60,7 @@ export function sentence(e, withProcedure) {
  * @param {JournalEvent[]} events
  */
 export function list(events) {
-  if (!events.length) return el("p", { class: "quiet" }, "None since the page was opened.");
+  if (!events.length) return el("p", { class: "quiet" }, "None was recorded.");
   return el("ol", { class: "events" }, events.map((e) =>
-    el("li", { class: e.kind }, el("time", null, clock(e.at)), el("span", { class: "sign", "aria-hidden": "true" }, signs[e.kind]), el("span", null, sentence(e)))));
+    el("li", { class: e.kind, "data-key": `${e.at} ${e.id}` }, el("time", null, clock(e.at)), el("span", { class: "sign", "aria-hidden": "true" }, signs[e.kind]), el("span", null, sentence(e)))));
 }

@@ -1,13 +1,13 @@
 // The lists of incidents. Each entry expands to show the incident's events.
-import { ago, count, el, patch, plural, setText } from "./dom.js";
+import { ago, count, el, patch, plural, setText, time } from "./dom.js";
 import { subjectAddress, subjectKey } from "./addresses.js";
+import { remembered, searchField } from "./memory.js";
 import { store } from "./store.js";
 
 const recentFor = 60 * 60 * 1000; // how long a failure is listed above newer routine incidents, in ms
 const maxExpandedEvents = 8; // the latest failure starts expanded if it has at most this many events, which fit on the screen
 const linkedSubjects = 5;
 const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
-const calendar = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
 
 /**
  * toggled records whether the user has expanded (true) or collapsed (false) an entry. Its keys come from identityOf.
@@ -58,14 +58,16 @@ export function latestIncidents(limit) {
 
 /** @returns {View} */
 export function eventsView() {
-  const search = el("input", { type: "search", placeholder: "Search service, instance or router", "aria-label": "Search incidents", autocomplete: "off", spellcheck: "false", oninput: draw });
-  const onlyFailures = el("input", { type: "checkbox", onchange: draw });
+  const search = searchField("Search incidents", "Search service, instance or router", draw);
+  const chosen = remembered("incidents", { onlyFailures: false });
+  const onlyFailures = el("input", { type: "checkbox", checked: chosen.onlyFailures, onchange: draw });
   const total = el("span", { class: "quiet", role: "status" });
   const list = el("div", { class: "incidents" });
   const coverageNote = el("p", { class: "quiet footer" });
   const node = el("div", { class: "history" }, el("div", { class: "tools" }, search, el("label", null, onlyFailures, " only failures"), total), list, coverageNote);
 
   function draw() {
+    chosen.onlyFailures = onlyFailures.checked;
     const words = search.value.toLowerCase().split(/\s+/).filter(Boolean);
     const all = incidentsOf();
     const found = all.filter((incident) => {
@@ -76,7 +78,7 @@ export function eventsView() {
     patch(list, found.length ? found.map((incident) => entry(incident, false)) : [none]);
     setText(total, (found.length < all.length ? `${count(found.length)} of ` : "") + plural(all.length, "incident"));
     const since = store.history?.since;
-    setText(coverageNote, since && all.length ? `The routers have recorded since ${time(since)}. They record routers, manifests, services and declared procedures.` : "");
+    setText(coverageNote, since && all.length ? `This list goes back to ${time(since)}. It covers routers, manifests, services and declared procedures.` : "");
   }
 
   return {
@@ -93,22 +95,13 @@ function emptyMessage() {
 }
 
 /**
- * time formats a timestamp as a time of day, preceded by the date unless that is today.
- * @param {string} text
- */
-function time(text) {
-  const at = new Date(text);
-  return at.toDateString() === new Date().toDateString() ? clock.format(at) : `${calendar.format(at)}, ${clock.format(at)}`;
-}
-
-/**
  * @param {Incident} incident
  * @param {boolean} open is true if the entry is expanded by default; the user's choice overrides it
  */
 function entry(incident, open) {
   const identity = identityOf(incident);
   const began = Date.parse(incident.began);
-  const summary = el("summary", { onclick: () => { toggled.set(identity, !details.open); } },
+  const summary = el("summary", { onclick: (event) => { toggled.set(identity, !event.currentTarget.parentElement.open); } },
     el("span", { class: "when" }, el("time", { datetime: incident.began }, time(incident.began)), ` · ${age(began)}`),
     el("span", { class: "what" }, incident.title),
     incident.clauses.map((clause) => el("span", { class: "clause" }, clause)));
@@ -119,14 +112,12 @@ function entry(incident, open) {
   }
   const links = (incident.subjects ?? []).slice(0, linkedSubjects).map((subject) =>
     el("a", { href: subjectAddress(subject) }, `${subject.service ?? subject.uri ?? "(all URIs)"} →`));
-  const details = el("details", { class: `incident ${incident.severity}`, open: toggled.get(identity) ?? open },
+  return el("details", { class: `incident ${incident.severity}`, "data-key": identity, open: toggled.get(identity) ?? open },
     summary, el("ol", null, lines), el("p", { class: "quiet" }, callers(incident)), el("p", { class: "links" }, links));
-  return details;
 }
 
 /**
- * age formats the time since a timestamp. The text changes at most once a minute,
- * so an entry is rarely replaced while the user is using it.
+ * age formats the time since a timestamp. The text changes at most once a minute.
  * @param {number} at
  */
 function age(at) {

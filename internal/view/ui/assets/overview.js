@@ -1,5 +1,5 @@
 // The start view: the cluster's overall health, the latest incidents, the services (least healthy first), and the routers.
-import { callCells, count, el, patch, plural, throttled } from "./dom.js";
+import { callCells, count, el, nameText, patch, plural, throttled } from "./dom.js";
 import { subjectAddress, subjectKey } from "./addresses.js";
 import { charts, followSeries, measures } from "./charts.js";
 import { incidentsOf, latestIncidents } from "./incidents.js";
@@ -33,7 +33,7 @@ export function overview() {
   let rows = [];
 
   /** @param {Row} row */
-  const figuresOf = (row) => figures.get(row.key) ?? (hasFigures ? { calls: 0, errors: 0 } : undefined);
+  const figuresOf = (row) => (hasFigures ? (figures.get(row.key) ?? { calls: 0, errors: 0 }) : undefined);
   /** @param {Row} row */
   const errorShare = (row) => (figuresOf(row)?.errors ?? 0) / (figuresOf(row)?.calls || 1);
 
@@ -47,7 +47,7 @@ export function overview() {
     columns: [
       { title: "Service", order: (row) => row.name, cell: (row) => [el("a", { href: subjectAddress(row.subject) }, row.name), el("small", null, row.about)] },
       { title: "State", order: (row) => -rank[row.severity ?? "none"], cell: (row) => badge(row.severity ?? (row.instances ? "good" : "idle"), row.state) },
-      { title: "Active", class: "active", order: (row) => row.active, cell: (row) => row.active },
+      { title: "Active", class: "active", order: (row) => row.active, cell: (row) => nameText(row.active) },
       { title: "Instances", label: "connected", class: "number", order: (row) => row.instances, cell: (row) => count(row.instances) },
       { title: "Calls/s", label: "calls/s", class: "number", order: (row) => figuresOf(row)?.calls ?? 0, cell: (row) => callCells(figuresOf(row))[0] },
       { title: "Errors", label: "errors", class: "number", order: errorShare, cell: (row) => errors(figuresOf(row)) },
@@ -68,7 +68,7 @@ export function overview() {
     routers.node);
 
   const stopSeries = followSeries({}, (series) => {
-    hasFigures = true;
+    hasFigures = !stale();
     const seconds = series.recentSeconds;
     figures = new Map(series.recent.map((recent) => [subjectKey(recent), { calls: recent.calls / seconds, errors: (recent.errors ?? 0) / seconds, p99: recent.p99 ?? 0 }]));
     services.show(rows);
@@ -92,7 +92,9 @@ export function overview() {
   return {
     node,
     update(changed) {
-      if (changed.services || changed.procedures) drawServices();
+      const figuresExpired = hasFigures && stale();
+      if (figuresExpired) hasFigures = false;
+      if (changed.services || changed.procedures || figuresExpired) drawServices();
       if (changed.cluster || changed.history) incidents.show(incidentsOf());
       if (changed.cluster) {
         const known = store.live ? store.cluster : null;

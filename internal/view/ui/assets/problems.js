@@ -1,12 +1,11 @@
 // Renders status badges, cards that describe problems, and commands with a Copy button.
-import { ago, el, plural } from "./dom.js";
+import { ago, el, plural, time } from "./dom.js";
 import { procedureAddress, serviceAddress } from "./addresses.js";
 
 const shownProblems = 3;
 const signs = { error: "✕", warning: "▲", risk: "◆", notice: "◇", good: "●", idle: "○" };
 let expanded = false; // true if the user has expanded the list of further problems
-// copied is the command that was copied last, with the text of its button. A redrawn command must equal its node in the DOM,
-// or patch would replace that node and lose the text selection.
+// copied is the command that was copied last, with the text that its button keeps when it is drawn again.
 let copied = { line: "", button: "" };
 
 /**
@@ -31,10 +30,15 @@ export function cards(problems, linked) {
   const further = all.splice(shownProblems);
   const folded = groups.slice(shownProblems).flat();
   const { severity } = folded[0];
-  const summary = el("summary", null, plural(folded.length, severity === "risk" || severity === "notice" ? `more ${severity}` : "more problem"));
-  const details = el("details", { open: expanded, ontoggle: () => { expanded = details.open; } }, summary, further);
-  return [...all, details];
+  const summary = el("summary", { onclick: (event) => { expanded = !event.currentTarget.parentElement.open; } }, plural(folded.length, severity === "risk" || severity === "notice" ? `more ${severity}` : "more problem"));
+  return [...all, el("details", { open: expanded }, summary, further)];
 }
+
+/**
+ * subjectOf returns the address of the service or else the procedure that has the problem, if there is one.
+ * @param {ProblemView} problem
+ */
+const subjectOf = (problem) => (problem.service ? serviceAddress(problem.service) : problem.procedure && procedureAddress(problem.procedure));
 
 /**
  * groupBySubject groups problems by their service, or else by their procedure. A problem with neither forms a group of its own.
@@ -44,8 +48,7 @@ function groupBySubject(problems) {
   /** @type {Map<string | ProblemView, ProblemView[]>} */
   const groups = new Map();
   for (const problem of problems) {
-    const address = problem.service ? serviceAddress(problem.service) : problem.procedure && procedureAddress(problem.procedure);
-    const key = address ?? problem;
+    const key = subjectOf(problem) ?? problem;
     groups.set(key, [...(groups.get(key) ?? []), problem]);
   }
   return [...groups.values()];
@@ -58,7 +61,8 @@ function groupBySubject(problems) {
  */
 function card(problems, linked) {
   const commands = new Map(problems.flatMap((problem) => problem.commands ?? []).map((remedy) => [remedy.line, remedy]));
-  return el("article", { class: `problem ${problems[0].severity}` },
+  const key = subjectOf(problems[0]) ?? problems[0].title.replace(/(^| )\d+ /g, " "); // a count in a title can change
+  return el("article", { class: `problem ${problems[0].severity}`, "data-key": key },
     problems.flatMap((problem, i) => describe(problem, i === 0 ? "h2" : "h3", linked)),
     [...commands.values()].map(command));
 }
@@ -72,11 +76,22 @@ function card(problems, linked) {
 function describe(problem, heading, linked) {
   const target = problem.procedure ? procedureAddress(problem.procedure) : problem.service && serviceAddress(problem.service);
   const title = linked && target ? el("a", { href: target }, problem.title) : problem.title;
-  const since = problem.since && el("small", null, ` for ${ago(Date.parse(problem.since))}`);
+  const times = timesOf(problem);
+  const when = times && el("small", null, ` ${times}`);
   return [
-    el(heading, null, el("span", { class: "sign", role: "img", "aria-label": problem.severity }, signs[problem.severity]), title, since),
+    el(heading, null, el("span", { class: "sign", role: "img", "aria-label": problem.severity }, signs[problem.severity]), title, when),
     el("p", null, problem.text, problem.calls ? [" ", el("a", { class: "details", href: "#/calls" }, "Failed calls →")] : []),
   ];
+}
+
+/**
+ * timesOf returns how long a state has lasted, or when the first and the latest of several failures happened.
+ * @param {ProblemView} problem
+ */
+function timesOf({ since, last }) {
+  if (!last) return since && `for ${ago(Date.parse(since))}`;
+  const latest = `${ago(Date.parse(last))} ago`;
+  return since && since !== last ? `since ${time(since)}, last ${latest}` : latest;
 }
 
 /**
@@ -84,19 +99,24 @@ function describe(problem, heading, linked) {
  * @param {Command} what
  */
 export function command({ purpose, line }) {
-  const code = el("code", null, line);
-  const button = el("button", { type: "button", "aria-label": `Copy the command: ${purpose}`, onclick: copy }, copied.line === line ? copied.button : "Copy");
-  const node = el("div", { class: "command" }, el("span", { class: "purpose" }, purpose), code, button);
+  const label = copied.line === line ? copied.button : "Copy";
+  const button = el("button", { type: "button", "aria-label": `Copy the command: ${purpose}`, onclick: (event) => copy(event.currentTarget) }, label);
+  return el("div", { class: "command", "data-key": purpose }, el("span", { class: "purpose" }, purpose), el("code", null, line), button);
+}
 
-  async function copy() {
-    getSelection()?.selectAllChildren(code); // allows copying by hand where the Clipboard API is missing, as over plain HTTP
-    try {
-      await navigator.clipboard.writeText(line);
-      copied = { line, button: "Copied" };
-    } catch {
-      copied = { line, button: "Selected" };
-    }
-    button.textContent = copied.button;
+/**
+ * copy copies the command that precedes button.
+ * @param {HTMLElement} button
+ */
+async function copy(button) {
+  const code = /** @type {HTMLElement} */ (button.previousElementSibling);
+  const line = code.textContent ?? "";
+  getSelection()?.selectAllChildren(code); // allows copying by hand where the Clipboard API is missing, as over plain HTTP
+  try {
+    await navigator.clipboard.writeText(line);
+    copied = { line, button: "Copied" };
+  } catch {
+    copied = { line, button: "Selected" };
   }
-  return node;
+  button.textContent = copied.button;
 }

@@ -4,12 +4,13 @@ import { serviceAddress } from "./addresses.js";
 import { charts, followSeries, measures } from "./charts.js";
 import { incidentsOf, latestIncidents } from "./incidents.js";
 import { list, sentence } from "./events.js";
-import { briefNameOf, fetchJSON, hasOneRotation, keyOf, nameOf, nextOf, rotationOf, store } from "./store.js";
+import { briefNameOf, fetchJSON, hasOneRotation, isSameEvent, keyOf, nameOf, nextOf, rotationOf, store } from "./store.js";
 import { cards } from "./problems.js";
 import { ring } from "./ring.js";
 
 const ringSize = 16; // with more callees, their circular diagram is hidden and only the table is shown
 const tableSize = 200;
+const shownEvents = 50;
 const departedVisibleFor = 5000; // how long a callee stays visible after it has left, in ms
 
 const figureLabels = ["calls/s", "errors", "p99", "waiting"];
@@ -74,7 +75,10 @@ export function procedureView([realm, match, uri]) {
   let stateCells = [];
   /** @type {Map<number, HTMLElement[]>} maps each callee's session id to the cells with its call statistics */
   const figureCells = new Map();
-  let fetchedSessions = "";
+  /** @type {Map<HTMLElement, number>} maps the element with each callee's age to the time at which the callee registered, in ms */
+  const ages = new Map();
+  /** @type {string | undefined} */
+  let fetchedSessions;
   let bannerTimer = 0;
 
   const visible = () => [...p.callees, ...gone].sort((a, b) => a.stamp - b.stamp);
@@ -90,7 +94,7 @@ export function procedureView([realm, match, uri]) {
   function show() {
     p = store.procedures.get(key) ?? { realm, match, uri, callees: [] };
     const known = p.callees.length || p.declared;
-    about.replaceChildren(...[p.invoke ?? "", match === "exact" ? "" : match + " match", `realm ${realm}`, p.service ? el("a", { href: serviceAddress(p.service) }, `service ${p.service}`) : p.declared ? `declared by ${p.declared}` : known ? "not declared" : ""].filter(Boolean)
+    patch(about, [p.invoke ?? "", match === "exact" ? "" : match + " match", `realm ${realm}`, p.service ? el("a", { href: serviceAddress(p.service) }, `service ${p.service}`) : p.declared ? `declared by ${p.declared}` : known ? "not declared" : ""].filter(Boolean)
       .flatMap((t, i) => [i ? " · " : "", i ? t : el("strong", null, t)]));
     incidents.node.hidden = !p.declared;
     if (p.declared && !p.service) stopSeries ??= followSeries({ realm, match, uri }, (series) => graphs.show(series, incidentsOf(p)));
@@ -110,6 +114,7 @@ export function procedureView([realm, match, uri]) {
     if (fitsRing) circle.show(all.map((c) => ({ ...c, name: briefNameOf({ ...principals.get(c.session), ...c }), place: p.callees.indexOf(c) + 1, state: state(c) })), p.rule || hasTrafficSplit() ? "random" : p.invoke);
     stateCells = [];
     figureCells.clear();
+    ages.clear();
     for (const head of figureHeads) head.hidden = !p.declared;
     const head = all.slice(0, tableSize);
     rows.replaceChildren(...head.map((c) => {
@@ -117,14 +122,21 @@ export function procedureView([realm, match, uri]) {
       if (s !== "gone") stateCells[p.callees.indexOf(c)] = cell;
       const known = { ...principals.get(c.session), ...c }, mine = p.declared ? figureLabels.map((label) => el("td", { class: "number", "data-label": label })) : [];
       if (s !== "gone") figureCells.set(c.session, mine);
-      const facts = [c.instance && nameOf({ ...known, instance: "" }), known.authrole, `session ${c.session}`, `for ${ago(c.stamp / 1000)}`].filter(Boolean);
-      const name = el("td", { class: "who" }, el("strong", null, nameOf(known)), el("small", null, facts.join(" · ")));
+      const facts = [c.instance && nameOf({ ...known, instance: "" }), known.authrole, `session ${c.session}`].filter(Boolean);
+      const age = el("span", { class: "age" });
+      ages.set(age, c.stamp / 1000);
+      const name = el("td", { class: "who" }, el("strong", null, nameOf(known)), el("small", null, facts.join(" · "), " · for ", age));
       return el("tr", { class: s }, el("td", { class: "number" }, s === "gone" ? "✕" : String(p.callees.indexOf(c) + 1)), name, cell, ...mine, el("td", { class: "where" }, c.replica));
     }));
     table.hidden = !all.length;
     setText(more, all.length > tableSize ? `and ${plural(all.length - tableSize, "more callee")}` : p.declared ? "" : "Errors and latency are counted only for procedures that have a WampProcedure.");
     next = -2;
     drawActivity();
+    drawAges();
+  }
+
+  function drawAges() {
+    for (const [age, since] of ages) setText(age, ago(since));
   }
 
   /** @param {string} state */
@@ -186,13 +198,23 @@ export function procedureView([realm, match, uri]) {
       /** @type {ProcedureDetails} */
       const got = await fetchJSON("procedure", { realm, match, uri });
       for (const [i, c] of (got.callees.callees ?? []).entries()) principals.set(c.session, got.callees.sessions?.[i] ?? {});
-      const known = new Set(pastEvents.map((e) => e.id));
-      pastEvents = [...pastEvents, ...got.events.filter((e) => !known.has(e.id))].sort((a, b) => b.id - a.id).slice(0, 50);
-      events.replaceChildren(list(pastEvents));
+      listEvents(got.events);
       draw();
     } catch {
-      fetchedSessions = ""; // retry at the next change
+      fetchedSessions = undefined; // retry at the next change
     }
+  }
+
+  /**
+   * listEvents adds events to the list of changes, the newest on top.
+   * @param {JournalEvent[]} added may include events that are listed already
+   */
+  function listEvents(added) {
+    const unlisted = added.filter((e) => !pastEvents.some((known) => isSameEvent(known, e)));
+    pastEvents = [...pastEvents, ...unlisted].sort((a, b) => b.at - a.at || b.id - a.id).slice(0, shownEvents);
+    const extent = pastEvents.length === shownEvents ? `The latest ${shownEvents} changes are shown. ` : "";
+    const coverage = el("p", { class: "quiet footer" }, extent, "Changes are recorded only while this page is open and live.");
+    patch(events, [list(pastEvents), coverage]);
   }
 
   /** @param {JournalEvent[]} all */
@@ -200,9 +222,6 @@ export function procedureView([realm, match, uri]) {
     const mine = all.filter((e) => e.procedure && keyOf(e.procedure) === key);
     if (!mine.length) return;
     for (const e of mine) {
-      const at = pastEvents.findIndex((known) => known.id === e.id);
-      if (at >= 0) pastEvents[at] = e;
-      else pastEvents.unshift(e);
       if (e.kind === "takeover" && Date.now() - e.at < departedVisibleFor) {
         banner.replaceChildren("⇄ ", ...sentence(e));
         banner.hidden = false;
@@ -210,8 +229,7 @@ export function procedureView([realm, match, uri]) {
         bannerTimer = setTimeout(() => (banner.hidden = true), 2 * departedVisibleFor);
       }
     }
-    pastEvents.splice(50);
-    events.replaceChildren(list(pastEvents));
+    listEvents(mine);
   }
 
   return {
@@ -235,6 +253,7 @@ export function procedureView([realm, match, uri]) {
       if (changed.history || changed.cluster || changed.procedures?.has(key)) incidents.show(incidentsOf(p));
       if (changed.events) addEvents(changed.events);
       if (changed.activity) drawActivity();
+      if (changed.cluster) drawAges();
     },
     wanted: () => ({ procedures: [p], callees: true, window: p.declared ? undefined : selection }),
     close() {

@@ -1,6 +1,7 @@
 // The list of procedures. It uses virtual scrolling: only the rows in or near the viewport are in the DOM.
-import { callCells, count, el, plural, rate, setText } from "./dom.js";
+import { callCells, count, el, plural, rate, setText, shorten } from "./dom.js";
 import { procedureAddress } from "./addresses.js";
+import { isRevisit, remembered } from "./memory.js";
 import { activeOf, briefNameOf, hasOneRotation, keyOf, nameOf, nextOf, rotationOf, store, watch } from "./store.js";
 
 const shownCallees = 6;
@@ -29,15 +30,15 @@ const rankings = {
 /** @type {Record<string, number | undefined>} */
 const steps = { ArrowDown: 1, ArrowUp: -1, PageDown: 10, PageUp: -10, Home: -Infinity, End: Infinity };
 
-// The filters, sort order and selected row of the list of all procedures. They are restored when the user returns to the list.
-const remembered = { text: "", realm: "", problems: false, ranking: "", at: 0 };
+// choices returns the list's filters, sort order and selected row. They are restored when the user returns to the list.
+const choices = () => remembered("procedures", { text: "", realm: "", problems: false, ranking: "", at: 0 });
 
 /**
  * @param {string[]} path
  * @returns {View}
  */
 export function proceduresView([text]) {
-  if (text) remembered.text = text;
+  if (text && !isRevisit()) choices().text = text;
   return procedureList("");
 }
 
@@ -48,7 +49,7 @@ export function proceduresView([text]) {
  * @returns {Required<View>}
  */
 export function procedureList(service, wantedByView) {
-  const chosen = service ? { text: "", realm: "", problems: false, ranking: "", at: 0 } : remembered;
+  const chosen = choices();
   const search = el("input", { type: "search", placeholder: "Search procedures", "aria-label": "Search procedures", autocomplete: "off", spellcheck: "false", oninput: filter });
   const realm = el("select", { "aria-label": "Realm", onchange: filter });
   const problems = el("input", { type: "checkbox", onchange: refilter });
@@ -112,11 +113,12 @@ export function procedureList(service, wantedByView) {
 
   function filter() {
     if (chosen.text !== search.value || chosen.realm !== realm.value) limit = pageSize;
-    Object.assign(chosen, { text: search.value, realm: realm.value, problems: problems.checked });
+    Object.assign(chosen, { text: search.value, problems: problems.checked });
+    if (store.loaded) chosen.realm = realm.value; // until then, the remembered realm is not among the options
     const words = chosen.text.toLowerCase().split(/\s+/).filter(Boolean);
     found = all.filter((p) => (!chosen.realm || p.realm === chosen.realm) && (!chosen.problems || note(p)) && words.every((w) => `${p.uri} ${p.service ?? ""}`.toLowerCase().includes(w)));
     rank();
-    chosen.at = Math.min(chosen.at, Math.max(0, found.length - 1));
+    if (found.length) chosen.at = Math.min(chosen.at, found.length - 1);
     uncounted.hidden = found.every((p) => p.declared);
     head.hidden = !found.length;
     const paged = !!undeclared() && store.cluster?.undeclared !== undefined;
@@ -311,7 +313,7 @@ function row() {
  */
 function chipName(c, callees) {
   const name = briefNameOf(c);
-  return callees > 1 && name.length > longestName ? "…" + name.slice(1 - longestName) : name;
+  return callees > 1 ? shorten(name, (text) => text.length <= longestName) : name;
 }
 
 /**

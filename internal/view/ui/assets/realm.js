@@ -1,5 +1,6 @@
 // The view of a realm's sessions and topics. It polls the server every few seconds while it is visible.
-import { ago, count, el, setText } from "./dom.js";
+import { ago, count, el, nameText, setText } from "./dom.js";
+import { searchField } from "./memory.js";
 import { fetchJSON } from "./store.js";
 import { table } from "./table.js";
 
@@ -12,13 +13,12 @@ let lastRealm = ""; // the realm that was chosen last
  */
 export function realmView([named]) {
   const select = el("select", { "aria-label": "Realm", onchange: () => { location.hash = "#/realm/" + encodeURIComponent(select.value); } });
-  const search = el("input", { type: "search", placeholder: "Search principal, instance, address or topic", "aria-label": "Search sessions and topics", autocomplete: "off", spellcheck: "false", oninput: () => read() });
+  const search = searchField("Search sessions and topics", "Search principal, instance, address or topic", read);
   const statusLine = el("p", { class: "quiet", role: "status" });
   const sessions = sessionsTable();
   const topics = topicsTable();
   const tables = el("div", { hidden: true }, sessions.node, topics.node);
   const node = el("div", { class: "realm" }, el("div", { class: "tools" }, select, search), statusLine, tables);
-  let realm = named || lastRealm;
   let timer = 0;
   let latestRequest = 0;
 
@@ -44,9 +44,14 @@ export function realmView([named]) {
     if (realms.join("\n") !== [...select.options].map((o) => o.value).join("\n")) {
       select.replaceChildren(...realms.map((r) => el("option", { value: r }, r)));
     }
-    if (!realm) realm = realms[0] ?? "";
-    select.value = lastRealm = realm;
-    if (!realm) return setText(statusLine, "No realm is served.");
+    const realm = named || (realms.includes(lastRealm) ? lastRealm : realms[0]);
+    select.value = realm;
+    if (!realms.includes(realm)) {
+      tables.hidden = true;
+      setText(statusLine, realms.length ? `The routers serve no realm “${realm}”. Choose one from the list.` : "No realm is served.");
+      return;
+    }
+    lastRealm = realm;
     /** @type {Realm} */
     const got = await fetchJSON("realm", { realm, match: search.value.trim() });
     if (request !== latestRequest) return;
@@ -75,8 +80,8 @@ function sessionsTable() {
     key: (/** @type {Session} */ session) => String(session.session),
     columns: [
       { title: "Principal", class: "uri", order: (session) => session.authid ?? "", cell: (session) => session.authid },
-      { title: "Role", order: (session) => session.authrole ?? "", cell: (session) => session.authrole },
-      { title: "Instance", class: "instance", order: (session) => session.instance ?? "", cell: (session) => session.instance },
+      { title: "Role", order: (session) => session.authrole ?? "", cell: (session) => nameText(session.authrole) },
+      { title: "Instance", class: "instance", order: (session) => session.instance ?? "", cell: (session) => nameText(session.instance) },
       { title: "Address", class: "address", order: (session) => session.address ?? "", cell: (session) => session.address },
       { title: "Router", class: "where", order: (session) => session.replica, cell: (session) => session.replica },
       { title: "Age", label: "old", class: "number", order: (session) => -(session.joined ?? 0), cell: (session) => (session.joined ? ago(session.joined * 1000) : "") },

@@ -1,8 +1,10 @@
 // Draws the callees of a procedure in a circle, in order. An arrow, like a clock's hand, points to the callee of the next call.
-import { reducedMotion, setText, svg } from "./dom.js";
+import { reducedMotion, setText, shorten, svg } from "./dom.js";
 
 const size = 400, middle = size / 2;
 const maxAnimatedRate = 6; // the call rate per second up to which the arrow is animated; above it, the arrow jumps
+const fonts = { mark: "600 15px", where: "12px" }; // as the style sheet sets them for these classes
+const ruler = /** @type {CanvasRenderingContext2D} */ (document.createElement("canvas").getContext("2d"));
 
 export function ring() {
   const nodes = svg("g"), track = svg("circle", { class: "track", cx: middle, cy: middle });
@@ -59,8 +61,8 @@ export function ring() {
         const g = svg("g", { class: "callee " + c.state, transform: `translate(${middle + radius * Math.cos(rad)} ${middle + radius * Math.sin(rad)})` },
           svg("title", null, `${c.name} at ${c.replica}, session ${c.session}: ${c.state}`),
           svg("circle", { r }),
-          !small ? [svg("text", { y: -15, class: "where" }, mark), svg("text", { y: 4, class: "mark" }, truncateStart(c.name, 9))] : svg("text", { y: 0, class: "mark" }, mark),
-          svg("text", { y: small ? 14 : 21, class: "where" }, small ? truncateStart(c.name, 7) : "at " + truncateStart(c.replica, 8)));
+          !small ? [svg("text", { y: -15, class: "where" }, mark), svg("text", { y: 4, class: "mark" }, fitted(c.name, fonts.mark, 78))] : svg("text", { y: 0, class: "mark" }, mark),
+          svg("text", { y: small ? 14 : 21, class: "where" }, small ? fitted(c.name, fonts.where, 36) : "at " + fitted(c.replica, fonts.where, 52)));
         positions.set(c.session, { angle: at, node: g });
         return g;
       }));
@@ -83,5 +85,13 @@ export function ring() {
   };
 }
 
-/** @type {(text: string, most: number) => string} */
-const truncateStart = (text, maxLength) => (text.length > maxLength ? "…" + text.slice(1 - maxLength) : text);
+/**
+ * fitted shortens text to the width that a circle has at the height of that text.
+ * @param {string} text
+ * @param {string} font is the weight and size
+ * @param {number} width is in SVG units
+ */
+function fitted(text, font, width) {
+  ruler.font = `${font} ${getComputedStyle(document.body).fontFamily}`;
+  return shorten(text, (candidate) => ruler.measureText(candidate).width <= width);
+}

@@ -23,10 +23,19 @@ export const store = {
   figures: new Map(),
   /** @type {JournalEvent[]} recent changes of callees and routers, oldest first */
   events: [],
+  /** live is true while the server's messages arrive. */
   live: false,
+  /** heardAt is when the server's last message arrived, in milliseconds since 1970. */
+  heardAt: 0,
 };
 
 const keptEvents = 1000;
+// The server sends a message at least every 2 s. After silenceLimit without one, the page is not live. The stream is replaced
+// only after reopenAfter, so that a large message can still arrive over a slow connection. All times are in ms.
+const silenceLimit = 6000;
+const reopenAfter = 30000;
+const retryAfter = 1000;
+const requestTimeout = 15000;
 let page = "";
 let lastReport = "";
 /** @type {Wanted} */
@@ -35,31 +44,58 @@ let wanted = { procedures: [] };
 let listener = () => {};
 
 /**
- * connect opens the server's event stream, and reopens it after a failure. It applies each message to the store, and then
+ * connect opens the server's event stream, and reopens it if it fails or stays silent. It applies each message to the store, and then
  * calls the callback with the parts of the store that have changed.
  * @param {(changed: Changed) => void} changed
  */
 export function connect(changed) {
   listener = changed;
-  const source = new EventSource("events");
-  source.onmessage = (m) => applyMessage(JSON.parse(m.data));
-  source.onerror = () => {
-    store.live = false;
-    Object.assign(store, { replicas: {}, rotations: {}, figures: new Map() });
-    listener({ live: true, cluster: true, activity: true });
-    if (source.readyState === EventSource.CLOSED) {
-      setTimeout(() => connect(listener), 1000);
-    }
-  };
+  openStream();
   document.addEventListener("visibilitychange", report);
+}
+
+function openStream() {
+  const source = new EventSource("events");
+  let silenceTimer = 0;
+  let reopenTimer = setTimeout(reopen, reopenAfter);
+
+  function stopTimers() {
+    clearTimeout(silenceTimer);
+    clearTimeout(reopenTimer);
+  }
+
+  function reopen() {
+    stopTimers();
+    source.close();
+    markNotLive();
+    setTimeout(openStream, retryAfter);
+  }
+
+  source.onerror = reopen;
+  source.onmessage = (m) => {
+    stopTimers();
+    silenceTimer = setTimeout(markNotLive, silenceLimit);
+    reopenTimer = setTimeout(reopen, reopenAfter);
+    applyMessage(JSON.parse(m.data));
+  };
+}
+
+// markNotLive drops the rates, which describe the present. The rest of the store remains as the last known state.
+function markNotLive() {
+  if (!store.live) return;
+  Object.assign(store, { live: false, replicas: {}, rotations: {}, figures: new Map() });
+  listener({ live: true, cluster: true, activity: true, figures: true });
 }
 
 /** @param {Message} m */
 function applyMessage(m) {
   /** @type {Changed} */
   const changed = {};
+  store.heardAt = Date.now();
   if (!store.live) {
-    store.live = changed.live = true;
+    store.live = true;
+    changed.live = true;
+    changed.cluster = true;
   }
   if (m.page) {
     page = m.page;
@@ -113,15 +149,20 @@ function applyMessage(m) {
   if (m.events) {
     changed.events = [];
     for (const e of m.events) {
-      const at = store.events.findLastIndex((known) => known.id === e.id);
-      if (at >= 0) store.events[at] = e; // the server resends events after a reconnect
-      else store.events.push(e);
+      if (!store.events.some((known) => isSameEvent(known, e))) store.events.push(e); // the server resends events after a reconnect
       changed.events.push(e);
     }
     store.events.splice(0, store.events.length - keptEvents);
   }
   listener(changed);
 }
+
+/**
+ * isSameEvent compares the times too, because a restarted server numbers its events from 1 again.
+ * @param {JournalEvent} a
+ * @param {JournalEvent} b
+ */
+export const isSameEvent = (a, b) => a.id === b.id && a.at === b.at;
 
 /**
  * watch tells the server which data the current view displays. The server polls the routers only for that data.
@@ -155,21 +196,27 @@ function report() {
 /** @param {string} body */
 async function sendReport(body) {
   try {
-    await fetch("watch", { method: "POST", body });
+    await fetch("watch", { method: "POST", body, signal: AbortSignal.timeout(requestTimeout) });
   } catch {
     lastReport = ""; // send the request again when the event stream has reconnected
   }
 }
 
 /**
- * fetchJSON fetches JSON from the server. For an HTTP error, it throws an Error with the response's text, and the status as code.
+ * fetchJSON fetches JSON from the server. If that fails, it throws an Error whose message is a sentence for the user.
  * @param {string} path
  * @param {object} query
  */
 export async function fetchJSON(path, query) {
-  const answer = await fetch(`${path}?${new URLSearchParams(Object.entries(query))}`);
-  if (!answer.ok) throw Object.assign(new Error((await answer.text()).trim()), { code: answer.status });
-  return answer.json();
+  let refusal;
+  try {
+    const answer = await fetch(`${path}?${new URLSearchParams(Object.entries(query))}`, { signal: AbortSignal.timeout(requestTimeout) });
+    if (answer.ok) return await answer.json();
+    refusal = await answer.text();
+  } catch (cause) {
+    throw new Error("The server of this page does not answer.", { cause });
+  }
+  throw new Error(`The routers cannot be read: ${refusal.trim()}.`);
 }
 
 /** @param {string} invoke */

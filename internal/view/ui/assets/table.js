@@ -1,5 +1,6 @@
-// A table that sorts and filters. Cells are replaced only when they differ, so a link keeps the focus.
+// A table that sorts and filters. Rows are updated in place, so a link keeps the focus.
 import { count, el, patch, setText } from "./dom.js";
+import { remembered, searchField } from "./memory.js";
 
 const maxRows = 500;
 const maxRowsWithoutFilter = 5; // a table with at most this many rows shows no filter
@@ -22,15 +23,13 @@ export function table({ title, class: kind, columns, key, text, rowClass, folded
   /** @type {Row[]} */
   let rows = [];
   let total = 0;
-  let limit = folded;
+  const shown = remembered(`Rows of ${title}`, { limit: folded });
   /** @type {Column<Row> | undefined} */
   let sortedBy;
   let reversed = false;
-  /** @type {Map<string, HTMLTableRowElement>} */
-  let drawn = new Map();
 
   const size = el("span", { class: "total" });
-  const filter = el("input", { type: "search", placeholder: "Filter", "aria-label": `Filter ${title.toLowerCase()}`, autocomplete: "off", spellcheck: "false", oninput: draw });
+  const filter = searchField(`Filter ${title.toLowerCase()}`, "Filter", draw);
   const heads = columns.map((column) => el("th", { class: column.class, scope: "col" },
     column.order ? el("button", { type: "button", onclick: () => sortBy(column) }, column.title) : column.title));
   const body = el("tbody");
@@ -61,24 +60,19 @@ export function table({ title, class: kind, columns, key, text, rowClass, folded
 
   /** @param {Row} row */
   function drawRow(row) {
-    const line = drawn.get(key(row)) ?? el("tr");
-    line.className = rowClass?.(row) ?? "";
-    patch(line, columns.map((column, i) => {
+    return el("tr", { class: rowClass?.(row), "data-key": key(row), tabindex: "-1" }, columns.map((column, i) => {
       const label = column.singular && column.order?.(row) === 1 ? column.singular : column.label;
       const props = { class: column.class, "data-label": label, scope: i === 0 && "row" };
       return el(i === 0 ? "th" : "td", props, column.cell(row));
     }));
-    return line;
   }
 
   function draw() {
     const found = matching();
-    const visible = found.slice(0, limit);
-    drawn = new Map(visible.map((row) => [key(row), drawRow(row)]));
-    const lines = [...drawn.values()];
-    if (lines.length !== body.children.length || lines.some((line, i) => line !== body.children[i])) {
-      body.replaceChildren(...lines);
-    }
+    // The row with the focus stays, even if newer rows push it over the limit.
+    const focused = [...body.rows].find((line) => line.contains(document.activeElement))?.dataset.key;
+    const visible = found.filter((row, i) => i < shown.limit || (focused !== undefined && key(row) === focused));
+    patch(body, visible.map(drawRow));
     for (const [i, column] of columns.entries()) {
       const descending = rows.length > 0 && typeof column.order?.(rows[0]) === "number";
       const direction = descending !== reversed ? "descending" : "ascending";
@@ -96,7 +90,7 @@ export function table({ title, class: kind, columns, key, text, rowClass, folded
    * @param {number} visible
    */
   function footerContent(found, visible) {
-    if (found > visible && limit < maxRows) {
+    if (found > visible && shown.limit < maxRows) {
       return [el("button", { type: "button", class: "link", onclick: unfold }, `Show ${count(Math.min(found, maxRows) - visible)} more`)];
     }
     if (found > visible || total > rows.length) {
@@ -105,9 +99,11 @@ export function table({ title, class: kind, columns, key, text, rowClass, folded
     return rows.length > 0 && found === 0 ? ["Nothing matches the filter."] : [];
   }
 
+  // unfold shows the further rows. Its button disappears, so the first of them gets the focus.
   function unfold() {
-    limit = maxRows;
+    shown.limit = maxRows;
     draw();
+    body.rows[folded]?.focus();
   }
 
   return {

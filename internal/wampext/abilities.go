@@ -22,6 +22,7 @@ const (
 	tokenExpiresInKey     = "x_token_expires_in"
 	addressedCallsKey     = "x_addressed_calls"
 	resumesKey            = "x_resumes"
+	reportsActivityKey    = "x_reports_activity"
 
 	seconds      = "s"
 	milliseconds = "ms"
@@ -51,6 +52,8 @@ type Abilities struct {
 	AddressedCalls bool
 	// Resumes is true if a client may send PositionKey in every SUBSCRIBE: the router then still omits the client's own events.
 	Resumes bool
+	// ReportsActivity is true if a callee can ask whether it is the active instance; see activity.go.
+	ReportsActivity bool
 }
 
 // Announce adds the abilities to WELCOME.Details.
@@ -61,6 +64,7 @@ func (a Abilities) Announce(details map[string]any) {
 	details[drainsPublicationsKey] = a.DrainsPublications
 	details[addressedCallsKey] = a.AddressedCalls
 	details[resumesKey] = a.Resumes
+	details[reportsActivityKey] = a.ReportsActivity
 	if a.MaxMessageSize > 0 {
 		details[maxMessageSizeKey] = a.MaxMessageSize
 	}
@@ -77,8 +81,8 @@ func (a Abilities) Announce(details map[string]any) {
 // too large. Add a new key at the front, so that a client with a small message size limit keeps the keys that earlier
 // releases sent.
 var withdrawalOrder = []string{
-	resumesKey, addressedCallsKey, tokenExpiresInKey, marksTimeoutsKey, drainsPublicationsKey, maxMessageSizeKey, heartbeatsKey,
-	marksRefusalsKey, timeoutUnitKey,
+	reportsActivityKey, resumesKey, addressedCallsKey, tokenExpiresInKey, marksTimeoutsKey, drainsPublicationsKey, maxMessageSizeKey,
+	heartbeatsKey, marksRefusalsKey, timeoutUnitKey,
 }
 
 // WithdrawAbilities removes one announced extension from WELCOME.Details to make the message smaller. It returns false if there was
@@ -104,6 +108,7 @@ func ReadAbilities(details wamp.Dict) Abilities {
 	expiresIn, _ := details.Uint(tokenExpiresInKey)
 	addresses, _ := details.Bool(addressedCallsKey)
 	resumes, _ := details.Bool(resumesKey)
+	reportsActivity, _ := details.Bool(reportsActivityKey)
 	return Abilities{
 		Heartbeats:         heartbeats,
 		MarksRefusals:      marks,
@@ -114,6 +119,7 @@ func ReadAbilities(details wamp.Dict) Abilities {
 		TokenExpiresIn:     time.Duration(min(expiresIn, uint64(math.MaxInt64/time.Millisecond))) * time.Millisecond,
 		AddressedCalls:     addresses,
 		Resumes:            resumes,
+		ReportsActivity:    reportsActivity,
 	}
 }
 

@@ -97,6 +97,35 @@ func (r *Realm) ServiceOf(match registry.Match, uri string) string {
 	return key.ServiceID()
 }
 
+// Election identifies the election that covers a procedure. The zero value means that there is none.
+type Election struct {
+	// Key is the key of the procedure's service, or else of the procedure.
+	Key registry.ProcedureKey
+	// Pool is true for a service whose instances all get calls.
+	Pool bool
+}
+
+// DeclaredElection returns the election that d declares for the procedure key. d may be nil.
+func DeclaredElection(key registry.ProcedureKey, d *registry.Declaration) Election {
+	if d == nil || d.Failover == nil {
+		return Election{}
+	}
+	pool := d.Invoke == registry.RoundRobin || d.Invoke == registry.Random
+	switch {
+	case d.Service != "":
+		return Election{Key: registry.ServiceKey(key.Realm, d.Service), Pool: pool}
+	case pool:
+		return Election{}
+	}
+	return Election{Key: key}
+}
+
+// ElectionOf returns the election that is declared for a procedure.
+func (r *Realm) ElectionOf(match registry.Match, uri string) Election {
+	key := registry.ProcedureKey{Realm: r.name, Match: match, URI: uri}
+	return DeclaredElection(key, r.node.table.Declaration(key))
+}
+
 // Services returns the sorted ids of the services that are declared in the realm.
 func (r *Realm) Services() (ids []string) {
 	for _, key := range r.node.ServiceKeys() {

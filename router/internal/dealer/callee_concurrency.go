@@ -80,6 +80,7 @@ func (cl *calleeSide) ApplyDeclared() {
 	cl.mu.Lock()
 	for _, reg := range cl.registrations {
 		cl.applyDeclaration(reg)
+		cl.reportActivity(reg)
 		cl.dispatch(reg)
 		cl.noteLoadChange(reg)
 	}

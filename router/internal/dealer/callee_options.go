@@ -3,6 +3,7 @@ package dealer
 import (
 	"errors"
 
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -14,6 +15,7 @@ type registerOptions struct {
 	match            cluster.Match
 	discloseCaller   bool
 	forwardTimeout   bool
+	reportActivity   bool
 	force            bool // force_reregister
 	concurrency      uint64
 	authorizerAnswer *access.Answer // nil unless an authorizer allowed the REGISTER
@@ -34,6 +36,8 @@ func parseRegister(options wamp.Dict) (o registerOptions, err error) {
 			o.discloseCaller, err = boolOption(key, value)
 		case "forward_timeout":
 			o.forwardTimeout, err = boolOption(key, value)
+		case wampext.ReportActivityKey:
+			o.reportActivity, err = boolOption(key, value)
 		case "force_reregister":
 			o.force, err = boolOption(key, value)
 		case "concurrency":

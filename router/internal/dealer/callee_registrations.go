@@ -33,16 +33,18 @@ type registration struct {
 	uri              string
 	match            wamp.Match
 	authorizerAnswer atomic.Pointer[access.Answer]
-	confirmed        bool   // REGISTERED was written, and no UNREGISTERED since
-	pendingRegisters int    // REGISTERs without an answer from the cluster
-	forwardTimeout   bool   // the callee enforces the timeouts of calls
-	discloseCaller   bool   // the callee requested the identity of callers
-	hidesCallers     bool   // the callee lacks the permission to see who calls
-	requestedLimit   int    // the concurrency that the callee requested; 0 is no limit
-	limit            int    // the effective concurrency limit; 0 is no limit
-	open             int    // open invocations
-	totalInvocations uint32 // total number of invocations
-	timedOut         int    // open invocations that have timed out
+	confirmed        bool     // REGISTERED was written, and no UNREGISTERED since
+	pendingRegisters int      // REGISTERs without an answer from the cluster
+	forwardTimeout   bool     // the callee enforces the timeouts of calls
+	discloseCaller   bool     // the callee requested the identity of callers
+	hidesCallers     bool     // the callee lacks the permission to see who calls
+	reportsActivity  bool     // the callee has asked for notices of whether it is active
+	activity         activity // the state in the last such notice
+	requestedLimit   int      // the concurrency that the callee requested; 0 is no limit
+	limit            int      // the effective concurrency limit; 0 is no limit
+	open             int      // open invocations
+	totalInvocations uint32   // total number of invocations
+	timedOut         int      // open invocations that have timed out
 	// reportsLoad is true if the cluster must be notified, through Realm.Ended, whenever a call of this registration ends.
 	reportsLoad bool
 	// notifyOnFreeCapacity is true if the cluster must be notified the next time that the registration may be able to accept
@@ -203,6 +205,7 @@ func (cl *calleeSide) applyOptions(r *registration, o *registerOptions) {
 	r.authorizerAnswer.Store(o.authorizerAnswer)
 	r.forwardTimeout = o.forwardTimeout
 	r.discloseCaller = o.discloseCaller
+	r.reportsActivity = r.reportsActivity || o.reportActivity
 }
 
 // finishRegister answers a REGISTER, and revokes the registration if its permission was removed meanwhile.
@@ -236,6 +239,7 @@ func (cl *calleeSide) answerRegister(via *backlog.Via, id, request wamp.ID, opti
 		reg.confirmed = true
 		cl.assignClientVisibleID(reg)
 		cl.applyOptions(reg, options)
+		cl.reportActivity(reg)
 		_ = send(cl.session, via, wamp.Message{Type: wamp.Registered, Request: request, ID: reg.clientVisibleID})
 	}
 	forbidden = reg.confirmed && !options.internal && cl.applyPermissions(reg)
@@ -261,6 +265,7 @@ func (cl *calleeSide) remove(id wamp.ID) []*queuedCall {
 	if reg == nil {
 		return nil
 	}
+	cl.withdrawActivity(reg)
 	if reg.pendingRegisters > 0 {
 		reg.confirmed = false
 		return nil
@@ -305,6 +310,9 @@ func (cl *calleeSide) answerUnregister(id, request wamp.ID, err error) {
 	}
 	reg := cl.registrations[id]
 	busy := reg != nil && reg.open > 0 && (reg.match != wamp.Exact || cl.policyOf(&invocation{registration: reg}) == callsettings.End)
+	if reg != nil && reg.activity == poolMember {
+		reg.activity = noElection // send no notice: a stopping instance of a pool stays active while it finishes its events
+	}
 	queued := cl.remove(id)
 	_ = send(cl.session, nil, wamp.Message{Type: wamp.Unregistered, Request: request})
 	cl.mu.Unlock()

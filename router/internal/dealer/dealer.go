@@ -40,6 +40,7 @@ type Dealer struct {
 	log                  callLog
 	endedCalls           *calllog.Log // failed and slow calls; nil if they are not recorded
 	endWatchers          endWatchers
+	elected              electedCallees
 }
 
 // New returns the dealer of a realm. meta answers the calls of procedures that begin with "wamp.", and may be nil.

@@ -45,6 +45,7 @@ type Realm interface {
 	DuringHandover(called string, match cluster.Match, registered string) callsettings.HandoverPolicy
 	Pool(match cluster.Match, uri string) *callsettings.Pool
 	CoveredBy(match cluster.Match, uri string) (wamp.ID, bool)
+	ElectionOf(match cluster.Match, uri string) cluster.Election
 	HasLease(match cluster.Match, uri string) bool
 	NoteRevoked(session wamp.ID, match cluster.Match, uri string)
 }

@@ -39,4 +39,6 @@ func (*realm) Waits(uint64) bool                               { return false }
 func (*realm) CoveredBy(cluster.Match, string) (wamp.ID, bool) { return 0, false }
 func (*realm) HasLease(cluster.Match, string) bool             { return true }
 
+func (*realm) ElectionOf(cluster.Match, string) cluster.Election { return cluster.Election{} }
+
 func (*realm) NoteRevoked(wamp.ID, cluster.Match, string) {}

@@ -115,6 +115,8 @@ type Set struct {
 	largeServices atomic.Pointer[map[string]bool] // the services whose procedures report spec.traffic statistics only once they are called
 	// overloadSettings maps a realm's name to its procedures' overload settings, such as spec.queue, as of the last call of Declare.
 	overloadSettings map[string]realmOverloadSettings
+	// elections maps a realm's name to the elections of its procedures, as of the last call of Declare.
+	elections map[string]realmElections
 }
 
 // principalKey identifies a principal of a realm.

@@ -19,6 +19,7 @@ func (st *Set) Declare(declared map[cluster.ProcedureKey]cluster.Declaration) {
 	st.Node.SetDeclared(declared)
 	st.declareLivenessLimits(declared)
 	st.applyOverloadSettings(declared)
+	st.applyElections(declared)
 }
 
 // Serve puts docs into effect. rules maps the name of each realm in docs to its compiled access rules. All other realms are

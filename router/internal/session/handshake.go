@@ -183,6 +183,7 @@ func (s *Session) welcomeDetails() map[string]any {
 		DrainsPublications: true,
 		AddressedCalls:     true,
 		Resumes:            true,
+		ReportsActivity:    true,
 		MaxMessageSize:     s.receiveLimit(),
 		TokenExpiresIn:     s.tokenExpiresIn(),
 	}.Announce(details)

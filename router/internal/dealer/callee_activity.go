@@ -1,0 +1,120 @@
+package dealer
+
+import (
+	"sync"
+
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+)
+
+// This file sends the notices from which a callee learns whether it is the active instance. Package wampext describes them.
+
+// activity is a callee's state in the election that covers one of its registrations.
+type activity uint8
+
+const (
+	noElection activity = iota
+	standby
+	elected
+	poolMember
+)
+
+var activityNames = [...]wampext.Activity{
+	noElection: wampext.NoElection,
+	standby:    wampext.Standby,
+	elected:    wampext.Active,
+	poolMember: wampext.Active,
+}
+
+// electedCallees maps each election whose active instance is connected to this router to that instance. It follows the meta
+// events, so that notices agree with wamp.service.on_active.
+type electedCallees struct {
+	mu         sync.Mutex // may be locked while calleeSide.mu is held, but not the other way round
+	byElection map[cluster.ProcedureKey]*Client
+}
+
+func (e *electedCallees) get(election cluster.ProcedureKey) *Client {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.byElection[election]
+}
+
+func (e *electedCallees) swap(election cluster.ProcedureKey, next *Client) (previous *Client) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	previous = e.byElection[election]
+	if next == nil {
+		delete(e.byElection, election)
+		return previous
+	}
+	if e.byElection == nil {
+		e.byElection = map[cluster.ProcedureKey]*Client{}
+	}
+	e.byElection[election] = next
+	return previous
+}
+
+// SetElected records the winner of the election of a service or procedure, and notifies it and its predecessor. winner is nil
+// if no session of this router is elected. Calls must come in the order of the results, from one goroutine.
+func (d *Dealer) SetElected(election cluster.ProcedureKey, winner *Client) {
+	previous := d.elected.swap(election, winner)
+	for _, cl := range [...]*Client{previous, winner} {
+		if cl != nil {
+			cl.reportElection(election)
+		}
+	}
+}
+
+func (cl *calleeSide) reportElection(election cluster.ProcedureKey) {
+	id := cl.dealer.realm.ProcedureID(election.Match, election.URI)
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	if election.IsService() {
+		for _, reg := range cl.registrations {
+			cl.reportActivity(reg)
+		}
+	} else if reg := cl.registrations[id]; reg != nil {
+		cl.reportActivity(reg)
+	}
+}
+
+// reportActivity sends a notice if the callee has asked for notices about reg, and its state has changed. Called with mu held.
+func (cl *calleeSide) reportActivity(reg *registration) {
+	if !reg.reportsActivity || !reg.confirmed {
+		return
+	}
+	now := cl.activityIn(reg)
+	if now != reg.activity {
+		reg.activity = now
+		cl.sendActivity(reg, activityNames[now])
+	}
+}
+
+func (cl *calleeSide) activityIn(reg *registration) activity {
+	election := cl.dealer.realm.ElectionOf(reg.match, reg.uri)
+	switch {
+	case election == cluster.Election{}:
+		return noElection
+	case election.Pool:
+		return poolMember
+	case cl.dealer.elected.get(election.Key) == cl.parent:
+		return elected
+	}
+	return standby
+}
+
+// withdrawActivity voids the notices about a registration that ends. Called with mu held.
+func (cl *calleeSide) withdrawActivity(reg *registration) {
+	if reg.activity != noElection {
+		reg.activity = noElection
+		cl.sendActivity(reg, wampext.Unregistered)
+	}
+}
+
+func (cl *calleeSide) sendActivity(reg *registration, state wampext.Activity) {
+	if cl.sessionEnded || !cl.session.Open() {
+		return
+	}
+	notice := wampext.ActivityNotice{Procedure: reg.uri, Match: reg.match.String(), Activity: state}
+	_ = send(cl.session, nil, notice.Event(cl.session.Format())) // a closed connection makes the instance inactive anyway
+}

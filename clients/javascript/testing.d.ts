@@ -74,6 +74,8 @@ export class TestClient {
   constructor(service: Service<any>, options?: TestClientOptions);
   /** The events that the Service has published, oldest first. */
   readonly published: Published[];
+  /** The value of `Service.active`, which is true at first. Setting it does not affect calls and jobs. */
+  active: boolean;
 
   /** Answers the Service's calls of a procedure. Other calls reach its own handlers, or fail with no_such_procedure. */
   standIn(uri: string, handler: Handler, options?: StandInOptions): void;

@@ -30,6 +30,7 @@ type Activation struct {
 //
 // All calls of f run in one goroutine. Close waits for f, so f must not call Close. ctx limits only the setup. The client's
 // role needs permission to subscribe to wamp.registration.on_active and to call wamp.registration.get_active.
+// [Service.Active] needs neither.
 func (r *Registration) OnActive(ctx context.Context, f func(Activation)) error {
 	w := &activeWatch{r: r, notify: f, changed: make(chan struct{}, 1)}
 	if _, err := r.c.Call(ctx, getActiveProcedure, r.uri, w.matchKwargs()); err != nil {

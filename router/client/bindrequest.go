@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -35,6 +36,9 @@ func (b *binding) requestIn(s *session) *bindRequest {
 	options := b.options
 	if b.subscription != nil {
 		options = b.subscription.optionsIn(s)
+	}
+	if b.tracksActivity && s.abilities.ReportsActivity {
+		options = merged(merged(nil, options), Options{wampext.ReportActivityKey: true})
 	}
 	err := s.checkURI(b.uri)
 	if err == nil && options != nil {
@@ -128,6 +132,9 @@ func (r *bindRequest) onAnswer(s *session, _ wamp.ID, m *wamp.Message, err error
 	defer s.mu.Unlock()
 	s.pendingBinds[r.key].binds--
 	s.lastSubscribe.CompareAndSwap(r, nil)
+	if r.b.tracksActivity {
+		s.noteRegisterAnswer(r.b.key(), err)
+	}
 	if err != nil {
 		r.fail(err)
 	} else {

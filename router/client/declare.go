@@ -56,9 +56,10 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 			panic(fmt.Sprintf("client: Service.Register has already added a handler for %q", uri))
 		}
 		s.declaredKeys[key] = true
-		candidate := s.leaseCandidates.add(uri)
+		candidate := s.leaseCandidates.add(uri, key)
 		bind := func(ctx context.Context) (*binding, error) {
 			r := s.client.newRegistration(uri, handler, []Options{all})
+			r.tracksActivity = true
 			err := s.client.addBinding(ctx, &r.binding)
 			candidate.recordRegister(r, err)
 			if err != nil {

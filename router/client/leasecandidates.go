@@ -28,6 +28,8 @@ type leaseCandidates struct {
 // leaseCandidate holds the registration state of a procedure that a Service may name in its lease requests.
 type leaseCandidate struct {
 	uri string
+	// key is the procedure's patternKey.
+	key string
 	// warned is true once the client has logged that the jobs cannot run until this procedure is registered. Only the
 	// goroutine that requests the lease uses it.
 	warned bool
@@ -39,8 +41,8 @@ type leaseCandidate struct {
 }
 
 // add appends uri to the procedures that a Service may name in its lease requests, and returns the new entry.
-func (c *leaseCandidates) add(uri string) *leaseCandidate {
-	added := &leaseCandidate{uri: uri}
+func (c *leaseCandidates) add(uri, key string) *leaseCandidate {
+	added := &leaseCandidate{uri: uri, key: key}
 	c.all = append(c.all, added)
 	return added
 }

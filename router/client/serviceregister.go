@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 
@@ -26,8 +25,8 @@ type ServiceRegistration struct {
 //
 // Each new session registers the procedure again, and sends its first 64 requests ahead of calls and publications. If
 // the router refuses or revokes it, the service logs that and asks again each second. [Service.Ready], [Service.Signatures]
-// and jobs ignore the procedure. Use a URI that no WampService selects, or else a procedure that only a standby has makes
-// that standby active.
+// and jobs ignore the procedure. If a WampService selects it by a prefix, mark that prefix optional, or else a procedure
+// that only a standby has makes that standby active.
 //
 // Register returns an error for an invalid URI or option, and if the service has a handler for uri with the same Match. It
 // returns [ErrClosed] once the stopping service has unregistered its procedures.
@@ -39,7 +38,7 @@ func (s *Service) Register(uri string, handler Handler, options ...RegisterOptio
 	if err := checkRegistration(uri, handler, all); err != nil {
 		return nil, fmt.Errorf("registering %q: %w", uri, err)
 	}
-	r := s.client.newRegistration(uri, s.warningOfFailover(uri, s.serviceHandler(handler)), []Options{all})
+	r := s.client.newRegistration(uri, s.serviceHandler(handler), []Options{all})
 	r.makeDynamic("procedure " + uri)
 	key := r.key()
 	s.mu.Lock()
@@ -60,21 +59,6 @@ func (s *Service) Register(uri string, handler Handler, options ...RegisterOptio
 	}
 	s.dynamicProcedures[key] = r
 	return &ServiceRegistration{service: s, registration: r}, nil
-}
-
-// warningOfFailover wraps the handler of a procedure of Register. The wrapper logs one warning for the service if a call has
-// a term, which is the only sign that the routers elect the procedure's callee.
-func (s *Service) warningOfFailover(uri string, handler Handler) Handler {
-	return func(ctx context.Context, call *Invocation) (any, error) {
-		// A call from callLocally has the term of another call, and in clienttest every call has a term.
-		if call.Term() != 0 && call.registration != nil && call.s.Address != testAddress {
-			s.failoverWarning.Do(func() {
-				slog.Warn("WAMP procedure of Service.Register has failover; under a WampService, a procedure that only a standby has "+
-					"can move the whole service there, so use a URI that no WampService selects", "uri", uri)
-			})
-		}
-		return handler(ctx, call)
-	}
 }
 
 // Ready waits until the router has registered the procedure in the current session, or ctx ends. It returns the router's

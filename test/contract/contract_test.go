@@ -33,6 +33,8 @@ var scenarios = []struct {
 	{"ReadingBacklog", readingBacklog, false},
 	{"Spread", spread, false},
 	{"Switchover", switchover, false},
+	{"Active", activeInstance, false},
+	{"ActiveInSplit", activeInstanceInSplit, false},
 	{"SIGTERM", sigterm, false},
 	{"CallBackAtSIGTERM", callBackAtSIGTERM, false},
 	{"EventHandlerAtSIGTERM", eventHandlerAtSIGTERM, false},

@@ -83,12 +83,20 @@ class Procedure {
   /** @param {Session} session */
   async open(session) {
     const { match, invoke, concurrency } = this.#options;
-    this.#registerRequest = session.request(REGISTER, fields({ match, invoke, concurrency }, this.uri), (registered) => {
+    const options = { match, invoke, concurrency, x_report_activity: session.abilities.x_reports_activity || undefined };
+    const key = `${this.match} ${this.uri}`;
+    this.#registerRequest = session.request(REGISTER, fields(options, this.uri), (registered) => {
+      session.activity.noteRegistered(key);
       this.#session = session;
       this.#registration = registered[2];
       session.callees.set(this.#registration, (message) => this.begin(session, message));
     });
-    await this.#registerRequest.answer;
+    try {
+      await this.#registerRequest.answer;
+    } catch (error) {
+      session.activity.noteRefused(key, this.refusedWithoutLease);
+      throw error;
+    }
   }
 
   /** @param {Session} session */

@@ -21,8 +21,6 @@ const REVOKED_PAUSE = 100;
 // session that has reached limits.registrations.
 const QUIET_ATTEMPTS = 5;
 const NO_SUCH_REGISTRATION = 'wamp.error.no_such_registration';
-const ELECTED = 'its calls have a term, so it belongs to a WampService or has failover. A procedure that only a standby has moves a whole '
-  + 'WampService, so use register with URIs outside of it';
 
 /** The state of one declaration in the session. */
 class Entry {
@@ -165,12 +163,10 @@ class Registrations {
    * @param {number} id
    */
   #attach(entry, id) {
-    const { uri } = entry.declaration;
     entry.id = id;
     entry.refusal = undefined;
     entry.declaration.loggedRefusal = undefined;
     this.#session.callees.set(id, (message) => {
-      if (message[3]._term) this.#run.warnings.inOptions(uri, ELECTED);
       entry.procedure ??= new Procedure(entry.declaration, this.#run);
       entry.procedure.begin(this.#session, message);
     });

@@ -1,9 +1,10 @@
 // Runs a Service from one start to its stop.
 'use strict';
+const { NO_ELECTION, UNSUPPORTED } = require('./activity');
 const { callEach, callInstance } = require('./addressed');
 const { Connection } = require('./connection');
 const { Deadlines } = require('./deadlines');
-const { isFromConnection, markStopError, notConnected, randomDigits } = require('./errors');
+const { CANCELED, CallError, isFromConnection, markStopError, notConnected, randomDigits } = require('./errors');
 const { Counter, Flag, settled, waitAny } = require('./flag');
 const { Handlers } = require('./handlers');
 const { Jobs } = require('./jobs');
@@ -108,6 +109,8 @@ class Run {
   #stoppedAt = Infinity;
   /** True if the function run will end the process. */
   #expectsExit = false;
+  /** Wakes the callers of waitActive. */
+  #activityChanged = new Flag();
 
   /**
    * @param {Settings} settings
@@ -122,7 +125,7 @@ class Run {
     this.#declared = declared;
     this.#report = report;
     this.#served = new Handlers(declared, this, () => report('ready'));
-    this.connection = new Connection(settings, (session) => this.#served.serve(session, this.#jobs), () => this.#reportOffline());
+    this.connection = new Connection(settings, (session) => this.#serve(session), () => this.#reportOffline());
     this.#publisher = new Publisher(this.connection);
   }
 
@@ -154,6 +157,43 @@ class Run {
     this.losses.strict = false;
     this.#report('connecting');
     this.running = this.#run();
+  }
+
+  /** Returns the value of Service.active. */
+  isActiveInstance() {
+    const { procedures } = this.#declared;
+    if (this.active && procedures.size === 0) throw new Error(NO_ELECTION);
+    return this.isChosen(procedures.keys());
+  }
+
+  /**
+   * Reports whether the routers have chosen this instance. The test client overrides it.
+   * @param {Iterable<string>} procedures
+   */
+  isChosen(procedures) {
+    const { session } = this.connection;
+    if (session && session.abilities.x_reports_activity !== true) throw new Error(UNSUPPORTED);
+    return session?.activity.isActive(procedures) ?? false;
+  }
+
+  /** @param {boolean} active */
+  async waitActive(active) {
+    while (this.isActiveInstance() !== active) {
+      if (active && this.stopping.isSet) throw markStopError(new CallError(CANCELED, ['the service has stopped'], {}, true));
+      await waitAny(active ? [this.#activityChanged, this.stopping] : [this.#activityChanged]);
+    }
+  }
+
+  noteActivityChange() {
+    this.#activityChanged.set();
+    this.#activityChanged.clear();
+  }
+
+  /** @param {Session} session */
+  #serve(session) {
+    session.activity.onChange = () => this.noteActivityChange();
+    this.noteActivityChange();
+    return this.#served.serve(session, this.#jobs);
   }
 
   /** Records that the function run has received a signal. Other services may need long to stop, which a publication must not cut short. */

@@ -48,6 +48,8 @@ class TestRun extends Run {
    */
   readers = new Map();
   readerAdded = new Flag();
+  /** The value of TestClient.active. */
+  chosen = true;
   /** The errors not yet thrown to the test, from onSession callbacks and from handlers of the Service's own events. @type {unknown[]} */
   failures = [];
   /** Maps "<match> <uri>" to the procedure. @type {Map<string, Procedure>} */
@@ -87,6 +89,10 @@ class TestRun extends Run {
     const declaration = this.declared.registrations.get(key);
     if (declaration) this.#addProcedure(key, declaration);
     else this.#procedures.delete(key);
+  }
+
+  isChosen() {
+    return this.chosen;
   }
 
   isRegistered() {
@@ -233,6 +239,15 @@ class TestClient {
     this.published = this.#run.published;
   }
 
+  get active() {
+    return this.#run.chosen;
+  }
+
+  set active(active) {
+    this.#run.chosen = Boolean(active);
+    this.#run.noteActivityChange();
+  }
+
   async settle() {
     if (this.#run.realistic) await this.#run.runSessionCallbacks();
     await this.#run.finishEvents();
@@ -357,6 +372,7 @@ class TestClient {
       await this.#run.handlers.idle();
       await this.#run.finishEvents();
     } finally {
+      this.active = false;
       this.#restore();
     }
   }

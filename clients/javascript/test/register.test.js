@@ -281,17 +281,15 @@ test('a stop unregisters and finishes open calls, and a restart registers again'
   await Promise.all([outer.ready(), inner.ready()]);
 });
 
-test('calls with a term cause one warning', async (t) => {
+test('calls with a term cause no warning', async (t) => {
   const { service, peer, log } = await connect(t);
   const warnings = () => log.filter((line) => line.includes('WampService')).map((line) => line.split(':')[0]);
   for (const id of [1, 2]) {
     register(service, `com.p${id}`, () => {});
     await peer.acceptRegistration(id);
   }
-  await invoke(peer, 1);
+  for (const id of [1, 2]) await invoke(peer, id, { _term: 5 });
   assert.deepEqual(warnings(), []);
-  for (const id of [2, 2, 1]) await invoke(peer, id, { _term: 5 });
-  assert.deepEqual(warnings(), ['com.p2']);
 });
 
 test('a removed procedure leaves no reference to its handler', async (t) => {

@@ -301,15 +301,11 @@ class RegisterTest(RouterTest):
         await self.welcome()
         self.assertEqual([(await self.peer.expect(REGISTER))[3] for _ in range(2)], ["com.d", "com.open"])
 
-    async def test_call_with_a_term_causes_one_warning(self) -> None:
+    async def test_call_with_a_term_causes_no_warning(self) -> None:
         await self.connect()
         await self.add("com.d", lambda: 1)
-        await self.invoke()
+        await self.invoke(_term=3)
         self.assertEqual(self.log, [])
-        for _ in range(2):
-            await self.invoke(_term=3)
-        [warning] = self.log
-        self.assertIn("com.d was added with register, and has failover; under a WampService", warning)
 
     async def test_router_has_exactly_the_procedures_after_random_changes_in_threads(self) -> None:
         registered: dict[int, str] = {}

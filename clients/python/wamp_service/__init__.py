@@ -12,7 +12,8 @@ try:
 except RuntimeError as error:  # Autobahn's txaio allows either asyncio or Twisted in a process, not both
     raise ImportError(
         "wamp_service needs Autobahn on asyncio, but this process already runs Autobahn on Twisted, as daphne does. "
-        "Serve the application with uvicorn or gunicorn, and remove 'daphne' from INSTALLED_APPS."
+        "In Django, use uvicorn or gunicorn, and remove 'daphne' from INSTALLED_APPS. In a Twisted program, install "
+        "asyncioreactor and import nothing from autobahn.twisted: see 'Twisted' in the manual's docs/frameworks.md."
     ) from error
 
 from autobahn.wamp.exception import ApplicationError

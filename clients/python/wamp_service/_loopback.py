@@ -6,13 +6,13 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from . import _json
+from ._activity import REPORT_ACTIVITY, REPORTS_ACTIVITY
 from ._calls import ADDRESSED_CALLS, CALLEE, FINAL_REFUSAL, FIND_CALLEES
 from ._connection import Connection, OnDown, Serve
 from ._errors import CANCELED, INVALID_ARGUMENT, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE
 from ._json import Message
 from ._options import SHARE_CUSTOM
 from ._publications import RESERVED_IN_EVENTS, attribute_in
-from ._registrations import SIMULATED_TERMS
 from ._session import Session
 from ._settings import Settings
 from ._transport import Protocol
@@ -89,6 +89,8 @@ class Router:
         self.client: Session | None = None
         self.identity: dict[str, Any] = {}  # authid, authrole and attributes of the client
         self.term = 0
+        self.active = True
+        self._reporting: dict[_Key, Session] = {}  # the procedures that decide Service.active
         self.published: list[Published] = []
         self.undelivered = 0  # the number of sent messages that their sessions have not read yet
         self._ids = itertools.count(1)
@@ -123,6 +125,16 @@ class Router:
         self._keys[callee.registration] = key
         return callee.registration
 
+    def set_active(self, active: bool) -> None:
+        """Sets the value of Service.active at once."""
+        self.active = active
+        for key in self._reporting:
+            self._report_activity(key)
+
+    def _report_activity(self, key: _Key) -> None:
+        state = "active" if self.active else "standby"
+        self._reporting[key].activity.note_notice({"procedure": key[0], "match": key[1], "state": state})
+
     def cancel_calls_of_client(self) -> None:
         for caller, request, _ in list(self._calls.values()):
             if caller is self.client:
@@ -138,6 +150,9 @@ class Router:
             )
             if self._realistic and msg[2].get("concurrency"):
                 self._limits[registration] = _Limit(session, msg[2]["concurrency"])
+            if msg[2].get(REPORT_ACTIVITY):
+                self._reporting[key] = session
+                self._report_activity(key)
             self._send(session, _json.REGISTERED, msg[1], registration)
         elif kind == _json.UNREGISTER:
             self._unregister(msg[2])
@@ -357,7 +372,7 @@ class _Session(Session):
             "x_resumes": True,
             ADDRESSED_CALLS: True,
             FINAL_REFUSAL: NO_SUCH_PROCEDURE,
-            SIMULATED_TERMS: True,
+            REPORTS_ACTIVITY: True,
         }
         self.protocol = _Protocol(router, self)
         self.protocol.intercept = self._intercept

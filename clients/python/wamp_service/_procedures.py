@@ -14,6 +14,7 @@ from autobahn.wamp.exception import ApplicationError
 from autobahn.wamp.types import CallResult
 
 from . import _json, _traces
+from ._activity import REPORT_ACTIVITY
 from ._declared import Shape, result_shape
 from ._errors import (
     CANCELED,
@@ -151,6 +152,7 @@ class Procedure:
         self._session = session
         self._registration = registration
         self._refused_without_lease = None
+        session.activity.note_registered((self.uri, self.match))
         session.callees[registration] = lambda msg, _: self.begin(session, msg)
 
     def register_now(self, session: Session) -> Request:
@@ -158,7 +160,8 @@ class Procedure:
         request = self._register_request
         if request and self._requested_in is session and not request.answer.done():
             return request
-        fields = _json.fields(self.declaration.options, self.uri)
+        reporting = {REPORT_ACTIVITY: True} if session.reports_activity else {}
+        fields = _json.fields({**self.declaration.options, **reporting}, self.uri)
         request = session.request(_json.REGISTER, fields, lambda registered, _: self.attach(session, registered[2]))
         request.answer.add_done_callback(discard_error)
         self._register_request = request
@@ -172,6 +175,7 @@ class Procedure:
         except CallError:
             no_lease = (request.error_details or {}).get("x_no_lease") is True
             self._refused_without_lease = session if no_lease else None
+            session.activity.note_refused((self.uri, self.match), no_lease)
             raise
 
     async def close(self, session: Session) -> None:

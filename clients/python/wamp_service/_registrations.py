@@ -17,8 +17,6 @@ from ._tasks import log
 
 Key = tuple[str, str]  # a URI and its match policy
 
-# The key in Session.abilities with which the test client says that each call has a term, without an election.
-SIMULATED_TERMS = "simulated_terms"
 _RETRY_PAUSE = 1.0
 # The number of procedures that a new session requests ahead of the calls that have waited for it. Behind more of them,
 # those calls would time out at a router that throttles the client.
@@ -49,7 +47,6 @@ class Registrations:
         self._entries: dict[Key, _Entry] = {}  # the procedures that _session has requested, and not yet withdrawn
         self._changes: dict[Key, asyncio.Event] = {}  # wakes the callers of wait_until_ready
         self._closed = False
-        self._warned_of_election = False
 
     def add(self, key: Key) -> None:
         """Is called for a procedure that the program has just added to wanted."""
@@ -158,19 +155,8 @@ class Registrations:
         registration: int = registered[2]
         entry.registration = registration
         entry.refusal = None
-        entry.session.callees[registration] = functools.partial(self._on_invocation, entry)
+        entry.session.callees[registration] = lambda msg, _: entry.procedure.begin(entry.session, msg)
         entry.session.on_revoked[registration] = functools.partial(self._on_revoked, entry)
-
-    def _on_invocation(self, entry: _Entry, msg: Message, _: bytes) -> None:
-        # REGISTERED has no details, so a call's term is the only sign that routers elect the procedure's callee.
-        if "_term" in msg[3] and not self._warned_of_election and SIMULATED_TERMS not in entry.session.abilities:
-            self._warned_of_election = True
-            log.warning(
-                "%s was added with register, and has failover; under a WampService, a procedure that only a standby "
-                "has can move the whole service there, so use a URI that no WampService selects",
-                entry.procedure.uri,
-            )
-        entry.procedure.begin(entry.session, msg)
 
     def _on_register_done(self, entry: _Entry, answer: "asyncio.Future[Message]") -> None:
         entry.answer = None

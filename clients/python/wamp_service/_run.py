@@ -10,6 +10,7 @@ from contextvars import Context, ContextVar, copy_context
 from dataclasses import dataclass, field
 from typing import Any
 
+from ._activity import NO_ELECTION, UNSUPPORTED
 from ._addressed import Outcome, call_all, call_instance
 from ._calls import Call
 from ._connection import Connect, Connection
@@ -116,6 +117,8 @@ class Run:
         self._publisher = Publisher(self.connection)
         self._procedures: dict[tuple[str, str], Procedure] = {}
         self._changed = asyncio.Event()  # a topic needs a SUBSCRIBE or UNSUBSCRIBE
+        # Wakes the callers of wait_active. It is replaced each time, so that no caller has to clear it.
+        self._activity_changed = asyncio.Event()
         self.subscriptions = Subscriptions(self._changed.set)
         self.registrations = Registrations()
         self._jobs: Jobs | None = None
@@ -141,6 +144,26 @@ class Run:
     def has_open_events(self) -> bool:
         """Whether a received event is not handled yet, or a published one is not accepted yet."""
         return self.subscriptions.busy or self._is_publishing()
+
+    def is_active_instance(self) -> bool:
+        """Returns the value of Service.active, in any thread."""
+        if self.task and not self._procedures:
+            raise RuntimeError(NO_ELECTION)
+        session = self.connection.session
+        if session and not session.reports_activity:
+            raise RuntimeError(UNSUPPORTED)
+        return session is not None and session.activity.is_active(self._procedures)
+
+    async def wait_active(self, active: bool) -> None:
+        self._check_started()
+        while self.is_active_instance() != active:
+            if active and self.stopping.is_set():
+                raise CallError(CANCELED, ["the service has stopped"])
+            await wait_any(self._activity_changed, *([self.stopping] if active else []))
+
+    def _note_activity_change(self) -> None:
+        self._activity_changed.set()
+        self._activity_changed = asyncio.Event()
 
     def _is_publishing(self) -> bool:
         return any(isinstance(request, Publication) for request in self._requests)
@@ -423,6 +446,8 @@ class Run:
     def _begin_session(self, session: Session) -> Coroutine[Any, Any, None]:
         """Sends the requests that have to precede the program's, and returns the coroutine that serves the session."""
         session.has_hooks = bool(self.runtime.hooks)
+        session.activity.on_change = self._note_activity_change
+        self._note_activity_change()
         if not self.stopping.is_set():
             self.subscriptions.subscribe_all(session)
             if self.registrations.wanted:

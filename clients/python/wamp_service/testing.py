@@ -67,6 +67,15 @@ class TestClient:
     def term(self, term: int) -> None:
         self._router.term = term
 
+    @property
+    def active(self) -> bool:
+        """The value of `Service.active`, which is true at first. Setting it does not affect calls and jobs."""
+        return self._router.active
+
+    @active.setter
+    def active(self, active: bool) -> None:
+        self._router.set_active(active)
+
     def log_in(self, authid: str | None, authrole: str | None = None, attributes: Mapping[str, str] = {}) -> None:
         """Sets the identity of the caller and publisher for the following calls and events."""
         self._router.identity = {"authid": authid, "authrole": authrole, "attributes": dict(attributes)}

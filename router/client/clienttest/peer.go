@@ -70,6 +70,10 @@ func (p *peer) send(m wamp.Message, details map[string]any) {
 		return
 	}
 	m.Dict = wamp.MustDict(p.format, details)
+	p.sendMessage(m)
+}
+
+func (p *peer) sendMessage(m wamp.Message) {
 	p.writeFrame(messageFrame, wamp.Append(nil, p.format, &m))
 }
 

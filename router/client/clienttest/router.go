@@ -25,6 +25,7 @@ type router struct {
 	caller    client.Identity
 	term      uint64
 	realistic bool
+	activity  wampext.Activity
 	// serviceAttributes holds the values of Client.SetServiceAttributes. While it is nil, events are not filtered by
 	// attribute.
 	serviceAttributes map[string]string
@@ -50,6 +51,8 @@ type binding struct {
 	instance string
 	// wantsPositions is true for a subscription whose events carry their history positions.
 	wantsPositions bool
+	// reportsActivity is true for a registration whose callee has asked for notices of whether it is active.
+	reportsActivity bool
 	// concurrency is the registration's limit of concurrent calls, or 0 for no limit. openInvocations counts its unanswered
 	// invocations.
 	concurrency, openInvocations uint64
@@ -60,7 +63,7 @@ type binding struct {
 func (b *binding) matches(uri string) bool { return pattern.Matches(b.match, b.uri, uri) }
 
 func newRouter() *router {
-	return &router{term: 1, calls: map[wamp.ID]call{}, registrationByInvocation: map[wamp.ID]*binding{}}
+	return &router{term: 1, activity: wampext.Active, calls: map[wamp.ID]call{}, registrationByInvocation: map[wamp.ID]*binding{}}
 }
 
 func (r *router) dialer(isTest bool) inside.Dial {
@@ -94,7 +97,7 @@ func (r *router) handle(p *peer, m *wamp.Message) {
 			p.instance = instanceIn(m)
 		}
 		details := map[string]any{}
-		wampext.Abilities{MarksRefusals: true, AddressedCalls: true, Resumes: true}.Announce(details)
+		wampext.Abilities{MarksRefusals: true, AddressedCalls: true, Resumes: true, ReportsActivity: true}.Announce(details)
 		p.send(wamp.Message{Type: wamp.Welcome, ID: r.newID()}, details)
 	case wamp.Goodbye:
 		p.send(wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseGoodbyeAndOut}, nil)
@@ -133,6 +136,8 @@ func (r *router) bind(to *[]*binding, p *peer, m *wamp.Message, answer wamp.Mess
 	b.concurrency, _ = m.Dict.Uint("concurrency")
 	standsInFor, _ := m.Dict.Str(instanceOption)
 	b.instance = cmp.Or(standsInFor, p.instance)
+	b.reportsActivity, _ = m.Dict.Bool(wampext.ReportActivityKey)
+	r.reportActivity(b)
 	*to = append(*to, b)
 	p.send(wamp.Message{Type: answer, Request: m.Request, ID: b.id}, nil)
 	return b

@@ -154,9 +154,24 @@ async function serve() {
     mail.job(makeJob(mail, 'mail'));
   }
   const running = run(services);
+  if (process.env.ACTIVE === '1') void watchActive(billing);
   await Promise.all(services.map((service) => service.ready()));
   emit('ready');
   await running;
+}
+
+/** @param {Service} service */
+async function watchActive(service) {
+  try {
+    for (;;) {
+      await service.waitActive();
+      emit('active');
+      await service.waitActive(false);
+      emit('standby');
+    }
+  } catch (error) {
+    if (!service.stopping) throw error;
+  }
 }
 
 /** @param {Outcome} outcome */

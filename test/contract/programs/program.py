@@ -185,7 +185,17 @@ def serve() -> None:
         emit("ready")
         await asyncio.Event().wait()
 
-    run(*services, main=until_stopped(main))
+    async def watch_active() -> None:
+        await billing.ready()
+        emit("ready")
+        with contextlib.suppress(CallError):  # the service has stopped
+            while True:
+                await billing.wait_active()
+                emit("active")
+                await billing.wait_active(False)
+                emit("standby")
+
+    run(*services, main=until_stopped(watch_active if os.environ.get("ACTIVE") == "1" else main))
 
 
 def describe_outcome(outcome: Outcome) -> dict[str, Any]:

@@ -60,7 +60,19 @@ func billing() *client.Service {
 	for name := range strings.FieldsSeq(strings.ReplaceAll(os.Getenv("JOBS"), ",", " ")) {
 		service.Job(job(service, name))
 	}
+	if os.Getenv("ACTIVE") == "1" {
+		go watchActive(service)
+	}
 	return service
+}
+
+func watchActive(service *client.Service) {
+	for service.WaitActive(context.Background(), true) == nil {
+		emit("active", fields{})
+		if service.WaitActive(context.Background(), false) == nil {
+			emit("standby", fields{})
+		}
+	}
 }
 
 func addSubscriptions(service *client.Service) {

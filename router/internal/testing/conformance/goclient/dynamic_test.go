@@ -268,22 +268,17 @@ func TestStopFinishesTheEventsOfAnAddedSubscription(t *testing.T) {
 	})
 }
 
-func TestAddedProcedureUnderAWampServiceLogsOneWarning(t *testing.T) {
+func TestAddedProcedureUnderAWampServiceLogsNoWarning(t *testing.T) {
 	logged := captureLog(t)
 	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
 		service := newService(c, "one", 0)
 		startService(t, service)
-		for _, step := range []struct {
-			uri      string
-			warnings int
-		}{{lamp, 0}, {"com.billing.first", 1}, {"com.billing.second", 0}} {
-			awaitReady(t, addProcedure(t, service, step.uri, answering("on")))
-			if _, err := service.Call(t.Context(), step.uri); err != nil {
-				t.Fatal(err)
-			}
-			if log := logged(); strings.Count(log, "no WampService selects") != step.warnings {
-				t.Errorf("%s: want %d warnings, got\n%s", step.uri, step.warnings, log)
-			}
+		awaitReady(t, addProcedure(t, service, "com.billing.first", answering("on")))
+		if _, err := service.Call(t.Context(), "com.billing.first"); err != nil {
+			t.Fatal(err)
+		}
+		if log := logged(); strings.Contains(log, "com.billing.first") {
+			t.Errorf("want no warning about the procedure, got\n%s", log)
 		}
 	})
 }

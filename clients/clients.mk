@@ -12,6 +12,8 @@ CLIENTS_ENV = $(call conda_env,$(CLIENTS_CONDA))
 CLIENTS_DEBIAN := python3-autobahn python3-argon2 python3-nacl python3-passlib python3-pip python3-setuptools python3-wheel
 # The tests read streams with requests, and through HAProxy.
 CLIENTS_DEBIAN += python3-requests haproxy
+# The manual has a recipe for Twisted. The conda environment gets Twisted with daphne.
+CLIENTS_DEBIAN += python3-twisted
 OLDEST_PYTHON ?= /usr/bin/python3
 HAPROXY ?= $(or $(shell command -v haproxy),/usr/sbin/haproxy)
 CLIENTS_MODULES := clients/node_modules/go.mod $(patsubst %,test/contract/%/node_modules/.package-lock.json,oldest node20 express typescript7 quicktype)
@@ -100,7 +102,7 @@ clients/node_modules/go.mod: clients/node_modules/.package-lock.json
 
 .PHONY: clients-tools
 clients-tools: $(CLIENTS_MODULES)
-	@'$(OLDEST_PYTHON)' -c 'import setuptools, autobahn, argon2, nacl, passlib, pip, wheel, requests' 2>/dev/null && [ -x '$(HAPROXY)' ] || \
+	@'$(OLDEST_PYTHON)' -c 'import setuptools, autobahn, argon2, nacl, passlib, pip, wheel, requests, twisted' 2>/dev/null && [ -x '$(HAPROXY)' ] || \
 		hack/apt-install $(CLIENTS_DEBIAN)
 	@$(call conda_install,$(CLIENTS_CONDA))
 

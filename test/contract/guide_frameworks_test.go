@@ -4,7 +4,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -19,10 +18,8 @@ func TestFrameworksGuide(t *testing.T) {
 	t.Parallel()
 	const guides = "../../examples/guides/"
 	_, pythonEnv := python(t, *pythonNewest)
-	manifest, err := os.ReadFile(guides + "services/stock.yaml")
-	must.Succeed(t, err)
 	f := newFixture(t)
-	f.start(setup{documents: "---\n" + strings.ReplaceAll(string(manifest), "demo", "contract")})
+	f.start(setup{documents: guideDocuments(t, guides+"services/stock.yaml")})
 	stock := startProcess(t, "stock", []string{*pythonNewest, "-B", guides + "services/stock.py"}, append(f.settings("stock"), pythonEnv...)...)
 	testwait.Poll(t, patience, pollInterval, "the stock service", func() bool { return strings.Contains(stock.log(), "ready (procedures") })
 
@@ -46,6 +43,29 @@ func TestFrameworksGuide(t *testing.T) {
 				t.Errorf("GET /prices/lamp returned %s, want 2500 cents", got)
 			}
 		})
+	}
+	// Debian's Python has the oldest Twisted, and the other one gets the newest with daphne.
+	for name, interpreter := range map[string]string{"OldestTwisted": *pythonOldest, "Twisted": *pythonNewest} {
+		t.Run(name, func(t *testing.T) {
+			app := startProcess(t, name, []string{interpreter, "-B", guides + "frameworks/twisted_app.py"}, env...)
+			if got := awaitResult(t, f.peer(0), "com.quotes.total", "lamp", 2); got != "5000" {
+				t.Errorf("the quote for two lamps is %s, want 5000", got)
+			}
+			app.stop()
+			if log := app.log(); log != "" {
+				t.Errorf("want an empty log, got\n%s", log)
+			}
+		})
+	}
+}
+
+// A process that runs Autobahn on Twisted cannot import the package, and is pointed to the recipe.
+func TestImportErrorNamesTheTwistedRecipe(t *testing.T) {
+	t.Parallel()
+	_, env := python(t, *pythonOldest)
+	app := startProcess(t, "app", []string{*pythonOldest, "-B", "-c", "import autobahn.twisted.wamp, wamp_service"}, env...)
+	if app.exitCode() == 0 || !strings.Contains(app.log(), "see 'Twisted' in the manual's docs/frameworks.md") {
+		t.Errorf("want an ImportError that names the recipe, got\n%s", app.log())
 	}
 }
 

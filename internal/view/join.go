@@ -1,13 +1,14 @@
 package view
 
 import (
+	"cmp"
 	"net/url"
 	"time"
 )
 
-// sameCallWindow is the largest difference between the end times that the caller's and the callee's router may record for
+// SameCallWindow is the largest difference between the end times that the caller's and the callee's router may record for
 // one call. Matching by the call's identifier alone is not enough, since a restarted router reuses identifiers.
-const sameCallWindow = 30 * time.Second
+const SameCallWindow = 30 * time.Second
 
 // DeliveriesQuery returns the query for GET /v1/deliveries that asks which callees received the latest calls in groups.
 func DeliveriesQuery(groups []CallGroup) url.Values {
@@ -26,6 +27,7 @@ func FillInCallees(groups []CallGroup, answers map[string]*Deliveries) {
 	for i := range groups {
 		for j := range groups[i].Latest {
 			groups[i].Latest[j].fillInCallee(answers)
+			groups[i].Latest[j].markUnknownTimes(groups[i].Cause)
 		}
 	}
 }
@@ -37,16 +39,25 @@ func (c *EndedCall) fillInCallee(answers map[string]*Deliveries) {
 	for router, deliveries := range answers {
 		for _, name := range c.LookupIDs {
 			delivery, found := (*deliveries)[name]
-			if found && delivery.Ended.Sub(c.At).Abs() <= sameCallWindow && delivery.Ended.After(last.Ended) {
+			if found && delivery.Ended.Sub(c.At).Abs() <= SameCallWindow && delivery.Ended.After(last.Ended) {
 				last = delivery
 				c.CalleeRouter = router
 			}
 		}
 	}
 	c.LookupIDs = nil
-	c.Instance = last.Instance
+	c.Instance = cmp.Or(last.Instance, c.Instance)
 	if c.RanSeconds == 0 {
 		c.RanSeconds = min(last.RanSeconds, c.WaitedSeconds)
 		c.WaitedSeconds -= c.RanSeconds
+	}
+}
+
+// markUnknownTimes moves the call's duration to TookSeconds if the call may have run at a callee of which there is no record.
+func (c *EndedCall) markUnknownTimes(cause Cause) {
+	mayHaveRun := cause == CauseLost || cause == CauseGivenUp || cause == CauseTimedOut && !c.TimedOutWaiting
+	if mayHaveRun && c.CalleeRouter == "" && c.RanSeconds == 0 {
+		c.TookSeconds = c.WaitedSeconds
+		c.WaitedSeconds = 0
 	}
 }

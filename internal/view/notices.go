@@ -23,7 +23,7 @@ func Notices(ended *EndedCalls, now time.Time) []Problem {
 	byCause := map[Cause][]*CallGroup{}
 	for i := range ended.Groups {
 		group := &ended.Groups[i]
-		if now.Sub(group.Last) <= noticeDuration && group.isNotice() {
+		if now.Sub(group.Last) <= noticeDuration && group.isNotice() && !group.Resolved {
 			byCause[group.Cause] = append(byCause[group.Cause], group)
 		}
 	}

@@ -33,6 +33,10 @@ const (
 	JobBehindHistory  Reason = "JobBehindHistory"
 	JobNotRunning     Reason = "JobNotRunning"
 	CallsHang         Reason = "CallsHang"
+	// CalleeFrozen means that a callee has unanswered calls, and answers no ping.
+	CalleeFrozen Reason = "CalleeFrozen"
+	// CalleeRefused means that a router has refused the registration of a callee that is missed.
+	CalleeRefused Reason = "CalleeRefused"
 	// AuthenticatorMissing and AuthenticatorSilent mean that a realm's log-ins fail, because its authenticator is not
 	// registered or does not answer.
 	AuthenticatorMissing Reason = "AuthenticatorMissing"
@@ -44,8 +48,8 @@ const (
 // bySeverity lists the reasons for problems, the most severe first.
 var bySeverity = []Reason{
 	RouterFull, AuthenticatorMissing, AuthenticatorSilent, NoCallee, NoUsableCallee, ProceduresMissing,
-	CallsUnserved, CallsDenied, CallsFail, CallsHang, JobLostEvents, JobFails, JobNotRunning, JobBehindHistory,
-	CalleeCrashes, CallsSlow, PolicyDiffers, CalleesFailing, StandbyMissing, GuaranteeLimited,
+	CalleeFrozen, CallsUnserved, CallsDenied, CallsFail, CallsHang, JobLostEvents, JobFails, JobNotRunning, JobBehindHistory,
+	CalleeCrashes, CallsSlow, CalleeRefused, PolicyDiffers, CalleesFailing, StandbyMissing, GuaranteeLimited,
 }
 
 // AffectsCalls reports whether requests or jobs fail because of a problem with this reason. With the others, calls are
@@ -58,7 +62,7 @@ func (r Reason) AffectsCalls() bool {
 // IsAboutCallees reports whether a problem with this reason, such as a missing standby, is detected from the list of callees
 // alone, without call statistics.
 func (r Reason) IsAboutCallees() bool {
-	return slices.Contains([]Reason{NoCallee, NoUsableCallee, ProceduresMissing, PolicyDiffers, CalleesFailing, StandbyMissing, GuaranteeLimited}, r)
+	return slices.Contains([]Reason{NoCallee, NoUsableCallee, ProceduresMissing, CalleeRefused, PolicyDiffers, CalleesFailing, StandbyMissing, GuaranteeLimited}, r)
 }
 
 // Subject identifies the procedure or service that a problem concerns. A procedure in a service sets all fields, and a whole
@@ -79,12 +83,12 @@ type Problem struct {
 	// Reason and Subject are empty for problems that a tool derives from a router's state, as EvaluateRouter does.
 	Reason Reason `json:"reason,omitempty"`
 	Subject
-	// Router names the affected router if Reason is RouterFull.
+	// Router names the affected router if Reason is RouterFull, and the callees' router if it is CalleeFrozen or CalleeRefused.
 	Router string `json:"router,omitempty"`
 	// Summary states the problem in a few words, without the subject: "no standby".
 	Summary string `json:"summary"`
-	// Cause adds a detail that depends on Reason: the limit for RouterFull, the role and URI for CallsDenied, the name of a
-	// failing authenticator, or the error URI of rejected calls.
+	// Cause adds a detail that depends on Reason: the limit for RouterFull, the role and URI for CallsDenied, the names of
+	// frozen callees or of a failing authenticator, or the error URI of rejected calls.
 	Cause string `json:"cause,omitempty"`
 	// Text explains the problem and its remedy in full sentences.
 	Text string `json:"text"`
@@ -124,6 +128,9 @@ type Problems struct {
 	Problems []Problem `json:"problems"`
 	// Omitted is the number of less severe problems beyond MaxProblems.
 	Omitted int `json:"omitted,omitempty"`
+	// Notices lists frozen callees of undeclared procedures, and refused callees that are not missed. Any client can cause
+	// these, so they do not fail `status --check`.
+	Notices []Problem `json:"notices,omitempty"`
 	// ResponsiveAuthenticators holds the sorted names of the authenticators that have answered the router within
 	// RecentAnswerWindow.
 	ResponsiveAuthenticators []string `json:"answering,omitempty"`
@@ -166,7 +173,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 		subject Subject
 		router  string
 	}
-	var all []Problem
+	var all, notices []Problem
 	position := map[identity]int{}
 	omitted := 0
 	var overloads []Overload
@@ -184,6 +191,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	for _, router := range slices.Sorted(maps.Keys(answers)) {
 		omitted = max(omitted, answers[router].Omitted)
 		overloads = append(overloads, answers[router].Overloads...)
+		notices = append(notices, answers[router].Notices...)
 		links = append(links, answers[router].Links...)
 		kept = append(kept, answers[router].AbandonedCalls...)
 		vacancies = append(vacancies, answers[router].MissingCallees...)
@@ -204,6 +212,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	}
 	list := NewProblems(all)
 	list.Omitted += omitted
+	list.Notices = firstNotices(NewProblems(notices).Problems)
 	list.Overloads = MergeOverloads(overloads)
 	list.AbandonedCalls = MergeAbandonedCalls(kept)
 	list.MissingCallees = MergeMissingCallees(vacancies)

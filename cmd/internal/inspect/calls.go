@@ -33,12 +33,14 @@ func (c *Calls) Describe(cmd *cobra.Command) {
 
 --failed and --slow list the calls of the last hour, the newest first. Calls with the same cause, URI
 and error are one line, which describes the latest of them; -o json has the latest three. Beyond five
-lines with one cause and declaration, the others come last.
+lines with one cause and declaration, the others come last. A stopping router passes its calls to the
+others. If calls may be missing, as after the loss of a router, a note says how far back the list goes.
 
   CAUSE     RuntimeError, TimedOut, GivenUp (by the caller, after 2 s or more), Lost, NoCallee,
             Refused, Denied, PermissionRemoved or UnknownURI. An ApplicationError is an answer of the
             callee, and no failure. Slow is a result after latencyTarget, or after 1 s without one
-  WAITED    the time until a callee had the call; RAN is the time at the callee
+  WAITED    the time until a callee had the call; RAN is the time at the callee. WAITED is ? if
+            only the sum is known, as when the callee's router was lost with the call
   TRACE     the trace id, if the call had a trace context`
 	cmd.Flags().BoolVar(&c.failed, "failed", false, "list recent calls that ended with an error")
 	cmd.Flags().BoolVar(&c.slow, "slow", false, "list recent calls whose result came late")
@@ -67,5 +69,5 @@ func (c *Calls) printEnded(cmd *cobra.Command, readers routers.Readers, realm, t
 		first := slices.MinFunc(slices.Collect(maps.Keys(failures)), routers.CompareNames)
 		return fmt.Errorf("no router reports its failed and slow calls; %s: %s", first, failures[first])
 	}
-	return c.output.Print(cmd.OutOrStdout(), render.NewEndedCalls(ended, omitted, failures, now))
+	return c.output.Print(cmd.OutOrStdout(), render.NewEndedCalls(ended, c.failed, c.slow, omitted, failures, now))
 }

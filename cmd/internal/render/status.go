@@ -137,7 +137,7 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	s.Notices = append(s.Notices, view.JobProgressNotices(reported.Jobs, now)...)
 	s.Notices = append(view.LinkNotices(reported.Links, now), s.Notices...)
 	s.Notices = append(view.MissingCalleeNotices(reported.MissingCallees), s.Notices...)
-	s.Notices = append(leaseNotices(c, s.Services), s.Notices...)
+	s.Notices = slices.Concat(leaseNotices(c, s.Services), reported.Notices, s.Notices)
 	s.Notices = append(s.Notices, view.RetainedNotices(reported.RetainedLosses)...)
 	s.Notices = append(s.Notices, refusedElsewhere...)
 	s.Risks = risks(c)
@@ -311,9 +311,9 @@ func (s *Status) Write(w io.Writer) error {
 			fmt.Fprint(w, wrapped("  ", f))
 		}
 	}
-	writeProblems(w, "Problems of procedures and services:", s.Problems, s.MoreProblems)
-	writeProblems(w, "Notices:", s.Notices, 0)
-	writeProblems(w, "Risks:", view.ShownRisks(s.Risks), 0)
+	writeProblems(w, s.now, "Problems of procedures and services:", s.Problems, s.MoreProblems)
+	writeProblems(w, s.now, "Notices:", s.Notices, 0)
+	writeProblems(w, s.now, "Risks:", view.ShownRisks(s.Risks), 0)
 	fmt.Fprintln(w)
 	if err := s.writeRouters(w); err != nil {
 		return err
@@ -326,14 +326,21 @@ func (s *Status) Write(w io.Writer) error {
 // screen.
 const shownProblems = 10
 
-func writeProblems(w io.Writer, heading string, all []view.Problem, omitted int) {
+// agedAfter is the age from which the latest failure of a problem or notice is printed with that age.
+const agedAfter = 10 * time.Second
+
+func writeProblems(w io.Writer, now time.Time, heading string, all []view.Problem, omitted int) {
 	if len(all) == 0 {
 		return
 	}
 	fmt.Fprintln(w, "\n"+heading)
 	shown := all[:min(len(all), shownProblems)]
 	for i := range shown {
-		fmt.Fprint(w, wrapped("  ", shown[i].Title()), wrapped("    ", shown[i].Text))
+		text := shown[i].Text
+		if last := shown[i].Last; now.Sub(last) >= agedAfter && !last.IsZero() {
+			text += " Last seen " + ago(now, last) + " ago."
+		}
+		fmt.Fprint(w, wrapped("  ", shown[i].Title()), wrapped("    ", text))
 	}
 	if more := len(all) - len(shown) + omitted; more > 0 {
 		fmt.Fprintf(w, "  and %d more; -o json lists up to %d.\n", more, view.MaxProblems)

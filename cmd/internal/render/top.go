@@ -294,7 +294,7 @@ func (t *Top) Write(w io.Writer) error {
 	for _, note := range t.Notes {
 		fmt.Fprint(w, wrapped("", note))
 	}
-	writeProblems(w, "Notices:", view.OverloadNotices(t.Overloads), 0)
+	writeProblems(w, time.Now(), "Notices:", view.OverloadNotices(t.Overloads), 0)
 	return nil
 }
 

@@ -70,7 +70,7 @@ func (h *hub) commandsForProblem(problem *view.Problem) []command {
 	if problem.Match == v1alpha1.MatchExact {
 		out = h.command("Compare the callees", "top", append([]string{"--realm", problem.Realm}, operand(problem.URI)...)...)
 	}
-	if declared := h.config.services[problem.Service]; declared != nil {
+	if declared := h.config.services[problem.Service]; declared != nil && !problem.Calls.MostlyLost() {
 		state := h.liveServices()[problem.Service]
 		isStandby := func(instance v1alpha1.RouterInstanceState) bool {
 			return view.RoleOf(&instance, declared.Spec.Invoke, state.Active) == view.RoleStandby

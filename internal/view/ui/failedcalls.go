@@ -49,7 +49,7 @@ func (h *hub) notices() []problemView {
 	ofPlaces := view.AbandonedCallNotices(h.reportedProblems.AbandonedCalls)
 	ofRetained := view.RetainedNotices(h.reportedProblems.RetainedLosses)
 	for _, notice := range slices.Concat(
-		h.leaseNotices(), view.MissingCalleeNotices(h.reportedProblems.MissingCallees),
+		h.leaseNotices(), h.reportedProblems.Notices, view.MissingCalleeNotices(h.reportedProblems.MissingCallees),
 		ofLinks, ofPlaces, view.OverloadNotices(h.reportedProblems.Overloads), view.JobProgressNotices(h.reportedProblems.Jobs, time.Now()), ofRetained,
 	) {
 		card := newProblemView(&notice)
@@ -58,7 +58,7 @@ func (h *hub) notices() []problemView {
 	}
 	for _, notice := range view.Notices(view.MergeEndedCalls(answers), time.Now()) {
 		out = append(out, problemView{
-			Problem:  Problem{Title: notice.Title(), Text: notice.Text},
+			Problem:  Problem{Title: notice.Title(), Text: notice.Text, Since: notice.Since, Last: notice.Last},
 			Severity: informational, Calls: notice.Reason != view.Reason(view.CauseLoginFailed),
 		})
 	}

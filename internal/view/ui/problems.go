@@ -203,7 +203,7 @@ func (h *hub) risks() []problemView {
 }
 
 func newProblemView(p *view.Problem) problemView {
-	out := problemView{Problem: Problem{Title: p.Title(), Text: p.Text, Since: p.Since, Service: p.Service}, Severity: severityOf(p.Reason)}
+	out := problemView{Problem: Problem{Title: p.Title(), Text: p.Text, Since: p.Since, Last: p.Last, Service: p.Service}, Severity: severityOf(p.Reason)}
 	out.Calls = p.Reason == view.CallsFail || p.Reason == view.CallsUnserved || p.Reason == view.CallsDenied
 	// A service's URI pattern is not a registered procedure, so link its problem only to the service.
 	if p.IsProcedure() && (p.Service == "" || p.Match == v1alpha1.MatchExact) {

@@ -49,6 +49,8 @@ type Problem struct {
 	Title string    `json:"title"`
 	Text  string    `json:"text"`
 	Since time.Time `json:"since,omitzero"`
+	// Last is the time of the latest failure, for a problem or notice that consists of failures.
+	Last time.Time `json:"last,omitzero"`
 	// Procedure is the affected procedure, or nil.
 	Procedure *Key `json:"procedure,omitempty"`
 	// Service is the affected WampService, or the service of the affected procedure.

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 const (
@@ -52,6 +54,8 @@ type deliveryGroup struct {
 	latest [deliveriesPerGroup]Delivery
 	count  int
 	last   time.Time
+	// taken is the value of count at the last call of TakeDeliveries.
+	taken int
 }
 
 type deliveries struct {
@@ -125,4 +129,59 @@ func (l *Log) Deliveries() map[string]Delivery {
 		}
 	}
 	return out
+}
+
+// Describe returns the delivery in the form that the administration port uses.
+func (d *Delivery) Describe() view.Delivery {
+	return view.Delivery{Procedure: d.Procedure, Instance: d.Instance, Ended: d.At, RanSeconds: d.Ran.Seconds()}
+}
+
+// TakeDeliveries returns the deliveries that were added since its previous call. It maps the name of the callers' router, or ""
+// for this router, to their calls.
+func (l *Log) TakeDeliveries() map[string]view.Deliveries {
+	l.deliveries.mu.Lock()
+	defer l.deliveries.mu.Unlock()
+	byRouter := map[string]view.Deliveries{}
+	for _, g := range l.deliveries.groups {
+		for n := max(g.taken, g.count-deliveriesPerGroup); n < g.count; n++ {
+			d := &g.latest[n%deliveriesPerGroup]
+			if byRouter[d.Ref.Router] == nil {
+				byRouter[d.Ref.Router] = view.Deliveries{}
+			}
+			byRouter[d.Ref.Router][d.Ref.String()] = d.Describe()
+		}
+		g.taken = g.count
+	}
+	return byRouter
+}
+
+// NoteCallees adds the callee and the running time to the listed calls that are among the deliveries of calleeRouter.
+func (l *Log) NoteCallees(calleeRouter string, delivered view.Deliveries) {
+	for cause := range l.sets {
+		set := &l.sets[cause]
+		set.mu.Lock()
+		for _, g := range set.groups {
+			for n := range min(g.count, view.CallsPerGroup) {
+				l.noteCallee(g.newest(n), calleeRouter, delivered)
+			}
+		}
+		set.mu.Unlock()
+	}
+}
+
+func (l *Log) noteCallee(s *sample, calleeRouter string, delivered view.Deliveries) {
+	if s.calleeRouter != "" {
+		return
+	}
+	for _, id := range l.lookupIDs(s) {
+		d, found := delivered[id]
+		if !found || d.Ended.Sub(s.at).Abs() > view.SameCallWindow {
+			continue
+		}
+		s.instance = d.Instance
+		s.calleeRouter = calleeRouter
+		if s.ran == 0 {
+			s.ran = min(time.Duration(d.RanSeconds*float64(time.Second)), s.took)
+		}
+	}
 }

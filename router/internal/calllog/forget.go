@@ -14,6 +14,9 @@ func (l *Log) Forget() {
 	for cause := range l.sets {
 		l.sets[cause].forget(now)
 	}
+	l.inheritance.mu.Lock()
+	l.inheritance.dropExpired()
+	l.inheritance.mu.Unlock()
 	l.deliveries.mu.Lock()
 	defer l.deliveries.mu.Unlock()
 	maps.DeleteFunc(l.deliveries.groups, func(_ deliveryGroupKey, g *deliveryGroup) bool { return now.Sub(g.last) >= groupTTL })

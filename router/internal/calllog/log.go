@@ -5,7 +5,10 @@
 // groups. So a flood of one kind displaces no other kind.
 //
 // The caller's router does not learn which callee of another router received a call. The callee's router therefore records
-// each call that failed or was late as a [Delivery], and readers join the two records by the call's [Ref].
+// each call that failed or was late as a [Delivery], and readers join the two records by the call's [Ref]. It also
+// sends its deliveries to the callers' routers a little later, so that they outlast it.
+//
+// A stopping router passes its calls to other routers, which list them with their own.
 package calllog
 
 import (
@@ -25,7 +28,7 @@ const (
 	// maxGroups is the most groups of similar calls that are kept for each Cause.
 	maxGroups = 64
 	// groupTTL is how long a group of similar failed or slow calls is kept after its last call.
-	groupTTL = time.Hour
+	groupTTL = view.EndedCallsKeptFor
 	// MaxText is how many bytes are kept of each string that a client has chosen, such as a URI.
 	MaxText = 256
 	// logEvery is the shortest time between two log lines about one group of similar calls.
@@ -84,15 +87,17 @@ type Log struct {
 	router string
 	logger *slog.Logger
 
-	totals     Counters
-	sets       [causes]groupSet
-	deliveries deliveries
-	rejections rejectionTracker
+	totals      Counters
+	sets        [causes]groupSet
+	deliveries  deliveries
+	rejections  rejectionTracker
+	refusals    refusals
+	inheritance inheritance
 }
 
 // New returns an empty Log for the router with the given name.
 func New(router string, past Past, logger *slog.Logger) *Log {
-	return &Log{Past: past, router: router, logger: logger}
+	return &Log{Past: past, router: router, logger: logger, inheritance: inheritance{began: time.Now()}}
 }
 
 // groupSet holds the groups of similar calls for one Cause.
@@ -103,6 +108,8 @@ type groupSet struct {
 	// rateLimitTime rate-limits log lines. Each line moves it logLineInterval further into the future, and logging pauses while it is
 	// too far ahead; see allowLogLine.
 	rateLimitTime time.Time
+	// droppedUntil is the time of the latest call in a group that was dropped for lack of room, or zero.
+	droppedUntil time.Time
 }
 
 // scopeKey identifies a declared procedure, or all undeclared procedures of a realm. Groups of logged calls are counted per
@@ -138,6 +145,8 @@ type sample struct {
 	number    uint64
 	took, ran time.Duration
 	traceID   string
+	// instance and calleeRouter are empty until Log.NoteCallees has found the call's Delivery.
+	instance, calleeRouter string
 
 	timedOutWaiting bool
 }
@@ -190,7 +199,9 @@ func (s *groupSet) groupOf(c *Call, now time.Time) *group {
 		s.groups = map[view.CallKind]*group{}
 		s.scopes = map[scopeKey]*scope{}
 	case len(s.groups) == maxGroups:
-		s.remove(s.evictionCandidate(now))
+		evicted := s.evictionCandidate(now)
+		s.noteDropped(evicted.newest(0).at)
+		s.remove(evicted)
 	}
 	for _, text := range []*string{&kind.Realm, &kind.URI, &kind.Error, &kind.Role} {
 		*text = strings.Clone(*text)
@@ -245,6 +256,12 @@ func (s *groupSet) evictionCandidate(now time.Time) *group {
 	return worst
 }
 
+func (s *groupSet) noteDropped(last time.Time) {
+	if last.After(s.droppedUntil) {
+		s.droppedUntil = last
+	}
+}
+
 func (s *groupSet) remove(g *group) {
 	delete(s.groups, g.kind)
 	s.leaveScope(g)
@@ -272,7 +289,8 @@ func (s *groupSet) allowLogLine(g *group, now time.Time) bool {
 
 // List returns all recent failed and slow calls, in groups of similar calls. view.EndedCalls.Sort defines the order.
 func (l *Log) List() *view.EndedCalls {
-	out := &view.EndedCalls{Groups: []view.CallGroup{}, Totals: map[view.Cause]uint64{}}
+	out := &view.EndedCalls{Groups: []view.CallGroup{}, Totals: map[view.Cause]uint64{}, Dropped: l.dropped()}
+	out.Since, out.Inherited = l.inheritance.list()
 	for cause, n := range l.totals.Load() {
 		if n > 0 {
 			out.Totals[causeNames[cause]] = n
@@ -307,18 +325,22 @@ func (l *Log) Groups(cause Cause) []view.CallGroup {
 }
 
 func (l *Log) describe(s *sample) view.EndedCall {
-	out := view.EndedCall{
+	return view.EndedCall{
 		At: s.at, Caller: s.caller, Session: s.ref.Session, Router: l.router,
 		WaitedSeconds: max(0, s.took-s.ran).Seconds(), RanSeconds: s.ran.Seconds(), TraceID: s.traceID,
-		TimedOutWaiting: s.timedOutWaiting,
+		TimedOutWaiting: s.timedOutWaiting, Instance: s.instance, CalleeRouter: s.calleeRouter, LookupIDs: l.lookupIDs(s),
 	}
+}
+
+// lookupIDs returns the identifiers under which a callee's router may have recorded the call.
+func (l *Log) lookupIDs(s *sample) (ids []string) {
 	if s.ref.Number != 0 {
-		out.LookupIDs = append(out.LookupIDs, s.ref.String())
+		ids = append(ids, s.ref.String())
 	}
 	if s.number != 0 {
-		out.LookupIDs = append(out.LookupIDs, Ref{Router: l.router, Number: s.number}.String())
+		ids = append(ids, Ref{Router: l.router, Number: s.number}.String())
 	}
-	return out
+	return ids
 }
 
 func truncate(text string) string { return text[:min(len(text), MaxText)] }

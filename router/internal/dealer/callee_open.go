@@ -44,3 +44,14 @@ func refOf(caller cluster.Caller) CallRef {
 	}
 	return CallRef{}
 }
+
+// Invocations returns the number of the session's unanswered invocations for each procedure. The keys have no realm.
+func (cl *calleeSide) Invocations() map[cluster.ProcedureKey]int {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	open := map[cluster.ProcedureKey]int{}
+	for _, inv := range cl.invocations.All() {
+		open[cluster.ProcedureKey{Match: inv.registration.match, URI: inv.registration.uri}]++
+	}
+	return open
+}

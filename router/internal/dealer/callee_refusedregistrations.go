@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 )
@@ -37,12 +38,15 @@ func (d *Dealer) RefusedRegistrations() []v1alpha1.RouterRefusedRegistration {
 	return slices.Clone(refused.list)
 }
 
-// noteRefusedRegistration records a refused REGISTER for RefusedRegistrations, if its procedure is declared.
+// noteRefusedRegistration records a refused REGISTER for RefusedRegistrations and in the call log, if its procedure is declared.
 func (cl *calleeSide) noteRefusedRegistration(match cluster.Match, uri, reason string) {
 	d := cl.dealer
 	if len(uri) > v1alpha1.MaxURILength || !d.isDeclared(uri) {
 		return
 	}
+	d.endedCalls.AddRefusal(calllog.Refusal{
+		Realm: d.name, Procedure: calllog.Pattern{Match: match, URI: uri}, Session: uint64(cl.session.ID), Instance: cl.name(), Reason: reason,
+	})
 	now := time.Now()
 	next := v1alpha1.RouterRefusedRegistration{
 		Realm:  d.name,

@@ -173,7 +173,7 @@ func (cl *callerSide) addToCallLog(ended *calllog.Call, figures *Figures) {
 	ended.Ref.Session = uint64(cl.session.ID)
 	if figures != nil {
 		if !ended.AddresseeWithdrawn {
-			figures.causes[ended.Cause].Add(1)
+			figures.countCause(ended.Cause)
 		}
 		ended.Declared = &calllog.Pattern{Match: figures.Match, URI: figures.URI}
 	}

@@ -90,6 +90,9 @@ func (c *call) measureError(via *backlog.Via, outcome Outcome, errorURI string, 
 	took := time.Duration(via.Now() - c.since)
 	if c.stats != nil {
 		c.stats.count(via, outcome, took, served)
+		if outcome == OK || outcome == Failed && errorURI != wamp.ErrRuntime {
+			c.stats.noteAnswer(via, c.since+backlog.Moment(took))
+		}
 	}
 	endedByPolicy := outcome == Canceled && errorURI != "" && !c.killed.Load()
 	if !endedByPolicy && (outcome != OK || took > c.stats.slowAfter()) {

@@ -36,8 +36,10 @@ type Figures struct {
 	refusals atomic.Pointer[SheddingMeter]
 	// canceledByCallers counts the calls that their callers have given up. It is nil until the first such call.
 	canceledByCallers atomic.Pointer[SheddingMeter]
-	shards            [shardCount]atomic.Pointer[statsShard]
-	causes            calllog.Counters
+	// rhythms is nil until the first call that fails or is late.
+	rhythms atomic.Pointer[failureRhythms]
+	shards  [shardCount]atomic.Pointer[statsShard]
+	causes  calllog.Counters
 }
 
 // statsShard is one of several sets of a procedure's counters. Connections are spread over the shards, so that CPUs rarely write
@@ -47,7 +49,8 @@ type statsShard struct {
 	waitTimes         calllog.Histogram // from CALL until delivery to the callee
 	outcomes          [outcomes]atomic.Uint64
 	overLatencyTarget atomic.Uint64
-	_                 [56]byte
+	lastAnswer        atomic.Int64 // a backlog.Moment; see Figures.LastAnswer
+	_                 [48]byte
 }
 
 const shardCount = 8
@@ -75,6 +78,7 @@ func (f *Figures) count(via *backlog.Via, outcome Outcome, total, served time.Du
 	target := f.Target()
 	if target > 0 && total > target {
 		s.overLatencyTarget.Add(1)
+		f.noteFailure(view.CallsSlow)
 	}
 }
 

@@ -81,6 +81,7 @@ func (f *ProblemFinder) Problems() *view.Problems {
 	if docs == nil {
 		return out
 	}
+	out.Notices = f.notices()
 	out.Jobs = f.JobProgress()
 	out.RetainedLosses = f.retainedLosses()
 	for _, a := range f.authenticators(docs) {

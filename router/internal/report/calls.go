@@ -93,7 +93,7 @@ func EndedDeliveries(in *realms.Set, names []string) view.Deliveries {
 	for _, name := range names {
 		d, found := recorded[name]
 		if found {
-			out[name] = view.Delivery{Procedure: d.Procedure, Instance: d.Instance, Ended: d.At, RanSeconds: d.Ran.Seconds()}
+			out[name] = d.Describe()
 		}
 	}
 	return out

@@ -27,6 +27,8 @@ type memberState struct {
 	firstSeen time.Time
 	// stopped is true once the history has a RouterStopped entry for the router.
 	stopped bool
+	// callsPassedOn is true once the router has sent its failed and slow calls to another router.
+	callsPassedOn bool
 }
 
 // compareMembers returns a history entry for each other router that has joined, begun to stop or been lost since the
@@ -58,6 +60,7 @@ func (r *Recorder) compareMembers(at time.Time) []incidents.Change {
 			continue
 		}
 		delete(r.members, id)
+		r.departed[id] = known
 		if !known.stopped {
 			add(incidents.RouterLost, known)
 		}

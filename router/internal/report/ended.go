@@ -42,16 +42,39 @@ type suggestion struct {
 // EndedCalls returns the report of this router's recently failed and slow calls, for GET /v1/ended.
 func EndedCalls(r *Reporter) *view.EndedCalls {
 	out := r.realms.Calls.List()
+	out.Member = r.realms.Node.Member()
+	for _, record := range out.Inherited {
+		for i := range record.Groups {
+			record.Groups[i].Resolved = r.isResolved(&record.Groups[i])
+		}
+	}
 	var unknown []*view.CallGroup
 	for i := range out.Groups {
 		group := &out.Groups[i]
 		r.completeGroup(group)
-		if group.Cause == view.CauseUnknownURI {
+		group.Resolved = r.isResolved(group)
+		if group.Cause == view.CauseUnknownURI && !group.Resolved {
 			unknown = append(unknown, group)
 		}
 	}
 	r.suggestions.add(r.realms.Node, unknown)
 	return out
+}
+
+// isResolved reports whether the unknown URI of a group of calls is registered now, or whether its denied call is allowed now.
+func (r *Reporter) isResolved(group *view.CallGroup) bool {
+	realm := r.realms.Get(group.Realm)
+	rules := r.realms.Access(group.Realm)
+	switch {
+	case realm == nil || rules == nil:
+		return false
+	case group.Cause == view.CauseUnknownURI:
+		return realm.Cluster.Serving(group.URI) != 0
+	case group.Cause == view.CauseDenied:
+		role := rules.Role(group.Role).ForClient(group.AuthID, group.Attributes)
+		return role.Asks(cluster.Exact, group.URI) == nil && role.Allows(auth.Call, group.URI)
+	}
+	return false
 }
 
 // completeGroup fills in the service of a group of failed calls and, if they were denied, the permission that they lack.

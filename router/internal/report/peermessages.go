@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"strings"
@@ -37,6 +38,15 @@ type peerMessage struct {
 	ReleasedLeases []view.Subject `json:"ran,omitempty"`
 	// History is the sending router's incident history, if that router is stopping.
 	History *incidents.History `json:"history,omitempty"`
+	// Calls holds the sending router's failed and slow calls, if that router is stopping. CallsPassedOn is true once it has
+	// sent them to another router.
+	Calls         *view.EndedCalls `json:"calls,omitempty"`
+	CallsPassedOn bool             `json:"callsPassedOn,omitempty"`
+	// Deliveries holds the calls of the receiving router's callers that have failed, or were slow, at the sending router.
+	Deliveries view.Deliveries `json:"deliveries,omitempty"`
+	// RecoveryQueries asks which procedures have answered since a failure. Recoveries holds the confirmed queries.
+	RecoveryQueries []recoveryQuery `json:"recoveryQueries,omitempty"`
+	Recoveries      []recoveryQuery `json:"recoveries,omitempty"`
 }
 
 type receivedPeerMessage struct {
@@ -61,9 +71,13 @@ func (r *Recorder) applyPeerMessages(received []receivedPeerMessage) {
 		if json.Unmarshal([]byte(one.content), &n) != nil {
 			continue
 		}
-		if sender := r.members[one.from]; sender != nil && n.WantsReply {
-			r.send(&peerMessage{}, sender)
+		if sender := cmp.Or(r.members[one.from], r.departed[one.from]); sender != nil {
+			r.applyMessageOf(sender, &n)
 		}
+		if n.Calls != nil {
+			r.reporter.realms.Calls.Inherit(n.Calls)
+		}
+		r.finder.noteRecoveries(n.Recoveries)
 		r.recordInstanceExits(n.InstanceExits)
 		r.Jobs.recordLeasesHeld(n.ReleasedLeases)
 		if n.History != nil {
@@ -71,6 +85,40 @@ func (r *Recorder) applyPeerMessages(received []receivedPeerMessage) {
 			r.log.Inherit(n.History)
 			r.mu.Unlock()
 		}
+	}
+}
+
+// applyMessageOf applies the parts of a message that depend on its sender.
+func (r *Recorder) applyMessageOf(sender *memberState, n *peerMessage) {
+	if n.WantsReply {
+		r.send(&peerMessage{}, sender)
+	}
+	if len(n.Deliveries) > 0 {
+		r.reporter.realms.Calls.NoteCallees(sender.Replica, n.Deliveries)
+	}
+	sender.callsPassedOn = sender.callsPassedOn || n.CallsPassedOn
+	r.confirmRecoveries(n.RecoveryQueries, sender)
+}
+
+// noteLostCalls records in the call log if a router has left without passing on its failed and slow calls.
+func (r *Recorder) noteLostCalls() {
+	for _, member := range r.departed {
+		if !member.callsPassedOn {
+			r.reporter.realms.Calls.NoteLoss()
+		}
+	}
+	clear(r.departed)
+}
+
+// sendDeliveries sends the callers' routers what this router has recorded about their failed and slow calls since the last time.
+func (r *Recorder) sendDeliveries() {
+	in := r.reporter.realms
+	for router, deliveries := range in.Calls.TakeDeliveries() {
+		if router == "" {
+			in.Calls.NoteCallees(in.Replica, deliveries)
+			continue
+		}
+		r.send(&peerMessage{Deliveries: deliveries}, r.peers(func(m *memberState) bool { return m.Replica == router })...)
 	}
 }
 
@@ -121,8 +169,8 @@ func (r *Recorder) broadcastReleasedLeases() {
 	}
 }
 
-// TransferHistory takes a last sample of this stopping router's call counts, and sends its incident history to other
-// routers. It waits at most historyTransferTimeout.
+// TransferHistory takes a last sample of this stopping router's call counts, and sends its incident history and its
+// failed and slow calls to other routers. It waits at most historyTransferTimeout.
 func (r *Recorder) TransferHistory() {
 	r.mu.Lock()
 	recording := !r.since.IsZero()
@@ -143,17 +191,24 @@ func (r *Recorder) TransferHistory() {
 	}
 }
 
-// transferHistory takes a last sample of this stopping router's call counts, and sends its incident history to other
-// routers. It runs in the goroutine of Run.
+// transferHistory does the work of TransferHistory. It runs in the goroutine of Run.
 func (r *Recorder) transferHistory() {
 	r.recordChanges()
 	r.sample(time.Now())
 	r.logIncidents(true)
-	history := &peerMessage{History: r.HistoryOf(r.reporter, nil)}
+	r.passOn(&peerMessage{History: r.HistoryOf(r.reporter, nil)})
+	if r.passOn(&peerMessage{Calls: EndedCalls(r.reporter)}) {
+		r.broadcast(&peerMessage{CallsPassedOn: true})
+	}
+}
+
+// passOn sends n to historyCopies routers that are not stopping, and reports whether it has reached any.
+func (r *Recorder) passOn(n *peerMessage) bool {
 	sent := 0
 	for _, member := range r.peers(func(m *memberState) bool { return !m.Draining.Load() }) {
 		if sent < historyCopies {
-			sent += r.send(history, member)
+			sent += r.send(n, member)
 		}
 	}
+	return sent > 0
 }

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/rules/services"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/auth"
@@ -16,6 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 const (
@@ -46,15 +46,19 @@ type ProblemFinder struct {
 	foundAt          time.Time
 	// missingCallees caches the services and procedures with standbys: 0 that have no callee, as of foundAt.
 	missingCallees []view.MissingCallee
+	// recoveryQueries holds the queries for the problems with calls that were last found, until they are sent.
+	recoveryQueries []recoveryQuery
+	// probes maps each callee of this router that has not answered a ping yet to that ping.
+	probes map[wamp.ID]*calleeProbe
 }
 
 // NewProblemFinder returns a router's ProblemFinder. documents must return the realms, services and procedures that the
 // router serves, or nil while its view of the cluster's callees is incomplete.
 func NewProblemFinder(reporter *Reporter, recorder *Recorder, clients *transport.Stats, documents func() *config.Documents) *ProblemFinder {
-	return &ProblemFinder{reporter: reporter, recorder: recorder, capacity: capacityMonitor{clients: clients}, documents: documents}
+	return &ProblemFinder{reporter: reporter, recorder: recorder, capacity: capacityMonitor{clients: clients}, documents: documents, windows: map[*dealer.Figures]*callWindow{}}
 }
 
-// Sample records how many calls of each procedure have ended so far.
+// Sample records how many calls of each procedure have ended so far, and pings the callees that have open calls.
 func (f *ProblemFinder) Sample() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -72,6 +76,7 @@ func (f *ProblemFinder) Sample() {
 		}
 	}
 	f.windows = windows
+	f.probeCallees(now)
 }
 
 func (f *ProblemFinder) window(figures *dealer.Figures) *callWindow {
@@ -105,15 +110,19 @@ func (f *ProblemFinder) findRecent() ([]view.Problem, []view.MissingCallee) {
 	defer f.mu.Unlock()
 	if f.useDocuments(docs) || time.Since(f.foundAt) >= problemCacheTTL {
 		f.cachedProblems, f.missingCallees = f.calleeProblems(docs)
-		f.cachedProblems = append(f.cachedProblems, f.failureProblems(docs)...)
+		current, _ := f.callProblems()
+		f.cachedProblems = append(f.cachedProblems, f.failureProblems(docs, current)...)
+		refusals, _ := f.refusals(f.cachedProblems, f.missingCallees)
+		f.cachedProblems = append(f.cachedProblems, refusals...)
 		f.foundAt = time.Now()
 	}
 	return f.cachedProblems, f.missingCallees
 }
 
-// findNow returns the current problems without using the cache. ofFailures holds the problems with calls, log-ins, jobs,
-// crashes and limits. ofCallees holds problems such as a missing callee, and is computed only if the parameter callees is
-// true. ok is false while the router's view of the cluster is incomplete.
+// findNow returns the problems for the history, without using the cache. ofFailures holds the problems with calls, log-ins,
+// jobs, crashes and limits. It includes recent failures that are over, which may have begun since the last sample. ofCallees
+// holds problems such as a missing callee, and is computed only if the parameter callees is true. ok is false while the
+// router's view of the cluster is incomplete.
 func (f *ProblemFinder) findNow(callees bool) (ofCallees, ofFailures []view.Problem, ok bool) {
 	docs := f.documents()
 	if docs == nil {
@@ -127,7 +136,8 @@ func (f *ProblemFinder) findNow(callees bool) (ofCallees, ofFailures []view.Prob
 	if callees {
 		ofCallees, _ = f.calleeProblems(docs)
 	}
-	return ofCallees, f.failureProblems(docs), true
+	current, over := f.callProblems()
+	return ofCallees, f.failureProblems(docs, append(current, over...)), true
 }
 
 // useDocuments rebuilds the index of WampServices unless it was built from docs, and reports whether it did.
@@ -140,11 +150,12 @@ func (f *ProblemFinder) useDocuments(docs *config.Documents) bool {
 	return true
 }
 
-// failureProblems returns the problems with calls, log-ins, jobs, crashes and limits. It returns at most one problem for
+// failureProblems returns ofCalls, and the problems with single callees, log-ins, jobs, crashes and limits. It returns at most one problem for
 // each combination of a reason and a service or procedure, because these are the labels of a metric and must be unique.
-func (f *ProblemFinder) failureProblems(docs *config.Documents) []view.Problem {
+func (f *ProblemFinder) failureProblems(docs *config.Documents, ofCalls []view.Problem) []view.Problem {
+	frozen, _ := f.frozenCallees()
 	found := slices.Concat(
-		f.callProblems(), f.rejectionProblems(docs), f.denialProblems(), f.authenticatorProblems(docs),
+		ofCalls, frozen, f.rejectionProblems(docs), f.denialProblems(), f.authenticatorProblems(docs),
 		f.recorder.Jobs.find(f.reporter), f.recorder.crashes.find(f.reporter), f.capacity.find(f.reporter),
 		view.EvaluateJobProgress(f.JobProgress(), time.Now()),
 	)
@@ -222,27 +233,44 @@ func (f *ProblemFinder) calleeProblems(docs *config.Documents) (found []view.Pro
 	return found, vacancies
 }
 
-func (f *ProblemFinder) callProblems() []view.Problem {
+// callProblems returns the problems with recent calls that go on, and those that are over.
+func (f *ProblemFinder) callProblems() (current, over []view.Problem) {
 	failures := f.recentFailures()
-	var found []view.Problem
+	f.recoveryQueries = nil
 	for realm := range f.reporter.realms.All {
 		if realm.Access.Load() == nil { // a deleted realm keeps its statistics until Set.Forget drops it
 			continue
 		}
 		for figures := range realm.Dealer.Figures {
-			current := totalsOf(figures)
-			if current.all == 0 {
+			counted := totalsOf(figures)
+			if counted.all == 0 {
 				continue
 			}
-			subject := view.Subject{Realm: realm.Name, URI: figures.URI, Match: v1alpha1.MatchPolicy(figures.Match.String())}
-			recent := f.window(figures).recent(f.reporter.realms.Replica, current)
+			subject := subjectOfFigures(realm.Name, figures)
+			recent := f.window(figures).recent(f.reporter.realms.Replica, counted)
 			recent.SetExamples(failures[subject])
 			service, _ := f.index.Lookup(subject.Realm, subject.Match, subject.URI)
 			if service != nil {
 				subject.Service = service.ID()
 			}
-			found = append(found, view.EvaluateCalls(subject, recent)...)
+			for _, problem := range view.EvaluateCalls(subject, recent) {
+				if f.isOver(&problem, figures) {
+					over = append(over, problem)
+				} else {
+					current = append(current, problem)
+				}
+			}
 		}
 	}
-	return found
+	return current, over
+}
+
+// notices returns the notices about frozen callees of undeclared procedures, and about refused callees that are not missed.
+func (f *ProblemFinder) notices() []view.Problem {
+	problems, missing := f.findRecent()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	_, frozen := f.frozenCallees()
+	_, refused := f.refusals(problems, missing)
+	return view.NewProblems(append(frozen, refused...)).Problems
 }

@@ -78,6 +78,8 @@ type callWindow struct {
 	before totals
 	// samples holds the call counters at later times, the oldest first. Consecutive samples differ.
 	samples []sample
+	// answeredElsewhere is the time of the latest failure since which a caller at another router is known to have been answered.
+	answeredElsewhere time.Time
 }
 
 type sample struct {

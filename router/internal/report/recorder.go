@@ -55,6 +55,8 @@ type Recorder struct {
 	reporter *Reporter
 	finder   *ProblemFinder
 	members  map[cluster.MemberID]*memberState
+	// departed holds, during one run of recordChanges, the routers that have left. Their last messages may be pending.
+	departed map[cluster.MemberID]*memberState
 	links    map[string]linkState // keyed by the other router's name
 	subjects map[view.Subject]*subjectState
 	// routerLeft is when a router was last lost or began to stop. routerLeaving is the same, but keeps advancing while a
@@ -116,6 +118,7 @@ func NewRecorder(logger *slog.Logger) *Recorder {
 		incidentLog:     incidentLog{logger: logger},
 		wake:            make(chan struct{}, 1),
 		members:         map[cluster.MemberID]*memberState{},
+		departed:        map[cluster.MemberID]*memberState{},
 		lastCallCounts:  map[*dealer.Figures]*countedCalls{},
 		subjects:        map[view.Subject]*subjectState{},
 		series:          map[view.Subject]*subjectSeries{},
@@ -192,6 +195,7 @@ func (r *Recorder) Run(ctx context.Context, finder *ProblemFinder, serving func(
 			r.recordChanges() // before sample, so that calls can be attributed to the latest changes
 			r.broadcastReleasedLeases()
 			r.sample(time.Now())
+			r.askAboutRecoveries()
 			step.Reset(untilNextSample())
 		case done := <-r.stopping:
 			r.transferHistory()
@@ -263,6 +267,8 @@ func (r *Recorder) recordChanges() {
 		r.instanceExits = nil
 	}
 	r.applyPeerMessages(pending.peerMessages)
+	r.noteLostCalls()
+	r.sendDeliveries()
 }
 
 // add appends change to the history. Called with mu held.

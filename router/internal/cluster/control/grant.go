@@ -123,7 +123,7 @@ func (m *Machine) decideGrant(from *Peer, a *registerRequest) *registrationGrant
 			key.URI, declared.Invoke, existing)}
 	case declared != nil && declared.Invoke != invoke:
 		return &registrationGrant{Error: wamp.ErrInvocationPolicyMismatch, Text: fmt.Sprintf(
-			"%q is declared with invoke %q, this registration asks for %q; register with invoke %q",
+			"%q is declared with invoke %q, this registration asks for %q; register with invoke %q, or declare enforcement: Override",
 			key.URI, declared.Invoke, invoke, declared.Invoke)}
 	}
 	if key.IsService() && (invoke == registry.RoundRobin || invoke == registry.Random) {

@@ -1,0 +1,82 @@
+package dealer
+
+import (
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
+)
+
+// failureRhythms records when the calls of a procedure have gone wrong, separately for each problem that they can raise.
+type failureRhythms struct {
+	mu                     sync.Mutex
+	unserved, failed, slow view.FailureRhythm
+}
+
+// of returns the record for view.CallsUnserved, view.CallsFail or view.CallsSlow. Called with mu held.
+func (r *failureRhythms) of(reason view.Reason) *view.FailureRhythm {
+	switch reason {
+	case view.CallsUnserved:
+		return &r.unserved
+	case view.CallsSlow:
+		return &r.slow
+	}
+	return &r.failed
+}
+
+// noteAnswer records that the application has answered a call at the given time. The call must already be counted.
+func (f *Figures) noteAnswer(via *backlog.Via, at backlog.Moment) {
+	f.shards[via.Number()%shardCount].Load().lastAnswer.Store(int64(at))
+}
+
+// LastAnswer returns when the application last answered a call with a result or an error of its own, or the zero time.
+func (f *Figures) LastAnswer() time.Time {
+	var last time.Time
+	for i := range f.shards {
+		s := f.shards[i].Load()
+		if s == nil {
+			continue
+		}
+		if at := backlog.Moment(s.lastAnswer.Load()); at != 0 && at.Time().After(last) {
+			last = at.Time()
+		}
+	}
+	return last
+}
+
+// countCause counts a call that has failed or was slow.
+func (f *Figures) countCause(cause calllog.Cause) {
+	f.causes[cause].Add(1)
+	switch cause {
+	case calllog.NoCallee:
+		f.noteFailure(view.CallsUnserved)
+	case calllog.RuntimeError, calllog.TimedOut, calllog.GivenUp, calllog.Lost, calllog.Refused:
+		f.noteFailure(view.CallsFail)
+	}
+}
+
+// noteFailure records a call that counts towards the problem with the given reason.
+func (f *Figures) noteFailure(reason view.Reason) {
+	if f.rhythms.Load() == nil {
+		f.rhythms.CompareAndSwap(nil, &failureRhythms{})
+	}
+	rhythms := f.rhythms.Load()
+	rhythms.mu.Lock()
+	defer rhythms.mu.Unlock()
+	rhythms.of(reason).Add(time.Now(), f.LastAnswer())
+}
+
+// Recovered reports whether the failures behind view.CallsUnserved, view.CallsFail or view.CallsSlow are over, and returns the
+// time of the last of them. answeredElsewhere is a time since which a caller at another router was answered, or zero.
+func (f *Figures) Recovered(reason view.Reason, answeredElsewhere time.Time) (last time.Time, over bool) {
+	rhythms := f.rhythms.Load()
+	if rhythms == nil {
+		return time.Time{}, false
+	}
+	rhythms.mu.Lock()
+	defer rhythms.mu.Unlock()
+	rhythm := rhythms.of(reason)
+	return rhythm.Last, rhythm.IsOver(time.Now(), f.LastAnswer(), !answeredElsewhere.Before(rhythm.Last))
+}

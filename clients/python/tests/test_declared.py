@@ -1,11 +1,12 @@
 """Tests that a result has only the fields that its annotation declares, with the default settings."""
 
+import abc
 import dataclasses
 import functools
 import importlib.util
 import unittest
 from collections.abc import AsyncIterator, Awaitable, Iterable, Iterator, Mapping, Sequence
-from typing import Annotated, Any, Generic, NamedTuple, NewType, Optional, TypedDict, TypeVar
+from typing import Annotated, Any, Generic, NamedTuple, NewType, Optional, Protocol, TypedDict, TypeVar
 
 from wamp_service import Service
 from wamp_service.testing import TestClient
@@ -48,6 +49,24 @@ class UserPage(Page[User]):
 
 class Row(TypedDict):
     user: User
+
+
+class TeamRow(TypedDict):
+    user: "Team | Unrelated"
+
+
+class Named(Protocol):
+    name: str
+
+
+class Entity(abc.ABC):  # noqa: B024
+    pass
+
+
+@dataclasses.dataclass
+class Device(Entity):
+    name: str = "ann"
+    secret: str = "s"
 
 
 class Pair(NamedTuple):
@@ -109,6 +128,42 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
             (Page, Page([ANN]), {"rows": [WHOLE]}),
             (User, {"data": 1}, {"data": 1}),
             ("any text", ANN, WHOLE),
+        )
+
+    async def test_value_of_another_member_of_a_union_stays_whole(self) -> None:
+        await self.check(
+            (Row | TeamRow, {"user": WHOLE, "secret": "s"}, {"user": WHOLE}),
+            (Row | TeamRow, {"user": ANN}, {"user": PUBLIC}),
+            (TeamRow | dict[str, User], {"user": WHOLE}, {"user": WHOLE}),
+            (TeamRow | dict[str, User], {"other": WHOLE}, {"other": PUBLIC}),
+            (User | Named, Device(), WHOLE),
+            (User | Entity, Device(), WHOLE),
+            (User | Entity, Unrelated(), PUBLIC),
+            ("User | Imported", WHOLE, WHOLE),
+            ("User | Imported", ANN, PUBLIC),
+            ("list[User] | Imported", [WHOLE, ANN], [WHOLE, PUBLIC]),
+        )
+
+    @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs pydantic")
+    async def test_extra_fields_and_aliases_that_a_class_declares_stay(self) -> None:
+        import pydantic
+        import typing_extensions
+
+        class Login(pydantic.BaseModel):
+            name: str
+            password: str = pydantic.Field(validation_alias="secret")
+
+        @pydantic.dataclasses.dataclass(config={"extra": "allow"})
+        class Open:
+            name: str
+
+        typed_dict: Any = typing_extensions.TypedDict
+        await self.check(
+            (Login, WHOLE, WHOLE),
+            (Open, WHOLE, WHOLE),
+            (typed_dict("Extra", {"name": str}, extra_items=str), WHOLE, WHOLE),
+            (typed_dict("Plain", {"name": str}), WHOLE, PUBLIC),
+            (User | pydantic.BaseModel, Login.model_validate(WHOLE), {"name": "ann", "password": "s"}),
         )
 
     async def test_name_that_only_type_checkers_import_is_found_in_the_value(self) -> None:

@@ -5,9 +5,9 @@ import importlib.util
 import re
 import unittest
 from collections.abc import Iterator
-from typing import Any
+from typing import Annotated, Any
 
-from wamp_service import ApplicationError, CallError, Incoming
+from wamp_service import ApplicationError, CallError, Incoming, Service
 from wamp_service.testing import TestClient
 
 from .router import ERROR, INVOCATION, RouterTest, soon
@@ -74,6 +74,23 @@ class FailuresTest(RouterTest):
         await self.serve(lambda: [Report()])
         self.peer.send(INVOCATION, 1, 1, {})
         text = "the answer of com.p cannot be sent: result[0]: the value of type Report cannot be converted"
+        self.assertEqual((await self.peer.expect(ERROR))[4:], ["wamp.error.invalid_payload", [text]])
+        self.assertIn("hunter2", self.log[-1])
+
+    @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs pydantic")
+    async def test_message_of_a_validator_of_a_result_stays_in_the_log(self) -> None:
+        import pydantic
+
+        def refuse(value: str) -> str:
+            raise ValueError(f"{value} is too short")
+
+        def handler() -> list[Annotated[str, pydantic.AfterValidator(refuse)]]:
+            return ["hunter2"]
+
+        self.service = Service(self.address, validate_results=True)
+        await self.serve(handler)
+        self.peer.send(INVOCATION, 1, 1, {})
+        text = "the answer of com.p cannot be sent: result.0: does not fit the annotation"
         self.assertEqual((await self.peer.expect(ERROR))[4:], ["wamp.error.invalid_payload", [text]])
         self.assertIn("hunter2", self.log[-1])
 

@@ -51,9 +51,13 @@ class UnsendableTest(unittest.IsolatedAsyncioTestCase):
     async def test_number_in_a_model_does_not_become_null(self) -> None:
         import pydantic
 
+        class Float64(float):  # as in NumPy
+            pass
+
         cases: list[tuple[Any, Any, str]] = [
             (float, math.inf, ""),
             (Any, math.inf, ""),
+            (Any, Float64(math.inf), ""),
             (dict[str, Any], {"a": [math.inf]}, ".a[0]"),
             (Iterable[Any], [math.inf], "[0]"),
         ]

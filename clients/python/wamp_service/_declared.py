@@ -107,10 +107,13 @@ class Shape:
         self._classes = [member for member in members if isinstance(member.kind, type)]
         records = [member for member in self._classes if _has_fields(member.kind)]
         self._records = [_Record(each) if each.arguments else _plain_record(each.kind) for each in records]
-        self._unresolved = {each.kind.__name__ for each in self._classes if isinstance(each.kind, _Unresolved)}
+        # An unresolved name may be a TypedDict or an alias, so it is an alternative for each part of a value too.
+        self._unresolved = [member for member in self._classes if isinstance(member.kind, _Unresolved)]
         others = [member for member in self._classes if not _has_fields(member.kind)]
         self._mappings = [member for member in others if issubclass(member.kind, Mapping)]
         self._sequences = [member for member in others if _is_sequence(member.kind)]
+        self._bases = [each.kind for each in others if not _is_sequence(each.kind)]
+        self._entries: dict[tuple[tuple[_Record, str | None], ...], Shape | None] = {}
         # pydantic writes the fields of these classes by their annotations, so an instance needs no further work.
         self._models = {each.kind for each in self._classes if "__pydantic_serializer__" in vars(each.kind)}
         self._restricts = bool(self._records or self._unresolved or self._mappings or self._sequences)
@@ -118,17 +121,14 @@ class Shape:
     @functools.cached_property
     def items(self) -> "Shape":
         """The shape of the items of a list or stream."""
-        return Shape(hint for member in self._sequences for hint in _item_hints(member))
-
-    @functools.cached_property
-    def _values(self) -> "Shape":
-        return Shape(each.arguments[-1] if each.arguments else each.beside(Any) for each in self._mappings)
+        hints = [hint for member in self._sequences for hint in _item_hints(member)]
+        return Shape(hints + self._unresolved if hints else [])
 
     @functools.cached_property
     def _positions(self) -> "list[Shape]":
         """The shape of each item, if the only sequence is a tuple of a fixed length."""
         [only, *others] = self._sequences
-        if others or not issubclass(only.kind, tuple) or ... in typing.get_args(only.annotation):
+        if others or self._unresolved or not issubclass(only.kind, tuple) or ... in typing.get_args(only.annotation):
             return []
         return [Shape([hint]) for hint in _item_hints(only)]
 
@@ -148,7 +148,9 @@ class Shape:
         else:
             return value
         record = self._record_of(kind)
-        return record.restrict(written, value) if record and isinstance(written, dict) else self.restrict(written)
+        if record and isinstance(written, dict):
+            return record.restrict(written, value)
+        return written if any(_may_extend(kind, base) for base in self._bases) else self.restrict(written)
 
     def _restrict_sequence(self, value: list[Any] | tuple[Any, ...]) -> Any:
         if self._sequences and len(self._positions) == len(value):
@@ -156,11 +158,28 @@ class Shape:
         return [self.items.restrict(item) for item in value] if self.items._restricts else value
 
     def _restrict_dict(self, value: dict[Any, Any]) -> Any:
-        if self._mappings:
-            values = self._values
-            return {key: values.restrict(item) for key, item in value.items()} if values._restricts else value
-        record = max(self._records, key=lambda record: record.shared_keys(value), default=None)
-        return record.restrict(value, value) if record and record.shared_keys(value) else value
+        """Keeps what any of the likeliest alternatives declares, since a dictionary does not name its class."""
+        shared = {record: count for record in self._records if (count := record.shared_keys(value))}
+        most = max(shared.values(), default=0)
+        records = [record for record, count in shared.items() if count == most or record.allows_extra]
+        if not records:
+            values = self._entry_shape(()) if self._mappings else None
+            if not values or not values._restricts:
+                return value
+            return {key: values.restrict(item) for key, item in value.items()}
+        if len(records) == 1 and not self._mappings and not self._unresolved:
+            return records[0].restrict(value, value)
+        shapes = {key: self._entry_shape(tuple((each, each.keys.get(key)) for each in records)) for key in value}
+        return {key: shape.restrict(value[key]) for key, shape in shapes.items() if shape}
+
+    def _entry_shape(self, fields: "tuple[tuple[_Record, str | None], ...]") -> "Shape | None":
+        """Returns the shape of a dictionary's entry, or None if it is undeclared. fields has its name in each class."""
+        if fields not in self._entries:
+            hints = [record.hint_of(name) for record, name in fields if name or record.allows_extra]
+            hints += [each.arguments[-1] if each.arguments else each.beside(Any) for each in self._mappings]
+            hints += self._unresolved
+            self._entries[fields] = Shape(hints) if hints else None
+        return self._entries[fields]
 
     def _record_of(self, kind: type) -> "_Record | None":
         """Returns the declared class that is nearest to kind among its bases."""
@@ -168,7 +187,7 @@ class Shape:
             for record in self._records:
                 if record.kind is base:
                     return record
-            if base.__name__ in self._unresolved and _has_fields(base):
+            if any(each.kind.__name__ == base.__name__ for each in self._unresolved) and _has_fields(base):
                 return _plain_record(base)
         return None
 
@@ -179,9 +198,9 @@ class _Record:
     def __init__(self, hint: _Hint) -> None:
         self.kind = hint.kind
         self._hint = hint
-        self._keys = _keys_of(self.kind)
+        self.keys = _keys_of(self.kind)
         self._model_fields = _model_fields(self.kind)
-        self._allows_extra = getattr(self.kind, "model_config", {}).get("extra") == "allow"
+        self.allows_extra = _allows_extra(self.kind)
         decorators = getattr(self.kind, "__pydantic_decorators__", None)
         self._writes_own_keys = bool(decorators and (decorators.model_serializers or has_own_dump(self.kind)))
 
@@ -189,23 +208,27 @@ class _Record:
     def _shapes(self) -> dict[str, Shape]:
         return {name: Shape([hint]) for name, hint in _field_hints(self._hint).items()}
 
+    def hint_of(self, name: str | None) -> _Hint:
+        """Returns the annotation of a field. It is Any for a computed or extra one."""
+        return _field_hints(self._hint).get(name or "") or self._hint.beside(Any)
+
     def shared_keys(self, value: dict[Any, Any]) -> int:
-        return len(self._keys.keys() & value.keys())
+        return len(self.keys.keys() & value.keys())
 
     def restrict(self, written: dict[Any, Any], source: Any) -> dict[Any, Any]:
         """Returns the declared entries of written, which has the fields of the object or dictionary source."""
         is_dict = source is written
         kind: type = type(source)
-        keys = self._keys if is_dict else _keys_of(kind)
+        keys = self.keys if is_dict else _keys_of(kind)
         model_fields = _model_fields(kind)
         extra = getattr(source, "__pydantic_extra__", None) or {}
         kept = {}
         for key, item in written.items():
             name = keys.get(key)
             if name is None:
-                if self._allows_extra or (self._writes_own_keys and key not in extra and not is_dict):
+                if self.allows_extra or (self._writes_own_keys and key not in extra and not is_dict):
                     kept[key] = item
-            elif name in self._keys:
+            elif name in self.keys:
                 # pydantic has written an inherited field by its annotation, perhaps with a serializer of other keys.
                 own = model_fields.get(name)
                 is_inherited = (
@@ -265,6 +288,20 @@ def _has_fields(kind: type) -> bool:
     return dataclasses.is_dataclass(kind) or (is_model_class and not _is_root_model(kind))
 
 
+def _allows_extra(kind: type) -> bool:
+    """Reports whether a class declares that its values have further fields."""
+    config = getattr(kind, "model_config", None) or getattr(kind, "__pydantic_config__", None) or {}
+    items = getattr(kind, "__extra_items__", None)  # of a TypedDict. Its default is None or NoExtraItems
+    return config.get("extra") == "allow" or not (items is None or repr(items).endswith(("NoExtraItems", ".Never")))
+
+
+def _may_extend(kind: type, base: type) -> bool:
+    try:
+        return issubclass(kind, base)
+    except TypeError:  # base is a protocol, which only a type checker can match
+        return True
+
+
 def _is_sequence(kind: type) -> bool:
     if issubclass(kind, str | bytes | bytearray | Mapping) or hasattr(kind, "__pydantic_serializer__"):
         return False
@@ -310,7 +347,9 @@ def _keys_of(kind: type) -> dict[str, str]:
         return {name: name for name in names}
     computed = {name: each.info for name, each in vars(kind)["__pydantic_decorators__"].computed_fields.items()}
     fields = {**_model_fields(kind), **computed}
-    keys = {name: name for name in fields}
+    inputs = {name: getattr(field, "validation_alias", None) for name, field in fields.items()}
+    keys = {alias: name for name, alias in inputs.items() if isinstance(alias, str)}
+    keys.update({name: name for name in fields})
     for attribute in "alias", "serialization_alias":
         keys.update({getattr(field, attribute, None) or name: name for name, field in fields.items()})
     return keys

@@ -173,8 +173,10 @@ def _collect_types(value: Any, found: set[type]) -> None:
     if isinstance(value, dict):
         value = value.values()
     elif not isinstance(value, _COLLECTIONS):
-        if type(value) is not float or not math.isfinite(value):
+        if not isinstance(value, float):
             found.add(type(value))
+        elif not math.isfinite(value):
+            found.add(float)  # also for a subclass, such as NumPy's float64
         return
     for item in value:
         if type(item) not in SCALARS or (type(item) is float and not math.isfinite(item)):

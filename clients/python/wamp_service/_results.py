@@ -52,6 +52,8 @@ def result_converter(uri: str, handler: Callable[..., Any]) -> Callable[[Any], A
         try:
             return holder.model_construct(validate(adapter, value, "result"))
         except MismatchError as error:
-            raise PayloadError(INVALID_PAYLOAD, str(error)) from None
+            # The message of a validator can quote the value, so the caller gets only the places.
+            reason = f"{', '.join(error.places)}: does not fit the annotation"
+            raise PayloadError(INVALID_PAYLOAD, reason, error) from None
 
     return convert

@@ -10,7 +10,7 @@ import operator
 import sys
 import typing
 import weakref
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from types import GenericAlias, ModuleType, UnionType
 from typing import Annotated, Any
@@ -29,6 +29,10 @@ _exposes_input_cache: "weakref.WeakKeyDictionary[Any, bool]" = weakref.WeakKeyDi
 
 class MismatchError(Exception):
     """A value does not fit its annotation. The text names the field."""
+
+    def __init__(self, text: str, places: Sequence[str] = ()) -> None:
+        super().__init__(text)
+        self.places = places  # the fields at fault, if pydantic has refused them
 
 
 def require_pydantic(option: str) -> ModuleType:
@@ -221,8 +225,9 @@ def validate(adapter: Any, value: Any, name: str) -> Any:
         return _validate_python_or_json(adapter, value)
     except sys.modules["pydantic"].ValidationError as error:  # an import would take as long as the validation
         # Build the message from the error's parts, because pydantic's own text quotes the value.
-        found = [f"{'.'.join(map(str, (name, *e['loc'])))}: {e['msg']}" for e in error.errors()[:_MAX_FIELDS]]
-        raise MismatchError("; ".join(found)) from None
+        found = [(".".join(map(str, (name, *e["loc"]))), e["msg"]) for e in error.errors()[:_MAX_FIELDS]]
+        text = "; ".join(f"{place}: {message}" for place, message in found)
+        raise MismatchError(text, [place for place, _ in found]) from None
 
 
 def _validate_python_or_json(adapter: Any, value: Any) -> Any:

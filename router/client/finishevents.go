@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -69,9 +70,7 @@ func (c *Client) hasBusyQueues() bool { return len(c.busyQueues.list()) > 0 }
 // handle. It keeps idle subscriptions, since a handler or an open call may depend on their events.
 func (c *Client) finishBusySubscriptions() bool {
 	for _, q := range c.busyQueues.list() {
-		sub := q.owner.Load()
-		sub.finishing.Store(true)
-		sub.beginRelease()
+		q.owner.Load().finish()
 	}
 	if s := c.current.Load(); s != nil {
 		s.mu.Lock()
@@ -82,6 +81,26 @@ func (c *Client) finishBusySubscriptions() bool {
 		}
 	}
 	return c.hasBusyQueues()
+}
+
+// finishSubscriptions ends the remaining subscriptions, and waits until their last events are handled. Otherwise those would
+// arrive behind GOODBYE, when their handlers can no longer call or publish. It returns what is left of limit.
+func (c *Client) finishSubscriptions(ctx context.Context, limit time.Duration) time.Duration {
+	for _, b := range c.bindings() {
+		if b.subscription != nil {
+			b.subscription.finish()
+		}
+	}
+	answersDue := time.Now().Add(lateWorkGrace) // a frozen router must not use up limit
+	return waitWhile(limit, func() bool {
+		return c.finishBusySubscriptions() && ctx.Err() == nil && (time.Now().Before(answersDue) || c.hasBusyQueues())
+	})
+}
+
+// finish ends the subscription for a stop. Its handler still gets the events that precede the router's answer.
+func (sub *Subscription) finish() {
+	sub.finishing.Store(true)
+	sub.beginRelease()
 }
 
 // dropUnhandledEvents keeps further handlers from starting. It logs the events that remain, and returns an error if there are

@@ -65,6 +65,49 @@ func TestStopWaitsForAnEventDuringTheLastCall(t *testing.T) {
 	})
 }
 
+// An event that arrives just after the stop has begun finds its handler idle.
+func TestHandlerOfTheLastEventCanCallAndPublish(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"Service", "Service with an open call", "Client"} {
+		routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+			other := dial(t, virtual(c, 0))
+			register(t, other, "com.mail", echo)
+			register(t, other, "com.slow", func(context.Context, *client.Invocation) (any, error) {
+				time.Sleep(3 * time.Second)
+				return nil, nil
+			})
+			service := newService(c, "one", 0)
+			stop := startService(t, service)
+			relay := service.Client()
+			call := service.Call
+			switch kind {
+			case "Service with an open call":
+				go func() { _, _ = service.Call(t.Context(), "com.slow") }()
+			case "Client":
+				relay = dial(t, virtual(c, 0))
+				call = relay.Call
+				stop = func() { must.Succeed(t, relay.Shutdown(t.Context())) }
+			}
+			outcome := make(chan error, 1)
+			sub := must.Value(relay.Subscribe(t.Context(), "com.placed", func(e *client.Event) {
+				_, err := call(e.Context(), "com.mail")
+				outcome <- errors.Join(err, relay.Publish(e.Context(), "com.mailed"))
+			}))
+			time.Sleep(time.Second)
+			c.Net.SetDelay(networkDelay, 0)
+			must.Succeed(t, other.Publish(t.Context(), "com.placed", client.Options{"acknowledge": false}))
+			time.Sleep(networkDelay * 3 / 2)
+			stop()
+			if err := receive(t, outcome); err != nil {
+				t.Errorf("%s: the handler's requests failed: %v", kind, err)
+			}
+			if err := sub.Err(); !errors.Is(err, client.ErrClosed) {
+				t.Errorf("%s: the subscription ended with %v, want ErrClosed", kind, err)
+			}
+		})
+	}
+}
+
 func TestStopGivesUpOnABlockedEventHandler(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {

@@ -1,6 +1,6 @@
 // Runs services as the main program.
 'use strict';
-const { CallError, isCanceledByStop, isFromStop, trace } = require('./errors');
+const { isCanceledByStop, isFromStop, trace } = require('./errors');
 const { Flag, settled, waitAny } = require('./flag');
 const { platform } = require('./node/index');
 
@@ -46,7 +46,7 @@ async function run(services, main) {
       if (!interrupted || !causedByStop) throw error;
     });
   } else if (program) {
-    await watchLateFailure(program, logger(), signaled.isSet);
+    await watchLateFailure(program, logger());
   }
 }
 
@@ -72,24 +72,18 @@ function failUnlessFinished(program, signal, status, logger) {
  * that a main function that only awaits stop() can finish.
  * @param {Promise<unknown>} program
  * @param {import('..').Logger} logger
- * @param {boolean} signaled
  */
-async function watchLateFailure(program, logger, signaled) {
-  // True once run() has returned. A correct program may then close resources that main still uses, so only a CallError from main sets the
-  // exit status.
-  let abandoned = false;
-  program.catch((error) => reportLateFailure(error, logger, !signaled && (!abandoned || error instanceof CallError)));
+async function watchLateFailure(program, logger) {
+  program.catch((error) => reportLateFailure(error, logger));
   await platform.yieldToLoop();
-  abandoned = true;
 }
 
 /**
- * Logs an error that the program's main function throws after the services have stopped.
+ * Logs an error that the program's main function throws after the services have stopped, and makes the process fail.
  * @param {any} error
  * @param {import('..').Logger} logger
- * @param {boolean} setsStatus
  */
-function reportLateFailure(error, logger, setsStatus) {
+function reportLateFailure(error, logger) {
   if (isFromStop(error)) return;
   // An AbortError is not a failure: programs use it to end their main function on purpose.
   if (error?.name === 'AbortError') {
@@ -97,7 +91,7 @@ function reportLateFailure(error, logger, setsStatus) {
     return;
   }
   logger.error(`main failed: ${trace(error)}`);
-  if (setsStatus) platform.atExit?.(() => 1);
+  platform.atExit?.(() => 1);
 }
 
 module.exports = { latestRuns, run };

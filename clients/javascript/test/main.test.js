@@ -22,6 +22,7 @@ const signaled = 'process.kill(process.pid); while (!service.stopping) await sle
 
 for (const [name, work, status, logged] of [
   ['a call that found no router before the stop', 'await service.call("com.p", [], { timeout: 1 })', 1, /ERROR .*not_connected/],
+  ['an error before the stop', 'throw new Error("no disk")', 1, /ERROR .*no disk/],
   ['an error after a signal', `${signaled}; throw new Error("no disk")`, 143, /ERROR .*no disk/],
   ['a return after a signal', signaled, 0],
   ['an abort', 'await sleep(1, null, { signal: AbortSignal.abort() })', 0, /WARNING .*AbortError/],
@@ -57,7 +58,7 @@ test('any error fails a script that ends with the stop', async (t) => {
   assert.match(log, /no disk/);
 });
 
-test('a main that fails because the program closes its input after run keeps the exit status 0', async (t) => {
+test('a main that fails after run has returned gives the exit status 1', async (t) => {
   const { address } = await setUp(t);
   const { status, log } = await runCode(address, `
     const input = new (require('node:stream').PassThrough)();
@@ -65,7 +66,7 @@ test('a main that fails because the program closes its input after run keeps the
     service.run(async () => {
       for await (const line of input) await service.publish('com.t', [line]);
     }).then(() => input.destroy());`);
-  assert.equal(status, 0, log);
+  assert.equal(status, 1, log);
   assert.match(log, /Premature close/);
 });
 

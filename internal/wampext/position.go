@@ -27,6 +27,9 @@ const (
 	// SubscriberKey is an option of a SUBSCRIBE with PositionKey. Its value is a random string that a client uses in all its
 	// sessions, so that a replay omits the events that its earlier sessions have published with exclude_me.
 	SubscriberKey = "_subscriber"
+	// AllRetainedKey is an option of a SUBSCRIBE with PositionKey and get_retained. If it is true, the subscriber also gets the
+	// retained events that precede its position.
+	AllRetainedKey = "_all_retained"
 	// NoticeKey marks an EVENT that is a notice from the router, and not a publication. Its value is StartNotice or
 	// GapNotice.
 	NoticeKey   = "_notice"

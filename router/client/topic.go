@@ -104,7 +104,11 @@ func (sub *Subscription) optionsIn(s *session) Options {
 		t.position = "" // a later replay from there would repeat the events of this session
 		return sub.options
 	}
-	return merged(sub.options, Options{wampext.PositionKey: t.position, wampext.SubscriberKey: sub.c.subscriberID})
+	options := merged(sub.options, Options{wampext.PositionKey: t.position, wampext.SubscriberKey: sub.c.subscriberID})
+	if t.position != "" && sub.wantsRetained() && !sub.handlers.follows { // Subscribe gets the retained events in each session
+		options[wampext.AllRetainedKey] = true
+	}
+	return options
 }
 
 // handleSubscribed records that the router of s has accepted sub. After a reconnect without a known position, it reports a

@@ -18,7 +18,7 @@ const { handling } = require('./traces');
  * @property {string} match
  * @property {EventHandler<any, Kwargs, Required<Event>>} handler
  * @property {string | undefined} position the history position of the last event passed to the handler, where the next start of the Service
- *   resumes. It is undefined with resume: false
+ *   resumes unless byDefault is true. It is undefined with resume: false
  * @property {boolean} [byDefault] true without the option resume. It then resumes only at a router that announces x_resumes
  * @property {Origin} [origin] the run of an onSession step that has made it
  * @property {Hook[]} [hooks] undefined for the subscription of Service.events
@@ -60,9 +60,10 @@ class Subscription {
    */
   constructor(declaration, owner) {
     this.declaration = declaration;
-    this.position = declaration.position;
+    // By default, a new start gets no replay: the program may have stopped for a log-out.
+    this.position = declaration.byDefault ? '' : declaration.position;
     /** Whether the handler continues from a position, and so has had the retained events that the history covers. */
-    this.continues = Boolean(declaration.position);
+    this.continues = Boolean(this.position);
     this.#owner = owner;
     this.#queue = new Backlog(owner.maxBacklog);
   }

@@ -143,11 +143,14 @@ class Topic {
     // A position that this router does not advance would later replay the events that it has delivered.
     if (fresh && !resumes && this.#position) this.#forgetPositions();
     const retained = this.#chooseRetained(session, fresh);
+    // By default, a handler gets the retained events in each session.
+    const wantsAll = retained.size > 0 && Boolean(this.#position) && session !== this.#session && !this.#insistsOnResume();
     const options = {
       match: this.#match,
       _position: resumes ? this.#position : undefined,
       _subscriber: resumes ? session.settings.subscriber : undefined,
       get_retained: retained.size > 0 || undefined,
+      _all_retained: wantsAll || undefined,
     };
     const { answer, id: request } = session.request(SUBSCRIBE, fields(options, this.uri), ([, , id]) => {
       this.#session = session;
@@ -174,7 +177,12 @@ class Topic {
    */
   #resumesIn(session) {
     const offered = session.abilities.x_resumes === true;
-    return [...this.subscriptions].some(({ position, declaration }) => position !== undefined && (offered || !declaration.byDefault));
+    return offered ? [...this.subscriptions].some(({ position }) => position !== undefined) : this.#insistsOnResume();
+  }
+
+  /** Reports whether a handler has set the option resume to true or to a position. */
+  #insistsOnResume() {
+    return [...this.subscriptions].some(({ position, declaration }) => position !== undefined && !declaration.byDefault);
   }
 
   /**

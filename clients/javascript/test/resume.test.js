@@ -3,7 +3,7 @@
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { CALL, SUBSCRIBE, SUBSCRIBED, setUp, until } = require('./router');
+const { CALL, GOODBYE, SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED, setUp, until } = require('./router');
 
 const RESUMES = { x_resumes: true };
 
@@ -57,6 +57,36 @@ test('a handler that is added during an outage gets all retained events', async 
   assert.equal((await peer.acceptSubscription(5, [{ retained: true }, 'state'])).get_retained, true);
   await until(() => got.length === 2);
   assert.deepEqual(got, ['first', 'state']);
+});
+
+for (const [resume, all] of [[undefined, true], [true, undefined]]) {
+  test(`with resume: ${resume}, a new session asks for ${all ? 'all' : 'only the missing'} retained events`, async (t) => {
+    const { service, join } = await setUp(t);
+    const got = [];
+    service.subscribe('com.t', ([name]) => got.push(name), { retained: true, resume });
+    const peer = await join(RESUMES);
+    await peer.acceptSubscription(5, [{ _position: '1' }, 'a']);
+    await until(() => got.length === 1);
+    peer.socket.terminate();
+    const options = await (await join(RESUMES)).acceptSubscription(5);
+    assert.deepEqual([options._position, options.get_retained, options._all_retained], ['1', true, all]);
+  });
+}
+
+test('by default, a new start gets no replay', async (t) => {
+  const { service, join } = await setUp(t);
+  const got = [];
+  service.subscribe('com.t', ([name]) => got.push(name));
+  const peer = await join(RESUMES);
+  await peer.acceptSubscription(5, [{ _position: '1' }, 'a']);
+  await until(() => got.length === 1);
+  const stopped = service.stop();
+  peer.send(UNSUBSCRIBED, (await peer.expect(UNSUBSCRIBE))[1]);
+  await peer.expect(GOODBYE);
+  peer.send(GOODBYE, {}, 'wamp.close.goodbye_and_out');
+  await stopped;
+  service.start();
+  assert.equal((await (await join(RESUMES)).acceptSubscription(5))._position, '');
 });
 
 test("a call's timeout runs once the earlier subscriptions are answered", async (t) => {

@@ -1,6 +1,8 @@
 """Tests that subscriptions resume by default, and that the steps of on_session replace their earlier handlers."""
 
 import asyncio
+import sys
+import unittest
 from typing import Any
 
 from wamp_service import Subscription
@@ -71,6 +73,20 @@ class ResumeTest(RouterTest):
         self.assertNotIn("get_retained", await self.reconnect(True))
         self.assertIn("get_retained", await accept(self.peer))
 
+    async def resume_with_retained(self, resume: bool | None) -> Any:
+        got: list[int] = []
+        self.service.subscribe("com.t", retained=True, resume=resume)(got.append)
+        await self.reconnect(True)
+        self.peer.send(EVENT, 5, 1, {"_position": "a"}, [1])
+        await self.until(lambda: got)
+        return await self.reconnect(True)
+
+    async def test_default_asks_for_all_retained_events_in_each_session(self) -> None:
+        self.assertIs((await self.resume_with_retained(None)).get("_all_retained"), True)
+
+    async def test_true_asks_only_for_the_retained_events_that_the_history_lacks(self) -> None:
+        self.assertNotIn("_all_retained", await self.resume_with_retained(True))
+
     async def test_handler_of_autobahn_gets_no_notice(self) -> None:
         got: list[object] = []
         self.service.subscribe("com.t")(lambda *_: None)
@@ -102,6 +118,19 @@ class ResumeTest(RouterTest):
 
 
 class StepsTest(RouterTest):
+    @unittest.skipIf(sys.version_info < (3, 11), "needs Task.cancelling")
+    async def test_step_that_awaits_a_canceled_task_does_not_end_the_later_ones(self) -> None:
+        async def end_heartbeat() -> None:
+            heartbeat = asyncio.create_task(asyncio.sleep(60))
+            heartbeat.cancel()
+            await heartbeat
+
+        online: list[bool] = []
+        self.service.on_session(end_heartbeat)
+        self.service.on_session(lambda: online.append(True))
+        await self.join()
+        await self.until(lambda: online)
+
     async def test_each_run_of_a_step_replaces_its_own_subscriptions(self) -> None:
         got: list[str] = []
         handles: list[Subscription] = []

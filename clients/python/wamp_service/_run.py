@@ -525,11 +525,10 @@ class Run:
             with contextlib.closing(Worker(self.runtime.threads, step)) as worker:
                 await worker.invoke(step, (), {})
         except asyncio.CancelledError:
-            # The callback has awaited something that was canceled. Do not retry it: the program may end it this way on
-            # purpose.
-            if is_foreign_cancellation():
-                log.warning("on_session has awaited something that was canceled; no later step runs", exc_info=True)
-            raise
+            if not is_foreign_cancellation():
+                raise
+            # Do not retry the step: the program may end it this way on purpose.
+            log.warning("a step of on_session has awaited something that was canceled", exc_info=True)
         except Exception as error:
             log.exception("on_session failed, and will be repeated")
             self.runtime.on_failure(error)

@@ -120,6 +120,7 @@ class Topic:
         self._request: _Subscribe | None = None  # the latest SUBSCRIBE, until open has seen its answer
         self._lack_retained: list[Inbox] = []  # the inboxes whose retained events are yet to be requested
         self._get_retained: list[Inbox] = []  # the inboxes for which the last SUBSCRIBE requested retained events
+        self._last_session: Session | None = None  # like _session, but it outlasts an UNSUBSCRIBE
         self._unreadable = RefusalLog(logging.ERROR)
 
     def __str__(self) -> str:
@@ -268,6 +269,7 @@ class Topic:
                 return  # the router is about to end this subscription, so open sends another SUBSCRIBE
             missed = not self._is_subscribed(session) and self._was_subscribed
             self._session = session
+            self._last_session = session
             self._subscription = subscribed[2]
             self._subscribed_epoch = epoch
             session.subscribers[self._subscription] = self._receive
@@ -291,6 +293,8 @@ class Topic:
                 options["_subscriber"] = self._subscriber
         if asking:
             options["get_retained"] = True
+            if position and session is not self._last_session and not self._insists_on_resume():
+                options["_all_retained"] = True  # by default, a handler gets the retained events in each session
         answer = session.request(_json.SUBSCRIBE, _json.fields(options, self.uri), on_subscribed).answer
         answer.add_done_callback(discard_error)  # open awaits only the latest request, and not during a stop
         self._request = _Subscribe(session, epoch, position, answer)

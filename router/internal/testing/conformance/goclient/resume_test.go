@@ -97,6 +97,36 @@ func TestSubscriptionsResumeByDefault(t *testing.T) {
 	})
 }
 
+func TestSubscribeGetsTheRetainedEventInEachSession(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, ordersWithHistory, func(t *testing.T, c *routertest.Cluster) {
+		publisher := dial(t, virtual(c, 0))
+		retain := func(state string) {
+			must.Succeed(t, publisher.Publish(t.Context(), "com.orders", state, client.PublishOptions{Retain: true}))
+		}
+		retain("a")
+		options := client.SubscribeOptions{GetRetained: true}.Options()
+		subscriberLink := &flakyLink{cluster: c}
+		subscriber := make(inbox, 10)
+		must.Value(dial(t, subscriberLink.config()).Subscribe(t.Context(), "com.orders", subscriber.handle, options))
+		followerLink := &flakyLink{cluster: c}
+		follower := make(inbox, 10)
+		must.Value(dial(t, followerLink.config()).Follow(t.Context(), "com.orders", follower.handle, func() {}, options))
+
+		subscriberLink.interrupt(func() {})
+		followerLink.interrupt(func() {})
+		subscriber.expect(t, "the subscriber", "a a")
+		follower.expect(t, "the follower", "a")
+		subscriberLink.interrupt(func() {
+			retain("b")
+			retain("c")
+		})
+		subscriber.expect(t, "the subscriber that has missed events", "b c")
+		subscriberLink.interrupt(func() {})
+		subscriber.expect(t, "the subscriber that has missed none", "c")
+	})
+}
+
 func TestGapIsLoggedUnlessTheSubscriptionSkipsMissedEvents(t *testing.T) {
 	logged := captureLog(t)
 	routertest.Run(t, ordersWithHistory, func(t *testing.T, c *routertest.Cluster) {

@@ -11,7 +11,7 @@ from wamp_service import Service
 # This must run before any module imports twisted.internet.reactor.
 loop = asyncio.new_event_loop()
 asyncio.set_event_loop(loop)
-asyncioreactor.install(loop)
+asyncioreactor.install(loop)  # type: ignore[no-untyped-call]
 
 service = Service()
 

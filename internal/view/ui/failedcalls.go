@@ -14,6 +14,16 @@ import (
 // of the URL.
 const groupsPerLookup = 100
 
+// callsView is the list of failed or slow calls, as sent to a browser.
+type callsView struct {
+	Groups []callGroupView `json:"groups"`
+	// Routers is the number of routers that have answered.
+	Routers int `json:"routers"`
+	// Since is the time from which no call is missing, or zero if that is unknown. WholeHour is true if that is an hour ago.
+	Since     time.Time `json:"since,omitzero"`
+	WholeHour bool      `json:"wholeHour,omitempty"`
+}
+
 // callGroupView is a group of failed or slow calls.
 type callGroupView struct {
 	view.CallGroup
@@ -71,7 +81,9 @@ func (s *Server) calls(w http.ResponseWriter, r *http.Request) {
 	all := func(*peer) bool { return true }
 	answers := fetchAll[view.EndedCalls](r.Context(), s.hub, "/v1/ended", all)
 	slow := r.URL.Query().Get("slow") == "true"
-	groups := slices.DeleteFunc(view.MergeEndedCalls(answers).Groups, func(g view.CallGroup) bool { return !g.Cause.IsListed(!slow, slow) })
+	ended := view.MergeEndedCalls(answers)
+	since, wholeHour := ended.CompleteSince(!slow, slow, time.Now())
+	groups := slices.DeleteFunc(ended.Groups, func(g view.CallGroup) bool { return !g.Cause.IsListed(!slow, slow) })
 	answered := func(p *peer) bool { return answers[p.Name] != nil } // a hanging router would delay each lookup
 	for batch := range slices.Chunk(groups, groupsPerLookup) {
 		view.FillInCallees(batch, fetchAll[view.Deliveries](r.Context(), s.hub, "/v1/deliveries?"+view.DeliveriesQuery(batch).Encode(), answered))
@@ -80,5 +92,5 @@ func (s *Server) calls(w http.ResponseWriter, r *http.Request) {
 	for i := range groups {
 		shown[i] = callGroupView{CallGroup: groups[i], Failed: groups[i].Cause.IsFailedCall(), Hint: groups[i].Hint()}
 	}
-	reply(w, map[string]any{"groups": shown, "routers": len(answers)})
+	reply(w, callsView{Groups: shown, Routers: len(answers), Since: since, WholeHour: wholeHour})
 }

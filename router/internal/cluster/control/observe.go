@@ -86,6 +86,9 @@ func (h *activeHistory) causeOf(v *registry.CalleeList, next *registry.Entry) re
 		return cmp.Or(h.lastRemovalCause, registry.Registered)
 	}
 	_, handicap := last.Handicap()
+	if handicap == registry.RouterLost && last.Member.Draining.Load() { // the router has left at the end of its drain
+		handicap = registry.Drain
+	}
 	switch cause := cmp.Or(last.Standing().Handover, handicap); {
 	case cause != "":
 		return cause

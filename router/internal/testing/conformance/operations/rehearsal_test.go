@@ -31,11 +31,11 @@ type rehearsal struct {
 	exit func()
 }
 
-func startRehearsal(t *testing.T) *rehearsal {
+func startRehearsal(t *testing.T, moreDocuments ...string) *rehearsal {
 	t.Helper()
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "docs.yaml")
-	if err := os.WriteFile(path, []byte(routertest.OpenRealm+routertest.Service("orders", "standbys: 0")), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(routertest.OpenRealm+routertest.Service("orders", "standbys: 0")+strings.Join(moreDocuments, "")), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	dev := suite.Start(t, 3, func(c *router.DevConfig) { c.Documents = []string{path} })
@@ -157,4 +157,19 @@ func TestDevExitsPromptlyDuringARequestedDrain(t *testing.T) {
 	if took := time.Since(began); took > config.DefaultDrainTimeout*3/4 {
 		t.Errorf("the exit took %v, want it not to wait for drainTimeout", took)
 	}
+}
+
+func TestRouterWhoseDrainTimesOutIsNotSaidToBeLost(t *testing.T) {
+	r := startRehearsal(t, strings.Replace(routertest.AllSides, "partitionPolicy: AllSides", "partitionPolicy: AllSides, drainTimeout: 1s", 1))
+	_, invocations := r.instance(0, "one")
+	r.instance(1, "two")
+	caller := r.join(2, "front")
+	reply := caller.StartCall("orders.get")
+	wamptest.Receive(t, invocations)
+	began := time.Now()
+	r.stopFirstRouter("drain=true")
+	if _, err := caller.Await(reply); err == nil || time.Since(began) > config.DefaultDrainTimeout*3/4 {
+		t.Errorf("the call ended after %v with the error %v, want an error after the WampCluster's drainTimeout", time.Since(began), err)
+	}
+	r.expectTakeOver("its router was stopping")
 }

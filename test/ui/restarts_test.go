@@ -88,13 +88,13 @@ func TestKilledRouterLeavesAnIncident(t *testing.T) {
 	s.allowRestarts()
 	started := make(chan struct{}, 6)
 	for i, name := range []string{"orders-1", "orders-2"} {
-		_, err := s.instance(i, name, 2, nil).Register(t.Context(), "com.orders.export", neverAnswers(started))
+		_, err := s.instance(i, name, 1, nil).Register(t.Context(), "com.orders.export", neverAnswers(started))
 		must.Succeed(t, err)
 		b.await(time.Now(), name, hasExactTexts(".services [data-label=connected]", fmt.Sprint(i+1))+" && "+text(".services td.active", "orders-1"))
 	}
 	front := s.joinAs(2, "front")
 	s.loseCalls(front, "com.orders.export", 6, started, func() { s.restart(0, false) })
-	t.Cleanup(s.load(front, "com.orders.p1", 10))
+	t.Cleanup(s.load(front, "com.orders.p0", 10))
 	b.await(time.Now(), "the incident", text(".incident.failure .what", "6 calls failed")+" && "+
 		text(".incident li", "orders-2 took over orders from orders-1 (its router was lost)"))
 	b.await(time.Now(), "no problem", text(".verdict.fine", "orders is served")+` && !document.querySelector(".attention .problem")`)

@@ -20,6 +20,8 @@ type recoveryQuery struct {
 	// routers' clocks need not agree.
 	FailedAt time.Time     `json:"failedAt"`
 	Ago      time.Duration `json:"ago"`
+	// WholeService is true if an answer of any procedure of the same WampService counts.
+	WholeService bool `json:"wholeService,omitempty"`
 }
 
 func subjectOfFigures(realm string, figures *dealer.Figures) view.Subject {
@@ -30,10 +32,59 @@ func subjectOfFigures(realm string, figures *dealer.Figures) view.Subject {
 // other routers to f.recoveryQueries. Called with mu held.
 func (f *ProblemFinder) isOver(p *view.Problem, figures *dealer.Figures) bool {
 	last, over := figures.Recovered(p.Reason, f.window(figures).answeredElsewhere)
-	if !over && len(f.recoveryQueries) < view.MaxProblems {
-		f.recoveryQueries = append(f.recoveryQueries, recoveryQuery{Subject: subjectOfFigures(p.Realm, figures), FailedAt: last, Ago: time.Since(last)})
+	if over {
+		return true
 	}
-	return over
+	query := recoveryQuery{Subject: subjectOfFigures(p.Realm, figures), FailedAt: last, Ago: time.Since(last)}
+	// The loss of an instance hits its slow procedures, which may be called rarely. Any other shows that the service is back.
+	query.WholeService = p.Reason == view.CallsFail && p.Calls.OnlyLost()
+	if query.WholeService && f.lastAnswerOfService(query.Subject).After(last) {
+		_, over = figures.Recovered(p.Reason, last)
+		return over
+	}
+	if len(f.recoveryQueries) < view.MaxProblems {
+		f.recoveryQueries = append(f.recoveryQueries, query)
+	}
+	return false
+}
+
+// lastAnswerOfService returns when the WampService that declares procedure last answered a caller of this router, or the zero time.
+// Called with mu held.
+func (f *ProblemFinder) lastAnswerOfService(procedure view.Subject) time.Time {
+	realm := f.reporter.realms.Get(procedure.Realm)
+	if f.index == nil || realm == nil || realm.Access.Load() == nil {
+		return time.Time{}
+	}
+	service, _ := f.index.Lookup(procedure.Realm, procedure.Match, procedure.URI)
+	if service == nil {
+		return time.Time{}
+	}
+	var last time.Time
+	for figures := range realm.Dealer.Figures {
+		answered := figures.LastAnswer()
+		if !answered.After(last) {
+			continue
+		}
+		other := subjectOfFigures(procedure.Realm, figures)
+		if owner, _ := f.index.Lookup(other.Realm, other.Match, other.URI); owner == service {
+			last = answered
+		}
+	}
+	return last
+}
+
+// lastAnswer returns when a caller of this router last got an answer that counts for query, or the zero time.
+func (f *ProblemFinder) lastAnswer(query *recoveryQuery) time.Time {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	var last time.Time
+	if query.WholeService {
+		last = f.lastAnswerOfService(query.Subject)
+	}
+	if figures := f.reporter.figuresOf(query.Subject); figures != nil && figures.LastAnswer().After(last) {
+		return figures.LastAnswer()
+	}
+	return last
 }
 
 // askAboutRecoveries sends the queries for the problems that the last sample has found.
@@ -51,8 +102,7 @@ func (r *Recorder) askAboutRecoveries() {
 func (r *Recorder) confirmRecoveries(queries []recoveryQuery, to *memberState) {
 	var confirmed []recoveryQuery
 	for _, query := range queries {
-		figures := r.reporter.figuresOf(query.Subject)
-		if figures != nil && time.Since(figures.LastAnswer()) < query.Ago {
+		if time.Since(r.finder.lastAnswer(&query)) < query.Ago {
 			confirmed = append(confirmed, query)
 		}
 	}

@@ -1,6 +1,7 @@
 package operations_test
 
 import (
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -25,6 +26,40 @@ func TestLostCallsAreAnIncidentOnceCallsSucceedAgain(t *testing.T) {
 				time.Sleep(view.SeriesStep + time.Second)
 				s.expectProblems("")
 				s.expectIncidents(began, `failure: .*orders moved from one to two.*; 6 calls failed.*`)
+			})
+		})
+	}
+}
+
+// Answers from another procedure of the service end a problem of lost calls, but not one of a handler that raises.
+func TestAnotherProcedureShowsThatAServiceIsBack(t *testing.T) {
+	documents := routertest.OpenRealm + strings.Replace(routertest.Service("orders", "standbys: 0"), "[{", "[{uri: orders.list}, {", 1)
+	for name, test := range map[string]struct {
+		handler func(*wamptest.Client, *wamptest.Message)
+		router  int
+		want    string
+	}{
+		"lost, and answered at the same router": {handler: hangs, router: 2},
+		"lost, and answered at another router":  {handler: hangs, router: 1},
+		"raised":                                {handler: raises, router: 2, want: `CallsFail: .*`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+				s := &shop{Cluster: c, t: t, caller: c.Join(2)}
+				one := s.instance(0, "one", test.handler)
+				if _, err := one.Register("orders.list", map[string]any{"invoke": "first"}, func(m *wamptest.Message) { one.Yield(m) }); err != nil {
+					t.Fatal(err)
+				}
+				startInstance(t, c, 1, "two", "orders.get", "orders.list")
+				settled()
+				callFor(s.caller, "orders.get", 600*time.Millisecond)
+				s.Kill(0)
+				time.Sleep(10 * time.Second)
+				s.expectProblems(`CallsFail: .* 6 of the last 6 calls .*`)
+				callFor(s.Join(test.router), "orders.list", time.Second)
+				time.Sleep(view.SeriesStep + time.Second)
+				s.expectProblems(test.want)
 			})
 		})
 	}

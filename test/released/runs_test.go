@@ -92,37 +92,6 @@ var varying = map[*regexp.Regexp]string{
 	regexp.MustCompile(`reference [0-9a-f]{12}`): "reference ID",
 }
 
-// changedRun is the decided new result of a command line of the previous release.
-type changedRun struct {
-	// prefix is the start of the command line.
-	prefix string
-	output string
-	status int
-	// step is a part of the upgrade step, which the changelog's current section must have.
-	step string
-}
-
-var changedRuns = []changedRun{
-	{prefix: `wamp call echo '{item: chair}'`, status: 2, step: "`wamp` with text that begins with `{`"},
-	{
-		prefix: "wamp register failing ",
-		output: `{"error":"wamp.error.runtime_error","message":"wamp.error.runtime_error: the handler failed (reference ID)",` +
-			`"args":["the handler failed (reference ID)"]}` + "\n",
-		status: 1,
-		step:   "a program of `wamp register`",
-	},
-}
-
-// withDecidedChange returns the result that a recorded command line must have, given the changelog's current section.
-func withDecidedChange(recorded run, notes string) run {
-	for _, c := range changedRuns {
-		if strings.HasPrefix(recorded.Command, c.prefix) && strings.Contains(notes, c.step) {
-			return run{Command: recorded.Command, Output: c.output, Status: c.status}
-		}
-	}
-	return recorded
-}
-
 func TestInterfacesOfCommandLines(t *testing.T) {
 	address := startCallees(t)
 	if *write != "" {
@@ -140,12 +109,10 @@ func TestInterfacesOfCommandLines(t *testing.T) {
 	if err != nil || len(recorded) == 0 {
 		t.Fatalf("%s has %d command lines: %v", file, len(recorded), err)
 	}
-	notes := currentNotes(t)
-	for _, released := range recorded {
-		want := withDecidedChange(released, notes)
+	for _, want := range recorded {
 		got := runScript(t, programs, address, want.Command)
 		if got != want {
-			t.Errorf("%s\nnow:      status %d, %q\nexpected: status %d, %q", want.Command, got.Status, got.Output, want.Status, want.Output)
+			t.Errorf("%s\nnow:      status %d, %q\nreleased: status %d, %q", want.Command, got.Status, got.Output, want.Status, want.Output)
 		}
 	}
 }

@@ -17,7 +17,8 @@ const (
 )
 
 // applyExitKinds removes the SessionEnded events from the list. Each says whether an instance stopped or crashed. That fact
-// is copied to the other events that the end of the session caused: the instance leaving, failovers and outages.
+// is copied to the other events that the end of the session caused: the instance leaving, failovers and outages. It also
+// marks the failovers from instances that did not reconnect after their router's stop.
 func applyExitKinds(events []*Event) []*Event {
 	endings := map[string]ExitKind{} // by session ID
 	for _, e := range ofKind(events, SessionEnded) {
@@ -29,25 +30,47 @@ func applyExitKinds(events []*Event) []*Event {
 		e.ExitKind = endings[e.ID]
 		left[e.Subject] = append(left[e.Subject], e)
 	}
+	ofRouters := slices.DeleteFunc(slices.Clone(events), func(e *Event) bool { return !e.isAboutRouter() })
 	for _, e := range events {
-		if e.Kind == OutageBegan || e.Cause == v1alpha1.CauseCalleeLeft {
-			e.ExitKind = exitKindOfCause(e, left[e.Subject])
+		switch {
+		case e.Kind == OutageBegan || e.Cause == v1alpha1.CauseCalleeLeft:
+			if departure := causingDeparture(e, left[e.Subject]); departure != nil {
+				e.ExitKind = departure.ExitKind
+			}
+		case e.Cause == v1alpha1.CauseNotReturned:
+			departure := causingDeparture(e, left[e.Subject])
+			e.afterRouterStop = departure != nil && leftStoppingRouter(departure, ofRouters)
 		}
 	}
 	return events
 }
 
-// exitKindOfCause returns whether the instance that caused a failover or an outage (effect) stopped or crashed. Of the
-// InstanceLeft events in departures that can be the cause, it uses the closest in time. It returns "" if there is none.
-func exitKindOfCause(effect *Event, departures []*Event) ExitKind {
-	var ending ExitKind
+// causingDeparture returns the InstanceLeft event that caused a failover or an outage (effect). Of the events in departures that
+// can be the cause, it returns the closest in time, or nil if there is none.
+func causingDeparture(effect *Event, departures []*Event) *Event {
+	var cause *Event
 	nearest := maxEffectDelay
 	for _, departure := range departures {
 		lead := effect.At.Sub(departure.At)
 		if lead >= -recordingLag && lead.Abs() < nearest && (effect.From == "" || effect.From == departure.Instance) {
-			ending = departure.ExitKind
+			cause = departure
 			nearest = lead.Abs()
 		}
 	}
-	return ending
+	return cause
+}
+
+// leftStoppingRouter reports whether an instance's router was stopping at its departure. ofRouters holds the events about routers,
+// the oldest first.
+func leftStoppingRouter(departure *Event, ofRouters []*Event) bool {
+	for _, e := range slices.Backward(ofRouters) {
+		switch {
+		case e.Router != departure.Router:
+		case e.Kind == RouterStopped && e.At.Sub(departure.At) <= recordingLag:
+			return true
+		case e.At.Before(departure.At):
+			return false
+		}
+	}
+	return false
 }

@@ -101,6 +101,9 @@ type Change struct {
 	Detail string `json:"detail,omitempty"`
 	// Until is the time of the latest failure of a problem. It grows while the problem lasts.
 	Until time.Time `json:"until,omitzero"`
+
+	// afterRouterStop is true if From did not reconnect after its router had begun to stop. Merge sets it.
+	afterRouterStop bool
 }
 
 func (c *Change) isAboutRouter() bool {

@@ -42,6 +42,9 @@ func (c *Change) causeText() string {
 	case Crashed:
 		return "the instance crashed or lost its connection"
 	}
+	if c.afterRouterStop {
+		return causes[v1alpha1.CauseDrain] + ", and " + causes[c.Cause]
+	}
 	return causes[c.Cause]
 }
 

@@ -142,7 +142,7 @@ func TestDevDrainsARouterForItsWholeDrainTimeout(t *testing.T) {
 	if _, err := caller.Await(reply); err != nil {
 		t.Errorf("the call failed: %v", err)
 	}
-	r.expectTakeOver("the instance did not reconnect")
+	r.expectTakeOver("its router was stopping, and the instance did not reconnect")
 }
 
 func TestDevExitsPromptlyDuringARequestedDrain(t *testing.T) {

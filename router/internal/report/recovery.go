@@ -1,6 +1,7 @@
 package report
 
 import (
+	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -37,7 +38,7 @@ func (f *ProblemFinder) isOver(p *view.Problem, figures *dealer.Figures) bool {
 	}
 	query := recoveryQuery{Subject: subjectOfFigures(p.Realm, figures), FailedAt: last, Ago: time.Since(last)}
 	// The loss of an instance hits its slow procedures, which may be called rarely. Any other shows that the service is back.
-	query.WholeService = p.Reason == view.CallsFail && p.Calls.OnlyLost()
+	query.WholeService = p.Calls.OnlyLost() && (p.Reason == view.CallsFail || f.hasCalleesAgain(p))
 	if query.WholeService && f.lastAnswerOfService(query.Subject).After(last) {
 		_, over = figures.Recovered(p.Reason, last)
 		return over
@@ -46,6 +47,15 @@ func (f *ProblemFinder) isOver(p *view.Problem, figures *dealer.Figures) bool {
 		f.recoveryQueries = append(f.recoveryQueries, query)
 	}
 	return false
+}
+
+// hasCalleesAgain reports whether p is about calls that found no callee, and each of its example URIs has a callee now.
+func (f *ProblemFinder) hasCalleesAgain(p *view.Problem) bool {
+	realm := f.reporter.realms.Get(p.Realm)
+	if p.Reason != view.CallsUnserved || realm == nil || len(p.Calls.Missing) == 0 {
+		return false
+	}
+	return !slices.ContainsFunc(p.Calls.Missing, func(uri string) bool { return realm.Cluster.Serving(uri) == 0 })
 }
 
 // lastAnswerOfService returns when the WampService that declares procedure last answered a caller of this router, or the zero time.

@@ -96,6 +96,34 @@ func TestCallsFindACalleeAgain(t *testing.T) {
 	})
 }
 
+// Answers from another procedure of the service end a problem of unserved calls, once their URI has a callee.
+func TestAnotherProcedureShowsThatCallsFindACalleeAgain(t *testing.T) {
+	service := routertest.Service("orders", "standbys: 0, hold: 0s")
+	documents := routertest.OpenRealm + strings.Replace(service, "[{", "[{uri: orders.export, optional: true}, {", 1)
+	for name, test := range map[string]struct {
+		registered []string
+		router     int
+		want       string
+	}{
+		"answered at the same router": {registered: []string{"orders.get", "orders.export"}, router: 1},
+		"answered at another router":  {registered: []string{"orders.get", "orders.export"}, router: 0},
+		"still without a callee":      {registered: []string{"orders.get"}, router: 1, want: `CallsUnserved: .*`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runShop(t, routertest.Config{Replicas: 2}, "", func(s *shop) {
+				s.Declare(documents)
+				callFor(s.caller, "orders.export", time.Second)
+				time.Sleep(10 * time.Second)
+				s.expectProblems(`NoCallee: .*\nCallsUnserved: .*`)
+				startInstance(s.t, s.Cluster, 0, "one", test.registered...)
+				callFor(s.Join(test.router), "orders.get", 2*time.Second)
+				time.Sleep(view.SeriesStep + time.Second)
+				s.expectProblems(test.want)
+			})
+		})
+	}
+}
+
 func TestRareButSteadyFailuresStayAProblem(t *testing.T) {
 	runShop(t, routertest.Config{}, "standbys: 0", func(s *shop) {
 		var calls atomic.Int32

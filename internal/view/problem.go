@@ -128,8 +128,7 @@ type Problems struct {
 	Problems []Problem `json:"problems"`
 	// Omitted is the number of less severe problems beyond MaxProblems.
 	Omitted int `json:"omitted,omitempty"`
-	// Notices lists frozen callees of undeclared procedures, and refused callees that are not missed. Any client can cause
-	// these, so they do not fail `status --check`.
+	// Notices lists refused callees that are not missed. Any client can cause these, so they do not fail `status --check`.
 	Notices []Problem `json:"notices,omitempty"`
 	// ResponsiveAuthenticators holds the sorted names of the authenticators that have answered the router within
 	// RecentAnswerWindow.

@@ -11,7 +11,7 @@ import (
 const (
 	// FrozenAfter is how long a callee with unanswered calls must have left a ping unanswered before it is reported.
 	FrozenAfter = 8 * time.Second
-	// maxCalleeNotices is the maximum number of notices about frozen or refused callees. More would crowd the other notices out of
+	// maxCalleeNotices is the maximum number of notices about refused callees. More would crowd the other notices out of
 	// the status.
 	maxCalleeNotices = 5
 )
@@ -39,7 +39,8 @@ func FrozenCalleesProblem(subject Subject, router string, callees []FrozenCallee
 	slices.Sort(names)
 	p.Cause = abbreviateList(names)
 	p.Text = fmt.Sprintf("%s at %s left %s and a ping unanswered: the process is stopped or cut off, or a handler blocks its event loop. "+
-		"Restart it, or set failover.unresponsiveAfter so that routers disconnect such a callee.", p.Cause, router, pluralize(calls, "call"))
+		"Restart it, or set failover.unresponsiveAfter in a WampProcedure or WampService, so that routers disconnect such a callee.",
+		p.Cause, router, pluralize(calls, "call"))
 	return p
 }
 

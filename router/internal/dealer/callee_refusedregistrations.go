@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 const (
@@ -47,6 +48,24 @@ func (cl *calleeSide) noteRefusedRegistration(match cluster.Match, uri, reason s
 	d.endedCalls.AddRefusal(calllog.Refusal{
 		Realm: d.name, Procedure: calllog.Pattern{Match: match, URI: uri}, Session: uint64(cl.session.ID), Instance: cl.name(), Reason: reason,
 	})
+	d.listRefusedRegistration(match, uri, reason)
+}
+
+// isStandbyOfSingle reports whether err only says that a procedure that is declared as single has its one callee. Standbys
+// get that answer until they take over, so it is no fault.
+func (cl *calleeSide) isStandbyOfSingle(reg *cluster.Registration, err error) bool {
+	if !refusedWith(err, wamp.ErrProcedureAlreadyExists) {
+		return false
+	}
+	invoke, declared := cl.dealer.realm.Declared(reg.Match, reg.URI)
+	return declared && invoke == cluster.Single
+}
+
+// listRefusedRegistration records a refused REGISTER of a declared procedure for RefusedRegistrations.
+func (d *Dealer) listRefusedRegistration(match cluster.Match, uri, reason string) {
+	if len(uri) > v1alpha1.MaxURILength {
+		return
+	}
 	now := time.Now()
 	next := v1alpha1.RouterRefusedRegistration{
 		Realm:  d.name,

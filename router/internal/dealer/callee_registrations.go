@@ -215,6 +215,8 @@ func (cl *calleeSide) finishRegister(via *backlog.Via, id, request wamp.ID, reg 
 	switch {
 	case forbidden:
 		cl.revokeForbidden(id, reg.Match, reg.URI)
+	case cl.isStandbyOfSingle(reg, err):
+		cl.dealer.listRefusedRegistration(reg.Match, reg.URI, err.Error())
 	case err != nil && !errors.Is(err, control.ErrQuiescing):
 		cl.noteRefusedRegistration(reg.Match, reg.URI, err.Error())
 	}

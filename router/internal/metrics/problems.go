@@ -14,7 +14,7 @@ var (
 		"The reasons are NoCallee, NoUsableCallee, ProceduresMissing, CallsUnserved, CallsFail, CallsSlow, PolicyDiffers, "+
 		"CalleesFailing, CalleeFrozen, CalleeRefused, StandbyMissing, GuaranteeLimited, CallsDenied, CallsHang, JobFails, JobNotRunning and CalleeCrashes. "+
 		"JobBehindHistory and JobLostEvents concern a job that reads events. "+
-		"AuthenticatorMissing and AuthenticatorSilent are problems of a realm. "+
+		"AuthenticatorMissing and AuthenticatorSilent are problems of a realm, as is CalleeFrozen for undeclared procedures. "+
 		"RouterFull is a problem of the router itself, and has no other labels.", "realm", "wamp_service", "procedure", "match", "reason")
 	descProblemCount  = describe("problems", "Number of problems of declared procedures and services.")
 	descCalleeMissing = describe("callee_missing", "1 for each procedure or service without a callee that has standbys: 0, a hold of at most 10 s and no scalesToZero.",

@@ -46,9 +46,9 @@ func (f *ProblemFinder) probeCallees(now time.Time) {
 	f.probes = probes
 }
 
-// frozenCallees returns a problem for each service or declared procedure with frozen callees at this router, and a notice for
-// each realm in which they have calls of undeclared procedures. Called with mu held.
-func (f *ProblemFinder) frozenCallees() (problems, notices []view.Problem) {
+// frozenCallees returns a problem for each service or declared procedure with frozen callees at this router, and one for each
+// realm in which they have calls of undeclared procedures. Called with mu held.
+func (f *ProblemFinder) frozenCallees() (problems []view.Problem) {
 	bySubject := map[view.Subject][]view.FrozenCallee{}
 	for id, probe := range f.probes {
 		if probe.answered.Load() || time.Since(probe.since) < view.FrozenAfter {
@@ -72,14 +72,9 @@ func (f *ProblemFinder) frozenCallees() (problems, notices []view.Problem) {
 		}
 	}
 	for subject, callees := range bySubject {
-		found := view.FrozenCalleesProblem(subject, f.reporter.realms.Replica, callees)
-		if subject.Service != "" || subject.IsProcedure() {
-			problems = append(problems, found)
-		} else {
-			notices = append(notices, found)
-		}
+		problems = append(problems, view.FrozenCalleesProblem(subject, f.reporter.realms.Replica, callees))
 	}
-	return problems, notices
+	return problems
 }
 
 // subjectOrRealm returns the service or declared procedure of key, or else its realm.

@@ -153,9 +153,8 @@ func (f *ProblemFinder) useDocuments(docs *config.Documents) bool {
 // failureProblems returns ofCalls, and the problems with single callees, log-ins, jobs, crashes and limits. It returns at most one problem for
 // each combination of a reason and a service or procedure, because these are the labels of a metric and must be unique.
 func (f *ProblemFinder) failureProblems(docs *config.Documents, ofCalls []view.Problem) []view.Problem {
-	frozen, _ := f.frozenCallees()
 	found := slices.Concat(
-		ofCalls, frozen, f.rejectionProblems(docs), f.denialProblems(), f.authenticatorProblems(docs),
+		ofCalls, f.frozenCallees(), f.rejectionProblems(docs), f.denialProblems(), f.authenticatorProblems(docs),
 		f.recorder.Jobs.find(f.reporter), f.recorder.crashes.find(f.reporter), f.capacity.find(f.reporter),
 		view.EvaluateJobProgress(f.JobProgress(), time.Now()),
 	)
@@ -265,12 +264,11 @@ func (f *ProblemFinder) callProblems() (current, over []view.Problem) {
 	return current, over
 }
 
-// notices returns the notices about frozen callees of undeclared procedures, and about refused callees that are not missed.
+// notices returns the notices about refused callees that are not missed.
 func (f *ProblemFinder) notices() []view.Problem {
 	problems, missing := f.findRecent()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	_, frozen := f.frozenCallees()
 	_, refused := f.refusals(problems, missing)
-	return view.NewProblems(append(frozen, refused...)).Problems
+	return view.NewProblems(refused).Problems
 }

@@ -61,8 +61,9 @@ func TestFrozenWorkersAreNamedButNotThoseWithLongCalls(t *testing.T) {
 		s.caller.StartCall("device.read")
 		callFor(s.caller, "stock.get", 600*time.Millisecond)
 		time.Sleep(25 * time.Second)
-		s.expectProblems(`CalleeFrozen: .*\. "a" at \S+0 left 2 calls .*\nCalleeFrozen: .*\. "<b> \\"x\\"" at \S+1 left 2 calls .*`)
-		s.expectCalleeNotices(`CalleeFrozen: Realm realm1: .* "device" at \S+0 left 1 call .*`)
+		s.expectProblems(`CalleeFrozen: Realm realm1: .* "device" at \S+0 left 1 call .* in a WampProcedure .*\n` +
+			`CalleeFrozen: .*\. "a" at \S+0 left 2 calls .*\nCalleeFrozen: .*\. "<b> \\"x\\"" at \S+1 left 2 calls .*`)
+		s.expectCalleeNotices("")
 	})
 }
 
@@ -103,4 +104,25 @@ func TestRefusedInstanceThatExitsIsNamedForAMinute(t *testing.T) {
 		time.Sleep(view.ProblemShownFor)
 		s.expectProblems(`NoCallee: [^\n]*`)
 	})
+}
+
+// With the policy single, a standby is refused for as long as the active callee is registered.
+func TestStandbyOfSingleIsNotReportedAsRefused(t *testing.T) {
+	for name, declaration := range map[string]string{
+		"WampService":   routertest.Service("orders", "invoke: single"),
+		"WampProcedure": routertest.Procedure("orders.get", "invoke: single"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			runShop(t, routertest.Config{Replicas: 2}, "invoke: single", func(s *shop) {
+				s.Declare(routertest.OpenRealm + declaration)
+				s.mustRegister(0, "one", "orders.get", "single", nil)
+				if _, err := s.register(1, "two", "orders.get", "single", nil); err == nil {
+					s.t.Fatal("the second registration succeeded, want a refusal")
+				}
+				time.Sleep(2 * time.Second)
+				s.expectProblems("")
+				s.expectCalleeNotices("")
+			})
+		})
+	}
 }

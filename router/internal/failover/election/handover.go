@@ -124,7 +124,7 @@ func (m *Machine) completeHandover(c *candidate, next handoverPlan) {
 		}
 		if next.reason == succession.Requested {
 			// The flag Incomplete ignores an active instance that is less healthy than its successor.
-			c.next.Forced = next.to.Standing().Incomplete || len(m.missingProcedures(c, next.to)) > 0
+			c.next.Forced = c.switchover.acceptsIncomplete && next.to.Standing().Incomplete || len(m.missingProcedures(c, next.to)) > 0
 		}
 		if c.switchover != nil {
 			c.switchover.handedOver = true

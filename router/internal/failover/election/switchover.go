@@ -50,6 +50,9 @@ type switchover struct {
 	deadline time.Time
 	force    bool
 	outcome  SwitchoverResult
+	// acceptsIncomplete is true if the user has forced the switchover, or ordered it while another instance had more procedures
+	// than the successor.
+	acceptsIncomplete bool
 	// mayStopJobs is true if the successor can take over and the long-running calls have ended. mayPauseCalls is true if all
 	// background jobs have stopped too. Both are reset if the switchover must wait for long calls again. handedOver is true
 	// once any of its services or procedures has been handed over.
@@ -76,6 +79,7 @@ func (m *Machine) Switch(s Switchover) {
 		return
 	}
 	o := &switchover{number: s.Number, from: from.Session, to: to.Session, force: s.Force, outcome: outcome}
+	o.acceptsIncomplete = s.Force || to.Standing().Incomplete
 	asked := m.find(s.Election, o.from)
 	o.limit = cmp.Or(s.Timeout, asked.finishWithin())
 	o.deadline = m.now.Add(o.limit)

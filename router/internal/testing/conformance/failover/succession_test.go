@@ -308,6 +308,24 @@ func TestStandbyThatLacksAProcedureTakesOverOnceThatProcedureIsMarkedOptional(t 
 	}
 }
 
+// A more complete instance registers while a switchover waits for an open call. The user did not choose against that instance.
+func TestInstanceChosenBySwitchoverIsReplacedByOneThatRegisteredAfterTheOrder(t *testing.T) {
+	withFenced(t, "first", majorityOfThree+serviceOf("svc", "{uri: svc.a}, {uri: svc.b}"), func(_ *testing.T, f *fenced) {
+		f.start(0, "active", "svc.a")
+		f.start(1, "partial", "svc.a")
+		time.Sleep(2 * time.Second)
+		f.startCall("svc.a", 2*time.Second)
+		time.Sleep(100 * time.Millisecond)
+		switched := f.caller.StartCall(switchoverURI, "svc.a")
+		time.Sleep(100 * time.Millisecond)
+		f.start(2, "complete")
+		_, err := f.caller.Await(switched)
+		must.Succeed(f.t, err)
+		time.Sleep(6 * time.Second)
+		f.expectServedBy("complete", "svc.a", "svc.b")
+	})
+}
+
 // An instance that a switchover made active is replaced when a later edit adds procedures that it lacks. The switchover overrides
 // only the comparison of procedures at the time of the order.
 func TestInstanceChosenBySwitchoverIsReplacedWhenAnEditAddsProceduresItLacks(t *testing.T) {

@@ -21,6 +21,8 @@ type absences struct {
 }
 
 type replicaLink struct {
+	id member.ID
+	// member is nil once the link has broken, so that an absent router's buffers and connections can be freed.
 	member *registry.Member
 	// upSince identifies the link among those to member.
 	upSince time.Time
@@ -39,8 +41,8 @@ func (a *absences) linkUp(m *registry.Member, l *nodeLink) (mayHaveMissedRevocat
 		a.byReplica = map[string]replicaLink{}
 	}
 	last, known := a.byReplica[m.Replica]
-	a.byReplica[m.Replica] = replicaLink{member: m, upSince: l.UpSince, keepsRevocations: l.Version() >= member.RevocationsProtocol}
-	return known && last.member.ID == m.ID && !last.keepsRevocations
+	a.byReplica[m.Replica] = replicaLink{id: m.ID, member: m, upSince: l.UpSince, keepsRevocations: l.Version() >= member.RevocationsProtocol}
+	return known && last.id == m.ID && !last.keepsRevocations
 }
 
 // linkDown records that the link l to m has ended. It does nothing if a newer link has replaced l.
@@ -53,6 +55,7 @@ func (a *absences) linkDown(m *registry.Member, l *nodeLink) {
 	case m.Draining.Load():
 		delete(a.byReplica, m.Replica)
 	default:
+		current.member = nil
 		current.brokeAt = time.Now()
 		a.byReplica[m.Replica] = current
 	}

@@ -36,9 +36,9 @@ const (
 var notCounted = []string{
 	// These packages are part of the test harness, not of the router.
 	"routertest.", "memnet.",
-	// Routers keep these records for longer than the test can wait. TestOldChangesExpire and TestPartingsExpire cover their
-	// expiry.
-	"incidents.Log", "report.incidentLog", "control.Machine.disconnections",
+	// Routers keep these records for longer than the test can wait. TestOldChangesExpire, TestPartingsExpire and
+	// TestAbsencesExpire cover their expiry.
+	"incidents.Log", "report.incidentLog", "control.Machine.disconnections", "cluster.absences.byReplica",
 	// These fixed-size tables of a lasting router or service fill with use: the calls of the last 15 minutes, the buckets of
 	// histograms, and the last eight changes of the active instance with the counts of their causes.
 	"view.Series", "dealer.Figures.shards", "v1alpha1.RouterTimes", "control.activeHistory.changes", "control.activeHistory.counts",

@@ -38,6 +38,11 @@ func (f *ProblemFinder) probeCallees(now time.Time) {
 		if _, invocations := client.OpenCalls(); invocations == 0 {
 			return
 		}
+		// A callee that streams to a slow caller may have written its results and exited. Its kernel would answer a ping with a
+		// reset, and discard the unsent results.
+		if client.HasSlowStream() {
+			return
+		}
 		probe := &calleeProbe{realm: realm, since: now, calls: client.Invocations()}
 		if client.Probe(func() { probe.answered.Store(true) }) {
 			probes[s.ID] = probe

@@ -184,11 +184,11 @@ func TestTenantDisplacesOnlyItsOwnRetainedEvents(t *testing.T) {
 				must.Value(client.Publish(fmt.Sprintf("shop.%s.%s.%d", tenant, user, i), dict{"retain": true}, i))
 			}
 		}
-		retain("acme", "ann", 2000)
+		retain("acme", "sensor", 2000)
 		for user := range 9 {
 			retain("globex", fmt.Sprint("user", user), 1000)
 		}
-		for topic, want := range map[string]int{"shop.acme.ann.0": 1, "shop.globex.user0.0": 0} {
+		for topic, want := range map[string]int{"shop.acme.sensor.0": 1, "shop.globex.user0.0": 0} {
 			if got := received(c.Join(0).Listen(topic, dict{"get_retained": true})); len(got) != want {
 				t.Errorf("%s retains %q, want %d events", topic, got, want)
 			}

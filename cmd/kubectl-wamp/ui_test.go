@@ -9,15 +9,20 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router"
 )
 
 // The ui command serves a page about the WampCluster at the address that it prints, until it is interrupted.
 func TestUI(t *testing.T) {
-	dev, err := router.StartDev(router.DevConfig{Replicas: 1, Listen: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler)})
+	dev, err := router.StartDev(router.DevConfig{
+		Replicas: 1, Listen: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler),
+		Configure: func(_ int, c *v1alpha1.RouterConfiguration) { c.Cluster.Replica = "demo-0" }, // the name of its pod
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +40,7 @@ func TestUI(t *testing.T) {
 		return s, err
 	}
 
-	ctx, interrupt := context.WithCancel(t.Context())
+	ctx, interrupt := context.WithTimeout(t.Context(), time.Minute)
 	defer interrupt()
 	printed, out := io.Pipe()
 	ended := make(chan error, 1)

@@ -279,8 +279,11 @@ func (r *run) crossed(earlier, later *call) bool {
 	}
 	overtook := later.invocations[0].life.from
 	if r.late(later.life.from, overtook, later.invocations[0].callee) {
-		// Both calls have waited, so they can have crossed only when the router sent them on.
-		return waited.to-overtook < transit && r.calleeLeft(p, span{overtook, waited.to}.widen(transit))
+		// Both calls have waited, so they can have crossed only when the router sent them on. Calls that have waited for a
+		// killed router's rotation go on together, like new calls, and may find their first callee full.
+		sentOn := span{overtook, waited.to}.widen(transit)
+		metLimit := p.concurrency > 0 && r.awaitsRotation(earlier, sentOn)
+		return waited.to-overtook < transit && (metLimit || r.calleeLeft(p, sentOn))
 	}
 	if waited.to-waited.from >= time.Second && r.otherCalleeStalled(earlier) {
 		return r.followedAtOnce(earlier)

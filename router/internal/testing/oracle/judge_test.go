@@ -278,12 +278,13 @@ func (r *run) crossed(earlier, later *call) bool {
 		return false
 	}
 	overtook := later.invocations[0].life.from
+	sentOn := span{overtook, waited.to}.widen(transit)
+	if p.concurrency > 0 && waited.to-overtook < transit && r.awaitsRotation(earlier, sentOn) {
+		return true // calls that have waited for a killed router's rotation go on together, and may find their first callee full
+	}
 	if r.late(later.life.from, overtook, later.invocations[0].callee) {
-		// Both calls have waited, so they can have crossed only when the router sent them on. Calls that have waited for a
-		// killed router's rotation go on together, like new calls, and may find their first callee full.
-		sentOn := span{overtook, waited.to}.widen(transit)
-		metLimit := p.concurrency > 0 && r.awaitsRotation(earlier, sentOn)
-		return waited.to-overtook < transit && (metLimit || r.calleeLeft(p, sentOn))
+		// Both calls have waited, so they can have crossed only when the router sent them on.
+		return waited.to-overtook < transit && r.calleeLeft(p, sentOn)
 	}
 	if waited.to-waited.from >= time.Second && r.otherCalleeStalled(earlier) {
 		return r.followedAtOnce(earlier)

@@ -282,6 +282,9 @@ func (r *run) crossed(earlier, later *call) bool {
 	if p.concurrency > 0 && waited.to-overtook < transit && r.awaitsRotation(earlier, sentOn) {
 		return true // calls that have waited for a killed router's rotation go on together, and may find their first callee full
 	}
+	if p.concurrency > 0 && r.waitedForOwnRegister(earlier, around(overtook, transit)) {
+		return true // likewise
+	}
 	if r.late(later.life.from, overtook, later.invocations[0].callee) {
 		// Both calls have waited, so they can have crossed only when the router sent them on.
 		return waited.to-overtook < transit && r.calleeLeft(p, sentOn)
@@ -290,6 +293,13 @@ func (r *run) crossed(earlier, later *call) bool {
 		return r.followedAtOnce(earlier)
 	}
 	return (p.concurrency > 0 || leaves) && later.life.from-earlier.life.from < transit
+}
+
+// waitedForOwnRegister reports whether c was sent behind a REGISTER of its session that a killed router delayed until the given span.
+func (r *run) waitedForOwnRegister(c *call, until span) bool {
+	return r.awaitsReplacement(until) && slices.ContainsFunc(r.registrations[c.procedure], func(reg *registration) bool {
+		return reg.callee == c.from && reg.requested <= c.life.from && until.has(reg.life.from)
+	})
 }
 
 // newCalleeLeft reports whether a callee to which c may have been sent left within a span, while it still waited for REGISTERED.

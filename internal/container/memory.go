@@ -15,9 +15,6 @@ const (
 	limitInterval = time.Minute
 	// kernelInterval is how often the kernel's memory is reread. It is short, because thousands of clients connect in a second.
 	kernelInterval = 200 * time.Millisecond
-	// untouchedBytes is memory that Go counts against its limit but does not use, mostly the table of heap profiles. It matters
-	// only in a small container.
-	untouchedBytes = 2 << 20
 	// noLimitV1 is below the value with which version 1 of control groups shows that there is no memory limit.
 	noLimitV1 = 1 << 62
 )
@@ -56,7 +53,7 @@ func (u *usableMemory) bytes() (uint64, error) {
 	// Sockets take at most a third. More than that is caches, which the kernel can free.
 	kernel := min(uint64(u.group.kernelMemory()), u.limit/3)
 	// The tenth that Go's limit leaves free covers the kernel's first twentieth.
-	return u.limit - (kernel - min(kernel, u.limit/20)) + untouchedBytes, nil
+	return u.limit - (kernel - min(kernel, u.limit/20)), nil
 }
 
 func (c Cgroup) limitsMemory() bool {

@@ -28,10 +28,9 @@ func TestKernelMemoryLowersTheUsableMemory(t *testing.T) {
 		for file, content := range c.files {
 			root[file] = &fstest.MapFile{Data: []byte(content)}
 		}
-		want := c.want + untouchedBytes
 		usable := &usableMemory{root: root, readLimit: func() (uint64, error) { return 1200, nil }}
-		if got, err := usable.bytes(); got != want || err != nil {
-			t.Errorf("%s: bytes() = %d, %v, want %d", name, got, err, want)
+		if got, err := usable.bytes(); got != c.want || err != nil {
+			t.Errorf("%s: bytes() = %d, %v, want %d", name, got, err, c.want)
 		}
 	}
 }

@@ -48,7 +48,7 @@ func TestFastAPI(t *testing.T) {
 	}
 
 	beside := startProcess(t, "daphne", []string{interpreter, "-c", "import daphne.server, wamp_service"})
-	if beside.exitCode() == 0 || !strings.Contains(beside.log(), "Serve the application with uvicorn or gunicorn") {
+	if beside.exitCode() == 0 || !strings.Contains(beside.log(), "use uvicorn or gunicorn") {
 		t.Error("importing wamp_service after daphne did not fail with the advice to use uvicorn or gunicorn")
 	}
 }

@@ -112,6 +112,7 @@ const handshakePollInterval = 5 * time.Millisecond
 // AwaitHandshakes waits until no connection is in its handshake or has yet to send its first HTTP
 // request, or until ctx ends.
 func (s *Server) AwaitHandshakes(ctx context.Context) {
+	s.init()
 	ticker := time.NewTicker(handshakePollInterval)
 	defer ticker.Stop()
 	for s.inHandshake() {

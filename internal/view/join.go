@@ -53,7 +53,8 @@ func (c *EndedCall) fillInCallee(answers map[string]*Deliveries) {
 	}
 }
 
-// markUnknownTimes moves the call's duration to TookSeconds if the call may have run at a callee of which there is no record.
+// markUnknownTimes stores the call's duration in TookSeconds if it cannot be split into waiting and running time. That is so
+// if the call may have run, but no callee's router has recorded it.
 func (c *EndedCall) markUnknownTimes(cause Cause) {
 	mayHaveRun := cause == CauseLost || cause == CauseGivenUp || cause == CauseTimedOut && !c.TimedOutWaiting
 	if mayHaveRun && c.CalleeRouter == "" && c.RanSeconds == 0 {

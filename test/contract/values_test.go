@@ -247,7 +247,7 @@ func (j valueJudge) checkOutcome(s sample, name string, outcome event) error {
 	return nil
 }
 
-// compare returns an error for the first difference that is no conversion.
+// compare returns an error for the first difference between sent and got that the manual's table of conversions does not allow.
 func (j valueJudge) compare(place string, sent, got tree) error {
 	if sent.Kind == "record" {
 		sent.Kind = "map"

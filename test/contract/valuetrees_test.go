@@ -57,7 +57,7 @@ type sample struct {
 	// refusable is true if a part of the value may make the request fail, and place is then the path to that part.
 	refusable bool
 	place     string
-	// origin says how to get the sample again.
+	// origin identifies the sample in failure messages, so that it can be reproduced.
 	origin string
 }
 

@@ -52,7 +52,7 @@ func (cl *calleeSide) noteRefusedRegistration(match cluster.Match, uri, reason s
 }
 
 // isStandbyOfSingle reports whether err only says that a procedure that is declared as single has its one callee. Standbys
-// get that answer until they take over, so it is no fault.
+// get that error until they take over, so it is not reported as a problem.
 func (cl *calleeSide) isStandbyOfSingle(reg *cluster.Registration, err error) bool {
 	if !refusedWith(err, wamp.ErrProcedureAlreadyExists) {
 		return false

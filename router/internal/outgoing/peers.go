@@ -14,8 +14,8 @@ import (
 type Peers struct {
 	// Live returns a new list of the other routers.
 	Live func() []*registry.Member
-	// Send sends a note, which the other router passes to Webhooks.ReceiveNote. It does not block, and returns false if there
-	// is no link.
+	// Send sends a note, which the other router passes to Webhooks.ReceiveNote. It does not block, and reports whether this
+	// router has a link to the other one.
 	Send func(to *registry.Member, content string) bool
 }
 

@@ -38,7 +38,7 @@ func copyMakefiles(t *testing.T) makefileCopy {
 	write(filepath.Join(top, "go"), "#!/bin/sh\n")
 	target := regexp.MustCompile(`(?m)^([a-z][a-z0-9/-]*):`)
 	for _, pattern := range []string{
-		"Makefile", "*/*.mk", "*/*/*.mk", "hack/tools/go.*", "charts/*/Chart.yaml",
+		"Makefile", "*/*.mk", "hack/tools/go.*", "charts/*/Chart.yaml",
 		"*/package-lock.json", "*/*/package-lock.json", "test/*/*/package-lock.json",
 	} {
 		names, err := fs.Glob(os.DirFS(".."), pattern)

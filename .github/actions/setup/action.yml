@@ -32,7 +32,7 @@ runs:
       path: |
         ~/.cache/go-build
         ~/.cache/wamp-operator
-      key: ${{ inputs.cache }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('go.sum', 'test/go.sum', 'hack/**/go.sum', 'clients/clients.mk', 'hack/site/site.mk', 'test/released/previous/previous.go') }}
+      key: ${{ inputs.cache }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('go.sum', 'test/go.sum', 'hack/**/go.sum', 'clients/clients.mk', 'hack/hack.mk', 'test/released/previous/previous.go') }}
       restore-keys: ${{ inputs.cache }}-${{ steps.go.outputs.go-version }}-
   - name: Install micromamba
     shell: bash

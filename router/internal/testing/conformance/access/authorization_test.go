@@ -155,7 +155,10 @@ func TestAuthorizerIsCached(t *testing.T) {
 	authorizedEverywhere(t, func(t *testing.T, join func(i int, realm string) *client.Client) {
 		ctx := t.Context()
 		allow := true
-		r := &recordingAuthorizer{answer: func(string, string) any { return map[string]any{"allow": allow, "cache": true, "disclose": true} }}
+		// The registration stays allowed: a router that rechecks it after the cache was cleared would otherwise revoke it.
+		r := &recordingAuthorizer{answer: func(_, action string) any {
+			return map[string]any{"allow": allow || action == "register", "cache": true, "disclose": true}
+		}}
 		back := join(0, "back")
 		if _, err := back.Register(ctx, "com.back.authorize", r.authorize); err != nil {
 			t.Fatal(err)

@@ -3,7 +3,6 @@ package wamp
 import (
 	"encoding/binary"
 	"math"
-	"unicode/utf8"
 
 	"github.com/x448/float16"
 
@@ -168,7 +167,7 @@ func (cborSyntax) str(b []byte, i int) (s string, next int, why string) {
 		return "", i, whyShort
 	}
 	end := next + int(n)
-	if !utf8.Valid(b[next:end]) {
+	if !scan.ValidUTF8(b[next:end]) {
 		return "", next, whyUTF8
 	}
 	return unsafeString(b[next:end]), end, ""
@@ -214,7 +213,7 @@ func cborSkip(b []byte, i, depth int) (int, string) {
 			return i, whyShort
 		}
 		end := next + int(n)
-		if major == cborText && !utf8.Valid(b[next:end]) {
+		if major == cborText && !scan.ValidUTF8(b[next:end]) {
 			return next, whyUTF8
 		}
 		return end, ""
@@ -283,7 +282,7 @@ func cborSkipChunks(b []byte, i int, major byte) (int, string) {
 			return i, whyShort
 		}
 		i = next + int(n)
-		if major == cborText && !utf8.Valid(b[next:i]) {
+		if major == cborText && !scan.ValidUTF8(b[next:i]) {
 			return next, whyUTF8
 		}
 	}

@@ -6,9 +6,10 @@ import (
 	"math"
 	"math/big"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/x448/float16"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
 // The CBOR tags whose values can be converted to the other serializations (RFC 8949, section 3.4, and the IANA registry).
@@ -55,7 +56,7 @@ func (cborSyntax) scalar(b []byte, i int, it *item) (next int, why string) {
 			return next, ""
 		}
 		it.text(s)
-		if !utf8.ValidString(s) { // many times faster than ToValidUTF8
+		if !scan.ValidUTF8(unsafeBytes(s)) { // many times faster than ToValidUTF8
 			it.s = strings.ToValidUTF8(s, "\uFFFD")
 			it.repaired = true
 		}

@@ -2,7 +2,6 @@ package wamp
 
 import (
 	"bytes"
-	"encoding/base64"
 	"encoding/binary"
 	"math"
 	"math/bits"
@@ -177,7 +176,7 @@ func (c *converter) checkedString(dst []byte, i int, key bool) (_ []byte, next i
 		return c.out.appendItem(dst[:start], &c.it), len(c.b) - len(rest)
 	}
 	encoded, rest, _ := bytes.Cut(encoded, []byte(`"`))
-	dst, err := base64.StdEncoding.AppendDecode(dst, encoded)
+	dst, err := appendFromBase64(dst, encoded)
 	if err != nil { // a text, or binary data with further escapes
 		dst, next, _ = c.appendValue(dst[:start], i, 0)
 		return dst, next

@@ -1,7 +1,6 @@
 package wamp
 
 import (
-	"encoding/base64"
 	"math"
 	"math/big"
 	"strconv"
@@ -186,13 +185,13 @@ func (it *item) key() string {
 // binaryText encodes binary data as JSON requires: a NUL followed by base64 (WAMP basic profile, "Binary conversion of JSON
 // strings").
 func binaryText(s string) string {
-	return "\x00" + base64.StdEncoding.EncodeToString([]byte(s))
+	return unsafeString(appendBase64([]byte{0}, unsafeBytes(s)))
 }
 
 // binaryOrText sets the item to binary data if s is a NUL followed by valid base64, and otherwise to the text s.
 func (it *item) binaryOrText(s string) {
 	if strings.HasPrefix(s, "\x00") {
-		if b, err := base64.StdEncoding.DecodeString(s[1:]); err == nil {
+		if b, err := appendFromBase64(nil, unsafeBytes(s[1:])); err == nil {
 			it.bytes(unsafeString(b))
 			return
 		}

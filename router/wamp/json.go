@@ -167,7 +167,7 @@ func jsonString(b []byte, i int) (next int, escaped bool, why string) {
 		}
 		switch c := b[i]; {
 		case c == '"':
-			if beyond && !utf8.Valid(b[start:i]) {
+			if beyond && !scan.ValidUTF8(b[start:i]) {
 				return start, false, whyUTF8
 			}
 			return i + 1, escaped, ""
@@ -308,7 +308,7 @@ func (jsonSyntax) appendBool(dst []byte, v bool) []byte { return strconv.AppendB
 
 // appendString writes U+FFFD for each byte of invalid UTF-8, so the output is always valid.
 func (jsonSyntax) appendString(dst []byte, s string) []byte {
-	if !utf8.ValidString(s) {
+	if !scan.ValidUTF8(unsafeBytes(s)) {
 		s = strings.Map(func(r rune) rune { return r }, s) // ToValidUTF8 would replace a run of such bytes only once
 	}
 	dst = append(dst, '"')

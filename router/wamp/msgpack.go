@@ -3,7 +3,6 @@ package wamp
 import (
 	"encoding/binary"
 	"math"
-	"unicode/utf8"
 	"unsafe"
 
 	"github.com/tinylib/msgp/msgp"
@@ -180,7 +179,7 @@ func (msgpackSyntax) str(b []byte, i int) (s string, next int, why string) {
 
 // mpString returns the start and end offsets of the content of the MessagePack string at b[i], and checks that it is UTF-8.
 func mpString(b []byte, i int) (start, next int, why string) {
-	if start, next, why = mpRaw(b, i); why == "" && !utf8.Valid(b[start:next]) {
+	if start, next, why = mpRaw(b, i); why == "" && !scan.ValidUTF8(b[start:next]) {
 		return start, start, whyUTF8
 	}
 	return start, next, why

@@ -4,9 +4,10 @@ import (
 	"encoding/binary"
 	"math"
 	"time"
-	"unicode/utf8"
 
 	"github.com/tinylib/msgp/msgp"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
 // scalar implements syntax. It treats a string that is not UTF-8 as binary data, because older encoders use one type for
@@ -27,7 +28,7 @@ func (msgpackSyntax) scalar(b []byte, i int, it *item) (next int, why string) {
 		if why != "" {
 			return next, why
 		}
-		if it.text(unsafeString(b[start:next])); !utf8.ValidString(it.s) {
+		if it.text(unsafeString(b[start:next])); !scan.ValidUTF8(b[start:next]) {
 			it.kind, it.repaired = itemBytes, true
 		}
 		return next, ""

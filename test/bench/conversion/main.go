@@ -23,6 +23,7 @@ import (
 // config holds the flags.
 type config struct {
 	size     int
+	only     string // the payloads' names must contain it
 	rounds   int
 	duration time.Duration
 	details  io.Writer // receives the time of each converter
@@ -33,6 +34,7 @@ func main() {
 	flag.IntVar(&cfg.size, "size", 1_000_000, "bytes of each payload in JSON")
 	flag.IntVar(&cfg.rounds, "rounds", 5, "how often each converter is measured; the median counts")
 	flag.DurationVar(&cfg.duration, "duration", 80*time.Millisecond, "CPU time of one measurement")
+	flag.StringVar(&cfg.only, "only", "", "measure only the payloads whose name contains this text")
 	verbose := flag.Bool("v", false, "print the time of each library to stderr")
 	flag.Parse()
 	if *verbose {
@@ -59,6 +61,9 @@ func run(out io.Writer, cfg config) error {
 	}
 	fmt.Fprintf(out, "\n|%s\n", strings.Repeat("---|", 1+len(directions)))
 	for _, p := range payloads {
+		if !strings.Contains(p.name, cfg.only) {
+			continue
+		}
 		row := "| " + p.name + " |"
 		for _, d := range directions {
 			own, best, err := compare(p, d, cfg)

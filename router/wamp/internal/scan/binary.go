@@ -1,7 +1,5 @@
 package scan
 
-import "unicode/utf8"
-
 // MessagePack and CBOR have the same shape: a first byte gives the kind of a value, and either its size or
 // the width of the size that follows. So one loop reads both, with a table for each.
 
@@ -101,7 +99,7 @@ func scanWithTable(heads *[256]head, b []byte, i uint) int {
 		switch {
 		case h.class == text:
 			shortASCII := size < 8 && n-i >= 8 && word(b, i)&highs&(1<<(8*size&63)-1) == 0
-			if !shortASCII && !utf8.Valid(b[i:i+size]) {
+			if !shortASCII && !ValidUTF8(b[i:i+size]) {
 				return Unsure
 			}
 			i += size

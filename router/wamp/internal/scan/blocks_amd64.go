@@ -5,7 +5,6 @@ package scan
 import (
 	"bytes"
 	"math/bits"
-	"unicode/utf8"
 
 	"golang.org/x/sys/cpu"
 )
@@ -98,7 +97,7 @@ func jsonByBlocks(b []byte, at int) int {
 			i += 64
 		}
 		if end > 0 {
-			if !ascii && !utf8.Valid(b[at:end]) {
+			if !ascii && !ValidUTF8(b[at:end]) {
 				return Unsure
 			}
 			return end

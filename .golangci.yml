@@ -1,4 +1,6 @@
 version: "2"
+run:
+  build-tags: [flaws]
 linters:
   default: standard
   enable:
@@ -37,7 +39,6 @@ linters:
             - github.com/wamp-operator/wamp-operator/router/internal/calllog
             - github.com/wamp-operator/wamp-operator/router/internal/departure
             - github.com/wamp-operator/wamp-operator/router/internal/tracing
-            - github.com/wamp-operator/wamp-operator/router/internal/flaw
           deny:
             - {pkg: github.com/wamp-operator/wamp-operator/router/internal, desc: imports go down the layers in docs/architecture.md}
         layer-roles:
@@ -54,7 +55,6 @@ linters:
             - github.com/wamp-operator/wamp-operator/router/internal/calllog
             - github.com/wamp-operator/wamp-operator/router/internal/departure
             - github.com/wamp-operator/wamp-operator/router/internal/tracing
-            - github.com/wamp-operator/wamp-operator/router/internal/flaw
           deny:
             - {pkg: github.com/wamp-operator/wamp-operator/router/internal, desc: imports go down the layers in docs/architecture.md}
         layer-cluster:
@@ -71,7 +71,6 @@ linters:
             - github.com/wamp-operator/wamp-operator/router/internal/calllog
             - github.com/wamp-operator/wamp-operator/router/internal/departure
             - github.com/wamp-operator/wamp-operator/router/internal/tracing
-            - github.com/wamp-operator/wamp-operator/router/internal/flaw
           deny:
             - {pkg: github.com/wamp-operator/wamp-operator/router/internal, desc: imports go down the layers in docs/architecture.md}
         layer-failover:
@@ -87,7 +86,6 @@ linters:
             - github.com/wamp-operator/wamp-operator/router/internal/calllog
             - github.com/wamp-operator/wamp-operator/router/internal/departure
             - github.com/wamp-operator/wamp-operator/router/internal/tracing
-            - github.com/wamp-operator/wamp-operator/router/internal/flaw
           deny:
             - {pkg: github.com/wamp-operator/wamp-operator/router/internal, desc: imports go down the layers in docs/architecture.md}
         layer-state:
@@ -100,11 +98,10 @@ linters:
             - github.com/wamp-operator/wamp-operator/router/internal/calllog
             - github.com/wamp-operator/wamp-operator/router/internal/departure
             - github.com/wamp-operator/wamp-operator/router/internal/tracing
-            - github.com/wamp-operator/wamp-operator/router/internal/flaw
           deny:
             - {pkg: github.com/wamp-operator/wamp-operator/router/internal, desc: imports go down the layers in docs/architecture.md}
         layer-leaves:
-          files: ["**/router/internal/gossip/**", "**/router/internal/access/**", "**/router/internal/admin/**", "**/router/internal/calllog/**", "**/router/internal/departure/**", "**/router/internal/tracing/**", "**/router/internal/flaw/**", "!$test"]
+          files: ["**/router/internal/gossip/**", "**/router/internal/access/**", "**/router/internal/admin/**", "**/router/internal/calllog/**", "**/router/internal/departure/**", "**/router/internal/tracing/**", "!$test"]
           list-mode: lax
           allow:
             - github.com/wamp-operator/wamp-operator/router/internal/gossip/
@@ -142,7 +139,6 @@ linters:
             - github.com/wamp-operator/wamp-operator/internal/rules/services$
             - github.com/wamp-operator/wamp-operator/router/internal/gossip/member$
             - github.com/wamp-operator/wamp-operator/router/internal/registry$
-            - github.com/wamp-operator/wamp-operator/router/internal/flaw$
             - github.com/wamp-operator/wamp-operator/router/wamp$
         link: # frames are opaque to links
           files: ["**/router/internal/cluster/link/*.go", "**/router/internal/gossip/*.go"]

@@ -145,15 +145,11 @@ func (r *rewriter) expression(e ast.Expr) string {
 }
 
 // operand returns the source of e, an operand of && or ||, with mutations that negate or drop it. A whole condition is
-// treated as an operand of ||, so dropping it makes it false. Calls of Flaw.Is, which check for a defect planted by tests,
-// are constant and stay unchanged.
+// treated as an operand of ||, so dropping it makes it false.
 func (r *rewriter) operand(e ast.Expr, of token.Token) string {
 	b, _ := ast.Unparen(e).(*ast.BinaryExpr)
-	switch {
-	case isLogical(e) && b.Op == of:
+	if isLogical(e) && b.Op == of {
 		return r.expression(e)
-	case !isLogical(e) && strings.Contains(r.text(e), "Flaw.Is("):
-		return r.text(e)
 	}
 	negatable := fmt.Sprintf("((%s) != %s)", r.expression(e), r.add("negate", e))
 	if of == token.LAND {

@@ -13,7 +13,7 @@ func TestEachOperandAndComparisonGetsItsMutants(t *testing.T) {
 	source, err := r.rewrite("p.go", `package p
 
 func f() bool {
-	if a || (b && !l.Flaw.Is(x)) {
+	if a || (b && !c) {
 		return !t.Before(u)
 	}
 	switch {
@@ -29,7 +29,7 @@ func f() bool {
 		t.Fatalf("a mutant does not parse: %v\n%s", err, source)
 	}
 	want := []string{"f: shift t.Before(u)", "f: shift n < 2"}
-	for _, operand := range []string{"a", "b", "(b && !l.Flaw.Is(x))", "n == 1", "any(func() bool { return n == 1 })", "n < 2"} {
+	for _, operand := range []string{"a", "b", "!c", "(b && !c)", "n == 1", "any(func() bool { return n == 1 })", "n < 2"} {
 		want = append(want, "f: negate "+operand, "f: drop "+operand)
 	}
 	var got []string

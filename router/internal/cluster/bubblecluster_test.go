@@ -13,7 +13,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 
@@ -23,7 +22,6 @@ type bubble struct {
 	seed  uint64
 	net   *memnet.Net
 	rng   *rand.Rand
-	flaw  flaw.Flaw
 	keys  [][]byte // encryption keys for gossip and links; set for every third seed
 	start time.Time
 	load  *bubbleLoad
@@ -47,15 +45,15 @@ type bubbleNode struct {
 // inBubble runs a scenario on a cluster of n nodes, once for each seed, and fails the test if a check fails.
 func inBubble(t *testing.T, n int, scenario func(b *bubble)) {
 	t.Helper()
-	inFlawedBubble(t, n, flaw.None, scenario, func(b *bubble) {
+	inJudgedBubble(t, n, scenario, func(b *bubble) {
 		if len(b.failed) > 0 {
 			t.Errorf("checks failed with %d nodes (the seed does not reproduce goroutine scheduling):\n%s", n, strings.Join(b.failed, "\n"))
 		}
 	})
 }
 
-// inFlawedBubble is like inBubble, but disables the mechanism f in all nodes, and calls judge to evaluate each run.
-func inFlawedBubble(t *testing.T, n int, f flaw.Flaw, scenario, judge func(b *bubble)) {
+// inJudgedBubble is like inBubble, but calls judge to evaluate each run.
+func inJudgedBubble(t *testing.T, n int, scenario, judge func(b *bubble)) {
 	t.Helper()
 	for _, given := range testrun.Seeds(t, 1, 1, 1) {
 		if t.Failed() {
@@ -65,7 +63,6 @@ func inFlawedBubble(t *testing.T, n int, f flaw.Flaw, scenario, judge func(b *bu
 		synctest.Test(t, func(t *testing.T) {
 			testrun.ReplayOnFailure(t, given)
 			b := newBubble(t, seed)
-			b.flaw = f
 			if seed%3 == 0 {
 				b.keys = [][]byte{[]byte("0123456789abcdef")}
 			}
@@ -115,7 +112,7 @@ func (b *bubble) startAt(number int, ip string) *bubbleNode {
 	n := &bubbleNode{number: number, ip: ip, host: b.net.Host(ip), router: newBubbleRouter()}
 	config := Config{
 		Cluster: "bubble", Replica: fmt.Sprintf("r%d", number), Logger: testLogger().With("on", fmt.Sprintf("r%d", number)),
-		Host: n.router, Fabric: n.host, flaw: b.flaw,
+		Host: n.router, Fabric: n.host,
 		Network: &Network{
 			Gossip: fmt.Sprintf("0.0.0.0:%d", memnet.GossipPort), Links: fmt.Sprintf("0.0.0.0:%d", memnet.LinksPort),
 			Advertise: ip, Join: []string{memnet.RoutersName}, Keys: b.keys,

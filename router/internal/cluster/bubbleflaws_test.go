@@ -1,17 +1,17 @@
+//go:build flaws
+
 package cluster
 
 import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/flaw"
 )
 
 // The checks of the in-memory cluster detect a disabled mechanism: each scenario passes with the mechanism and fails
 // without it.
 func TestBubbleNoticesFlaws(t *testing.T) {
-	needFlaws(t)
-	t.Parallel()
 	restart := func(moves bool) func(b *bubble) {
 		return func(b *bubble) {
 			b.load.begin()
@@ -63,12 +63,13 @@ func TestBubbleNoticesFlaws(t *testing.T) {
 			if t.Failed() {
 				return
 			}
+			flaw.Plant(t, test.flaw)
 			const maxRuns = 10 // Goroutine scheduling varies, so a single run may not expose the flaw.
 			for i, noticed := 1, ""; noticed == ""; i++ {
 				if i > maxRuns {
 					t.Fatalf("no check detected the flaw in %d runs", maxRuns)
 				}
-				inFlawedBubble(t, 3, test.flaw, test.scenario, func(b *bubble) {
+				inJudgedBubble(t, 3, test.scenario, func(b *bubble) {
 					if len(b.failed) > 0 {
 						noticed = b.failed[0]
 						t.Logf("detected in run %d: %s", i, noticed)
@@ -79,11 +80,23 @@ func TestBubbleNoticesFlaws(t *testing.T) {
 	}
 }
 
-// needFlaws skips the test unless it is built with the tag flaws. make test-flaws sets the tag, and runs the tests with Flaw in their
-// name.
-func needFlaws(t *testing.T) {
-	t.Helper()
-	if !flaw.NoFence.Is(flaw.NoFence) {
-		t.Skip("needs -tags flaws")
+// The founding check detects the flaw that replicas begin to serve with whichever peers they happen to find.
+func TestFoundingNoticesFlaw(t *testing.T) {
+	flaw.Plant(t, flaw.ServesBeforeDiscovery)
+	for seed := uint64(1); seed <= 20; seed++ {
+		if k := runFounding(t, seed); len(k.failed) > 0 {
+			t.Logf("noticed with %v", k)
+			return
+		}
 	}
+	t.Error("no check detected the flaw with 20 seeds")
+}
+
+func TestOrderNoticesFlaw(t *testing.T) {
+	flaw.Plant(t, flaw.NoCrossPathOrdering)
+	inJudgedBubble(t, 3, func(b *bubble) {
+		if wrong, _ := b.callInOrder(3); len(wrong) == 0 {
+			t.Error("all calls arrived in order without order markers, want some out of order")
+		}
+	}, func(*bubble) {})
 }

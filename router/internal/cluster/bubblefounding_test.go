@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 )
 
 // The ready replicas always form one dealer, and all replicas become ready in the end. This holds for any order of starts,
@@ -14,28 +13,15 @@ import (
 func TestFounding(t *testing.T) {
 	t.Parallel()
 	for _, seed := range testrun.Seeds(t, 0, 10, 100) {
-		if k := runFounding(t, seed, flaw.None); len(k.failed) > 0 {
+		if k := runFounding(t, seed); len(k.failed) > 0 {
 			t.Errorf("the cluster did not start correctly: %v\n%s", k, testrun.Replay(t, seed))
 		}
 	}
 }
 
-// The founding check detects the flaw that replicas begin to serve with whichever peers they happen to find.
-func TestFoundingNoticesFlaw(t *testing.T) {
-	needFlaws(t)
-	t.Parallel()
-	for seed := uint64(1); seed <= 20; seed++ {
-		if k := runFounding(t, seed, flaw.ServesBeforeDiscovery); len(k.failed) > 0 {
-			t.Logf("noticed with %v", k)
-			return
-		}
-	}
-	t.Error("no check detected the flaw with 20 seeds")
-}
-
-func runFounding(t *testing.T, seed uint64, f flaw.Flaw) (k *bubbleKube) {
+func runFounding(t *testing.T, seed uint64) (k *bubbleKube) {
 	synctest.Test(t, func(t *testing.T) {
-		k = newBubbleKube(t, seed, f)
+		k = newBubbleKube(t, seed)
 		size := []int{1, 2, 3, 3, 3, 5}[k.rng.IntN(6)]
 		k.writeConfigMap(size, "")
 		k.scale(size)

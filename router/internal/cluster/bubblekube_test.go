@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/founding"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
@@ -43,7 +42,6 @@ type bubbleKube struct {
 	seed  uint64
 	rng   *rand.Rand
 	net   *memnet.Net
-	flaw  flaw.Flaw
 	start time.Time
 
 	pods map[int]*bubblePod
@@ -87,9 +85,9 @@ type bubblePod struct {
 	ready  bool
 }
 
-func newBubbleKube(t *testing.T, seed uint64, f flaw.Flaw) *bubbleKube {
+func newBubbleKube(t *testing.T, seed uint64) *bubbleKube {
 	k := &bubbleKube{
-		t: t, seed: seed, flaw: f, rng: rand.New(rand.NewPCG(seed, 0x5e7)), net: memnet.New(seed), start: time.Now(),
+		t: t, seed: seed, rng: rand.New(rand.NewPCG(seed, 0x5e7)), net: memnet.New(seed), start: time.Now(),
 		pods: map[int]*bubblePod{}, lag: map[*memnet.Host]time.Duration{},
 	}
 	k.changeDNSMode()
@@ -212,7 +210,7 @@ func (k *bubbleKube) create(number int) {
 		logger = testLogger().With("on", replica)
 	}
 	n, err := Start(Config{
-		Cluster: "bubble", Replica: replica, Logger: logger, Host: silentHost{}, Fabric: kubeHost{host, k}, flaw: k.flaw,
+		Cluster: "bubble", Replica: replica, Logger: logger, Host: silentHost{}, Fabric: kubeHost{host, k},
 		Network: &Network{Gossip: "0.0.0.0:7946", Links: "0.0.0.0:7947", Advertise: ip, Join: []string{kubeName}, Peers: peers},
 	})
 	if err != nil {

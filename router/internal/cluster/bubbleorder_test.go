@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -79,16 +78,6 @@ func TestBubbleCallsInOrder(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestOrderNoticesFlaw(t *testing.T) {
-	needFlaws(t)
-	t.Parallel()
-	inFlawedBubble(t, 3, flaw.NoCrossPathOrdering, func(b *bubble) {
-		if wrong, _ := b.callInOrder(3); len(wrong) == 0 {
-			t.Error("all calls arrived in order without order markers, want some out of order")
-		}
-	}, func(*bubble) {})
 }
 
 // callInOrder runs the calls. It returns those that arrived after a later call, and the number that were held back to keep the order.

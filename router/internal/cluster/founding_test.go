@@ -5,15 +5,13 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 )
 
 // inKube runs a scenario on a StatefulSet of three replicas. DNS caches answers for 30 seconds, unless the scenario changes that.
 func inKube(t *testing.T, scenario func(k *bubbleKube)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		k := newBubbleKube(t, 1, flaw.None)
+		k := newBubbleKube(t, 1)
 		k.dns, k.ttl, k.noHairpin, k.prompt = dnsCached, 30*time.Second, false, true
 		k.writeConfigMap(3, "")
 		scenario(k)

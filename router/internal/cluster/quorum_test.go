@@ -7,14 +7,13 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
 // withSize runs a scenario on a cluster of the given size in Majority mode.
 func withSize(t *testing.T, size int, scenario func(t *testing.T, k *bubbleKube)) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newBubbleKube(t, 1, flaw.None)
+		k := newBubbleKube(t, 1)
 		defer k.stop()
 		k.dns = dnsFresh
 		k.prompt = true

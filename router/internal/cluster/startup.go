@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/founding"
 )
@@ -14,7 +13,7 @@ const waitingLogInterval = 3 * time.Second
 
 // SetPeers replaces Network.Peers, which holds the expected number, name prefix and addresses of the replicas.
 func (n *Node) SetPeers(p founding.Peers) {
-	if n.gossip != nil && !n.table.Flaw.Is(flaw.ServesBeforeDiscovery) {
+	if n.gossip != nil {
 		n.gossip.Search.SetPeers(p)
 	}
 	n.step(func(m *control.Machine) {

@@ -10,7 +10,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -141,7 +140,7 @@ func (cl *calleeSide) deliver(d *cluster.Delivery, payload wamp.Payload) error {
 	switch {
 	case reg.freeCapacity() <= 0 && d.Flags&cluster.Queue == 0:
 		return cluster.ErrLimit
-	case reg.busy() || (!reg.confirmed || cl.mustAwaitTurn(reg)) && !flaw.Is(flaw.EarlyInvocation) || d.Early:
+	case reg.busy() || !reg.confirmed || cl.mustAwaitTurn(reg) || d.Early:
 		return cl.enqueue(reg, d)
 	}
 	return cl.invoke(reg, d, payload)

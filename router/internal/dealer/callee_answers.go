@@ -5,7 +5,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -107,7 +106,7 @@ func (cl *calleeSide) FailInvocation(m *wamp.Message, mayHaveRun bool) {
 	}
 	cl.recordAnswer(&inv, inv.ownError(m))
 	cl.recordDelivery(&inv, uri)
-	declined := uri == wamp.ErrUnavailable && inv.copy != nil && inv.copy.reroute && inv.caller.Open() && !flaw.Is(flaw.NoReroute)
+	declined := uri == wamp.ErrUnavailable && inv.copy != nil && inv.copy.reroute && inv.caller.Open()
 	if declined {
 		cl.detach(&inv.copy.delivery)
 	}

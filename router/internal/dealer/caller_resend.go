@@ -9,7 +9,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 )
 
 // defaultMaxAttempts is how many callees may be lost while they run an idempotent call before its caller gets an error,
@@ -106,7 +105,7 @@ func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
 	if s == nil {
 		return false
 	}
-	if !c.deliverable() || flaw.Is(flaw.NoResend) {
+	if !c.deliverable() {
 		s.memory.release()
 		return false
 	}

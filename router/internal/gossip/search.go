@@ -144,8 +144,6 @@ func (g *Gossip) JoinNamed(ctx context.Context) {
 		// split.
 		wait := joinPause
 		switch {
-		case s.Serving() && g.noRejoin:
-			return
 		case s.Serving():
 			wait = max(wait, rejoinEvery-time.Since(began))
 		case time.Since(start) > founding.JoinWait:
@@ -275,8 +273,6 @@ func (g *Gossip) JoinShared(ctx context.Context) {
 		}
 		wait := joinPause
 		switch {
-		case s.Serving() && g.noRejoin:
-			return
 		case s.Serving():
 			wait = rejoinEvery
 		case time.Since(began) > 6*founding.JoinWait:

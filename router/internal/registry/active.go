@@ -9,7 +9,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/rules/majority"
 	"github.com/wamp-operator/wamp-operator/internal/rules/succession"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 )
 
 // entryState holds a callee's failover and election state. Entry refers to it by pointer because most callees have none.
@@ -293,7 +292,7 @@ func (t *Table) BackedAmong(electorate *atomic.Int64, votes []Vote, now time.Tim
 	since := MonotonicNanos(now) - int64(LeaseDuration)
 	for _, v := range votes {
 		answered := v.Member.LastConfirmed.Load() > since || v.Member.LastLinkCheck.Load() > since
-		if answered && v.Member.LinkCount.Load() == v.Links || t.Flaw.Is(flaw.EndlessTerm) {
+		if answered && v.Member.LinkCount.Load() == v.Links {
 			backers.Add(v.Member.Voter())
 		}
 	}

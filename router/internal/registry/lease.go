@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -67,7 +66,7 @@ func (t *Table) CacheMajority(now time.Time) {
 
 // majorityIsCertain reports whether this router needs no majority, or is known to have one at the time now.
 func (t *Table) majorityIsCertain(now time.Time) bool {
-	return t.Quorum.Load() == 0 || MonotonicNanos(now) < t.majorityUntil.Load() || t.Flaw.Is(flaw.NoLease)
+	return t.Quorum.Load() == 0 || MonotonicNanos(now) < t.majorityUntil.Load()
 }
 
 // majorityAnswered reports whether this router and those that have answered it within LeaseDuration before now are a
@@ -92,7 +91,7 @@ func (t *Table) majorityAnswered(now time.Time, lastAnswered func(*Member) int64
 // after a partition has healed.
 func (t *Table) ActingEpoch(s *Slot, now time.Time) uint64 {
 	epoch := s.Active.Load()
-	if epoch == 0 || t.ListsIncomplete.Load() || t.OwnershipUnsure.Load() || !t.responsive(now) && !t.Flaw.Is(flaw.NoOwnershipCheck) || !t.HasLease(now) {
+	if epoch == 0 || t.ListsIncomplete.Load() || t.OwnershipUnsure.Load() || !t.responsive(now) || !t.HasLease(now) {
 		return 0
 	}
 	return epoch

@@ -2,27 +2,18 @@ package registry
 
 import (
 	"github.com/wamp-operator/wamp-operator/internal/rules/majority"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 )
 
 // Side returns a tally for counting a majority of the routers, which initially contains only this replica.
 func (t *Table) Side() majority.Supporters {
 	size := t.Quorum.Load()
-	side := t.emptyTally(size)
+	side := majority.NewSupporters(size)
 	side.Add(majority.Voter{MinSize: t.MinSize.Load(), Size: size})
 	return side
 }
 
 // EmptySide returns a tally for counting a majority of the routers, which initially contains no replica.
-func (t *Table) EmptySide() majority.Supporters { return t.emptyTally(t.Quorum.Load()) }
-
-func (t *Table) emptyTally(size int64) majority.Supporters {
-	side := majority.NewSupporters(size)
-	if t.Flaw.Is(flaw.HalfIsMajority) && size%2 == 0 {
-		side.Add(majority.Voter{})
-	}
-	return side
-}
+func (t *Table) EmptySide() majority.Supporters { return majority.NewSupporters(t.Quorum.Load()) }
 
 // Voter returns the two numbers that decide how the router m counts toward a majority while the cluster is scaled: the
 // smallest replica count at which m exists, and the replica count that m has announced. A caller outside of the control loop

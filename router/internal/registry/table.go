@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -55,9 +54,6 @@ type Table struct {
 	OwnershipUnsure atomic.Bool
 	// ListsIncomplete is true while a connected router has not yet sent its registrations, subscriptions and sessions.
 	ListsIncomplete atomic.Bool
-
-	// Flaw is a deliberately planted defect. Only tests set it.
-	Flaw flaw.Flaw
 
 	// OnCalleesChange is called after each change of a callee list that is not empty.
 	OnCalleesChange func(*Procedure)

@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -79,7 +78,7 @@ func (s *Session) beginRoutingChangeWait() *routingChangeWait {
 	c := &s.routingChanges
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.open.Load() == 0 || c.timedOut.Load() || flaw.Is(flaw.NoSessionRequestOrdering) {
+	if c.open.Load() == 0 || c.timedOut.Load() {
 		return nil
 	}
 	if c.wait == nil {

@@ -6,7 +6,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -37,9 +36,6 @@ func (rt *Router) cancelRemote(call uint64, i *Interruption) bool {
 	}
 	if !ok {
 		return false
-	}
-	if flaw.Is(flaw.NoRemoteCancel) {
-		return true
 	}
 	if c.forwarder == nil || c.forwarder == c.currentRouter {
 		wire.Send(c.currentRouter, nil, rt.cancellation(call, c.procedure, nil, i))

@@ -7,7 +7,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -89,9 +88,6 @@ func (rt *Router) dispatchOnce(p *registry.Procedure, r *routing, d *dispatchSta
 		before := rotation.Dealt
 		why := r.takeTurn(p, e, cursor, func() waiting.Reason {
 			rotation.Dealt = next
-			if flaw.Is(flaw.StuckRotation) {
-				*cursor = 0
-			}
 			if e.Handle != nil {
 				return rt.dispatchLocal(p, e, r, d)
 			}

@@ -3,7 +3,6 @@ package calls
 import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -66,7 +65,7 @@ func (rt *Router) deliverDispatchedCall(turn *wire.DispatchedCall, r *routing, o
 	}
 	r.lockRotation(p)
 	defer r.leaveRotation(p)
-	if t.Epoch < p.Slot.Promised.Load() && !rt.table.Flaw.Is(flaw.NoFence) {
+	if t.Epoch < p.Slot.Promised.Load() {
 		return waiting.Stale
 	}
 	rotation := p.EnsureRotation()

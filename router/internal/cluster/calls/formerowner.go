@@ -1,7 +1,6 @@
 package calls
 
 import (
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -61,9 +60,6 @@ func noteOwner(p *registry.Procedure, owner *registry.Member) {
 // formerOwner returns a router that was asked to choose the callees for earlier calls of p, and that new calls bypass, or
 // nil. Calls may be in flight on that path until a queue has confirmed that they were delivered or returned.
 func (rt *Router) formerOwner(p *registry.Procedure) *registry.Member {
-	if flaw.Is(flaw.EarlyPathSwitch) {
-		return nil
-	}
 	last := p.LastOwner.Load()
 	if last != nil && last != p.Slot.Owner.Load() {
 		return last

@@ -6,7 +6,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
@@ -117,9 +116,6 @@ func (rt *Router) cancelMissing(at, owner *registry.Member, present wire.CallNum
 
 // answerLostWhere fails the calls in flight that satisfy the predicate, as lost with the router m.
 func (rt *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCall) bool) {
-	if flaw.Is(flaw.NoLostAnswers) {
-		return
-	}
 	rt.open.each(func(call uint64, c openCall) {
 		if !which(call, &c) {
 			return

@@ -5,7 +5,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -53,7 +52,7 @@ func (r *routing) copyContent() Waiter {
 	if !shared {
 		content = r.size()
 	}
-	if r.mayExceedBudget || flaw.Is(flaw.UnboundedMemory) {
+	if r.mayExceedBudget {
 		r.caller.Memory().Force(overhead + content)
 	} else {
 		full := r.caller.Memory().Take(overhead + content)
@@ -106,7 +105,7 @@ func (r *routing) freeMemory() {
 		r.buffer = nil
 	}
 	taken := r.overhead + r.content
-	if taken > 0 && !flaw.Is(flaw.LeakedMemory) {
+	if taken > 0 {
 		r.caller.Memory().Give(taken)
 		r.overhead = 0
 		r.content = 0

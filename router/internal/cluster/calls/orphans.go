@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -43,9 +42,6 @@ func (rt *Router) scheduleOrphanCheck() {
 // checkOrphanedInvocations interrupts the invocations whose caller's router is disconnected, and asks the other routers whether their
 // long-running calls are still open.
 func (rt *Router) checkOrphanedInvocations() {
-	if flaw.Is(flaw.KeepsOrphanedInvocations) {
-		return
-	}
 	a := &rt.orphanChecks
 	a.mu.Lock()
 	defer a.mu.Unlock()

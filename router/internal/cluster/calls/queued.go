@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -102,9 +101,6 @@ func (rt *Router) holdTime(r *routing) time.Duration {
 // mayHold reports whether r may still wait for a callee to register. If r has been queued before, its realm's queues must be
 // locked.
 func (rt *Router) mayHold(r *routing) bool {
-	if flaw.Is(flaw.NoHold) {
-		return false
-	}
 	if r.wait == nil {
 		return rt.holdTime(r) > 0
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -150,7 +149,7 @@ func (queues *realmQueues) runOrPost(via *backlog.Via, input func()) {
 
 // couldOvertakeQueued reports whether sending the new call r at once could overtake a queued call.
 func (rt *Router) couldOvertakeQueued(r *routing) bool {
-	if rt.queued.queueCount.Load() == 0 || flaw.Is(flaw.QueueBypass) {
+	if rt.queued.queueCount.Load() == 0 {
 		return false
 	}
 	if rt.hasQueue(r.procedure) || r.order != nil && r.order.queued.BlockingLaterCalls.Load() > 0 {
@@ -187,9 +186,6 @@ func (rt *Router) enqueue(r routing) Waiter {
 func (queues *realmQueues) prepare(r *routing) *waiting.Call {
 	if r.wait == nil {
 		r.wait = queues.newWaitState(r)
-	}
-	if flaw.Is(flaw.LostPosition) {
-		r.wait.Position = queues.x.lastNumber.Add(1)
 	}
 	r.state = stateQueued
 	r.wait.Request = r

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -260,9 +259,6 @@ func (m *Machine) becomeOwner(c *pendingSlotClaim) {
 		if !ok {
 			m.saveRotationPosition(id, t)
 			continue
-		}
-		if m.Table.Flaw.Is(flaw.RotationReset) {
-			t.Stamp = 0
 		}
 		// The round-robin position keeps the former owner's generation number (epoch) until this router routes a call. With
 		// the new number, it would override later positions of a former owner that was presumed lost and has come back.

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -80,14 +79,14 @@ func (m *Machine) answerConfirmations() {
 	}
 	ackedByAll, timeout := m.Own.Version, AckTimeout
 	for _, p := range m.Peers {
-		if p.Live() && !m.Table.Flaw.Is(flaw.NoAcks) {
+		if p.Live() {
 			ackedByAll = min(ackedByAll, p.ackedVersion)
 			if p.Linked && p.ackedVersion < m.Own.Version && m.Now.Sub(p.lastAck) < AckTimeout {
 				timeout = busyAckTimeout
 			}
 		}
 	}
-	if m.confirmations[0].version <= ackedByAll && !m.Table.Flaw.Is(flaw.NoAcks) && m.awaitsMissingLinks() {
+	if m.confirmations[0].version <= ackedByAll && m.awaitsMissingLinks() {
 		ackedByAll = 0 // also wait for the live members that are not linked yet
 	}
 	n, kept := 0, m.confirmations[:0:0]

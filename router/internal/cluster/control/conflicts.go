@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -32,7 +31,7 @@ type registrationConflict struct {
 // noteConflictingCallees records p if it has several callees despite the policy single. All replicas do so, because any of them may
 // become the owner that resolves the conflict.
 func (m *Machine) noteConflictingCallees(p *registry.Procedure) {
-	if len(p.Callees().Rivals()) > 0 && !m.Table.Flaw.Is(flaw.NoRevocation) {
+	if len(p.Callees().Rivals()) > 0 {
 		if m.conflicts == nil {
 			m.conflicts = registrationConflicts{}
 		}

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -12,9 +11,6 @@ func Eject(m *Machine, callee *registry.Record, until uint32) bool {
 	e, ok := m.OwnRecord(callee.Key)
 	if !ok || e.Stamp != callee.Stamp {
 		return false
-	}
-	if until == 0 && m.Table.Flaw.Is(flaw.NoReadmission) {
-		return true
 	}
 	unavailable := until != 0 && callee.EjectedAsUnavailable
 	if e.EjectedUntil != until || e.EjectedAsUnavailable != unavailable {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 )
 
@@ -81,9 +80,6 @@ func (m *Machine) replicaCount() int {
 
 // ReachedByOthers reports whether any router that is connected to this one has a link to the router p.
 func (m *Machine) ReachedByOthers(p *Peer) bool {
-	if m.Table.Flaw.Is(flaw.LostDespiteLink) {
-		return false
-	}
 	for _, q := range m.Peers {
 		if q != p && q.Linked && (q.Reaches[p.ID] || !q.greeted && q.state != Joining) {
 			return true // until q has reported its links, assume that it reaches p
@@ -96,7 +92,7 @@ func (m *Machine) ReachedByOthers(p *Peer) bool {
 // own procedures, so this one must not take any over yet. With partitionPolicy AllSides, it returns false once that has
 // lasted for goneAfterWithoutRelay.
 func (m *Machine) awaitsMissingLinks() bool {
-	if !m.peersReachUnlinkedMember() || m.Table.Flaw.Is(flaw.LostDespiteLink) {
+	if !m.peersReachUnlinkedMember() {
 		m.linkMissingSince = time.Time{}
 		return false
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/wamp-operator/wamp-operator/internal/collections"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -319,7 +318,7 @@ func (m *Machine) onVersionProbeReply(p *Peer, probe uint64) {
 
 // requestWholeList requests all sessions, registrations, subscriptions and testaments of p, unless such a request is pending.
 func (m *Machine) requestWholeList(p *Peer) {
-	if !m.Table.Flaw.Is(flaw.NoListFetch) && !p.wholeListRequested {
+	if !p.wholeListRequested {
 		p.wholeListRequested = true
 		p.listDue = true
 		m.Send(p, &wholeListRequest{})

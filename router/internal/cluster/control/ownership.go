@@ -3,7 +3,6 @@ package control
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -35,9 +34,6 @@ type checkedLink struct {
 // checkOwnership starts or extends a check that no other router has taken over the procedures that this router owns.
 // certainUntil is the last time at which that was certain.
 func (m *Machine) checkOwnership(certainUntil time.Time) {
-	if m.Table.Flaw.Is(flaw.NoOwnershipCheck) {
-		return
-	}
 	if !m.Table.PeersArePatient(m.Now) {
 		m.currentSlotClaim = nil // the peers may have accepted another router as the owner meanwhile
 	}

@@ -3,7 +3,6 @@ package control
 import (
 	"fmt"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -99,7 +98,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 // list. The entry's position is unchanged.
 func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 	p, ok := m.Table.Find(e.Key.Procedure())
-	if !ok || who != m.Self && m.Table.Flaw.Is(flaw.EjectionNotReplicated) {
+	if !ok {
 		return
 	}
 	w := m.scheduleActiveCheck(p, e)

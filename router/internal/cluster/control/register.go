@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -393,7 +392,7 @@ func (m *Machine) onGrant(from *registry.Member, g *registrationGrant) {
 		m.removePendingRegistration(a)
 		m.failRegisterRequest(a, &registry.Error{URI: g.Error, Message: g.Text})
 		return
-	case a.slot.Promised.Load() != g.Epoch && !m.Table.Flaw.Is(flaw.NoFence):
+	case a.slot.Promised.Load() != g.Epoch:
 		m.queueRegisterRequest(a, time.Time{})
 		return
 	}

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -31,5 +30,5 @@ func (c *Core) SetQuorum(replicas int) {
 // announcement precedes every election vote on that link.
 func (c *Core) MayAnswerLinkCheck(from *registry.Member, upSince time.Time) bool {
 	informedAt := max(from.LastConfirmed.Load(), registry.MonotonicNanos(upSince))
-	return informedAt > c.clusterGrewAt.Load() || c.Table.Flaw.Is(flaw.EarlyLinkCheck)
+	return informedAt > c.clusterGrewAt.Load()
 }

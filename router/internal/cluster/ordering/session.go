@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -133,9 +132,6 @@ func (seq *Sequencer) RecordLocalCall(s *Session) wire.OrderMarkers {
 // after those calls, and returns the markers that must arrive before the next call is delivered. The parameter to is the
 // router that gets that call, or nil for a local callee. choosesCallee is true if that router chooses the callee.
 func (seq *Sequencer) sendMarkersOnOtherPaths(s *Session, to *registry.Member, choosesCallee bool) wire.OrderMarkers {
-	if seq.table.Flaw.Is(flaw.NoCrossPathOrdering) {
-		return ""
-	}
 	inFlight := false
 	for _, p := range s.paths {
 		if p.inFlight.Load() == 0 {

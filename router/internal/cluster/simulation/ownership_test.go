@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -32,7 +31,7 @@ func TestRouterStopsAssigningCallsToCalleesWhenItsHeartbeatsFail(t *testing.T) {
 		{"another router takes over from a frozen one", pauseForThreeSeconds, false, true},
 	} {
 		for _, quorum := range []int{0, 3} {
-			w := watchSlot(quorum, flaw.None)
+			w := watchSlot(quorum)
 			if !w.n.m.Settled() {
 				t.Fatalf("%s, quorum %d: Settled = false before the fault, want true", c.name, quorum)
 			}
@@ -59,16 +58,6 @@ func TestRouterStopsAssigningCallsToCalleesWhenItsHeartbeatsFail(t *testing.T) {
 	}
 }
 
-func TestPlantedFlawMakesTwoRoutersChooseTheCalleesOfOneProcedureAfterOneWasFrozen(t *testing.T) {
-	needFlaws(t)
-	t.Parallel()
-	w := watchSlot(0, flaw.NoOwnershipCheck)
-	pauseForThreeSeconds(w.n)
-	if w.run(7 * time.Second); w.both == 0 {
-		t.Error("no sample shows two owners although the resumed owner skips its ownership check, want at least one")
-	}
-}
-
 func pauseForThreeSeconds(n *simNode) {
 	n.pause()
 	n.net.after(3*time.Second, n.wake)
@@ -82,9 +71,9 @@ type slotWatch struct {
 	both int // number of samples with two acting owners
 }
 
-func watchSlot(quorum int, f flaw.Flaw) *slotWatch {
+func watchSlot(quorum int) *slotWatch {
 	s := newSimNet(1)
-	s.quorum, s.flaw = quorum, f
+	s.quorum = quorum
 	for _, replica := range []string{"a", "b", "c"} {
 		s.start(replica)
 	}
@@ -121,7 +110,7 @@ func (w *slotWatch) sample() {
 // claim.
 func TestRouterKeepsChoosingAProceduresCalleesIfTheRouterAboutToReplaceItCrashes(t *testing.T) {
 	t.Parallel()
-	w := watchSlot(0, flaw.None)
+	w := watchSlot(0)
 	promiser := w.net.nodes[1]
 	claimant := w.net.nodes[2]
 	promise := &promiser.m.Table.Slots[w.slot]

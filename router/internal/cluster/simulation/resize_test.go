@@ -8,7 +8,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -32,24 +31,6 @@ func TestSimulationOfResizingTheClusterKeepsOneActiveInstance(t *testing.T) {
 	seeds := testrun.Seeds(t, 4, 24, 200)
 	t.Run("scaling without faults keeps the term and the job", func(t *testing.T) { eachSeed(t, seeds[:max(len(seeds)/8, 1)], &simStats{}, runOrdinaryResizing) })
 	t.Run("scaling during splits and restarts never activates two instances", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, runResizingWithFaults) })
-}
-
-func TestSimulationNoticesAPlantedFlawThatMakesRoutersAnnounceAScaleUpLate(t *testing.T) {
-	needFlaws(t)
-	t.Parallel()
-	for seed := range uint64(200) {
-		w := runResizingWithFaults(seed, func(w *simCluster) { w.net.flaw = flaw.EarlyLinkCheck })
-		if w.net.failed == nil {
-			continue
-		}
-		t.Logf("seed %d: %v", seed, w.net.failed)
-		sound := runResizingWithFaults(seed)
-		if sound.net.failed != nil {
-			t.Errorf("the run fails even without the flaw: %v", sound.net.failed)
-		}
-		return
-	}
-	t.Error("no seed failed with the flaw EarlyLinkCheck, want a violation")
 }
 
 // resizeFixture is a cluster of numbered routers, each with an instance of the service billing that asks for the lease.

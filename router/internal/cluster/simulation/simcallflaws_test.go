@@ -1,3 +1,5 @@
+//go:build flaws
+
 package simulation
 
 import (
@@ -5,14 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/flaw"
 )
 
 // Each mechanism of the call path is switched off in turn, and the generated load must then break the rule that the mechanism
-// enforces. If no rule breaks, either no guarantee needs the mechanism, or the judge allows too many exceptions. A flaw applies to the
-// whole process, so the test is not parallel.
+// enforces. If no rule breaks, either no guarantee needs the mechanism, or the judge allows too many exceptions.
 func TestSimulationNoticesEachPlantedFlawInCallRouting(t *testing.T) {
-	needFlaws(t)
 	const seeds = 200
 	calm := withAllSidesPolicy(simFaults{})
 	severed := withAllSidesPolicy(simFaults{sever: 300 * time.Millisecond})
@@ -50,21 +50,21 @@ func TestSimulationNoticesEachPlantedFlawInCallRouting(t *testing.T) {
 		{"the memory of a waiting call is not released", flaw.LeakedMemory, "P5 (memory)", calm},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			defer flaw.Set(flaw.None)
-			run := func(seed uint64, f flaw.Flaw) error {
-				flaw.Set(f)
+			flaw.Plant(t, test.flaw)
+			run := func(seed uint64) error {
 				w := newSimCluster(seed, test.with)
 				w.net.countsFailure = func(failure string) bool { return strings.Contains(failure, test.rule) }
 				w.run(t)
 				return w.net.failed
 			}
 			for seed := range uint64(seeds) {
-				noticed := run(seed, test.flaw)
+				noticed := run(seed)
 				if noticed == nil {
 					continue
 				}
 				t.Logf("seed %d: %v", seed, noticed)
-				if err := run(seed, flaw.None); err != nil {
+				flaw.Remove()
+				if err := run(seed); err != nil {
 					t.Errorf("the run fails even without the flaw: %v", err)
 				}
 				return

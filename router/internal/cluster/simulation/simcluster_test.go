@@ -14,8 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/core"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -132,7 +132,7 @@ func (w *simCluster) start() *simNode {
 
 // startAs restarts the replica of an ended member.
 func (w *simCluster) startAs(n *simNode) *simNode {
-	if w.net.flaw == flaw.ReusedName {
+	if flaw.Is(flaw.ReusedName) {
 		return w.addMember(w.net.startAs(n.replica, n.id))
 	}
 	return w.addMember(w.net.start(n.replica))

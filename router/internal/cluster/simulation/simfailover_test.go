@@ -16,8 +16,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -124,7 +124,7 @@ func runFailover(seed uint64, options ...simOption) *simFailover {
 	w.repeatRandomly(3*time.Millisecond, w.recoveryDeadline(), w.judgeJoinedProcedures)
 	w.scheduleFaults(w.faults, w.end)
 	s.run(w.end)
-	if s.failed != nil || s.flaw != flaw.None { // a planted flaw shows during the faults, so skip the quiet phase
+	if s.failed != nil || !flaw.Is(flaw.None) { // a planted flaw shows during the faults, so skip the quiet phase
 		return w
 	}
 	w.endFaults()
@@ -287,30 +287,4 @@ func TestSimulationOfFailoverKeepsOneActiveCalleeUnderRandomFaults(t *testing.T)
 	if len(seeds) > 1 && min(activations.Load(), leases.Load()) < int64(len(seeds)) {
 		t.Error("too few activations or leases, want at least one of each per seed")
 	}
-}
-
-func TestSimulationNoticesEachPlantedFlawInFailover(t *testing.T) {
-	needFlaws(t)
-	t.Parallel()
-	for name, planted := range map[string]flaw.Flaw{
-		"an instance stays active after it has lost its majority":          flaw.EndlessTerm,
-		"routers vote for a candidate although another instance is active": flaw.VoteDespiteActiveCallee,
-	} {
-		t.Run(name, func(t *testing.T) {
-			expectViolation(t, "both get calls", planted, 200, simFaults{split: 4 * time.Second, oneWay: 700 * time.Millisecond, slow: time.Second})
-		})
-	}
-}
-
-// expectViolation checks that a planted flaw makes one of the first seeds of runFailover fail with a message that contains want.
-func expectViolation(t *testing.T, want string, planted flaw.Flaw, seeds uint64, faults simFaults) {
-	t.Parallel()
-	for seed := range seeds {
-		err := runFailover(seed, withMajorityPolicy(faults), func(w *simCluster) { w.net.flaw = planted }).net.failed
-		if err != nil && strings.Contains(err.Error(), want) {
-			t.Logf("seed %d: %v", seed, err)
-			return
-		}
-	}
-	t.Errorf("none of %d seeds failed with %q, want that violation", seeds, want)
 }

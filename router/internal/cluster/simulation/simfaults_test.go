@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/flaw"
 )
 
 // simFaults holds the mean interval of each kind of fault. Zero disables the fault. Each seed enables only some kinds, because one
@@ -282,7 +282,7 @@ func (w *simCluster) applyCutFor(c *simCut, d time.Duration) {
 			w.net.addPacketDrops(way.from, way.to, -1)
 		}
 		w.net.updateLinks()
-		if w.net.flaw != flaw.NoRejoin {
+		if !flaw.Is(flaw.NoRejoin) {
 			w.net.rejoin(50*time.Millisecond, 2*time.Second)
 		}
 	})

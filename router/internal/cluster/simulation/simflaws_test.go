@@ -1,3 +1,5 @@
+//go:build flaws
+
 package simulation
 
 import (
@@ -5,13 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/flaw"
 )
 
 // The judge detects each disabled mechanism behind the guarantees. This shows that the judge does not allow too many exceptions.
 func TestSimulationNoticesEachPlantedFlawInTheClusterProtocol(t *testing.T) {
-	needFlaws(t)
-	t.Parallel()
 	for _, c := range []struct {
 		name  string
 		flaw  flaw.Flaw
@@ -36,11 +36,11 @@ func TestSimulationNoticesEachPlantedFlawInTheClusterProtocol(t *testing.T) {
 		{"other routers are not told that a callee is ejected", flaw.EjectionNotReplicated, 1, 5, withFailingCallees},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			if _, noticed := firstFailingSeed(t, flaw.None, c.first, min(c.seeds, 3), c.with); noticed != nil {
+			if _, noticed := firstFailingSeed(t, c.first, min(c.seeds, 3), c.with); noticed != nil {
 				t.Fatalf("the run fails even without the flaw: %v", noticed)
 			}
-			seed, noticed := firstFailingSeed(t, c.flaw, c.first, c.seeds, c.with)
+			flaw.Plant(t, c.flaw)
+			seed, noticed := firstFailingSeed(t, c.first, c.seeds, c.with)
 			if noticed == nil {
 				t.Fatalf("none of %d seeds failed with the flaw, want a violation", c.seeds)
 			}
@@ -49,34 +49,15 @@ func TestSimulationNoticesEachPlantedFlawInTheClusterProtocol(t *testing.T) {
 	}
 }
 
-// firstFailingSeed runs seeds with a flaw until one fails.
-func firstFailingSeed(t *testing.T, f flaw.Flaw, first, seeds uint64, with simOption) (uint64, error) {
+// firstFailingSeed runs seeds until one fails.
+func firstFailingSeed(t *testing.T, first, seeds uint64, with simOption) (uint64, error) {
 	for seed := first; seed < first+seeds; seed++ {
-		w := runCalls(t, seed, with, func(w *simCluster) { w.net.flaw = f })
+		w := runCalls(t, seed, with)
 		if w.net.failed != nil {
 			return seed, w.net.failed
 		}
 	}
 	return 0, nil
-}
-
-// withFaults returns a simOption with only the given faults, and without clock skew.
-func withFaults(faults simFaults) simOption {
-	return func(w *simCluster) { w.faults, w.net.skew = faults, 0 }
-}
-
-func withAllSidesPolicy(faults simFaults) simOption {
-	return func(w *simCluster) {
-		withFaults(faults)(w)
-		w.net.quorum = 0
-	}
-}
-
-func withMajorityPolicy(faults simFaults) simOption {
-	return func(w *simCluster) {
-		withFaults(faults)(w)
-		w.net.quorum = w.size
-	}
 }
 
 // withFailingCallees is a simOption whose only fault is callees that fail calls.
@@ -93,11 +74,59 @@ func withLostListChanges(w *simCluster) {
 	w.net.countsFailure = func(failure string) bool { return strings.Contains(failure, "P1: after the quiet phase") }
 }
 
-// needFlaws skips the test unless it is built with the tag flaws. make test-flaws sets the tag, and runs the tests with Flaw in their
-// name.
-func needFlaws(t *testing.T) {
-	t.Helper()
-	if !flaw.NoFence.Is(flaw.NoFence) {
-		t.Skip("needs -tags flaws")
+func TestPlantedFlawMakesTwoRoutersChooseTheCalleesOfOneProcedureAfterOneWasFrozen(t *testing.T) {
+	flaw.Plant(t, flaw.NoOwnershipCheck)
+	w := watchSlot(0)
+	pauseForThreeSeconds(w.n)
+	if w.run(7 * time.Second); w.both == 0 {
+		t.Error("no sample shows two owners although the resumed owner skips its ownership check, want at least one")
 	}
+}
+
+func TestSimulationNoticesAPlantedFlawThatMakesRoutersAnnounceAScaleUpLate(t *testing.T) {
+	flaw.Plant(t, flaw.EarlyLinkCheck)
+	for seed := range uint64(200) {
+		w := runResizingWithFaults(seed)
+		if w.net.failed == nil {
+			continue
+		}
+		t.Logf("seed %d: %v", seed, w.net.failed)
+		flaw.Remove()
+		sound := runResizingWithFaults(seed)
+		if sound.net.failed != nil {
+			t.Errorf("the run fails even without the flaw: %v", sound.net.failed)
+		}
+		return
+	}
+	t.Error("no seed failed with the flaw EarlyLinkCheck, want a violation")
+}
+
+func TestSimulationNoticesEachPlantedFlawInFailover(t *testing.T) {
+	for name, planted := range map[string]flaw.Flaw{
+		"an instance stays active after it has lost its majority":          flaw.EndlessTerm,
+		"routers vote for a candidate although another instance is active": flaw.VoteDespiteActiveCallee,
+	} {
+		t.Run(name, func(t *testing.T) {
+			expectViolation(t, "both get calls", planted, 200, simFaults{split: 4 * time.Second, oneWay: 700 * time.Millisecond, slow: time.Second})
+		})
+	}
+}
+
+func TestSimulationNoticesEachPlantedFlawInServiceElections(t *testing.T) {
+	for failure, planted := range map[string]flaw.Flaw{"both get calls of the service": flaw.SplitService, "has the lease": flaw.IgnoredLease} {
+		t.Run(failure, func(t *testing.T) { expectViolation(t, failure, planted, 50, simFaults{split: 4 * time.Second}) })
+	}
+}
+
+// expectViolation checks that a planted flaw makes one of the first seeds of runFailover fail with a message that contains want.
+func expectViolation(t *testing.T, want string, planted flaw.Flaw, seeds uint64, faults simFaults) {
+	flaw.Plant(t, planted)
+	for seed := range seeds {
+		err := runFailover(seed, withMajorityPolicy(faults)).net.failed
+		if err != nil && strings.Contains(err.Error(), want) {
+			t.Logf("seed %d: %v", seed, err)
+			return
+		}
+	}
+	t.Errorf("none of %d seeds failed with %q, want that violation", seeds, want)
 }

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/founding"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/flaw"
 )
 
 // This file models memberlist with the timing of gossip.go. A silent member is declared dead after 1.2 to 1.9 s. When it returns, the
@@ -77,7 +77,7 @@ func (s *simNet) gossipDeath(n *simNode, pauses int, from, to time.Duration) {
 			continue
 		}
 		s.after(at+s.randomDuration(0, 300*time.Millisecond), func() {
-			if n.restartedAs != nil && s.flaw == flaw.ReusedName {
+			if n.restartedAs != nil && flaw.Is(flaw.ReusedName) {
 				return // memberlist mistakes the new run for the old one
 			}
 			if n.dead || n.paused && n.pauses == pauses {

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -60,7 +60,7 @@ func (w *simCluster) checkInvariants() {
 			w.versions[n] = seen
 		}
 		for _, p := range n.m.Peers {
-			if p.Version != 0 && p.Version < seen.versions[p.ID] && s.flaw != flaw.ReusedName {
+			if p.Version != 0 && p.Version < seen.versions[p.ID] && !flaw.Is(flaw.ReusedName) {
 				s.fail("at %s, the list version fell from %d for %s to %d, want no decrease", n.id, seen.versions[p.ID], p.ID, p.Version)
 			}
 			seen.versions[p.ID] = p.Version

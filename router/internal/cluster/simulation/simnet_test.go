@@ -9,7 +9,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/core"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -33,9 +32,8 @@ type simNet struct {
 	trace   []string
 	logger  *slog.Logger
 
-	// These settings apply to members that start: a flaw, the cluster size for Majority mode, the maximum clock skew, and the
+	// These settings apply to members that start: the cluster size for Majority mode, the maximum clock skew, and the
 	// declarations.
-	flaw    flaw.Flaw
 	quorum  int
 	skew    time.Duration
 	declare map[registry.ProcedureKey]registry.Declaration

@@ -248,7 +248,6 @@ func (s *simNet) start(replica string) *simNode {
 func (s *simNet) startAs(replica string, id member.ID) *simNode {
 	self := registry.NewMember(id, replica)
 	t := registry.New()
-	t.Flaw = s.flaw
 	n := &simNode{
 		net: s, id: id, replica: replica, born: s.now,
 		links: map[member.ID]*simLink{}, dialing: map[member.ID]bool{}, knows: map[*simNode]bool{},

@@ -3,12 +3,10 @@ package simulation
 import (
 	"slices"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -133,13 +131,5 @@ func (w *simFailover) judgeServicesAfterFaults(n *simNode) {
 				w.net.fail("after the quiet phase, %s is not served by the active instance of its service at %s", name+procedure, n.id)
 			}
 		}
-	}
-}
-
-func TestSimulationNoticesEachPlantedFlawInServiceElections(t *testing.T) {
-	needFlaws(t)
-	t.Parallel()
-	for failure, planted := range map[string]flaw.Flaw{"both get calls of the service": flaw.SplitService, "has the lease": flaw.IgnoredLease} {
-		t.Run(failure, func(t *testing.T) { expectViolation(t, failure, planted, 50, simFaults{split: 4 * time.Second}) })
 	}
 }

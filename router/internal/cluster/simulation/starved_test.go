@@ -9,7 +9,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/servicetest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -230,7 +229,7 @@ func runStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simClu
 func TestCPUStarvedRouterRoutesCallsButDelaysNewRegistrationsRightAfterAStall(t *testing.T) {
 	t.Parallel()
 	for _, quorum := range []int{0, 3} {
-		w := watchSlot(quorum, flaw.None)
+		w := watchSlot(quorum)
 		w.n.starve(simStarvation{stop: 2 * time.Second, run: time.Second}, w.net.now.Add(time.Minute))
 		w.run(simStarvationLeadTime + time.Second)
 		table := w.n.m.Table

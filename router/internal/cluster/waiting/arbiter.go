@@ -4,8 +4,6 @@ import (
 	"math"
 	"slices"
 	"time"
-
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 )
 
 const (
@@ -128,9 +126,6 @@ func (a *Arbiter[R]) SetRequest(from R, t CreditRequest, now time.Time) {
 	at = len(a.requests)
 	for at > 0 && a.requests[at-1].since.After(added.since) {
 		at--
-	}
-	if flaw.Is(flaw.UnfairArbiter) {
-		at = 0
 	}
 	a.requests = slices.Insert(a.requests, at, added)
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/google/btree"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -67,7 +66,7 @@ func (q *Queue) calleeForOrdering(c *Call) *registry.Entry {
 // current list.
 func (m *Machine) trackOrder(c *Call, callee *registry.Entry) {
 	var key callerCalleeKey
-	if callee != nil && c.Caller != nil && !flaw.Is(flaw.NoCrossProcedureOrdering) {
+	if callee != nil && c.Caller != nil {
 		key = callerCalleeKey{c.Caller, callee.Session}
 	}
 	if key == c.orderedKey {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -346,7 +345,7 @@ func (q *Queue) exchangeCredits() bool {
 // lost.
 func (q *Queue) scheduleRenewals() {
 	now := q.m.now
-	if now.Before(q.renewAt) || flaw.Is(flaw.NoCreditRequestRenewal) {
+	if now.Before(q.renewAt) {
 		return
 	}
 	q.renewAt = now.Add(PollInterval)

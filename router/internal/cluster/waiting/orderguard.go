@@ -6,8 +6,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 )
 
 // RefusalTTL is how long a router that has refused a call goes on refusing the calls behind it, to keep them in order. It is
@@ -63,7 +61,7 @@ func (g *OrderGuard) StartRefusing(w OrderKey, procedure, call uint64, why Reaso
 // Check returns a reason to refuse the call with the given number, if it could overtake a refused call with the same key w.
 // Otherwise it returns 0.
 func (g *OrderGuard) Check(w OrderKey, call uint64) Reason {
-	if g.ruleCount.Load() == 0 || flaw.Is(flaw.OvertakesRefusedCall) {
+	if g.ruleCount.Load() == 0 {
 		return 0
 	}
 	g.mu.Lock()

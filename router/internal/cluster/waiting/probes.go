@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -171,9 +170,6 @@ func (q *Queue) CheckOwnerBackoff(owner *registry.Member) bool {
 // bind restricts c to the callee whose connection was too full for it. At another callee, c could arrive behind later calls of
 // its caller. The callee may never read again, so all of a queue's restrictions end OrderWait after the last bind.
 func (q *Queue) bind(c *Call, refusal Refusal) {
-	if flaw.Is(flaw.ReroutesOnFullConnection) {
-		return
-	}
 	t := q.byStamp[refusal.Callee]
 	if t == nil || t.reason == Gone || !q.callees.Open() || len(q.callees.Entries) == 1 {
 		return
@@ -308,7 +304,7 @@ func (q *Queue) checkPendingProbe() bool {
 		return false
 	}
 	r.pending = slices.DeleteFunc(r.pending, func(p Path) bool { return !p.Through.Up.Load() || !p.To.Up.Load() })
-	if len(r.pending) > 0 && q.m.now.Before(r.until) && !flaw.Is(flaw.ResendsWithCallsInFlight) {
+	if len(r.pending) > 0 && q.m.now.Before(r.until) {
 		return true
 	}
 	q.m.router.AcceptCallsAfter(q.ID, r.lastCall)

@@ -3,7 +3,6 @@ package waiting
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -129,7 +128,7 @@ func (q *Queue) collectPatternCalls() bool {
 	m := q.m
 	done := q.collectedPattern == q.procedure || m.lastCollectedPattern == q.procedure
 	q.collectedPattern = q.procedure
-	if done || q.procedure == nil || q.Key.Match == registry.Exact || flaw.Is(flaw.NoPatternQueueMerge) {
+	if done || q.procedure == nil || q.Key.Match == registry.Exact {
 		return false
 	}
 	m.lastCollectedPattern = q.procedure
@@ -255,7 +254,7 @@ func (q *Queue) awaitCallee(c *Call, why Reason) {
 func (q *Queue) awaitCapacity(c *Call, verdict SendResult) {
 	var t *blockedCallee
 	set := &q.awaitingAnyCallee
-	if verdict.Callee != nil && (!flaw.Is(flaw.RoutingKeyIgnored) || !c.Request.Keyed(q.callees)) {
+	if verdict.Callee != nil {
 		t = q.block(verdict.Callee, verdict.Reason)
 		set = &t.subQueues
 	} else if !q.Saturated(c) && !q.blockEligible(c, verdict.Reason) {

@@ -7,7 +7,6 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/tenure"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -88,9 +87,6 @@ func (m *Machine) ApplyDeclarations(procedures []*registry.Procedure) {
 
 func (m *Machine) readServices() map[Key]*service {
 	all := map[Key]*service{}
-	if m.table.Flaw.Is(flaw.SplitService) {
-		return all
-	}
 	for key, d := range m.table.Declarations() {
 		if d.Service == "" || d.Failover == nil || key.IsService() {
 			continue

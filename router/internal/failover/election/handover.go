@@ -8,7 +8,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/rules/succession"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/tenure"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -184,7 +183,7 @@ func (m *Machine) mayComplete(c *candidate, next handoverPlan) bool {
 // hasFinished reports whether the open calls of the active instance c have ended, or the handover need no longer wait for
 // them.
 func (m *Machine) hasFinished(c *candidate, next handoverPlan) bool {
-	if (c.next.Left && !m.sessionOpen(c.entry.Session)) || (next.Reelects && m.table.Flaw.Is(flaw.NewTermWithOpenCalls)) {
+	if c.next.Left && !m.sessionOpen(c.entry.Session) {
 		return true
 	}
 	own := m.callsToFinish(c)

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/tenure"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -297,7 +296,7 @@ func (m *Machine) isJobStopOverdue(c *candidate) bool {
 // serveLease answers those of c's lease requests whose answers are ready, and watches for the expiry of c's lease.
 func (m *Machine) serveLease(c *candidate) {
 	c.requests = slices.DeleteFunc(c.requests, func(r *leaseRequest) bool {
-		if m.ElectionOf(r.Procedure, r.Session) != c.key && !m.table.Flaw.Is(flaw.StaleLeaseRequest) {
+		if m.ElectionOf(r.Procedure, r.Session) != c.key {
 			// Answer "not held": the procedure has moved to another election. The callee's next lease request goes to that
 			// election.
 			m.answer(r, LeaseResult{Duration: r.duration})

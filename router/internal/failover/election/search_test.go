@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -194,11 +193,10 @@ type search struct {
 	seen       map[uint64]int32
 }
 
-func newSearch(s *scenario, planted flaw.Flaw) *search {
+func newSearch(s *scenario) *search {
 	st := &sharedTables{scenario: s, members: map[[3]int]*registry.Member{}}
 	for i := range st.tables {
 		st.tables[i] = registry.New()
-		st.tables[i].Flaw = planted
 		if s.majority {
 			st.tables[i].Quorum.Store(int64(s.size()))
 		}

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/flaw"
 )
 
 // edit is a change of the declarations. Each version lists the elections: "name:ab" is a service with the procedures svc.a
@@ -75,7 +75,7 @@ type scenario struct {
 	bound
 	// allowedFaults, unless it is nil, restricts the faults to those whose names contain one of its elements.
 	allowedFaults []string
-	// finds lists the planted flaws that this scenario must detect: with any one of them enabled, the search must report a
+	// finds lists the planted flaws that this scenario must detect: with any one of them planted, the search must report a
 	// violation.
 	finds []flaw.Flaw
 
@@ -320,7 +320,7 @@ func TestSearchOfAllEventOrdersNeverFindsTwoActiveInstances(t *testing.T) {
 	for _, s := range scenarios {
 		t.Run(s.String(), func(t *testing.T) {
 			t.Parallel()
-			search := newSearch(s, flaw.None)
+			search := newSearch(s)
 			trace := search.run()
 			total.Add(int64(len(search.seen)))
 			t.Logf("%v: %d states", s, len(search.seen))
@@ -328,32 +328,5 @@ func TestSearchOfAllEventOrdersNeverFindsTwoActiveInstances(t *testing.T) {
 				t.Error(s.String() + "\n" + trace)
 			}
 		})
-	}
-}
-
-func TestSearchOfAllEventOrdersFindsEachPlantedFlaw(t *testing.T) {
-	if !flaw.VoteDespiteActiveCallee.Is(flaw.VoteDespiteActiveCallee) {
-		t.Skip("needs -tags flaws")
-	}
-	planted := []flaw.Flaw{flaw.EndlessTerm, flaw.VoteDespiteActiveCallee, flaw.IgnoredLease}
-	for f := flaw.StaleLeaseRequest; f <= flaw.NoSuspension; f++ {
-		planted = append(planted, f)
-	}
-	for _, f := range planted {
-		scenarios := slices.DeleteFunc(gateScenarios(), func(s *scenario) bool { return !slices.Contains(s.finds, f) })
-		if len(scenarios) == 0 {
-			t.Errorf("no scenario finds flaw %d", f)
-		}
-		for _, s := range scenarios {
-			t.Run(fmt.Sprintf("flaw %d,%v", f, s), func(t *testing.T) {
-				t.Parallel()
-				search := newSearch(s, f)
-				trace := search.run()
-				if trace == "" {
-					t.Fatalf("the search found no violation in %d states, want one for the planted flaw", len(search.seen))
-				}
-				t.Logf("found after %d states:\n%s", len(search.seen), trace)
-			})
-		}
 	}
 }

@@ -3,7 +3,6 @@ package election
 import (
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -27,7 +26,7 @@ func TestFailbackDelayAppliesAfterASplitInWhicheverOrderRoutersExchangeTheirStat
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newSearch(&scenario{invoke: registry.First, edit: onePrefix, prefersA: true}, flaw.None).start(nil)
+			w := newSearch(&scenario{invoke: registry.First, edit: onePrefix, prefersA: true}).start(nil)
 			pass := func(ticks int) {
 				for range ticks {
 					w.tick()

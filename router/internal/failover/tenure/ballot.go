@@ -7,7 +7,6 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -154,7 +153,7 @@ func (l *Ledger) count(candidateID CandidateID, t *tenure, b *ballot, fullWait b
 		occupied.WakeOnChange(candidateID)
 		return Blocked
 	}
-	ended := b.term <= l.endedTerm && !l.table.Flaw.Is(flaw.OldTerm)
+	ended := b.term <= l.endedTerm
 	if b.wasBlocked || ended || b.term < l.largestTerms[candidateID.Election] {
 		return Restarted
 	}
@@ -190,7 +189,7 @@ func (l *Ledger) count(candidateID CandidateID, t *tenure, b *ballot, fullWait b
 func (l *Ledger) findBlockingScope(claim *tenure, strict bool) *ScopeState {
 	holds := func(r Record) bool { return r.Phase.Holds() && r.IsRelevant(strict) }
 	for _, t := range l.overlapsOf(claim.scopeState) {
-		if t.AnyRecord(holds) || (t.lease != nil && !l.table.Flaw.Is(flaw.IgnoredLease)) {
+		if t.AnyRecord(holds) || t.lease != nil {
 			return t
 		}
 	}

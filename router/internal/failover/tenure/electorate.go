@@ -3,7 +3,6 @@ package tenure
 import (
 	"sync/atomic"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -35,7 +34,7 @@ func (l *Ledger) updateElectorate(b *ballot) {
 	switch {
 	case !b.hadMajority:
 		b.electorate.Store(0)
-	case l.hasValidMajority(b) && l.table.BackedAmong(&own, b.binding, l.now), l.table.Flaw.Is(flaw.ShrinkWhileSuspended):
+	case l.hasValidMajority(b) && l.table.BackedAmong(&own, b.binding, l.now):
 		b.electorate.Store(own.Load())
 	default:
 		b.electorate.Store(max(b.electorate.Load(), own.Load(), largestSize(b.binding)))

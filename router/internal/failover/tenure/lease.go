@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -151,7 +150,7 @@ func (l *Ledger) forwardLease(to *registry.Member, t *ScopeState) {
 	if held == nil || !l.now.Before(held.until) {
 		return
 	}
-	if slices.Contains(held.sentTo, linkTo(to)) || l.table.Flaw.Is(flaw.NoLeaseForwarding) {
+	if slices.Contains(held.sentTo, linkTo(to)) {
 		return
 	}
 	held.sentTo = append(held.sentTo, linkTo(to))
@@ -208,5 +207,5 @@ func (l *Ledger) NoteRegistrationsReceived() {
 func (l *Ledger) mayHaveForgottenLease(election Key) bool {
 	l.NoteRegistrationsReceived()
 	duration := l.host.LeaseDuration(election)
-	return !l.receivedAllLeases && l.now.Sub(l.started) < duration+leaseMargin(duration) && !l.table.Flaw.Is(flaw.ForgottenLease)
+	return !l.receivedAllLeases && l.now.Sub(l.started) < duration+leaseMargin(duration)
 }

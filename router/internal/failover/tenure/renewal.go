@@ -4,7 +4,6 @@ import (
 	"maps"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -34,7 +33,7 @@ func (l *Ledger) MayRenew(candidateID CandidateID) bool {
 		return false
 	}
 	for _, other := range l.overlapsOf(t.scopeState) {
-		if other.lease != nil && other.lease.session != candidateID.Session && !l.table.Flaw.Is(flaw.IgnoredLease) {
+		if other.lease != nil && other.lease.session != candidateID.Session {
 			other.WakeOnChange(candidateID)
 			return false
 		}
@@ -96,7 +95,7 @@ func (l *Ledger) Confirmed(candidateID CandidateID, r Renewal) bool {
 			acknowledgers.Add(acked.by.Voter())
 		}
 	}
-	return (acknowledgers.IsMajority() || l.table.Flaw.Is(flaw.UnconfirmedLease)) && l.hasValidMajority(b)
+	return acknowledgers.IsMajority() && l.hasValidMajority(b)
 }
 
 // leaseAck holds the serial number of the latest lease change that a router has acknowledged.

@@ -10,7 +10,6 @@ import (
 	"github.com/google/btree"
 
 	"github.com/wamp-operator/wamp-operator/internal/rules/services"
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 )
 
 // ScopeState tracks one set of procedures in one election: the sessions that are collecting votes for it, serving it or
@@ -223,7 +222,7 @@ func without[T comparable](list []T, value T) []T {
 // until l next changes.
 func (l *Ledger) Overlapping(election Key, encoded cbor.ByteString) []*ScopeState {
 	all := &l.scopes
-	if l.table.Flaw.Is(flaw.NoElectionOverlapCheck) || len(all.byElection) == 0 {
+	if len(all.byElection) == 0 {
 		return all.byElection[election]
 	}
 	t := all.find(election, encoded)

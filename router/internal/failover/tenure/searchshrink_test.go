@@ -16,7 +16,7 @@ func (w *testCluster) shrink(m stepWeights, random *rand.Rand) {
 		m.connect = 0
 	}
 	for _, n := range w.nodes {
-		n.table = &registry.Table{Flaw: w.table.Flaw}
+		n.table = &registry.Table{}
 		n.table.Quorum.Store(int64(len(w.nodes)))
 	}
 	for len(w.nodes) > 1 {

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -46,7 +45,7 @@ func (l *Ledger) deferVote(b *ballot, from *registry.Member) bool {
 		}
 	}
 	b.deferred = slices.DeleteFunc(b.deferred, func(v deferredVote) bool { return v.Member.Replica == from.Replica })
-	if !b.hadMajority || l.table.BackedAmong(&b.electorate, b.binding, vote.at) || l.table.Flaw.Is(flaw.VoteWhileSuspended) {
+	if !b.hadMajority || l.table.BackedAmong(&b.electorate, b.binding, vote.at) {
 		return false
 	}
 	b.deferred = append(b.deferred, vote)
@@ -57,7 +56,7 @@ func (l *Ledger) deferVote(b *ballot, from *registry.Member) bool {
 // voted for it. Such a router may stay connected and never answer again, so the wait is bounded if the routers that do
 // answer could elect the session in a new term.
 func (l *Ledger) awaitsVoters(candidateID CandidateID, b *ballot) bool {
-	if !l.table.VotesStandAmong(&b.electorate, b.binding) || l.table.Flaw.Is(flaw.NoSuspension) {
+	if !l.table.VotesStandAmong(&b.electorate, b.binding) {
 		return false
 	}
 	if b.givesUpAt.IsZero() {

@@ -3,7 +3,6 @@ package tenure
 import (
 	"slices"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/flaw"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -60,9 +59,6 @@ func (l *Ledger) hasRival(subject *tenure, strict bool) bool {
 	if subject.Term == 0 {
 		return subject.HadElectedRival
 	}
-	if l.table.Flaw.Is(flaw.VoteDespiteActiveCallee) {
-		return false
-	}
 	isRival := func(t *tenure) bool {
 		switch {
 		case t.Session == subject.Session || !t.IsRelevant(strict):
@@ -86,7 +82,7 @@ func (l *Ledger) HasRival(candidateID CandidateID) bool {
 
 // mayHaveVoted reports whether this router started so recently that a vote from before its restart may still be valid.
 func (l *Ledger) mayHaveVoted() bool {
-	return l.now.Sub(l.started) < VoteTTL && !l.host.FoundedCluster() && !l.table.Flaw.Is(flaw.EarlyVote)
+	return l.now.Sub(l.started) < VoteTTL && !l.host.FoundedCluster()
 }
 
 // handedOverTerm returns the largest election term among the sessions that have stepped down as the active callee of s's

@@ -1,17 +1,11 @@
-// Package flaw lets tests plant a defect, by switching off one mechanism at a time. The tests show that generated load then
-// violates a guarantee, and that package judge reports the violation.
+// Package flaw selects a defect for a test, which then shows that its checks notice the defect.
 //
-// Flaws exist only with the build tag "flaws". Without it, [Is] and [Flaw.Is] always return false, and the compiler removes
-// the defective branches. A flaw of the control protocol applies to one router, which stores it in its registry and checks
-// it with [Flaw.Is]. A flaw of the call path applies to the whole process: [Set] selects it, and the code checks it with
-// [Is].
+// The product does not contain the defects. make test-flaws compiles them in from hack/flaws/flaws.txt, each behind a call of
+// [Is], and runs the tests that have the build tag "flaws".
 package flaw
 
 // Flaw identifies a defect that a test can plant.
 type Flaw uint8
-
-// Is reports whether the planted defect f equals the argument. It is always false without the build tag "flaws".
-func (f Flaw) Is(other Flaw) bool { return built && f == other }
 
 // The defects that tests can plant, grouped by mechanism. Each comment describes the defective behavior.
 const (

@@ -23,6 +23,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/kube"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	wamp "github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -185,7 +186,7 @@ func (a *realmAccess) resolveCredentials(cmd *cobra.Command, realm *v1alpha1.Wam
 	if a.target.Method == "" && a.target.AuthID == "" && !allowsAnonymous(realm) {
 		text := fmt.Sprintf("realm %s does not allow anonymous clients: set --authid", a.target.Realm)
 		if len(names) > 0 {
-			text += ", one of " + joinFirstNames(names)
+			text += ", one of " + phrase.AtMost(names, 10)
 		}
 		return errors.New(text)
 	}
@@ -203,15 +204,6 @@ func (a *realmAccess) resolveCredentials(cmd *cobra.Command, realm *v1alpha1.Wam
 	}
 	a.secret, err = connection.PromptForSecret(cmd, a.target.AuthID)
 	return err
-}
-
-// joinFirstNames joins up to ten names with commas, and appends "and N more" for the rest.
-func joinFirstNames(names []string) string {
-	const most = 10
-	if len(names) <= most {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
 func allowsAnonymous(realm *v1alpha1.WampRealm) bool {

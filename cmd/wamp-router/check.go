@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/terminal"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/auth"
@@ -78,10 +79,10 @@ router would misread it, such as a fraction in place of a whole number.`,
 				printNote(out, note)
 			}
 			if docs.Refused > 0 {
-				return fmt.Errorf("%s to another namespace would be refused", pluralize(docs.Refused, "reference"))
+				return fmt.Errorf("%s to another namespace would be refused", phrase.Count(docs.Refused, "reference"))
 			}
 			if strict && len(warnings) > 0 {
-				return fmt.Errorf("%s, and --strict allows none", pluralize(len(warnings), "warning"))
+				return fmt.Errorf("%s, and --strict allows none", phrase.Count(len(warnings), "warning"))
 			}
 			if file != "" {
 				fmt.Fprintf(out, "%s is good\n", file)
@@ -99,9 +100,9 @@ router would misread it, such as a fraction in place of a whole number.`,
 
 // countDocuments returns a text such as "1 realm, 2 procedures".
 func countDocuments(docs *config.Documents) string {
-	text := pluralize(len(docs.Realms), "realm") + ", " + pluralize(len(docs.Procedures), "procedure")
+	text := phrase.Count(len(docs.Realms), "realm") + ", " + phrase.Count(len(docs.Procedures), "procedure")
 	if len(docs.Services) > 0 {
-		text += ", " + pluralize(len(docs.Services), "service")
+		text += ", " + phrase.Count(len(docs.Services), "service")
 	}
 	return text
 }

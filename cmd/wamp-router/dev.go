@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
@@ -96,7 +97,7 @@ func dev(ctx context.Context, out io.Writer, cfg router.DevConfig) error {
 
 // printBanner prints the startup message of "dev", with the routers' addresses and example commands.
 func printBanner(out io.Writer, d *router.Dev, cfg router.DevConfig, took time.Duration) {
-	fmt.Fprintf(out, "wamp-router %s: %s, ready after %d ms\n\n", cfg.Version, pluralize(len(d.Routers), "router"), took.Milliseconds())
+	fmt.Fprintf(out, "wamp-router %s: %s, ready after %d ms\n\n", cfg.Version, phrase.Count(len(d.Routers), "router"), took.Milliseconds())
 	fmt.Fprintf(out, "  %-8s %-29s %-24s %s\n", "router", "WebSocket", "RawSocket", "administration")
 	for _, r := range d.Routers {
 		fmt.Fprintf(out, "  %-8s ws://%-24s tcp://%-18s http://%s\n", r.State().Replica, r.Address()+"/ws", r.Address(), r.AdminAddress())
@@ -107,7 +108,7 @@ func printBanner(out io.Writer, d *router.Dev, cfg router.DevConfig, took time.D
 	if len(cfg.Documents) == 0 {
 		fmt.Fprintln(out, "Realm realm1 is open to everyone; serve your own with -f FILE.")
 	} else {
-		realms := pluralize(len(first.Realms()), "realm")
+		realms := phrase.Count(len(first.Realms()), "realm")
 		if len(first.Realms()) > 0 {
 			realms += " (" + strings.Join(first.Realms(), ", ") + ")"
 		}
@@ -163,11 +164,4 @@ func ignoredSettings(cluster *v1alpha1.WampCluster) []string {
 		}
 	}
 	return ignored
-}
-
-func pluralize(n int, of string) string {
-	if n == 1 {
-		return "1 " + of
-	}
-	return fmt.Sprintf("%d %ss", n, of)
 }

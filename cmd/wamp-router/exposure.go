@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/rules/majority"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
@@ -46,7 +47,7 @@ func replicaCountWarnings(peers *v1alpha1.RouterPeers, docs *config.Documents) [
 		return nil
 	}
 	return []string{fmt.Sprintf("%s has %s and WampCluster %s has %d, so routers disagree on what a majority is: set replicas to the same number in both",
-		v1alpha1.RouterPeersFile, pluralize(int(peers.Replicas), "router"), docs.Cluster.Name, partitioning.Size)}
+		v1alpha1.RouterPeersFile, phrase.Count(peers.Replicas, "router"), docs.Cluster.Name, partitioning.Size)}
 }
 
 // ordinalWarnings returns a warning if the ordinal in this router's name is not below the replica count. Such a router never

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 )
 
 const (
@@ -125,5 +127,5 @@ func (j *JobProgress) backlogNotice() Problem {
 }
 
 func (j *JobProgress) describeBacklog() string {
-	return fmt.Sprintf("The job has yet to handle %s of %s.", pluralize(uint64(j.Backlog), "event"), j.Topic)
+	return fmt.Sprintf("The job has yet to handle %s of %s.", phrase.Count(j.Backlog, "event"), j.Topic)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 )
 
 const (
@@ -47,7 +48,7 @@ func LeaseNotices(waiting []Subject) []Problem {
 		found = append(found, Problem{Reason: LeaseAwaited, Subject: subject, Summary: LeaseAwaitedSummary, Text: LeaseAwaitedText})
 	}
 	if more := len(waiting) - len(found); more > 0 {
-		found[len(found)-1].Text += " Not shown: " + pluralize(uint64(more), "similar notice") + "."
+		found[len(found)-1].Text += " Not shown: " + phrase.Count(more, "similar notice") + "."
 	}
 	return found
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/view/linkhealth"
 )
 
@@ -81,7 +82,7 @@ func LinkNotices(links []UnhealthyLink, now time.Time) []Problem {
 			cause, advice := explainBreak(l.Breaks.Reason)
 			broken = append(broken, Problem{
 				Reason:  LinkBreaks,
-				Summary: name + " broke " + pluralize(l.Breaks.Count, "time"),
+				Summary: name + " broke " + phrase.Count(l.Breaks.Count, "time"),
 				Text:    "The last time, " + cause + ". Each break cancels the open calls between the two routers. " + advice,
 				Since:   l.Breaks.First,
 				Last:    l.Breaks.Last,
@@ -107,14 +108,14 @@ func firstLinkNotices(all []Problem) []Problem {
 	if len(all) <= most {
 		return all
 	}
-	all[most-1].Text += " Not shown: " + pluralize(uint64(len(all)-most), "similar notice") + "."
+	all[most-1].Text += " Not shown: " + phrase.Count(len(all)-most, "similar notice") + "."
 	return all[:most]
 }
 
 // DescribeBreaks returns a phrase for an incident's summary that says how often the link between two routers broke, and why.
 func DescribeBreaks(routers [2]string, breaks uint64, last linkhealth.Reason) string {
 	cause, _ := explainBreak(last)
-	return fmt.Sprintf("the link between %s and %s broke %s (last: %s)", routers[0], routers[1], pluralize(breaks, "time"), cause)
+	return fmt.Sprintf("the link between %s and %s broke %s (last: %s)", routers[0], routers[1], phrase.Count(breaks, "time"), cause)
 }
 
 func explainBreak(reason linkhealth.Reason) (cause, advice string) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 )
 
 // CalleeMissing is the reason of the notice that a service or procedure with "standbys: 0" has no callee.
@@ -69,7 +70,7 @@ func MissingCalleeNotices(all []MissingCallee) []Problem {
 		})
 	}
 	if more := len(all) - len(found); more > 0 {
-		found[len(found)-1].Text += " Not shown: " + pluralize(uint64(more), "similar notice") + "."
+		found[len(found)-1].Text += " Not shown: " + phrase.Count(more, "similar notice") + "."
 	}
 	return found
 }

@@ -31,6 +31,9 @@ func (f *SimilarURIFinder) Consider(candidate string) {
 
 // withinEditDistance reports whether the edit distance between a and b is at most edits. An edit inserts, deletes or
 // replaces a byte, or swaps two adjacent bytes.
+//
+// Its time is linear in the length, and that of levenshtein.ComputeDistance is quadratic. That matters because a router
+// compares an unknown URI with all registered ones, and clients choose both.
 func withinEditDistance(a, b string, edits int) bool {
 	if max(len(a)-len(b), len(b)-len(a)) > edits {
 		return false

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 )
 
 const (
@@ -34,7 +36,7 @@ func Notices(ended *EndedCalls, now time.Time) []Problem {
 			found = append(found, group.notice())
 		}
 		if more := len(groups) - noticesPerCause; more > 0 {
-			found[len(found)-1].Text += " Not shown: " + pluralize(uint64(more), "similar notice") + "."
+			found[len(found)-1].Text += " Not shown: " + phrase.Count(more, "similar notice") + "."
 		}
 	}
 	slices.SortStableFunc(found, func(a, b Problem) int { return cmp.Compare(b.Reason, a.Reason) })
@@ -59,7 +61,7 @@ func (g *CallGroup) notice() Problem {
 	}
 	if g.Cause == CauseLoginFailed {
 		p.Summary = "log-ins fail"
-		p.Text = fmt.Sprintf("%s with the method %s ended with %s, the last one as %s.", pluralize(g.Count, "log-in"), g.Role, g.Error, strconv.Quote(caller))
+		p.Text = fmt.Sprintf("%s with the method %s ended with %s, the last one as %s.", phrase.Count(g.Count, "log-in"), g.Role, g.Error, strconv.Quote(caller))
 		if hint := g.Hint(); hint != "" {
 			p.Text += " " + hint
 		}
@@ -71,7 +73,7 @@ func (g *CallGroup) notice() Problem {
 		return p
 	}
 	p.Summary = g.URI + " " + g.Cause.phrase()
-	p.Text = pluralize(g.Count, "call")
+	p.Text = phrase.Count(g.Count, "call")
 	if g.Error != "" {
 		p.Text += " got " + g.Error
 	}
@@ -112,12 +114,4 @@ func (g *CallGroup) Hint() string {
 		return "The router said: " + g.Detail + "."
 	}
 	return ""
-}
-
-// pluralize formats a count with its noun, such as "1 call" or "2 calls".
-func pluralize(n uint64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 )
 
 // Overloaded is the reason for callees that are at their concurrency limit. It is only a notice, because a batch job may
@@ -99,14 +101,14 @@ func OverloadNotices(all []Overload) []Problem {
 		}
 		var facts []string
 		if o.Backlog > 0 {
-			facts = append(facts, fmt.Sprintf("The backlog has %s, and the oldest has waited for %v.", pluralize(uint64(o.Backlog), "call"), waited))
+			facts = append(facts, fmt.Sprintf("The backlog has %s, and the oldest has waited for %v.", phrase.Count(o.Backlog, "call"), waited))
 		}
 		if o.RecentRefusals > 0 {
-			facts = append(facts, fmt.Sprintf("The queue has refused %s in the last minute.", pluralize(o.RecentRefusals, "call")))
+			facts = append(facts, fmt.Sprintf("The queue has refused %s in the last minute.", phrase.Count(o.RecentRefusals, "call")))
 		}
 		if o.RecentlyGivenUp >= minAffectedCalls {
 			facts = append(facts, fmt.Sprintf("Callers have given up %s in the last minute, so callees may work in vain: "+
-				"keep queue.timeout well below the time after which they give up, or let them send the option timeout.", pluralize(o.RecentlyGivenUp, "call")))
+				"keep queue.timeout well below the time after which they give up, or let them send the option timeout.", phrase.Count(o.RecentlyGivenUp, "call")))
 		}
 		found = append(found, Problem{
 			Reason: Overloaded, Subject: o.Subject, Summary: "callees are at their concurrency limit",

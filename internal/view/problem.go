@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 )
 
 // Reason is the kind of a problem. It is used as a Prometheus label, so the values must not change.
@@ -223,9 +224,5 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 
 // abbreviateList joins up to three names with commas, and appends "and N more" for the rest.
 func abbreviateList(names []string) string {
-	const most = 3
-	if len(names) <= most {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	return phrase.AtMost(names, 3)
 }

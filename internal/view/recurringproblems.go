@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 )
 
 const (
@@ -126,6 +128,6 @@ func RouterFullProblem(router, limit string, refused uint64, since, last time.Ti
 	}
 	return Problem{
 		Reason: RouterFull, Router: router, Summary: router + " is full", Cause: limit, Since: since, Last: last,
-		Text: fmt.Sprintf("The router has refused %s because of %s. Raise that limit, or reduce the load.", pluralize(refused, what), limit),
+		Text: fmt.Sprintf("The router has refused %s because of %s. Raise that limit, or reduce the load.", phrase.Count(refused, what), limit),
 	}
 }

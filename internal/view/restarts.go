@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/view/linkhealth"
 )
 
@@ -32,7 +33,7 @@ func restartNotices(links []UnhealthyLink, now time.Time) []Problem {
 		losses := byRouter[router]
 		notices = append(notices, Problem{
 			Reason:  RouterRestarts,
-			Summary: router + " was lost and restarted " + pluralize(losses.Count, "time"),
+			Summary: router + " was lost and restarted " + phrase.Count(losses.Count, "time"),
 			Text: "Each loss disconnects its clients and cancels their open calls. " +
 				"Check the log of its previous run, its memory limit and its node.",
 			Since: losses.First,

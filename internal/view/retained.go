@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 )
 
 const (
@@ -61,7 +63,7 @@ func RetainedNotices(losses []RetainedLoss) []Problem {
 		}
 		found = append(found, Problem{
 			Reason: l.reason(), Subject: Subject{Realm: l.Realm}, Summary: what + "s are dropped", Last: l.Last,
-			Text: fmt.Sprintf("Routers have dropped %s, the last one on %q because %s.", pluralize(l.Events, what), l.Topic, l.Cause),
+			Text: fmt.Sprintf("Routers have dropped %s, the last one on %q because %s.", phrase.Count(l.Events, what), l.Topic, l.Cause),
 		})
 	}
 	return found

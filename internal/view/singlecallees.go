@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 )
 
 const (
@@ -40,7 +42,7 @@ func FrozenCalleesProblem(subject Subject, router string, callees []FrozenCallee
 	p.Cause = abbreviateList(names)
 	p.Text = fmt.Sprintf("%s at %s left %s and a ping unanswered: the process is stopped or cut off, or a handler blocks its event loop. "+
 		"Restart it, or set failover.unresponsiveAfter in a WampProcedure or WampService, so that routers disconnect such a callee.",
-		p.Cause, router, pluralize(calls, "call"))
+		p.Cause, router, phrase.Count(calls, "call"))
 	return p
 }
 
@@ -84,7 +86,7 @@ func (r Reason) MeansTooFewCallees() bool {
 func firstNotices(all []Problem) []Problem {
 	found := all[:min(len(all), maxCalleeNotices)]
 	if more := len(all) - len(found); more > 0 {
-		found[len(found)-1].Text += " Not shown: " + pluralize(uint64(more), "similar notice") + "."
+		found[len(found)-1].Text += " Not shown: " + phrase.Count(more, "similar notice") + "."
 	}
 	return found
 }

@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/agnivade/levenshtein"
 )
 
 // fields maps the JSON name of each field of the struct type t, including inlined fields, to the field's type.
@@ -41,7 +43,7 @@ func suggest(name string, known []string) string {
 		if strings.EqualFold(k, name) {
 			return "did you mean " + k + "?"
 		}
-		if d := editDistance(k, name); d < distance && d < len(k) {
+		if d := levenshtein.ComputeDistance(k, name); d < distance && d < len(k) {
 			best, distance = k, d
 		}
 	}
@@ -52,24 +54,3 @@ func suggest(name string, known []string) string {
 }
 
 func joinNames(names []string) string { return strings.Join(names, ", ") }
-
-// editDistance returns how many letters must be inserted, deleted or replaced to get from a to b.
-func editDistance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := diagonal
-			if a[i] != b[j] {
-				cost++
-			}
-			diagonal = row[j+1]
-			row[j+1] = min(cost, row[j]+1, row[j+1]+1)
-		}
-	}
-	return row[len(b)]
-}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 )
 
 const (
@@ -113,14 +115,14 @@ func rebalance(ctx context.Context, rate int, move func(limit int) (distribution
 			best, idle, moves = now.excess(), 0, 0
 		}
 		if idle >= maxRoundsWithoutProgress && (before.AskedToMove == 0 || moves >= maxMovesWithoutProgress*len(now.Sessions)) {
-			return fmt.Errorf("%s could not be moved: callees and busy clients stay, and others may return to the same router", plural(now.excess(), "client"))
+			return fmt.Errorf("%s could not be moved: callees and busy clients stay, and others may return to the same router", phrase.Count(now.excess(), "client"))
 		}
 		if before, err = move(rate); err != nil {
 			return err
 		}
 		for waited := time.Duration(0); waited == 0 || before.AskedToMove > 0 && now.total() < max(fewest, before.total()-before.AskedToMove/10); waited += time.Second {
 			if waited == reconnectTimeout {
-				return fmt.Errorf("stopped: %s did not connect again within %v", plural(before.total()-now.total(), "client"), reconnectTimeout)
+				return fmt.Errorf("stopped: %s did not connect again within %v", phrase.Count(before.total()-now.total(), "client"), reconnectTimeout)
 			}
 			select {
 			case <-ctx.Done():

@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/internal/dialing"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -181,7 +182,7 @@ func (resp *responder) cancelOnSecondSignal(ctx context.Context, cancel context.
 	interrupted, release := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer release()
 	if running := len(resp.parallel); running > 0 {
-		fmt.Fprintf(resp.cmd.ErrOrStderr(), "waiting for %s; interrupt again to cancel\n", plural(running, "running call"))
+		fmt.Fprintf(resp.cmd.ErrOrStderr(), "waiting for %s; interrupt again to cancel\n", phrase.Count(running, "running call"))
 	}
 	<-interrupted.Done()
 	cancel()

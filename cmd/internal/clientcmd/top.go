@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/terminal"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -256,7 +257,7 @@ const clearScreen = "\x1b[H\x1b[2J"
 
 // Write implements Table.
 func (v *realmView) Write(w io.Writer) error {
-	fmt.Fprintf(w, "%s   %s   the router answers in %s\n\n", plural(v.Sessions, "session"), plural(len(v.Procedures), "procedure"), millis(v.ResponseMillis))
+	fmt.Fprintf(w, "%s   %s   the router answers in %s\n\n", phrase.Count(v.Sessions, "session"), phrase.Count(len(v.Procedures), "procedure"), millis(v.ResponseMillis))
 	rows := [][]string{}
 	for _, t := range v.Topics[:min(maxTopRows, len(v.Topics))] {
 		rows = append(rows, []string{t.URI, fmt.Sprintf("%.1f", t.Rate), strconv.FormatUint(t.Events, 10)})

@@ -102,11 +102,3 @@ func compact(raw json.RawMessage) string {
 	}
 	return b.String()
 }
-
-// plural returns a count with its noun, such as "1 client" or "2 clients".
-func plural(n int, one string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %ss", n, one)
-}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -85,7 +86,7 @@ func FindProcedure(c *routers.Cluster, realm, uri string, match v1alpha1.MatchPo
 		}
 		text := fmt.Sprintf("%s is neither registered nor declared %s", uri, where)
 		if len(alike) > 0 {
-			return key, fmt.Errorf("%s; similar procedures: %s", text, joinAtMost(alike, 5))
+			return key, fmt.Errorf("%s; similar procedures: %s", text, phrase.AtMost(alike, 5))
 		}
 		if c.Standalone() {
 			return key, fmt.Errorf("%s: list the procedures with wamp procedures", text)
@@ -254,10 +255,10 @@ func (c *Callees) Write(w io.Writer) error {
 
 func (c *Callees) writeTitle(w io.Writer) {
 	if c.Match == "" {
-		fmt.Fprintf(w, "WampService %s in realm %s: %s, %s\n", c.Declared, sanitize(c.Realm), c.Policy, plural(len(c.Items), "instance"))
+		fmt.Fprintf(w, "WampService %s in realm %s: %s, %s\n", c.Declared, sanitize(c.Realm), c.Policy, phrase.Count(len(c.Items), "instance"))
 		return
 	}
-	fmt.Fprintf(w, "%s (%s) in realm %s: %s, %s", sanitize(c.URI), c.Match, sanitize(c.Realm), c.Policy, plural(len(c.Items), "callee"))
+	fmt.Fprintf(w, "%s (%s) in realm %s: %s, %s", sanitize(c.URI), c.Match, sanitize(c.Realm), c.Policy, phrase.Count(len(c.Items), "callee"))
 	switch {
 	case c.Service != "":
 		fmt.Fprintf(w, ", declared by WampService %s", c.Declared)

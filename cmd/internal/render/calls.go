@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 )
 
 // Calls is the output of the "calls" command: the running and waiting calls, oldest first.
@@ -40,7 +41,7 @@ func (c *Calls) Write(w io.Writer) error {
 		return err
 	}
 	if c.Omitted > 0 {
-		fmt.Fprintf(w, "and %s\n", plural(c.Omitted, "younger call"))
+		fmt.Fprintf(w, "and %s\n", phrase.Count(c.Omitted, "younger call"))
 	}
 	for _, note := range c.Notes {
 		fmt.Fprint(w, wrapped("", note))

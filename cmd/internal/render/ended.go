@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -66,7 +67,7 @@ func (e *EndedCalls) Write(w io.Writer) error {
 		notes = append(notes, "Calls that ended more than "+ago(e.now, e.Since)+" ago may be missing.")
 	}
 	if e.Omitted > 0 {
-		fmt.Fprintf(w, "and %s\n", plural(e.Omitted, "further group"))
+		fmt.Fprintf(w, "and %s\n", phrase.Count(e.Omitted, "further group"))
 	}
 	for i, note := range append(notes, e.Notes...) {
 		if i == 0 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/rules/services"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/internal/view/incidents"
@@ -115,7 +116,7 @@ func detailRows(incident *incidents.Incident) [][]string {
 	var rows [][]string
 	for i := range incident.Events {
 		if incident.Omitted > 0 && i == len(incident.Events)/2 {
-			rows = append(rows, []string{" ", " ", " ", fmt.Sprintf("  (%s left out)", plural(incident.Omitted, "event"))})
+			rows = append(rows, []string{" ", " ", " ", fmt.Sprintf("  (%s left out)", phrase.Count(incident.Omitted, "event"))})
 		}
 		event := &incident.Events[i]
 		rows = append(rows, []string{event.At.Local().Format("           15:04:05"), " ", " ", "  " + event.Text})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -132,7 +133,7 @@ func (e *Explanation) addServedStep(p *v1alpha1.WampProcedure, c *routers.Cluste
 	case len(behind) > 0:
 		e.add(what, "no", fmt.Sprintf("The latest snapshot has not reached %s yet: the kubelet updates it within two minutes.", strings.Join(behind, ", ")))
 	case meta.IsStatusConditionTrue(p.Status.Conditions, v1alpha1.ConditionProgrammed):
-		e.add(what, "yes", fmt.Sprintf("%s of %d responded, all with the latest snapshot.", plural(len(c.States), "router"), len(c.Pods)))
+		e.add(what, "yes", fmt.Sprintf("%s of %d responded, all with the latest snapshot.", phrase.Count(len(c.States), "router"), len(c.Pods)))
 	default:
 		e.addConditionStep(what, p.Status.Conditions, v1alpha1.ConditionProgrammed, p.Generation)
 	}
@@ -157,7 +158,7 @@ func (e *Explanation) addCalleeSteps(p *v1alpha1.WampProcedure, c *routers.Clust
 	}
 	e.addConditionStep("it has a callee, with the declared policy", p.Status.Conditions, v1alpha1.ConditionAvailable, p.Generation)
 	if last := &e.Steps[len(e.Steps)-1]; last.Result == "yes" {
-		last.Message = fmt.Sprintf("%s, %s, active: %s.", plural(len(live.Callees), "callee"), live.Invoke, activeCallee(live))
+		last.Message = fmt.Sprintf("%s, %s, active: %s.", phrase.Count(len(live.Callees), "callee"), live.Invoke, activeCallee(live))
 	}
 	if redundant := meta.FindStatusCondition(p.Status.Conditions, v1alpha1.ConditionRedundant); redundant != nil {
 		e.addConditionStep("it has its standbys", p.Status.Conditions, v1alpha1.ConditionRedundant, p.Generation)
@@ -177,7 +178,7 @@ func similarRegistrations(c *routers.Cluster, p *v1alpha1.WampProcedure) string 
 		return ""
 	}
 	slices.Sort(near)
-	return "Registered instead: " + joinAtMost(near, 3) + "."
+	return "Registered instead: " + phrase.AtMost(near, 3) + "."
 }
 
 // Write prints the checklist and the call settings as text.

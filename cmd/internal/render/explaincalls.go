@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -116,7 +117,7 @@ func describeCalls(groups []CallSettings) string {
 	var text strings.Builder
 	text.WriteString("\nSettings of calls:\n")
 	for i := range groups[:min(len(groups), maxCallGroups)] {
-		fmt.Fprintf(&text, "  %s\n       %s\n", sanitize(joinAtMost(groups[i].URIs, 3)), &groups[i])
+		fmt.Fprintf(&text, "  %s\n       %s\n", sanitize(phrase.AtMost(groups[i].URIs, 3)), &groups[i])
 	}
 	if len(groups) > maxCallGroups {
 		fmt.Fprintf(&text, "  and %d more; -o yaml lists all\n", len(groups)-maxCallGroups)

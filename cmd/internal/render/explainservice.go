@@ -5,6 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 )
 
 // NewServiceExplanation builds the checklist that the "explain" command prints for a WampService. clusterErr is the error
@@ -22,7 +23,7 @@ func NewServiceExplanation(service *v1alpha1.WampService, c *routers.Cluster, cl
 	for _, entry := range service.Spec.Procedures {
 		uris = append(uris, entry.URI)
 	}
-	e.URI = joinAtMost(uris, 3)
+	e.URI = phrase.AtMost(uris, 3)
 	// Reuse the checks for a WampProcedure. Of spec and status, they read only the realm and the conditions.
 	declaration := &v1alpha1.WampProcedure{
 		ObjectMeta: service.ObjectMeta,
@@ -42,7 +43,7 @@ func NewServiceExplanation(service *v1alpha1.WampService, c *routers.Cluster, cl
 	if last := &e.Steps[len(e.Steps)-1]; last.Result == "yes" {
 		status := &service.Status
 		last.Message = fmt.Sprintf("%s, %s, %s, active: %s.",
-			plural(int(status.Procedures), "procedure"), plural(int(status.Instances), "instance"), service.Spec.Invoke, status.ActiveInstance)
+			phrase.Count(status.Procedures, "procedure"), phrase.Count(status.Instances, "instance"), service.Spec.Invoke, status.ActiveInstance)
 		e.addConditionStep("it has its standbys", conditions, v1alpha1.ConditionRedundant, service.Generation)
 	}
 	return e

@@ -7,6 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -53,7 +54,7 @@ func NewInstances(c *routers.Cluster, realm, name string, now time.Time) (*Calle
 		})
 	}
 	if live.Omitted > 0 {
-		out.Notes = append(out.Notes, "Not shown: "+plural(live.Omitted, "further instance")+".")
+		out.Notes = append(out.Notes, "Not shown: "+phrase.Count(live.Omitted, "further instance")+".")
 	}
 	for _, problem := range view.MergeProblems(c.Problems).Problems {
 		if problem.Service == declared.ID() {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -135,7 +136,7 @@ func newProcedure(key view.ProcedureKey, live view.Procedure, declared *v1alpha1
 		p.ActiveInstance = c.Name()
 	}
 	if p.Unreachable = live.Unreachable(); p.Unreachable > 0 {
-		p.Notes = append(p.Notes, fmt.Sprintf("%d of %s unreachable", p.Unreachable, plural(p.Callees, "callee")))
+		p.Notes = append(p.Notes, fmt.Sprintf("%d of %s unreachable", p.Unreachable, phrase.Count(p.Callees, "callee")))
 	}
 	if declared == nil {
 		p.Notes = append(p.Notes, "not declared")
@@ -172,7 +173,7 @@ func newProcedure(key view.ProcedureKey, live view.Procedure, declared *v1alpha1
 
 // ejectedNote returns a note such as "1 of 3 callees ejected".
 func (p *Procedure) ejectedNote() string {
-	return fmt.Sprintf("%d of %s ejected", p.Ejected, plural(p.Callees, "callee"))
+	return fmt.Sprintf("%d of %s ejected", p.Ejected, phrase.Count(p.Callees, "callee"))
 }
 
 // unmetCondition describes the first condition among kinds that is not True, as "not Type (Reason)", or returns "". It

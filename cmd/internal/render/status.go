@@ -12,6 +12,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -121,11 +122,11 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 		}
 	}
 	if len(unreachable) > 0 {
-		s.Findings = append(s.Findings, fmt.Sprintf("Callees or their hosts do not respond: %s. See %s callees.", joinAtMost(unreachable, 4), program(c)))
+		s.Findings = append(s.Findings, fmt.Sprintf("Callees or their hosts do not respond: %s. See %s callees.", phrase.AtMost(unreachable, 4), program(c)))
 	}
 	if len(ejected) > 0 {
 		s.Findings = append(s.Findings, fmt.Sprintf("Callees get no calls for a while because they failed several in a row: %s. "+
-			"See %s callees.", joinAtMost(ejected, 4), program(c)))
+			"See %s callees.", phrase.AtMost(ejected, 4), program(c)))
 	}
 	if !c.ListsUndeclared {
 		s.countUndeclared(c)
@@ -205,7 +206,7 @@ func (s *Status) evaluateStandalone(c *routers.Cluster) {
 		s.Findings = append(s.Findings, p.Title()+": "+p.Text)
 	}
 	s.Ready = ready == len(c.Addresses) && len(hashes) == 1 && (c.CalleeListsAgree() || c.ListsKeepChanging)
-	s.message = fmt.Sprintf("%d of %s responded.", len(c.States), plural(int(s.Replicas), "router"))
+	s.message = fmt.Sprintf("%d of %s responded.", len(c.States), phrase.Count(s.Replicas, "router"))
 }
 
 // stalenessWarnings returns a sentence for each reason why the WampCluster's conditions are stale or the routers' state is
@@ -276,7 +277,7 @@ func (s *Status) headline() string {
 	}
 	// The condition Ready stays True until the operator has noticed the loss of a router.
 	if s.Ready && !s.standalone && s.OperatorSeen == nil && len(silent) > 0 {
-		return fmt.Sprintf("WampCluster %s/%s was last reported Ready, but %s did not respond.", s.Namespace, s.Name, joinAtMost(silent, 4))
+		return fmt.Sprintf("WampCluster %s/%s was last reported Ready, but %s did not respond.", s.Namespace, s.Name, phrase.AtMost(silent, 4))
 	}
 	state := "Ready"
 	if !s.Ready {
@@ -384,7 +385,7 @@ func (s *Status) writeCounts(w io.Writer) {
 	const none = "none declared."
 	noProcedures := none
 	if len(s.Services) > 0 {
-		noProcedures = "declared by " + plural(len(s.Services), "WampService") + "."
+		noProcedures = "declared by " + phrase.Count(len(s.Services), "WampService") + "."
 	}
 	for _, one := range []struct {
 		name  string
@@ -398,14 +399,14 @@ func (s *Status) writeCounts(w io.Writer) {
 		case s.standalone:
 			text = fmt.Sprintf("%d declared.", one.count.Total)
 		case n > 0:
-			text = fmt.Sprintf("%d declared, %d not Ready: %s.", one.count.Total, n, joinAtMost(one.count.NotReady, 4))
+			text = fmt.Sprintf("%d declared, %d not Ready: %s.", one.count.Total, n, phrase.AtMost(one.count.NotReady, 4))
 		}
 		fmt.Fprint(w, wrapped(one.name, text))
 	}
 	if s.CalleeLists == "unknown" {
 		return
 	}
-	text := fmt.Sprintf("%s with callees", plural(s.Registered, "procedure"))
+	text := fmt.Sprintf("%s with callees", phrase.Count(s.Registered, "procedure"))
 	if s.Undeclared > 0 {
 		text += fmt.Sprintf(", %d of them not declared", s.Undeclared)
 	}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/terminal"
 )
 
@@ -34,35 +35,14 @@ func table(w io.Writer, head []string, rows [][]string) error {
 
 // wrapped wraps sentence into lines. The first line begins with prefix, and the others are indented by the length of prefix.
 func wrapped(prefix, sentence string) string {
-	var b strings.Builder
-	indent := strings.Repeat(" ", len(prefix))
-	line := prefix
-	for i, word := range strings.Fields(sentence) {
-		word = sanitize(word)
-		if i > 0 {
-			if len(line)+1+len(word) > width {
-				b.WriteString(line + "\n")
-				line = indent
-			} else {
-				line += " "
-			}
-		}
-		line += word
-	}
-	return b.String() + line + "\n"
+	words := strings.Join(strings.Fields(sentence), " ") // sanitize would escape line ends and tabs
+	lines := phrase.Wrap(sanitize(words), width-len(prefix))
+	return prefix + strings.Join(lines, "\n"+strings.Repeat(" ", len(prefix))) + "\n"
 }
 
 // sanitize escapes unprintable characters. Clients choose URIs and names, so these must not be able to move the terminal's
 // cursor.
 func sanitize(text string) string { return terminal.Printable(text, "") }
-
-// plural returns a count with its noun, such as "1 callee" or "2 callees".
-func plural(n int, one string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %ss", n, one)
-}
 
 // ago returns the time from since to now in the format of kubectl's AGE column, or "" if since is zero.
 func ago(now, since time.Time) string {
@@ -70,14 +50,6 @@ func ago(now, since time.Time) string {
 		return ""
 	}
 	return duration.HumanDuration(max(0, now.Sub(since)))
-}
-
-// joinAtMost joins up to limit names with commas, and appends "and N more" for the rest.
-func joinAtMost(names []string, limit int) string {
-	if len(names) <= limit {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
 }
 
 // program returns the name of the program that the user is running, for hints in the output.

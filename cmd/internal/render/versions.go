@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -59,7 +60,7 @@ func (v *Versions) Write(w io.Writer) error {
 			rows = append(rows, []string{"routers", c.Namespace + "/" + c.Name, "", "none"})
 		}
 		for _, version := range slices.SortedFunc(maps.Keys(c.Versions), view.CompareVersions) {
-			rows = append(rows, []string{"routers", c.Namespace + "/" + c.Name, version, plural(c.Versions[version], "router")})
+			rows = append(rows, []string{"routers", c.Namespace + "/" + c.Name, version, phrase.Count(c.Versions[version], "router")})
 		}
 	}
 	if err := table(w, []string{"PART", "NAME", "VERSION", "STATE"}, rows); err != nil {

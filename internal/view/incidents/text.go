@@ -7,7 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -417,10 +420,7 @@ func problemClauses(events []*Event) []string {
 		return out
 	}
 	out = slices.Delete(out, 1, 1+omitted)
-	if omitted == 1 {
-		return append(out, "1 more problem")
-	}
-	return append(out, fmt.Sprintf("%d more problems", omitted))
+	return append(out, phrase.Count(omitted, "more problem"))
 }
 
 // callerClauses describes the incident's effect on calls. It returns remarks such as the longest wait, and a clause with the
@@ -453,13 +453,10 @@ func (g *eventGroup) callerClauses(uncounted []string) (remarks []string, failed
 }
 
 func failedCalls(n uint64) string {
-	switch n {
-	case 0:
+	if n == 0 {
 		return "no call failed"
-	case 1:
-		return "1 call failed"
 	}
-	return fmt.Sprintf("%d calls failed", n)
+	return phrase.Count(n, "call") + " failed"
 }
 
 func ofKind(events []*Event, kind Kind) []*Event {
@@ -469,14 +466,10 @@ func ofKind(events []*Event, kind Kind) []*Event {
 // enumerate formats names as "a, b and c", or as "a, b and 5 more" if there are more than three.
 func enumerate(names []string) string {
 	const most = 3
-	switch n := len(names); {
-	case n == 1:
-		return names[0]
-	case n <= most:
-		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
-	default:
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most-1], ", "), n-most+1)
+	if len(names) > most {
+		return phrase.AtMost(names, most-1)
 	}
+	return english.WordSeries(names, "and")
 }
 
 func duration(d time.Duration) string {

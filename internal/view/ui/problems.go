@@ -3,13 +3,13 @@ package ui
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -172,10 +172,7 @@ func (h *hub) problems() []problemView {
 		out = append(out, card)
 	}
 	if h.reportedProblems.Omitted > 0 {
-		more := Problem{Title: fmt.Sprintf("%d more problems", h.reportedProblems.Omitted), Text: "The metric wamp_router_problem has all of them."}
-		if h.reportedProblems.Omitted == 1 {
-			more.Title = "1 more problem"
-		}
+		more := Problem{Title: phrase.Count(h.reportedProblems.Omitted, "more problem"), Text: "The metric wamp_router_problem has all of them."}
 		out = append(out, problemView{Problem: more, Severity: degraded})
 	}
 	slices.SortStableFunc(out, func(a, b problemView) int { return cmp.Compare(a.Severity, b.Severity) }) // alphabetical order puts "error" before "warning"

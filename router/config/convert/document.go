@@ -12,6 +12,8 @@ import (
 
 	yamlv2 "go.yaml.in/yaml/v2"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/wamp-operator/wamp-operator/internal/phrase"
 )
 
 // document is a generated resource with the YAML comments to insert into it.
@@ -166,14 +168,9 @@ func wrap(text string) string {
 			lines = append(lines, "# "+line)
 			continue
 		}
-		current := "#"
-		for _, word := range strings.Fields(line) {
-			if len(current)+1+len(word) > commentWidth && current != "#" {
-				lines, current = append(lines, current), "#"
-			}
-			current += " " + word
+		for _, part := range phrase.Wrap(line, commentWidth-len("# ")) {
+			lines = append(lines, strings.TrimSpace("# "+part))
 		}
-		lines = append(lines, current)
 	}
 	return strings.Join(lines, "\n")
 }

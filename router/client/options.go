@@ -6,7 +6,7 @@ import (
 	"maps"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/client/internal/inside"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 )
 
 // CallOptions are the options of a call. Pass them in its argument list.
@@ -188,7 +188,7 @@ func isCustomOption(name string) bool {
 func withCustomMark(options Options) Options {
 	for name := range options {
 		if isCustomOption(name) {
-			return merged(Options{inside.ShareCustomOption: true}, options)
+			return merged(Options{wampext.ShareCustomOption: true}, options)
 		}
 	}
 	return options

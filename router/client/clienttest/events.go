@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/client/internal/inside"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -50,7 +49,7 @@ func (r *router) publish(from *peer, m *wamp.Message) {
 	e := event{topic: m.URI, details: r.details(from, m, "publisher"), payload: m.Payload}
 	recorded := e
 	recorded.details, _ = m.Dict.Decode()
-	delete(recorded.details, inside.ShareCustomOption)
+	delete(recorded.details, wampext.ShareCustomOption)
 	admitted := r.admitsService(recorded.details)
 	// Only the service under test reads the event history, so store only the events that it may receive.
 	if admitted {

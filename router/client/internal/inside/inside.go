@@ -6,10 +6,6 @@ import (
 	"net"
 )
 
-// ShareCustomOption is the option of a call or publication that lets its custom options reach callees and subscribers, even if
-// the role has an authorizer.
-const ShareCustomOption = "x_share_custom"
-
 // Dial connects to a router that speaks RawSocket.
 type Dial func(ctx context.Context, network, address string) (net.Conn, error)
 

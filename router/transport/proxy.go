@@ -14,8 +14,9 @@ import (
 // The PROXY protocol, versions 1 and 2: a load balancer sends a header with the client's address at
 // the start of a connection (https://www.haproxy.org/download/3.0/doc/proxy-protocol.txt).
 //
-// The header is parsed here because go-proxyproto 0.15 refuses headers that proxies send: a line of version 1
-// that arrives in two reads or mixes address families, and version 2 with an unspecified family.
+// The header is parsed here because go-proxyproto refuses headers that proxies send. One is a line of version 1 with TCP4 and
+// an IPv6 destination, which nginx writes if another proxy passes it an IPv4 client over IPv6. The others are a line that
+// arrives in two reads, and version 2 with an unspecified family.
 
 const (
 	proxySignature = "\r\n\r\n\x00\r\nQUIT\n" // begins a header of version 2

@@ -19,8 +19,9 @@ HAPROXY ?= $(or $(shell command -v haproxy),/usr/sbin/haproxy)
 CLIENTS_MODULES := clients/node_modules/go.mod $(patsubst %,test/contract/%/node_modules/.package-lock.json,oldest node20 express typescript7 quicktype)
 
 PYTHON_SOURCES := clients/python/wamp_service clients/python/tests $(wildcard test/contract/programs/*.py) test/chaos/ledger/service.py examples/python \
-	examples/shop/orders $(wildcard test/day/programs/*.py)
-JAVASCRIPT_SOURCES := clients/javascript test/contract/programs test/contract/express test/chaos/ledger examples/javascript examples/shop/page examples/shop/front test/day/programs
+	examples/shop/orders $(wildcard test/day/programs/*.py) test/bench/packages/worker.py
+JAVASCRIPT_SOURCES := clients/javascript test/contract/programs test/contract/express test/chaos/ledger examples/javascript examples/shop/page examples/shop/front test/day/programs \
+	test/bench/packages
 # The examples of the manual reuse names such as service.py, so mypy checks one folder at a time.
 GUIDE_SOURCES := $(wildcard examples/tutorial examples/guides/*)
 PYTHON_GUIDES := $(foreach folder,$(GUIDE_SOURCES),$(if $(wildcard $(folder)/*.py $(folder)/*/*.py),$(folder)))
@@ -39,9 +40,18 @@ SOAKTIME ?= 30m
 soak: chromium
 	@$(MAKE) --no-print-directory test-contract PKG=./test/contract RUN=TestSoak TESTFLAGS='-v -timeout 0 -artifacts -outputdir $$(ROOT)/bin -soak $(SOAKTIME)'
 
-# Measure the CPU time of a small call with the packages and with bare Autobahn.
+# Compare the CPU time of the packages and of wamp publish --lines with that of NATS's clients. Python's rows need nats-py,
+# which may be in PYTHONPATH. BENCH holds flags, for example BENCH='-only ^Node.js -rounds 3'. Without any, bench-autobahn follows.
 .PHONY: bench-clients
-bench-clients:
+bench-clients: clients-tools bin/bench/nats-server test/bench/packages/node_modules/.package-lock.json
+	@go build -ldflags '$(LDFLAGS)' -o $(BENCH_BIN)/ ./cmd/wamp-router ./cmd/wamp
+	@cd test/bench && go build -o $(BENCH_BIN)/ ./packages
+	@$(BENCH_BIN)/packages -python $(CLIENTS_ENV)/bin/python $(BENCH)
+	@$(if $(BENCH),,$(MAKE) --no-print-directory bench-autobahn)
+
+# Measure the CPU time of a small call with the packages and with bare Autobahn.
+.PHONY: bench-autobahn
+bench-autobahn:
 	@$(MAKE) --no-print-directory test-contract PKG=./test/contract RUN=TestCost TESTFLAGS='-v -cost'
 
 # Check that 5,000 procedures that a program adds cost at most 12 times the CPU time of 500, and that removed ones leave no memory.

@@ -127,7 +127,7 @@ func issuanceProblem(certificate *unstructured.Unstructured) *conditions.State {
 		message = fmt.Sprintf("cert-manager has not issued Certificate %s yet: it waits for %s %s. If this persists, see kubectl get --namespace %s certificaterequests,challenges -o wide.",
 			name, cmp.Or(issuer.Kind, "Issuer"), issuer.Name, name.Namespace)
 	case detail != "":
-		message = fmt.Sprintf("cert-manager has not issued Certificate %s yet: %s See kubectl describe certificate %s.", name, sentence(detail), name.Name)
+		message = fmt.Sprintf("cert-manager has not issued Certificate %s yet: %s See kubectl describe certificate %s.", name, conditions.Sentence(detail), name.Name)
 	}
 	state := conditions.False(ReasonCertificateNotIssued, message)
 	return &state

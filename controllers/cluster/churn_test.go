@@ -38,7 +38,7 @@ func TestChangingListsAreNoDisagreement(t *testing.T) {
 						state.Members = state.Members[i : i+1]
 					}
 				}
-				holding := r.rolloutView(s, &appsv1.StatefulSet{Spec: appsv1.StatefulSetSpec{Replicas: new(int32(3))}}).disagreement
+				holding := r.rolloutView(s, &appsv1.StatefulSet{Spec: appsv1.StatefulSetSpec{Replicas: new(int32(3))}}).Disagreement
 				reported := r.observation(t.Context(), s).disagreement
 				late := time.Duration(n)*pass >= gracePeriod
 				right := reported == "" && (!late || holding == "")

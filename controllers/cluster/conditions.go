@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/rollout"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
@@ -16,19 +17,14 @@ const (
 	ReasonRoutersReady         = "RoutersReady"
 	ReasonNoRouterReady        = "NoRouterReady"
 	ReasonScaledToZero         = "ScaledToZero"
-	ReasonRollingOut           = conditions.ReasonRollingOut
 	ReasonOtherOperator        = "OtherOperator"
-	ReasonReplacingKey         = "ReplacingGossipKey"
 	ReasonKeyReplaced          = "GossipKeyReplaced"
 	ReasonGossipKeyUnusable    = "GossipKeyUnusable"
 	ReasonOtherKeys            = "OtherKeys"
 	ReasonSettled              = "Settled"
 	ReasonProgrammed           = "Programmed"
-	ReasonPending              = conditions.ReasonPending
-	ReasonSnapshotRefused      = "SnapshotRefused"
 	ReasonSnapshotTooLarge     = "SnapshotTooLarge"
 	ReasonRouterUnreachable    = "RouterUnreachable"
-	ReasonNotHeardYet          = "NotHeardYet"
 	ReasonAgreed               = "Agreed"
 	ReasonDisagreement         = "Disagreement"
 	ReasonLookupFailed         = "LookupFailed"
@@ -37,9 +33,6 @@ const (
 	ReasonCertManagerMissing   = "CertManagerMissing"
 	ReasonCertificateNotIssued = "CertificateNotIssued"
 	ReasonPodRefused           = "PodRefused"
-	ReasonCertificateMissing   = "CertificateMissing"
-	ReasonCertificateInvalid   = "CertificateInvalid"
-	ReasonCertificateExpired   = "CertificateExpired"
 	ReasonRefused              = "Refused"
 	ReasonFailed               = "Failed"
 	ReasonReady                = "Ready"
@@ -62,9 +55,9 @@ func available(o observation) conditions.State {
 // being rotated.
 func progressing(o observation) conditions.State {
 	rollingOut := func(message string) conditions.State {
-		reason := ReasonRollingOut
-		if !o.decision.isRoutine() {
-			reason = o.decision.reason
+		reason := conditions.ReasonRollingOut
+		if !o.decision.IsRoutine() {
+			reason = o.decision.Reason
 		}
 		if message = strings.TrimSpace(message); o.rotation != "" && !strings.Contains(message, o.rotation) {
 			message += " " + o.rotation
@@ -83,9 +76,9 @@ func progressing(o observation) conditions.State {
 	case o.lost != nil && o.outdated > 0:
 		return conditions.True(o.lost.Reason, fmt.Sprintf("%d of %d routers remain to be replaced. %s", o.outdated, o.desired, o.lost.Message))
 	case o.lost != nil:
-		return conditions.True(o.lost.Reason, strings.TrimSpace(o.scaling.message+" "+o.lost.Message))
-	case o.scaling.action == actionWait && o.outdated == 0:
-		return conditions.True(o.scaling.reason, o.scalingProgress())
+		return conditions.True(o.lost.Reason, strings.TrimSpace(o.scaling.Message+" "+o.lost.Message))
+	case o.scaling.Action == rollout.ActionWait && o.outdated == 0:
+		return conditions.True(o.scaling.Reason, o.scalingProgress())
 	case o.outdated > 0 || o.generationUnobserved:
 		return rollingOut(o.rolloutMessage())
 	case int32(len(o.pods)) > o.desired:
@@ -93,7 +86,7 @@ func progressing(o observation) conditions.State {
 	case o.ready() < o.desired:
 		return rollingOut(o.readinessMessage() + " " + o.unreadyMessage())
 	case o.rotation != "":
-		return conditions.True(ReasonReplacingKey, o.rotation)
+		return conditions.True(conditions.ReasonReplacingKey, o.rotation)
 	}
 	return conditions.False(ReasonSettled, "All routers match the spec.")
 }
@@ -104,17 +97,17 @@ func rolloutComplete(o observation) conditions.State {
 	if o.lost != nil && o.ready() < o.desired {
 		return conditions.False(o.lost.Reason, o.readinessMessage()+" "+o.unreadyMessage())
 	}
-	if o.scaling.action == actionWait && o.outdated == 0 {
-		return conditions.False(ReasonRollingOut, o.scalingProgress())
+	if o.scaling.Action == rollout.ActionWait && o.outdated == 0 {
+		return conditions.False(conditions.ReasonRollingOut, o.scalingProgress())
 	}
 	if o.outdated > 0 || o.generationUnobserved {
-		return conditions.False(ReasonRollingOut, o.rolloutMessage())
+		return conditions.False(conditions.ReasonRollingOut, o.rolloutMessage())
 	}
 	if o.ready() < o.desired {
-		return conditions.False(ReasonRollingOut, strings.TrimSpace(o.readinessMessage()+" "+o.unreadyMessage()))
+		return conditions.False(conditions.ReasonRollingOut, strings.TrimSpace(o.readinessMessage()+" "+o.unreadyMessage()))
 	}
 	if name := o.newUnreportedRouter(); name != "" {
-		return conditions.False(ReasonRollingOut, fmt.Sprintf("Router %s is ready but has not reported its state yet.", name))
+		return conditions.False(conditions.ReasonRollingOut, fmt.Sprintf("Router %s is ready but has not reported its state yet.", name))
 	}
 	return conditions.True(ReasonRoutersReady, "")
 }
@@ -128,7 +121,7 @@ func programmed(o observation) conditions.State {
 		return last
 	}
 	if o.view.Reachability == routerstate.Unknown {
-		return conditions.Unknown(ReasonNotHeardYet, "The routers have not reported their state yet.")
+		return conditions.Unknown(conditions.ReasonNotHeardYet, "The routers have not reported their state yet.")
 	}
 	if o.ready() == 0 && o.operatorMayBeCutOff {
 		return conditions.False(ReasonNoRouterReady, "The operator reaches no ready router: see the condition Available.")
@@ -143,16 +136,16 @@ func programmed(o observation) conditions.State {
 		case !pod.ready:
 		case !replica.Believed:
 			if replica.Trouble == "" {
-				return conditions.Unknown(ReasonNotHeardYet, fmt.Sprintf("Router %s has not reported its state yet.", pod.name))
+				return conditions.Unknown(conditions.ReasonNotHeardYet, fmt.Sprintf("Router %s has not reported its state yet.", pod.name))
 			}
-			if rejectsToken(replica.Trouble) {
-				return conditions.Unknown(ReasonRouterUnreachable, fmt.Sprintf(staleTokenMessage, pod.name))
+			if routerstate.RejectsToken(replica.Trouble) {
+				return conditions.Unknown(ReasonRouterUnreachable, fmt.Sprintf(routerstate.StaleTokenMessage, pod.name))
 			}
 			return conditions.Unknown(ReasonRouterUnreachable, fmt.Sprintf(
 				"The operator cannot read the state of %s on port %d (%s): check that node %s is up, and allow the operator to connect to that port of the router pods.",
 				pod.name, resource.PortAdmin, strings.TrimRight(replica.Trouble, "."), pod.node))
 		case replica.State.Documents.Error != "":
-			return conditions.False(ReasonSnapshotRefused, fmt.Sprintf(
+			return conditions.False(conditions.ReasonSnapshotRefused, fmt.Sprintf(
 				"Router %s cannot load the latest snapshot and serves the previous one: %s. Use a router image of the operator's version.",
 				pod.name, strings.TrimRight(replica.State.Documents.Error, ".")))
 		case replica.State.Documents.Hash != o.hash:
@@ -164,17 +157,11 @@ func programmed(o observation) conditions.State {
 	}
 	if len(behind) > 0 {
 		slices.Sort(behind)
-		return conditions.False(ReasonPending, fmt.Sprintf(
+		return conditions.False(conditions.ReasonPending, fmt.Sprintf(
 			"The latest snapshot has not reached %s yet: the kubelet updates it within two minutes.", strings.Join(behind, ", ")))
 	}
 	return conditions.True(ReasonProgrammed, strings.TrimSpace("All ready routers serve the latest snapshot. "+o.warnings()))
 }
-
-// staleTokenMessage is the format of the status message about a router that rejects the operator's admin token.
-const staleTokenMessage = "Router %s does not have the current administration token yet: if this persists, delete its pod."
-
-// rejectsToken reports whether the error of a router's state stream is an HTTP 401 response.
-func rejectsToken(streamError string) bool { return strings.Contains(streamError, "401 Unauthorized") }
 
 // consistent returns the Consistent condition, which is True if the routers are connected and have the same callee lists.
 func consistent(o observation) conditions.State {
@@ -190,7 +177,7 @@ func consistent(o observation) conditions.State {
 	case (serving == 0 || o.disagreement != "") && o.lookupFailure() != "":
 		return conditions.False(ReasonLookupFailed, o.lookupFailure())
 	case serving == 0:
-		return conditions.Unknown(ReasonNotHeardYet, "No router has reported its callee lists yet.")
+		return conditions.Unknown(conditions.ReasonNotHeardYet, "No router has reported its callee lists yet.")
 	case o.disagreement != "":
 		return conditions.False(ReasonDisagreement, o.disagreement)
 	case o.keyMismatch != "":
@@ -241,14 +228,14 @@ func stuckPod(o observation) *conditions.State {
 		return o.listenerProblem
 	}
 	if o.createError != "" {
-		return &conditions.State{Reason: ReasonPodRefused, Message: podsMissing(len(o.pods), int(o.desired), o.cluster, o.createError)}
+		return &conditions.State{Reason: ReasonPodRefused, Message: rollout.PodsMissing(len(o.pods), int(o.desired), o.cluster, o.createError)}
 	}
-	if o.decision.action == actionRemove || o.generationUnobserved {
+	if o.decision.Action == rollout.ActionRemove || o.generationUnobserved {
 		return nil
 	}
 	for _, p := range o.pods {
 		if p.stuck && !p.ready && !p.outdated { // an outdated pod says nothing about the spec
-			return &conditions.State{Reason: ReasonRouterBroken, Message: "Pod " + p.name + ": " + p.problem + " Correct the pod settings in the spec."}
+			return &conditions.State{Reason: rollout.ReasonRouterBroken, Message: "Pod " + p.name + ": " + p.problem + " Correct the pod settings in the spec."}
 		}
 	}
 	return nil
@@ -274,7 +261,7 @@ func ready(o observation) conditions.State {
 	}
 	if o.desired == 0 {
 		if len(o.pods) > 0 {
-			return conditions.False(ReasonRollingOut, o.scaleDownMessage())
+			return conditions.False(conditions.ReasonRollingOut, o.scaleDownMessage())
 		}
 		return conditions.True(ReasonScaledToZero, "spec.replicas is 0 and no routers are running.")
 	}

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/rollout"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
@@ -263,13 +264,13 @@ func TestStalled(t *testing.T) {
 		"cert-manager is missing":           {func(o *observation) { o.pendingCertificate = state(ReasonCertManagerMissing) }, ReasonCertManagerMissing},
 		"the certificate is not issued yet": {func(o *observation) { o.pendingCertificate = state(ReasonCertificateNotIssued) }, ""},
 		"the certificate's Secret is missing": {func(o *observation) {
-			o.listenerProblem = &conditions.State{Status: metav1.ConditionFalse, Reason: ReasonCertificateMissing, Message: "There is no Secret."}
-		}, ReasonCertificateMissing},
+			o.listenerProblem = &conditions.State{Status: metav1.ConditionFalse, Reason: conditions.ReasonCertificateMissing, Message: "There is no Secret."}
+		}, conditions.ReasonCertificateMissing},
 		"a quota refuses a pod": {func(o *observation) {
 			o.pods, o.createError = o.pods[:2], "exceeded quota: pods"
 		}, ReasonPodRefused},
-		"the image cannot be pulled":                  {broken, ReasonRouterBroken},
-		"the broken pod is being replaced":            {func(o *observation) { broken(o); o.decision.action = actionRemove }, ""},
+		"the image cannot be pulled":                  {broken, rollout.ReasonRouterBroken},
+		"the broken pod is being replaced":            {func(o *observation) { broken(o); o.decision.Action = rollout.ActionRemove }, ""},
 		"a broken pod's StatefulSet has just changed": {func(o *observation) { broken(o); o.generationUnobserved = true }, ""},
 		"a pod is unschedulable": {func(o *observation) {
 			o.pods[1] = podState{name: "demo-1", problem: "cannot be scheduled."}
@@ -352,7 +353,7 @@ func TestReadyWithARouterThatIsNotHeardYet(t *testing.T) {
 			}
 		}))
 	}
-	if got := silent(true); got.IsTrue() || got.Reason != ReasonRollingOut || !strings.Contains(got.Message, "demo-2 is ready but has not reported its state yet") {
+	if got := silent(true); got.IsTrue() || got.Reason != conditions.ReasonRollingOut || !strings.Contains(got.Message, "demo-2 is ready but has not reported its state yet") {
 		t.Errorf("before a new router has reported, Ready is %+v, want RollingOut naming demo-2", got)
 	}
 	if got := silent(false); !got.IsTrue() {

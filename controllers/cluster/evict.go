@@ -14,6 +14,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/rollout"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
@@ -26,7 +27,7 @@ const (
 )
 
 // evict evicts a pod. If PodDisruptionBudgets prevent that, it returns the decision to wait.
-func (r *Reconciler) evict(ctx context.Context, s *scope, pod *corev1.Pod) (*decision, error) {
+func (r *Reconciler) evict(ctx context.Context, s *scope, pod *corev1.Pod) (*rollout.Decision, error) {
 	bounded, cancel := context.WithTimeout(ctx, evictionTimeout)
 	defer cancel()
 	err := r.Client.SubResource("eviction").Create(bounded, pod.DeepCopy(), &policyv1.Eviction{
@@ -35,7 +36,7 @@ func (r *Reconciler) evict(ctx context.Context, s *scope, pod *corev1.Pod) (*dec
 	if apierrors.IsInternalError(err) {
 		// The API server returns status 500 for a pod with several PodDisruptionBudgets, without naming them.
 		if budgets := r.budgetsOf(ctx, pod); len(budgets) > 1 {
-			return &decision{action: actionWait, pod: pod.Name, reason: ReasonDisruptionBudget, needsUser: true, message: fmt.Sprintf(
+			return &rollout.Decision{Action: rollout.ActionWait, Pod: pod.Name, Reason: rollout.ReasonDisruptionBudget, NeedsUser: true, Message: fmt.Sprintf(
 				"Kubernetes does not evict %s, because it has several PodDisruptionBudgets (%s): keep only one. "+
 					"spec.podDisruptionBudget.mode: None switches off the operator's.", pod.Name, strings.Join(budgets, ", "))}, nil
 		}
@@ -48,15 +49,15 @@ func (r *Reconciler) evict(ctx context.Context, s *scope, pod *corev1.Pod) (*dec
 	if refused.IsZero() {
 		*refused = s.now
 	}
-	reason := ReasonRoutersSettling
+	reason := rollout.ReasonRoutersSettling
 	if s.now.Sub(*refused) >= gracePeriod {
-		reason = ReasonDisruptionBudget
+		reason = rollout.ReasonDisruptionBudget
 	}
 	budget := resource.PodDisruptionBudgetName(s.name.Name)
 	if budgets := r.budgetsOf(ctx, pod); len(budgets) > 0 {
 		budget = budgets[0]
 	}
-	return &decision{action: actionWait, pod: pod.Name, reason: reason, message: fmt.Sprintf(
+	return &rollout.Decision{Action: rollout.ActionWait, Pod: pod.Name, Reason: reason, Message: fmt.Sprintf(
 		"The PodDisruptionBudget %s does not allow the eviction of %s yet: if this persists, check which pods it counts as unhealthy.",
 		budget, pod.Name)}, nil
 }

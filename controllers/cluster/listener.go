@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/rollout"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
@@ -76,7 +77,7 @@ func (r *Reconciler) findListenerProblem(ctx context.Context, s *scope, spec *v1
 	if issued := spec.Certificate != nil; !issued || secret != nil && len(secret.Data[corev1.TLSCertKey]) > 0 {
 		problem = certificateProblem(name, secret, issued, s.now)
 	}
-	if spec.ClientCA == nil || preventsStart(problem) {
+	if spec.ClientCA == nil || rollout.PreventsStart(problem) {
 		return problem, nil
 	}
 	// A problem of the client CA prevents a start, so it takes precedence over an expired certificate.
@@ -92,7 +93,7 @@ func certificateProblem(name types.NamespacedName, secret *corev1.Secret, issued
 		return &out
 	}
 	if secret == nil {
-		return state(ReasonCertificateMissing,
+		return state(conditions.ReasonCertificateMissing,
 			"Secret %s not found: create it with tls.crt and tls.key, or set spec.listener.tls.secretName to an existing Secret.", name)
 	}
 	remedy := "store a certificate and its key as PEM"
@@ -101,18 +102,18 @@ func certificateProblem(name types.NamespacedName, secret *corev1.Secret, issued
 	}
 	crt, key := secret.Data[corev1.TLSCertKey], secret.Data[corev1.TLSPrivateKeyKey]
 	if len(crt) == 0 || len(key) == 0 {
-		return state(ReasonCertificateMissing, "Secret %s lacks %s or %s: add both.", name, corev1.TLSCertKey, corev1.TLSPrivateKeyKey)
+		return state(conditions.ReasonCertificateMissing, "Secret %s lacks %s or %s: add both.", name, corev1.TLSCertKey, corev1.TLSPrivateKeyKey)
 	}
 	pair, err := tls.X509KeyPair(crt, key)
 	switch {
 	case err != nil:
-		return state(ReasonCertificateInvalid, "The certificate in Secret %s is invalid (%s): %s. Running routers keep the previous certificate.",
+		return state(conditions.ReasonCertificateInvalid, "The certificate in Secret %s is invalid (%s): %s. Running routers keep the previous certificate.",
 			name, strings.TrimPrefix(err.Error(), "tls: "), remedy)
 	case now.After(pair.Leaf.NotAfter):
-		return state(ReasonCertificateExpired, "The certificate in Secret %s expired at %s, and clients reject it: %s.",
+		return state(conditions.ReasonCertificateExpired, "The certificate in Secret %s expired at %s, and clients reject it: %s.",
 			name, pair.Leaf.NotAfter.UTC().Format(time.RFC3339), remedy)
 	case now.Before(pair.Leaf.NotBefore):
-		return state(ReasonCertificateInvalid, "The certificate in Secret %s is not valid before %s, and clients reject it until then: %s.",
+		return state(conditions.ReasonCertificateInvalid, "The certificate in Secret %s is not valid before %s, and clients reject it until then: %s.",
 			name, pair.Leaf.NotBefore.UTC().Format(time.RFC3339), remedy)
 	}
 	return nil
@@ -132,26 +133,20 @@ func (r *Reconciler) clientCAProblem(ctx context.Context, s *scope, ca *v1alpha1
 	var out conditions.State
 	switch {
 	case apierrors.IsNotFound(err):
-		out = conditions.False(ReasonCertificateMissing, fmt.Sprintf(
+		out = conditions.False(conditions.ReasonCertificateMissing, fmt.Sprintf(
 			"%s %s not found: create it with the CA certificates in %s, or correct spec.listener.tls.clientCA.", kind, full, key))
 	case err != nil:
 		return nil, fmt.Errorf("reading %s %s: %w", kind, full, err)
 	case len(pem) == 0:
-		out = conditions.False(ReasonCertificateMissing, fmt.Sprintf(
+		out = conditions.False(conditions.ReasonCertificateMissing, fmt.Sprintf(
 			"%s %s lacks %s: add the CA certificates, or correct spec.listener.tls.clientCA.", kind, full, key))
 	case !x509.NewCertPool().AppendCertsFromPEM(pem):
-		out = conditions.False(ReasonCertificateInvalid, fmt.Sprintf(
+		out = conditions.False(conditions.ReasonCertificateInvalid, fmt.Sprintf(
 			"%s of %s %s contains no certificate: store the CA certificates as PEM.", key, kind, full))
 	default:
 		return nil, nil
 	}
 	return &out, nil
-}
-
-// preventsStart reports whether a problem with the listener's certificate or client CA is a reason not to start new routers.
-// That is true of every problem except an expired certificate. problem may be nil.
-func preventsStart(problem *conditions.State) bool {
-	return problem != nil && problem.Reason != ReasonCertificateExpired
 }
 
 // listenerSources identifies the Secrets or ConfigMaps from which a pod mounts the listener's certificate and client CA. A
@@ -199,7 +194,7 @@ func (r *Reconciler) awaitListenerFiles(ctx context.Context, s *scope) (*appsv1.
 	if err != nil || s.listenerProblem == nil {
 		return nil, err
 	}
-	if stored.certificate == desired.certificate && !preventsStart(s.listenerProblem) {
+	if stored.certificate == desired.certificate && !rollout.PreventsStart(s.listenerProblem) {
 		return nil, nil
 	}
 	s.pendingCertificate = cmp.Or(s.pendingCertificate, s.listenerProblem)

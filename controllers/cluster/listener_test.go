@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testcert"
 )
 
@@ -31,12 +32,12 @@ func TestCertificateTrouble(t *testing.T) {
 		reason, says string
 	}{
 		"a valid certificate":              {secret(crt, key), "", ""},
-		"the Secret is missing":            {nil, ReasonCertificateMissing, "Secret apps/web not found: create it with tls.crt and tls.key"},
-		"the key is missing":               {secret(crt, nil), ReasonCertificateMissing, "lacks tls.crt or tls.key"},
-		"the certificate is not PEM":       {secret([]byte("junk"), key), ReasonCertificateInvalid, "failed to find any PEM data in certificate input): store a certificate and its key as PEM"},
-		"the key does not match":           {secret(crt, oldKey), ReasonCertificateInvalid, "private key does not match public key"},
-		"the certificate has expired":      {secret(old, oldKey), ReasonCertificateExpired, "expired at 2030-01-01T03:04:05Z, and clients reject it"},
-		"the certificate is not valid yet": {secret(early, earlyKey), ReasonCertificateInvalid, "not valid before 2030-01-03T03:04:05Z"},
+		"the Secret is missing":            {nil, conditions.ReasonCertificateMissing, "Secret apps/web not found: create it with tls.crt and tls.key"},
+		"the key is missing":               {secret(crt, nil), conditions.ReasonCertificateMissing, "lacks tls.crt or tls.key"},
+		"the certificate is not PEM":       {secret([]byte("junk"), key), conditions.ReasonCertificateInvalid, "failed to find any PEM data in certificate input): store a certificate and its key as PEM"},
+		"the key does not match":           {secret(crt, oldKey), conditions.ReasonCertificateInvalid, "private key does not match public key"},
+		"the certificate has expired":      {secret(old, oldKey), conditions.ReasonCertificateExpired, "expired at 2030-01-01T03:04:05Z, and clients reject it"},
+		"the certificate is not valid yet": {secret(early, earlyKey), conditions.ReasonCertificateInvalid, "not valid before 2030-01-03T03:04:05Z"},
 	} {
 		got := certificateProblem(types.NamespacedName{Namespace: "apps", Name: "web"}, c.secret, false, now)
 		if got == nil && c.reason != "" || got != nil && (got.Reason != c.reason || !strings.Contains(got.Message, c.says)) {

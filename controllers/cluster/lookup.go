@@ -7,6 +7,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 )
 
 // joinMessage returns a status message that explains why the router of pod has not joined the other routers yet. It returns
@@ -16,7 +18,7 @@ func (o observation) joinMessage(pod string) string {
 	if !hasState(replica) || replica.State.Waiting == "" {
 		return ""
 	}
-	why := fmt.Sprintf("Router %s is waiting for other routers: %s", pod, sentence(replica.State.Waiting))
+	why := fmt.Sprintf("Router %s is waiting for other routers: %s", pod, conditions.Sentence(replica.State.Waiting))
 	if dns := o.lookupFailure(); dns != "" {
 		return why + " " + dns
 	}

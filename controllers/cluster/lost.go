@@ -14,9 +14,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// ReasonRouterLost is the reason of Ready and Progressing while a router or its node does not respond.
-const ReasonRouterLost = "RouterLost"
-
 // deletionOverdue is how long a terminating pod may outlive its grace period. Only the kubelet completes a deletion, so
 // after this time the pod's node is assumed to be lost.
 const deletionOverdue = 30 * time.Second
@@ -111,7 +108,7 @@ func lostRouters(s *scope) *conditions.State {
 		message += fmt.Sprintf(" If the node is shut down, its routers start elsewhere after: kubectl taint node %s node.kubernetes.io/out-of-service=nodeshutdown:NoExecute",
 			strings.Join(nodesOf(dead), " "))
 	}
-	return new(conditions.False(ReasonRouterLost, message))
+	return new(conditions.False(conditions.ReasonRouterLost, message))
 }
 
 // describePods formats pods as a comma-separated list of "POD on node NODE".

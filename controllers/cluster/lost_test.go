@@ -11,7 +11,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/rollout"
 	"github.com/wamp-operator/wamp-operator/controllers/cluster/scaling"
+	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
@@ -108,7 +110,7 @@ func TestStatusBlamesOnlyNodesThatAreKnownToBeLost(t *testing.T) {
 		if between("kubectl describe node ", ".") != test.described || between("kubectl taint node ", " node.kubernetes.io") != test.tainted {
 			t.Errorf("%s: Ready says %q, want it to describe %q and to taint %q", test.routers, got.Message, test.described, test.tainted)
 		}
-		if test.described != "" && (got.Status != metav1.ConditionFalse || got.Reason != ReasonRouterLost) {
+		if test.described != "" && (got.Status != metav1.ConditionFalse || got.Reason != conditions.ReasonRouterLost) {
 			t.Errorf("%s: Ready is %+v, want False with the reason RouterLost", test.routers, got)
 		}
 	}
@@ -133,21 +135,21 @@ func TestUpdateStopsNoRouterForItsSilence(t *testing.T) {
 	eachPartition("Smrx", "", func(routers string) {
 		s := partitioned(routers)
 		set.Spec.Replicas = new(int32(len(routers)))
-		view := rolloutView{desired: len(routers)}
+		view := rollout.View{Desired: len(routers)}
 		for i := range s.pods {
-			view.pods = append(view.pods, rolloutPodOf(s, set, &s.pods[i], false))
+			view.Pods = append(view.Pods, rolloutPodOf(s, set, &s.pods[i], false))
 		}
-		got := decide(view)
+		got := rollout.Decide(view)
 		if strings.Contains(routers, "x") && 2*strings.Count(routers, "S") > len(routers) {
-			if got.action != actionDrain || !strings.Contains("mx", string(routers[got.pod[len("demo-")]-'0'])) {
+			if got.Action != rollout.ActionDrain || !strings.Contains("mx", string(routers[got.Pod[len("demo-")]-'0'])) {
 				t.Errorf("%s: decide = %+v, want the replacement of an unready router", routers, got)
 			}
 			return
 		}
-		if got.action == actionWait || !strings.ContainsAny(routers, "rx") {
+		if got.Action == rollout.ActionWait || !strings.ContainsAny(routers, "rx") {
 			return
 		}
-		if !isInMinority(s.view.Replicas[got.pod]) {
+		if !isInMinority(s.view.Replicas[got.Pod]) {
 			t.Errorf("%s: decide = %+v, want a wait or the replacement of a router in a minority", routers, got)
 		}
 	})

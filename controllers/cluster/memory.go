@@ -69,7 +69,7 @@ type clusterState struct {
 	missingPods        missingPods
 	rejectedPod        *rejectedPod
 	volumeRefreshes    map[types.UID]volumeRefreshes
-	rollout            rollout
+	rollout            rolloutState
 	scale              scaleState
 	bootstrap          bootstrapState
 	repairCheck        capacityCheck

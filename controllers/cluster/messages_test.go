@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/rollout"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
@@ -12,8 +13,8 @@ import (
 func TestRejectedTokenIsNotBlamedOnTheNetwork(t *testing.T) {
 	rejected := (&view.StatusError{Path: "/v1/state", Code: http.StatusUnauthorized}).Error()
 	status := ready(threeRouters(func(o *observation) { o.view.Replicas["demo-1"] = routerstate.Replica{Trouble: rejected} }))
-	update := decide(rolloutView{desired: 1, pods: []rolloutPod{{name: "demo-1", outdated: true, ready: true, running: true, stateError: rejected}}})
-	for _, message := range []string{status.Message, update.message} {
+	update := rollout.Decide(rollout.View{Desired: 1, Pods: []rollout.Pod{{Name: "demo-1", Outdated: true, Ready: true, Running: true, StateError: rejected}}})
+	for _, message := range []string{status.Message, update.Message} {
 		if !strings.Contains(message, "demo-1 does not have the current administration token") || strings.Contains(message, "connect") {
 			t.Errorf("the message is %q, want it to blame the token and not the connection", message)
 		}

@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/rollout"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
@@ -26,9 +27,9 @@ type observation struct {
 	generationUnobserved bool
 	// updated is the number of pods with the latest template. decision is the next step of the rolling update.
 	updated  int32
-	decision decision
+	decision rollout.Decision
 	// scaling says why the next scaling step towards spec.replicas has to wait. It is zero if no scaling is in progress.
-	scaling decision
+	scaling rollout.Decision
 	view    routerstate.View
 	hash    string
 	// disagreement is the status message about routers that have been disconnected or have had different callee lists for
@@ -152,7 +153,7 @@ func (o observation) unreadyMessage() string {
 		if p.ready {
 			continue
 		}
-		if preventsStart(o.listenerProblem) {
+		if rollout.PreventsStart(o.listenerProblem) {
 			return o.listenerProblem.Message
 		}
 		if p.problem != "" {
@@ -160,7 +161,7 @@ func (o observation) unreadyMessage() string {
 		}
 		if replica := o.view.Replicas[p.name]; hasState(replica) && replica.State.Documents.Error != "" {
 			return fmt.Sprintf("Router %s cannot load the snapshot: %s Use a router image of the operator's version.",
-				p.name, sentence(replica.State.Documents.Error))
+				p.name, conditions.Sentence(replica.State.Documents.Error))
 		}
 		if why := o.joinMessage(p.name); why != "" {
 			return why
@@ -176,17 +177,9 @@ func (o observation) unreadyMessage() string {
 		}
 	}
 	if first == "" && int32(len(o.pods)) < o.desired {
-		return podsMissing(len(o.pods), int(o.desired), o.cluster, o.createError)
+		return rollout.PodsMissing(len(o.pods), int(o.desired), o.cluster, o.createError)
 	}
 	return first
-}
-
-// podsMissing returns the status message for a StatefulSet with too few pods. createError is the cause, or "" if unknown.
-func podsMissing(existing, wanted int, set, createError string) string {
-	if createError != "" {
-		return fmt.Sprintf("%d of %d pods exist, and Kubernetes cannot create another: %s", existing, wanted, sentence(createError))
-	}
-	return fmt.Sprintf("%d of %d pods exist: if this persists, see kubectl describe statefulset %s.", existing, wanted, set)
 }
 
 // warnings returns a status message about the first ready router that has warnings about its snapshot. The message quotes
@@ -199,9 +192,9 @@ func (o observation) warnings() string {
 		}
 		first, rest, _ := strings.Cut(replica.State.Documents.Warnings, "\n")
 		if rest == "" {
-			return fmt.Sprintf("%s reports a warning: %s", pod.name, sentence(first))
+			return fmt.Sprintf("%s reports a warning: %s", pod.name, conditions.Sentence(first))
 		}
-		return fmt.Sprintf("%s reports %d warnings, the first: %s", pod.name, 2+strings.Count(rest, "\n"), sentence(first))
+		return fmt.Sprintf("%s reports %d warnings, the first: %s", pod.name, 2+strings.Count(rest, "\n"), conditions.Sentence(first))
 	}
 	return ""
 }
@@ -210,9 +203,9 @@ func (o observation) warnings() string {
 func (o observation) scalingProgress() string {
 	unready := slices.ContainsFunc(o.pods, func(p podState) bool { return !p.ready })
 	if !unready && o.createError == "" {
-		return o.scaling.message
+		return o.scaling.Message
 	}
-	return strings.TrimSpace(o.scaling.message + " " + o.unreadyMessage())
+	return strings.TrimSpace(o.scaling.Message + " " + o.unreadyMessage())
 }
 
 // scaleDownMessage returns a status message with the number of routers that exceed spec.replicas.
@@ -232,7 +225,7 @@ func (o observation) rolloutMessage() string {
 	default:
 		return fmt.Sprintf("The spec has changed, and Kubernetes has not processed StatefulSet %s yet.", o.cluster)
 	}
-	why := o.decision.message
+	why := o.decision.Message
 	if why == "" {
 		why = o.unreadyMessage()
 	}
@@ -297,7 +290,7 @@ func crashesRepeatedly(c corev1.ContainerStatus) bool {
 func podProblem(pod *corev1.Pod) (text string, stuck bool) {
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable {
-			return "cannot be scheduled: " + sentence(c.Message), false
+			return "cannot be scheduled: " + conditions.Sentence(c.Message), false
 		}
 	}
 	for _, c := range pod.Status.ContainerStatuses {
@@ -318,9 +311,9 @@ func podProblem(pod *corev1.Pod) (text string, stuck bool) {
 		case waiting == nil || slices.Contains(startingReasons, waiting.Reason):
 			continue
 		case slices.Contains(imagePullReasons, waiting.Reason):
-			return fmt.Sprintf("cannot pull the image %s (%s): %s", c.Image, waiting.Reason, sentence(waiting.Message)), true
+			return fmt.Sprintf("cannot pull the image %s (%s): %s", c.Image, waiting.Reason, conditions.Sentence(waiting.Message)), true
 		}
-		return waiting.Reason + ": " + sentence(waiting.Message), waiting.Reason == "CreateContainerConfigError"
+		return waiting.Reason + ": " + conditions.Sentence(waiting.Message), waiting.Reason == "CreateContainerConfigError"
 	}
 	return sidecarProblem(pod)
 }
@@ -343,9 +336,9 @@ func sidecarProblem(pod *corev1.Pod) (text string, stuck bool) {
 		case c.Name == resource.ContainerName || waiting == nil || slices.Contains(startingReasons, waiting.Reason):
 			continue
 		case slices.Contains(imagePullReasons, waiting.Reason):
-			return fmt.Sprintf("cannot pull the image %s of container %s (%s): %s", c.Image, c.Name, waiting.Reason, sentence(waiting.Message)), true
+			return fmt.Sprintf("cannot pull the image %s of container %s (%s): %s", c.Image, c.Name, waiting.Reason, conditions.Sentence(waiting.Message)), true
 		}
-		return fmt.Sprintf("container %s is not running (%s): %s", c.Name, waiting.Reason, sentence(waiting.Message)), waiting.Reason == "CreateContainerConfigError"
+		return fmt.Sprintf("container %s is not running (%s): %s", c.Name, waiting.Reason, conditions.Sentence(waiting.Message)), waiting.Reason == "CreateContainerConfigError"
 	}
 	return "", false
 }
@@ -358,18 +351,6 @@ func hasStarted(c corev1.ContainerStatus) bool {
 // gracePeriod is how long routers may disagree, or requests to the API server may fail, before the status reports it. Callee
 // lists differ briefly after each change, and a failed request often succeeds on retry.
 const gracePeriod = 5 * time.Second
-
-func sentence(text string) string {
-	text = strings.TrimRight(strings.TrimSpace(text), ".")
-	if text == "" {
-		return "see kubectl describe pod."
-	}
-	const limit = 512
-	if len(text) > limit {
-		text = strings.ToValidUTF8(text[:limit], "") + " …"
-	}
-	return text + "."
-}
 
 func capitalized(text string) string {
 	if text == "" {

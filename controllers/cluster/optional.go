@@ -41,7 +41,7 @@ func (r *Reconciler) applyOptional(s *scope, object, consequence string, apply f
 		}
 		return err
 	}
-	warning := fmt.Sprintf("Kubernetes refuses %s, so %s: %s", object, consequence, sentence(err.Error()))
+	warning := fmt.Sprintf("Kubernetes refuses %s, so %s: %s", object, consequence, conditions.Sentence(err.Error()))
 	s.memory.refusedObjects[object] = refusedObject{warning: warning, retry: s.now.Add(r.Resync), generation: s.cluster.Generation}
 	if !refused {
 		event := conditions.Event{Type: corev1.EventTypeWarning, Reason: reasonObjectRefused, Action: "Apply", Note: warning}

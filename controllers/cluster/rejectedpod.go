@@ -8,6 +8,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 )
 
 // rejectedPod is a pod of the latest template that a kubelet has rejected. It has to be remembered, because the
@@ -46,7 +48,7 @@ func rejectedPodOf(s *scope, set *appsv1.StatefulSet) *rejectedPod {
 		if isRejected(pod) && !isOutdated(set, pod) && !isBeyondReplicas(s, pod, sizeOf(set)) {
 			number, _ := ordinal(s, pod)
 			return &rejectedPod{name: pod.Name, revision: set.Status.UpdateRevision, ordinal: number,
-				problem: fmt.Sprintf("the kubelet rejects it (%s): %s", pod.Status.Reason, sentence(pod.Status.Message))}
+				problem: fmt.Sprintf("the kubelet rejects it (%s): %s", pod.Status.Reason, conditions.Sentence(pod.Status.Message))}
 		}
 	}
 	return nil

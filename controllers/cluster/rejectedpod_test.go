@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/rollout"
 )
 
 // A pod that the kubelet rejects is named in Progressing at once, and makes the WampCluster Stalled after stallTimeout. The
@@ -33,7 +34,7 @@ func TestRejectedPodIsNamedAtOnceAndStallsLater(t *testing.T) {
 			s.now = time.Unix(1000, 0).Add(passed)
 			s.pods = slices.Concat(cycle[minute%len(cycle)], old)
 			s.memory.rejectedPod = rejectedPodOf(s, set)
-			s.decision = decide(new(Reconciler).rolloutView(s, set))
+			s.decision = rollout.Decide(new(Reconciler).rolloutView(s, set))
 			o := observation{desired: sizeOf(set), outdated: len(old), decision: s.decision, rejected: s.memory.rejectedPod}
 			o.blocker = s.trackBlocker(findBlocker(s, len(old), nil))
 			if !strings.Contains(progressing(o).Message, "SysctlForbidden") || stalled(o).IsTrue() != (passed >= stallTimeout) {

@@ -14,6 +14,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/cluster/placement"
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/rollout"
+	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 )
 
@@ -72,7 +74,7 @@ func (r *Reconciler) repairObstacle(ctx context.Context, s *scope, maxAge time.D
 		obstacle, err = placement.CheckCapacity(bounded, r.uncached(), set, s.placementRisk)
 	}
 	if err != nil {
-		obstacle = "The operator moves no router until it knows which nodes have room: " + sentence(err.Error())
+		obstacle = "The operator moves no router until it knows which nodes have room: " + conditions.Sentence(err.Error())
 	}
 	*last = capacityCheck{inputs: targets, at: s.now, obstacle: placement.Obstacle{Message: obstacle}}
 	return obstacle
@@ -115,19 +117,19 @@ func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 	}
 
 	view := r.rolloutView(s, set)
-	unsettled := func(p rolloutPod) bool { return p.outdated || p.surplus || p.stopping || !p.ready }
-	settled := !isGenerationUnobserved(set) && len(view.pods) == view.desired && !slices.ContainsFunc(view.pods, unsettled)
+	unsettled := func(p rollout.Pod) bool { return p.Outdated || p.Surplus || p.Stopping || !p.Ready }
+	settled := !isGenerationUnobserved(set) && len(view.Pods) == view.Desired && !slices.ContainsFunc(view.Pods, unsettled)
 	// Evict only after all pods have been ready for gracePeriod. If nodes are being drained one after another, that gives
 	// the next drain time to begin before this eviction.
 	if !s.hasLasted(&s.memory.readyToMoveTimer, settled, gracePeriod) {
 		return nil
 	}
-	for i := range view.pods {
-		view.pods[i].outdated = view.pods[i].uid == pod.UID
+	for i := range view.Pods {
+		view.Pods[i].Outdated = view.Pods[i].UID == pod.UID
 	}
-	move := decide(view)
-	if move.action != actionDrain {
-		s.reportRisk(fmt.Sprintf("The operator waits before it replaces %s. %s", pod.Name, move.message))
+	move := rollout.Decide(view)
+	if move.Action != rollout.ActionDrain {
+		s.reportRisk(fmt.Sprintf("The operator waits before it replaces %s. %s", pod.Name, move.Message))
 		return nil
 	}
 	obstacle := r.repairObstacle(ctx, s, 0)
@@ -143,12 +145,12 @@ func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 			return err
 		}
 	}
-	move.reason = reasonMovingRouter
-	move.message = fmt.Sprintf("Replacing pod %s, so that it starts on another %s. %s", pod.Name, s.placementRisk.Level, s.placementRisk)
+	move.Reason = reasonMovingRouter
+	move.Message = fmt.Sprintf("Replacing pod %s, so that it starts on another %s. %s", pod.Name, s.placementRisk.Level, s.placementRisk)
 	s.decision = move
 	err = r.stopPod(ctx, s, pod, false)
-	if s.decision.action == actionWait {
-		s.reportRisk(s.decision.message)
+	if s.decision.Action == rollout.ActionWait {
+		s.reportRisk(s.decision.Message)
 	}
 	return err
 }

@@ -35,7 +35,7 @@ func resourcesSufficient(o observation) conditions.State {
 		state := o.view.Replicas[pod.name].State
 		if state != nil && state.CPUShortage != "" {
 			return conditions.False(ReasonCPULimitTooLow, fmt.Sprintf(
-				"Router %s: %s Other routers may drop it as lost: raise or remove spec.pod.resources.limits.cpu.", pod.name, sentence(state.CPUShortage)))
+				"Router %s: %s Other routers may drop it as lost: raise or remove spec.pod.resources.limits.cpu.", pod.name, conditions.Sentence(state.CPUShortage)))
 		}
 	}
 	last, kept := o.previous[v1alpha1.ConditionResourcesSufficient]

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/rollout"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
@@ -118,7 +119,7 @@ func (o observation) minorityMessage() string {
 	case len(absent) > 0:
 		cause = fmt.Sprintf("No report from %s: if this persists, see kubectl get pods -o wide, and check their nodes.", strings.Join(absent, ", "))
 	case int32(len(o.pods)) < o.desired:
-		cause = podsMissing(len(o.pods), int(o.desired), o.cluster, o.createError)
+		cause = rollout.PodsMissing(len(o.pods), int(o.desired), o.cluster, o.createError)
 	default:
 		cause = "If this persists, check the nodes and the logs of the other routers."
 	}

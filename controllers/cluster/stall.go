@@ -12,6 +12,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/cluster/lostrouters"
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/rollout"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 )
 
@@ -38,38 +39,38 @@ type blocker struct {
 // of pods that remain to be replaced.
 func findBlocker(s *scope, outdated int, lost *conditions.State) *blocker {
 	d := s.decision
-	updating := outdated > 0 && d.action == actionWait
+	updating := outdated > 0 && d.Action == rollout.ActionWait
 	switch {
 	case s.cluster.Spec.Paused:
 		return nil
-	case updating && d.needsUser && d.reason == reasonNoRoom:
+	case updating && d.NeedsUser && d.Reason == rollout.ReasonNoRoom:
 		// Do not report Stalled until a second check has found no room for the replacement pod either, because a
 		// ResourceQuota's usage lags behind the pods.
-		return &blocker{reason: d.reason, message: d.message, timeout: capacityCheckInterval + time.Second}
-	case updating && d.needsUser:
-		return &blocker{reason: d.reason, message: d.message}
+		return &blocker{reason: d.Reason, message: d.Message, timeout: capacityCheckInterval + time.Second}
+	case updating && d.NeedsUser:
+		return &blocker{reason: d.Reason, message: d.Message}
 	case updating && lost != nil:
 		message := "The update waits for a lost router. " + lost.Message
 		return &blocker{reason: lost.Reason, message: message, timeout: stallTimeout, hidden: findBlocker(s, outdated, nil)}
-	case updating && !d.isRoutine() && d.reason != reasonImageTrial && d.reason != ReasonReplacingKey, d.reason == ReasonSnapshotRefused:
-		return &blocker{reason: d.reason, message: d.message, timeout: stallTimeout, hidden: missingPod(s)}
+	case updating && !d.IsRoutine() && d.Reason != rollout.ReasonImageTrial && d.Reason != conditions.ReasonReplacingKey, d.Reason == conditions.ReasonSnapshotRefused:
+		return &blocker{reason: d.Reason, message: d.Message, timeout: stallTimeout, hidden: missingPod(s)}
 	case s.memory.rejectedPod != nil:
-		return &blocker{reason: ReasonRouterBroken, message: s.memory.rejectedPod.message(), timeout: stallTimeout}
+		return &blocker{reason: rollout.ReasonRouterBroken, message: s.memory.rejectedPod.message(), timeout: stallTimeout}
 	}
 	for i := range s.pods {
 		pod := &s.pods[i]
 		switch {
 		case pod.DeletionTimestamp != nil:
 			if updating && s.now.After(pod.DeletionTimestamp.Time) {
-				return &blocker{reason: ReasonRouterStopping, timeout: stallTimeout, message: fmt.Sprintf(
+				return &blocker{reason: rollout.ReasonRouterStopping, timeout: stallTimeout, message: fmt.Sprintf(
 					"The update waits for pod %s, which has outlived its grace period: check its finalizers and its node.", pod.Name)}
 			}
 		case isUnschedulable(pod):
 			text, _ := podProblem(pod)
-			return &blocker{reason: ReasonRouterBroken, timeout: stallTimeout, message: fmt.Sprintf(
+			return &blocker{reason: rollout.ReasonRouterBroken, timeout: stallTimeout, message: fmt.Sprintf(
 				"Pod %s %s Add a node, or correct spec.pod.", pod.Name, text)}
-		case updating && d.reason == ReasonRouterStarting && d.pod == pod.Name:
-			return &blocker{reason: ReasonRouterStarting, timeout: stallTimeout, message: fmt.Sprintf(
+		case updating && d.Reason == rollout.ReasonRouterStarting && d.Pod == pod.Name:
+			return &blocker{reason: rollout.ReasonRouterStarting, timeout: stallTimeout, message: fmt.Sprintf(
 				"The update waits for pod %s, which is not ready: see kubectl describe pod and its log.", pod.Name)}
 		}
 	}
@@ -86,18 +87,18 @@ func findSilentBlocker(s *scope, outdated int, lost *conditions.State) *blocker 
 	if s.lacksIssuedCertificate {
 		return nil
 	}
-	if outdated > 0 && d.action == actionWait {
+	if outdated > 0 && d.Action == rollout.ActionWait {
 		// A drain has its own limit, the pod's grace period. Scaling takes as many steps as there are routers.
-		if slices.Contains([]string{reasonImageTrial, ReasonReplacingKey, ReasonRouterStopping, ReasonRollingOut}, d.reason) {
+		if slices.Contains([]string{rollout.ReasonImageTrial, conditions.ReasonReplacingKey, rollout.ReasonRouterStopping, conditions.ReasonRollingOut}, d.Reason) {
 			return nil
 		}
-		return &blocker{reason: d.reason, message: d.message, timeout: stallTimeout}
+		return &blocker{reason: d.Reason, message: d.Message, timeout: stallTimeout}
 	}
 	if missing := missingPod(s); missing != nil {
 		return missing
 	}
 	if pod := unstartedPod(s, lost); pod != "" {
-		return &blocker{reason: ReasonRouterStarting, pod: pod, timeout: stallTimeout, message: fmt.Sprintf(
+		return &blocker{reason: rollout.ReasonRouterStarting, pod: pod, timeout: stallTimeout, message: fmt.Sprintf(
 			"The router of pod %s has not become ready: see kubectl describe pod and its log.", pod)}
 	}
 	return nil
@@ -109,7 +110,7 @@ func missingPod(s *scope) *blocker {
 	if len(s.pods) >= size {
 		return nil
 	}
-	return &blocker{reason: ReasonPodMissing, message: podsMissing(len(s.pods), size, s.name.Name, s.createError), timeout: stallTimeout}
+	return &blocker{reason: rollout.ReasonPodMissing, message: rollout.PodsMissing(len(s.pods), size, s.name.Name, s.createError), timeout: stallTimeout}
 }
 
 // unstartedPod returns the name of a pod whose router has not been ready since its latest start, or "". A router in a
@@ -173,13 +174,13 @@ func (s *scope) blockerID(h *blocker) blockerID {
 	if h == nil {
 		return blockerID{}
 	}
-	id := blockerID{reason: h.reason, pod: cmp.Or(h.pod, s.decision.pod), timeout: h.timeout, generation: s.cluster.Generation}
+	id := blockerID{reason: h.reason, pod: cmp.Or(h.pod, s.decision.Pod), timeout: h.timeout, generation: s.cluster.Generation}
 	switch h.reason {
 	case ReasonFailed:
 		// A failing request hides the previous cause without ending it.
 		id.reason = s.memory.rollout.blockedBy.reason
 		id.pod = s.memory.rollout.blockedBy.pod
-	case reasonNoRoom, ReasonPodMissing:
+	case rollout.ReasonNoRoom, rollout.ReasonPodMissing:
 		// The pod is only the next one to replace, which changes whenever a crashing router restarts.
 		id.pod = ""
 	}

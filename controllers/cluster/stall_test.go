@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/rollout"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
@@ -21,31 +22,31 @@ func unschedulablePod() corev1.Pod {
 func TestWhenAHoldStalls(t *testing.T) {
 	const never = time.Duration(-1)
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	wait := func(reason string, lasting bool) decision {
-		return decision{action: actionWait, reason: reason, needsUser: lasting}
+	wait := func(reason string, lasting bool) rollout.Decision {
+		return rollout.Decision{Action: rollout.ActionWait, Reason: reason, NeedsUser: lasting}
 	}
 	terminating := corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.NewTime(start.Add(-time.Second)))}}
 	draining := corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.NewTime(start.Add(2 * time.Hour)))}}
 	for name, test := range map[string]struct {
-		decision decision
+		decision rollout.Decision
 		pods     []corev1.Pod
 		lost     *conditions.State
 		after    time.Duration
 		reason   string
 	}{
-		"a quota has no room":              {decision: wait(reasonNoRoom, true), after: capacityCheckInterval + time.Second, reason: "NoRoom"},
-		"the nodes have no room":           {decision: wait(reasonNoRoom, false), after: stallTimeout, reason: "NoRoom"},
-		"two disruption budgets overlap":   {decision: wait(ReasonDisruptionBudget, true), reason: "DisruptionBudget"},
-		"a budget refuses the eviction":    {decision: wait(ReasonDisruptionBudget, false), after: stallTimeout, reason: "DisruptionBudget"},
-		"a router is unreachable":          {decision: wait(ReasonRouterNotHeard, false), after: stallTimeout, reason: "RouterNotHeard"},
-		"the image trial has failed":       {decision: wait(reasonImageTrialFailed, true), reason: "ImageTrialFailed"},
-		"the image trial is running":       {decision: wait(reasonImageTrial, false), after: never},
-		"the gossip key is being rotated":  {decision: wait(ReasonReplacingKey, false), after: never},
-		"a node is lost during an update":  {decision: wait(ReasonRouterStopping, false), lost: &conditions.State{Reason: ReasonRouterLost}, after: stallTimeout, reason: "RouterLost"},
-		"a node is lost without an update": {lost: &conditions.State{Reason: ReasonRouterLost}, after: never},
-		"a pod outlives its grace period":  {decision: wait(ReasonRouterStopping, false), pods: []corev1.Pod{terminating}, after: stallTimeout, reason: "RouterStopping"},
-		"a router drains for a long time":  {decision: wait(ReasonRouterStopping, false), pods: []corev1.Pod{draining}, after: never},
-		"a pod is not ready":               {decision: wait(ReasonRouterStarting, false), pods: []corev1.Pod{{}}, after: stallTimeout, reason: "RouterStarting"},
+		"a quota has no room":              {decision: wait(rollout.ReasonNoRoom, true), after: capacityCheckInterval + time.Second, reason: "NoRoom"},
+		"the nodes have no room":           {decision: wait(rollout.ReasonNoRoom, false), after: stallTimeout, reason: "NoRoom"},
+		"two disruption budgets overlap":   {decision: wait(rollout.ReasonDisruptionBudget, true), reason: "DisruptionBudget"},
+		"a budget refuses the eviction":    {decision: wait(rollout.ReasonDisruptionBudget, false), after: stallTimeout, reason: "DisruptionBudget"},
+		"a router is unreachable":          {decision: wait(rollout.ReasonRouterNotHeard, false), after: stallTimeout, reason: "RouterNotHeard"},
+		"the image trial has failed":       {decision: wait(rollout.ReasonImageTrialFailed, true), reason: "ImageTrialFailed"},
+		"the image trial is running":       {decision: wait(rollout.ReasonImageTrial, false), after: never},
+		"the gossip key is being rotated":  {decision: wait(conditions.ReasonReplacingKey, false), after: never},
+		"a node is lost during an update":  {decision: wait(rollout.ReasonRouterStopping, false), lost: &conditions.State{Reason: conditions.ReasonRouterLost}, after: stallTimeout, reason: "RouterLost"},
+		"a node is lost without an update": {lost: &conditions.State{Reason: conditions.ReasonRouterLost}, after: never},
+		"a pod outlives its grace period":  {decision: wait(rollout.ReasonRouterStopping, false), pods: []corev1.Pod{terminating}, after: stallTimeout, reason: "RouterStopping"},
+		"a router drains for a long time":  {decision: wait(rollout.ReasonRouterStopping, false), pods: []corev1.Pod{draining}, after: never},
+		"a pod is not ready":               {decision: wait(rollout.ReasonRouterStarting, false), pods: []corev1.Pod{{}}, after: stallTimeout, reason: "RouterStarting"},
 		"the last pod is unschedulable":    {pods: []corev1.Pod{unschedulablePod()}, after: stallTimeout, reason: "RouterBroken"},
 	} {
 		s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &clusterState{}, decision: test.decision, pods: test.pods}
@@ -136,19 +137,19 @@ func TestStallTimerRestartsOnlyForAnotherCause(t *testing.T) {
 		first, second, secondPod string
 		edited, wantStalled      bool
 	}{
-		{name: "a request fails while a router starts", first: ReasonRouterStarting, second: ReasonFailed, wantStalled: true},
-		{name: "another pod lacks room for its successor", first: reasonNoRoom, second: reasonNoRoom, secondPod: "demo-0", wantStalled: true},
-		{name: "a request fails after an edit", first: ReasonRouterStarting, second: ReasonFailed, edited: true},
-		{name: "another router starts", first: ReasonRouterStarting, second: ReasonRouterStarting, secondPod: "demo-1"},
-		{name: "a pod gets a node and starts", first: ReasonRouterBroken, second: ReasonRouterStarting, secondPod: "demo-2"},
+		{name: "a request fails while a router starts", first: rollout.ReasonRouterStarting, second: ReasonFailed, wantStalled: true},
+		{name: "another pod lacks room for its successor", first: rollout.ReasonNoRoom, second: rollout.ReasonNoRoom, secondPod: "demo-0", wantStalled: true},
+		{name: "a request fails after an edit", first: rollout.ReasonRouterStarting, second: ReasonFailed, edited: true},
+		{name: "another router starts", first: rollout.ReasonRouterStarting, second: rollout.ReasonRouterStarting, secondPod: "demo-1"},
+		{name: "a pod gets a node and starts", first: rollout.ReasonRouterBroken, second: rollout.ReasonRouterStarting, secondPod: "demo-2"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &clusterState{}, now: time.Now()}
-			s.decision.pod = "demo-2"
+			s.decision.Pod = "demo-2"
 			s.trackBlocker(&blocker{reason: test.first, timeout: stallTimeout})
 
 			s.now = s.now.Add(stallTimeout - time.Minute)
-			s.decision.pod = test.secondPod
+			s.decision.Pod = test.secondPod
 			if test.edited {
 				s.cluster.Generation++
 			}
@@ -167,13 +168,13 @@ func TestStallTimerRestartsOnlyForAnotherCause(t *testing.T) {
 
 func TestLastingBlockerStallsOnTimeBehindAnotherOne(t *testing.T) {
 	type moment struct {
-		decision decision
+		decision rollout.Decision
 		lost     *conditions.State
 	}
-	lost := &conditions.State{Reason: ReasonRouterLost}
-	noRoom := decision{action: actionWait, reason: reasonNoRoom, pod: "demo-1"}
-	starting := decision{action: actionWait, reason: ReasonRouterStarting, pod: "demo-0"}
-	missing := decision{action: actionWait, reason: ReasonPodMissing}
+	lost := &conditions.State{Reason: conditions.ReasonRouterLost}
+	noRoom := rollout.Decision{Action: rollout.ActionWait, Reason: rollout.ReasonNoRoom, Pod: "demo-1"}
+	starting := rollout.Decision{Action: rollout.ActionWait, Reason: rollout.ReasonRouterStarting, Pod: "demo-0"}
+	missing := rollout.Decision{Action: rollout.ActionWait, Reason: rollout.ReasonPodMissing}
 	for _, test := range []struct {
 		name string
 		// size is the StatefulSet's size. One pod exists.
@@ -182,10 +183,10 @@ func TestLastingBlockerStallsOnTimeBehindAnotherOne(t *testing.T) {
 		first, second, third moment
 		wantReason           string
 	}{
-		{"a router is briefly lost while there is no room", 1, moment{noRoom, nil}, moment{noRoom, lost}, moment{noRoom, nil}, reasonNoRoom},
-		{"a router is lost while another starts", 1, moment{starting, nil}, moment{starting, lost}, moment{starting, lost}, ReasonRouterStarting},
-		{"both causes last", 1, moment{starting, lost}, moment{starting, lost}, moment{starting, lost}, ReasonRouterLost},
-		{"room is lacking while a pod is missing", 2, moment{missing, nil}, moment{noRoom, nil}, moment{noRoom, nil}, ReasonPodMissing},
+		{"a router is briefly lost while there is no room", 1, moment{noRoom, nil}, moment{noRoom, lost}, moment{noRoom, nil}, rollout.ReasonNoRoom},
+		{"a router is lost while another starts", 1, moment{starting, nil}, moment{starting, lost}, moment{starting, lost}, rollout.ReasonRouterStarting},
+		{"both causes last", 1, moment{starting, lost}, moment{starting, lost}, moment{starting, lost}, conditions.ReasonRouterLost},
+		{"room is lacking while a pod is missing", 2, moment{missing, nil}, moment{noRoom, nil}, moment{noRoom, nil}, rollout.ReasonPodMissing},
 		{"a router is briefly lost twice", 1, moment{noRoom, lost}, moment{starting, nil}, moment{starting, lost}, conditions.ReasonNotStalled},
 	} {
 		t.Run(test.name, func(t *testing.T) {

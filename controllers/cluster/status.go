@@ -17,6 +17,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	applyconfiguration "github.com/wamp-operator/wamp-operator/api/v1alpha1/applyconfiguration/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/cluster/rollout"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
@@ -133,18 +134,18 @@ func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 // and needs attention. It skips a gossip key rotation and the causes of Stalled, which have their own events.
 func waitingEvent(before, after []metav1.Condition) (conditions.Event, bool) {
 	was, is := meta.FindStatusCondition(before, v1alpha1.ConditionProgressing), meta.FindStatusCondition(after, v1alpha1.ConditionProgressing)
-	if is == nil || (decision{reason: is.Reason}).isRoutine() || is.Reason == ReasonReplacingKey || reportedByStalled(is.Reason) || was != nil && was.Reason == is.Reason {
+	if is == nil || (rollout.Decision{Reason: is.Reason}).IsRoutine() || is.Reason == conditions.ReasonReplacingKey || reportedByStalled(is.Reason) || was != nil && was.Reason == is.Reason {
 		return conditions.Event{}, false
 	}
 	kind := corev1.EventTypeNormal
-	if is.Reason == ReasonRouterBroken {
+	if is.Reason == rollout.ReasonRouterBroken {
 		kind = corev1.EventTypeWarning
 	}
 	return conditions.Event{Type: kind, Reason: is.Reason, Action: "Wait", Note: is.Message}, true
 }
 
 func reportedByStalled(reason string) bool {
-	return reason == ReasonCertificateMissing || reason == ReasonCertificateInvalid || reason == reasonImageTrialFailed
+	return reason == conditions.ReasonCertificateMissing || reason == conditions.ReasonCertificateInvalid || reason == rollout.ReasonImageTrialFailed
 }
 
 func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
@@ -183,7 +184,7 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 	o.decision = s.decision
 	cause := findBlocker(s, o.outdated, o.lost)
 	if cause == nil && o.generationUnobserved && !o.paused {
-		cause = &blocker{reason: ReasonRollingOut, timeout: stallTimeout, message: fmt.Sprintf(
+		cause = &blocker{reason: conditions.ReasonRollingOut, timeout: stallTimeout, message: fmt.Sprintf(
 			"Kubernetes has not processed StatefulSet %s: check its events, and that kube-controller-manager is running.", o.cluster)}
 	}
 	o.blocker = s.trackBlocker(cause)

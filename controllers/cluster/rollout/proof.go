@@ -1,4 +1,4 @@
-package cluster
+package rollout
 
 import "slices"
 
@@ -10,49 +10,49 @@ import "slices"
 
 // mayRisk reports whether the rule allows the update to stop p, an outdated pod that is not ready. The caller still has to
 // check whether the replacement is known not to start.
-func (v rolloutView) mayRisk(p rolloutPod) bool {
+func (v View) mayRisk(p Pod) bool {
 	switch {
-	case v.forced, v.longOutage:
+	case v.Forced, v.LongOutage:
 		// After a long outage the proof may be missing only because the operator cannot reach the routers.
 		return true
-	case v.createError != "" && p.problem == "":
+	case v.CreateError != "" && p.Problem == "":
 		// Kubernetes may refuse even a pod of a proven template, so keep a router that is merely restarting.
 		return false
-	case slices.ContainsFunc(v.pods, rolloutPod.provesTemplate):
+	case slices.ContainsFunc(v.Pods, Pod.provesTemplate):
 		return true
 	case v.awaitsPod():
 		return false
 	}
 	if lost := v.lostToEarlierUpdate(); lost != nil {
-		return lost.name == p.name
+		return lost.Name == p.Name
 	}
-	return !slices.ContainsFunc(v.pods, func(other rolloutPod) bool { return !other.outdated && !other.surplus })
+	return !slices.ContainsFunc(v.Pods, func(other Pod) bool { return !other.Outdated && !other.Surplus })
 }
 
 // awaitsPod reports whether a pod is missing or being stopped, so that the update may already have used up its one router.
 // A pod that a lost node keeps terminating is not awaited, because its replacement may never come.
-func (v rolloutView) awaitsPod() bool {
+func (v View) awaitsPod() bool {
 	present := 0
-	for _, p := range v.pods {
-		if !p.surplus && (!p.stopping || p.overdue) {
+	for _, p := range v.Pods {
+		if !p.Surplus && (!p.Stopping || p.Overdue) {
 			present++
 		}
 	}
-	return present < v.desired
+	return present < v.Desired
 }
 
 // provesTemplate reports whether p shows that routers of the new template can start. A loaded snapshot is enough, because
 // with partitionPolicy Majority one router alone cannot become ready.
-func (p rolloutPod) provesTemplate() bool {
-	loaded := p.running && p.hasLatestSnapshot && p.snapshotError == ""
-	return !p.outdated && (p.ready || loaded)
+func (p Pod) provesTemplate() bool {
+	loaded := p.Running && p.HasLatestSnapshot && p.SnapshotError == ""
+	return !p.Outdated && (p.Ready || loaded)
 }
 
 // mayLackMajority reports whether starting, an unready pod of the new template, may become ready only after an unready
 // outdated pod has been replaced. Waiting for it would then never end. That is so after a revert, while the lost pod is
 // missing from the majority, and in a long outage with old routers that run without ever joining.
-func (v rolloutView) mayLackMajority(starting rolloutPod) bool {
-	return v.majority && (v.lostToEarlierUpdate() != nil || v.longOutage && starting.provesTemplate())
+func (v View) mayLackMajority(starting Pod) bool {
+	return v.Majority && (v.lostToEarlierUpdate() != nil || v.LongOutage && starting.provesTemplate())
 }
 
 // lostToEarlierUpdate returns the pod that an unfinished earlier update has left unready, or nil. After a further edit or a
@@ -60,21 +60,21 @@ func (v rolloutView) mayLackMajority(starting rolloutPod) bool {
 //
 // It is the youngest pod, if that is outdated and another pod has a different template. Creation times have a resolution of
 // one second, so a pod of the new template wins a tie.
-func (v rolloutView) lostToEarlierUpdate() *rolloutPod {
-	var youngest *rolloutPod
-	for i := range v.pods {
-		p := &v.pods[i]
-		if p.surplus {
+func (v View) lostToEarlierUpdate() *Pod {
+	var youngest *Pod
+	for i := range v.Pods {
+		p := &v.Pods[i]
+		if p.Surplus {
 			continue
 		}
-		if youngest == nil || p.created.After(youngest.created) || p.created.Equal(youngest.created) && youngest.outdated {
+		if youngest == nil || p.Created.After(youngest.Created) || p.Created.Equal(youngest.Created) && youngest.Outdated {
 			youngest = p
 		}
 	}
-	if youngest == nil || !youngest.outdated || youngest.ready || youngest.stopping {
+	if youngest == nil || !youngest.Outdated || youngest.Ready || youngest.Stopping {
 		return nil
 	}
-	if !slices.ContainsFunc(v.pods, func(p rolloutPod) bool { return p.revision != youngest.revision }) {
+	if !slices.ContainsFunc(v.Pods, func(p Pod) bool { return p.Revision != youngest.Revision }) {
 		return nil
 	}
 	return youngest

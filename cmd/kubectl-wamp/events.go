@@ -17,11 +17,7 @@ func eventsCommand(p *plugin) *cobra.Command {
 		Args:              cobra.RangeArgs(1, 2),
 		ValidArgsFunction: p.completeURIsAndServices,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			s, c, err := p.readLiveCluster(cmd, args[0])
-			if err != nil {
-				return err
-			}
-			readers, err := s.Readers(cmd.Context(), c)
+			_, readers, err := p.openReaders(cmd, args[0])
 			if err != nil {
 				return err
 			}

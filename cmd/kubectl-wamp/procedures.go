@@ -63,11 +63,7 @@ func calleesCommand(p *plugin) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			s, c, err := p.readLiveCluster(cmd, args[0])
-			if err != nil {
-				return err
-			}
-			readers, err := s.Readers(cmd.Context(), c)
+			c, readers, err := p.openReaders(cmd, args[0])
 			if err != nil {
 				return err
 			}
@@ -83,6 +79,16 @@ func calleesCommand(p *plugin) *cobra.Command {
 	pattern.Flag(cmd)
 	p.outputFlag(cmd)
 	return cmd
+}
+
+// openReaders is like readLiveCluster, and also returns a reader for each router. The caller must close the readers.
+func (p *plugin) openReaders(cmd *cobra.Command, name string) (*routers.Cluster, routers.Readers, error) {
+	s, c, err := p.readLiveCluster(cmd, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	readers, err := s.Readers(cmd.Context(), c)
+	return c, readers, err
 }
 
 // readLiveCluster reads a WampCluster and the state of its routers, without undeclared procedures. It fails unless at least

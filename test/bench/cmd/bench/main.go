@@ -35,6 +35,8 @@ func run(args []string, out io.Writer) error {
 		switch args[0] {
 		case "relay":
 			return relay.Serve(args[1])
+		case "proxy":
+			return contest.ServeProxy(args[1])
 		case "generate":
 			return report(args[1], out, load.Run)
 		case "library":

@@ -169,8 +169,8 @@ func (cfg Config) round(ctx context.Context, w Work, e Entry, s *serverSet, prof
 	spec := load.Spec{
 		Protocol: e.Protocol, Policy: cfg.Policy,
 		CallerAddress: addresses[0], CalleeAddress: addresses[len(addresses)-1],
-		Callers: w.Callers, InFlight: w.InFlight, Callees: w.Callees, Size: w.Size, Records: w.Records, Events: w.Events,
-		Rate: w.Rate, Bulk: w.Bulk, Warmup: cfg.Warmup, Duration: cfg.Duration, Servers: s.pids,
+		Callers: w.Callers, InFlight: w.InFlight, Callees: w.Callees, Size: w.Size, Records: w.Records, Chinese: w.Chinese,
+		Events: w.Events, Rate: w.Rate, Bulk: w.Bulk, Warmup: cfg.Warmup, Duration: cfg.Duration, Servers: s.pids,
 	}
 	if e.Server == NATS {
 		spec.Callees = w.activeCallees(cfg.Policy)

@@ -1,7 +1,9 @@
 package contest
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -10,22 +12,39 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
+	"slices"
+	"strconv"
 	"text/tabwriter"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/loadgen"
 	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/load"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/process"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
-const (
-	httpConnections = 8
-	httpProcedure   = "com.example.answer"
-	httpBody        = `["0123456789abc"]`
-)
+const httpProcedure = "com.example.answer"
+
+// httpWork is a workload of HTTP requests whose answers repeat their bodies.
+type httpWork struct {
+	name        string
+	connections int // each has one request open at a time
+	body        wire.Payload
+}
+
+var httpWorks = []httpWork{
+	{"16 B", 8, wire.Payload{Size: 16}},
+	{"4 KiB of records", 8, wire.Payload{Records: 45}},
+	{"1 MB of records", 1, wire.Payload{Records: 10_700}},
+}
+
+// httpTarget is a server that passes HTTP requests on.
+type httpTarget struct {
+	name, url string
+	pids      []int
+}
 
 // nginxPath returns the path of nginx in cfg.Bin or in PATH, or "" if nginx is not installed.
 func (cfg Config) nginxPath() string {
@@ -37,14 +56,9 @@ func (cfg Config) nginxPath() string {
 	return ""
 }
 
-// http compares the same HTTP requests to a callee behind wamp-router and to a small service behind nginx. The callee and the service
-// run in this process, whose CPU time is not counted.
+// http compares the same HTTP requests to a callee behind wamp-router, and to a small service behind Go's reverse proxy and nginx.
+// The callee and the service run in this process, whose CPU time is not counted.
 func (cfg Config) http(ctx context.Context) (err error) {
-	program := cfg.nginxPath()
-	if program == "" {
-		fmt.Fprintln(cfg.Out, "\nHTTP is not compared: nginx is not installed (make bench-http gets it)")
-		return nil
-	}
 	dir, err := os.MkdirTemp("", "bench")
 	if err != nil {
 		return err
@@ -56,15 +70,15 @@ func (cfg Config) http(ctx context.Context) (err error) {
 	}
 	defer ours.stop()
 	address := ours.address[wire.Raw][0]
-	callee, err := client.Dial(ctx, client.Config{Addresses: []string{"tcp://" + address}, Realm: wire.Realm})
+	callee, err := client.Dial(ctx, client.Config{Addresses: []string{"tcp://" + address}, Realm: wire.Realm, Serialization: wamp.JSON})
 	if err != nil {
 		return err
 	}
 	defer callee.Close()
 	if _, err := callee.Register(ctx, httpProcedure, func(_ context.Context, call *client.Invocation) (any, error) {
-		var text string
-		err := call.Decode(&text)
-		return text, err
+		var argument json.RawMessage
+		err := call.Decode(&argument)
+		return argument, err
 	}); err != nil {
 		return err
 	}
@@ -73,38 +87,60 @@ func (cfg Config) http(ctx context.Context) (err error) {
 		return err
 	}
 	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, err := io.ReadAll(r.Body)
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = io.Copy(w, r.Body)
+		w.Header().Set("Content-Length", strconv.Itoa(len(body)))
+		_, _ = w.Write(body)
 	})}
 	go func() { _ = server.Serve(service) }()
 	defer func() { err = errors.Join(err, server.Close()) }()
-	proxy, err := startNginx(ctx, program, dir, service.Addr().String())
+	proxy, err := startProxy(ctx, dir, service.Addr().String())
 	if err != nil {
 		return err
 	}
 	defer proxy.stop()
-
-	targets := []struct {
-		name, url string
-		pids      []int
-	}{
+	targets := []httpTarget{
 		{"wamp-router", "http://" + address + "/" + wire.Realm + "/call/" + httpProcedure, ours.pids},
-		{"nginx", "http://" + proxy.address[wire.Raw][0] + "/", proxy.pids},
+		{goProxy, "http://" + proxy.address[wire.Raw][0] + "/", proxy.pids},
 	}
+	if program := cfg.nginxPath(); program == "" {
+		fmt.Fprintln(cfg.Out, "\nHTTP is not compared with nginx, which is not installed (make bench-http gets it)")
+	} else {
+		nginx, err := startNginx(ctx, program, dir, service.Addr().String())
+		if err != nil {
+			return err
+		}
+		defer nginx.stop()
+		targets = append(targets, httpTarget{"nginx", "http://" + nginx.address[wire.Raw][0] + "/", nginx.pids})
+	}
+	for _, w := range httpWorks {
+		if err := cfg.compareHTTP(ctx, w, targets); err != nil {
+			return fmt.Errorf("%s: %w", w.name, err)
+		}
+	}
+	return nil
+}
+
+// compareHTTP runs a workload on each target once per round, and prints a table.
+func (cfg Config) compareHTTP(ctx context.Context, w httpWork, targets []httpTarget) error {
 	reports := map[string][]*load.Report{}
 	for range cfg.Rounds {
 		for _, t := range targets {
-			r, err := cfg.requests(ctx, t.url, t.pids)
+			r, err := cfg.requests(ctx, w, t)
 			if err != nil {
 				return fmt.Errorf("%s: %w", t.name, err)
 			}
 			reports[t.name] = append(reports[t.name], r)
 		}
 	}
-	fmt.Fprintf(cfg.Out, "\nhttp: %d connections with one request after the other, to a callee behind wamp-router and to a Go service behind nginx\n\n", httpConnections)
+	fmt.Fprintf(cfg.Out, "\nhttp, %dx1, %s: to a callee behind wamp-router, and to a Go service behind a proxy\n\n", w.connections, w.name)
 	table := tabwriter.NewWriter(cfg.Out, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(table, "\trequests/s\tCPU/request\tof nginx's\t")
-	base := median(of(reports["nginx"], cost))
+	fmt.Fprintln(table, "\trequests/s\tCPU/request\tof the Go proxy's\t")
+	base := median(of(reports[goProxy], cost))
 	for _, t := range targets {
 		cpu := median(of(reports[t.name], cost))
 		fmt.Fprintf(table, "%s\t%.0f\t%.2f µs\t%.2f\t\n", t.name, median(of(reports[t.name], rate)), cpu, cpu/base)
@@ -124,7 +160,7 @@ func startNginx(ctx context.Context, program, dir, service string) (*serverSet, 
 events {}
 http {
   access_log off; client_body_temp_path %[1]s; proxy_temp_path %[1]s; fastcgi_temp_path %[1]s; uwsgi_temp_path %[1]s; scgi_temp_path %[1]s;
-  keepalive_requests 1000000000;
+  keepalive_requests 1000000000; client_max_body_size 2m; client_body_buffer_size 2m; proxy_max_temp_file_size 0;
   upstream service { server %[2]s; keepalive 64; keepalive_requests 1000000000; }
   server { listen %[3]s; location / { proxy_pass http://service; proxy_http_version 1.1; proxy_set_header Connection ""; } }
 }
@@ -137,25 +173,29 @@ http {
 }
 
 // requests sends requests for one round, and measures the CPU of the server.
-func (cfg Config) requests(ctx context.Context, url string, pids []int) (*load.Report, error) {
+func (cfg Config) requests(ctx context.Context, w httpWork, t httpTarget) (*load.Report, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	transport := &http.Transport{MaxIdleConnsPerHost: httpConnections}
+	transport := &http.Transport{MaxIdleConnsPerHost: w.connections}
 	defer transport.CloseIdleConnections()
 	c := http.Client{Transport: transport}
-	var g loadgen.Generator
-	for range httpConnections {
-		g.Repeat(func() error { return post(ctx, &c, url) })
+	body := w.body.JSON()
+	if w.body.Records > 0 { // the list of records is one argument
+		body = slices.Concat([]byte("["), body, []byte("]"))
 	}
-	r := load.Measure(&g, cfg.Warmup, cfg.Duration, pids)
+	var g loadgen.Generator
+	for range w.connections {
+		g.Repeat(func() error { return post(ctx, &c, t.url, body) })
+	}
+	r := load.Measure(&g, cfg.Warmup, cfg.Duration, t.pids)
 	if len(r.Errors) > 0 || r.Calls == 0 {
 		return nil, fmt.Errorf("%d requests were answered; failures: %v", r.Calls, r.Errors)
 	}
 	return r, nil
 }
 
-func post(ctx context.Context, c *http.Client, url string) (err error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(httpBody))
+func post(ctx context.Context, c *http.Client, url string, body []byte) (err error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -165,8 +205,8 @@ func post(ctx context.Context, c *http.Client, url string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, answer.Body.Close()) }()
-	if text, err := io.ReadAll(answer.Body); err != nil || answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("answered with %s %q, %w", answer.Status, text, err)
+	if text, err := io.ReadAll(answer.Body); err != nil || answer.StatusCode != http.StatusOK || len(text) < len(body) {
+		return fmt.Errorf("answered with %s %.200q, %w", answer.Status, text, err)
 	}
 	return nil
 }

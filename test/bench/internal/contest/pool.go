@@ -139,6 +139,7 @@ listen pool
 	p.onStop(proxy.Stop)
 	c := &http.Client{Timeout: poolTimeout, Transport: &http.Transport{MaxIdleConnsPerHost: 1000}}
 	p.onStop(c.CloseIdleConnections)
-	p.call = func(int) error { return post(ctx, c, "http://"+address+"/") }
+	body := wire.Payload{Size: 16}.JSON()
+	p.call = func(int) error { return post(ctx, c, "http://"+address+"/", body) }
 	return nil
 }

@@ -107,6 +107,11 @@ func events(burst, subscribers, records int, p wire.Protocol) Work {
 	return Work{Events: true, InFlight: burst, Callees: subscribers, Payload: wire.Payload{Records: records}, Only: Entry{Ours, p, 1}}
 }
 
+// chineseEvents is the workload in which checking UTF-8 weighs most.
+var chineseEvents = Work{
+	Events: true, InFlight: 64, Callees: 1, Payload: wire.Payload{Size: 4 << 10, Chinese: true}, Only: Entry{Ours, wire.RawJSON, 1},
+}
+
 var (
 	one   = calls(1, 1, 1, 16)
 	many  = calls(8, 16, 4, 16)
@@ -139,6 +144,7 @@ var Works = []struct {
 	{saturatedPool(500), 1, true},
 	{events(256, 1, 1, wire.RawJSON), 0.9, true},
 	{events(64, 1, 45, wire.RawJSON), 1, true},
+	{chineseEvents, 1.2, true},
 	{events(16, 100, 1, wire.RawJSON), 0.5, true},
 	{events(16, 2000, 1, wire.RawJSON), 0.5, true},
 	{events(64, 1, 45, wire.Converted), 0, false},

@@ -21,8 +21,9 @@ type Spec struct {
 	// CallerAddress and CalleeAddress are the servers to which callers and callees connect. They may be equal.
 	CallerAddress, CalleeAddress string
 	Callers, InFlight, Callees   int
-	Size                         int // bytes of a payload
-	Records                      int // number of records in a payload; replaces Size if set
+	Size                         int  // bytes of a payload
+	Records                      int  // number of records in a payload; replaces Size if set
+	Chinese                      bool // whether the payload of Size bytes is Chinese text
 	// Spread, if set, lists server addresses over which callers and callees are spread evenly.
 	Spread []string
 	// Events makes the callees subscribers. One publisher sends bursts of InFlight events, and each delivery
@@ -227,7 +228,7 @@ func (g *generator) dial(n int, address string) (*wire.Conn, error) {
 	if len(g.spec.Spread) > 0 {
 		address = g.spec.spreadAddress(n)
 	}
-	codec, err := wire.NewCodec(protocol, n, wire.Payload{Size: g.spec.Size, Records: g.spec.Records}, g.spec.Policy)
+	codec, err := wire.NewCodec(protocol, n, wire.Payload{Size: g.spec.Size, Records: g.spec.Records, Chinese: g.spec.Chinese}, g.spec.Policy)
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,11 @@ import (
 )
 
 // Payload describes the arguments of calls and events: a number of records, a number of doubles, or else one string of Size bytes.
-type Payload struct{ Size, Records, Doubles int }
+type Payload struct {
+	Size, Records, Doubles int
+	// Chinese makes the string consist of characters of three bytes, which a router must check as UTF-8.
+	Chinese bool
+}
 
 func (p Payload) String() string {
 	switch {
@@ -19,6 +23,8 @@ func (p Payload) String() string {
 		return "1 record"
 	case p.Records > 1:
 		return fmt.Sprintf("%d records", p.Records)
+	case p.Chinese:
+		return fmt.Sprintf("%d KiB of Chinese", p.Size>>10)
 	case p.Size >= 1<<10:
 		return fmt.Sprintf("%d KiB", p.Size>>10)
 	}
@@ -30,6 +36,10 @@ func (p Payload) text() string {
 	if p.Doubles > 0 {
 		return string(p.MessagePack())
 	}
+	if p.Chinese {
+		const sentence = "七号车间的水泵因温度升高而停止运行。"
+		return strings.Repeat(sentence, p.Size/len(sentence))
+	}
 	if p.Records == 0 {
 		return strings.Repeat("sixteen letters.", (p.Size+15)/16)[:p.Size]
 	}
@@ -40,6 +50,9 @@ func (p Payload) text() string {
 	}
 	return "[" + strings.Join(records, ",") + "]"
 }
+
+// JSON returns the list of arguments in JSON.
+func (p Payload) JSON() []byte { return p.arguments(wamp.JSON) }
 
 // MessagePack returns the list of arguments in MessagePack.
 func (p Payload) MessagePack() []byte { return p.arguments(wamp.MessagePack) }

@@ -118,6 +118,21 @@ func TestScanAcrossBlocks(t *testing.T) {
 	}
 }
 
+// The middle of a long string is skipped by a loop of its own, which must stop at each byte that ends or breaks the string.
+func TestScanOfLongStrings(t *testing.T) {
+	t.Parallel()
+	const size = 900
+	text := strings.Repeat("long text ", size/10)
+	for _, part := range []string{``, `"`, `":"`, `","`, `\"`, `\\`, `\x`, `\u00e4`, "\x00", "\x1f", "\x7f", "\x80", "温"} {
+		for i := 480; i < size; i++ {
+			changed := text[:i] + part + text[i:]
+			compareScanners(t, JSON, []byte(`["`+changed+`"]`))
+			compareScanners(t, JSON, []byte(`{"`+changed+`":1}`))
+			compareScanners(t, JSON, []byte(`["`+text[:i]+part))
+		}
+	}
+}
+
 func FuzzScan(f *testing.F) {
 	for _, format := range Formats {
 		for _, sample := range scanSamples(f, format) {

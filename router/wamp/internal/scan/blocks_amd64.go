@@ -61,6 +61,12 @@ func classify(dst *block, src *byte, n int) (unusual bool)
 //go:noescape
 func checkBlocks(state *grammar, blocks *block, src *byte, n int) (end int)
 
+// skipText returns the size of the blocks, of n at src, before the first that has a quote, a backslash or a control character.
+// It reports whether those blocks have bytes beyond ASCII.
+//
+//go:noescape
+func skipText(src *byte, n int) (size int, beyondASCII bool)
+
 func jsonByBlocks(b []byte, at int) int {
 	state := grammar{open: 1, colon: true}
 	var blocks [8]block
@@ -68,6 +74,11 @@ func jsonByBlocks(b []byte, at int) int {
 	var escaped uint64
 	ascii := true
 	for i := at; i < len(b); {
+		if state.inString != 0 && escaped == 0 { // the middle of a long string changes no state
+			size, beyondASCII := skipText(&b[i], (len(b)-i-1)/64) // leaves at least one byte
+			i += size
+			ascii = ascii && !beyondASCII
+		}
 		src, n := &b[i], min((len(b)-i)/64, len(blocks))
 		if n == 0 {
 			padded = blanks

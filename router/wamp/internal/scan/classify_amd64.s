@@ -111,3 +111,46 @@ next:
 	JNZ loop
 	VZEROUPPER
 	RET
+
+// func skipText(src *byte, n int) (size int, beyondASCII bool)
+TEXT ·skipText(SB), NOSPLIT, $0-25
+	MOVQ src+0(FP), SI
+	MOVQ n+8(FP), CX
+	SHLQ $6, CX
+	SPLAT($0x02, Y11)
+	SPLAT($0x5c, Y12)
+	SPLAT($0x20, Y13)
+	VPXOR Y7, Y7, Y7
+	XORL DX, DX
+
+block:
+	CMPQ DX, CX
+	JGE done
+	VMOVDQU (SI)(DX*1), Y0
+	VMOVDQU 32(SI)(DX*1), Y1
+
+	// Flipping one bit maps a quote to a space, so that it and the control characters are the bytes up to 0x20.
+	VPXOR Y0, Y11, Y2
+	VPXOR Y1, Y11, Y3
+	VPMINUB Y2, Y3, Y2
+	VPMINUB Y2, Y13, Y3
+	VPCMPEQB Y2, Y3, Y2
+	VPCMPEQB Y0, Y12, Y3
+	VPCMPEQB Y1, Y12, Y4
+	VPOR Y3, Y2, Y2
+	VPOR Y4, Y2, Y2
+	VPMOVMSKB Y2, AX
+	TESTL AX, AX
+	JNZ done
+	VPOR Y0, Y7, Y7
+	VPOR Y1, Y7, Y7
+	ADDQ $64, DX
+	JMP block
+
+done:
+	MOVQ DX, size+16(FP)
+	VPMOVMSKB Y7, AX
+	TESTL AX, AX
+	SETNE beyondASCII+24(FP)
+	VZEROUPPER
+	RET

@@ -15,12 +15,19 @@ import (
 // requestBody is the body of an HTTP request, with its reservation in the router's memory budget.
 type requestBody struct {
 	bytes    []byte
+	buffer   *budget.Buffer // holds bytes; nil before the first read
 	memory   *budget.Budget
 	reserved int
 }
 
 // release returns the memory to the budget.
 func (b *requestBody) release() { b.memory.Give(b.reserved) }
+
+// recycle is like release, and also lets another request use the memory. Nothing may refer to b.bytes afterwards.
+func (b *requestBody) recycle() {
+	b.buffer.Free()
+	b.release()
+}
 
 // read reads a body of at most limit bytes, and one more byte when the body is longer. While there
 // is no memory it waits until ctx ends.
@@ -37,7 +44,10 @@ func (b *requestBody) read(ctx context.Context, body io.Reader, limit int) error
 				}
 				b.reserved = size
 			}
-			b.bytes = append(make([]byte, 0, size), b.bytes...)
+			smaller := b.buffer
+			b.buffer = budget.NewBuffer(size)
+			b.bytes = append(b.buffer.Bytes[:0:size], b.bytes...)
+			smaller.Free()
 		}
 		n, err := body.Read(b.bytes[len(b.bytes):cap(b.bytes)])
 		b.bytes = b.bytes[:len(b.bytes)+n]

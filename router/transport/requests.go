@@ -74,14 +74,14 @@ func allowOrigin(h http.Header, r *http.Request) {
 }
 
 // ReadBody reads the request's body, up to Config.MaxMessage, and clears the write deadline of the response. The body is
-// valid until release is called.
+// valid until release is called, which must happen only once: other requests then reuse its memory.
 func (r *Request) ReadBody(w http.ResponseWriter) (body []byte, release func(), failed *BodyError) {
 	b, failed := r.server.readBody(w, r.Request, &r.server.cfg.sessionLimit)
 	if failed != nil {
 		return nil, nil, failed
 	}
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{})
-	return b.bytes, b.release, nil
+	return b.bytes, b.recycle, nil
 }
 
 // LimitAnswer sets the write deadline of the response to Config.WriteTimeout from now.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -34,6 +35,7 @@ type answer struct {
 	error   string // the URI of an ERROR
 	id      wamp.ID
 	payload wamp.Payload
+	buffer  *budget.Buffer // holds the payload, if it is not nil
 }
 
 // Send stores m as the request's answer, unless an answer is already stored. It drops progressive results, since the client
@@ -54,7 +56,9 @@ func (e *exchange) Send(m *wamp.Message) error {
 	if !e.responseMemory.take(a.payload.Size()) {
 		return transport.ErrOverflow
 	}
-	a.payload = a.payload.Clone()
+	a.buffer = budget.NewBuffer(a.payload.Size())
+	a.payload.Args = a.buffer.Add(a.payload.Args)
+	a.payload.Kwargs = a.buffer.Add(a.payload.Kwargs)
 	select {
 	case e.answers <- a:
 	default: // answered already

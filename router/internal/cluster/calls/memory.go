@@ -3,6 +3,7 @@ package calls
 import (
 	"strings"
 
+	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -26,7 +27,7 @@ type callMemory struct {
 	// overhead is the number of bytes charged for bookkeeping, and content the number charged for the copy of the call.
 	overhead, content int
 	// buffer holds the copied payload. It is nil if the call uses the caller's own copy.
-	buffer *waiting.Buffer
+	buffer *budget.Buffer
 }
 
 // size returns the number of bytes that are charged for a copy of the call.
@@ -63,7 +64,7 @@ func (r *routing) copyContent() Waiter {
 	r.overhead = overhead
 	r.content = content
 	if !shared {
-		r.buffer = waiting.NewBuffer(r.payload.Size())
+		r.buffer = budget.NewBuffer(r.payload.Size())
 		r.payload.Args = r.buffer.Add(r.payload.Args)
 		r.payload.Kwargs = r.buffer.Add(r.payload.Kwargs)
 	}

@@ -20,8 +20,6 @@ type devSource struct {
 	routers []*Router
 }
 
-var _ view.CommandSource = (*devSource)(nil)
-
 func (s *devSource) add(r *Router) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

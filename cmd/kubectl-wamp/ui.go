@@ -17,7 +17,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
-	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/internal/view/ui"
 )
 
@@ -97,8 +96,6 @@ type webUISource struct {
 	declared           []ui.Declaration
 	adminClients       map[string]adminClient // keyed by pod name
 }
-
-var _ view.CommandSource = (*webUISource)(nil)
 
 // adminClient sends requests to one router's admin port. It is reused, with its connections, until the pod's UID or the
 // token changes.

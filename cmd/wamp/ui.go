@@ -13,7 +13,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/internal/view/ui"
 )
 
@@ -59,8 +58,6 @@ type webUISource struct {
 	declarationsReadAt time.Time
 	cached             ui.Cluster // cached cluster name and declarations
 }
-
-var _ view.CommandSource = (*webUISource)(nil)
 
 // Look implements ui.Source.
 func (s *webUISource) Look(ctx context.Context) (*ui.Cluster, error) {

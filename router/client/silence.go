@@ -42,7 +42,7 @@ func (s *session) watchSilence(d dialResult) {
 	if timeout <= 0 {
 		return
 	}
-	w := &silenceWatch{conn: liveness.Of(s.conn), stats: d.stats, interval: max(timeout/checksPerTimeout, time.Millisecond)}
+	w := &silenceWatch{conn: s.conn.Liveness(), stats: d.stats, interval: max(timeout/checksPerTimeout, time.Millisecond)}
 	// Allow for a slow network by adding the time to connect, which spans several round trips.
 	w.limit = checksPerTimeout + int(d.took/w.interval)
 	s.silence = w

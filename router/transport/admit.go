@@ -10,8 +10,6 @@ import (
 	"net/netip"
 	"sync/atomic"
 	"time"
-
-	"github.com/wamp-operator/wamp-operator/internal/netio/socket"
 )
 
 // pendingConn holds the state of an accepted connection until its handshake ends. If the connection serves plain HTTP
@@ -258,9 +256,7 @@ func (s *Server) sendRefusal(a *pendingConn, why error) {
 	default:
 		return
 	}
-	if half, ok := nc.(socket.HalfCloser); ok && half.CloseWrite() == nil {
-		drain(nc)
-	}
+	closeWriteAndDrain(nc)
 }
 
 // stream returns the connection from which the client's bytes are read.

@@ -67,7 +67,7 @@ type Config struct {
 	// Memory is the budget for large messages that have arrived in part, and for messages that wait
 	// for slow peers. Nil is no limit. Servers only.
 	Memory *budget.Budget
-	// EventLoop reads TCP connections in an event loop, see [Suspender]. Servers on Linux only.
+	// EventLoop reads TCP connections in an event loop, see Conn.ReadOrSuspend. Servers on Linux only.
 	EventLoop bool
 
 	// handshakeLimit and sessionLimit limit the size of received messages before and after Conn.Joined. See setSizes.

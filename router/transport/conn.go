@@ -16,8 +16,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Conn is a connection that carries WAMP messages over any transport. All methods except ReadMessage may be called from any
-// goroutine.
+// Conn is a connection that carries WAMP messages over any transport. Its methods may be called from any goroutine,
+// unless their comments say otherwise.
 type Conn interface {
 	// Flush writes the queued messages whose write was postponed for batching, without waiting for the reading goroutine
 	// that would otherwise write them.
@@ -35,6 +35,15 @@ type Conn interface {
 	// network. After an error, messages such as ABORT can still be sent until the connection is
 	// closed.
 	ReadMessage() ([]byte, error)
+	// ReadOrSuspend is like ReadMessage, except that a connection in an event loop returns ErrSuspended when it has no
+	// input, or must yield to other connections. The caller must then return from Server.Handler or from resume, and the
+	// connection stays open. The loop later calls resume instead of Server.Handler. resume must call Via().BeforeWait before
+	// it blocks.
+	ReadOrSuspend(resume func()) ([]byte, error)
+	// ReceiveLimit returns the size of the largest message that is accepted from the peer in an open session.
+	ReceiveLimit() int
+	// SetRatePolicy applies a policy until the session ends. Only the goroutine that calls ReadMessage may call it.
+	SetRatePolicy(RatePolicy)
 
 	// Wake makes ReadMessage return ErrWoken once instead of waiting for the peer, because the
 	// reading goroutine has other work. Messages that have already arrived are returned first.
@@ -61,13 +70,35 @@ type Conn interface {
 	// SendEncoded is Send for a message that is already encoded in Format(), so that a message to
 	// many peers is encoded once. The bytes are copied.
 	SendEncoded(message []byte) error
+	// SendEncodedVia is like SendEncoded, but may postpone the write until via is flushed.
+	SendEncodedVia(via *backlog.Via, message []byte) error
+	// SendLimit returns the largest size, in bytes, that a message may have after it is converted to the peer's
+	// serialization.
+	SendLimit() int
 
+	// Output returns the state and the limits of the outbound buffer.
+	Output() Output
 	// Full reports whether more bytes than the soft limit wait to be written.
 	Full() bool
 	// WaitRoom blocks while the connection is full. It returns ErrClosed when the
 	// connection closes, or the context's error.
 	WaitRoom(ctx context.Context) error
+	// AwaitDrain waits up to the given time for room in the outbound buffer. It reports whether there is room, or the peer
+	// reads fast enough to be worth another wait.
+	AwaitDrain(ctx context.Context, within time.Duration) bool
+	// FarBehind reports whether the peer has so much unread output that senders must slow down even if they ignore Full, as
+	// the callees of progressive results do.
+	FarBehind() bool
+	// SpareBuffer returns how many more bytes can be queued before the peer is dropped, or 0 if the router's memory is short.
+	SpareBuffer() int64
+	// AllowPauses extends the time after which a peer that reads nothing is dropped, because it reads a stream at its own pace.
+	AllowPauses()
 
+	// Liveness returns the connection for checks of liveness.
+	Liveness() liveness.Conn
+	// LacksHeartbeats reports whether the peer gets no unsolicited pongs while its input is not read. It gets them once it
+	// has pinged.
+	LacksHeartbeats() bool
 	// PeerClosed reports whether the peer has closed the connection, even while earlier messages are unread. It costs a
 	// system call. It lets the reading goroutine notice a disconnect while it waits for something other than ReadMessage.
 	PeerClosed() bool

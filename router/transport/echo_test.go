@@ -40,7 +40,7 @@ func echo(c Conn) {
 	var m wamp.Message
 	resume := func() { echo(c) }
 	for {
-		b, err := c.(Suspender).ReadOrSuspend(resume)
+		b, err := c.ReadOrSuspend(resume)
 		if errors.Is(err, ErrWoken) {
 			continue
 		}

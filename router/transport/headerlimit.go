@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"time"
-
-	"github.com/wamp-operator/wamp-operator/internal/netio/socket"
 )
 
 const (
@@ -61,9 +59,7 @@ func (c *httpConn) refuseHead() {
 	_ = c.SetWriteDeadline(time.Now().Add(refusalTimeout))
 	_, _ = fmt.Fprintf(c.Conn, "HTTP/1.1 431 Request Header Fields Too Large\r\nContent-Type: text/plain; charset=utf-8\r\n"+
 		"Content-Length: %d\r\nConnection: close\r\n\r\n%s\n", len(headerLimitText)+1, headerLimitText)
-	if half, ok := c.Conn.(socket.HalfCloser); ok && half.CloseWrite() == nil {
-		drain(c.Conn)
-	}
+	closeWriteAndDrain(c.Conn)
 }
 
 // hasTooManyHeaders reports whether a complete head exceeds maxHeaders. A headerMeter misses the lines of the head's last read.

@@ -32,8 +32,8 @@ func (h *heartbeat) noteControl(kind frameKind, more bool) {
 	h.hasNewInput.Store(more)
 }
 
-// SendsHeartbeats implements HeartbeatSender.
-func (cn *conn) SendsHeartbeats() bool { return cn.heartbeat.clientPings.Load() }
+// LacksHeartbeats implements Conn.
+func (cn *conn) LacksHeartbeats() bool { return !cn.heartbeat.clientPings.Load() }
 
 // heartbeatDue reports whether the client should get an unsolicited pong at this periodic check. Queued output makes the
 // pong unnecessary.

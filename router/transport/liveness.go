@@ -28,7 +28,7 @@ func (silenceError) Is(target error) bool { return target == ErrSilent }
 // livenessConn implements liveness.Conn.
 type livenessConn struct{ p *conn }
 
-// Liveness implements liveness.Source.
+// Liveness implements Conn.
 func (cn *conn) Liveness() liveness.Conn { return livenessConn{cn} }
 
 func (c livenessConn) Watch() *liveness.Watch { return c.p.watch.Load() }

@@ -6,6 +6,15 @@ import (
 	"net"
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/eventloop"
+	"github.com/wamp-operator/wamp-operator/internal/netio/socket"
+)
+
+// These interfaces are found by type assertion on a net.Conn.
+var (
+	_ socket.Controller    = (*eventloop.Conn)(nil)
+	_ socket.CloseDetector = (*eventloop.Conn)(nil)
+	_ socket.HalfCloser    = (*eventloop.Conn)(nil)
+	_ socket.HalfCloser    = (*loopStream)(nil)
 )
 
 // stream carries the bytes of a connection: a *socket.Socket or a *loopStream.

@@ -50,7 +50,7 @@ func (cn *conn) sendTranscoded(via *backlog.Via, m *wamp.Message) error {
 // SendEncoded implements Conn.
 func (cn *conn) SendEncoded(message []byte) error { return cn.SendEncodedVia(nil, message) }
 
-// SendEncodedVia implements backlog.EncodedSender.
+// SendEncodedVia implements Conn.
 func (cn *conn) SendEncodedVia(via *backlog.Via, message []byte) error {
 	if cn.packing != nil {
 		return cn.sendPacked(via, nil, message)
@@ -219,8 +219,7 @@ func (cn *conn) Full() bool {
 	return queued > int64(cn.cfg.SoftLimit) || queued > guaranteedBacklog && budgetExhausted(cn.cfg.Memory)
 }
 
-// FarBehind reports whether the peer has so much unread output that senders must slow down even if they ignore Full, as the
-// callees of progressive results do. That is the case if the outbound queue is Full, and either exceeds
+// FarBehind implements Conn. The peer is far behind if the outbound queue is Full, and either exceeds
 // (HardLimit-MaxMessage)/4 or more than half of the router's memory is in use.
 func (cn *conn) FarBehind() bool {
 	if !cn.Full() {
@@ -229,7 +228,7 @@ func (cn *conn) FarBehind() bool {
 	return cn.out.queued.Load() > int64(cn.cfg.HardLimit-cn.cfg.MaxMessage)/4 || cn.halfOfMemoryIsUsed()
 }
 
-// SpareBuffer implements SpareBufferReporter.
+// SpareBuffer implements Conn.
 func (cn *conn) SpareBuffer() int64 {
 	if cn.halfOfMemoryIsUsed() {
 		return 0

@@ -176,7 +176,7 @@ func (cn *conn) stalled(now int64) bool {
 	return hostGone || now > cn.limitForCallee(deadline)
 }
 
-// AllowPauses implements PauseAllower.
+// AllowPauses implements Conn.
 func (cn *conn) AllowPauses() { cn.peerReadSignals.mayPause.Store(true) }
 
 // pingsMayBeUnread reports whether the pings to a silent peer may still wait behind other output.
@@ -229,8 +229,8 @@ func (cn *conn) notePong(payload []byte) {
 	}
 }
 
-// AwaitDrain waits up to the given time for room in the outbound queue, and returns true if there is room. It also returns
-// true if the peer has meanwhile read SoftLimit/2 bytes, which would have made room had the queue been only at its limit.
+// AwaitDrain implements Conn. The peer reads fast enough if it has meanwhile read SoftLimit/2 bytes, which would have made
+// room had the queue been only at its limit.
 func (cn *conn) AwaitDrain(ctx context.Context, within time.Duration) bool {
 	before := cn.peerReadSignals.written.Load()
 	ctx, cancel := context.WithTimeout(ctx, within)

@@ -66,7 +66,16 @@ func (l *rateLimiter) warn() {
 	}
 }
 
-// SetRatePolicy implements RateLimiter.
+// RatePolicy adjusts the rate limit of a session. Its methods are called by the goroutine that reads the connection.
+type RatePolicy interface {
+	// RateExempt reports whether the session has no rate limit. It is called once.
+	RateExempt() bool
+	// WarnOfRate is called when the rate limit pauses the session, and reports whether it has logged a warning. After a
+	// warning it is not called again for a while.
+	WarnOfRate() bool
+}
+
+// SetRatePolicy implements Conn.
 func (cn *conn) SetRatePolicy(policy RatePolicy) {
 	if limiter := cn.in.limiter; limiter != nil {
 		limiter.policy = policy

@@ -54,7 +54,7 @@ func startRecordingServer(t testing.TB, s *Server) (address string, messages cha
 	messages, failed = make(chan string, 100), make(chan error, 1)
 	s.Handler = func(c Conn) {
 		for {
-			b, err := c.(Suspender).ReadOrSuspend(func() { s.Handler(c) })
+			b, err := c.ReadOrSuspend(func() { s.Handler(c) })
 			if errors.Is(err, ErrSuspended) {
 				return
 			}

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// SendLimit returns the largest size, in bytes, that a message may have after it is converted to the peer's serialization.
+// SendLimit implements Conn.
 func (cn *conn) SendLimit() int {
 	return min(cn.framing.maxPayload(), cn.cfg.HardLimit, cn.cfg.Memory.ConversionLimit())
 }
@@ -20,7 +20,7 @@ func asTooLarge(err error) error {
 	return err
 }
 
-// ReceiveLimit returns the size of the largest message that is accepted from the peer in an open session.
+// ReceiveLimit implements Conn.
 func (cn *conn) ReceiveLimit() int {
 	if raw, ok := cn.framing.(*rawFraming); ok {
 		return min(cn.cfg.MaxMessage, raw.max)
@@ -28,7 +28,7 @@ func (cn *conn) ReceiveLimit() int {
 	return cn.cfg.MaxMessage
 }
 
-// Output implements OutputReporter.
+// Output implements Conn.
 func (cn *conn) Output() Output {
 	out := Output{Unread: int(cn.out.queued.Load()), SoftLimit: cn.cfg.SoftLimit, HardLimit: cn.cfg.HardLimit, Closed: cn.closing.Load()}
 	if cn.kind == RawSocket {

@@ -23,7 +23,7 @@ import (
 // sockets have neither TLS nor a PROXY header.
 type Server struct {
 	// Handler is called for each connection in its own goroutine. When it returns, the connection
-	// is closed as by Conn.Close, unless reading is suspended: see Suspender.
+	// is closed as by Conn.Close, unless reading is suspended: see Conn.ReadOrSuspend.
 	Handler func(Conn)
 	Config  Config
 	// TLS is nil for unencrypted connections. GetCertificate or GetConfigForClient can change

@@ -11,16 +11,6 @@ import (
 // ErrSuspended is returned by ReadOrSuspend instead of blocking. The event loop resumes the reader later.
 var ErrSuspended = errors.New("reading is suspended")
 
-// Suspender is a connection that may be read without a goroutine of its own. The connections of a
-// Server implement it.
-type Suspender interface {
-	// ReadOrSuspend is like ReadMessage, except that a connection in an event loop returns ErrSuspended when it has no
-	// input, or must yield to other connections. The caller must then return from Server.Handler or from resume, and the
-	// connection stays open. The loop later calls resume instead of Server.Handler. resume must call Via().BeforeWait before
-	// it blocks.
-	ReadOrSuspend(resume func()) ([]byte, error)
-}
-
 const (
 	// minImmediateFlushSize is the smallest size of a received message after which the event loop writes the resulting output at once,
 	// while that is still in the CPU cache.
@@ -50,7 +40,7 @@ type loopReader struct {
 	netpoll       *netpollReader // non-nil while the connection waits in Go's poller
 }
 
-// ReadOrSuspend implements Suspender.
+// ReadOrSuspend implements Conn.
 func (cn *conn) ReadOrSuspend(resume func()) ([]byte, error) {
 	l := cn.loop
 	if l == nil {

@@ -60,7 +60,7 @@ func TestStepIsBounded(t *testing.T) {
 	s := &Server{}
 	s.Handler = func(c Conn) {
 		for n := 0; ; n++ {
-			if _, err := c.(Suspender).ReadOrSuspend(func() { s.Handler(c) }); err != nil {
+			if _, err := c.ReadOrSuspend(func() { s.Handler(c) }); err != nil {
 				steps <- n
 				return
 			}
@@ -89,7 +89,7 @@ func TestConnectionLeavesTheLoopAndReturns(t *testing.T) {
 		s := &Server{TLS: tlsOf(cert)}
 		s.Handler = func(c Conn) {
 			for {
-				if _, err := c.(Suspender).ReadOrSuspend(func() { s.Handler(c) }); err != nil {
+				if _, err := c.ReadOrSuspend(func() { s.Handler(c) }); err != nil {
 					return
 				}
 				solo <- c.(*conn).loop.netpoll != nil

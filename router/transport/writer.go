@@ -159,10 +159,17 @@ func (cn *conn) end(err error) {
 	if cn.loop != nil {
 		nc = &cn.loop.stream
 	}
-	if half, ok := nc.(socket.HalfCloser); ok && err == nil && half.CloseWrite() == nil {
-		drain(nc)
+	if err == nil {
+		closeWriteAndDrain(nc)
 	}
 	_ = nc.Close()
+}
+
+// closeWriteAndDrain closes the sending half of nc and drains its input. It does nothing if nc cannot be half-closed.
+func closeWriteAndDrain(nc net.Conn) {
+	if half, ok := nc.(socket.HalfCloser); ok && half.CloseWrite() == nil {
+		drain(nc)
+	}
 }
 
 const (

@@ -132,6 +132,8 @@ func startReplicasLike(t *testing.T, n int, model replica) (all replicas) {
 	return all
 }
 
+func (replicas) CommandLine(string) []string { return nil }
+
 // Look implements ui.Source.
 func (all replicas) Look(context.Context) (*ui.Cluster, error) {
 	out := &ui.Cluster{Name: "shop", Replicas: len(all)}

@@ -85,6 +85,9 @@ type readmeCluster struct {
 	greet   ui.Declaration
 }
 
+// CommandLine implements ui.Source.
+func (readmeCluster) CommandLine(string) []string { return nil }
+
 // Look implements ui.Source.
 func (c readmeCluster) Look(ctx context.Context) (*ui.Cluster, error) {
 	cluster, err := c.routers.Look(ctx)

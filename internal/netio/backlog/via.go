@@ -13,12 +13,6 @@ type Flusher interface {
 	Flush(now bool)
 }
 
-// EncodedSender is a connection that can queue an encoded message, and postpone the write until the sending goroutine
-// flushes via, its batch of pending writes.
-type EncodedSender interface {
-	SendEncodedVia(via *Via, message []byte) error
-}
-
 // Via batches the writes caused by a goroutine that reads a connection. The reader passes its Via with each message that it
 // sends in response to its input. The destination then need not wake its writer goroutine, because the reader flushes all
 // destinations before it reads again or waits. After one received message the reader does the writes itself; after several

@@ -68,6 +68,8 @@ type peer struct {
 	why                   string
 }
 
+func (*peer) BeginRoundTrip()            {}
+func (*peer) OpenRoundTrips() int        { return 0 }
 func (p *peer) Attach(w *Watch)          { p.watch.Store(w) }
 func (p *peer) Watch() *Watch            { return p.watch.Load() }
 func (p *peer) ProbeEvery(time.Duration) {}

@@ -27,21 +27,13 @@ type Conn interface {
 	// CanPing reports whether the client is known to answer pings.
 	CanPing() bool
 	Ping()
+	// BeginRoundTrip queues a ping behind all output, so that its pong shows that the client has read that output. If the
+	// client cannot be pinged, the round trip never ends.
+	BeginRoundTrip()
+	// OpenRoundTrips returns how many of these pings the client has not answered.
+	OpenRoundTrips() int
 	// Drop ends the connection of a silent client.
 	Drop(why string)
-}
-
-// Source is a connection that supports liveness checks.
-type Source interface {
-	Liveness() Conn
-}
-
-// Of returns the interface for liveness checks of conn, or nil if conn is not a connection of package transport.
-func Of(conn any) Conn {
-	if c, ok := conn.(Source); ok {
-		return c.Liveness()
-	}
-	return nil
 }
 
 // Callee is the session whose connection the Monitor checks for liveness. Its methods are called by one goroutine at a time.

@@ -18,11 +18,7 @@ type command struct {
 // command builds the command line for verb, and returns it as a one-element slice. It returns nil if the Source offers no
 // such command, or if the line could not be pasted into a shell safely.
 func (h *hub) command(purpose, verb string, arguments ...string) []command {
-	source, known := h.source.(view.CommandSource)
-	if !known {
-		return nil
-	}
-	words := source.CommandLine(verb)
+	words := h.source.CommandLine(verb)
 	if words == nil {
 		return nil
 	}

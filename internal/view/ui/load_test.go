@@ -16,6 +16,8 @@ import (
 // staticCluster is a Source with three routers that report the same procedures.
 type staticCluster struct{ line []byte }
 
+func (staticCluster) CommandLine(string) []string { return nil }
+
 func (l staticCluster) Look(context.Context) (*Cluster, error) {
 	out := &Cluster{Name: "shop", Replicas: 3}
 	for i := range 3 {

@@ -27,6 +27,8 @@ type fiveRouters struct {
 	streams map[string]*io.PipeWriter
 }
 
+func (*fiveRouters) CommandLine(string) []string { return nil }
+
 func (f *fiveRouters) Look(context.Context) (*Cluster, error) {
 	out := &Cluster{Name: "shop", Replicas: 5}
 	for i := range 5 {

@@ -13,6 +13,8 @@ import (
 // unreachableCluster is a Source whose Look always fails.
 type unreachableCluster struct{}
 
+func (unreachableCluster) CommandLine(string) []string { return nil }
+
 func (unreachableCluster) Look(context.Context) (*Cluster, error) {
 	return nil, errors.New("no route to it")
 }

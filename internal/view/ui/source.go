@@ -13,6 +13,12 @@ import (
 type Source interface {
 	// Look returns the cluster's current routers and declarations. The Server calls it every few seconds.
 	Look(ctx context.Context) (*Cluster, error)
+	// CommandLine returns the first words of the shell command that runs the subcommand verb, such as "top", so that the page
+	// can suggest it. It returns nil if the user's command-line tool lacks that subcommand.
+	//
+	// For the verbs calls, events, rebalance, switchover and top, the words select the cluster. For drain, undrain and
+	// explain, the caller appends a resource and its namespace. For describe, it appends the name of a router.
+	CommandLine(verb string) []string
 }
 
 // Cluster describes a set of routers with the information that a Source provides, for example from Kubernetes.

@@ -22,7 +22,7 @@ func (c *bareConn) Send(m *wamp.Message) error {
 	return nil
 }
 
-func (c *bareConn) SendEncoded(b []byte) error {
+func (c *bareConn) SendEncodedVia(_ *backlog.Via, b []byte) error {
 	c.buf = append(c.buf[:0], b...)
 	return nil
 }

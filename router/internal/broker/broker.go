@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/loglimit"
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
@@ -26,6 +27,11 @@ type Realm interface {
 	RemoveTestament(session wamp.ID, number uint64)
 	AbsentSince() time.Time
 	ConfirmRevocation() error
+	NewSubscriptionID(match cluster.Match, topic string) wamp.ID
+	AnswerVia() *backlog.Via
+	Session(id wamp.ID) (cluster.SessionInfo, bool)
+	Members() (self string, others map[string]string)
+	AwaitDelivery(topic string, calls bool)
 }
 
 // Config configures the broker of one realm on one replica.

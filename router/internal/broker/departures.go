@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -30,14 +29,6 @@ const (
 
 	leavingOption, lastEventOption = "leaving", "last"
 )
-
-// membership is implemented by a Realm that spans several routers.
-type membership interface {
-	Members() (self string, others map[string]string)
-	AwaitDelivery(topic string, calls bool)
-}
-
-var _ membership = (*cluster.Realm)(nil)
 
 // peerTracker tracks the other routers of a realm with an event history, to detect when a router leaves and its last events
 // may be lost.
@@ -71,14 +62,13 @@ const (
 // MembersChanged must be called when a router may have joined or left the cluster. It schedules a check for lost history
 // events for each router that has left, and returns quickly.
 func (b *Broker) MembersChanged() {
-	realm, ok := b.realm.(membership)
 	d := &b.peerTracker
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !ok || d.shutdownAnnounced || len(b.history.Load().topics) == 0 && len(d.peers) == 0 {
+	if d.shutdownAnnounced || len(b.history.Load().topics) == 0 && len(d.peers) == 0 {
 		return
 	}
-	self, others := realm.Members()
+	self, others := b.realm.Members()
 	stagger := reportStagger
 	for id, replica := range others {
 		d.peer(id).replica = replica
@@ -168,11 +158,11 @@ func (b *Broker) Leave() {
 	for _, id := range ids {
 		b.checkDeparture(id)
 	}
-	if realm, ok := b.realm.(membership); ok && len(ids) > 0 {
-		self, _ := realm.Members()
+	if len(ids) > 0 {
+		self, _ := b.realm.Members()
 		last := wampext.Position{}.With(b.sequencer.ownRouterID, b.acceptedPosition().Of(b.sequencer.ownRouterID))
 		b.realm.Publish(summaryEvent(map[string]any{leavingOption: self, lastEventOption: last.Exact()}))
-		realm.AwaitDelivery(historySummaryTopic, true)
+		b.realm.AwaitDelivery(historySummaryTopic, true)
 	}
 }
 

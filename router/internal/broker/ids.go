@@ -13,13 +13,6 @@ type topicName struct {
 
 func (s *subscription) name() topicName { return topicName{s.match, s.uri} }
 
-// subscriptionIDs is implemented by a Realm that allocates the cluster-wide (public) ids of subscriptions.
-type subscriptionIDs interface {
-	NewSubscriptionID(match cluster.Match, topic string) wamp.ID
-}
-
-var _ subscriptionIDs = (*cluster.Realm)(nil)
-
 // assignIDs sets the public id of the new subscription s, and the id that its client receives. Called with c.mu held.
 func (c *Client) assignIDs(s *subscription) {
 	s.publicID = c.broker.publicID(s.name())
@@ -36,10 +29,8 @@ func (b *Broker) publicID(name topicName) wamp.ID {
 	if id, known := b.knownPublicID(name); known {
 		return id
 	}
-	if realm, ok := b.realm.(subscriptionIDs); ok {
-		if id := realm.NewSubscriptionID(name.match, name.uri); id != 0 {
-			return id
-		}
+	if id := b.realm.NewSubscriptionID(name.match, name.uri); id != 0 {
+		return id
 	}
 	return cluster.SubscriptionID(b.name, name.match, name.uri)
 }

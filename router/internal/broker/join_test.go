@@ -9,6 +9,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
@@ -62,6 +63,16 @@ func (*realm) AbsentSince() time.Time { return time.Time{} }
 
 func (*realm) ConfirmRevocation() error { return nil }
 
+func (*realm) NewSubscriptionID(cluster.Match, string) wamp.ID { return 0 }
+
+func (*realm) AnswerVia() *backlog.Via { return nil }
+
+func (*realm) Session(wamp.ID) (cluster.SessionInfo, bool) { return cluster.SessionInfo{}, false }
+
+func (*realm) Members() (self string, others map[string]string) { return "", nil }
+
+func (*realm) AwaitDelivery(string, bool) {}
+
 func (r *realm) SetTestament(t cluster.Testament) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -95,9 +106,12 @@ type joined struct {
 	last wamp.ID
 }
 
-func (j *joined) Handle(*wamp.Message) {}
-func (j *joined) Forget()              {}
-func (j *joined) Leave()               {}
+// idleHandler is a session.Handler that does nothing, because the test calls the Client itself.
+type idleHandler struct{ wamptest.Handler }
+
+func (idleHandler) Handle(*wamp.Message) {}
+func (idleHandler) Forget()              {}
+func (idleHandler) Leave()               {}
 
 // role returns a role with the given permissions. Without any, the role may publish, subscribe and disclose everywhere.
 func role(name string, permissions ...v1alpha1.Permission) v1alpha1.Role {
@@ -127,7 +141,7 @@ func (l *fakeRouter) Join(s *session.Session, _ session.Hello) (session.Handler,
 	s.ID, s.Realm, s.Access = wamp.RandomID(), "realm1", &l.access
 	s.Identity = auth.Identity{AuthID: "id-of-" + l.as.Name, Role: l.access.Load().Role(l.as.Name)}
 	l.peer = &joined{Client: l.broker.Join(s), conn: l.conn}
-	return l.peer, nil
+	return idleHandler{}, nil
 }
 
 // join returns the broker's side of an open session that has announced all features.

@@ -15,8 +15,6 @@ type realmWithSession struct {
 	open wamp.ID
 }
 
-var _ sessionLister = realmWithSession{}
-
 func (r realmWithSession) Session(id wamp.ID) (cluster.SessionInfo, bool) {
 	return cluster.SessionInfo{}, id == r.open
 }

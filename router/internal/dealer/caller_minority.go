@@ -6,7 +6,7 @@ import "github.com/wamp-operator/wamp-operator/router/wamp"
 // implements calls.LocalCaller.
 func (c *call) RefusedInMinority() {
 	c.client.dealer.NoteRefusedInMinority(c.client.session.ID)
-	c.client.session.RefusedInMinority()
+	c.client.session.RefusedInMinority.Store(true)
 }
 
 // NoteRefusedInMinority records that a session's request was refused because this router cannot reach a majority of the

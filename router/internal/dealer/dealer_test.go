@@ -72,7 +72,12 @@ type joined struct {
 	conn *wamptest.Conn
 }
 
-func (j *joined) Handle(*wamp.Message) {}
+// idleHandler is a session.Handler that does nothing, because the test calls the Client itself.
+type idleHandler struct{ wamptest.Handler }
+
+func (idleHandler) Handle(*wamp.Message) {}
+func (idleHandler) Forget()              {}
+func (idleHandler) Leave()               {}
 
 // fakeRouter is a session.Router that admits one session with all permissions.
 type fakeRouter struct {
@@ -92,7 +97,7 @@ func (l *fakeRouter) Join(s *session.Session, _ session.Hello) (session.Handler,
 	s.ID, s.Realm, s.Access = wamp.RandomID(), "realm1", &l.access
 	s.Identity, _ = l.access.Load().Admit(s.JoinContext(), &auth.Attempt{Guest: "someone"})
 	l.peer = &joined{l.dealer.Join(s), l.conn}
-	return l.peer, nil
+	return idleHandler{}, nil
 }
 
 // join returns the dealer's side of an open session. The test acts as its reading goroutine.

@@ -132,7 +132,7 @@ func (req *request) refuseClient(r *session.Refusal) {
 func (req *request) closeInMinority() {
 	minority := req.server.cfg.Minority
 	lacksAuthorizer := req.authorizerIsDown() && minority != nil && minority()
-	if lacksAuthorizer || req.exchange.refusedInMinority.Load() {
+	if lacksAuthorizer || req.session.RefusedInMinority.Load() {
 		req.w.Header().Set("Connection", "close")
 	}
 }

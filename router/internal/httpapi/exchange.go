@@ -1,10 +1,7 @@
 package httpapi
 
 import (
-	"context"
-	"io"
 	"strings"
-	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
@@ -16,19 +13,12 @@ import (
 // exchange implements session.Conn for the session of one HTTP request. It stores the first answer that the dealer or broker
 // sends.
 type exchange struct {
+	session.ConnDefaults
 	info           *transport.Info
 	via            backlog.Via
 	responseMemory *responseReservation
 	answers        chan *answer // has a capacity of 1
-
-	refusedInMinority atomic.Bool
 }
-
-var _ session.MinorityObserver = (*exchange)(nil)
-
-// RefusedInMinority records that the call was refused because this router is on the minority side of a network partition. It
-// implements session.MinorityObserver.
-func (e *exchange) RefusedInMinority() { e.refusedInMinority.Store(true) }
 
 // answer is a RESULT, a PUBLISHED or an ERROR.
 type answer struct {
@@ -69,26 +59,7 @@ func (e *exchange) Send(m *wamp.Message) error {
 // SendVia implements session.Conn.
 func (e *exchange) SendVia(_ *backlog.Via, m *wamp.Message) error { return e.Send(m) }
 
-// SendEncoded implements session.Conn. It does nothing, because only events are sent already encoded.
-func (e *exchange) SendEncoded([]byte) error { return nil }
-
-// Output implements transport.OutputReporter.
-func (e *exchange) Output() transport.Output { return transport.UnbufferedOutput() }
-
 // Format, Info and Via implement session.Conn.
 func (e *exchange) Format() wamp.Format   { return wamp.JSON }
 func (e *exchange) Info() *transport.Info { return e.info }
 func (e *exchange) Via() *backlog.Via     { return &e.via }
-
-// The other methods of session.Conn do nothing, because the session of an HTTP request reads no messages and has no send
-// queue.
-func (e *exchange) ReadMessage() ([]byte, error)          { return nil, io.EOF }
-func (e *exchange) Wake()                                 {}
-func (e *exchange) Left()                                 {}
-func (e *exchange) Joined()                               {}
-func (e *exchange) Full() bool                            { return false }
-func (e *exchange) WaitRoom(context.Context) error        { return nil }
-func (e *exchange) PeerClosed() bool                      { return false }
-func (e *exchange) Close()                                {}
-func (e *exchange) CloseWith(transport.CloseCode, string) {}
-func (e *exchange) OnEnd(func(why error) *wamp.Message)   {}

@@ -32,11 +32,6 @@ type resultStream struct {
 	lastBlockSize int
 }
 
-var _ interface {
-	transport.LagReporter
-	transport.SpareBufferReporter
-} = (*resultStream)(nil)
-
 func newResultStream(x *exchange, cfg *Config, end func(error)) *resultStream {
 	return &resultStream{stream: newStream(x, "", cfg, end), slowDownBytes: (cfg.MaxBacklog - cfg.MaxBody) / 4}
 }
@@ -68,14 +63,14 @@ func (s *resultStream) Send(m *wamp.Message) error {
 // SendVia implements session.Conn.
 func (s *resultStream) SendVia(_ *backlog.Via, m *wamp.Message) error { return s.Send(m) }
 
-// FarBehind implements transport.LagReporter.
+// FarBehind implements session.Conn.
 func (s *resultStream) FarBehind() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.bytes > s.softLimit && (s.bytes > s.slowDownBytes || s.responseMemory.pool.underMemoryPressure())
 }
 
-// SpareBuffer implements transport.SpareBufferReporter.
+// SpareBuffer implements session.Conn.
 func (s *resultStream) SpareBuffer() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -95,8 +95,8 @@ func (s *stream) format(m *wamp.Message) (text []byte) {
 // SendVia implements session.Conn.
 func (s *stream) SendVia(_ *backlog.Via, m *wamp.Message) error { return s.Send(m) }
 
-// SendEncoded implements session.Conn.
-func (s *stream) SendEncoded(message []byte) error {
+// SendEncodedVia implements session.Conn.
+func (s *stream) SendEncodedVia(_ *backlog.Via, message []byte) error {
 	var m wamp.Message
 	if err := wamp.Decode(wamp.JSON, message, &m); err != nil {
 		return err
@@ -111,7 +111,10 @@ func (s *stream) Full() bool {
 	return s.bytes > s.softLimit
 }
 
-// Output implements transport.OutputReporter.
+// FarBehind implements session.Conn.
+func (s *stream) FarBehind() bool { return s.Full() }
+
+// Output implements session.Conn.
 func (s *stream) Output() transport.Output {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -56,7 +56,7 @@ func (m *Meta) sessionKill(a *arguments) (result, error) {
 		return result{}, &cluster.Error{URI: wamp.ErrNoSuchSession, Message: fmt.Sprintf("%d is your own session: leave with GOODBYE", id)}
 	}
 	_, listed := m.realm.Session(id)
-	if !listed && !m.isMoving(a.caller.Realm, id) && !m.isHTTPEventStream(id) {
+	if !listed && !m.connected.IsMoving(a.caller.Realm, id) && !m.isHTTPEventStream(id) {
 		return result{}, noSuchSession(id)
 	}
 	// Broadcast the kill to all routers before sending it to the session's own router. A session that is moving to another
@@ -68,11 +68,6 @@ func (m *Meta) sessionKill(a *arguments) (result, error) {
 		return result{}, nil
 	}
 	return result{}, err
-}
-
-func (m *Meta) isMoving(realm string, id wamp.ID) bool {
-	sessions, ok := m.connected.(MovingSessions)
-	return ok && sessions.IsMoving(realm, id)
 }
 
 // isHTTPEventStream reports whether id belongs to an HTTP event stream, which subscribes without appearing in the session list. The

@@ -25,6 +25,8 @@ func (n *noSessions) Session(id wamp.ID) (*session.Session, *dealer.Client, *bro
 	return nil, nil, nil, false
 }
 
+func (*noSessions) IsMoving(string, wamp.ID) bool { return false }
+
 // A command for a session that has just left is harmless, and so is an undecodable one from a replica of another version.
 func TestOrdersForNobody(t *testing.T) {
 	peers := &noSessions{}

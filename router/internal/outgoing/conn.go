@@ -1,10 +1,8 @@
 package outgoing
 
 import (
-	"context"
-	"io"
-
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -12,6 +10,7 @@ import (
 // conn implements session.Conn for the built-in callee of an HTTP service. It passes each message from the dealer to a
 // callback.
 type conn struct {
+	session.ConnDefaults
 	receive func(*wamp.Message) error
 	info    transport.Info
 	via     backlog.Via
@@ -23,15 +22,9 @@ func (c *conn) Format() wamp.Format                           { return wamp.JSON
 func (c *conn) Info() *transport.Info                         { return &c.info }
 func (c *conn) Via() *backlog.Via                             { return &c.via }
 
-// The other methods of session.Conn do nothing: the callee gets no events, and there is no socket or buffer.
-func (c *conn) SendEncoded([]byte) error              { return nil }
-func (c *conn) ReadMessage() ([]byte, error)          { return nil, io.EOF }
-func (c *conn) Wake()                                 {}
-func (c *conn) Left()                                 {}
-func (c *conn) Joined()                               {}
-func (c *conn) Full() bool                            { return false }
-func (c *conn) WaitRoom(context.Context) error        { return nil }
-func (c *conn) PeerClosed() bool                      { return false }
-func (c *conn) Close()                                {}
-func (c *conn) CloseWith(transport.CloseCode, string) {}
-func (c *conn) OnEnd(func(why error) *wamp.Message)   {}
+// Output implements session.Conn. The callback gets each message on the sender's goroutine.
+func (c *conn) Output() transport.Output {
+	out := transport.UnbufferedOutput()
+	out.Synchronous = true
+	return out
+}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/session"
 )
 
 const (
@@ -134,7 +133,5 @@ func (h *handler) identity() auth.Identity {
 	return *h.expiry.identity
 }
 
-var _ session.TokenHolder = (*handler)(nil)
-
-// TokenExpiry implements session.TokenHolder.
+// TokenExpiry implements session.Handler.
 func (h *handler) TokenExpiry() time.Time { return h.identity().Expires }

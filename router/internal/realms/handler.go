@@ -7,7 +7,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
-	"github.com/wamp-operator/wamp-operator/router/internal/meta"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -38,21 +37,6 @@ type handler struct {
 	// replacement is nil unless the session replaces the client's session at a stopping router.
 	replacement *sessionReplacement
 }
-
-var _ interface {
-	session.Handler
-	session.SubscribePreparer
-	session.PublishObserver
-	session.GoodbyeObserver
-	session.OpenCalls
-	session.CallAdmitter
-	session.CallWithdrawer
-	session.LeaseRenewer
-	session.FirstRequestObserver
-	session.OversizeObserver
-} = (*handler)(nil)
-
-var _ meta.MovingSessions = (*Set)(nil)
 
 // Handle implements session.Handler.
 func (h *handler) Handle(m *wamp.Message) {
@@ -97,25 +81,25 @@ func (h *handler) Handle(m *wamp.Message) {
 	}
 }
 
-// PrepareSubscribe implements session.SubscribePreparer.
+// PrepareSubscribe implements session.Handler.
 func (h *handler) PrepareSubscribe(m *wamp.Message) { h.broker.PrepareSubscribe(m) }
 
-// PublishRefused implements session.PublishObserver.
+// PublishRefused implements session.Handler.
 func (h *handler) PublishRefused(topic, why string) { h.broker.PublishRefused(topic, why) }
 
-// GoodbyeSent implements session.GoodbyeObserver.
+// GoodbyeSent implements session.Handler.
 func (h *handler) GoodbyeSent() {
 	h.recordExitReason("")
 	h.removeFromCluster(h.dealer.GoodbyeSent)
 }
 
-// OpenCalls implements session.OpenCalls.
+// OpenCalls implements session.Handler.
 func (h *handler) OpenCalls() int {
 	calls, _ := h.dealer.OpenCalls()
 	return calls
 }
 
-// ConnectionEnded implements session.GoodbyeObserver.
+// ConnectionEnded implements session.Handler.
 func (h *handler) ConnectionEnded() { h.set.closingConnections.Add(-1) }
 
 // Forget implements session.Handler. It drops all references to the connection's read buffer.

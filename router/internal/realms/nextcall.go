@@ -1,10 +1,6 @@
 package realms
 
-import (
-	"time"
-
-	"github.com/wamp-operator/wamp-operator/router/transport"
-)
+import "time"
 
 const (
 	// nextCallWait is the longest time that a closing session stays open after its last answer, in case the client sends
@@ -68,8 +64,8 @@ func (d *closeDelay) expectsAnotherCall(now time.Time) bool {
 // may read the first ping together with that answer, and send the pong before the program runs. The second ping follows
 // after clientReactionTime, and stays unanswered while the program blocks its event loop. The two round trips overlap.
 func (d *closeDelay) clientIsIdle(now time.Time) bool {
-	conn, ok := d.session.handler.session.Liveness().(transport.RoundTripper)
-	if !ok {
+	conn := d.session.handler.session.Liveness()
+	if conn == nil {
 		return false
 	}
 	if d.pings == 0 || d.pings == 1 && now.Sub(d.pingedAt) >= clientReactionTime {

@@ -5,10 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
-	"github.com/wamp-operator/wamp-operator/router/transport"
 )
-
-var _ transport.RatePolicy = (*handler)(nil)
 
 // RateExempt reports whether limits.rateExempt lists the role of an admitted session.
 func (st *Set) RateExempt(s *session.Session) bool {

@@ -53,7 +53,7 @@ func (s *Session) breakDeadlock() bool {
 	if in.handlerNotReady {
 		timeout = inboxPoll
 	}
-	if s.admitter == nil || time.Since(in.progressAt) < timeout || !s.admitter.HasOpenInvocations() && len(s.protocol.progressive.ids) == 0 && !s.PeerClosed() {
+	if time.Since(in.progressAt) < timeout || !s.handler.HasOpenInvocations() && len(s.protocol.progressive.ids) == 0 && !s.PeerClosed() {
 		return false
 	}
 	for e := in.requests.Back(); e != nil; e = e.Prev() {
@@ -100,10 +100,8 @@ func (s *Session) drainInbox() {
 		}
 		late = true
 		s.dropWaiting(func(r *request) bool { return r.Type != wamp.Publish })
-		if s.admitter != nil {
-			s.markCallsUnanswered()
-			s.admitter.EndCalls()
-		}
+		s.markCallsUnanswered()
+		s.handler.EndCalls()
 		return true
 	})
 }

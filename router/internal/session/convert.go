@@ -10,19 +10,14 @@ import (
 
 // SendLimit returns the maximum size of a message after its conversion to the client's serialization.
 func (s *Session) SendLimit() int {
-	if conn, ok := s.conn.(transport.SendLimiter); ok {
-		return conn.SendLimit()
+	if limit := s.conn.SendLimit(); limit > 0 {
+		return limit
 	}
 	return s.cfg.Memory.ConversionLimit()
 }
 
 // Output returns the state and the limits of the connection's send buffer.
-func (s *Session) Output() transport.Output {
-	if conn, ok := s.conn.(transport.OutputReporter); ok {
-		return conn.Output()
-	}
-	return transport.UnbufferedOutput()
-}
+func (s *Session) Output() transport.Output { return s.conn.Output() }
 
 // Convert returns a payload in the serialization of the client. The error is a transport.ErrTooLarge if the result
 // would exceed SendLimit.

@@ -38,16 +38,7 @@ func (s *Session) MustDefer(via *backlog.Via, m *wamp.Message) bool {
 	return via.TooMuchWork(s.bytesToConvert(&m.Dict, &m.Payload)) && s.canDefer() || s.queue.Load().isRunning()
 }
 
-func (s *Session) canDefer() bool {
-	_, ok := s.conn.(transport.OutputReporter)
-	return ok
-}
-
-// sendBufferState returns the state of the connection's send buffer. It panics if the connection cannot report that, so
-// check canDefer first.
-func (s *Session) sendBufferState() transport.Output {
-	return s.conn.(transport.OutputReporter).Output()
-}
+func (s *Session) canDefer() bool { return !s.Output().Synchronous }
 
 // bytesToConvert returns how many bytes of details and payload are not in the client's serialization.
 func (s *Session) bytesToConvert(details *wamp.Dict, payload *wamp.Payload) (n int) {
@@ -128,7 +119,7 @@ func (s *Session) sendInOrder(via *backlog.Via, m *wamp.Message) error {
 		}
 		return s.conn.SendVia(via, m)
 	}
-	limit := s.sendBufferState().MaxMessage
+	limit := s.Output().MaxMessage
 	if limit > 0 && len(wamp.Append(make([]byte, 0, size), s.format, m)) > limit {
 		return transport.ErrTooLarge
 	}
@@ -150,22 +141,15 @@ func (s *Session) sendEncodedSlowPath(via *backlog.Via, message []byte, check *R
 		}
 	}
 	if !s.mustQueue(via, wamp.Event, len(message)) {
-		return s.writeEncoded(via, message)
+		return s.conn.SendEncodedVia(via, message)
 	}
-	limit := s.sendBufferState().MaxMessage
+	limit := s.Output().MaxMessage
 	if limit > 0 && len(message) > limit {
 		return transport.ErrTooLarge
 	}
 	e := &queuedMessage{encoded: bytes.Clone(message), size: len(message)}
 	e.Type = wamp.Event
 	return s.queueMessage(via, e)
-}
-
-func (s *Session) writeEncoded(via *backlog.Via, message []byte) error {
-	if c, ok := s.conn.(backlog.EncodedSender); ok {
-		return c.SendEncodedVia(via, message)
-	}
-	return s.conn.SendEncoded(message)
 }
 
 // mustQueue reports whether an already converted message must go to the send queue, because earlier messages are queued or
@@ -183,7 +167,7 @@ func (s *Session) mustQueue(via *backlog.Via, t wamp.MessageType, size int) bool
 }
 
 func (s *Session) compresses(size int) bool {
-	return s.compressed && size >= s.sendBufferState().CompressFrom
+	return s.compressed && size >= s.Output().CompressFrom
 }
 
 // prepare returns a message in the client's serialization, or the reason why the client cannot read it.

@@ -23,8 +23,8 @@ func (s *Session) refuseTooDeep(m *wamp.Message, why string) (Step, *Refusal) {
 	case wamp.Publish:
 		if acknowledge, _ := m.Dict.Bool("acknowledge"); acknowledge {
 			s.Refuse(wamp.Publish, m.Request, wamp.ErrInvalidArgument, why)
-		} else if p, ok := s.handler.(PublishObserver); ok {
-			p.PublishRefused(m.URI, why)
+		} else {
+			s.handler.PublishRefused(m.URI, why)
 		}
 	// Turn a YIELD or ERROR into a plain ERROR, so that the caller still gets an answer.
 	default:

@@ -118,8 +118,7 @@ func (s *Session) buildGoodbye(reason, message string) *wamp.Message {
 // answeredAll reports whether the router has answered every call and publication that it has started. The dealer counts a
 // call as open until its answer is sent.
 func (s *Session) answeredAll() bool {
-	h, ok := s.handler.(OpenCalls)
-	return ok && !s.callsEnded && !s.startedRequests.publishing.Load() && h.OpenCalls() == 0
+	return s.handler != nil && !s.callsEnded && !s.startedRequests.publishing.Load() && s.handler.OpenCalls() == 0
 }
 
 // markCallsUnanswered must be called before open calls are ended without an answer. Otherwise GOODBYE could wrongly state that

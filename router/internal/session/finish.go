@@ -41,24 +41,15 @@ func (s *Session) MarksTimeouts() bool { return s.RepeatsCalls() && !s.Crossbar(
 // finishWithin, and the dealer refuses the remaining calls when the session ends.
 func (s *Session) refuseQueuedCalls(reason string) {
 	awaitsAnswers := s.isGoClient && reason == wamp.CloseSystemShutdown
-	handler, ok := s.handler.(CallWithdrawer)
-	if ok && s.RepeatsCalls() && !awaitsAnswers && !s.evicted.Load() {
-		handler.WithdrawCalls()
+	if s.handler != nil && s.RepeatsCalls() && !awaitsAnswers && !s.evicted.Load() {
+		s.handler.WithdrawCalls()
 	}
-}
-
-// OpenCalls is an optional interface of a Handler. The session uses it at GOODBYE to find out whether all calls have been
-// answered.
-type OpenCalls interface {
-	// OpenCalls returns how many calls of the client have no answer.
-	OpenCalls() int
 }
 
 // awaitCalls reports whether the session must stay in the dealer after GOODBYE, because its open calls may still be answered
 // within finishWithin. If so, it schedules a Wake for the next check.
 func (s *Session) awaitCalls() bool {
-	h, ok := s.handler.(OpenCalls)
-	if !s.Finishes() || !ok || s.ctx.Err() != nil || h.OpenCalls() == 0 {
+	if !s.Finishes() || s.handler == nil || s.ctx.Err() != nil || s.handler.OpenCalls() == 0 {
 		return false
 	}
 	now := backlog.Now()

@@ -40,18 +40,12 @@ func (s *Session) admit(router Router, m *wamp.Message) *Refusal {
 	if s.handler, refusal = s.join(router, hello); refusal != nil {
 		return refusal
 	}
-	s.admitter, _ = s.handler.(CallAdmitter)
-	if limiter, ok := s.conn.(transport.RateLimiter); ok {
-		policy, _ := s.handler.(transport.RatePolicy)
-		limiter.SetRatePolicy(policy)
-	}
+	s.conn.SetRatePolicy(s.handler)
 	if refusal := s.sendWelcome(); refusal != nil {
 		return refusal
 	}
 	s.stopHandshake()
-	if c, ok := s.conn.(transport.Suspender); ok {
-		s.suspender, s.resume = c, func() { s.Run(router) }
-	}
+	s.resume = func() { s.Run(router) }
 	s.cfg.Logger.Debug("session joined", "realm", s.Realm, "session", s.ID, "role", s.Identity.Role.Name, "agent", hello.Agent)
 	return nil
 }
@@ -184,7 +178,7 @@ func (s *Session) welcomeDetails() map[string]any {
 		AddressedCalls:     true,
 		Resumes:            true,
 		ReportsActivity:    true,
-		MaxMessageSize:     s.receiveLimit(),
+		MaxMessageSize:     s.conn.ReceiveLimit(),
 		TokenExpiresIn:     s.tokenExpiresIn(),
 	}.Announce(details)
 	if s.Identity.Provider != "" {
@@ -204,15 +198,6 @@ func (s *Session) tokenExpiresIn() time.Duration {
 		return 0
 	}
 	return max(time.Until(s.Identity.Expires), time.Millisecond)
-}
-
-// receiveLimit returns the size of the largest message that the client may send, or 0 if that is not known.
-func (s *Session) receiveLimit() int {
-	limited, ok := s.conn.(transport.ReceiveLimiter)
-	if !ok {
-		return 0
-	}
-	return limited.ReceiveLimit()
 }
 
 func (s *Session) stopHandshake() {

@@ -27,11 +27,3 @@ func (s *Session) Announce(f Features) { s.protocol.Features = f }
 // Handling sets the request that the dealer or the broker handles next, so that an authorizer receives the request's
 // options.
 func (s *Session) Handling(m *wamp.Message) { s.in = *m }
-
-// RefusedInMinority notifies the connection that a call is refused because this router cannot reach a majority of the
-// routers. Only connections of sessions from NewRequest use that. It may be called from any goroutine.
-func (s *Session) RefusedInMinority() {
-	if conn, ok := s.conn.(MinorityObserver); ok {
-		conn.RefusedInMinority()
-	}
-}

@@ -112,7 +112,7 @@ func (m *queuedMessage) continues(refused *queuedMessage) bool {
 
 // queueMessage adds a message to the queue, unless the connection is closed.
 func (s *Session) queueMessage(via *backlog.Via, e *queuedMessage) error {
-	if s.sendBufferState().Closed {
+	if s.Output().Closed {
 		return transport.ErrClosed
 	}
 	e.compresses = s.compresses(e.size)
@@ -211,7 +211,7 @@ func (q *sendQueue) next() *queuedMessage {
 // write converts a message and passes it to the connection, which compresses it.
 func (q *sendQueue) write(via *backlog.Via, e *queuedMessage) (err error) {
 	s := q.session
-	if s.sendBufferState().Closed {
+	if s.Output().Closed {
 		return transport.ErrClosed
 	}
 	if e.needsEncoding() {
@@ -221,7 +221,7 @@ func (q *sendQueue) write(via *backlog.Via, e *queuedMessage) (err error) {
 		defer budget.AcquireEncoder(s.Realm, e.size, e.fromRouterLink).Release()
 	}
 	if e.encoded != nil {
-		return s.writeEncoded(via, e.encoded)
+		return s.conn.SendEncodedVia(via, e.encoded)
 	}
 	if e.Shared != nil {
 		e.Payload, err = e.Shared.Convert()
@@ -249,7 +249,7 @@ func (q *sendQueue) refuse(e *queuedMessage, err error) {
 
 	replacement := e.finish(err)
 	conn := q.session.conn
-	if q.session.sendBufferState().Closed {
+	if q.session.Output().Closed {
 		return // the connection is closed, so all later messages fail too
 	}
 	for _, dropped := range q.dropContinuations(e) {
@@ -291,7 +291,7 @@ func (q *sendQueue) fullFor(size int) bool {
 
 // fullForLocked is like fullFor. Called with mu held.
 func (q *sendQueue) fullForLocked(size int) bool {
-	out := q.session.sendBufferState()
+	out := q.session.Output()
 	return q.fullLocked() && q.bytes-q.messages[0].cost()+size+out.Unread > max(out.SoftLimit, out.HardLimit/callBurstDivisor)
 }
 
@@ -307,7 +307,7 @@ func (q *sendQueue) awaitEncoder(via *backlog.Via, size int) (fits bool) {
 	defer cancel()
 	err := q.waitWhile(ctx, via, func() bool {
 		fits = !q.fullForLocked(size)
-		out := q.session.sendBufferState()
+		out := q.session.Output()
 		return !fits && out.Unread <= out.SoftLimit && !q.reportingFailure && !q.stalled
 	})
 	if err != nil {
@@ -322,7 +322,7 @@ func (q *sendQueue) awaitEncoder(via *backlog.Via, size int) (fits bool) {
 // buffer. Streams are slowed down sooner for these messages than for buffered ones, because converting them to the client's
 // serialization may multiply their size. q may be nil.
 func (q *sendQueue) farBehind() bool {
-	return q != nil && q.check(func(q *sendQueue) bool { return q.bytes > q.session.sendBufferState().SoftLimit })
+	return q != nil && q.check(func(q *sendQueue) bool { return q.bytes > q.session.Output().SoftLimit })
 }
 
 // check evaluates condition with mu held.
@@ -335,7 +335,7 @@ func (q *sendQueue) check(condition func(*sendQueue) bool) bool {
 // fullLocked reports whether messages are queued and, together with the connection's buffer, exceed the connection's soft
 // limit. Called with mu held.
 func (q *sendQueue) fullLocked() bool {
-	out := q.session.sendBufferState()
+	out := q.session.Output()
 	return q.bytes > 0 && q.bytes+out.Unread > out.SoftLimit
 }
 
@@ -354,7 +354,7 @@ func (q *sendQueue) atLimit() bool {
 	if q.reportingFailure || q.bytes <= budget.MaxSmallRequest {
 		return false
 	}
-	out := q.session.sendBufferState()
+	out := q.session.Output()
 	memory := q.session.cfg.Memory
 	lowOnMemory := memory.Limit() > 0 && memory.Used() > memory.Limit()/2
 	behindFirst := q.bytes - q.messages[0].cost()

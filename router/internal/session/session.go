@@ -17,66 +17,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Conn is the part of a connection that a session uses. transport.Conn implements it.
-type Conn interface {
-	Format() wamp.Format
-	Info() *transport.Info
-	ReadMessage() ([]byte, error)
-	Wake()
-	Left()
-	Joined()
-	Via() *backlog.Via
-	Send(m *wamp.Message) error
-	SendVia(via *backlog.Via, m *wamp.Message) error
-	SendEncoded(message []byte) error
-	Full() bool
-	WaitRoom(ctx context.Context) error
-	PeerClosed() bool
-	Close()
-	CloseWith(code transport.CloseCode, reason string)
-	OnEnd(last func(why error) *wamp.Message)
-}
-
-// Router authenticates clients, and provides the Handler of each admitted session.
-type Router interface {
-	// Join handles a HELLO, and returns a Handler or a *Refusal. To admit the client, it sets the session's ID, Realm,
-	// Identity and Access. It runs on the goroutine that reads the connection. It may block until Session.JoinContext ends,
-	// for example to challenge the client with Session.Challenge or to call authenticators.
-	Join(s *Session, hello Hello) (Handler, *Refusal)
-}
-
-// Handler handles the messages of one session in dealer and broker. Its methods are called from the
-// goroutine that reads the connection.
-type Handler interface {
-	// Handle handles one valid message. The message aliases the connection's read buffer: it is
-	// valid only during the call.
-	Handle(m *wamp.Message)
-	// Forget is called after a large message and when the client is quiet, to drop all references to
-	// the read buffer.
-	Forget()
-	// Leave is called once, after the last message.
-	Leave()
-}
-
-// PublishObserver is an optional interface of a Handler that wants to know of publications that are dropped without an
-// ERROR.
-type PublishObserver interface {
-	// PublishRefused is called when a publication is refused because of its content, and its
-	// publisher did not request an acknowledgement.
-	PublishRefused(topic, why string)
-}
-
-// GoodbyeObserver is an optional interface of a Handler that wants to be notified while the session closes.
-type GoodbyeObserver interface {
-	// GoodbyeSent is called in its own goroutine after the router has sent GOODBYE. Messages from
-	// the client are no longer handled. Leave follows after the current message, and may run at the
-	// same time.
-	GoodbyeSent()
-	// ConnectionEnded is called after Leave when the client has answered GOODBYE or the wait for it
-	// is over.
-	ConnectionEnded()
-}
-
 // Config holds the settings that all sessions of a router share.
 type Config struct {
 	// Agent is WELCOME.Details.agent.
@@ -160,6 +100,9 @@ type Session struct {
 	evicted atomic.Bool
 	// saidGoodbye is set when the client ends the session with GOODBYE, while the session is still open.
 	saidGoodbye atomic.Bool
+	// RefusedInMinority is set before a call of the session is refused because this router cannot reach a majority of the
+	// routers. It is for sessions from NewRequest, which are in no session list, and so cannot be told to reconnect elsewhere.
+	RefusedInMinority atomic.Bool
 	// OwnIDs is true if the session gets registration and subscription ids that no other session has. It is declared next to
 	// the other small fields to avoid padding.
 	OwnIDs bool
@@ -182,20 +125,17 @@ type Session struct {
 	startedRequests *startedRequests
 
 	// Only the goroutine that reads the connection uses these fields.
-	deadline           backlog.Moment      // when the handshake times out; 0 before Run
-	handshake          *time.Timer         // fires when the handshake times out; nil after WELCOME
-	joinState          *joinState          // nil outside of Router.Join
-	handler            Handler             // nil before the client is admitted
-	suspender          transport.Suspender // nil before WELCOME
-	resume             func()
+	deadline           backlog.Moment // when the handshake times out; 0 before Run
+	handshake          *time.Timer    // fires when the handshake times out; nil after WELCOME
+	joinState          *joinState     // nil outside of Router.Join
+	handler            Handler        // nil before the client is admitted, and for a session from NewRequest
+	resume             func()         // continues Run after a suspended read; nil before WELCOME
 	lastAnswerDeadline backlog.Moment // deadline for answers after GOODBYE; see awaitCalls
 	// closeError is the WebSocket close frame for a client that has violated the protocol, or nil.
-	closeError *transport.CloseError
-	in         wamp.Message
-	frame      []byte // the raw bytes of the current message, which its decoded form points into
-	inbox      *inbox
-	// admitter is the session's Handler if that implements CallAdmitter, with which it can delay CALLs. Otherwise it is nil.
-	admitter      CallAdmitter
+	closeError    *transport.CloseError
+	in            wamp.Message
+	frame         []byte // the raw bytes of the current message, which its decoded form points into
+	inbox         *inbox
 	requests      uint32 // number of requests read; see Requests
 	leaveCalled   bool   // handler.Leave was called
 	connReused    bool   // the connection had a session before
@@ -215,7 +155,7 @@ func New(ctx context.Context, cfg Config, conn Conn) *Session {
 // newSession implements New. reused is true if the connection has had an earlier session.
 func newSession(ctx context.Context, cfg Config, conn Conn, reused bool) *Session {
 	s := &Session{cfg: cfg.withDefaults(), conn: conn, format: conn.Format(), ctx: ctx, connReused: reused}
-	s.compressed = s.canDefer() && s.sendBufferState().CompressFrom > 0
+	s.compressed = conn.Output().CompressFrom > 0
 	// Register the callback only when s is fully initialized, since it may run at once.
 	conn.OnEnd(s.closingMessage)
 	return s
@@ -249,8 +189,8 @@ func (s *Session) end(farewell *wamp.Message) (again bool) {
 	from := s.protocol.Closed()
 	s.endKind = classifyEnd(from, farewell)
 	s.leave()
-	if p, ok := s.handler.(GoodbyeObserver); ok {
-		p.ConnectionEnded()
+	if s.handler != nil {
+		s.handler.ConnectionEnded()
 	}
 	if farewell == nil || from == leaving || from == closed || s.betweenSessions(from) {
 		return false
@@ -288,7 +228,7 @@ func (s *Session) serve(router Router) (farewell *wamp.Message, suspended bool) 
 		case Ignore:
 			if s.protocol.phase.Load() == leaving && !s.leaveCalled && !s.awaitCalls() {
 				s.leave()
-				if h, ok := s.handler.(OpenCalls); s.Finishes() && ok && h.OpenCalls() == 0 {
+				if s.Finishes() && s.handler != nil && s.handler.OpenCalls() == 0 {
 					_ = s.sendInOrder(nil, goodbye(wamp.CloseGoodbyeAndOut))
 				}
 			}
@@ -380,8 +320,8 @@ func (s *Session) receive(m *wamp.Message) (Step, *Refusal) {
 }
 
 func (s *Session) readMessage() ([]byte, error) {
-	if s.suspender != nil {
-		return s.suspender.ReadOrSuspend(s.resume)
+	if s.resume != nil {
+		return s.conn.ReadOrSuspend(s.resume)
 	}
 	return s.conn.ReadMessage()
 }
@@ -390,10 +330,8 @@ func (s *Session) readMessage() ([]byte, error) {
 func (s *Session) readFailed(err error) *Refusal {
 	var broken *transport.ProtocolError
 	if errors.As(err, &broken) {
-		message := broken.Oversized
-		observer, observes := s.handler.(OversizeObserver)
-		if message != nil && observes && !s.leaveCalled {
-			observer.OnOversizedMessage(message)
+		if broken.Oversized != nil && s.handler != nil && !s.leaveCalled {
+			s.handler.OnOversizedMessage(broken.Oversized)
 		}
 		return &Refusal{URI: wamp.ErrProtocolViolation, Message: broken.Reason}
 	}
@@ -421,8 +359,8 @@ func (s *Session) Kill(reason, message string) {
 		}
 		s.refuseQueuedCalls(reason)
 		s.sendGoodbye(reason, message)
-		if p, ok := s.handler.(GoodbyeObserver); ok {
-			go p.GoodbyeSent()
+		if s.handler != nil {
+			go s.handler.GoodbyeSent()
 		}
 		s.Wake()
 		s.afterDeferred(func() { time.AfterFunc(s.cfg.GoodbyeTimeout, s.conn.Close) })
@@ -499,7 +437,7 @@ func (s *Session) SendEncoded(message []byte) error {
 		return s.sendEncodedSlowPath(nil, message, &ReadabilityCheck{})
 	}
 	defer s.gate.leave()
-	return s.conn.SendEncoded(message)
+	return s.conn.SendEncodedVia(nil, message)
 }
 
 // SendEncodedVia writes an event that is already encoded in the client's serialization. It may postpone the write until via,
@@ -518,7 +456,7 @@ func (s *Session) SendSharedEvent(via *backlog.Via, message []byte, check *Reada
 		return s.sendEncodedSlowPath(via, message, check)
 	}
 	defer s.gate.leave()
-	return s.writeEncoded(via, message)
+	return s.conn.SendEncodedVia(via, message)
 }
 
 // OnlyCopies reports whether sending a message only copies it to the connection, without compressing, checking or queuing it.
@@ -533,19 +471,12 @@ func (s *Session) Full() bool { return s.queue.Load().full() || s.conn.Full() }
 
 // FarBehind reports whether the client has so much to read that the callees of its progressive results must be slowed down.
 func (s *Session) FarBehind() bool {
-	if s.queue.Load().farBehind() {
-		return true
-	}
-	if c, ok := s.conn.(transport.LagReporter); ok {
-		return c.FarBehind()
-	}
-	return s.conn.Full()
+	return s.queue.Load().farBehind() || s.conn.FarBehind()
 }
 
 // CanBuffer reports whether size more bytes can wait for the client without endangering its connection or the router's memory.
 func (s *Session) CanBuffer(size int64) bool {
-	c, ok := s.conn.(transport.SpareBufferReporter)
-	return ok && c.SpareBuffer() >= size && !s.queue.Load().farBehind()
+	return s.conn.SpareBuffer() >= size && !s.queue.Load().farBehind()
 }
 
 // WaitRoom blocks until the session's send queue and send buffer have room again, the connection ends, or ctx ends.

@@ -20,6 +20,7 @@ import (
 // fakeRouter is a Router that admits every client, but requires a ticket for the realm "locked" and refuses the realm "nowhere".
 // It counts messages and departures.
 type fakeRouter struct {
+	wamptest.Handler
 	access        atomic.Pointer[auth.Realm]
 	handled, left int
 }
@@ -45,6 +46,7 @@ func (l *fakeRouter) Join(s *session.Session, hello session.Hello) (session.Hand
 			return nil, &session.Refusal{URI: wamp.ErrAuthenticationDenied, Message: "no"}
 		}
 	}
+	l.Refuse = s.Refuse
 	s.ID, s.Realm, s.Access = 7, hello.Realm, &l.access
 	s.Identity, _ = l.access.Load().Admit(s.JoinContext(), &auth.Attempt{Guest: "someone"})
 	return l, nil

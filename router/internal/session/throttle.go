@@ -54,7 +54,7 @@ func (t *Throttle) Pace(ctx context.Context, via *backlog.Via, receiver *Session
 		_ = receiver.awaitQueueSpace(ctx, (*sendQueue).congestedLocked)
 		return
 	}
-	conn, ok := receiver.conn.(transport.DrainWaiter)
+	conn, ok := receiver.conn.(transport.Conn) // only a socket shows how fast its client reads
 	if !ok || !receiver.Full() || t.exhausted.Load() {
 		t.Wait(ctx, via, receiver, limit)
 		return

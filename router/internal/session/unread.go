@@ -22,11 +22,10 @@ func (s *Session) MayStayUnread() bool {
 }
 
 func (s *Session) tokenExpiresSoon() bool {
-	holder, ok := s.handler.(TokenHolder)
-	if !ok {
+	if s.handler == nil {
 		return false
 	}
-	expiry := holder.TokenExpiry()
+	expiry := s.handler.TokenExpiry()
 	return !expiry.IsZero() && time.Until(expiry) < tokenRenewalMargin
 }
 
@@ -38,8 +37,7 @@ func (s *Session) mayMissPongs() bool {
 	if s.conn.Info().Protocol != transport.WebSocket {
 		return false
 	}
-	sender, ok := s.conn.(transport.HeartbeatSender)
-	return ok && !sender.SendsHeartbeats() || s.needsOwnPongs()
+	return s.conn.LacksHeartbeats() || s.needsOwnPongs()
 }
 
 // needsOwnPongs reports whether the client's WebSocket library is known to ping by default, and to close the connection unless a

@@ -21,6 +21,7 @@ import (
 // simClient connects a client of package servicetest to a router. It is the servicetest.Conn of that client, and the
 // session.Router and session.Handler of its session.
 type simClient struct {
+	wamptest.Handler
 	w        *simEdits
 	node     *simNode
 	id       wamp.ID
@@ -111,6 +112,7 @@ func (c *simClient) revoke(k registry.RecordKey) {
 // Join implements session.Router.
 func (c *simClient) Join(joined *session.Session, _ session.Hello) (session.Handler, *session.Refusal) {
 	c.inbox = joined
+	c.Refuse = joined.Refuse
 	joined.ID = c.id
 	joined.Realm = "realm1"
 	joined.Access = &c.w.routers[c.node].access

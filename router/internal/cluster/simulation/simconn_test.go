@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/session"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -15,6 +17,7 @@ import (
 // simConn is the connection of a client to its router, as a session.Conn in an event loop. Messages take no time. The
 // router reads one in each event, and the client reads after the event in which the router has written.
 type simConn struct {
+	session.ConnDefaults
 	node *simNode
 	// receive passes a message to the client.
 	receive func(*wamp.Message)
@@ -145,7 +148,7 @@ func (c *simConn) deliver(message []byte) {
 	}
 }
 
-// The remaining methods implement session.Conn and transport.Suspender.
+// The remaining methods implement session.Conn.
 
 func (c *simConn) ReadMessage() ([]byte, error) { return c.ReadOrSuspend(c.resume) }
 
@@ -167,12 +170,12 @@ func (c *simConn) ReadOrSuspend(resume func()) ([]byte, error) {
 	return m.bytes, nil
 }
 
-func (c *simConn) SendEncoded(message []byte) error {
+func (c *simConn) SendEncodedVia(_ *backlog.Via, message []byte) error {
 	c.post(func() { c.deliver(message) })
 	return nil
 }
 
-func (c *simConn) Send(m *wamp.Message) error { return c.SendEncoded(encodeMessage(m)) }
+func (c *simConn) Send(m *wamp.Message) error { return c.SendEncodedVia(nil, encodeMessage(m)) }
 
 func (c *simConn) SendVia(_ *backlog.Via, m *wamp.Message) error { return c.Send(m) }
 
@@ -207,13 +210,7 @@ func (c *simConn) WaitRoom(ctx context.Context) error {
 	}
 }
 
-func (c *simConn) Format() wamp.Format                   { return wamp.MessagePack }
-func (c *simConn) Info() *transport.Info                 { return &c.info }
-func (c *simConn) Via() *backlog.Via                     { return &c.via }
-func (c *simConn) FarBehind() bool                       { return false }
-func (c *simConn) PeerClosed() bool                      { return false }
-func (c *simConn) Joined()                               {}
-func (c *simConn) Left()                                 {}
-func (c *simConn) Close()                                {}
-func (c *simConn) CloseWith(transport.CloseCode, string) {}
-func (c *simConn) OnEnd(func(error) *wamp.Message)       {}
+func (c *simConn) Format() wamp.Format      { return wamp.MessagePack }
+func (c *simConn) Info() *transport.Info    { return &c.info }
+func (c *simConn) Via() *backlog.Via        { return &c.via }
+func (c *simConn) Output() transport.Output { return wamptest.SynchronousOutput() }

@@ -17,6 +17,7 @@ import (
 // simSession is a client with its session at a router. It is also the session.Router and the session.Handler of that
 // session.
 type simSession struct {
+	wamptest.Handler
 	w      *simCluster
 	node   *simNode
 	id     wamp.ID
@@ -74,6 +75,7 @@ func (s *simSession) String() string { return fmt.Sprintf("session %d at %s", s.
 // Join implements session.Router.
 func (s *simSession) Join(joined *session.Session, _ session.Hello) (session.Handler, *session.Refusal) {
 	s.inbox = joined
+	s.Refuse = joined.Refuse
 	joined.ID = s.id
 	joined.Realm = "realm1"
 	joined.Access = simAccess

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/netio/liveness"
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -103,7 +102,7 @@ func TestSlowReaderGetsItsWholeStream(t *testing.T) {
 // sent while the caller reads at full speed.
 func (p downloadPlan) serve(t *testing.T, conn transport.Conn, d *download) {
 	callee := must.Value(wamptest.Enter(t, conn, wamptest.Hello(routertest.Realm, conn.Format()), nil))
-	liveness.Of(conn).Ping() // as the client packages do
+	conn.Liveness().Ping() // as the client packages do
 	content := make([]byte, p.itemSize)
 	must.Value(callee.Register(downloadURI, nil, func(m *wamptest.Message) {
 		go func() {

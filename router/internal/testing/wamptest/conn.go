@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
+	"github.com/wamp-operator/wamp-operator/internal/netio/liveness"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -90,6 +91,9 @@ func (c *Conn) ReadMessage() ([]byte, error) {
 	}
 }
 
+// ReadOrSuspend implements session.Conn. It never suspends.
+func (c *Conn) ReadOrSuspend(func()) ([]byte, error) { return c.ReadMessage() }
+
 // Wake implements session.Conn.
 func (c *Conn) Wake() {
 	select {
@@ -128,8 +132,8 @@ func (c *Conn) Send(m *wamp.Message) error {
 	return c.keep(kept)
 }
 
-// SendEncoded implements session.Conn.
-func (c *Conn) SendEncoded(message []byte) error {
+// SendEncodedVia implements session.Conn: it does not wait for a flush.
+func (c *Conn) SendEncodedVia(_ *backlog.Via, message []byte) error {
 	kept := &Message{}
 	if err := wamp.Decode(c.format, bytes.Clone(message), &kept.Message); err != nil {
 		return err
@@ -157,6 +161,28 @@ func (c *Conn) Full() bool {
 	defer c.mu.Unlock()
 	return c.room != nil
 }
+
+// FarBehind implements session.Conn.
+func (c *Conn) FarBehind() bool { return c.Full() }
+
+// Output implements session.Conn. A test that needs the session's send queue overrides it.
+func (c *Conn) Output() transport.Output { return SynchronousOutput() }
+
+// SynchronousOutput returns the Output of a connection without a buffer, whose session defers no message.
+func SynchronousOutput() transport.Output {
+	out := transport.UnbufferedOutput()
+	out.Synchronous = true
+	return out
+}
+
+// These methods of session.Conn describe a connection without limits and without checks of liveness.
+func (c *Conn) SendLimit() int                     { return 0 }
+func (c *Conn) ReceiveLimit() int                  { return 0 }
+func (c *Conn) SpareBuffer() int64                 { return 0 }
+func (c *Conn) SetRatePolicy(transport.RatePolicy) {}
+func (c *Conn) AllowPauses()                       {}
+func (c *Conn) Liveness() liveness.Conn            { return nil }
+func (c *Conn) LacksHeartbeats() bool              { return false }
 
 // PeerClosed implements session.Conn.
 func (c *Conn) PeerClosed() bool { return false }

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/netio/liveness"
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
@@ -24,7 +23,7 @@ func joinPinging(t *testing.T, c *routertest.Cluster, hello map[string]any) *wam
 	t.Helper()
 	conn := c.Dial(0, wamp.MessagePack)
 	callee := must.Value(wamptest.Enter(t, conn, wamptest.HelloWith(routertest.Realm, wamp.MessagePack, hello), nil))
-	liveness.Of(conn).Ping()
+	conn.Liveness().Ping()
 	return callee
 }
 
@@ -154,7 +153,7 @@ func TestHeldCalleeGetsPongsOnlyIfItHasPinged(t *testing.T) {
 				conn := c.DialFrom(host, "ws://"+c.Address(0)+"/ws", wamp.MessagePack)
 				callee := must.Value(wamptest.Enter(t, conn, wamptest.Hello(routertest.Realm, wamp.MessagePack), nil))
 				if pings {
-					liveness.Of(conn).Ping()
+					conn.Liveness().Ping()
 				}
 				stream := openStalledStreams(t, c, callee, receiveProgress, 1)[0]
 				go stream.fill()

@@ -1,11 +1,5 @@
 package transport
 
-// OutputReporter is an optional interface of a session.Conn that reports the state of its send buffer. Only with it does a
-// session convert and send messages later on its own goroutine (see Deferred).
-type OutputReporter interface {
-	Output() Output
-}
-
 // Output describes the sending side of a connection. All sizes are in bytes.
 type Output struct {
 	// Unread is the size of the messages that wait for the client. Above SoftLimit the connection is full, and above
@@ -17,6 +11,9 @@ type Output struct {
 	CompressFrom int
 	// Closed is true if the connection accepts no further messages.
 	Closed bool
+	// Synchronous is true if the connection must get each message on the sender's goroutine. Its session then defers no
+	// conversion (see session.Deferred).
+	Synchronous bool
 }
 
 // UnbufferedOutput returns the Output of a connection that has no buffer. Its limits are the defaults of other connections.

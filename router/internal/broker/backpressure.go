@@ -3,18 +3,15 @@ package broker
 import (
 	"context"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/fanout"
 )
 
-// backpressure records whether this router's subscribers kept up when an event was delivered. It implements cluster.Waiter,
+// backpressure records whether this router's subscribers kept up when an event was delivered. It implements events.Waiter,
 // so that publishers on other routers can be slowed down.
 type backpressure struct {
 	slow   *subscription // a subscriber whose send buffer is full, or nil
 	keptUp bool          // true if any subscriber's send buffer had room
 }
-
-var _ events.SlowSubscriber = backpressure{}
 
 // OthersKeepUp reports whether another subscriber on this router keeps up, and would be delayed by a wait for the slow
 // subscriber.

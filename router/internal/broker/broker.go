@@ -13,6 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/fanout"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -199,7 +200,7 @@ func (c *Client) Leave() {
 // Event delivers an event from another router to the local subscribers, and stores it if it is retained or part of a
 // history. It never waits for a client. If a subscriber is slow, it returns a Waiter on which the publisher should wait
 // before its next event; otherwise nil.
-func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
+func (b *Broker) Event(e *cluster.Event) events.Waiter {
 	switch e.Topic {
 	case historySummaryTopic:
 		b.handleAnnouncement(e.Options)

@@ -16,9 +16,16 @@ type Registration struct {
 	Invoke  registry.Policy
 	Flags   registry.RegistrationFlags
 	Session wamp.ID
-	Callee  Callee
+	Callee  RegisteringCallee
 	// Via is the connection whose reader goroutine calls Register, or nil.
 	Via *backlog.Via
+}
+
+// RegisteringCallee has all methods that the cluster needs of a local session with registrations. The registry lies below the
+// packages that declare them, so it stores the session as a registry.CalleeHandle, which these packages convert back.
+type RegisteringCallee interface {
+	calls.Callee
+	control.Callee
 }
 
 // Subscription is the subscription of a session to a topic or a pattern of topics.
@@ -47,7 +54,7 @@ type Host interface {
 	// Event delivers an event from another replica to the local subscribers of its topic. It never blocks, and e is valid
 	// only during the call. If a subscriber is slow, Event returns a Waiter on which the publisher should wait before its
 	// next event.
-	Event(realm string, e *Event) Waiter
+	Event(realm string, e *Event) events.Waiter
 	// Meta is called for each meta event in the cluster, from one goroutine. A realm's events arrive in order, except that a
 	// change of the active callee can overtake events of other kinds.
 	Meta(e *control.MetaEvent)

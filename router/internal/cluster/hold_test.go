@@ -64,7 +64,7 @@ func TestHeldCallsGoOnInOrder(t *testing.T) {
 		var callers []*holdCaller
 		began := time.Now()
 		for i := range 100 {
-			c := &holdCaller{answerChan: make(answerChan, 2)}
+			c := &holdCaller{answerChan: newAnswerChan(2)}
 			callers = append(callers, c)
 			payload := wamp.MustPayload(wamp.MessagePack, []any{fmt.Sprint(i)}, nil)
 			if w := realm.Call(&Call{URI: "x.held", Caller: c, Payload: payload}); w != nil {
@@ -101,9 +101,9 @@ func TestHoldRunsOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, realm := startWithDeclarations(t, held5s(registry.Exact, "x.held"))
 		for range 3 {
-			a, began := make(answerChan, 1), time.Now()
+			a, began := newAnswerChan(1), time.Now()
 			realm.Call(&Call{URI: "x.held", Caller: a})
-			got := <-a
+			got := <-a.got
 			args, _, _ := got.Payload.Decode()
 			if said := args[0].(string); got.Error != wamp.ErrNoSuchProcedure || !strings.Contains(said, "within 5s, the hold") {
 				t.Errorf("error = %s %q, want no_such_procedure with a text that names the hold of 5s", got.Error, said)
@@ -112,7 +112,7 @@ func TestHoldRunsOut(t *testing.T) {
 				t.Errorf("the call failed after %v, want 5s", took)
 			}
 		}
-		other := make(answerChan, 1)
+		other := newAnswerChan(1)
 		realm.Call(&Call{URI: "x.other", Caller: other})
 		if got := other.wait(t); got != wamp.ErrNoSuchProcedure {
 			t.Errorf("a call of a procedure without a hold got %s, want no_such_procedure", got)
@@ -130,7 +130,7 @@ func TestHeldCallIsTakenBack(t *testing.T) {
 		n, realm := startWithDeclarations(t, held5s(registry.Exact, "x.held"))
 		var callers []*holdCaller
 		for range 1000 {
-			c := &holdCaller{answerChan: make(answerChan, 2)}
+			c := &holdCaller{answerChan: newAnswerChan(2)}
 			callers = append(callers, c)
 			realm.Call(&Call{URI: "x.held", Caller: c})
 		}
@@ -172,7 +172,7 @@ func TestPatternsHoldWhatTheyMatch(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			_, realm := startWithDeclarations(t, held5s(test.declared, test.pattern))
-			a := make(answerChan, 1)
+			a := newAnswerChan(1)
 			realm.Call(&Call{URI: "x.held.a", Caller: a})
 			time.Sleep(time.Second)
 			done := make(chan error, 1)
@@ -193,7 +193,7 @@ func TestHeldCallsAreNotOvertaken(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		_, realm := startWithDeclarations(t, held5s(registry.Exact, "x.held"))
-		first, second := make(answerChan, 1), make(answerChan, 1)
+		first, second := newAnswerChan(1), newAnswerChan(1)
 		realm.Call(&Call{URI: "x.held", Caller: first})
 		callee := &echo{name: "callee", fail: ErrBusy}
 		if err := register(t, realm, "x.held", registry.Single, 1, callee); err != nil {
@@ -202,7 +202,7 @@ func TestHeldCallsAreNotOvertaken(t *testing.T) {
 		synctest.Wait()
 		realm.Call(&Call{URI: "x.held", Caller: second})
 		time.Sleep(100 * time.Millisecond)
-		if len(first)+len(second) != 0 {
+		if len(first.got)+len(second.got) != 0 {
 			t.Fatal("a call was answered while the callee was busy, want it to wait")
 		}
 		callee.mu.Lock()

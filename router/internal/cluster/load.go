@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -33,7 +34,7 @@ func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*Procedure
 		if ok {
 			for _, e := range p.Callees().Entries {
 				if e.Handle != nil {
-					load.Callees = append(load.Callees, e.Handle.(Callee))
+					load.Callees = append(load.Callees, calls.CalleeOf(&e))
 				}
 			}
 		}

@@ -14,9 +14,9 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -38,7 +38,7 @@ func testLogger() *slog.Logger {
 
 type silentHost struct{}
 
-func (silentHost) Event(string, *Event) Waiter { return nil }
+func (silentHost) Event(string, *Event) events.Waiter { return nil }
 
 func (silentHost) Changed(registry.ProcedureKey) {}
 
@@ -68,30 +68,23 @@ func (e *echo) Deliver(d *Delivery) error {
 func (e *echo) WaitRoom(context.Context) error { return nil }
 
 // answerChan is a caller that sends a copy of each answer to its channel.
-type answerChan chan *Answer
+type answerChan struct {
+	plainCaller
+	got chan *Answer
+}
 
-func (a answerChan) Open() bool { return true }
-
-func (a answerChan) Sent(uint64) {}
-
-func (a answerChan) Room() Waiter { return nil }
-
-func (a answerChan) Memory() *budget.Budget { return nil }
-
-func (a answerChan) Role() []byte { return nil }
-
-func (a answerChan) Refusal(string) *registry.Error { return nil }
+func newAnswerChan(size int) answerChan { return answerChan{got: make(chan *Answer, size)} }
 
 func (a answerChan) Answer(x *Answer) {
 	c := *x
 	c.Payload = x.Payload.Clone()
-	a <- &c
+	a.got <- &c
 }
 
 func (a answerChan) wait(t *testing.T) string {
 	t.Helper()
 	select {
-	case x := <-a:
+	case x := <-a.got:
 		if x.Error != "" {
 			return x.Error
 		}
@@ -108,7 +101,7 @@ func (a answerChan) wait(t *testing.T) string {
 
 func call(t *testing.T, r *Realm, uri string) string {
 	t.Helper()
-	a := make(answerChan, 1)
+	a := newAnswerChan(1)
 	c := &Call{URI: uri, Caller: a}
 	for {
 		w := r.Call(c)
@@ -121,7 +114,7 @@ func call(t *testing.T, r *Realm, uri string) string {
 	}
 }
 
-func register(t *testing.T, r *Realm, uri string, invoke registry.Policy, session wamp.ID, c Callee) error {
+func register(t *testing.T, r *Realm, uri string, invoke registry.Policy, session wamp.ID, c RegisteringCallee) error {
 	t.Helper()
 	done := make(chan error, 1)
 	r.Register(Registration{URI: uri, Invoke: invoke, Session: session, Callee: c}, func(_ wamp.ID, err error) { done <- err })

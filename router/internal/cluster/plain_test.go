@@ -2,21 +2,21 @@ package cluster
 
 import (
 	"github.com/wamp-operator/wamp-operator/internal/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // plainCallee is embedded by callees that support neither progressive calls nor canceling.
-type plainCallee struct{}
+type plainCallee struct{ idle.Callee }
 
 func (plainCallee) Continue(*Delivery) error { return nil }
 
 func (plainCallee) Interrupt(*Interruption) bool { return false }
 
 func (plainCallee) Release(wamp.ID, Caller) {}
-
-func (plainCallee) Load(wamp.ID) (open, limit int) { return 0, 0 }
 
 func (silentHost) Meta(*control.MetaEvent) {}
 
@@ -35,16 +35,10 @@ func (plainCaller) Open() bool { return true }
 
 func (plainCaller) Sent(uint64) {}
 
-func (plainCaller) Room() Waiter { return nil }
-
 // freeCaller is embedded by callers that may call everything, and whose calls take no memory.
-type freeCaller struct{}
+type freeCaller struct{ calls.CallerDefaults }
 
 func (freeCaller) Memory() *budget.Budget { return nil }
-
-func (freeCaller) Role() []byte { return nil }
-
-func (freeCaller) Refusal(string) *registry.Error { return nil }
 
 func (silentHost) WantsMeta(string, control.MetaKind) bool      { return true }
 func (silentHost) ReceiveNote(*registry.Member, string)         {}

@@ -37,7 +37,7 @@ func TestLostCallWaitsForTheNextCallee(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				n := startStandalone(t)
 				realm := n.Realm("realm1")
-				a, began := make(answerChan, 2), time.Now()
+				a, began := newAnswerChan(2), time.Now()
 				realm.Retry(&Call{URI: "x.lost", Caller: a, Lost: 2})
 				if test.comes > 0 {
 					time.Sleep(test.comes)

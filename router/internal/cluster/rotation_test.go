@@ -44,7 +44,7 @@ func TestMinorityRefusesTheRotationOfTheCluster(t *testing.T) {
 				t.Errorf("%s in the minority: %s, want %s", uri, got, want)
 			}
 		}
-		lost := make(answerChan, 1)
+		lost := newAnswerChan(1)
 		realm.Retry(&Call{URI: "x.cluster", Caller: lost, Lost: 1})
 		if got := lost.wait(t); got != wamp.ErrCanceled {
 			t.Errorf("the retry of a lost call got %s, want %s", got, wamp.ErrCanceled)
@@ -76,11 +76,11 @@ func TestHeldCallOfACalleeOutOfReach(t *testing.T) {
 				if err := register(t, realm, "x.away", registry.First, 1, &echo{name: "away", fail: ErrGone}); err != nil {
 					t.Fatal(err)
 				}
-				a, began := make(answerChan, 1), time.Now()
+				a, began := newAnswerChan(1), time.Now()
 				if w := realm.Call(&Call{URI: "x.away", Caller: a}); w != nil {
 					t.Error("Call returned a Waiter, want a held call not to block its caller")
 				}
-				for len(a) == 0 {
+				for len(a.got) == 0 {
 					time.Sleep(10 * time.Millisecond)
 				}
 				if got := a.wait(t); got != wamp.ErrNoAvailableCallee {

@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -36,7 +37,7 @@ func bare(b *testing.B, r Realm, without ...string) *joined {
 
 type host struct{}
 
-func (host) Event(string, *cluster.Event) cluster.Waiter  { return nil }
+func (host) Event(string, *cluster.Event) events.Waiter   { return nil }
 func (host) Changed(cluster.ProcedureKey)                 {}
 func (host) Pending(func(cluster.Callee, cluster.Caller)) {}
 func (host) Meta(*cluster.MetaEvent)                      {}

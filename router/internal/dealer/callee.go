@@ -108,7 +108,7 @@ func (cl *calleeSide) payloadOf(d *cluster.Delivery) (wamp.Payload, error) {
 }
 
 // Conversion returns the serialization to which Deliver would convert a payload, and the maximum size of the result. If
-// Deliver would convert nothing, it returns its argument and 0. It implements calls.LocalCallee.
+// Deliver would convert nothing, it returns its argument and 0. It implements calls.Callee.
 func (cl *calleeSide) Conversion(from wamp.Format) (to wamp.Format, limit int) {
 	to = cl.session.Format()
 	if to == from || cl.session.FullFor(nil, 0) {

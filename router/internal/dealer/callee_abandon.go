@@ -5,6 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -22,6 +23,7 @@ const (
 
 // abandonedCaller replaces the caller of an invocation whose call has ended. It drops the callee's answers.
 type abandonedCaller struct {
+	calls.CallerDefaults
 	since time.Time
 	// expiry is the timer that ends the unanswered invocation, so that it no longer counts against the callee's concurrency
 	// limit. It is nil if the invocation stays open until the callee answers; see abandonTimeout.
@@ -31,11 +33,7 @@ type abandonedCaller struct {
 func (abandonedCaller) Answer(*cluster.Answer) {}
 func (abandonedCaller) Open() bool             { return false }
 func (abandonedCaller) Sent(uint64)            {}
-func (abandonedCaller) Room() cluster.Waiter   { return nil }
-
-func (abandonedCaller) Memory() *budget.Budget        { return nil }
-func (abandonedCaller) Role() []byte                  { return nil }
-func (abandonedCaller) Refusal(string) *cluster.Error { return nil }
+func (abandonedCaller) Memory() *budget.Budget { return nil }
 
 // abandonInvocation detaches an invocation from its caller, but keeps it open until the callee answers. If the callee
 // cannot answer, the session has reached maxAbandoned or there is no memory, it ends the invocation instead, and a late

@@ -2,15 +2,12 @@ package dealer
 
 import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Calls that wait for a callee are queued in package cluster. This file reports to the cluster how many more calls a callee
 // can accept.
-
-var _ calls.LocalCallee = (*Client)(nil)
 
 // Room returns how many more calls a registration can accept now, or 0 and the error that Deliver would return. Afterwards,
 // Realm.Ended is called once when that number may have grown. Room may be called from any goroutine.

@@ -51,8 +51,8 @@ func TestCalleeThatLeavesDuringTheConversionHasNotReceivedTheCall(t *testing.T) 
 	if !errors.Is(err, cluster.ErrGone) {
 		t.Errorf("Deliver returned %v, want %v", err, cluster.ErrGone)
 	}
-	if sent := types(conn.Sent()); sent != "" || len(caller) > 0 {
-		t.Errorf("the callee was sent %q and the caller %d answers, want nothing", sent, len(caller))
+	if sent := types(conn.Sent()); sent != "" || len(caller.got) > 0 {
+		t.Errorf("the callee was sent %q and the caller %d answers, want nothing", sent, len(caller.got))
 	}
 }
 
@@ -65,8 +65,8 @@ func TestCallWaitsIfTheCalleeBecomesFullDuringTheConversion(t *testing.T) {
 	if !errors.Is(err, cluster.ErrBusy) {
 		t.Errorf("Deliver returned %v, want %v", err, cluster.ErrBusy)
 	}
-	if sent := types(conn.Sent()); sent != "" || len(caller) > 0 {
-		t.Errorf("the callee was sent %q and the caller %d answers, want nothing", sent, len(caller))
+	if sent := types(conn.Sent()); sent != "" || len(caller.got) > 0 {
+		t.Errorf("the callee was sent %q and the caller %d answers, want nothing", sent, len(caller.got))
 	}
 }
 

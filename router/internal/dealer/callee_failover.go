@@ -8,32 +8,24 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-var (
-	_ control.QuiescingCallee = (*Client)(nil)
-	_ election.WorkReporter   = (*Client)(nil)
-	_ election.HandoverCallee = (*Client)(nil)
-	_ control.Pingable        = (*Client)(nil)
-)
-
-// Disconnected implements election.DisconnectingCallee.
+// Disconnected implements election.Callee.
 func (cl *calleeSide) Disconnected() bool {
 	return !cl.session.Open() && !cl.session.SaidGoodbye()
 }
 
 // Unfinished returns the unanswered invocations of a registration. It omits those whose caller stopped waiting before the
-// given time. It implements election.WorkReporter.
+// given time.
 func (cl *calleeSide) Unfinished(registration wamp.ID, ended time.Time) (work election.Work) {
 	return cl.unfinished(func(id wamp.ID, _ wamp.Match, _ string) bool { return id == registration }, ended)
 }
 
 // UnfinishedOf returns the unanswered invocations of all selected registrations. It omits those whose caller stopped waiting
-// before the given time. It implements election.ServiceWorkReporter.
+// before the given time. It implements election.Callee.
 func (cl *calleeSide) UnfinishedOf(selects func(match wamp.Match, uri string) bool, ended time.Time) election.Work {
 	return cl.unfinished(func(_ wamp.ID, match wamp.Match, uri string) bool { return selects(match, uri) }, ended)
 }

@@ -31,7 +31,7 @@ type pauseAfterLongCall struct {
 }
 
 // AwaitGap sets whether a registration briefly accepts no calls after a long call has ended, so that a waiting handover can
-// find the callee idle. It implements election.LongCallTracker, and may be called from any goroutine.
+// find the callee idle. It implements election.Callee, and may be called from any goroutine.
 func (cl *calleeSide) AwaitGap(awaits bool) {
 	cl.mu.Lock()
 	stopped := cl.pausedForHandover()

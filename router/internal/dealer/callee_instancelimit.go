@@ -106,7 +106,7 @@ func (r *registration) capacity() int {
 }
 
 // SharedRoom returns how many more calls the registration's own concurrency limit allows, and how many instanceConcurrency
-// allows. ok is false if there is no such registration. It implements calls.LocalCallee.
+// allows. ok is false if there is no such registration. It implements calls.Callee.
 func (cl *calleeSide) SharedRoom(registration wamp.ID) (own, shared int, ok bool) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()

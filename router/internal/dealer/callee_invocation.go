@@ -84,7 +84,7 @@ func storeInvocationID(caller cluster.Caller, id wamp.ID) {
 		c.invocation.Store(uint64(id))
 		return
 	}
-	remote, ok := caller.(calls.RemoteCaller)
+	remote, ok := caller.(*calls.RemoteCaller)
 	if ok {
 		*remote.Invocation() = id
 	}
@@ -106,7 +106,7 @@ func (cl *calleeSide) invocationID(caller cluster.Caller) wamp.ID {
 	if c != nil {
 		return wamp.ID(c.invocation.Load())
 	}
-	remote, ok := caller.(calls.RemoteCaller)
+	remote, ok := caller.(*calls.RemoteCaller)
 	if ok {
 		return *remote.Invocation()
 	}

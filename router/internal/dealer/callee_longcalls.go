@@ -6,15 +6,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // This file records how long a callee's calls take, so that a handover can decide which calls to wait for. Its unexported
 // functions are called with mu held.
-
-var _ election.LongCallTracker = (*Client)(nil)
 
 // recordCallStart records the start of a call in its registration's statistics of call durations, which handovers use. For a
 // pattern registration, it also stores the duringHandover setting of the called URI in inv.
@@ -67,7 +64,7 @@ func (i *invocation) longCall(id wamp.ID, age time.Duration) longcalls.Call {
 }
 
 // SlowProcedures returns the session's procedures that would delay a handover: their last two calls were slow, and one of
-// those lasted at least the given duration. It implements election.LongCallTracker.
+// those lasted at least the given duration. It implements election.Callee.
 func (cl *calleeSide) SlowProcedures(took time.Duration) (slow []longcalls.Procedure) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -81,7 +78,7 @@ func (cl *calleeSide) SlowProcedures(took time.Duration) (slow []longcalls.Proce
 }
 
 // NoteDelay records in the call log that a call has delayed a handover, with advice on the setting duringHandover. It
-// implements election.LongCallTracker.
+// implements election.Callee.
 func (cl *calleeSide) NoteDelay(call longcalls.Call) {
 	advice := "set duringHandover: Overlap if its calls may finish beside the successor"
 	if call.Stream && !call.History.FinishesStreams {

@@ -38,7 +38,7 @@ func refOf(caller cluster.Caller) CallRef {
 	switch c := caller.(type) {
 	case *call:
 		return CallRef{Caller: c.client.session.ID, Request: c.request}
-	case calls.RemoteCaller:
+	case *calls.RemoteCaller:
 		replica, number := c.Origin()
 		return CallRef{Replica: replica, Number: number}
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/liveness"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -111,7 +110,7 @@ func (cl *calleeSide) WhenResponsive(f func()) {
 }
 
 // Probe pings the callee, and runs the callback when the callee responds. It returns false if the callee cannot be pinged.
-// It implements control.Pingable.
+// It implements control.Callee.
 func (cl *calleeSide) Probe(answered func()) bool {
 	conn := cl.session.Liveness()
 	if conn == nil || conn.Watch() == nil || !conn.CanPing() {
@@ -121,7 +120,7 @@ func (cl *calleeSide) Probe(answered func()) bool {
 	return true
 }
 
-// Drop closes the connection of an unresponsive callee. It implements control.Pingable.
+// Drop closes the connection of an unresponsive callee. It implements control.Callee.
 func (cl *calleeSide) Drop(why string) {
 	conn := cl.session.Liveness()
 	if conn != nil {
@@ -131,10 +130,8 @@ func (cl *calleeSide) Drop(why string) {
 	go cl.session.Expire(why)
 }
 
-var _ control.Suspectable = (*Client)(nil)
-
 // SetLivenessDoubt sets the action to take if the session does not answer its current ping. It implements
-// control.Suspectable.
+// control.Callee.
 func (cl *calleeSide) SetLivenessDoubt(d liveness.SuspicionLevel) {
 	conn := cl.session.Liveness()
 	if conn != nil {

@@ -34,7 +34,7 @@ func TestGiveUpCallsFindsEachLongInvocationOnce(t *testing.T) {
 	}
 	for i, caller := range long {
 		callee.Yield(&wamp.Message{Type: wamp.Yield, Request: wamp.ID(i+1) * longEvery})
-		if got := *caller; len(got) != 1 || !got[0].Lost {
+		if got := caller.got; len(got) != 1 || !got[0].Lost {
 			t.Errorf("long call %d got %+v, want one answer that reports it as lost", i, got)
 		}
 	}

@@ -10,10 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-var _ election.StreamingCallee = (*Client)(nil)
-
 // EndStreams interrupts the given invocations, and sends their callers wamp.error.canceled with reason as its text. It
-// implements election.StreamingCallee, and may be called from any goroutine.
+// implements election.Callee, and may be called from any goroutine.
 func (cl *calleeSide) EndStreams(invocations []wamp.ID, reason string) {
 	var callers []cluster.Caller
 	var ages []time.Duration
@@ -45,7 +43,7 @@ func (cl *calleeSide) EndStreams(invocations []wamp.ID, reason string) {
 const streamOutlastedHandoverText = "the stream was ended because streams of this procedure outlasted failover.finishWithin in a planned handover: open it again"
 
 // GiveUpStream records in the call log that a stream has delayed a handover, and ends the stream after the given delay. It
-// implements election.LongCallTracker, and may be called from any goroutine.
+// implements election.Callee, and may be called from any goroutine.
 func (cl *calleeSide) GiveUpStream(call longcalls.Call, after time.Duration) {
 	cl.NoteDelay(call)
 	end := func() { cl.EndStreams([]wamp.ID{call.ID}, streamOutlastedHandoverText) }

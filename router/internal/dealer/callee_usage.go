@@ -31,7 +31,7 @@ func (r *registration) beginUsage(id wamp.ID, caller cluster.Caller) {
 		r.usage = &routerUsage{byRouter: map[string]*waiting.RouterUsage{}, byInvocation: map[wamp.ID]*waiting.RouterUsage{}}
 	}
 	router := ""
-	if remote, ok := caller.(calls.RemoteCaller); ok {
+	if remote, ok := caller.(*calls.RemoteCaller); ok {
 		router, _ = remote.Origin()
 	}
 	usage := r.usage.byRouter[router]
@@ -55,7 +55,7 @@ func (u *routerUsage) end(id wamp.ID, inv *invocation) {
 }
 
 // Usage returns the load that the calls from one router put on a registration. router is "" for this router. It implements
-// calls.LocalCallee.
+// calls.Callee.
 func (cl *calleeSide) Usage(registration wamp.ID, router string) (usage waiting.RouterUsage) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()

@@ -38,7 +38,7 @@ func addressingDenied(why string) string {
 	return "option " + wampext.CalleeOption + " is not allowed: " + why
 }
 
-// Addressee returns the session id of the callee that the caller chose, or 0. It implements calls.LocalCaller.
+// Addressee returns the session id of the callee that the caller chose, or 0. It implements calls.Caller.
 func (c *call) Addressee() wamp.ID {
 	if c.extras == nil {
 		return 0
@@ -47,7 +47,7 @@ func (c *call) Addressee() wamp.ID {
 }
 
 // AddresseeWithdrawn records that the callee that the caller chose is drained, is leaving or has left. It implements
-// calls.LocalCaller.
+// calls.Caller.
 func (c *call) AddresseeWithdrawn() { c.extras.targetCalleeWithdrawn.Store(true) }
 
 // answerCalleeLookup answers the meta call with which a client lists a procedure's callees in order to call a specific one.

@@ -13,7 +13,7 @@ type endWatchers struct {
 	byCall sync.Map // from *call to func()
 }
 
-// WhenEnded registers f to run when the call ends. It implements calls.LocalCaller.
+// WhenEnded registers f to run when the call ends. It implements calls.Caller.
 func (c *call) WhenEnded(f func()) {
 	watchers := &c.client.dealer.endWatchers
 	watchers.notify(c)

@@ -104,7 +104,7 @@ func (c *call) restoreStartTime(list *departure.Ages) {
 	c.extras.originalStartTime = &since
 }
 
-// InheritedStartTime returns when a repeated call began at the client's previous router. It implements calls.LocalCaller.
+// InheritedStartTime returns when a repeated call began at the client's previous router. It implements calls.Caller.
 func (c *call) InheritedStartTime() time.Time {
 	if c.extras == nil || c.extras.originalStartTime == nil {
 		return time.Time{}

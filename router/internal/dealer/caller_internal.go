@@ -8,12 +8,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // internalCall is a call by the router itself.
 type internalCall struct {
+	calls.CallerDefaults
 	callTracker
 	dealer *Dealer
 	answer chan internalAnswer
@@ -37,15 +39,8 @@ func (e *CallError) Error() string { return e.Err.Error() }
 // Unwrap returns the error without its arguments.
 func (e *CallError) Unwrap() error { return &e.Err }
 
-// Room returns nil, since the router never falls behind in reading its own results. It implements cluster.Caller.
-func (c *internalCall) Room() cluster.Waiter { return nil }
-
 // Memory returns the budget to which copies of the call are charged. It implements cluster.Caller.
 func (c *internalCall) Memory() *budget.Budget { return c.dealer.limits.Calls }
-
-// Role and Refusal return nil, since the router may call every procedure. They implement cluster.Caller.
-func (c *internalCall) Role() []byte                  { return nil }
-func (c *internalCall) Refusal(string) *cluster.Error { return nil }
 
 // Answer implements cluster.Caller.
 func (c *internalCall) Answer(a *cluster.Answer) {

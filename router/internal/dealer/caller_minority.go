@@ -3,7 +3,7 @@ package dealer
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
 // RefusedInMinority records that the call was refused because this router cannot reach a majority of the routers. It
-// implements calls.LocalCaller.
+// implements calls.Caller.
 func (c *call) RefusedInMinority() {
 	c.client.dealer.NoteRefusedInMinority(c.client.session.ID)
 	c.client.session.RefusedInMinority.Store(true)

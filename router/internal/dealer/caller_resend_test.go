@@ -124,8 +124,8 @@ func TestCalleeThatEndsIsLost(t *testing.T) {
 		}
 		end(p)
 		p.Yield(&wamp.Message{Type: wamp.Yield, Request: 1})
-		if len(caller) != 1 || !caller[0].Lost || caller[0].Error != wamp.ErrCanceled {
-			t.Errorf("%s: the caller got %+v, want one canceled error marked as lost", name, caller)
+		if len(caller.got) != 1 || !caller.got[0].Lost || caller.got[0].Error != wamp.ErrCanceled {
+			t.Errorf("%s: the caller got %+v, want one canceled error marked as lost", name, caller.got)
 		}
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -17,8 +16,6 @@ import (
 
 // Calls that wait for a callee are queued in package cluster. This file contains the dealer's queries about those queues,
 // and the methods that the queues call on a waiting call.
-
-var _ calls.LocalCaller = (*call)(nil)
 
 // CallsWait reports whether a call of this session is queued at this router for a callee. It may be called from any
 // goroutine.
@@ -47,14 +44,14 @@ func (cl *callerSide) CallsWaitUntil(t time.Time) bool {
 }
 
 // MayBeNested reports whether the caller's session is handling an invocation, so that this may be a nested call. It implements
-// calls.LocalCaller.
+// calls.Caller.
 func (c *call) MayBeNested() bool {
 	_, invocations := c.client.parent.OpenCalls()
 	return invocations > 0
 }
 
 // FairnessGroup returns the key by which a fair queue groups this call with others. The queue shares the callees' capacity among the
-// groups. It implements calls.LocalCaller.
+// groups. It implements calls.Caller.
 func (c *call) FairnessGroup(by, attribute string) waiting.FairnessGroup {
 	s := c.client.session
 	switch {
@@ -73,7 +70,7 @@ func (c *call) FairnessGroup(by, attribute string) waiting.FairnessGroup {
 }
 
 // RefuseOverloaded sends the error for a call that has waited as long as spec.queue allows. It always returns true, so that
-// the cluster sends no answer itself. It implements calls.LocalCaller.
+// the cluster sends no answer itself. It implements calls.Caller.
 func (c *call) RefuseOverloaded(via *backlog.Via, payload wamp.Payload) bool {
 	if !c.endSilently() {
 		return true

@@ -16,6 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -139,17 +140,17 @@ func joinWithDetails(t testing.TB, d *Dealer, over session.Conn, conn *wamptest.
 }
 
 // answers is a caller that records its answers.
-type answers []cluster.Answer
+type answers struct {
+	calls.CallerDefaults
+	got []cluster.Answer
+}
 
-func (a *answers) Open() bool           { return true }
-func (a *answers) Sent(uint64)          {}
-func (a *answers) Room() cluster.Waiter { return nil }
+func (a *answers) Open() bool  { return true }
+func (a *answers) Sent(uint64) {}
 
-func (a *answers) Memory() *budget.Budget        { return nil }
-func (a *answers) Role() []byte                  { return nil }
-func (a *answers) Refusal(string) *cluster.Error { return nil }
+func (a *answers) Memory() *budget.Budget { return nil }
 
-func (a *answers) Answer(answer *cluster.Answer) { *a = append(*a, *answer) }
+func (a *answers) Answer(answer *cluster.Answer) { a.got = append(a.got, *answer) }
 
 func delivery(caller cluster.Caller) *cluster.Delivery {
 	return &cluster.Delivery{Registration: id, Caller: caller, Payload: wamp.MustPayload(wamp.JSON, []any{1}, nil)}
@@ -194,8 +195,8 @@ func TestInvocationWaitsForRegistered(t *testing.T) {
 	if sent := p.conn.Sent(); types(sent) != "UNREGISTERED" {
 		t.Errorf("sent %s, want UNREGISTERED", types(sent))
 	}
-	if len(caller) != 1 || caller[0].Error != "" {
-		t.Errorf("the caller got %+v, want one result", caller)
+	if len(caller.got) != 1 || caller.got[0].Error != "" {
+		t.Errorf("the caller got %+v, want one result", caller.got)
 	}
 }
 
@@ -246,8 +247,8 @@ func TestHeldInvocationOfARefusedRegistrationIsHandedBack(t *testing.T) {
 	if sent := p.conn.Sent(); types(sent) != "ERROR" || sent[0].URI != wamp.ErrUnavailable {
 		t.Errorf("sent %s, want the error unavailable", types(sent))
 	}
-	if back != maxQueued || len(caller) != 0 {
-		t.Errorf("%d calls were handed back and %d answered, want %d and 0", back, len(caller), maxQueued)
+	if back != maxQueued || len(caller.got) != 0 {
+		t.Errorf("%d calls were handed back and %d answered, want %d and 0", back, len(caller.got), maxQueued)
 	}
 }
 
@@ -268,8 +269,8 @@ func TestLeaveAnswersWhatIsOpenOnce(t *testing.T) {
 	}
 	p.Leave()
 	p.Yield(&wamp.Message{Type: wamp.Yield, Request: 1})
-	if len(caller) != 3 || caller[0].Error != "" || caller[1].Error != wamp.ErrCanceled || caller[2].Error != wamp.ErrCanceled {
-		t.Errorf("the caller got %+v, want one result and two canceled errors", caller)
+	if len(caller.got) != 3 || caller.got[0].Error != "" || caller.got[1].Error != wamp.ErrCanceled || caller.got[2].Error != wamp.ErrCanceled {
+		t.Errorf("the caller got %+v, want one result and two canceled errors", caller.got)
 	}
 	if err := p.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrGone) {
 		t.Errorf("Deliver() after Leave = %v, want ErrGone", err)

@@ -149,7 +149,7 @@ func TestUnsayablePieceOfAWaitingCall(t *testing.T) {
 	if err := p.callee.Continue(&cluster.Delivery{Caller: &waits, Payload: broken}); err != nil {
 		t.Fatal(err)
 	}
-	if _, open := p.callee.OpenCalls(); open != 1 || len(waits) != 1 {
+	if _, open := p.callee.OpenCalls(); open != 1 || len(waits.got) != 1 {
 		t.Errorf("%d invocations are open or wait, want only the first call's", open)
 	}
 }
@@ -172,7 +172,7 @@ func TestCallWithAnUnsayablePieceIsInTheFiguresOfItsCallee(t *testing.T) {
 	p.expect(t, "", "INVOCATION INTERRUPT")
 	var served calllog.Durations
 	p.callee.Served(id).Times.AddTo(&served)
-	if served.Count != 1 || len(caller) != 1 {
-		t.Errorf("the callee's figures have %d calls and the caller has %d answers, want one of each", served.Count, len(caller))
+	if served.Count != 1 || len(caller.got) != 1 {
+		t.Errorf("the callee's figures have %d calls and the caller has %d answers, want one of each", served.Count, len(caller.got))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 )
@@ -57,8 +58,12 @@ func NewMember(id member.ID, replica string) *Member {
 type Link interface {
 	// Full reports whether too many bytes are waiting to be sent.
 	Full() bool
+	// FullFor reports whether a frame of about size bytes should wait. A link keeps room for small frames while large ones fill it.
+	FullFor(size int) bool
 	// WaitRoom blocks until the link is no longer full, or is closed.
 	WaitRoom(ctx context.Context) error
+	// PatientUntil returns the time until which the other router keeps the link even if this process does not run.
+	PatientUntil() time.Time
 }
 
 // Full reports whether too many bytes are waiting to be sent to the member.

@@ -25,8 +25,7 @@ func (t *Table) PeersArePatient(now time.Time) bool {
 		if current == nil || !m.Connected.Load() {
 			return true
 		}
-		l, ok := (*current).(GracePeriodLink)
-		withinTimeout = ok && now.Before(l.PatientUntil())
+		withinTimeout = now.Before((*current).PatientUntil())
 		return withinTimeout
 	})
 	return withinTimeout

@@ -52,7 +52,7 @@ func (r *routing) isAddressed() bool { return r.flags&Addressed != 0 }
 // addressee returns the callee in v whose session the call r names as its target, or nil. It ignores HTTP backends and
 // callees that have left.
 func (rt *Router) addressee(v *registry.CalleeList, r *routing) *registry.Entry {
-	id := r.dealerCall().Addressee()
+	id := r.caller.Addressee()
 	session, listed := rt.table.Sessions.Get(id)
 	if !listed {
 		return nil
@@ -74,10 +74,10 @@ func (rt *Router) refuseAddressed(v *registry.CalleeList, r *routing) bool {
 	case len(v.Entries) > 0 && !v.Open():
 		r.fail(wamp.ErrInvalidArgument, notAPoolMessage(r.uri, v))
 	case e == nil:
-		r.dealerCall().AddresseeWithdrawn()
+		r.caller.AddresseeWithdrawn()
 		r.failAddressee("has not registered the procedure, or has left")
 	case v.Drained(e):
-		r.dealerCall().AddresseeWithdrawn()
+		r.caller.AddresseeWithdrawn()
 		r.failAddressee("is drained (spec.traffic)")
 	case !isReachable(e):
 		r.failAddressee("cannot be reached")
@@ -103,7 +103,7 @@ func (rt *Router) sendToAddressee(p *registry.Procedure, v *registry.CalleeList,
 		return waiting.SendResult{}
 	case waiting.Gone:
 		if e == nil || isReachable(e) {
-			r.dealerCall().AddresseeWithdrawn()
+			r.caller.AddresseeWithdrawn()
 		}
 		r.failAddressee("is leaving, or cannot be reached")
 		return waiting.SendResult{}
@@ -125,5 +125,5 @@ func (rt *Router) offerToAddressee(p *registry.Procedure, v *registry.CalleeList
 // failAddressee fails a call because the callee that it names is not available. fact completes the error message after "the
 // session …, which".
 func (r *routing) failAddressee(fact string) {
-	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf("%q was called at the session %d, which %s", r.uri, r.dealerCall().Addressee(), fact))
+	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf("%q was called at the session %d, which %s", r.uri, r.caller.Addressee(), fact))
 }

@@ -28,7 +28,7 @@ func TestAllocationsOfACallThatDoesNotWait(t *testing.T) {
 		}
 	}
 	check("callee at the same router", 0, func() { b.Call(key.Realm, call) })
-	check("callee at another router", 1, func() { // The one allocation is the remoteCaller.
+	check("callee at another router", 1, func() { // The one allocation is the RemoteCaller.
 		a.Call(key.Realm, call)
 		toB.flush(t, aAtB, b)
 		toA.flush(t, bAtA, a)

@@ -137,7 +137,7 @@ func (rt *Router) refreshCapacity(a *arbiter) (int, waiting.Reason) {
 	rt.arbiters.instances.assign(rt, a, v, e)
 	a.sharesByTime = v.Pool.SharesTime()
 	if a.sharesByTime && v.Pool.Queue.Fairness.By != "" {
-		a.updateRouterUsage(rt, sessionOf(e))
+		a.updateRouterUsage(rt, CalleeOf(e))
 	} else {
 		a.ShareByCallCount()
 	}
@@ -147,7 +147,7 @@ func (rt *Router) refreshCapacity(a *arbiter) (int, waiting.Reason) {
 	if rt.awaitsMajority(nil, v, e) {
 		return 0, waiting.Busy
 	}
-	room, err := sessionOf(e).Room(p.ID)
+	room, err := CalleeOf(e).Room(p.ID)
 	return room, reasonOf(err)
 }
 
@@ -159,7 +159,7 @@ func (rt *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, or
 	// A callee that is paused for a handover still gets the calls that its own open calls may be waiting for. Deliver them
 	// without checking that the caller's router was granted capacity, because none is granted during a pause.
 	case v.Guarded && takesCallbacks(v, e):
-		return rt.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
+		return rt.deliverTo(CalleeOf(e), p, e.Stamp, r, caller)
 	case rt.paused(p, v, e):
 		return waiting.Paused
 	case rt.awaitsMajority(r.writeBatch, v, e):
@@ -170,7 +170,7 @@ func (rt *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, or
 	}
 	key := calleeKey{p.ID, e.Stamp}
 	if rt.arbiters.count.Load() == 0 || rt.arbiters.find(key) == nil && rt.arbiters.instances.find(v, e) == nil {
-		return rt.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
+		return rt.deliverTo(CalleeOf(e), p, e.Stamp, r, caller)
 	}
 	a := rt.lockArbiter(key)
 	defer a.mu.Unlock()
@@ -187,7 +187,7 @@ func (rt *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, or
 	if why != 0 {
 		return cmp.Or(lacks, why)
 	}
-	why = rt.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
+	why = rt.deliverTo(CalleeOf(e), p, e.Stamp, r, caller)
 	a.backingOff = a.backingOff || why != 0 && lacks == 0
 	if why == 0 && a.instance != nil {
 		a.instance.RecordDelivery(a)

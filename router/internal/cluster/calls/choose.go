@@ -213,7 +213,7 @@ func (r *routing) SoleCallee(v *registry.CalleeList) *registry.Entry {
 // IsEligible reports whether the callee e is eligible for the call. It implements waiting.Selector.
 func (r *routing) IsEligible(v *registry.CalleeList, class waiting.Class, e *registry.Entry) bool {
 	if r.isAddressed() {
-		return e.Session == r.dealerCall().Addressee()
+		return e.Session == r.caller.Addressee()
 	}
 	if !v.InGroup(e, class.Group) || !e.Member.Up.Load() || slices.Contains(r.skip.Tried, e.Stamp) {
 		return false

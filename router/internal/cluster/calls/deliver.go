@@ -44,7 +44,7 @@ func (rt *Router) deliver(p *registry.Procedure, stamp uint64, r *routing, origi
 		}
 	}
 	if why == 0 {
-		rt.trackDelivered(caller, calleeOf(e))
+		rt.trackDelivered(caller, CalleeOf(e))
 	} else if why.LacksCapacity() {
 		rt.refuseLaterCalls(toCallee, p.ID, r.number, why)
 	}
@@ -53,7 +53,7 @@ func (rt *Router) deliver(p *registry.Procedure, stamp uint64, r *routing, origi
 
 // trackDelivered starts tracking a call that a local callee has accepted, if the caller is on another router.
 func (rt *Router) trackDelivered(caller Caller, callee Callee) {
-	c, ok := caller.(*remoteCaller)
+	c, ok := caller.(*RemoteCaller)
 	if ok {
 		rt.invocations.add(c, callee)
 		rt.scheduleOrphanCheck()
@@ -61,8 +61,8 @@ func (rt *Router) trackDelivered(caller Caller, callee Callee) {
 	}
 }
 
-// calleeOf returns the session of a callee that is connected here.
-func calleeOf(e *registry.Entry) Callee { return e.Handle.(Callee) }
+// CalleeOf returns the session of a callee that is connected here.
+func CalleeOf(e *registry.Entry) Callee { return e.Handle.(Callee) }
 
 // deliveryPool is a pool of *Delivery. Passing a Delivery to the interface Callee would otherwise cost an allocation per call.
 var deliveryPool = sync.Pool{New: func() any { return new(Delivery) }}

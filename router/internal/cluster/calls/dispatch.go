@@ -122,7 +122,7 @@ func (rt *Router) dispatchLocal(p *registry.Procedure, e *registry.Entry, r *rou
 	if why != 0 {
 		return why
 	}
-	rt.trackDelivered(caller, calleeOf(e))
+	rt.trackDelivered(caller, CalleeOf(e))
 	if d.originNotified {
 		wire.Send(d.origin, nil, wire.Routed{Number: d.call, To: rt.self.Hash, Callee: e.Stamp})
 	}
@@ -174,7 +174,7 @@ func (rt *Router) sendDispatchedCall(origin *registry.Member, callee *registry.E
 // router refuses the calls that depend on a cluster-wide decision.
 func (rt *Router) refuseInMinority(r *routing) {
 	refused := rt.table.MinorityError(fmt.Sprintf("%q cannot be called", rt.procedureName(r)))
-	r.dealerCall().RefusedInMinority()
+	r.caller.RefusedInMinority()
 	r.fail(refused.URI, refused.Message)
 }
 

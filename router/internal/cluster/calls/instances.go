@@ -37,10 +37,8 @@ type instanceLimits struct {
 
 type instanceLimit struct {
 	key    instanceKey
-	callee LocalCallee
-	// load returns a registration's open calls and concurrency limit; it is Callee.Load.
-	load func(wamp.ID) (open, limit int)
-	now  func() time.Time
+	callee Callee
+	now    func() time.Time
 	// arbiterCount counts the registrations that refer to this shared concurrency limit. The limit's state is deleted when the
 	// count reaches 0.
 	arbiterCount int
@@ -81,7 +79,7 @@ func (l *instanceLimits) assign(x *Router, a *arbiter, v *registry.CalleeList, e
 		l.byKey = map[instanceKey]*instanceLimit{}
 	}
 	if l.byKey[key] == nil {
-		l.byKey[key] = &instanceLimit{key: key, callee: sessionOf(e), load: calleeOf(e).Load, now: x.clock.Now}
+		l.byKey[key] = &instanceLimit{key: key, callee: CalleeOf(e), now: x.clock.Now}
 	}
 	a.instance = l.byKey[key]
 	a.instance.arbiterCount++

@@ -10,7 +10,7 @@ import (
 )
 
 // calleeWithOnePlace is a callee whose instanceConcurrency allows one more call. It has no other limit.
-type calleeWithOnePlace struct{ LocalCallee }
+type calleeWithOnePlace struct{ Callee }
 
 func (calleeWithOnePlace) SharedRoom(wamp.ID) (own, shared int, ok bool) {
 	return waiting.Unlimited, 1, true

@@ -16,7 +16,7 @@ type remoteCall struct {
 // remoteInvocation is a call from another router that is open at a local callee.
 type remoteInvocation struct {
 	callee Callee
-	caller *remoteCaller
+	caller *RemoteCaller
 }
 
 // invocationIndex maps a call from another router to its local callee, so that a cancellation need not search the sessions.
@@ -33,14 +33,14 @@ type invocationIndex struct {
 }
 
 // add records a call after its callee has accepted it.
-func (i *invocationIndex) add(caller *remoteCaller, callee Callee) {
+func (i *invocationIndex) add(caller *RemoteCaller, callee Callee) {
 	index := i.byCall.Load()
 	if index != nil {
 		index.Set(caller.key(), remoteInvocation{callee, caller})
 	}
 }
 
-func (i *invocationIndex) remove(caller *remoteCaller) {
+func (i *invocationIndex) remove(caller *RemoteCaller) {
 	index := i.byCall.Load()
 	if index != nil {
 		index.Delete(caller.key())
@@ -64,7 +64,7 @@ func (rt *Router) findInvocation(call remoteCall) (remoteInvocation, bool) {
 	// Publish the index before filling it, so that a concurrent delivery adds any call that the scan misses.
 	i.byCall.Store(index)
 	rt.eachOpenInvocation(func(callee Callee, caller Caller) {
-		remote, ok := caller.(*remoteCaller)
+		remote, ok := caller.(*RemoteCaller)
 		if ok {
 			index.Set(remote.key(), remoteInvocation{callee, remote})
 		}

@@ -70,7 +70,7 @@ func (rt *Router) balancerOf(p *registry.Procedure) *balancer {
 
 func (b *balancer) load(p *registry.Procedure, e *registry.Entry) registry.Load {
 	if e.Handle != nil {
-		open, limit := calleeOf(e).Load(p.ID)
+		open, limit := CalleeOf(e).Load(p.ID)
 		return registry.Load{Open: open, Limit: limit}
 	}
 	l := b.loads[e.Stamp]
@@ -115,7 +115,7 @@ func (rt *Router) reportLoad(p *registry.Procedure, stamp uint64, via *backlog.V
 // identifies the last call from that router that the report includes.
 func sendLoad(owner *registry.Member, p *registry.Procedure, e *registry.Entry, seen registry.Turn, via *backlog.Via) {
 	seen.Stamp = e.Stamp
-	open, limit := calleeOf(e).Load(p.ID)
+	open, limit := CalleeOf(e).Load(p.ID)
 	wire.Send(owner, via, wire.Load{Procedure: wire.Procedure{ID: p.ID}, Turn: seen, Load: registry.Load{Open: open, Limit: limit}})
 }
 
@@ -141,7 +141,7 @@ func (rt *Router) isIdle(p *registry.Procedure, stamp uint64) bool {
 	if e == nil {
 		return true
 	}
-	open, _ := calleeOf(e).Load(p.ID)
+	open, _ := CalleeOf(e).Load(p.ID)
 	return open <= 1
 }
 

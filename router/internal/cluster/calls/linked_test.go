@@ -1,16 +1,17 @@
 package calls
 
 import (
-	"context"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 )
 
 // pipe is a link that keeps one encoded frame.
 type pipe struct {
+	idle.Link
 	encoded []byte
 	parsed  wire.Frame
 	// onSend, if set, is called for each frame.
@@ -18,10 +19,6 @@ type pipe struct {
 }
 
 func (*pipe) Version() int { return member.CurrentProtocol }
-
-func (*pipe) Full() bool { return false }
-
-func (*pipe) WaitRoom(context.Context) error { return nil }
 
 func (p *pipe) Send(f *wire.Frame) bool {
 	if p.onSend != nil {
@@ -41,7 +38,7 @@ func (p *pipe) flush(t *testing.T, from *registry.Member, to *Router) {
 
 // answeringCallee is a callee that answers each call at once.
 type answeringCallee struct {
-	Callee
+	plainCallee
 	answer Answer
 }
 

@@ -59,7 +59,7 @@ func (rt *Router) LinkUp(m *registry.Member) {
 func (rt *Router) deliveredHere() map[*registry.Member]wire.CallNumbers {
 	delivered := map[*registry.Member]wire.CallNumbers{}
 	rt.eachOpenInvocation(func(_ Callee, caller Caller) {
-		c, ok := caller.(*remoteCaller)
+		c, ok := caller.(*RemoteCaller)
 		if ok {
 			delivered[c.callerRouter] = delivered[c.callerRouter].Add(c.call)
 		}

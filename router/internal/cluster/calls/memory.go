@@ -89,7 +89,7 @@ func (r *routing) ChargeQueueMemory() {
 // shareCopy saves memory by making r use the payload that the dealer keeps for resending an idempotent call. It returns
 // false if the dealer keeps none.
 func (r *routing) shareCopy() bool {
-	payload, ok := r.dealerCall().RetainedPayload()
+	payload, ok := r.caller.RetainedPayload()
 	if ok {
 		r.payload = payload
 		r.buffer = nil

@@ -25,7 +25,7 @@ type Order struct {
 // or 0 if the call never left that router.
 func (rt *Router) deliverInOrder(to Callee, d *Delivery, behind wire.OrderMarkers, number uint64) error {
 	origin := rt.self
-	c, ok := d.Caller.(*remoteCaller)
+	c, ok := d.Caller.(*RemoteCaller)
 	if ok {
 		origin = c.callerRouter
 	}

@@ -49,7 +49,7 @@ func (rt *Router) checkOrphanedInvocations() {
 	found := map[remoteCall]bool{}
 	ask := map[*registry.Member]wire.CallNumbers{}
 	rt.eachOpenInvocation(func(callee Callee, caller Caller) {
-		c, ok := caller.(*remoteCaller)
+		c, ok := caller.(*RemoteCaller)
 		if !ok {
 			return
 		}
@@ -104,7 +104,7 @@ func (rt *Router) onEndedCalls(from *registry.Member, over wire.EndedCalls) {
 }
 
 // abandon interrupts c's invocation at callee, and reports whether the invocation was still open.
-func (c *remoteCaller) abandon(callee Callee) bool {
+func (c *RemoteCaller) abandon(callee Callee) bool {
 	defer c.forget()
 	return callee.Interrupt(&Interruption{Caller: c, Mode: KillNoWait, Reason: wamp.ErrCanceled})
 }

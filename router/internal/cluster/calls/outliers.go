@@ -190,7 +190,7 @@ func (rt *Router) CallFailed(h *CalleeHealth, period uint32, registration, sessi
 		h.readmit(rt.clock.Now())
 		h.publish(rt, e, time.Time{})
 	}
-	callee := sessionOf(entry)
+	callee := CalleeOf(entry)
 	until := now.Add(pause)
 	rt.clock.AfterFunc(0, func() {
 		h.publish(rt, e, until)

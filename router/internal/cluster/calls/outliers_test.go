@@ -64,7 +64,7 @@ func TestEjectionEndsAfterItHasBegun(t *testing.T) {
 	outliers := &registry.OutlierDetection{Failures: 1, Base: time.Second, Most: time.Second}
 	r.calls.table.SetDeclared(map[registry.ProcedureKey]*registry.Declaration{key: {Outliers: outliers}})
 	p := r.calls.table.FindOrAdd(key)
-	r.calls.table.UpdateCallees(p, &registry.Entry{Stamp: 1, Session: 1, Member: r.calls.self, Handle: struct{ Callee }{}}, nil)
+	r.calls.table.UpdateCallees(p, &registry.Entry{Stamp: 1, Session: 1, Member: r.calls.self, Handle: &answeringCallee{}}, nil)
 	var ejected []bool
 	r.calls.Eject = func(_ *registry.Record, until time.Time) { ejected = append(ejected, !until.IsZero()) }
 

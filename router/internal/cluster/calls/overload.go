@@ -15,7 +15,7 @@ import (
 // Flow returns the group of callers, such as a tenant, to which queue.fairness assigns the call. It implements
 // waiting.Request.
 func (r *routing) Flow(fairness v1alpha1.QueueFairness) waiting.FairnessGroup {
-	return r.dealerCall().FairnessGroup(string(fairness.By), fairness.Attribute)
+	return r.caller.FairnessGroup(string(fairness.By), fairness.Attribute)
 }
 
 // Timeout returns the timeout that the call had when it was first queued, or 0. It implements waiting.Request.
@@ -30,7 +30,7 @@ func (r *routing) Refuse(waited time.Duration) {
 	}
 	text := fmt.Sprintf("no callee of %s had room within %v (%s), and the call did not run", quote(queues.x.procedureName(r)), waited, bound)
 	payload := wampext.TimeoutPayload(text)
-	if !r.dealerCall().RefuseOverloaded(queues.writeBatch, payload) {
+	if !r.caller.RefuseOverloaded(queues.writeBatch, payload) {
 		r.caller.Answer(&Answer{Via: queues.writeBatch, Error: wamp.ErrTimeout, Payload: payload})
 	}
 }

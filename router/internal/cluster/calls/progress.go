@@ -98,7 +98,7 @@ func (c channelWaiter) WaitRoom(ctx context.Context) error {
 
 // startProgress records that a local callee has received the first message of a progressive call from another router. It
 // asks that router for the next message, unless the callee has already answered.
-func (rt *Router) startProgress(c *remoteCaller, callee Callee) {
+func (rt *Router) startProgress(c *RemoteCaller, callee Callee) {
 	if !c.progressive {
 		return
 	}

@@ -33,11 +33,11 @@ func (r *routing) Send(creditFrom *registry.Entry) waiting.SendResult {
 	r.credited = creditFrom != nil
 	r.calleeUnknown = false
 	if r.timeout > 0 {
-		r.timeout = cmp.Or(r.dealerCall().TimeoutLeft(), r.timeout)
+		r.timeout = cmp.Or(r.caller.TimeoutLeft(), r.timeout)
 	}
 	verdict := queues.x.trySend(r)
 	if verdict.Reason == 0 && r.wait.cancelNumber != 0 {
-		r.dealerCall().RecordWait(r.uri, r.details, r.wait.Since)
+		r.caller.RecordWait(r.uri, r.details, r.wait.Since)
 	} else if verdict.Reason != 0 && r.ownsContent {
 		r.shareCopy()
 	}
@@ -50,19 +50,19 @@ func (r *routing) Send(creditFrom *registry.Entry) waiting.SendResult {
 func (r *routing) SendToOwnSession(callee *registry.Entry) (own, sent bool) {
 	x := r.wait.queues.x
 	q := r.queue()
-	if !r.dealerCall().IsFromSession(callee.Session) {
+	if !r.caller.IsFromSession(callee.Session) {
 		return false, false
 	}
 	if !r.wait.queues.TakesOwnCalls(q.Procedure(), q.Callees(), callee) {
 		// The pause can end at any moment, so the queue must hold back the session's later calls.
 		return true, false
 	}
-	return true, x.deliverTo(calleeOf(callee), q.Procedure(), callee.Stamp, r, r.caller) == 0
+	return true, x.deliverTo(CalleeOf(callee), q.Procedure(), callee.Stamp, r, r.caller) == 0
 }
 
 // CallerHasInvocation reports whether the caller has an open invocation, which may have caused this call. It implements waiting.Request.
 func (r *routing) CallerHasInvocation() bool {
-	return r.dealerCall().MayBeNested()
+	return r.caller.MayBeNested()
 }
 
 // MaxHoldTime returns how long the call may wait while its procedure has no callee. It implements waiting.Request.

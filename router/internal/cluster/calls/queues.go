@@ -317,7 +317,7 @@ func (queues *realmQueues) HasOutgoingCalls(callee *registry.Entry) bool {
 	if callee.Handle == nil {
 		return false
 	}
-	calls, _ := sessionOf(callee).OpenCalls()
+	calls, _ := CalleeOf(callee).OpenCalls()
 	return calls > 0
 }
 

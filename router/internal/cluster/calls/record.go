@@ -179,7 +179,7 @@ func (queues *realmQueues) newWaitState(r *routing) *waitState {
 	s := &waitState{queues: queues, timeout: r.timeout}
 	s.Position = cmp.Or(r.number, queues.x.lastNumber.Add(1))
 	s.Redelivery = r.lostAttempts > 0 || len(r.skip.Tried) > 0 && r.number == 0
-	s.Since = r.dealerCall().InheritedStartTime()
+	s.Since = r.caller.InheritedStartTime()
 	s.AddUnroutedTime(r.holdUsed)
 	// Add the call to its session's ordered list of queued calls, unless it is a retry after the loss of its callee. A retry
 	// stays behind the session's calls in flight, but must not block the session's queued calls.

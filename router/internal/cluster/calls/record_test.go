@@ -26,7 +26,7 @@ func TestEveryFieldOfACallSurvives(t *testing.T) {
 	c := &Call{
 		Via:      new(backlog.Via),
 		URI:      "com.example.add",
-		Caller:   new(remoteCaller),
+		Caller:   new(RemoteCaller),
 		Details:  wamp.MustDict(wamp.JSON, map[string]any{"_a": 1}),
 		Payload:  wamp.MustPayload(wamp.JSON, []any{1}, nil),
 		Flags:    ReceiveProgress,

@@ -1,7 +1,6 @@
 package calls
 
 import (
-	"context"
 	"strings"
 	"testing"
 	"time"
@@ -15,11 +14,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // refusingLink is a link to a router that refuses every call after a millisecond. It also is the fake clock of the router under test.
 type refusingLink struct {
+	idle.Link
 	calls  *Router
 	member *registry.Member
 	why    waiting.Reason
@@ -53,10 +54,6 @@ func (r *refusingLink) AfterFunc(d time.Duration, f func()) {
 }
 
 func (r *refusingLink) Version() int { return member.CurrentProtocol }
-
-func (r *refusingLink) Full() bool { return false }
-
-func (r *refusingLink) WaitRoom(context.Context) error { return nil }
 
 func (r *refusingLink) Send(f *wire.Frame) bool {
 	r.queue = append(r.queue, *f.Copy())
@@ -168,6 +165,15 @@ func TestResultsForALostRouterKeepNoMemory(t *testing.T) {
 	}
 }
 
+// plainCallee is embedded by callees that support neither progressive calls nor canceling.
+type plainCallee struct{ idle.Callee }
+
+func (plainCallee) Continue(*Delivery) error { return nil }
+
+func (plainCallee) Interrupt(*Interruption) bool { return false }
+
+func (plainCallee) Release(wamp.ID, Caller) {}
+
 // plainCaller is embedded by callers that never stop waiting for their answer.
 type plainCaller struct{ freeCaller }
 
@@ -175,16 +181,10 @@ func (plainCaller) Open() bool { return true }
 
 func (plainCaller) Sent(uint64) {}
 
-func (plainCaller) Room() Waiter { return nil }
-
 // freeCaller is embedded by callers that may call everything, and whose calls take no memory.
-type freeCaller struct{}
+type freeCaller struct{ CallerDefaults }
 
 func (freeCaller) Memory() *budget.Budget { return nil }
-
-func (freeCaller) Role() []byte { return nil }
-
-func (freeCaller) Refusal(string) *registry.Error { return nil }
 
 func TestCallThatIsReturnedAsATurnKeepsItsKey(t *testing.T) {
 	t.Parallel()

@@ -9,8 +9,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// remoteCaller is a caller on another router.
-type remoteCaller struct {
+// RemoteCaller is a caller on another router. Only that router knows the caller's role, and checks its permission to call.
+type RemoteCaller struct {
+	CallerDefaults
 	x            *Router
 	callerRouter *registry.Member
 	call         uint64
@@ -21,13 +22,14 @@ type remoteCaller struct {
 	invocation wamp.ID // the id of the call's INVOCATION, set by the callee
 }
 
-func (c *remoteCaller) key() remoteCall { return remoteCall{c.callerRouter, c.call} }
+func (c *RemoteCaller) key() remoteCall { return remoteCall{c.callerRouter, c.call} }
 
-// Invocation returns a pointer through which the callee stores and reads the id of the call's INVOCATION.
-func (c *remoteCaller) Invocation() *wamp.ID { return &c.invocation }
+// Invocation returns a pointer through which the callee stores and reads the id of the call's INVOCATION. The callee's
+// lock guards that id.
+func (c *RemoteCaller) Invocation() *wamp.ID { return &c.invocation }
 
-func newRemoteCaller(x *Router, to *registry.Member, call uint64, flags CallFlags) *remoteCaller {
-	c := &remoteCaller{x: x, callerRouter: to, call: call, progressive: flags&Progress != 0}
+func newRemoteCaller(x *Router, to *registry.Member, call uint64, flags CallFlags) *RemoteCaller {
+	c := &RemoteCaller{x: x, callerRouter: to, call: call, progressive: flags&Progress != 0}
 	if flags&ReceiveProgress != 0 {
 		c.stream = &answerStream{}
 	}
@@ -35,22 +37,16 @@ func newRemoteCaller(x *Router, to *registry.Member, call uint64, flags CallFlag
 }
 
 // Open always returns true, because only the caller's router knows whether an answer is still expected.
-func (c *remoteCaller) Open() bool { return true }
+func (c *RemoteCaller) Open() bool { return true }
 
 // Sent does nothing, because a call from another router is not sent any further.
-func (c *remoteCaller) Sent(uint64) {}
+func (c *RemoteCaller) Sent(uint64) {}
 
 // Memory returns this router's budget for copies of frames. The caller's own budget is at the caller's router.
-func (c *remoteCaller) Memory() *budget.Budget { return c.x.Memory }
-
-// Role implements Caller. It returns nil, since only the caller's router knows the role.
-func (c *remoteCaller) Role() []byte { return nil }
-
-// Refusal always returns nil, because the caller's router checks the permission to call.
-func (c *remoteCaller) Refusal(string) *registry.Error { return nil }
+func (c *RemoteCaller) Memory() *budget.Budget { return c.x.Memory }
 
 // Room returns nil if the callee may send more progressive results, and otherwise a Waiter that blocks until it may.
-func (c *remoteCaller) Room() Waiter {
+func (c *RemoteCaller) Room() Waiter {
 	if c.callerRouter.Full() {
 		return *c.callerRouter.Link.Load()
 	}
@@ -61,7 +57,7 @@ func (c *remoteCaller) Room() Waiter {
 }
 
 // Answer sends a result or an error to the caller's router.
-func (c *remoteCaller) Answer(a *Answer) {
+func (c *RemoteCaller) Answer(a *Answer) {
 	answer := wire.Answer{
 		Number:         c.call,
 		Progress:       a.Progress,
@@ -89,7 +85,7 @@ func (c *remoteCaller) Answer(a *Answer) {
 }
 
 // forget frees this router's state for a call that is no longer open at its callee.
-func (c *remoteCaller) forget() {
+func (c *RemoteCaller) forget() {
 	c.x.invocations.remove(c)
 	if c.stream != nil {
 		c.x.streams.Delete(c.key())

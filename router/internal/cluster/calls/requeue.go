@@ -117,7 +117,7 @@ func (rt *Router) Return(realm string, d *Delivery) { rt.returnToOrigin(realm, d
 
 // returnToOrigin returns a delivery to the router of its caller, which may be this one.
 func (rt *Router) returnToOrigin(realm string, d *Delivery, why waiting.Reason) {
-	c, ok := d.Caller.(*remoteCaller)
+	c, ok := d.Caller.(*RemoteCaller)
 	if ok {
 		c.forget()
 		request := wire.Request{

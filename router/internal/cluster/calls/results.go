@@ -26,7 +26,7 @@ type answerStream struct {
 	wake        chan struct{} // closed when the caller's router reports progress; nil if nothing waits
 }
 
-func (s *answerStream) send(c *remoteCaller, via *backlog.Via, f *wire.Frame) {
+func (s *answerStream) send(c *RemoteCaller, via *backlog.Via, f *wire.Frame) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.dropped || !s.buffering && wire.Send(c.callerRouter, via, *f) {
@@ -39,7 +39,7 @@ func (s *answerStream) send(c *remoteCaller, via *backlog.Via, f *wire.Frame) {
 	}
 }
 
-func (s *answerStream) retry(c *remoteCaller, since time.Time) {
+func (s *answerStream) retry(c *RemoteCaller, since time.Time) {
 	c.x.clock.AfterFunc(RetryInterval, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -75,7 +75,7 @@ const (
 )
 
 // count adds the size of the progressive result a to the bytes that await acknowledgement.
-func (s *answerStream) count(c *remoteCaller, a *Answer) {
+func (s *answerStream) count(c *RemoteCaller, a *Answer) {
 	s.mu.Lock()
 	first := s.sent == 0
 	s.sent += uint64(a.Payload.Size() + answerOverhead)
@@ -183,4 +183,4 @@ func (rt *Router) ackResults(to *registry.Member, call uint64, caller Caller, t 
 }
 
 // Origin returns the name of the caller's router, and that router's number for the call.
-func (c *remoteCaller) Origin() (replica string, call uint64) { return c.callerRouter.Replica, c.call }
+func (c *RemoteCaller) Origin() (replica string, call uint64) { return c.callerRouter.Replica, c.call }

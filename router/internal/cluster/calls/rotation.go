@@ -106,7 +106,7 @@ func (r *routing) convertFor(p *registry.Procedure, e *registry.Entry) bool {
 	if e.Handle == nil || r.payload.Size() == 0 {
 		return false
 	}
-	format, limit := sessionOf(e).Conversion(r.payload.Format)
+	format, limit := CalleeOf(e).Conversion(r.payload.Format)
 	if format == r.payload.Format {
 		return false
 	}

@@ -23,8 +23,7 @@ type pool struct {
 
 // poolWorker is a callee that uses MessagePack.
 type poolWorker struct {
-	Callee
-	basicCallee
+	plainCallee
 	pool *pool
 	// Deliver returns refusal before it accepts the call, and failure after it has accepted the call. It runs during
 	// once, between these two points.

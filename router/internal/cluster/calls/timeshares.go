@@ -13,11 +13,11 @@ import (
 // order.
 func (r *routing) ReleaseAtEnd(p *waiting.RunningCall) {
 	queues := r.wait.queues
-	r.dealerCall().WhenEnded(func() { queues.post(p.Release) })
+	r.caller.WhenEnded(func() { queues.post(p.Release) })
 }
 
 // updateRouterUsage updates a's record of how much of the callee's time each router's calls have used. a.mu must be held.
-func (a *arbiter) updateRouterUsage(x *Router, callee LocalCallee) {
+func (a *arbiter) updateRouterUsage(x *Router, callee Callee) {
 	a.ShareByTime(func(from *registry.Member) waiting.RouterUsage {
 		if from == x.self {
 			return callee.Usage(a.key.procedure, "")
@@ -36,7 +36,7 @@ func (in *instanceLimit) updateProcedureUsage(a *arbiter) {
 	in.setSharesByTime(a, a.sharesByTime)
 	a.chargedCalls = 0
 	if len(in.sharingByTime) > 0 {
-		a.chargedCalls, _ = in.load(a.key.procedure)
+		a.chargedCalls, _ = in.callee.Load(a.key.procedure)
 		in.ShareByTime(a, a.key.procedure, a.chargedCalls, in.now())
 	}
 }

@@ -18,7 +18,7 @@ type displacingRegistration struct {
 	key    registry.RecordKey
 	invoke registry.Policy
 	flags  registry.RegistrationFlags
-	callee registry.CalleeHandle
+	callee Callee
 	done   func(wamp.ID, error)
 	// deadline is when the request goes on although the drained callee is still registered.
 	deadline time.Time

@@ -123,19 +123,14 @@ func (m *Machine) pingOlderSession(e *registry.Entry, askedAt time.Time, keepsOu
 // updateSuspicion decides whether calls avoid a local session that has not answered its ping, and whether the session may be
 // closed. It does so at most once per suspicionInterval.
 func (m *Machine) updateSuspicion(session wamp.ID, p *ping) {
-	callee, ok := p.callee.(Suspectable)
-	if ok && m.Now.Sub(p.evaluatedAt) >= suspicionInterval {
+	if m.Now.Sub(p.evaluatedAt) >= suspicionInterval {
 		p.evaluatedAt = m.Now
-		callee.SetLivenessDoubt(m.suspicionOf(session, p.blocksRegister))
+		p.callee.SetLivenessDoubt(m.suspicionOf(session, p.blocksRegister))
 	}
 }
 
 // clearSuspicion restores the normal treatment of a session that has answered its ping, or cannot be pinged.
-func (p *ping) clearSuspicion() {
-	if callee, ok := p.callee.(Suspectable); ok {
-		callee.SetLivenessDoubt(liveness.NotSuspected)
-	}
-}
+func (p *ping) clearSuspicion() { p.callee.SetLivenessDoubt(liveness.NotSuspected) }
 
 // suspicionOf returns whether to avoid or close a local session while its ping is unanswered. blocksNewSession is true if it
 // blocks a REGISTER by another session of the same instance.

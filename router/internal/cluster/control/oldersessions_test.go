@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/liveness"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -19,13 +20,11 @@ const (
 
 // silentCallee answers no ping, and cannot be pinged once it is closed.
 type silentCallee struct {
-	idleCallee
+	idle.Callee
 	closed bool
 }
 
 func (c *silentCallee) Probe(func()) bool { return !c.closed }
-
-func (c *silentCallee) Drop(string) {}
 
 // returningInstance is a state machine with an old and a new session of the same instance. The old session has
 // registered the instance's procedures.
@@ -51,7 +50,7 @@ func newReturningInstance(declared map[registry.ProcedureKey]registry.Declaratio
 	return r
 }
 
-func (r *returningInstance) registerAll(session wamp.ID, callee registry.CalleeHandle) {
+func (r *returningInstance) registerAll(session wamp.ID, callee Callee) {
 	for i := range instanceProcedures {
 		key := registry.RecordKey{Realm: "r", URI: fmt.Sprint("a.p", i), Session: session}
 		r.Register(key, registry.Single, 0, callee, func(_ wamp.ID, err error) {
@@ -101,7 +100,7 @@ func TestRegistersThatWaitForANamesake(t *testing.T) {
 		} {
 			t.Run(kind+"/"+c.name, func(t *testing.T) {
 				r := newReturningInstance(declared)
-				r.registerAll(newSession, idleCallee{})
+				r.registerAll(newSession, idle.Callee{})
 				r.advanceClock(liveness.BlockingCalleeTimeout)
 				if r.Pending() != 0 || len(r.unsentRegisterRequests) != 0 || r.granted+r.refused != 0 {
 					t.Errorf("%d requests are pending, %d are retried and %d are answered, want 0 of each", r.Pending(), len(r.unsentRegisterRequests), r.granted+r.refused)
@@ -121,7 +120,7 @@ func TestRegisterWaitsForANamesakeThatIsBeingRemoved(t *testing.T) {
 	r := newReturningInstance(nil)
 	r.old.closed = true
 	r.CloseSession(oldSession)
-	r.registerAll(newSession, idleCallee{})
+	r.registerAll(newSession, idle.Callee{})
 	r.closeOld(40 * time.Millisecond)
 	r.advanceClock(time.Second)
 	if r.granted != instanceProcedures {

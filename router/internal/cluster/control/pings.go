@@ -76,7 +76,7 @@ type pingHistory struct {
 
 // ping is an unanswered ping of a local session.
 type ping struct {
-	callee     Pingable
+	callee     Callee
 	requesters []*Peer // the routers that wait for the result; a nil entry is this router
 	// disconnectAt is when the session ends unless it has answered, or zero.
 	disconnectAt time.Time
@@ -170,7 +170,7 @@ func (m *Machine) ping(session wamp.ID) *ping {
 	if pings[session] != nil {
 		return pings[session]
 	}
-	callee, ok := m.sessionHandle(session).(Pingable)
+	callee, ok := m.sessionHandle(session).(Callee)
 	if !ok || m.Resume == nil {
 		return nil
 	}

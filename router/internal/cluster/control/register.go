@@ -17,7 +17,7 @@ type pendingRegistration struct {
 	slot       *registry.Slot
 	invoke     registry.Policy
 	flags      registry.RegistrationFlags
-	callee     registry.CalleeHandle
+	callee     Callee
 	done       func(wamp.ID, error)
 	dependents []dependentRequest // the session's later REGISTERs that wait for this one
 	deadline   time.Time
@@ -43,7 +43,7 @@ type dependentRequest struct {
 // Register asks the router that owns the procedure to approve a callee, and then adds the registration to the replicated
 // registry. done is called with the registration ID when the other routers have acknowledged the registration, or with an
 // error.
-func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
+func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c Callee, done func(wamp.ID, error)) {
 	if m.failIfSessionEnding(c, done) {
 		return
 	}
@@ -54,7 +54,7 @@ func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags r
 }
 
 // requestRegistration handles a REGISTER that does not wait for a drained callee.
-func (m *Machine) requestRegistration(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
+func (m *Machine) requestRegistration(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c Callee, done func(wamp.ID, error)) {
 	if m.failIfSessionEnding(c, done) {
 		return
 	}
@@ -73,9 +73,8 @@ func (m *Machine) requestRegistration(k registry.RecordKey, invoke registry.Poli
 
 // failIfSessionEnding fails a REGISTER whose session is about to end, and reports whether it did. The registration could
 // otherwise block the client's next session from registering.
-func (m *Machine) failIfSessionEnding(c registry.CalleeHandle, done func(wamp.ID, error)) bool {
-	callee, ok := c.(QuiescingCallee)
-	if !ok || !callee.Quiescing() {
+func (m *Machine) failIfSessionEnding(c Callee, done func(wamp.ID, error)) bool {
+	if !c.Quiescing() {
 		return false
 	}
 	m.Out.Callbacks = append(m.Out.Callbacks, func() { done(0, ErrQuiescing) })
@@ -84,7 +83,7 @@ func (m *Machine) failIfSessionEnding(c registry.CalleeHandle, done func(wamp.ID
 
 // registerProcedure requests approval for the registration k, or answers a repeated REGISTER of the same session. Unlike
 // Register, it does not check that a service with the policy single has only one instance.
-func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
+func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c Callee, done func(wamp.ID, error)) {
 	id := m.Table.IDOf(k.Procedure())
 	if m.hasLeft(k) && m.registerAgain(k, invoke, flags, done) {
 		return

@@ -6,11 +6,12 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 type quiescingCallee struct {
-	idleCallee
+	idle.Callee
 	quiescing bool
 }
 
@@ -57,7 +58,7 @@ func TestEachWaitingRegisterEndsWhenItsSessionIsSentAway(t *testing.T) {
 			addCallee(m, 1)
 			addCallee(m, 2)
 			if test.rival != "" {
-				m.Register(registry.RecordKey{Realm: "r", URI: test.rival, Session: 2}, registry.Single, 0, idleCallee{}, func(wamp.ID, error) {})
+				m.Register(registry.RecordKey{Realm: "r", URI: test.rival, Session: 2}, registry.Single, 0, idle.Callee{}, func(wamp.ID, error) {})
 				m.EndStep()
 			}
 			callee := &quiescingCallee{}

@@ -73,7 +73,7 @@ type serviceRegistration struct {
 	service  registry.ProcedureKey
 	invoke   registry.Policy
 	flags    registry.RegistrationFlags
-	callee   registry.CalleeHandle
+	callee   Callee
 	done     func(wamp.ID, error)
 	deadline time.Time
 }

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -11,12 +10,9 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
-
-type idleCallee struct{}
-
-func (idleCallee) WaitRoom(context.Context) error { return nil }
 
 // newStandaloneMachine returns the state machine of a single-replica cluster with the given declarations.
 func newStandaloneMachine(declared map[registry.ProcedureKey]registry.Declaration) *Machine {
@@ -33,7 +29,7 @@ func addCallee(m *Machine, session wamp.ID, uris ...string) {
 	m.InsertOwn(registry.Record{Key: registry.RecordKey{Kind: registry.SessionRecord, Realm: "r", Session: session}, Detail: cbor.ByteString(detail)}, nil)
 	for _, uri := range uris {
 		m.maxStamp++
-		m.InsertOwn(registry.Record{Key: registry.RecordKey{Realm: "r", URI: uri, Session: session}, Stamp: m.maxStamp, Invoke: registry.First}, idleCallee{})
+		m.InsertOwn(registry.Record{Key: registry.RecordKey{Realm: "r", URI: uri, Session: session}, Stamp: m.maxStamp, Invoke: registry.First}, idle.Callee{})
 		m.EndStep()
 		m.TakeOutput()
 	}

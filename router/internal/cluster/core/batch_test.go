@@ -1,7 +1,6 @@
 package core
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"testing"
@@ -10,15 +9,12 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // loneRounds is the number of rounds that a single REGISTER takes: the request, the grant, the change and the acknowledgment.
 const loneRounds = 4
-
-type idleCallee struct{}
-
-func (idleCallee) WaitRoom(context.Context) error { return nil }
 
 // fleet simulates devices that submit requests at the first router of a roundNet.
 type fleet struct {
@@ -64,7 +60,7 @@ func (f *fleet) registerName(session wamp.ID, name registry.ProcedureKey) *track
 			f.t.Errorf("%s was answered with the error %v while %d routers knew it, want no error and all routers", name.URI, err, known)
 		}
 	}
-	f.home.Submit(f.t.Context(), nil, "r", session, func(m *control.Machine) { m.Register(r.key, registry.First, 0, idleCallee{}, done) })
+	f.home.Submit(f.t.Context(), nil, "r", session, func(m *control.Machine) { m.Register(r.key, registry.First, 0, idle.Callee{}, done) })
 	return r
 }
 

@@ -1,7 +1,6 @@
 package core
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -14,6 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 )
 
 // roundNet is a simulated network of three routers, in which each message takes one round. Only the test advances its
@@ -40,6 +40,7 @@ type roundRouter struct {
 
 // roundLink is one direction of a link.
 type roundLink struct {
+	idle.Link
 	from, to *roundRouter
 	// flushed is the number of leading messages that have been flushed.
 	messages []control.Message
@@ -156,9 +157,7 @@ func (r *roundRouter) AfterStep(control.Output) {
 	}
 }
 
-func (*roundLink) Full() bool                     { return false }
-func (*roundLink) WaitRoom(context.Context) error { return nil }
-func (*roundLink) Version() int                   { return member.CurrentProtocol }
+func (*roundLink) Version() int { return member.CurrentProtocol }
 
 func (l *roundLink) Send(f *wire.Frame) bool {
 	own := f.Copy()

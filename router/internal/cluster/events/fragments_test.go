@@ -2,7 +2,6 @@ package events
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"reflect"
 	"sync"
@@ -14,11 +13,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // end is one end of a link whose frames arrive only when the test passes them on.
 type end struct {
+	idle.Link
 	link   *Link
 	router *Router
 	other  *registry.Member
@@ -35,10 +36,8 @@ func newEnd(c Config) *end {
 	return e
 }
 
-func (e *end) Full() bool                     { return false }
-func (e *end) WaitRoom(context.Context) error { return nil }
-func (e *end) Version() int                   { return member.CurrentProtocol }
-func (e *end) Events() *Link                  { return e.link }
+func (e *end) Version() int  { return member.CurrentProtocol }
+func (e *end) Events() *Link { return e.link }
 
 func (e *end) Send(f *wire.Frame) bool {
 	e.mu.Lock()

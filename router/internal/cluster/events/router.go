@@ -15,6 +15,9 @@ import (
 // Waiter lets a publisher block until a slow subscriber has caught up.
 type Waiter interface {
 	WaitRoom(ctx context.Context) error
+	// OthersKeepUp reports whether the event has other subscribers on this router that are not slow. Waiting for the slow
+	// subscriber would delay them.
+	OthersKeepUp() bool
 }
 
 // Config configures a Router.

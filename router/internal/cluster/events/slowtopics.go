@@ -145,8 +145,7 @@ type reportedTopic struct {
 // reportSlow reports to the publisher's router that a subscriber here is slow, and again when it
 // is not any more.
 func (r *Router) reportSlow(from *registry.Member, k topicKey, room Waiter) {
-	others, ok := room.(SlowSubscriber)
-	before := r.reportedTopics.report(reportedTopic{k, from}, reportOf(ok && others.OthersKeepUp()))
+	before := r.reportedTopics.report(reportedTopic{k, from}, reportOf(room.OthersKeepUp()))
 	if before != noneSlow {
 		return // a goroutine is already waiting to report the recovery
 	}

@@ -1,7 +1,6 @@
 package ordering
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"sync/atomic"
@@ -11,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 )
 
 // stoppedClock never runs a timer.
@@ -68,13 +68,12 @@ func TestMarkWakesOnlyTheCallsThatLackIt(t *testing.T) {
 }
 
 // countingLink counts the frames that are sent on it.
-type countingLink struct{ frames int }
+type countingLink struct {
+	idle.Link
+	frames int
+}
 
 func (*countingLink) Version() int { return member.CurrentProtocol }
-
-func (*countingLink) Full() bool { return false }
-
-func (*countingLink) WaitRoom(context.Context) error { return nil }
 
 func (l *countingLink) Send(*wire.Frame) bool {
 	l.frames++

@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -22,15 +23,13 @@ func TestMain(m *testing.M) {
 }
 
 // plainCallee is embedded by callees that support neither progressive calls nor canceling.
-type plainCallee struct{}
+type plainCallee struct{ idle.Callee }
 
 func (plainCallee) Continue(*cluster.Delivery) error { return nil }
 
 func (plainCallee) Interrupt(*cluster.Interruption) bool { return false }
 
 func (plainCallee) Release(wamp.ID, cluster.Caller) {}
-
-func (plainCallee) Load(wamp.ID) (open, limit int) { return 0, 0 }
 
 // plainCaller is embedded by callers that never stop waiting for their answer.
 type plainCaller struct{ freeCaller }
@@ -39,16 +38,10 @@ func (plainCaller) Open() bool { return true }
 
 func (plainCaller) Sent(uint64) {}
 
-func (plainCaller) Room() cluster.Waiter { return nil }
-
 // freeCaller is embedded by callers that may call everything, and whose calls take no memory.
-type freeCaller struct{}
+type freeCaller struct{ calls.CallerDefaults }
 
 func (freeCaller) Memory() *budget.Budget { return nil }
-
-func (freeCaller) Role() []byte { return nil }
-
-func (freeCaller) Refusal(string) *registry.Error { return nil }
 
 // echo is a callee that answers every call with its own name.
 type echo struct {
@@ -73,32 +66,18 @@ func (e *echo) Deliver(d *cluster.Delivery) error {
 
 func (e *echo) WaitRoom(context.Context) error { return nil }
 
-// answered is a caller that sends a copy of each answer to its channel.
-type answered chan *cluster.Answer
-
-func (a answered) Open() bool { return true }
-
-func (a answered) Sent(uint64) {}
-
-func (a answered) Room() cluster.Waiter { return nil }
-
-func (a answered) Memory() *budget.Budget { return nil }
-
-func (a answered) Role() []byte { return nil }
-
-func (a answered) Refusal(string) *registry.Error { return nil }
-
-func (a answered) Answer(x *cluster.Answer) {
-	c := *x
-	c.Payload = x.Payload.Clone()
-	a <- &c
-}
-
 // holdCaller is a caller that can stop waiting. It records the number that the node assigns to its call.
 type holdCaller struct {
-	answered
-	number uint64
-	closed bool
+	plainCaller
+	answered chan *cluster.Answer // receives a copy of each answer
+	number   uint64
+	closed   bool
+}
+
+func (c *holdCaller) Answer(a *cluster.Answer) {
+	own := *a
+	own.Payload = a.Payload.Clone()
+	c.answered <- &own
 }
 
 func (c *holdCaller) Open() bool { return !c.closed }

@@ -91,7 +91,7 @@ type meteredCallee struct {
 	got    *[]byte
 }
 
-// Room implements calls.LocalCallee, like the next five methods.
+// Room implements calls.Callee, like the next method.
 func (c *meteredCallee) Room(wamp.ID) (int, error) {
 	switch {
 	case c.paused:
@@ -105,14 +105,6 @@ func (c *meteredCallee) Room(wamp.ID) (int, error) {
 func (c *meteredCallee) SharedRoom(wamp.ID) (own, shared int, ok bool) {
 	return c.room, waiting.Unlimited, true
 }
-
-func (*meteredCallee) Usage(wamp.ID, string) waiting.RouterUsage { return waiting.RouterUsage{} }
-
-func (*meteredCallee) OpenCalls() (calls, invocations int) { return 0, 0 }
-
-func (*meteredCallee) WhenResponsive(f func()) { f() }
-
-func (*meteredCallee) Conversion(from wamp.Format) (wamp.Format, int) { return from, 0 }
 
 func (c *meteredCallee) Deliver(d *cluster.Delivery) error {
 	if _, err := c.Room(d.Registration); err != nil {
@@ -162,7 +154,7 @@ func newKeyFixture(callees int) *keyFixture {
 	return s
 }
 
-func (s *keyFixture) registerAs(uri string, invoke registry.Policy, session wamp.ID, callee cluster.Callee) {
+func (s *keyFixture) registerAs(uri string, invoke registry.Policy, session wamp.ID, callee control.Callee) {
 	k := registry.RecordKey{Realm: "realm1", URI: uri, Session: session}
 	s.from.step(func(m *control.Machine) { registerCallee(m, k, invoke, callee, func(wamp.ID, error) {}) })
 	s.advance(100 * time.Millisecond)

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -21,6 +23,19 @@ type slotCallee struct {
 }
 
 func (c *slotCallee) Load(wamp.ID) (open, limit int) { return len(c.node.pending), c.limit }
+
+func (c *slotCallee) Room(wamp.ID) (int, error) {
+	room := cmp.Or(c.limit, waiting.Unlimited) - len(c.node.pending)
+	if room <= 0 {
+		return 0, cluster.ErrLimit
+	}
+	return room, nil
+}
+
+func (c *slotCallee) SharedRoom(registration wamp.ID) (own, shared int, ok bool) {
+	own, _ = c.Room(registration)
+	return own, waiting.Unlimited, true
+}
 
 func (c *slotCallee) Interrupt(i *cluster.Interruption) bool {
 	return c.node.removePendingCall(i.Caller)
@@ -46,7 +61,7 @@ func newLimitedCalleeCluster() (*simNet, *simNode, *slotCallee) {
 }
 
 func numberedCall(n byte) *cluster.Call {
-	return &cluster.Call{URI: "x.slot", Caller: &holdCaller{answered: make(answered, 1)}, Payload: wamp.Payload{Args: []byte{n}}}
+	return &cluster.Call{URI: "x.slot", Caller: &holdCaller{answered: make(chan *cluster.Answer, 1)}, Payload: wamp.Payload{Args: []byte{n}}}
 }
 
 func TestCalleeGetsTheNextQueuedCallEvenIfTheCancellationOfItsOpenCallIsLost(t *testing.T) {

@@ -20,7 +20,7 @@ type watchedCallee struct {
 	checks int
 }
 
-// Room implements calls.LocalCallee.
+// Room implements calls.Callee.
 func (c *watchedCallee) Room(registration wamp.ID) (int, error) {
 	c.checks++
 	if c.checks > maxRoomChecks {

@@ -9,7 +9,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
@@ -162,9 +161,7 @@ type simCalleeHandle struct {
 	client *simClient
 }
 
-var _ control.Pingable = simCalleeHandle{}
-
-// Probe implements control.Pingable.
+// Probe implements control.Callee.
 func (h simCalleeHandle) Probe(answered func()) bool {
 	n := h.client.node
 	n.later(n.net.randomDuration(0, 5*time.Millisecond), func() {
@@ -175,7 +172,7 @@ func (h simCalleeHandle) Probe(answered func()) bool {
 	return true
 }
 
-// Drop implements control.Pingable.
+// Drop implements control.Callee.
 func (h simCalleeHandle) Drop(why string) {
 	n := h.client.node
 	n.net.note("%s drops %v: %s", n.id, h.client.client, why)

@@ -13,7 +13,9 @@ import (
 const firstDeviceSession = 1 << 40
 
 // simDevice is a callee that gets no calls.
-type simDevice struct{ cluster.Callee }
+type simDevice struct{ plainCallee }
+
+func (simDevice) Deliver(*cluster.Delivery) error { panic("a call reached a device") }
 
 // connectDevice submits the requests of a short-lived session with procedures of its own. They form a batch with the member's next
 // request, so that the judged registrations also go through batched grants and list changes.

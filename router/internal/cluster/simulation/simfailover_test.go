@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -35,6 +35,7 @@ type simActivation = judge.Activation[*simService]
 
 // simService is a session that registers all procedures.
 type simService struct {
+	idle.Callee
 	node      *simNode
 	session   wamp.ID
 	instance  string
@@ -46,9 +47,7 @@ type simService struct {
 
 func (c *simService) String() string { return fmt.Sprint("session ", c.session) }
 
-func (*simService) WaitRoom(context.Context) error { return nil }
-
-func (c *simService) Unfinished(wamp.ID, time.Time) election.Work {
+func (c *simService) UnfinishedOf(func(wamp.Match, string) bool, time.Time) election.Work {
 	if c.closed || !c.node.net.now.Before(c.busyUntil) {
 		return election.Work{}
 	}

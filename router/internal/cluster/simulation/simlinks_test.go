@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"context"
 	"slices"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 )
 
 // simPair is the connections between two members: one for control, one for calls in each direction.
@@ -27,6 +27,7 @@ type simPair struct {
 // simLink is one side of a simPair: it carries the messages of its member, and tracks whether the peer's messages arrive. Both
 // directions are FIFO.
 type simLink struct {
+	idle.Link
 	calls    int // call frames that wait for the process; later frames must not overtake them
 	from, to *simNode
 	member   *registry.Member // the sender's record of the receiver
@@ -496,10 +497,6 @@ func (l *simLink) Send(f *wire.Frame) bool {
 	})
 	return true
 }
-
-func (l *simLink) Full() bool { return false }
-
-func (l *simLink) WaitRoom(context.Context) error { return nil }
 
 // recordDisturbance restarts the period for which the links of a member count as good.
 func (s *simNet) recordDisturbance(n *simNode) {

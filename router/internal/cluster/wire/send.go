@@ -29,11 +29,7 @@ type Link interface {
 // although Member.Full is true.
 func FullFor(to *registry.Member, size int) bool {
 	link := to.Link.Load()
-	if link == nil || !(*link).Full() {
-		return false
-	}
-	sized, ok := (*link).(SizeAwareLink)
-	return !ok || sized.FullFor(size)
+	return link != nil && (*link).Full() && (*link).FullFor(size)
 }
 
 // frames recycles frames. Each one would be allocated otherwise, since Link is an interface.

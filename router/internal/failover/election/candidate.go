@@ -81,14 +81,8 @@ type candidate struct {
 	next     registry.Standing
 }
 
-// callee returns the session of c, or a callee without open calls if the session does not report them.
-func (c *candidate) callee() HandoverCallee {
-	callee, ok := c.entry.Handle.(HandoverCallee)
-	if !ok {
-		return IdleCallee{}
-	}
-	return callee
-}
+// callee returns the session of c.
+func (c *candidate) callee() Callee { return c.entry.Handle.(Callee) }
 
 // find returns a local session's state in the election key, or nil if the session is not registered for that procedure or
 // service.

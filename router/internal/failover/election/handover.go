@@ -251,7 +251,7 @@ func (m *Machine) callsToFinish(c *candidate) Work {
 // as by a timeout, may still be running, so it is included for another failover.finishWithin. If the invocation policy
 // chooses the callee, as with load balancing, the result is empty unless a call that c received as the elected callee is
 // still open.
-func (m *Machine) openCallsOf(c *candidate) (work Work) {
+func (m *Machine) openCallsOf(c *candidate) Work {
 	ended := m.now.Add(-c.finishWithin())
 	scope := tenure.ScopeOf(c.key)
 	t := m.scopeStateOf(c.key, c.entry)
@@ -261,14 +261,9 @@ func (m *Machine) openCallsOf(c *candidate) (work Work) {
 	case m.declared[c.key] != nil:
 		scope = m.declared[c.key].scope
 	}
-	switch callee := c.entry.Handle.(type) {
-	case HandoverCallee:
-		work = callee.UnfinishedOf(func(match wamp.Match, uri string) bool {
-			return scope.Contains(Key{Realm: c.key.Realm, Match: match, URI: uri})
-		}, ended)
-	case WorkReporter: // a callee that reports only the calls of one registration
-		work = callee.Unfinished(c.procedure.ID, ended)
-	}
+	work := c.callee().UnfinishedOf(func(match wamp.Match, uri string) bool {
+		return scope.Contains(Key{Realm: c.key.Realm, Match: match, URI: uri})
+	}, ended)
 	switch {
 	case work.Done(), !c.pool && !c.holdsObsoleteTerm() && !m.hasLoadBalancedProcedure(c, scope):
 		return work
@@ -302,8 +297,7 @@ func (m *Machine) openCallsOfSession(c *candidate) sessionOpenCalls {
 		return all
 	}
 	all.callbacks = len(m.sessions[session].acceptsCallbacksIn) > 0
-	_, lists := c.entry.Handle.(HandoverCallee)
-	if lists && allOpenCallsOf(c.callee(), noTime).Done() {
+	if allOpenCallsOf(c.callee(), noTime).Done() {
 		return all
 	}
 	for key := range m.sessions[session].finishing {

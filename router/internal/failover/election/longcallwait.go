@@ -70,7 +70,7 @@ type longCallWait struct {
 	since     time.Time
 	// callee is used to inspect the open calls of the session, and realm is the name of its realm. finishWithin is the
 	// longest failover.finishWithin among the services and procedures being handed over.
-	callee       HandoverCallee
+	callee       Callee
 	realm        string
 	finishWithin time.Duration
 
@@ -348,6 +348,6 @@ func (m *Machine) reportDelays(r *longCallWait, open map[longcalls.Procedure]*lo
 
 // allOpenCallsOf returns a session's unfinished calls of all procedures. The parameter ended is a cutoff: calls that ended
 // for their callers before that time, as by a timeout, are omitted.
-func allOpenCallsOf(callee HandoverCallee, ended time.Time) Work {
+func allOpenCallsOf(callee Callee, ended time.Time) Work {
 	return callee.UnfinishedOf(func(wamp.Match, string) bool { return true }, ended)
 }

@@ -446,12 +446,11 @@ func (*router) Cause(Key, *registry.CalleeList, *registry.Entry) registry.Cause 
 
 // callee is the handle of a session. Its calls are never slow, so it needs no pause between them.
 type callee struct {
-	IdleCallee
 	shared  *sharedTables
 	session wamp.ID
 }
 
-var _ HandoverCallee = callee{}
+var _ Callee = callee{}
 
 // These invocation ids are the indexes of instance.streams.
 const (
@@ -459,9 +458,12 @@ const (
 	streamWithEnd
 )
 
-func (callee) WaitRoom(context.Context) error { return nil }
+func (callee) WaitRoom(context.Context) error                     { return nil }
+func (callee) SlowProcedures(time.Duration) []longcalls.Procedure { return nil }
+func (callee) AwaitGap(bool)                                      {}
+func (callee) NoteDelay(longcalls.Call)                           {}
 
-// UnfinishedOf implements HandoverCallee.
+// UnfinishedOf implements Callee.
 func (c callee) UnfinishedOf(selects func(wamp.Match, string) bool, _ time.Time) (work Work) {
 	if c.Disconnected() {
 		return work
@@ -488,12 +490,12 @@ func (c callee) UnfinishedOf(selects func(wamp.Match, string) bool, _ time.Time)
 	return work
 }
 
-// Disconnected implements HandoverCallee. No instance sends GOODBYE.
+// Disconnected implements Callee. No instance sends GOODBYE.
 func (c callee) Disconnected() bool {
 	return c.shared.cluster.instanceOf(c.session).session != c.session
 }
 
-// EndStreams implements HandoverCallee.
+// EndStreams implements Callee.
 func (c callee) EndStreams(streams []wamp.ID, _ string) {
 	for _, id := range streams {
 		c.shared.cluster.addTraceLine("    stream %d of %s is ended", id, instanceName(c.session))
@@ -501,7 +503,7 @@ func (c callee) EndStreams(streams []wamp.ID, _ string) {
 	}
 }
 
-// GiveUpStream implements HandoverCallee. The search has no timer for a stream that may run on for a while, so it
+// GiveUpStream implements Callee. The search has no timer for a stream that may run on for a while, so it
 // leaves that stream open.
 func (c callee) GiveUpStream(call longcalls.Call, after time.Duration) {
 	if after <= 0 {

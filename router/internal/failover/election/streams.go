@@ -80,7 +80,7 @@ func (m *Machine) endCallsOfLostTerm(c *candidate) {
 	}
 }
 
-func (m *Machine) endStreams(callee StreamingCallee, streams []wamp.ID, reason string) {
+func (m *Machine) endStreams(callee Callee, streams []wamp.ID, reason string) {
 	if len(streams) > 0 {
 		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.EndStreams(streams, reason) })
 	}

@@ -4,41 +4,21 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/longcalls"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file declares the dealer's interfaces with which the cluster changes the active callee, without both callees running
-// calls at once.
-
-// WorkReporter is a session with registrations that reports its unanswered invocations.
-type WorkReporter interface {
-	// Unfinished returns the unanswered invocations of a registration, including those from before an UNREGISTER. It omits
-	// an invocation whose caller stopped waiting before the time in ended.
-	Unfinished(registration wamp.ID, ended time.Time) Work
-}
-
-// ServiceWorkReporter is a callee that reports the unanswered invocations of many registrations at once.
-type ServiceWorkReporter interface {
+// Callee is a local session with registrations. A handover inspects and ends its calls, so that the old and the new active
+// callee never run calls at once.
+type Callee interface {
+	registry.CalleeHandle
 	// UnfinishedOf returns the unanswered invocations of all registrations for which selects returns true. It omits an
 	// invocation whose caller stopped waiting before the time in ended.
 	UnfinishedOf(selects func(match wamp.Match, uri string) bool, ended time.Time) Work
-}
-
-// DisconnectingCallee is a callee that reports how its session has ended.
-type DisconnectingCallee interface {
 	// Disconnected reports whether the session has ended, and the client did not ask for that with GOODBYE.
 	Disconnected() bool
-}
-
-// StreamingCallee is a callee whose streams (calls with progressive results) the router can end.
-type StreamingCallee interface {
 	// EndStreams interrupts the given invocations, and sends their callers an error that contains reason.
 	EndStreams(invocations []wamp.ID, reason string)
-}
-
-// LongCallTracker is a callee that tracks the duration of its calls, so that a handover can allow for long ones.
-type LongCallTracker interface {
-	StreamingCallee
 	// GiveUpStream reports to users that a handover has stopped waiting for a stream. It ends the stream after the given
 	// delay, or at once if the delay is not positive.
 	GiveUpStream(call longcalls.Call, after time.Duration)

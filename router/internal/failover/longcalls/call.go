@@ -26,7 +26,7 @@ type Procedure struct {
 }
 
 // Gap describes the short pause that the dealer makes after a long call has ended, so that a waiting handover can proceed;
-// see election.LongCallTracker.AwaitGap.
+// see election.Callee.AwaitGap.
 type Gap struct {
 	// Procedure is the registration that the dealer is pausing at this moment, or nil.
 	Procedure *Procedure

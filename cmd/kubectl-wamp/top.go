@@ -11,7 +11,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
-	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 	"github.com/wamp-operator/wamp-operator/internal/terminal"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
@@ -49,7 +48,7 @@ With the name of a WampService, it shows only the procedures of that service.
 			if err != nil {
 				return err
 			}
-			var of *snapshot.ProcedureKey
+			var of *view.ProcedureKey
 			var service string
 			if len(args) == 2 {
 				of, service, err = render.FindTopSubject(c, realm, args[1], match)

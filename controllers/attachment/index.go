@@ -8,6 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // This file defines the field indexes of the manager's cache.
@@ -54,6 +55,6 @@ func ByCluster(cluster types.NamespacedName) string { return cluster.String() }
 
 // ByProcedure returns the key of a procedure in the index ProcedureIndex. Spaces are safe separators, because no part contains
 // white space.
-func ByProcedure(cluster types.NamespacedName, key snapshot.ProcedureKey) string {
+func ByProcedure(cluster types.NamespacedName, key view.ProcedureKey) string {
 	return cluster.String() + " " + key.Realm + " " + key.URI + " " + string(key.Match)
 }

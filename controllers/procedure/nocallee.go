@@ -9,6 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // latestRefusal returns the most recent registration for the observed procedure or service that any router has refused, or
@@ -19,7 +20,7 @@ func latestRefusal(routers routerstate.View, o *observation) (latest *v1alpha1.R
 		if o.service != nil {
 			return r.Service == o.serviceID
 		}
-		return key == snapshot.ProcedureKey{Realm: r.Realm, URI: r.URI, Match: r.Match}
+		return key == view.ProcedureKey{Realm: r.Realm, URI: r.URI, Match: r.Match}
 	}
 	for _, router := range routers.Replicas {
 		if !router.Believed || router.State == nil {

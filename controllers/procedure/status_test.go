@@ -16,6 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 var now = time.Unix(5000, 0)
@@ -137,7 +138,7 @@ func TestNothingIsWrittenBeforeRoutersAreHeard(t *testing.T) {
 	o := observed(v1alpha1.InvokeFirst, 2, nil)
 	o.procedure.Status = status(o, now)
 	restarted := o
-	restarted.Reachability, restarted.Serving, restarted.Current, restarted.live = routerstate.Unknown, 0, 0, routerstate.Procedure{}
+	restarted.Reachability, restarted.Serving, restarted.Current, restarted.live = routerstate.Unknown, 0, 0, view.Procedure{}
 	if got := status(restarted, now.Add(time.Hour)); !equality.Semantic.DeepEqual(got, o.procedure.Status) {
 		t.Errorf("status = %+v\nwant the unchanged %+v", got, o.procedure.Status)
 	}

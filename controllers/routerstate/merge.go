@@ -4,19 +4,15 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// report is the state that one router has sent on its current stream.
-type report = view.Report
-
 // merge combines the routers' reports of one procedure. It reports false if the procedure has no registration.
-func merge(key snapshot.ProcedureKey, reports map[string]*report) (Procedure, bool) {
+func merge(key view.ProcedureKey, reports map[string]*view.Report) (view.Procedure, bool) {
 	return view.MergeProcedure(key, sortedReports(reports))
 }
 
-func sortedReports(reports map[string]*report) []view.Report {
+func sortedReports(reports map[string]*view.Report) []view.Report {
 	sorted := make([]view.Report, 0, len(reports))
 	for _, name := range sortedNames(reports) {
 		r := *reports[name]
@@ -26,7 +22,7 @@ func sortedReports(reports map[string]*report) []view.Report {
 	return sorted
 }
 
-func sortedNames(reports map[string]*report) []string {
+func sortedNames(reports map[string]*view.Report) []string {
 	names := make([]string, 0, len(reports))
 	for name := range reports {
 		names = append(names, name)
@@ -42,7 +38,7 @@ func (c *Change) addRefusals(before, after []v1alpha1.RouterRefusedRegistration)
 		if slices.Contains(before, refused) && slices.Contains(after, refused) {
 			continue
 		}
-		c.Procedures = append(c.Procedures, snapshot.ProcedureKey{Realm: refused.Realm, URI: refused.URI, Match: refused.Match})
+		c.Procedures = append(c.Procedures, view.ProcedureKey{Realm: refused.Realm, URI: refused.URI, Match: refused.Match})
 		if refused.Service != "" {
 			c.Services = append(c.Services, refused.Service)
 		}

@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-func keyNamed(uri string) snapshot.ProcedureKey {
-	return snapshot.ProcedureKey{Realm: "realm1", URI: uri, Match: v1alpha1.MatchExact}
+func keyNamed(uri string) view.ProcedureKey {
+	return view.ProcedureKey{Realm: "realm1", URI: uri, Match: v1alpha1.MatchExact}
 }
 
 func callee(replica string, session, stamp uint64) v1alpha1.RouterCalleeState {
@@ -22,7 +22,7 @@ func procedure(uri string, callees ...v1alpha1.RouterCalleeState) v1alpha1.Route
 	}
 }
 
-func names(keys []snapshot.ProcedureKey) (out []string) {
+func names(keys []view.ProcedureKey) (out []string) {
 	for _, k := range keys {
 		out = append(out, k.URI)
 	}
@@ -32,7 +32,7 @@ func names(keys []snapshot.ProcedureKey) (out []string) {
 
 // Fold ignores lines before the first complete state, applies that state and later deltas, and reports only actual changes.
 func TestFold(t *testing.T) {
-	r := &report{}
+	r := &view.Report{}
 	a, b := callee("demo-0", 1, 10), callee("demo-1", 2, 20)
 	for _, step := range []struct {
 		name    string
@@ -61,8 +61,8 @@ func TestFold(t *testing.T) {
 	}
 }
 
-func reportOf(procedures ...v1alpha1.RouterProcedureState) *report {
-	r := &report{}
+func reportOf(procedures ...v1alpha1.RouterProcedureState) *view.Report {
+	r := &view.Report{}
 	r.Fold(&v1alpha1.RouterState{Complete: true, Procedures: procedures})
 	return r
 }
@@ -72,22 +72,22 @@ func TestMerge(t *testing.T) {
 	c0, c1, c2 := callee("demo-0", 1, 30), callee("demo-1", 2, 10), callee("demo-2", 3, 20)
 	for _, c := range []struct {
 		name    string
-		reports map[string]*report
+		reports map[string]*view.Report
 		want    []v1alpha1.RouterCalleeState
 	}{
-		{"all routers agree, and callees are sorted by stamp", map[string]*report{
+		{"all routers agree, and callees are sorted by stamp", map[string]*view.Report{
 			"demo-0": reportOf(procedure("x", c1, c2, c0)), "demo-1": reportOf(procedure("x", c0, c1, c2)), "demo-2": reportOf(procedure("x", c0, c1, c2)),
 		}, []v1alpha1.RouterCalleeState{c1, c2, c0}},
-		{"a callee's own router no longer reports it", map[string]*report{
+		{"a callee's own router no longer reports it", map[string]*view.Report{
 			"demo-0": reportOf(procedure("x", c0, c1)), "demo-1": reportOf(),
 		}, []v1alpha1.RouterCalleeState{c0}},
-		{"only a callee's own router reports it", map[string]*report{
+		{"only a callee's own router reports it", map[string]*view.Report{
 			"demo-0": reportOf(), "demo-1": reportOf(procedure("x", c1)),
 		}, []v1alpha1.RouterCalleeState{c1}},
-		{"a callee's own router is silent", map[string]*report{
+		{"a callee's own router is silent", map[string]*view.Report{
 			"demo-0": reportOf(procedure("x", c0, c2)), "demo-1": reportOf(procedure("x", c2)),
 		}, []v1alpha1.RouterCalleeState{c2, c0}},
-		{"no router reports the procedure", map[string]*report{"demo-0": reportOf()}, nil},
+		{"no router reports the procedure", map[string]*view.Report{"demo-0": reportOf()}, nil},
 		{"all routers are silent", nil, nil},
 	} {
 		got, found := merge(keyNamed("x"), c.reports)

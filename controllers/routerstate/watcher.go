@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
-	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Options configures a Watcher. The zero value suits production; tests override the fields.
@@ -136,11 +136,11 @@ func (w *Watcher) View(name types.NamespacedName) View {
 
 // Procedure returns the callees and state of a procedure, merged from the reports of the named cluster's routers. It reports
 // false if the procedure has no registration.
-func (w *Watcher) Procedure(name types.NamespacedName, key snapshot.ProcedureKey) (Procedure, bool) {
+func (w *Watcher) Procedure(name types.NamespacedName, key view.ProcedureKey) (view.Procedure, bool) {
 	if c := w.cluster(name); c != nil {
 		return c.procedure(key)
 	}
-	return Procedure{}, false
+	return view.Procedure{}, false
 }
 
 func (w *Watcher) cluster(name types.NamespacedName) *cluster {

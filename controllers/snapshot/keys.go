@@ -26,11 +26,8 @@ func ProcedureObjectKey(name types.NamespacedName) ObjectKey {
 	return ObjectKey{Kind: v1alpha1.KindWampProcedure, NamespacedName: name}
 }
 
-// ProcedureKey identifies a procedure within a cluster, by realm, URI and match policy.
-type ProcedureKey = view.ProcedureKey
-
 // ProcedureKeyOf returns the realm, URI and match policy that p declares.
-func ProcedureKeyOf(p *v1alpha1.WampProcedure) ProcedureKey { return view.ProcedureKeyOf(p) }
+func ProcedureKeyOf(p *v1alpha1.WampProcedure) view.ProcedureKey { return view.ProcedureKeyOf(p) }
 
 // compareAge orders objects by creationTimestamp, oldest first. Ties are broken by namespace and name, so that the order is
 // deterministic.

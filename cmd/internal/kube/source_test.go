@@ -23,7 +23,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
-	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 var demo = types.NamespacedName{Namespace: "shop", Name: "demo"}
@@ -144,7 +144,7 @@ func TestLook(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer readers.Close()
-	details := readers.Callees(t.Context(), c, snapshot.ProcedureKey{Realm: "realm1", URI: "com.example.a"})
+	details := readers.Callees(t.Context(), c, view.ProcedureKey{Realm: "realm1", URI: "com.example.a"})
 	if len(details) != 2 || details["demo-0"].URI != "com.example.a" {
 		t.Errorf("Callees = %v, want com.example.a from demo-0 and demo-1", details)
 	}

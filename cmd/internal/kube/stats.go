@@ -9,7 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // StatsReader repeatedly fetches call statistics from a cluster's routers, and reuses its port forwards.
@@ -32,7 +32,7 @@ func (s *Source) NewStatsReader(ctx context.Context, c *routers.Cluster) (*Stats
 
 // Read fetches each running pod's call statistics for the given procedure and its callees, or for all declared procedures if
 // the key is nil. The second result maps each pod that did not respond to its error.
-func (r *StatsReader) Read(ctx context.Context, of *snapshot.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string, error) {
+func (r *StatsReader) Read(ctx context.Context, of *view.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string, error) {
 	pods, err := r.source.Pods(ctx, r.name)
 	if err != nil {
 		return nil, nil, err

@@ -1,7 +1,7 @@
 package broker
 
 import (
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -50,7 +50,7 @@ func (b *Broker) fitToAnswer(to *session.Session, p historyPage) historyPage {
 
 // entrySize returns the encoded size of e in a get_events answer for the given session. It returns an error if e needs more
 // than room bytes, or cannot be converted to the session's serialization.
-func entrySize(to *session.Session, e *cluster.Event, room int) (int, error) {
+func entrySize(to *session.Session, e *events.Event, room int) (int, error) {
 	content, err := contentSize(to, e)
 	if err != nil {
 		return 0, err
@@ -63,7 +63,7 @@ func entrySize(to *session.Session, e *cluster.Event, room int) (int, error) {
 }
 
 // contentSize returns the size of the details and the payload of e in the session's serialization.
-func contentSize(to *session.Session, e *cluster.Event) (int, error) {
+func contentSize(to *session.Session, e *events.Event) (int, error) {
 	payload, err := to.Convert(e.Payload)
 	if err != nil {
 		return 0, err

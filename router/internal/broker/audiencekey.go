@@ -6,7 +6,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -20,7 +20,7 @@ type audienceKey struct {
 
 // audienceKeyOf returns the key for the topic and the selected subscribers of a stored event. It returns false if the event
 // is for all subscribers, or for all but its publisher.
-func audienceKeyOf(e *cluster.Event) (audienceKey, bool) {
+func audienceKeyOf(e *events.Event) (audienceKey, bool) {
 	if !mayHaveAudience(e.Options) {
 		return audienceKey{}, false
 	}

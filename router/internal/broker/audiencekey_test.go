@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -31,8 +31,8 @@ func TestRetainedEventReplacesThatOfItsAudience(t *testing.T) {
 		{{"exclude": []any{1, 2}}},
 	}
 	rnd := rand.New(rand.NewPCG(1, 0))
-	events := []*cluster.Event{{Topic: topicURI, Stamp: 1, Options: wamp.MustDict(wamp.CBOR, retain)}}
-	want := events[:1:1]
+	published := []*events.Event{{Topic: topicURI, Stamp: 1, Options: wamp.MustDict(wamp.CBOR, retain)}}
+	want := published[:1:1]
 	for _, spellings := range audiences {
 		for i := range maxPerTopic + 1 {
 			options := spellings[i%len(spellings)]
@@ -44,13 +44,13 @@ func TestRetainedEventReplacesThatOfItsAudience(t *testing.T) {
 				value, _ := wamp.MustDict(format, options).Get(keys[k])
 				w.Value(keys[k], value)
 			}
-			events = append(events, &cluster.Event{Topic: topicURI, Stamp: uint64(len(events) + 1), Options: w.Dict()})
+			published = append(published, &events.Event{Topic: topicURI, Stamp: uint64(len(published) + 1), Options: w.Dict()})
 		}
-		want = append(want, events[len(events)-1])
+		want = append(want, published[len(published)-1])
 	}
 	for round := range 3 {
 		b := newBroker(&realm{})
-		for _, e := range events {
+		for _, e := range published {
 			b.Keep(e)
 		}
 		if kept := b.retained.all(); slices.CompareFunc(kept, want, compareEvents) != 0 {
@@ -60,6 +60,6 @@ func TestRetainedEventReplacesThatOfItsAudience(t *testing.T) {
 		if left := len(b.retained.byAudience); left != 0 {
 			t.Errorf("%d audiences are left after Forget, want 0", left)
 		}
-		rnd.Shuffle(len(events), func(i, j int) { events[i], events[j] = events[j], events[i] })
+		rnd.Shuffle(len(published), func(i, j int) { published[i], published[j] = published[j], published[i] })
 	}
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -40,7 +40,7 @@ func bareJoin(b testing.TB, broker *Broker, f wamp.Format) *joined {
 // discardingRealm is a realm without other replicas. It discards publications.
 type discardingRealm struct{ realm }
 
-func (*discardingRealm) Publish(*cluster.Event) {}
+func (*discardingRealm) Publish(*events.Event) {}
 
 // BenchmarkPublish measures one PUBLISH to many subscribers, in memory. Each subscriber must cost only a copy, and no allocation.
 func BenchmarkPublish(b *testing.B) {

@@ -15,6 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/fanout"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -23,14 +24,14 @@ import (
 type Realm interface {
 	Subscribe(s cluster.Subscription, done func(id wamp.ID))
 	Unsubscribe(s cluster.Subscription)
-	Publish(e *cluster.Event)
+	Publish(e *events.Event)
 	SetTestament(t cluster.Testament)
 	RemoveTestament(session wamp.ID, number uint64)
 	AbsentSince() time.Time
 	ConfirmRevocation() error
-	NewSubscriptionID(match cluster.Match, topic string) wamp.ID
+	NewSubscriptionID(match wamp.Match, topic string) wamp.ID
 	AnswerVia() *backlog.Via
-	Session(id wamp.ID) (cluster.SessionInfo, bool)
+	Session(id wamp.ID) (registry.SessionInfo, bool)
 	Members() (self string, others map[string]string)
 	AwaitDelivery(topic string, calls bool)
 }
@@ -65,8 +66,8 @@ type Broker struct {
 
 	// topicWatch holds the topics and the callback that were passed to Watch, or nil.
 	topicWatch       atomic.Pointer[topicWatch]
-	exporter         atomic.Pointer[func(*cluster.Event)] // receives events for webhooks; see SetExport
-	evict            func(Eviction)                       // ends clients; see OnEviction
+	exporter         atomic.Pointer[func(*events.Event)] // receives events for webhooks; see SetExport
+	evict            func(Eviction)                      // ends clients; see OnEviction
 	revocations      revocationLog
 	retained         retained
 	retainedLosses   retainedLosses
@@ -140,7 +141,7 @@ type Client struct {
 
 	// event and the buffers details and options are reused for each PUBLISH, so that a publication needs no allocation. Only
 	// the goroutine that reads the connection uses them.
-	event   cluster.Event
+	event   events.Event
 	details []byte
 	options []byte
 	// publisher holds the session's flow-control state for publishing. It is nil before the first PUBLISH.
@@ -174,7 +175,7 @@ func (b *Broker) Join(s *session.Session) *Client {
 }
 
 // Forget drops the client's references to its last PUBLISH message, so that the memory can be freed.
-func (c *Client) Forget() { c.event, c.details, c.options = cluster.Event{}, nil, nil }
+func (c *Client) Forget() { c.event, c.details, c.options = events.Event{}, nil, nil }
 
 // EndSubscriptions ends all subscriptions of the session. When it returns, no further event is sent to the client. It does
 // not remove the session from the cluster's registry. It may be called from any goroutine, and Leave must be called
@@ -200,7 +201,7 @@ func (c *Client) Leave() {
 // Event delivers an event from another router to the local subscribers, and stores it if it is retained or part of a
 // history. It never waits for a client. If a subscriber is slow, it returns a Waiter on which the publisher should wait
 // before its next event; otherwise nil.
-func (b *Broker) Event(e *cluster.Event) events.Waiter {
+func (b *Broker) Event(e *events.Event) events.Waiter {
 	switch e.Topic {
 	case historySummaryTopic:
 		b.handleAnnouncement(e.Options)
@@ -232,5 +233,5 @@ func (b *Broker) Event(e *cluster.Event) events.Waiter {
 // PublishLocal delivers an event that the router itself has generated to the local subscribers, except for the sessions in
 // exclude, which must be sorted.
 func (b *Broker) PublishLocal(topic string, payload wamp.Payload, exclude ...wamp.ID) {
-	b.deliver(&cluster.Event{Topic: topic, Publication: wamp.RandomID(), Payload: payload}, &options{audience: &audience{exclude: exclude}}, nil)
+	b.deliver(&events.Event{Topic: topic, Publication: wamp.RandomID(), Payload: payload}, &options{audience: &audience{exclude: exclude}}, nil)
 }

@@ -3,7 +3,7 @@ package broker
 import (
 	"context"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 )
 
 // replayState says how far a resuming subscriber has caught up after one page of the history was sent to it.
@@ -106,7 +106,7 @@ func (b *Broker) beginPage(s *subscription, p historyPage) {
 
 // sendStored sends one event of the history to s, unless it is the client's own, and advances the position of s. It returns
 // false if ctx has ended.
-func (b *Broker) sendStored(ctx context.Context, s *subscription, e *cluster.Event) bool {
+func (b *Broker) sendStored(ctx context.Context, s *subscription, e *events.Event) bool {
 	f := s.resumeState
 	f.sendMu.Lock()
 	defer f.sendMu.Unlock()

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -85,9 +85,9 @@ func newFeed(limits Limits, historyLimit, eventBytes int) *feed {
 	return &feed{Broker: b, start: b.currentPosition().String(), payload: wamp.MustPayload(wamp.CBOR, []any{strings.Repeat("x", eventBytes)}, nil)}
 }
 
-func (f *feed) add(events int) {
-	for range events {
-		f.storeAndDeliver(&cluster.Event{Topic: "h.t", Publication: wamp.ID(f.last.Add(1)), Payload: f.payload}, &options{}, nil)
+func (f *feed) add(count int) {
+	for range count {
+		f.storeAndDeliver(&events.Event{Topic: "h.t", Publication: wamp.ID(f.last.Add(1)), Payload: f.payload}, &options{}, nil)
 	}
 }
 
@@ -212,14 +212,14 @@ func TestNoStoredEventFollowsUnsubscribed(t *testing.T) {
 
 func TestEventsFromAClockThatIsAheadAreReplayedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const events = 2 * maxScan
-		source := newFeed(Limits{}, events, 100)
-		for i := range events {
-			source.Keep(&cluster.Event{Topic: "h.t", Publication: wamp.ID(i + 1), Stamp: source.clock.next() + clockMargin, Payload: source.payload})
+		const count = 2 * maxScan
+		source := newFeed(Limits{}, count, 100)
+		for i := range count {
+			source.Keep(&events.Event{Topic: "h.t", Publication: wamp.ID(i + 1), Stamp: source.clock.next() + clockMargin, Payload: source.payload})
 		}
 		follower, _ := observedReader(t, source.Broker)
 		follower.request("h.t", map[string]any{wampext.PositionKey: source.start})
-		follower.want(numbers(1, events))
+		follower.want(numbers(1, count))
 	})
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -193,7 +193,7 @@ func TestCustomOptionsDoNotHideALostEvent(t *testing.T) {
 	client.publish(topicURI, withLargeOption(map[string]any{"_status": "eligible"}))
 	for _, published := range r.published {
 		var dropped dropLog
-		dropped.note(HistoryRule{URI: topicURI}, &cluster.Event{Topic: topicURI, Origin: 1, Stamp: 5, Options: published.Options})
+		dropped.note(HistoryRule{URI: topicURI}, &events.Event{Topic: topicURI, Origin: 1, Stamp: 5, Options: published.Options})
 		if !dropped.anyBetween(client.session, wampext.Position{}, wampext.Position{}.With(1, 9), func(string) bool { return true }) {
 			t.Errorf("the loss of the event with the options %.60s is not recorded", published.Options.Raw)
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -17,7 +17,7 @@ import (
 // delivery holds the state for delivering one event to the local subscribers. The event is encoded once for each
 // subscription id and serialization. Each subscriber then costs one copy of those bytes, and no allocation.
 type delivery struct {
-	event     *cluster.Event
+	event     *events.Event
 	custom    wamp.Dict // the event's custom options
 	audience  *audience
 	except    *Client // the publisher, when it is excluded from its own event
@@ -45,7 +45,7 @@ type delivery struct {
 	work         int
 	backpressure backpressure
 	// clone is a copy of event that is shared by the subscriptions still waiting for SUBSCRIBED.
-	clone *cluster.Event
+	clone *events.Event
 }
 
 // encodedEvent caches an event's payload, details and EVENT message in one serialization.
@@ -80,7 +80,7 @@ var largeDeliveries budget.Semaphore
 
 // deliver sends an event to every local subscriber that may receive it, and returns whether they kept up. A subscriber does
 // not get an event that its serialization cannot encode or that exceeds its maximum message size.
-func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) backpressure {
+func (b *Broker) deliver(e *events.Event, o *options, except *Client) backpressure {
 	var buf [8]*topic
 	topics := b.find(e.Topic, buf[:0])
 	if len(topics) == 0 {

@@ -10,7 +10,8 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/internal/loglimit"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/internal/namehash"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -39,7 +40,7 @@ func TestEverySerializationGetsTheSameEvent(t *testing.T) {
 				seen := map[wamp.ID]bool{}
 				for _, m := range sent {
 					d := wamptest.Details(m)
-					exact := m.ID == cluster.SubscriptionID("realm1", wamp.Exact, topicURI)
+					exact := m.ID == namehash.SubscriptionID("realm1", wamp.Exact, topicURI)
 					if d["publisher"] != int64(publisher.session.ID) || exact != (d["topic"] == nil) || !exact && d["topic"] != topicURI {
 						t.Errorf("%v to %v: details %v, want the publisher, and the topic only for a pattern subscription", from, c.session.Format(), d)
 					}
@@ -72,7 +73,7 @@ func TestEventsThatCannotBeDelivered(t *testing.T) {
 	}
 	broken := wamp.Payload{Format: wamp.CBOR, Args: []byte{0x81, 0x1c}}
 	for range 50 {
-		b.Event(&cluster.Event{Topic: topicURI, Payload: broken})
+		b.Event(&events.Event{Topic: topicURI, Payload: broken})
 	}
 	if s := b.Stats(); s.Dropped["unrepresentable"] != 100 || s.Delivered != 2 {
 		t.Errorf("Stats() = %+v, want 100 unrepresentable and 2 delivered events", s)
@@ -104,7 +105,7 @@ func TestEventFromAnotherReplica(t *testing.T) {
 	if sent := admin.conn.Sent(); len(sent) != 1 || sent[0].Publication != r.published[0].Publication {
 		t.Errorf("the admin got %v, want the published event", types(sent))
 	}
-	here.Event(&cluster.Event{Topic: topicURI, Options: wamp.MustDict(wamp.JSON, map[string]any{"exclude": "nonsense"})})
+	here.Event(&events.Event{Topic: topicURI, Options: wamp.MustDict(wamp.JSON, map[string]any{"exclude": "nonsense"})})
 	if sent := admin.conn.Sent(); len(sent) != 0 {
 		t.Errorf("an event with an invalid audience was sent as %v, want no delivery", types(sent))
 	}

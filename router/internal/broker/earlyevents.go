@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -24,7 +24,7 @@ var errQueueFullBeforeSubscribed = errors.New("too many events arrived before SU
 
 // eventsBeforeSubscribed queues the events that arrive for a subscription before its SUBSCRIBED is sent. subscription.mu guards it.
 type eventsBeforeSubscribed struct {
-	events []*cluster.Event
+	events []*events.Event
 	bytes  int
 	// customBytes is the part of bytes that the events' custom options take. It does not count against
 	// maxBytesBeforeSubscribed, so that the options displace no event.
@@ -32,7 +32,7 @@ type eventsBeforeSubscribed struct {
 }
 
 // hasRoom reports whether e still fits into the queue.
-func (s *eventsBeforeSubscribed) hasRoom(e *cluster.Event) bool {
+func (s *eventsBeforeSubscribed) hasRoom(e *events.Event) bool {
 	return len(s.events) < maxEventsBeforeSubscribed && s.bytes-s.customBytes+sizeWithoutCustomOptions(e) <= maxBytesBeforeSubscribed
 }
 
@@ -68,7 +68,7 @@ func (d *delivery) queueUntilSubscribed(s *subscription) bool {
 }
 
 // withPosition returns a shallow copy of e whose details include a position in the event history.
-func withPosition(e *cluster.Event, position wampext.Position) *cluster.Event {
+func withPosition(e *events.Event, position wampext.Position) *events.Event {
 	extended := *e
 	extended.Details = extendDict(e.Details, cmp.Or(e.Details.Format, wamp.CBOR), nil, func(w *wamp.DictWriter) {
 		w.Str(wampext.PositionKey, position.String())
@@ -94,7 +94,7 @@ func (b *Broker) addPositionsToQueue(s *subscription, position wampext.Position)
 }
 
 // queueEvent adds e to the queue that waits for SUBSCRIBED, and reports whether there was room. Called with s.mu held.
-func (s *subscription) queueEvent(e *cluster.Event) bool {
+func (s *subscription) queueEvent(e *events.Event) bool {
 	q := &s.queuedEvents
 	if !q.hasRoom(e) {
 		return false
@@ -110,7 +110,7 @@ func (s *subscription) queueEvent(e *cluster.Event) bool {
 }
 
 // publicationsOf returns the set of the events' publication ids.
-func publicationsOf(events []*cluster.Event) map[wamp.ID]bool {
+func publicationsOf(events []*events.Event) map[wamp.ID]bool {
 	ids := make(map[wamp.ID]bool, len(events))
 	for _, e := range events {
 		ids[e.Publication] = true
@@ -120,8 +120,8 @@ func publicationsOf(events []*cluster.Event) map[wamp.ID]bool {
 
 // dropQueuedEvents removes events from the queue that waits for SUBSCRIBED. It removes those for which the function sent
 // returns true, because the subscriber receives them in another way. Called with s.mu held.
-func (s *subscription) dropQueuedEvents(sent func(*cluster.Event) bool) {
-	s.queuedEvents.events = slices.DeleteFunc(s.queuedEvents.events, func(e *cluster.Event) bool {
+func (s *subscription) dropQueuedEvents(sent func(*events.Event) bool) {
+	s.queuedEvents.events = slices.DeleteFunc(s.queuedEvents.events, func(e *events.Event) bool {
 		known := sent(e)
 		if known {
 			size := eventSize(e)
@@ -135,7 +135,7 @@ func (s *subscription) dropQueuedEvents(sent func(*cluster.Event) bool) {
 
 // takeQueuedEvents removes and returns the events that were queued before SUBSCRIBED, and releases their memory. Called with s.mu
 // held.
-func (s *subscription) takeQueuedEvents() []*cluster.Event {
+func (s *subscription) takeQueuedEvents() []*events.Event {
 	events := s.queuedEvents.events
 	if s.queuedEvents.bytes > 0 {
 		s.client.broker.limits.Lasting.Give(s.queuedEvents.bytes)
@@ -170,7 +170,7 @@ func (b *Broker) writeQueuedEvents(s *subscription, answered []subscribeRequest,
 
 // recordInitialEventLoss counts and logs a queued or retained event that could not be sent after SUBSCRIBED. If the
 // subscriber tracks its position in the event history, it will be told that it has missed events. Called with s.mu held.
-func (b *Broker) recordInitialEventLoss(s *subscription, e *cluster.Event, err error) {
+func (b *Broker) recordInitialEventLoss(s *subscription, e *events.Event, err error) {
 	b.recordUndelivered(reasonOf(err), e.Topic, s.client.session, err)
 	if s.resumeState != nil {
 		s.resumeState.missedEvents = true
@@ -179,12 +179,12 @@ func (b *Broker) recordInitialEventLoss(s *subscription, e *cluster.Event, err e
 
 // write sends the stored event e to the subscriber. The function details adds entries to EVENT.Details. Called with s.mu
 // held.
-func (s *subscription) write(e *cluster.Event, details func(*wamp.DictWriter)) error {
+func (s *subscription) write(e *events.Event, details func(*wamp.DictWriter)) error {
 	return s.send(e, s.details(e, details))
 }
 
 // details returns EVENT.Details for the subscriber, with the entries that add writes.
-func (s *subscription) details(e *cluster.Event, add func(*wamp.DictWriter)) wamp.Dict {
+func (s *subscription) details(e *events.Event, add func(*wamp.DictWriter)) wamp.Dict {
 	return extendDict(e.Details, s.client.session.Format(), nil, func(w *wamp.DictWriter) {
 		add(w)
 		if s.match != wamp.Exact {
@@ -195,7 +195,7 @@ func (s *subscription) details(e *cluster.Event, add func(*wamp.DictWriter)) wam
 
 // send converts the payload of e to the subscriber's serialization, and sends the EVENT with dict and the
 // custom options of e as its details.
-func (s *subscription) send(e *cluster.Event, dict wamp.Dict) error {
+func (s *subscription) send(e *events.Event, dict wamp.Dict) error {
 	payload, err := s.client.session.Convert(e.Payload)
 	if err != nil {
 		return err

@@ -4,8 +4,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/fanout"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -44,8 +45,8 @@ func (b *Broker) OnEviction(evict func(Eviction)) { b.evict = evict }
 
 // Evict ends the clients that v selects, on all routers. It waits until no later message can overtake the eviction, which could
 // otherwise end a client that was allowed to connect after the kill. It returns an error if a router might never get the eviction.
-func (b *Broker) Evict(v Eviction) *cluster.Error {
-	e := &cluster.Event{
+func (b *Broker) Evict(v Eviction) *registry.Error {
+	e := &events.Event{
 		Topic: evictionTopic, Publication: wamp.RandomID(), Everywhere: true, Publisher: new(fanout.Publisher),
 		Payload: wamp.Payload{Format: wamp.CBOR}, Options: wamp.MustDict(wamp.CBOR, v.options()),
 	}

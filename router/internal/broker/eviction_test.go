@@ -4,7 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/fanout"
 )
 
@@ -15,7 +15,7 @@ type congestedRealm struct {
 	sent   chan fanout.Header
 }
 
-func (c *congestedRealm) Publish(e *cluster.Event) {
+func (c *congestedRealm) Publish(e *events.Event) {
 	c.outbox.Send(e.Publisher, nil, "realm1", fanout.Cost{Subscribers: 1000}, func(h fanout.Header) { c.sent <- h })
 }
 

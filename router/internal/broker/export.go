@@ -1,10 +1,10 @@
 package broker
 
-import "github.com/wamp-operator/wamp-operator/router/internal/cluster"
+import "github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 
 // SetExport sets the function that receives the events published on this router, and the testaments of failed routers'
 // sessions. Nil removes it. export must not block, and its argument is valid only during the call.
-func (b *Broker) SetExport(export func(*cluster.Event)) {
+func (b *Broker) SetExport(export func(*events.Event)) {
 	if export == nil {
 		b.exporter.Store(nil)
 		return
@@ -13,7 +13,7 @@ func (b *Broker) SetExport(export func(*cluster.Event)) {
 }
 
 // export passes e to the function set by SetExport, unless the publisher restricted the event with an eligible option.
-func (b *Broker) export(e *cluster.Event, a *audience) {
+func (b *Broker) export(e *events.Event, a *audience) {
 	export := b.exporter.Load()
 	if export == nil {
 		return

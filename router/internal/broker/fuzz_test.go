@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -67,7 +67,7 @@ func FuzzPublish(f *testing.F) {
 
 // No encoded testament causes a panic. Testaments come from other replicas, which may run another version.
 func FuzzTestament(f *testing.F) {
-	f.Add(encodeTestament(&cluster.Event{
+	f.Add(encodeTestament(&events.Event{
 		Topic: topicURI, Publication: 7, Payload: wamp.MustPayload(wamp.JSON, []any{1}, nil), Options: wamp.MustDict(wamp.JSON, retain),
 	}, &auth.Identity{Role: &auth.Role{Name: "all"}}, 1))
 	b := newBroker(&realm{})

@@ -6,7 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -17,7 +17,7 @@ func brokerWithHistory(rules ...HistoryRule) *Broker {
 	return b
 }
 
-func publications(events []*cluster.Event) (ids []wamp.ID) {
+func publications(events []*events.Event) (ids []wamp.ID) {
 	for _, e := range events {
 		ids = append(ids, e.Publication)
 	}
@@ -30,7 +30,7 @@ func TestHistoryIsTheSameInWhateverOrderEventsCome(t *testing.T) {
 	b := brokerWithHistory(HistoryRule{URI: topicURI, Limit: 3}, HistoryRule{URI: "com.", Match: wamp.Prefix, Limit: 10})
 	c := join(t, b, wamp.JSON)
 	for _, stamp := range []uint64{5, 1, 4, 1, 3, 5, 2} {
-		e := &cluster.Event{Topic: topicURI, Stamp: stamp, Publication: wamp.ID(stamp)}
+		e := &events.Event{Topic: topicURI, Stamp: stamp, Publication: wamp.ID(stamp)}
 		b.Event(e)
 		b.Keep(e)
 	}

@@ -3,7 +3,7 @@ package broker
 import (
 	"slices"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -17,9 +17,9 @@ const (
 
 // fitHistory returns the events for an answer of get_events without a position. They lack their custom options if those make
 // the answer too large for the client. It converts payloads, so the caller must hold no lock.
-func (b *Broker) fitHistory(to *session.Session, name topicName, events []*cluster.Event) []*cluster.Event {
-	if !slices.ContainsFunc(events, hasCustomOptions) {
-		return events
+func (b *Broker) fitHistory(to *session.Session, name topicName, stored []*events.Event) []*events.Event {
+	if !slices.ContainsFunc(stored, hasCustomOptions) {
+		return stored
 	}
 	// Each entry repeats the subscription id that the client has passed.
 	shortestID, longestID := wamp.ID(1), wamp.MaxID
@@ -28,19 +28,19 @@ func (b *Broker) fitHistory(to *session.Session, name topicName, events []*clust
 	}
 	least := 0
 	most := answerOverhead
-	for _, e := range events {
+	for _, e := range stored {
 		size, err := contentSize(to, e)
 		if err != nil {
-			return events // the attempt to answer reports the error
+			return stored // the attempt to answer reports the error
 		}
 		least += entryFraming(to.Format(), name.match, shortestID, e) - framingTolerance + size
 		most += entryFraming(to.Format(), name.match, longestID, e) + framingTolerance + size + customSizeFor(to, e)
 	}
 	if mayGrow(to, least, most) {
-		return events
+		return stored
 	}
-	plain := make([]*cluster.Event, len(events))
-	for i, e := range events {
+	plain := make([]*events.Event, len(stored))
+	for i, e := range stored {
 		plain[i] = b.dropCustomOptions(e, optionsExceedClient, to)
 	}
 	return plain
@@ -48,7 +48,7 @@ func (b *Broker) fitHistory(to *session.Session, name topicName, events []*clust
 
 // entryFraming returns the bytes that e takes in an answer of get_events, apart from its details, custom options and payload.
 // It encodes the keys that package meta writes.
-func entryFraming(f wamp.Format, match wamp.Match, subscription wamp.ID, e *cluster.Event) int {
+func entryFraming(f wamp.Format, match wamp.Match, subscription wamp.ID, e *events.Event) int {
 	w := wamp.StartDict(f, make([]byte, 0, entryOverhead+len(e.Topic)))
 	w.Str("timestamp", timestampLayout)
 	w.Uint("subscription", uint64(subscription))

@@ -8,7 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -17,15 +17,15 @@ import (
 const maxScan = 256
 
 // eventsByRouter maps a publishing router's id to its stored events under one history rule, oldest first.
-type eventsByRouter map[uint32][]*cluster.Event
+type eventsByRouter map[uint32][]*events.Event
 
-func compareSequence(a, b *cluster.Event) int {
+func compareSequence(a, b *events.Event) int {
 	return cmp.Or(cmp.Compare(sequenceOf(a), sequenceOf(b)), compareEvents(a, b))
 }
 
-func (r eventsByRouter) add(e *cluster.Event) { r[e.Origin] = insertBySequence(r[e.Origin], e) }
+func (r eventsByRouter) add(e *events.Event) { r[e.Origin] = insertBySequence(r[e.Origin], e) }
 
-func (r eventsByRouter) remove(e *cluster.Event) {
+func (r eventsByRouter) remove(e *events.Event) {
 	if rest := removeBySequence(r[e.Origin], e); len(rest) > 0 {
 		r[e.Origin] = rest
 	} else {
@@ -34,7 +34,7 @@ func (r eventsByRouter) remove(e *cluster.Event) {
 }
 
 // insertBySequence adds e to a list that is sorted by compareSequence.
-func insertBySequence(list []*cluster.Event, e *cluster.Event) []*cluster.Event {
+func insertBySequence(list []*events.Event, e *events.Event) []*events.Event {
 	if len(list) == 0 || compareSequence(list[len(list)-1], e) < 0 { // the usual case
 		return append(list, e)
 	}
@@ -43,7 +43,7 @@ func insertBySequence(list []*cluster.Event, e *cluster.Event) []*cluster.Event 
 }
 
 // removeBySequence removes e from a list that is sorted by compareSequence and contains it.
-func removeBySequence(list []*cluster.Event, e *cluster.Event) []*cluster.Event {
+func removeBySequence(list []*events.Event, e *events.Event) []*events.Event {
 	at := 0
 	// Events without the id of a publishing router are sorted by arrival, so the event with the oldest timestamp may not be
 	// first.
@@ -56,7 +56,7 @@ func removeBySequence(list []*cluster.Event, e *cluster.Event) []*cluster.Event 
 }
 
 // replaceBySequence stores e instead of its equal in a list that is sorted by compareSequence.
-func replaceBySequence(list []*cluster.Event, e *cluster.Event) {
+func replaceBySequence(list []*events.Event, e *events.Event) {
 	if at, found := slices.BinarySearchFunc(list, e, compareSequence); found {
 		list[at] = e
 	}
@@ -64,7 +64,7 @@ func replaceBySequence(list []*cluster.Event, e *cluster.Event) {
 
 // eventsBetween returns the events of list whose history timestamp (sequenceOf) is in the interval (after, until]. list must
 // be sorted by that timestamp.
-func eventsBetween(list []*cluster.Event, after, until uint64) []*cluster.Event {
+func eventsBetween(list []*events.Event, after, until uint64) []*events.Event {
 	list = list[sort.Search(len(list), func(i int) bool { return sequenceOf(list[i]) > after }):]
 	return list[:sort.Search(len(list), func(i int) bool { return sequenceOf(list[i]) > until })]
 }
@@ -72,10 +72,10 @@ func eventsBetween(list []*cluster.Event, after, until uint64) []*cluster.Event 
 // scan returns the oldest stored events of a topic or pattern between two history positions, in order. It examines a limited
 // number of events (maxScan). end is the position after the examined events, and more is true if the scan stopped at that
 // limit.
-func (h *history) scan(match wamp.Match, uri string, from, until wampext.Position) (events []*cluster.Event, end wampext.Position, more bool) {
+func (h *history) scan(match wamp.Match, uri string, from, until wampext.Position) (found []*events.Event, end wampext.Position, more bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	var lists [][]*cluster.Event
+	var lists [][]*events.Event
 	horizon := uint64(math.MaxUint64)
 	for _, t := range h.topics {
 		if !t.rule.overlaps(match, uri) {
@@ -94,12 +94,12 @@ func (h *history) scan(match wamp.Match, uri string, from, until wampext.Positio
 		}
 		for _, e := range list {
 			if pattern.Matches(match, uri, e.Topic) {
-				events = append(events, e)
+				found = append(found, e)
 			}
 		}
 	}
-	slices.SortFunc(events, compareSequence)
-	return slices.CompactFunc(events, func(a, b *cluster.Event) bool { return compareEvents(a, b) == 0 }), end, more // overlapping rules yield duplicates
+	slices.SortFunc(found, compareSequence)
+	return slices.CompactFunc(found, func(a, b *events.Event) bool { return compareEvents(a, b) == 0 }), end, more // overlapping rules yield duplicates
 }
 
 // arrivedNear reports whether a matching event without the id of a publishing router arrived within clockMargin of the given
@@ -109,6 +109,6 @@ func (h *history) arrivedNear(match wamp.Match, uri string, at uint64) bool {
 	defer h.mu.Unlock()
 	return slices.ContainsFunc(h.topics, func(t *topicHistory) bool {
 		near := eventsBetween(t.byOrigin[0], at-min(at, clockMargin), at+clockMargin-1)
-		return slices.ContainsFunc(near, func(e *cluster.Event) bool { return pattern.Matches(match, uri, e.Topic) })
+		return slices.ContainsFunc(near, func(e *events.Event) bool { return pattern.Matches(match, uri, e.Topic) })
 	})
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -12,9 +12,9 @@ import (
 // of a lost router, of which there can be thousands. It is built on first use, so that ordinary publications do not pay for
 // it. history.mu guards it.
 type eventLookup struct {
-	newestByTopic map[string]*cluster.Event
+	newestByTopic map[string]*events.Event
 	// byPublication maps a publication id to its stored events. There are several if a testament was published twice.
-	byPublication map[wamp.ID][]*cluster.Event
+	byPublication map[wamp.ID][]*events.Event
 	addedSinceUse int
 }
 
@@ -22,8 +22,8 @@ type eventLookup struct {
 func (t *topicHistory) useLookup() *eventLookup {
 	if t.lookup == nil {
 		t.lookup = &eventLookup{
-			newestByTopic: map[string]*cluster.Event{},
-			byPublication: make(map[wamp.ID][]*cluster.Event, len(t.events)),
+			newestByTopic: map[string]*events.Event{},
+			byPublication: make(map[wamp.ID][]*events.Event, len(t.events)),
 		}
 		for _, e := range t.events {
 			t.lookup.add(e)
@@ -35,7 +35,7 @@ func (t *topicHistory) useLookup() *eventLookup {
 
 // addToLookup adds e to t.lookup, if that index exists. It discards an unused index once updating it has cost as much as
 // rebuilding it would.
-func (t *topicHistory) addToLookup(e *cluster.Event) {
+func (t *topicHistory) addToLookup(e *events.Event) {
 	if t.lookup == nil {
 		return
 	}
@@ -45,7 +45,7 @@ func (t *topicHistory) addToLookup(e *cluster.Event) {
 	}
 }
 
-func (l *eventLookup) add(e *cluster.Event) {
+func (l *eventLookup) add(e *events.Event) {
 	l.addedSinceUse++
 	l.byPublication[e.Publication] = append(l.byPublication[e.Publication], e)
 	newest := l.newestByTopic[e.Topic]
@@ -56,14 +56,14 @@ func (l *eventLookup) add(e *cluster.Event) {
 
 // remove removes an event from the index. It must be the oldest event of its history rule, unless the caller then adds its
 // replacement. l may be nil.
-func (l *eventLookup) remove(oldest *cluster.Event) {
+func (l *eventLookup) remove(oldest *events.Event) {
 	if l == nil {
 		return
 	}
 	if l.newestByTopic[oldest.Topic] == oldest {
 		delete(l.newestByTopic, oldest.Topic)
 	}
-	copies := slices.DeleteFunc(l.byPublication[oldest.Publication], func(e *cluster.Event) bool { return e == oldest })
+	copies := slices.DeleteFunc(l.byPublication[oldest.Publication], func(e *events.Event) bool { return e == oldest })
 	if len(copies) == 0 {
 		delete(l.byPublication, oldest.Publication)
 		return
@@ -73,7 +73,7 @@ func (l *eventLookup) remove(oldest *cluster.Event) {
 
 // find returns the latest timestamp among the stored events on e's topic, and the stored events with e's topic and
 // publication id.
-func (h *history) find(e *cluster.Event) (newest uint64, copies []*cluster.Event) {
+func (h *history) find(e *events.Event) (newest uint64, copies []*events.Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, t := range h.topics {
@@ -86,12 +86,12 @@ func (h *history) find(e *cluster.Event) (newest uint64, copies []*cluster.Event
 		}
 		copies = append(copies, lookup.byPublication[e.Publication]...)
 	}
-	return newest, slices.DeleteFunc(copies, func(other *cluster.Event) bool { return other.Topic != e.Topic })
+	return newest, slices.DeleteFunc(copies, func(other *events.Event) bool { return other.Topic != e.Topic })
 }
 
 // newest returns the latest timestamp among the stored events on e's topic. own is the timestamp under which e itself is
 // stored, or 0.
-func (h *history) newest(e *cluster.Event) (newest, own uint64) {
+func (h *history) newest(e *events.Event) (newest, own uint64) {
 	newest, copies := h.find(e)
 	for _, known := range copies {
 		own = max(own, known.Stamp)
@@ -102,10 +102,10 @@ func (h *history) newest(e *cluster.Event) (newest, own uint64) {
 // hasCopy reports whether this history already contains kept, an event received from another router's history. It is for
 // events that do not name their publishing router. Each router may have given such an event a different timestamp, so two
 // events count as the same if they have the same topic and publication id, and arrived within clockMargin of each other.
-func (h *history) hasCopy(kept *cluster.Event) bool {
+func (h *history) hasCopy(kept *events.Event) bool {
 	arrival, _ := kept.Options.Uint(previousOption)
 	_, copies := h.find(kept)
-	return slices.ContainsFunc(copies, func(e *cluster.Event) bool {
+	return slices.ContainsFunc(copies, func(e *events.Event) bool {
 		return e.Origin == 0 && max(sequenceOf(e), arrival)-min(sequenceOf(e), arrival) < clockMargin
 	})
 }

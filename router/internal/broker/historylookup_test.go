@@ -6,7 +6,7 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -21,7 +21,7 @@ func TestWorkOfATestamentDoesNotGrowWithTheHistory(t *testing.T) {
 			device.publish(fmt.Sprint("device.d", i), nil)
 		}
 		lose := func(i int) {
-			e := &cluster.Event{Topic: fmt.Sprint("device.d", i), Publication: wamp.RandomID()}
+			e := &events.Event{Topic: fmt.Sprint("device.d", i), Publication: wamp.RandomID()}
 			b.Testament(encodeTestament(e, &device.session.Identity, b.clock.next()))
 		}
 		lose(0)
@@ -44,9 +44,9 @@ func TestLookupAgreesWithASearchOfTheHistory(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	b := brokerWithHistory(HistoryRule{URI: "t", Match: wamp.Prefix, Limit: 8}, HistoryRule{URI: "t0", Limit: 4})
 	h := b.history.Load()
-	draw := func(step uint64) *cluster.Event {
+	draw := func(step uint64) *events.Event {
 		arrival := (1 + random.Uint64N(4)) * clockMargin / 2
-		return &cluster.Event{
+		return &events.Event{
 			Topic: fmt.Sprint("t", random.IntN(4)), Publication: wamp.ID(random.IntN(6)), Stamp: 1 + step + random.Uint64N(20),
 			Origin: random.Uint32N(2), Previous: arrival, Options: wamp.MustDict(wamp.CBOR, map[string]any{previousOption: arrival}),
 		}

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -61,7 +61,7 @@ type dropEntry struct {
 
 // note records that e was dropped from the history of the given rule. It skips events without the id of a publishing router.
 // Each router orders those differently, so they cannot be compared with a reader's position.
-func (l *dropLog) note(rule HistoryRule, e *cluster.Event) {
+func (l *dropLog) note(rule HistoryRule, e *events.Event) {
 	options := e.Options
 	if mayHaveAudience(options) && hasCustomOptions(e) {
 		options = WithoutCustom(options)

@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/collections"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -26,7 +26,7 @@ type topicAtRouter struct {
 // examining the events of all others. It is nil for a rule with an exact topic. history.mu guards it.
 type eventsByTopic struct {
 	// lists are sorted by compareSequence, and none is empty.
-	lists map[topicAtRouter][]*cluster.Event
+	lists map[topicAtRouter][]*events.Event
 	peak  collections.MapPeak
 	// bytes is charged to memory. It does not count against Limits.HistoryBytes.
 	bytes  int
@@ -38,10 +38,10 @@ func newEventsByTopic(rule HistoryRule, memory *budget.Budget) *eventsByTopic {
 	if rule.Match == wamp.Exact {
 		return nil
 	}
-	return &eventsByTopic{lists: map[topicAtRouter][]*cluster.Event{}, memory: memory}
+	return &eventsByTopic{lists: map[topicAtRouter][]*events.Event{}, memory: memory}
 }
 
-func (t *eventsByTopic) add(e *cluster.Event) {
+func (t *eventsByTopic) add(e *events.Event) {
 	if t == nil {
 		return
 	}
@@ -56,7 +56,7 @@ func (t *eventsByTopic) add(e *cluster.Event) {
 	t.memory.Force(size)
 }
 
-func (t *eventsByTopic) remove(e *cluster.Event) {
+func (t *eventsByTopic) remove(e *events.Event) {
 	if t == nil {
 		return
 	}
@@ -81,7 +81,7 @@ func (t *eventsByTopic) release() {
 }
 
 // eventsOf returns the events of a topic that were published at one router, oldest first. t's rule must match the topic.
-func (t *topicHistory) eventsOf(topic string, origin uint32) []*cluster.Event {
+func (t *topicHistory) eventsOf(topic string, origin uint32) []*events.Event {
 	if t.byTopic == nil {
 		return t.byOrigin[origin]
 	}

@@ -1,7 +1,8 @@
 package broker
 
 import (
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/internal/namehash"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -32,7 +33,7 @@ func (b *Broker) publicID(name topicName) wamp.ID {
 	if id := b.realm.NewSubscriptionID(name.match, name.uri); id != 0 {
 		return id
 	}
-	return cluster.SubscriptionID(b.name, name.match, name.uri)
+	return namehash.SubscriptionID(b.name, name.match, name.uri)
 }
 
 // knownPublicID returns the cluster-wide id of a subscription to name, if name has a history rule or a subscriber on this router.
@@ -73,7 +74,7 @@ func (b *Broker) SubscribersWithOwnIDs(topic string) map[wamp.ID]struct{} {
 
 // PublishLocalTo is like PublishLocal, but delivers the event only to the given session.
 func (b *Broker) PublishLocalTo(session wamp.ID, topic string, payload wamp.Payload) {
-	event := &cluster.Event{Topic: topic, Publication: wamp.RandomID(), Payload: payload}
+	event := &events.Event{Topic: topic, Publication: wamp.RandomID(), Payload: payload}
 	b.deliver(event, &options{audience: &audience{eligible: []wamp.ID{session}}}, nil)
 }
 
@@ -92,7 +93,7 @@ func newHistoryIDs(realm string, rules []HistoryRule) *historyIDs {
 		if ids.byName[name] != 0 {
 			continue
 		}
-		id := cluster.SubscriptionID(realm, rule.Match, rule.URI)
+		id := namehash.SubscriptionID(realm, rule.Match, rule.URI)
 		for _, taken := ids.byID[id]; taken; _, taken = ids.byID[id] {
 			id = id%wamp.MaxID + 1
 		}

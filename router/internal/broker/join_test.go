@@ -9,9 +9,12 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/namehash"
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -28,12 +31,12 @@ type realm struct {
 	held         []func()
 	subscribed   []cluster.Subscription
 	unsubscribed []cluster.Subscription
-	published    []cluster.Event
+	published    []events.Event
 	testaments   map[uint64]cluster.Testament
 }
 
 func (r *realm) Subscribe(s cluster.Subscription, done func(wamp.ID)) {
-	id := cluster.SubscriptionID("realm1", s.Match, s.Topic)
+	id := namehash.SubscriptionID("realm1", s.Match, s.Topic)
 	r.mu.Lock()
 	r.subscribed = append(r.subscribed, s)
 	if r.hold {
@@ -51,7 +54,7 @@ func (r *realm) Unsubscribe(s cluster.Subscription) {
 	r.unsubscribed = append(r.unsubscribed, s)
 }
 
-func (r *realm) Publish(e *cluster.Event) {
+func (r *realm) Publish(e *events.Event) {
 	own := *e
 	own.Details, own.Options, own.Payload = e.Details.Clone(), e.Options.Clone(), e.Payload.Clone()
 	r.mu.Lock()
@@ -63,11 +66,11 @@ func (*realm) AbsentSince() time.Time { return time.Time{} }
 
 func (*realm) ConfirmRevocation() error { return nil }
 
-func (*realm) NewSubscriptionID(cluster.Match, string) wamp.ID { return 0 }
+func (*realm) NewSubscriptionID(wamp.Match, string) wamp.ID { return 0 }
 
 func (*realm) AnswerVia() *backlog.Via { return nil }
 
-func (*realm) Session(wamp.ID) (cluster.SessionInfo, bool) { return cluster.SessionInfo{}, false }
+func (*realm) Session(wamp.ID) (registry.SessionInfo, bool) { return registry.SessionInfo{}, false }
 
 func (*realm) Members() (self string, others map[string]string) { return "", nil }
 
@@ -184,7 +187,7 @@ func (j *joined) listen(topic string, options map[string]any) wamp.ID {
 	j.last++
 	j.Subscribe(&wamp.Message{Type: wamp.Subscribe, Request: j.last, URI: topic, Dict: wamp.MustDict(j.session.Format(), options)})
 	j.conn.Sent()
-	return cluster.SubscriptionID("realm1", wamp.Exact, topic)
+	return namehash.SubscriptionID("realm1", wamp.Exact, topic)
 }
 
 // publish sends a PUBLISH without waiting for an answer.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -28,9 +28,9 @@ func (c *gatedConn) Send(m *wamp.Message) error {
 func TestRetainedEventsHoldUpNobodyElse(t *testing.T) {
 	r := &realm{hold: true}
 	b := newBroker(r)
-	const subscriptions, events = 200, 50
-	for i := range events {
-		b.Keep(&cluster.Event{Topic: fmt.Sprintf("com.t%d.x", i), Stamp: uint64(i + 1), Publication: 1, Options: wamp.MustDict(wamp.JSON, retain)})
+	const subscriptions, topics = 200, 50
+	for i := range topics {
+		b.Keep(&events.Event{Topic: fmt.Sprintf("com.t%d.x", i), Stamp: uint64(i + 1), Publication: 1, Options: wamp.MustDict(wamp.JSON, retain)})
 	}
 	conn := wamptest.NewConn(wamp.JSON)
 	gate := make(chan struct{})
@@ -39,7 +39,7 @@ func TestRetainedEventsHoldUpNobodyElse(t *testing.T) {
 	for i := range subscriptions {
 		pattern := "com.." + map[bool]string{true: "x"}[i == 0]
 		if i > 1 {
-			pattern = fmt.Sprintf("com.t%d.", i%events)
+			pattern = fmt.Sprintf("com.t%d.", i%topics)
 		}
 		greedy.subscribe(pattern, map[string]any{"match": "wildcard", "get_retained": true})
 	}
@@ -96,7 +96,7 @@ func TestLateAnswerToASessionThatLeft(t *testing.T) {
 func TestRetainedEventNeedsThePermissionOfTheMoment(t *testing.T) {
 	r := &realm{hold: true}
 	b := newBroker(r)
-	b.Keep(&cluster.Event{Topic: topicURI, Stamp: 1, Publication: 1, Options: wamp.MustDict(wamp.JSON, retain)})
+	b.Keep(&events.Event{Topic: topicURI, Stamp: 1, Publication: 1, Options: wamp.MustDict(wamp.JSON, retain)})
 	c := join(t, b, wamp.JSON)
 	c.subscribe(topicURI, getRetained)
 	c.session.Access.Store(nil)
@@ -118,7 +118,7 @@ func (c *Client) answering() bool {
 func TestRetainedEventsAreSentOldestFirst(t *testing.T) {
 	b := newBroker(&realm{})
 	for i := range 20 {
-		b.Keep(&cluster.Event{Topic: fmt.Sprintf("com.t%d", i), Stamp: uint64(20 - i), Publication: 1, Options: wamp.MustDict(wamp.JSON, retain)})
+		b.Keep(&events.Event{Topic: fmt.Sprintf("com.t%d", i), Stamp: uint64(20 - i), Publication: 1, Options: wamp.MustDict(wamp.JSON, retain)})
 	}
 	c := join(t, b, wamp.JSON)
 	sent := c.subscribe("com.", map[string]any{"match": "prefix", "get_retained": true})

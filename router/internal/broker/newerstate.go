@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -20,7 +20,7 @@ import (
 // retainedByNewerSession returns the retained event that e must not replace, or nil. That applies if the router publishes e on a
 // session's behalf, as for a testament, and a newer open session with the same authid has published the retained event. That
 // session must have joined within testamentSuppressionWindow.
-func (b *Broker) retainedByNewerSession(e *cluster.Event) *cluster.Event {
+func (b *Broker) retainedByNewerSession(e *events.Event) *events.Event {
 	by, ok := publisherIdentityOf(e)
 	if !ok || !by.publishedByRouter {
 		return nil
@@ -40,15 +40,15 @@ func (b *Broker) retainedByNewerSession(e *cluster.Event) *cluster.Event {
 
 // redeliveredRetainedEvent is a retained event that was delivered a second time, to follow an older session's testament.
 type redeliveredRetainedEvent struct {
-	event    *cluster.Event
+	event    *events.Event
 	audience *audience
 }
 
 // deliverKeepingNewerRetained stores and delivers e. An event published on a session's behalf, such as a testament, must not replace
 // a newer session's retained event. In that case the retained event is delivered again and returned; otherwise the second
 // result is nil. For an event on a session's behalf, recentPublishers.mu must be held.
-func (b *Broker) deliverKeepingNewerRetained(e *cluster.Event, o *options, except *Client) (backpressure, *redeliveredRetainedEvent) {
-	var state *cluster.Event
+func (b *Broker) deliverKeepingNewerRetained(e *events.Event, o *options, except *Client) (backpressure, *redeliveredRetainedEvent) {
+	var state *events.Event
 	if o.retain {
 		state = b.retainedByNewerSession(e)
 	}
@@ -67,9 +67,9 @@ func (b *Broker) deliverKeepingNewerRetained(e *cluster.Event, o *options, excep
 
 // redeliverRetained delivers a retained event (state) again, so that it follows an older session's testament or similar
 // event (late). All routers derive the same publication id and timestamp, so the history contains the redelivery only once.
-func (b *Broker) redeliverRetained(state, late *cluster.Event) *redeliveredRetainedEvent {
+func (b *Broker) redeliverRetained(state, late *events.Event) *redeliveredRetainedEvent {
 	owner, _ := publisherIdentityOf(state)
-	e := &cluster.Event{
+	e := &events.Event{
 		Topic: state.Topic, Publication: late.Publication%wamp.MaxID + 1, Stamp: max(late.Stamp, state.Stamp) + 1,
 		Payload: state.Payload, Details: state.Details, Options: owner.addTo(state.Options),
 	}

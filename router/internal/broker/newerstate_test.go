@@ -5,7 +5,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -15,8 +16,8 @@ type realmWithSession struct {
 	open wamp.ID
 }
 
-func (r realmWithSession) Session(id wamp.ID) (cluster.SessionInfo, bool) {
-	return cluster.SessionInfo{}, id == r.open
+func (r realmWithSession) Session(id wamp.ID) (registry.SessionInfo, bool) {
+	return registry.SessionInfo{}, id == r.open
 }
 
 func TestOnlyTheStateOfAYoungOpenSessionIsNewer(t *testing.T) {
@@ -36,8 +37,8 @@ func TestOnlyTheStateOfAYoungOpenSessionIsNewer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				b := New(Config{Name: "realm1", Realm: realmWithSession{&realm{}, open}})
-				eventOf := func(by publisherIdentity) *cluster.Event {
-					return &cluster.Event{Topic: topicURI, Stamp: 1, Publication: 1, Options: by.addTo(wamp.MustDict(wamp.JSON, retain))}
+				eventOf := func(by publisherIdentity) *events.Event {
+					return &events.Event{Topic: topicURI, Stamp: 1, Publication: 1, Options: by.addTo(wamp.MustDict(wamp.JSON, retain))}
 				}
 				joined := uint64(time.Now().Add(-test.age).UnixMicro())
 				b.Keep(eventOf(publisherIdentity{session: test.session, authIDHash: 1, joinedAt: joined}))

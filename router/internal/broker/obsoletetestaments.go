@@ -6,7 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 )
 
 // A testament that a newer session has made obsolete (successors.go) may already be in the event history of its router. Other
@@ -14,7 +14,7 @@ import (
 // an event that keeps the testament's position, and for which no subscriber is eligible.
 
 // placeholderFor returns a shallow copy of e that reaches no subscriber.
-func placeholderFor(e *cluster.Event) *cluster.Event {
+func placeholderFor(e *events.Event) *events.Event {
 	placeholder := *e
 	placeholder.Options = (&audience{eligibleAuthID: []string{}}).withStandardNames(e.Options)
 	return &placeholder
@@ -22,7 +22,7 @@ func placeholderFor(e *cluster.Event) *cluster.Event {
 
 // successorOfStored is like successorOf, for an event of a history. A history that was copied from another router lacks the
 // option retain, but marks retained testaments. Called with recentPublishers.mu held.
-func (b *Broker) successorOfStored(e *cluster.Event) (publisherIdentity, bool) {
+func (b *Broker) successorOfStored(e *events.Event) (publisherIdentity, bool) {
 	by, named := publisherIdentityOf(e)
 	if !named || !by.publishedByRouter {
 		return publisherIdentity{}, false
@@ -34,7 +34,7 @@ func (b *Broker) successorOfStored(e *cluster.Event) (publisherIdentity, bool) {
 
 // recordCopied adds an event from another router's copy of the history to this router's history. It stores a placeholder for
 // a testament that subscribers would get after an event of the client's newer session.
-func (b *Broker) recordCopied(e *cluster.Event) {
+func (b *Broker) recordCopied(e *events.Event) {
 	by, named := publisherIdentityOf(e)
 	switch {
 	case named && by.publishedByRouter:
@@ -52,7 +52,7 @@ func (b *Broker) recordCopied(e *cluster.Event) {
 // mayBeOpen reports whether the session by, which published the copied event e, may still be open. A history also holds events
 // of sessions that have ended, and those must suppress no testament. A router that returns from a pause or a split can get the
 // events that it has missed before the registry entries of their sessions.
-func (b *Broker) mayBeOpen(by publisherIdentity, e *cluster.Event) bool {
+func (b *Broker) mayBeOpen(by publisherIdentity, e *events.Event) bool {
 	origin, _ := e.Options.Uint(originOption)
 	missed := b.ranAtJoinOf(by) && e.Stamp > b.acceptedPosition().Of(uint32(origin))
 	return missed || b.isSessionOpen(by.session)
@@ -60,7 +60,7 @@ func (b *Broker) mayBeOpen(by publisherIdentity, e *cluster.Event) bool {
 
 // mayFollow reports whether a subscriber could get the copied testament e after an event of successor. If not, the testament
 // was true at its time, and a replay of the history delivers it.
-func (b *Broker) mayFollow(e *cluster.Event, successor publisherIdentity) bool {
+func (b *Broker) mayFollow(e *events.Event, successor publisherIdentity) bool {
 	origin, sequenced := e.Options.Uint(originOption)
 	if sequenced && origin == 0 {
 		// The testament of a lost router's session is only replayed, in the order of its arrival at the router that published it.
@@ -81,7 +81,7 @@ func (b *Broker) ranAtJoinOf(session publisherIdentity) bool {
 
 // holdsBackLaterEvents reports whether the history has events on e's topic that are later than e, and all of them lie beyond
 // the position accepted. No subscriber with positions has received those yet.
-func (h *history) holdsBackLaterEvents(e *cluster.Event, accepted wampext.Position) (found bool) {
+func (h *history) holdsBackLaterEvents(e *events.Event, accepted wampext.Position) (found bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, t := range h.topics {
@@ -106,7 +106,7 @@ func (h *history) holdsBackLaterEvents(e *cluster.Event, accepted wampext.Positi
 // an event of their successor by that is about to be recorded. Those are the testaments with a later timestamp, and those that
 // wait for a missing event. Only the last event of each router on e's topic is examined, so that a topic that many clients
 // share stays cheap. Called with recentPublishers.mu held.
-func (b *Broker) withdrawTestamentsAfter(e *cluster.Event, by publisherIdentity) {
+func (b *Broker) withdrawTestamentsAfter(e *events.Event, by publisherIdentity) {
 	if !b.history.Load().storesTopic(e.Topic) {
 		return
 	}
@@ -134,7 +134,7 @@ func (b *Broker) withdrawTestamentsAfter(e *cluster.Event, by publisherIdentity)
 }
 
 // lastOfEachRouter returns the last stored event on a topic from each publishing router.
-func (h *history) lastOfEachRouter(topic string) (last []*cluster.Event) {
+func (h *history) lastOfEachRouter(topic string) (last []*events.Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, t := range h.topics {
@@ -151,7 +151,7 @@ func (h *history) lastOfEachRouter(topic string) (last []*cluster.Event) {
 }
 
 // replace stores e instead of the event with the same timestamp and publication id, under each rule that has that event.
-func (h *history) replace(e *cluster.Event) {
+func (h *history) replace(e *events.Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, t := range h.topics {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -25,7 +25,7 @@ func (r *replica) announce(state string) *joined {
 }
 
 // lastStored returns the newest event of r's history, as another replica would receive it.
-func (r *replica) lastStored() *cluster.Event {
+func (r *replica) lastStored() *events.Event {
 	all := r.history.Load().all()
 	return onWire(all[len(all)-1])
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/google/btree"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -29,7 +29,7 @@ const (
 
 // markOwner tags the retained event e with the client or tenant that it is accounted to, if the client may publish to its
 // topic only through a permission with {authid} or an attribute.
-func (c *Client) markOwner(e *cluster.Event) {
+func (c *Client) markOwner(e *events.Event) {
 	s := c.session
 	rules := s.Access.Load()
 	own := s.RoleIn(rules)
@@ -79,7 +79,7 @@ func insertInOrder(elements *list.List, at *list.Element) *list.Element {
 	return elements.PushFront(at)
 }
 
-func eventAt(at *list.Element) *cluster.Event { return at.Value.(*cluster.Event) }
+func eventAt(at *list.Element) *events.Event { return at.Value.(*events.Event) }
 
 // retainedByTenant indexes the retained events by the client or tenant that owns them, and tracks which are testaments. It decides
 // which event to drop when the realm is full. retained.mu guards it.
@@ -119,7 +119,7 @@ func isHeavier(a, b *tenantEvents) bool {
 }
 
 // weightOf returns how much of the realm's limits on retained events e uses: 1, plus 1 for every bytesPerWeight bytes.
-func (all *retainedByTenant) weightOf(e *cluster.Event) int {
+func (all *retainedByTenant) weightOf(e *events.Event) int {
 	return 1 + eventSize(e)/all.bytesPerWeight
 }
 

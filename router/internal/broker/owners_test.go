@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -45,7 +45,7 @@ func TestWhichRetainedEventsAreDropped(t *testing.T) {
 					options[ownerOption] = uint64(word[0])
 				}
 				text := strings.Repeat("large", 2000*strings.Count(word, "!"))
-				b.Keep(&cluster.Event{
+				b.Keep(&events.Event{
 					Topic: word, Stamp: uint64(i + 1), Publication: wamp.ID(i + 1),
 					Options: wamp.MustDict(wamp.CBOR, options), Payload: wamp.MustPayload(wamp.CBOR, []any{text}, nil),
 				})
@@ -73,7 +73,7 @@ func TestDeviceWithSeveralTopicsOutlastsDepartedOnes(t *testing.T) {
 		b := New(Config{Name: "realm1", Realm: &realm{}, Limits: Limits{Retained: limit}, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 		for i := range uint64(limit + 90) {
 			options := map[string]any{"retain": true, ownerOption: max(i+1, live), testamentOption: i >= live}
-			b.Keep(&cluster.Event{Topic: fmt.Sprint("t", i), Stamp: i + 1, Options: wamp.MustDict(wamp.CBOR, options)})
+			b.Keep(&events.Event{Topic: fmt.Sprint("t", i), Stamp: i + 1, Options: wamp.MustDict(wamp.CBOR, options)})
 			time.Sleep(time.Second)
 		}
 		if lost := b.RetainedLosses(); len(lost) != 1 || !lost[0].Testaments {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -37,7 +37,7 @@ type testamentTopic struct {
 	testamentHash    uint64         // testamentHash of the session's first testament on the topic
 	authorizerAnswer *access.Answer // the authorizer's decision that allowed the testament, or nil
 	// lastRetained is the session's last retained event on the topic, or nil. It is shared with Broker.retained.
-	lastRetained *cluster.Event
+	lastRetained *events.Event
 }
 
 // testamentTopics returns the state of the topics on which the session has testaments, or nil if it has never added a testament.
@@ -64,7 +64,7 @@ func (c *Client) findTestamentTopic(topic string) *testamentTopic {
 
 // addTestamentTopic starts tracking the session's last retained event on the topic of a new testament, unless it already does, and
 // returns that topic's state.
-func (c *Client) addTestamentTopic(testament *cluster.Event, answer *access.Answer) *testamentTopic {
+func (c *Client) addTestamentTopic(testament *events.Event, answer *access.Answer) *testamentTopic {
 	if t := c.findTestamentTopic(testament.Topic); t != nil {
 		return t
 	}
@@ -88,7 +88,7 @@ func (c *Client) announceTestament(t *testamentTopic) {
 	if by.instanceHash == 0 {
 		return
 	}
-	c.broker.realm.Publish(&cluster.Event{
+	c.broker.realm.Publish(&events.Event{
 		Topic: t.name, Publication: wamp.RandomID(), Everywhere: true, Payload: wamp.Payload{Format: wamp.CBOR},
 		Options: by.addTo(wamp.MustDict(wamp.CBOR, map[string]any{"eligible": []any{}})),
 	})
@@ -123,7 +123,7 @@ func (c *Client) rememberLastRetained(t *testamentTopic) bool {
 
 // publishOwn publishes an event from the session's PUBLISH. Where needed, it first tags the event with the publishing
 // session, and with the client or tenant that it is accounted to. It returns a slow local subscriber, or nil.
-func (c *Client) publishOwn(e *cluster.Event, o *options, except *Client) *subscription {
+func (c *Client) publishOwn(e *events.Event, o *options, except *Client) *subscription {
 	if o.retain {
 		c.markOwner(e)
 	}
@@ -177,7 +177,7 @@ func (c *Client) publishAgain(t *testamentTopic) {
 	if _, excluded := t.lastRetained.Options.Get(publisherOption); excluded {
 		except = c
 	}
-	c.broker.publishForSession(&cluster.Event{
+	c.broker.publishForSession(&events.Event{
 		Topic: t.name, Publication: wamp.RandomID(), Payload: t.lastRetained.Payload, Details: t.lastRetained.Details, Options: by.addTo(t.lastRetained.Options),
 	}, except)
 }

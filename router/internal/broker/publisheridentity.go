@@ -8,7 +8,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -58,7 +58,7 @@ func (i publisherIdentity) isDifferentClient(other publisherIdentity) bool {
 
 // testamentHash returns a hash of the topic and payload of e, by which equal testaments of different sessions are
 // recognized. The result is always odd.
-func testamentHash(e *cluster.Event) uint64 {
+func testamentHash(e *events.Event) uint64 {
 	var h xxhash.Digest
 	h.Reset()
 	_, _ = h.WriteString(e.Topic)
@@ -100,7 +100,7 @@ func (i publisherIdentity) addTo(options wamp.Dict) wamp.Dict {
 
 // publisherIdentityOf decodes the identity of the publishing session from the options of e. It returns false if e is nil or carries
 // none.
-func publisherIdentityOf(e *cluster.Event) (publisherIdentity, bool) {
+func publisherIdentityOf(e *events.Event) (publisherIdentity, bool) {
 	if e == nil || len(e.Options.Raw) < publisherIdentitySize {
 		return publisherIdentity{}, false
 	}

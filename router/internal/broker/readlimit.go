@@ -3,7 +3,7 @@ package broker
 import (
 	"runtime"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 )
 
 const (
@@ -15,7 +15,7 @@ const (
 )
 
 // maySendUnderLock reports whether events are small enough in total to be sent while publishers are blocked.
-func maySendUnderLock(events []*cluster.Event) bool {
+func maySendUnderLock(events []*events.Event) bool {
 	bytes := 0
 	for _, e := range events {
 		bytes += eventSize(e)

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -43,7 +43,7 @@ type historyReplay struct {
 
 // needs reports whether e lies after the reader's position in a history that it reads, so that dropping e would cause a gap
 // notice.
-func (r *historyReplay) needs(rule HistoryRule, e *cluster.Event) bool {
+func (r *historyReplay) needs(rule HistoryRule, e *events.Event) bool {
 	return sequenceOf(e) > r.position.Of(e.Origin) && rule.overlaps(r.match, r.uri)
 }
 
@@ -91,7 +91,7 @@ func (b *Broker) updateReplays(change func()) {
 
 // addLag accounts for the newly stored event e in each running history replay that still has to read it. The size of e is
 // added to the replay's lag, and to the extra bytes that the history keeps for it.
-func (r *historyReplays) addLag(rule HistoryRule, e *cluster.Event) {
+func (r *historyReplays) addLag(rule HistoryRule, e *events.Event) {
 	if r.count.Load() == 0 {
 		return
 	}
@@ -107,7 +107,7 @@ func (r *historyReplays) addLag(rule HistoryRule, e *cluster.Event) {
 
 // mustKeep reports whether a replay requires rule's history to keep its oldest event, although the history exceeds its
 // limits by surplus bytes.
-func (r *historyReplays) mustKeep(rule HistoryRule, oldest *cluster.Event, surplus int) bool {
+func (r *historyReplays) mustKeep(rule HistoryRule, oldest *events.Event, surplus int) bool {
 	if r.count.Load() == 0 || surplus > maxBytesOverLimit {
 		return false
 	}

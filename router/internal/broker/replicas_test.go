@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -47,13 +47,13 @@ func (m *mesh) Members() (string, map[string]string) {
 
 func (m *mesh) AwaitDelivery(string, bool) {}
 
-func (m *mesh) Publish(e *cluster.Event) {
+func (m *mesh) Publish(e *events.Event) {
 	for _, to := range m.linked() {
 		to.Event(onWire(e))
 	}
 }
 
-func onWire(e *cluster.Event) *cluster.Event {
+func onWire(e *events.Event) *events.Event {
 	e = cloneEvent(e)
 	e.Origin, e.Previous = 0, 0
 	return e
@@ -92,9 +92,9 @@ func (r *replica) setLinks(up bool, others ...*replica) {
 }
 
 // accept stores and delivers an event at r without forwarding it. It returns the event as another replica would receive it.
-func (r *replica) accept(topic string, id wamp.ID) *cluster.Event {
+func (r *replica) accept(topic string, id wamp.ID) *events.Event {
 	time.Sleep(time.Millisecond)
-	e := &cluster.Event{Topic: topic, Publication: id, Payload: wamp.Payload{Format: wamp.JSON}}
+	e := &events.Event{Topic: topic, Publication: id, Payload: wamp.Payload{Format: wamp.JSON}}
 	r.storeAndDeliver(e, &options{}, nil)
 	return onWire(e)
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -48,7 +48,7 @@ func BenchmarkPublishAfterRestarts(b *testing.B) {
 				broker := New(Config{Name: "realm1", Realm: &discardingRealm{}})
 				broker.SetHistory([]HistoryRule{{URI: topicURI, Limit: 100}})
 				for age := starts; age > 0; age-- {
-					broker.Keep(&cluster.Event{
+					broker.Keep(&events.Event{
 						Topic: topicURI, Stamp: uint64(time.Now().Add(-time.Duration(age) * time.Hour).UnixMicro()),
 						Options: wamp.MustDict(wamp.CBOR, map[string]any{originOption: 1000 + age}),
 					})

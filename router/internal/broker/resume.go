@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/rules/services"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -104,7 +104,7 @@ type historyPage struct {
 	// the page's end position has an earlier time than its start or one of its events.
 	mayRepeatEvents bool
 	start, end      wampext.Position
-	events          []*cluster.Event
+	events          []*events.Event
 }
 
 // pageAfter returns the next page of history events of a topic or pattern after the given position. Called with sequencer.mu
@@ -175,7 +175,7 @@ func (b *Broker) readableBy(to *session.Session, p historyPage, answer *access.A
 // HistoryAfter returns the stored events that follow an encoded history position, and the position after those events. If
 // the given position is empty, it returns only the current position. gap is true if events may be missing. Of the filter,
 // only f.Answer is used.
-func (b *Broker) HistoryAfter(to *session.Session, match wamp.Match, uri, after string, f Filter) (events []*cluster.Event, next string, gap bool, err error) {
+func (b *Broker) HistoryAfter(to *session.Session, match wamp.Match, uri, after string, f Filter) (events []*events.Event, next string, gap bool, err error) {
 	if _, since := b.history.Load().bounds(match, uri); since == 0 {
 		return nil, "", false, errNoHistory
 	}
@@ -215,9 +215,9 @@ func (b *Broker) EstimatePosition(match wamp.Match, uri string, publication wamp
 	stamp := max(uint64(max(min(at.UnixMicro(), time.Now().UnixMicro()), 0)), clockMargin) - clockMargin
 	b.readPermits.acquire()
 	defer b.readPermits.release()
-	events, _ := b.history.Load().matching(match, uri)
-	if i := slices.IndexFunc(events, func(e *cluster.Event) bool { return e.Publication == publication }); i >= 0 {
-		stamp = sequenceOf(events[i])
+	stored, _ := b.history.Load().matching(match, uri)
+	if i := slices.IndexFunc(stored, func(e *events.Event) bool { return e.Publication == publication }); i >= 0 {
+		stamp = sequenceOf(stored[i])
 	}
 	return wampext.Position{Time: stamp, Floor: stamp}.String()
 }

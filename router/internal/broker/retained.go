@@ -7,7 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -21,17 +21,17 @@ import (
 type retained struct {
 	mu         sync.RWMutex
 	limits     Limits
-	onDropped  func(e *cluster.Event, cause string) // called for each event that is dropped for lack of room
-	byTopic    map[string][]*list.Element           // maps a topic to its elements of order, the oldest first
-	byAudience map[audienceKey]*list.Element        // indexes the events that are for selected subscribers
-	order      list.List                            // all events (*cluster.Event), sorted by compareEvents
+	onDropped  func(e *events.Event, cause string) // called for each event that is dropped for lack of room
+	byTopic    map[string][]*list.Element          // maps a topic to its elements of order, the oldest first
+	byAudience map[audienceKey]*list.Element       // indexes the events that are for selected subscribers
+	order      list.List                           // all events (*events.Event), sorted by compareEvents
 	byTenant   retainedByTenant
 	index      retainedIndex
 	bytes      int
 	memory     *budget.Budget // the budget to which the events are charged
 }
 
-func (r *retained) init(l Limits, lost func(*cluster.Event, string), memory *budget.Budget) {
+func (r *retained) init(l Limits, lost func(*events.Event, string), memory *budget.Budget) {
 	r.limits = l
 	r.onDropped = lost
 	r.memory = memory
@@ -49,7 +49,7 @@ const maxPerTopic = 256
 // put stores e, unless a newer event has already superseded it. An event for all subscribers replaces all earlier events of
 // its topic. An event for selected subscribers replaces the event with the same selection. The routers' clocks differ, so
 // the publisher's router assigns a Stamp greater than those that it stores for the topic. Called with mu held.
-func (r *retained) put(e *cluster.Event) {
+func (r *retained) put(e *events.Event) {
 	key, restricted := audienceKeyOf(e)
 	if same := r.byAudience[key]; same != nil {
 		if compareEvents(eventAt(same), e) >= 0 {
@@ -60,7 +60,7 @@ func (r *retained) put(e *cluster.Event) {
 	known := r.byTopic[e.Topic]
 	older := len(known)
 	for ; older > 0; older-- {
-		at := known[older-1].Value.(*cluster.Event)
+		at := known[older-1].Value.(*events.Event)
 		order := compareEvents(at, e)
 		if order < 0 {
 			break
@@ -75,7 +75,7 @@ func (r *retained) put(e *cluster.Event) {
 		older = 0
 	case len(known) >= maxPerTopic:
 		oldest := 0
-		if !isRestricted(known[0].Value.(*cluster.Event)) {
+		if !isRestricted(known[0].Value.(*events.Event)) {
 			oldest = 1
 		}
 		if older <= oldest {
@@ -107,7 +107,7 @@ func (r *retained) put(e *cluster.Event) {
 
 // isRestricted reports whether e is for selected subscribers. An event that excludes only its publisher through exclude_me
 // is not restricted.
-func isRestricted(e *cluster.Event) bool {
+func isRestricted(e *events.Event) bool {
 	o, _ := parseForwarded(e.Options)
 	return o.audience != nil
 }
@@ -124,15 +124,15 @@ func (r *retained) dropOldest(cause string) {
 // oldest returns the timestamp of the oldest retained event, or false if there is none. Called with mu held.
 func (r *retained) oldest() (stamp uint64, ok bool) {
 	if at := r.order.Front(); at != nil {
-		return at.Value.(*cluster.Event).Stamp, true
+		return at.Value.(*events.Event).Stamp, true
 	}
 	return 0, false
 }
 
 // insert inserts e into the sorted list r.order. It searches from the back, where new events usually belong.
-func (r *retained) insert(e *cluster.Event) *list.Element {
+func (r *retained) insert(e *events.Event) *list.Element {
 	for at := r.order.Back(); at != nil; at = at.Prev() {
-		if compareEvents(at.Value.(*cluster.Event), e) < 0 {
+		if compareEvents(at.Value.(*events.Event), e) < 0 {
 			return r.order.InsertAfter(e, at)
 		}
 	}
@@ -143,7 +143,7 @@ func (r *retained) insert(e *cluster.Event) *list.Element {
 func (r *retained) drop(all ...*list.Element) {
 	for _, at := range slices.Clone(all) { // all may alias the r.byTopic slice that this loop modifies
 		r.byTenant.remove(at)
-		e := r.order.Remove(at).(*cluster.Event)
+		e := r.order.Remove(at).(*events.Event)
 		r.index.remove(e)
 		if key, restricted := audienceKeyOf(e); restricted {
 			delete(r.byAudience, key)
@@ -166,17 +166,17 @@ func (r *retained) newest(topic string) uint64 {
 }
 
 // last returns the last event that is stored for a topic, or nil. Called with mu held.
-func (r *retained) last(topic string) *cluster.Event {
+func (r *retained) last(topic string) *events.Event {
 	if known := r.byTopic[topic]; len(known) > 0 {
-		return known[len(known)-1].Value.(*cluster.Event)
+		return known[len(known)-1].Value.(*events.Event)
 	}
 	return nil
 }
 
 // timestampOf returns the timestamp of the retained event with e's topic and publication id, or 0. Called with mu held.
-func (r *retained) timestampOf(e *cluster.Event) uint64 {
+func (r *retained) timestampOf(e *events.Event) uint64 {
 	for _, at := range r.byTopic[e.Topic] {
-		if known := at.Value.(*cluster.Event); known.Publication == e.Publication {
+		if known := at.Value.(*events.Event); known.Publication == e.Publication {
 			return known.Stamp
 		}
 	}
@@ -185,15 +185,15 @@ func (r *retained) timestampOf(e *cluster.Event) uint64 {
 
 // matching returns the retained events of a topic or pattern, the oldest first. It examines at most Limits.Retained events. It
 // checks neither permissions nor audiences, because publishers are blocked meanwhile. Called with mu held.
-func (r *retained) matching(match wamp.Match, uri string) (found []*cluster.Event) {
+func (r *retained) matching(match wamp.Match, uri string) (found []*events.Event) {
 	if match == wamp.Exact {
 		for _, at := range r.byTopic[uri] {
-			found = append(found, at.Value.(*cluster.Event))
+			found = append(found, at.Value.(*events.Event))
 		}
 		return found
 	}
 	for at := r.order.Front(); at != nil; at = at.Next() {
-		if e := at.Value.(*cluster.Event); pattern.Matches(match, uri, e.Topic) {
+		if e := at.Value.(*events.Event); pattern.Matches(match, uri, e.Topic) {
 			found = append(found, e)
 		}
 	}
@@ -209,7 +209,7 @@ const (
 
 // candidates returns retained events that match a topic or pattern, the oldest first. They include all that are addressed to
 // the session. Called with mu held.
-func (r *retained) candidates(to *session.Session, match wamp.Match, uri string) []*cluster.Event {
+func (r *retained) candidates(to *session.Session, match wamp.Match, uri string) []*events.Event {
 	if match == wamp.Exact {
 		return r.matching(match, uri)
 	}
@@ -219,12 +219,12 @@ func (r *retained) candidates(to *session.Session, match wamp.Match, uri string)
 	return r.matching(match, uri)
 }
 
-func (r *retained) all() []*cluster.Event {
+func (r *retained) all() []*events.Event {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	all := make([]*cluster.Event, 0, r.order.Len())
+	all := make([]*events.Event, 0, r.order.Len())
 	for at := r.order.Front(); at != nil; at = at.Next() {
-		all = append(all, at.Value.(*cluster.Event))
+		all = append(all, at.Value.(*events.Event))
 	}
 	return all
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -27,13 +27,13 @@ func (j *joined) subscribe(topic string, options map[string]any) []*wamptest.Mes
 
 // Every replica keeps the same retained event, regardless of arrival order and clock skew.
 func TestTheNewestRetainedEventStays(t *testing.T) {
-	event := func(stamp uint64, publication wamp.ID) *cluster.Event {
-		return &cluster.Event{
+	event := func(stamp uint64, publication wamp.ID) *events.Event {
+		return &events.Event{
 			Topic: topicURI, Stamp: stamp, Publication: publication, Everywhere: true,
 			Options: wamp.MustDict(wamp.CBOR, retain), Payload: wamp.MustPayload(wamp.CBOR, []any{uint64(publication)}, nil),
 		}
 	}
-	events := []*cluster.Event{event(10, 1), event(30, 2), event(30, 3), event(20, 4)}
+	events := []*events.Event{event(10, 1), event(30, 2), event(30, 3), event(20, 4)}
 	for range 4 {
 		events = append(events[1:], events[0])
 		b := newBroker(&realm{})
@@ -54,13 +54,13 @@ func TestTheNewestRetainedEventStays(t *testing.T) {
 
 // A retained event with a restricted audience does not replace the retained event of other subscribers, in any arrival order.
 func TestRetainedEventForChosenSubscribers(t *testing.T) {
-	event := func(stamp uint64, more map[string]any) *cluster.Event {
+	event := func(stamp uint64, more map[string]any) *events.Event {
 		options := maps.Clone(retain)
 		maps.Copy(options, more)
-		return &cluster.Event{Topic: topicURI, Stamp: stamp, Publication: wamp.ID(stamp), Options: wamp.MustDict(wamp.CBOR, options)}
+		return &events.Event{Topic: topicURI, Stamp: stamp, Publication: wamp.ID(stamp), Options: wamp.MustDict(wamp.CBOR, options)}
 	}
 	nobody := map[string]any{"eligible": []any{}}
-	events := []*cluster.Event{event(10, nil), event(20, nobody), event(30, nil), event(40, nobody), event(50, map[string]any{"exclude_authrole": []any{"all"}})}
+	events := []*events.Event{event(10, nil), event(20, nobody), event(30, nil), event(40, nobody), event(50, map[string]any{"exclude_authrole": []any{"all"}})}
 	for range events {
 		events = append(events[1:], events[0])
 		b := newBroker(&realm{})
@@ -97,7 +97,7 @@ func TestOwnRetainedEventIsNewer(t *testing.T) {
 	b := newBroker(r)
 	publisher := join(t, b, wamp.JSON)
 	future := b.clock.next() + 3_600_000_000
-	b.Keep(&cluster.Event{Topic: topicURI, Stamp: future, Publication: 1, Options: wamp.MustDict(wamp.JSON, retain)})
+	b.Keep(&events.Event{Topic: topicURI, Stamp: future, Publication: 1, Options: wamp.MustDict(wamp.JSON, retain)})
 	publisher.publish(topicURI, retain, "mine")
 	sent := join(t, b, wamp.CBOR).subscribe(topicURI, getRetained)
 	if len(sent) != 2 || sent[1].Args[0] != "mine" || r.published[0].Stamp <= future || !r.published[0].Everywhere {
@@ -182,7 +182,7 @@ func TestClockFollowsRetainedEvents(t *testing.T) {
 	b := newBroker(r)
 	publisher := join(t, b, wamp.JSON)
 	b.SetHistory([]HistoryRule{{URI: topicURI}})
-	b.Keep(&cluster.Event{Topic: topicURI, Stamp: b.clock.next() + 3_600_000_000, Publication: 1, Options: wamp.MustDict(wamp.JSON, retain)})
+	b.Keep(&events.Event{Topic: topicURI, Stamp: b.clock.next() + 3_600_000_000, Publication: 1, Options: wamp.MustDict(wamp.JSON, retain)})
 	publisher.publish(topicURI, retain)
 	publisher.publish(topicURI, nil)
 	if first, second := r.published[0].Stamp, r.published[1].Stamp; second <= first {

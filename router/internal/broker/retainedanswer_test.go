@@ -8,15 +8,15 @@ import (
 	"testing/synctest"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // retain publishes retained events, each on a topic of its own.
-func (f *feed) retain(events int) {
-	for range events {
+func (f *feed) retain(count int) {
+	for range count {
 		id := f.last.Add(1)
-		f.storeAndDeliver(&cluster.Event{Topic: fmt.Sprint("h.r", id), Publication: wamp.ID(id), Payload: f.payload}, &options{retain: true}, nil)
+		f.storeAndDeliver(&events.Event{Topic: fmt.Sprint("h.r", id), Publication: wamp.ID(id), Payload: f.payload}, &options{retain: true}, nil)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -42,7 +42,7 @@ func recipientWithID(id wamp.ID) recipient {
 
 // recipientsOf returns the recipients under which an event is indexed. A subscriber must be on each of the event's eligible
 // lists, so one list suffices. attribute is the NAME of that list if it selects by an attribute, and otherwise empty.
-func recipientsOf(e *cluster.Event) (recipients []recipient, attribute string) {
+func recipientsOf(e *events.Event) (recipients []recipient, attribute string) {
 	if !mayHaveAudience(e.Options) {
 		return []recipient{anyRecipient}, ""
 	}
@@ -80,7 +80,7 @@ func recipientsNamed(name string, elements []string) (recipients []recipient) {
 // retainedEntry lists a retained event under one of its recipients.
 type retainedEntry struct {
 	recipient recipient
-	event     *cluster.Event
+	event     *events.Event
 }
 
 func (e retainedEntry) less(b retainedEntry) bool {
@@ -114,7 +114,7 @@ func indexedSize(recipients []recipient, attribute string) int {
 	return size
 }
 
-func (i *retainedIndex) add(e *cluster.Event) {
+func (i *retainedIndex) add(e *events.Event) {
 	recipients, attribute := recipientsOf(e)
 	for _, r := range recipients {
 		i.entries.ReplaceOrInsert(retainedEntry{r, e})
@@ -127,7 +127,7 @@ func (i *retainedIndex) add(e *cluster.Event) {
 	i.memory.Force(size)
 }
 
-func (i *retainedIndex) remove(e *cluster.Event) {
+func (i *retainedIndex) remove(e *events.Event) {
 	recipients, attribute := recipientsOf(e)
 	for _, r := range recipients {
 		i.entries.Delete(retainedEntry{r, e})
@@ -157,12 +157,12 @@ func (i *retainedIndex) recipientsFor(s *session.Session) []recipient {
 
 // search returns the events that match a pattern and may be addressed to a session, the oldest first. It gives up, and
 // returns false, if there are more than limit.
-func (i *retainedIndex) search(s *session.Session, match wamp.Match, uri string, limit int) (found []*cluster.Event, ok bool) {
+func (i *retainedIndex) search(s *session.Session, match wamp.Match, uri string, limit int) (found []*events.Event, ok bool) {
 	head := uri
 	if match == wamp.Wildcard {
 		head = v1alpha1.LiteralHead(uri)
 	}
-	first := &cluster.Event{Topic: head}
+	first := &events.Event{Topic: head}
 	for _, r := range i.recipientsFor(s) {
 		i.entries.AscendGreaterOrEqual(retainedEntry{r, first}, func(entry retainedEntry) bool {
 			if entry.recipient != r || !strings.HasPrefix(entry.event.Topic, head) {

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -60,7 +60,7 @@ func TestIndexFindsTheSameRetainedEventsAsAScan(t *testing.T) {
 		}
 		for _, reader := range readers {
 			for _, p := range patterns {
-				selected := func(events []*cluster.Event) []wamp.ID {
+				selected := func(events []*events.Event) []wamp.ID {
 					return publications(reader.selectRetained(events, nil, nil))
 				}
 				got := selected(b.retained.candidates(reader.session, p.match, p.uri))

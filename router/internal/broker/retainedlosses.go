@@ -3,7 +3,7 @@ package broker
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 )
 
 // lossLogInterval is the minimum time between two log lines about the same kind of dropped retained event. A full realm
@@ -28,7 +28,7 @@ type lossRecord struct {
 }
 
 // noteLoss counts and logs a retained event for which there is no room. Called with retained.mu held.
-func (b *Broker) noteLoss(e *cluster.Event, cause string) {
+func (b *Broker) noteLoss(e *events.Event, cause string) {
 	b.counts.drop(Forgotten)
 	l := &b.retainedLosses.others
 	if isTestament(e) {

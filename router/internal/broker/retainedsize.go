@@ -8,7 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -114,7 +114,7 @@ func (c *Client) releaseReserved(r subscribeRequest) {
 }
 
 // storedSize returns an upper bound on the size of the EVENT messages for events, if none has to be converted.
-func storedSize(events []*cluster.Event) (size int) {
+func storedSize(events []*events.Event) (size int) {
 	for _, e := range events {
 		size += entryOverhead + eventSize(e) - eventOverhead
 	}
@@ -123,7 +123,7 @@ func storedSize(events []*cluster.Event) (size int) {
 
 // convertedSize returns an upper bound on the size of the EVENT messages for events in the client's serialization. It stops
 // counting above limit.
-func (c *Client) convertedSize(events []*cluster.Event, limit int) (size int) {
+func (c *Client) convertedSize(events []*events.Event, limit int) (size int) {
 	for _, e := range events {
 		content, _ := contentSize(c.session, e) // an event that cannot be converted takes no room
 		size += entryOverhead + len(e.Topic) + content + customSizeFor(c.session, e)

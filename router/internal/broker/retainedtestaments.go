@@ -3,7 +3,7 @@ package broker
 import (
 	"container/list"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -23,12 +23,12 @@ const (
 )
 
 // markTestament adds an option to a retained event that identifies it as a testament.
-func markTestament(e *cluster.Event) {
+func markTestament(e *events.Event) {
 	e.Options = extendDict(e.Options, e.Options.Format, nil, func(w *wamp.DictWriter) { w.Bool(testamentOption, true) })
 }
 
 // isTestament reports whether a retained event is a testament.
-func isTestament(e *cluster.Event) bool {
+func isTestament(e *events.Event) bool {
 	marked, _ := e.Options.Bool(testamentOption)
 	return marked
 }

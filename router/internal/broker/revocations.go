@@ -6,7 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -40,18 +41,18 @@ type revocation struct {
 }
 
 // copyEvent returns the event that carries a copy of r to another router.
-func (r *revocation) copyEvent() *cluster.Event {
+func (r *revocation) copyEvent() *events.Event {
 	options := r.eviction.options()
 	options["topic"] = r.topic
 	options["age"] = uint64(max(time.Since(r.at), 0))
-	return &cluster.Event{
+	return &events.Event{
 		Topic: revocationTopic, Publication: r.id, Everywhere: true,
 		Payload: wamp.Payload{Format: wamp.CBOR}, Options: wamp.MustDict(wamp.CBOR, options),
 	}
 }
 
 // receiveRevocationCopy handles an event of revocation.copyEvent.
-func (b *Broker) receiveRevocationCopy(e *cluster.Event) {
+func (b *Broker) receiveRevocationCopy(e *events.Event) {
 	age, _ := e.Options.Uint("age")
 	at := time.Now().Add(-time.Duration(age))
 	if b.revocations.hasSeen(e.Publication, at) {
@@ -91,14 +92,14 @@ func (b *Broker) watches(topic string) bool {
 
 // confirmRevocation waits until the other routers have the revocation with this publication id. It returns an error if a router might
 // never get it.
-func (b *Broker) confirmRevocation(id wamp.ID) *cluster.Error {
+func (b *Broker) confirmRevocation(id wamp.ID) *registry.Error {
 	isKept := b.revocations.contains(id)
 	err := b.realm.ConfirmRevocation()
 	if err == nil && !isKept && !b.realm.AbsentSince().IsZero() {
 		err = errRevocationLogFull
 	}
 	if err != nil {
-		return &cluster.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf("the revocation may not reach all routers, so repeat it later: %v", err)}
+		return &registry.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf("the revocation may not reach all routers, so repeat it later: %v", err)}
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -23,7 +23,7 @@ func TestEventThatNeverArrivesCausesAGapNotice(t *testing.T) {
 		c.conn.Sent()
 
 		missing := b.clock.next()
-		b.Event(&cluster.Event{
+		b.Event(&events.Event{
 			Topic: topicURI, Stamp: b.clock.next(), Publication: 2,
 			Options: wamp.MustDict(wamp.CBOR, map[string]any{originOption: 7, previousOption: missing}),
 		})
@@ -43,7 +43,7 @@ func TestEventThatNeverArrivesCausesAGapNotice(t *testing.T) {
 func TestEventsAreAdmittedOnceAndInOrder(t *testing.T) {
 	withReplicas(t, 10, func(a, b, _ *replica, f *reader) {
 		first, second, third := a.accept("h.t", 1), a.accept("h.t", 2), a.accept("h.t", 3)
-		for _, e := range []*cluster.Event{third, second, third} {
+		for _, e := range []*events.Event{third, second, third} {
 			b.Event(onWire(e))
 		}
 		resumed, ahead := b.readFrom(f.at), b.readFrom(a.readFrom("").at)
@@ -129,7 +129,7 @@ func TestEventsWithoutAnOrigin(t *testing.T) {
 	withReplicas(t, 2, func(a, b, c *replica, f *reader) {
 		arrive := func(id wamp.ID) {
 			advanceTime(time.Millisecond)
-			a.mesh.Publish(&cluster.Event{Topic: "h.t", Publication: id, Stamp: uint64(id), Payload: wamp.Payload{Format: wamp.JSON}})
+			a.mesh.Publish(&events.Event{Topic: "h.t", Publication: id, Stamp: uint64(id), Payload: wamp.Payload{Format: wamp.JSON}})
 		}
 		before := f.at
 		arrive(2)
@@ -218,7 +218,7 @@ func TestEventsAndGapsBeforeSubscribed(t *testing.T) {
 
 func TestHistoryOfARouterWithoutAJournal(t *testing.T) {
 	withReplicas(t, 10, func(_, b, _ *replica, f *reader) {
-		b.Keep(&cluster.Event{Topic: "h.t", Publication: 1, Stamp: b.clock.next(), Payload: wamp.Payload{Format: wamp.JSON}})
+		b.Keep(&events.Event{Topic: "h.t", Publication: 1, Stamp: b.clock.next(), Payload: wamp.Payload{Format: wamp.JSON}})
 		b.readFrom(f.at).want("1")
 	})
 }
@@ -241,7 +241,7 @@ func TestResumeSendsTheRetainedEventThatTheHistoryHasDropped(t *testing.T) {
 	for name, stamp := range map[string]uint64{"publication": 0, "testament": 1} {
 		t.Run(name, func(t *testing.T) {
 			withReplicas(t, 1, func(_, b, _ *replica, f *reader) {
-				b.storeAndDeliver(&cluster.Event{Topic: "h.t", Publication: 1, Stamp: stamp, Payload: wamp.Payload{Format: wamp.JSON}}, &options{retain: true}, nil)
+				b.storeAndDeliver(&events.Event{Topic: "h.t", Publication: 1, Stamp: stamp, Payload: wamp.Payload{Format: wamp.JSON}}, &options{retain: true}, nil)
 				b.accept("h.other", 2)
 				resumed := &reader{joined: join(b.t, b.Broker, wamp.JSON), t: b.t}
 				given := wamp.MustDict(wamp.JSON, map[string]any{wampext.PositionKey: f.at, "get_retained": true})

@@ -6,7 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 )
 
 // storeBudgetDivisor is the divisor that limits stored events to a quarter of a router's or realm's memory budget.
@@ -45,7 +45,7 @@ func (s *Store) full() bool {
 
 // storable reports whether an event fits into the memory for stored events when that is empty. Making room for
 // a larger event would drop all events of the realm, and then the event itself.
-func (l *Limits) storable(e *cluster.Event) bool {
+func (l *Limits) storable(e *events.Event) bool {
 	exceeds := func(memory *budget.Budget) bool {
 		limit := memory.Limit()
 		return limit > 0 && int64(eventSize(e)) > limit/storeBudgetDivisor

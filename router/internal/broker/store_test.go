@@ -8,13 +8,13 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // retainedEvent returns an event of about one kilobyte that has the retain option.
-func retainedEvent(topic string, stamp uint64) *cluster.Event {
-	return &cluster.Event{
+func retainedEvent(topic string, stamp uint64) *events.Event {
+	return &events.Event{
 		Topic: topic, Stamp: stamp, Publication: wamp.ID(stamp), Options: wamp.MustDict(wamp.JSON, retain),
 		Payload: wamp.MustPayload(wamp.JSON, []any{strings.Repeat("x", 600)}, nil),
 	}

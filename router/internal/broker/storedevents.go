@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -13,7 +13,7 @@ import (
 const eventOverhead = 400
 
 // cloneEvent returns a deep copy of e that stays valid after the sender reuses its buffers.
-func cloneEvent(e *cluster.Event) *cluster.Event {
+func cloneEvent(e *events.Event) *events.Event {
 	own := *e
 	own.Via = nil
 	own.Publisher = nil
@@ -23,13 +23,13 @@ func cloneEvent(e *cluster.Event) *cluster.Event {
 	return &own
 }
 
-func eventSize(e *cluster.Event) int {
+func eventSize(e *events.Event) int {
 	return eventOverhead + len(e.Topic) + len(e.Details.Raw) + len(e.Options.Raw) + e.Payload.Size()
 }
 
 // compareEvents orders events by timestamp, and then by publication id. So events that two routers published in the same
 // microsecond have the same order on every router.
-func compareEvents(a, b *cluster.Event) int {
+func compareEvents(a, b *events.Event) int {
 	switch {
 	case a.Stamp != b.Stamp:
 		if a.Stamp < b.Stamp {
@@ -46,7 +46,7 @@ func compareEvents(a, b *cluster.Event) int {
 
 // Kept yields all revocations, retained events and history events of this router, for transfer to a router that has just started or
 // is linked again.
-func (b *Broker) Kept(yield func(e *cluster.Event) bool) {
+func (b *Broker) Kept(yield func(e *events.Event) bool) {
 	for _, r := range b.revocations.all() {
 		if !yield(r.copyEvent()) {
 			return
@@ -66,7 +66,7 @@ func (b *Broker) Kept(yield func(e *cluster.Event) bool) {
 
 // withoutRetain returns the history event e without the option retain. The receiving router must not retain it, because a
 // newer event may have replaced it.
-func withoutRetain(e *cluster.Event) *cluster.Event {
+func withoutRetain(e *events.Event) *events.Event {
 	if retain, _ := e.Options.Bool("retain"); !retain {
 		return e
 	}
@@ -83,7 +83,7 @@ func withoutRetain(e *cluster.Event) *cluster.Event {
 
 // Keep stores a retained or history event copied from another router, unless this router already stores that event or its
 // replacement. The event is delivered only to resumable subscriptions.
-func (b *Broker) Keep(e *cluster.Event) {
+func (b *Broker) Keep(e *events.Event) {
 	if e.Topic == revocationTopic {
 		b.receiveRevocationCopy(e)
 		return

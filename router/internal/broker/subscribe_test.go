@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/namehash"
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -29,7 +29,7 @@ func TestEventsWaitForSubscribed(t *testing.T) {
 		c.Subscribe(&wamp.Message{Type: wamp.Subscribe, Request: request, URI: topicURI})
 	}
 	publisher.publish(topicURI, nil, "early")
-	id := cluster.SubscriptionID("realm1", wamp.Exact, topicURI)
+	id := namehash.SubscriptionID("realm1", wamp.Exact, topicURI)
 	c.Unsubscribe(&wamp.Message{Type: wamp.Unsubscribe, Request: 3, ID: id})
 	if sent := c.conn.Sent(); len(sent) != 1 || sent[0].URI != wamp.ErrNoSuchSubscription {
 		t.Fatalf("sent %v before the cluster confirmed, want only the error no_such_subscription", types(sent))

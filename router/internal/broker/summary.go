@@ -2,7 +2,7 @@ package broker
 
 import (
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -14,7 +14,7 @@ const historySummaryTopic = "wamp.router.history"
 func (r HistoryRule) key() string { return r.Match.String() + " " + r.URI }
 
 // historyWithSummary returns all events of the history, followed by a summary event that states how complete the history is.
-func (b *Broker) historyWithSummary() []*cluster.Event {
+func (b *Broker) historyWithSummary() []*events.Event {
 	j := &b.sequencer
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -32,9 +32,9 @@ func (b *Broker) historyWithSummary() []*cluster.Event {
 	return append(events, summaryEvent(summary))
 }
 
-func summaryEvent(fields map[string]any) *cluster.Event {
+func summaryEvent(fields map[string]any) *events.Event {
 	fields["eligible"] = []any{}
-	return &cluster.Event{
+	return &events.Event{
 		Topic: historySummaryTopic, Publication: wamp.RandomID(), Everywhere: true,
 		Options: wamp.MustDict(wamp.CBOR, fields), Payload: wamp.Payload{Format: wamp.CBOR},
 	}

@@ -8,6 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -56,7 +58,7 @@ type testament struct {
 	number           uint64
 	scope            Scope
 	bytes            int
-	event            *cluster.Event
+	event            *events.Event
 	authorizerAnswer *access.Answer
 }
 
@@ -66,24 +68,24 @@ var testamentNumberBase = [...]uint64{Detached: 1 << 50, Destroyed: 1 << 51}
 
 // AddTestament stores an event that is published when the session ends or its replica fails. The
 // options are those of PUBLISH. Options and payload are copied.
-func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dict, scope Scope) *cluster.Error {
+func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dict, scope Scope) *registry.Error {
 	o, err := parseClientOptions(given)
 	if err != nil {
-		return &cluster.Error{URI: wamp.ErrInvalidArgument, Message: "publish_options: " + err.Error()}
+		return &registry.Error{URI: wamp.ErrInvalidArgument, Message: "publish_options: " + err.Error()}
 	}
 	if o.passthru && !c.session.Has(session.PublisherPPT) {
-		return &cluster.Error{URI: wamp.ErrInvalidArgument, Message: "publish_options: ppt_scheme is for publishers that announced payload_passthru_mode"}
+		return &registry.Error{URI: wamp.ErrInvalidArgument, Message: "publish_options: ppt_scheme is for publishers that announced payload_passthru_mode"}
 	}
 	if refusal := c.checkPublish(topic, &o, given); refusal != nil {
 		return refusal
 	}
 	if err := c.verifyAudience(topic, &o, given); err != nil {
-		return &cluster.Error{URI: wamp.ErrInvalidArgument, Message: "publish_options: " + err.Error()}
+		return &registry.Error{URI: wamp.ErrInvalidArgument, Message: "publish_options: " + err.Error()}
 	}
-	e := cluster.Event{Topic: topic, Publication: wamp.RandomID(), Payload: payload}
+	e := events.Event{Topic: topic, Publication: wamp.RandomID(), Payload: payload}
 	c.setDetailsAndOptions(&e, &o, given)
 	if o.unapplied != nil {
-		return &cluster.Error{URI: o.unapplied.URI, Message: "publish_options: " + o.unapplied.Message}
+		return &registry.Error{URI: o.unapplied.URI, Message: "publish_options: " + o.unapplied.Message}
 	}
 	if o.retain {
 		c.markOwner(&e)
@@ -97,13 +99,13 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 	t := c.testaments.Load()
 	limits := &c.broker.limits
 	if len(t.list) >= limits.Testaments || t.bytesWithoutCustomOptions()+sizeWithoutCustomOptions(own) > limits.TestamentBytes {
-		return &cluster.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
+		return &registry.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
 			"a session may have at most %d testaments, of %d bytes in total: flush some first", limits.Testaments, limits.TestamentBytes)}
 	}
 	own, err = c.takeLasting(own)
 	if err != nil {
 		c.broker.counts.refusedForMemory.Add(1)
-		return &cluster.Error{URI: wamp.ErrUnavailable, Message: err.Error()}
+		return &registry.Error{URI: wamp.ErrUnavailable, Message: err.Error()}
 	}
 	size := eventSize(own)
 	by := c.publisherIdentityFor(c.addTestamentTopic(own, o.authorizerAnswer))
@@ -227,7 +229,7 @@ func (b *Broker) Testament(content []byte) {
 
 // testamentTimestamp returns a timestamp that makes the testament e the last stored event of its topic. Routers that store the
 // same events compute the same timestamp, because none uses its own clock.
-func (b *Broker) testamentTimestamp(e *cluster.Event) uint64 {
+func (b *Broker) testamentTimestamp(e *events.Event) uint64 {
 	stamp := e.Stamp
 	b.retained.mu.RLock()
 	stamp = max(stamp, b.retained.newest(e.Topic)+1)
@@ -242,7 +244,7 @@ func (b *Broker) testamentTimestamp(e *cluster.Event) uint64 {
 
 // encodeTestament encodes a testament as one MessagePack dictionary. It contains the parts of e unchanged, the client's
 // identity, and stamp, the time at which the testament was added.
-func encodeTestament(e *cluster.Event, who *auth.Identity, stamp uint64) []byte {
+func encodeTestament(e *events.Event, who *auth.Identity, stamp uint64) []byte {
 	d := wamp.MustDict(wamp.MessagePack, map[string]any{
 		"topic": e.Topic, "publication": uint64(e.Publication), "role": who.Role.Name, "authid": who.ProvenAuthID(), "stamp": stamp,
 		"format":  uint64(e.Payload.Format),
@@ -271,7 +273,7 @@ func (content testamentAttributes) Get(name string) string {
 	return value
 }
 
-func decodeTestament(content []byte) (e *cluster.Event, role string, ok bool) {
+func decodeTestament(content []byte) (e *events.Event, role string, ok bool) {
 	d := wamp.Dict{Format: wamp.MessagePack, Raw: content}
 	fields, err := d.Decode()
 	if err != nil {
@@ -288,7 +290,7 @@ func decodeTestament(content []byte) (e *cluster.Event, role string, ok bool) {
 		n, _ := fields[key].(int64)
 		return uint64(n)
 	}
-	e = &cluster.Event{
+	e = &events.Event{
 		Publication: wamp.ID(number("publication")),
 		Stamp:       number("stamp"),
 		Details:     wamp.Dict{Format: wamp.Format(number("details_format")), Raw: raw("details")},

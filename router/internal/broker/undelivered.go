@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
@@ -36,7 +36,7 @@ const (
 )
 
 // logDroppedTestament logs that the testament e is not published. Its session has ended, so no client can get an error.
-func (b *Broker) logDroppedTestament(level slog.Level, e *cluster.Event, cause string) {
+func (b *Broker) logDroppedTestament(level slog.Level, e *events.Event, cause string) {
 	b.testamentLogLimit.Log(b.log, level, "testament not published", func() []any {
 		by, _ := publisherIdentityOf(e)
 		return []any{"realm", b.name, "topic", truncateForLog(e.Topic), "session", by.session, "cause", cause}

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -86,8 +86,8 @@ func isAddressedTo(reader *session.Session, given wamp.Dict) bool {
 }
 
 // tail returns a copy of t's events, starting at the first event after the given history position.
-func (h *history) tail(t *topicHistory, from wampext.Position) []*cluster.Event {
-	var oldest []*cluster.Event // the first unread event from each publishing router
+func (h *history) tail(t *topicHistory, from wampext.Position) []*events.Event {
+	var oldest []*events.Event // the first unread event from each publishing router
 	h.mu.Lock()
 	for origin, list := range t.byOrigin {
 		if later := eventsBetween(list, from.Of(origin), math.MaxUint64); len(later) > 0 {

@@ -12,7 +12,7 @@ import (
 // Registration is a request to join the callee list of a procedure.
 type Registration struct {
 	URI     string
-	Match   registry.Match
+	Match   wamp.Match
 	Invoke  registry.Policy
 	Flags   registry.RegistrationFlags
 	Session wamp.ID
@@ -33,7 +33,7 @@ type Subscription struct {
 	// PublicID is the ID that clients see. If it is 0, the result of SubscriptionID is used. Unsubscribe ignores it.
 	PublicID wamp.ID
 	Topic    string
-	Match    registry.Match
+	Match    wamp.Match
 	Session  wamp.ID
 	// Via is the connection whose reader goroutine calls Subscribe, or nil. Unsubscribe ignores it.
 	Via *backlog.Via
@@ -54,7 +54,7 @@ type Host interface {
 	// Event delivers an event from another replica to the local subscribers of its topic. It never blocks, and e is valid
 	// only during the call. If a subscriber is slow, Event returns a Waiter on which the publisher should wait before its
 	// next event.
-	Event(realm string, e *Event) events.Waiter
+	Event(realm string, e *events.Event) events.Waiter
 	// Meta is called for each meta event in the cluster, from one goroutine. A realm's events arrive in order, except that a
 	// change of the active callee can overtake events of other kinds.
 	Meta(e *control.MetaEvent)
@@ -66,15 +66,15 @@ type Host interface {
 	// Kept yields the events of a realm that this replica keeps: retained events and the history of
 	// topics. Another replica has requested them with Realm.RequestKeptEvents. The yielded event is
 	// used only during yield.
-	Kept(realm string, yield func(e *Event) bool)
+	Kept(realm string, yield func(e *events.Event) bool)
 	// Keep stores a retained event or a history event from another replica. It ignores events that are already stored.
-	Keep(realm string, e *Event)
+	Keep(realm string, e *events.Event)
 	// Changed is called when the callee list of a procedure has changed, or with an empty key when the set of members has
 	// changed. It is called often, so it must return quickly.
 	Changed(key registry.ProcedureKey)
 	// Pending calls f with the callee and the caller of each call that was delivered to a session
 	// here and has no answer.
-	Pending(f func(Callee, Caller))
+	Pending(f func(calls.Callee, calls.Caller))
 	// WantsMeta reports whether the Host needs a realm's meta events of the given kind. It must not block, nor call the node.
 	WantsMeta(realm string, kind control.MetaKind) bool
 	// ReceiveNote handles a message from another router. It must not block, and content is valid only during the call.
@@ -87,77 +87,3 @@ type Host interface {
 	// not block.
 	RevocationsInDoubt()
 }
-
-// The types through which the dealer passes calls to the cluster and receives them. Package calls documents their fields and
-// methods.
-type (
-	// Callee is a session connected to this replica that registered a procedure.
-	Callee = calls.Callee
-	// Caller receives the answers to one call.
-	Caller = calls.Caller
-	// Call is a CALL from a client of this replica.
-	Call = calls.Call
-	// CallFlags are options of a call that its callee's replica must know.
-	CallFlags = calls.CallFlags
-	// Order preserves the order of the calls of one session. The zero value is ready to use.
-	Order = calls.Order
-	// Delivery is a call for a callee of this replica.
-	Delivery = calls.Delivery
-	// Answer is a RESULT, or an ERROR if Error is not empty.
-	Answer = calls.Answer
-	// Interruption is the cancellation of a call at its callee.
-	Interruption = calls.Interruption
-	// CancelMode determines what happens to the invocation of a canceled call.
-	CancelMode = calls.CancelMode
-	// Waiter blocks a sender until there is capacity for its call or event.
-	Waiter = calls.Waiter
-	// NoRoom is the error for a call that cannot be delivered because the router's memory budget does not allow a copy of
-	// it. It is a variant of ErrBusy.
-	NoRoom = calls.NoRoom
-	// CalleeHealth tracks the failed calls of one registration, for outlier detection.
-	CalleeHealth = calls.CalleeHealth
-)
-
-// Event is a publication on its way to the subscribers of a topic.
-type Event = events.Event
-
-const (
-	// ReceiveProgress means that the caller accepts progressive results (CALL.Options.receive_progress).
-	ReceiveProgress = calls.ReceiveProgress
-	// Progress means that further chunks of this progressive call follow (CALL.Options.progress).
-	Progress = calls.Progress
-	// Queue makes the call wait at its callee, because every callee is at its concurrency limit.
-	// The cluster does not set it: calls wait at their caller's replica.
-	Queue = calls.Queue
-	// Disclosed means that the caller's identity is disclosed to every callee (CALL.Options.disclose_me).
-	Disclosed = calls.Disclosed
-	// LastAttempt means that an idempotent call is not sent again if it is lost once more.
-	LastAttempt = calls.LastAttempt
-	// Addressed means that the caller has named the only callee that may get the call.
-	Addressed = calls.Addressed
-	// ExtendsTimeout means that the caller's router extends a stream's timeout while the caller is behind in reading.
-	ExtendsTimeout = calls.ExtendsTimeout
-)
-
-const (
-	// KillNoWait interrupts the callee. The caller is answered at once.
-	KillNoWait = calls.KillNoWait
-	// Kill interrupts the callee. The caller gets the callee's answer.
-	Kill = calls.Kill
-	// Skip does not interrupt the callee. The caller is answered at once.
-	Skip = calls.Skip
-)
-
-// The errors of Callee.Deliver.
-var (
-	ErrGone  = calls.ErrGone
-	ErrBusy  = calls.ErrBusy
-	ErrLimit = calls.ErrLimit
-)
-
-// SameCall reports whether a and b receive the answers to the same call.
-func SameCall(a, b Caller) bool { return calls.SameCall(a, b) }
-
-// KeyHash returns the hash of a key that selects a callee. The hash is the same in all serializations. It is nonzero for a
-// string, a number, a boolean or binary data, and 0 for any other value.
-func KeyHash(v wamp.Value) uint64 { return calls.KeyHash(v) }

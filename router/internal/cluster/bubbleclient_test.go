@@ -24,8 +24,8 @@ type bubbleRouter struct {
 }
 
 type bubbleDelivery struct {
-	callee Callee
-	caller Caller
+	callee calls.Callee
+	caller calls.Caller
 }
 
 func newBubbleRouter() *bubbleRouter {
@@ -84,7 +84,7 @@ func (r *bubbleRouter) busy() bool {
 }
 
 // Pending implements Host.
-func (r *bubbleRouter) Pending(f func(Callee, Caller)) {
+func (r *bubbleRouter) Pending(f func(calls.Callee, calls.Caller)) {
 	r.mu.Lock()
 	var open []bubbleDelivery
 	for d := range r.pending {
@@ -111,11 +111,11 @@ func (c *bubbleCallee) close() {
 	c.closed = true
 }
 
-func (c *bubbleCallee) Deliver(d *Delivery) error {
+func (c *bubbleCallee) Deliver(d *calls.Delivery) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed || c.router.ended() {
-		return ErrGone
+		return calls.ErrGone
 	}
 	open := &bubbleDelivery{c, d.Caller}
 	c.router.mu.Lock()
@@ -128,7 +128,7 @@ func (c *bubbleCallee) Deliver(d *Delivery) error {
 			return
 		}
 		payload, _ := wamp.NewPayload(wamp.MessagePack, []any{strconv.Itoa(int(c.session))}, nil)
-		open.caller.Answer(&Answer{Payload: payload})
+		open.caller.Answer(&calls.Answer{Payload: payload})
 		c.router.mu.Lock()
 		delete(c.router.pending, open)
 		c.router.mu.Unlock()
@@ -161,7 +161,7 @@ func (l *bubbleLoad) call(n *bubbleNode, uri string) *bubbleCall {
 	l.calls = append(l.calls, c)
 	l.done.Calls++
 	l.mu.Unlock()
-	call := &Call{URI: uri, Caller: c}
+	call := &calls.Call{URI: uri, Caller: c}
 	for {
 		w := n.Realm(bubbleRealm).Call(call)
 		if w == nil {
@@ -184,7 +184,7 @@ func (l *bubbleLoad) call(n *bubbleNode, uri string) *bubbleCall {
 }
 
 // Answer implements Caller, as do Open, Sent and Room.
-func (c *bubbleCall) Answer(a *Answer) {
+func (c *bubbleCall) Answer(a *calls.Answer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.answers++; c.answers > 1 {
@@ -206,7 +206,7 @@ func (c *bubbleCall) Open() bool {
 
 func (c *bubbleCall) Sent(uint64) {}
 
-func (c *bubbleCall) Room() Waiter { return nil }
+func (c *bubbleCall) Room() calls.Waiter { return nil }
 
 // wait returns the answer, or false if the caller's replica ended or the wait timed out. The final check reports unanswered calls.
 func (c *bubbleCall) wait() (string, bool) {

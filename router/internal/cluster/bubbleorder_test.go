@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -18,13 +19,13 @@ type orderRecorder struct {
 	plainCallee
 	mu    sync.Mutex
 	last  map[uint64]uint64 // number of the last call that arrived from each caller
-	early map[Caller]*Delivery
+	early map[calls.Caller]*calls.Delivery
 	wrong []string
 	calls int
 	kept  int
 }
 
-func (c *orderRecorder) Deliver(d *Delivery) error {
+func (c *orderRecorder) Deliver(d *calls.Delivery) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	own := *d
@@ -38,7 +39,7 @@ func (c *orderRecorder) Deliver(d *Delivery) error {
 	return nil
 }
 
-func (c *orderRecorder) Release(_ wamp.ID, caller Caller) {
+func (c *orderRecorder) Release(_ wamp.ID, caller calls.Caller) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if d := c.early[caller]; d != nil {
@@ -47,14 +48,14 @@ func (c *orderRecorder) Release(_ wamp.ID, caller Caller) {
 	}
 }
 
-func (c *orderRecorder) invoke(d *Delivery) {
+func (c *orderRecorder) invoke(d *calls.Delivery) {
 	caller, number := binary.BigEndian.Uint64(d.Payload.Args), binary.BigEndian.Uint64(d.Payload.Args[8:])
 	if last := c.last[caller]; number <= last {
 		c.wrong = append(c.wrong, fmt.Sprintf("call %d of caller %d came after call %d", number, caller, last))
 	}
 	c.last[caller] = max(c.last[caller], number)
 	c.calls++
-	time.AfterFunc(time.Millisecond, func() { d.Caller.Answer(&Answer{}) })
+	time.AfterFunc(time.Millisecond, func() { d.Caller.Answer(&calls.Answer{}) })
 }
 
 func (c *orderRecorder) WaitRoom(context.Context) error { return nil }
@@ -64,7 +65,7 @@ type discardingCaller struct {
 	number int // makes each call's Caller distinct
 }
 
-func (*discardingCaller) Answer(*Answer) {}
+func (*discardingCaller) Answer(*calls.Answer) {}
 
 // The calls of one caller reach one callee in the order in which they were sent, even over different routes.
 func TestBubbleCallsInOrder(t *testing.T) {
@@ -82,10 +83,10 @@ func TestBubbleCallsInOrder(t *testing.T) {
 
 // callInOrder runs the calls. It returns those that arrived after a later call, and the number that were held back to keep the order.
 func (b *bubble) callInOrder(n int) (wrong []string, kept int) {
-	const procedures, calls = 12, 400
+	const procedures, perCaller = 12, 400
 	var callees []*orderRecorder
 	for i, node := range b.live() {
-		c := &orderRecorder{last: map[uint64]uint64{}, early: map[Caller]*Delivery{}}
+		c := &orderRecorder{last: map[uint64]uint64{}, early: map[calls.Caller]*calls.Delivery{}}
 		callees = append(callees, c)
 		for k := range procedures {
 			uri := fmt.Sprintf("order.c%d.p%d", i, k)
@@ -98,11 +99,11 @@ func (b *bubble) callInOrder(n int) (wrong []string, kept int) {
 	for i, node := range b.live() {
 		random := rand.New(rand.NewPCG(b.seed, uint64(i)))
 		all.Go(func() {
-			var order Order
-			for number := range calls {
+			var order calls.Order
+			for number := range perCaller {
 				uri := fmt.Sprintf("order.c%d.p%d", random.IntN(n), random.IntN(procedures))
 				payload := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, uint64(i)), uint64(number+1))
-				c := &Call{URI: uri, Caller: &discardingCaller{number: number}, Payload: wamp.Payload{Args: payload}, Order: &order}
+				c := &calls.Call{URI: uri, Caller: &discardingCaller{number: number}, Payload: wamp.Payload{Args: payload}, Order: &order}
 				for w := node.Realm("order").Call(c); w != nil; w = node.Realm("order").Call(c) {
 					_ = w.WaitRoom(context.Background())
 				}
@@ -120,8 +121,8 @@ func (b *bubble) callInOrder(n int) (wrong []string, kept int) {
 		wrong, kept, arrived = append(wrong, c.wrong...), kept+c.kept, arrived+c.calls
 		c.mu.Unlock()
 	}
-	if arrived != n*calls {
-		b.failf("%d of %d calls arrived", arrived, n*calls)
+	if arrived != n*perCaller {
+		b.failf("%d of %d calls arrived", arrived, n*perCaller)
 	}
 	return wrong, kept
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -39,7 +40,7 @@ func (r *Realm) subscriptionKey(s Subscription) registry.RecordKey {
 // Publish sends an event to the other replicas that have subscribers of its topic, or to all of them. Events keep the order
 // in which Publish was called. It blocks while the realm has too many events in transit to another replica, as long as some
 // of them are delivered every 10 s. Then it waits briefly for slow subscribers on other replicas.
-func (r *Realm) Publish(e *Event) { r.node.events.Publish(r.name, e) }
+func (r *Realm) Publish(e *events.Event) { r.node.events.Publish(r.name, e) }
 
 // RequestKeptEvents asks the other replicas for the realm's retained events and event history, which are passed to
 // Host.Keep. Replicas that are linked later get the same request.

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -19,7 +20,7 @@ func startWithDeclarations(t *testing.T, declared map[registry.ProcedureKey]regi
 	return n, n.Realm("realm1")
 }
 
-func held5s(match registry.Match, uri string) map[registry.ProcedureKey]registry.Declaration {
+func held5s(match wamp.Match, uri string) map[registry.ProcedureKey]registry.Declaration {
 	return map[registry.ProcedureKey]registry.Declaration{{Realm: "realm1", Match: match, URI: uri}: {Invoke: registry.Single, Override: true, Hold: 5 * time.Second}}
 }
 
@@ -48,10 +49,10 @@ type recordingCallee struct {
 	got []string
 }
 
-func (l *recordingCallee) Deliver(d *Delivery) error {
+func (l *recordingCallee) Deliver(d *calls.Delivery) error {
 	args, _, _ := d.Payload.Decode()
 	l.got = append(l.got, fmt.Sprint(args[0]))
-	d.Caller.Answer(&Answer{Payload: d.Payload})
+	d.Caller.Answer(&calls.Answer{Payload: d.Payload})
 	return nil
 }
 
@@ -60,14 +61,14 @@ func (l *recordingCallee) Deliver(d *Delivery) error {
 func TestHeldCallsGoOnInOrder(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		n, realm := startWithDeclarations(t, held5s(registry.Exact, "x.held"))
+		n, realm := startWithDeclarations(t, held5s(wamp.Exact, "x.held"))
 		var callers []*holdCaller
 		began := time.Now()
 		for i := range 100 {
 			c := &holdCaller{answerChan: newAnswerChan(2)}
 			callers = append(callers, c)
 			payload := wamp.MustPayload(wamp.MessagePack, []any{fmt.Sprint(i)}, nil)
-			if w := realm.Call(&Call{URI: "x.held", Caller: c, Payload: payload}); w != nil {
+			if w := realm.Call(&calls.Call{URI: "x.held", Caller: c, Payload: payload}); w != nil {
 				t.Fatal("Call returned a Waiter, want a held call not to block its caller")
 			}
 			clear(payload.Args) // Overwrite the payload, as a session does when it reuses its read buffer.
@@ -99,10 +100,10 @@ func TestHeldCallsGoOnInOrder(t *testing.T) {
 func TestHoldRunsOut(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		n, realm := startWithDeclarations(t, held5s(registry.Exact, "x.held"))
+		n, realm := startWithDeclarations(t, held5s(wamp.Exact, "x.held"))
 		for range 3 {
 			a, began := newAnswerChan(1), time.Now()
-			realm.Call(&Call{URI: "x.held", Caller: a})
+			realm.Call(&calls.Call{URI: "x.held", Caller: a})
 			got := <-a.got
 			args, _, _ := got.Payload.Decode()
 			if said := args[0].(string); got.Error != wamp.ErrNoSuchProcedure || !strings.Contains(said, "within 5s, the hold") {
@@ -113,7 +114,7 @@ func TestHoldRunsOut(t *testing.T) {
 			}
 		}
 		other := newAnswerChan(1)
-		realm.Call(&Call{URI: "x.other", Caller: other})
+		realm.Call(&calls.Call{URI: "x.other", Caller: other})
 		if got := other.wait(t); got != wamp.ErrNoSuchProcedure {
 			t.Errorf("a call of a procedure without a hold got %s, want no_such_procedure", got)
 		}
@@ -127,18 +128,18 @@ func TestHoldRunsOut(t *testing.T) {
 func TestHeldCallIsTakenBack(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		n, realm := startWithDeclarations(t, held5s(registry.Exact, "x.held"))
+		n, realm := startWithDeclarations(t, held5s(wamp.Exact, "x.held"))
 		var callers []*holdCaller
 		for range 1000 {
 			c := &holdCaller{answerChan: newAnswerChan(2)}
 			callers = append(callers, c)
-			realm.Call(&Call{URI: "x.held", Caller: c})
+			realm.Call(&calls.Call{URI: "x.held", Caller: c})
 		}
 		for i, c := range callers[:999] {
-			i := &Interruption{Caller: c, Mode: []CancelMode{KillNoWait, Kill, Skip}[i%3], Reason: wamp.ErrCanceled}
-			c.closed = i.Mode != Kill
+			i := &calls.Interruption{Caller: c, Mode: []calls.CancelMode{calls.KillNoWait, calls.Kill, calls.Skip}[i%3], Reason: wamp.ErrCanceled}
+			c.closed = i.Mode != calls.Kill
 			realm.Cancel(c.number, i)
-			if i.Mode == Kill {
+			if i.Mode == calls.Kill {
 				if got := c.wait(t); got != wamp.ErrCanceled {
 					t.Fatalf("a call canceled with mode Kill got %s, want %s", got, wamp.ErrCanceled)
 				}
@@ -147,7 +148,7 @@ func TestHeldCallIsTakenBack(t *testing.T) {
 		if calls, _ := n.waitingCalls(); calls != 1 {
 			t.Errorf("%d calls are left, want 1", calls)
 		}
-		realm.Cancel(callers[999].number, &Interruption{Caller: callers[999]})
+		realm.Cancel(callers[999].number, &calls.Interruption{Caller: callers[999]})
 		if calls, queues := n.waitingCalls(); calls+queues != 0 || n.calls.QueueCount() != 0 {
 			t.Errorf("%d calls are left in %d queues, want none", calls, queues)
 		}
@@ -158,22 +159,22 @@ func TestHeldCallIsTakenBack(t *testing.T) {
 func TestPatternsHoldWhatTheyMatch(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
-		declared registry.Match
+		declared wamp.Match
 		pattern  string
-		comes    registry.Match
+		comes    wamp.Match
 		by       string
 		want     string
 	}{
-		{registry.Prefix, "x.held", registry.Exact, "x.held.a", "callee"},
-		{registry.Prefix, "x.held", registry.Prefix, "x.", "callee"},
-		{registry.Wildcard, "x..a", registry.Wildcard, ".held.a", "callee"},
-		{registry.Wildcard, "x..a", registry.Exact, "x.held.b", wamp.ErrNoSuchProcedure},
-		{registry.Prefix, "x.held.b", registry.Exact, "x.held.a", wamp.ErrNoSuchProcedure},
+		{wamp.Prefix, "x.held", wamp.Exact, "x.held.a", "callee"},
+		{wamp.Prefix, "x.held", wamp.Prefix, "x.", "callee"},
+		{wamp.Wildcard, "x..a", wamp.Wildcard, ".held.a", "callee"},
+		{wamp.Wildcard, "x..a", wamp.Exact, "x.held.b", wamp.ErrNoSuchProcedure},
+		{wamp.Prefix, "x.held.b", wamp.Exact, "x.held.a", wamp.ErrNoSuchProcedure},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			_, realm := startWithDeclarations(t, held5s(test.declared, test.pattern))
 			a := newAnswerChan(1)
-			realm.Call(&Call{URI: "x.held.a", Caller: a})
+			realm.Call(&calls.Call{URI: "x.held.a", Caller: a})
 			time.Sleep(time.Second)
 			done := make(chan error, 1)
 			realm.Register(Registration{URI: test.by, Match: test.comes, Session: 1, Callee: &echo{name: "callee"}},
@@ -192,15 +193,15 @@ func TestPatternsHoldWhatTheyMatch(t *testing.T) {
 func TestHeldCallsAreNotOvertaken(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		_, realm := startWithDeclarations(t, held5s(registry.Exact, "x.held"))
+		_, realm := startWithDeclarations(t, held5s(wamp.Exact, "x.held"))
 		first, second := newAnswerChan(1), newAnswerChan(1)
-		realm.Call(&Call{URI: "x.held", Caller: first})
-		callee := &echo{name: "callee", fail: ErrBusy}
+		realm.Call(&calls.Call{URI: "x.held", Caller: first})
+		callee := &echo{name: "callee", fail: calls.ErrBusy}
 		if err := register(t, realm, "x.held", registry.Single, 1, callee); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		realm.Call(&Call{URI: "x.held", Caller: second})
+		realm.Call(&calls.Call{URI: "x.held", Caller: second})
 		time.Sleep(100 * time.Millisecond)
 		if len(first.got)+len(second.got) != 0 {
 			t.Fatal("a call was answered while the callee was busy, want it to wait")

@@ -183,7 +183,7 @@ func (n *Node) rotationPosition(p *registry.Procedure) (turn registry.Turn, deal
 }
 
 // Procedure describes the procedure that was registered with exactly this URI and match.
-func (r *Realm) Procedure(match registry.Match, uri string) (registry.ProcedureInfo, bool) {
+func (r *Realm) Procedure(match wamp.Match, uri string) (registry.ProcedureInfo, bool) {
 	info, _ := r.node.Procedure(registry.ProcedureKey{Realm: r.name, Match: match, URI: uri})
 	return withoutDepartedCallees(info)
 }
@@ -197,7 +197,7 @@ func withoutDepartedCallees(info registry.ProcedureInfo) (registry.ProcedureInfo
 
 // Declared returns the invocation policy that a WampProcedure or WampService sets for this URI and match, and reports
 // whether there is one.
-func (r *Realm) Declared(match registry.Match, uri string) (registry.Policy, bool) {
+func (r *Realm) Declared(match wamp.Match, uri string) (registry.Policy, bool) {
 	d := r.node.table.Declaration(registry.ProcedureKey{Realm: r.name, Match: match, URI: uri})
 	if d == nil {
 		return 0, false
@@ -216,7 +216,7 @@ func (r *Realm) Registration(id wamp.ID) (registry.ProcedureInfo, bool) {
 
 // BestMatch describes the procedure that gets a call of the URI.
 func (r *Realm) BestMatch(uri string) (registry.ProcedureInfo, bool) {
-	info, ok := r.Procedure(registry.Exact, uri)
+	info, ok := r.Procedure(wamp.Exact, uri)
 	if ok {
 		return info, true
 	}
@@ -238,7 +238,7 @@ func (r *Realm) Procedures(yield func(registry.ProcedureInfo) bool) {
 }
 
 // SubscriptionOf describes the subscribers of exactly this topic or pattern.
-func (r *Realm) SubscriptionOf(match registry.Match, topic string) (registry.SubscriptionInfo, bool) {
+func (r *Realm) SubscriptionOf(match wamp.Match, topic string) (registry.SubscriptionInfo, bool) {
 	t, ok := r.node.table.Topics.Find(r.key(match, topic))
 	if ok {
 		info := t.Info()
@@ -261,7 +261,7 @@ func (r *Realm) Subscription(id wamp.ID) (registry.SubscriptionInfo, bool) {
 // a topic.
 func (r *Realm) MatchSubscriptions(topicURI string) []wamp.ID {
 	var ids []wamp.ID
-	exact, ok := r.SubscriptionOf(registry.Exact, topicURI)
+	exact, ok := r.SubscriptionOf(wamp.Exact, topicURI)
 	if ok {
 		ids = append(ids, exact.ID)
 	}

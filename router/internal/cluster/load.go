@@ -18,7 +18,7 @@ type ProcedureLoad struct {
 	registry.ProcedureKey
 	ID wamp.ID
 	// Callees are the callees that are connected here.
-	Callees []Callee
+	Callees []calls.Callee
 	// Waiting is the number of local callers' calls that wait because there is no callee, or the callees are busy.
 	Waiting int
 }
@@ -43,7 +43,7 @@ func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*Procedure
 	patterns := map[string]*pattern.Index[registry.ProcedureKey]{}
 	n.calls.EachQueue(func(q *waiting.Queue) {
 		key := q.Key
-		if q.Procedure() == nil && key.Match == registry.Exact {
+		if q.Procedure() == nil && key.Match == wamp.Exact {
 			key = n.declarationFor(Called{key.Realm, key.URI}, declared, patterns)
 		}
 		load := all[key]
@@ -88,7 +88,7 @@ func (r *Realm) QueuedCalls() (n int) {
 // WampProcedure or WampService entry. patterns caches an index of each realm's declared URI patterns, and is filled on
 // demand.
 func (n *Node) declarationFor(called Called, declared map[registry.ProcedureKey]*registry.Declaration, patterns map[string]*pattern.Index[registry.ProcedureKey]) registry.ProcedureKey {
-	exact := registry.ProcedureKey{Realm: called.Realm, Match: registry.Exact, URI: called.URI}
+	exact := registry.ProcedureKey{Realm: called.Realm, Match: wamp.Exact, URI: called.URI}
 	_, ok := n.table.Find(exact)
 	if ok {
 		return exact
@@ -104,7 +104,7 @@ func (n *Node) declarationFor(called Called, declared map[registry.ProcedureKey]
 	if index == nil {
 		index = &pattern.Index[registry.ProcedureKey]{}
 		for key := range declared {
-			if key.Realm == called.Realm && key.Match != registry.Exact {
+			if key.Realm == called.Realm && key.Match != wamp.Exact {
 				index.Add(key.Match, key.URI, key)
 			}
 		}

@@ -77,7 +77,7 @@ func TestRegistrationsWithoutMajorityAreTakenBack(t *testing.T) {
 	uri := ""
 	for i := 0; uri == ""; i++ {
 		candidate := fmt.Sprintf("com.example.p%d", i)
-		if n.table.Slots[registry.SlotOf(namehash.RegistrationID("realm1", registry.Exact, candidate))].Active.Load() != 0 {
+		if n.table.Slots[registry.SlotOf(namehash.RegistrationID("realm1", wamp.Exact, candidate))].Active.Load() != 0 {
 			uri = candidate
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/namehash"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -21,7 +22,7 @@ type recordingHost struct {
 	mu       sync.Mutex
 	news     []string
 	messages []string
-	kept     []*Event
+	kept     []*events.Event
 	taken    []string
 }
 
@@ -44,7 +45,7 @@ func (h *recordingHost) Message(_ string, session wamp.ID, m []byte) {
 	h.messages = append(h.messages, fmt.Sprintf("%d %s", session, m))
 }
 
-func (h *recordingHost) Kept(_ string, yield func(*Event) bool) {
+func (h *recordingHost) Kept(_ string, yield func(*events.Event) bool) {
 	for _, e := range h.kept {
 		if !yield(e) {
 			return
@@ -52,7 +53,7 @@ func (h *recordingHost) Kept(_ string, yield func(*Event) bool) {
 	}
 }
 
-func (h *recordingHost) Keep(_ string, e *Event) {
+func (h *recordingHost) Keep(_ string, e *events.Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.taken = append(h.taken, e.Topic)
@@ -83,7 +84,7 @@ func TestEveryReplicaIsToldOfChangesInOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	subscribed := make(chan struct{})
-	r.Subscribe(Subscription{Topic: "com.t", Match: registry.Prefix, Session: 1}, func(wamp.ID) { close(subscribed) })
+	r.Subscribe(Subscription{Topic: "com.t", Match: wamp.Prefix, Session: 1}, func(wamp.ID) { close(subscribed) })
 	<-subscribed
 	if err := register(t, nodes[1].Realm("realm1"), "com.a", registry.RoundRobin, 2, &echo{}); err != nil {
 		t.Fatal(err)
@@ -92,7 +93,7 @@ func TestEveryReplicaIsToldOfChangesInOrder(t *testing.T) {
 	for _, h := range hosts {
 		h.wait(t, &h.news, want...)
 	}
-	if ids := nodes[2].Realm("realm1").MatchSubscriptions("com.topic"); !slices.Equal(ids, []wamp.ID{namehash.SubscriptionID("realm1", registry.Prefix, "com.t")}) {
+	if ids := nodes[2].Realm("realm1").MatchSubscriptions("com.topic"); !slices.Equal(ids, []wamp.ID{namehash.SubscriptionID("realm1", wamp.Prefix, "com.t")}) {
 		t.Errorf("MatchSubscriptions(com.topic) = %v, want only the prefix subscription com.t", ids)
 	}
 	info, ok := nodes[2].Realm("realm1").Session(1)
@@ -123,7 +124,7 @@ func TestEveryReplicaIsToldOfChangesInOrder(t *testing.T) {
 // others.
 func TestLateReplicaKnowsAndIsGivenWhatIsKept(t *testing.T) {
 	t.Parallel()
-	first := &recordingHost{kept: []*Event{{Topic: "com.kept", Publication: 1}}}
+	first := &recordingHost{kept: []*events.Event{{Topic: "com.kept", Publication: 1}}}
 	n := startHosted(t, 1, nil, func(int) Host { return first })[0]
 	n.Realm("realm1").RequestKeptEvents()
 	n.Realm("realm1").Joined(&registry.SessionInfo{Session: 1, Details: "\xa0"})

@@ -17,13 +17,13 @@ func (n *Node) ProcedureIDsWithHash(hash wamp.ID) []wamp.ID { return n.table.IDs
 
 // ProcedureID returns the ID that this replica uses for a procedure of the realm. It is stable while the procedure is
 // declared or registered, or the ID is reserved.
-func (r *Realm) ProcedureID(match registry.Match, uri string) wamp.ID {
+func (r *Realm) ProcedureID(match wamp.Match, uri string) wamp.ID {
 	return r.node.table.IDOf(r.key(match, uri))
 }
 
 // HoldProcedureID returns the ID that this replica uses for a procedure, and reserves it until ReleaseProcedureID. It
 // retains uri without copying it.
-func (r *Realm) HoldProcedureID(match registry.Match, uri string) wamp.ID {
+func (r *Realm) HoldProcedureID(match wamp.Match, uri string) wamp.ID {
 	return r.node.table.Hold(r.key(match, uri))
 }
 
@@ -56,7 +56,7 @@ func (r *Realm) FindPublicID(public wamp.ID) (wamp.ID, bool) {
 }
 
 // NewSubscriptionID returns the ID that clients see for a new subscription: the topic's existing ID, or else a random ID.
-func (r *Realm) NewSubscriptionID(match registry.Match, topic string) wamp.ID {
+func (r *Realm) NewSubscriptionID(match wamp.Match, topic string) wamp.ID {
 	t, ok := r.node.table.Topics.Find(r.key(match, topic))
 	if ok {
 		return t.ID
@@ -64,6 +64,6 @@ func (r *Realm) NewSubscriptionID(match registry.Match, topic string) wamp.ID {
 	return wamp.RandomID()
 }
 
-func (r *Realm) key(match registry.Match, uri string) registry.ProcedureKey {
+func (r *Realm) key(match wamp.Match, uri string) registry.ProcedureKey {
 	return registry.ProcedureKey{Realm: r.name, Match: match, URI: uri}
 }

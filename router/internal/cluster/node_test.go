@@ -16,6 +16,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -38,11 +39,11 @@ func testLogger() *slog.Logger {
 
 type silentHost struct{}
 
-func (silentHost) Event(string, *Event) events.Waiter { return nil }
+func (silentHost) Event(string, *events.Event) events.Waiter { return nil }
 
 func (silentHost) Changed(registry.ProcedureKey) {}
 
-func (silentHost) Pending(func(Callee, Caller)) {}
+func (silentHost) Pending(func(calls.Callee, calls.Caller)) {}
 
 // echo is a callee that answers every call with its own name.
 type echo struct {
@@ -52,7 +53,7 @@ type echo struct {
 	fail error
 }
 
-func (e *echo) Deliver(d *Delivery) error {
+func (e *echo) Deliver(d *calls.Delivery) error {
 	e.mu.Lock()
 	err := e.fail
 	e.mu.Unlock()
@@ -61,7 +62,7 @@ func (e *echo) Deliver(d *Delivery) error {
 	}
 	payload, _ := wamp.NewPayload(wamp.MessagePack, []any{e.name}, nil)
 	caller := d.Caller
-	go caller.Answer(&Answer{Payload: payload})
+	go caller.Answer(&calls.Answer{Payload: payload})
 	return nil
 }
 
@@ -70,12 +71,12 @@ func (e *echo) WaitRoom(context.Context) error { return nil }
 // answerChan is a caller that sends a copy of each answer to its channel.
 type answerChan struct {
 	plainCaller
-	got chan *Answer
+	got chan *calls.Answer
 }
 
-func newAnswerChan(size int) answerChan { return answerChan{got: make(chan *Answer, size)} }
+func newAnswerChan(size int) answerChan { return answerChan{got: make(chan *calls.Answer, size)} }
 
-func (a answerChan) Answer(x *Answer) {
+func (a answerChan) Answer(x *calls.Answer) {
 	c := *x
 	c.Payload = x.Payload.Clone()
 	a.got <- &c
@@ -102,7 +103,7 @@ func (a answerChan) wait(t *testing.T) string {
 func call(t *testing.T, r *Realm, uri string) string {
 	t.Helper()
 	a := newAnswerChan(1)
-	c := &Call{URI: uri, Caller: a}
+	c := &calls.Call{URI: uri, Caller: a}
 	for {
 		w := r.Call(c)
 		if w == nil {

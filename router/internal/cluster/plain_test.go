@@ -4,6 +4,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -12,11 +13,11 @@ import (
 // plainCallee is embedded by callees that support neither progressive calls nor canceling.
 type plainCallee struct{ idle.Callee }
 
-func (plainCallee) Continue(*Delivery) error { return nil }
+func (plainCallee) Continue(*calls.Delivery) error { return nil }
 
-func (plainCallee) Interrupt(*Interruption) bool { return false }
+func (plainCallee) Interrupt(*calls.Interruption) bool { return false }
 
-func (plainCallee) Release(wamp.ID, Caller) {}
+func (plainCallee) Release(wamp.ID, calls.Caller) {}
 
 func (silentHost) Meta(*control.MetaEvent) {}
 
@@ -24,9 +25,9 @@ func (silentHost) Message(string, wamp.ID, []byte) {}
 
 func (silentHost) Revoke(string, wamp.ID, wamp.ID) {}
 
-func (silentHost) Kept(string, func(*Event) bool) {}
+func (silentHost) Kept(string, func(*events.Event) bool) {}
 
-func (silentHost) Keep(string, *Event) {}
+func (silentHost) Keep(string, *events.Event) {}
 
 // plainCaller is embedded by callers that never stop waiting for their answer.
 type plainCaller struct{ freeCaller }

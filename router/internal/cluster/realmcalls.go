@@ -7,6 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -18,32 +19,32 @@ import (
 //
 // It returns a Waiter if the call must be copied and there is no memory. The caller must wait for it
 // and call Call again with the same c. A call that finds no memory for long is answered with an error.
-func (r *Realm) Call(c *Call) Waiter {
+func (r *Realm) Call(c *calls.Call) calls.Waiter {
 	return r.node.calls.Call(r.name, c)
 }
 
 // Continue sends a further chunk of a progressive call (a CALL with the same request ID) to its callee on another replica.
 // call is the call's number, as last passed to Caller.Sent. If it returns a Waiter, the caller must wait for it and call
 // Continue again. The chunk is dropped if the call has ended.
-func (r *Realm) Continue(call uint64, c *Call) Waiter {
+func (r *Realm) Continue(call uint64, c *calls.Call) calls.Waiter {
 	return r.node.calls.Continue(call, c)
 }
 
 // Cancel interrupts a call at its callee on another replica. call is the call's number, as last passed to Caller.Sent. A
 // call that no callee has received yet ends at this router. In either case, an answer follows only in the cancel mode Kill.
-func (r *Realm) Cancel(call uint64, i *Interruption) {
+func (r *Realm) Cancel(call uint64, i *calls.Interruption) {
 	r.node.calls.Cancel(call, i)
 }
 
 // Reroute sends a call to another callee, after a local callee has answered that it is not available (WAMP advanced profile,
 // "Call Rerouting"). d must not point into buffers that are reused.
-func (r *Realm) Reroute(d *Delivery) {
+func (r *Realm) Reroute(d *calls.Delivery) {
 	r.node.calls.Reroute(r.name, d)
 }
 
 // Return routes a call again that waited for a local callee that is leaving. The callee has not received the call, so any
 // other callee may get it. d must not point into buffers that are reused.
-func (r *Realm) Return(d *Delivery) {
+func (r *Realm) Return(d *calls.Delivery) {
 	r.node.calls.Return(r.name, d)
 }
 
@@ -51,7 +52,7 @@ func (r *Realm) Return(d *Delivery) {
 // called from any goroutine. c and the data it points to must not change until the call has ended. With roundrobin, the call
 // goes to the next callee in the rotation. If no callee accepts the call within 10 s, the answer is wamp.error.canceled,
 // since the lost callee may have executed the call.
-func (r *Realm) Retry(c *Call) {
+func (r *Realm) Retry(c *calls.Call) {
 	r.node.calls.Retry(r.name, c)
 }
 
@@ -65,13 +66,13 @@ func (r *Realm) Ended(via *backlog.Via, registration, session wamp.ID) {
 // that it is not available. period is how often the callee had been readmitted after an ejection when the call was
 // delivered. It serves to ignore calls from before the last readmission. CallFailed may be called with the callee's locks
 // held.
-func (r *Realm) CallFailed(h *CalleeHealth, period uint32, registration, session wamp.ID) {
+func (r *Realm) CallFailed(h *calls.CalleeHealth, period uint32, registration, session wamp.ID) {
 	r.node.calls.CallFailed(h, period, registration, session)
 }
 
 // AwaitCalls blocks until a session's earlier calls of a procedure have reached this router's callees, or are queued for a
 // busy callee. Such calls may be in transit through another router, which chooses their callees. It waits at most a second.
-func (r *Realm) AwaitCalls(ctx context.Context, via *backlog.Via, o *Order, registration wamp.ID) {
+func (r *Realm) AwaitCalls(ctx context.Context, via *backlog.Via, o *calls.Order, registration wamp.ID) {
 	r.node.calls.AwaitCalls(ctx, r.name, via, o, registration)
 }
 

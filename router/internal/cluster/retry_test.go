@@ -38,7 +38,7 @@ func TestLostCallWaitsForTheNextCallee(t *testing.T) {
 				n := startStandalone(t)
 				realm := n.Realm("realm1")
 				a, began := newAnswerChan(2), time.Now()
-				realm.Retry(&Call{URI: "x.lost", Caller: a, Lost: 2})
+				realm.Retry(&calls.Call{URI: "x.lost", Caller: a, Lost: 2})
 				if test.comes > 0 {
 					time.Sleep(test.comes)
 					if err := register(t, realm, "x.lost", registry.Single, 1, &echo{name: "next"}); err != nil {

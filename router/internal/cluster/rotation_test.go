@@ -45,7 +45,7 @@ func TestMinorityRefusesTheRotationOfTheCluster(t *testing.T) {
 			}
 		}
 		lost := newAnswerChan(1)
-		realm.Retry(&Call{URI: "x.cluster", Caller: lost, Lost: 1})
+		realm.Retry(&calls.Call{URI: "x.cluster", Caller: lost, Lost: 1})
 		if got := lost.wait(t); got != wamp.ErrCanceled {
 			t.Errorf("the retry of a lost call got %s, want %s", got, wamp.ErrCanceled)
 		}
@@ -73,11 +73,11 @@ func TestHeldCallOfACalleeOutOfReach(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				n, realm := startWithDeclarations(t, map[registry.ProcedureKey]registry.Declaration{{Realm: "realm1", URI: "x.away"}: {Invoke: registry.First, Hold: test.hold}})
-				if err := register(t, realm, "x.away", registry.First, 1, &echo{name: "away", fail: ErrGone}); err != nil {
+				if err := register(t, realm, "x.away", registry.First, 1, &echo{name: "away", fail: calls.ErrGone}); err != nil {
 					t.Fatal(err)
 				}
 				a, began := newAnswerChan(1), time.Now()
-				if w := realm.Call(&Call{URI: "x.away", Caller: a}); w != nil {
+				if w := realm.Call(&calls.Call{URI: "x.away", Caller: a}); w != nil {
 					t.Error("Call returned a Waiter, want a held call not to block its caller")
 				}
 				for len(a.got) == 0 {

@@ -56,7 +56,7 @@ func (n *Node) DeclaredAs(key registry.ProcedureKey) registry.ProcedureKey {
 
 // CoveredBy returns the procedure ID of the URI pattern in a WampService from which the given procedure gets its settings,
 // and reports whether there is such a pattern.
-func (r *Realm) CoveredBy(match registry.Match, uri string) (wamp.ID, bool) {
+func (r *Realm) CoveredBy(match wamp.Match, uri string) (wamp.ID, bool) {
 	key := registry.ProcedureKey{Realm: r.name, Match: match, URI: uri}
 	pattern := r.node.table.DeclaredAs(key)
 	if pattern == key {
@@ -88,7 +88,7 @@ func (n *Node) declaredProcedures(declared map[registry.ProcedureKey]*registry.D
 }
 
 // ServiceOf returns the id of the service of a procedure, or "".
-func (r *Realm) ServiceOf(match registry.Match, uri string) string {
+func (r *Realm) ServiceOf(match wamp.Match, uri string) string {
 	key := registry.ProcedureKey{Realm: r.name, Match: match, URI: uri}
 	d := r.node.table.Declaration(key)
 	if d != nil {
@@ -121,7 +121,7 @@ func DeclaredElection(key registry.ProcedureKey, d *registry.Declaration) Electi
 }
 
 // ElectionOf returns the election that is declared for a procedure.
-func (r *Realm) ElectionOf(match registry.Match, uri string) Election {
+func (r *Realm) ElectionOf(match wamp.Match, uri string) Election {
 	key := registry.ProcedureKey{Realm: r.name, Match: match, URI: uri}
 	return DeclaredElection(key, r.node.table.Declaration(key))
 }

@@ -34,8 +34,8 @@ func (r *Realm) DeclaredTimeout(registration wamp.ID) time.Duration {
 
 // FinishWithin returns a procedure's failover.finishWithin: how long its active callee may take to finish its calls in a
 // handover. It returns 0 for a procedure without failover.
-func (r *Realm) FinishWithin(match registry.Match, uri string) time.Duration {
-	declared := r.node.table.Declaration(ProcedureKey{Realm: r.name, Match: match, URI: uri})
+func (r *Realm) FinishWithin(match wamp.Match, uri string) time.Duration {
+	declared := r.node.table.Declaration(registry.ProcedureKey{Realm: r.name, Match: match, URI: uri})
 	if declared == nil || declared.Failover == nil {
 		return 0
 	}
@@ -45,13 +45,13 @@ func (r *Realm) FinishWithin(match registry.Match, uri string) time.Duration {
 // DuringHandover returns the policy for a call that is still open when its callee hands over to a standby. The parameter
 // called is the call's URI. The parameters match and registered are the match policy and URI of the registration that
 // received the call.
-func (r *Realm) DuringHandover(called string, match registry.Match, registered string) callsettings.HandoverPolicy {
+func (r *Realm) DuringHandover(called string, match wamp.Match, registered string) callsettings.HandoverPolicy {
 	return r.node.calls.DeclaredSettings(r.name).DuringHandover(called, callsettings.Name{Match: match, URI: registered})
 }
 
 // Pool returns the declared overload settings of a procedure, such as spec.queue. It never returns nil.
-func (r *Realm) Pool(match registry.Match, uri string) *callsettings.Pool {
-	declared := r.node.table.Declaration(ProcedureKey{Realm: r.name, Match: match, URI: uri})
+func (r *Realm) Pool(match wamp.Match, uri string) *callsettings.Pool {
+	declared := r.node.table.Declaration(registry.ProcedureKey{Realm: r.name, Match: match, URI: uri})
 	if declared == nil {
 		return callsettings.DefaultPool
 	}
@@ -68,10 +68,10 @@ func (r *Realm) Serving(uri string) wamp.ID {
 }
 
 // ServingKey returns the key of the procedure that gets a call of the URI now. It reports false if there is none.
-func (r *Realm) ServingKey(uri string) (ProcedureKey, bool) {
+func (r *Realm) ServingKey(uri string) (registry.ProcedureKey, bool) {
 	p := r.procedureForCall(uri)
 	if p == nil {
-		return ProcedureKey{}, false
+		return registry.ProcedureKey{}, false
 	}
 	return p.Key, true
 }

@@ -29,10 +29,10 @@ func TestTimeoutIsThatOfTheProcedureThatGetsTheCall(t *testing.T) {
 		}
 		expect("nothing declared", map[string]time.Duration{"a.b": 0})
 		n.SetDeclared(map[registry.ProcedureKey]registry.Declaration{
-			{Realm: "realm1", URI: "a.b"}:                            {Timeout: time.Second},
-			{Realm: "realm1", URI: "a.free"}:                         {},
-			{Realm: "realm1", Match: registry.Prefix, URI: "a."}:     {Timeout: 2 * time.Second},
-			{Realm: "realm1", Match: registry.Wildcard, URI: "b..c"}: {Timeout: 3 * time.Second},
+			{Realm: "realm1", URI: "a.b"}:                        {Timeout: time.Second},
+			{Realm: "realm1", URI: "a.free"}:                     {},
+			{Realm: "realm1", Match: wamp.Prefix, URI: "a."}:     {Timeout: 2 * time.Second},
+			{Realm: "realm1", Match: wamp.Wildcard, URI: "b..c"}: {Timeout: 3 * time.Second},
 		})
 		expect("nobody registered", map[string]time.Duration{
 			"a.b": time.Second, "a.free": 0, "a.x": 2 * time.Second, "b.x.c": 3 * time.Second, "c": 0,
@@ -40,7 +40,7 @@ func TestTimeoutIsThatOfTheProcedureThatGetsTheCall(t *testing.T) {
 		if got := n.Realm("other").Timeout("a.b"); got != 0 {
 			t.Errorf("Timeout in another realm = %v, want 0", got)
 		}
-		for i, key := range []registry.ProcedureKey{{Match: registry.Prefix, URI: "a."}, {Match: registry.Wildcard, URI: "b..c"}, {URI: "a.own"}} {
+		for i, key := range []registry.ProcedureKey{{Match: wamp.Prefix, URI: "a."}, {Match: wamp.Wildcard, URI: "b..c"}, {URI: "a.own"}} {
 			done := make(chan error, 1)
 			realm.Register(Registration{URI: key.URI, Match: key.Match, Session: 1, Callee: &echo{name: key.URI}},
 				func(_ wamp.ID, err error) { done <- err })

@@ -5,8 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/namehash"
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
@@ -37,14 +39,14 @@ func bare(b *testing.B, r Realm, without ...string) *joined {
 
 type host struct{}
 
-func (host) Event(string, *cluster.Event) events.Waiter   { return nil }
-func (host) Changed(cluster.ProcedureKey)                 {}
-func (host) Pending(func(cluster.Callee, cluster.Caller)) {}
-func (host) Meta(*cluster.MetaEvent)                      {}
-func (host) Message(string, wamp.ID, []byte)              {}
-func (host) Kept(string, func(*cluster.Event) bool)       {}
-func (host) Keep(string, *cluster.Event)                  {}
-func (host) Revoke(string, wamp.ID, wamp.ID)              {}
+func (host) Event(string, *events.Event) events.Waiter { return nil }
+func (host) Changed(registry.ProcedureKey)             {}
+func (host) Pending(func(calls.Callee, calls.Caller))  {}
+func (host) Meta(*control.MetaEvent)                   {}
+func (host) Message(string, wamp.ID, []byte)           {}
+func (host) Kept(string, func(*events.Event) bool)     {}
+func (host) Keep(string, *events.Event)                {}
+func (host) Revoke(string, wamp.ID, wamp.ID)           {}
 
 // BenchmarkCall measures a call between two sessions through the dealer and the cluster, in memory. The variant "declared" adds the
 // cost of a declared procedure's counters. The variant "kept" adds the copy of each call that rerouting needs.
@@ -55,7 +57,7 @@ func BenchmarkCall(b *testing.B) {
 }
 
 func benchmarkCall(b *testing.B, kind string, declared bool, without ...string) {
-	for _, policy := range []cluster.Policy{cluster.First, cluster.RoundRobin} {
+	for _, policy := range []registry.Policy{registry.First, registry.RoundRobin} {
 		b.Run(policy.String()+kind, func(b *testing.B) {
 			node, err := cluster.Start(cluster.Config{Cluster: "bench", Replica: "bench", Logger: slog.New(slog.DiscardHandler), Host: host{}})
 			if err != nil {
@@ -74,7 +76,7 @@ func benchmarkCall(b *testing.B, kind string, declared bool, without ...string) 
 			registered := func() bool {
 				callee.mu.Lock()
 				defer callee.mu.Unlock()
-				return callee.registrations[cluster.RegistrationID("realm1", cluster.Exact, uri)].confirmed
+				return callee.registrations[namehash.RegistrationID("realm1", wamp.Exact, uri)].confirmed
 			}
 			for !registered() { // invocations are held until the registration is confirmed
 				time.Sleep(time.Millisecond)

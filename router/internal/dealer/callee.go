@@ -8,8 +8,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/collections"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -20,7 +21,7 @@ type calleeSide struct {
 	*connection
 
 	// Only the goroutine that reads the connection uses these fields.
-	answer      cluster.Answer
+	answer      calls.Answer
 	flowControl *streamFlowControl // nil until the callee's first progressive result
 
 	// mu guards these fields.
@@ -52,14 +53,14 @@ type calleeSide struct {
 // Widely used clients stream without it; their streams then run to the end.
 const progressiveResultsFeature = session.CalleeProgressiveResults
 
-// Deliver implements cluster.Callee: it writes an INVOCATION. A call that this callee can never
+// Deliver implements calls.Callee: it writes an INVOCATION. A call that this callee can never
 // accept, because of its size, content or options, is answered with an ERROR here.
-func (cl *calleeSide) Deliver(d *cluster.Delivery) error {
+func (cl *calleeSide) Deliver(d *calls.Delivery) error {
 	if !cl.session.Open() {
-		return cluster.ErrGone
+		return calls.ErrGone
 	}
 	if cl.session.FullFor(d.Via, d.Payload.Size()) {
-		return cluster.ErrBusy
+		return calls.ErrBusy
 	}
 	payload, err := cl.payloadOf(d)
 	if err != nil {
@@ -69,7 +70,7 @@ func (cl *calleeSide) Deliver(d *cluster.Delivery) error {
 	// Other calls may have filled the connection during the conversion. Together they could exceed its hard limit, at which the
 	// callee is disconnected.
 	if payload.Format != d.Payload.Format && cl.session.FullFor(d.Via, d.Payload.Size()) {
-		return cluster.ErrBusy
+		return calls.ErrBusy
 	}
 	cl.mu.Lock()
 	c := trackerOf(d.Caller)
@@ -87,19 +88,19 @@ func (cl *calleeSide) Deliver(d *cluster.Delivery) error {
 	}
 	cl.mu.Unlock()
 	switch {
-	case err == nil, errors.Is(err, cluster.ErrGone), errors.Is(err, cluster.ErrBusy), errors.Is(err, cluster.ErrLimit),
+	case err == nil, errors.Is(err, calls.ErrGone), errors.Is(err, calls.ErrBusy), errors.Is(err, calls.ErrLimit),
 		errors.Is(err, waiting.ErrPaused):
 		return err
 	case isRefusal(err):
 		cl.refuseDelivery(d.Caller, err)
 		return nil
 	}
-	return cluster.ErrGone // the connection is closed, or was dropped because the client did not read
+	return calls.ErrGone // the connection is closed, or was dropped because the client did not read
 }
 
 // payloadOf returns the payload of d in the callee's serialization. Even a link's reader converts it here, whatever its size.
 // A call in the session's send queue would delay the callee's other calls, and could not go to another callee if this one left.
-func (cl *calleeSide) payloadOf(d *cluster.Delivery) (wamp.Payload, error) {
+func (cl *calleeSide) payloadOf(d *calls.Delivery) (wamp.Payload, error) {
 	converted, ok := d.Converted(cl.session.Format())
 	if ok {
 		return converted, nil
@@ -119,10 +120,10 @@ func (cl *calleeSide) Conversion(from wamp.Format) (to wamp.Format, limit int) {
 
 // deliver writes the INVOCATION for d, queues the call, or returns the reason why the callee cannot accept it. Called with
 // mu held.
-func (cl *calleeSide) deliver(d *cluster.Delivery, payload wamp.Payload) error {
+func (cl *calleeSide) deliver(d *calls.Delivery, payload wamp.Payload) error {
 	reg := cl.registrations[d.Registration]
 	if cl.sessionEnded || cl.quiescing || reg == nil {
-		return cluster.ErrGone
+		return calls.ErrGone
 	}
 	if reg.paused || reg == cl.pausedForHandover() {
 		c, ok := d.Caller.(*call)
@@ -132,14 +133,14 @@ func (cl *calleeSide) deliver(d *cluster.Delivery, payload wamp.Payload) error {
 	}
 	reg.reportsLoad = d.Reports
 	reg.detectsOutliers = d.Watched
-	if d.Flags&cluster.Progress != 0 || hasEntries(d.Details) {
+	if d.Flags&calls.Progress != 0 || hasEntries(d.Details) {
 		if err := cl.checkFeatures(d); err != nil {
 			return err
 		}
 	}
 	switch {
-	case reg.freeCapacity() <= 0 && d.Flags&cluster.Queue == 0:
-		return cluster.ErrLimit
+	case reg.freeCapacity() <= 0 && d.Flags&calls.Queue == 0:
+		return calls.ErrLimit
 	case reg.busy() || !reg.confirmed || cl.mustAwaitTurn(reg) || d.Early:
 		return cl.enqueue(reg, d)
 	}
@@ -148,7 +149,7 @@ func (cl *calleeSide) deliver(d *cluster.Delivery, payload wamp.Payload) error {
 
 // invoke writes the INVOCATION. Called with mu held, so that ids are sent in ascending order and a
 // YIELD finds its invocation.
-func (cl *calleeSide) invoke(reg *registration, d *cluster.Delivery, payload wamp.Payload) error {
+func (cl *calleeSide) invoke(reg *registration, d *calls.Delivery, payload wamp.Payload) error {
 	id := cl.lastInvocationID%wamp.MaxID + 1
 	inv := invocation{caller: d.Caller, registration: reg, ejectionsAtDelivery: reg.health.Period(), sizeBitLength: sizeClass(payload.Size())}
 	term, ok := d.Admitted()
@@ -160,7 +161,7 @@ func (cl *calleeSide) invoke(reg *registration, d *cluster.Delivery, payload wam
 	}
 	inv.since = d.Via.Now()
 	cl.recordCallStart(&inv, d)
-	if d.Flags&cluster.Progress != 0 || reg.mayDecline(cl.session) {
+	if d.Flags&calls.Progress != 0 || reg.mayDecline(cl.session) {
 		var err error
 		inv.copy, err = cl.copyDelivery(reg, d, term)
 		if err != nil {
@@ -187,11 +188,11 @@ func (cl *calleeSide) invoke(reg *registration, d *cluster.Delivery, payload wam
 	reg.addOpen(1)
 	reg.beginUsage(id, d.Caller)
 	reg.totalInvocations++
-	if d.Flags&cluster.ReceiveProgress != 0 {
+	if d.Flags&calls.ReceiveProgress != 0 {
 		inv.progress = cl.session.Has(progressiveResultsFeature)
 	}
-	inv.notResendable = d.Flags&(cluster.Progress|cluster.LastAttempt) != 0
-	inv.calleeChosenByCaller = d.Flags&cluster.Addressed != 0
+	inv.notResendable = d.Flags&(calls.Progress|calls.LastAttempt) != 0
+	inv.calleeChosenByCaller = d.Flags&calls.Addressed != 0
 	cl.invocations.Put(id, inv)
 	storeInvocationID(d.Caller, id)
 	return nil
@@ -204,8 +205,8 @@ func (u unsupportedFeatureError) Error() string { return string(u) }
 
 // checkFeatures returns an error when the call needs a feature that the callee did not announce (WAMP
 // advanced profile, "Progressive Call Invocations", "Payload Passthru Mode").
-func (cl *calleeSide) checkFeatures(d *cluster.Delivery) error {
-	if d.Flags&cluster.Progress != 0 && !cl.session.Has(session.CalleeProgressiveInvocations) {
+func (cl *calleeSide) checkFeatures(d *calls.Delivery) error {
+	if d.Flags&calls.Progress != 0 && !cl.session.Has(session.CalleeProgressiveInvocations) {
 		return unsupportedFeatureError("the callee did not announce progressive_call_invocations: send the call in one piece")
 	}
 	if !cl.session.Has(calleePPT) && isPassthru(d.Details) {
@@ -216,14 +217,14 @@ func (cl *calleeSide) checkFeatures(d *cluster.Delivery) error {
 
 func isRefusal(err error) bool {
 	var u unsupportedFeatureError
-	var refusal *cluster.Error
+	var refusal *registry.Error
 	return errors.Is(err, transport.ErrTooLarge) || errors.Is(err, wamp.ErrUnrepresentable) || errors.As(err, &u) || errors.As(err, &refusal)
 }
 
 // refuseDelivery answers a call that could not be delivered to this callee.
-func (cl *calleeSide) refuseDelivery(caller cluster.Caller, err error) {
+func (cl *calleeSide) refuseDelivery(caller calls.Caller, err error) {
 	var u unsupportedFeatureError
-	var refusal *cluster.Error
+	var refusal *registry.Error
 	answer := failure(wamp.ErrCanceled, "the callee's session ended before the call was delivered")
 	switch {
 	case errors.Is(err, transport.ErrTooLarge):
@@ -239,7 +240,7 @@ func (cl *calleeSide) refuseDelivery(caller cluster.Caller, err error) {
 	caller.Answer(answer)
 }
 
-// WaitRoom waits while a call queue or the send buffer of the session is full. It implements cluster.Callee.
+// WaitRoom waits while a call queue or the send buffer of the session is full. It implements calls.Callee.
 func (cl *calleeSide) WaitRoom(ctx context.Context) error {
 	if err := cl.waitQueue(ctx); err != nil {
 		return err
@@ -248,9 +249,9 @@ func (cl *calleeSide) WaitRoom(ctx context.Context) error {
 }
 
 // Pending calls f with the caller of each open invocation and of each queued call.
-func (cl *calleeSide) Pending(f func(cluster.Caller)) {
+func (cl *calleeSide) Pending(f func(calls.Caller)) {
 	cl.mu.Lock()
-	var open []cluster.Caller
+	var open []calls.Caller
 	for _, inv := range cl.invocations.All() {
 		if inv.caller.Open() {
 			open = append(open, inv.caller)

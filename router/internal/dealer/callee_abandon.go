@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -30,7 +29,7 @@ type abandonedCaller struct {
 	expiry *time.Timer
 }
 
-func (abandonedCaller) Answer(*cluster.Answer) {}
+func (abandonedCaller) Answer(*calls.Answer)   {}
 func (abandonedCaller) Open() bool             { return false }
 func (abandonedCaller) Sent(uint64)            {}
 func (abandonedCaller) Memory() *budget.Budget { return nil }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
 // This file sends the notices from which a callee learns whether it is the active instance. Package wampext describes them.
@@ -30,16 +31,16 @@ var activityNames = [...]wampext.Activity{
 // events, so that notices agree with wamp.service.on_active.
 type electedCallees struct {
 	mu         sync.Mutex // may be locked while calleeSide.mu is held, but not the other way round
-	byElection map[cluster.ProcedureKey]*Client
+	byElection map[registry.ProcedureKey]*Client
 }
 
-func (e *electedCallees) get(election cluster.ProcedureKey) *Client {
+func (e *electedCallees) get(election registry.ProcedureKey) *Client {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.byElection[election]
 }
 
-func (e *electedCallees) swap(election cluster.ProcedureKey, next *Client) (previous *Client) {
+func (e *electedCallees) swap(election registry.ProcedureKey, next *Client) (previous *Client) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	previous = e.byElection[election]
@@ -48,7 +49,7 @@ func (e *electedCallees) swap(election cluster.ProcedureKey, next *Client) (prev
 		return previous
 	}
 	if e.byElection == nil {
-		e.byElection = map[cluster.ProcedureKey]*Client{}
+		e.byElection = map[registry.ProcedureKey]*Client{}
 	}
 	e.byElection[election] = next
 	return previous
@@ -56,7 +57,7 @@ func (e *electedCallees) swap(election cluster.ProcedureKey, next *Client) (prev
 
 // SetElected records the winner of the election of a service or procedure, and notifies it and its predecessor. winner is nil
 // if no session of this router is elected. Calls must come in the order of the results, from one goroutine.
-func (d *Dealer) SetElected(election cluster.ProcedureKey, winner *Client) {
+func (d *Dealer) SetElected(election registry.ProcedureKey, winner *Client) {
 	previous := d.elected.swap(election, winner)
 	for _, cl := range [...]*Client{previous, winner} {
 		if cl != nil {
@@ -65,7 +66,7 @@ func (d *Dealer) SetElected(election cluster.ProcedureKey, winner *Client) {
 	}
 }
 
-func (cl *calleeSide) reportElection(election cluster.ProcedureKey) {
+func (cl *calleeSide) reportElection(election registry.ProcedureKey) {
 	id := cl.dealer.realm.ProcedureID(election.Match, election.URI)
 	cl.mu.Lock()
 	defer cl.mu.Unlock()

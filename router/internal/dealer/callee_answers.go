@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -32,7 +32,7 @@ func (cl *calleeSide) endInvocation(id wamp.ID) invocation {
 // Yield handles YIELD. A YIELD without an open invocation is ignored: the call may have ended while
 // it was in transit (WAMP basic profile, "YIELD").
 func (cl *calleeSide) Yield(m *wamp.Message) {
-	cl.answer = cluster.Answer{Via: cl.session.Via(), Payload: m.Payload}
+	cl.answer = calls.Answer{Via: cl.session.Via(), Payload: m.Payload}
 	if hasEntries(m.Dict) && !cl.parseYieldOptions(m.Dict) {
 		return
 	}
@@ -122,7 +122,7 @@ func (cl *calleeSide) FailInvocation(m *wamp.Message, mayHaveRun bool) {
 		cl.reroute(inv.copy)
 		return
 	default:
-		cl.answer = cluster.Answer{Via: cl.session.Via(), Error: uri, Details: m.Dict, Payload: payload}
+		cl.answer = calls.Answer{Via: cl.session.Via(), Error: uri, Details: m.Dict, Payload: payload}
 		if err := cl.session.CheckURI(m.URI, wamp.Exact); err != nil {
 			cl.answer = *failure(wamp.ErrInvalidURI, "the callee answered with an invalid error URI: "+err.Error())
 		}

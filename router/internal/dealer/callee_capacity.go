@@ -1,7 +1,7 @@
 package dealer
 
 import (
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -16,22 +16,22 @@ func (cl *calleeSide) Room(registration wamp.ID) (int, error) {
 	defer cl.mu.Unlock()
 	reg := cl.registrations[registration]
 	if cl.sessionEnded || cl.quiescing || reg == nil || !cl.session.Open() {
-		return 0, cluster.ErrGone
+		return 0, calls.ErrGone
 	}
 	reg.notifyOnFreeCapacity = true
 	switch {
 	case reg.paused, reg == cl.pausedForHandover():
 		return 0, waiting.ErrPaused
 	case reg.freeCapacity() <= 0:
-		return 0, cluster.ErrLimit
+		return 0, calls.ErrLimit
 	case reg.inBurst:
-		return 0, cluster.ErrBusy
+		return 0, calls.ErrBusy
 	case cl.session.Full():
 		if !reg.awaitsSendBuffer {
 			reg.awaitsSendBuffer = true
 			go cl.reportWhenWritable(reg)
 		}
-		return 0, cluster.ErrBusy
+		return 0, calls.ErrBusy
 	}
 	return reg.freeCapacity(), nil
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -26,7 +26,7 @@ const (
 
 // queuedCall is a call in a registration's queue. For a progressive call, it includes the later messages that have arrived.
 type queuedCall struct {
-	delivery cluster.Delivery // a copy, with the payload still in the caller's serialization
+	delivery calls.Delivery // a copy, with the payload still in the caller's serialization
 	chunks   []callChunk
 	memory   reservation
 	// role is the caller's role, and rules are the realm's permissions at the time when the call was queued; see
@@ -34,7 +34,7 @@ type queuedCall struct {
 	role  string
 	rules *auth.Realm
 	// outOfOrder is true while the call is held back because an earlier call of the same caller has not arrived; see
-	// cluster.Delivery.
+	// calls.Delivery.
 	outOfOrder bool
 	// awaitsTurn is true while the call, or one that has arrived before it, waits for REGISTERED; see registerBurst.
 	awaitsTurn bool
@@ -100,10 +100,10 @@ func (cl *calleeSide) applyDeclaration(reg *registration) {
 func (r *registration) busy() bool { return r.limit > 0 && r.open >= r.limit }
 
 // enqueue appends a copy of d to the queue of reg. It fails if the queue is full or there is no memory. Called with mu held.
-func (cl *calleeSide) enqueue(reg *registration, d *cluster.Delivery) error {
+func (cl *calleeSide) enqueue(reg *registration, d *calls.Delivery) error {
 	size := d.Payload.Size() + len(d.Details.Raw)
 	if len(reg.queue) >= maxQueued || len(reg.queue) > 0 && reg.queuedBytes+size > maxQueuedBytes {
-		return cluster.ErrBusy
+		return calls.ErrBusy
 	}
 	call := *d
 	// A call that only waits for REGISTERED, or for an earlier call of its caller, is queued briefly. So its copy may exceed
@@ -179,7 +179,7 @@ func (cl *calleeSide) dispatch(reg *registration) {
 
 // invokeQueued converts a queued call to the callee's serialization, and writes its INVOCATION. Calls are not converted
 // before they are queued, since they could become too large to send back to the caller's router. Called with mu held.
-func (cl *calleeSide) invokeQueued(reg *registration, d *cluster.Delivery) error {
+func (cl *calleeSide) invokeQueued(reg *registration, d *calls.Delivery) error {
 	payload, err := cl.session.Convert(d.Payload)
 	if err != nil {
 		return err
@@ -223,13 +223,13 @@ func (r *registration) popWritableCall() *queuedCall {
 }
 
 // Release lets a queued call proceed that was held back until its caller's earlier calls had arrived. It implements
-// cluster.Callee.
-func (cl *calleeSide) Release(registration wamp.ID, caller cluster.Caller) {
+// calls.Callee.
+func (cl *calleeSide) Release(registration wamp.ID, caller calls.Caller) {
 	cl.mu.Lock()
 	reg := cl.registrations[registration]
 	if reg != nil {
 		for at, w := range reg.queue {
-			if w.outOfOrder && cluster.SameCall(w.delivery.Caller, caller) {
+			if w.outOfOrder && calls.SameCall(w.delivery.Caller, caller) {
 				w.outOfOrder = false
 				if cl.mustAwaitTurn(reg) {
 					cl.awaitTurn(reg, w)
@@ -263,7 +263,7 @@ func (cl *calleeSide) takeQueue(reg *registration) []*queuedCall {
 
 // dequeue removes a canceled call from its queue. It returns nil when the call is not queued.
 // Called with mu held.
-func (cl *calleeSide) dequeue(caller cluster.Caller) *queuedCall {
+func (cl *calleeSide) dequeue(caller calls.Caller) *queuedCall {
 	reg, at := cl.findQueued(caller)
 	if reg == nil {
 		return nil
@@ -276,13 +276,13 @@ func (cl *calleeSide) dequeue(caller cluster.Caller) *queuedCall {
 
 // findQueued returns the registration and the index at which a call is queued, or nil. Called with
 // mu held.
-func (cl *calleeSide) findQueued(caller cluster.Caller) (*registration, int) {
+func (cl *calleeSide) findQueued(caller calls.Caller) (*registration, int) {
 	if cl.queuedCalls == 0 {
 		return nil, 0
 	}
 	for _, reg := range cl.registrations {
 		for i, w := range reg.queue {
-			if cluster.SameCall(w.delivery.Caller, caller) {
+			if calls.SameCall(w.delivery.Caller, caller) {
 				return reg, i
 			}
 		}
@@ -318,7 +318,7 @@ func (cl *calleeSide) waitQueue(ctx context.Context) error {
 }
 
 // Load returns the number of open and queued calls of a registration, and its concurrency limit, or 0 for no limit. It
-// implements cluster.Callee.
+// implements calls.Callee.
 func (cl *calleeSide) Load(registration wamp.ID) (open, limit int) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -333,7 +333,7 @@ func (cl *calleeSide) Load(registration wamp.ID) (open, limit int) {
 const queuePoll = 100 * time.Millisecond
 
 // cloneDelivery copies a delivery, so that it can be used after Deliver has returned.
-func cloneDelivery(d *cluster.Delivery) cluster.Delivery {
+func cloneDelivery(d *calls.Delivery) calls.Delivery {
 	c := *d
 	c.Via = nil
 	c.Role = nil

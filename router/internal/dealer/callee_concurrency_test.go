@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -50,8 +50,8 @@ func TestQueueIsBoundedInBytes(t *testing.T) {
 	var caller answers
 	var err error
 	for i := 0; err == nil && i < 10; i++ {
-		err = p.callee.Deliver(&cluster.Delivery{Registration: id, Caller: &caller, Payload: big, Flags: cluster.Queue})
-		if i == 2 && !errors.Is(err, cluster.ErrBusy) || i < 2 && err != nil {
+		err = p.callee.Deliver(&calls.Delivery{Registration: id, Caller: &caller, Payload: big, Flags: calls.Queue})
+		if i == 2 && !errors.Is(err, calls.ErrBusy) || i < 2 && err != nil {
 			t.Errorf("delivery %d returned %v, want nil for deliveries 0 and 1, and ErrBusy for delivery 2", i, err)
 		}
 	}

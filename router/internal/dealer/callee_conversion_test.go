@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -36,9 +37,9 @@ func joinConvertingCallee(t *testing.T, options map[string]any) (*joined, *conve
 }
 
 // largeJSONDelivery returns a call with a large JSON payload. A result or event of this size would be converted in the background.
-func largeJSONDelivery(caller cluster.Caller) *cluster.Delivery {
+func largeJSONDelivery(caller calls.Caller) *calls.Delivery {
 	payload := wamp.MustPayload(wamp.JSON, []any{strings.Repeat("x", 300<<10)}, nil)
-	return &cluster.Delivery{Registration: id, Caller: caller, Payload: payload}
+	return &calls.Delivery{Registration: id, Caller: caller, Payload: payload}
 }
 
 // Deliver returns ErrGone if the callee leaves during the conversion, so that the cluster can send the call to another callee.
@@ -48,8 +49,8 @@ func TestCalleeThatLeavesDuringTheConversionHasNotReceivedTheCall(t *testing.T) 
 	var caller answers
 	err := callee.Deliver(largeJSONDelivery(&caller))
 	callee.session.AwaitDeferred()
-	if !errors.Is(err, cluster.ErrGone) {
-		t.Errorf("Deliver returned %v, want %v", err, cluster.ErrGone)
+	if !errors.Is(err, calls.ErrGone) {
+		t.Errorf("Deliver returned %v, want %v", err, calls.ErrGone)
 	}
 	if sent := types(conn.Sent()); sent != "" || len(caller.got) > 0 {
 		t.Errorf("the callee was sent %q and the caller %d answers, want nothing", sent, len(caller.got))
@@ -62,8 +63,8 @@ func TestCallWaitsIfTheCalleeBecomesFullDuringTheConversion(t *testing.T) {
 	conn.onConversion = func() { conn.SetFull(true) }
 	var caller answers
 	err := callee.Deliver(largeJSONDelivery(&caller))
-	if !errors.Is(err, cluster.ErrBusy) {
-		t.Errorf("Deliver returned %v, want %v", err, cluster.ErrBusy)
+	if !errors.Is(err, calls.ErrBusy) {
+		t.Errorf("Deliver returned %v, want %v", err, calls.ErrBusy)
 	}
 	if sent := types(conn.Sent()); sent != "" || len(caller.got) > 0 {
 		t.Errorf("the callee was sent %q and the caller %d answers, want nothing", sent, len(caller.got))
@@ -74,8 +75,8 @@ func TestQueuedCallIsConvertedBeforeItCountsAsAnInvocation(t *testing.T) {
 	callee, conn := joinConvertingCallee(t, map[string]any{"concurrency": 1})
 	var first, second answers
 	queued := largeJSONDelivery(&second)
-	queued.Flags = cluster.Queue
-	for _, d := range []*cluster.Delivery{delivery(&first), queued} {
+	queued.Flags = calls.Queue
+	for _, d := range []*calls.Delivery{delivery(&first), queued} {
 		if err := callee.Deliver(d); err != nil {
 			t.Fatal(err)
 		}

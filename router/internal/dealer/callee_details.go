@@ -2,16 +2,16 @@ package dealer
 
 import (
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // invocationDetails returns INVOCATION.Details: d.Details, adapted to the callee's features and to the options of reg.
-func (cl *calleeSide) invocationDetails(d *cluster.Delivery, reg *registration) wamp.Dict {
-	progress := d.Flags&cluster.ReceiveProgress != 0 && cl.session.Has(progressiveResultsFeature)
+func (cl *calleeSide) invocationDetails(d *calls.Delivery, reg *registration) wamp.Dict {
+	progress := d.Flags&calls.ReceiveProgress != 0 && cl.session.Has(progressiveResultsFeature)
 	timeout := d.Timeout > 0 && reg.forwardTimeout
-	hidden := d.Flags&cluster.Disclosed == 0 && (!reg.discloseCaller || reg.hidesCallers) && namesCaller(d.Details)
-	if d.URI == "" && d.Flags&cluster.Progress == 0 && !progress && !timeout && !hidden {
+	hidden := d.Flags&calls.Disclosed == 0 && (!reg.discloseCaller || reg.hidesCallers) && namesCaller(d.Details)
+	if d.URI == "" && d.Flags&calls.Progress == 0 && !progress && !timeout && !hidden {
 		return d.Details
 	}
 	w := wamp.StartDict(formatToExtend(cl.session, d.Details), nil)
@@ -21,7 +21,7 @@ func (cl *calleeSide) invocationDetails(d *cluster.Delivery, reg *registration) 
 	if progress {
 		w.Bool("receive_progress", true)
 	}
-	if d.Flags&cluster.Progress != 0 {
+	if d.Flags&calls.Progress != 0 {
 		w.Bool("progress", true)
 	}
 	switch {

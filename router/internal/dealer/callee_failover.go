@@ -7,7 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -106,7 +106,7 @@ func (d *Dealer) declaredID(reg *registration) wamp.ID {
 // admitDuringHandover reports whether a callee that is being replaced in a handover still gets the call d, because its open
 // invocations may depend on d. It returns the election term for the call, and records the reason in inv. Called with mu
 // held.
-func (cl *calleeSide) admitDuringHandover(d *cluster.Delivery, inv *invocation) (term uint64, ok bool) {
+func (cl *calleeSide) admitDuringHandover(d *calls.Delivery, inv *invocation) (term uint64, ok bool) {
 	term, inv.admittedAsNested = cl.admitNested(d)
 	if !inv.admittedAsNested {
 		term, inv.admittedAsCallback = d.AdmittedAsCallback()
@@ -120,7 +120,7 @@ const termDetail = "_term"
 // admitNested reports whether d is a call of the session to itself that is allowed during a handover, because one of the
 // session's unfinished invocations may need the result. A call that was admitted in this way does not count as such an
 // invocation, or the handover might never end. Called with mu held.
-func (cl *calleeSide) admitNested(d *cluster.Delivery) (term uint64, ok bool) {
+func (cl *calleeSide) admitNested(d *calls.Delivery) (term uint64, ok bool) {
 	c, local := d.Caller.(*call)
 	if !local || c.client.connection != cl.connection {
 		return 0, false

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -71,7 +71,7 @@ func (cl *calleeSide) noteRequests(first bool) {
 
 // throttleStream blocks the reading of the callee's connection after a progressive result of size bytes, if the caller is far behind.
 // ahead is the number of bytes that the stream has sent since the caller fell behind.
-func (cl *calleeSide) throttleStream(id wamp.ID, caller cluster.Caller, ahead, size int) {
+func (cl *calleeSide) throttleStream(id wamp.ID, caller calls.Caller, ahead, size int) {
 	room := caller.Room()
 	if room == nil && ahead == 0 {
 		return

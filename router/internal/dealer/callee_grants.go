@@ -5,7 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -68,5 +68,5 @@ func (cl *calleeSide) recheckQueued(w *queuedCall) error {
 	if rules == w.rules || w.role == "" || access.CallOfRoleContinues(w.rules.Role(w.role), rules.Role(w.role), procedure) {
 		return nil
 	}
-	return &cluster.Error{URI: wamp.ErrNotAuthorized, Message: fmt.Sprintf("the role %q may no longer call %s", w.role, procedure)}
+	return &registry.Error{URI: wamp.ErrNotAuthorized, Message: fmt.Sprintf("the role %q may no longer call %s", w.role, procedure)}
 }

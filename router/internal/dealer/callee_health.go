@@ -6,7 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -78,7 +78,7 @@ func reachedTimeout(timeout, elapsed time.Duration) bool {
 // recordInterrupt records for outlier detection that a call has timed out at the callee, or that its caller has given up.
 // sendsInterrupt is true if the callee gets INTERRUPT. In that case, and with spec.queue, startAbandonTimer records the call's
 // later failures.
-func (cl *calleeSide) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interruption, sendsInterrupt bool) {
+func (cl *calleeSide) recordInterrupt(id wamp.ID, inv *invocation, i *calls.Interruption, sendsInterrupt bool) {
 	reg := inv.registration
 	if !reg.detectsOutliers {
 		return
@@ -140,9 +140,9 @@ func (cl *calleeSide) recordFailure(reg *registration, period uint32) {
 }
 
 // ensureHealth returns the registration's outlier detection state, and creates it if necessary.
-func (r *registration) ensureHealth() *cluster.CalleeHealth {
+func (r *registration) ensureHealth() *calls.CalleeHealth {
 	if r.health == nil {
-		r.health = &cluster.CalleeHealth{}
+		r.health = &calls.CalleeHealth{}
 	}
 	return r.health
 }

@@ -2,12 +2,13 @@ package dealer
 
 import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // RegisterInternal registers a procedure that the router itself serves, so it checks no permission. The
 // session gets REGISTERED or ERROR. It blocks like Register.
-func (cl *calleeSide) RegisterInternal(match cluster.Match, uri string, invoke cluster.Policy, concurrency uint64) {
+func (cl *calleeSide) RegisterInternal(match wamp.Match, uri string, invoke registry.Policy, concurrency uint64) {
 	const request = 1
 	options := registerOptions{match: match, invoke: invoke, concurrency: concurrency, internal: true}
 	id, err := cl.beginRegister(uri, &options)

@@ -2,14 +2,14 @@ package dealer
 
 import (
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Interrupt implements cluster.Callee. A callee that did not announce call canceling continues with
+// Interrupt implements calls.Callee. A callee that did not announce call canceling continues with
 // the call, and its answer is dropped.
-func (cl *calleeSide) Interrupt(i *cluster.Interruption) bool {
+func (cl *calleeSide) Interrupt(i *calls.Interruption) bool {
 	cl.mu.Lock()
 	reg, _ := cl.findQueued(i.Caller)
 	if reg != nil {
@@ -17,7 +17,7 @@ func (cl *calleeSide) Interrupt(i *cluster.Interruption) bool {
 		cl.noteLoadChange(reg)
 		cl.unlock(nil)
 		w.memory.release()
-		if i.Mode == cluster.Kill {
+		if i.Mode == calls.Kill {
 			w.delivery.Caller.Answer(failure(wamp.ErrCanceled, wampext.CanceledWhileWaitingText))
 		}
 		return true
@@ -28,7 +28,7 @@ func (cl *calleeSide) Interrupt(i *cluster.Interruption) bool {
 		return false
 	}
 	caller := inv.caller
-	sendsInterrupt := i.Mode != cluster.Skip && cl.session.Has(session.CalleeCanceling)
+	sendsInterrupt := i.Mode != calls.Skip && cl.session.Has(session.CalleeCanceling)
 	cl.recordInterrupt(id, inv, i, sendsInterrupt)
 	if i.Reason == wamp.ErrTimeout || inv.isSlow(inv.age()) {
 		cl.recordDelivery(inv, i.Reason)
@@ -40,7 +40,7 @@ func (cl *calleeSide) Interrupt(i *cluster.Interruption) bool {
 	switch {
 	case !sendsInterrupt:
 		cl.abandonInvocation(id, inv, i.Reason)
-	case i.Mode == cluster.KillNoWait:
+	case i.Mode == calls.KillNoWait:
 		cl.interruptEndedCall(id, inv, i.Reason)
 	// Send only one INTERRUPT, even if the cancellation arrives by two routes.
 	case !inv.killed:
@@ -49,7 +49,7 @@ func (cl *calleeSide) Interrupt(i *cluster.Interruption) bool {
 		sendInterrupt(cl.session, id, "kill", i.Reason)
 	}
 	cl.unlock(nil)
-	if !sendsInterrupt && i.Mode == cluster.Kill {
+	if !sendsInterrupt && i.Mode == calls.Kill {
 		caller.Answer(failure(i.Reason, "the call was canceled by its caller; the callee does not support call canceling and continues"))
 	}
 	return true

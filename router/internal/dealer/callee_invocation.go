@@ -3,7 +3,6 @@ package dealer
 import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/tracing"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -11,7 +10,7 @@ import (
 
 // invocation is a call that was delivered to the session and has no answer yet.
 type invocation struct {
-	caller cluster.Caller
+	caller calls.Caller
 	// registration is the registration that was called. The call counts as open there even without a concurrency limit,
 	// since a limit may be set later.
 	registration *registration
@@ -56,8 +55,8 @@ type invocation struct {
 // deliveryCopy is a copy of a delivered call. It is used to reroute the call if the callee declines it, or to build the
 // later INVOCATIONs of a progressive call.
 type deliveryCopy struct {
-	// delivery has the flag cluster.Progress until the last piece of a progressive call was sent to the callee.
-	delivery cluster.Delivery
+	// delivery has the flag calls.Progress until the last piece of a progressive call was sent to the callee.
+	delivery calls.Delivery
 	term     uint64 // the election term in the INVOCATION, or 0
 	reroute  bool   // the call may still go to another callee
 	bytes    arena
@@ -66,7 +65,7 @@ type deliveryCopy struct {
 
 // awaitsPieces reports whether the callee has received a progressive call without its last piece.
 func (i *invocation) awaitsPieces() bool {
-	return i.copy != nil && i.copy.delivery.Flags&cluster.Progress != 0
+	return i.copy != nil && i.copy.delivery.Flags&calls.Progress != 0
 }
 
 // dropCopy releases the copy of the call. Afterwards the call cannot be rerouted, and later messages of a progressive call
@@ -78,7 +77,7 @@ func (i *invocation) dropCopy() {
 
 // storeInvocationID stores the id of an invocation in the caller's state of the call, so that the invocation can be found
 // without a search. Called with mu held.
-func storeInvocationID(caller cluster.Caller, id wamp.ID) {
+func storeInvocationID(caller calls.Caller, id wamp.ID) {
 	c := trackerOf(caller)
 	if c != nil {
 		c.invocation.Store(uint64(id))
@@ -91,7 +90,7 @@ func storeInvocationID(caller cluster.Caller, id wamp.ID) {
 }
 
 // findInvocation returns the invocation of a call, or nil. Called with mu held.
-func (cl *calleeSide) findInvocation(caller cluster.Caller) (wamp.ID, *invocation) {
+func (cl *calleeSide) findInvocation(caller calls.Caller) (wamp.ID, *invocation) {
 	id := cl.invocationID(caller)
 	inv := cl.invocations.Get(id)
 	if inv == nil || inv.caller != caller {
@@ -101,7 +100,7 @@ func (cl *calleeSide) findInvocation(caller cluster.Caller) (wamp.ID, *invocatio
 }
 
 // invocationID returns the request id of the latest INVOCATION that was sent for a call, possibly to another callee.
-func (cl *calleeSide) invocationID(caller cluster.Caller) wamp.ID {
+func (cl *calleeSide) invocationID(caller calls.Caller) wamp.ID {
 	c := trackerOf(caller)
 	if c != nil {
 		return wamp.ID(c.invocation.Load())
@@ -115,7 +114,7 @@ func (cl *calleeSide) invocationID(caller cluster.Caller) wamp.ID {
 
 // searchInvocation scans the open invocations for caller, and returns the id or 0. It is the fallback for Caller
 // implementations from other Go modules, which do not store the id.
-func (cl *calleeSide) searchInvocation(caller cluster.Caller) wamp.ID {
+func (cl *calleeSide) searchInvocation(caller calls.Caller) wamp.ID {
 	for id, inv := range cl.invocations.All() {
 		if inv.caller == caller {
 			return id

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/internal/collections"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -37,7 +37,7 @@ func (cl *calleeSide) GoodbyeSent() {
 
 // takeAllCalls removes all invocations and queued calls. It returns the callers of the invocations, and the queued calls.
 // Called with mu held.
-func (cl *calleeSide) takeAllCalls() (lost []cluster.Caller, queued []*queuedCall) {
+func (cl *calleeSide) takeAllCalls() (lost []calls.Caller, queued []*queuedCall) {
 	for _, inv := range cl.invocations.Ascending() { // a fixed order keeps simulations reproducible
 		lost = append(lost, inv.caller)
 		if inv.caller.Open() {
@@ -60,7 +60,7 @@ func (cl *calleeSide) takeAllCalls() (lost []cluster.Caller, queued []*queuedCal
 
 // answerLost sends each of the given callers an error that says that the callee's session has ended. suspect is the caller
 // whose call may have crashed or disconnected the callee, or nil.
-func (cl *calleeSide) answerLost(lost []cluster.Caller, suspect cluster.Caller, why disconnectCause) {
+func (cl *calleeSide) answerLost(lost []calls.Caller, suspect calls.Caller, why disconnectCause) {
 	for _, caller := range lost {
 		answer := failure(wamp.ErrCanceled, cl.withEndCause("the callee's session ended before it answered"))
 		answer.Lost = true

@@ -5,7 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -15,7 +15,7 @@ import (
 
 // recordCallStart records the start of a call in its registration's statistics of call durations, which handovers use. For a
 // pattern registration, it also stores the duringHandover setting of the called URI in inv.
-func (cl *calleeSide) recordCallStart(inv *invocation, d *cluster.Delivery) {
+func (cl *calleeSide) recordCallStart(inv *invocation, d *calls.Delivery) {
 	reg := inv.registration
 	if reg.match != wamp.Exact {
 		inv.handoverPolicy = cl.dealer.realm.DuringHandover(d.URI, reg.match, reg.uri)

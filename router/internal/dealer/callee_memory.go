@@ -1,10 +1,10 @@
 package dealer
 
-import "github.com/wamp-operator/wamp-operator/router/internal/cluster"
+import "github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 
-// reserve reserves memory for the callee's copy of a call, or returns an error of type cluster.NoRoom if the budget is full.
+// reserve reserves memory for the callee's copy of a call, or returns an error of type calls.NoRoom if the budget is full.
 // It charges the caller's budget if the caller is on this router, and otherwise the callee's.
-func (cl *calleeSide) reserve(d *cluster.Delivery, bytes int) (reservation, error) {
+func (cl *calleeSide) reserve(d *calls.Delivery, bytes int) (reservation, error) {
 	s := reservation{cl.memory, bytes + copyOverhead}
 	must := d.Must
 	c := trackerOf(d.Caller)
@@ -23,7 +23,7 @@ func (cl *calleeSide) reserve(d *cluster.Delivery, bytes int) (reservation, erro
 			// callee's allowance because its caller has none on this router.
 			small := bytes <= copyOverhead || c == nil && s.budget.Used()+int64(s.bytes) <= overBudgetAllowance
 			if !small || room.Of(s.budget) || !s.budget.Spare(s.bytes) {
-				return reservation{}, cluster.NoRoom{Waiter: room}
+				return reservation{}, calls.NoRoom{Waiter: room}
 			}
 			s.budget.Force(s.bytes)
 		}

@@ -1,8 +1,8 @@
 package dealer
 
 import (
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -34,7 +34,7 @@ func (cl *calleeSide) EachDelivery(f func(call CallRef, procedure string, runnin
 
 // refOf returns the CallRef of a call. It returns the zero value if the router itself made the call, or if the caller has
 // given up.
-func refOf(caller cluster.Caller) CallRef {
+func refOf(caller calls.Caller) CallRef {
 	switch c := caller.(type) {
 	case *call:
 		return CallRef{Caller: c.client.session.ID, Request: c.request}
@@ -46,12 +46,12 @@ func refOf(caller cluster.Caller) CallRef {
 }
 
 // Invocations returns the number of the session's unanswered invocations for each procedure. The keys have no realm.
-func (cl *calleeSide) Invocations() map[cluster.ProcedureKey]int {
+func (cl *calleeSide) Invocations() map[registry.ProcedureKey]int {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	open := map[cluster.ProcedureKey]int{}
+	open := map[registry.ProcedureKey]int{}
 	for _, inv := range cl.invocations.All() {
-		open[cluster.ProcedureKey{Match: inv.registration.match, URI: inv.registration.uri}]++
+		open[registry.ProcedureKey{Match: inv.registration.match, URI: inv.registration.uri}]++
 	}
 	return open
 }

@@ -5,14 +5,14 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // registerOptions are REGISTER.Options.
 type registerOptions struct {
-	invoke           cluster.Policy
-	match            cluster.Match
+	invoke           registry.Policy
+	match            wamp.Match
 	discloseCaller   bool
 	forwardTimeout   bool
 	reportActivity   bool
@@ -29,9 +29,9 @@ func parseRegister(options wamp.Dict) (o registerOptions, err error) {
 	for key, value := range options.All() {
 		switch key {
 		case "invoke":
-			o.invoke, err = parseOption(key, value, cluster.ParsePolicy)
+			o.invoke, err = parseOption(key, value, registry.ParsePolicy)
 		case "match":
-			o.match, err = parseOption(key, value, cluster.ParseMatch)
+			o.match, err = parseOption(key, value, wamp.ParseMatch)
 		case "disclose_caller":
 			o.discloseCaller, err = boolOption(key, value)
 		case "forward_timeout":
@@ -53,12 +53,12 @@ func parseRegister(options wamp.Dict) (o registerOptions, err error) {
 	return o, nil
 }
 
-func (o *registerOptions) flags() (f cluster.RegistrationFlags) {
+func (o *registerOptions) flags() (f registry.RegistrationFlags) {
 	if o.discloseCaller {
-		f |= cluster.DiscloseCaller
+		f |= registry.DiscloseCaller
 	}
 	if o.forwardTimeout {
-		f |= cluster.ForwardTimeout
+		f |= registry.ForwardTimeout
 	}
 	return f
 }

@@ -3,7 +3,8 @@ package dealer
 import (
 	"fmt"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -32,20 +33,20 @@ func (cl *calleeSide) progress(id wamp.ID) {
 	cl.throttleStream(id, caller, ahead, cl.answer.Payload.Size()+1)
 }
 
-// Continue delivers a later message of a progressive call to the callee. It implements cluster.Callee.
-func (cl *calleeSide) Continue(d *cluster.Delivery) error {
+// Continue delivers a later message of a progressive call to the callee. It implements calls.Callee.
+func (cl *calleeSide) Continue(d *calls.Delivery) error {
 	_, err := cl.deliverChunk(d)
 	return err
 }
 
 // deliverChunk writes a later INVOCATION of a progressive call, or queues it if the call is still queued. found is false if
 // the call is not at this callee.
-func (cl *calleeSide) deliverChunk(d *cluster.Delivery) (found bool, err error) {
+func (cl *calleeSide) deliverChunk(d *calls.Delivery) (found bool, err error) {
 	if !cl.session.Open() {
 		return true, nil // the callee's session is closing, which also ends the call
 	}
 	if cl.session.FullFor(nil, d.Payload.Size()) {
-		return true, cluster.ErrBusy
+		return true, calls.ErrBusy
 	}
 	payload, err := cl.convertSmallChunk(d.Payload)
 	cl.mu.Lock()
@@ -62,7 +63,7 @@ func (cl *calleeSide) deliverChunk(d *cluster.Delivery) (found bool, err error) 
 		defer cl.mu.Unlock()
 		w := reg.queue[at]
 		if len(w.chunks) >= maxQueuedChunks || reg.queuedBytes+payload.Size() > maxQueuedBytes {
-			return true, cluster.ErrBusy
+			return true, calls.ErrBusy
 		}
 		more, err := cl.reserve(d, payload.Size())
 		if err != nil {
@@ -94,15 +95,15 @@ func (cl *calleeSide) deliverChunk(d *cluster.Delivery) (found bool, err error) 
 
 // invokeNext writes a later INVOCATION of a progressive call. It repeats the id and the details of the first INVOCATION,
 // except for the detail progress. Called with mu held.
-func (cl *calleeSide) invokeNext(id wamp.ID, inv *invocation, payload wamp.Payload, flags cluster.CallFlags) error {
+func (cl *calleeSide) invokeNext(id wamp.ID, inv *invocation, payload wamp.Payload, flags calls.CallFlags) error {
 	if inv == nil || inv.copy == nil {
 		return nil
 	}
 	d := inv.copy.delivery
 	if lacksAlgorithm(payload, d.Details) {
-		return &cluster.Error{URI: wamp.ErrInvalidArgument, Message: "a further piece has the option enc_algo, but the first piece has not"}
+		return &registry.Error{URI: wamp.ErrInvalidArgument, Message: "a further piece has the option enc_algo, but the first piece has not"}
 	}
-	d.Flags = d.Flags&^cluster.Progress | flags&cluster.Progress
+	d.Flags = d.Flags&^calls.Progress | flags&calls.Progress
 	inv.copy.delivery.Flags = d.Flags
 	details := cl.invocationDetails(&d, inv.registration)
 	if inv.hasTerm {

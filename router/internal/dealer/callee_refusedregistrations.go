@@ -9,6 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -40,7 +41,7 @@ func (d *Dealer) RefusedRegistrations() []v1alpha1.RouterRefusedRegistration {
 }
 
 // noteRefusedRegistration records a refused REGISTER for RefusedRegistrations and in the call log, if its procedure is declared.
-func (cl *calleeSide) noteRefusedRegistration(match cluster.Match, uri, reason string) {
+func (cl *calleeSide) noteRefusedRegistration(match wamp.Match, uri, reason string) {
 	d := cl.dealer
 	if len(uri) > v1alpha1.MaxURILength || !d.isDeclared(uri) {
 		return
@@ -58,11 +59,11 @@ func (cl *calleeSide) isStandbyOfSingle(reg *cluster.Registration, err error) bo
 		return false
 	}
 	invoke, declared := cl.dealer.realm.Declared(reg.Match, reg.URI)
-	return declared && invoke == cluster.Single
+	return declared && invoke == registry.Single
 }
 
 // listRefusedRegistration records a refused REGISTER of a declared procedure for RefusedRegistrations.
-func (d *Dealer) listRefusedRegistration(match cluster.Match, uri, reason string) {
+func (d *Dealer) listRefusedRegistration(match wamp.Match, uri, reason string) {
 	if len(uri) > v1alpha1.MaxURILength {
 		return
 	}

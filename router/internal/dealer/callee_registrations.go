@@ -14,10 +14,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/departure"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/longcalls"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -64,8 +66,8 @@ type registration struct {
 	// unansweredTime adds up the time that timed-out calls have spent at the callee while the field failing is true; see
 	// timeoutIsFailure.
 	unansweredTime  time.Duration
-	detectsOutliers bool                  // outlier detection applies; see cluster.Delivery.Watched
-	health          *cluster.CalleeHealth // outlier detection state; nil until a call has failed
+	detectsOutliers bool                // outlier detection applies; see calls.Delivery.Watched
+	health          *calls.CalleeHealth // outlier detection state; nil until a call has failed
 	// unanswered tracks the calls that callers have given up since the callee's last answer. It is nil if there are none.
 	unanswered *unansweredCalls
 	answeredAt backlog.Moment // time of the last answer; set only with outlier detection
@@ -327,19 +329,19 @@ func (cl *calleeSide) answerUnregister(id, request wamp.ID, err error) {
 }
 
 // refusalOf converts an error of the cluster to the error for the client. It returns nil if the request must get no answer.
-func refusalOf(err error) *cluster.Error {
+func refusalOf(err error) *registry.Error {
 	if errors.Is(err, control.ErrQuiescing) {
 		return nil
 	}
-	var refusal *cluster.Error
+	var refusal *registry.Error
 	if !errors.As(err, &refusal) {
-		refusal = &cluster.Error{URI: wamp.ErrUnavailable, Message: err.Error()}
+		refusal = &registry.Error{URI: wamp.ErrUnavailable, Message: err.Error()}
 	}
 	return refusal
 }
 
 // checkProcedureURI checks the URI or the pattern that a client registers.
-func (cl *calleeSide) checkProcedureURI(uri string, match cluster.Match) error {
+func (cl *calleeSide) checkProcedureURI(uri string, match wamp.Match) error {
 	if err := cl.session.CheckURI(uri, match); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -73,7 +74,7 @@ func (cl *calleeSide) blockedByCallees(reg *cluster.Registration, err error) boo
 }
 
 func refusedWith(err error, uri string) bool {
-	var refusal *cluster.Error
+	var refusal *registry.Error
 	return errors.As(err, &refusal) && refusal.URI == uri
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -20,12 +21,12 @@ func (r *remover) RemoveCallee(_, callee wamp.ID, _ string) { r.told[callee]++ }
 // A takeover by force_reregister repeats its removal request, in case that was lost, and gives up after a timeout. A takeover that the
 // declared policy forbids, or that has nothing to replace, removes no callee.
 func TestTakeOver(t *testing.T) {
-	exists := &cluster.Error{URI: wamp.ErrProcedureAlreadyExists}
-	other := &cluster.Error{URI: wamp.ErrInvocationPolicyMismatch}
-	single, shared := cluster.Single, cluster.RoundRobin
+	exists := &registry.Error{URI: wamp.ErrProcedureAlreadyExists}
+	other := &registry.Error{URI: wamp.ErrInvocationPolicyMismatch}
+	single, shared := registry.Single, registry.RoundRobin
 	for name, c := range map[string]struct {
 		refusal  error
-		declared *cluster.Policy
+		declared *registry.Policy
 		callees  []wamp.ID
 		leaveAt  time.Duration // when the existing callees leave; 0 means never
 		own      bool          // whether the registering session is listed as the last callee
@@ -40,7 +41,7 @@ func TestTakeOver(t *testing.T) {
 		"replaces a callee if the policy is the declared policy": {refusal: other, declared: &single, callees: []wamp.ID{1}, leaveAt: 50 * time.Millisecond, want: "REGISTERED", took: 60 * time.Millisecond, told: 1},
 		"succeeds if the session is already the callee":          {refusal: exists, own: true, want: "REGISTERED"},
 		"fails if the session is registered with another policy": {refusal: other, own: true, want: "ERROR"},
-		"fails on an unrelated refusal":                          {refusal: &cluster.Error{URI: wamp.ErrUnavailable}, callees: []wamp.ID{1}, want: "ERROR"},
+		"fails on an unrelated refusal":                          {refusal: &registry.Error{URI: wamp.ErrUnavailable}, callees: []wamp.ID{1}, want: "ERROR"},
 		"stays registered beside callees that do not leave":      {callees: []wamp.ID{1}, own: true, want: "REGISTERED", took: forceRegisterTimeout, told: 30},
 		"removes no callee after being replaced itself":          {callees: []wamp.ID{1}, want: "REGISTERED"},
 	} {

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -17,11 +17,11 @@ func (r *registration) mayDecline(callee *session.Session) bool {
 // copyDelivery copies a call that is being delivered, so that it can be rerouted or continued. Of a progressive call, only
 // the details are copied: it stays with its first callee, since no other callee has received its earlier messages.
 //
-// Without memory for the copy, the error is a cluster.NoRoom. For a reroutable call from another router, both results are
+// Without memory for the copy, the error is a calls.NoRoom. For a reroutable call from another router, both results are
 // nil instead, because sending the call back would break the order of its caller's calls. That call is delivered without a
 // copy, so a wamp.error.unavailable from the callee reaches the caller.
-func (cl *calleeSide) copyDelivery(reg *registration, d *cluster.Delivery, term uint64) (*deliveryCopy, error) {
-	reroute := reg.mayDecline(cl.session) && d.Flags&cluster.Progress == 0
+func (cl *calleeSide) copyDelivery(reg *registration, d *calls.Delivery, term uint64) (*deliveryCopy, error) {
+	reroute := reg.mayDecline(cl.session) && d.Flags&calls.Progress == 0
 	size := len(d.URI) + len(d.Details.Raw)
 	if reroute {
 		size += d.Payload.Size()
@@ -65,12 +65,12 @@ func (c *deliveryCopy) release() {
 	if cap(c.bytes) > maxRecycled {
 		return
 	}
-	*c = deliveryCopy{bytes: c.bytes, delivery: cluster.Delivery{Tried: c.delivery.Tried[:0]}}
+	*c = deliveryCopy{bytes: c.bytes, delivery: calls.Delivery{Tried: c.delivery.Tried[:0]}}
 	deliveryCopies.Put(c)
 }
 
 // detach records in the caller's state of a call that the call is no longer at this callee. Called with mu held.
-func (cl *calleeSide) detach(d *cluster.Delivery) {
+func (cl *calleeSide) detach(d *calls.Delivery) {
 	c := trackerOf(d.Caller)
 	if c != nil {
 		c.clearCallee(cl)
@@ -92,7 +92,7 @@ func (cl *calleeSide) returnCalls(queue []*queuedCall) {
 		cl.detach(&w.delivery)
 		switch {
 		case !w.delivery.Caller.Open():
-		case w.delivery.Flags&cluster.Progress != 0:
+		case w.delivery.Flags&calls.Progress != 0:
 			w.delivery.Caller.Answer(failure(wamp.ErrCanceled, "the callee's session ended before the call was delivered"))
 		default:
 			cl.dealer.realm.Return(&w.delivery)

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -16,7 +16,7 @@ import (
 func TestRevoke(t *testing.T) {
 	p := newPair(t, map[string]any{"concurrency": 1})
 	back := 0
-	p.realm.back = func(*cluster.Delivery) { back++ }
+	p.realm.back = func(*calls.Delivery) { back++ }
 	p.call(1, nil)
 	p.call(2, nil)
 	if p.callee.Revoke(id+1, "") {
@@ -38,7 +38,7 @@ func TestRevoke(t *testing.T) {
 	p.yield(1)
 	p.expect(t, "RESULT", "")
 	var caller answers
-	if err := p.callee.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrGone) {
+	if err := p.callee.Deliver(delivery(&caller)); !errors.Is(err, calls.ErrGone) {
 		t.Errorf("Deliver() after the revocation = %v, want ErrGone", err)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/liveness"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -57,7 +57,7 @@ func (cl *calleeSide) RegistrationsThatGiveWay(declared map[wamp.ID]liveness.Lim
 // another callee. It considers only registrations for which canResend returns true. Late answers are dropped. Calls that
 // cannot be resent stay open, since the callee may still answer.
 func (cl *calleeSide) GiveUpCalls(canResend func(registration wamp.ID) bool) {
-	var lost []cluster.Caller
+	var lost []calls.Caller
 	cl.mu.Lock()
 	var ids []wamp.ID // collected first, because cl.invocations must not change during the iteration
 	for id, inv := range cl.invocations.All() {

@@ -3,7 +3,7 @@ package dealer
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
@@ -13,7 +13,7 @@ import (
 // EndStreams interrupts the given invocations, and sends their callers wamp.error.canceled with reason as its text. It
 // implements election.Callee, and may be called from any goroutine.
 func (cl *calleeSide) EndStreams(invocations []wamp.ID, reason string) {
-	var callers []cluster.Caller
+	var callers []calls.Caller
 	var ages []time.Duration
 	cl.mu.Lock()
 	for _, id := range invocations {

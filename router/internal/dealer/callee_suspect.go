@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -15,7 +15,7 @@ func sizeClass(bytes int) uint8 { return uint8(bits.Len(uint(bytes))) }
 
 // findPoisonCall returns the caller of the open invocation that may have crashed or disconnected the callee, and the reason to
 // think so. It returns nil if there is none. Called with mu held.
-func (cl *calleeSide) findPoisonCall() (cluster.Caller, disconnectCause) {
+func (cl *calleeSide) findPoisonCall() (calls.Caller, disconnectCause) {
 	if cl.session.SaidGoodbye() {
 		return nil, "" // the callee was stopped on purpose
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -23,7 +22,7 @@ type routerUsage struct {
 
 // beginUsage counts a new invocation for its caller's router, if callers get fair shares of the callee's time
 // (queue.fairness with `queue.share: Time`).
-func (r *registration) beginUsage(id wamp.ID, caller cluster.Caller) {
+func (r *registration) beginUsage(id wamp.ID, caller calls.Caller) {
 	if !r.overloadSettings.SharesTime() || r.overloadSettings.Queue.Fairness.By == "" {
 		return
 	}

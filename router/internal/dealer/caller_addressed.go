@@ -5,7 +5,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -30,7 +31,7 @@ func (cl *callerSide) setTargetCallee(c *call, m *wamp.Message) bool {
 	}
 	c.extras.targetCallee = wamp.ID(session)
 	// With this flag, the call is not resent to another callee if the chosen callee stops responding.
-	cl.call.Flags |= cluster.LastAttempt
+	cl.call.Flags |= calls.LastAttempt
 	return true
 }
 
@@ -54,7 +55,7 @@ func (c *call) AddresseeWithdrawn() { c.extras.targetCalleeWithdrawn.Store(true)
 // A failed lookup is treated like a refused call: the error is marked as not executed, and a router without a majority sends
 // the client to another router.
 func (c *call) answerCalleeLookup(result wamp.Payload, err error) {
-	refusal, refused := errors.AsType[*cluster.Error](err)
+	refusal, refused := errors.AsType[*registry.Error](err)
 	if !refused {
 		c.answerMeta(result, err)
 		return

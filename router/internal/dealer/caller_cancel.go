@@ -5,7 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -22,23 +22,23 @@ func (cl *callerSide) Cancel(m *wamp.Message) {
 		return
 	}
 	c := *found
-	if c.killed.Swap(true) && mode == cluster.Kill {
+	if c.killed.Swap(true) && mode == calls.Kill {
 		return // an earlier CANCEL has interrupted the callee, which will answer
 	}
 	cl.dealer.counts.canceled.Add(1)
-	i := cluster.Interruption{Caller: c, Mode: mode, Reason: wamp.ErrCanceled}
-	if mode == cluster.Kill {
+	i := calls.Interruption{Caller: c, Mode: mode, Reason: wamp.ErrCanceled}
+	if mode == calls.Kill {
 		if c.interrupt(cl.dealer.realm, &i) {
 			return // the callee answers the call
 		}
-		i.Mode = cluster.KillNoWait // no callee has received the call, so the router answers it
+		i.Mode = calls.KillNoWait // no callee has received the call, so the router answers it
 	}
 	c.Answer(failure(wamp.ErrCanceled, "the call was canceled by its caller"))
 	c.interrupt(cl.dealer.realm, &i)
 }
 
 // Sent records the id that the cluster assigned when it queued the call or sent it to another router. It implements
-// cluster.Caller. If the call was already canceled with mode kill, Sent ends it: the call is being sent again, so the callee
+// calls.Caller. If the call was already canceled with mode kill, Sent ends it: the call is being sent again, so the callee
 // that got the cancellation did not accept the call and will not answer.
 func (c *call) Sent(number uint64) {
 	if c.extras != nil {
@@ -50,19 +50,19 @@ func (c *call) Sent(number uint64) {
 	}
 }
 
-func cancelMode(options wamp.Dict) (cluster.CancelMode, error) {
+func cancelMode(options wamp.Dict) (calls.CancelMode, error) {
 	value, ok := options.Get("mode")
 	if !ok || value.IsNull() {
-		return cluster.KillNoWait, nil
+		return calls.KillNoWait, nil
 	}
 	mode, _ := value.Str()
 	switch mode {
 	case "killnowait":
-		return cluster.KillNoWait, nil
+		return calls.KillNoWait, nil
 	case "kill":
-		return cluster.Kill, nil
+		return calls.Kill, nil
 	case "skip":
-		return cluster.Skip, nil
+		return calls.Skip, nil
 	}
 	return 0, fmt.Errorf("unknown CANCEL mode: use skip, kill or killnowait")
 }

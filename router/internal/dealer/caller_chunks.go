@@ -3,7 +3,7 @@ package dealer
 import (
 	"context"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 )
 
 // chunkBacklog queues the later messages of a progressive call while the call waits for a callee, or until the callee has
@@ -15,7 +15,7 @@ type chunkBacklog struct {
 
 // sendChunk sends a later message of a progressive call, or adds it to the call's backlog. It returns a Waiter if there is
 // no memory for the backlog entry.
-func (c *call) sendChunk(next *cluster.Call) cluster.Waiter {
+func (c *call) sendChunk(next *calls.Call) calls.Waiter {
 	x := c.extras
 	x.mu.Lock()
 	behind := x.backlog != nil
@@ -47,7 +47,7 @@ func (c *call) sendChunk(next *cluster.Call) cluster.Waiter {
 // sendBacklog sends the queued messages of a progressive call in order. Once the call has ended, it drops them.
 func (c *call) sendBacklog(ctx context.Context) {
 	for p, ok := c.extras.nextChunk(); ok; p, ok = c.extras.nextChunk() {
-		next := cluster.Call{Caller: c, Payload: p.payload, Flags: p.flags, Must: true}
+		next := calls.Call{Caller: c, Payload: p.payload, Flags: p.flags, Must: true}
 		for ctx.Err() == nil && c.deliverable() {
 			room := c.forward(&next)
 			if room == nil {

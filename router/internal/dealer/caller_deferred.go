@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -19,7 +19,7 @@ func (c *call) mustDefer(via *backlog.Via, m *wamp.Message) bool {
 
 // deferAnswer queues the final answer for the session to convert and send. The call counts as open until the answer is sent,
 // so that a stopping router waits for it.
-func (c *call) deferAnswer(m *wamp.Message, a *cluster.Answer) {
+func (c *call) deferAnswer(m *wamp.Message, a *calls.Answer) {
 	uri := strings.Clone(m.URI)
 	outcome := outcomeOf(a, c.killed.Load())
 	served := a.Served

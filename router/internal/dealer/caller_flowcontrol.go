@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 )
 
@@ -30,8 +29,8 @@ func (l *callerLag) noteResult(size int) {
 }
 
 // Room returns nil if the callee may send more progressive results. Otherwise the result can be used to wait until the caller
-// has caught up. It implements cluster.Caller.
-func (c *call) Room() cluster.Waiter {
+// has caught up. It implements calls.Caller.
+func (c *call) Room() calls.Waiter {
 	if c.extras == nil {
 		return nil // the call accepts no progressive results
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -25,8 +25,8 @@ func TestOnlyABegunCallHasAGrant(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				p := join(t, &realm{
-					call:   func(*cluster.Call) cluster.Waiter { return nil },
-					cancel: func(uint64, *cluster.Interruption) {},
+					call:   func(*calls.Call) calls.Waiter { return nil },
+					cancel: func(uint64, *calls.Interruption) {},
 				})
 				synctest.Wait()
 				p.session.Access.Store(auth.Compile(&v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{

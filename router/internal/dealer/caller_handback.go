@@ -7,7 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/departure"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -47,7 +47,7 @@ func (cl *callerSide) HandBackWaitingCalls(text string) (calls []departure.CallA
 
 // retryInNewSessionError returns the error for a call of uri that is not executed because its session is ending or moving to another
 // router.
-func (cl *callerSide) retryInNewSessionError(uri, text string) *cluster.Answer {
+func (cl *callerSide) retryInNewSessionError(uri, text string) *calls.Answer {
 	a := notExecuted(wamp.ErrUnavailable, text)
 	if !cl.session.Has(session.CallerOrderedRepeats) {
 		return a

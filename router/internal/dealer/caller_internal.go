@@ -7,8 +7,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -29,7 +29,7 @@ type internalAnswer struct {
 
 // CallError is an ERROR in answer to CallInternal, with its arguments.
 type CallError struct {
-	Err    cluster.Error
+	Err    registry.Error
 	Args   []any
 	Kwargs map[string]any
 }
@@ -39,11 +39,11 @@ func (e *CallError) Error() string { return e.Err.Error() }
 // Unwrap returns the error without its arguments.
 func (e *CallError) Unwrap() error { return &e.Err }
 
-// Memory returns the budget to which copies of the call are charged. It implements cluster.Caller.
+// Memory returns the budget to which copies of the call are charged. It implements calls.Caller.
 func (c *internalCall) Memory() *budget.Budget { return c.dealer.limits.Calls }
 
-// Answer implements cluster.Caller.
-func (c *internalCall) Answer(a *cluster.Answer) {
+// Answer implements calls.Caller.
+func (c *internalCall) Answer(a *calls.Answer) {
 	if a.Lost && c.resend(c.dealer, a) || a.Progress || c.ended.Swap(true) {
 		return
 	}
@@ -58,7 +58,7 @@ func (c *internalCall) Answer(a *cluster.Answer) {
 		// Report the original error of a nested call. An authenticator whose own call found no callee is unavailable; it has
 		// not denied the login.
 		uri := wampext.RefusalCause(a.Error, got.kwargs)
-		got = internalAnswer{err: &CallError{Err: cluster.Error{URI: strings.Clone(uri), Message: message}, Args: got.args, Kwargs: got.kwargs}}
+		got = internalAnswer{err: &CallError{Err: registry.Error{URI: strings.Clone(uri), Message: message}, Args: got.args, Kwargs: got.kwargs}}
 	}
 	c.answer <- got
 }
@@ -75,7 +75,7 @@ func (d *Dealer) CallInternal(ctx context.Context, procedure string, args []any,
 	reserved := reservation{c.Memory(), copyOverhead + payload.Size()}
 	reserved.budget.Force(reserved.bytes)
 	defer reserved.release()
-	request := cluster.Call{URI: procedure, Caller: c, Payload: payload, Describe: prepareForRegistration, Must: true}
+	request := calls.Call{URI: procedure, Caller: c, Payload: payload, Describe: prepareForRegistration, Must: true}
 	for waiter := d.realm.Call(&request); waiter != nil; waiter = d.realm.Call(&request) {
 		_ = waiter.WaitRoom(ctx)
 		if ctx.Err() != nil {
@@ -89,7 +89,7 @@ func (d *Dealer) CallInternal(ctx context.Context, procedure string, args []any,
 	}
 	if !c.ended.Swap(true) {
 		c.dropCopy()
-		c.interrupt(d.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrTimeout})
+		c.interrupt(d.realm, &calls.Interruption{Caller: c, Mode: calls.KillNoWait, Reason: wamp.ErrTimeout})
 	}
 	return nil, nil, fmt.Errorf("calling %s: %w", procedure, ctx.Err())
 }

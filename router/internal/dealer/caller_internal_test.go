@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -40,7 +40,7 @@ func TestCallInternal(t *testing.T) {
 			t.Errorf("CallInternal() = %v, %v, want the result yes", args, err)
 		}
 		go answer(&wamp.Message{Type: wamp.Error, URI: "com.example.no", Payload: textPayload("because")})
-		var refusal *cluster.Error
+		var refusal *registry.Error
 		if _, _, err = d.CallInternal(t.Context(), uri, nil, nil); !errors.As(err, &refusal) || refusal.URI != "com.example.no" || refusal.Message != "because" {
 			t.Errorf("CallInternal() = %v, want the callee's error com.example.no with its message", err)
 		}

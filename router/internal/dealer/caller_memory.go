@@ -30,7 +30,7 @@ func (cl *callerSide) ensureMemoryShortage() *memoryShortage {
 	return cl.memoryShortage
 }
 
-// Memory returns the budget to which copies of the call are charged. It implements cluster.Caller.
+// Memory returns the budget to which copies of the call are charged. It implements calls.Caller.
 func (c *call) Memory() *budget.Budget { return c.client.memory }
 
 // Ready reports whether the session has enough memory for its next CALL to be passed to Call. After a false result, the

@@ -7,7 +7,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -90,13 +91,13 @@ func (c *call) answerLease(result wamp.Payload, err error) {
 
 func (c *call) answerMeta(result wamp.Payload, err error) { c.Answer(metaAnswer(result, err)) }
 
-func metaAnswer(result wamp.Payload, err error) *cluster.Answer {
+func metaAnswer(result wamp.Payload, err error) *calls.Answer {
 	if err != nil {
-		var refusal *cluster.Error
+		var refusal *registry.Error
 		if !errors.As(err, &refusal) {
-			refusal = &cluster.Error{URI: wamp.ErrUnavailable, Message: err.Error()}
+			refusal = &registry.Error{URI: wamp.ErrUnavailable, Message: err.Error()}
 		}
 		return failure(refusal.URI, refusal.Message)
 	}
-	return &cluster.Answer{Payload: result}
+	return &calls.Answer{Payload: result}
 }

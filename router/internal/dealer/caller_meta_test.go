@@ -3,7 +3,8 @@ package dealer
 import (
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -27,7 +28,7 @@ func (f procedures) RemoveCallee(wamp.ID, wamp.ID, string) {}
 
 // Calls of meta procedures, whose URIs begin with "wamp.", never reach the cluster.
 func TestMetaProcedures(t *testing.T) {
-	p := join(t, &realm{call: func(c *cluster.Call) cluster.Waiter {
+	p := join(t, &realm{call: func(c *calls.Call) calls.Waiter {
 		t.Errorf("%s went to the cluster", c.URI)
 		return nil
 	}})
@@ -38,7 +39,7 @@ func TestMetaProcedures(t *testing.T) {
 	p.dealer.meta = procedures(func(string) (wamp.Payload, error) { return wamp.MustPayload(wamp.JSON, []any{5}, nil), nil })
 	call(2)
 	p.dealer.meta = procedures(func(string) (wamp.Payload, error) {
-		return wamp.Payload{}, &cluster.Error{URI: wamp.ErrNoSuchSession, Message: "none"}
+		return wamp.Payload{}, &registry.Error{URI: wamp.ErrNoSuchSession, Message: "none"}
 	})
 	call(3)
 	sent := p.conn.Sent()

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -25,7 +25,7 @@ const (
 )
 
 // lostInOutage returns the answer for a call that may have run before its callee became unavailable.
-func lostInOutage() *cluster.Answer {
+func lostInOutage() *calls.Answer {
 	a := failure(wamp.ErrCanceled, "the callee became unavailable, and the call may have run")
 	a.Lost = true
 	a.Details = wamp.MustDict(wamp.CBOR, map[string]any{outageDetail: true})
@@ -34,7 +34,7 @@ func lostInOutage() *cluster.Answer {
 
 // takeOutageDetail reports whether the answer for a lost call is marked as caused by the outage of an HTTP service, and removes
 // that mark (outageDetail).
-func takeOutageDetail(a *cluster.Answer) bool {
+func takeOutageDetail(a *calls.Answer) bool {
 	_, found := a.Details.Get(outageDetail)
 	if found {
 		a.Details = wamp.Dict{}

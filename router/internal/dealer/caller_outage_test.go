@@ -5,7 +5,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -29,7 +30,7 @@ func TestOutageIsRetriedAsLongAsTheCallerWould(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := newLossyCaller(t, cluster.Idempotent)
+				l := newLossyCaller(t, registry.Idempotent)
 				conn := wamptest.NewConn(wamp.MessagePack)
 				hello := map[string]any{"authextra": map[string]any{"repeats_calls": !c.otherLibrary}}
 				l.joined = joinWithDetails(t, l.dealer, conn, conn, hello)
@@ -37,11 +38,11 @@ func TestOutageIsRetriedAsLongAsTheCallerWould(t *testing.T) {
 				l.dealer.SetHasTimeouts(true)
 				began := time.Now()
 				ended := make(chan time.Duration, 1)
-				l.realm.again = func(again *cluster.Call) {
+				l.realm.again = func(again *calls.Call) {
 					if again.Lost != 1 {
 						t.Errorf("the call counts as lost %d times, want once", again.Lost)
 					}
-					again.Caller.Answer(&cluster.Answer{Error: wamp.ErrCanceled, Declined: true})
+					again.Caller.Answer(&calls.Answer{Error: wamp.ErrCanceled, Declined: true})
 					if !again.Caller.Open() {
 						ended <- time.Since(began)
 					}

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // progress sends a progressive result. Called with extras.mu held.
-func (c *call) progress(a *cluster.Answer) {
+func (c *call) progress(a *calls.Answer) {
 	if !c.Open() || !c.extras.progress {
 		return
 	}
@@ -59,7 +59,7 @@ func (c *call) abort(errorURI string, sendError func()) {
 	c.client.callEnded()
 	// Interrupt on a new goroutine, since this code was called by the callee or the cluster, and the interruption calls back
 	// into them.
-	go c.interrupt(c.client.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
+	go c.interrupt(c.client.dealer.realm, &calls.Interruption{Caller: c, Mode: calls.KillNoWait, Reason: wamp.ErrCanceled})
 }
 
 // progressTrueDetails is {progress: true} in each serialization.
@@ -105,36 +105,36 @@ func (cl *callerSide) continueCall(m *wamp.Message) {
 	}
 	if err := cl.session.URIFits(m.URI); err != nil {
 		c.Answer(failure(wamp.ErrInvalidURI, err.Error()))
-		c.interrupt(cl.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
+		c.interrupt(cl.dealer.realm, &calls.Interruption{Caller: c, Mode: calls.KillNoWait, Reason: wamp.ErrCanceled})
 		return
 	}
 	if c.endIfForbidden() {
 		return
 	}
-	cl.call = cluster.Call{Via: cl.session.Via(), URI: m.URI, Caller: c, Payload: m.Payload}
+	cl.call = calls.Call{Via: cl.session.Via(), URI: m.URI, Caller: c, Payload: m.Payload}
 	on, _ := m.Dict.Bool("progress")
 	if on {
-		cl.call.Flags = cluster.Progress
+		cl.call.Flags = calls.Progress
 	}
 	waiter := c.sendChunk(&cl.call)
 	if waiter != nil {
 		cl.wait(c, waiter, c.sendChunk)
 		if !c.Open() { // the callee will never get the rest of the call
-			c.interrupt(cl.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
+			c.interrupt(cl.dealer.realm, &calls.Interruption{Caller: c, Mode: calls.KillNoWait, Reason: wamp.ErrCanceled})
 		}
 	}
 }
 
 // forward sends a later message of a progressive call to the callee. If that is not possible yet, it returns a Waiter.
-func (c *call) forward(piece *cluster.Call) cluster.Waiter {
+func (c *call) forward(piece *calls.Call) calls.Waiter {
 	cl := c.callee.Load()
 	if cl != nil {
-		found, err := cl.deliverChunk(&cluster.Delivery{Caller: c, Payload: piece.Payload, Flags: piece.Flags, Must: piece.Must})
-		noRoom, memory := errors.AsType[cluster.NoRoom](err)
+		found, err := cl.deliverChunk(&calls.Delivery{Caller: c, Payload: piece.Payload, Flags: piece.Flags, Must: piece.Must})
+		noRoom, memory := errors.AsType[calls.NoRoom](err)
 		switch {
 		case memory:
 			return noRoom.Waiter
-		case errors.Is(err, cluster.ErrBusy):
+		case errors.Is(err, calls.ErrBusy):
 			return cl
 		case found:
 			return nil
@@ -150,10 +150,10 @@ func (c *call) forward(piece *cluster.Call) cluster.Waiter {
 	return nil
 }
 
-// unknownCalleeWaiter is a cluster.Waiter that sleeps briefly, for a call whose callee is not known yet.
+// unknownCalleeWaiter is a calls.Waiter that sleeps briefly, for a call whose callee is not known yet.
 type unknownCalleeWaiter struct{}
 
-// WaitRoom sleeps for one poll interval, or until ctx ends. It implements cluster.Waiter.
+// WaitRoom sleeps for one poll interval, or until ctx ends. It implements calls.Waiter.
 func (unknownCalleeWaiter) WaitRoom(ctx context.Context) error {
 	sleep(ctx, unknownCalleePollInterval)
 	return ctx.Err()

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 )
 
 // defaultMaxAttempts is how many callees may be lost while they run an idempotent call before its caller gets an error,
@@ -18,7 +18,7 @@ const defaultMaxAttempts = 16
 // callCopy is a copy of a call to an idempotent procedure. It is sent to another callee when the
 // first callee is lost.
 type callCopy struct {
-	call        cluster.Call
+	call        calls.Call
 	bytes       arena // backs the payload and the details of call
 	memory      reservation
 	calleesLost int
@@ -36,9 +36,9 @@ var callCopies = sync.Pool{New: func() any { return new(callCopy) }}
 // copyForResend copies an idempotent call before it is first sent. It returns a Waiter if there is no memory for the copy.
 // Progressive calls are not copied, since more messages follow. Nor are calls that name their callee, since no other callee
 // may get them.
-func copyForResend(c *cluster.Call) cluster.Waiter {
+func copyForResend(c *calls.Call) calls.Waiter {
 	tracker := trackerOf(c.Caller)
-	if tracker == nil || c.Lost > 0 || c.Flags&(cluster.Progress|cluster.Addressed) != 0 || tracker.copy.Load() != nil {
+	if tracker == nil || c.Lost > 0 || c.Flags&(calls.Progress|calls.Addressed) != 0 || tracker.copy.Load() != nil {
 		return nil
 	}
 	reserved := reservation{c.Caller.Memory(), copyOverhead + len(c.URI) + len(c.Details.Raw) + c.Payload.Size()}
@@ -90,7 +90,7 @@ func (c *callTracker) dropCopy() {
 	s.memory.release()
 	if s.calleesLost == 0 && cap(s.bytes) <= maxRecycled {
 		uri := s.call.URI // keep the string: the next call probably has the same URI
-		s.call = cluster.Call{}
+		s.call = calls.Call{}
 		s.call.URI = uri
 		callCopies.Put(s)
 	}
@@ -98,7 +98,7 @@ func (c *callTracker) dropCopy() {
 
 // resend sends a call that was lost with its callee to another callee. It returns false if the call has no copy, was
 // canceled or was lost too often. The caller must then get the answer a, whose text resend may have changed.
-func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
+func (c *callTracker) resend(d *Dealer, a *calls.Answer) bool {
 	why := takeDisconnectCause(a)
 	outage := takeOutageDetail(a)
 	s := c.copy.Swap(nil)
@@ -138,7 +138,7 @@ func (c *callTracker) sendCopy(d *Dealer, s *callCopy, delay time.Duration) {
 	call.Lost = s.calleesLost
 	call.Must = true
 	if s.calleesLost+1 == s.maxAttempts() {
-		call.Flags |= cluster.LastAttempt
+		call.Flags |= calls.LastAttempt
 	}
 	c.storeCopy(s)
 	time.AfterFunc(delay, func() { d.realm.Retry(&call) }) // on a new goroutine, since the one that reported the lost callee must not block

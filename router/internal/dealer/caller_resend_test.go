@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -14,19 +16,19 @@ import (
 type lossyCaller struct {
 	*joined
 	realm *realm
-	sent  []cluster.Call // the calls that were sent again
-	first cluster.Caller
+	sent  []calls.Call // the calls that were sent again
+	first calls.Caller
 }
 
-func newLossyCaller(t *testing.T, flags cluster.RegistrationFlags) *lossyCaller {
+func newLossyCaller(t *testing.T, flags registry.RegistrationFlags) *lossyCaller {
 	l := &lossyCaller{realm: &realm{}}
-	l.realm.call = func(c *cluster.Call) cluster.Waiter {
+	l.realm.call = func(c *calls.Call) calls.Waiter {
 		c.Describe(c, flags)
 		l.first = c.Caller
 		return nil
 	}
-	l.realm.again = func(c *cluster.Call) { l.sent = append(l.sent, *c) }
-	l.realm.cancel = func(uint64, *cluster.Interruption) {}
+	l.realm.again = func(c *calls.Call) { l.sent = append(l.sent, *c) }
+	l.realm.cancel = func(uint64, *calls.Interruption) {}
 	l.joined = join(t, l.realm)
 	return l
 }
@@ -48,32 +50,32 @@ func (l *lossyCaller) lose() {
 // An idempotent call that is lost with its callee is sent again unchanged, and answered once. Other lost calls fail.
 func TestLostCallIsSentAgain(t *testing.T) {
 	for name, test := range map[string]struct {
-		flags   cluster.RegistrationFlags
+		flags   registry.RegistrationFlags
 		options map[string]any
 		then    func(*lossyCaller)
 		again   int
 		told    string
 	}{
-		"idempotent": {cluster.Idempotent, nil, func(l *lossyCaller) {
+		"idempotent": {registry.Idempotent, nil, func(l *lossyCaller) {
 			l.lose()
 			l.lose()
-			l.first.Answer(&cluster.Answer{})
-			l.first.Answer(&cluster.Answer{})
+			l.first.Answer(&calls.Answer{})
+			l.first.Answer(&calls.Answer{})
 			l.lose()
 		}, 2, "RESULT"},
-		"not idempotent":                     {cluster.DiscloseCaller, nil, func(l *lossyCaller) { l.lose() }, 0, "ERROR"},
-		"progressive":                        {cluster.Idempotent, map[string]any{"progress": true}, func(l *lossyCaller) { l.lose() }, 0, "ERROR"},
-		"lost after a progressive result":    {cluster.Idempotent, map[string]any{"receive_progress": true}, func(l *lossyCaller) { l.first.Answer(&cluster.Answer{Progress: true}); l.lose() }, 0, "RESULT ERROR"},
-		"lost before any progressive result": {cluster.Idempotent, map[string]any{"receive_progress": true}, func(l *lossyCaller) { l.lose(); l.first.Answer(&cluster.Answer{}) }, 1, "RESULT"},
-		"canceled":                           {cluster.Idempotent, nil, func(l *lossyCaller) { l.cancel("killnowait"); l.lose() }, 0, "ERROR"},
-		"killed, then lost":                  {cluster.Idempotent, nil, func(l *lossyCaller) { l.first.(*call).killed.Store(true); l.lose() }, 0, "ERROR"},
-		"canceled after it was sent again":   {cluster.Idempotent, nil, func(l *lossyCaller) { l.lose(); l.cancel("killnowait"); l.lose() }, 1, "ERROR"},
-		"timed out": {cluster.Idempotent, map[string]any{"timeout": 100}, func(l *lossyCaller) {
+		"not idempotent":                     {registry.DiscloseCaller, nil, func(l *lossyCaller) { l.lose() }, 0, "ERROR"},
+		"progressive":                        {registry.Idempotent, map[string]any{"progress": true}, func(l *lossyCaller) { l.lose() }, 0, "ERROR"},
+		"lost after a progressive result":    {registry.Idempotent, map[string]any{"receive_progress": true}, func(l *lossyCaller) { l.first.Answer(&calls.Answer{Progress: true}); l.lose() }, 0, "RESULT ERROR"},
+		"lost before any progressive result": {registry.Idempotent, map[string]any{"receive_progress": true}, func(l *lossyCaller) { l.lose(); l.first.Answer(&calls.Answer{}) }, 1, "RESULT"},
+		"canceled":                           {registry.Idempotent, nil, func(l *lossyCaller) { l.cancel("killnowait"); l.lose() }, 0, "ERROR"},
+		"killed, then lost":                  {registry.Idempotent, nil, func(l *lossyCaller) { l.first.(*call).killed.Store(true); l.lose() }, 0, "ERROR"},
+		"canceled after it was sent again":   {registry.Idempotent, nil, func(l *lossyCaller) { l.lose(); l.cancel("killnowait"); l.lose() }, 1, "ERROR"},
+		"timed out": {registry.Idempotent, map[string]any{"timeout": 100}, func(l *lossyCaller) {
 			l.lose()
 			time.Sleep(time.Second)
 			l.lose()
 		}, 1, "ERROR"},
-		"lost more often than the attempt limit": {cluster.Idempotent, nil, func(l *lossyCaller) {
+		"lost more often than the attempt limit": {registry.Idempotent, nil, func(l *lossyCaller) {
 			for range 2 * defaultMaxAttempts {
 				l.lose()
 			}
@@ -133,15 +135,15 @@ func TestCalleeThatEndsIsLost(t *testing.T) {
 // The buffer of a call's copy is not reused while the cluster may still read it.
 func TestSparesAreNotShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLossyCaller(t, cluster.Idempotent)
+		l := newLossyCaller(t, registry.Idempotent)
 		l.call(nil)
 		l.lose()
-		l.first.Answer(&cluster.Answer{})
+		l.first.Answer(&calls.Answer{})
 		lent := l.sent[0]
 		for range 100 {
-			other := newLossyCaller(t, cluster.Idempotent)
+			other := newLossyCaller(t, registry.Idempotent)
 			other.Call(&wamp.Message{Type: wamp.Call, Request: 1, URI: uri, Payload: wamp.MustPayload(wamp.MessagePack, []any{"y"}, nil)})
-			other.first.Answer(&cluster.Answer{})
+			other.first.Answer(&calls.Answer{})
 		}
 		if args, _, _ := lent.Payload.Decode(); !strings.HasPrefix(args[0].(string), "x") {
 			t.Errorf("the retried call has the arguments %v, want the original [x]", args)

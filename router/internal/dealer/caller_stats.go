@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -41,7 +41,7 @@ func (cl *callerSide) statsOf(uri string) *Figures {
 }
 
 // outcomeOf classifies a call's final answer. killed is true if the caller canceled the call.
-func outcomeOf(a *cluster.Answer, killed bool) Outcome {
+func outcomeOf(a *calls.Answer, killed bool) Outcome {
 	switch a.Error {
 	case "":
 		return OK

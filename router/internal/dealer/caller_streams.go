@@ -5,7 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -45,7 +45,7 @@ func (cl *callerSide) EndOwnStreams() {
 		answer := failure(wamp.ErrCanceled, callerLeavesReason)
 		answer.Payload.Kwargs = endedByPolicy
 		c.Answer(answer)
-		c.interrupt(cl.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
+		c.interrupt(cl.dealer.realm, &calls.Interruption{Caller: c, Mode: calls.KillNoWait, Reason: wamp.ErrCanceled})
 	}
 }
 

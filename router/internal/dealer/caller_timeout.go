@@ -9,7 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/tracing"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -129,14 +129,14 @@ func (c *call) expire() {
 	if ended {
 		dealer := c.client.dealer
 		dealer.counts.timedOut.Add(1)
-		c.interrupt(dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrTimeout})
+		c.interrupt(dealer.realm, &calls.Interruption{Caller: c, Mode: calls.KillNoWait, Reason: wamp.ErrTimeout})
 	}
 }
 
 // timeoutAnswer returns the error for a call that has timed out. unsent is true if the call has certainly reached no callee.
-func (cl *callerSide) timeoutAnswer(text string, unsent bool) *cluster.Answer {
+func (cl *callerSide) timeoutAnswer(text string, unsent bool) *calls.Answer {
 	if unsent && cl.session.MarksTimeouts() {
-		return &cluster.Answer{Error: wamp.ErrTimeout, Payload: wampext.TimeoutPayload(text)}
+		return &calls.Answer{Error: wamp.ErrTimeout, Payload: wampext.TimeoutPayload(text)}
 	}
 	return failure(wamp.ErrTimeout, text)
 }

@@ -5,7 +5,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -31,8 +32,8 @@ func TestTimeouts(t *testing.T) {
 		at(time.Millisecond, "ERROR", "INTERRUPT")
 
 		deliver := p.realm.call
-		p.realm.call = func(c *cluster.Call) cluster.Waiter {
-			c.Describe(c, cluster.ForwardTimeout)
+		p.realm.call = func(c *calls.Call) calls.Waiter {
+			c.Describe(c, registry.ForwardTimeout)
 			return deliver(c)
 		}
 		p.call(3, map[string]any{"timeout": 1000})

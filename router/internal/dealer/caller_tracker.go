@@ -3,7 +3,7 @@ package dealer
 import (
 	"sync/atomic"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 )
 
 // callTracker records whether a call by a caller on this router is open, and where the call is. Code that ends a call sets
@@ -24,11 +24,11 @@ type callTracker struct {
 	copy atomic.Pointer[callCopy]
 }
 
-// Open reports whether the call has not ended yet. It implements cluster.Caller.
+// Open reports whether the call has not ended yet. It implements calls.Caller.
 func (c *callTracker) Open() bool { return !c.ended.Load() }
 
 // Sent records the id that the cluster assigned when it queued the call or sent it to another router. It implements
-// cluster.Caller.
+// calls.Caller.
 func (c *callTracker) Sent(number uint64) {
 	for {
 		now := c.clusterCallID.Load()
@@ -49,7 +49,7 @@ func (c *callTracker) clearCallee(cl *calleeSide) {
 
 // interrupt cancels the call at its callee, on any router. It returns false if the call is not at a local callee, and the
 // cluster has neither queued it nor sent it to another router.
-func (c *callTracker) interrupt(realm Realm, i *cluster.Interruption) bool {
+func (c *callTracker) interrupt(realm Realm, i *calls.Interruption) bool {
 	cl := c.callee.Load()
 	if cl != nil && cl.Interrupt(i) {
 		return true
@@ -63,7 +63,7 @@ func (c *callTracker) interrupt(realm Realm, i *cluster.Interruption) bool {
 }
 
 // trackerOf returns the tracker of c, or nil if the caller is not on this router.
-func trackerOf(c cluster.Caller) *callTracker {
+func trackerOf(c calls.Caller) *callTracker {
 	switch c := c.(type) {
 	case *call:
 		return &c.callTracker

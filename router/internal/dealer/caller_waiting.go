@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -81,7 +81,7 @@ func (c *call) RefuseOverloaded(via *backlog.Via, payload wamp.Payload) bool {
 		uri = wampext.CrossbarOverloaded
 	}
 	c.stats.countQueueRefusal()
-	c.finishAs(uri, &cluster.Answer{Via: via, Error: wamp.ErrTimeout, Payload: payload})
+	c.finishAs(uri, &calls.Answer{Via: via, Error: wamp.ErrTimeout, Payload: payload})
 	c.client.callEnded()
 	return true
 }

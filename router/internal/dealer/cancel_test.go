@@ -4,7 +4,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -13,7 +13,7 @@ func TestCancelMeetsDelivery(t *testing.T) {
 	p := newPair(t, nil)
 	deliver := p.realm.call
 	var delivered sync.WaitGroup
-	p.realm.call = func(c *cluster.Call) cluster.Waiter {
+	p.realm.call = func(c *calls.Call) calls.Waiter {
 		own := *c
 		delivered.Go(func() { deliver(&own) }) // deliver asynchronously, as the cluster does on a retry
 		return nil
@@ -52,15 +52,15 @@ func TestCancelMeetsDelivery(t *testing.T) {
 func TestCancelElsewhere(t *testing.T) {
 	var canceled []uint64
 	r := &realm{
-		call: func(c *cluster.Call) cluster.Waiter {
+		call: func(c *calls.Call) calls.Waiter {
 			c.Caller.Sent(6)
 			c.Caller.Sent(7)
 			return nil
 		},
-		cancel: func(call uint64, i *cluster.Interruption) {
+		cancel: func(call uint64, i *calls.Interruption) {
 			canceled = append(canceled, call)
-			if i.Mode == cluster.Kill {
-				i.Caller.Answer(&cluster.Answer{})
+			if i.Mode == calls.Kill {
+				i.Caller.Answer(&calls.Answer{})
 			}
 		},
 	}
@@ -83,14 +83,14 @@ func TestCancelElsewhere(t *testing.T) {
 // A call canceled with kill fails when the cluster tries to send it again. No callee has it, and a new attempt
 // would never be interrupted.
 func TestKilledCallIsNotSentAgain(t *testing.T) {
-	var sent cluster.Caller
+	var sent calls.Caller
 	caller := join(t, &realm{
-		call: func(c *cluster.Call) cluster.Waiter {
+		call: func(c *calls.Call) calls.Waiter {
 			sent = c.Caller
 			sent.Sent(1)
 			return nil
 		},
-		cancel: func(uint64, *cluster.Interruption) {}, // the cancellation has no effect, because the call is already being handed back
+		cancel: func(uint64, *calls.Interruption) {}, // the cancellation has no effect, because the call is already being handed back
 	})
 	caller.Call(&wamp.Message{Type: wamp.Call, Request: 1, URI: uri})
 	caller.Cancel(&wamp.Message{Type: wamp.Cancel, Request: 1, Dict: wamp.MustDict(wamp.MessagePack, map[string]any{"mode": "kill"})})

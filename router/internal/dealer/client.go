@@ -5,13 +5,13 @@ import (
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 )
 
 // Client is the dealer's state of one session: its calls as a caller, and its registrations and invocations as a callee.
 // Only the goroutine that reads the connection may call the exported methods. The exceptions are the methods of
-// [cluster.Callee], Quiesce, Revoke, ApplyDeclared, the methods that return counts, and those whose comment says so.
+// [calls.Callee], Quiesce, Revoke, ApplyDeclared, the methods that return counts, and those whose comment says so.
 //
 // callerSide and calleeSide access each other only through connection.parent.
 type Client struct {
@@ -37,8 +37,8 @@ type connection struct {
 
 // Forget clears the session's scratch buffers, so that they do not keep its last message in memory.
 func (cl *Client) Forget() {
-	cl.call = cluster.Call{}
-	cl.answer = cluster.Answer{}
+	cl.call = calls.Call{}
+	cl.answer = calls.Answer{}
 	cl.dict = nil
 }
 

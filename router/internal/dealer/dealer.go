@@ -87,7 +87,7 @@ func (d *Dealer) Counts() Counts {
 // MetaProcedures are the procedures of the router itself, whose URIs begin with wamp.
 type MetaProcedures interface {
 	// Call runs in the goroutine that reads the caller's connection. Its arguments are valid only
-	// during the call. An error is a *cluster.Error.
+	// during the call. An error is a *registry.Error.
 	Call(caller *session.Session, procedure string, options wamp.Dict, p wamp.Payload) (result wamp.Payload, err error)
 	// Start begins an asynchronous call, and later passes its result to done. It returns false if procedure is answered
 	// synchronously.

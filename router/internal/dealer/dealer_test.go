@@ -13,10 +13,12 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/budget"
+	"github.com/wamp-operator/wamp-operator/internal/namehash"
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -26,41 +28,41 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const uri = "com.example.add"
 
-var id = cluster.RegistrationID("realm1", cluster.Exact, uri)
+var id = namehash.RegistrationID("realm1", wamp.Exact, uri)
 
 // realm is a fake cluster whose behavior the test sets through its function fields.
 type realm struct {
 	register func(cluster.Registration, func(wamp.ID, error))
 	timeout  time.Duration
-	call     func(*cluster.Call) cluster.Waiter
-	more     func(uint64, *cluster.Call) cluster.Waiter
-	cancel   func(uint64, *cluster.Interruption)
-	reroute  func(*cluster.Delivery)
-	back     func(*cluster.Delivery)
-	again    func(*cluster.Call)
+	call     func(*calls.Call) calls.Waiter
+	more     func(uint64, *calls.Call) calls.Waiter
+	cancel   func(uint64, *calls.Interruption)
+	reroute  func(*calls.Delivery)
+	back     func(*calls.Delivery)
+	again    func(*calls.Call)
 	callees  func() []wamp.ID
-	declared *cluster.Policy
+	declared *registry.Policy
 }
 
 func (r *realm) Register(reg cluster.Registration, done func(wamp.ID, error)) { r.register(reg, done) }
 func (r *realm) Unregister(_, _ wamp.ID, done func(error))                    { done(nil) }
 func (r *realm) Serving(string) wamp.ID                                       { return 0 }
 func (r *realm) Timeout(string) time.Duration                                 { return r.timeout }
-func (r *realm) Call(c *cluster.Call) cluster.Waiter                          { return r.call(c) }
-func (r *realm) Continue(n uint64, c *cluster.Call) cluster.Waiter            { return r.more(n, c) }
-func (r *realm) Cancel(n uint64, i *cluster.Interruption)                     { r.cancel(n, i) }
-func (r *realm) Reroute(d *cluster.Delivery)                                  { r.reroute(d) }
-func (r *realm) Return(d *cluster.Delivery)                                   { r.back(d) }
-func (r *realm) Retry(c *cluster.Call)                                        { r.again(c) }
+func (r *realm) Call(c *calls.Call) calls.Waiter                              { return r.call(c) }
+func (r *realm) Continue(n uint64, c *calls.Call) calls.Waiter                { return r.more(n, c) }
+func (r *realm) Cancel(n uint64, i *calls.Interruption)                       { r.cancel(n, i) }
+func (r *realm) Reroute(d *calls.Delivery)                                    { r.reroute(d) }
+func (r *realm) Return(d *calls.Delivery)                                     { r.back(d) }
+func (r *realm) Retry(c *calls.Call)                                          { r.again(c) }
 
-func (r *realm) Registration(wamp.ID) (info cluster.ProcedureInfo, ok bool) {
+func (r *realm) Registration(wamp.ID) (info registry.ProcedureInfo, ok bool) {
 	for _, session := range r.callees() {
-		info.Callees = append(info.Callees, cluster.CalleeInfo{Session: session})
+		info.Callees = append(info.Callees, registry.CalleeInfo{Session: session})
 	}
 	return info, len(info.Callees) > 0
 }
 
-func (r *realm) Declared(cluster.Match, string) (cluster.Policy, bool) {
+func (r *realm) Declared(wamp.Match, string) (registry.Policy, bool) {
 	if r.declared == nil {
 		return 0, false
 	}
@@ -142,7 +144,7 @@ func joinWithDetails(t testing.TB, d *Dealer, over session.Conn, conn *wamptest.
 // answers is a caller that records its answers.
 type answers struct {
 	calls.CallerDefaults
-	got []cluster.Answer
+	got []calls.Answer
 }
 
 func (a *answers) Open() bool  { return true }
@@ -150,10 +152,10 @@ func (a *answers) Sent(uint64) {}
 
 func (a *answers) Memory() *budget.Budget { return nil }
 
-func (a *answers) Answer(answer *cluster.Answer) { a.got = append(a.got, *answer) }
+func (a *answers) Answer(answer *calls.Answer) { a.got = append(a.got, *answer) }
 
-func delivery(caller cluster.Caller) *cluster.Delivery {
-	return &cluster.Delivery{Registration: id, Caller: caller, Payload: wamp.MustPayload(wamp.JSON, []any{1}, nil)}
+func delivery(caller calls.Caller) *calls.Delivery {
+	return &calls.Delivery{Registration: id, Caller: caller, Payload: wamp.MustPayload(wamp.JSON, []any{1}, nil)}
 }
 
 func types(messages []*wamptest.Message) string {
@@ -172,7 +174,7 @@ func TestInvocationWaitsForRegistered(t *testing.T) {
 	var done func(wamp.ID, error)
 	p := join(t, &realm{register: func(_ cluster.Registration, f func(wamp.ID, error)) { done = f }})
 	var caller answers
-	if err := p.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrGone) {
+	if err := p.Deliver(delivery(&caller)); !errors.Is(err, calls.ErrGone) {
 		t.Errorf("Deliver() before REGISTER = %v, want ErrGone", err)
 	}
 	p.Register(registerMessage)
@@ -189,7 +191,7 @@ func TestInvocationWaitsForRegistered(t *testing.T) {
 	}
 	p.Yield(&wamp.Message{Type: wamp.Yield, Request: 1})
 	p.Unregister(&wamp.Message{Type: wamp.Unregister, Request: 2, ID: id})
-	if err := p.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrGone) {
+	if err := p.Deliver(delivery(&caller)); !errors.Is(err, calls.ErrGone) {
 		t.Errorf("Deliver() after UNREGISTERED = %v, want ErrGone", err)
 	}
 	if sent := p.conn.Sent(); types(sent) != "UNREGISTERED" {
@@ -227,7 +229,7 @@ func TestHeldInvocationOfARefusedRegistrationIsHandedBack(t *testing.T) {
 	back := 0
 	p := join(t, &realm{
 		register: func(_ cluster.Registration, f func(wamp.ID, error)) { done = f },
-		back: func(d *cluster.Delivery) {
+		back: func(d *calls.Delivery) {
 			if args, _, _ := d.Payload.Decode(); len(args) == 1 && args[0] == int64(1) {
 				back++
 			}
@@ -240,10 +242,10 @@ func TestHeldInvocationOfARefusedRegistrationIsHandedBack(t *testing.T) {
 			t.Fatalf("delivery %d: %v", i, err)
 		}
 	}
-	if err := p.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrBusy) {
+	if err := p.Deliver(delivery(&caller)); !errors.Is(err, calls.ErrBusy) {
 		t.Errorf("Deliver() to a full queue = %v, want ErrBusy", err)
 	}
-	done(0, &cluster.Error{URI: wamp.ErrUnavailable, Message: "not now"})
+	done(0, &registry.Error{URI: wamp.ErrUnavailable, Message: "not now"})
 	if sent := p.conn.Sent(); types(sent) != "ERROR" || sent[0].URI != wamp.ErrUnavailable {
 		t.Errorf("sent %s, want the error unavailable", types(sent))
 	}
@@ -272,7 +274,7 @@ func TestLeaveAnswersWhatIsOpenOnce(t *testing.T) {
 	if len(caller.got) != 3 || caller.got[0].Error != "" || caller.got[1].Error != wamp.ErrCanceled || caller.got[2].Error != wamp.ErrCanceled {
 		t.Errorf("the caller got %+v, want one result and two canceled errors", caller.got)
 	}
-	if err := p.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrGone) {
+	if err := p.Deliver(delivery(&caller)); !errors.Is(err, calls.ErrGone) {
 		t.Errorf("Deliver() after Leave = %v, want ErrGone", err)
 	}
 }
@@ -282,7 +284,7 @@ func TestFullCalleeIsBusy(t *testing.T) {
 	p.Register(registerMessage)
 	p.conn.SetFull(true)
 	var caller answers
-	if err := p.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrBusy) {
+	if err := p.Deliver(delivery(&caller)); !errors.Is(err, calls.ErrBusy) {
 		t.Errorf("Deliver() to a full connection = %v, want ErrBusy", err)
 	}
 	p.conn.SetFull(false)
@@ -293,7 +295,7 @@ func TestFullCalleeIsBusy(t *testing.T) {
 		t.Errorf("Deliver() to a connection with room = %v, want nil", err)
 	}
 	p.Quiesce()
-	if err := p.Deliver(delivery(&caller)); !errors.Is(err, cluster.ErrGone) {
+	if err := p.Deliver(delivery(&caller)); !errors.Is(err, calls.ErrGone) {
 		t.Errorf("Deliver() after Quiesce = %v, want ErrGone", err)
 	}
 }
@@ -308,7 +310,7 @@ func TestRegisterOfAQuiescingSessionStaysOpen(t *testing.T) {
 	}
 }
 
-// waiter is a cluster.Waiter whose wait for room the test controls.
+// waiter is a calls.Waiter whose wait for room the test controls.
 type waiter chan struct{}
 
 func (w waiter) WaitRoom(ctx context.Context) error {
@@ -323,12 +325,12 @@ func (w waiter) WaitRoom(ctx context.Context) error {
 func TestCallWaitsForRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		room, tries := make(waiter), 0
-		p := join(t, &realm{call: func(c *cluster.Call) cluster.Waiter {
+		p := join(t, &realm{call: func(c *calls.Call) calls.Waiter {
 			if tries++; tries < 3 {
 				return room
 			}
-			c.Caller.Answer(&cluster.Answer{})
-			c.Caller.Answer(&cluster.Answer{}) // a second answer must not reach the client
+			c.Caller.Answer(&calls.Answer{})
+			c.Caller.Answer(&calls.Answer{}) // a second answer must not reach the client
 			return nil
 		}})
 		go func() {
@@ -350,7 +352,7 @@ func TestCallWaitsForRoom(t *testing.T) {
 // A call whose callee stays full fails after maxBlockTime.
 func TestCallThatFindsNoRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := join(t, &realm{call: func(*cluster.Call) cluster.Waiter { return make(waiter) }})
+		p := join(t, &realm{call: func(*calls.Call) calls.Waiter { return make(waiter) }})
 		began := time.Now()
 		p.Call(&wamp.Message{Type: wamp.Call, Request: 1, URI: uri})
 		sent := p.conn.Sent()
@@ -363,8 +365,8 @@ func TestCallThatFindsNoRoom(t *testing.T) {
 // A caller that does not read its results has its next calls delayed, for a limited time.
 func TestCallerThatTakesNothingIsSlowedDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := join(t, &realm{call: func(c *cluster.Call) cluster.Waiter {
-			c.Caller.Answer(&cluster.Answer{})
+		p := join(t, &realm{call: func(c *calls.Call) calls.Waiter {
+			c.Caller.Answer(&calls.Answer{})
 			return nil
 		}})
 		p.conn.SetFull(true)
@@ -380,4 +382,4 @@ func TestCallerThatTakesNothingIsSlowedDown(t *testing.T) {
 
 func (r *realm) Ended(*backlog.Via, wamp.ID, wamp.ID) {}
 
-func (r *realm) CallFailed(*cluster.CalleeHealth, uint32, wamp.ID, wamp.ID) {}
+func (r *realm) CallFailed(*calls.CalleeHealth, uint32, wamp.ID, wamp.ID) {}

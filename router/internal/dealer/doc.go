@@ -39,7 +39,7 @@
 //     call of the same caller (package ordering).
 //
 // Copies of calls are charged to the memory budget of their session (memory.go). The cluster makes the dealer wait, by
-// returning a cluster.Waiter, only when there is no memory to copy a call. The dealer does not read the caller's connection
+// returning a calls.Waiter, only when there is no memory to copy a call. The dealer does not read the caller's connection
 // meanwhile, and then passes the call to the cluster again.
 //
 // A registration is provisional from REGISTER on, since calls can arrive before its confirmation. The permission to register

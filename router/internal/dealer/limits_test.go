@@ -5,7 +5,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/namehash"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -13,7 +15,7 @@ import (
 func TestCallsInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const limit = 10
-		r := &realm{call: func(*cluster.Call) cluster.Waiter { return nil }}
+		r := &realm{call: func(*calls.Call) calls.Waiter { return nil }}
 		p := join(t, r)
 		p.dealer.limits = Limits{CallsInFlight: limit}
 		p.callEnds = make(chan struct{}, 1)
@@ -32,7 +34,7 @@ func TestCallsInFlight(t *testing.T) {
 		first := (*p.calls.Get(1))
 		go func() {
 			time.Sleep(callEndWait / 2)
-			first.Answer(&cluster.Answer{})
+			first.Answer(&calls.Answer{})
 		}()
 		if call(); time.Since(began) != callEndWait/2 {
 			t.Errorf("the call above the limit was delayed by %v, want %v, when another call ended", time.Since(began), callEndWait/2)
@@ -58,7 +60,7 @@ func TestCallsInFlight(t *testing.T) {
 
 func TestRegistrationsAreLimited(t *testing.T) {
 	p := join(t, &realm{register: func(r cluster.Registration, f func(wamp.ID, error)) {
-		f(cluster.RegistrationID("realm1", r.Match, r.URI), nil)
+		f(namehash.RegistrationID("realm1", r.Match, r.URI), nil)
 	}})
 	p.dealer.limits = Limits{Registrations: 1}
 	for i, uri := range []string{"com.example.a", "com.example.b", "com.example.a"} {

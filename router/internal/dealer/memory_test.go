@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
+	"github.com/wamp-operator/wamp-operator/internal/namehash"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -37,11 +39,11 @@ func newMemoryFixture(t *testing.T, seed uint64, callMemory, memory int64) *memo
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = w.node.Close() })
-	w.node.SetDeclared(map[cluster.ProcedureKey]cluster.Declaration{
-		{Realm: "realm1", URI: "x.held"}:  {Invoke: cluster.First, Hold: 2 * time.Second},
-		{Realm: "realm1", URI: "x.long"}:  {Invoke: cluster.First, Hold: time.Minute},
-		{Realm: "realm1", URI: "x.again"}: {Invoke: cluster.RoundRobin, Idempotent: true},
-		{Realm: "realm1", URI: "x.both"}:  {Invoke: cluster.First, Idempotent: true, Hold: time.Second},
+	w.node.SetDeclared(map[registry.ProcedureKey]registry.Declaration{
+		{Realm: "realm1", URI: "x.held"}:  {Invoke: registry.First, Hold: 2 * time.Second},
+		{Realm: "realm1", URI: "x.long"}:  {Invoke: registry.First, Hold: time.Minute},
+		{Realm: "realm1", URI: "x.again"}: {Invoke: registry.RoundRobin, Idempotent: true},
+		{Realm: "realm1", URI: "x.both"}:  {Invoke: registry.First, Idempotent: true, Hold: time.Second},
 	})
 	w.dealer = New("realm1", w.node.Realm("realm1"), nil, Limits{CallMemory: callMemory, Calls: w.router})
 	return w
@@ -127,7 +129,7 @@ func (c *memoryClient) randomAction() {
 		}
 		c.Register(&wamp.Message{Type: wamp.Register, Request: 1, URI: uri, Dict: c.options(options)})
 	case n < 16:
-		c.Unregister(&wamp.Message{Type: wamp.Unregister, Request: 1, ID: cluster.RegistrationID("realm1", cluster.Exact, uri)})
+		c.Unregister(&wamp.Message{Type: wamp.Unregister, Request: 1, ID: namehash.RegistrationID("realm1", wamp.Exact, uri)})
 	default:
 		c.answerSome()
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -39,19 +39,19 @@ func textPayload(text string) wamp.Payload {
 	return wamp.MustPayload(wamp.MessagePack, []any{strings.ToValidUTF8(text, "?")}, nil)
 }
 
-func failure(uri, text string) *cluster.Answer {
-	return &cluster.Answer{Error: uri, Payload: textPayload(text)}
+func failure(uri, text string) *calls.Answer {
+	return &calls.Answer{Error: uri, Payload: textPayload(text)}
 }
 
 // notExecuted returns an error answer that is marked as not executed, for a local caller's call that has reached no callee.
-func notExecuted(uri, text string) *cluster.Answer {
-	return &cluster.Answer{Error: uri, Payload: wampext.RefusalPayload(uri, text)}
+func notExecuted(uri, text string) *calls.Answer {
+	return &calls.Answer{Error: uri, Payload: wampext.RefusalPayload(uri, text)}
 }
 
 // callChunk holds a later CALL message of a progressive call while the message is queued.
 type callChunk struct {
 	payload wamp.Payload
-	flags   cluster.CallFlags
+	flags   calls.CallFlags
 }
 
 func (c callChunk) size() int { return copyOverhead + c.payload.Size() }
@@ -62,7 +62,7 @@ const endedByPolicyKey = "ended_by_handover"
 
 var endedByPolicy = wamp.MustDict(wamp.MessagePack, map[string]any{endedByPolicyKey: true}).Raw
 
-func isEndedByPolicy(a *cluster.Answer) bool {
+func isEndedByPolicy(a *calls.Answer) bool {
 	_, marked := wamp.Dict{Format: a.Payload.Format, Raw: a.Payload.Kwargs}.Get(endedByPolicyKey)
 	return marked
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -17,14 +18,14 @@ type pair struct {
 func newPair(t testing.TB, options map[string]any) *pair {
 	t.Helper()
 	p := &pair{realm: &realm{}}
-	p.realm.reroute = func(d *cluster.Delivery) { d.Caller.Answer(failure(wamp.ErrNoAvailableCallee, "none left")) }
+	p.realm.reroute = func(d *calls.Delivery) { d.Caller.Answer(failure(wamp.ErrNoAvailableCallee, "none left")) }
 	p.realm.back = p.realm.reroute
 	p.realm.register = func(_ cluster.Registration, f func(wamp.ID, error)) { f(id, nil) }
-	p.realm.call = func(c *cluster.Call) cluster.Waiter {
-		d := &cluster.Delivery{Registration: id, Caller: c.Caller, Details: c.Details, Payload: c.Payload, Flags: c.Flags, Timeout: c.Timeout}
+	p.realm.call = func(c *calls.Call) calls.Waiter {
+		d := &calls.Delivery{Registration: id, Caller: c.Caller, Details: c.Details, Payload: c.Payload, Flags: c.Flags, Timeout: c.Timeout}
 		err := p.callee.Deliver(d)
-		if errors.Is(err, cluster.ErrLimit) {
-			d.Flags |= cluster.Queue
+		if errors.Is(err, calls.ErrLimit) {
+			d.Flags |= calls.Queue
 			err = p.callee.Deliver(d)
 		}
 		if err != nil {

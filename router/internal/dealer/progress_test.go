@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -18,17 +18,17 @@ func TestPiecesWaitBehindTheirCall(t *testing.T) {
 	p.call(1, nil)
 	var waits, other answers
 	first := delivery(&waits)
-	first.Flags = cluster.Progress | cluster.Queue
+	first.Flags = calls.Progress | calls.Queue
 	if err := p.callee.Deliver(first); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.callee.Continue(&cluster.Delivery{Caller: &waits, Flags: cluster.Progress}); err != nil {
+	if err := p.callee.Continue(&calls.Delivery{Caller: &waits, Flags: calls.Progress}); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.callee.Continue(&cluster.Delivery{Caller: &waits}); err != nil {
+	if err := p.callee.Continue(&calls.Delivery{Caller: &waits}); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.callee.Continue(&cluster.Delivery{Caller: &other}); err != nil {
+	if err := p.callee.Continue(&calls.Delivery{Caller: &other}); err != nil {
 		t.Errorf("Continue() of an unknown call = %v, want nil", err)
 	}
 	p.expect(t, "", "INVOCATION")
@@ -49,12 +49,12 @@ func TestCallWithARefusedPieceKeepsItsPlace(t *testing.T) {
 	p := newPair(t, map[string]any{"concurrency": 1})
 	var upload answers
 	first := delivery(&upload)
-	first.Flags = cluster.Progress
+	first.Flags = calls.Progress
 	if err := p.callee.Deliver(first); err != nil {
 		t.Fatal(err)
 	}
 	malformed := wamp.Payload{Format: wamp.CBOR, Args: []byte{0x81, 0x1c}}
-	if err := p.callee.Continue(&cluster.Delivery{Caller: &upload, Flags: cluster.Progress, Payload: malformed}); err != nil {
+	if err := p.callee.Continue(&calls.Delivery{Caller: &upload, Flags: calls.Progress, Payload: malformed}); err != nil {
 		t.Fatal(err)
 	}
 	p.call(1, nil)
@@ -123,7 +123,7 @@ func TestPiecesAfterKill(t *testing.T) {
 		p.call(1, map[string]any{"progress": true})
 		p.cancel(1, "kill")
 		c := *p.caller.calls.Get(1)
-		piece := &cluster.Call{Caller: c, Flags: cluster.Progress}
+		piece := &calls.Call{Caller: c, Flags: calls.Progress}
 		if waiter := c.forward(piece); waiter != nil {
 			t.Error("a piece waits for the callee of a killed call")
 		}
@@ -141,12 +141,12 @@ func TestUnsayablePieceOfAWaitingCall(t *testing.T) {
 	p.call(1, nil)
 	var waits answers
 	first := delivery(&waits)
-	first.Flags = cluster.Progress | cluster.Queue
+	first.Flags = calls.Progress | calls.Queue
 	if err := p.callee.Deliver(first); err != nil {
 		t.Fatal(err)
 	}
 	broken := wamp.Payload{Format: wamp.JSON, Args: []byte(`[1`)}
-	if err := p.callee.Continue(&cluster.Delivery{Caller: &waits, Payload: broken}); err != nil {
+	if err := p.callee.Continue(&calls.Delivery{Caller: &waits, Payload: broken}); err != nil {
 		t.Fatal(err)
 	}
 	if _, open := p.callee.OpenCalls(); open != 1 || len(waits.got) != 1 {
@@ -157,16 +157,16 @@ func TestUnsayablePieceOfAWaitingCall(t *testing.T) {
 // A call that ends because a later piece cannot be converted appears in its callee's statistics, like any interrupted call.
 func TestCallWithAnUnsayablePieceIsInTheFiguresOfItsCallee(t *testing.T) {
 	p := newPair(t, nil)
-	p.callee.dealer.SetDeclared([]Declared{{Match: cluster.Exact, URI: uri}})
+	p.callee.dealer.SetDeclared([]Declared{{Match: wamp.Exact, URI: uri}})
 	p.callee.ApplyDeclared()
 	var caller answers
 	first := delivery(&caller)
-	first.Flags = cluster.Progress
+	first.Flags = calls.Progress
 	if err := p.callee.Deliver(first); err != nil {
 		t.Fatal(err)
 	}
 	broken := wamp.Payload{Format: wamp.JSON, Args: []byte(`[1`)}
-	if err := p.callee.Continue(&cluster.Delivery{Caller: &caller, Payload: broken}); err != nil {
+	if err := p.callee.Continue(&calls.Delivery{Caller: &caller, Payload: broken}); err != nil {
 		t.Fatal(err)
 	}
 	p.expect(t, "", "INVOCATION INTERRUPT")

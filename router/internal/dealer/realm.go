@@ -7,6 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -14,24 +16,24 @@ import (
 type Realm interface {
 	Register(reg cluster.Registration, done func(id wamp.ID, err error))
 	Unregister(session, registration wamp.ID, done func(err error))
-	Registration(id wamp.ID) (cluster.ProcedureInfo, bool)
-	Declared(match cluster.Match, uri string) (cluster.Policy, bool)
+	Registration(id wamp.ID) (registry.ProcedureInfo, bool)
+	Declared(match wamp.Match, uri string) (registry.Policy, bool)
 	Timeout(uri string) time.Duration
 	Serving(uri string) wamp.ID
-	Call(c *cluster.Call) cluster.Waiter
-	Continue(call uint64, c *cluster.Call) cluster.Waiter
-	Cancel(call uint64, i *cluster.Interruption)
-	Reroute(d *cluster.Delivery)
-	Return(d *cluster.Delivery)
-	Retry(c *cluster.Call)
+	Call(c *calls.Call) calls.Waiter
+	Continue(call uint64, c *calls.Call) calls.Waiter
+	Cancel(call uint64, i *calls.Interruption)
+	Reroute(d *calls.Delivery)
+	Return(d *calls.Delivery)
+	Retry(c *calls.Call)
 	Ended(via *backlog.Via, registration, session wamp.ID)
-	CallFailed(h *cluster.CalleeHealth, period uint32, registration, session wamp.ID)
+	CallFailed(h *calls.CalleeHealth, period uint32, registration, session wamp.ID)
 
-	ProcedureID(match cluster.Match, uri string) wamp.ID
-	HoldProcedureID(match cluster.Match, uri string) wamp.ID
+	ProcedureID(match wamp.Match, uri string) wamp.ID
+	HoldProcedureID(match wamp.Match, uri string) wamp.ID
 	ReleaseProcedureID(id wamp.ID)
 	PublicID(registration, session wamp.ID) wamp.ID
-	ServingKey(uri string) (cluster.ProcedureKey, bool)
+	ServingKey(uri string) (registry.ProcedureKey, bool)
 	AnswerVia() *backlog.Via
 
 	QueuedCalls() int
@@ -39,13 +41,13 @@ type Realm interface {
 	InFlight(call uint64) bool
 	Withdraw(call uint64) bool
 	QueueDeadline(call uint64) (time.Time, bool)
-	AwaitCalls(ctx context.Context, via *backlog.Via, o *cluster.Order, registration wamp.ID)
+	AwaitCalls(ctx context.Context, via *backlog.Via, o *calls.Order, registration wamp.ID)
 	DeclaredTimeout(registration wamp.ID) time.Duration
-	FinishWithin(match cluster.Match, uri string) time.Duration
-	DuringHandover(called string, match cluster.Match, registered string) callsettings.HandoverPolicy
-	Pool(match cluster.Match, uri string) *callsettings.Pool
-	CoveredBy(match cluster.Match, uri string) (wamp.ID, bool)
-	ElectionOf(match cluster.Match, uri string) cluster.Election
-	HasLease(match cluster.Match, uri string) bool
-	NoteRevoked(session wamp.ID, match cluster.Match, uri string)
+	FinishWithin(match wamp.Match, uri string) time.Duration
+	DuringHandover(called string, match wamp.Match, registered string) callsettings.HandoverPolicy
+	Pool(match wamp.Match, uri string) *callsettings.Pool
+	CoveredBy(match wamp.Match, uri string) (wamp.ID, bool)
+	ElectionOf(match wamp.Match, uri string) cluster.Election
+	HasLease(match wamp.Match, uri string) bool
+	NoteRevoked(session wamp.ID, match wamp.Match, uri string)
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -18,7 +17,7 @@ type Declared struct {
 	// Covers is true if URI is a pattern of a WampService. Its statistics then include all procedures that the pattern
 	// selects.
 	Covers bool
-	Match  cluster.Match
+	Match  wamp.Match
 	URI    string
 	// Target is how long 99 % of the calls may take; 0 if no target is declared.
 	Target time.Duration
@@ -27,7 +26,7 @@ type Declared struct {
 // Figures holds the statistics of the calls that this router's callers make to one declared procedure. Calls of undeclared
 // procedures are not counted, so that clients cannot make the statistics grow.
 type Figures struct {
-	Match         cluster.Match
+	Match         wamp.Match
 	URI           string
 	Since         time.Time    // when counting began
 	latencyTarget atomic.Int64 // the latency target in nanoseconds; see Declared.Target
@@ -145,7 +144,7 @@ func (d *Dealer) SetDeclared(declared []Declared) (changed bool) {
 			now.servicePatterns[f] = true
 		}
 		changed = changed || before != nil && before.servicePatterns[f] != p.Covers
-		if p.Match == cluster.Exact {
+		if p.Match == wamp.Exact {
 			now.exact[p.URI] = f
 			continue
 		}

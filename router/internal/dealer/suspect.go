@@ -3,7 +3,7 @@ package dealer
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -55,7 +55,7 @@ func (c disconnectCause) details() wamp.Dict {
 
 // takeDisconnectCause removes disconnectCauseDetail from the answer for a lost call, and returns its value. It returns "" if the call is
 // not suspected of having ended its callee's session.
-func takeDisconnectCause(a *cluster.Answer) disconnectCause {
+func takeDisconnectCause(a *calls.Answer) disconnectCause {
 	found, ok := a.Details.Str(disconnectCauseDetail)
 	if !ok {
 		return ""

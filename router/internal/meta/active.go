@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -25,7 +25,7 @@ func calleeDetails(n registry.CalleeName) map[string]any {
 	return map[string]any{"session": uint64(n.Session), "instance": n.Instance, "name": n.String()}
 }
 
-func activeDetails(id wamp.ID, uri string, match cluster.Match, a *control.Activation) map[string]any {
+func activeDetails(id wamp.ID, uri string, match wamp.Match, a *control.Activation) map[string]any {
 	d := calleeDetails(a.CalleeName)
 	d["registration"], d["uri"], d["match"], d["term"], d["cause"] = uint64(id), uri, match.String(), a.Term, a.Cause
 	return d
@@ -51,7 +51,7 @@ func (m *Meta) registrationOrURI(a *arguments) (wamp.ID, string, error) {
 }
 
 // procedureName returns the match policy in the keyword argument "match", and the URI in the first argument.
-func (a *arguments) procedureName() (cluster.Match, string, error) {
+func (a *arguments) procedureName() (wamp.Match, string, error) {
 	name, _, err := a.str(keywordOnly, "match", false)
 	if err != nil {
 		return 0, "", err
@@ -66,7 +66,7 @@ func (a *arguments) procedureName() (cluster.Match, string, error) {
 
 // findActiveCallee returns the procedure or service that a call selects, and its active callee. It fails for the policies
 // roundrobin and random, which have no single active callee.
-func (m *Meta) findActiveCallee(a *arguments) (p cluster.ProcedureInfo, active control.Activation, err error) {
+func (m *Meta) findActiveCallee(a *arguments) (p registry.ProcedureInfo, active control.Activation, err error) {
 	id, name, err := m.registrationOrURI(a)
 	if err != nil {
 		return p, active, err
@@ -74,9 +74,9 @@ func (m *Meta) findActiveCallee(a *arguments) (p cluster.ProcedureInfo, active c
 	p, active, found := m.realm.Activation(id)
 	switch {
 	case !found:
-		err = &cluster.Error{URI: wamp.ErrNoSuchRegistration, Message: "the realm has no registration " + name}
-	case p.Invoke == cluster.RoundRobin || p.Invoke == cluster.Random:
-		err = &cluster.Error{URI: wamp.ErrInvalidArgument, Message: fmt.Sprintf("%q has invoke %q, so all its callees are active", p.URI, p.Invoke)}
+		err = &registry.Error{URI: wamp.ErrNoSuchRegistration, Message: "the realm has no registration " + name}
+	case p.Invoke == registry.RoundRobin || p.Invoke == registry.Random:
+		err = &registry.Error{URI: wamp.ErrInvalidArgument, Message: fmt.Sprintf("%q has invoke %q, so all its callees are active", p.URI, p.Invoke)}
 	}
 	return p, active, err
 }
@@ -105,7 +105,7 @@ func (m *Meta) startSwitchover(a *arguments, done func(wamp.Payload, error)) (ca
 		return nil
 	}
 	format := a.caller.Format()
-	answer := func(s control.Switched) {
+	answer := func(s election.SwitchoverResult) {
 		if s.Error != nil {
 			done(wamp.Payload{}, s.Error)
 			return

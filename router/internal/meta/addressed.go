@@ -5,7 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -18,7 +18,7 @@ func (m *Meta) findCallees(a *arguments) (result, error) {
 	}
 	if !a.caller.Allowed(auth.Call, uri) {
 		errorURI, text := a.caller.Denial(auth.Call, uri)
-		return result{}, &cluster.Error{URI: errorURI, Message: text}
+		return result{}, &registry.Error{URI: errorURI, Message: text}
 	}
 	callees, err := m.realm.Addressees(uri)
 	if err != nil {
@@ -26,7 +26,7 @@ func (m *Meta) findCallees(a *arguments) (result, error) {
 	}
 	list, refusal := wampext.AddressedAnswer(uri, callees, instance)
 	if refusal != nil {
-		return result{}, &cluster.Error{URI: refusal.URI, Message: refusal.Text}
+		return result{}, &registry.Error{URI: refusal.URI, Message: refusal.Text}
 	}
 	return singleResult(list), nil
 }

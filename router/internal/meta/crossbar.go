@@ -3,7 +3,7 @@ package meta
 import (
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -50,7 +50,7 @@ func (m *Meta) crossbarEvents(a *arguments, match wamp.Match, uri string, filter
 	return a.withEventSizes(events, singleResult(list))
 }
 
-func crossbarEvent(e *cluster.Event, realm string) map[string]any {
+func crossbarEvent(e *events.Event, realm string) map[string]any {
 	detail := func(key string) any {
 		if value, ok := e.Details.Get(key); ok {
 			return value

@@ -7,7 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -28,7 +29,7 @@ func (m *Meta) getEvents(a *arguments) (result, error) {
 	decision, answer := a.caller.Decide(access.Request{Action: auth.Subscribe, Match: match, URI: uri}, wamp.Dict{})
 	if !decision.Allows(auth.Subscribe) {
 		errorURI, text := a.caller.Denial(auth.Subscribe, uri)
-		return result{}, &cluster.Error{URI: errorURI, Message: text}
+		return result{}, &registry.Error{URI: errorURI, Message: text}
 	}
 	filter, err := a.filter()
 	if err != nil {
@@ -40,7 +41,7 @@ func (m *Meta) getEvents(a *arguments) (result, error) {
 	}
 	if m.crossbar() {
 		if match == wamp.Exact && !m.broker.HasHistory(uri) {
-			return result{}, &cluster.Error{URI: errHistoryUnavailable, Message: "the topic " + uri + " has no eventHistory"}
+			return result{}, &registry.Error{URI: errHistoryUnavailable, Message: "the topic " + uri + " has no eventHistory"}
 		}
 		return m.crossbarEvents(a, match, uri, filter), nil
 	}
@@ -56,16 +57,16 @@ func (m *Meta) eventsAfter(a *arguments, id wamp.ID, match wamp.Match, uri strin
 		return result{}, err
 	}
 	if f != (broker.Filter{Answer: f.Answer}) {
-		return result{}, &cluster.Error{URI: wamp.ErrInvalidArgument, Message: "position cannot be combined with other filters"}
+		return result{}, &registry.Error{URI: wamp.ErrInvalidArgument, Message: "position cannot be combined with other filters"}
 	}
 	events, next, gap, err := m.broker.HistoryAfter(a.caller, match, uri, after, f)
 	if err != nil {
-		return result{}, &cluster.Error{URI: wamp.ErrInvalidArgument, Message: err.Error()}
+		return result{}, &registry.Error{URI: wamp.ErrInvalidArgument, Message: err.Error()}
 	}
 	return a.withEventSizes(events, result{args: historyArguments(events, id, match), kwargs: map[string]any{"position": next, "gap": gap}}), nil
 }
 
-func historyArguments(events []*cluster.Event, subscription wamp.ID, match wamp.Match) []any {
+func historyArguments(events []*events.Event, subscription wamp.ID, match wamp.Match) []any {
 	args := []any{}
 	for _, e := range events {
 		args = append(args, eventArgument(e, subscription, match))
@@ -107,7 +108,7 @@ func (a *arguments) filter() (f broker.Filter, err error) {
 }
 
 // eventArgument returns e as an element of the get_events result, in the format of the WAMP specification.
-func eventArgument(e *cluster.Event, subscription wamp.ID, match wamp.Match) map[string]any {
+func eventArgument(e *events.Event, subscription wamp.ID, match wamp.Match) map[string]any {
 	// Copy the event's details without decoding them, because some of their values come from the publisher.
 	details := wamp.StartDict(cmp.Or(e.Details.Format, wamp.MessagePack), nil)
 	for key, value := range e.Details.All() {

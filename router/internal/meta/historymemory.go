@@ -7,7 +7,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -34,7 +35,7 @@ var historyEncodingSemaphore budget.Semaphore
 
 // withEventSizes returns r with the estimated size of events filled in, and whether any of them must be converted to the
 // caller's serialization.
-func (a *arguments) withEventSizes(events []*cluster.Event, r result) result {
+func (a *arguments) withEventSizes(events []*events.Event, r result) result {
 	for _, e := range events {
 		size := e.Payload.Size()
 		r.eventBytes += size + len(e.Details.Raw) + broker.CustomSize(e.Options) + eventOverhead
@@ -84,7 +85,7 @@ func (m *Meta) reserve(ctx context.Context, size int) (int, error) {
 	defer cancel()
 	err := memory.Acquire(ctx, 3*size)
 	if err != nil {
-		return 0, &cluster.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
+		return 0, &registry.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
 			"the router had no memory for this history within %v (limits.memory): try again, or ask for fewer events with limit", historyMemoryTimeout)}
 	}
 	// Release the third that was acquired for the send queue, which reserves its own memory when the answer is queued.

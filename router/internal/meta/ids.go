@@ -3,7 +3,8 @@ package meta
 import (
 	"slices"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -14,7 +15,7 @@ import (
 
 // registrationID returns the id by which a local session knows the registration p: the id in its REGISTERED if it is a
 // callee, and otherwise the cluster-wide id.
-func (m *Meta) registrationID(receiver wamp.ID, p *cluster.ProcedureInfo) wamp.ID {
+func (m *Meta) registrationID(receiver wamp.ID, p *registry.ProcedureInfo) wamp.ID {
 	if _, callee, _, ok := m.connected.Session(receiver); ok {
 		if id := callee.GivenID(p.Registration); id != 0 {
 			return id
@@ -28,7 +29,7 @@ func (m *Meta) registrationID(receiver wamp.ID, p *cluster.ProcedureInfo) wamp.I
 
 // subscriptionID returns the id by which a local session knows the subscription s: the id in its SUBSCRIBED if it is a
 // subscriber, and otherwise the cluster-wide id.
-func (m *Meta) subscriptionID(receiver wamp.ID, s *cluster.SubscriptionInfo) wamp.ID {
+func (m *Meta) subscriptionID(receiver wamp.ID, s *registry.SubscriptionInfo) wamp.ID {
 	if _, _, subscriber, ok := m.connected.Session(receiver); ok {
 		if id := subscriber.GivenID(s.Match, s.Topic); id != 0 {
 			return id
@@ -83,7 +84,7 @@ func (m *Meta) findRegistration(a *arguments, id wamp.ID) (local wamp.ID) {
 
 // findSubscription looks up a subscription by an id that a client has passed. A topic with an event history is found even
 // without subscribers.
-func (m *Meta) findSubscription(a *arguments, id wamp.ID) (s cluster.SubscriptionInfo, ok bool) {
+func (m *Meta) findSubscription(a *arguments, id wamp.ID) (s registry.SubscriptionInfo, ok bool) {
 	m.eachPublicID(a, id, func(public wamp.ID) bool {
 		if match, uri, isHistory := m.broker.HistoryTopic(public); isHistory {
 			s, _ = m.realm.SubscriptionOf(match, uri)
@@ -100,7 +101,7 @@ func (m *Meta) findSubscription(a *arguments, id wamp.ID) (s cluster.Subscriptio
 
 // publishWithSessionSpecificIDs sends the meta event e separately to each subscriber that knows the registration or subscription by a
 // session-specific id. It returns these sessions, sorted.
-func (m *Meta) publishWithSessionSpecificIDs(topic string, e *cluster.MetaEvent) (served []wamp.ID) {
+func (m *Meta) publishWithSessionSpecificIDs(topic string, e *control.MetaEvent) (served []wamp.ID) {
 	for receiver := range m.broker.SubscribersWithOwnIDs(topic) {
 		own := *e
 		switch {
@@ -108,10 +109,10 @@ func (m *Meta) publishWithSessionSpecificIDs(topic string, e *cluster.MetaEvent)
 		// that id instead of looking it up.
 		case receiver == e.Session:
 			own.ID = session.ExchangeID(e.ID, receiver)
-		case e.Kind >= cluster.SubscriptionCreated && e.Kind <= cluster.SubscriptionDeleted:
-			own.ID = m.subscriptionID(receiver, &cluster.SubscriptionInfo{Match: e.Match, Topic: e.URI, ID: e.ID})
+		case e.Kind >= control.SubscriptionCreated && e.Kind <= control.SubscriptionDeleted:
+			own.ID = m.subscriptionID(receiver, &registry.SubscriptionInfo{Match: e.Match, Topic: e.URI, ID: e.ID})
 		default:
-			own.ID = m.registrationID(receiver, &cluster.ProcedureInfo{Registration: m.realm.ProcedureID(e.Match, e.URI), PublicID: e.ID})
+			own.ID = m.registrationID(receiver, &registry.ProcedureInfo{Registration: m.realm.ProcedureID(e.Match, e.URI), PublicID: e.ID})
 		}
 		if own.ID != e.ID {
 			m.broker.PublishLocalTo(receiver, topic, wamp.MustPayload(wamp.MessagePack, m.eventArguments(&own), nil))

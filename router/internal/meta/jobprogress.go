@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -22,7 +22,7 @@ const (
 //
 // The job's position is compared with the event history as soon as it arrives. By the next renewal of the lease, the history
 // may have dropped the events at that position even though the job keeps up.
-func (m *Meta) reportJobProgress(a *arguments, procedure cluster.ProcedureKey) {
+func (m *Meta) reportJobProgress(a *arguments, procedure registry.ProcedureKey) {
 	if m.jobs == nil {
 		return
 	}

@@ -1,14 +1,14 @@
 package meta
 
 import (
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // noteJob reports a change in the state of the caller's background job to Config.Jobs, if that is set.
-func (m *Meta) noteJob(kind JobEventKind, caller *session.Session, procedure cluster.ProcedureKey) {
+func (m *Meta) noteJob(kind JobEventKind, caller *session.Session, procedure registry.ProcedureKey) {
 	if m.jobs != nil {
 		m.jobs(JobEvent{Kind: kind, Session: caller.ID, Realm: caller.Realm, Match: procedure.Match, URI: procedure.URI})
 	}
@@ -16,7 +16,7 @@ func (m *Meta) noteJob(kind JobEventKind, caller *session.Session, procedure clu
 
 // noteJobFailure reports a job failure if a lease call sets the argument "failed". An invalid value is treated as false,
 // because rejecting the call could make the job lose its lease.
-func (m *Meta) noteJobFailure(a *arguments, procedure cluster.ProcedureKey) {
+func (m *Meta) noteJobFailure(a *arguments, procedure registry.ProcedureKey) {
 	failed, _ := a.boolean("failed")
 	if failed {
 		m.noteJob(JobFailed, a.caller, procedure)
@@ -24,7 +24,7 @@ func (m *Meta) noteJobFailure(a *arguments, procedure cluster.ProcedureKey) {
 }
 
 // noteLease reports the outcome of a lease request to Config.Jobs: the job holds the lease, waits for it, or was refused.
-func (m *Meta) noteLease(caller *session.Session, procedure cluster.ProcedureKey, l *control.Leased) {
+func (m *Meta) noteLease(caller *session.Session, procedure registry.ProcedureKey, l *election.LeaseResult) {
 	switch {
 	case l.Held:
 		m.noteJob(JobHoldsLease, caller, procedure)

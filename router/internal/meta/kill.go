@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -53,7 +53,7 @@ func (m *Meta) sessionKill(a *arguments) (result, error) {
 		return result{}, err
 	}
 	if id == a.caller.ID {
-		return result{}, &cluster.Error{URI: wamp.ErrNoSuchSession, Message: fmt.Sprintf("%d is your own session: leave with GOODBYE", id)}
+		return result{}, &registry.Error{URI: wamp.ErrNoSuchSession, Message: fmt.Sprintf("%d is your own session: leave with GOODBYE", id)}
 	}
 	_, listed := m.realm.Session(id)
 	if !listed && !m.connected.IsMoving(a.caller.Realm, id) && !m.isHTTPEventStream(id) {
@@ -95,13 +95,13 @@ func (m *Meta) evict(a *arguments, kill *command, selected broker.Eviction) erro
 
 // killMatching ends the sessions for which wanted returns true, except for the caller's own, and returns their ids. If
 // unlisted is not nil, it also evicts the matching clients outside the session list, such as HTTP event streams.
-func (m *Meta) killMatching(a *arguments, position int, unlisted *broker.Eviction, wanted func(*cluster.SessionInfo) bool) ([]wamp.ID, error) {
+func (m *Meta) killMatching(a *arguments, position int, unlisted *broker.Eviction, wanted func(*registry.SessionInfo) bool) ([]wamp.ID, error) {
 	o, err := a.killCommand(position)
 	if err != nil {
 		return nil, err
 	}
 	message, killed := o.encode(), []wamp.ID{}
-	for _, id := range m.sessions(func(info *cluster.SessionInfo) bool {
+	for _, id := range m.sessions(func(info *registry.SessionInfo) bool {
 		return info.Session != a.caller.ID && wanted(info)
 	}) {
 		if m.realm.SendToSession(id, message) {
@@ -128,7 +128,7 @@ func (m *Meta) killByAuthID(a *arguments) (result, error) {
 		return result{}, err
 	}
 	unlisted := unlessEmpty(broker.Eviction{AuthID: authID})
-	killed, err := m.killMatching(a, 1, unlisted, func(info *cluster.SessionInfo) bool { return info.AuthID == authID })
+	killed, err := m.killMatching(a, 1, unlisted, func(info *registry.SessionInfo) bool { return info.AuthID == authID })
 	return singleResult(killed), err
 }
 
@@ -138,7 +138,7 @@ func (m *Meta) killByAuthRole(a *arguments) (result, error) {
 		return result{}, err
 	}
 	unlisted := unlessEmpty(broker.Eviction{AuthRole: role})
-	killed, err := m.killMatching(a, 1, unlisted, func(info *cluster.SessionInfo) bool { return info.AuthRole == role })
+	killed, err := m.killMatching(a, 1, unlisted, func(info *registry.SessionInfo) bool { return info.AuthRole == role })
 	if m.crossbar() {
 		return singleResult(killed), err
 	}
@@ -146,6 +146,6 @@ func (m *Meta) killByAuthRole(a *arguments) (result, error) {
 }
 
 func (m *Meta) killAll(a *arguments) (result, error) {
-	killed, err := m.killMatching(a, 0, &broker.Eviction{}, func(*cluster.SessionInfo) bool { return true })
+	killed, err := m.killMatching(a, 0, &broker.Eviction{}, func(*registry.SessionInfo) bool { return true })
 	return singleResult(len(killed)), err
 }

@@ -5,8 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -19,15 +18,15 @@ import (
 // leaseTarget is the procedure or service whose lease a call requests or releases.
 type leaseTarget struct {
 	// procedure is the key of the procedure or service. It is the zero value if the call names an unknown id or service.
-	procedure cluster.ProcedureKey
+	procedure registry.ProcedureKey
 	// description identifies the target in error messages, using only the caller's own arguments.
 	description string
 }
 
-func (t *leaseTarget) exists() bool { return t.procedure != cluster.ProcedureKey{} }
+func (t *leaseTarget) exists() bool { return t.procedure != registry.ProcedureKey{} }
 
 func (t *leaseTarget) notRegistered() error {
-	return &cluster.Error{URI: wamp.ErrNoSuchRegistration, Message: "this session has not registered " + t.description}
+	return &registry.Error{URI: wamp.ErrNoSuchRegistration, Message: "this session has not registered " + t.description}
 }
 
 // leaseTarget parses the target of a lease call: a URI or registration id in the first argument, or the keyword argument
@@ -39,7 +38,7 @@ func (m *Meta) leaseTarget(a *arguments) (leaseTarget, error) {
 		if err != nil {
 			return leaseTarget{}, err // before uri is copied, since it may be as long as the message
 		}
-		return leaseTarget{procedure: cluster.ProcedureKey{Match: match, URI: strings.Clone(uri)}, description: fmt.Sprintf("%q", uri)}, nil
+		return leaseTarget{procedure: registry.ProcedureKey{Match: match, URI: strings.Clone(uri)}, description: fmt.Sprintf("%q", uri)}, nil
 	}
 	service, given, err := a.str(keywordOnly, "service", false)
 	if err != nil {
@@ -78,7 +77,7 @@ func (m *Meta) leasedService(a *arguments, name string) (leaseTarget, error) {
 // isInstance reports whether the caller is an instance of service, that is, a candidate in the election of its active
 // instance.
 func (m *Meta) isInstance(a *arguments, service string) bool {
-	election, _, _ := m.realm.Activation(m.realm.ProcedureID(cluster.Exact, registry.ServiceKey(a.caller.Realm, service).URI))
+	election, _, _ := m.realm.Activation(m.realm.ProcedureID(wamp.Exact, registry.ServiceKey(a.caller.Realm, service).URI))
 	return slices.ContainsFunc(election.Callees, func(c registry.CalleeInfo) bool { return c.Session == a.caller.ID })
 }
 
@@ -104,12 +103,12 @@ func (m *Meta) startLease(a *arguments, done func(wamp.Payload, error)) {
 		return
 	}
 	format := a.caller.Format()
-	request := control.LeaseRequest{Procedure: target.procedure, Session: a.caller.ID, Wait: wait, Age: a.caller.Waited()}
+	request := election.LeaseRequest{Procedure: target.procedure, Session: a.caller.ID, Wait: wait, Age: a.caller.Waited()}
 	running := runningJobsOf(a.caller)
 	job := session.JobOf(a.payload)
 	caller := a.caller
 	m.noteJobFailure(a, target.procedure)
-	m.realm.Lease(request, func(l control.Leased) {
+	m.realm.Lease(request, func(l election.LeaseResult) {
 		m.noteLease(caller, target.procedure, &l)
 		running.Set(job, l.Held)
 		running.NoteAnswer(l.Duration)

@@ -1,7 +1,7 @@
 package meta
 
 import (
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -10,7 +10,7 @@ import (
 func (m *Meta) startLeave(caller *session.Session, done func(wamp.Payload, error)) {
 	m.realm.HandOver(caller.ID, func(accepted bool) {
 		if !accepted {
-			done(wamp.Payload{}, &cluster.Error{URI: wamp.ErrUnavailable, Message: "an earlier wamp.service.leave of this session has no answer yet"})
+			done(wamp.Payload{}, &registry.Error{URI: wamp.ErrUnavailable, Message: "an earlier wamp.service.leave of this session has no answer yet"})
 			return
 		}
 		done(m.encode(caller, result{}))

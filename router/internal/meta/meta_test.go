@@ -6,11 +6,13 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/wamp-operator/wamp-operator/internal/namehash"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -31,7 +33,7 @@ func (*noSessions) IsMoving(string, wamp.ID) bool { return false }
 func TestOrdersForNobody(t *testing.T) {
 	peers := &noSessions{}
 	m := New(Config{Broker: broker.New(broker.Config{Name: "realm1"}), Sessions: peers})
-	o := command{Do: doRevoke, URI: "com.example.", Match: cluster.Prefix, Reason: "com.example.x", Message: "y"}
+	o := command{Do: doRevoke, URI: "com.example.", Match: wamp.Prefix, Reason: "com.example.x", Message: "y"}
 	if got := decodeCommand(o.encode()); got != o {
 		t.Errorf("the command %+v is decoded as %+v", o, got)
 	}
@@ -44,7 +46,7 @@ func TestOrdersForNobody(t *testing.T) {
 
 func TestSessionsOfOtherVersionsHaveDetails(t *testing.T) {
 	for _, raw := range [][]byte{nil, []byte("nonsense"), wamp.MustDict(wamp.CBOR, map[string]any{"session": 7, "authid": "a", "authrole": "r"}).Raw} {
-		d := details(&cluster.SessionInfo{Session: 7, AuthID: "a", AuthRole: "r", Details: string(raw)})
+		d := details(&registry.SessionInfo{Session: 7, AuthID: "a", AuthRole: "r", Details: string(raw)})
 		if len(d) != 3 || d["authid"] != "a" || d["authrole"] != "r" {
 			t.Errorf("details %v, want only session, authid a and authrole r", d)
 		}
@@ -53,10 +55,10 @@ func TestSessionsOfOtherVersionsHaveDetails(t *testing.T) {
 
 // Each kind of meta event has a topic, and the number of arguments that the WAMP specification defines.
 func TestEveryChangeIsTold(t *testing.T) {
-	info := &cluster.SessionInfo{Session: 7, AuthID: "a", AuthRole: "r"}
-	for kind := cluster.SessionJoined; kind < cluster.TestamentDue; kind++ {
-		e := &cluster.MetaEvent{Kind: kind, Session: 7, Info: info, ID: 9, URI: "com.example"}
-		want := map[cluster.MetaKind]int{cluster.SessionJoined: 1, cluster.SessionLeft: 3}[kind]
+	info := &registry.SessionInfo{Session: 7, AuthID: "a", AuthRole: "r"}
+	for kind := control.SessionJoined; kind < control.TestamentDue; kind++ {
+		e := &control.MetaEvent{Kind: kind, Session: 7, Info: info, ID: 9, URI: "com.example"}
+		want := map[control.MetaKind]int{control.SessionJoined: 1, control.SessionLeft: 3}[kind]
 		if want == 0 {
 			want = 2
 		}
@@ -80,8 +82,8 @@ func FuzzArguments(f *testing.F) {
 		}
 		r, err := f(m, newArguments(&session.Session{ID: 1}, procedure, p))
 		if err != nil {
-			if _, ok := err.(*cluster.Error); !ok {
-				t.Fatalf("the error has the type %T, want *cluster.Error: %v", err, err)
+			if _, ok := err.(*registry.Error); !ok {
+				t.Fatalf("the error has the type %T, want *registry.Error: %v", err, err)
 			}
 			return
 		}
@@ -96,40 +98,40 @@ func FuzzArguments(f *testing.F) {
 // empty is a realm without sessions, registrations or subscriptions.
 type empty struct{}
 
-func (empty) Refresh(context.Context)                           {}
-func (empty) WatchRouterOf(wamp.ID) func() bool                 { return func() bool { return true } }
-func (empty) ConfirmChanges(context.Context, wamp.ID)           {}
-func (empty) Session(wamp.ID) (cluster.SessionInfo, bool)       { return cluster.SessionInfo{}, false }
-func (empty) Sessions(func(cluster.SessionInfo) bool)           {}
-func (empty) SendToSession(wamp.ID, []byte) bool                { return false }
-func (empty) Procedures(func(cluster.ProcedureInfo) bool)       {}
-func (empty) MatchSubscriptions(string) []wamp.ID               { return nil }
-func (empty) Subscriptions(func(cluster.SubscriptionInfo) bool) {}
+func (empty) Refresh(context.Context)                            {}
+func (empty) WatchRouterOf(wamp.ID) func() bool                  { return func() bool { return true } }
+func (empty) ConfirmChanges(context.Context, wamp.ID)            {}
+func (empty) Session(wamp.ID) (registry.SessionInfo, bool)       { return registry.SessionInfo{}, false }
+func (empty) Sessions(func(registry.SessionInfo) bool)           {}
+func (empty) SendToSession(wamp.ID, []byte) bool                 { return false }
+func (empty) Procedures(func(registry.ProcedureInfo) bool)       {}
+func (empty) MatchSubscriptions(string) []wamp.ID                { return nil }
+func (empty) Subscriptions(func(registry.SubscriptionInfo) bool) {}
 
-func (empty) Procedure(cluster.Match, string) (cluster.ProcedureInfo, bool) {
-	return cluster.ProcedureInfo{}, false
+func (empty) Procedure(wamp.Match, string) (registry.ProcedureInfo, bool) {
+	return registry.ProcedureInfo{}, false
 }
-func (empty) Registration(wamp.ID) (cluster.ProcedureInfo, bool) {
-	return cluster.ProcedureInfo{}, false
+func (empty) Registration(wamp.ID) (registry.ProcedureInfo, bool) {
+	return registry.ProcedureInfo{}, false
 }
-func (empty) BestMatch(string) (cluster.ProcedureInfo, bool) { return cluster.ProcedureInfo{}, false }
-func (empty) SubscriptionOf(cluster.Match, string) (cluster.SubscriptionInfo, bool) {
-	return cluster.SubscriptionInfo{}, false
+func (empty) BestMatch(string) (registry.ProcedureInfo, bool) { return registry.ProcedureInfo{}, false }
+func (empty) SubscriptionOf(wamp.Match, string) (registry.SubscriptionInfo, bool) {
+	return registry.SubscriptionInfo{}, false
 }
-func (empty) Subscription(wamp.ID) (cluster.SubscriptionInfo, bool) {
-	return cluster.SubscriptionInfo{}, false
+func (empty) Subscription(wamp.ID) (registry.SubscriptionInfo, bool) {
+	return registry.SubscriptionInfo{}, false
 }
 
-func (empty) ProcedureID(match cluster.Match, uri string) wamp.ID {
-	return cluster.RegistrationID("realm1", match, uri)
+func (empty) ProcedureID(match wamp.Match, uri string) wamp.ID {
+	return namehash.RegistrationID("realm1", match, uri)
 }
-func (empty) FindPublicID(public wamp.ID) (wamp.ID, bool)                                 { return public, true }
-func (empty) Activation(wamp.ID) (p cluster.ProcedureInfo, a control.Activation, ok bool) { return }
-func (empty) ServiceOf(cluster.Match, string) string                                      { return "" }
-func (empty) Services() []string                                                          { return nil }
-func (empty) Followers(string) []cluster.ProcedureInfo                                    { return nil }
-func (empty) Lease(control.LeaseRequest, func(control.Leased))                            {}
-func (empty) ReleaseLease(cluster.ProcedureKey, wamp.ID)                                  {}
-func (empty) HandOver(wamp.ID, func(bool))                                                {}
-func (empty) StartSwitchover(control.Switchover, func(control.Switched)) func()           { return nil }
-func (empty) Addressees(string) ([]wampext.Addressee, error)                              { return nil, nil }
+func (empty) FindPublicID(public wamp.ID) (wamp.ID, bool)                                  { return public, true }
+func (empty) Activation(wamp.ID) (p registry.ProcedureInfo, a control.Activation, ok bool) { return }
+func (empty) ServiceOf(wamp.Match, string) string                                          { return "" }
+func (empty) Services() []string                                                           { return nil }
+func (empty) Followers(string) []registry.ProcedureInfo                                    { return nil }
+func (empty) Lease(election.LeaseRequest, func(election.LeaseResult))                      {}
+func (empty) ReleaseLease(registry.ProcedureKey, wamp.ID)                                  {}
+func (empty) HandOver(wamp.ID, func(bool))                                                 {}
+func (empty) StartSwitchover(control.Switchover, func(election.SwitchoverResult)) func()   { return nil }
+func (empty) Addressees(string) ([]wampext.Addressee, error)                               { return nil, nil }

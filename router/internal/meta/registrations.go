@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func registrationDetails(id wamp.ID, created time.Time, uri string, match cluster.Match, invoke cluster.Policy) map[string]any {
+func registrationDetails(id wamp.ID, created time.Time, uri string, match wamp.Match, invoke registry.Policy) map[string]any {
 	return map[string]any{
 		"id": uint64(id), "created": formatTime(created), "uri": uri, "match": match.String(), "invoke": invoke.String(),
 	}
@@ -41,7 +41,7 @@ func (m *Meta) registrationList(a *arguments) (result, error) {
 	}
 	list := newIDsByMatchPolicy()
 	for p := range m.realm.Procedures {
-		if callee == 0 || slices.ContainsFunc(p.Callees, func(c cluster.CalleeInfo) bool { return c.Session == callee }) {
+		if callee == 0 || slices.ContainsFunc(p.Callees, func(c registry.CalleeInfo) bool { return c.Session == callee }) {
 			list.add(p.Match, m.listedID(a, callee, p.PublicID, func(of wamp.ID) wamp.ID { return m.registrationID(of, &p) }))
 		}
 	}
@@ -75,14 +75,14 @@ func (m *Meta) registrationMatch(a *arguments) (result, error) {
 }
 
 // registration looks up the registration whose id is the call's first argument.
-func (m *Meta) registration(a *arguments) (cluster.ProcedureInfo, error) {
+func (m *Meta) registration(a *arguments) (registry.ProcedureInfo, error) {
 	id, err := a.id(0, "registration", true)
 	if err != nil {
-		return cluster.ProcedureInfo{}, err
+		return registry.ProcedureInfo{}, err
 	}
 	p, ok := m.realm.Registration(m.findRegistration(a, id))
 	if !ok {
-		return p, &cluster.Error{URI: wamp.ErrNoSuchRegistration, Message: fmt.Sprintf("the realm has no registration %d", id)}
+		return p, &registry.Error{URI: wamp.ErrNoSuchRegistration, Message: fmt.Sprintf("the realm has no registration %d", id)}
 	}
 	return p, nil
 }
@@ -122,12 +122,12 @@ func (m *Meta) removeCallee(a *arguments) (result, error) {
 		return result{}, err
 	}
 	stayedInReach := m.realm.WatchRouterOf(callee)
-	if !slices.ContainsFunc(p.Callees, func(c cluster.CalleeInfo) bool { return c.Session == callee }) || !m.remove(p.Registration, callee, reason) {
-		return result{}, &cluster.Error{URI: m.notAttachedErrorURI(callee, wamp.ErrNoSuchRegistration), Message: fmt.Sprintf("the session %d is not a callee of %s", callee, p.URI)}
+	if !slices.ContainsFunc(p.Callees, func(c registry.CalleeInfo) bool { return c.Session == callee }) || !m.remove(p.Registration, callee, reason) {
+		return result{}, &registry.Error{URI: m.notAttachedErrorURI(callee, wamp.ErrNoSuchRegistration), Message: fmt.Sprintf("the session %d is not a callee of %s", callee, p.URI)}
 	}
 	return result{}, awaitRemoval(stayedInReach, func() bool {
 		current, _ := m.realm.Registration(p.Registration)
-		return slices.ContainsFunc(current.Callees, func(c cluster.CalleeInfo) bool { return c.Session == callee })
+		return slices.ContainsFunc(current.Callees, func(c registry.CalleeInfo) bool { return c.Session == callee })
 	})
 }
 
@@ -160,7 +160,7 @@ func awaitRemoval(stayedInReach, listed func() bool) error {
 		time.Sleep(removalPollInterval)
 	}
 	if !stayedInReach() {
-		return &cluster.Error{URI: wamp.ErrUnavailable, Message: "the router of the session is out of reach: repeat the call later, or kill the session"}
+		return &registry.Error{URI: wamp.ErrUnavailable, Message: "the router of the session is out of reach: repeat the call later, or kill the session"}
 	}
 	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
@@ -19,14 +18,14 @@ const onServiceActive = "wamp.service.on_active"
 
 // withService adds the namespace and name of a procedure's service to details, which describe the active callee. If uri is
 // the internal key of a service and not a procedure, it clears the fields "uri" and "registration".
-func (m *Meta) withService(details map[string]any, match cluster.Match, uri string) map[string]any {
+func (m *Meta) withService(details map[string]any, match wamp.Match, uri string) map[string]any {
 	id := m.realm.ServiceOf(match, uri)
 	details["namespace"], details["service"], _ = strings.Cut(id, "/")
 	if !strings.Contains(id, "/") {
 		details["namespace"] = ""
 		details["service"] = id
 	}
-	if (cluster.ProcedureKey{URI: uri}).IsService() {
+	if (registry.ProcedureKey{URI: uri}).IsService() {
 		details["uri"] = ""
 		details["registration"] = uint64(0)
 	}
@@ -39,9 +38,9 @@ func (m *Meta) findService(a *arguments, name string) (wamp.ID, error) {
 	found := m.servicesNamed(name)
 	switch len(found) {
 	case 0:
-		return 0, &cluster.Error{URI: wamp.ErrNoSuchRegistration, Message: fmt.Sprintf("the realm has no service %.300q", name)}
+		return 0, &registry.Error{URI: wamp.ErrNoSuchRegistration, Message: fmt.Sprintf("the realm has no service %.300q", name)}
 	case 1:
-		return m.realm.ProcedureID(cluster.Exact, registry.ServiceKey(a.caller.Realm, found[0]).URI), nil
+		return m.realm.ProcedureID(wamp.Exact, registry.ServiceKey(a.caller.Realm, found[0]).URI), nil
 	}
 	return 0, a.ambiguousService()
 }
@@ -57,12 +56,12 @@ func (a *arguments) ambiguousService() error {
 
 // publishElection publishes the result of an election on wamp.service.on_active. If the election was for a service, it also
 // publishes wamp.registration.on_active for each of the service's procedures, and returns true.
-func (m *Meta) publishElection(e *cluster.MetaEvent) (ofService bool) {
+func (m *Meta) publishElection(e *control.MetaEvent) (ofService bool) {
 	if m.broker.HasSubscribers(onServiceActive) {
 		details := m.withService(activeDetails(e.ID, e.URI, e.Match, e.Active), e.Match, e.URI)
 		m.broker.PublishLocal(onServiceActive, wamp.MustPayload(wamp.MessagePack, []any{uint64(e.Session), details}, nil))
 	}
-	service := cluster.ProcedureKey{URI: e.URI}.ServiceID()
+	service := registry.ProcedureKey{URI: e.URI}.ServiceID()
 	if service == "" || !m.broker.HasSubscribers(topics[control.RegistrationActive]) {
 		return service != ""
 	}
@@ -71,7 +70,7 @@ func (m *Meta) publishElection(e *cluster.MetaEvent) (ofService bool) {
 		if !slices.ContainsFunc(p.Callees, func(c registry.CalleeInfo) bool { return c.Session == e.Session }) {
 			active = &control.Activation{Cause: e.Active.Cause}
 		}
-		m.Event(&cluster.MetaEvent{Kind: e.Kind, Realm: e.Realm, Session: active.Session, URI: p.URI, Match: p.Match, ID: p.PublicID, Active: active})
+		m.Event(&control.MetaEvent{Kind: e.Kind, Realm: e.Realm, Session: active.Session, URI: p.URI, Match: p.Match, ID: p.PublicID, Active: active})
 	}
 	return true
 }

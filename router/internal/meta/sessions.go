@@ -4,14 +4,13 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Info returns the description of s that is replicated to all routers (WAMP advanced profile, "Session Meta API").
-func Info(s *session.Session) *cluster.SessionInfo {
+func Info(s *session.Session) *registry.SessionInfo {
 	details := map[string]any{
 		"session": uint64(s.ID), "authid": s.Identity.AuthID, "authrole": s.Identity.Role.Name,
 		"authmethod": s.Identity.Method, "authprovider": s.Identity.Provider, "transport": replicatedTransportDetails(s),
@@ -25,7 +24,7 @@ func Info(s *session.Session) *cluster.SessionInfo {
 	if s.Crossbar() {
 		details["realm"], details["authextra"] = s.Realm, crossbarExtra(s)
 	}
-	return &cluster.SessionInfo{
+	return &registry.SessionInfo{
 		Realm: s.Realm, Session: s.ID, AuthID: s.Identity.AuthID, AuthRole: s.Identity.Role.Name,
 		Details: string(wamp.MustDict(wamp.CBOR, details).Raw),
 	}
@@ -44,7 +43,7 @@ func replicatedTransportDetails(s *session.Session) map[string]any {
 
 // details decodes the session details for wamp.session.get and on_join. It sets transport.peer to the client's address, also
 // for a connection through a proxy.
-func details(info *cluster.SessionInfo) map[string]any {
+func details(info *registry.SessionInfo) map[string]any {
 	d, err := wamp.Dict{Format: wamp.CBOR, Raw: []byte(info.Details)}.Decode()
 	if err != nil || len(d) == 0 { // a router of another version may send no usable details
 		return map[string]any{"session": uint64(info.Session), "authid": info.AuthID, "authrole": info.AuthRole}
@@ -58,7 +57,7 @@ func details(info *cluster.SessionInfo) map[string]any {
 }
 
 // sessions returns the sorted ids of the realm's sessions for which wanted returns true.
-func (m *Meta) sessions(wanted func(*cluster.SessionInfo) bool) []wamp.ID {
+func (m *Meta) sessions(wanted func(*registry.SessionInfo) bool) []wamp.ID {
 	ids := []wamp.ID{}
 	for info := range m.realm.Sessions {
 		if wanted(&info) {
@@ -76,7 +75,7 @@ func (m *Meta) sessionsInRoles(a *arguments) ([]wamp.ID, error) {
 	if err != nil {
 		return nil, err
 	}
-	return m.sessions(func(info *cluster.SessionInfo) bool {
+	return m.sessions(func(info *registry.SessionInfo) bool {
 		return !filter || slices.Contains(roles, info.AuthRole)
 	}), nil
 }
@@ -104,5 +103,5 @@ func (m *Meta) sessionGet(a *arguments) (result, error) {
 }
 
 func noSuchSession(id wamp.ID) error {
-	return &cluster.Error{URI: wamp.ErrNoSuchSession, Message: fmt.Sprintf("the realm has no session %d", id)}
+	return &registry.Error{URI: wamp.ErrNoSuchSession, Message: fmt.Sprintf("the realm has no session %d", id)}
 }

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func subscriptionDetails(id wamp.ID, created time.Time, uri string, match cluster.Match) map[string]any {
+func subscriptionDetails(id wamp.ID, created time.Time, uri string, match wamp.Match) map[string]any {
 	return map[string]any{"id": uint64(id), "created": formatTime(created), "uri": uri, "match": match.String()}
 }
 
@@ -65,10 +65,10 @@ func (m *Meta) subscriptionMatch(a *arguments) (result, error) {
 }
 
 // subscription looks up the subscription whose id is the call's first argument. It fails if there are no subscribers.
-func (m *Meta) subscription(a *arguments) (cluster.SubscriptionInfo, error) {
+func (m *Meta) subscription(a *arguments) (registry.SubscriptionInfo, error) {
 	id, err := a.id(0, "subscription", true)
 	if err != nil {
-		return cluster.SubscriptionInfo{}, err
+		return registry.SubscriptionInfo{}, err
 	}
 	s, ok := m.findSubscription(a, id)
 	if !ok || len(s.Sessions) == 0 {
@@ -78,7 +78,7 @@ func (m *Meta) subscription(a *arguments) (cluster.SubscriptionInfo, error) {
 }
 
 func noSuchSubscription(id wamp.ID) error {
-	return &cluster.Error{URI: wamp.ErrNoSuchSubscription, Message: fmt.Sprintf("the realm has no subscription %d", id)}
+	return &registry.Error{URI: wamp.ErrNoSuchSubscription, Message: fmt.Sprintf("the realm has no subscription %d", id)}
 }
 
 func (m *Meta) subscriptionGet(a *arguments) (result, error) {
@@ -117,13 +117,13 @@ func (m *Meta) removeSubscriber(a *arguments) (result, error) {
 	stayedInReach := m.realm.WatchRouterOf(subscriber)
 	o := command{Do: doUnsubscribe, Match: s.Match, URI: s.Topic, Reason: reason}
 	if !slices.Contains(s.Sessions, subscriber) || !m.realm.SendToSession(subscriber, o.encode()) {
-		return result{}, &cluster.Error{URI: m.notAttachedErrorURI(subscriber, wamp.ErrNoSuchSubscription), Message: fmt.Sprintf("the session %d is not a subscriber of %s", subscriber, s.Topic)}
+		return result{}, &registry.Error{URI: m.notAttachedErrorURI(subscriber, wamp.ErrNoSuchSubscription), Message: fmt.Sprintf("the session %d is not a subscriber of %s", subscriber, s.Topic)}
 	}
 	return result{}, awaitRemoval(stayedInReach, func() bool { return m.hasSubscriber(s, subscriber) })
 }
 
 // removeStream ends the HTTP event stream with this id, which subscribes to s.
-func (m *Meta) removeStream(s cluster.SubscriptionInfo, stream wamp.ID) error {
+func (m *Meta) removeStream(s registry.SubscriptionInfo, stream wamp.ID) error {
 	if err := m.broker.Evict(broker.Eviction{Session: stream}); err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func (m *Meta) removeStream(s cluster.SubscriptionInfo, stream wamp.ID) error {
 	return awaitRemoval(func() bool { return true }, func() bool { return m.hasSubscriber(s, stream) })
 }
 
-func (m *Meta) hasSubscriber(s cluster.SubscriptionInfo, subscriber wamp.ID) bool {
+func (m *Meta) hasSubscriber(s registry.SubscriptionInfo, subscriber wamp.ID) bool {
 	current, _ := m.realm.SubscriptionOf(s.Match, s.Topic)
 	return slices.Contains(current.Sessions, subscriber)
 }

@@ -14,11 +14,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/admin"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/login"
 	"github.com/wamp-operator/wamp-operator/router/internal/outgoing"
 	"github.com/wamp-operator/wamp-operator/router/internal/realms"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
@@ -46,7 +46,7 @@ type Collector struct {
 
 	// hasOwnTrafficSeries records, for the procedures of services with many procedures, whether the last scrape reported
 	// each one's spec.traffic metrics separately, and not in the service's sum.
-	hasOwnTrafficSeries atomic.Pointer[map[cluster.ProcedureKey]bool]
+	hasOwnTrafficSeries atomic.Pointer[map[registry.ProcedureKey]bool]
 }
 
 func describe(name, help string, labels ...string) *prometheus.Desc {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/outgoing"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
 var (
@@ -44,6 +44,6 @@ func (col *Collector) collectOutgoing(out *sink) {
 	}
 }
 
-func compareKeys(a, b cluster.ProcedureKey) int {
+func compareKeys(a, b registry.ProcedureKey) int {
 	return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/realms"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
@@ -52,7 +51,7 @@ func (col *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 	var declared []declaredProcedure
 	for _, realm := range out.realms {
 		for f := range realm.Dealer.Figures {
-			declared = append(declared, declaredProcedure{realm: realm, key: cluster.ProcedureKey{Realm: realm.Name, Match: f.Match, URI: f.URI}, stats: f})
+			declared = append(declared, declaredProcedure{realm: realm, key: registry.ProcedureKey{Realm: realm.Name, Match: f.Match, URI: f.URI}, stats: f})
 		}
 	}
 	slices.SortFunc(declared, func(a, b declaredProcedure) int { return compareKeys(a.key, b.key) })
@@ -106,7 +105,7 @@ func collectZeroCounters(all []unseenOutcomes) {
 
 type declaredProcedure struct {
 	realm *realms.Realm
-	key   cluster.ProcedureKey
+	key   registry.ProcedureKey
 	stats *dealer.Figures
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
 var trafficLabels = []string{"realm", "wamp_service", "procedure", "match", "instances"}
@@ -81,7 +81,7 @@ type largeService struct {
 // calledProcedure is a procedure that has had calls, in a service with too many procedures to report each one's spec.traffic
 // series from the start.
 type calledProcedure struct {
-	key     cluster.ProcedureKey
+	key     registry.ProcedureKey
 	figures *dealer.Figures
 	counts  iter.Seq2[string, *dealer.ServedCounts]
 	service *largeService
@@ -134,11 +134,11 @@ func (col *Collector) collectTraffic(out *sink, declared []declaredProcedure) (f
 // first, because moving their calls into the sum would look like new calls. Procedures in the sum stay there, or its
 // counters would fall.
 func (col *Collector) collectCalledProcedures(out *sink, called []calledProcedure) {
-	var before map[cluster.ProcedureKey]bool
+	var before map[registry.ProcedureKey]bool
 	if last := col.hasOwnTrafficSeries.Load(); last != nil {
 		before = *last
 	}
-	now := map[cluster.ProcedureKey]bool{}
+	now := map[registry.ProcedureKey]bool{}
 	for _, hadSeries := range []bool{true, false} {
 		for _, p := range called {
 			own, known := before[p.key]

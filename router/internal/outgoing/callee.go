@@ -11,6 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -26,7 +27,7 @@ const (
 // callee is a built-in callee that forwards the calls of one procedure to an HTTP service, with a goroutine for each call.
 type callee struct {
 	cfg      *ServicesConfig
-	key      cluster.ProcedureKey
+	key      registry.ProcedureKey
 	spec     atomic.Pointer[serviceSpec]
 	node     *cluster.Node
 	session  wamp.ID
@@ -47,7 +48,7 @@ type callee struct {
 	conn     conn
 }
 
-func newCallee(ctx context.Context, cfg *ServicesConfig, key cluster.ProcedureKey, spec *serviceSpec) *callee {
+func newCallee(ctx context.Context, cfg *ServicesConfig, key registry.ProcedureKey, spec *serviceSpec) *callee {
 	c := &callee{cfg: cfg, key: key, ctx: ctx, unregistered: make(chan wamp.Payload, 1), log: cfg.Logger.With("realm", key.Realm, "procedure", key.URI)}
 	c.spec.Store(spec)
 	c.registrationCtx, c.unregister = context.WithCancel(ctx)
@@ -118,7 +119,7 @@ func (c *callee) invoke(m *wamp.Message) error {
 	}
 	size := 2 * call.size() // for the copy of the call, and for the HTTP request's body
 	if c.cfg.Memory.Take(size) != nil {
-		return &cluster.Error{URI: wamp.ErrUnavailable, Message: "the router has no memory for the request (limits.memory)"}
+		return &registry.Error{URI: wamp.ErrUnavailable, Message: "the router has no memory for the request (limits.memory)"}
 	}
 	call = call.clone()
 	id := m.Request

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -38,7 +38,7 @@ func (h *hooks) link(others ...*hooks) (members []*registry.Member) {
 
 func (h *hooks) publishIDs(text string, ids ...wamp.ID) {
 	for _, id := range ids {
-		h.Exporter("realm")(&cluster.Event{Topic: "a", Publication: id, Payload: wamp.MustPayload(wamp.CBOR, []any{text}, nil)})
+		h.Exporter("realm")(&events.Event{Topic: "a", Publication: id, Payload: wamp.MustPayload(wamp.CBOR, []any{text}, nil)})
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/config"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -18,7 +18,7 @@ type Plan struct {
 	Problems []string
 
 	webhooks map[webhookKey]*webhookSpec
-	services map[cluster.ProcedureKey]*serviceSpec
+	services map[registry.ProcedureKey]*serviceSpec
 }
 
 type webhookKey struct{ realm, name string }
@@ -33,7 +33,7 @@ type webhookSpec struct {
 
 type serviceSpec struct {
 	target
-	invoke               cluster.Policy
+	invoke               registry.Policy
 	format               format
 	idempotent           bool
 	retries, maxResponse int
@@ -51,7 +51,7 @@ type target struct {
 // Compile returns the Plan for docs, which must be validated. If a target is unusable, for example because a Secret is
 // missing, a webhook still queues its events, but an HTTP service is left out.
 func Compile(docs *config.Documents) *Plan {
-	p := &Plan{webhooks: map[webhookKey]*webhookSpec{}, services: map[cluster.ProcedureKey]*serviceSpec{}}
+	p := &Plan{webhooks: map[webhookKey]*webhookSpec{}, services: map[registry.ProcedureKey]*serviceSpec{}}
 	served := map[string]*v1alpha1.WampRealm{}
 	for _, realm := range docs.Realms {
 		served[realm.Spec.Realm] = realm
@@ -85,9 +85,9 @@ func (p *Plan) addService(docs *config.Documents, namespace string, from *v1alph
 	if from.HTTP.Format == v1alpha1.FormatRequest {
 		spec.format = requestFormat{crossbar: dialect == v1alpha1.DialectCrossbar}
 	}
-	spec.invoke, _ = cluster.ParsePolicy(string(from.Invoke))
-	match, _ := cluster.ParseMatch(string(from.Match))
-	p.services[cluster.ProcedureKey{Realm: from.Realm, Match: match, URI: from.URI}] = spec
+	spec.invoke, _ = registry.ParsePolicy(string(from.Invoke))
+	match, _ := wamp.ParseMatch(string(from.Match))
+	p.services[registry.ProcedureKey{Realm: from.Realm, Match: match, URI: from.URI}] = spec
 }
 
 func (t *target) compile(docs *config.Documents, namespace string, from *v1alpha1.HTTPTarget) (err error) {

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/loglimit"
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -60,7 +60,7 @@ func newWebhook(client *Client, memory *budget.Budget, log *slog.Logger) *webhoo
 }
 
 // offer queues an event if its topic matches and there is room. It never blocks.
-func (w *webhook) offer(e *cluster.Event) {
+func (w *webhook) offer(e *events.Event) {
 	spec := w.spec.Load()
 	if !pattern.Matches(spec.match, spec.uri, e.Topic) {
 		return

@@ -11,6 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -44,14 +45,14 @@ type Services struct {
 	wg     sync.WaitGroup
 
 	mu       sync.Mutex
-	declared map[cluster.ProcedureKey]*callee
+	declared map[registry.ProcedureKey]*callee
 	running  map[wamp.ID]*dealer.Client // keyed by session ID; includes unregistered callees with open calls
 	stopped  bool
 }
 
 // NewServices returns a Services without callees. Apply adds them.
 func NewServices(cfg ServicesConfig) *Services {
-	s := &Services{cfg: cfg, declared: map[cluster.ProcedureKey]*callee{}, running: map[wamp.ID]*dealer.Client{}}
+	s := &Services{cfg: cfg, declared: map[registry.ProcedureKey]*callee{}, running: map[wamp.ID]*dealer.Client{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s
 }
@@ -65,7 +66,7 @@ func (s *Services) Apply(p *Plan) {
 	}
 }
 
-func (s *Services) replace(specs map[cluster.ProcedureKey]*serviceSpec) {
+func (s *Services) replace(specs map[registry.ProcedureKey]*serviceSpec) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.stopped {
@@ -108,10 +109,10 @@ func (s *Services) Callee(session wamp.ID) *dealer.Client {
 }
 
 // Requests maps each procedure to its numbers of HTTP requests, including retries, by result.
-func (s *Services) Requests() map[cluster.ProcedureKey]map[string]uint64 {
+func (s *Services) Requests() map[registry.ProcedureKey]map[string]uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	all := make(map[cluster.ProcedureKey]map[string]uint64, len(s.declared))
+	all := make(map[registry.ProcedureKey]map[string]uint64, len(s.declared))
 	for key, c := range s.declared {
 		all[key] = c.requests.byResult()
 	}

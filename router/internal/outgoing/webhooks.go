@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 )
 
 const (
@@ -70,14 +70,14 @@ func (ws *Webhooks) Apply(p *Plan) {
 
 // Exporter returns the function that queues an event for the present webhooks of a realm, or nil if the
 // realm has none. That function never blocks.
-func (ws *Webhooks) Exporter(realm string) func(*cluster.Event) {
+func (ws *Webhooks) Exporter(realm string) func(*events.Event) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	ofRealm := ws.byRealm[realm]
 	if ofRealm == nil {
 		return nil
 	}
-	return func(e *cluster.Event) {
+	return func(e *events.Event) {
 		for _, w := range ofRealm {
 			w.offer(e)
 		}

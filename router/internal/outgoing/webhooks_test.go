@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -74,7 +74,7 @@ func (h *hooks) declare(concurrency int, topics ...string) {
 // publish publishes events with the ids 1 to n.
 func (h *hooks) publish(topic string, n int, args ...any) {
 	for i := range n {
-		h.Exporter("realm")(&cluster.Event{Topic: topic, Publication: wamp.ID(i + 1), Payload: wamp.MustPayload(wamp.JSON, args, nil)})
+		h.Exporter("realm")(&events.Event{Topic: topic, Publication: wamp.ID(i + 1), Payload: wamp.MustPayload(wamp.JSON, args, nil)})
 	}
 }
 

@@ -9,27 +9,26 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Declarations converts WampProcedures to the settings that package cluster routes by, under the given partition policy.
-func Declarations(procedures []*v1alpha1.WampProcedure, policy v1alpha1.PartitionPolicy) (map[cluster.ProcedureKey]cluster.Declaration, error) {
-	declared := make(map[cluster.ProcedureKey]cluster.Declaration, len(procedures))
+func Declarations(procedures []*v1alpha1.WampProcedure, policy v1alpha1.PartitionPolicy) (map[registry.ProcedureKey]registry.Declaration, error) {
+	declared := make(map[registry.ProcedureKey]registry.Declaration, len(procedures))
 	rules := map[*v1alpha1.Traffic]*registry.Traffic{} // the procedures of a service share one set of traffic rules
 	for _, p := range procedures {
-		invoke, err := cluster.ParsePolicy(string(p.Spec.Invoke))
+		invoke, err := registry.ParsePolicy(string(p.Spec.Invoke))
 		if err != nil {
 			return nil, err
 		}
-		match, err := cluster.ParseMatch(string(p.Spec.Match))
+		match, err := wamp.ParseMatch(string(p.Spec.Match))
 		if err != nil {
 			return nil, err
 		}
-		key := cluster.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI}
-		d := cluster.Declaration{
+		key := registry.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI}
+		d := registry.Declaration{
 			Invoke: invoke, Override: p.Spec.Enforcement == v1alpha1.EnforceOverride,
 			LocalRotation: p.Spec.Rotation == v1alpha1.RotationReplica, Idempotent: p.Spec.Idempotent,
 		}
@@ -42,10 +41,10 @@ func Declarations(procedures []*v1alpha1.WampProcedure, policy v1alpha1.Partitio
 		}
 		d.Traffic = rules[p.Spec.Traffic]
 		if p.Spec.HTTP != nil && p.Spec.Selection == nil {
-			d.Selection = cluster.LocalFirst // every router can call the HTTP service itself
+			d.Selection = registry.LocalFirst // every router can call the HTTP service itself
 		}
 		if o := p.Spec.OutlierDetection; o != nil {
-			d.Outliers = &cluster.OutlierDetection{
+			d.Outliers = &registry.OutlierDetection{
 				Failures: int(*o.ConsecutiveFailures), Base: o.BaseEjectionTime.Duration, Most: o.MaxEjectionTime.Duration,
 			}
 		}
@@ -62,20 +61,20 @@ func Declarations(procedures []*v1alpha1.WampProcedure, policy v1alpha1.Partitio
 }
 
 // selection converts spec.selection, which chooses a callee where the invocation policy leaves a choice. s may be nil.
-func selection(s *v1alpha1.CalleeSelection) (cluster.Selection, cluster.KeySource) {
+func selection(s *v1alpha1.CalleeSelection) (registry.Selection, registry.KeySource) {
 	switch {
 	case s == nil:
-		return cluster.ByPolicy, cluster.KeySource{}
+		return registry.ByPolicy, registry.KeySource{}
 	case s.By == v1alpha1.SelectLocalFirst:
-		return cluster.LocalFirst, cluster.KeySource{}
+		return registry.LocalFirst, registry.KeySource{}
 	case s.By == v1alpha1.SelectLeastBusy:
-		return cluster.LeastBusy, cluster.KeySource{}
+		return registry.LeastBusy, registry.KeySource{}
 	case s.Key == nil:
-		return cluster.ByKey, cluster.KeySource{}
+		return registry.ByKey, registry.KeySource{}
 	case s.Key.Argument != nil:
-		return cluster.ByKey, cluster.KeySource{Argument: int(*s.Key.Argument) + 1}
+		return registry.ByKey, registry.KeySource{Argument: int(*s.Key.Argument) + 1}
 	}
-	return cluster.ByKey, cluster.KeySource{Keyword: s.Key.Keyword}
+	return registry.ByKey, registry.KeySource{Keyword: s.Key.Keyword}
 }
 
 func historyRules(history []v1alpha1.EventHistory) []broker.HistoryRule {
@@ -100,8 +99,8 @@ func (st *Set) concurrencies(procedures []*v1alpha1.WampProcedure) map[string]ma
 			in = map[wamp.ID]int{}
 			all[p.Spec.Realm] = in
 		}
-		match, _ := cluster.ParseMatch(string(p.Spec.Match))
-		in[st.Node.ProcedureID(cluster.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI})] = int(*p.Spec.Concurrency)
+		match, _ := wamp.ParseMatch(string(p.Spec.Match))
+		in[st.Node.ProcedureID(registry.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI})] = int(*p.Spec.Concurrency)
 	}
 	return all
 }
@@ -139,7 +138,7 @@ func failover(spec *v1alpha1.WampProcedureSpec, policy v1alpha1.PartitionPolicy)
 func measuredProcedures(procedures []effectiveProcedure) map[string][]dealer.Declared {
 	all := map[string][]dealer.Declared{}
 	for _, p := range procedures {
-		match, _ := cluster.ParseMatch(string(p.Spec.Match))
+		match, _ := wamp.ParseMatch(string(p.Spec.Match))
 		d := dealer.Declared{Match: match, URI: p.Spec.URI, Covers: p.isServicePattern}
 		if p.Spec.LatencyTarget != nil {
 			d.Target = p.Spec.LatencyTarget.Duration

@@ -4,7 +4,9 @@ import (
 	"maps"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
 // declaredElections holds the election of a declared procedure, and for a pattern that of the procedures which it selects.
@@ -13,10 +15,10 @@ type declaredElections struct {
 }
 
 // realmElections holds the elections of a realm's declared procedures.
-type realmElections map[cluster.ProcedureKey]declaredElections
+type realmElections map[registry.ProcedureKey]declaredElections
 
 // applyElections updates the callees of each realm in which a procedure has joined or left an election.
-func (st *Set) applyElections(declared map[cluster.ProcedureKey]cluster.Declaration) {
+func (st *Set) applyElections(declared map[registry.ProcedureKey]registry.Declaration) {
 	byRealm := map[string]realmElections{}
 	for key, d := range declared {
 		if byRealm[key.Realm] == nil {
@@ -36,7 +38,7 @@ func (st *Set) applyElections(declared map[cluster.ProcedureKey]cluster.Declarat
 }
 
 // noteElection passes a change of the active callee to the realm's dealer. It ignores other meta events.
-func (st *Set) noteElection(in *Realm, e *cluster.MetaEvent) {
+func (st *Set) noteElection(in *Realm, e *control.MetaEvent) {
 	if e.Active == nil {
 		return
 	}
@@ -44,5 +46,5 @@ func (st *Set) noteElection(in *Realm, e *cluster.MetaEvent) {
 	if e.Elected && e.Active.Term != 0 {
 		_, winner, _, _ = st.Session(e.Session)
 	}
-	in.Dealer.SetElected(cluster.ProcedureKey{Realm: e.Realm, Match: e.Match, URI: e.URI}, winner)
+	in.Dealer.SetElected(registry.ProcedureKey{Realm: e.Realm, Match: e.Match, URI: e.URI}, winner)
 }

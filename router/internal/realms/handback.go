@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/departure"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -62,7 +62,7 @@ func (h *handler) receiveWaitTimes() {
 	if _, listed := h.realm.Cluster.Session(s.predecessor); listed {
 		h.realm.Cluster.Refresh(h.session.Context())
 	}
-	h.set.moveRecordRealm(h.realm, callWaitTimeRecords).SessionsOf(moveRecordKey(h.session.ID), func(mark *cluster.SessionInfo) bool {
+	h.set.moveRecordRealm(h.realm, callWaitTimeRecords).SessionsOf(moveRecordKey(h.session.ID), func(mark *registry.SessionInfo) bool {
 		var err error
 		s.callWaitTimes, err = departure.DecodeAges([]byte(mark.Details), time.Now())
 		if err != nil {

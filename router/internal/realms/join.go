@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/admin"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -90,7 +90,7 @@ func (st *Set) admitSession(s *session.Session, in *Realm, identity auth.Identit
 // skips anonymous sessions, whatever authid an authenticator gave them. It also skips the session at a stopping router that
 // the new session replaces, but counts any earlier replacement of that session.
 func (st *Set) sessionsElsewhere(in *Realm, authID string, limit int, succeeds *sessionReplacement) (n int) {
-	count := func(info *cluster.SessionInfo) bool {
+	count := func(info *registry.SessionInfo) bool {
 		succeeded := succeeds != nil && info.Session == succeeds.predecessor
 		if info.Replica != st.Replica && !succeeded && methodOf(info) != auth.Anonymous {
 			n++
@@ -105,7 +105,7 @@ func (st *Set) sessionsElsewhere(in *Realm, authID string, limit int, succeeds *
 	return n
 }
 
-func methodOf(info *cluster.SessionInfo) string {
+func methodOf(info *registry.SessionInfo) string {
 	details, _ := wamp.Dict{Format: wamp.CBOR, Raw: []byte(info.Details)}.Decode()
 	method, _ := details["authmethod"].(string)
 	return method

@@ -8,7 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -154,7 +154,7 @@ func (st *Set) killCandidates(in *Realm, kill broker.Eviction) []*handler {
 	case kill.Session != 0:
 		ids = append(ids, kill.Session)
 	case kill.AuthID != "":
-		in.Cluster.SessionsOf(kill.AuthID, func(info *cluster.SessionInfo) bool {
+		in.Cluster.SessionsOf(kill.AuthID, func(info *registry.SessionInfo) bool {
 			ids = append(ids, info.Session)
 			return true
 		})

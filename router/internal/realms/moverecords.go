@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -49,14 +50,14 @@ func (h *handler) publishMoveRecord(kind moveRecordKind, key string) (remove fun
 // returned function removes the record.
 func (h *handler) publishMoveRecordWithDetails(kind moveRecordKind, key string, details []byte) (remove func()) {
 	id := wamp.RandomID()
-	h.set.moveRecordRealm(h.realm, kind).Joined(&cluster.SessionInfo{Session: id, AuthID: key, AuthRole: moveRecordKey(h.session.ID), Details: string(details)})
+	h.set.moveRecordRealm(h.realm, kind).Joined(&registry.SessionInfo{Session: id, AuthID: key, AuthRole: moveRecordKey(h.session.ID), Details: string(details)})
 	return func() { h.set.Node.CloseSession(id) }
 }
 
 // sessionsWithMoveRecord returns the IDs of the sessions, at any router, that have published a record of the given kind and
 // key while their client moves between routers.
 func (st *Set) sessionsWithMoveRecord(in *Realm, kind moveRecordKind, key string) (sessions []wamp.ID) {
-	st.moveRecordRealm(in, kind).SessionsOf(key, func(mark *cluster.SessionInfo) bool {
+	st.moveRecordRealm(in, kind).SessionsOf(key, func(mark *registry.SessionInfo) bool {
 		if id, err := strconv.ParseUint(mark.AuthRole, 10, 64); err == nil {
 			sessions = append(sessions, wamp.ID(id))
 		}

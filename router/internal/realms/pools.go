@@ -4,12 +4,12 @@ import (
 	"reflect"
 
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
 // realmOverloadSettings maps the declared procedures of one realm to their overload settings, such as spec.queue. It omits procedures
 // without any.
-type realmOverloadSettings map[cluster.ProcedureKey]declaredOverloadSettings
+type realmOverloadSettings map[registry.ProcedureKey]declaredOverloadSettings
 
 // declaredOverloadSettings holds the overload settings of a declared procedure and, for a service's pattern, the settings of the
 // procedures that match it.
@@ -18,7 +18,7 @@ type declaredOverloadSettings struct {
 }
 
 // applyOverloadSettings applies changed overload settings, such as spec.queue, to the callees of the affected realms.
-func (st *Set) applyOverloadSettings(declared map[cluster.ProcedureKey]cluster.Declaration) {
+func (st *Set) applyOverloadSettings(declared map[registry.ProcedureKey]registry.Declaration) {
 	byRealm := map[string]realmOverloadSettings{}
 	for key, d := range declared {
 		pool := declaredOverloadSettings{own: d.Pool}

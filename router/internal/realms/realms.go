@@ -17,6 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/meta"
@@ -76,7 +77,7 @@ type Config struct {
 	Services  *outgoing.Services
 	Tracer    *tracing.Tracer // nil if tracing is off
 	// Exporter returns the function that passes the events of a realm to its webhooks, or nil.
-	Exporter func(realm string) func(*cluster.Event)
+	Exporter func(realm string) func(*events.Event)
 }
 
 // Set holds the realms and the sessions of a router.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -23,7 +23,7 @@ func (st *Set) RefusedRegistrations() (all []v1alpha1.RouterRefusedRegistration)
 	all = all[:min(len(all), maxRefusedRegistrations)]
 	for i := range all {
 		match, _ := wamp.ParseMatch(string(all[i].Match))
-		declared := st.Node.Declaration(cluster.ProcedureKey{Realm: all[i].Realm, Match: match, URI: all[i].URI})
+		declared := st.Node.Declaration(registry.ProcedureKey{Realm: all[i].Realm, Match: match, URI: all[i].URI})
 		if declared != nil {
 			all[i].Service = declared.Service
 		}

@@ -7,15 +7,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/meta"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Declare applies the settings of declared procedures to the cluster node and to the callees of this router.
-func (st *Set) Declare(declared map[cluster.ProcedureKey]cluster.Declaration) {
+func (st *Set) Declare(declared map[registry.ProcedureKey]registry.Declaration) {
 	st.Node.SetDeclared(declared)
 	st.declareLivenessLimits(declared)
 	st.applyOverloadSettings(declared)

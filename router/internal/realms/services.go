@@ -5,8 +5,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 	"github.com/wamp-operator/wamp-operator/internal/rules/services"
 	"github.com/wamp-operator/wamp-operator/router/config"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // effectiveProcedure is a declared procedure or pattern with its effective settings, including those inherited from its
@@ -63,7 +63,7 @@ func proceduresOf(all []effectiveProcedure) []*v1alpha1.WampProcedure {
 
 // DeclarationsOf converts the WampProcedures and WampServices of docs to the settings that package cluster routes by, under the
 // given partition policy.
-func DeclarationsOf(docs *config.Documents, policy v1alpha1.PartitionPolicy) (map[cluster.ProcedureKey]cluster.Declaration, error) {
+func DeclarationsOf(docs *config.Documents, policy v1alpha1.PartitionPolicy) (map[registry.ProcedureKey]registry.Declaration, error) {
 	all := effectiveProcedures(docs)
 	declared, err := Declarations(proceduresOf(all), policy)
 	if err != nil {
@@ -88,8 +88,8 @@ func DeclarationsOf(docs *config.Documents, policy v1alpha1.PartitionPolicy) (ma
 			continue
 		}
 		// This cannot fail: the call of Declarations above has already validated spec.match.
-		match, _ := cluster.ParseMatch(string(p.Spec.Match))
-		key := cluster.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI}
+		match, _ := wamp.ParseMatch(string(p.Spec.Match))
+		key := registry.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI}
 		d := declared[key]
 		d.Service = p.service.ID()
 		d.Refined = p.overridesService
@@ -107,7 +107,7 @@ func DeclarationsOf(docs *config.Documents, policy v1alpha1.PartitionPolicy) (ma
 	}
 	for realm, declarations := range callsettings.Declarations(docs.Services, docs.Procedures) {
 		for _, forCalls := range declarations {
-			key := cluster.ProcedureKey{Realm: realm, Match: forCalls.Match, URI: forCalls.URI}
+			key := registry.ProcedureKey{Realm: realm, Match: forCalls.Match, URI: forCalls.URI}
 			d := declared[key]
 			d.ForCalls = forCalls
 			declared[key] = d
@@ -125,18 +125,18 @@ func DeclarationsOf(docs *config.Documents, policy v1alpha1.PartitionPolicy) (ma
 	return declared, nil
 }
 
-// serviceDeclaration returns the cluster.Declaration for a WampService as a whole, with the settings in spec.
-func serviceDeclaration(service *v1alpha1.WampService, spec *v1alpha1.WampProcedureSpec, policy v1alpha1.PartitionPolicy) (*cluster.Declaration, error) {
+// serviceDeclaration returns the registry.Declaration for a WampService as a whole, with the settings in spec.
+func serviceDeclaration(service *v1alpha1.WampService, spec *v1alpha1.WampProcedureSpec, policy v1alpha1.PartitionPolicy) (*registry.Declaration, error) {
 	procedure := &v1alpha1.WampProcedure{Spec: *spec}
 	procedure.Spec.Match = v1alpha1.MatchExact
 	one, err := Declarations([]*v1alpha1.WampProcedure{procedure}, policy)
-	d := one[cluster.ProcedureKey{Realm: spec.Realm, URI: spec.URI}]
+	d := one[registry.ProcedureKey{Realm: spec.Realm, URI: spec.URI}]
 	d.Service = service.ID()
 	return &d, err
 }
 
 // IsOptional reports whether a procedure is optional in its WampService, so that an instance may take over without
 // registering it.
-func (st *Set) IsOptional(key cluster.ProcedureKey) bool {
+func (st *Set) IsOptional(key registry.ProcedureKey) bool {
 	return st.services.Load().Optional(key.Realm, v1alpha1.MatchPolicy(key.Match.String()), key.URI)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/loglimit"
 	"github.com/wamp-operator/wamp-operator/internal/netio/liveness"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -24,10 +24,10 @@ type calleeLiveness struct {
 
 // declareLivenessLimits applies failover.unreachableAfter and failover.unresponsiveAfter of the declared procedures, also to
 // callees that are already registered. Without unresponsiveAfter, a callee of first or last gives way to its standbys.
-func (st *Set) declareLivenessLimits(declared map[cluster.ProcedureKey]cluster.Declaration) {
+func (st *Set) declareLivenessLimits(declared map[registry.ProcedureKey]registry.Declaration) {
 	limits := map[wamp.ID]liveness.Limits{}
 	for key, d := range declared {
-		limit := liveness.Limits{Probed: d.Invoke == cluster.First || d.Invoke == cluster.Last}
+		limit := liveness.Limits{Probed: d.Invoke == registry.First || d.Invoke == registry.Last}
 		if f := d.Failover; f != nil {
 			limit.Unreachable = f.UnreachableAfter
 			limit.Unresponsive = f.UnresponsiveAfter

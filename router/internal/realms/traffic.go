@@ -2,7 +2,6 @@ package realms
 
 import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -45,8 +44,8 @@ func (st *Set) countTraffic(procedures []effectiveProcedure) {
 		if byRealm[p.Spec.Realm] == nil {
 			byRealm[p.Spec.Realm] = map[wamp.ID]*registry.Traffic{}
 		}
-		match, _ := cluster.ParseMatch(string(p.Spec.Match))
-		byRealm[p.Spec.Realm][st.Node.ProcedureID(cluster.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI})] = rules
+		match, _ := wamp.ParseMatch(string(p.Spec.Match))
+		byRealm[p.Spec.Realm][st.Node.ProcedureID(registry.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI})] = rules
 	}
 	for realm := range st.All {
 		if realm.Dealer.SetTraffic(byRealm[realm.Name]) {

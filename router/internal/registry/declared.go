@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Declaration holds the settings that a WampProcedure or WampService declares for a procedure.
@@ -160,7 +161,7 @@ func newTimeouts(declared map[ProcedureKey]*Declaration) map[string]*RealmTimeou
 			continue
 		}
 		r.Declared[k] = d.Timeout
-		if k.Match != Exact {
+		if k.Match != wamp.Exact {
 			r.Patterns.Add(k.Match, k.URI, d.Timeout)
 		}
 	}

@@ -3,15 +3,17 @@ package registry
 import (
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // If several declarations match a URI, the longest hold applies.
 func TestLongestHoldCounts(t *testing.T) {
 	declared := map[ProcedureKey]*Declaration{
-		{Realm: "r", URI: "a.b"}:                  {Hold: time.Second},
-		{Realm: "r", Match: Prefix, URI: "a."}:    {Hold: 3 * time.Second},
-		{Realm: "r", Match: Wildcard, URI: "a."}:  {Hold: 2 * time.Second},
-		{Realm: "r", Match: Prefix, URI: "a.b.c"}: {},
+		{Realm: "r", URI: "a.b"}:                       {Hold: time.Second},
+		{Realm: "r", Match: wamp.Prefix, URI: "a."}:    {Hold: 3 * time.Second},
+		{Realm: "r", Match: wamp.Wildcard, URI: "a."}:  {Hold: 2 * time.Second},
+		{Realm: "r", Match: wamp.Prefix, URI: "a.b.c"}: {},
 	}
 	h := NewCallLimits(declared)
 	for uri, want := range map[string]time.Duration{"a.b": 3 * time.Second, "a.b.c": 3 * time.Second, "b.a": 0} {

@@ -9,7 +9,7 @@ import (
 // SubscriptionInfo describes a topic or pattern that has subscribers in the cluster.
 type SubscriptionInfo struct {
 	Topic    string
-	Match    Match
+	Match    wamp.Match
 	ID       wamp.ID
 	Created  time.Time // when the oldest current subscriber subscribed
 	Sessions []wamp.ID // in the order in which they subscribed
@@ -33,7 +33,7 @@ type SessionInfo struct {
 // ProcedureKey identifies a procedure in the cluster.
 type ProcedureKey struct {
 	Realm string
-	Match Match
+	Match wamp.Match
 	URI   string
 }
 

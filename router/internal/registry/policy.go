@@ -1,10 +1,6 @@
 package registry
 
-import (
-	"fmt"
-
-	"github.com/wamp-operator/wamp-operator/router/wamp"
-)
+import "fmt"
 
 // Policy is the invocation policy of a shared registration (WAMP advanced profile, "Shared
 // Registration").
@@ -41,19 +37,6 @@ func ParsePolicy(s string) (Policy, error) {
 	}
 	return 0, fmt.Errorf("invoke %q is not a policy: use single, roundrobin, random, first or last", s)
 }
-
-// Match is how the URI of a registration or subscription is matched.
-type Match = wamp.Match
-
-// The values of Match.
-const (
-	Exact    = wamp.Exact
-	Prefix   = wamp.Prefix
-	Wildcard = wamp.Wildcard
-)
-
-// ParseMatch parses the option `match`. An empty value is Exact.
-func ParseMatch(s string) (Match, error) { return wamp.ParseMatch(s) }
 
 // RegistrationFlags are the options of a registration that the caller's replica must know.
 type RegistrationFlags uint8

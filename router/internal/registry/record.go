@@ -39,7 +39,7 @@ type RecordKey struct {
 	Kind    RecordKind
 	Realm   string
 	URI     string
-	Match   Match
+	Match   wamp.Match
 	Session wamp.ID
 }
 

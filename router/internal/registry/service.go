@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // The active instance of a service is elected in the callee list of an internal pseudo-procedure, which clients can neither
@@ -289,7 +290,7 @@ func (i servicePatternIndex) find(key ProcedureKey) servicePattern {
 		return servicePattern{}
 	}
 	found, ok := index.Best(key.URI)
-	if !ok || found.pattern.Match != Prefix && key.Match != Exact {
+	if !ok || found.pattern.Match != wamp.Prefix && key.Match != wamp.Exact {
 		return servicePattern{}
 	}
 	return found

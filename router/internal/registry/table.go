@@ -137,7 +137,7 @@ func (t *Table) FindOrAdd(key ProcedureKey) *Procedure {
 	t.Procedures.Set(id, p)
 	t.ProcedureCount.Add(1)
 	t.indexIfDeclared(p)
-	if key.Match != Exact {
+	if key.Match != wamp.Exact {
 		t.patternsOf(key.Realm).Add(key.Match, key.URI, p)
 	}
 	return p
@@ -216,7 +216,7 @@ func (t *Table) publish(p *Procedure, v *CalleeList) {
 		t.Procedures.Delete(p.ID)
 		t.Release(p.ID)
 		t.ProcedureCount.Add(-1)
-		if p.Key.Match != Exact {
+		if p.Key.Match != wamp.Exact {
 			t.patternsOf(p.Key.Realm).Remove(p.Key.Match, p.Key.URI)
 		}
 	}

@@ -28,7 +28,7 @@ type topics struct {
 type Topic struct {
 	Realm string
 	URI   string
-	Match Match
+	Match wamp.Match
 	// ID is the subscription id that clients see, taken from the first subscription to the topic that this replica learned
 	// of. It is unique among topics.
 	ID wamp.ID
@@ -118,7 +118,7 @@ func (tp *topics) add(k RecordKey, id wamp.ID) *Topic {
 	t := &Topic{Realm: k.Realm, URI: k.URI, Match: k.Match, ID: id, table: tp}
 	tp.byName.Set(k.Procedure(), t)
 	tp.ByID.Set(id, t)
-	if k.Match != Exact {
+	if k.Match != wamp.Exact {
 		tp.patternCount.Add(1)
 		tp.patternsOf(k.Realm).Add(k.Match, k.URI, t)
 	}
@@ -187,14 +187,14 @@ func (tp *topics) RemoveSubscriber(t *Topic, subscriber Subscriber) (last bool) 
 	t.mu.Unlock()
 	if last {
 		_, listed := tp.byName.Take(ProcedureKey{Realm: t.Realm, Match: t.Match, URI: t.URI})
-		if listed && t.Match != Exact {
+		if listed && t.Match != wamp.Exact {
 			tp.patternCount.Add(-1)
 		}
 		tp.ByID.Delete(t.ID)
 		for _, id := range t.otherIDs {
 			tp.ByID.Delete(id)
 		}
-		if t.Match != Exact {
+		if t.Match != wamp.Exact {
 			tp.patternsOf(t.Realm).Remove(t.Match, t.URI)
 		}
 	}
@@ -226,7 +226,7 @@ func (tp *topics) Audience(realm, uri string) []Receiver {
 		return nil
 	}
 	var to []Receiver
-	if t, ok := tp.byName.Get(ProcedureKey{Realm: realm, Match: Exact, URI: uri}); ok {
+	if t, ok := tp.byName.Get(ProcedureKey{Realm: realm, Match: wamp.Exact, URI: uri}); ok {
 		to = t.receivers()
 	}
 	shared := true

@@ -14,7 +14,7 @@ func TestAudienceFollowsSubscribers(t *testing.T) {
 	all := &New().Topics
 	here := NewMember("a.1", "a")
 	there := NewMember("b.1", "b")
-	subscribe := func(at *Member, session wamp.ID, match Match, uri string) (unsubscribe func()) {
+	subscribe := func(at *Member, session wamp.ID, match wamp.Match, uri string) (unsubscribe func()) {
 		topic := all.FindOrAdd(RecordKey{Kind: SubscriptionRecord, Realm: "realm1", Match: match, URI: uri, Session: session})
 		subscriber := Subscriber{Stamp: uint64(session), Session: session, Member: at}
 		topic.Add(subscriber, at != here)
@@ -27,10 +27,10 @@ func TestAudienceFollowsSubscribers(t *testing.T) {
 		}
 	}
 
-	endLocal := subscribe(here, 1, Prefix, "com.example.")
+	endLocal := subscribe(here, 1, wamp.Prefix, "com.example.")
 	expect("with a local subscriber")
-	endExact := subscribe(there, 2, Exact, "com.example.news")
-	endPattern := subscribe(there, 3, Prefix, "com.example.")
+	endExact := subscribe(there, 2, wamp.Exact, "com.example.news")
+	endPattern := subscribe(there, 3, wamp.Prefix, "com.example.")
 	expect("with two remote subscribers", Receiver{there, 2})
 	endLocal()
 	endExact()

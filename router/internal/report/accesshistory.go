@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/realms"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
 const (
@@ -41,7 +41,7 @@ type AccessHistory struct {
 	served map[view.Subject]bool
 	// newer and older map the procedures that services have registered to the time of their last use. When newer is full, it
 	// replaces older.
-	newer, older map[cluster.ProcedureKey]*time.Time
+	newer, older map[registry.ProcedureKey]*time.Time
 }
 
 type roleKey struct{ realm, role string }
@@ -92,25 +92,25 @@ func (h *AccessHistory) CouldCall(realm, role, authID string, attributes permiss
 // ExpectsCallee reports whether callers can expect a callee for uri, which matches the given declared pattern. If not,
 // calling uri is the caller's mistake.
 func (h *AccessHistory) ExpectsCallee(realm string, covering calllog.Pattern, uri string) bool {
-	pattern := cluster.ProcedureKey{Realm: realm, Match: covering.Match, URI: covering.URI}
+	pattern := registry.ProcedureKey{Realm: realm, Match: covering.Match, URI: covering.URI}
 	d := h.Realms.Node.Declaration(pattern)
 	if d == nil || d.Service == "" {
 		return true
 	}
 	now := time.Now()
-	remembered := h.refreshIfKnown(cluster.ProcedureKey{Realm: realm, URI: uri}, now) || h.refreshIfKnown(pattern, now)
+	remembered := h.refreshIfKnown(registry.ProcedureKey{Realm: realm, URI: uri}, now) || h.refreshIfKnown(pattern, now)
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return remembered || !h.served[view.Subject{Realm: realm, Service: d.Service}]
 }
 
 // remember records that a procedure of a service is or was registered.
-func (h *AccessHistory) remember(key cluster.ProcedureKey) {
+func (h *AccessHistory) remember(key registry.ProcedureKey) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.newer == nil || len(h.newer) >= maxRemembered {
 		h.older = h.newer
-		h.newer = map[cluster.ProcedureKey]*time.Time{}
+		h.newer = map[registry.ProcedureKey]*time.Time{}
 	}
 	h.newer[key] = new(time.Now())
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/internal/view/incidents"
 	"github.com/wamp-operator/wamp-operator/router/internal/admin"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -153,13 +152,13 @@ func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
 // changed, it also drops the state of those that are no longer declared.
 func (r *Recorder) changedSubjects(pending pendingChanges) []view.Subject {
 	found := map[view.Subject]bool{}
-	add := func(key cluster.ProcedureKey) {
+	add := func(key registry.ProcedureKey) {
 		subject, declared := r.reporter.subjectOf(key)
 		if declared {
 			found[subject] = true
 		}
 	}
-	registered := func(key cluster.ProcedureKey) {
+	registered := func(key registry.ProcedureKey) {
 		subject, _ := r.reporter.subjectOf(key)
 		if subject.Service != "" && !key.IsService() {
 			r.AccessHistory.remember(key)
@@ -178,7 +177,7 @@ func (r *Recorder) changedSubjects(pending pendingChanges) []view.Subject {
 		}
 		for realm := range r.reporter.realms.All {
 			for figures := range realm.Dealer.Figures {
-				add(cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI})
+				add(registry.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI})
 			}
 		}
 		for subject := range r.subjects {
@@ -195,7 +194,7 @@ func orderSubjects(a, b view.Subject) int {
 	return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Service, b.Service), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
 }
 
-func keyOf(subject view.Subject) cluster.ProcedureKey {
+func keyOf(subject view.Subject) registry.ProcedureKey {
 	if subject.Service != "" {
 		return registry.ServiceKey(subject.Realm, subject.Service)
 	}
@@ -206,7 +205,7 @@ func keyOf(subject view.Subject) cluster.ProcedureKey {
 func (r *Recorder) calleesOf(subjects []view.Subject) map[view.Subject][]registry.CalleeInfo {
 	node := r.reporter.realms.Node
 	callees := make(map[view.Subject][]registry.CalleeInfo, len(subjects))
-	var unelected []cluster.ProcedureKey
+	var unelected []registry.ProcedureKey
 	for _, subject := range subjects {
 		key := keyOf(subject)
 		info, listed := node.Procedure(key)

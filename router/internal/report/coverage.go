@@ -8,7 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/rules/succession"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -16,27 +16,27 @@ import (
 type coverage struct {
 	// listed holds the procedures that the WampService names by exact URI. served holds the procedures registered by the
 	// instances that get calls.
-	listed   []cluster.ProcedureKey
-	served   map[cluster.ProcedureKey]bool
-	optional func(cluster.ProcedureKey) bool
+	listed   []registry.ProcedureKey
+	served   map[registry.ProcedureKey]bool
+	optional func(registry.ProcedureKey) bool
 	// patterns maps the IDs of the service's pattern registrations to their keys. registrationFor returns the ID of the
 	// registration that gets the calls of a URI.
-	patterns        map[wamp.ID]cluster.ProcedureKey
+	patterns        map[wamp.ID]registry.ProcedureKey
 	registrationFor func(uri string) wamp.ID
 }
 
 // coverageOf returns the data for finding the missing procedures of a service. serving lists the instances that get its
 // calls.
-func (r *Reporter) coverageOf(service cluster.ProcedureKey, registered []cluster.ProcedureInfo, serving []*instance) coverage {
+func (r *Reporter) coverageOf(service registry.ProcedureKey, registered []registry.ProcedureInfo, serving []*instance) coverage {
 	c := coverage{
 		listed:          r.realms.Node.ListedProcedures(service),
-		served:          map[cluster.ProcedureKey]bool{},
+		served:          map[registry.ProcedureKey]bool{},
 		optional:        r.realms.IsOptional,
-		patterns:        map[wamp.ID]cluster.ProcedureKey{},
+		patterns:        map[wamp.ID]registry.ProcedureKey{},
 		registrationFor: r.realms.Node.Realm(service.Realm).Serving,
 	}
 	for i := range registered {
-		if registered[i].Match != cluster.Exact {
+		if registered[i].Match != wamp.Exact {
 			c.patterns[registered[i].Registration] = registered[i].ProcedureKey
 		}
 	}
@@ -48,15 +48,15 @@ func (r *Reporter) coverageOf(service cluster.ProcedureKey, registered []cluster
 
 // notOffered returns the sorted URIs of the wanted procedures that are not offered, either directly or through a pattern
 // registration. It skips optional procedures.
-func (c coverage) notOffered(wanted iter.Seq[cluster.ProcedureKey], offered map[cluster.ProcedureKey]bool) (uris []string) {
-	registered := func(key cluster.ProcedureKey) bool {
-		if offered[key] || key.Match != cluster.Exact {
+func (c coverage) notOffered(wanted iter.Seq[registry.ProcedureKey], offered map[registry.ProcedureKey]bool) (uris []string) {
+	registered := func(key registry.ProcedureKey) bool {
+		if offered[key] || key.Match != wamp.Exact {
 			return offered[key]
 		}
 		pattern, byPattern := c.patterns[c.registrationFor(key.URI)]
 		return byPattern && offered[pattern]
 	}
-	byURI := func(a, b cluster.ProcedureKey) int {
+	byURI := func(a, b registry.ProcedureKey) int {
 		return cmp.Or(cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
 	}
 	for _, key := range succession.Missing(wanted, registered, c.optional, byURI) {
@@ -77,8 +77,8 @@ func (c coverage) describeMissing(state *v1alpha1.RouterInstanceState, i *instan
 
 // missing returns the sorted URIs of the procedures that the WampService lists or some instance has registered, but that no
 // serving instance offers. If allServed is true, every registered procedure is treated as offered.
-func (c coverage) missing(registered []cluster.ProcedureInfo, allServed bool) []string {
-	all := make(map[cluster.ProcedureKey]bool, len(registered))
+func (c coverage) missing(registered []registry.ProcedureInfo, allServed bool) []string {
+	all := make(map[registry.ProcedureKey]bool, len(registered))
 	for i := range registered {
 		all[registered[i].ProcedureKey] = true
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
 	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 const (
@@ -72,7 +73,7 @@ func (r *Reporter) isResolved(group *view.CallGroup) bool {
 		return realm.Cluster.Serving(group.URI) != 0
 	case group.Cause == view.CauseDenied:
 		role := rules.Role(group.Role).ForClient(group.AuthID, group.Attributes)
-		return role.Asks(cluster.Exact, group.URI) == nil && role.Allows(auth.Call, group.URI)
+		return role.Asks(wamp.Exact, group.URI) == nil && role.Allows(auth.Call, group.URI)
 	}
 	return false
 }
@@ -102,7 +103,7 @@ func explainDenial(group *view.CallGroup, role *auth.Role) {
 	general := withPlaceholders(group, role.UnfilledAttribute())
 	explanation := access.ExplainPlaceholders(role, group.AuthID, group.Attributes, call)
 	switch {
-	case own.Asks(cluster.Exact, group.URI) != nil: // an authorizer decides
+	case own.Asks(wamp.Exact, group.URI) != nil: // an authorizer decides
 	case explanation != "":
 		group.Detail = explanation
 	case own != role && general != group.URI:
@@ -180,7 +181,7 @@ type search struct {
 func runSearches(node *cluster.Node, searches []search) {
 	for key := range node.ProcedureKeys {
 		for i := range searches {
-			if key.Match == cluster.Exact && key.Realm == searches[i].kind.Realm {
+			if key.Match == wamp.Exact && key.Realm == searches[i].kind.Realm {
 				searches[i].nearest.Consider(key.URI)
 			}
 		}

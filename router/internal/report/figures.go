@@ -8,9 +8,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/realms"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -84,8 +84,8 @@ func (r *Reporter) FiguresOf(registrations []uint64, callees bool) v1alpha1.Rout
 }
 
 func (r *Reporter) registrationOf(p *v1alpha1.RouterProcedureLoad) wamp.ID {
-	match, _ := cluster.ParseMatch(string(p.Match))
-	return r.realms.Node.ProcedureID(cluster.ProcedureKey{Realm: p.Realm, Match: match, URI: p.URI})
+	match, _ := wamp.ParseMatch(string(p.Match))
+	return r.realms.Node.ProcedureID(registry.ProcedureKey{Realm: p.Realm, Match: match, URI: p.URI})
 }
 
 func outcomes(c *dealer.FigureCounts) map[string]uint64 {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
 // Forget drops expired records: history entries, earlier versions of roles, and the names of formerly registered procedures.
@@ -28,7 +28,7 @@ func (h *AccessHistory) forget(now time.Time) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	expired := func(_ cluster.ProcedureKey, last *time.Time) bool { return now.Sub(*last) > procedureRetention }
+	expired := func(_ registry.ProcedureKey, last *time.Time) bool { return now.Sub(*last) > procedureRetention }
 	maps.DeleteFunc(h.newer, expired)
 	maps.DeleteFunc(h.older, expired)
 	maps.DeleteFunc(h.roles, func(_ roleKey, versions []earlierRole) bool {
@@ -38,10 +38,10 @@ func (h *AccessHistory) forget(now time.Time) {
 
 // refreshIfKnown reports whether h remembers that a procedure has been registered. If so, it sets the procedure's time of last use to
 // now.
-func (h *AccessHistory) refreshIfKnown(key cluster.ProcedureKey, now time.Time) bool {
+func (h *AccessHistory) refreshIfKnown(key registry.ProcedureKey, now time.Time) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, generation := range []map[cluster.ProcedureKey]*time.Time{h.newer, h.older} {
+	for _, generation := range []map[registry.ProcedureKey]*time.Time{h.newer, h.older} {
 		if last := generation[key]; last != nil {
 			// Assigning to the map would replace its key, and so retain the caller's strings.
 			*last = now

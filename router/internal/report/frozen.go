@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -20,7 +20,7 @@ type calleeProbe struct {
 	since    time.Time
 	answered atomic.Bool
 	// calls holds the callee's open calls when it last had any. They may have timed out since.
-	calls map[cluster.ProcedureKey]int
+	calls map[registry.ProcedureKey]int
 }
 
 // probeCallees pings the callees of this router that have open calls, unless an earlier ping is unanswered. Called with mu
@@ -83,7 +83,7 @@ func (f *ProblemFinder) frozenCallees() (problems []view.Problem) {
 }
 
 // subjectOrRealm returns the service or declared procedure of key, or else its realm.
-func (r *Reporter) subjectOrRealm(key cluster.ProcedureKey) view.Subject {
+func (r *Reporter) subjectOrRealm(key registry.ProcedureKey) view.Subject {
 	if subject, declared := r.subjectOf(key); declared {
 		return subject
 	}

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/meta"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
 // A job's backlog of unread events is shown until its next lease request, or the end of its session. A gap in its events is
@@ -38,16 +38,16 @@ func (j *Jobs) noteProgress(key jobKey, measure func() []meta.TopicProgress) {
 
 // recentGaps returns copies of the recent reports that a background job may have missed events, keyed by the procedure whose
 // lease the job uses. It drops reports older than view.MissedEventsShownFor.
-func (j *Jobs) recentGaps(now time.Time) map[cluster.ProcedureKey][]view.JobProgress {
+func (j *Jobs) recentGaps(now time.Time) map[registry.ProcedureKey][]view.JobProgress {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	recent := map[cluster.ProcedureKey][]view.JobProgress{}
+	recent := map[registry.ProcedureKey][]view.JobProgress{}
 	for procedure, gaps := range j.eventGaps {
 		gaps = slices.DeleteFunc(gaps, func(r view.JobProgress) bool { return now.Sub(r.LastPossibleLoss) >= view.MissedEventsShownFor })
 		j.eventGaps[procedure] = gaps
 		recent[procedure] = slices.Clone(gaps)
 	}
-	maps.DeleteFunc(j.eventGaps, func(_ cluster.ProcedureKey, gaps []view.JobProgress) bool { return len(gaps) == 0 })
+	maps.DeleteFunc(j.eventGaps, func(_ registry.ProcedureKey, gaps []view.JobProgress) bool { return len(gaps) == 0 })
 	return recent
 }
 

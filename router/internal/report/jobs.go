@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/meta"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -33,18 +32,18 @@ type Jobs struct {
 	accepted map[jobKey]*job
 	refused  map[wamp.ID]*refusedJob
 	// released is the set of leases that this router's sessions have released since the last takeReleased.
-	released map[cluster.ProcedureKey]bool
+	released map[registry.ProcedureKey]bool
 	// lastHeld maps each service or procedure whose lease a local session waits for to the last time at which that lease was
 	// known to be held.
 	lastHeld map[view.Subject]time.Time
 	// eventGaps holds the recent reports that a background job may have missed events, keyed by the procedure whose lease
 	// the job uses.
-	eventGaps map[cluster.ProcedureKey][]view.JobProgress
+	eventGaps map[registry.ProcedureKey][]view.JobProgress
 }
 
 type jobKey struct {
 	session   wamp.ID
-	procedure cluster.ProcedureKey
+	procedure registry.ProcedureKey
 }
 
 type job struct {
@@ -57,7 +56,7 @@ type job struct {
 }
 
 type refusedJob struct {
-	procedure   cluster.ProcedureKey
+	procedure   registry.ProcedureKey
 	since, last time.Time
 }
 
@@ -66,15 +65,15 @@ func NewJobs() *Jobs {
 	return &Jobs{
 		accepted:  map[jobKey]*job{},
 		refused:   map[wamp.ID]*refusedJob{},
-		released:  map[cluster.ProcedureKey]bool{},
-		eventGaps: map[cluster.ProcedureKey][]view.JobProgress{},
+		released:  map[registry.ProcedureKey]bool{},
+		eventGaps: map[registry.ProcedureKey][]view.JobProgress{},
 	}
 }
 
 // Note records an event of a job, such as a granted or released lease. It never blocks for long.
 func (j *Jobs) Note(e meta.JobEvent) {
 	now := time.Now()
-	key := jobKey{e.Session, cluster.ProcedureKey{Realm: e.Realm, Match: e.Match, URI: e.URI}}
+	key := jobKey{e.Session, registry.ProcedureKey{Realm: e.Realm, Match: e.Match, URI: e.URI}}
 	if e.Kind == meta.JobReportsProgress {
 		j.noteProgress(key, e.Readings)
 		return
@@ -122,7 +121,7 @@ func (j *Jobs) noteRefusal(key jobKey, now time.Time) {
 }
 
 // takeReleased returns the leases that this router's sessions have released since the previous call.
-func (j *Jobs) takeReleased() []cluster.ProcedureKey {
+func (j *Jobs) takeReleased() []registry.ProcedureKey {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	released := slices.Collect(maps.Keys(j.released))
@@ -199,7 +198,7 @@ func (j *Jobs) find(r *Reporter) []view.Problem {
 
 // leaseIsHeld reports whether any session holds the lease of procedure or of its service. In a service whose instances share
 // the calls, procedures have no active instance, so the lease is found only under the key of the service.
-func (r *Reporter) leaseIsHeld(subject view.Subject, procedure cluster.ProcedureKey) bool {
+func (r *Reporter) leaseIsHeld(subject view.Subject, procedure registry.ProcedureKey) bool {
 	node := r.realms.Node
 	if subject.Service != "" && node.LeaseOf(registry.ServiceKey(subject.Realm, subject.Service)).Session != 0 {
 		return true

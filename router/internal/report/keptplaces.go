@@ -2,7 +2,7 @@ package report
 
 import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -17,7 +17,7 @@ func (r *Reporter) abandonedCallCounts() []view.AbandonedCalls {
 	for i := range all {
 		kept := &all[i]
 		match, _ := wamp.ParseMatch(string(kept.Match)) // cannot fail: the value comes from the dealer
-		if d := r.realms.Node.Declaration(cluster.ProcedureKey{Realm: kept.Realm, Match: match, URI: kept.URI}); d != nil {
+		if d := r.realms.Node.Declaration(registry.ProcedureKey{Realm: kept.Realm, Match: match, URI: kept.URI}); d != nil {
 			kept.Service = d.Service
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/internal/view/incidents"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -32,7 +32,7 @@ func (r *Recorder) compareLeaseWait(subject view.Subject, state *subjectState, a
 
 // awaitedLessee returns the session whose lease keeps the next instance of a service or procedure from becoming active, or
 // 0.
-func (r *Reporter) awaitedLessee(key cluster.ProcedureKey) wamp.ID {
+func (r *Reporter) awaitedLessee(key registry.ProcedureKey) wamp.ID {
 	node := r.realms.Node
 	d := node.Declaration(key)
 	if d == nil || d.Failover == nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -21,7 +22,7 @@ func (r *Reporter) Load() v1alpha1.RouterLoad {
 		}
 	}
 	out := v1alpha1.RouterLoad{Complete: true, Replica: r.realms.Replica}
-	loads := map[cluster.ProcedureKey]*v1alpha1.RouterProcedureLoad{}
+	loads := map[registry.ProcedureKey]*v1alpha1.RouterProcedureLoad{}
 	for key, p := range r.realms.Node.Load(blocked) {
 		key = r.realms.Node.DeclaredAs(key) // a service's pattern gets the load of all procedures that match it
 		load := loads[key]
@@ -59,10 +60,10 @@ func (r *Reporter) Load() v1alpha1.RouterLoad {
 }
 
 // addAnswered sets the total of answered calls in each load.
-func (r *Reporter) addAnswered(loads map[cluster.ProcedureKey]*v1alpha1.RouterProcedureLoad) {
+func (r *Reporter) addAnswered(loads map[registry.ProcedureKey]*v1alpha1.RouterProcedureLoad) {
 	for realm := range r.realms.All {
 		for figures := range realm.Dealer.Figures {
-			if load := loads[cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI}]; load != nil {
+			if load := loads[registry.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI}]; load != nil {
 				ended, _ := figures.Ended()
 				load.Answered = ended[dealer.OK] + ended[dealer.Failed]
 			}

@@ -8,7 +8,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/admin"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -19,7 +18,7 @@ import (
 func (f *ProblemFinder) rejectionProblems(docs *config.Documents) []view.Problem {
 	var found []view.Problem
 	for _, run := range f.reporter.realms.Calls.Runs() {
-		key := cluster.ProcedureKey{Realm: run.Realm, Match: run.Procedure.Match, URI: run.Procedure.URI}
+		key := registry.ProcedureKey{Realm: run.Realm, Match: run.Procedure.Match, URI: run.Procedure.URI}
 		procedure, _ := f.reporter.realms.Node.Procedure(key)
 		isCallee := func(c registry.CalleeInfo) bool { return uint64(c.Session) == run.Session }
 		declaredAs, declared := f.reporter.subjectOf(key)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
@@ -20,13 +19,13 @@ func (f *ProblemFinder) Overloads() []view.Overload {
 
 // overloads returns the declared procedures for which this router's callers wait for busy callees, or were recently refused
 // by the queue.
-func (r *Reporter) overloads() map[cluster.ProcedureKey]view.Overload {
+func (r *Reporter) overloads() map[registry.ProcedureKey]view.Overload {
 	node := r.realms.Node
-	all := map[cluster.ProcedureKey]view.Overload{}
+	all := map[registry.ProcedureKey]view.Overload{}
 	for key, counts := range r.queueRefusals {
 		all[key] = view.Overload{RecentRefusals: counts.Recent}
 	}
-	node.EachBacklog(func(key cluster.ProcedureKey, calls int, since time.Time) {
+	node.EachBacklog(func(key registry.ProcedureKey, calls int, since time.Time) {
 		key = node.DeclaredAs(key)
 		overload := all[key]
 		overload.Backlog += calls
@@ -54,13 +53,13 @@ func (r *Reporter) overloads() map[cluster.ProcedureKey]view.Overload {
 
 // addAbandonedCalls sets, for each of the given overloaded procedures, the number of calls that their callers have recently
 // given up on. It adds no entries, because canceled calls alone do not show that a procedure is overloaded.
-func (r *Reporter) addAbandonedCalls(all map[cluster.ProcedureKey]view.Overload) {
+func (r *Reporter) addAbandonedCalls(all map[registry.ProcedureKey]view.Overload) {
 	if len(all) == 0 {
 		return
 	}
 	for realm := range r.realms.All {
 		for figures := range realm.Dealer.Figures {
-			key := cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI}
+			key := registry.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI}
 			overload, ok := all[key]
 			if ok {
 				overload.RecentlyGivenUp = figures.RecentlyGivenUp()
@@ -71,11 +70,11 @@ func (r *Reporter) addAbandonedCalls(all map[cluster.ProcedureKey]view.Overload)
 }
 
 // queueRefusals yields the declared procedures whose queue has recently refused a call.
-func (r *Reporter) queueRefusals(yield func(cluster.ProcedureKey, dealer.SheddingCounts) bool) {
+func (r *Reporter) queueRefusals(yield func(registry.ProcedureKey, dealer.SheddingCounts) bool) {
 	for realm := range r.realms.All {
 		for figures := range realm.Dealer.Figures {
 			counts := figures.QueueRefusals()
-			if counts.Recent > 0 && !yield(cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI}, counts) {
+			if counts.Recent > 0 && !yield(registry.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI}, counts) {
 				return
 			}
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/internal/view/incidents"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -50,7 +50,7 @@ type peerMessage struct {
 }
 
 type receivedPeerMessage struct {
-	from    cluster.MemberID
+	from    member.ID
 	content string
 }
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -22,7 +22,7 @@ const (
 
 // ineligibleRoleMessages returns a message for each role whose instances cannot become active, because the role may not register all
 // procedures of service.
-func (r *Reporter) ineligibleRoleMessages(service cluster.ProcedureKey) (limitations []string) {
+func (r *Reporter) ineligibleRoleMessages(service registry.ProcedureKey) (limitations []string) {
 	for _, role := range r.realms.Node.BarredRoles(service) {
 		text := fmt.Sprintf(ineligibleRoleText, role)
 		missing := r.realms.Node.MissingPermissions(service, role)
@@ -36,12 +36,12 @@ func (r *Reporter) ineligibleRoleMessages(service cluster.ProcedureKey) (limitat
 
 // limitedActiveRole returns a message if the role of a service's active instance may not register a procedure that the
 // WampService lists by exact URI. A role need not cover the patterns of its service.
-func (r *Reporter) limitedActiveRole(service cluster.ProcedureKey, active wamp.ID) []string {
+func (r *Reporter) limitedActiveRole(service registry.ProcedureKey, active wamp.ID) []string {
 	session, listed := r.realms.Node.Realm(service.Realm).Session(active)
 	if !listed {
 		return nil
 	}
-	isPattern := func(key cluster.ProcedureKey) bool { return key.Match != cluster.Exact }
+	isPattern := func(key registry.ProcedureKey) bool { return key.Match != wamp.Exact }
 	missing := slices.DeleteFunc(r.realms.Node.MissingPermissions(service, session.AuthRole), isPattern)
 	if len(missing) == 0 {
 		return nil
@@ -49,11 +49,11 @@ func (r *Reporter) limitedActiveRole(service cluster.ProcedureKey, active wamp.I
 	return []string{fmt.Sprintf(limitedRoleText, session.AuthRole, describePermissions(missing))}
 }
 
-func describePermissions(keys []cluster.ProcedureKey) string {
+func describePermissions(keys []registry.ProcedureKey) string {
 	var names []string
 	for _, key := range keys[:min(len(keys), maxNamedPermissions)] {
 		name := strconv.Quote(key.URI)
-		if key.Match != cluster.Exact {
+		if key.Match != wamp.Exact {
 			name = fmt.Sprintf("the %s %s", key.Match, name)
 		}
 		names = append(names, name)

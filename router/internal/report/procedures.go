@@ -3,19 +3,18 @@ package report
 import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/admin"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Procedures implements admin.Source.
 func (r *Reporter) Procedures(yield func(v1alpha1.RouterProcedureState) bool) {
-	r.realms.Node.Procedures(func(info cluster.ProcedureInfo) bool { return yield(r.procedureState(info)) })
+	r.realms.Node.Procedures(func(info registry.ProcedureInfo) bool { return yield(r.procedureState(info)) })
 }
 
-func clusterKey(named admin.ProcedureKey) cluster.ProcedureKey {
-	match, _ := cluster.ParseMatch(string(named.Match))
-	return cluster.ProcedureKey{Realm: named.Realm, Match: match, URI: named.URI}
+func clusterKey(named admin.ProcedureKey) registry.ProcedureKey {
+	match, _ := wamp.ParseMatch(string(named.Match))
+	return registry.ProcedureKey{Realm: named.Realm, Match: match, URI: named.URI}
 }
 
 // Declared implements admin.Source.
@@ -34,7 +33,7 @@ func (r *Reporter) Procedure(named admin.ProcedureKey) v1alpha1.RouterProcedureS
 	return r.procedureState(info)
 }
 
-func (r *Reporter) procedureState(info cluster.ProcedureInfo) v1alpha1.RouterProcedureState {
+func (r *Reporter) procedureState(info registry.ProcedureInfo) v1alpha1.RouterProcedureState {
 	state := v1alpha1.RouterProcedureState{
 		Realm:         info.Realm,
 		URI:           info.URI,
@@ -56,7 +55,7 @@ func (r *Reporter) procedureState(info cluster.ProcedureInfo) v1alpha1.RouterPro
 }
 
 // calleeState describes a callee of a procedure, or an instance of a service.
-func (r *Reporter) calleeState(key cluster.ProcedureKey, c *registry.CalleeInfo) v1alpha1.RouterCalleeState {
+func (r *Reporter) calleeState(key registry.ProcedureKey, c *registry.CalleeInfo) v1alpha1.RouterCalleeState {
 	name := r.realms.Node.CalleeName(c)
 	callee := v1alpha1.RouterCalleeState{
 		Stamp: c.Stamp, Replica: c.Replica, Session: uint64(c.Session),

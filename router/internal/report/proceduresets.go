@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -26,12 +26,12 @@ type procedureSets struct {
 	representatives []*instance
 }
 
-func newProcedureSets(c coverage, registered []cluster.ProcedureInfo) *procedureSets {
+func newProcedureSets(c coverage, registered []registry.ProcedureInfo) *procedureSets {
 	sets := &procedureSets{coverage: c, fingerprints: map[wamp.ID]uint64{}}
 	for i := range registered {
 		p := &registered[i]
 		// Skip optional procedures, but not optional patterns: a pattern can serve the calls of a required procedure.
-		if p.Match == cluster.Exact && c.optional(p.ProcedureKey) {
+		if p.Match == wamp.Exact && c.optional(p.ProcedureKey) {
 			continue
 		}
 		for j := range p.Callees {

@@ -14,8 +14,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/internal/view/incidents"
 	"github.com/wamp-operator/wamp-operator/router/internal/admin"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
 const (
@@ -54,9 +55,9 @@ type Recorder struct {
 	// Only the goroutine of Run uses the fields from here to mu.
 	reporter *Reporter
 	finder   *ProblemFinder
-	members  map[cluster.MemberID]*memberState
+	members  map[member.ID]*memberState
 	// departed holds, during one run of recordChanges, the routers that have left. Their last messages may be pending.
-	departed map[cluster.MemberID]*memberState
+	departed map[member.ID]*memberState
 	links    map[string]linkState // keyed by the other router's name
 	subjects map[view.Subject]*subjectState
 	// routerLeft is when a router was last lost or began to stop. routerLeaving is the same, but keeps advancing while a
@@ -117,8 +118,8 @@ func NewRecorder(logger *slog.Logger) *Recorder {
 		problemsAtStart: map[problemKey]bool{},
 		incidentLog:     incidentLog{logger: logger},
 		wake:            make(chan struct{}, 1),
-		members:         map[cluster.MemberID]*memberState{},
-		departed:        map[cluster.MemberID]*memberState{},
+		members:         map[member.ID]*memberState{},
+		departed:        map[member.ID]*memberState{},
 		lastCallCounts:  map[*dealer.Figures]*countedCalls{},
 		subjects:        map[view.Subject]*subjectState{},
 		series:          map[view.Subject]*subjectSeries{},
@@ -290,7 +291,7 @@ func (r *Recorder) HistoryOf(reporter *Reporter, query url.Values) *incidents.Hi
 
 // subjectOf returns the service that key names or belongs to, or else the declared procedure itself. It returns false if key
 // is not declared.
-func (r *Reporter) subjectOf(key cluster.ProcedureKey) (view.Subject, bool) {
+func (r *Reporter) subjectOf(key registry.ProcedureKey) (view.Subject, bool) {
 	d := r.realms.Node.Declaration(key)
 	switch {
 	case d == nil:

@@ -7,7 +7,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -51,6 +50,6 @@ func (r *Reporter) refusalIsOver(refusal calllog.Refusal) bool {
 	})
 }
 
-func keyOfRefusal(refusal *calllog.Refusal) cluster.ProcedureKey {
-	return cluster.ProcedureKey{Realm: refusal.Realm, Match: refusal.Procedure.Match, URI: refusal.Procedure.URI}
+func keyOfRefusal(refusal *calllog.Refusal) registry.ProcedureKey {
+	return registry.ProcedureKey{Realm: refusal.Realm, Match: refusal.Procedure.Match, URI: refusal.Procedure.URI}
 }

@@ -11,7 +11,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/realms"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
@@ -67,7 +66,7 @@ func (r *Reporter) Realm(name, text string) (v1alpha1.RouterRealm, bool) {
 			})
 		}
 	}
-	found.Cluster.Subscriptions(func(t cluster.SubscriptionInfo) bool {
+	found.Cluster.Subscriptions(func(t registry.SubscriptionInfo) bool {
 		if matches(t.Topic) {
 			out.Topics = append(out.Topics, v1alpha1.RouterTopic{
 				Topic: t.Topic, Match: v1alpha1.MatchPolicy(t.Match.String()), Subscribers: len(t.Sessions),

@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/admin"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
 // Lister implements view.Lister for the administration port.
@@ -88,6 +88,6 @@ func (l Lister) page(selection view.Selection, totals *view.Totals) []view.Proce
 	return page
 }
 
-func viewKey(key cluster.ProcedureKey) view.ProcedureKey {
+func viewKey(key registry.ProcedureKey) view.ProcedureKey {
 	return view.ProcedureKey{Realm: key.Realm, URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String())}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/internal/view/incidents"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
 // countedCalls holds the cumulative call counters of one declared procedure at the last sample.
@@ -158,7 +158,7 @@ func (r *Recorder) trackCalledProcedures(now time.Time) {
 			if tallyOf(figures).Calls == 0 {
 				continue
 			}
-			subject, declared := r.reporter.subjectOf(cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI})
+			subject, declared := r.reporter.subjectOf(registry.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI})
 			if !declared {
 				continue
 			}

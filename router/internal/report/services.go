@@ -7,7 +7,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/admin"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -45,7 +44,7 @@ func (r *Reporter) Followers(service admin.ServiceKey) (keys []admin.ProcedureKe
 
 // Services implements admin.ServiceSource.
 func (r *Reporter) Services(named []admin.ServiceKey) (states []v1alpha1.RouterServiceState) {
-	var keys []cluster.ProcedureKey
+	var keys []registry.ProcedureKey
 	for _, service := range named {
 		keys = append(keys, registry.ServiceKey(service.Realm, service.ID))
 	}
@@ -59,21 +58,21 @@ func (r *Reporter) Services(named []admin.ServiceKey) (states []v1alpha1.RouterS
 // instance is one session of a service, with the service's procedures that the session has registered.
 type instance struct {
 	callee     registry.CalleeInfo
-	procedures map[cluster.ProcedureKey]bool
+	procedures map[registry.ProcedureKey]bool
 	// activeFor is the number of procedures for which this instance is the active callee.
 	activeFor int
 }
 
 // instancesOf maps session IDs to the instances of a service. election is the service's own callee list, which is empty
 // unless routers elect one instance for the whole service.
-func instancesOf(election *cluster.ProcedureInfo, procedures []cluster.ProcedureInfo) map[wamp.ID]*instance {
+func instancesOf(election *registry.ProcedureInfo, procedures []registry.ProcedureInfo) map[wamp.ID]*instance {
 	all := map[wamp.ID]*instance{}
 	for i := range procedures {
 		p := &procedures[i]
 		for _, c := range p.Callees {
 			found := all[c.Session]
 			if found == nil {
-				found = &instance{callee: c, procedures: map[cluster.ProcedureKey]bool{}}
+				found = &instance{callee: c, procedures: map[registry.ProcedureKey]bool{}}
 				all[c.Session] = found
 			}
 			found.procedures[p.ProcedureKey] = true
@@ -100,7 +99,7 @@ func instancesOf(election *cluster.ProcedureInfo, procedures []cluster.Procedure
 	return all
 }
 
-func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.ProcedureInfo) v1alpha1.RouterServiceState {
+func (r *Reporter) serviceState(key registry.ProcedureKey, procedures []registry.ProcedureInfo) v1alpha1.RouterServiceState {
 	state := v1alpha1.RouterServiceState{Service: key.ServiceID(), Realm: key.Realm}
 	node := r.realms.Node
 	d := node.Declaration(key)
@@ -155,7 +154,7 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 }
 
 // servingInstances returns the instances that get the calls of a service. active may be nil.
-func (r *Reporter) servingInstances(service cluster.ProcedureKey, invoke v1alpha1.InvocationPolicy, instances []*instance, active *instance) []*instance {
+func (r *Reporter) servingInstances(service registry.ProcedureKey, invoke v1alpha1.InvocationPolicy, instances []*instance, active *instance) []*instance {
 	switch {
 	case !invoke.HasActiveCallee():
 		return slices.DeleteFunc(slices.Clone(instances), func(i *instance) bool {
@@ -168,7 +167,7 @@ func (r *Reporter) servingInstances(service cluster.ProcedureKey, invoke v1alpha
 	return nil
 }
 
-func (r *Reporter) leaseState(key cluster.ProcedureKey) v1alpha1.LeaseState {
+func (r *Reporter) leaseState(key registry.ProcedureKey) v1alpha1.LeaseState {
 	if !r.realms.Node.HasFailover(key) {
 		return ""
 	}

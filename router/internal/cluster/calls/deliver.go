@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // onCall delivers a call whose callee the caller's router has chosen.
@@ -96,7 +97,7 @@ func (rt *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *r
 	if r.holdsRotationLock {
 		d.rotationLockHolder = d
 	}
-	if p.Key.Match != registry.Exact {
+	if p.Key.Match != wamp.Exact {
 		d.URI = r.uri
 	}
 	behind := r.waitFor

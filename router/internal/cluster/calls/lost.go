@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // LinkDown fails the calls that were at the router m when the links to m broke; last is the highest call number at that
@@ -139,7 +140,7 @@ func (rt *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCa
 func (rt *Router) answerLostLookup(c callRecord, text string) {
 	rt.clock.AfterFunc(waiting.OrderWait, func() {
 		p := rt.ProcedureFor(c.realm, c.name)
-		if p != nil && p.Key.Match == registry.Exact {
+		if p != nil && p.Key.Match == wamp.Exact {
 			answerLost(c.caller, text)
 			return
 		}

@@ -254,7 +254,7 @@ func (rt *Router) listChanged(p *registry.Procedure) {
 	}
 	// Treat a pattern registration with an elected callee as newly created after every change. It can begin to accept
 	// waiting calls just because its active instance or its service has changed.
-	created := p.Callees().Created() || p.Key.Match != registry.Exact && p.Callees().Held
+	created := p.Callees().Created() || p.Key.Match != wamp.Exact && p.Callees().Held
 	if !created && !rt.hasQueue(p.ID) {
 		return
 	}

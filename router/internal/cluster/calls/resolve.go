@@ -3,6 +3,7 @@ package calls
 import (
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // ProcedureFor returns the procedure that gets a call of the URI now, or nil.
@@ -40,7 +41,7 @@ func (rt *Router) resolve(r *routing) *registry.Procedure {
 
 // calledKey returns the key of an exact registration of the called URI.
 func (r *routing) calledKey() registry.ProcedureKey {
-	return registry.ProcedureKey{Realm: r.realm, Match: registry.Exact, URI: r.uri}
+	return registry.ProcedureKey{Realm: r.realm, Match: wamp.Exact, URI: r.uri}
 }
 
 // matchesProcedure reports whether p, which was found under the id r.procedure, really matches the call's realm and URI.
@@ -49,7 +50,7 @@ func (r *routing) matchesProcedure(p *registry.Procedure) bool {
 	case p.Key.Realm != r.realm:
 		return false
 	case r.pattern:
-		return p.Key.Match != registry.Exact && pattern.Matches(p.Key.Match, p.Key.URI, r.uri)
+		return p.Key.Match != wamp.Exact && pattern.Matches(p.Key.Match, p.Key.URI, r.uri)
 	}
-	return p.Key.Match == registry.Exact && p.Key.URI == r.uri
+	return p.Key.Match == wamp.Exact && p.Key.URI == r.uri
 }

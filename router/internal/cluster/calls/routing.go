@@ -119,7 +119,7 @@ func (r *routing) toRequest(request *wire.Request, p *registry.Procedure) {
 		return
 	}
 	request.Procedure.Name = p.Key
-	if p.Key.Match != registry.Exact {
+	if p.Key.Match != wamp.Exact {
 		request.URI = r.uri
 	}
 }

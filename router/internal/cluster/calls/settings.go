@@ -3,6 +3,7 @@ package calls
 import (
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // DeclaredSettings returns the declared per-call settings of realm, or nil if it has none.
@@ -63,7 +64,7 @@ func (rt *Router) patternSettings(r *routing, p *registry.Procedure, v *registry
 // be sent yet.
 func (rt *Router) prepareForUnknownCallee(r *routing) Waiter {
 	flags := registry.DiscloseCaller
-	settings := rt.DeclaredSettings(r.realm).Lookup(r.uri, &callsettings.Name{Match: registry.Exact, URI: r.uri})
+	settings := rt.DeclaredSettings(r.realm).Lookup(r.uri, &callsettings.Name{Match: wamp.Exact, URI: r.uri})
 	if settings.Idempotent {
 		flags |= registry.Idempotent
 	}

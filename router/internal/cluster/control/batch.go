@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Each update of this router's registry records costs a message to every other router and an ack from each. So client
@@ -106,7 +107,7 @@ func (m *Machine) insertGranted(a *pendingRegistration, e registry.Record) {
 
 // mayGetMetaEvents reports whether a record is a subscription that may match the topic of a meta event.
 func mayGetMetaEvents(k registry.RecordKey) bool {
-	return k.Kind == registry.SubscriptionRecord && (k.Match != registry.Exact || strings.HasPrefix(k.URI, "wamp."))
+	return k.Kind == registry.SubscriptionRecord && (k.Match != wamp.Exact || strings.HasPrefix(k.URI, "wamp."))
 }
 
 // flushDue sends this router's unsent registry changes to the other routers, unless all of them may still wait to be

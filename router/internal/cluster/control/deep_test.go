@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Data that another replica forwards from a client may be as deeply nested and as long as a message. Parsing rejects deep nesting with
@@ -26,7 +27,7 @@ func TestDeepAndLongMessages(t *testing.T) {
 		}
 	}
 	pattern := strings.Repeat(".", levels)
-	key := registry.RecordKey{Kind: registry.SubscriptionRecord, Realm: "realm1", URI: pattern, Match: registry.Wildcard, Session: 7}
+	key := registry.RecordKey{Kind: registry.SubscriptionRecord, Realm: "realm1", URI: pattern, Match: wamp.Wildcard, Session: 7}
 	sent, err := Append(nil, &RecordsChange{From: 1, To: 2, Add: []registry.Record{{Key: key}}, Remove: []registry.RecordKey{key}})
 	if err != nil {
 		t.Fatal(err)

@@ -213,12 +213,12 @@ func (r *recordReader) records() []registry.Record {
 
 func (r *recordReader) key(k *registry.RecordKey) {
 	kindAndMatch := r.octet()
-	k.Kind, k.Match = registry.RecordKind(kindAndMatch>>4), registry.Match(kindAndMatch&15)
+	k.Kind, k.Match = registry.RecordKind(kindAndMatch>>4), wamp.Match(kindAndMatch&15)
 	k.Session = wamp.ID(r.number())
 	if n := r.number(); n > 0 {
 		r.realm = r.text(n - 1)
 	}
 	k.Realm = r.realm
 	k.URI = r.text(r.number())
-	r.malformed = r.malformed || k.Kind > registry.TestamentRecord || k.Match > registry.Wildcard
+	r.malformed = r.malformed || k.Kind > registry.TestamentRecord || k.Match > wamp.Wildcard
 }

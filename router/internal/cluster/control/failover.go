@@ -138,7 +138,7 @@ func (m *Machine) applyElectionOutput() {
 		m.Out.Callbacks = append(m.Out.Callbacks, func() { a.Done(a.Grant) })
 	}
 	for _, o := range out.Outcomes {
-		m.failover.localSwitchovers[o.Number].answer(Switched(o.Switched))
+		m.failover.localSwitchovers[o.Number].answer(o.Switched)
 		delete(m.failover.localSwitchovers, o.Number)
 	}
 	m.Out.Callbacks = append(m.Out.Callbacks, out.Callbacks...)

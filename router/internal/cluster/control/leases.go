@@ -1,44 +1,16 @@
 package control
 
 import (
-	"time"
-
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// LeaseRequest is a local session's request for the lease of a procedure or its service. The lease allows one instance at a
-// time to run background work.
-type LeaseRequest struct {
-	Procedure registry.ProcedureKey
-	Session   wamp.ID
-	// Wait is true for a long poll: the answer is delayed until the lease's state changes, at most for a fifth of the
-	// lease's duration.
-	Wait bool
-	// Age is how long the request has waited behind other requests of its session.
-	Age time.Duration
-}
-
-// Leased answers a LeaseRequest. If Error is not nil, the other fields have no meaning.
-type Leased struct {
-	Error *registry.Error
-	// Held is true if the callee holds the lease, for Duration from when it sent the request. Otherwise Term is 0.
-	Held     bool
-	Term     uint64
-	Duration time.Duration
-	// Recalled is true if a handover waits for the callee to release the lease.
-	Recalled bool
-	// Exclusive is true if no other callee can become active while the lease lasts, even if routers or the network fail.
-	Exclusive bool
-}
-
 // Lease acquires or renews the lease for background work, if the session is the active callee. done is called once. Two
 // consecutive answers with Held set have the same Term, unless the callee has released the lease between them.
-func (m *Machine) Lease(r LeaseRequest, done func(Leased)) {
+func (m *Machine) Lease(r election.LeaseRequest, done func(election.LeaseResult)) {
 	m.countRequestAsPong(r.Session)
-	request := election.LeaseRequest{Procedure: r.Procedure, Session: r.Session, Wait: r.Wait, Age: r.Age}
-	m.election.Lease(request, func(grant election.LeaseResult) { done(Leased(grant)) })
+	m.election.Lease(r, done)
 	m.EndStep()
 }
 

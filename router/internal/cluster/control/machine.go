@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
+	"github.com/wamp-operator/wamp-operator/router/internal/failover/tenure"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
@@ -368,7 +369,7 @@ func (m *Machine) handle(p *Peer, msg Message) {
 		m.onClusterSize(p, msg.Replicas)
 		m.election.Receive(p.Member, (*election.News)(msg))
 	case *leaseAck:
-		m.election.Receive(p.Member, (*election.LeaseAck)(msg))
+		m.election.Receive(p.Member, (*tenure.LeaseAck)(msg))
 	case *ownerReplaced:
 		m.onOwnerReplaced(msg)
 	case *KeptEventsRequest:

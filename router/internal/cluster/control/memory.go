@@ -1,6 +1,9 @@
 package control
 
-import "github.com/wamp-operator/wamp-operator/router/internal/registry"
+import (
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
 
 // The memory that registry entries use on every replica, in bytes and excluding their URIs. TestCountedMemoryIsTheLiveHeap
 // compares the sums with the heap.
@@ -46,7 +49,7 @@ func sizeOfName(k *registry.RecordKey) int {
 	if k.Kind == registry.RegistrationRecord {
 		size = procedureSize
 	}
-	if k.Match != registry.Exact {
+	if k.Match != wamp.Exact {
 		size += patternSize
 	}
 	return size + len(k.URI)

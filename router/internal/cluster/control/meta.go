@@ -37,7 +37,7 @@ type MetaEvent struct {
 	Session wamp.ID
 	// URI, Match, ID and Created describe the registration or subscription.
 	URI     string
-	Match   registry.Match
+	Match   wamp.Match
 	ID      wamp.ID
 	Created time.Time
 	Invoke  registry.Policy

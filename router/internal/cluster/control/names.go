@@ -17,7 +17,7 @@ type procedureRef struct{ name registry.ProcedureKey }
 type encodedName struct {
 	_     struct{} `cbor:",toarray"`
 	Realm string
-	Match registry.Match
+	Match wamp.Match
 	URI   string
 }
 

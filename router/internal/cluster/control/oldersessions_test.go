@@ -85,7 +85,7 @@ func TestRegistersThatWaitForANamesake(t *testing.T) {
 	pattern.Covers = &service
 	for kind, declared := range map[string]map[registry.ProcedureKey]registry.Declaration{
 		"procedures": nil,
-		"service":    {registry.ServiceKey("r", "s"): service, {Realm: "r", Match: registry.Prefix, URI: "a."}: pattern},
+		"service":    {registry.ServiceKey("r", "s"): service, {Realm: "r", Match: wamp.Prefix, URI: "a."}: pattern},
 	} {
 		for _, c := range []struct {
 			name             string

@@ -21,14 +21,6 @@ type Switchover struct {
 	Force   bool
 }
 
-// Switched is the outcome of a Switchover. If Error is not nil, the other fields have no meaning.
-type Switched struct {
-	Error      *registry.Error
-	From, To   registry.CalleeName
-	Term       uint64
-	Procedures []string
-}
-
 // switchoverStart asks the active callee's router to perform a switchover.
 type switchoverStart struct {
 	Number  uint64
@@ -40,7 +32,7 @@ type switchoverStart struct {
 // switchoverAnswer carries the outcome of a switchover back to the router that requested it.
 type switchoverAnswer struct {
 	Number  uint64
-	Outcome Switched
+	Outcome election.SwitchoverResult
 }
 
 // switchoverCancel asks the active callee's router to abort the switchover that the sender requested with Number.
@@ -57,13 +49,13 @@ type forwardedSwitchover struct {
 	number    uint64
 	peer      *Peer
 	linkCount uint64
-	answer    func(Switched)
+	answer    func(election.SwitchoverResult)
 }
 
 // localSwitchover is a switchover that this router performs, with its requester and the callback for the outcome.
 type localSwitchover struct {
 	origin switchoverOrigin
-	answer func(Switched)
+	answer func(election.SwitchoverResult)
 }
 
 // switchoverOrigin identifies the request that started a switchover. peer is nil for one that was made here.
@@ -72,17 +64,19 @@ type switchoverOrigin struct {
 	number uint64
 }
 
-func failedSwitch(uri, format string, args ...any) Switched {
-	return Switched{Error: &registry.Error{URI: uri, Message: fmt.Sprintf(format, args...)}}
+func failedSwitch(uri, format string, args ...any) election.SwitchoverResult {
+	return election.SwitchoverResult{Error: &registry.Error{URI: uri, Message: fmt.Sprintf(format, args...)}}
 }
 
 // StartSwitchover starts a switchover, and returns a number for CancelSwitchover. done is called when the new callee is active,
 // or the switchover has failed.
-func (m *Machine) StartSwitchover(s Switchover, done func(Switched)) (number uint64) {
+func (m *Machine) StartSwitchover(s Switchover, done func(election.SwitchoverResult)) (number uint64) {
 	defer m.EndStep()
 	m.lastRequestNumber++
 	number = m.lastRequestNumber
-	answer := func(outcome Switched) { m.Out.Callbacks = append(m.Out.Callbacks, func() { done(outcome) }) }
+	answer := func(outcome election.SwitchoverResult) {
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { done(outcome) })
+	}
 	if p, ok := m.Table.Procedures.Get(s.Registration); ok {
 		p = m.electionOf(p)
 		if e := p.Callees().Active(); e != nil && m.ownerPeer(e.Member) != nil {
@@ -113,7 +107,9 @@ func (m *Machine) onSwitchoverStart(from *Peer, a *switchoverStart) {
 		a.Request.Registration = m.Table.IDOf(*a.Procedure)
 	}
 	origin := switchoverOrigin{peer: from, number: a.Number}
-	m.startSwitchover(a.Request, origin, func(outcome Switched) { m.Send(from, &switchoverAnswer{Number: a.Number, Outcome: outcome}) })
+	m.startSwitchover(a.Request, origin, func(outcome election.SwitchoverResult) {
+		m.Send(from, &switchoverAnswer{Number: a.Number, Outcome: outcome})
+	})
 }
 
 func (m *Machine) onSwitchoverAnswer(a *switchoverAnswer) {
@@ -124,7 +120,7 @@ func (m *Machine) onSwitchoverAnswer(a *switchoverAnswer) {
 	}
 }
 
-func (m *Machine) startSwitchover(s Switchover, origin switchoverOrigin, answer func(Switched)) {
+func (m *Machine) startSwitchover(s Switchover, origin switchoverOrigin, answer func(election.SwitchoverResult)) {
 	p, ok := m.Table.Procedures.Get(s.Registration)
 	if !ok {
 		answer(failedSwitch(wamp.ErrNoSuchRegistration, "the realm has no registration %d", s.Registration))

@@ -1,6 +1,9 @@
 package control
 
-import "github.com/wamp-operator/wamp-operator/router/internal/failover/election"
+import (
+	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
+	"github.com/wamp-operator/wamp-operator/router/internal/failover/tenure"
+)
 
 // The following types are the wire formats of the messages of package election, which documents them.
 
@@ -20,7 +23,7 @@ type vote struct {
 
 type electionUpdate election.News
 
-type leaseAck election.LeaseAck
+type leaseAck tenure.LeaseAck
 
 func (*voteRequest) kind() MessageKind { return kindVoteRequest }
 
@@ -33,24 +36,24 @@ func (*leaseAck) kind() MessageKind { return kindLeaseAck }
 // electionMessage converts a message of package election to a control Message.
 func electionMessage(message election.Message) Message {
 	switch message := message.(type) {
-	case *election.VoteRequest:
+	case *tenure.VoteRequest:
 		return encodeRequest(message)
-	case *election.Vote:
+	case *tenure.Vote:
 		return &vote{Request: *encodeRequest(&message.Request), Granted: message.Granted, CountsTowardMajority: message.Binding, LastEndedTerm: message.Ended}
 	case *election.News:
 		return (*electionUpdate)(message)
 	}
-	return (*leaseAck)(message.(*election.LeaseAck))
+	return (*leaseAck)(message.(*tenure.LeaseAck))
 }
 
-func encodeRequest(r *election.VoteRequest) *voteRequest {
+func encodeRequest(r *tenure.VoteRequest) *voteRequest {
 	return &voteRequest{Procedure: procedureRef{name: r.Election}, Stamp: r.Stamp, Term: r.Term}
 }
 
-func decodeRequest(r *voteRequest) *election.VoteRequest {
-	return &election.VoteRequest{Election: r.Procedure.name, Stamp: r.Stamp, Term: r.Term}
+func decodeRequest(r *voteRequest) *tenure.VoteRequest {
+	return &tenure.VoteRequest{Election: r.Procedure.name, Stamp: r.Stamp, Term: r.Term}
 }
 
 func (m *Machine) onVote(from *Peer, v *vote) {
-	m.election.Receive(from.Member, &election.Vote{Request: *decodeRequest(&v.Request), Granted: v.Granted, Binding: v.CountsTowardMajority, Ended: v.LastEndedTerm})
+	m.election.Receive(from.Member, &tenure.Vote{Request: *decodeRequest(&v.Request), Granted: v.Granted, Binding: v.CountsTowardMajority, Ended: v.LastEndedTerm})
 }

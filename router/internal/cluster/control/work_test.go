@@ -73,7 +73,7 @@ func TestWorkOfATakeOverDoesNotGrowWithTheProcedures(t *testing.T) {
 		pattern := d
 		pattern.Covers = &d
 		m := newStandaloneMachine(map[registry.ProcedureKey]registry.Declaration{
-			registry.ServiceKey("r", "s"): d, {Realm: "r", Match: registry.Prefix, URI: "a."}: pattern,
+			registry.ServiceKey("r", "s"): d, {Realm: "r", Match: wamp.Prefix, URI: "a."}: pattern,
 		})
 		var uris []string
 		for i := range procedures {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
@@ -22,12 +22,12 @@ type fullCallee struct {
 
 func (c *fullCallee) WaitRoom(context.Context) error { return nil }
 
-func (c *fullCallee) Deliver(d *cluster.Delivery) error {
+func (c *fullCallee) Deliver(d *calls.Delivery) error {
 	c.tries++
 	if !c.open {
-		return cluster.ErrBusy
+		return calls.ErrBusy
 	}
-	d.Caller.Answer(&cluster.Answer{})
+	d.Caller.Answer(&calls.Answer{})
 	return nil
 }
 
@@ -36,7 +36,7 @@ type countedCaller struct {
 	answers, failures *int
 }
 
-func (c countedCaller) Answer(a *cluster.Answer) {
+func (c countedCaller) Answer(a *calls.Answer) {
 	*c.answers++
 	if a.Error != "" {
 		*c.failures++
@@ -47,7 +47,7 @@ func (c countedCaller) Answer(a *cluster.Answer) {
 // calls are answered once there is room.
 func TestCallsToABusyCalleeAtAnotherRouterWaitWithoutARetryLoop(t *testing.T) {
 	t.Parallel()
-	const calls = 200
+	const count = 200
 	s := newSimNet(1)
 	a, b := s.start("a"), s.start("b")
 	s.run(s.now.Add(2 * time.Second))
@@ -56,23 +56,23 @@ func TestCallsToABusyCalleeAtAnotherRouterWaitWithoutARetryLoop(t *testing.T) {
 	b.step(func(m *control.Machine) { registerCallee(m, k, registry.First, callee, func(wamp.ID, error) {}) })
 	s.run(s.now.Add(time.Second))
 	answers, failures := 0, 0
-	for range calls {
-		if w := a.realm.Call(&cluster.Call{URI: k.URI, Caller: countedCaller{answers: &answers, failures: &failures}}); w != nil {
+	for range count {
+		if w := a.realm.Call(&calls.Call{URI: k.URI, Caller: countedCaller{answers: &answers, failures: &failures}}); w != nil {
 			t.Fatal("Call blocks its caller before the callee has refused any call, want it to return at once")
 		}
 	}
 	s.run(s.now.Add(2 * time.Second))
 	if callee.tries == 0 || callee.tries > int(2*time.Second/waiting.PollInterval)+2 {
-		t.Errorf("%d calls were tried %d times in two seconds, want about one attempt per poll interval", calls, callee.tries)
+		t.Errorf("%d calls were tried %d times in two seconds, want about one attempt per poll interval", count, callee.tries)
 	}
-	sent := calls
+	sent := count
 	for range 10 {
-		if a.realm.Call(&cluster.Call{URI: k.URI, Caller: countedCaller{answers: &answers, failures: &failures}}) == nil {
+		if a.realm.Call(&calls.Call{URI: k.URI, Caller: countedCaller{answers: &answers, failures: &failures}}) == nil {
 			sent++
 		}
 	}
-	if sent != calls+10 {
-		t.Errorf("%d calls blocked their caller, want 0", calls+10-sent)
+	if sent != count+10 {
+		t.Errorf("%d calls blocked their caller, want 0", count+10-sent)
 	}
 	callee.open = true
 	s.run(s.now.Add(2 * time.Second))
@@ -102,7 +102,7 @@ func TestQueuedCallsProceedOnceALocalCalleeHasCapacity(t *testing.T) {
 			}
 			answers, failures := 0, 0
 			caller := countedCaller{answers: &answers, failures: &failures}
-			if w := a.realm.Call(&cluster.Call{URI: k.URI, Caller: caller}); w != nil {
+			if w := a.realm.Call(&calls.Call{URI: k.URI, Caller: caller}); w != nil {
 				t.Fatal("the first Call blocks its caller before any call was refused, want it to return at once")
 			}
 			s.run(s.now.Add(time.Second))
@@ -113,7 +113,7 @@ func TestQueuedCallsProceedOnceALocalCalleeHasCapacity(t *testing.T) {
 			b.step(func(m *control.Machine) { m.CloseSession(1) })
 			s.run(s.now.Add(time.Second))
 			for i := range 10 {
-				if w := a.realm.Call(&cluster.Call{URI: k.URI, Caller: caller}); w != nil {
+				if w := a.realm.Call(&calls.Call{URI: k.URI, Caller: caller}); w != nil {
 					t.Fatalf("call %d waits although the callee has room", i+1)
 				}
 				s.run(s.now.Add(10 * time.Millisecond))

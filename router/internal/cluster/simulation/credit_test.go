@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -18,13 +18,13 @@ type refuseOnceCallee struct {
 	refused func()
 }
 
-func (c *refuseOnceCallee) Deliver(d *cluster.Delivery) error {
+func (c *refuseOnceCallee) Deliver(d *calls.Delivery) error {
 	if c.refused == nil {
 		return c.meteredCallee.Deliver(d)
 	}
 	c.refused()
 	c.refused = nil
-	return cluster.ErrLimit
+	return calls.ErrLimit
 }
 
 // A call through the owner does not overtake a returned call. Call 1 uses a credit to go directly to a callee at the owner, and is

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -24,7 +23,7 @@ func TestCallsSkipAnUnreachableOrEjectedCallee(t *testing.T) {
 	for cause, mark := range marks {
 		for failover, afterwards := range map[*registry.Failover]wamp.ID{nil: 1, {FinishWithin: time.Minute}: 2} {
 			s := newSimNet(1)
-			s.declare = map[registry.ProcedureKey]registry.Declaration{key.Procedure(): {Invoke: cluster.First, Outliers: &simOutliers, Failover: failover}}
+			s.declare = map[registry.ProcedureKey]registry.Declaration{key.Procedure(): {Invoke: registry.First, Outliers: &simOutliers, Failover: failover}}
 			a, b := s.start("a"), s.start("b")
 			s.run(s.now.Add(2 * time.Second))
 			step := func(n *simNode, f func(*control.Machine)) wamp.ID {
@@ -36,7 +35,7 @@ func TestCallsSkipAnUnreachableOrEjectedCallee(t *testing.T) {
 				k := key
 				k.Session += wamp.ID(i)
 				step(n, func(m *control.Machine) {
-					m.Register(k, cluster.First, 0, &simService{node: n, busyUntil: s.now.Add(time.Hour)}, func(wamp.ID, error) {})
+					m.Register(k, registry.First, 0, &simService{node: n, busyUntil: s.now.Add(time.Hour)}, func(wamp.ID, error) {})
 				})
 			}
 			during, after := step(a, func(m *control.Machine) { mark(m, 1) }), step(a, func(m *control.Machine) { mark(m, 0) })

@@ -10,7 +10,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -25,11 +24,11 @@ func TestMain(m *testing.M) {
 // plainCallee is embedded by callees that support neither progressive calls nor canceling.
 type plainCallee struct{ idle.Callee }
 
-func (plainCallee) Continue(*cluster.Delivery) error { return nil }
+func (plainCallee) Continue(*calls.Delivery) error { return nil }
 
-func (plainCallee) Interrupt(*cluster.Interruption) bool { return false }
+func (plainCallee) Interrupt(*calls.Interruption) bool { return false }
 
-func (plainCallee) Release(wamp.ID, cluster.Caller) {}
+func (plainCallee) Release(wamp.ID, calls.Caller) {}
 
 // plainCaller is embedded by callers that never stop waiting for their answer.
 type plainCaller struct{ freeCaller }
@@ -51,7 +50,7 @@ type echo struct {
 	fail error
 }
 
-func (e *echo) Deliver(d *cluster.Delivery) error {
+func (e *echo) Deliver(d *calls.Delivery) error {
 	e.mu.Lock()
 	err := e.fail
 	e.mu.Unlock()
@@ -60,7 +59,7 @@ func (e *echo) Deliver(d *cluster.Delivery) error {
 	}
 	payload, _ := wamp.NewPayload(wamp.MessagePack, []any{e.name}, nil)
 	caller := d.Caller
-	go caller.Answer(&cluster.Answer{Payload: payload})
+	go caller.Answer(&calls.Answer{Payload: payload})
 	return nil
 }
 
@@ -69,12 +68,12 @@ func (e *echo) WaitRoom(context.Context) error { return nil }
 // holdCaller is a caller that can stop waiting. It records the number that the node assigns to its call.
 type holdCaller struct {
 	plainCaller
-	answered chan *cluster.Answer // receives a copy of each answer
+	answered chan *calls.Answer // receives a copy of each answer
 	number   uint64
 	closed   bool
 }
 
-func (c *holdCaller) Answer(a *cluster.Answer) {
+func (c *holdCaller) Answer(a *calls.Answer) {
 	own := *a
 	own.Payload = a.Payload.Clone()
 	c.answered <- &own

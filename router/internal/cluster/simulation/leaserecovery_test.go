@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -165,9 +166,9 @@ func TestBusyRouterRefusesALeaseRequestThatHasWaitedTooLong(t *testing.T) {
 	s.advance(time.Second)
 	var held []bool
 	ask := func() {
-		request := control.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}, Session: s.services[0].session, Wait: true}
+		request := election.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}, Session: s.services[0].session, Wait: true}
 		s.holder.step(func(m *control.Machine) {
-			m.Lease(request, func(answer control.Leased) { held = append(held, answer.Held) })
+			m.Lease(request, func(answer election.LeaseResult) { held = append(held, answer.Held) })
 		})
 	}
 
@@ -191,10 +192,10 @@ func TestTimeThatALeaseRequestWasQueuedCountsAgainstTheLease(t *testing.T) {
 	s.advance(time.Second)
 	var held []bool
 	for _, age := range []time.Duration{fixtureLease * 3 / 4, 0, fixtureLease / 2} {
-		request := control.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}, Session: s.services[0].session, Wait: true}
+		request := election.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}, Session: s.services[0].session, Wait: true}
 		request.Age = age
 		s.holder.step(func(m *control.Machine) {
-			m.Lease(request, func(answer control.Leased) { held = append(held, answer.Held) })
+			m.Lease(request, func(answer election.LeaseResult) { held = append(held, answer.Held) })
 		})
 		s.advance(100 * time.Millisecond)
 	}

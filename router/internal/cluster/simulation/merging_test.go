@@ -29,7 +29,7 @@ func TestRegistrationWaitsBrieflyForARouterThatIsNotConnectedYet(t *testing.T) {
 			k := registry.RecordKey{Realm: "realm1", Session: 7}
 			for i := 0; k.URI == ""; i++ {
 				uri := fmt.Sprintf("com.example.p%d", i)
-				if a.m.Table.Slots[registry.SlotOf(namehash.RegistrationID("realm1", registry.Exact, uri))].Active.Load() != 0 {
+				if a.m.Table.Slots[registry.SlotOf(namehash.RegistrationID("realm1", wamp.Exact, uri))].Active.Load() != 0 {
 					k.URI = uri
 				}
 			}

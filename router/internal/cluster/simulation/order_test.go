@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
@@ -17,7 +17,7 @@ import (
 type orderFixture struct {
 	*simNet
 	owner, from, third *simNode
-	order              cluster.Order
+	order              calls.Order
 }
 
 const fixtureURI = "x.rotate"
@@ -38,7 +38,7 @@ func (s *orderFixture) advance(d time.Duration) { s.run(s.now.Add(d)) }
 
 // register adds a callee of the procedure at a router.
 func (s *orderFixture) register(n *simNode, session wamp.ID) *orderedCallee {
-	callee := &orderedCallee{early: map[cluster.Caller]byte{}}
+	callee := &orderedCallee{early: map[calls.Caller]byte{}}
 	k := registry.RecordKey{Realm: "realm1", URI: fixtureURI, Session: session}
 	n.step(func(m *control.Machine) { registerCallee(m, k, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
 	return callee
@@ -97,7 +97,7 @@ func (c *meteredCallee) Room(wamp.ID) (int, error) {
 	case c.paused:
 		return 0, waiting.ErrPaused
 	case c.room == 0:
-		return 0, cluster.ErrLimit
+		return 0, calls.ErrLimit
 	}
 	return c.room, nil
 }
@@ -106,7 +106,7 @@ func (c *meteredCallee) SharedRoom(wamp.ID) (own, shared int, ok bool) {
 	return c.room, waiting.Unlimited, true
 }
 
-func (c *meteredCallee) Deliver(d *cluster.Delivery) error {
+func (c *meteredCallee) Deliver(d *calls.Delivery) error {
 	if _, err := c.Room(d.Registration); err != nil {
 		return err
 	}
@@ -180,7 +180,7 @@ func (s *keyFixture) giveRoom(callee *meteredCallee) {
 func TestCallsWithOneRoutingKeyKeepTheirOrderWhenTheyGoToOtherCallees(t *testing.T) {
 	t.Parallel()
 	s := newKeyFixture(3)
-	s.registerAs("x.other", registry.First, s.sessions[s.others[0]], &echo{fail: cluster.ErrBusy})
+	s.registerAs("x.other", registry.First, s.sessions[s.others[0]], &echo{fail: calls.ErrBusy})
 
 	s.callWithKey("x.other", 0)
 	s.callWithKey(fixtureURI, 2)
@@ -217,7 +217,7 @@ func TestCallWaitsInsteadOfBouncingBetweenRoutersWhileItsCalleesRouterDoesNotRes
 			callee := s.register(s.third, 1)
 			s.advance(time.Second)
 			returns := 0
-			s.from.calls.OnRequeued = func(cluster.Caller, waiting.Refusal) { returns++ }
+			s.from.calls.OnRequeued = func(calls.Caller, waiting.Refusal) { returns++ }
 			setSilent := func(silent bool) {
 				s.owner.step(func(m *control.Machine) { m.SetLinkSilent(s.third.id, silent) })
 				if fromNotices {
@@ -247,14 +247,14 @@ func TestCallWaitsInsteadOfBouncingBetweenRoutersWhileItsCalleesRouterDoesNotRes
 func TestDirectCallDoesNotOvertakeAnEarlierCallRoutedViaAThirdRouter(t *testing.T) {
 	t.Parallel()
 	s := &keyFixture{orderFixture: newOrderFixture()}
-	full := &echo{fail: cluster.ErrBusy}
+	full := &echo{fail: calls.ErrBusy}
 	s.registerAs("x.other", registry.First, 1, full)
 	s.registerAs(fixtureURI, registry.RoundRobin, 1, full)
 	s.callWithKey("x.other", 0)
 	s.call(1)
 	ofOtherCaller := numberedCall(2)
 	ofOtherCaller.URI = fixtureURI
-	ofOtherCaller.Order = new(cluster.Order)
+	ofOtherCaller.Order = new(calls.Order)
 	s.from.realm.Call(ofOtherCaller)
 	s.advance(100 * time.Millisecond)
 	s.call(3)
@@ -274,7 +274,7 @@ func TestDirectCallDoesNotOvertakeAnEarlierCallRoutedViaAThirdRouter(t *testing.
 func TestCallLeavesAStalledCalleeThatGotAllLaterCalls(t *testing.T) {
 	t.Parallel()
 	s := &keyFixture{orderFixture: newOrderFixture()}
-	stalled := &echo{fail: cluster.ErrBusy}
+	stalled := &echo{fail: calls.ErrBusy}
 	registerStalled := func(uri string, invoke registry.Policy) {
 		k := registry.RecordKey{Realm: "realm1", URI: uri, Session: 1}
 		s.third.step(func(m *control.Machine) { registerCallee(m, k, invoke, stalled, func(wamp.ID, error) {}) })

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -25,10 +26,10 @@ func TestActiveInstanceKeepsItsLeaseWhileOnlyItsRouterHasPartitionPolicyMajority
 	s.advance(2 * control.LeaseExpiry)
 	s.register(s.holder)
 	s.advance(time.Second)
-	renew := func() (answer control.Leased) {
-		request := control.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}, Session: s.services[0].session}
+	renew := func() (answer election.LeaseResult) {
+		request := election.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}, Session: s.services[0].session}
 		s.holder.step(func(m *control.Machine) {
-			m.Lease(request, func(l control.Leased) { answer = l })
+			m.Lease(request, func(l election.LeaseResult) { answer = l })
 		})
 		s.advance(500 * time.Millisecond)
 		return answer

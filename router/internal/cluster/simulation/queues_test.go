@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
@@ -27,7 +26,7 @@ func (c *slotCallee) Load(wamp.ID) (open, limit int) { return len(c.node.pending
 func (c *slotCallee) Room(wamp.ID) (int, error) {
 	room := cmp.Or(c.limit, waiting.Unlimited) - len(c.node.pending)
 	if room <= 0 {
-		return 0, cluster.ErrLimit
+		return 0, calls.ErrLimit
 	}
 	return room, nil
 }
@@ -37,13 +36,13 @@ func (c *slotCallee) SharedRoom(registration wamp.ID) (own, shared int, ok bool)
 	return own, waiting.Unlimited, true
 }
 
-func (c *slotCallee) Interrupt(i *cluster.Interruption) bool {
+func (c *slotCallee) Interrupt(i *calls.Interruption) bool {
 	return c.node.removePendingCall(i.Caller)
 }
 
-func (c *slotCallee) Deliver(d *cluster.Delivery) error {
+func (c *slotCallee) Deliver(d *calls.Delivery) error {
 	if len(c.node.pending) >= c.limit {
-		return cluster.ErrLimit
+		return calls.ErrLimit
 	}
 	c.node.pending, c.got = append(c.node.pending, simPending{c, d.Caller}), append(c.got, d.Payload.Args[0])
 	return nil
@@ -60,8 +59,8 @@ func newLimitedCalleeCluster() (*simNet, *simNode, *slotCallee) {
 	return s, a, callee
 }
 
-func numberedCall(n byte) *cluster.Call {
-	return &cluster.Call{URI: "x.slot", Caller: &holdCaller{answered: make(chan *cluster.Answer, 1)}, Payload: wamp.Payload{Args: []byte{n}}}
+func numberedCall(n byte) *calls.Call {
+	return &calls.Call{URI: "x.slot", Caller: &holdCaller{answered: make(chan *calls.Answer, 1)}, Payload: wamp.Payload{Args: []byte{n}}}
 }
 
 func TestCalleeGetsTheNextQueuedCallEvenIfTheCancellationOfItsOpenCallIsLost(t *testing.T) {
@@ -130,7 +129,7 @@ func TestOldestQueuedCallOfAnyRouterIsNextWhenAQueuedCallIsCanceled(t *testing.T
 	call(c, 3)
 	call(a, 4)
 	canceled.closed = true
-	a.realm.Cancel(canceled.number, &cluster.Interruption{Caller: canceled})
+	a.realm.Cancel(canceled.number, &calls.Interruption{Caller: canceled})
 	callee.node.pending = nil
 	s.run(s.now.Add(200 * time.Millisecond))
 	if !slices.Equal(callee.got, []byte{1, 3}) {
@@ -142,7 +141,7 @@ func TestQueuedCallGetsItsFullHoldTimeAfterItsCalleeLeaves(t *testing.T) {
 	t.Parallel()
 	const hold = 2 * time.Second
 	s, a, callee := newLimitedCalleeCluster()
-	key := registry.ProcedureKey{Realm: "realm1", Match: registry.Exact, URI: "x.slot"}
+	key := registry.ProcedureKey{Realm: "realm1", Match: wamp.Exact, URI: "x.slot"}
 	declared := map[registry.ProcedureKey]registry.Declaration{key: {Invoke: registry.First, Hold: hold}}
 	for _, n := range s.nodes {
 		n.step(func(m *control.Machine) { m.SetDeclared(declared) })
@@ -171,11 +170,11 @@ func TestQueuedCallGetsItsFullHoldTimeAfterItsCalleeLeaves(t *testing.T) {
 // orderedCallee records the first byte of each call when the call may be invoked. It answers no call.
 type orderedCallee struct {
 	fullCallee
-	early map[cluster.Caller]byte
+	early map[calls.Caller]byte
 	got   []byte
 }
 
-func (c *orderedCallee) Deliver(d *cluster.Delivery) error {
+func (c *orderedCallee) Deliver(d *calls.Delivery) error {
 	if d.Early {
 		c.early[d.Caller] = d.Payload.Args[0]
 	} else {
@@ -184,7 +183,7 @@ func (c *orderedCallee) Deliver(d *cluster.Delivery) error {
 	return nil
 }
 
-func (c *orderedCallee) Release(_ wamp.ID, caller cluster.Caller) {
+func (c *orderedCallee) Release(_ wamp.ID, caller calls.Caller) {
 	c.got = append(c.got, c.early[caller])
 }
 
@@ -196,7 +195,7 @@ func TestResentCallDoesNotOvertakeAnEarlierCall(t *testing.T) {
 	ownerID := nodes[0].m.Table.Slots[registry.SlotOf(simID("x.rotate"))].Owner.Load().ID
 	others := slices.DeleteFunc(nodes, func(n *simNode) bool { return n.id == ownerID })
 	from := others[0]
-	callee := &orderedCallee{early: map[cluster.Caller]byte{}}
+	callee := &orderedCallee{early: map[calls.Caller]byte{}}
 	register := func(uri string, invoke registry.Policy, session wamp.ID) {
 		k := registry.RecordKey{Realm: "realm1", URI: uri, Session: session}
 		others[1].step(func(m *control.Machine) { registerCallee(m, k, invoke, callee, func(wamp.ID, error) {}) })
@@ -209,7 +208,7 @@ func TestResentCallDoesNotOvertakeAnEarlierCall(t *testing.T) {
 
 	earlier := numberedCall(1)
 	earlier.URI = "x.rotate"
-	earlier.Order = new(cluster.Order)
+	earlier.Order = new(calls.Order)
 	from.realm.Call(earlier)
 	lost := numberedCall(2)
 	lost.Lost = 1

@@ -35,7 +35,7 @@ func TestReleasedCallPassesACallThatOnlyTheCalleesRouterHolds(t *testing.T) {
 	t.Parallel()
 	s := &keyFixture{orderFixture: newOrderFixture()}
 	declared := serviceDeclarations()
-	prefix := registry.ProcedureKey{Realm: "realm1", Match: registry.Prefix, URI: "billing."}
+	prefix := registry.ProcedureKey{Realm: "realm1", Match: wamp.Prefix, URI: "billing."}
 	d := declared[prefix]
 	d.Hold = 10 * time.Second
 	d.Covers.Hold = d.Hold

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -22,9 +22,9 @@ type recordingCallee struct {
 
 func (recordingCallee) WaitRoom(context.Context) error { return nil }
 
-func (c recordingCallee) Deliver(d *cluster.Delivery) error {
+func (c recordingCallee) Deliver(d *calls.Delivery) error {
 	*c.got = append(*c.got, c.name)
-	d.Caller.Answer(&cluster.Answer{})
+	d.Caller.Answer(&calls.Answer{})
 	return nil
 }
 
@@ -58,7 +58,7 @@ func TestRoundRobinContinuesInOrderWhenARouterReturnsAfterBeingDeclaredDead(t *t
 			}
 			answers, failures := 0, 0
 			call := func(n *simNode) {
-				if w := n.realm.Call(&cluster.Call{URI: k.URI, Caller: countedCaller{answers: &answers, failures: &failures}}); w != nil {
+				if w := n.realm.Call(&calls.Call{URI: k.URI, Caller: countedCaller{answers: &answers, failures: &failures}}); w != nil {
 					t.Fatalf("quorum %d: Call blocks its caller, want it to return at once", quorum)
 				}
 				s.run(s.now.Add(100 * time.Millisecond))

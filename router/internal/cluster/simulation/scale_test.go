@@ -15,6 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/core"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -41,7 +42,7 @@ func TestClusterWithManyMembersRecoversInTimeAfterATenthOfItsRoutersFail(t *test
 		n := s.nodes[s.random.IntN(len(s.nodes))]
 		k := registry.RecordKey{Realm: "realm1", URI: fmt.Sprintf("com.example.p%d", i%(procedures/2)), Session: wamp.ID(i + 1)}
 		n.step(func(m *control.Machine) {
-			registerCallee(m, k, registry.RoundRobin, nil, func(_ wamp.ID, err error) {
+			registerCallee(m, k, registry.RoundRobin, idle.Callee{}, func(_ wamp.ID, err error) {
 				if err != nil {
 					t.Errorf("registering %s: %v", k.URI, err)
 				}

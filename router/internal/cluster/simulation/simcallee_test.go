@@ -182,7 +182,7 @@ func (c *simCallee) accept(call *simCall, m *wamp.Message) *simInvocation {
 	inv.record = w.judge.Invoked(&call.record, &c.record, w.elapsed())
 	inv.record.Of = inv
 	called, _ := m.Dict.Str("procedure")
-	if call.procedure != c.procedure || c.procedure.match != registry.Exact && called != call.uri {
+	if call.procedure != c.procedure || c.procedure.match != wamp.Exact && called != call.uri {
 		s.fail("P1: the callee of %s got a call of %q: %v", c.uri, called, call)
 	}
 	w.judgeDelivery(inv)

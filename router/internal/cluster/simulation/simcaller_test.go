@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -230,7 +230,7 @@ func (s *simSession) handleAnswer(m *wamp.Message) {
 }
 
 // noteQueued records that a call has had to wait in a queue.
-func (w *simCluster) noteQueued(caller cluster.Caller) {
+func (w *simCluster) noteQueued(caller calls.Caller) {
 	c := w.byCaller[caller]
 	if !c.waited {
 		w.stats.Waited++
@@ -239,7 +239,7 @@ func (w *simCluster) noteQueued(caller cluster.Caller) {
 }
 
 // recordReturnedCall records that a call has come back to its router.
-func (w *simCluster) recordReturnedCall(caller cluster.Caller, refusal waiting.Refusal) {
+func (w *simCluster) recordReturnedCall(caller calls.Caller, refusal waiting.Refusal) {
 	c := w.byCaller[caller]
 	w.net.note("call %d is back at %s: callee %d, reason %d", c.record.Number, c.node.id, refusal.Callee, refusal.Reason)
 	w.stats.Returned++

@@ -9,6 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
@@ -59,9 +60,9 @@ func (r *simEditedRouter) client(id wamp.ID) *simClient {
 }
 
 // pending implements cluster.Host.Pending.
-func (r *simEditedRouter) pending(f func(cluster.Callee, cluster.Caller)) {
+func (r *simEditedRouter) pending(f func(calls.Callee, calls.Caller)) {
 	for _, c := range slices.Clone(r.clients) {
-		c.dealer.Pending(func(caller cluster.Caller) { f(c.dealer, caller) })
+		c.dealer.Pending(func(caller calls.Caller) { f(c.dealer, caller) })
 	}
 }
 
@@ -192,11 +193,11 @@ func (r *simClientRealm) Register(reg cluster.Registration, done func(wamp.ID, e
 }
 
 // Return implements dealer.Realm.
-func (r *simClientRealm) Return(d *cluster.Delivery) { r.post(0, func() { r.Realm.Return(d) }) }
+func (r *simClientRealm) Return(d *calls.Delivery) { r.post(0, func() { r.Realm.Return(d) }) }
 
 // Refresh implements meta.Realm. It would block the simulation, and no client here depends on it.
 func (*simClientRealm) Refresh(context.Context) {}
 
 // AwaitCalls does nothing, because it would sleep in the goroutine of the simulation. It only keeps the order of calls, which is not
 // judged here.
-func (*simClientRealm) AwaitCalls(context.Context, *backlog.Via, *cluster.Order, wamp.ID) {}
+func (*simClientRealm) AwaitCalls(context.Context, *backlog.Via, *calls.Order, wamp.ID) {}

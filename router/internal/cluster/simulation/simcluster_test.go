@@ -9,7 +9,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/core"
@@ -47,7 +46,7 @@ type simCluster struct {
 	records  map[*simProcedure]*judge.Procedure
 	dealers  map[*simNode]*dealer.Dealer
 	sessions map[*simNode][]*simSession // the open sessions
-	byCaller map[cluster.Caller]*simCall
+	byCaller map[calls.Caller]*simCall
 	// policies and features are the procedures of simPolicies and simFeatures that get load.
 	policies []*simProcedure
 	features []*simProcedure
@@ -87,7 +86,7 @@ func newSimCluster(seed uint64, options ...simOption) *simCluster {
 		net: newSimNet(seed), seed: seed, of: map[string][]*simCallee{}, turns: map[string][]*simTurn{},
 		versions: map[*simNode]*simSeen{}, acted: map[simSlotEpoch]*simNode{},
 		records: map[*simProcedure]*judge.Procedure{}, dealers: map[*simNode]*dealer.Dealer{},
-		sessions: map[*simNode][]*simSession{}, byCaller: map[cluster.Caller]*simCall{},
+		sessions: map[*simNode][]*simSession{}, byCaller: map[calls.Caller]*simCall{},
 		tight: seed%4 == 1, backlog: seed%3 != 0, fillOnceIn: []int{10, 40, 200}[seed/3%3],
 		policies: simPolicies, features: simFeatures, endEvery: 55 * time.Millisecond, stallOnceIn: 1500,
 	}
@@ -154,7 +153,7 @@ func (w *simCluster) equipForCalls(n *simNode) {
 	}
 	n.calls.Memory = budget.New(limit, nil)
 	w.dealers[n] = dealer.New("realm1", &simRealm{orderedRealm: orderedRealm{n.realm, n}, w: w}, nil, dealer.Limits{Calls: n.calls.Memory})
-	n.dealerPending = func(f func(cluster.Callee, cluster.Caller)) { w.pendingAt(n, f) }
+	n.dealerPending = func(f func(calls.Callee, calls.Caller)) { w.pendingAt(n, f) }
 	n.calls.Observe = func(p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool) {
 		w.recordTurn(n, p, t, passed, delivered)
 	}

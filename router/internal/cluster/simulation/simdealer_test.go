@@ -11,6 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -128,7 +129,7 @@ type simWaiter struct {
 	pause time.Duration
 }
 
-// WaitRoom implements cluster.Waiter.
+// WaitRoom implements calls.Waiter.
 func (w simWaiter) WaitRoom(ctx context.Context) error {
 	bubble := w.node.net.bubble
 	over := make(chan struct{})
@@ -186,7 +187,7 @@ func (r *simRealm) Register(reg cluster.Registration, done func(wamp.ID, error))
 }
 
 // Call implements dealer.Realm.
-func (r *simRealm) Call(c *cluster.Call) cluster.Waiter {
+func (r *simRealm) Call(c *calls.Call) calls.Waiter {
 	call := r.w.callOf(c.Payload)
 	r.w.byCaller[c.Caller] = call
 	before := r.node.calls.Memory.Used()
@@ -197,12 +198,12 @@ func (r *simRealm) Call(c *cluster.Call) cluster.Waiter {
 }
 
 // Continue implements dealer.Realm.
-func (r *simRealm) Continue(number uint64, c *cluster.Call) cluster.Waiter {
+func (r *simRealm) Continue(number uint64, c *calls.Call) calls.Waiter {
 	return r.waiter(r.w.callOf(c.Payload), r.Realm.Continue(number, c))
 }
 
 // waiter replaces a Waiter of the cluster with a simWaiter. The pauses of a call grow, since it can wait for seconds.
-func (r *simRealm) waiter(call *simCall, replaced cluster.Waiter) cluster.Waiter {
+func (r *simRealm) waiter(call *simCall, replaced calls.Waiter) calls.Waiter {
 	if replaced == nil {
 		return nil
 	}
@@ -212,18 +213,18 @@ func (r *simRealm) waiter(call *simCall, replaced cluster.Waiter) cluster.Waiter
 }
 
 // Cancel implements dealer.Realm.
-func (r *orderedRealm) Cancel(number uint64, i *cluster.Interruption) {
+func (r *orderedRealm) Cancel(number uint64, i *calls.Interruption) {
 	own := *i
 	r.post(number, func() { r.Realm.Cancel(number, &own) })
 }
 
 // Return implements dealer.Realm.
-func (r *simRealm) Return(d *cluster.Delivery) {
+func (r *simRealm) Return(d *calls.Delivery) {
 	r.post(uint64(callNumber(d.Payload.Args)), func() { r.Realm.Return(d) })
 }
 
 // Retry implements dealer.Realm.
-func (r *simRealm) Retry(c *cluster.Call) {
+func (r *simRealm) Retry(c *calls.Call) {
 	r.node.post(&r.w.net.bubble.resends, uint64(callNumber(c.Payload.Args)), func() {
 		r.w.callOf(c.Payload).lost++
 		r.w.stats.Again++
@@ -242,8 +243,8 @@ type simTarget struct {
 	callee *simCallee
 }
 
-// Deliver implements cluster.Callee.
-func (t *simTarget) Deliver(d *cluster.Delivery) error {
+// Deliver implements calls.Callee.
+func (t *simTarget) Deliver(d *calls.Delivery) error {
 	c := t.callee
 	w := c.w
 	call := w.callOf(d.Payload)
@@ -256,10 +257,10 @@ func (t *simTarget) Deliver(d *cluster.Delivery) error {
 	switch {
 	case err == nil && d.Early:
 		w.stats.KeptBack++
-	case errors.Is(err, cluster.ErrLimit):
+	case errors.Is(err, calls.ErrLimit):
 		w.stats.Limited++
 		c.recordRefusal(call)
-	case errors.Is(err, cluster.ErrBusy):
+	case errors.Is(err, calls.ErrBusy):
 		w.stats.Busy++
 		c.recordRefusal(call)
 	}
@@ -267,11 +268,11 @@ func (t *simTarget) Deliver(d *cluster.Delivery) error {
 }
 
 // pendingAt implements cluster.Host.Pending. The calls of a session are sorted, since the dealer keeps some in maps.
-func (w *simCluster) pendingAt(n *simNode, f func(cluster.Callee, cluster.Caller)) {
+func (w *simCluster) pendingAt(n *simNode, f func(calls.Callee, calls.Caller)) {
 	for _, s := range slices.Clone(w.sessions[n]) {
-		var open []cluster.Caller
-		s.dealer.Pending(func(c cluster.Caller) { open = append(open, c) })
-		slices.SortStableFunc(open, func(a, b cluster.Caller) int {
+		var open []calls.Caller
+		s.dealer.Pending(func(c calls.Caller) { open = append(open, c) })
+		slices.SortStableFunc(open, func(a, b calls.Caller) int {
 			return cmp.Compare(w.byCaller[a].record.Number, w.byCaller[b].record.Number)
 		})
 		for _, caller := range open {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -15,7 +16,7 @@ const firstDeviceSession = 1 << 40
 // simDevice is a callee that gets no calls.
 type simDevice struct{ plainCallee }
 
-func (simDevice) Deliver(*cluster.Delivery) error { panic("a call reached a device") }
+func (simDevice) Deliver(*calls.Delivery) error { panic("a call reached a device") }
 
 // connectDevice submits the requests of a short-lived session with procedures of its own. They form a batch with the member's next
 // request, so that the judged registrations also go through batched grants and list changes.

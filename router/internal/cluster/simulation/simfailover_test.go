@@ -202,9 +202,9 @@ func (w *simFailover) makeRandomChange() {
 		n.later(s.randomDuration(0, time.Second), func() { n.step(func(m *control.Machine) { m.SetUnreachable(c.session, false) }) })
 	default:
 		w.switchovers[n]++
-		id := namehash.RegistrationID("realm1", registry.Exact, simStandbys[s.random.IntN(len(simStandbys))].uri)
+		id := namehash.RegistrationID("realm1", wamp.Exact, simStandbys[s.random.IntN(len(simStandbys))].uri)
 		n.step(func(m *control.Machine) {
-			m.StartSwitchover(control.Switchover{Registration: id}, func(control.Switched) { w.switchovers[n]-- })
+			m.StartSwitchover(control.Switchover{Registration: id}, func(election.SwitchoverResult) { w.switchovers[n]-- })
 		})
 	}
 }

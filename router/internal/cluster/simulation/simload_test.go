@@ -14,7 +14,7 @@ import (
 // simProcedure is a procedure that the simulated clients register and call.
 type simProcedure struct {
 	uri    string
-	match  registry.Match
+	match  wamp.Match
 	invoke registry.Policy
 	// mixed is true if some callees register with the policy last instead of invoke.
 	mixed bool
@@ -53,8 +53,8 @@ var (
 		{uri: "sim.keywaits", invoke: registry.Random, concurrency: 2, declared: registry.Declaration{Selection: registry.ByKey, KeyWaits: true}},
 		{uri: "sim.leastbusy", invoke: registry.RoundRobin, concurrency: 3, declared: registry.Declaration{Selection: registry.LeastBusy}},
 		{uri: "sim.near", invoke: registry.Random, concurrency: 2, declared: registry.Declaration{Selection: registry.LocalFirst}},
-		{uri: "sim.files.", match: registry.Prefix, invoke: registry.First, declared: registry.Declaration{Hold: simHold}},
-		{uri: "sim.users..get", match: registry.Wildcard, invoke: registry.RoundRobin},
+		{uri: "sim.files.", match: wamp.Prefix, invoke: registry.First, declared: registry.Declaration{Hold: simHold}},
+		{uri: "sim.users..get", match: wamp.Wildcard, invoke: registry.RoundRobin},
 	}
 	simProcedures = slices.Concat(simPolicies, simFeatures)
 )
@@ -66,9 +66,9 @@ func (p *simProcedure) key() registry.ProcedureKey {
 // randomURI returns a URI that calls the procedure.
 func (p *simProcedure) randomURI(s *simNet) string {
 	switch p.match {
-	case registry.Prefix:
+	case wamp.Prefix:
 		return fmt.Sprint(p.uri, "n", s.random.IntN(3))
-	case registry.Wildcard:
+	case wamp.Wildcard:
 		return strings.Replace(p.uri, "..", fmt.Sprint(".n", s.random.IntN(3), "."), 1)
 	}
 	return p.uri
@@ -88,7 +88,7 @@ func simID(uri string) wamp.ID {
 	if id, ok := simIDs[uri]; ok {
 		return id
 	}
-	return namehash.RegistrationID("realm1", registry.Exact, uri)
+	return namehash.RegistrationID("realm1", wamp.Exact, uri)
 }
 
 func simDeclarations() map[registry.ProcedureKey]registry.Declaration {
@@ -285,7 +285,7 @@ func (w *simCluster) closeRandomCaller() {
 func (w *simCluster) callDuringChange(n *simNode, changed *registry.Procedure) {
 	list := changed.Callees()
 	// Skip local callees, whose lock may be held, and runs with tight memory, in which the call could block this goroutine.
-	if changed.Key.Match == registry.Exact || !list.Created() || list.Entries[0].Handle != nil || w.tight {
+	if changed.Key.Match == wamp.Exact || !list.Created() || list.Entries[0].Handle != nil || w.tight {
 		return
 	}
 	for _, waiting := range slices.Backward(w.calls) {

@@ -73,7 +73,7 @@ type simNode struct {
 	// pending are the calls that callees here have not answered.
 	pending []simPending
 	// dealerPending yields the unanswered calls of the member's dealer. It is nil without a dealer.
-	dealerPending func(func(cluster.Callee, cluster.Caller))
+	dealerPending func(func(calls.Callee, calls.Caller))
 	cluster       *cluster.Node
 	revoked       func(k registry.RecordKey)
 
@@ -95,8 +95,8 @@ type simInput struct {
 }
 
 type simPending struct {
-	callee cluster.Callee
-	caller cluster.Caller
+	callee calls.Callee
+	caller calls.Caller
 }
 
 // Now returns the time on the member's own clock, with its skew and drift.
@@ -259,7 +259,7 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 		n.skew = s.randomDuration(-s.skew, s.skew)
 		n.drift = s.randomDuration(-5*time.Millisecond, 5*time.Millisecond)
 	}
-	pending := func(f func(cluster.Callee, cluster.Caller)) {
+	pending := func(f func(calls.Callee, calls.Caller)) {
 		for _, c := range slices.Clone(n.pending) {
 			f(c.callee, c.caller)
 		}
@@ -446,7 +446,7 @@ func (n *simNode) listsCallee(uri string, session wamp.ID) bool {
 }
 
 // removePendingCall forgets a call that was delivered here. It reports false if the call is not pending.
-func (n *simNode) removePendingCall(caller cluster.Caller) bool {
+func (n *simNode) removePendingCall(caller calls.Caller) bool {
 	before := len(n.pending)
 	n.pending = slices.DeleteFunc(n.pending, func(p simPending) bool { return p.caller == caller })
 	return len(n.pending) < before

@@ -7,7 +7,9 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // simServices are exclusive services. Each has the procedures simServiceProcedures below its name.
@@ -31,7 +33,7 @@ func serviceDeclarations() map[registry.ProcedureKey]registry.Declaration {
 		}}
 		declared[registry.ServiceKey("realm1", name)] = d
 		d.Covers = new(d)
-		declared[registry.ProcedureKey{Realm: "realm1", Match: registry.Prefix, URI: name + "."}] = d
+		declared[registry.ProcedureKey{Realm: "realm1", Match: wamp.Prefix, URI: name + "."}] = d
 	}
 	return declared
 }
@@ -53,7 +55,7 @@ func (w *simFailover) keepLease(c *simService) {
 	n := c.node
 	key := registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}
 	sent := w.net.now
-	answered := func(l control.Leased) {
+	answered := func(l election.LeaseResult) {
 		switch {
 		case c.closed:
 			return
@@ -71,7 +73,7 @@ func (w *simFailover) keepLease(c *simService) {
 	n.later(w.net.randomDuration(0, 5*time.Millisecond), func() {
 		if !c.closed {
 			n.step(func(m *control.Machine) {
-				m.Lease(control.LeaseRequest{Procedure: key, Session: c.session, Wait: true}, answered)
+				m.Lease(election.LeaseRequest{Procedure: key, Session: c.session, Wait: true}, answered)
 			})
 		}
 	})

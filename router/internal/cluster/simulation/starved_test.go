@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/servicetest"
@@ -173,7 +173,7 @@ type starvedCaller struct {
 	began time.Time
 }
 
-func (c *starvedCaller) Answer(a *cluster.Answer) {
+func (c *starvedCaller) Answer(a *calls.Answer) {
 	linkBroke := slices.ContainsFunc(c.net.nodes, func(n *simNode) bool { return n.unlinked.After(c.began) })
 	if linkBroke && a.Error == wamp.ErrCanceled {
 		*c.answers++
@@ -205,17 +205,17 @@ func runStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simClu
 			}
 		}
 	})
-	var calls, answers, failures int
+	var made, answers, failures int
 	s.repeatRandomly(50*time.Millisecond, s.end, func() {
-		calls++
+		made++
 		n := routers[s.net.random.IntN(len(routers))]
 		caller := &starvedCaller{countedCaller: countedCaller{answers: &answers, failures: &failures}, net: s.net, began: s.net.now}
-		call := &cluster.Call{URI: uri(calls % procedures), Caller: caller}
+		call := &calls.Call{URI: uri(made % procedures), Caller: caller}
 		n.input(func() { n.realm.Call(call) })
 	})
 	s.finishStarvation()
-	if answers != calls || failures > 0 {
-		s.net.fail("of %d calls, %d were answered and %d have failed, want all answered without an error", calls, answers, failures)
+	if answers != made || failures > 0 {
+		s.net.fail("of %d calls, %d were answered and %d have failed, want all answered without an error", made, answers, failures)
 	}
 	for procedure, callees := range turns {
 		if len(slices.Compact(slices.Clone(callees))) < len(callees) {

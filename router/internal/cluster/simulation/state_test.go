@@ -7,6 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/namehash"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -18,7 +19,7 @@ func TestRouterThatWasFrozenAcceptsNoRegistrationUntilItKnowsThatNoRouterReplace
 	s.run(s.now.Add(2 * time.Second))
 	var uri string
 	for _, candidate := range []string{"com.example.a", "com.example.b", "com.example.c", "com.example.d", "com.example.e"} {
-		if a.m.Table.Slots[registry.SlotOf(namehash.RegistrationID("realm1", registry.Exact, candidate))].Active.Load() != 0 {
+		if a.m.Table.Slots[registry.SlotOf(namehash.RegistrationID("realm1", wamp.Exact, candidate))].Active.Load() != 0 {
 			uri = candidate
 		}
 	}
@@ -29,7 +30,7 @@ func TestRouterThatWasFrozenAcceptsNoRegistrationUntilItKnowsThatNoRouterReplace
 	s.now = s.now.Add(registry.LeaseDuration + time.Millisecond)
 	k := registry.RecordKey{Realm: "realm1", URI: uri, Session: 1}
 	a.step(func(m *control.Machine) {
-		registerCallee(m, k, registry.Single, nil, func(_ wamp.ID, err error) { granted = err == nil })
+		registerCallee(m, k, registry.Single, idle.Callee{}, func(_ wamp.ID, err error) { granted = err == nil })
 	})
 	if _, ok := a.m.OwnRecord(k); ok {
 		t.Fatal("the owner granted the registration although it may have been replaced, want it to wait")

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -19,7 +18,7 @@ func TestIsolatedRouterDoesNotReportATakeOverThatNeverHappened(t *testing.T) {
 		for _, failover := range []*registry.Failover{nil, {FinishWithin: time.Minute}} {
 			t.Run(fmt.Sprint(fault, ", failover ", failover != nil), func(t *testing.T) {
 				s := newSimNet(1)
-				s.declare = map[registry.ProcedureKey]registry.Declaration{key: {Invoke: cluster.First, Failover: failover}}
+				s.declare = map[registry.ProcedureKey]registry.Declaration{key: {Invoke: registry.First, Failover: failover}}
 				a, b, c := s.start("a"), s.start("b"), s.start("c")
 				s.run(s.now.Add(2 * time.Second))
 				hosts := []*simNode{b, c, a}
@@ -28,7 +27,7 @@ func TestIsolatedRouterDoesNotReportATakeOverThatNeverHappened(t *testing.T) {
 				}
 				for i, n := range hosts {
 					n.step(func(m *control.Machine) {
-						m.Register(registry.RecordKey{Realm: key.Realm, URI: key.URI, Session: wamp.ID(i + 1)}, cluster.First, 0, &simService{node: n}, func(wamp.ID, error) {})
+						m.Register(registry.RecordKey{Realm: key.Realm, URI: key.URI, Session: wamp.ID(i + 1)}, registry.First, 0, &simService{node: n}, func(wamp.ID, error) {})
 					})
 					s.run(s.now.Add(100 * time.Millisecond))
 				}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // queueIndex is a set of queues, sorted by the part of their URI before any wildcard, and then by the whole URI.
@@ -23,13 +24,13 @@ func newQueueIndex() *queueIndex {
 // ascendFrom visits the queues in index in order, until visit returns false. It skips those whose URI, up to any wildcard,
 // sorts before start.
 func ascendFrom(index *queueIndex, start string, visit func(*Queue) bool) {
-	index.AscendGreaterOrEqual(&Queue{Key: registry.ProcedureKey{Match: registry.Exact, URI: start}}, visit)
+	index.AscendGreaterOrEqual(&Queue{Key: registry.ProcedureKey{Match: wamp.Exact, URI: start}}, visit)
 }
 
 // ProcedureCreated records that a procedure's first callee has registered. The procedure may take over calls from the queues
 // of other procedures.
 func (m *Machine) ProcedureCreated(key registry.ProcedureKey) {
-	if key.Match == registry.Exact {
+	if key.Match == wamp.Exact {
 		wider := m.table.MatchPattern(key.Realm, key.URI)
 		if wider != nil && m.queues[wider.Key] != nil {
 			m.queues[wider.Key].invalidate()
@@ -38,7 +39,7 @@ func (m *Machine) ProcedureCreated(key registry.ProcedureKey) {
 	}
 	m.lastCollectedPattern = nil
 	m.markUnservedDirty(key)
-	if key.Match == registry.Prefix { // a prefix has priority over shorter prefixes and all wildcards
+	if key.Match == wamp.Prefix { // a prefix has priority over shorter prefixes and all wildcards
 		shorter := key
 		for length := range len(key.URI) {
 			shorter.URI = key.URI[:length]
@@ -73,7 +74,7 @@ func (m *Machine) invalidateWildcards(key registry.ProcedureKey) {
 // literalPrefix returns the prefix that all URIs matching key have in common.
 func literalPrefix(key registry.ProcedureKey) string {
 	switch {
-	case key.Match != registry.Wildcard:
+	case key.Match != wamp.Wildcard:
 		return key.URI
 	case strings.HasPrefix(key.URI, "."):
 		return ""
@@ -102,9 +103,9 @@ func (m *Machine) markUnservedDirty(key registry.ProcedureKey) (recalling []Path
 // indexFor returns the index that q belongs in: that of wildcard patterns, that of exact URIs without callees, or nil.
 func (m *Machine) indexFor(q *Queue) *queueIndex {
 	switch {
-	case q.Key.Match == registry.Wildcard:
+	case q.Key.Match == wamp.Wildcard:
 		return m.wildcards
-	case q.Key.Match == registry.Exact && q.procedure == nil:
+	case q.Key.Match == wamp.Exact && q.procedure == nil:
 		return m.unserved
 	}
 	return nil

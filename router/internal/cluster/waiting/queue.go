@@ -128,7 +128,7 @@ func (q *Queue) collectPatternCalls() bool {
 	m := q.m
 	done := q.collectedPattern == q.procedure || m.lastCollectedPattern == q.procedure
 	q.collectedPattern = q.procedure
-	if done || q.procedure == nil || q.Key.Match == registry.Exact {
+	if done || q.procedure == nil || q.Key.Match == wamp.Exact {
 		return false
 	}
 	m.lastCollectedPattern = q.procedure

@@ -8,7 +8,6 @@ import (
 	"unsafe"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
-	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -110,7 +109,7 @@ func Parse(b []byte, f *Frame) error {
 	f.realm = r.string()
 	f.text = r.string()
 	if b[2]&bitNamed != 0 {
-		f.procedure.Name.Match = registry.Match(r.atMost(uint64(registry.Wildcard)))
+		f.procedure.Name.Match = wamp.Match(r.atMost(uint64(wamp.Wildcard)))
 		f.procedure.Name.Realm = r.stringNoCopy()
 		f.procedure.Name.URI = r.stringNoCopy()
 	}

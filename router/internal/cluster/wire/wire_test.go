@@ -30,7 +30,7 @@ type example struct {
 
 // examples returns messages of every kind, as they are sent on a link with a protocol version.
 func examples(version int) []example {
-	procedure := Procedure{ID: 0x22, Name: registry.ProcedureKey{Realm: "realm1", Match: registry.Prefix, URI: "com."}}
+	procedure := Procedure{ID: 0x22, Name: registry.ProcedureKey{Realm: "realm1", Match: wamp.Prefix, URI: "com."}}
 	const position = 9
 	details := wamp.Dict{Format: wamp.MessagePack, Raw: []byte{0x80}}
 	payload := wamp.Payload{Format: wamp.JSON, Args: []byte("[1]"), Kwargs: []byte(`{"a":2}`)}

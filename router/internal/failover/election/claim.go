@@ -153,7 +153,7 @@ func (m *Machine) countVotes(c *candidate) {
 	}
 }
 
-func (m *Machine) onVote(from *registry.Member, v *Vote) {
+func (m *Machine) onVote(from *registry.Member, v *tenure.Vote) {
 	voted, backs := m.ledger.OnVote(from, v)
 	if voted.Session == 0 {
 		return

@@ -105,7 +105,7 @@ func (m *Machine) readServices() map[Key]*service {
 		} else {
 			s.scope.Procedures = append(s.scope.Procedures, key)
 		}
-		if key.Match == registry.Exact {
+		if key.Match == wamp.Exact {
 			s.exactProcedures = append(s.exactProcedures, key)
 		}
 	}
@@ -484,7 +484,7 @@ func (m *Machine) isMergeDeadlocked(c *candidate) bool {
 	partners := m.mergingScopes(c)
 	work := allOpenCallsOf(c.callee(), noTime)
 	return slices.ContainsFunc(work.Waiting, func(uri string) bool {
-		procedure := Key{Realm: c.key.Realm, Match: registry.Exact, URI: uri}
+		procedure := Key{Realm: c.key.Realm, Match: wamp.Exact, URI: uri}
 		list := m.list(procedure)
 		lacks := func(r tenure.Record) bool { return r.Phase.Holds() && list.FindSession(r.Member, r.Session) == nil }
 		blocks := func(t *tenure.ScopeState) bool { return t.Scope().Contains(procedure) && t.AnyRecord(lacks) }

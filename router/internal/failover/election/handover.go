@@ -208,7 +208,7 @@ func (m *Machine) hasFinished(c *candidate, next handoverPlan) bool {
 func (m *Machine) needsSuccessor(c *candidate, next handoverPlan, work Work) bool {
 	if c.next.Left {
 		return !c.next.Away && slices.ContainsFunc(work.Waiting, func(uri string) bool {
-			list := m.list(Key{Realm: c.key.Realm, Match: registry.Exact, URI: uri})
+			list := m.list(Key{Realm: c.key.Realm, Match: wamp.Exact, URI: uri})
 			return len(list.Entries) == 0 || !list.Open() // a load-balanced (Open) procedure with callees needs no successor
 		})
 	}
@@ -218,7 +218,7 @@ func (m *Machine) needsSuccessor(c *candidate, next handoverPlan, work Work) boo
 	own := m.proceduresByInstance[c.key][c.entry.Session]
 	successor := m.proceduresByInstance[c.key][next.to.Session]
 	return own != nil && successor != nil && slices.ContainsFunc(work.Waiting, func(uri string) bool {
-		procedure := Key{Realm: c.key.Realm, Match: registry.Exact, URI: uri}
+		procedure := Key{Realm: c.key.Realm, Match: wamp.Exact, URI: uri}
 		return !own.serves(procedure) && successor.serves(procedure)
 	})
 }

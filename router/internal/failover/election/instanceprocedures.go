@@ -146,7 +146,7 @@ func (m *Machine) addInstanceProcedure(service, procedure Key, e *registry.Entry
 	}
 	r.procedures[procedure] = added
 	r.count(added, 1)
-	if procedure.Match != registry.Exact {
+	if procedure.Match != wamp.Exact {
 		add(&r.patterns, procedure)
 	}
 	m.noteServed(service, procedure, e.Session, true)

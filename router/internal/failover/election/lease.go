@@ -37,14 +37,17 @@ type LeaseRequest struct {
 	Age time.Duration
 }
 
-// LeaseResult answers a LeaseRequest: whether the session may run its background job, in which term and for how long.
-// control.Leased has the same fields, and describes them.
+// LeaseResult answers a LeaseRequest: whether the session may run its background job, in which term and for how long. If
+// Error is not nil, the other fields have no meaning.
 type LeaseResult struct {
-	Error     *registry.Error
-	Held      bool
-	Term      uint64
-	Duration  time.Duration
-	Recalled  bool
+	Error *registry.Error
+	// Held is true if the callee holds the lease, for Duration from when it sent the request. Otherwise Term is 0.
+	Held     bool
+	Term     uint64
+	Duration time.Duration
+	// Recalled is true if a handover waits for the callee to release the lease.
+	Recalled bool
+	// Exclusive is true if no other callee can become active while the lease lasts, even if routers or the network fail.
 	Exclusive bool
 }
 
@@ -388,7 +391,7 @@ func (m *Machine) grant(c *candidate, r *leaseRequest) (grant LeaseResult, final
 	return grant, confirmed
 }
 
-func (m *Machine) onLeaseAck(from *registry.Member, ack *LeaseAck) {
+func (m *Machine) onLeaseAck(from *registry.Member, ack *tenure.LeaseAck) {
 	m.ledger.OnLeaseAck(from, ack)
 	el := m.elections[ack.Election]
 	if el == nil || el.candidates[ack.Session] == nil {

@@ -18,13 +18,6 @@ type Envelope struct {
 	Message Message
 }
 
-// The messages with which routers request votes, vote, and acknowledge lease renewals.
-type (
-	VoteRequest = tenure.VoteRequest
-	Vote        = tenure.Vote
-	LeaseAck    = tenure.LeaseAck
-)
-
 // News is a message between routers with the election state that belongs to no registration: the lease, the largest term,
 // and the take-over positions of disconnected instances. The names of its fields are part of the protocol.
 type News struct {
@@ -61,13 +54,13 @@ func (n *News) lease() *tenure.LeaseUpdate {
 // Receive handles a message of another router.
 func (m *Machine) Receive(from *registry.Member, message Message) {
 	switch message := message.(type) {
-	case *VoteRequest:
+	case *tenure.VoteRequest:
 		m.ledger.OnVoteRequest(from, message)
-	case *Vote:
+	case *tenure.Vote:
 		m.onVote(from, message)
 	case *News:
 		m.onNews(from, message)
-	case *LeaseAck:
+	case *tenure.LeaseAck:
 		m.onLeaseAck(from, message)
 	}
 }
@@ -76,7 +69,7 @@ func (m *Machine) Receive(from *registry.Member, message Message) {
 // of disconnected instances. They must be sent ahead of this router's list of registrations.
 func (m *Machine) InitialSyncMessages() (messages []Message) {
 	if m.ledger.EndedTerm() != 0 {
-		messages = append(messages, &Vote{Ended: m.ledger.EndedTerm()})
+		messages = append(messages, &tenure.Vote{Ended: m.ledger.EndedTerm()})
 	}
 	all := map[Key]*News{}
 	for _, l := range m.ledger.Leases() {

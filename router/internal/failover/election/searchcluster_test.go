@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/failover/tenure"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -187,7 +188,7 @@ func (w *clusterState) addToTrace(p *packet) {
 		return
 	}
 	switch m := p.message.(type) {
-	case *Vote:
+	case *tenure.Vote:
 		if m.Request.Term != 0 {
 			w.addTraceLine("  r%d gets the vote of r%d for term %s: granted %t, binding %t", p.to, p.from, termName(m.Request.Term), m.Granted, m.Binding)
 		}

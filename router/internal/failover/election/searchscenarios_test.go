@@ -11,6 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/flaw"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // edit is a change of the declarations. Each version lists the elections: "name:ab" is a service with the procedures svc.a
@@ -298,7 +299,7 @@ func (s *scenario) declarations(version int) map[Key]*registry.Declaration {
 		if members == "*" {
 			prefix := *d
 			prefix.Covers = d
-			all[Key{Realm: realm, Match: registry.Prefix, URI: "svc."}] = &prefix
+			all[Key{Realm: realm, Match: wamp.Prefix, URI: "svc."}] = &prefix
 			continue
 		}
 		for _, letter := range members {

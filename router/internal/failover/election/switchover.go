@@ -24,7 +24,8 @@ type Switchover struct {
 	OtherElections func(session wamp.ID) []Key
 }
 
-// SwitchoverResult is the result of a Switchover. control.Switched has the same fields.
+// SwitchoverResult is the result of a Switchover. If Error is not nil, the other fields have no meaning. The names of its
+// fields are part of the protocol.
 type SwitchoverResult struct {
 	Error      *registry.Error
 	From, To   registry.CalleeName

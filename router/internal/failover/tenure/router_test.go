@@ -8,6 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 const (
@@ -27,7 +28,7 @@ var (
 
 	scopeA      = ScopeOf(procedureA).Encode()
 	scopeB      = ScopeOf(procedureB).Encode()
-	scopePrefix = NewScope(nil, []Key{{Realm: realm, Match: registry.Prefix, URI: "svc."}}).Encode()
+	scopePrefix = NewScope(nil, []Key{{Realm: realm, Match: wamp.Prefix, URI: "svc."}}).Encode()
 )
 
 // router is a Ledger with a fake host that records the ledger's requests.

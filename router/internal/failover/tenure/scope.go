@@ -8,7 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/rules/services"
-	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Scope is a set of procedures. Both lists are sorted, and are never modified.
@@ -28,7 +28,7 @@ func NewScope(procedures, patterns []Key) Scope {
 		if prefix >= 0 && Selects(s.Patterns[prefix], key) {
 			continue
 		}
-		if key.Match == registry.Prefix {
+		if key.Match == wamp.Prefix {
 			prefix = len(s.Patterns)
 		}
 		s.Patterns = append(s.Patterns, key)
@@ -63,7 +63,7 @@ func Selects(pattern, key Key) bool {
 
 // literalPrefix returns the literal prefix that all URIs matching pattern share.
 func literalPrefix(pattern Key) string {
-	if pattern.Match == registry.Wildcard {
+	if pattern.Match == wamp.Wildcard {
 		return v1alpha1.LiteralHead(pattern.URI)
 	}
 	return pattern.URI
@@ -77,7 +77,7 @@ type encodedScope struct {
 
 type encodedKey struct {
 	_     struct{} `cbor:",toarray"`
-	Match registry.Match
+	Match wamp.Match
 	URI   string
 }
 
@@ -102,7 +102,7 @@ func decodeScope(realm string, text cbor.ByteString) Scope {
 	var encoded encodedScope
 	err := cbor.Unmarshal([]byte(text), &encoded)
 	if err != nil {
-		return Scope{Patterns: []Key{{Realm: realm, Match: registry.Prefix}}}
+		return Scope{Patterns: []Key{{Realm: realm, Match: wamp.Prefix}}}
 	}
 	full := func(short []encodedKey) (keys []Key) {
 		for _, key := range short {

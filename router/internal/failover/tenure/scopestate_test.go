@@ -12,7 +12,7 @@ import (
 
 // entry is a procedure or a pattern, with the procedures of sampleProcedures that it matches.
 type entry struct {
-	match   registry.Match
+	match   wamp.Match
 	uri     string
 	pattern bool
 	members []string
@@ -22,16 +22,16 @@ type entry struct {
 var (
 	sampleProcedures = []string{"a.b", "a.b.c", "a.c", "a.c.c", "b.b", "b.c.c"}
 	entries          = []entry{
-		{registry.Exact, "a.b", false, []string{"a.b"}},
-		{registry.Exact, "a.b.c", false, []string{"a.b.c"}},
-		{registry.Exact, "a.c", false, []string{"a.c"}},
-		{registry.Exact, "b.b", false, []string{"b.b"}},
-		{registry.Prefix, "a.b.", false, []string{"the registration of a.b."}},
-		{registry.Prefix, "a.", true, []string{"the registration of a.b.", "a.b", "a.b.c", "a.c", "a.c.c"}},
-		{registry.Prefix, "a.b", true, []string{"the registration of a.b.", "a.b", "a.b.c"}},
-		{registry.Prefix, "b.", true, []string{"b.b", "b.c.c"}},
-		{registry.Wildcard, "a..c", true, []string{"a.b.c", "a.c.c"}},
-		{registry.Wildcard, "b..c", true, []string{"b.c.c"}},
+		{wamp.Exact, "a.b", false, []string{"a.b"}},
+		{wamp.Exact, "a.b.c", false, []string{"a.b.c"}},
+		{wamp.Exact, "a.c", false, []string{"a.c"}},
+		{wamp.Exact, "b.b", false, []string{"b.b"}},
+		{wamp.Prefix, "a.b.", false, []string{"the registration of a.b."}},
+		{wamp.Prefix, "a.", true, []string{"the registration of a.b.", "a.b", "a.b.c", "a.c", "a.c.c"}},
+		{wamp.Prefix, "a.b", true, []string{"the registration of a.b.", "a.b", "a.b.c"}},
+		{wamp.Prefix, "b.", true, []string{"b.b", "b.c.c"}},
+		{wamp.Wildcard, "a..c", true, []string{"a.b.c", "a.c.c"}},
+		{wamp.Wildcard, "b..c", true, []string{"b.c.c"}},
 	}
 )
 
@@ -108,8 +108,8 @@ func TestProcedureIndexSortsALookupKeyBeforeTheStoredEntriesOfTheSameProcedure(t
 }
 
 func TestProcedureListOfAnElectionOmitsURIsThatAListedPrefixAlreadyMatches(t *testing.T) {
-	prefix := func(uri string) Key { return Key{Realm: realm, Match: registry.Prefix, URI: uri} }
-	wildcard := Key{Realm: realm, Match: registry.Wildcard, URI: "svc..c"}
+	prefix := func(uri string) Key { return Key{Realm: realm, Match: wamp.Prefix, URI: uri} }
+	wildcard := Key{Realm: realm, Match: wamp.Wildcard, URI: "svc..c"}
 	full := NewScope([]Key{procedureA}, []Key{prefix("svc.b"), wildcard, prefix("svc.")})
 	expect(t, "the scope", full.Encode(), scopePrefix)
 }

@@ -124,9 +124,9 @@ func withFixture(t *testing.T, routers int, l load, test func(*fixture)) {
 
 // owner returns the router that owns the procedure, which differs from run to run.
 func (fx *fixture) owner() int {
-	match := registry.Exact
+	match := wamp.Exact
 	if fx.match != "" {
-		match = registry.Prefix
+		match = wamp.Prefix
 	}
 	slot := registry.SlotOf(namehash.RegistrationID(routertest.Realm, match, procedure))
 	score := func(i int) uint64 {

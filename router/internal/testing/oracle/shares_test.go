@@ -98,7 +98,7 @@ func urisByOwner(cluster *processCluster, policy string) map[int][]string {
 	owned := map[int][]string{}
 	for i := range namesPerPolicy {
 		uri := sharedURI(policy, i)
-		slot := registry.SlotOf(namehash.RegistrationID(routertest.Realm, registry.Exact, uri))
+		slot := registry.SlotOf(namehash.RegistrationID(routertest.Realm, wamp.Exact, uri))
 		owner := 0
 		for router, hash := range hashes {
 			if registry.Score(hash, slot) > registry.Score(hashes[owner], slot) {

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/founding"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
@@ -57,12 +58,16 @@ func TestProbeFindsLostChange(t *testing.T) {
 // version that memberlist carries can trigger the repair.
 func TestGossipRepairsARegistrationList(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 3, func(b *bubble) {
-		time.Sleep(5 * time.Second) // Wait until the callees of the background load have registered.
-		source := b.nodes[0]
-		missed := b.nodes[1]
-		record := registry.Record{Key: registry.RecordKey{Realm: bubbleRealm, URI: "com.lost", Session: 1 << 40}, Stamp: 1, Invoke: registry.RoundRobin}
-		callee := &bubbleCallee{router: source.router, session: record.Key.Session}
+	withSize(t, 3, func(t *testing.T, k *numberedNodes) {
+		time.Sleep(5 * time.Second) // Let the exchanges of lists at startup end.
+		source := k.pods[0]
+		missed := k.pods[1]
+		record := registry.Record{Key: registry.RecordKey{Realm: "realm1", URI: "com.lost", Session: 1 << 40}, Stamp: 1, Invoke: registry.RoundRobin}
+		callee := &echo{}
+		copiedCallees := func() int {
+			p, _ := missed.Procedure(record.Key.Procedure())
+			return len(p.Callees)
+		}
 		for _, change := range []struct {
 			name    string
 			apply   func(*control.Machine)
@@ -77,12 +82,12 @@ func TestGossipRepairsARegistrationList(t *testing.T) {
 				m.Out.Messages = slices.DeleteFunc(m.Out.Messages, func(e control.Envelope) bool { return e.To.ID == missed.self.ID })
 			})
 			time.Sleep(100 * time.Millisecond)
-			if len(missed.list(record.Key.URI)) == change.callees {
-				b.failf("the %s arrived, although the test dropped its message", change.name)
+			if copiedCallees() == change.callees {
+				t.Errorf("the %s arrived, although the test dropped its message", change.name)
 			}
-			b.awaitSettled(3 * time.Second)
-			if got := len(missed.list(record.Key.URI)); got != change.callees {
-				b.failf("after a lost %s, the copy has %d callees, want %d", change.name, got, change.callees)
+			testwait.Poll(t, 3*time.Second, 10*time.Millisecond, "the lists are equal", func() bool { return missed.ListHash() == source.ListHash() })
+			if got := copiedCallees(); got != change.callees {
+				t.Errorf("after a lost %s, the copy has %d callees, want %d", change.name, got, change.callees)
 			}
 		}
 	})

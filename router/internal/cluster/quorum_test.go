@@ -1,37 +1,70 @@
 package cluster
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
+	"github.com/wamp-operator/wamp-operator/router/internal/gossip/founding"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 
-// withSize runs a scenario on a cluster of the given size in Majority mode.
-func withSize(t *testing.T, size int, scenario func(t *testing.T, k *bubbleKube)) {
-	synctest.Test(t, func(t *testing.T) {
-		k := newBubbleKube(t, 1)
-		defer k.stop()
-		k.dns = dnsFresh
-		k.prompt = true
-		k.writeConfigMap(size, "")
-		for number := range size {
-			k.create(number)
-			k.pods[number].SetQuorum(size)
+// numberedNodes are nodes on a network in memory. The node with the number i is named demo-i.
+type numberedNodes struct {
+	t     *testing.T
+	net   *memnet.Net
+	peers founding.Peers
+	pods  []*numberedNode
+}
+
+type numberedNode struct {
+	*Node
+	host *memnet.Host
+}
+
+// add starts the node with the next number, in Majority mode with the given cluster size.
+func (k *numberedNodes) add(size int) {
+	host := k.net.Host(fmt.Sprint("10.0.0.", len(k.pods)+1))
+	n, err := Start(Config{
+		Cluster: "demo", Replica: fmt.Sprint("demo-", len(k.pods)), Logger: testLogger(), Host: silentHost{}, Fabric: host,
+		Network: &Network{Gossip: "0.0.0.0:7946", Links: "0.0.0.0:7947", Advertise: host.IP(), Join: []string{memnet.RoutersName}, Peers: k.peers},
+	})
+	if err != nil {
+		k.t.Fatal(err)
+	}
+	k.t.Cleanup(func() {
+		if !n.ended() {
+			n.shutdown()
 		}
-		k.awaitSettled(time.Minute)
+	})
+	n.SetQuorum(size)
+	k.pods = append(k.pods, &numberedNode{Node: n, host: host})
+}
+
+// withSize runs a scenario on a cluster of the given size in Majority mode.
+func withSize(t *testing.T, size int, scenario func(t *testing.T, k *numberedNodes)) {
+	synctest.Test(t, func(t *testing.T) {
+		t.Cleanup(func() { time.Sleep(time.Minute) }) // memberlist leaves probes running at shutdown.
+		k := &numberedNodes{t: t, net: memnet.New(1), peers: founding.Peers{Replicas: size, NamePrefix: "demo-"}}
+		for range size {
+			k.add(size)
+		}
+		for _, pod := range k.pods {
+			testwait.Poll(t, time.Minute, 50*time.Millisecond, "the node has joined", pod.Joined)
+		}
 		scenario(t, k)
 	})
 }
 
 // withUncounted is like withSize, but adds one more replica that the configured size does not count.
-func withUncounted(t *testing.T, size int, scenario func(t *testing.T, k *bubbleKube)) {
-	withSize(t, size, func(t *testing.T, k *bubbleKube) {
-		k.create(size)
-		k.pods[size].SetQuorum(size)
+func withUncounted(t *testing.T, size int, scenario func(t *testing.T, k *numberedNodes)) {
+	withSize(t, size, func(t *testing.T, k *numberedNodes) {
+		k.add(size)
 		expectLeaseFor(t, k.pods[0], 20*time.Second)
 		if !k.pods[size].Joined() {
 			t.Fatalf("the added replica has not joined: %s", k.pods[size].Waiting())
@@ -40,11 +73,11 @@ func withUncounted(t *testing.T, size int, scenario func(t *testing.T, k *bubble
 	})
 }
 
-func expectLeaseFor(t *testing.T, pod *bubblePod, d time.Duration) {
+func expectLeaseFor(t *testing.T, pod *numberedNode, d time.Duration) {
 	t.Helper()
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		if !pod.table.HasLease(time.Now()) {
-			t.Fatalf("demo-%d has lost its lease", pod.number)
+			t.Fatalf("%s has lost its lease", pod.self.Replica)
 		}
 	}
 }
@@ -55,11 +88,11 @@ func TestUncountedReplicaMakesNoSecondMajority(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, size := range []int{1, 3, 5} {
-		withUncounted(t, size, func(t *testing.T, k *bubbleKube) {
+		withUncounted(t, size, func(t *testing.T, k *numberedNodes) {
 			half := (size + 1) / 2
 			sides := make([][]string, 2)
 			for number, pod := range k.pods {
-				sides[number/half] = append(sides[number/half], pod.ip)
+				sides[number/half] = append(sides[number/half], pod.host.IP())
 			}
 			k.net.Split(sides...)
 			time.Sleep(registry.LeaseDuration)
@@ -79,8 +112,9 @@ func TestUncountedReplicaMakesNoSecondMajority(t *testing.T) {
 func TestUncountedReplicaMayVanish(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{1, 2, 3} {
-		withUncounted(t, size, func(t *testing.T, k *bubbleKube) {
-			k.remove(false, size)
+		withUncounted(t, size, func(t *testing.T, k *numberedNodes) {
+			k.pods[size].host.Kill(true)
+			k.pods[size].shutdown()
 			expectLeaseFor(t, k.pods[0], 5*time.Second)
 			if quorum := k.pods[0].table.Quorum.Load(); quorum != int64(size) {
 				t.Errorf("the quorum is %d, want %d", quorum, size)
@@ -94,7 +128,7 @@ func TestUncountedReplicaMayVanish(t *testing.T) {
 // the other three are the majority.
 func TestReplicaWithAnOldSizeMakesNoSecondMajority(t *testing.T) {
 	t.Parallel()
-	withSize(t, 3, func(t *testing.T, k *bubbleKube) {
+	withSize(t, 3, func(t *testing.T, k *numberedNodes) {
 		split := func(apart ...int) {
 			sides := make([][]string, 2)
 			for number, pod := range k.pods {
@@ -102,7 +136,7 @@ func TestReplicaWithAnOldSizeMakesNoSecondMajority(t *testing.T) {
 				if slices.Contains(apart, number) {
 					side = 1
 				}
-				sides[side] = append(sides[side], pod.ip)
+				sides[side] = append(sides[side], pod.host.IP())
 			}
 			k.net.Heal()
 			k.net.Split(sides...)
@@ -110,8 +144,7 @@ func TestReplicaWithAnOldSizeMakesNoSecondMajority(t *testing.T) {
 		split(2)
 		time.Sleep(5 * time.Second)
 		for added := 3; added < 5; added++ {
-			k.create(added)
-			k.pods[added].SetQuorum(added)
+			k.add(added)
 			split(2)
 			expectLeaseFor(t, k.pods[0], 20*time.Second)
 			for number, pod := range k.pods {
@@ -139,7 +172,7 @@ func TestReplicaWithAnOldSizeMakesNoSecondMajority(t *testing.T) {
 // A replica that has missed a scale-down, and still has the larger size, does not cost the other replicas their majority.
 func TestLargerSizeOfAMinorityIsIgnored(t *testing.T) {
 	t.Parallel()
-	withSize(t, 3, func(t *testing.T, k *bubbleKube) {
+	withSize(t, 3, func(t *testing.T, k *numberedNodes) {
 		k.pods[2].SetQuorum(9)
 		expectLeaseFor(t, k.pods[0], 5*time.Second)
 	})

@@ -26,6 +26,8 @@ import (
 type Config struct {
 	// Replicas is the number of routers. Default 1.
 	Replicas int
+	// Unstarted is how many of the replicas Run does not start, counted from the last. The test starts them with Launch.
+	Unstarted int
 	// Documents holds the YAML documents that the routers serve. Default OpenRealm.
 	Documents string
 	// Configure changes the configuration of a replica before each start.
@@ -54,7 +56,7 @@ type Cluster struct {
 
 	mu        sync.Mutex
 	documents string
-	replicas  []*replica // the most recently started router of each replica
+	replicas  []*replica // the most recently started router of each replica, or nil
 }
 
 // beginning is the virtual time at which a test starts. Routers measure time from the real start of the process, so the virtual
@@ -83,8 +85,8 @@ func Run(t *testing.T, cfg Config, test func(t *testing.T, c *Cluster)) {
 		c := &Cluster{Net: memnet.New(cfg.Seed), t: t, cfg: cfg, tokenFile: tokenFile, documents: cfg.Documents, replicas: make([]*replica, max(1, cfg.Replicas))}
 		c.clients = c.ClientHost(ClientIP)
 		t.Cleanup(c.stop)
-		for i := range c.replicas {
-			c.start(i)
+		for i := range c.Size() - cfg.Unstarted {
+			c.Launch(i, Pod{})
 		}
 		c.Settle()
 		test(t, c)

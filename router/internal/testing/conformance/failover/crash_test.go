@@ -40,7 +40,7 @@ func TestStandbyTakesOverWhenAReplicaIsKilled(t *testing.T) {
 		case m.Args[0] == suite.Name(1):
 			took := time.Since(killed)
 			t.Logf("the standby answered %v after the kill; %d calls were canceled", took, failed)
-			if failed > 1 { // The take-over time is not checked here. TestBubbleDeath checks it in virtual time.
+			if failed > 1 { // The take-over time is not checked here. TestLostRouterIsAvoidedAndRemoved checks it in virtual time.
 				t.Errorf("%d calls failed, want at most the 1 in flight", failed)
 			}
 			return

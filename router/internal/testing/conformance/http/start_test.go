@@ -23,6 +23,8 @@ func (d *delayedDocumentsHost) WatchDocuments(apply func(*config.Documents, erro
 
 func (*delayedDocumentsHost) WatchKeys(func([][]byte, error)) {}
 
+func (*delayedDocumentsHost) WatchPeers(func(*v1alpha1.RouterPeers, error)) {}
+
 func TestRequestWaitsForTheFirstDocuments(t *testing.T) {
 	t.Parallel()
 	documents, err := config.ParseDocuments("test.yaml", []byte(openHTTPRealm))

@@ -1,4 +1,4 @@
-package cluster
+package membership_test
 
 import (
 	"testing"
@@ -8,29 +8,25 @@ import (
 )
 
 // A large cluster forms, and removes ten members that fail at the same time.
-func TestBubbleManyMembers(t *testing.T) {
+func TestManyMembers(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	members := testrun.ByLevel(22, 22, 60)
-	inBubble(t, 5, func(b *bubble) {
-		for len(b.nodes) < members {
-			b.add()
-		}
+	setup{routers: 5, added: members - 5}.run(t, func(c *cluster) {
+		c.start(numbers(5, members)...)
 		start := time.Now()
-		b.awaitSettled(30 * time.Second)
+		c.awaitSettled(30 * time.Second)
 		t.Logf("%d members are one cluster after %v", members, time.Since(start))
-		b.load.begin()
+		c.load.awaitCallees()
+		c.load.begin()
 		time.Sleep(time.Second)
-		live := b.live()
-		lost := live[len(live)-10:]
-		b.load.beginFault(lost...)
-		for _, n := range lost {
-			b.kill(n, true)
+		for _, i := range numbers(members-10, members) {
+			c.crash(i, true)
 		}
-		took := b.awaitSettled(5 * time.Second)
+		took := c.awaitSettled(5 * time.Second)
 		t.Logf("ten that fell silent at once are gone after %v", took)
-		b.load.endFaults()
+		c.load.endFaults()
 		time.Sleep(time.Second)
-		b.awaitSettled(time.Second)
+		c.awaitSettled(time.Second)
 	})
 }

@@ -1,20 +1,20 @@
-package cluster
+package membership_test
 
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"net"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/gossip/founding"
-	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
 const (
@@ -35,16 +35,16 @@ const (
 	dnsModes
 )
 
-// bubbleKube simulates a StatefulSet of complete nodes and the ways in which they discover each other: DNS, a Service for all pods
+// statefulSet simulates a StatefulSet of routers and the ways in which they discover each other: DNS, a Service for all pods
 // through kube-proxy, and a ConfigMap volume. Each of these sources lags behind.
-type bubbleKube struct {
+type statefulSet struct {
+	*routertest.Cluster
 	t     *testing.T
 	seed  uint64
 	rng   *rand.Rand
-	net   *memnet.Net
 	start time.Time
 
-	pods map[int]*bubblePod
+	pods map[int]*pod
 	next int // counter for pod addresses
 
 	dns       dnsMode
@@ -52,11 +52,11 @@ type bubbleKube struct {
 	old       []string // addresses of the pods before the last change
 	cached    []string
 	cachedAt  time.Time
-	endpoints []kubeChange[[]string]         // history of the published addresses
-	lag       map[*memnet.Host]time.Duration // lag of kube-proxy on each pod's node
-	noHairpin bool                           // if true, a pod cannot reach itself through the Service
-	prompt    bool                           // if true, new pods always get the current ConfigMap
-	config    []kubeChange[founding.Peers]
+	endpoints []kubeChange[[]string]   // history of the published addresses
+	lag       map[string]time.Duration // lag of kube-proxy on each pod's node, by the pod's address
+	noHairpin bool                     // if true, a pod cannot reach itself through the Service
+	prompt    bool                     // if true, new pods always get the current ConfigMap
+	config    []kubeChange[*v1alpha1.RouterPeers]
 	failed    []string
 }
 
@@ -76,32 +76,39 @@ func valueAt[T any](changes []kubeChange[T], at time.Time) (value T) {
 	return value
 }
 
-type bubblePod struct {
-	*Node
-	number int
-	ip     string
-	host   *memnet.Host
-	began  time.Time
-	ready  bool
+type pod struct {
+	ip string
+	// configAt is the time of the ConfigMap that the pod's volume holds.
+	configAt time.Time
+	ready    bool
 }
 
-func newBubbleKube(t *testing.T, seed uint64) *bubbleKube {
-	k := &bubbleKube{
-		t: t, seed: seed, rng: rand.New(rand.NewPCG(seed, 0x5e7)), net: memnet.New(seed), start: time.Now(),
-		pods: map[int]*bubblePod{}, lag: map[*memnet.Host]time.Duration{},
+// runStatefulSet runs a scenario on a StatefulSet of up to five routers, none of which runs at first. Its routers are ready even
+// without a majority, so that only their search for each other prevents two dealers.
+func runStatefulSet(t *testing.T, seed uint64, scenario func(k *statefulSet)) (k *statefulSet) {
+	config := routertest.Config{
+		Replicas: 5, Unstarted: 5, Documents: routertest.OpenRealm + routertest.AllSides, Seed: seed,
+		Configure: func(_ int, c *v1alpha1.RouterConfiguration) { c.Cluster.Join = []string{kubeName} },
 	}
-	k.changeDNSMode()
-	k.ttl = []time.Duration{5 * time.Second, 30 * time.Second}[k.rng.IntN(2)]
-	k.noHairpin = k.rng.IntN(4) == 0
-	k.endpoints = []kubeChange[[]string]{{time.Now(), nil}}
-	k.net.Balance = k.balance
+	routertest.Run(t, config, func(t *testing.T, c *routertest.Cluster) {
+		k = &statefulSet{
+			Cluster: c, t: t, seed: seed, rng: rand.New(rand.NewPCG(seed, 0x5e7)), start: time.Now(),
+			pods: map[int]*pod{}, lag: map[string]time.Duration{},
+		}
+		k.changeDNSMode()
+		k.ttl = []time.Duration{5 * time.Second, 30 * time.Second}[k.rng.IntN(2)]
+		k.noHairpin = k.rng.IntN(4) == 0
+		k.endpoints = []kubeChange[[]string]{{time.Now(), nil}}
+		k.Net.Balance = k.balance
+		scenario(k)
+	})
 	return k
 }
 
 // changeDNSMode picks a new DNS mode at random, and records the current pod addresses as old.
-func (k *bubbleKube) changeDNSMode() {
-	k.net.Lock()
-	defer k.net.Unlock()
+func (k *statefulSet) changeDNSMode() {
+	k.Net.Lock()
+	defer k.Net.Unlock()
 	k.old = nil
 	for _, p := range k.pods {
 		k.old = append(k.old, p.ip)
@@ -109,56 +116,50 @@ func (k *bubbleKube) changeDNSMode() {
 	k.dns = dnsMode(k.rng.IntN(int(dnsModes)))
 }
 
-func (k *bubbleKube) within(most time.Duration) time.Duration {
+func (k *statefulSet) within(most time.Duration) time.Duration {
 	if most <= 0 {
 		return 0
 	}
 	return time.Duration(k.rng.Int64N(int64(most)))
 }
 
-func (k *bubbleKube) logf(format string, args ...any) {
+func (k *statefulSet) logf(format string, args ...any) {
 	if testing.Verbose() {
 		k.t.Logf("%7.2fs "+format, append([]any{time.Since(k.start).Seconds()}, args...)...)
 	}
 }
 
 // publish adds the current pod addresses to the endpoints, with a delay of up to a second.
-func (k *bubbleKube) publish() {
+func (k *statefulSet) publish() {
 	var ips []string
 	for _, p := range k.pods {
 		ips = append(ips, p.ip)
 	}
 	slices.Sort(ips)
-	k.net.Lock()
-	defer k.net.Unlock()
+	k.Net.Lock()
+	defer k.Net.Unlock()
 	k.endpoints = append(k.endpoints, kubeChange[[]string]{time.Now().Add(k.within(time.Second)), ips})
 }
 
 // balance simulates kube-proxy. It picks a random known endpoint of the Service, and refuses the connection if there is none.
-func (k *bubbleKube) balance(from *memnet.Host, address string) (string, error) {
+func (k *statefulSet) balance(from *memnet.Host, address string) (string, error) {
 	if address != kubeService {
 		return address, nil
 	}
-	ips := valueAt(k.endpoints, time.Now().Add(-k.lag[from]))
+	ips := valueAt(k.endpoints, time.Now().Add(-k.lag[from.IP()]))
 	if len(ips) == 0 {
 		return "", syscall.ECONNREFUSED
 	}
-	ip := ips[k.net.IntN(len(ips))]
+	ip := ips[k.Net.IntN(len(ips))]
 	if ip == from.IP() && k.noHairpin {
 		return "10.255.255.255:1", nil // No host of the in-memory network has this address, so the dial fails.
 	}
 	return net.JoinHostPort(ip, fmt.Sprint(memnet.GossipPort)), nil
 }
 
-// kubeHost is the network of a pod, with simulated DNS.
-type kubeHost struct {
-	*memnet.Host
-	kube *bubbleKube
-}
-
-func (h kubeHost) Resolve(ctx context.Context, name string) ([]string, error) {
-	k := h.kube
-	k.net.Lock()
+// resolve simulates DNS.
+func (k *statefulSet) resolve(ctx context.Context, name string) ([]string, error) {
+	k.Net.Lock()
 	ips, mode := slices.Clone(valueAt(k.endpoints, time.Now())), k.dns
 	switch mode {
 	case dnsCached:
@@ -167,13 +168,13 @@ func (h kubeHost) Resolve(ctx context.Context, name string) ([]string, error) {
 		}
 		ips = slices.Clone(k.cached)
 	case dnsPartly:
-		ips = slices.DeleteFunc(ips, func(string) bool { return k.net.Chance(0.5) })
+		ips = slices.DeleteFunc(ips, func(string) bool { return k.Net.Chance(0.5) })
 	case dnsNew:
 		ips = slices.DeleteFunc(ips, func(ip string) bool { return slices.Contains(k.old, ip) })
 	case dnsEmpty:
 		ips = nil
 	}
-	k.net.Unlock()
+	k.Net.Unlock()
 	if mode == dnsDown {
 		<-ctx.Done()
 		return nil, &net.DNSError{Err: "i/o timeout", Name: name, IsTimeout: true}
@@ -185,109 +186,92 @@ func (h kubeHost) Resolve(ctx context.Context, name string) ([]string, error) {
 }
 
 // writeConfigMap writes the replica count and the founder to the simulated ConfigMap.
-func (k *bubbleKube) writeConfigMap(replicas int, founder member.ID) {
+func (k *statefulSet) writeConfigMap(replicas int, founder string) {
 	k.logf("the ConfigMap says %d replicas, founder %q", replicas, founder)
-	k.config = append(k.config, kubeChange[founding.Peers]{time.Now(), founding.Peers{
-		Replicas: replicas, NamePrefix: "demo-", Join: []string{kubeService}, Founder: founder}})
+	k.config = append(k.config, kubeChange[*v1alpha1.RouterPeers]{time.Now(), &v1alpha1.RouterPeers{
+		Replicas: int32(replicas), NamePrefix: "r", Join: []string{kubeService}, Founder: founder}})
 }
 
 // create starts a pod. The pod may get a ConfigMap that is up to a minute out of date.
-func (k *bubbleKube) create(number int) {
+func (k *statefulSet) create(number int) {
 	k.next++
 	ip := fmt.Sprintf("10.1.%d.%d", k.next/250, 1+k.next%250)
-	host := k.net.Host(ip)
-	k.net.Lock()
-	k.lag[host] = k.within(4 * time.Second)
-	k.net.Unlock()
+	k.Net.Lock()
+	k.lag[ip] = k.within(4 * time.Second)
+	k.Net.Unlock()
 	old := time.Duration(0)
 	if k.rng.IntN(4) == 0 && !k.prompt {
 		old = k.within(time.Minute)
 	}
 	peers := valueAt(k.config, time.Now().Add(-old))
-	replica := fmt.Sprintf("demo-%d", number)
-	logger := slog.New(slog.DiscardHandler)
-	if testing.Verbose() {
-		logger = testLogger().With("on", replica)
-	}
-	n, err := Start(Config{
-		Cluster: "bubble", Replica: replica, Logger: logger, Host: silentHost{}, Fabric: kubeHost{host, k},
-		Network: &Network{Gossip: "0.0.0.0:7946", Links: "0.0.0.0:7947", Advertise: ip, Join: []string{kubeName}, Peers: peers},
-	})
-	if err != nil {
-		k.t.Fatal(err)
-	}
-	k.logf("%s starts at %s and reads %d replicas", replica, ip, peers.Replicas)
-	k.pods[number] = &bubblePod{Node: n, number: number, ip: ip, host: host, began: time.Now().Add(-old)}
+	k.Launch(number, routertest.Pod{IP: ip, Peers: peers, Resolve: k.resolve})
+	k.logf("r%d starts at %s and reads %d replicas", number, ip, peers.Replicas)
+	k.pods[number] = &pod{ip: ip, configAt: time.Now().Add(-old)}
 	k.publish()
 }
 
 // remove ends pods. If gently is true, each pod drains first.
-func (k *bubbleKube) remove(gently bool, numbers ...int) {
+func (k *statefulSet) remove(gently bool, numbers ...int) {
 	for _, number := range numbers {
-		p := k.pods[number]
-		if p == nil {
+		if k.pods[number] == nil {
 			continue
 		}
-		k.logf("demo-%d ends (gently %v)", number, gently)
+		k.logf("r%d ends (gently %v)", number, gently)
 		delete(k.pods, number)
 		if gently {
-			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-			_ = p.Drain(ctx)
-			cancel()
-			_ = p.Close()
-			p.host.Kill(false)
+			<-k.Drain(number)
 		} else {
-			p.host.Kill(true)
-			p.shutdown()
+			k.PowerOff(number)
 		}
 	}
 	k.publish()
 }
 
 // advance advances the time by d. Meanwhile it calls judge repeatedly, and refreshes the ConfigMap volumes of the pods.
-func (k *bubbleKube) advance(d time.Duration) {
+func (k *statefulSet) advance(d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		k.judge()
-		for _, p := range k.pods {
-			if time.Since(p.began) > time.Minute {
-				p.began = time.Now()
-				p.SetPeers(valueAt(k.config, time.Now()))
+		for number, p := range k.pods {
+			if time.Since(p.configAt) > time.Minute {
+				p.configAt = time.Now()
+				k.SetPeers(number, valueAt(k.config, time.Now()))
 			}
 		}
 	}
 }
 
 // judge records a failure if a ready replica does not list another ready replica as a member.
-func (k *bubbleKube) judge() {
-	var ready []*bubblePod
-	for _, p := range k.pods {
-		joined := p.Joined()
-		if joined != p.ready {
-			p.ready = joined
-			k.logf("demo-%d ready %v, sees %v", p.number, joined, p.Members())
+func (k *statefulSet) judge() {
+	synctest.Wait() // Let the routers come to rest, so that their states are those of one moment.
+	var ready []v1alpha1.RouterReplicaState
+	for number, p := range k.pods {
+		state := k.Router(number).State()
+		if state.Ready != p.ready {
+			p.ready = state.Ready
+			k.logf("%s ready %v, sees %v", state.Replica, state.Ready, state.Members)
 		}
-		if joined {
-			ready = append(ready, p)
+		if state.Ready {
+			ready = append(ready, state)
 		}
 	}
 	for _, a := range ready {
 		for _, b := range ready {
-			if seen := a.Members(); !slices.Contains(seen, fmt.Sprintf("demo-%d", b.number)) && len(k.failed) < 5 {
-				k.failed = append(k.failed, fmt.Sprintf("%.2fs: demo-%d and demo-%d are ready in separate dealers: the first has the members %v, the second %v",
-					time.Since(k.start).Seconds(), a.number, b.number, seen, b.Members()))
+			if !slices.Contains(a.Members, b.Replica) && len(k.failed) < 5 {
+				k.failed = append(k.failed, fmt.Sprintf("%.2fs: %s and %s are ready in separate dealers: the first has the members %v, the second %v",
+					time.Since(k.start).Seconds(), a.Replica, b.Replica, a.Members, b.Members))
 			}
 		}
 	}
 }
 
 // awaitSettled waits until every pod is ready.
-func (k *bubbleKube) awaitSettled(most time.Duration) time.Duration {
+func (k *statefulSet) awaitSettled(most time.Duration) time.Duration {
 	began := time.Now()
 	for {
 		waiting := ""
-		for _, p := range k.pods {
-			if !p.Joined() {
-				waiting = fmt.Sprintf("demo-%d is not ready: %s", p.number, p.Waiting())
+		for number := range k.pods {
+			if missing := k.Router(number).Missing(); len(missing) > 0 {
+				waiting = fmt.Sprintf("r%d is not ready: %s", number, missing)
 			}
 		}
 		if waiting == "" {
@@ -302,14 +286,7 @@ func (k *bubbleKube) awaitSettled(most time.Duration) time.Duration {
 	}
 }
 
-func (k *bubbleKube) stop() {
-	for _, p := range k.pods {
-		p.shutdown()
-	}
-	time.Sleep(time.Minute)
-}
-
-func (k *bubbleKube) String() string {
+func (k *statefulSet) String() string {
 	mode := [...]string{"fresh", "cached for " + k.ttl.String(), "partial", "of new pods", "empty", "down"}[k.dns]
 	return fmt.Sprintf("seed %d, DNS %s, hairpin %v:\n%s", k.seed, mode, !k.noHairpin, strings.Join(k.failed, "\n"))
 }

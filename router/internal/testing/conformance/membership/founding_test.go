@@ -1,8 +1,7 @@
-package cluster
+package membership_test
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
@@ -19,9 +18,8 @@ func TestFounding(t *testing.T) {
 	}
 }
 
-func runFounding(t *testing.T, seed uint64) (k *bubbleKube) {
-	synctest.Test(t, func(t *testing.T) {
-		k = newBubbleKube(t, seed)
+func runFounding(t *testing.T, seed uint64) *statefulSet {
+	return runStatefulSet(t, seed, func(k *statefulSet) {
 		size := []int{1, 2, 3, 3, 3, 5}[k.rng.IntN(6)]
 		k.writeConfigMap(size, "")
 		k.scale(size)
@@ -33,13 +31,11 @@ func runFounding(t *testing.T, seed uint64) (k *bubbleKube) {
 			k.changeDNSMode()
 			size = k.change(size)
 		}
-		k.stop()
 	})
-	return k
 }
 
 // scale starts the missing pods and waits until all are ready. The pods start at about the same time, but one may start much later.
-func (k *bubbleKube) scale(size int) {
+func (k *statefulSet) scale(size int) {
 	// late is the number of a pod that starts late, as after a slow image pull. In half of the runs, no pod has that
 	// number.
 	late := k.rng.IntN(2 * size)
@@ -58,7 +54,7 @@ func (k *bubbleKube) scale(size int) {
 }
 
 // change replaces pods or scales the cluster at random, and returns the new size.
-func (k *bubbleKube) change(size int) int {
+func (k *statefulSet) change(size int) int {
 	gently := k.rng.IntN(2) == 0
 	switch k.rng.IntN(4) {
 	case 0: // replace all pods

@@ -1,28 +1,34 @@
-package cluster
+package membership_test
 
 import (
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 )
 
 // inKube runs a scenario on a StatefulSet of three replicas. DNS caches answers for 30 seconds, unless the scenario changes that.
-func inKube(t *testing.T, scenario func(k *bubbleKube)) {
+func inKube(t *testing.T, scenario func(k *statefulSet)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		k := newBubbleKube(t, 1)
-		k.dns, k.ttl, k.noHairpin, k.prompt = dnsCached, 30*time.Second, false, true
+	k := runStatefulSet(t, 1, func(k *statefulSet) {
+		k.dns = dnsCached
+		k.ttl = 30 * time.Second
+		k.noHairpin = false
+		k.prompt = true
 		k.writeConfigMap(3, "")
 		scenario(k)
-		k.stop()
-		if len(k.failed) > 0 {
-			t.Errorf("the scenario failed: %v", k)
-		}
 	})
+	if len(k.failed) > 0 {
+		t.Errorf("the scenario failed: %v", k)
+	}
 }
 
-func (k *bubbleKube) launch(numbers ...int) {
+func (k *statefulSet) setDNSMode(mode dnsMode) {
+	k.Net.Lock()
+	defer k.Net.Unlock()
+	k.dns = mode
+}
+
+func (k *statefulSet) launch(numbers ...int) {
 	for _, number := range numbers {
 		k.create(number)
 	}
@@ -31,7 +37,7 @@ func (k *bubbleKube) launch(numbers ...int) {
 // A cached DNS answer that is empty or lists only former pods does not delay startup.
 func TestStartWithCachedDNS(t *testing.T) {
 	t.Parallel()
-	inKube(t, func(k *bubbleKube) {
+	inKube(t, func(k *statefulSet) {
 		for range 2 {
 			k.launch(0, 1, 2)
 			if took := k.awaitSettled(10 * time.Second); took > 5*time.Second {
@@ -48,11 +54,11 @@ func TestStartWithCachedDNS(t *testing.T) {
 func TestReplacedIsReadyAtOnce(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []dnsMode{dnsFresh, dnsCached, dnsDown, dnsEmpty} {
-		inKube(t, func(k *bubbleKube) {
+		inKube(t, func(k *statefulSet) {
 			k.launch(0, 1, 2)
 			k.awaitSettled(10 * time.Second)
 			k.advance(31 * time.Second)
-			k.dns = mode
+			k.setDNSMode(mode)
 			k.remove(true, 1)
 			k.advance(2 * time.Second)
 			k.launch(1)
@@ -67,12 +73,12 @@ func TestReplacedIsReadyAtOnce(t *testing.T) {
 // even if DNS lists only new pods.
 func TestMinorityThatServesIsFound(t *testing.T) {
 	t.Parallel()
-	inKube(t, func(k *bubbleKube) {
+	inKube(t, func(k *statefulSet) {
 		k.launch(0, 1, 2)
 		k.awaitSettled(10 * time.Second)
 		k.advance(5 * time.Second)
 		k.changeDNSMode()
-		k.dns = dnsNew
+		k.setDNSMode(dnsNew)
 		k.remove(false, 0, 1)
 		k.advance(time.Second)
 		k.launch(0, 1)
@@ -85,15 +91,15 @@ func TestMinorityThatServesIsFound(t *testing.T) {
 // the Service does not lead to them yet.
 func TestOutdatedReplicaCountFoundsNoSecondCluster(t *testing.T) {
 	t.Parallel()
-	inKube(t, func(k *bubbleKube) {
+	inKube(t, func(k *statefulSet) {
 		k.launch(0, 1, 2)
 		k.awaitSettled(10 * time.Second)
-		k.dns = dnsDown
+		k.setDNSMode(dnsDown)
 		k.remove(false, 0)
 		k.writeConfigMap(1, "")
-		k.net.Lock()
+		k.Net.Lock()
 		k.endpoints = []kubeChange[[]string]{{time.Now(), nil}}
-		k.net.Unlock()
+		k.Net.Unlock()
 		k.launch(0)
 		k.awaitSettled(10 * time.Second)
 		k.advance(5 * time.Second)
@@ -103,21 +109,22 @@ func TestOutdatedReplicaCountFoundsNoSecondCluster(t *testing.T) {
 // A lone replica out of three stays unready and reports why, until the ConfigMap names it as the founder. Later replicas join it.
 func TestFounderBegins(t *testing.T) {
 	t.Parallel()
-	inKube(t, func(k *bubbleKube) {
-		k.dns = dnsDown
+	inKube(t, func(k *statefulSet) {
+		k.setDNSMode(dnsDown)
 		k.launch(2)
 		k.advance(2 * time.Minute)
-		alone := k.pods[2]
-		if why := alone.Waiting(); alone.Joined() || !strings.Contains(why, "1 of 3") || !strings.Contains(why, "DNS does not answer for "+kubeName) {
-			t.Errorf("Joined = %v, Waiting = %s; want false, and a reason that names 1 of 3 replicas and the DNS failure", alone.Joined(), why)
+		alone := k.Router(2).State()
+		noDNS := "DNS does not answer for " + kubeName
+		if alone.Ready || !strings.Contains(alone.Waiting, "1 of 3") || !strings.Contains(alone.Waiting, noDNS) {
+			t.Errorf("Ready = %v, Waiting = %s; want false, and a reason that names 1 of 3 replicas and the DNS failure", alone.Ready, alone.Waiting)
 		}
-		if l := alone.Lookup(); l.Error != "DNS does not answer for "+kubeName {
-			t.Errorf("Lookup = %+v, want the error that DNS does not answer", l)
+		if alone.Lookup == nil || alone.Lookup.Error != noDNS {
+			t.Errorf("Lookup = %+v, want the error that DNS does not answer", alone.Lookup)
 		}
-		k.writeConfigMap(3, alone.self.ID)
+		k.writeConfigMap(3, alone.Member)
 		k.awaitSettled(90 * time.Second)
-		if alone.Waiting() != "" {
-			t.Errorf("Waiting of a serving replica = %s, want none", alone.Waiting())
+		if why := k.Router(2).State().Waiting; why != "" {
+			t.Errorf("Waiting of a serving replica = %s, want none", why)
 		}
 		k.launch(0)
 		k.awaitSettled(5 * time.Second)

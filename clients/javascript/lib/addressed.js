@@ -27,7 +27,7 @@ const MAX_CALL_ALL_HASH = 256 - 17;
  */
 async function callInstance(call, caller, trace) {
   const options = { kwargs: { instance: call.instance }, idempotent: true, signal: call.signal };
-  const find = new Call(FIND_CALLEES, [call.uri], options, call.timeout);
+  const find = new Call(call.serializer, FIND_CALLEES, [call.uri], options, call.timeout);
   call.begin();
   call.onCancel = (reason) => find.cancel(reason);
   caller.requests.add(); // a stopping service must not disconnect between the look-up and the call itself
@@ -56,12 +56,13 @@ async function callAll(service, uri, args = [], options = {}) {
 
 /**
  * Checks and encodes the arguments of callAll.
+ * @param {import('./serializer').Serializer} serializer
  * @param {string} uri
  * @param {readonly any[]} args
  * @param {CallAllOptions} options
  */
-function prepareCallAll(uri, args, options) {
-  const call = new Call(uri, args, options, DEFAULT_TIMEOUT);
+function prepareCallAll(serializer, uri, args, options) {
+  const call = new Call(serializer, uri, args, options, DEFAULT_TIMEOUT);
   if (call.instance !== undefined) throw new TypeError('callAll takes no instance: use call for one worker');
   const size = byteLength(options.transactionHash ?? '');
   if (size > MAX_CALL_ALL_HASH) {
@@ -80,7 +81,7 @@ function prepareCallAll(uri, args, options) {
 async function callEach(call, perform) {
   const { signal } = call;
   call.begin();
-  const find = new Call(FIND_CALLEES, [call.uri], { idempotent: true, signal }, call.timeout);
+  const find = new Call(call.serializer, FIND_CALLEES, [call.uri], { idempotent: true, signal }, call.timeout);
   const callees = await awaitCallees(perform(find));
   call.postpone(find.postponed);
   throwIfAborted(signal);

@@ -1,12 +1,13 @@
 // The queue of a stream's or a subscription's messages.
 'use strict';
-const { decode } = require('./json');
+
+/** @import { Received, Serializer } from './serializer' */
 
 const DEFAULT_LIMIT = 64 << 20;
 // The bytes added to the size of each queued message, so that the number of tiny messages is bounded too.
 const OVERHEAD = 256;
-// A decoded message can take many times the memory of its text. So queued messages stay decoded only up to this fraction of the queue's
-// size limit, and further ones are kept as text.
+// A decoded message can take many times the memory of its encoded form. So queued messages stay decoded only up to this fraction of the
+// queue's size limit, and further ones are kept encoded.
 const DECODED_FRACTION = 1 / 64;
 
 /**
@@ -17,17 +18,22 @@ const DECODED_FRACTION = 1 / 64;
 class Backlog {
   length = 0;
 
-  /** @typedef {{note: Note, content: any[] | string, size: number, next?: Link}} Link */
+  /** @typedef {{note: Note, content: any[] | Received, size: number, next?: Link}} Link */
   /** @type {Link | undefined} */
   #first;
   /** @type {Link | undefined} */
   #last;
   #size = 0;
   #limit;
+  #serializer;
 
-  /** @param {number} limit in bytes */
-  constructor(limit) {
+  /**
+   * @param {number} limit in bytes
+   * @param {Serializer} serializer
+   */
+  constructor(limit, serializer) {
     this.#limit = limit;
+    this.#serializer = serializer;
   }
 
   get halfFull() {
@@ -45,13 +51,13 @@ class Backlog {
 
   /**
    * @param {Note} note
-   * @param {string} text the encoded message, or '' to queue only the note
+   * @param {Received} data the encoded message, or '' to queue only the note
    * @param {any[]} [message] the decoded message, if no other handler shares it
    */
-  push(note, text = '', message = undefined) {
-    const size = text.length + OVERHEAD;
+  push(note, data = '', message = undefined) {
+    const size = data.length + OVERHEAD;
     const keepDecoded = this.length === 0 || this.#size + size <= DECODED_FRACTION * this.#limit;
-    const link = { note, content: keepDecoded && message ? message : text, size, next: undefined };
+    const link = { note, content: keepDecoded && message ? message : detach(data), size, next: undefined };
     if (this.#last) this.#last.next = link;
     else this.#first = link;
     this.#last = link;
@@ -70,8 +76,16 @@ class Backlog {
     this.#size -= size;
     this.length--;
     if (content === '') return { note, message: undefined };
-    return { note, message: typeof content === 'string' ? decode(content) : content };
+    return { note, message: Array.isArray(content) ? content : this.#serializer.decode(content) };
   }
+}
+
+/**
+ * Copies binary data, which may be a view of a socket's much larger buffer.
+ * @param {Received} data
+ */
+function detach(data) {
+  return typeof data === 'string' ? data : new Uint8Array(data);
 }
 
 module.exports = { Backlog, DEFAULT_LIMIT };

@@ -2,7 +2,9 @@
 'use strict';
 const { PayloadError, text } = require('./errors');
 const { MAX_DELAY } = require('./flag');
-const { payload } = require('./json');
+const { payload } = require('./payloads');
+
+/** @import { Serializer } from './serializer' */
 
 /**
  * @param {unknown} uri
@@ -55,16 +57,17 @@ function checkFunction(handler) {
 
 /**
  * Returns the arguments of a call or publication as the last fields of its message.
+ * @param {Serializer} serializer
  * @param {unknown} args
  * @param {unknown} kwargs
  */
-function encodeArguments(args, kwargs) {
+function encodeArguments(serializer, args, kwargs) {
   if (!Array.isArray(args)) throw new TypeError(`the arguments must be an array, got ${text(args)}`);
   if (kwargs !== undefined && (typeof kwargs !== 'object' || kwargs === null || Array.isArray(kwargs))) {
     throw new TypeError(`kwargs must be an object, got ${text(kwargs)}`);
   }
   try {
-    return payload(args, kwargs);
+    return payload(serializer, args, kwargs);
   } catch (error) {
     throw error instanceof PayloadError ? error.forCaller() : error;
   }

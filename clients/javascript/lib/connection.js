@@ -13,7 +13,6 @@
 const { text } = require('./errors');
 const { Flag, waitAny } = require('./flag');
 const { fetchHeaders } = require('./headers');
-const { fields } = require('./json');
 const { WaitQueue } = require('./waitqueue');
 const { CALL } = require('./messages');
 const { platform } = require('./node/index');
@@ -314,10 +313,10 @@ class Connection {
       successor = await this.#join(session);
     }
     try {
-      await session.request(CALL, fields({}, 'wamp.session.prepare_move')).answer;
+      await session.request(CALL, [{}, 'wamp.session.prepare_move']).answer;
       this.failure = `${redact(session.address)}: the router is stopping`;
       session.moving = true;
-      await session.request(CALL, fields({}, 'wamp.session.move')).answer;
+      await session.request(CALL, [{}, 'wamp.session.move']).answer;
       session.retire();
     } catch {
       // The move to another router has failed. The old session stays current until it ends, and the new session then replaces it.

@@ -1,16 +1,12 @@
-// Encodes a program's value as WAMP's JSON, and refuses one that would arrive changed.
+// Converts a program's value to plain data by the rules of JSON.stringify, and refuses one that would arrive changed.
 'use strict';
 const { INVALID_PAYLOAD, PayloadError } = require('./errors');
-const { fitsNumber } = require('./integers');
-const { toBase64 } = require('./node/values');
 
 /** @import { Kwargs } from '..' */
 
 const MAX_DEPTH = 1000;
 // The most keys that an error shows of a place. The path into a value that refers to itself is endless.
 const MAX_SHOWN_KEYS = 16;
-// JSON.stringify writes a number of this size or more with an exponent.
-const EXPONENT_FROM = 1e21;
 const IDENTIFIER = /^[A-Za-z_$][\w$]*$/;
 
 /** A part of a value cannot be sent. */
@@ -19,18 +15,26 @@ class Unsendable extends Error {
   keys = [];
 }
 
-/** A number that JSON.stringify cannot write, as JSON text. */
-class Literal {
-  /** @param {string} text */
-  constructor(text) {
-    this.text = text;
-  }
-}
-
-/** Converts one value for JSON.stringify. It copies only the parts that have to change. */
+/**
+ * Converts values for a serializer. It copies only the parts that have to change. A serializer overrides the methods for those scalars that
+ * it cannot write as they are.
+ */
 class Conversion {
-  /** Whether the converted value contains a Literal. */
-  hasLiterals = false;
+  /**
+   * Converts a value and writes it. It throws a PayloadError that names the place in the value.
+   * @template T
+   * @param {unknown} value
+   * @param {string} name the value's own name in that place, such as args
+   * @param {(plain: unknown) => T} write
+   */
+  encode(value, name, write) {
+    try {
+      return write(this.convert(value, '', 0));
+    } catch (error) {
+      const { keys, message, cause } = locate(error);
+      throw new PayloadError(INVALID_PAYLOAD, `${describePlace(name, keys.reverse())}: ${message}`, cause);
+    }
+  }
 
   /**
    * @param {any} value
@@ -39,29 +43,80 @@ class Conversion {
    * @returns {unknown}
    */
   convert(value, key, depth) {
-    if (typeof value === 'string') return value;
-    if (typeof value === 'number') return Math.abs(value) <= Number.MAX_SAFE_INTEGER ? value : this.#largeNumber(value);
+    if (typeof value === 'string') return this.text(value);
+    if (typeof value === 'number') return Math.abs(value) <= Number.MAX_SAFE_INTEGER ? this.safeNumber(value) : this.#unsafeNumber(value);
     if (typeof value === 'object') return value === null ? null : this.#object(value, key, depth);
-    if (typeof value === 'bigint' && !('toJSON' in BigInt.prototype)) return this.#literal(String(value));
-    // A function in a property is a method, which is left out.
+    if (typeof value === 'bigint') return this.#bigint(value, key, depth);
     if (typeof value === 'symbol' || (typeof value === 'function' && (depth === 0 || typeof key === 'number'))) {
       throw new Unsendable(`a ${typeof value} cannot be sent`);
     }
+    // A function in a property is a method, which is left out.
+    return typeof value === 'function' ? undefined : value;
+  }
+
+  /**
+   * Converts a string. It also gets each key, which it may refuse but cannot change.
+   * @param {string} value
+   */
+  text(value) {
+    return value;
+  }
+
+  /**
+   * @param {number} value within the range of safe integers
+   * @returns {unknown}
+   */
+  safeNumber(value) {
+    return value;
+  }
+
+  /**
+   * @param {number} value finite, and beyond the range of safe integers
+   * @returns {unknown}
+   */
+  largeNumber(value) {
+    return value;
+  }
+
+  /**
+   * @param {bigint} value
+   * @returns {unknown}
+   */
+  integer(value) {
+    return value;
+  }
+
+  /**
+   * @param {Uint8Array} value
+   * @returns {unknown}
+   */
+  bytes(value) {
+    return value;
+  }
+
+  /**
+   * @param {{rawJSON: string}} value a result of JSON.rawJSON
+   * @returns {unknown}
+   */
+  rawJson(value) {
     return value;
   }
 
   /** @param {number} value */
-  #largeNumber(value) {
+  #unsafeNumber(value) {
     if (!Number.isFinite(value)) throw new Unsendable(`${value} is not a finite number`);
-    if (Math.abs(value) >= EXPONENT_FROM || fitsNumber(String(value))) return value;
-    // JSON.stringify would pad the digits with zeros, and the receiver would read another integer.
-    return this.#literal(value.toExponential());
+    return this.largeNumber(value);
   }
 
-  /** @param {string} text */
-  #literal(text) {
-    this.hasLiterals = true;
-    return new Literal(text);
+  /**
+   * Uses the toJSON that a program may have given to BigInt.
+   * @param {any} value
+   * @param {string | number} key
+   * @param {number} depth
+   */
+  #bigint(value, key, depth) {
+    const plain = typeof value.toJSON === 'function' ? value.toJSON(String(key)) : value;
+    return typeof plain === 'bigint' ? this.integer(plain) : this.convert(plain, key, depth + 1);
   }
 
   /**
@@ -72,7 +127,7 @@ class Conversion {
    */
   #object(value, key, depth) {
     if (depth > MAX_DEPTH) throw new Unsendable('the value refers to itself, or is nested too deeply');
-    if (value instanceof Uint8Array) return `\0${toBase64(value)}`;
+    if (value instanceof Uint8Array) return this.bytes(value);
     if (typeof value.toJSON === 'function') {
       if (value instanceof Date && Number.isNaN(value.getTime())) throw new Unsendable('an invalid Date cannot be sent');
       const plain = value.toJSON(String(key));
@@ -81,7 +136,8 @@ class Conversion {
     if (Array.isArray(value)) return this.#items(value, depth + 1);
     if (Object.getPrototypeOf(value) !== Object.prototype) {
       const kind = Object.prototype.toString.call(value).slice('[object '.length, -1);
-      if (kind === 'ArrayBuffer') return `\0${toBase64(new Uint8Array(value))}`;
+      if (kind === 'ArrayBuffer') return this.bytes(new Uint8Array(value));
+      if (/** @type {any} */ (JSON).isRawJSON?.(value)) return this.rawJson(value);
       if (['String', 'Number', 'Boolean', 'BigInt'].includes(kind)) return this.convert(value.valueOf(), key, depth);
       if (hidesContent(value, kind)) throw new Unsendable(`a value of type ${value.constructor?.name || kind} cannot be sent`);
     }
@@ -118,6 +174,7 @@ class Conversion {
     let key = '';
     try {
       for (key of Object.keys(object)) {
+        this.text(key);
         const value = object[key];
         const converted = this.convert(value, key, depth);
         if (converted === value) continue;
@@ -128,23 +185,6 @@ class Conversion {
       throw locate(error, key);
     }
     return result;
-  }
-}
-
-/**
- * Returns the JSON text of a value. It throws a PayloadError that names the place in the value.
- * @param {unknown} value
- * @param {string} name the value's own name in that place, such as args
- * @returns {string}
- */
-function encodeValue(value, name) {
-  const conversion = new Conversion();
-  try {
-    const plain = conversion.convert(value, '', 0);
-    return (conversion.hasLiterals ? stringify(plain) : JSON.stringify(plain)) ?? 'null';
-  } catch (error) {
-    const { keys, message, cause } = locate(error);
-    throw new PayloadError(INVALID_PAYLOAD, `${describePlace(name, keys.reverse())}: ${message}`, cause);
   }
 }
 
@@ -167,23 +207,6 @@ function locate(error, key) {
 function describePlace(name, keys) {
   const steps = keys.slice(0, MAX_SHOWN_KEYS).map((key) => (IDENTIFIER.test(String(key)) ? `.${key}` : `[${JSON.stringify(key)}]`));
   return name + steps.join('') + (keys.length > MAX_SHOWN_KEYS ? '...' : '');
-}
-
-/**
- * Does the work of JSON.stringify for a converted value that contains a Literal.
- * @param {unknown} value
- * @returns {string | undefined}
- */
-function stringify(value) {
-  if (value instanceof Literal) return value.text;
-  if (Array.isArray(value)) return `[${Array.from(value, (item) => stringify(item) ?? 'null').join(',')}]`;
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
-  const properties = [];
-  for (const [key, item] of Object.entries(value)) {
-    const text = stringify(item);
-    if (text !== undefined) properties.push(`${JSON.stringify(key)}:${text}`);
-  }
-  return `{${properties.join(',')}}`;
 }
 
 /**
@@ -228,4 +251,4 @@ function hasGetters(prototype) {
   return members.some(([name, member]) => member.get && name !== '__proto__') || hasGetters(Object.getPrototypeOf(prototype));
 }
 
-module.exports = { encodeValue };
+module.exports = { Conversion, Unsendable };

@@ -3,13 +3,15 @@
 const { toAttributes } = require('./attributes');
 const { Backlog } = require('./backlog');
 const { trace } = require('./errors');
-const { ENCRYPTED, isEncrypted } = require('./json');
 const { runHooks, sender } = require('./middleware');
 const { platform } = require('./node/index');
+const { ENCRYPTED, isEncrypted } = require('./payloads');
+const { nextSlice, sliceIsOver } = require('./slices');
 const { handling } = require('./traces');
 
 /** @import { CallError, Event, EventHandler, Hook, Incoming, Kwargs } from '..' */
 /** @import { Owner } from './procedures' */
+/** @import { Received } from './serializer' */
 /** @import { Origin } from './steps' */
 
 /**
@@ -65,7 +67,7 @@ class Subscription {
     /** Whether the handler continues from a position, and so has had the retained events that the history covers. */
     this.continues = Boolean(this.position);
     this.#owner = owner;
-    this.#queue = new Backlog(owner.maxBacklog);
+    this.#queue = new Backlog(owner.maxBacklog, owner.serializer);
   }
 
   /** Whether the queue is full, and has not begun to drop events yet. */
@@ -85,12 +87,12 @@ class Subscription {
   end() {
     this.#closed = true;
     this.#waiting = 0;
-    this.#queue = new Backlog(this.#owner.maxBacklog);
+    this.#queue = new Backlog(this.#owner.maxBacklog, this.#owner.serializer);
   }
 
   /**
    * @param {Kwargs} details
-   * @param {string} data the encoded EVENT
+   * @param {Received} data the encoded EVENT
    * @param {any[] | undefined} message the decoded EVENT, if no other handler shares it
    */
   receive(details, data, message) {
@@ -131,7 +133,7 @@ class Subscription {
 
   /**
    * @param {Note['kind']} kind
-   * @param {string} [data]
+   * @param {Received} [data]
    * @param {any[]} [message]
    */
   #push(kind, data, message) {
@@ -149,9 +151,9 @@ class Subscription {
     const { declaration } = this;
     this.#delivering = true;
     handlers.add(declaration.uri);
-    while (this.#queue.length > 0) {
-      // Yield, so that a long queue of events does not delay the renewal of the jobs' lease.
-      await platform.yieldToLoop();
+    for (let first = true; this.#queue.length > 0; first = false) {
+      // The callbacks of promises that a handler has settled run before the next event. A program may wait anew for each event in them.
+      await (first || sliceIsOver(performance.now()) ? nextSlice() : platform.yieldToCallbacks());
       if (this.#queue.length === 0) break; // end() has cleared the queue meanwhile
       const { note, message } = this.#queue.pop();
       if (note.kind === 'event') this.#waiting--;

@@ -1,10 +1,9 @@
 // Handles the program's authextra for HELLO, and the client's identity from WELCOME.
 'use strict';
-const { encodeValue } = require('./encoding');
 const { text } = require('./errors');
-const { decode } = require('./json');
 
 /** @import { Kwargs, SessionIdentity } from '..' */
+/** @import { Serializer } from './serializer' */
 /** @import { Warnings } from './warnings' */
 
 // The key of the method of Service that returns the details of WELCOME. It is a symbol, so that it cannot collide with a member of a
@@ -16,14 +15,15 @@ const OWN_ENTRIES = ['instance', 'repeats_calls', 'moves', 'succeeds'];
 /**
  * Returns a copy of the option authextra.
  * @param {unknown} given
+ * @param {Serializer} serializer
  * @param {Warnings} warnings
  * @returns {Kwargs}
  */
-function readAuthExtra(given, warnings) {
+function readAuthExtra(given, serializer, warnings) {
   if (given === undefined) return {};
   let copy;
   try {
-    [copy] = decode(`[${encodeValue(given, 'authextra')}]`);
+    [copy] = serializer.decode(serializer.asReceived(serializer.array([serializer.encode(given, 'authextra')], 1)));
   } catch (error) {
     throw new TypeError(`authextra cannot be sent: ${text(error)}`, { cause: error });
   }

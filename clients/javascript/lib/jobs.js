@@ -5,7 +5,6 @@
 'use strict';
 const { CallError, INVALID_ARGUMENT, SessionLostError, trace } = require('./errors');
 const { Flag, settled, waitAny } = require('./flag');
-const { fields } = require('./json');
 const { CALL } = require('./messages');
 const { platform } = require('./node/index');
 const { Progress } = require('./progress');
@@ -311,7 +310,7 @@ class Jobs {
     const failed = this.#failed || undefined;
     this.#failed = false;
     const reading = this.#progress.report();
-    const { answer } = session.request(CALL, fields({}, uri, [procedure.uri], { ...kwargs, match: procedure.match, failed, reading }));
+    const { answer } = session.request(CALL, [{}, uri, [procedure.uri], { ...kwargs, match: procedure.match, failed, reading }]);
     await waitAny([settled(answer), session.retired]);
     if (session.retired.isSet) throw new SessionLostError('the session has no registrations any more', false);
     return answer;

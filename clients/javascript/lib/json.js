@@ -1,65 +1,75 @@
 // WAMP's JSON, in which binary data is a string: the character \0 and base64.
-//
-// Arguments are encoded as soon as the program passes them, and each message that carries them is put together from text. So a call sends
-// the data that it was given, whatever the program does with it afterwards.
 'use strict';
-const { encodeValue } = require('./encoding');
-const { INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, PayloadError } = require('./errors');
-const { restoreIntegers } = require('./integers');
-const { ERROR, INVOCATION } = require('./messages');
-const { byteLength, fromBase64 } = require('./node/values');
+const { Conversion } = require('./encoding');
+const { fitsNumber, restoreIntegers } = require('./integers');
+const { byteLength, fromBase64, toBase64 } = require('./node/values');
 
-const BINARY = /^\0[A-Za-z0-9+/]*={0,2}$/;
-const ENCRYPTED = 'an encrypted payload (enc_algo) cannot be read';
+/** @import { Serializer } from './serializer' */
+
+// Searching for a wrong character is several times faster than matching all right ones.
+const NOT_BASE64 = /[^A-Za-z0-9+/=]/;
+const PADDING = ['=', '=='];
 // A longer array that begins with a number is probably a series of numbers.
 const LONG_ARRAY = 64;
 // The most UTF-8 bytes for one UTF-16 code unit.
 const MAX_BYTES_PER_UNIT = 3;
+// JSON.stringify writes a number of this size or more with an exponent.
+const EXPONENT_FROM = 1e21;
+// Binary data of this size or more bypasses JSON.stringify, which takes several times longer to quote base64 than it takes to compute it.
+const LARGE_BINARY = 1024;
 
-/**
- * Encodes the package's own values, which need no conversion, as message fields, each preceded by a comma.
- * @param {...unknown} values
- */
-function fields(...values) {
-  return `,${JSON.stringify(values).slice(1, -1)}`;
-}
+/** Converts one value for JSON.stringify. */
+class JsonConversion extends Conversion {
+  /** The string that JSON.stringify writes in place of each literal. It is empty if the value has none. */
+  #placeholder = '';
+  /** The literals in the order in which JSON.stringify has met them. @type {string[]} */
+  #literals = [];
 
-/**
- * Encodes args and kwargs as the trailing fields of a message. It throws PayloadError, also for fields that would make a router end the
- * session, such as a forwarded encrypted payload.
- * @param {unknown} args
- * @param {unknown} [kwargs]
- */
-function payload(args, kwargs) {
-  const list = encodeValue(args ?? [], 'args');
-  if (list[0] !== '[') throw new PayloadError(INVALID_PAYLOAD, 'the arguments are not an array');
-  const keywords = kwargs === undefined || kwargs === null ? '{}' : encodeValue(kwargs, 'kwargs');
-  if (keywords === '{}') return list === '[]' ? '' : `,${list}`;
-  if (keywords[0] !== '{') throw new PayloadError(INVALID_PAYLOAD, 'the keyword arguments are not an object');
-  return `,${list},${keywords}`;
-}
+  /** @param {number} value */
+  largeNumber(value) {
+    if (Math.abs(value) >= EXPONENT_FROM || fitsNumber(String(value))) return value;
+    // JSON.stringify would pad the digits with zeros, and the receiver would read another integer.
+    return this.#literal(value.toExponential());
+  }
 
-/**
- * Reports whether the field with a message's arguments holds an encrypted payload, which is binary data.
- * @param {unknown} args
- */
-function isEncrypted(args) {
-  return args !== undefined && args !== null && !Array.isArray(args);
-}
+  /** @param {bigint} value */
+  integer(value) {
+    return this.#literal(String(value));
+  }
 
-/**
- * Returns a message, or throws PayloadError. A router ends the session for a message above its limit.
- * @param {number} type
- * @param {number} request
- * @param {string} rest
- * @param {number} maxSize in bytes
- */
-function encode(type, request, rest, maxSize) {
-  const encoded = type === ERROR ? `[${ERROR},${INVOCATION},${request}${rest}]` : `[${type},${request}${rest}]`;
-  if (encoded.length * MAX_BYTES_PER_UNIT <= maxSize) return encoded;
-  const size = byteLength(encoded);
-  if (size > maxSize) throw new PayloadError(PAYLOAD_SIZE_EXCEEDED, `the message has ${size} bytes, and the limit is ${maxSize}`);
-  return encoded;
+  /** @param {Uint8Array} value */
+  bytes(value) {
+    return value.length < LARGE_BINARY ? `\0${toBase64(value)}` : this.#literal(`"\\u0000${toBase64(value)}"`);
+  }
+
+  /**
+   * Returns a stand-in for JSON text that JSON.stringify cannot write, or only slowly.
+   * @param {string} text
+   */
+  #literal(text) {
+    this.#placeholder = 'wamp-literal';
+    return {
+      toJSON: () => {
+        this.#literals.push(text);
+        return this.#placeholder;
+      },
+    };
+  }
+
+  /**
+   * @param {unknown} plain the result of convert
+   * @returns {string}
+   */
+  stringify(plain) {
+    const text = JSON.stringify(plain) ?? 'null';
+    if (!this.#placeholder) return text;
+    const [first, ...pieces] = text.split(`"${this.#placeholder}"`);
+    if (pieces.length === this.#literals.length) return pieces.reduce((joined, piece, i) => joined + this.#literals[i] + piece, first);
+    // A string of the program looks like the placeholder.
+    this.#placeholder += Math.random();
+    this.#literals = [];
+    return this.stringify(plain);
+  }
 }
 
 /**
@@ -118,8 +128,37 @@ function countSafeNumbers(array) {
  */
 function restorePart(container, key, part) {
   if (typeof part !== 'string') return typeof part === 'object' && part !== null && restoreBinary(part);
-  if (part.length % 4 === 1 && part.charCodeAt(0) === 0 && BINARY.test(part)) container[key] = fromBase64(part.slice(1));
+  if (part.length % 4 === 1 && part.charCodeAt(0) === 0 && isBase64(part.slice(1))) container[key] = fromBase64(part.slice(1));
   return false;
 }
 
-module.exports = { ENCRYPTED, decode, encode, fields, isEncrypted, payload };
+/** @param {string} text whose length is a multiple of four */
+function isBase64(text) {
+  const paddingAt = text.indexOf('=');
+  return (paddingAt < 0 || PADDING.includes(text.slice(paddingAt))) && !NOT_BASE64.test(text);
+}
+
+/** @type {Serializer<string, string>} */
+const json = {
+  protocol: 'wamp.2.json',
+  separatorSize: 1,
+  encode(value, name) {
+    const conversion = new JsonConversion();
+    return conversion.encode(value, name, (plain) => conversion.stringify(plain));
+  },
+  kindOf: (value) => (value[0] === '[' ? 'array' : value[0] === '{' ? 'object' : 'other'),
+  isEmpty: (value) => value.length === 2,
+  join: (values) => values.join(','),
+  array: (items) => `[${items.length === 1 ? items[0] : items.join(',')}]`,
+  message(fields, values) {
+    let text = JSON.stringify(fields).slice(0, -1);
+    for (const value of values) text += `,${value}`;
+    return `${text}]`;
+  },
+  size: byteLength,
+  fits: (value, limit) => value.length * MAX_BYTES_PER_UNIT <= limit || byteLength(value) <= limit,
+  asReceived: (message) => message,
+  decode,
+};
+
+module.exports = { json };

@@ -5,12 +5,14 @@
 // runs in this process instead, with the calling handler's term (fencing token).
 'use strict';
 const { CallError, PayloadError } = require('./errors');
-const { decode, encode } = require('./json');
 const { CALL, ERROR, INVOCATION } = require('./messages');
+const { NO_PAYLOAD, encodeMessage } = require('./payloads');
 const { Request } = require('./session');
 
 /** @import { Kwargs } from '..' */
+/** @import { Payload } from './payloads' */
 /** @import { Procedure } from './procedures' */
+/** @import { Serializer } from './serializer' */
 /** @import { Receiver } from './session' */
 
 /** Replaces Session for both caller and callee of an in-process call. Messages are encoded as for a router. */
@@ -33,25 +35,29 @@ class LocalSession {
   /**
    * @param {Procedure} procedure
    * @param {Kwargs} details the details that a router would add to the INVOCATION
+   * @param {Serializer} serializer
    * @param {number} maxMessageSize
    */
-  constructor(procedure, details, maxMessageSize) {
+  constructor(procedure, details, serializer, maxMessageSize) {
     this.#procedure = procedure;
     this.#details = details;
+    this.serializer = serializer;
     this.maxMessageSize = maxMessageSize;
   }
 
   /**
    * Starts the handler for a CALL.
    * @param {number} type
-   * @param {string} rest
+   * @param {unknown[]} fields
    * @param {Receiver} [onAnswer]
+   * @param {Payload} values
    */
-  request(type, rest, onAnswer) {
+  request(type, fields, onAnswer, values = NO_PAYLOAD) {
     const request = this.#request;
     request.onAnswer = onAnswer;
     try {
-      const [, , options, , ...payload] = decode(encode(type, request.id, rest, this.maxMessageSize));
+      const data = this.serializer.asReceived(encodeMessage(this, type, request.id, fields, values));
+      const [, , options, , ...payload] = this.serializer.decode(data);
       this.#procedure.begin(this, [INVOCATION, request.id, 0, { ...options, ...this.#details }, ...payload]);
     } catch (error) {
       request.reject(error instanceof PayloadError ? error.forCaller() : error);
@@ -69,11 +75,12 @@ class LocalSession {
    * Delivers the handler's YIELD or ERROR. It throws PayloadError.
    * @param {number} type
    * @param {number} request
-   * @param {string} rest
+   * @param {unknown[]} fields
+   * @param {Payload} values
    */
-  send(type, request, rest) {
-    const data = encode(type, request, rest, this.maxMessageSize);
-    const message = decode(data);
+  send(type, request, fields, values) {
+    const data = this.serializer.asReceived(encodeMessage(this, type, request, fields, values));
+    const message = this.serializer.decode(data);
     if (type === ERROR) this.#request.reject(new CallError(message[4], message[5], message[6]));
     else if (message[2].progress) this.#request.onAnswer?.(message, data);
     else this.#request.resolve(message); // a YIELD has the same fields as a RESULT, so the caller gets it unchanged

@@ -1,5 +1,6 @@
 // The interface for everything that differs between Node.js and browsers: node/index.js and browser/index.js are the two implementations.
 import type { AutobahnSession, Kwargs, Result, ServiceOptions } from '..';
+import type { Encoded, Received, Serializer } from './serializer';
 import type { Session } from './session';
 
 export type Environment = Record<string, string | undefined>;
@@ -28,7 +29,7 @@ export interface DialFailure {
 
 export interface SocketListener {
   onOpen(): void;
-  onMessage(text: string): void;
+  onMessage(data: Received): void;
   onClose(cause: string, failure?: DialFailure): void;
 }
 
@@ -38,7 +39,7 @@ export interface Socket {
   readonly activity: number;
   /** The number of bytes that wait to be sent. */
   readonly backlog: number;
-  send(text: string): void;
+  send(message: Encoded): void;
   /** Closes the connection without waiting for the router. */
   close(): void;
   ping?(): void;
@@ -66,13 +67,17 @@ export interface Platform {
   silenceTimeout(abilities: Kwargs): number;
   /** Returns the log-in that the settings other than token describe. */
   login(options: ServiceOptions, environment: Environment): Login;
-  dialer(options: ServiceOptions, environment: Environment): Dial;
+  dialer(options: ServiceOptions, environment: Environment, protocol: string): Dial;
+  /** A browser lacks it, because a bundler would add MessagePack to every page. */
+  loadMessagePack?(): Serializer;
   /** Like AsyncLocalStorage. In a browser, a value lasts only until the function's first await. */
   createStorage<T>(): { getStore(): T | undefined; run<R>(value: T, action: () => R): R; disable?(): void };
   /** Whether a value of createStorage lasts across await. */
   hasAsyncContext: boolean;
   /** Resolves after one pass of the event loop. */
   yieldToLoop(): Promise<void>;
+  /** Resolves when no promise callback is ready to run, and the messages that were sent so far are written. */
+  yieldToCallbacks(): Promise<void>;
   /**
    * Calls a function at SIGTERM or Ctrl-C, with the exit status of a program that the signal cuts short. The function that it returns is
    * called when the services have stopped.

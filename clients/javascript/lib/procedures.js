@@ -2,19 +2,18 @@
 'use strict';
 const { toAttributes } = require('./attributes');
 const { isUri } = require('./checks');
-const { encodeValue } = require('./encoding');
 const {
   ApplicationError, CANCELED, INVALID_ARGUMENT, PAYLOAD_SIZE_EXCEEDED, PayloadError, RUNTIME_ERROR, isNested, reportFailure, text, trace,
 } = require('./errors');
 const { waitAny } = require('./flag');
 const { isStream, itemsOf } = require('./iterables');
-const { ENCRYPTED, fields, isEncrypted, payload } = require('./json');
 const { ERROR, REGISTER, UNREGISTER, YIELD } = require('./messages');
 const { runHooks, sender } = require('./middleware');
 const { platform } = require('./node/index');
-const { byteLength } = require('./node/values');
+const { ENCRYPTED, Items, NO_PAYLOAD, isEncrypted, onlyArgument, payload } = require('./payloads');
 const { ArgumentError, validate, validateResult } = require('./schemas');
 const { throwIfAborted } = require('./signals');
+const { StreamPace } = require('./slices');
 const { handling } = require('./traces');
 const { Throttle } = require('./warnings');
 
@@ -22,6 +21,8 @@ const { Throttle } = require('./warnings');
 /** @import { Connection } from './connection' */
 /** @import { RunningHandlers } from './stopping' */
 /** @import { LocalSession } from './local' */
+/** @import { Payload } from './payloads' */
+/** @import { Serializer } from './serializer' */
 /** @import { Request, Session } from './session' */
 /** @import { Source } from './traces' */
 /** @import { Warnings } from './warnings' */
@@ -36,12 +37,16 @@ const { Throttle } = require('./warnings');
  * @property {Logger} logger
  * @property {Warnings} warnings
  * @property {number} maxBacklog
+ * @property {Serializer} serializer
  * @property {boolean} showsCauses whether callers get the texts of unexpected errors, as those of a test client do
  */
 
 // A generator is paused while more bytes than this wait to be sent.
 const MAX_BACKLOG = 1 << 20;
 const BACKLOG_POLL = 10;
+// The fields of a YIELD before its payload.
+const FINAL = [{}];
+const PARTIAL = [{ progress: true }];
 
 /** A handler, with its registration in the current session. */
 class Procedure {
@@ -85,7 +90,7 @@ class Procedure {
     const { match, invoke, concurrency } = this.#options;
     const options = { match, invoke, concurrency, x_report_activity: session.abilities.x_reports_activity || undefined };
     const key = `${this.match} ${this.uri}`;
-    this.#registerRequest = session.request(REGISTER, fields(options, this.uri), (registered) => {
+    this.#registerRequest = session.request(REGISTER, [options, this.uri], (registered) => {
       session.activity.noteRegistered(key);
       this.#session = session;
       this.#registration = registered[2];
@@ -104,7 +109,7 @@ class Procedure {
     await Promise.allSettled([this.#registerRequest?.answer]);
     if (!this.isOpen(session)) return;
     // Ignore an error: the registration is gone in that case too.
-    await session.request(UNREGISTER, fields(this.#registration)).answer.catch(() => {});
+    await session.request(UNREGISTER, [this.#registration]).answer.catch(() => {});
   }
 
   /**
@@ -175,14 +180,14 @@ class Procedure {
       }
     };
     try {
-      session.send(YIELD, request, /** @type {string} */ (await runHooks(this.#hooks, incoming, handle)));
+      session.send(YIELD, request, FINAL, /** @type {Payload} */ (await runHooks(this.#hooks, incoming, handle)));
     } finally {
       if (running > 0) session.invocations.get(request)?.(); // interrupts a handler that outlives its hook, as after a timeout
     }
   }
 
   /**
-   * Runs the handler, and returns the fields of its final YIELD. Without hooks it sends them too, which saves a promise.
+   * Runs the handler, and returns the payload of its final YIELD. Without hooks it sends that too, which saves a promise.
    * @param {Session | LocalSession} session
    * @param {number} request
    * @param {any[]} args
@@ -199,9 +204,9 @@ class Procedure {
     if (typeof result?.then === 'function') result = await result;
     const streams = isStream(result, Boolean(schemas.returns), Boolean(invocation.details.receive_progress));
     if (schemas.returns) result = await validateResult(schemas.returns, result);
-    const rest = `,{}${streams ? await stream(session, request, result, invocation) : toPayload(result)}`;
-    if (this.#hooks.length === 0) session.send(YIELD, request, rest);
-    return rest;
+    const answer = streams ? await stream(session, request, result, invocation) : toPayload(session.serializer, result);
+    if (this.#hooks.length === 0) session.send(YIELD, request, FINAL, answer);
+    return answer;
   }
 
   /**
@@ -214,24 +219,25 @@ class Procedure {
   #fail(session, request, error, invocation) {
     try {
       try {
-        session.send(ERROR, request, this.#failure(error, invocation));
+        session.send(ERROR, request, ...this.#failure(error, invocation));
       } catch (unsendable) {
         if (!(unsendable instanceof PayloadError)) throw unsendable;
-        session.send(ERROR, request, this.#failure(unsendable, invocation));
+        session.send(ERROR, request, ...this.#failure(unsendable, invocation));
       }
     } catch {
       const message = reportFailure(this.#owner.logger, invocation.procedure, 'the error cannot be described');
-      session.send(ERROR, request, toError(RUNTIME_ERROR, [message]));
+      session.send(ERROR, request, ...toError(RUNTIME_ERROR, [message]));
     }
   }
 
   /**
-   * Returns the fields of the ERROR for a thrown value. It throws PayloadError.
+   * Returns the fields and payload of the ERROR for a thrown value. It throws PayloadError.
    * @param {any} error
    * @param {Invocation} invocation
+   * @returns {[unknown[], Payload]}
    */
   #failure(error, invocation) {
-    const { logger, showsCauses } = this.#owner;
+    const { logger, serializer, showsCauses } = this.#owner;
     if (error instanceof PayloadError) {
       const message = error.forAnswer(invocation.procedure);
       logger.error(message + error.details);
@@ -240,7 +246,7 @@ class Procedure {
     if (error instanceof ArgumentError) {
       this.#badArguments.log(`refused the arguments of ${invocation.procedure}: ${JSON.stringify(error.args[0])}`);
     }
-    if (isApplicationError(error)) return fields({}, error.error) + payload(error.args, error.kwargs);
+    if (isApplicationError(error)) return [[{}, error.error], payload(serializer, error.args, error.kwargs)];
     if (errorUri(error, invocation) === CANCELED) return toError(CANCELED, ['the handler was canceled']);
     const message = reportFailure(logger, invocation.procedure, trace(error));
     if (isNested(error)) return toError(RUNTIME_ERROR, [showsCauses ? error.message : message], { cause: error.error });
@@ -274,45 +280,46 @@ function errorUri(error, invocation) {
  * @param {number} request
  * @param {AsyncIterable<any> | Iterable<any>} items
  * @param {Invocation} invocation
- * @returns {Promise<string>} the payload of the final YIELD
+ * @returns {Promise<Payload>} the payload of the final YIELD
  */
 async function stream(session, request, items, { details, signal }) {
-  let collected = ''; // each item is encoded at once, because the handler may change it afterwards
-  let size = 0; // of collected, in bytes
+  const { serializer } = session;
+  const collected = new Items(serializer);
+  const pace = new StreamPace();
   for await (const item of itemsOf(items, signal)) {
     throwIfAborted(signal);
-    if (details.receive_progress) {
-      session.send(YIELD, request, `,{"progress":true}${toPayload(item)}`);
-    } else {
-      const encoded = `,${encodeValue(item, 'result')}`;
-      collected += encoded;
-      size += byteLength(encoded);
-    }
-    if (size > session.maxMessageSize) {
+    if (details.receive_progress) session.send(YIELD, request, PARTIAL, toPayload(serializer, item));
+    else collected.add(item);
+    if (collected.size > session.maxMessageSize) {
       throw new PayloadError(PAYLOAD_SIZE_EXCEEDED, `the items have more than the limit of ${session.maxMessageSize} bytes`);
     }
     while (session.backlog > MAX_BACKLOG && !signal.aborted) await waitAny([], BACKLOG_POLL);
-    if ('throttleForLease' in session) await session.throttleForLease();
-    // Yield, so that a generator that never waits does not block the renewal of the jobs' lease.
-    await platform.yieldToLoop();
+    if ('hasJob' in session && session.hasJob) await session.throttleForLease();
+    const pause = pace.afterItem();
+    if (pause) await pause;
     throwIfAborted(signal);
   }
-  return details.receive_progress ? '' : `,[[${collected.slice(1)}]]`;
-}
-
-/** @param {unknown} value */
-function toPayload(value) {
-  return value instanceof platform.Result ? payload(value.args, value.kwargs) : `,[${encodeValue(value, 'result')}]`;
+  return details.receive_progress ? NO_PAYLOAD : onlyArgument(serializer, collected.toArray());
 }
 
 /**
- * Encodes an error that this library generates as the fields of an ERROR message.
+ * @param {Serializer} serializer
+ * @param {unknown} value
+ */
+function toPayload(serializer, value) {
+  if (value instanceof platform.Result) return payload(serializer, value.args, value.kwargs);
+  return onlyArgument(serializer, serializer.encode(value, 'result'));
+}
+
+/**
+ * Returns the fields and payload of an ERROR that this library generates.
  * @param {string} uri
  * @param {string[]} args
  * @param {Kwargs} [kwargs]
+ * @returns {[unknown[], Payload]}
  */
 function toError(uri, args, kwargs) {
-  return kwargs ? fields({}, uri, args, kwargs) : fields({}, uri, args);
+  return [kwargs ? [{}, uri, args, kwargs] : [{}, uri, args], NO_PAYLOAD];
 }
 
 module.exports = { Procedure };

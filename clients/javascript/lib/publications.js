@@ -11,6 +11,7 @@ const { PUBLISH } = require('./messages');
 /** @import { PublishOptions } from '..' */
 /** @import { Connection } from './connection' */
 /** @import { PublishPromise } from './losses' */
+/** @import { Serializer } from './serializer' */
 /** @import { Request, Session } from './session' */
 /** @import { TraceOptions } from './traces' */
 
@@ -71,17 +72,18 @@ class Publication {
   outcome;
 
   /**
+   * @param {Serializer} serializer
    * @param {string} topic
    * @param {readonly any[]} args
    * @param {PublishOptions} options
    */
-  constructor(topic, args, options) {
+  constructor(serializer, topic, args, options) {
     checkUri(topic);
     checkOptions(options, OPTIONS);
     this.topic = topic;
     this.options = toWampOptions(options);
     this.custom = copyCustom(options.custom, RESERVED_IN_EVENTS);
-    this.payload = encodeArguments(args, options.kwargs ?? undefined);
+    this.payload = encodeArguments(serializer, args, options.kwargs ?? undefined);
   }
 
   /** Whether it is certain that the event has reached no subscriber and no history. */
@@ -92,9 +94,9 @@ class Publication {
   /** @param {Session} session */
   send(session) {
     if (!this.unsent || session === this.session) return;
-    const options = JSON.stringify({ acknowledge: true, ...this.options, ...toSharedOptions(this.custom), ...this.trace });
+    const options = { acknowledge: true, ...this.options, ...toSharedOptions(this.custom), ...this.trace };
     this.session = session;
-    this.request = session.request(PUBLISH, `,${options},${JSON.stringify(this.topic)}${this.payload}`);
+    this.request = session.request(PUBLISH, [options, this.topic], undefined, this.payload);
     this.request.answer.catch(() => {}); // avoids an unhandled rejection before the publishing task awaits the answer
   }
 }

@@ -5,7 +5,6 @@
 'use strict';
 const { SessionLostError, UNAVAILABLE } = require('./errors');
 const { Counter, settled, waitAny } = require('./flag');
-const { fields } = require('./json');
 const { REGISTER, UNREGISTER } = require('./messages');
 const { Procedure } = require('./procedures');
 const { Throttle } = require('./warnings');
@@ -125,13 +124,13 @@ class Registrations {
   #register(entry) {
     const { key, uri, options: { match, invoke, concurrency } } = entry.declaration;
     this.#entries.set(key, entry);
-    const request = this.#session.request(REGISTER, fields({ match, invoke, concurrency }, uri), ([, , id]) => this.#attach(entry, id));
+    const request = this.#session.request(REGISTER, [{ match, invoke, concurrency }, uri], ([, , id]) => this.#attach(entry, id));
     return this.#awaitAnswer(entry, request, (error) => this.#onRefused(entry, error));
   }
 
   /** @param {Entry} entry */
   #unregister(entry) {
-    const request = this.#session.request(UNREGISTER, fields(entry.id), () => this.#detach(entry));
+    const request = this.#session.request(UNREGISTER, [entry.id], () => this.#detach(entry));
     return this.#awaitAnswer(entry, request, (error) => this.#onNotUnregistered(entry, error));
   }
 

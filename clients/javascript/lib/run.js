@@ -8,7 +8,6 @@ const { CANCELED, CallError, isFromConnection, markStopError, notConnected, rand
 const { Counter, Flag, settled, waitAny } = require('./flag');
 const { Handlers } = require('./handlers');
 const { Jobs } = require('./jobs');
-const { fields } = require('./json');
 const { LocalSession } = require('./local');
 const { Losses } = require('./losses');
 const { CALL } = require('./messages');
@@ -121,6 +120,7 @@ class Run {
     this.logger = settings.logger;
     this.warnings = settings.warnings;
     this.maxBacklog = settings.maxBacklog;
+    this.serializer = settings.serializer;
     this.#settings = settings;
     this.#declared = declared;
     this.#report = report;
@@ -390,7 +390,7 @@ class Run {
   async #handOver() {
     const session = this.connection.session;
     if (!session?.callees.size || session.abilities.roles.dealer?.features?.service_leave !== true) return;
-    const { answer } = session.request(CALL, fields({}, 'wamp.service.leave'));
+    const { answer } = session.request(CALL, [{}, 'wamp.service.leave']);
     await answer.catch(() => {}); // on failure, the UNREGISTER that follows also activates a standby, though with a longer pause
   }
 
@@ -404,7 +404,7 @@ class Run {
     const outer = scopes.getStore();
     const procedure = this.#served.findProcedure(`exact ${uri}`);
     if (!procedure || outer?.owner !== this || !outer.inProcedure) return undefined;
-    return new LocalSession(procedure, { _term: outer.term ?? 0 }, this.connection.maxMessageSize);
+    return new LocalSession(procedure, { _term: outer.term ?? 0 }, this.serializer, this.connection.maxMessageSize);
   }
 
   /**

@@ -7,6 +7,7 @@ const { readHeaders } = require('./headers');
 const { readAuthExtra } = require('./identity');
 const { platform } = require('./node/index');
 const { redactInvalid } = require('./passwords');
+const { findSerializer } = require('./serializers');
 const { Warnings } = require('./warnings');
 
 /** @import { Logger, ServiceOptions } from '..' */
@@ -16,7 +17,7 @@ const { Warnings } = require('./warnings');
 const OPTIONS = [
   'address', 'realm', 'instance', 'authid', 'authmethod', 'authextra', 'ticketFile', 'secretFile', 'caFile', 'certFile', 'keyFile',
   'serverName', 'silenceTimeout', 'redialAfter', 'spread', 'maxMessageSize', 'maxBacklog', 'logger', 'token', 'freshToken', 'proxy',
-  'headers', 'maxBackoff',
+  'headers', 'maxBackoff', 'serializer',
 ];
 
 // A lower value of the option maxBackoff would speed reconnects up, and was probably meant as seconds.
@@ -43,16 +44,20 @@ function readSettings(options, env) {
   const defaults = platform.defaults();
   const logger = options.logger ?? defaultLogger;
   const warnings = new Warnings(logger);
+  const serializer = options.serializer === undefined
+    ? findSerializer('WAMP_SERIALIZER', env.WAMP_SERIALIZER || 'json')
+    : findSerializer('serializer', options.serializer);
   return {
     addresses: addresses(options.address, env.WAMP_ADDRESS || defaults.address),
     realm: options.realm || env.WAMP_REALM || 'realm1',
     instance: options.instance || env.INSTANCE || defaults.instance,
     /** Identifies the Service across its sessions, so that a replay of the history omits its own events. */
     subscriber: randomDigits(32),
-    dial: platform.dialer(options, env),
+    serializer,
+    dial: platform.dialer(options, env, serializer.protocol),
     headers: readHeaders(options.headers),
     login: login(options, env, logger),
-    authextra: readAuthExtra(options.authextra, warnings),
+    authextra: readAuthExtra(options.authextra, serializer, warnings),
     /** If undefined, the platform chooses the timeout, in Node.js by whether the router announces heartbeats. */
     silenceTimeout: duration(options.silenceTimeout, 'silenceTimeout', env, 'WAMP_SILENCE_TIMEOUT'),
     redialAfter: duration(options.redialAfter, 'redialAfter', env, 'WAMP_REDIAL_AFTER') ?? defaults.redialAfter,

@@ -47,14 +47,14 @@ function openStream(create, perform, limit) {
  * @returns {AsyncGenerator<any, void>}
  */
 async function* read(call, perform, limit) {
-  const items = new Backlog(limit);
+  const items = new Backlog(limit, call.serializer);
   const arrived = new Flag();
-  call.onProgress = (message, text) => {
+  call.onProgress = (message, data) => {
     if (items.full) {
       call.abort(new CallError(CANCELED, [`the reader of ${call.uri} is ${items.limit} behind (maxBacklog)`]));
       return;
     }
-    items.push(null, text, message);
+    items.push(null, data, message);
     arrived.set();
     if (items.halfFull) call.setReaderLagging(true);
   };

@@ -8,10 +8,10 @@ const { RESERVED_IN_EVENTS, copyCustom } = require('./custom');
 const { handleEvent } = require('./events');
 const { Flag, settled, waitAny } = require('./flag');
 const { HeldLease } = require('./jobs');
-const { decode, encode, fields } = require('./json');
 const { LimitedProcedure } = require('./limited');
 const { LocalSession } = require('./local');
 const { EVENT, PUBLISH } = require('./messages');
+const { encodeMessage } = require('./payloads');
 const { Procedure } = require('./procedures');
 const { Run } = require('./run');
 const { scopes } = require('./scope');
@@ -29,7 +29,7 @@ const { sending } = require('./traces');
 /** @import { Settings } from './settings' */
 /** @import { Step } from './steps' */
 /** @import { TestCallee } from './testpools' */
-/** @typedef {{topic: string, position: string, data: string}} Delivered */
+/** @typedef {{topic: string, position: string, data: import('./serializer').Received}} Delivered */
 
 const MATCHES = ['exact', 'prefix', 'wildcard'];
 
@@ -119,7 +119,7 @@ class TestRun extends Run {
     const procedure = chooseProcedure(call, calleesOf, this);
     const { connection, deadlines, requests } = this;
     const named = procedure.match === 'exact' ? details : { ...details, procedure: call.uri };
-    const localSession = () => new LocalSession(procedure, named, connection.maxMessageSize);
+    const localSession = () => new LocalSession(procedure, named, this.serializer, connection.maxMessageSize);
     try {
       const caller = { connection, deadlines, requests, localSession };
       return await sending(call.uri, { kind: 'CLIENT', connection }, (trace) => call.perform(caller, trace));
@@ -142,7 +142,7 @@ class TestRun extends Run {
   async publish({ topic, options, custom, payload }) {
     try {
       const sent = { ...options, ...custom };
-      const [, , , , args = [], kwargs = {}] = decode(encode(PUBLISH, 1, fields(sent, topic) + payload, this.settings.maxMessageSize));
+      const [, , , , args = [], kwargs = {}] = this.serializer.decode(this.#transmit(PUBLISH, [sent, topic], payload));
       this.published.push({ topic, args, kwargs, options: sent });
     } catch (/** @type {any} */ error) {
       throw error.forCaller();
@@ -158,21 +158,31 @@ class TestRun extends Run {
    * Adds an event to the history, and passes it to the reading jobs.
    * @param {string} topic
    * @param {object} fromPublisher the EVENT details with the publisher's identity and custom options
-   * @param {string} payload
+   * @param {import('./payloads').Payload} payload
    */
   store(topic, fromPublisher, payload) {
     const position = String(this.history.length + 1);
     const details = { topic, _position: position, ...fromPublisher };
-    const event = { topic, position, data: encode(EVENT, 1, fields(1, details) + payload, this.settings.maxMessageSize) };
+    const event = { topic, position, data: this.#transmit(EVENT, [1, details], payload) };
     this.history.push(event);
     for (const reader of this.readers.keys()) this.passToReader(reader, event);
     return event;
   }
 
+  /**
+   * Returns a message as it would arrive. It throws PayloadError.
+   * @param {number} type
+   * @param {unknown[]} fields
+   * @param {import('./payloads').Payload} payload
+   */
+  #transmit(type, fields, payload) {
+    return this.serializer.asReceived(encodeMessage(this.settings, type, 1, fields, payload));
+  }
+
   /** @param {Delivered} event */
   passToHandlers(event) {
     const handlers = [...this.declared.subscriptions].filter((declaration) => matches(declaration, event.topic));
-    return Promise.all(handlers.map((declaration) => pass(declaration, event)));
+    return Promise.all(handlers.map((declaration) => pass(this.serializer, declaration, event)));
   }
 
   /** Runs the onSession callbacks that have not begun, and waits for all. */
@@ -214,7 +224,8 @@ class TestRun extends Run {
    */
   passToReader(declaration, event) {
     const earlier = this.readers.get(declaration);
-    if (earlier && matches(declaration, event.topic)) this.readers.set(declaration, earlier.then(() => pass(declaration, event)));
+    if (!earlier || !matches(declaration, event.topic)) return;
+    this.readers.set(declaration, earlier.then(() => pass(this.serializer, declaration, event)));
   }
 }
 
@@ -273,7 +284,7 @@ class TestClient {
    * @returns {Promise<any>}
    */
   async call(uri, args = [], { caller, term = 1, ...options } = {}) {
-    return this.#invoke(new Call(uri, args, options, DEFAULT_TIMEOUT), caller, term);
+    return this.#invoke(new Call(this.#run.serializer, uri, args, options, DEFAULT_TIMEOUT), caller, term);
   }
 
   /**
@@ -282,7 +293,7 @@ class TestClient {
    * @param {api.TestCallOptions} options
    */
   [CALL_ALL](uri, args, { caller, term = 1, ...options }) {
-    return callEach(prepareCallAll(uri, args, options), (each) => this.#invoke(each, caller, term));
+    return callEach(prepareCallAll(this.#run.serializer, uri, args, options), (each) => this.#invoke(each, caller, term));
   }
 
   /**
@@ -291,8 +302,8 @@ class TestClient {
    * @param {api.TestCallOptions} options
    */
   stream(uri, args = [], { caller, term = 1, ...options } = {}) {
-    const { maxBacklog } = this.#run;
-    return openStream(() => new Call(uri, args, options, null), (call) => this.#invoke(call, caller, term), maxBacklog);
+    const { maxBacklog, serializer } = this.#run;
+    return openStream(() => new Call(serializer, uri, args, options, null), (call) => this.#invoke(call, caller, term), maxBacklog);
   }
 
   /**
@@ -315,7 +326,7 @@ class TestClient {
     checkOptions(options, ['kwargs', 'publisher', 'custom', ...ATTRIBUTE_OPTIONS]);
     const custom = copyCustom(options.custom, RESERVED_IN_EVENTS);
     const run = this.#run;
-    const payload = encodeArguments(args, options.kwargs);
+    const payload = encodeArguments(run.serializer, args, options.kwargs);
     if (run.realistic) await run.runSessionCallbacks();
     if (!admitsAttributes(toAttributeOptions(options), run.serviceAttributes)) return String(run.history.length);
     const event = run.store(topic, { ...custom, ...disclose('publisher', options.publisher) }, payload);
@@ -379,11 +390,12 @@ class TestClient {
 }
 
 /**
+ * @param {import('./serializer').Serializer} serializer
  * @param {SubscriptionDeclaration} declaration
  * @param {Delivered} event
  */
-async function pass(declaration, { data, position }) {
-  await handleEvent(declaration, decode(data), declaration.position === undefined ? undefined : position);
+async function pass(serializer, declaration, { data, position }) {
+  await handleEvent(declaration, serializer.decode(data), declaration.position === undefined ? undefined : position);
 }
 
 /**

@@ -2,7 +2,6 @@
 'use strict';
 const { CallError, text } = require('./errors');
 const { waitAny } = require('./flag');
-const { fields } = require('./json');
 const { CALL } = require('./messages');
 
 /** @import { Session } from './session' */
@@ -36,7 +35,7 @@ async function renewToken(session) {
     try {
       token = await (login.freshToken ? login.freshToken() : login.authenticator().sign?.({}));
       if (token === accepted || token === denied) continue;
-      const [, , , [renewed]] = await session.request(CALL, fields({}, 'wamp.session.renew_token', [token])).answer;
+      const [, , , [renewed]] = await session.request(CALL, [{}, 'wamp.session.renew_token', [token]]).answer;
       accepted = token;
       logged = undefined;
       expiry = performance.now() + renewed;

@@ -5,7 +5,6 @@
 // SUBSCRIBE is open, because the answer would then confirm a subscription that has ended.
 'use strict';
 const { SessionLostError } = require('./errors');
-const { fields } = require('./json');
 const { SUBSCRIBE, UNSUBSCRIBE } = require('./messages');
 const { topicKey } = require('./sharing');
 
@@ -127,7 +126,7 @@ class Topic {
     const id = this.#id;
     const sharedWithAutobahn = session.autobahnSubscribes(id) || session.openSubscribes.has(this.#key);
     // Ignore an error: the subscription is gone in that case too.
-    if (!sharedWithAutobahn) await session.request(UNSUBSCRIBE, fields(id)).answer.catch(() => {});
+    if (!sharedWithAutobahn) await session.request(UNSUBSCRIBE, [id]).answer.catch(() => {});
     session.subscribers.delete(id);
   }
 
@@ -152,7 +151,7 @@ class Topic {
       get_retained: retained.size > 0 || undefined,
       _all_retained: wantsAll || undefined,
     };
-    const { answer, id: request } = session.request(SUBSCRIBE, fields(options, this.uri), ([, , id]) => {
+    const { answer, id: request } = session.request(SUBSCRIBE, [options, this.uri], ([, , id]) => {
       this.#session = session;
       this.#id = id;
       session.subscribers.set(id, (message, data) => this.#receive(message, data));
@@ -234,7 +233,7 @@ class Topic {
 
   /**
    * @param {any[]} message
-   * @param {string} data
+   * @param {import('./serializer').Received} data
    */
   #receive(message, data) {
     const details = message[3];

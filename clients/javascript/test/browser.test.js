@@ -11,9 +11,14 @@ const {
   AUTHENTICATE, CALL, CANCEL, CHALLENGE, ERROR, HELLO, INTERRUPT, INVOCATION, Peer, RESULT, UNREGISTER, UNSUBSCRIBE, WELCOME, YIELD, until,
 } = require('./router');
 
-const { outputFiles: [bundle] } = buildSync({
-  entryPoints: [join(__dirname, '..', 'index.js')], bundle: true, platform: 'browser', globalName: 'exported', write: false,
-});
+/** Returns the bundle of a page's code. */
+function bundleOf(contents) {
+  const stdin = { contents, resolveDir: join(__dirname, '..') };
+  return buildSync({ stdin, bundle: true, platform: 'browser', globalName: 'exported', write: false }).outputFiles[0].text;
+}
+
+const bundle = bundleOf("module.exports = require('wamp-service');");
+const bundleWithMessagePack = bundleOf("require('wamp-service/msgpack'); module.exports = require('wamp-service');");
 
 /** A WebSocket that, as in a browser, does not throw if an error event has no listener. */
 class PageWebSocket extends WebSocket {
@@ -30,8 +35,10 @@ async function setUp(t, options, globals = {}, declare = () => {}) {
   const connections = on(server, 'connection');
   server.on('connection', (socket) => (socket.peer = new Peer(socket)));
   const clock = { now: () => 0 };
-  const { Service, register } = runInNewContext(`${bundle.text}; exported`, {
+  const code = options?.serializer === 'msgpack' ? bundleWithMessagePack : bundle;
+  const { Service, register } = runInNewContext(`${code}; exported`, {
     AbortController, MessageChannel, TextEncoder, URL, atob, btoa, clearInterval, clearTimeout, performance, setInterval, setTimeout,
+    TextDecoder,
     WebSocket: PageWebSocket,
     Date: clock,
     crypto: { getRandomValues: (bytes) => bytes.fill(1) }, // a page without TLS has no randomUUID or subtle
@@ -157,4 +164,19 @@ test('a page adds and removes a procedure while it is connected', async (t) => {
   assert.deepEqual((await peer.expect(YIELD))[3], ['Shop']);
   registration.unregister();
   assert.equal((await peer.expect(UNREGISTER))[2], 7);
+});
+
+test('a page that imports MessagePack sends and receives binary data', async (t) => {
+  const { service, logIn } = await setUp(t, { serializer: 'msgpack' }, { Uint8Array });
+  const peer = await logIn('token-1');
+  assert.equal(peer.socket.protocol, 'wamp.2.msgpack');
+  const result = service.call('com.p', [Uint8Array.of(1, 2)]);
+  assert.deepEqual(await peer.answer('com.p', Uint8Array.of(3)), [Buffer.of(1, 2)]);
+  assert.deepEqual((await result).buffer, Uint8Array.of(3).buffer);
+});
+
+test('a page has MessagePack only if it imports it', () => {
+  assert.ok(!bundle.includes('@msgpack/msgpack') && bundleWithMessagePack.includes('@msgpack/msgpack'));
+  const { Service } = runInNewContext(`${bundle}; exported`);
+  assert.throws(() => new Service({ serializer: 'msgpack' }), /needs import 'wamp-service\/msgpack'/);
 });

@@ -5,6 +5,7 @@ const { setFlagsFromString } = require('node:v8');
 const { runInNewContext } = require('node:vm');
 const { WebSocket } = require('ws');
 const { Backlog } = require('../lib/backlog');
+const { json } = require('../lib/json');
 const { CALL, CANCEL, EVENT, INVOCATION, RESULT, SUBSCRIBE, SUBSCRIBED, YIELD, setUp, until } = require('./router');
 
 const PART = 'x'.repeat(1 << 20);
@@ -86,7 +87,7 @@ test('a full backlog takes less than twice its limit, however small the values i
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc');
   const limit = 4 << 20;
-  const backlog = new Backlog(limit);
+  const backlog = new Backlog(limit, json);
   collect();
   const before = process.memoryUsage().heapUsed;
   while (!backlog.full) {

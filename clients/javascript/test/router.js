@@ -4,6 +4,7 @@ const assert = require('node:assert/strict');
 const { execFile } = require('node:child_process');
 const { on, once } = require('node:events');
 const { setTimeout: sleep } = require('node:timers/promises');
+const { decode, encode } = require('@msgpack/msgpack');
 const { WebSocketServer } = require('ws');
 const { Service } = require('..');
 
@@ -28,11 +29,11 @@ class Peer {
 
   constructor(socket) {
     this.socket = socket;
-    socket.on('message', (data) => this.inbox.push(JSON.parse(data)));
+    socket.on('message', (data, isBinary) => this.inbox.push(isBinary ? decode(data) : JSON.parse(data)));
   }
 
   send(...fields) {
-    this.socket.send(JSON.stringify(fields));
+    this.socket.send(this.socket.protocol === 'wamp.2.msgpack' ? encode(fields) : JSON.stringify(fields));
   }
 
   /** Sends messages in one write, so that the client reads them together. */

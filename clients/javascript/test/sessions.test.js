@@ -167,8 +167,8 @@ async function renewals(t, source, answer, abilities = { x_token_expires_in: 100
     signature: 'first',
     retired: new Flag(),
     settings: { logger: { warn() {} }, login: { method: 'ticket', authenticator: () => ({ sign: () => source(now / 1000) }) } },
-    request(_, rest) {
-      sent.push(`${now / 1000} ${JSON.parse(`[0${rest}]`)[3]}`);
+    request(_, [, , [token]]) {
+      sent.push(`${now / 1000} ${token}`);
       const error = answer(sent.length);
       return { answer: error ? Promise.reject(new CallError(`wamp.error.${error}`)) : Promise.resolve([RESULT, 1, {}, [100_000]]) };
     },

@@ -15,6 +15,7 @@ test('a bad variable is named', () => {
     ['WAMP_MAX_BACKOFF', '0'],
     ['WAMP_MAX_BACKOFF', '-1'],
     ['WAMP_MAX_BACKOFF', 'Infinity'],
+    ['WAMP_SERIALIZER', 'cbor'],
     ['WAMP_AUTHMETHOD', 'scram'],
     ['WAMP_AUTHMETHOD', 'wampcra'],
     ['WAMP_SECRET_FILE', __filename],
@@ -31,6 +32,14 @@ test('options win, and empty variables are unset', () => {
   const env = { WAMP_ADDRESS: 'bad', INSTANCE: 'one', WAMP_REALM: '', WAMP_SILENCE_TIMEOUT: '1.5' };
   const { addresses, instance, realm, silenceTimeout } = readSettings({ address: 'ws://a, ws://b' }, env);
   assert.deepEqual([addresses, instance, realm, silenceTimeout], [['ws://a', 'ws://b'], 'one', 'realm1', 1500]);
+});
+
+test('the serializer is JSON unless MessagePack is chosen', () => {
+  const protocol = (options, env) => readSettings(options, env).serializer.protocol;
+  assert.equal(protocol({}, { WAMP_SERIALIZER: '' }), 'wamp.2.json');
+  assert.equal(protocol({}, { WAMP_SERIALIZER: 'msgpack' }), 'wamp.2.msgpack');
+  assert.equal(protocol({ serializer: 'json' }, { WAMP_SERIALIZER: 'msgpack' }), 'wamp.2.json');
+  assert.throws(() => protocol({ serializer: 'cbor' }, {}), { message: 'serializer: "cbor" is not one of json, msgpack' });
 });
 
 test('the lost router is tried last', () => {

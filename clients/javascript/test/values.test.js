@@ -7,8 +7,13 @@ const { setImmediate } = require('node:timers/promises');
 const { z } = require('zod');
 const { ApplicationError, Result } = require('..');
 const browser = require('../lib/browser/values');
-const { decode, payload: encode } = require('../lib/json');
+const { json } = require('../lib/json');
+const { payload } = require('../lib/payloads');
 const { CALL, ERROR, EVENT, INVOCATION, PUBLISH, RESULT, YIELD, setUp, until } = require('./router');
+
+const { decode } = json;
+/** Returns the JSON text of a payload, with a comma before each field. */
+const encode = (args, kwargs) => payload(json, args, kwargs).map((field) => `,${field}`).join('');
 
 test('arguments are encoded on entry', async (t) => {
   const { service, join } = await setUp(t);
@@ -79,6 +84,17 @@ test('an integer that a number would change arrives as a BigInt, and is sent wit
     }
   }
   assert.deepEqual(decode(`[${'9'.repeat(4301)}]`), ['9'.repeat(4301)]);
+});
+
+test('a string that looks like the placeholder of a literal is sent as it is', () => {
+  const values = ['wamp-literal', 5n, { 'wamp-literal': '"wamp-literal' }, Buffer.alloc(2000, 1), 6n];
+  assert.deepEqual(decode(encode(values).slice(1)), [values[0], 5, values[2], values[3], 6]);
+});
+
+test('only NUL followed by valid base64 arrives as binary data', () => {
+  const texts = ['\0A===', '\0AQ=I', '\0=AQI', '\0AQ-_', '\0AQ\u0141=', '\0AQI'];
+  assert.deepEqual(decode(JSON.stringify([...texts, '\0', '\0AQID', '\0AQI=', '\0AQ=='])),
+    [...texts, Buffer.of(), Buffer.of(1, 2, 3), Buffer.of(1, 2), Buffer.of(1)]);
 });
 
 test('a large number stays that number', () => {

@@ -35,12 +35,12 @@ const platform = {
     checkChoice('authmethod without the option token', authmethod, ['anonymous', 'tls']);
     return { method: authmethod, authid, authenticator: () => ({}) };
   },
-  dialer(options) {
+  dialer(options, _environment, protocol) {
     if (options.proxy) throw new TypeError('proxy is not available in a browser, which has its own proxy settings');
     if (options.headers) throw new TypeError('headers is not available in a browser; use a cookie, or the option token');
     const given = NODE_OPTIONS.find((name) => options[name]);
     if (given) throw new TypeError(`${given} is not available in a browser; to log in, use the option token`);
-    return (address, _, listener) => new BrowserSocket(address, listener);
+    return (address, _, listener) => new BrowserSocket(address, protocol, listener);
   },
   createStorage() {
     /** @type {any} */
@@ -72,6 +72,7 @@ const platform = {
     };
     port2.postMessage(null);
   }),
+  yieldToCallbacks: () => platform.yieldToLoop(),
   onSignal: () => () => {},
   Result,
   isLibraryError: () => false,

@@ -1,7 +1,9 @@
 // The WebSocket of a browser. It can neither ping nor stop reading.
 'use strict';
+const { concatBytes } = require('./values');
 
 /** @import { Socket, SocketListener } from '../platform' */
+/** @import { Encoded } from '../serializer' */
 
 /** @implements {Socket} */
 class BrowserSocket {
@@ -11,14 +13,16 @@ class BrowserSocket {
 
   /**
    * @param {string} address
+   * @param {string} protocol
    * @param {SocketListener} listener
    */
-  constructor(address, listener) {
-    this.#socket = new (/** @type {any} */ (globalThis).WebSocket)(address, ['wamp.2.json']);
+  constructor(address, protocol, listener) {
+    this.#socket = new (/** @type {any} */ (globalThis).WebSocket)(address, [protocol]);
+    this.#socket.binaryType = 'arraybuffer';
     this.#socket.onopen = listener.onOpen;
-    this.#socket.onmessage = (/** @type {{data: string}} */ { data }) => {
+    this.#socket.onmessage = (/** @type {{data: string | ArrayBuffer}} */ { data }) => {
       this.#received++;
-      listener.onMessage(data);
+      listener.onMessage(typeof data === 'string' ? data : new Uint8Array(data));
     };
     this.#socket.onclose = (/** @type {{code: number, reason: string}} */ { code, reason }) => {
       listener.onClose(`the connection was closed (${`${code} ${reason}`.trim()})`);
@@ -44,9 +48,9 @@ class BrowserSocket {
     return this.#socket.bufferedAmount;
   }
 
-  /** @param {string} message */
+  /** @param {Encoded} message */
   send(message) {
-    this.#socket.send(message);
+    this.#socket.send(typeof message === 'string' ? message : concatBytes(message));
   }
 
   close() {

@@ -14,12 +14,29 @@ module.exports = {
     }
   },
   byteLength: (text) => new TextEncoder().encode(text).length,
-  toBase64(bytes) {
+  toBase64(/** @type {Uint8Array & {toBase64?(): string}} */ bytes) {
+    if (bytes.toBase64) return bytes.toBase64();
     let binary = '';
-    for (let i = 0; i < bytes.length; i += CHUNK) binary += String.fromCharCode(...bytes.subarray(i, i + CHUNK));
+    for (let i = 0; i < bytes.length; i += CHUNK) binary += Reflect.apply(String.fromCharCode, null, bytes.subarray(i, i + CHUNK));
     return btoa(binary);
   },
-  fromBase64: (text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0)),
+  fromBase64(text) {
+    if ('fromBase64' in Uint8Array) return /** @type {any} */ (Uint8Array).fromBase64(text);
+    const binary = atob(text);
+    const bytes = new Uint8Array(binary.length);
+    for (let i = 0; i < bytes.length; i++) bytes[i] = binary.charCodeAt(i);
+    return bytes;
+  },
+  copyBytes: (bytes) => new Uint8Array(bytes),
+  concatBytes(parts) {
+    const bytes = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
+    let offset = 0;
+    for (const part of parts) {
+      bytes.set(part, offset);
+      offset += part.length;
+    }
+    return bytes;
+  },
   randomHash() {
     // Math.random is too weak: callees use the hash to distinguish transactions, such as payments.
     if (!globalThis.crypto?.getRandomValues) throw new Error('crypto.getRandomValues is missing, and calls need it: load a polyfill');

@@ -1,16 +1,16 @@
 // The Session of Autobahn that service.session returns. It has no connection of its own: it uses the package's session.
 'use strict';
 const autobahn = require('autobahn');
-const { encodeValue } = require('../encoding');
 const { ApplicationError, INVALID_PAYLOAD, PayloadError, RUNTIME_ERROR, isNested, reportFailure, trace } = require('../errors');
-const { fields, payload } = require('../json');
 const {
   CALL, CANCEL, ERROR, EVENT, GOODBYE, HELLO, INVOCATION, PUBLISH, RESULT, SUBSCRIBE, SUBSCRIBED, UNREGISTER, UNREGISTERED,
   UNSUBSCRIBE, UNSUBSCRIBED, WELCOME, YIELD,
 } = require('../messages');
+const { payload } = require('../payloads');
 const { topicKey } = require('../sharing');
 
 /** @import { SessionAdapter } from '../platform' */
+/** @import { Serializer } from '../serializer' */
 /** @import { Session } from '../session' */
 
 // Maps a message type to the index of its arguments among the fields after the request id.
@@ -124,7 +124,7 @@ class AutobahnAdapter {
     } else if (type === YIELD && !rest[1].progress) {
       this.#answer(YIELD, rest[0], rest.slice(1));
     } else {
-      this.#host.send(type, rest[0], encodeFields(type, rest.slice(1)));
+      this.#host.send(type, rest[0], [], encodeFields(this.#host.serializer, type, rest.slice(1)));
       if (type === SUBSCRIBE) this.#beginSubscribe(rest[0], topicKey(rest[2], rest[1].match));
     }
   }
@@ -169,12 +169,12 @@ class AutobahnAdapter {
   #answer(type, request, rest) {
     try {
       if (type === ERROR && typeof rest[1] !== 'string') throw new PayloadError(INVALID_PAYLOAD, "the error's URI is not a string");
-      this.#host.send(type, request, encodeFields(type, rest));
+      this.#host.send(type, request, [], encodeFields(this.#host.serializer, type, rest));
     } catch (error) {
       const failure = error instanceof PayloadError ? error : new PayloadError(INVALID_PAYLOAD, 'not valid JSON');
       const cause = failure.forAnswer('a handler');
       this.#host.settings.logger.error(cause + failure.details);
-      this.#host.send(ERROR, request, fields({}, failure.error, [cause]));
+      this.#host.send(ERROR, request, [{}, failure.error, [cause]]);
     }
     this.#host.forget(request);
   }
@@ -186,13 +186,14 @@ function refuseHandler() {
 
 /**
  * Encodes the fields that follow the request id in a message of Autobahn. It throws PayloadError.
+ * @param {Serializer} serializer
  * @param {number} type
  * @param {unknown[]} values
  */
-function encodeFields(type, values) {
+function encodeFields(serializer, type, values) {
   const argsAt = ARGS_AT[type] ?? values.length;
-  const head = values.slice(0, argsAt).map((value) => `,${encodeValue(value, 'options')}`);
-  return head.join('') + payload(values[argsAt], values[argsAt + 1]);
+  const head = values.slice(0, argsAt).map((value) => serializer.encode(value, 'options'));
+  return [...head, ...payload(serializer, values[argsAt], values[argsAt + 1])];
 }
 
 /** Returns a deferred result as Autobahn expects one. Partial results go to the promise's onProgress. */

@@ -38,9 +38,11 @@ const platform = {
   silenceTimeout: (abilities) => (abilities.x_heartbeats ? SILENCE_WITH_HEARTBEATS : SILENCE_WITHOUT_HEARTBEATS),
   login: readLogin,
   dialer,
+  loadMessagePack: () => require('../msgpack').msgpack,
   createStorage: () => new AsyncLocalStorage(),
   hasAsyncContext: true,
   yieldToLoop: () => setImmediate(),
+  yieldToCallbacks: () => new Promise((resolve) => process.nextTick(resolve)),
   onSignal(signaled) {
     let received = false;
     const unlisten = () => SIGNALS.forEach((signal) => process.off(signal, listener));

@@ -5,9 +5,11 @@ const { createSecureContext } = require('node:tls');
 const { WebSocket } = require('ws');
 const { text } = require('../errors');
 const { read } = require('./files');
+const { FrameWriter } = require('./frames');
 const { Tunnel, readProxy } = require('./proxy');
 
 /** @import { Platform, Socket, SocketListener } from '../platform' */
+/** @import { Encoded } from '../serializer' */
 /** @typedef {{ca?: string, cert?: string, key?: string}} TlsFiles */
 
 // After sending this many bytes, a streaming handler pings the router and waits for the pong, which shows that the router has read them.
@@ -27,11 +29,13 @@ class NodeSocket {
   #tunnel;
   /** @type {import('node:net').Socket | undefined} */
   #stream;
+  /** It is undefined under Bun, whose ws does not expose its connection. @type {FrameWriter | undefined} */
+  #writer;
   /** Whether a message was sent in this pass of the event loop. Further ones are written together at its end. */
   #busy = false;
   #flush = () => {
     this.#busy = false;
-    if (this.#stream?.writableCorked) this.#stream.uncork();
+    if (this.isOpen) this.#writer?.flush();
   };
   /** About how many bytes were sent since the last READ_PING. */
   #unread = 0;
@@ -44,13 +48,14 @@ class NodeSocket {
 
   /**
    * @param {string} address
+   * @param {string} protocol
    * @param {Record<string, string>} headers
    * @param {object | undefined} tls
    * @param {Tunnel | undefined} tunnel
    * @param {SocketListener} listener
    * @param {number} timeoutFactor
    */
-  constructor(address, headers, tls, tunnel, listener, timeoutFactor) {
+  constructor(address, protocol, headers, tls, tunnel, listener, timeoutFactor) {
     this.#tunnel = tunnel;
     /** @type {object | undefined} */
     const transport = tunnel ? { createConnection: tunnel.open.bind(tunnel) } : tls;
@@ -69,14 +74,15 @@ class NodeSocket {
         request.end();
       },
     };
-    this.#socket = new WebSocket(address, ['wamp.2.json'], options);
+    this.#socket = new WebSocket(address, [protocol], options);
     this.#socket.on('upgrade', (response) => {
       this.#stream = response.socket;
+      if (!process.versions.bun) this.#writer = new FrameWriter(response.socket);
     });
     this.#socket.on('open', listener.onOpen);
-    this.#socket.on('message', (data) => {
+    this.#socket.on('message', (data, isBinary) => {
       this.#frames++;
-      listener.onMessage(data.toString());
+      listener.onMessage(isBinary ? /** @type {Buffer} */ (data) : data.toString());
     });
     this.#socket.on('ping', () => this.#frames++);
     this.#socket.on('pong', (data) => {
@@ -99,21 +105,28 @@ class NodeSocket {
   }
 
   get backlog() {
-    return this.#socket.bufferedAmount;
+    return this.#socket.bufferedAmount + (this.#writer?.pending ?? 0);
   }
 
-  /** @param {string} message */
+  /** @param {Encoded} message */
   send(message) {
-    this.#unread += message.length;
-    if (!this.#busy) process.nextTick(this.#flush);
-    else if (!this.#stream?.writableCorked) this.#stream?.cork();
+    if (!this.#writer) {
+      const data = typeof message === 'string' ? message : Buffer.concat(message);
+      this.#unread += data.length;
+      this.#socket.send(data);
+      return;
+    }
+    this.#unread += this.#writer.add(message);
+    if (this.#busy) return;
     this.#busy = true;
-    this.#socket.send(message);
+    this.#writer.flush();
+    process.nextTick(this.#flush);
   }
 
   awaitRouter() {
     if (this.#unread > MAX_UNREAD && this.isOpen) {
       this.#unread = 0;
+      this.#writer?.flush();
       this.#socket.ping(READ_PING);
       this.#caughtUp = new Promise((resolve) => {
         this.#onCaughtUp = resolve;
@@ -177,7 +190,7 @@ function describeFailure({ message, code }, dialingTls) {
  * certificates are rotated.
  * @type {Platform['dialer']}
  */
-function dialer(options, env) {
+function dialer(options, env, protocol) {
   const files = {
     ca: options.caFile || env.WAMP_CA_FILE,
     cert: options.certFile || env.WAMP_CERT_FILE,
@@ -188,7 +201,7 @@ function dialer(options, env) {
   const proxy = options.proxy === undefined ? readProxy('WAMP_PROXY', env.WAMP_PROXY) : readProxy('proxy', options.proxy);
   return (address, headers, listener, timeoutFactor) => {
     const tls = address.startsWith('wss:') ? { ...readTls(files), servername } : undefined;
-    return new NodeSocket(address, inUtf8(headers), tls, proxy && new Tunnel(proxy, tls), listener, timeoutFactor);
+    return new NodeSocket(address, protocol, inUtf8(headers), tls, proxy && new Tunnel(proxy, tls), listener, timeoutFactor);
   };
 }
 

@@ -17,6 +17,14 @@ module.exports = {
   toBase64: (bytes) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64'),
   /** @type {(text: string) => Uint8Array} */
   fromBase64: (text) => Buffer.from(text, 'base64'),
+  /** @type {(bytes: Uint8Array) => Uint8Array} */
+  copyBytes(bytes) {
+    const copy = Buffer.allocUnsafe(bytes.length);
+    copy.set(bytes);
+    return copy;
+  },
+  /** @type {(parts: Uint8Array[]) => Uint8Array} */
+  concatBytes: (parts) => Buffer.concat(parts),
   /** Returns 32 random hexadecimal digits. */
   randomHash() {
     if (used === pool.length) {

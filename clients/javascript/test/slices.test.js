@@ -1,0 +1,59 @@
+// Tests when queued events and the items of a stream let the event loop run. The tests set the clock.
+'use strict';
+const assert = require('node:assert/strict');
+const { EventEmitter, once } = require('node:events');
+const { test } = require('node:test');
+const { platform } = require('../lib/node/index');
+const { INVOCATION, YIELD, setUp } = require('./router');
+
+/** Stops the clock, and returns it with a function that counts the waits for the event loop. */
+function stopClock(t) {
+  const clock = { now: Math.ceil(performance.now()) };
+  t.mock.method(performance, 'now', () => clock.now);
+  const yields = t.mock.method(platform, 'yieldToLoop');
+  return { clock, passes: () => yields.mock.callCount() };
+}
+
+const events = (count) => Array.from({ length: count }, (_, i) => [{}, i]);
+
+test('queued events share a pass of the event loop for a millisecond', async (t) => {
+  const { service, join } = await setUp(t);
+  const { clock, passes } = stopClock(t);
+  const seen = [];
+  const handled = new Promise((resolve) => {
+    service.subscribe('com.t', () => {
+      clock.now += 0.5;
+      if (seen.push(passes()) === 6) resolve();
+    });
+  });
+  await (await join()).acceptSubscription(1, ...events(6));
+  await handled;
+  assert.deepEqual(seen.map((pass) => pass - seen[0]), [0, 0, 1, 1, 2, 2]);
+});
+
+test('a program that waits anew for each event misses none', async (t) => {
+  const { service, join } = await setUp(t);
+  stopClock(t);
+  const emitter = new EventEmitter();
+  service.subscribe('com.t', ([n]) => void emitter.emit('event', n));
+  await (await join()).acceptSubscription(1, ...events(50));
+  for (let i = 0; i < 50; i++) assert.deepEqual(await once(emitter, 'event'), [i]);
+});
+
+for (const [step, want] of [[0.5, 100], [1 / 16, 35]]) {
+  test(`a stream with ${step} ms for each of 100 items takes ${want} passes of the event loop`, async (t) => {
+    const { service, join } = await setUp(t);
+    const { clock, passes } = stopClock(t);
+    service.procedure('com.p', function* count() {
+      for (let i = 0; i < 100; i++) {
+        clock.now += step;
+        yield i;
+      }
+    });
+    const peer = await join();
+    await peer.acceptRegistration();
+    peer.send(INVOCATION, 1, 1, {});
+    assert.equal((await peer.expect(YIELD))[3][0].length, 100);
+    assert.equal(passes(), want);
+  });
+}

@@ -42,7 +42,7 @@ func TestMain(m *testing.M) {
 // language describes how to run the suite's test program with one client package.
 type language struct {
 	name string
-	// variant reports that another entry runs the same program with another version of its library.
+	// variant reports that another entry runs the same program with another version of its library, or another serializer.
 	variant bool
 	// prepare returns the test program's command line and environment. The caller appends the role, "service" or "caller".
 	prepare func(t *testing.T) (command, env []string)
@@ -55,6 +55,10 @@ var languages = []language{
 	{name: "python-newest", variant: true, prepare: func(t *testing.T) ([]string, []string) { return python(t, *pythonNewest) }},
 	{name: "javascript-oldest", variant: true, prepare: func(t *testing.T) ([]string, []string) { return javascript(t, oldestModules) }},
 	{name: "javascript-node20", variant: true, prepare: func(t *testing.T) ([]string, []string) { return javascript(t, node20Modules) }},
+	{name: "javascript-msgpack", variant: true, prepare: func(t *testing.T) ([]string, []string) {
+		command, env := javascript(t, newestModules)
+		return command, append(env, "WAMP_SERIALIZER=msgpack")
+	}},
 }
 
 // family returns the language's name without its variant.

@@ -23,7 +23,7 @@ const (
 // CloseSession must follow.
 func (n *Node) Resign(session wamp.ID, endCalls func()) {
 	var services []registry.ProcedureKey
-	n.stepInOrder(session, func(m *control.Machine) { services = m.Resign(session, maxQuickRemovals) })
+	n.stepInOrder(session, func(m *control.Machine) { services = m.Failover.Resign(session, maxQuickRemovals) })
 	if len(services) == 0 {
 		return
 	}

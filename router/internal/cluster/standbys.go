@@ -9,7 +9,7 @@ import (
 // SetUnreachableFor makes calls of the given registrations skip a session while there are other callees. The session's other
 // registrations count as reachable. registrations must be sorted.
 func (n *Node) SetUnreachableFor(session wamp.ID, registrations []wamp.ID) {
-	n.step(func(m *control.Machine) { m.SetUnreachableFor(session, registrations) })
+	n.step(func(m *control.Machine) { m.Failover.SetUnreachableFor(session, registrations) })
 }
 
 // HasSeveralCallees reports whether more than one callee has a registration.

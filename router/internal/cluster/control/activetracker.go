@@ -22,37 +22,36 @@ type activeCalleeTracker struct {
 // scheduleActiveCheck makes the Machine check whether p's active callee has changed, once it has handled the current message
 // or request. It must be called before p's callee list changes. It returns p's tracker, or nil for a procedure that has no
 // active callee to report.
-func (m *Machine) scheduleActiveCheck(p *registry.Procedure, e *registry.Record) *activeCalleeTracker {
-	w := m.failover.trackers[p.ID]
+func (f *Failover) scheduleActiveCheck(p *registry.Procedure, e *registry.Record) *activeCalleeTracker {
+	w := f.trackers[p.ID]
 	if w == nil {
-		if e.Invoke != registry.First && e.Invoke != registry.Last && e.Detail == "" && !m.declaresActiveCallee(p.Key) {
+		if e.Invoke != registry.First && e.Invoke != registry.Last && e.Detail == "" && !f.declaresActiveCallee(p.Key) {
 			return nil
 		}
-		w = &activeCalleeTracker{id: m.Table.Hold(p.Key), key: p.Key, publicID: p.PublicID()}
-		w.start(m.Table, p.Callees())
-		m.failover.trackers[p.ID] = w
+		w = &activeCalleeTracker{id: f.m.Table.Hold(p.Key), key: p.Key, publicID: p.PublicID()}
+		w.start(f.m.Table, p.Callees())
+		f.trackers[p.ID] = w
 	}
-	m.failover.dirty[p.ID] = struct{}{}
+	f.dirty[p.ID] = struct{}{}
 	return w
 }
 
 // declaresActiveCallee reports whether a procedure is declared with failover or with one active callee.
-func (m *Machine) declaresActiveCallee(key registry.ProcedureKey) bool {
-	d := m.Table.Declaration(key)
+func (f *Failover) declaresActiveCallee(key registry.ProcedureKey) bool {
+	d := f.m.Table.Declaration(key)
 	return d != nil && (d.Failover != nil || d.Invoke != registry.RoundRobin && d.Invoke != registry.Random)
 }
 
-func (m *Machine) scheduleAllActiveChecks() {
-	for id := range m.failover.trackers {
-		m.failover.dirty[id] = struct{}{}
+func (f *Failover) scheduleAllActiveChecks() {
+	for id := range f.trackers {
+		f.dirty[id] = struct{}{}
 	}
 }
 
 // reportActiveChanges checks the procedures that were marked as changed, and reports each change of an active callee. It
 // stops tracking the procedures that do not need it, such as those that have only ever had one callee.
-func (m *Machine) reportActiveChanges() {
-	f := &m.failover
-	for _, key := range m.election.Out.Processed {
+func (f *Failover) reportActiveChanges() {
+	for _, key := range f.election.Out.Processed {
 		id, waits := f.unfinishedElections[key]
 		if waits {
 			delete(f.unfinishedElections, key)
@@ -68,9 +67,9 @@ func (m *Machine) reportActiveChanges() {
 		w := f.trackers[id]
 		switch {
 		case w == nil:
-		case m.election.NotifyWhenDone(w.key):
+		case f.election.NotifyWhenDone(w.key):
 			f.unfinishedElections[w.key] = id
-		case !m.updateTracker(w):
+		case !f.updateTracker(w):
 			f.dirtyAtTick[id] = struct{}{}
 		}
 	}
@@ -80,30 +79,30 @@ func (m *Machine) reportActiveChanges() {
 // unnecessary, as for an undeclared procedure that has only ever had one callee, or a procedure whose service is tracked
 // instead. It returns false if it must be called again later, because the change may be only apparent, as when other routers
 // still reach the old callee's router.
-func (m *Machine) updateTracker(w *activeCalleeTracker) bool {
+func (f *Failover) updateTracker(w *activeCalleeTracker) bool {
 	v := registry.NoCallees
-	p, ok := m.Table.Procedures.Get(w.id)
+	p, ok := f.m.Table.Procedures.Get(w.id)
 	if ok {
 		v = p.Callees()
 		w.publicID = p.PublicID()
 	}
-	if !m.observeActiveCallee(w, v) {
+	if !f.observeActiveCallee(w, v) {
 		return false
 	}
 	// Most procedures have only ever had one callee. That callee is the active one, so they need no tracking.
 	plain := len(v.Entries) == 0 || v.Open() || len(v.Entries) == 1 && w.current.Cause == string(registry.Registered)
-	if plain && !v.Guarded && !m.declaresActiveCallee(w.key) || m.decidedByService(w.key, v) {
-		delete(m.failover.trackers, w.id)
-		m.Table.Release(w.id)
+	if plain && !v.Guarded && !f.declaresActiveCallee(w.key) || f.decidedByService(w.key, v) {
+		delete(f.trackers, w.id)
+		f.m.Table.Release(w.id)
 	}
 	return true
 }
 
 // decidedByService reports whether all callees of a procedure belong to one WampService. That service's active instance is
 // then the active callee, so the procedure need not be tracked separately.
-func (m *Machine) decidedByService(key registry.ProcedureKey, v *registry.CalleeList) bool {
+func (f *Failover) decidedByService(key registry.ProcedureKey, v *registry.CalleeList) bool {
 	if len(v.Entries) == 0 { // stop tracking, or the procedures that match a service's URI pattern could pile up
-		d := m.Table.Declaration(key)
+		d := f.m.Table.Declaration(key)
 		return d != nil && d.Service != "" && !key.IsService()
 	}
 	service, follows := v.Follows()

@@ -60,7 +60,7 @@ func (m *Machine) retryBlockedRegistrations() {
 	for _, q := range m.blockedRegistrations.queues {
 		for len(q.registrations) > 0 {
 			a := q.registrations[0]
-			waits := a.awaitsOlderSession && !a.sessionClosed && m.pingOlderSessions(a) != 0
+			waits := a.awaitsOlderSession && !a.sessionClosed && m.Failover.pingOlderSessions(a) != 0
 			if waits || room == 0 {
 				break
 			}

@@ -128,7 +128,7 @@ func (m *Machine) onRevoke(r *revokeRequest) {
 	switch {
 	case !ok || e.Stamp != r.Stamp:
 	case r.Key.Procedure().IsService():
-		m.election.RevokeService(r.Key.Procedure(), r.Key.Session)
+		m.Failover.election.RevokeService(r.Key.Procedure(), r.Key.Session)
 	case !m.withdrawRegistration(r.Key):
 		m.Out.Revoked = append(m.Out.Revoked, r.Key)
 	}

@@ -21,7 +21,7 @@ func (m *Machine) endLocalRecord(k registry.RecordKey, away bool) {
 	if e == nil {
 		return
 	}
-	m.election.Withdraw(p, e, away)
+	m.Failover.election.Withdraw(p, e, away)
 }
 
 // hasLeft reports whether the local registration k has ended, but is still kept in the registry, as during a handover.
@@ -56,7 +56,7 @@ func (m *Machine) registerAgain(k registry.RecordKey, invoke registry.Policy, fl
 		return true
 	}
 	m.maxStamp++
-	m.election.Reregister(p, e, m.maxStamp)
+	m.Failover.election.Reregister(p, e, m.maxStamp)
 	m.ConfirmRegistration(k, registrationAnswer(p.ID, done))
 	return true
 }
@@ -73,7 +73,7 @@ func (m *Machine) AwaitsReturns() bool {
 	if !slices.ContainsFunc(m.Peers, func(p *Peer) bool { return p.Live() && p.state != Draining }) {
 		return false
 	}
-	return m.election.HasEndedRegistrations()
+	return m.Failover.election.HasEndedRegistrations()
 }
 
 // hasExistingCallee reports whether v contains a callee whose invocation policy a new REGISTER of session must respect.

@@ -64,5 +64,5 @@
 //     and the loss of the owner (rotations.go).
 //
 // Package election (router/internal/failover/election) decides which callee of a procedure with failover is active, and which
-// callee holds the lease. failover.go connects it to the machine.
+// callee holds the lease. [Failover] connects it to the machine.
 package control

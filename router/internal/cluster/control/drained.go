@@ -35,17 +35,17 @@ type displacements struct {
 
 // drainedCalleesBlocking returns the procedure of r if r could register it but for callees that are drained and have handed
 // over. Otherwise it returns nil.
-func (m *Machine) drainedCalleesBlocking(r *displacingRegistration) *registry.Procedure {
-	d := m.Table.Declaration(r.key.Procedure())
+func (f *Failover) drainedCalleesBlocking(r *displacingRegistration) *registry.Procedure {
+	d := f.m.Table.Declaration(r.key.Procedure())
 	if d == nil || d.Traffic == nil || d.Invoke != registry.Single || r.invoke != registry.Single && !d.Override {
 		return nil
 	}
-	p, registered := m.Table.Find(r.key.Procedure())
-	instance, authID, _ := m.Table.InstanceOf(r.key.Session)
+	p, registered := f.m.Table.Find(r.key.Procedure())
+	instance, authID, _ := f.m.Table.InstanceOf(r.key.Session)
 	if !registered || d.Traffic.Drains(instance, authID) {
 		return nil
 	}
-	candidates := m.electionOf(p).Callees()
+	candidates := f.electionOf(p).Callees()
 	stays := func(e *registry.Entry) bool {
 		candidate := candidates.SameSession(e)
 		if candidate == nil { // the instance has left the election, and its registrations are being removed
@@ -61,69 +61,69 @@ func (m *Machine) drainedCalleesBlocking(r *displacingRegistration) *registry.Pr
 }
 
 // displaceDrainedCallees revokes the drained callees that keep r from registering. It reports whether r now waits for that.
-func (m *Machine) displaceDrainedCallees(r *displacingRegistration) bool {
-	p := m.drainedCalleesBlocking(r)
-	if p == nil || !m.Now.Before(r.deadline) {
+func (f *Failover) displaceDrainedCallees(r *displacingRegistration) bool {
+	p := f.drainedCalleesBlocking(r)
+	if p == nil || !f.m.Now.Before(r.deadline) {
 		return false
 	}
-	m.failover.displacements.waiting = append(m.failover.displacements.waiting, r)
-	election := m.electionOf(p)
+	f.displacements.waiting = append(f.displacements.waiting, r)
+	election := f.electionOf(p)
 	entries := p.Callees().Entries
 	for i := range entries {
-		m.revokeDrained(p, &entries[i])
+		f.revokeDrained(p, &entries[i])
 		// The instance loses all procedures of its service, since the service admits no other instance before.
-		m.revokeDrained(election, election.Callees().SameSession(&entries[i]))
+		f.revokeDrained(election, election.Callees().SameSession(&entries[i]))
 	}
 	return true
 }
 
 // revokeDrained asks the router of the drained callee e to revoke its registration of p. e may be nil.
-func (m *Machine) revokeDrained(p *registry.Procedure, e *registry.Entry) {
+func (f *Failover) revokeDrained(p *registry.Procedure, e *registry.Entry) {
 	if e == nil || e.Left() {
 		return
 	}
 	key := p.Record(e).Key
-	revoked := m.failover.displacements.revoked
+	revoked := f.displacements.revoked
 	if _, repeated := revoked[key]; repeated {
 		return
 	}
-	revoked[key] = m.Now
-	m.logger.Info("revoking a drained callee: another instance asks for its registration",
+	revoked[key] = f.m.Now
+	f.m.logger.Info("revoking a drained callee: another instance asks for its registration",
 		"procedure", p.Key.URI, "realm", p.Key.Realm, "replica", e.Member.Replica, "session", e.Session)
-	m.revoke(p, e)
+	f.m.revoke(p, e)
 }
 
 // continueDisplacements continues the oldest REGISTERs whose drained callees are gone. It runs after each input, so that
 // these REGISTERs come before those that the revoked callee repeats.
-func (m *Machine) continueDisplacements() {
-	all := &m.failover.displacements
-	for len(all.waiting) > 0 && m.drainedCalleesBlocking(all.waiting[0]) == nil {
+func (f *Failover) continueDisplacements() {
+	all := &f.displacements
+	for len(all.waiting) > 0 && f.drainedCalleesBlocking(all.waiting[0]) == nil {
 		r := all.waiting[0]
 		all.waiting[0] = nil
 		all.waiting = all.waiting[1:]
-		m.requestRegistration(r.key, r.invoke, r.flags, r.callee, r.done)
+		f.m.requestRegistration(r.key, r.invoke, r.flags, r.callee, r.done)
 	}
 }
 
 // retryDisplacements repeats the revocations, which may have been lost, and continues the REGISTERs that need not wait any more.
-func (m *Machine) retryDisplacements() {
-	all := &m.failover.displacements
+func (f *Failover) retryDisplacements() {
+	all := &f.displacements
 	waiting := all.waiting
 	all.waiting = nil
-	maps.DeleteFunc(all.revoked, func(_ registry.RecordKey, at time.Time) bool { return m.Now.Sub(at) >= RivalRetry })
+	maps.DeleteFunc(all.revoked, func(_ registry.RecordKey, at time.Time) bool { return f.m.Now.Sub(at) >= RivalRetry })
 	for _, r := range waiting {
-		if !m.displaceDrainedCallees(r) {
-			m.requestRegistration(r.key, r.invoke, r.flags, r.callee, r.done)
+		if !f.displaceDrainedCallees(r) {
+			f.m.requestRegistration(r.key, r.invoke, r.flags, r.callee, r.done)
 		}
 	}
 }
 
 // dropDisplacements removes a session's REGISTERs that wait for a drained callee.
-func (m *Machine) dropDisplacements(session wamp.ID) {
-	all := &m.failover.displacements
+func (f *Failover) dropDisplacements(session wamp.ID) {
+	all := &f.displacements
 	all.waiting = slices.DeleteFunc(all.waiting, func(r *displacingRegistration) bool {
 		if r.key.Session == session {
-			m.failIfSessionEnding(r.callee, r.done)
+			f.m.failIfSessionEnding(r.callee, r.done)
 		}
 		return r.key.Session == session
 	})

@@ -14,27 +14,13 @@ import (
 // Package election decides which callee is active. This file passes inputs to the election and performs its output. host.go
 // implements election.Host, and observe.go reports changes of the active callee.
 
-// SetRules tells the election of active callees which procedures a service's instances may omit, and which procedures each
-// role may register. The rules take effect with the next SetDeclared.
-func (m *Machine) SetRules(rules election.Rules) { m.election.SetRules(rules) }
+// Failover is the part of a Machine that deals with active callees. It runs their election, reports changes, performs
+// switchovers, pings callees, and holds the REGISTERs that wait for another instance. Its inputs are steps of the Machine, and
+// leave their actions in the Machine's Out.
+type Failover struct {
+	m        *Machine
+	election *election.Machine
 
-// NoteRevoked records that a session of this router is about to lose a registration for lack of permission.
-func (m *Machine) NoteRevoked(procedure registry.ProcedureKey, session wamp.ID) {
-	m.election.NoteRevoked(procedure, session)
-}
-
-// MissingPermissions returns the required procedures and patterns of a service that role may not register.
-func (m *Machine) MissingPermissions(service registry.ProcedureKey, role string) []registry.ProcedureKey {
-	return m.election.MissingPermissions(service, role)
-}
-
-// CheckElection returns an error if the election of active callees violates one of its invariants. Tests call it between
-// inputs.
-func (m *Machine) CheckElection() error { return m.election.Check() }
-
-// failoverState holds the Machine's failover state outside of package election: tracked active callees, switchovers and
-// pings.
-type failoverState struct {
 	trackers map[wamp.ID]*activeCalleeTracker
 	// dirty holds the procedures whose active callee is checked for a change after the current input, and dirtyAtTick those
 	// checked at the next tick.
@@ -44,7 +30,7 @@ type failoverState struct {
 	unfinishedElections map[registry.ProcedureKey]wamp.ID
 	members             election.PeerSummary
 	resumedAt           time.Time // the end of the last pause of the process
-	// peers is a reused buffer for the result of electionHost.Peers.
+	// peers is a reused buffer for the result of Peers.
 	peers []*registry.Member
 	// forwardedSwitchovers were sent to the active callee's router, and wait for its answer. localSwitchovers are performed
 	// by this router.
@@ -57,30 +43,51 @@ type failoverState struct {
 	liveness              pingState
 }
 
-func newFailoverState() failoverState {
-	return failoverState{
+func newFailover(m *Machine) *Failover {
+	f := &Failover{
+		m:        m,
 		trackers: map[wamp.ID]*activeCalleeTracker{}, dirty: map[wamp.ID]struct{}{}, dirtyAtTick: map[wamp.ID]struct{}{},
 		unfinishedElections: map[registry.ProcedureKey]wamp.ID{},
 		localSwitchovers:    map[uint64]localSwitchover{}, liveness: newPingState(),
 		displacements: displacements{revoked: map[registry.RecordKey]time.Time{}},
 	}
+	f.election = election.New(f, m.Table, m.Self, m.logger)
+	return f
 }
 
-func (m *Machine) tickFailover() {
-	m.election.Tick()
-	m.expirePings()
-	m.retryDeferredRegistrations()
-	m.retryDisplacements()
-	maps.Copy(m.failover.dirty, m.failover.dirtyAtTick)
-	clear(m.failover.dirtyAtTick)
+// SetRules tells the election of active callees which procedures a service's instances may omit, and which procedures each
+// role may register. The rules take effect with the next SetDeclared.
+func (f *Failover) SetRules(rules election.Rules) { f.election.SetRules(rules) }
+
+// NoteRevoked records that a session of this router is about to lose a registration for lack of permission.
+func (f *Failover) NoteRevoked(procedure registry.ProcedureKey, session wamp.ID) {
+	f.election.NoteRevoked(procedure, session)
 }
 
-func (m *Machine) summarizeMembers() election.PeerSummary {
-	quorum := m.Table.Quorum.Load()
-	s := election.PeerSummary{Hash: uint64(m.Table.MinSize.Load())<<32 | uint64(quorum)<<8 | uint64(m.State), CutOff: true}
-	recent := registry.MonotonicNanos(m.Now.Add(-registry.LeaseDuration))
-	reached := m.Table.Side()
-	for _, p := range m.Peers {
+// MissingPermissions returns the required procedures and patterns of a service that role may not register.
+func (f *Failover) MissingPermissions(service registry.ProcedureKey, role string) []registry.ProcedureKey {
+	return f.election.MissingPermissions(service, role)
+}
+
+// CheckElection returns an error if the election of active callees violates one of its invariants. Tests call it between
+// inputs.
+func (f *Failover) CheckElection() error { return f.election.Check() }
+
+func (f *Failover) tick() {
+	f.election.Tick()
+	f.expirePings()
+	f.retryDeferredRegistrations()
+	f.retryDisplacements()
+	maps.Copy(f.dirty, f.dirtyAtTick)
+	clear(f.dirtyAtTick)
+}
+
+func (f *Failover) summarizeMembers() election.PeerSummary {
+	quorum := f.m.Table.Quorum.Load()
+	s := election.PeerSummary{Hash: uint64(f.m.Table.MinSize.Load())<<32 | uint64(quorum)<<8 | uint64(f.m.State), CutOff: true}
+	recent := registry.MonotonicNanos(f.m.Now.Add(-registry.LeaseDuration))
+	reached := f.m.Table.Side()
+	for _, p := range f.m.Peers {
 		backs := quorum != 0 && max(p.LastConfirmed.Load(), p.LastLinkCheck.Load()) > recent
 		if backs {
 			reached.Add(p.Voter())
@@ -95,54 +102,54 @@ func (m *Machine) summarizeMembers() election.PeerSummary {
 		}
 		s.Hash += registry.Score(p.Hash+state, 0)
 		s.CutOff = s.CutOff && !p.Up.Load()
-		if p.Linked && (!p.Synced || m.Now.Before(p.syncedAt.Add(replayTime))) {
+		if p.Linked && (!p.Synced || f.m.Now.Before(p.syncedAt.Add(replayTime))) {
 			s.RegistrationsPending = true
 		}
 	}
-	s.CutOff = s.CutOff || !m.Table.HasLease(m.Now) && !reached.IsMajority()
+	s.CutOff = s.CutOff || !f.m.Table.HasLease(f.m.Now) && !reached.IsMajority()
 	return s
 }
 
 // runElection runs the election of active callees after an input, sends its messages, and reports the changes of active
 // callees.
-func (m *Machine) runElection() {
-	members := m.summarizeMembers()
-	if members != m.failover.members {
-		m.failover.members = members
-		m.election.SetPeerSummary(members)
+func (f *Failover) runElection() {
+	members := f.summarizeMembers()
+	if members != f.members {
+		f.members = members
+		f.election.SetPeerSummary(members)
 		// Let the election recheck whether it knows every router's registrations. That depends on the cluster sizes that the
 		// routers announce, which can arrive after the registrations.
-		m.election.NoteRegistrationsReceived()
-		m.scheduleAllActiveChecks()
+		f.election.NoteRegistrationsReceived()
+		f.scheduleAllActiveChecks()
 	}
-	m.election.Run()
-	m.reportActiveChanges()
-	m.applyElectionOutput()
-	m.failLostSwitchovers()
+	f.election.Run()
+	f.reportActiveChanges()
+	f.applyElectionOutput()
+	f.failLostSwitchovers()
 }
 
 // applyElectionOutput sends the messages and queues the callbacks that the election has produced.
-func (m *Machine) applyElectionOutput() {
-	out := m.election.Out
-	m.election.Out = election.Output{}
+func (f *Failover) applyElectionOutput() {
+	out := f.election.Out
+	f.election.Out = election.Output{}
 	if len(out.Messages) > 0 {
-		m.FlushOwn()
+		f.m.FlushOwn()
 	}
 	for _, e := range out.Messages {
-		to := m.Peer(e.To.ID)
+		to := f.m.Peer(e.To.ID)
 		if to != nil {
-			m.sendAfterTransfer(to, electionMessage(e.Message))
+			f.m.sendAfterTransfer(to, electionMessage(e.Message))
 		}
 	}
 	for _, a := range out.Grants {
-		m.Out.Callbacks = append(m.Out.Callbacks, func() { a.Done(a.Grant) })
+		f.m.Out.Callbacks = append(f.m.Out.Callbacks, func() { a.Done(a.Grant) })
 	}
 	for _, o := range out.Outcomes {
-		m.failover.localSwitchovers[o.Number].answer(o.Switched)
-		delete(m.failover.localSwitchovers, o.Number)
+		f.localSwitchovers[o.Number].answer(o.Switched)
+		delete(f.localSwitchovers, o.Number)
 	}
-	m.Out.Callbacks = append(m.Out.Callbacks, out.Callbacks...)
-	m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, out.Changed...)
+	f.m.Out.Callbacks = append(f.m.Out.Callbacks, out.Callbacks...)
+	f.m.Out.ChangedProcedures = append(f.m.Out.ChangedProcedures, out.Changed...)
 }
 
 // SetDeclared replaces the settings from WampProcedures and WampServices, and applies them to the registered procedures.
@@ -173,7 +180,7 @@ func (m *Machine) applyDeclarations(previous map[registry.ProcedureKey]*registry
 		}
 	}
 	hasStanding := func(e *registry.Entry) bool { return *e.Standing() != registry.Standing{} }
-	if hasServices || m.election.HasServiceRegistrations() { // a service's patterns also match procedures that it does not name
+	if hasServices || m.Failover.election.HasServiceRegistrations() { // a service's patterns also match procedures that it does not name
 		m.Table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
 			if m.Table.Declaration(p.Key) != nil || p.Callees().Find(hasStanding) != nil {
 				concerned[p] = struct{}{}
@@ -183,12 +190,12 @@ func (m *Machine) applyDeclarations(previous map[registry.ProcedureKey]*registry
 	procedures := slices.SortedFunc(maps.Keys(concerned), func(a, b *registry.Procedure) int { return cmp.Compare(a.ID, b.ID) })
 	for _, p := range procedures {
 		first := p.Record(&p.Callees().Entries[0])
-		m.scheduleActiveCheck(p, &first)
+		m.Failover.scheduleActiveCheck(p, &first)
 		m.Table.UpdateCallees(p, nil, nil)
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 	}
-	m.scheduleAllActiveChecks()
-	m.election.ApplyDeclarations(procedures)
+	m.Failover.scheduleAllActiveChecks()
+	m.Failover.election.ApplyDeclarations(procedures)
 }
 
 // ownCallees yields the registrations of a session here, in the order of their ids.
@@ -211,27 +218,27 @@ func entryOf(p *registry.Procedure, who *registry.Member, session wamp.ID) *regi
 }
 
 // SetUnreachable marks all registrations of a session here as unreachable, or removes the mark.
-func (m *Machine) SetUnreachable(session wamp.ID, unreachable bool) {
-	m.setUnreachable(session, unreachable)
-	m.EndStep()
+func (f *Failover) SetUnreachable(session wamp.ID, unreachable bool) {
+	f.setUnreachable(session, unreachable)
+	f.m.EndStep()
 }
 
 // SetUnreachableFor marks the given registrations of a session here as unreachable, and removes the mark from its others.
 // registrations must be sorted.
-func (m *Machine) SetUnreachableFor(session wamp.ID, registrations []wamp.ID) {
-	m.markUnreachable(session, func(id wamp.ID) bool {
+func (f *Failover) SetUnreachableFor(session wamp.ID, registrations []wamp.ID) {
+	f.markUnreachable(session, func(id wamp.ID) bool {
 		_, found := slices.BinarySearch(registrations, id)
 		return found
 	})
-	m.EndStep()
+	f.m.EndStep()
 }
 
-func (m *Machine) setUnreachable(session wamp.ID, unreachable bool) {
-	m.markUnreachable(session, func(wamp.ID) bool { return unreachable })
+func (f *Failover) setUnreachable(session wamp.ID, unreachable bool) {
+	f.markUnreachable(session, func(wamp.ID) bool { return unreachable })
 }
 
-func (m *Machine) markUnreachable(session wamp.ID, unreachable func(registration wamp.ID) bool) {
-	for p, e := range m.ownCallees(session) {
+func (f *Failover) markUnreachable(session wamp.ID, unreachable func(registration wamp.ID) bool) {
+	for p, e := range f.m.ownCallees(session) {
 		s := *e.Standing()
 		s.Unreachable = unreachable(p.ID) && s.Service == "" // a service's instance is marked once, not for each procedure
 		if s == *e.Standing() {
@@ -239,7 +246,7 @@ func (m *Machine) markUnreachable(session wamp.ID, unreachable func(registration
 		}
 		r := p.Record(e)
 		r.Detail = s.Encode()
-		m.updateRecord(m.Self, &r)
-		m.Own.insert(r)
+		f.m.updateRecord(f.m.Self, &r)
+		f.m.Own.insert(r)
 	}
 }

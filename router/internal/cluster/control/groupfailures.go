@@ -35,15 +35,15 @@ func isPool(d *registry.Declaration) bool {
 }
 
 // groupOf returns a name for the group of the instance e in the election key, or "" if it is in none.
-func (m *Machine) groupOf(key registry.ProcedureKey, e *registry.Entry) string {
-	d := m.Table.Declaration(key)
+func (f *Failover) groupOf(key registry.ProcedureKey, e *registry.Entry) string {
+	d := f.m.Table.Declaration(key)
 	if d == nil || d.Failover == nil {
 		return ""
 	}
 	if isPool(d) {
-		return "traffic " + strconv.Itoa(m.Table.TrafficRuleOf(d.Traffic, e))
+		return "traffic " + strconv.Itoa(f.m.Table.TrafficRuleOf(d.Traffic, e))
 	}
-	instance, authID, _ := m.Table.InstanceOf(e.Session)
+	instance, authID, _ := f.m.Table.InstanceOf(e.Session)
 	for _, entry := range d.Failover.Prefer {
 		if succession.MatchInstance(entry, cmp.Or(instance, e.Standing().Instance), authID) {
 			return "prefer " + entry
@@ -72,9 +72,9 @@ func (h *activeHistory) countGroupFailure(v *registry.CalleeList, planned bool) 
 }
 
 // noteGroupRecoveries ends the demotion of each group that has an instance in v whose failback wait is over.
-func (m *Machine) noteGroupRecoveries(w *activeCalleeTracker, v *registry.CalleeList) {
+func (f *Failover) noteGroupRecoveries(w *activeCalleeTracker, v *registry.CalleeList) {
 	for group, count := range w.groupFailures {
-		hasRecovered := func(e *registry.Entry) bool { return hasPassedFailbackWait(e) && m.groupOf(w.key, e) == group }
+		hasRecovered := func(e *registry.Entry) bool { return hasPassedFailbackWait(e) && f.groupOf(w.key, e) == group }
 		if count.repeated().demoting() > 1 && v.Find(hasRecovered) != nil {
 			count.recovered = true
 			w.groupFailures[group] = count

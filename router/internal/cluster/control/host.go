@@ -9,65 +9,64 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// electionHost implements election.Host, whose comments describe the methods.
-type electionHost struct{ m *Machine }
+// The exported methods in this file implement election.Host, whose comments describe them. Only the election calls them.
 
-func (h electionHost) Peers() []*registry.Member {
-	peers := h.m.failover.peers[:0]
-	for _, p := range h.m.Peers {
+func (f *Failover) Peers() []*registry.Member {
+	peers := f.peers[:0]
+	for _, p := range f.m.Peers {
 		peers = append(peers, p.Member)
 	}
-	h.m.failover.peers = peers
+	f.peers = peers
 	return peers
 }
 
-func (h electionHost) HasAllRegistrations() bool { return h.m.syncedWithAllRouters() }
+func (f *Failover) HasAllRegistrations() bool { return f.m.syncedWithAllRouters() }
 
-func (h electionHost) FoundedCluster() bool { return h.m.foundedCluster() }
+func (f *Failover) FoundedCluster() bool { return f.m.foundedCluster() }
 
-func (h electionHost) IsReconnectingAfterPause(list *registry.CalleeList) bool {
-	return h.m.reconnectingAfterPause(list)
+func (f *Failover) IsReconnectingAfterPause(list *registry.CalleeList) bool {
+	return f.reconnectingAfterPause(list)
 }
 
-func (h electionHost) Put(record registry.Record, handle registry.CalleeHandle) {
-	_, listed := h.m.OwnRecord(record.Key)
+func (f *Failover) Put(record registry.Record, handle registry.CalleeHandle) {
+	_, listed := f.m.OwnRecord(record.Key)
 	if !listed {
-		h.m.InsertOwn(record, handle)
+		f.m.InsertOwn(record, handle)
 		return
 	}
-	h.m.updateRecord(h.m.Self, &record)
-	h.m.Own.insert(record)
+	f.m.updateRecord(f.m.Self, &record)
+	f.m.Own.insert(record)
 }
 
-func (h electionHost) Remove(key registry.RecordKey) { h.m.RemoveOwn(key) }
+func (f *Failover) Remove(key registry.RecordKey) { f.m.RemoveOwn(key) }
 
-func (h electionHost) Version() uint64 { return h.m.Own.Version }
+func (f *Failover) Version() uint64 { return f.m.Own.Version }
 
-func (h electionHost) Acknowledged(version uint64) bool {
-	return !slices.ContainsFunc(h.m.Peers, func(p *Peer) bool { return p.Up.Load() && p.ackedVersion < version })
+func (f *Failover) Acknowledged(version uint64) bool {
+	return !slices.ContainsFunc(f.m.Peers, func(p *Peer) bool { return p.Up.Load() && p.ackedVersion < version })
 }
 
-func (h electionHost) Registering(service election.Key, session wamp.ID) bool {
-	for _, a := range h.m.pendingRegistrations {
-		if a.key.Session == session && h.m.election.ServiceFor(a.key.Procedure()) == service.ServiceID() {
+func (f *Failover) Registering(service election.Key, session wamp.ID) bool {
+	for _, a := range f.m.pendingRegistrations {
+		if a.key.Session == session && f.election.ServiceFor(a.key.Procedure()) == service.ServiceID() {
 			return true
 		}
 	}
 	return false
 }
 
-func (h electionHost) Revoke(key registry.RecordKey) {
-	if !h.m.withdrawRegistration(key) {
-		h.m.Out.Revoked = append(h.m.Out.Revoked, key)
+func (f *Failover) Revoke(key registry.RecordKey) {
+	if !f.m.withdrawRegistration(key) {
+		f.m.Out.Revoked = append(f.m.Out.Revoked, key)
 	}
 }
 
-func (h electionHost) Ping(callee *registry.Entry, key election.Key) election.PingResult {
-	return h.m.livenessOf(callee, key)
+func (f *Failover) Ping(callee *registry.Entry, key election.Key) election.PingResult {
+	return f.livenessOf(callee, key)
 }
 
-func (h electionHost) DropIfSilent(session wamp.ID, deadline time.Time) {
-	p := h.m.ping(session)
+func (f *Failover) DropIfSilent(session wamp.ID, deadline time.Time) {
+	p := f.ping(session)
 	if p != nil && p.disconnectAt.IsZero() {
 		p.disconnectAt = deadline
 	}
@@ -75,41 +74,41 @@ func (h electionHost) DropIfSilent(session wamp.ID, deadline time.Time) {
 
 // history returns the current and past active callees of the procedure or service key. The result is empty if they are not
 // tracked.
-func (h electionHost) history(key election.Key) *activeHistory {
-	w := h.m.failover.trackers[h.m.Table.IDOf(key)]
+func (f *Failover) history(key election.Key) *activeHistory {
+	w := f.trackers[f.m.Table.IDOf(key)]
 	if w == nil {
 		return &activeHistory{}
 	}
 	return &w.activeHistory
 }
 
-func (h electionHost) Cause(key election.Key, list *registry.CalleeList, next *registry.Entry) registry.Cause {
-	return h.history(key).causeOf(list, next)
+func (f *Failover) Cause(key election.Key, list *registry.CalleeList, next *registry.Entry) registry.Cause {
+	return f.history(key).causeOf(list, next)
 }
 
-func (h electionHost) MaxPosition(key election.Key) uint64 { return h.history(key).maxFailoverPosition }
+func (f *Failover) MaxPosition(key election.Key) uint64 { return f.history(key).maxFailoverPosition }
 
-func (h electionHost) FailbackWait(key election.Key, instance *registry.Entry, declared time.Duration) time.Duration {
-	own, group := h.failureCounts(key, instance)
+func (f *Failover) FailbackWait(key election.Key, instance *registry.Entry, declared time.Duration) time.Duration {
+	own, group := f.failureCounts(key, instance)
 	return failbackWait(max(own.all, group.all), declared)
 }
 
-func (h electionHost) Failures(key election.Key, instance *registry.Entry) int {
-	own, group := h.failureCounts(key, instance)
+func (f *Failover) Failures(key election.Key, instance *registry.Entry) int {
+	own, group := f.failureCounts(key, instance)
 	// Instances that keep their names would all be demoted by two rolling releases in a row. A canary must not get the job
 	// for that.
-	if isPool(h.m.Table.Declaration(key)) {
+	if isPool(f.m.Table.Declaration(key)) {
 		return group.demoting()
 	}
 	return max(own.demoting(), group.demoting())
 }
 
 // failureCounts returns the failures that are counted for the name of a local instance, and for its group.
-func (h electionHost) failureCounts(key election.Key, instance *registry.Entry) (own, group failureCount) {
-	history := h.history(key)
+func (f *Failover) failureCounts(key election.Key, instance *registry.Entry) (own, group failureCount) {
+	history := f.history(key)
 	if len(history.failures) == 0 && len(history.groupFailures) == 0 {
 		return own, group
 	}
-	_, _, identity := h.m.Table.InstanceOf(instance.Session)
-	return history.failures[identity], history.groupFailures[h.m.groupOf(key, instance)].repeated()
+	_, _, identity := f.m.Table.InstanceOf(instance.Session)
+	return history.failures[identity], history.groupFailures[f.groupOf(key, instance)].repeated()
 }

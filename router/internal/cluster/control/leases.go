@@ -8,40 +8,40 @@ import (
 
 // Lease acquires or renews the lease for background work, if the session is the active callee. done is called once. Two
 // consecutive answers with Held set have the same Term, unless the callee has released the lease between them.
-func (m *Machine) Lease(r election.LeaseRequest, done func(election.LeaseResult)) {
-	m.countRequestAsPong(r.Session)
-	m.election.Lease(r, done)
-	m.EndStep()
+func (f *Failover) Lease(r election.LeaseRequest, done func(election.LeaseResult)) {
+	f.countRequestAsPong(r.Session)
+	f.election.Lease(r, done)
+	f.m.EndStep()
 }
 
 // ReleaseLease ends a local session's lease for a procedure or its service, if it holds one. It also answers the session's
 // pending requests for that lease, so that none of them acquires the lease again.
-func (m *Machine) ReleaseLease(procedure registry.ProcedureKey, session wamp.ID) {
-	m.countRequestAsPong(session)
-	m.election.Release(procedure, session)
-	m.EndStep()
+func (f *Failover) ReleaseLease(procedure registry.ProcedureKey, session wamp.ID) {
+	f.countRequestAsPong(session)
+	f.election.Release(procedure, session)
+	f.m.EndStep()
 }
 
 // RecallLeases asks a local session to release its leases before the router disconnects it, and keeps it from getting
 // new ones. It reports whether the session still holds any lease.
-func (m *Machine) RecallLeases(session wamp.ID) (lasts bool) {
-	defer m.EndStep()
-	_, listed := m.Table.Sessions.Get(session)
-	return listed && m.election.StopJobs(session)
+func (f *Failover) RecallLeases(session wamp.ID) (lasts bool) {
+	defer f.m.EndStep()
+	_, listed := f.m.Table.Sessions.Get(session)
+	return listed && f.election.StopJobs(session)
 }
 
 // HandOver starts a handover of each procedure or service for which a local session that is about to end is the active
 // callee and has a successor. done is called once. accepted is false if an earlier HandOver of the session is still in
 // progress.
-func (m *Machine) HandOver(session wamp.ID, done func(accepted bool)) {
-	defer m.EndStep()
-	_, listed := m.Table.Sessions.Get(session)
-	if !listed || m.Own.sessions[session] == nil {
-		m.Out.Callbacks = append(m.Out.Callbacks, func() { done(true) })
+func (f *Failover) HandOver(session wamp.ID, done func(accepted bool)) {
+	defer f.m.EndStep()
+	_, listed := f.m.Table.Sessions.Get(session)
+	if !listed || f.m.Own.sessions[session] == nil {
+		f.m.Out.Callbacks = append(f.m.Out.Callbacks, func() { done(true) })
 		return
 	}
-	if !m.election.Leave(session, func() { done(true) }) {
-		m.Out.Callbacks = append(m.Out.Callbacks, func() { done(false) })
+	if !f.election.Leave(session, func() { done(true) }) {
+		f.m.Out.Callbacks = append(f.m.Out.Callbacks, func() { done(false) })
 	}
 }
 
@@ -54,11 +54,11 @@ type LeaseState struct {
 }
 
 // LeaseOf returns the state of the lease of a procedure or a service.
-func (m *Machine) LeaseOf(key registry.ProcedureKey) LeaseState {
-	p, ok := m.Table.Find(key)
+func (f *Failover) LeaseOf(key registry.ProcedureKey) LeaseState {
+	p, ok := f.m.Table.Find(key)
 	if ok {
-		key = m.electionOf(p).Key
+		key = f.electionOf(p).Key
 	}
-	session, recalled := m.election.LeaseOf(key)
+	session, recalled := f.election.LeaseOf(key)
 	return LeaseState{Session: session, Recalled: recalled}
 }

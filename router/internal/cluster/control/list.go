@@ -267,7 +267,7 @@ func (m *Machine) setVersion(p *Peer, version uint64) {
 	if !p.Synced {
 		p.Synced = true
 		p.syncedAt = m.Now
-		m.election.NoteRegistrationsReceived()
+		m.Failover.election.NoteRegistrationsReceived()
 		m.dropGrants(func(_ wamp.ID, g *pendingGrant) bool { return g.to == p.ID && g.linkCount < p.linkCount })
 	}
 	p.listDue = p.partialCopy

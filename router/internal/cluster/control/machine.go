@@ -55,11 +55,12 @@ type Machine struct {
 	// must not block.
 	WantsEvent func(realm string, kind MetaKind) bool
 
-	Self   *registry.Member
-	Table  *registry.Table
-	logger *slog.Logger
-	random func(n int64) int64 // returns a number below n
-	Now    time.Time           // the time of the message, request or tick that is being handled
+	Self     *registry.Member
+	Table    *registry.Table
+	Failover *Failover
+	logger   *slog.Logger
+	random   func(n int64) int64 // returns a number below n
+	Now      time.Time           // the time of the message, request or tick that is being handled
 
 	State          State
 	readyAllowed   bool // true once the initial search for other routers is complete
@@ -124,8 +125,6 @@ type Machine struct {
 	minoritySince time.Time             // since when there has been no majority; zero if there is one
 	namePrefix    string                // precedes the ordinal in replica names, such as "demo-"
 	conflicts     registrationConflicts // conflicting registrations after a network partition
-	election      *election.Machine
-	failover      failoverState
 	// savedRotations keeps the round-robin positions of procedures whose last callee has left.
 	savedRotations     map[procedureRef]savedRotation
 	nextRotationExpiry time.Time
@@ -190,11 +189,10 @@ func New(self *registry.Member, t *registry.Table, logger *slog.Logger, random f
 		pendingGrants:             map[registry.ProcedureKey][]pendingGrant{},
 		KeptRealms:                map[string]bool{},
 
-		failover:       newFailoverState(),
 		savedRotations: map[procedureRef]savedRotation{},
 		MaxStepSize:    256, MaxScan: 8192,
 	}
-	m.election = election.New(electionHost{m}, t, self, logger)
+	m.Failover = newFailover(m)
 	return m
 }
 
@@ -202,7 +200,7 @@ func New(self *registry.Member, t *registry.Table, logger *slog.Logger, random f
 func (m *Machine) TakeOutput() Output {
 	out := m.Out
 	m.Out = Output{}
-	m.election.SetTime(m.Now) // tells the election that a new input begins, although the time is unchanged
+	m.Failover.election.SetTime(m.Now) // tells the election that a new input begins, although the time is unchanged
 	return out
 }
 
@@ -252,12 +250,12 @@ func (m *Machine) EndStep() {
 		m.computeDesiredSlots()
 	}
 	m.advanceRefresh()
-	m.continueDisplacements()
+	m.Failover.continueDisplacements()
 	m.sendDueRegisterRequests()
 	m.advanceSlotClaim()
 	m.startSlotClaim()
 	m.RevokeRivals()
-	m.runElection()
+	m.Failover.runElection()
 	m.flushDue()
 	m.Own.delayedAdds = len(m.Own.add)
 	m.sendAcks()
@@ -275,7 +273,7 @@ func (m *Machine) Tick() {
 	m.decidePostponedRequests()
 	m.expireDisconnections()
 	m.reportOrphanedSlots()
-	m.tickFailover()
+	m.Failover.tick()
 	if !m.linkMissingSince.IsZero() {
 		m.awaitsMissingLinks() // resets linkMissingSince once all members are linked
 	}
@@ -352,24 +350,24 @@ func (m *Machine) handle(p *Peer, msg Message) {
 	case *revokeRequest:
 		m.onRevoke(msg)
 	case *voteRequest:
-		m.election.Receive(p.Member, decodeRequest(msg))
+		m.Failover.election.Receive(p.Member, decodeRequest(msg))
 	case *vote:
-		m.onVote(p, msg)
+		m.Failover.onVote(p, msg)
 	case *switchoverStart:
-		m.onSwitchoverStart(p, msg)
+		m.Failover.onSwitchoverStart(p, msg)
 	case *switchoverAnswer:
-		m.onSwitchoverAnswer(msg)
+		m.Failover.onSwitchoverAnswer(msg)
 	case *switchoverCancel:
-		m.cancelSwitchover(p, msg.Number)
+		m.Failover.cancelSwitchover(p, msg.Number)
 	case *calleePing:
-		m.onCalleePing(p, msg)
+		m.Failover.onCalleePing(p, msg)
 	case *calleeAlive:
-		m.onCalleeAlive(msg.Session)
+		m.Failover.onCalleeAlive(msg.Session)
 	case *electionUpdate:
 		m.onClusterSize(p, msg.Replicas)
-		m.election.Receive(p.Member, (*election.News)(msg))
+		m.Failover.election.Receive(p.Member, (*election.News)(msg))
 	case *leaseAck:
-		m.election.Receive(p.Member, (*tenure.LeaseAck)(msg))
+		m.Failover.election.Receive(p.Member, (*tenure.LeaseAck)(msg))
 	case *ownerReplaced:
 		m.onOwnerReplaced(msg)
 	case *KeptEventsRequest:

@@ -102,49 +102,49 @@ func (h *activeHistory) causeOf(v *registry.CalleeList, next *registry.Entry) re
 
 // observeActiveCallee records and announces any change of the active callee in v. It returns false if it must be called
 // again later, because the change may be only apparent, as when other routers still reach the old callee's router.
-func (m *Machine) observeActiveCallee(w *activeCalleeTracker, v *registry.CalleeList) bool {
+func (f *Failover) observeActiveCallee(w *activeCalleeTracker, v *registry.CalleeList) bool {
 	var now Activation
 	e := v.Active()
 	if e != nil {
 		now = Activation{Stamp: e.Stamp, Term: v.Tenure(e).Term, Cause: string(v.Tenure(e).Cause)}
 	}
 	if _, follows := v.Follows(); follows {
-		m.observeServiceProcedure(w, e, now)
+		f.observeServiceProcedure(w, e, now)
 		return true
 	}
 	if now.Stamp == w.current.Stamp && !v.Held { // the callee stays active when the procedure's election is turned off
 		w.current.Term = now.Term
 	}
 	if now.Stamp != w.current.Stamp || now.Term != w.current.Term || len(v.Entries) == 0 && w.last.Stamp != 0 && !w.lastLostWhileIsolated {
-		if len(v.Entries) > 0 && m.isActiveChangeUnconfirmed(w, v, e) {
+		if len(v.Entries) > 0 && f.isActiveChangeUnconfirmed(w, v, e) {
 			return false
 		}
 		now.Cause = cmp.Or(now.Cause, string(w.causeOf(v, e)))
 		switch {
 		case e != nil:
-			now.CalleeName = m.Table.NameOf(e)
-			m.recordChange(w, v, now, e.Place())
-			w.lastActivatedAt = m.Now
-		case w.lastRemovalCause == registry.RouterLost && (m.failover.members.CutOff || w.lastLostWhileIsolated):
+			now.CalleeName = f.m.Table.NameOf(e)
+			f.recordChange(w, v, now, e.Place())
+			w.lastActivatedAt = f.m.Now
+		case w.lastRemovalCause == registry.RouterLost && (f.members.CutOff || w.lastLostWhileIsolated):
 			w.lastLostWhileIsolated = true
 		case len(v.Entries) == 0:
-			m.recordChange(w, v, now, 0)
+			f.recordChange(w, v, now, 0)
 		default:
-			w.noteFailureAtHandover(v, m.Now)
+			w.noteFailureAtHandover(v, f.m.Now)
 		}
 		if now.Stamp != 0 || w.current.Stamp != 0 {
-			m.announceActiveCallee(w, e, now)
+			f.announceActiveCallee(w, e, now)
 		}
 		w.current = now
-		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, w.key)
+		f.m.Out.ChangedProcedures = append(f.m.Out.ChangedProcedures, w.key)
 	}
 	w.maxFailoverPosition = max(w.maxFailoverPosition, v.LatestPlace())
 	w.noteRecoveries(v)
-	m.noteGroupRecoveries(w, v)
+	f.noteGroupRecoveries(w, v)
 	if e != nil && e.Standing().Rank > 0 {
 		w.lastPreferredInstance = e.Standing().Identity
 		if w.lastPreferredGroup == "" { // the authid is unknown once the session has ended
-			w.lastPreferredGroup = m.groupOf(w.key, e)
+			w.lastPreferredGroup = f.groupOf(w.key, e)
 		}
 	}
 	return true
@@ -152,17 +152,17 @@ func (m *Machine) observeActiveCallee(w *activeCalleeTracker, v *registry.Callee
 
 // observeServiceProcedure emits a meta event when a service's active instance has registered or unregistered the procedure of w. A
 // change of the active instance itself is reported once, for the service.
-func (m *Machine) observeServiceProcedure(w *activeCalleeTracker, e *registry.Entry, now Activation) {
+func (f *Failover) observeServiceProcedure(w *activeCalleeTracker, e *registry.Entry, now Activation) {
 	if now.Stamp == w.current.Stamp && now.Term == w.current.Term {
 		return
 	}
 	if e != nil {
-		now.CalleeName = m.Table.NameOf(e)
+		now.CalleeName = f.m.Table.NameOf(e)
 		w.last = now
 		w.lastPosition = e.Place()
 	}
 	w.current = now
-	m.emit(activeEvent(w, now))
+	f.m.emit(activeEvent(w, now))
 }
 
 func activeEvent(w *activeCalleeTracker, now Activation) MetaEvent {
@@ -171,19 +171,19 @@ func activeEvent(w *activeCalleeTracker, now Activation) MetaEvent {
 
 // announceActiveCallee emits the meta event for the new active callee e, which may be nil. An elected local callee gets no calls until
 // the event has been published, so that it learns its election term before its first INVOCATION.
-func (m *Machine) announceActiveCallee(w *activeCalleeTracker, e *registry.Entry, now Activation) {
+func (f *Failover) announceActiveCallee(w *activeCalleeTracker, e *registry.Entry, now Activation) {
 	event := activeEvent(w, now)
 	// A procedure of a service can lose its last callee while the service keeps its active instance.
-	d := m.Table.Declaration(w.key)
-	ownElection := d != nil && d.Failover != nil && m.election.ServiceFor(w.key) == ""
+	d := f.m.Table.Declaration(w.key)
+	ownElection := d != nil && d.Failover != nil && f.election.ServiceFor(w.key) == ""
 	event.Elected = w.key.IsService() || ownElection || now.Term != 0
-	if e != nil && e.Handle != nil && now.Term != 0 && m.Resume != nil {
+	if e != nil && e.Handle != nil && now.Term != 0 && f.m.Resume != nil {
 		key := w.key
 		event.Announcement = &Announcement{func() {
-			m.Resume(func(m *Machine) { m.noteAnnounced(key, now) })
+			f.m.Resume(func(m *Machine) { m.Failover.noteAnnounced(key, now) })
 		}}
 	}
-	m.emit(event)
+	f.m.emit(event)
 }
 
 // Announcement is a handle for reporting that the meta event about a new active callee has been published. Calls to that
@@ -193,31 +193,31 @@ type Announcement struct{ published func() }
 // Published must be called, without the lock of the machine, when the event has been written to its subscribers.
 func (a *Announcement) Published() { a.published() }
 
-func (m *Machine) noteAnnounced(key registry.ProcedureKey, active Activation) {
-	defer m.EndStep()
-	p, ok := m.Table.Find(key)
+func (f *Failover) noteAnnounced(key registry.ProcedureKey, active Activation) {
+	defer f.m.EndStep()
+	p, ok := f.m.Table.Find(key)
 	if !ok {
 		return
 	}
 	if e := p.Callees().FindLocal(active.Stamp); e != nil {
 		r := p.Record(e)
-		w := m.scheduleActiveCheck(p, &registry.Record{Invoke: registry.First})
+		w := f.scheduleActiveCheck(p, &registry.Record{Invoke: registry.First})
 		w.announcedTerm = max(w.announcedTerm, active.Term) // announcements can complete in any order
-		m.updateRecord(m.Self, &r)
+		f.m.updateRecord(f.m.Self, &r)
 	}
 }
 
 // awaitsAnnouncement reports whether the local callee e was elected as the active callee, but the meta event about that is
 // not published yet. announced is the election term of the last published event.
-func (m *Machine) awaitsAnnouncement(e *registry.Entry, announced uint64) bool {
+func (f *Failover) awaitsAnnouncement(e *registry.Entry, announced uint64) bool {
 	term := e.Standing().Term
-	return m.Resume != nil && m.State != Joining && term > announced
+	return f.m.Resume != nil && f.m.State != Joining && term > announced
 }
 
 // recordChange adds a change of the active callee to the procedure's history, unless the same instance is active again.
-func (m *Machine) recordChange(w *activeCalleeTracker, v *registry.CalleeList, now Activation, position uint64) {
-	if position != w.lastPosition && now.Stamp != w.last.Stamp && m.State != Joining && m.declaresActiveCallee(w.key) {
-		change := ActiveChange{At: m.Now.UnixMicro(), From: w.last, To: now}
+func (f *Failover) recordChange(w *activeCalleeTracker, v *registry.CalleeList, now Activation, position uint64) {
+	if position != w.lastPosition && now.Stamp != w.last.Stamp && f.m.State != Joining && f.declaresActiveCallee(w.key) {
+		change := ActiveChange{At: f.m.Now.UnixMicro(), From: w.last, To: now}
 		if change.To.Cause == string(registry.Returned) { // this replica missed the instance's earlier activation
 			change.To.Cause = string(registry.Recovered)
 		}
@@ -228,7 +228,7 @@ func (m *Machine) recordChange(w *activeCalleeTracker, v *registry.CalleeList, n
 		}
 		w.changes = append(w.changes[max(0, len(w.changes)+1-maxActiveChanges):], change)
 		w.counts[change.To.Cause]++
-		w.noteFailure(v, registry.Cause(change.To.Cause), m.Now)
+		w.noteFailure(v, registry.Cause(change.To.Cause), f.m.Now)
 	}
 	w.lastPreferredInstance = 0
 	w.lastPreferredGroup = ""
@@ -239,9 +239,9 @@ func (m *Machine) recordChange(w *activeCalleeTracker, v *registry.CalleeList, n
 }
 
 // Activation returns the active callee of a procedure.
-func (m *Machine) Activation(p *registry.Procedure) Activation {
-	if service := m.electionOf(p); service != p {
-		active := m.Activation(service)
+func (f *Failover) Activation(p *registry.Procedure) Activation {
+	if service := f.electionOf(p); service != p {
+		active := f.Activation(service)
 		e := p.Callees().Find(func(e *registry.Entry) bool { return e.Session == active.Session })
 		if e == nil {
 			return Activation{Cause: active.Cause}
@@ -249,18 +249,18 @@ func (m *Machine) Activation(p *registry.Procedure) Activation {
 		active.Stamp = e.Stamp
 		return active
 	}
-	if w := m.failover.trackers[p.ID]; w != nil {
+	if w := f.trackers[p.ID]; w != nil {
 		return w.current
 	}
 	var o activeHistory
-	o.start(m.Table, p.Callees())
+	o.start(f.m.Table, p.Callees())
 	return o.current
 }
 
 // Describe returns a description of p and its callees. During a handover, it still names the previous active callee as
 // active, for as long as that callee is listed.
-func (m *Machine) Describe(p *registry.Procedure) registry.ProcedureInfo {
-	info, w := p.Info(), m.failover.trackers[p.ID]
+func (f *Failover) Describe(p *registry.Procedure) registry.ProcedureInfo {
+	info, w := p.Info(), f.trackers[p.ID]
 	if _, follows := p.Callees().Follows(); w != nil && !follows && !p.Callees().Open() && slices.ContainsFunc(info.Callees, func(c registry.CalleeInfo) bool { return c.Stamp == w.last.Stamp }) {
 		info.Active, info.Term = w.last.Stamp, w.current.Term
 	}
@@ -269,8 +269,8 @@ func (m *Machine) Describe(p *registry.Procedure) registry.ProcedureInfo {
 
 // ActiveChanges returns the last changes of the active callee of a declared procedure, and the number of all
 // changes by cause.
-func (m *Machine) ActiveChanges(key registry.ProcedureKey) ([]ActiveChange, map[string]uint64) {
-	if w := m.failover.trackers[m.Table.IDOf(key)]; w != nil {
+func (f *Failover) ActiveChanges(key registry.ProcedureKey) ([]ActiveChange, map[string]uint64) {
+	if w := f.trackers[f.m.Table.IDOf(key)]; w != nil {
 		return slices.Clone(w.changes), maps.Clone(w.counts)
 	}
 	return nil, nil

@@ -31,11 +31,10 @@ const (
 
 // noteSession adds a session to the index of sessions by instance, or removes it. For a removed local session, it also
 // clears the ping and election state.
-func (m *Machine) noteSession(info *registry.SessionInfo, added bool) {
-	f := &m.failover
-	if !added && info.Member == m.Self {
+func (f *Failover) noteSession(info *registry.SessionInfo, added bool) {
+	if !added && info.Member == f.m.Self {
 		delete(f.liveness.pings, info.Session)
-		m.election.CloseSession(info.Session)
+		f.election.CloseSession(info.Session)
 	}
 	instance, named := info.Instance()
 	if !named {
@@ -53,13 +52,13 @@ func (m *Machine) noteSession(info *registry.SessionInfo, added bool) {
 }
 
 // otherSessionsOfInstance returns the other sessions with the same instance name and principal as session.
-func (m *Machine) otherSessionsOfInstance(session wamp.ID) []wamp.ID {
-	info, ok := m.Table.Sessions.Get(session)
+func (f *Failover) otherSessionsOfInstance(session wamp.ID) []wamp.ID {
+	info, ok := f.m.Table.Sessions.Get(session)
 	if !ok {
 		return nil
 	}
 	instance, named := info.Instance()
-	sessions := m.failover.liveness.sessionsByInstance[instance]
+	sessions := f.liveness.sessionsByInstance[instance]
 	if !named || len(sessions) < 2 {
 		return nil
 	}
@@ -69,17 +68,17 @@ func (m *Machine) otherSessionsOfInstance(session wamp.ID) []wamp.ID {
 // pingOlderSessions pings the other sessions of the same instance that have registered the procedure of a. It returns a
 // session whose answer the request must wait for, or 0. Only requests with the policy single wait, since a dead session
 // would cause their refusal.
-func (m *Machine) pingOlderSessions(a *pendingRegistration) (awaited wamp.ID) {
-	p, ok := m.Table.Find(a.key.Procedure())
+func (f *Failover) pingOlderSessions(a *pendingRegistration) (awaited wamp.ID) {
+	p, ok := f.m.Table.Find(a.key.Procedure())
 	if !ok {
 		return 0
 	}
-	namesakes := m.otherSessionsOfInstance(a.key.Session)
+	namesakes := f.otherSessionsOfInstance(a.key.Session)
 	if len(namesakes) == 0 {
 		return 0
 	}
 	single := a.invoke == registry.Single
-	if d := m.Table.Declaration(a.key.Procedure()); d != nil && d.Override {
+	if d := f.m.Table.Declaration(a.key.Procedure()); d != nil && d.Override {
 		single = d.Invoke == registry.Single
 	}
 	askedAt := a.deadline.Add(-OwnerTimeout)
@@ -89,7 +88,7 @@ func (m *Machine) pingOlderSessions(a *pendingRegistration) (awaited wamp.ID) {
 		if e == nil {
 			continue
 		}
-		if m.pingOlderSession(e, askedAt, single) && single {
+		if f.pingOlderSession(e, askedAt, single) && single {
 			awaited = session
 		}
 		pinged++
@@ -103,29 +102,29 @@ func (m *Machine) pingOlderSessions(a *pendingRegistration) (awaited wamp.ID) {
 // pingOlderSession pings the callee e, because a newer session of the same instance sent a REGISTER at askedAt. It skips the
 // ping if e has answered one since shortly before then. It reports whether the REGISTER should keep waiting for e's session
 // to end.
-func (m *Machine) pingOlderSession(e *registry.Entry, askedAt time.Time, keepsOut bool) bool {
-	p := m.pingHistoryOf(e.Session)
+func (f *Failover) pingOlderSession(e *registry.Entry, askedAt time.Time, keepsOut bool) bool {
+	p := f.pingHistoryOf(e.Session)
 	if !p.answeredAt.Before(askedAt.Add(-pongValidity / 5)) {
 		return false
 	}
-	if p.unansweredSince.IsZero() || keepsOut && !p.blocksRegister || m.Now.Sub(p.sentAt) >= election.PingWait {
-		m.requestPing(e, p, keepsOut)
+	if p.unansweredSince.IsZero() || keepsOut && !p.blocksRegister || f.m.Now.Sub(p.sentAt) >= election.PingWait {
+		f.requestPing(e, p, keepsOut)
 	}
 	if p.unansweredSince.IsZero() {
 		return false
 	}
 	// Keep the REGISTER waiting while the older session's registrations are being removed. Thousands of them are removed in
 	// many batches, which can take longer than a REGISTER normally waits.
-	beingRemoved := m.Now.Sub(p.unregisteredAt) < minOlderSessionWait
-	return beingRemoved || m.Now.Sub(p.unansweredSince) < olderSessionWait || m.Now.Sub(askedAt) < minOlderSessionWait
+	beingRemoved := f.m.Now.Sub(p.unregisteredAt) < minOlderSessionWait
+	return beingRemoved || f.m.Now.Sub(p.unansweredSince) < olderSessionWait || f.m.Now.Sub(askedAt) < minOlderSessionWait
 }
 
 // updateSuspicion decides whether calls avoid a local session that has not answered its ping, and whether the session may be
 // closed. It does so at most once per suspicionInterval.
-func (m *Machine) updateSuspicion(session wamp.ID, p *ping) {
-	if m.Now.Sub(p.evaluatedAt) >= suspicionInterval {
-		p.evaluatedAt = m.Now
-		p.callee.SetLivenessDoubt(m.suspicionOf(session, p.blocksRegister))
+func (f *Failover) updateSuspicion(session wamp.ID, p *ping) {
+	if f.m.Now.Sub(p.evaluatedAt) >= suspicionInterval {
+		p.evaluatedAt = f.m.Now
+		p.callee.SetLivenessDoubt(f.suspicionOf(session, p.blocksRegister))
 	}
 }
 
@@ -134,9 +133,9 @@ func (p *ping) clearSuspicion() { p.callee.SetLivenessDoubt(liveness.NotSuspecte
 
 // suspicionOf returns whether to avoid or close a local session while its ping is unanswered. blocksNewSession is true if it
 // blocks a REGISTER by another session of the same instance.
-func (m *Machine) suspicionOf(session wamp.ID, blocksNewSession bool) liveness.SuspicionLevel {
-	otherSessions := m.otherSessionsOfInstance(session)
-	leased, holdsCalls := m.election.LeasesOf(session)
+func (f *Failover) suspicionOf(session wamp.ID, blocksNewSession bool) liveness.SuspicionLevel {
+	otherSessions := f.otherSessionsOfInstance(session)
+	leased, holdsCalls := f.election.LeasesOf(session)
 	// Keep routing calls to the unresponsive session if its lease prevents any other callee from getting them. Avoiding the
 	// session would help no call, and a callee that is merely busy would have to stop its background work.
 	if len(otherSessions) == 0 || holdsCalls {
@@ -144,13 +143,13 @@ func (m *Machine) suspicionOf(session wamp.ID, blocksNewSession bool) liveness.S
 	}
 	isNamesake := func(e *registry.Entry) bool { return !e.Left() && slices.Contains(otherSessions, e.Session) }
 	suspicion := liveness.Pinged
-	for p, e := range m.ownCallees(session) {
+	for p, e := range f.m.ownCallees(session) {
 		list := p.Callees()
 		obstructs := blocksNewSession && list.Invoke == registry.Single
 		if !obstructs && (p.Key.IsService() || list.Find(isNamesake) == nil) {
 			continue
 		}
-		obstructs = obstructs || m.electionOf(p).Callees().Exclusive && list.Holder() == e
+		obstructs = obstructs || f.electionOf(p).Callees().Exclusive && list.Holder() == e
 		if obstructs && !leased {
 			return liveness.BlocksRegistration
 		}

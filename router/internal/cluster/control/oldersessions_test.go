@@ -94,7 +94,7 @@ func TestRegistersThatWaitForANamesake(t *testing.T) {
 		}{
 			{"the old session is removed", func(r *returningInstance) { r.closeOld(0) }, instanceProcedures, 0},
 			{"the old session is removed slowly", func(r *returningInstance) { r.closeOld(time.Second) }, instanceProcedures, 0},
-			{"the old session answers the ping", func(r *returningInstance) { r.onPong(oldSession, true) }, 0, instanceProcedures},
+			{"the old session answers the ping", func(r *returningInstance) { r.Failover.onPong(oldSession, true) }, 0, instanceProcedures},
 			{"the old session stays until the wait ends", func(r *returningInstance) { r.advanceClock(minOlderSessionWait) }, 0, instanceProcedures},
 			{"the new session closes first", func(r *returningInstance) { r.CloseSession(newSession) }, 0, 0},
 		} {

@@ -163,7 +163,7 @@ func (m *Machine) LinkUp(id member.ID, replica string) {
 	}
 	m.Send(p, greet)
 	m.announceClusterSize(p)
-	for _, message := range m.election.InitialSyncMessages() {
+	for _, message := range m.Failover.election.InitialSyncMessages() {
 		m.Send(p, electionMessage(message))
 	}
 	for _, q := range m.Peers {

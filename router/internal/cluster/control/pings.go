@@ -86,61 +86,61 @@ type ping struct {
 	evaluatedAt    time.Time
 }
 
-func (m *Machine) pingHistoryOf(session wamp.ID) *pingHistory {
-	found := m.failover.liveness.histories[session]
+func (f *Failover) pingHistoryOf(session wamp.ID) *pingHistory {
+	found := f.liveness.histories[session]
 	if found == nil {
 		found = &pingHistory{waitingElections: map[election.Key]struct{}{}}
-		m.failover.liveness.histories[session] = found
+		f.liveness.histories[session] = found
 	}
-	found.usedAt = m.Now
+	found.usedAt = f.m.Now
 	return found
 }
 
 // livenessOf returns whether the callee e is known to be alive or silent, and pings it if its last answer is not recent.
 // When the answer arrives, the failover election of the procedure or service key runs again.
-func (m *Machine) livenessOf(e *registry.Entry, key election.Key) election.PingResult {
-	p := m.pingHistoryOf(e.Session)
-	if p.unansweredSince.IsZero() && m.Now.Sub(p.answeredAt) >= pongValidity/2 || m.Now.Sub(p.sentAt) >= election.PingWait {
-		m.requestPing(e, p, false)
+func (f *Failover) livenessOf(e *registry.Entry, key election.Key) election.PingResult {
+	p := f.pingHistoryOf(e.Session)
+	if p.unansweredSince.IsZero() && f.m.Now.Sub(p.answeredAt) >= pongValidity/2 || f.m.Now.Sub(p.sentAt) >= election.PingWait {
+		f.requestPing(e, p, false)
 	}
 	if !p.unansweredSince.IsZero() {
 		p.waitingElections[key] = struct{}{}
 	}
 	switch {
-	case m.provedAlive(e):
+	case f.provedAlive(e):
 		return election.Alive
-	case m.Now.Sub(p.unansweredSince) >= election.PingWait:
+	case f.m.Now.Sub(p.unansweredSince) >= election.PingWait:
 		return election.Silent
 	}
 	return election.PingPending
 }
 
 // provedAlive reports whether a callee has just answered a ping.
-func (m *Machine) provedAlive(e *registry.Entry) bool {
-	p := m.failover.liveness.histories[e.Session]
-	return p != nil && m.Now.Sub(p.answeredAt) < pongValidity
+func (f *Failover) provedAlive(e *registry.Entry) bool {
+	p := f.liveness.histories[e.Session]
+	return p != nil && f.m.Now.Sub(p.answeredAt) < pongValidity
 }
 
-func (m *Machine) requestPing(e *registry.Entry, p *pingHistory, keepsOut bool) {
-	p.sentAt = m.Now
+func (f *Failover) requestPing(e *registry.Entry, p *pingHistory, keepsOut bool) {
+	p.sentAt = f.m.Now
 	p.blocksRegister = keepsOut
 	if p.unansweredSince.IsZero() {
-		p.unansweredSince = m.Now
+		p.unansweredSince = f.m.Now
 	}
 	request := &calleePing{Session: e.Session, BlocksRegister: keepsOut}
-	peer := m.Peer(e.Member.ID)
+	peer := f.m.Peer(e.Member.ID)
 	if peer == nil {
-		m.onCalleePing(nil, request)
+		f.onCalleePing(nil, request)
 		return
 	}
-	m.Send(peer, request)
+	f.m.Send(peer, request)
 }
 
-func (m *Machine) onCalleePing(from *Peer, request *calleePing) {
-	started := m.ping(request.Session)
+func (f *Failover) onCalleePing(from *Peer, request *calleePing) {
+	started := f.ping(request.Session)
 	switch {
-	case started == nil && m.sessionHandle(request.Session) != nil:
-		m.answerPing(from, request.Session)
+	case started == nil && f.sessionHandle(request.Session) != nil:
+		f.answerPing(from, request.Session)
 		return
 	case started == nil:
 		return
@@ -151,34 +151,34 @@ func (m *Machine) onCalleePing(from *Peer, request *calleePing) {
 }
 
 // sessionHandle returns the handle of a session here that has a registration, or nil.
-func (m *Machine) sessionHandle(session wamp.ID) registry.CalleeHandle {
-	of := m.Own.sessions[session]
+func (f *Failover) sessionHandle(session wamp.ID) registry.CalleeHandle {
+	of := f.m.Own.sessions[session]
 	if of == nil {
 		return nil
 	}
 	for id := range of.registrations {
-		if p, ok := m.Table.Procedures.Get(id); ok {
-			return entryOf(p, m.Self, session).Handle
+		if p, ok := f.m.Table.Procedures.Get(id); ok {
+			return entryOf(p, f.m.Self, session).Handle
 		}
 	}
 	return nil
 }
 
 // ping pings a local session, or returns its ping that is still unanswered. It returns nil if the session cannot be pinged.
-func (m *Machine) ping(session wamp.ID) *ping {
-	pings := m.failover.liveness.pings
+func (f *Failover) ping(session wamp.ID) *ping {
+	pings := f.liveness.pings
 	if pings[session] != nil {
 		return pings[session]
 	}
-	callee, ok := m.sessionHandle(session).(Callee)
-	if !ok || m.Resume == nil {
+	callee, ok := f.sessionHandle(session).(Callee)
+	if !ok || f.m.Resume == nil {
 		return nil
 	}
 	pings[session] = &ping{callee: callee}
-	m.Out.Callbacks = append(m.Out.Callbacks, func() {
-		answered := func() { m.Resume(func(m *Machine) { m.onPong(session, true) }) }
+	f.m.Out.Callbacks = append(f.m.Out.Callbacks, func() {
+		answered := func() { f.m.Resume(func(m *Machine) { m.Failover.onPong(session, true) }) }
 		if !callee.Probe(answered) {
-			m.Resume(func(m *Machine) { m.onPong(session, false) })
+			f.m.Resume(func(m *Machine) { m.Failover.onPong(session, false) })
 		}
 	})
 	return pings[session]
@@ -186,9 +186,9 @@ func (m *Machine) ping(session wamp.ID) *ping {
 
 // onPong is called when a local session has answered its ping. It is also called, with pinged set to false, if the session
 // cannot be pinged. Such a session is assumed to be alive, unless it has let its lease expire.
-func (m *Machine) onPong(session wamp.ID, pinged bool) {
-	defer m.EndStep()
-	answered := m.failover.liveness.pings[session]
+func (f *Failover) onPong(session wamp.ID, pinged bool) {
+	defer f.m.EndStep()
+	answered := f.liveness.pings[session]
 	if answered == nil {
 		return
 	}
@@ -196,52 +196,52 @@ func (m *Machine) onPong(session wamp.ID, pinged bool) {
 	askers := answered.requesters
 	answered.requesters = nil
 	if pinged || answered.disconnectAt.IsZero() {
-		delete(m.failover.liveness.pings, session)
+		delete(f.liveness.pings, session)
 	}
 	for _, asker := range askers {
-		m.answerPing(asker, session)
+		f.answerPing(asker, session)
 	}
 }
 
-func (m *Machine) answerPing(to *Peer, session wamp.ID) {
-	if m.failover.liveness.beingRemoved[session] {
+func (f *Failover) answerPing(to *Peer, session wamp.ID) {
+	if f.liveness.beingRemoved[session] {
 		return // a closed connection cannot be pinged, but must not be reported alive
 	}
 	if to == nil {
-		m.onCalleeAlive(session)
+		f.onCalleeAlive(session)
 		return
 	}
-	m.Send(to, &calleeAlive{Session: session})
+	f.m.Send(to, &calleeAlive{Session: session})
 }
 
-func (m *Machine) onCalleeAlive(session wamp.ID) {
-	p := m.failover.liveness.histories[session]
+func (f *Failover) onCalleeAlive(session wamp.ID) {
+	p := f.liveness.histories[session]
 	if p == nil {
 		return
 	}
 	p.unansweredSince = time.Time{}
-	p.answeredAt = m.Now
+	p.answeredAt = f.m.Now
 	byURI := func(a, b election.Key) int { return cmp.Or(cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match)) }
 	for _, key := range slices.SortedFunc(maps.Keys(p.waitingElections), byURI) {
-		m.election.Wake(key)
+		f.election.Wake(key)
 	}
 	clear(p.waitingElections)
 }
 
 // expirePings deletes unused ping histories, and closes the local sessions that have not answered a ping by their deadline.
-func (m *Machine) expirePings() {
-	liveness := &m.failover.liveness
+func (f *Failover) expirePings() {
+	liveness := &f.liveness
 	for session, p := range liveness.histories {
-		if m.Now.Sub(p.usedAt) > pingHistoryTTL {
+		if f.m.Now.Sub(p.usedAt) > pingHistoryTTL {
 			delete(liveness.histories, session)
 		}
 	}
 	var overdue []wamp.ID
 	for session, p := range liveness.pings {
-		m.updateSuspicion(session, p)
+		f.updateSuspicion(session, p)
 		// Close no session just after this process has resumed from a pause, because the answer to its ping may still be
 		// unread in the socket.
-		if !p.disconnectAt.IsZero() && !m.Now.Before(p.disconnectAt) && m.Now.Sub(m.failover.resumedAt) >= pongValidity {
+		if !p.disconnectAt.IsZero() && !f.m.Now.Before(p.disconnectAt) && f.m.Now.Sub(f.resumedAt) >= pongValidity {
 			overdue = append(overdue, session)
 		}
 	}
@@ -249,20 +249,20 @@ func (m *Machine) expirePings() {
 	for _, session := range overdue {
 		p := liveness.pings[session]
 		delete(liveness.pings, session)
-		m.setUnreachable(session, true) // so that other replicas report Unreachable as the cause of the failover
-		m.Out.Callbacks = append(m.Out.Callbacks, func() { p.callee.Drop(leaseExpiredReason) })
+		f.setUnreachable(session, true) // so that other replicas report Unreachable as the cause of the failover
+		f.m.Out.Callbacks = append(f.m.Out.Callbacks, func() { p.callee.Drop(leaseExpiredReason) })
 	}
 }
 
 // countRequestAsPong treats a request from a local session as the answer to its pending ping, if there is one.
-func (m *Machine) countRequestAsPong(session wamp.ID) {
-	p := m.failover.liveness.pings[session]
+func (f *Failover) countRequestAsPong(session wamp.ID) {
+	p := f.liveness.pings[session]
 	if p == nil {
 		return
 	}
 	p.clearSuspicion()
-	delete(m.failover.liveness.pings, session)
+	delete(f.liveness.pings, session)
 	for _, asker := range p.requesters {
-		m.answerPing(asker, session)
+		f.answerPing(asker, session)
 	}
 }

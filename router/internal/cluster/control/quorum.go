@@ -27,7 +27,7 @@ func (m *Machine) announceClusterSize(p *Peer) {
 // onClusterSize records the cluster size that p has announced. It ignores 0.
 func (m *Machine) onClusterSize(p *Peer, size int) {
 	if size > 0 {
-		m.election.BeforeResize()
+		m.Failover.election.BeforeResize()
 		p.Size.Store(int64(size))
 	}
 }

@@ -54,14 +54,14 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 		}
 		entry.SetStanding(e.Detail, nil)
 		if c != nil {
-			described := m.election.InitialState(p, &entry)
+			described := m.Failover.election.InitialState(p, &entry)
 			e.Detail = described.Encode()
 			entry.SetStanding(e.Detail, nil)
 		}
-		m.scheduleActiveCheck(p, e)
+		m.Failover.scheduleActiveCheck(p, e)
 		before := p.Callees()
 		m.updateCallees(p, e, &entry, nil)
-		m.election.OnRegistrationChanged(p, before, nil, &entry)
+		m.Failover.election.OnRegistrationChanged(p, before, nil, &entry)
 		m.noteConflictingCallees(p)
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 		if first {
@@ -89,7 +89,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 		info.Remote = who != m.Self
 		m.Table.Sessions.Set(e.Key.Session, info)
 		m.Table.Principals.Add(info)
-		m.noteSession(&info.SessionInfo, true)
+		m.Failover.noteSession(&info.SessionInfo, true)
 		m.emit(MetaEvent{Kind: SessionJoined, Realm: e.Key.Realm, Session: e.Key.Session, Info: &info.SessionInfo})
 	}
 }
@@ -101,24 +101,24 @@ func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 	if !ok {
 		return
 	}
-	w := m.scheduleActiveCheck(p, e)
+	w := m.Failover.scheduleActiveCheck(p, e)
 	before := p.Callees()
 	old := entryOf(p, who, e.Key.Session)
 	next := *old
 	next.EjectedUntil = e.EjectedUntil
 	next.EjectedAsUnavailable = e.EjectedAsUnavailable
 	if who == m.Self {
-		votes, electorate := m.election.Votes(p.Key, old)
+		votes, electorate := m.Failover.election.Votes(p.Key, old)
 		next.SetStanding(e.Detail, votes)
 		next.SetElectorate(electorate)
 	} else {
 		next.SetStanding(e.Detail, nil)
 	}
-	if who == m.Self && w != nil && m.awaitsAnnouncement(&next, w.announcedTerm) {
+	if who == m.Self && w != nil && m.Failover.awaitsAnnouncement(&next, w.announcedTerm) {
 		next.AwaitAnnouncement()
 	}
 	m.replaceCallee(p, e, &next)
-	m.election.OnRegistrationChanged(p, before, old, &next)
+	m.Failover.election.OnRegistrationChanged(p, before, old, &next)
 	m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 	if next.Left() && !old.Left() {
 		m.emitProcedure(RegistrationUnregistered, p, e)
@@ -141,7 +141,7 @@ func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bo
 		m.noteCalleeRemoval(p, entry, e)
 		before := p.Callees()
 		m.updateCallees(p, e, nil, func(o *registry.Entry) bool { return o.Member == who && o.Session == e.Key.Session })
-		m.election.OnRegistrationChanged(p, before, entry, nil)
+		m.Failover.election.OnRegistrationChanged(p, before, entry, nil)
 		if !entry.Left() {
 			m.emitProcedure(RegistrationUnregistered, p, e)
 		}
@@ -157,7 +157,7 @@ func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bo
 	case registry.SessionRecord:
 		if info, ok := m.Table.Sessions.Take(e.Key.Session); ok {
 			m.Table.Principals.Remove(info)
-			m.noteSession(&info.SessionInfo, false)
+			m.Failover.noteSession(&info.SessionInfo, false)
 			m.emit(MetaEvent{Kind: SessionLeft, Realm: e.Key.Realm, Session: e.Key.Session, Info: &info.SessionInfo})
 		}
 	case registry.TestamentRecord:

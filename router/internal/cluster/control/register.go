@@ -48,7 +48,7 @@ func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags r
 		return
 	}
 	r := &displacingRegistration{key: k, invoke: invoke, flags: flags, callee: c, done: done, deadline: m.Now.Add(OwnerTimeout)}
-	if !m.displaceDrainedCallees(r) {
+	if !m.Failover.displaceDrainedCallees(r) {
 		m.requestRegistration(k, invoke, flags, c, done)
 	}
 }
@@ -58,12 +58,12 @@ func (m *Machine) requestRegistration(k registry.RecordKey, invoke registry.Poli
 	if m.failIfSessionEnding(c, done) {
 		return
 	}
-	service, single := m.singleServiceOf(k, invoke)
+	service, single := m.Failover.singleServiceOf(k, invoke)
 	if single {
-		m.reportRegisterConflict(service, k)
+		m.Failover.reportRegisterConflict(service, k)
 	}
-	if single && !m.isCandidate(service, k.Session) {
-		m.registerInSingleService(&serviceRegistration{
+	if single && !m.Failover.isCandidate(service, k.Session) {
+		m.Failover.registerInSingleService(&serviceRegistration{
 			key: k, service: service, invoke: invoke, flags: flags, callee: c, done: done, deadline: m.Now.Add(OwnerTimeout),
 		})
 		return
@@ -174,22 +174,22 @@ func (m *Machine) UnregisterAll(session wamp.ID) (more bool) {
 }
 
 func (m *Machine) removeSessionRecords(session wamp.ID, all, away bool) (more bool) {
-	m.resign(session, away)
+	m.Failover.resign(session, away)
 	keys, more := m.ownKeys(session, all)
 	for _, k := range keys {
 		m.endLocalRecord(k, away)
 	}
 	if more {
-		m.failover.liveness.beingRemoved[session] = true
+		m.Failover.liveness.beingRemoved[session] = true
 		m.EndStep()
 		return true
 	}
-	delete(m.failover.liveness.beingRemoved, session)
+	delete(m.Failover.liveness.beingRemoved, session)
 	if info, ok := m.Table.Sessions.Get(session); ok && all {
 		m.RemoveOwn(registry.RecordKey{Kind: registry.SessionRecord, Realm: info.Realm, Session: session})
 	}
-	m.dropDeferredRegistrations(session)
-	m.dropDisplacements(session)
+	m.Failover.dropDeferredRegistrations(session)
+	m.Failover.dropDisplacements(session)
 	m.abandonRegisterRequests(session)
 	m.EndStep()
 	return false
@@ -285,7 +285,7 @@ func (m *Machine) sendRegisterRequest(a *pendingRegistration) bool {
 	if a.awaitsOlderSession {
 		return true
 	}
-	if namesake := m.pingOlderSessions(a); namesake != 0 {
+	if namesake := m.Failover.pingOlderSessions(a); namesake != 0 {
 		m.blockedRegistrations.add(a, namesake)
 		return true
 	}
@@ -436,6 +436,6 @@ func (m *Machine) cancelRegisterBackoff() {
 // Pending returns the number of the sessions' requests that are not answered yet. It excludes up to maxBlockedRegistrations requests that
 // only wait for a ping of another session of the same instance.
 func (m *Machine) Pending() int {
-	waitForRivals := len(m.failover.deferredRegistrations) + len(m.failover.displacements.waiting)
+	waitForRivals := len(m.Failover.deferredRegistrations) + len(m.Failover.displacements.waiting)
 	return len(m.pendingRegistrations) + m.dependentRequestCount + len(m.confirmations) + waitForRivals - min(m.blockedRegistrations.requests, maxBlockedRegistrations)
 }

@@ -43,7 +43,7 @@ func (m *Machine) removeCallees(who *registry.Member, keys []registry.RecordKey)
 	last := &records[len(records)-1]
 	m.updateCallees(p, last, nil, selected)
 	for i, entry := range entries {
-		m.election.OnRegistrationChanged(p, list, entry, nil)
+		m.Failover.election.OnRegistrationChanged(p, list, entry, nil)
 		if !entry.Left() {
 			m.emitProcedure(RegistrationUnregistered, p, &records[i])
 		}
@@ -56,10 +56,10 @@ func (m *Machine) removeCallees(who *registry.Member, keys []registry.RecordKey)
 // the callee list changes.
 func (m *Machine) noteCalleeRemoval(p *registry.Procedure, entry *registry.Entry, e *registry.Record) {
 	m.hashSum -= e.Hash()
-	if pinged := m.failover.liveness.histories[entry.Session]; pinged != nil {
+	if pinged := m.Failover.liveness.histories[entry.Session]; pinged != nil {
 		pinged.unregisteredAt = m.Now
 	}
-	w := m.scheduleActiveCheck(p, e)
+	w := m.Failover.scheduleActiveCheck(p, e)
 	if w != nil {
 		w.noteRemoval(entry)
 	}

@@ -44,8 +44,8 @@ func (m *Machine) dropExpired() {
 		return
 	}
 	m.nextRotationExpiry = m.Now.Add(time.Second)
-	m.election.DropExpired()
-	m.failover.peers = nil // this scratch slice of electionHost.Peers may keep departed routers in memory
+	m.Failover.election.DropExpired()
+	m.Failover.peers = nil // this scratch slice of Failover.Peers may keep departed routers in memory
 	for id, r := range m.savedRotations {
 		if m.Now.Sub(r.since) > savedRotationTTL {
 			m.forgetRotation(id)

@@ -24,14 +24,14 @@ const (
 func (m *Machine) SetTime(now time.Time) {
 	before := m.Now
 	m.Now = now
-	m.election.SetTime(now)
+	m.Failover.election.SetTime(now)
 	if m.started.IsZero() {
 		m.started = now
 	}
 	if !before.IsZero() && now.Sub(before) > registry.StepTimeout && !m.Table.HeartbeatConfirmedSince(now.Add(-registry.LeaseDuration)) {
 		m.logger.Warn("process was paused or starved of CPU; checking with the other routers whether it still owns its slots", "duration", now.Sub(before))
 		m.checkOwnership(before)
-		m.failover.resumedAt = now
+		m.Failover.resumedAt = now
 	}
 	m.Table.LastStep.Store(registry.MonotonicNanos(now))
 }

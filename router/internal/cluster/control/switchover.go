@@ -70,86 +70,85 @@ func failedSwitch(uri, format string, args ...any) election.SwitchoverResult {
 
 // StartSwitchover starts a switchover, and returns a number for CancelSwitchover. done is called when the new callee is active,
 // or the switchover has failed.
-func (m *Machine) StartSwitchover(s Switchover, done func(election.SwitchoverResult)) (number uint64) {
-	defer m.EndStep()
-	m.lastRequestNumber++
-	number = m.lastRequestNumber
+func (f *Failover) StartSwitchover(s Switchover, done func(election.SwitchoverResult)) (number uint64) {
+	defer f.m.EndStep()
+	f.m.lastRequestNumber++
+	number = f.m.lastRequestNumber
 	answer := func(outcome election.SwitchoverResult) {
-		m.Out.Callbacks = append(m.Out.Callbacks, func() { done(outcome) })
+		f.m.Out.Callbacks = append(f.m.Out.Callbacks, func() { done(outcome) })
 	}
-	if p, ok := m.Table.Procedures.Get(s.Registration); ok {
-		p = m.electionOf(p)
-		if e := p.Callees().Active(); e != nil && m.ownerPeer(e.Member) != nil {
-			peer := m.ownerPeer(e.Member)
-			m.failover.forwardedSwitchovers = append(m.failover.forwardedSwitchovers, &forwardedSwitchover{m.lastRequestNumber, peer, peer.linkCount, answer})
-			m.Send(peer, &switchoverStart{Number: m.lastRequestNumber, Request: s, Procedure: &p.Key})
+	if p, ok := f.m.Table.Procedures.Get(s.Registration); ok {
+		p = f.electionOf(p)
+		if e := p.Callees().Active(); e != nil && f.m.ownerPeer(e.Member) != nil {
+			peer := f.m.ownerPeer(e.Member)
+			f.forwardedSwitchovers = append(f.forwardedSwitchovers, &forwardedSwitchover{f.m.lastRequestNumber, peer, peer.linkCount, answer})
+			f.m.Send(peer, &switchoverStart{Number: f.m.lastRequestNumber, Request: s, Procedure: &p.Key})
 			return number
 		}
 	}
-	m.startSwitchover(s, switchoverOrigin{number: number}, answer)
+	f.startSwitchover(s, switchoverOrigin{number: number}, answer)
 	return number
 }
 
 // CancelSwitchover aborts a switchover, unless the active callee has handed over already. The switchover's done callback is
 // still called.
-func (m *Machine) CancelSwitchover(number uint64) {
-	for _, r := range m.failover.forwardedSwitchovers {
+func (f *Failover) CancelSwitchover(number uint64) {
+	for _, r := range f.forwardedSwitchovers {
 		if r.number == number {
-			m.Send(r.peer, &switchoverCancel{Number: number})
+			f.m.Send(r.peer, &switchoverCancel{Number: number})
 		}
 	}
-	m.cancelSwitchover(nil, number)
-	m.EndStep()
+	f.cancelSwitchover(nil, number)
+	f.m.EndStep()
 }
 
-func (m *Machine) onSwitchoverStart(from *Peer, a *switchoverStart) {
+func (f *Failover) onSwitchoverStart(from *Peer, a *switchoverStart) {
 	if a.Procedure != nil {
-		a.Request.Registration = m.Table.IDOf(*a.Procedure)
+		a.Request.Registration = f.m.Table.IDOf(*a.Procedure)
 	}
 	origin := switchoverOrigin{peer: from, number: a.Number}
-	m.startSwitchover(a.Request, origin, func(outcome election.SwitchoverResult) {
-		m.Send(from, &switchoverAnswer{Number: a.Number, Outcome: outcome})
+	f.startSwitchover(a.Request, origin, func(outcome election.SwitchoverResult) {
+		f.m.Send(from, &switchoverAnswer{Number: a.Number, Outcome: outcome})
 	})
 }
 
-func (m *Machine) onSwitchoverAnswer(a *switchoverAnswer) {
-	f := &m.failover
+func (f *Failover) onSwitchoverAnswer(a *switchoverAnswer) {
 	if at := slices.IndexFunc(f.forwardedSwitchovers, func(r *forwardedSwitchover) bool { return r.number == a.Number }); at >= 0 {
 		f.forwardedSwitchovers[at].answer(a.Outcome)
 		f.forwardedSwitchovers = slices.Delete(f.forwardedSwitchovers, at, at+1)
 	}
 }
 
-func (m *Machine) startSwitchover(s Switchover, origin switchoverOrigin, answer func(election.SwitchoverResult)) {
-	p, ok := m.Table.Procedures.Get(s.Registration)
+func (f *Failover) startSwitchover(s Switchover, origin switchoverOrigin, answer func(election.SwitchoverResult)) {
+	p, ok := f.m.Table.Procedures.Get(s.Registration)
 	if !ok {
 		answer(failedSwitch(wamp.ErrNoSuchRegistration, "the realm has no registration %d", s.Registration))
 		return
 	}
-	m.lastRequestNumber++
-	m.failover.localSwitchovers[m.lastRequestNumber] = localSwitchover{origin: origin, answer: answer}
+	f.m.lastRequestNumber++
+	f.localSwitchovers[f.m.lastRequestNumber] = localSwitchover{origin: origin, answer: answer}
 	others := func(session wamp.ID) (keys []registry.ProcedureKey) {
-		for p := range m.ownCallees(session) {
+		for p := range f.m.ownCallees(session) {
 			keys = append(keys, p.Key)
 		}
 		return keys
 	}
-	m.election.Switch(election.Switchover{
-		Number: m.lastRequestNumber, Election: m.electionOf(p).Key, To: s.To, Timeout: s.Timeout, Force: s.Force, OtherElections: others,
+	f.election.Switch(election.Switchover{
+		Number: f.m.lastRequestNumber, Election: f.electionOf(p).Key, To: s.To, Timeout: s.Timeout, Force: s.Force, OtherElections: others,
 	})
 }
 
-func (m *Machine) cancelSwitchover(from *Peer, number uint64) {
-	for own, order := range m.failover.localSwitchovers {
+func (f *Failover) cancelSwitchover(from *Peer, number uint64) {
+	for own, order := range f.localSwitchovers {
 		if order.origin == (switchoverOrigin{peer: from, number: number}) {
-			m.election.CancelSwitchover(own)
+			f.election.CancelSwitchover(own)
 		}
 	}
 }
 
 // failLostSwitchovers fails the switchovers that were forwarded to another router over a link that has since broken.
-func (m *Machine) failLostSwitchovers() {
-	m.failover.forwardedSwitchovers = slices.DeleteFunc(m.failover.forwardedSwitchovers, func(r *forwardedSwitchover) bool {
+func (f *Failover) failLostSwitchovers() {
+	f.forwardedSwitchovers = slices.DeleteFunc(f.forwardedSwitchovers, func(r *forwardedSwitchover) bool {
 		lost := !r.peer.Linked || r.peer.linkCount != r.linkCount
 		if lost {
 			r.answer(failedSwitch(wamp.ErrUnavailable, "the link to the router of the active callee broke; the outcome of the switchover is unknown"))

@@ -8,14 +8,14 @@ import "github.com/wamp-operator/wamp-operator/router/internal/registry"
 
 // isActiveChangeUnconfirmed reports whether a change of the active callee may be only apparent, for example because this
 // router alone has lost its link to the old callee's router. The parameter next is the new active callee, or nil.
-func (m *Machine) isActiveChangeUnconfirmed(w *activeCalleeTracker, v *registry.CalleeList, next *registry.Entry) bool {
+func (f *Failover) isActiveChangeUnconfirmed(w *activeCalleeTracker, v *registry.CalleeList, next *registry.Entry) bool {
 	switch {
 	case v.Open():
 		return false
 	case !v.Held:
-		return m.Merging() || v.Find(func(e *registry.Entry) bool {
+		return f.m.Merging() || v.Find(func(e *registry.Entry) bool {
 			ahead := next == nil || e.Stamp == w.current.Stamp || (e.Stamp < next.Stamp) != (v.Invoke == registry.Last)
-			return ahead && m.lossUnconfirmed(e.Member)
+			return ahead && f.lossUnconfirmed(e.Member)
 		}) != nil
 	case next != nil: // the new callee was elected, so the change is certain
 		return false
@@ -25,26 +25,26 @@ func (m *Machine) isActiveChangeUnconfirmed(w *activeCalleeTracker, v *registry.
 	case e == nil:
 		return false
 	case !e.Member.Up.Load():
-		return m.lossUnconfirmed(e.Member)
+		return f.lossUnconfirmed(e.Member)
 	}
 	// Term 0 means that the old callee was active without being elected, so this is the procedure's first election. The
 	// callees' election states arrive in any order, so the lack of an active callee may be only apparent.
-	return w.current.Term == 0 && e.Standing().Phase != registry.HandedOver && m.Table.HasLease(m.Now)
+	return w.current.Term == 0 && e.Standing().Phase != registry.HandedOver && f.m.Table.HasLease(f.m.Now)
 }
 
 // lossUnconfirmed reports whether this router cannot reach the given router, but the other routers have not confirmed the
 // loss.
-func (m *Machine) lossUnconfirmed(who *registry.Member) bool {
+func (f *Failover) lossUnconfirmed(who *registry.Member) bool {
 	if who.Up.Load() {
 		return false
 	}
-	p := m.Peer(who.ID)
-	return p != nil && !p.Gone && (p.Linked || m.failover.members.CutOff || m.ReachedByOthers(p))
+	p := f.m.Peer(who.ID)
+	return p != nil && !p.Gone && (p.Linked || f.members.CutOff || f.m.ReachedByOthers(p))
 }
 
 // reconnectingAfterPause reports whether the active callee in v may be unreachable only because this process was just paused.
-func (m *Machine) reconnectingAfterPause(v *registry.CalleeList) bool {
-	return m.Now.Sub(m.failover.resumedAt) < goneAfterWhenIsolated && v.FindTenured(func(e *registry.Entry) bool {
-		return e.Standing().Phase.Holds() && m.lossUnconfirmed(e.Member)
+func (f *Failover) reconnectingAfterPause(v *registry.CalleeList) bool {
+	return f.m.Now.Sub(f.resumedAt) < goneAfterWhenIsolated && v.FindTenured(func(e *registry.Entry) bool {
+		return e.Standing().Phase.Holds() && f.lossUnconfirmed(e.Member)
 	}) != nil
 }

@@ -54,6 +54,6 @@ func decodeRequest(r *voteRequest) *tenure.VoteRequest {
 	return &tenure.VoteRequest{Election: r.Procedure.name, Stamp: r.Stamp, Term: r.Term}
 }
 
-func (m *Machine) onVote(from *Peer, v *vote) {
-	m.election.Receive(from.Member, &tenure.Vote{Request: *decodeRequest(&v.Request), Granted: v.Granted, Binding: v.CountsTowardMajority, Ended: v.LastEndedTerm})
+func (f *Failover) onVote(from *Peer, v *vote) {
+	f.election.Receive(from.Member, &tenure.Vote{Request: *decodeRequest(&v.Request), Granted: v.Granted, Binding: v.CountsTowardMajority, Ended: v.LastEndedTerm})
 }

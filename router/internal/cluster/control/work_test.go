@@ -37,10 +37,10 @@ func addCallee(m *Machine, session wamp.ID, uris ...string) {
 
 // workOf returns the number of callee evaluations and list changes that an input causes. Each of them may read a whole list.
 func workOf(m *Machine, input func()) int {
-	before := m.election.Evaluations + int(m.Table.ListChanges.Load())
+	before := m.Failover.election.Evaluations + int(m.Table.ListChanges.Load())
 	input()
 	m.TakeOutput()
-	return m.election.Evaluations + int(m.Table.ListChanges.Load()) - before
+	return m.Failover.election.Evaluations + int(m.Table.ListChanges.Load()) - before
 }
 
 func TestWorkOfAnInputDoesNotGrowWithTheStandbys(t *testing.T) {
@@ -81,7 +81,7 @@ func TestWorkOfATakeOverDoesNotGrowWithTheProcedures(t *testing.T) {
 		}
 		addCallee(m, 1, uris...)
 		addCallee(m, 2, uris...)
-		work := workOf(m, func() { m.Resign(1, 0) })
+		work := workOf(m, func() { m.Failover.Resign(1, 0) })
 		for _, uri := range uris {
 			p, _ := m.Table.Find(registry.ProcedureKey{Realm: "r", URI: uri})
 			e := p.Callees().Active()

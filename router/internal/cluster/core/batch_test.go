@@ -241,7 +241,7 @@ func TestStepOfASessionRunsBehindItsRequestsThatWaitForABatch(t *testing.T) {
 
 func TestOtherChangesDoNotWaitForABatch(t *testing.T) {
 	for name, change := range map[string]func(*control.Machine, registry.RecordKey){
-		"a callee is unreachable": func(m *control.Machine, k registry.RecordKey) { m.SetUnreachable(k.Session, true) },
+		"a callee is unreachable": func(m *control.Machine, k registry.RecordKey) { m.Failover.SetUnreachable(k.Session, true) },
 		"a callee unregisters":    func(m *control.Machine, k registry.RecordKey) { m.Unregister(k, func() {}) },
 		"a session ends":          func(m *control.Machine, k registry.RecordKey) { m.CloseSession(k.Session) },
 		"a session sets a testament": func(m *control.Machine, k registry.RecordKey) {

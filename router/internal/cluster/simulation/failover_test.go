@@ -14,7 +14,7 @@ func TestCallsSkipAnUnreachableOrEjectedCallee(t *testing.T) {
 	t.Parallel()
 	key := registry.RecordKey{Realm: "realm1", URI: "p", Session: 1}
 	marks := map[string]func(*control.Machine, uint32){
-		"Unreachable": func(m *control.Machine, on uint32) { m.SetUnreachable(1, on != 0) },
+		"Unreachable": func(m *control.Machine, on uint32) { m.Failover.SetUnreachable(1, on != 0) },
 		"Ejected": func(m *control.Machine, until uint32) {
 			e, _ := m.OwnRecord(key)
 			control.Eject(m, &registry.Record{Key: key, Stamp: e.Stamp}, until)
@@ -39,7 +39,7 @@ func TestCallsSkipAnUnreachableOrEjectedCallee(t *testing.T) {
 				})
 			}
 			during, after := step(a, func(m *control.Machine) { mark(m, 1) }), step(a, func(m *control.Machine) { mark(m, 0) })
-			if _, counts := b.m.ActiveChanges(key.Procedure()); during != 2 || after != afterwards || counts[cause] != 1 {
+			if _, counts := b.m.Failover.ActiveChanges(key.Procedure()); during != 2 || after != afterwards || counts[cause] != 1 {
 				t.Errorf("%s, failover %v: session %d is active during the fault and %d after it, with the changes %v; want 2 and %d, and one change with that cause", cause, failover, during, after, counts, afterwards)
 			}
 		}

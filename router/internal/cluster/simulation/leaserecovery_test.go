@@ -106,7 +106,7 @@ func TestRestartedRouterVotesAtOnceAfterSyncingWithAllPeers(t *testing.T) {
 	holder.closed = true
 	holder.leasedUntil = time.Time{}
 	s.holder.step(func(m *control.Machine) {
-		m.ReleaseLease(registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}, holder.session)
+		m.Failover.ReleaseLease(registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}, holder.session)
 	})
 	s.advance(50 * time.Millisecond)
 	s.net.crash(s.holder, false)
@@ -168,7 +168,7 @@ func TestBusyRouterRefusesALeaseRequestThatHasWaitedTooLong(t *testing.T) {
 	ask := func() {
 		request := election.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}, Session: s.services[0].session, Wait: true}
 		s.holder.step(func(m *control.Machine) {
-			m.Lease(request, func(answer election.LeaseResult) { held = append(held, answer.Held) })
+			m.Failover.Lease(request, func(answer election.LeaseResult) { held = append(held, answer.Held) })
 		})
 	}
 
@@ -195,7 +195,7 @@ func TestTimeThatALeaseRequestWasQueuedCountsAgainstTheLease(t *testing.T) {
 		request := election.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}, Session: s.services[0].session, Wait: true}
 		request.Age = age
 		s.holder.step(func(m *control.Machine) {
-			m.Lease(request, func(answer election.LeaseResult) { held = append(held, answer.Held) })
+			m.Failover.Lease(request, func(answer election.LeaseResult) { held = append(held, answer.Held) })
 		})
 		s.advance(100 * time.Millisecond)
 	}

@@ -29,7 +29,7 @@ func TestActiveInstanceKeepsItsLeaseWhileOnlyItsRouterHasPartitionPolicyMajority
 	renew := func() (answer election.LeaseResult) {
 		request := election.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeaseURI}, Session: s.services[0].session}
 		s.holder.step(func(m *control.Machine) {
-			m.Lease(request, func(l election.LeaseResult) { answer = l })
+			m.Failover.Lease(request, func(l election.LeaseResult) { answer = l })
 		})
 		s.advance(500 * time.Millisecond)
 		return answer

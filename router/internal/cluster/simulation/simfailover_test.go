@@ -198,13 +198,13 @@ func (w *simFailover) makeRandomChange() {
 		c.stepUntilDone((*control.Machine).CloseSession)
 		s.after(s.randomDuration(0, 700*time.Millisecond), func() { w.connect(c.instance) })
 	case 2:
-		n.step(func(m *control.Machine) { m.SetUnreachable(c.session, true) })
-		n.later(s.randomDuration(0, time.Second), func() { n.step(func(m *control.Machine) { m.SetUnreachable(c.session, false) }) })
+		n.step(func(m *control.Machine) { m.Failover.SetUnreachable(c.session, true) })
+		n.later(s.randomDuration(0, time.Second), func() { n.step(func(m *control.Machine) { m.Failover.SetUnreachable(c.session, false) }) })
 	default:
 		w.switchovers[n]++
 		id := namehash.RegistrationID("realm1", wamp.Exact, simStandbys[s.random.IntN(len(simStandbys))].uri)
 		n.step(func(m *control.Machine) {
-			m.StartSwitchover(control.Switchover{Registration: id}, func(election.SwitchoverResult) { w.switchovers[n]-- })
+			m.Failover.StartSwitchover(control.Switchover{Registration: id}, func(election.SwitchoverResult) { w.switchovers[n]-- })
 		})
 	}
 }

@@ -410,7 +410,7 @@ func (n *simNode) AfterStep(control.Output) {
 }
 
 func (n *simNode) checkElection() {
-	err := n.m.CheckElection()
+	err := n.m.Failover.CheckElection()
 	if err != nil {
 		n.net.fail("the election at %s: %v", n.id, err)
 	}

@@ -65,7 +65,7 @@ func (w *simFailover) keepLease(c *simService) {
 			w.leases++
 		default:
 			c.leasedUntil = time.Time{}
-			n.later(0, func() { n.step(func(m *control.Machine) { m.ReleaseLease(key, c.session) }) })
+			n.later(0, func() { n.step(func(m *control.Machine) { m.Failover.ReleaseLease(key, c.session) }) })
 		}
 		pause := 20 * time.Millisecond
 		w.net.after(pause, func() { w.keepLease(c) })
@@ -73,7 +73,7 @@ func (w *simFailover) keepLease(c *simService) {
 	n.later(w.net.randomDuration(0, 5*time.Millisecond), func() {
 		if !c.closed {
 			n.step(func(m *control.Machine) {
-				m.Lease(election.LeaseRequest{Procedure: key, Session: c.session, Wait: true}, answered)
+				m.Failover.Lease(election.LeaseRequest{Procedure: key, Session: c.session, Wait: true}, answered)
 			})
 		}
 	})

@@ -33,12 +33,12 @@ func TestIsolatedRouterDoesNotReportATakeOverThatNeverHappened(t *testing.T) {
 				}
 				m := a.m
 				p, _ := m.Table.Find(key)
-				want := m.Activation(p)
+				want := m.Failover.Activation(p)
 				check := func() {
 					t.Helper()
-					changes, _ := m.ActiveChanges(key)
-					if got := m.Activation(p); got != want || got.Session != 1 || m.Describe(p).Active != want.Stamp || len(changes) != 1 {
-						t.Errorf("active: %+v, in the state: %d, changes: %+v; want %+v", got, m.Describe(p).Active, changes, want)
+					changes, _ := m.Failover.ActiveChanges(key)
+					if got := m.Failover.Activation(p); got != want || got.Session != 1 || m.Failover.Describe(p).Active != want.Stamp || len(changes) != 1 {
+						t.Errorf("active: %+v, in the state: %d, changes: %+v; want %+v", got, m.Failover.Describe(p).Active, changes, want)
 					}
 					for _, e := range m.TakeOutput().MetaEvents {
 						if e.Kind == control.RegistrationActive {

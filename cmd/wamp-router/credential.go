@@ -15,6 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
+	"github.com/wamp-operator/wamp-operator/internal/textinput"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
@@ -175,9 +176,12 @@ func readPassword(cmd *cobra.Command) (string, error) {
 	if connection.StdinIsTerminal(cmd) {
 		return connection.Prompt(cmd, "Password: ")
 	}
-	in := bufio.NewReader(clientcmd.NewTextReader(cmd.InOrStdin()))
+	in := bufio.NewReader(textinput.NewReader(cmd.InOrStdin()))
 	line, err := clientcmd.Interruptible(cmd.Context(), func() (string, error) { return in.ReadString('\n') })
 	if err != nil && !errors.Is(err, io.EOF) {
+		return "", fmt.Errorf("reading the password: %w", err)
+	}
+	if err := textinput.Check([]byte(line)); err != nil {
 		return "", fmt.Errorf("reading the password: %w", err)
 	}
 	if line = strings.TrimRight(line, "\r\n"); line == "" {

@@ -18,6 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
 	"github.com/wamp-operator/wamp-operator/internal/dialing"
+	"github.com/wamp-operator/wamp-operator/internal/textinput"
 )
 
 // contexts is the content of contexts.yaml: named connection settings, similar to the contexts of a kubeconfig.
@@ -63,6 +64,10 @@ func loadContexts() (*contexts, error) {
 		return c, nil
 	case err != nil:
 		return nil, err
+	}
+	text, line, err := textinput.Decode(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s:%d: %w", path, line, err)
 	}
 	if err := yaml.Unmarshal(text, c); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)

@@ -113,7 +113,7 @@ func ticketFromEnv(authID string) (*Login, error) {
 	}
 	return TicketFunc(authID, func() (string, error) {
 		ticket, err := dialing.RereadFile(file)
-		return dialing.TrimJWT(authID, strings.TrimSpace(string(ticket))), err
+		return strings.TrimSpace(string(ticket)), err
 	}), nil
 }
 

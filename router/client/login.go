@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"crypto/hmac"
 	"crypto/rand"
@@ -12,7 +13,9 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
+	"github.com/wamp-operator/wamp-operator/internal/dialing"
 	"github.com/wamp-operator/wamp-operator/internal/password"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -46,23 +49,26 @@ type loginAttempt struct {
 	extra  map[string]any // HELLO.Details.authextra
 	answer func(challenge map[string]any) (signature string, extra map[string]any, err error)
 	check  func(welcome *wamp.Message) error
-	// hasOuterSpace is true if the secret begins or ends with white space.
-	hasOuterSpace bool
+	// secret is the password, for explainAbort. It is empty with the ticket method, whose signature is the secret itself.
+	secret string
 }
 
 // explainAbort returns the error for an ABORT during the log-in. signature is the one sent in AUTHENTICATE, or "" if none
-// was sent. If a denied secret begins or ends with white space, the error says so. The client cannot trim the secret,
-// because a password may really end in a space.
+// was sent. If a denied secret has bytes that an editor does not show, the error says so. The client cannot remove them,
+// because the router's copy of the secret may have them too.
 func (a *loginAttempt) explainAbort(abort *wamp.Message, signature string) error {
 	err := newError(abort)
-	padded := a.hasOuterSpace || hasOuterSpace(signature) // with the ticket method, the signature is the secret itself
-	if padded && errors.Is(err, ErrAuthenticationDenied) {
+	switch secret := cmp.Or(a.secret, signature); {
+	case !errors.Is(err, ErrAuthenticationDenied):
+	case !utf8.ValidString(secret) || strings.Contains(secret, "\x00"):
+		return fmt.Errorf("%w; the secret is not UTF-8 text", err)
+	case secret != dialing.TrimBOM(secret):
+		return fmt.Errorf("%w; the secret begins with a byte order mark", err)
+	case secret != strings.TrimSpace(secret):
 		return fmt.Errorf("%w; the secret begins or ends with white space", err)
 	}
 	return err
 }
-
-func hasOuterSpace(secret string) bool { return secret != strings.TrimSpace(secret) }
 
 // Ticket logs in with a secret that is sent as it is: use it over TLS.
 func Ticket(authID, ticket string) *Login {
@@ -123,7 +129,7 @@ func LoginFunc(read func() (*Login, error)) (*Login, error) {
 // CRA logs in with a shared secret by WAMP-CRA. If the router stores a salted key, pass the original password as secret.
 func CRA(authID, secret string) *Login {
 	return &Login{method: "wampcra", authID: authID, begin: func() loginAttempt {
-		return loginAttempt{hasOuterSpace: hasOuterSpace(secret), answer: func(extra map[string]any) (string, map[string]any, error) {
+		return loginAttempt{secret: secret, answer: func(extra map[string]any) (string, map[string]any, error) {
 			key := secret
 			if salt, ok := extra["salt"].(string); ok && salt != "" {
 				iterations, length := intOrDefault(extra["iterations"], 1000), intOrDefault(extra["keylen"], 32)
@@ -148,7 +154,7 @@ func SCRAM(authID, secret string) *Login {
 	return &Login{method: scramMethod, authID: authID, begin: func() loginAttempt {
 		nonce := rand.Text()
 		nonce = base64.StdEncoding.EncodeToString([]byte(nonce))
-		p := loginAttempt{hasOuterSpace: hasOuterSpace(secret), extra: map[string]any{"nonce": nonce, "channel_binding": nil}}
+		p := loginAttempt{secret: secret, extra: map[string]any{"nonce": nonce, "channel_binding": nil}}
 		verifier := ""
 		p.answer = func(extra map[string]any) (answer string, _ map[string]any, err error) {
 			answer, verifier, err = scram(authID, secret, nonce, extra)

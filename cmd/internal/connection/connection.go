@@ -199,10 +199,7 @@ func (t *Target) Login(ask func() (string, error)) (*client.Login, error) {
 	case "ticket":
 		// Read the file at each log-in, because Kubernetes rotates service account tokens.
 		if t.SecretFile != "" {
-			return client.TicketFunc(t.AuthID, func() (string, error) {
-				ticket, err := readToken(t.SecretFile)
-				return dialing.TrimJWT(t.AuthID, ticket), err
-			}), nil
+			return client.TicketFunc(t.AuthID, func() (string, error) { return readToken(t.SecretFile) }), nil
 		}
 		make = client.Ticket
 	case "wampcra":

@@ -9,16 +9,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"strings"
-	"sync"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/internal/dialing"
+	"github.com/wamp-operator/wamp-operator/internal/textinput"
 )
 
 func readSecret(file string) (string, error) {
@@ -27,23 +26,11 @@ func readSecret(file string) (string, error) {
 		return "", fmt.Errorf("the secret: %w", err)
 	}
 	// The file is not converted, because a router may have the same bytes as its copy of the secret.
-	if clientcmd.IsUTF16(text) {
-		warnOfUTF16(file)
-	}
 	secret := strings.TrimRight(string(text), "\r\n")
 	if secret == "" {
 		return "", fmt.Errorf("the secret: %s is empty", file)
 	}
 	return secret, nil
-}
-
-// filesInUTF16 is the set of files that warnOfUTF16 has named. A secret is read again at each log-in.
-var filesInUTF16 sync.Map
-
-func warnOfUTF16(file string) {
-	if _, named := filesInUTF16.LoadOrStore(file, true); !named {
-		slog.Warn("the secret looks like UTF-16, and is used as binary data: save it as UTF-8", "file", file)
-	}
 }
 
 // readToken reads a ticket or token from file and trims surrounding white space, as routers and the wamp-service packages
@@ -87,11 +74,14 @@ func Prompt(cmd *cobra.Command, prompt string) (string, error) {
 	return string(secret), nil
 }
 
-// FirstLine reads a secret from the first line of standard input.
+// FirstLine reads a secret from the first line of standard input. Like a secret's file, the line is not converted.
 func FirstLine(cmd *cobra.Command) (string, error) {
-	in := bufio.NewReader(clientcmd.NewTextReader(cmd.InOrStdin()))
+	in := bufio.NewReader(cmd.InOrStdin())
 	line, err := clientcmd.Interruptible(cmd.Context(), func() (string, error) { return in.ReadString('\n') })
 	if err != nil && !errors.Is(err, io.EOF) {
+		return "", fmt.Errorf("reading the secret: %w", err)
+	}
+	if err := textinput.Check([]byte(line)); err != nil {
 		return "", fmt.Errorf("reading the secret: %w", err)
 	}
 	if line = strings.TrimRight(line, "\r\n"); line == "" {

@@ -204,7 +204,7 @@ func TestBondyWarnings(t *testing.T) {
 		prefixes:                                     "at most 128",
 		wildcards:                                    "at most 128",
 	} {
-		result, _ := converted(t, `[{uri: base, is_prototype: true, groups: [{name: staff}]}, {uri: shop, prototype_uri: base, grants: [`+grants+`],
+		result, _ := converted(t, `--- [{uri: base, is_prototype: true, groups: [{name: staff}]}, {uri: shop, prototype_uri: base, grants: [`+grants+`],
  users: [{username: Clerk, password: one, groups: [staff]}], sources: [{usernames: all, authmethod: wampcra}]}]`)
 		if hints := strings.Join(result.Hints, "\n"); !strings.Contains(hints, want) {
 			t.Errorf("%q is missing in\n%s", want, hints)

@@ -80,8 +80,8 @@ func TestMistakes(t *testing.T) {
 		{[]string{"check", "-f", bad}, "bad.yaml:6: spec.relm: unknown field; did you mean realm?"},
 		{[]string{"check", "-f", tabs}, "tabs.yaml:6: this line is indented with a tab: YAML takes spaces alone"},
 		{[]string{"check", "--config", tabs}, "tabs.yaml:6: this line is indented with a tab"},
-		{[]string{"check", "-f", latin}, `latin.yaml:8: "caf\xe9" is not UTF-8, perhaps Latin-1: save the file as UTF-8`},
-		{[]string{"check", "-f", wide}, "wide.yaml:1: this is not UTF-8 text, perhaps UTF-16: save the file as UTF-8"},
+		{[]string{"check", "-f", latin}, "latin.yaml:8: this line is not UTF-8 text: save the file as UTF-8"},
+		{[]string{"check", "-f", wide}, "wide.yaml:1: this line is not UTF-8 text: save the file as UTF-8"},
 		{[]string{"dev", "-f", bad}, "bad.yaml:6: spec.relm: unknown field"},
 		{[]string{"dev", "--listen", "8080"}, "write host:port"},
 		{[]string{"dev", "--listen", "127.0.0.1:65530"}, "write a number from 0 to 65505"},
@@ -94,6 +94,7 @@ func TestMistakes(t *testing.T) {
 		{[]string{"credential", "scram"}, "scram needs the authid of one principal, for example: wamp-router credential scram alice"},
 		{[]string{"dev", "--replicas", "x"}, `invalid argument "x" for "--replicas" flag: write a whole number from 1 to 64`},
 		{[]string{"check", "--config", limits}, `router.yaml:3: limits.messageSize: "32Mi" is not valid: must be between 1Ki and 16Mi`},
+		{[]string{"check", "--config", routerFile(t, "{messagesPerSecond: 0.5}", "RouterPeers")}, `router.yaml:7: limits.messagesPerSecond: "0.5" is not a whole number`},
 		{[]string{"dev", "--log-level", "loud"}, "write debug, info, warn or error"},
 		{[]string{"dev", "--log-format", "xml"}, "write text or json"},
 	} {

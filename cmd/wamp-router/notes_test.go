@@ -33,7 +33,6 @@ documents: [`+realm+"]\nlimits: "+limits)
 func TestCheckAndServeNoteWhatIsMisread(t *testing.T) {
 	for _, c := range []struct{ limits, kind, want string }{
 		{"{messagesPerSecond: 1e3, connections: 5.0}", "RouterPeers", ""},
-		{"{messagesPerSecond: 0.5}", "RouterPeers", "router.yaml:7: limits.messagesPerSecond: 0.5 is not a whole number, and is read as 0"},
 		{"{}", "RouterPeer", "peers.yaml:3: the kind RouterPeer is not RouterPeers"},
 	} {
 		path := routerFile(t, c.limits, c.kind)

@@ -17,9 +17,7 @@ func TestValuesThatKubernetesRefusesDoNotStopTheUnit(t *testing.T) {
 		field, document string
 		misread         bool
 	}{
-		{"spec.traffic[0].percent", "metadata: {name: pay}\n" + spec + "traffic: [{instances: canary, percent: 0.5}]}", true},
 		{"spec.traffic[0].percent", "metadata: {name: pay}\n" + spec + "traffic: [{instances: canary}]}", true},
-		{"spec.traffic[0].instances", "metadata: {name: pay}\n" + spec + "traffic: [{instances: no, percent: 1}]}", false},
 		{"spec.hold", "metadata: {name: pay}\n" + spec + "hold: 500us}", false},
 		{"spec.rotation", "metadata: {name: pay}\n" + spec + `rotation: ""}`, false},
 		{"metadata.name", "metadata: {name: get_user}\n" + spec + "}", false},

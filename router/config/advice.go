@@ -5,25 +5,22 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/rules/permissions"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
-// userDocument is a decoded resource from a user's manifest, with its file and YAML node for error messages.
+// userDocument is a decoded resource from a user's manifest, with its document for error messages.
 type userDocument struct {
-	path   string
-	doc    *yaml.Node
+	doc    *document
 	object any
 }
 
 // recordUserDocument keeps a resource for the checks that run after all files are read. It skips the operator's snapshot
 // files, whose line numbers mean nothing to users.
-func (p *parser) recordUserDocument(f file, doc *yaml.Node, object any) {
+func (p *parser) recordUserDocument(f file, doc *document, object any) {
 	if !f.fromOperator {
-		p.userDocuments = append(p.userDocuments, userDocument{f.path, doc, object})
+		p.userDocuments = append(p.userDocuments, userDocument{doc, object})
 	}
 }
 
@@ -31,7 +28,7 @@ func (p *parser) recordUserDocument(f file, doc *yaml.Node, object any) {
 // expects.
 func (d *Documents) addAdvice(from userDocument) {
 	warn := func(field, format string, args ...any) {
-		d.advice = append(d.advice, fmt.Sprintf("%s:%d: %s: %s", from.path, lineOf(from.doc, field), field, fmt.Sprintf(format, args...)))
+		d.advice = append(d.advice, from.doc.problem(field, format, args...).Error())
 	}
 	pattern := func(field, match, uri string) {
 		if text := permissions.StarWarning(match, uri); text != "" {

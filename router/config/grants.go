@@ -19,7 +19,7 @@ func (p *parser) enforceGrants() {
 	for _, d := range p.userDocuments {
 		refuse := func(outcome string, err error) {
 			p.docs.Refused++
-			p.docs.Ignored = append(p.docs.Ignored, fmt.Sprintf("%s:%d: %s is %s: %v", d.path, d.doc.Line, nameOf(d.doc), outcome, err))
+			p.docs.Ignored = append(p.docs.Ignored, fmt.Sprintf("%s:%d: %s is %s: %v", d.doc.file, d.doc.Line, nameOf(d.doc.Node), outcome, err))
 		}
 		switch o := d.object.(type) {
 		case *v1alpha1.WampRealm:

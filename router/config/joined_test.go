@@ -11,6 +11,7 @@ func TestJoinedManifests(t *testing.T) {
 		return fmt.Sprintf(`{"apiVersion": "wamp-operator.io/v1alpha1", "kind": "WampRealm",
   "metadata": {"name": %q, "labels": {"a\/b": "c"}}, "spec": {"clusterRef": {"name": "c"}, "realm": %[1]q}}`, name)
 	}
+	const byteOrderMark = "\ufeff"
 	other := strings.ReplaceAll(goodRealm, "realm1", "realm2")
 	for name, content := range map[string]string{
 		"a mark after the separator":  byteOrderMark + goodRealm + "---\r\n" + byteOrderMark + other,
@@ -18,6 +19,7 @@ func TestJoinedManifests(t *testing.T) {
 		"JSON objects on their lines": object("a") + "\n\n  " + object("b") + "\n",
 		"JSON objects on one line":    object("a") + object("b"),
 		"JSON objects with marks":     byteOrderMark + object("a") + "\r\n" + byteOrderMark + object("b"),
+		"a directive":                 "%YAML 1.1\n---\n" + goodRealm + "--- # next\n" + other,
 		"JSON objects and separators": object("a") + "\n---\n" + object("b"),
 	} {
 		if docs, err := ParseDocuments("d.yaml", []byte(content)); err != nil || len(docs.Realms) != 2 {

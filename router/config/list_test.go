@@ -41,9 +41,9 @@ func TestListStandsForItsItems(t *testing.T) {
 		"{apiVersion: v1, kind: List}":                       "needs one field items",
 		"{apiVersion: v1, kind: List, items: {}}":            "needs one field items",
 		"{apiVersion: v1, kind: List, items: [1]}":           "without kind",
-		"&a {apiVersion: v1, kind: List, items: [*a]}":       "without kind",
-		"{kind: List, items: &a [{kind: List, items: *a}]}":  "needs one field items",
-		"&a {kind: List, items: [{kind: List, <<: *a}]}":     "needs one field items",
+		"&a {apiVersion: v1, kind: List, items: [*a]}":       "a value that contains it",
+		"{kind: List, items: &a [{kind: List, items: *a}]}":  "a value that contains it",
+		"&a {kind: List, items: [{kind: List, <<: *a}]}":     "a value that contains it",
 	} {
 		_, err := ParseDocuments("all.yaml", []byte(content))
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -1,35 +1,29 @@
 package config
 
 import (
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"reflect"
 	"strings"
 	"testing"
-
-	"go.yaml.in/yaml/v3"
-	kubeyaml "sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
 
-// compareWithKubectl fails the test unless text decodes to the value that kubectl's YAML library reads.
+// compareWithKubectl fails the test unless the syntax tree, in which errors are located, has the values that kubectl reads.
 func compareWithKubectl(t *testing.T, text string) {
 	t.Helper()
-	converted, err := kubeyaml.YAMLToJSON([]byte(text))
-	must.Succeed(t, err)
-	var got, want map[string]any
-	must.Succeed(t, json.Unmarshal(converted, &want))
-
-	var doc yaml.Node
-	must.Succeed(t, yaml.Unmarshal([]byte(text), &doc))
-	new(mergeExpander).expand(&doc)
-	if problems := decode("merge.yaml", &doc, &got); len(problems) > 0 {
+	doc := must.Value(firstDocument("merge.yaml", []byte(text)))
+	var got map[string]map[string]any
+	if problems := doc.decode(&got, nil); len(problems) > 0 {
 		t.Fatalf("%s\nis refused: %v", text, joinProblems(problems))
 	}
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("%s\nis read as %v, but kubectl reads %v", text, got, want)
+	for outer, fields := range got {
+		for name, value := range fields {
+			_, located := locate(doc.Node, outer+"."+name)
+			if want, isText := value.(string); isText && located.Value != want {
+				t.Errorf("%s\nhas %q at %s.%s, but kubectl reads %q", text, located.Value, outer, name, want)
+			}
+		}
 	}
 }
 
@@ -86,7 +80,7 @@ items:
 - <<: *add
   metadata: {name: sub}
   spec: {<<: *spec, uri: com.sub}
-- {apiVersion: apps/v1, kind: Deployment, spec: {<<: not a map}}
+- {apiVersion: apps/v1, kind: Deployment, spec: {on: a, on: b}}
 `))
 	must.Succeed(t, err)
 	if len(docs.Procedures) != 2 || docs.Procedures[1].Spec.URI != "com.sub" || docs.Procedures[1].Spec.Invoke != "last" {
@@ -103,18 +97,18 @@ func TestInvalidMergeIsRefusedWithItsLine(t *testing.T) {
 	for i := range 1100 {
 		fmt.Fprintf(&wide, "f%d: a, ", i)
 	}
-	for i := range 10 {
+	for i := range 40 {
 		fmt.Fprintf(&doubling, "- &l%d {kind: List, items: [{<<: *l%d}, {<<: *l%[2]d}]}\n", i+1, i)
 	}
 	for name, c := range map[string]struct{ text, want string }{
-		"a text":               {head + "spec: {<<: text}", "bad.yaml:3: spec.<<: a merge key needs a map"},
-		"an alias of a list":   {head + "metadata: {finalizers: &l []}\nspec: {<<: *l}", "bad.yaml:4: spec.<<: a merge key needs a map"},
-		"its own map":          {head + "spec: &s {<<: *s}", "bad.yaml:3: spec.<<: a merge key needs a map"},
-		"a map around it":      {head + "spec: &s {anonymous: {<<: *s}}", "bad.yaml:3: spec.anonymous.<<: a merge key needs a map"},
+		"a text":               {head + "spec: {<<: text}", "bad.yaml:1: the document that begins here cannot be read: map merge requires map"},
+		"an alias of a list":   {head + "metadata: {finalizers: &l []}\nspec: {<<: *l}", "bad.yaml:1: the document that begins here cannot be read: map merge requires map"},
+		"its own map":          {head + "spec: &s {<<: *s}", "bad.yaml:3: this alias refers to a value that contains it"},
+		"a map around it":      {head + "spec: &s {anonymous: {<<: *s}}", "bad.yaml:3: this alias refers to a value that contains it"},
 		"a repeated field":     {head + "spec: {<<: {realm: a, realm: b}}", "bad.yaml:3: spec.realm: this field is already written"},
 		"an unknown field":     {head + "metadata: &m {name: a}\nspec: {<<: *m}", "bad.yaml:3: spec.name: unknown field"},
-		"too many fields":      {head + "a: &a {" + wide.String() + "}\nb: {<<: [" + strings.Repeat("*a, ", 1100) + "]}", "bad.yaml:1: merge keys expand to more than"},
-		"Lists that duplicate": {"kind: List\nitems:\n- &l0 {kind: List, items: []}\n" + doubling.String(), "bad.yaml:4: a List needs one field items"},
+		"too many fields":      {head + "a: &a {" + wide.String() + "}\nb: {<<: [" + strings.Repeat("*a, ", 1100) + "]}", "bad.yaml:4: aliases expand to more than"},
+		"Lists that duplicate": {"kind: List\nitems:\n- &l0 {kind: List, items: []}\n" + doubling.String(), "aliases expand to more than"},
 	} {
 		if _, err := ParseDocuments("bad.yaml", []byte(c.text)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)

@@ -11,8 +11,8 @@ func TestMisreadDocumentsAndHosts(t *testing.T) {
 	const everywhere = "router.yaml:2: cluster.gossip: with a name as its host, gossip listens on all addresses"
 	for rest, want := range map[string]string{
 		"---\n# nothing\n---\n":                                    "",
-		"---\nlimits: {connections: 10}":                           "router.yaml:2: only the first YAML document",
-		"---\n---\nkind: WampRealm":                                "router.yaml:3: only the first YAML document",
+		"---\nlimits: {connections: 10}":                           "router.yaml:3: only the first YAML document",
+		"---\n---\nkind: WampRealm":                                "router.yaml:4: only the first YAML document",
 		"---\nlimits: {connections: [":                             "only the first YAML document",
 		`cluster: {gossip: ":7946"}`:                               "",
 		`cluster: {gossip: "10.0.0.1:7946"}`:                       "",

@@ -91,6 +91,5 @@ func (d *Documents) clusterSize(routers Routers) int {
 
 // statesReplicas reports whether the manifest of a WampCluster has a value for spec.replicas.
 func statesReplicas(doc *yaml.Node) bool {
-	var manifest struct{ Spec struct{ Replicas any } }
-	return doc.Decode(&manifest) == nil && manifest.Spec.Replicas != nil
+	return valueOf(valueOf(doc, "spec"), "replicas").ShortTag() != nullTag
 }

@@ -12,7 +12,6 @@ import (
 	"reflect"
 	"slices"
 
-	"go.yaml.in/yaml/v3"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -31,34 +30,26 @@ func LoadPeers(path string, unknown func(field string)) (*v1alpha1.RouterPeers, 
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return peers, nil
 	}
-	content, err := readFile(path)
+	doc, err := readConfiguration(path, v1alpha1.KindRouterPeers)
 	if err != nil {
 		return nil, err
 	}
-	var doc yaml.Node
-	if err := yaml.Unmarshal(rewriteJSONEscapes(content), &doc); err != nil {
-		return nil, syntaxProblem(path, content, err)
-	}
-	if len(doc.Content) == 0 {
-		return nil, &Problem{File: path, Message: "the file is empty: write at least kind: " + v1alpha1.KindRouterPeers}
-	}
-	root := doc.Content[0]
-	switch kind, line := topLevelField(root, "kind"); kind {
+	switch kind, line := topLevelField(doc.Node, "kind"); kind {
 	case v1alpha1.KindRouterPeers:
 	case "":
 		return nil, &Problem{File: path, Line: line, Message: "a document without kind: write kind: " + v1alpha1.KindRouterPeers}
 	default:
 		return peers, nil // an unrelated manifest that happens to have this file name
 	}
-	if version, line := topLevelField(root, "apiVersion"); version != v1alpha1.GroupVersion.String() {
+	if version, line := topLevelField(doc.Node, "apiVersion"); version != v1alpha1.GroupVersion.String() {
 		return nil, &Problem{File: path, Line: line, Path: "apiVersion",
 			Message: fmt.Sprintf("%q is not served: write apiVersion: %s", version, v1alpha1.GroupVersion)}
 	}
-	if found := decodeKnown(path, root, peers, unknown); len(found) > 0 {
+	if found := doc.decode(peers, unknown); len(found) > 0 {
 		return nil, joinProblems(found)
 	}
 	if err := validatePeers(peers); err != nil {
-		return nil, joinProblems(validationProblems(path, root, err))
+		return nil, joinProblems(validationProblems(doc, err))
 	}
 	return peers, nil
 }

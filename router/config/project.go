@@ -1,15 +1,10 @@
 package config
 
 import (
-	"bytes"
 	"context"
-	"errors"
-	"io"
 	"log/slog"
 	"path/filepath"
 	"slices"
-
-	"go.yaml.in/yaml/v3"
 )
 
 // LoadProject is like [LoadDocuments], but for development directories that also contain other tools' files, such as
@@ -40,18 +35,12 @@ func markUnrelated(files []file, paths []string) {
 
 // isUnrelated reports whether a file has valid YAML documents, none of which is a resource or another router's configuration.
 func isUnrelated(content []byte) bool {
-	stream := yaml.NewDecoder(bytes.NewReader(rewriteJSONEscapes(content)))
-	var merges mergeExpander
-	for documents := 0; ; documents++ {
-		var doc yaml.Node
-		if err := stream.Decode(&doc); err != nil {
-			return documents > 0 && errors.Is(err, io.EOF)
-		}
-		merges.expand(&doc)
-		kind, _ := topLevelField(doc.Content[0], "kind")
-		version, _ := topLevelField(doc.Content[0], "apiVersion")
-		if kind != "" || version != "" || detectOtherRouterFormat(doc.Content[0]) != "" {
+	found := false
+	for doc, problem := range documentsIn("", content) {
+		if problem != nil || valueOf(doc.Node, "kind").Value != "" || valueOf(doc.Node, "apiVersion").Value != "" || detectOtherRouterFormat(doc.Node) != "" {
 			return false
 		}
+		found = true
 	}
+	return found
 }

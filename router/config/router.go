@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"go.yaml.in/yaml/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
@@ -30,40 +29,42 @@ const (
 // LoadRouter reads a RouterConfiguration file. It fills in all defaults, and resolves relative paths against the file's
 // directory. The error joins all problems, each with file and line ([Problem]).
 func LoadRouter(path string) (*v1alpha1.RouterConfiguration, error) {
-	content, err := readFile(path)
+	doc, err := readConfiguration(path, v1alpha1.KindRouterConfiguration)
 	if err != nil {
 		return nil, err
 	}
-	var doc yaml.Node
-	if err := yaml.Unmarshal(rewriteJSONEscapes(content), &doc); err != nil {
-		return nil, syntaxProblem(path, content, err)
-	}
-	if len(doc.Content) == 0 {
-		return nil, &Problem{File: path, Message: "the file is empty: write at least kind: " + v1alpha1.KindRouterConfiguration}
-	}
-	if problem := new(aliasMeter).check(path, &doc); problem != nil {
-		return nil, problem
-	}
-	root := doc.Content[0]
-	kind, kindLine := topLevelField(root, "kind")
+	kind, kindLine := topLevelField(doc.Node, "kind")
 	if kind != v1alpha1.KindRouterConfiguration {
 		return nil, &Problem{File: path, Line: kindLine, Path: "kind",
 			Message: fmt.Sprintf("%q is not the configuration of a router: write kind: %s", kind, v1alpha1.KindRouterConfiguration)}
 	}
-	if version, line := topLevelField(root, "apiVersion"); version != v1alpha1.GroupVersion.String() {
+	if version, line := topLevelField(doc.Node, "apiVersion"); version != v1alpha1.GroupVersion.String() {
 		return nil, &Problem{File: path, Line: line, Path: "apiVersion",
 			Message: fmt.Sprintf("%q is not served: write apiVersion: %s", version, v1alpha1.GroupVersion)}
 	}
 	cfg := &v1alpha1.RouterConfiguration{}
-	if found := decode(path, root, cfg); len(found) > 0 {
+	if found := doc.decode(cfg, nil); len(found) > 0 {
 		return nil, joinProblems(found)
 	}
 	DefaultRouter(cfg)
 	resolvePaths(cfg, filepath.Dir(path))
 	if err := validateRouter(cfg); err != nil {
-		return nil, joinProblems(validationProblems(path, root, err))
+		return nil, joinProblems(validationProblems(doc, err))
 	}
 	return cfg, nil
+}
+
+// readConfiguration returns the first document of a file. kind is the kind that the error for an empty file asks for.
+func readConfiguration(path, kind string) (*document, error) {
+	content, err := readFile(path)
+	if err != nil {
+		return nil, err
+	}
+	doc, err := firstDocument(path, content)
+	if doc == nil && err == nil {
+		return nil, &Problem{File: path, Message: "the file is empty: write at least kind: " + kind}
+	}
+	return doc, err
 }
 
 // DefaultRouter fills in the defaults of a configuration that was not read from a file. It can be

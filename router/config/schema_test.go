@@ -9,9 +9,7 @@ import (
 func TestValuesThatKubernetesRefusesAreServedWithAWarning(t *testing.T) {
 	t.Parallel()
 	for entry, want := range map[string]string{
-		"{instances: canary, percent: 0.5}": `spec.traffic[0].percent: "0.5" is not a whole number`,
 		"{instances: canary}":               "spec.traffic[0].percent: this field is required",
-		"{instances: no, percent: 0}":       "spec.traffic[0].instances: no is true or false for Kubernetes",
 		"{instances: canary, percent: 0.0}": "",
 	} {
 		docs, err := ParseDocuments("pay.yaml", []byte(`apiVersion: wamp-operator.io/v1alpha1

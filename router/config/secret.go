@@ -3,6 +3,8 @@ package config
 import (
 	"encoding/base64"
 	"fmt"
+	"maps"
+	"slices"
 
 	"go.yaml.in/yaml/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,88 +16,82 @@ const (
 	secretVersion = "v1"
 )
 
-// secret is a Kubernetes Secret without its data, which secretData reads.
+// secret is a Kubernetes Secret. Data and StringData accept any value, because the problems of document.decode quote an
+// invalid one, and the content of a Secret must not be logged.
 type secret struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 	Type              string `json:"type,omitempty"`
 	Immutable         *bool  `json:"immutable,omitempty"`
+	Data              any    `json:"data,omitempty"`
+	StringData        any    `json:"stringData,omitempty"`
 }
 
-// secretData removes data and stringData from a document and returns them. It is separate from
-// decode, whose problems quote invalid values: the content of a Secret must not be logged.
-func secretData(path string, doc *yaml.Node) (rest *yaml.Node, data map[string][]byte, found []*Problem) {
-	shell := *doc
-	shell.Content = nil
-	data = map[string][]byte{}
-	if doc.Kind != yaml.MappingNode {
-		return &shell, data, nil
-	}
-	// As in Kubernetes, stringData overrides data, whichever comes first in the file.
-	for _, part := range []string{"data", "stringData"} {
-		for i := 0; i+1 < len(doc.Content); i += 2 {
-			key, value := doc.Content[i], doc.Content[i+1]
-			if key.Value == part {
-				found = append(found, secretValues(path, part, value, data)...)
-			}
-		}
-	}
-	for i := 0; i+1 < len(doc.Content); i += 2 {
-		if name := doc.Content[i].Value; name != "data" && name != "stringData" {
-			shell.Content = append(shell.Content, doc.Content[i], doc.Content[i+1])
-		}
-	}
-	return &shell, data, found
-}
+// secretParts are the fields with a Secret's values. As in Kubernetes, the second overrides the first.
+var secretParts = []string{"data", "stringData"}
 
-func secretValues(path, part string, values *yaml.Node, into map[string][]byte) (found []*Problem) {
-	for values.Kind == yaml.AliasNode {
-		values = values.Alias
-	}
-	problem := func(n *yaml.Node, at, message string) {
-		found = append(found, &Problem{File: path, Line: n.Line, Path: at, Message: message})
-	}
-	if values.Kind != yaml.MappingNode {
-		if values.Tag != "!!null" {
-			problem(values, part, "this must be a map of names and texts")
+// checkSecretSyntax returns the entries that YAML would not read as the text that is written, such as an unquoted password
+// that begins with "!".
+func checkSecretSyntax(doc *document) (found []*Problem) {
+	for _, part := range secretParts {
+		entries := valueOf(doc.Node, part)
+		if entries.Kind != yaml.MappingNode && entries.ShortTag() != nullTag {
+			found = append(found, doc.problem(part, "this must be a map of names and texts"))
 		}
-		return found
-	}
-	for i := 0; i+1 < len(values.Content); i += 2 {
-		key, value := values.Content[i], values.Content[i+1]
-		at := part + "." + key.Value
-		for value.Kind == yaml.AliasNode {
-			value = value.Alias
-		}
-		switch {
-		// Do not print the key: in a typo such as {ann:secret}, it contains the password.
-		case value.Tag == "!!null" && value.Value == "":
-			problem(key, part, fmt.Sprintf(`the entry in column %d has no value: write name: "text"`, key.Column))
-		case value.Kind != yaml.ScalarNode || value.Tag != "!!str" && value.Tag != "!!binary":
-			problem(value, at, "this must be a text: write it in quotes")
-		case part == "stringData":
-			into[key.Value] = []byte(value.Value)
-		default:
-			raw, err := base64.StdEncoding.DecodeString(value.Value)
-			if err != nil {
-				problem(value, at, "this is not base64: a text that is meant as it stands goes under stringData")
-				continue
+		for key, value := range fieldsOf(entries) {
+			switch {
+			// Do not print the key: in a typo such as {ann:secret}, it contains the password.
+			case value.Tag == nullTag && value.Value == "":
+				message := fmt.Sprintf(`the entry in column %d has no value: write name: "text"`, key.Column)
+				found = append(found, &Problem{File: doc.file, Line: key.Line, Path: part, Message: message})
+			case value.Kind != yaml.ScalarNode, value.Style&yaml.TaggedStyle != 0 && value.Tag != "!!str":
+				found = append(found, &Problem{File: doc.file, Line: key.Line, Path: part + "." + key.Value, Message: secretNeedsQuotes})
 			}
-			into[key.Value] = raw
 		}
 	}
 	return found
 }
 
-// secret decodes a Secret manifest and stores its data in p.docs.
-func (p *parser) secret(path string, doc *yaml.Node) {
-	rest, data, found := secretData(path, doc)
-	s := &secret{}
-	found = append(found, decode(path, rest, s)...)
-	if s.Name == "" && len(found) == 0 {
-		found = append(found, &Problem{File: path, Line: doc.Line, Path: "metadata.name", Message: "write a name for the Secret"})
+const secretNeedsQuotes = "this must be a text: write it in quotes"
+
+// secretData returns the values of a decoded Secret.
+func secretData(doc *document) (data map[string][]byte, found []*Problem) {
+	data = map[string][]byte{}
+	for _, part := range secretParts {
+		entries, _ := doc.object[part].(map[string]any)
+		for _, name := range slices.Sorted(maps.Keys(entries)) {
+			text, isText := entries[name].(string)
+			raw, err := base64.StdEncoding.DecodeString(text)
+			switch {
+			case len(found) > maxProblems:
+				return nil, found
+			case !isText:
+				found = append(found, doc.problem(part+"."+name, secretNeedsQuotes))
+			case part == "stringData":
+				data[name] = []byte(text)
+			case err != nil:
+				found = append(found, doc.problem(part+"."+name, "this is not base64: a text that is meant as it stands goes under stringData"))
+			default:
+				data[name] = raw
+			}
+		}
 	}
-	if len(found) > 0 {
+	return data, found
+}
+
+// secret decodes a Secret manifest and stores its data in p.docs.
+func (p *parser) secret(doc *document) {
+	if found := checkSecretSyntax(doc); len(found) > 0 {
+		p.problems = append(p.problems, found...)
+		return
+	}
+	s := &secret{}
+	found := doc.decode(s, nil)
+	if s.Name == "" && len(found) == 0 {
+		found = append(found, &Problem{File: doc.file, Line: doc.Line, Path: "metadata.name", Message: "write a name for the Secret"})
+	}
+	data, invalid := secretData(doc)
+	if found = append(found, invalid...); len(found) > 0 {
 		p.problems = append(p.problems, found...)
 		return
 	}
@@ -104,7 +100,7 @@ func (p *parser) secret(path string, doc *yaml.Node) {
 	if s.Namespace != "" {
 		what = "Secret " + name.String()
 	}
-	p.checkUnique(path, doc, what)
+	p.checkUnique(doc, what)
 	if p.docs.secrets == nil {
 		p.docs.secrets = map[types.NamespacedName]map[string][]byte{}
 	}

@@ -3,19 +3,17 @@ package config
 import (
 	"fmt"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/rules/services"
 )
 
 // service decodes and validates a WampService manifest, and adds it to p.docs.
-func (p *parser) service(f file, doc *yaml.Node) {
+func (p *parser) service(f file, doc *document) {
 	service := &v1alpha1.WampService{}
-	if !p.object(f.path, doc, service, p.unknown.recorderFor(f, doc, "service")) {
+	if !p.object(doc, service, p.unknown.recorderFor(f, doc, "service")) {
 		return
 	}
-	p.checkUnique(f.path, doc, "service "+service.ID())
+	p.checkUnique(doc, "service "+service.ID())
 	p.docs.Services = append(p.docs.Services, service)
 	p.recordUserDocument(f, doc, service)
 }
@@ -32,7 +30,7 @@ func (p *parser) checkServices() {
 		if p.deniedByRealm[d.object] {
 			continue
 		}
-		locations[d.object] = fmt.Sprintf("%s:%d", d.path, d.doc.Line)
+		locations[d.object] = fmt.Sprintf("%s:%d", d.doc.file, d.doc.Line)
 		var conflict *services.Conflict
 		switch object := d.object.(type) {
 		case *v1alpha1.WampService:
@@ -41,7 +39,7 @@ func (p *parser) checkServices() {
 			conflict = claims.AddProcedure(object)
 		}
 		if conflict != nil {
-			p.problems = append(p.problems, &Problem{File: d.path, Line: d.doc.Line, Message: fmt.Sprintf(
+			p.problems = append(p.problems, &Problem{File: d.doc.file, Line: d.doc.Line, Message: fmt.Sprintf(
 				"the %s %s at %s %s", conflict.Kind, conflict.With.GetName(), locations[conflict.With], conflict.Reason)})
 		}
 	}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 
 	"go.yaml.in/yaml/v3"
@@ -23,7 +24,7 @@ type unknownField struct {
 
 // recorderFor returns a callback that records the unknown fields of doc. It returns nil for a user's manifest, in which
 // unknown fields are errors. noun is the word for doc's kind in warnings.
-func (u *unknownFields) recorderFor(f file, doc *yaml.Node, noun string) func(path string) {
+func (u *unknownFields) recorderFor(f file, doc *document, noun string) func(path string) {
 	if !f.fromOperator {
 		return nil
 	}
@@ -33,7 +34,7 @@ func (u *unknownFields) recorderFor(f file, doc *yaml.Node, noun string) func(pa
 			if u.byPath == nil {
 				u.byPath = map[string]*unknownField{}
 			}
-			known = &unknownField{path: path, first: noun + " " + nameOf(doc)}
+			known = &unknownField{path: path, first: noun + " " + nameOf(doc.Node)}
 			u.byPath[path] = known
 			u.fields = append(u.fields, known)
 		}
@@ -59,19 +60,10 @@ func (u *unknownFields) warnings() []string {
 
 // nameOf returns a resource's namespace/name, or only its name if it has no namespace.
 func nameOf(doc *yaml.Node) string {
-	for i := 0; i+1 < len(doc.Content); i += 2 {
-		if doc.Content[i].Value != "metadata" {
-			continue
-		}
-		metadata := doc.Content[i+1]
-		if metadata.Kind == yaml.AliasNode {
-			metadata = metadata.Alias
-		}
-		name, _ := topLevelField(metadata, "name")
-		if namespace, _ := topLevelField(metadata, "namespace"); namespace != "" {
-			name = namespace + "/" + name
-		}
-		return name
+	metadata := valueOf(doc, "metadata")
+	name := cmp.Or(valueOf(metadata, "name").Value, "without a name")
+	if namespace := valueOf(metadata, "namespace").Value; namespace != "" {
+		return namespace + "/" + name
 	}
-	return "without a name"
+	return name
 }

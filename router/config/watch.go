@@ -111,8 +111,6 @@ type watcher struct {
 	lastFailed bool
 	// skipOtherToolsFiles is true if other tools' files are skipped, as in LoadProject.
 	skipOtherToolsFiles bool
-	// skippedJSON finds the *.json manifests, which are skipped with a note.
-	skippedJSON jsonInspector
 	// nonEmpty maps the path of each file that had content at the last load to its FileInfo.
 	nonEmpty map[string]os.FileInfo
 	// emptySince is the time at which a file in nonEmpty was first found truncated. It is zero while there is no such file.
@@ -173,7 +171,7 @@ func (w *watcher) load() {
 	if err != nil {
 		seen = "error " + err.Error()
 	} else {
-		skipped = w.skippedJSON.notes(w.paths, files)
+		skipped = skippedJSONNotes(w.paths, files)
 		seen = "hash " + hash(files) + strings.Join(skipped, "\n") // a new note causes a load, which logs it
 	}
 	changed := seen != w.lastRead

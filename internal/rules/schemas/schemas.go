@@ -10,13 +10,14 @@ import (
 	"sync"
 
 	"go.yaml.in/yaml/v3"
+	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 )
 
 // Schema is the part of an OpenAPI schema that the CRDs use.
 type Schema struct {
 	Type        string    `yaml:"type"`
 	IntOrString bool      `yaml:"x-kubernetes-int-or-string"`
-	Default     yaml.Node `yaml:"default"`
+	Default     jsonValue `yaml:"default"`
 	Enum        []any     `yaml:"enum"`
 	Rules       []Rule    `yaml:"x-kubernetes-validations"`
 
@@ -38,6 +39,18 @@ type Schema struct {
 	// Values is the schema of the values of a map.
 	Values        *Schema `yaml:"additionalProperties"`
 	MaxProperties *int    `yaml:"maxProperties"`
+}
+
+// jsonValue holds a value in the form that Check takes. Value is nil if there is none.
+type jsonValue struct{ Value any }
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (v *jsonValue) UnmarshalYAML(n *yaml.Node) error {
+	text, err := yaml.Marshal(n)
+	if err != nil {
+		return err
+	}
+	return utilyaml.Unmarshal(text, &v.Value)
 }
 
 type pattern struct{ *regexp.Regexp }

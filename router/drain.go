@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 const (
@@ -23,7 +23,7 @@ const (
 // clients here for many seconds after Kubernetes has removed the pod. It returns early if a listener fails.
 func (r *Router) waitDrainDelay(d time.Duration) error {
 	r.draining.Store(true)
-	r.admin.Changed(admin.ProcedureKey{})
+	r.admin.Changed(view.ProcedureKey{})
 	r.log.Info("stopping; clients are admitted until drainDelay is over", "drainDelay", d, "sessions", r.realms.Count())
 	over := time.NewTimer(d)
 	defer over.Stop()
@@ -44,7 +44,7 @@ func (r *Router) Drain(ctx context.Context) {
 	}
 	began := time.Now()
 	r.draining.Store(true)
-	r.admin.Changed(admin.ProcedureKey{})
+	r.admin.Changed(view.ProcedureKey{})
 	r.recorder.NoteDrain()
 	r.log.Info("draining", "sessions", r.realms.Count())
 	settled := time.NewTimer(drainAdmissionPeriod(ctx))

@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/metrics"
 )
 
@@ -162,30 +162,30 @@ func (r *Router) watchReadiness() {
 		if time.Since(notified) >= time.Second {
 			if why, found := r.notJoinedReason(), r.peerLookupState(); why != waiting || !reflect.DeepEqual(found, lookup) {
 				waiting, lookup, notified = why, found, time.Now()
-				r.admin.Changed(admin.ProcedureKey{})
+				r.admin.Changed(view.ProcedureKey{})
 			}
 		}
 		if now := r.realms.UnknownTokenKeys(); time.Since(notified) >= time.Second && !maps.Equal(now, unknownKeys) {
 			unknownKeys, notified = now, time.Now()
-			r.admin.Changed(admin.ProcedureKey{})
+			r.admin.Changed(view.ProcedureKey{})
 		}
 		if time.Since(notified) >= time.Second {
 			if now := r.realms.RefusedRegistrations(); !slices.Equal(now, refused) {
 				refused = now
 				notified = time.Now()
-				r.admin.Changed(admin.ProcedureKey{})
+				r.admin.Changed(view.ProcedureKey{})
 			}
 		}
 		if now := len(r.Missing()) == 0; now != ready {
 			ready = now
 			r.log.Info("readiness changed", "ready", ready, "members", r.node.Members())
-			r.admin.Changed(admin.ProcedureKey{})
+			r.admin.Changed(view.ProcedureKey{})
 		}
 		shortage = r.reportCPUShortage(shortage)
 		surplus = r.reportExcessRouters(surplus)
 		if now := r.node.Minority(); now != minority {
 			minority = now
-			r.admin.Changed(admin.ProcedureKey{})
+			r.admin.Changed(view.ProcedureKey{})
 		}
 		select {
 		case <-r.ctx.Done():
@@ -205,7 +205,7 @@ func (r *Router) reportCPUShortage(before string) string {
 	if shortage != "" {
 		r.log.Warn("CPU limit is too low: raise or remove it", "detail", shortage)
 	}
-	r.admin.Changed(admin.ProcedureKey{})
+	r.admin.Changed(view.ProcedureKey{})
 	return shortage
 }
 
@@ -229,7 +229,7 @@ func (r *Router) reportExcessRouters(before string) string {
 	if surplus != "" {
 		r.log.Warn("the routers that run do not match replicas of the WampCluster", "detail", surplus)
 	}
-	r.admin.Changed(admin.ProcedureKey{})
+	r.admin.Changed(view.ProcedureKey{})
 	return surplus
 }
 

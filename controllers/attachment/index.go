@@ -7,7 +7,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -39,7 +38,7 @@ func AddIndexes(ctx context.Context, indexer client.FieldIndexer) error {
 	}
 	return indexer.IndexField(ctx, &v1alpha1.WampProcedure{}, ProcedureIndex, func(o client.Object) []string {
 		p := o.(*v1alpha1.WampProcedure)
-		return []string{ByProcedure(p.Spec.ClusterRef.Key(p.Namespace), snapshot.ProcedureKeyOf(p))}
+		return []string{ByProcedure(p.Spec.ClusterRef.Key(p.Namespace), view.ProcedureKeyOf(p))}
 	})
 }
 

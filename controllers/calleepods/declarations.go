@@ -13,6 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/attachment"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // session identifies the session of a callee.
@@ -108,7 +109,7 @@ func (r *Reconciler) addProcedure(ctx context.Context, all *declarations, proced
 		return err
 	}
 	cluster := procedure.Spec.ClusterRef.Key(procedure.Namespace)
-	live, _ := r.Resolver.Watcher.Procedure(cluster, snapshot.ProcedureKeyOf(procedure))
+	live, _ := r.Resolver.Watcher.Procedure(cluster, view.ProcedureKeyOf(procedure))
 	entry, _ := r.Resolver.Snapshots.Entry(cluster, key)
 	active := live.Active()
 	if entry.Service != "" {

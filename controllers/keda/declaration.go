@@ -16,6 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // declaration holds the fields of a WampProcedure or WampService that the scaler uses.
@@ -99,7 +100,7 @@ func (s *Server) loadOf(d *declaration) (routerstate.Load, <-chan struct{}, erro
 	if service, isService := d.object.(*v1alpha1.WampService); isService {
 		return s.Loads.ServiceLoad(d.cluster(), service.ID())
 	}
-	return s.Loads.Load(d.cluster(), snapshot.ProcedureKeyOf(d.object.(*v1alpha1.WampProcedure)))
+	return s.Loads.Load(d.cluster(), view.ProcedureKeyOf(d.object.(*v1alpha1.WampProcedure)))
 }
 
 // admits reports whether a WampCluster allows objects of a namespace.

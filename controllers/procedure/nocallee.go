@@ -8,14 +8,13 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
-	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // latestRefusal returns the most recent registration for the observed procedure or service that any router has refused, or
 // nil.
 func latestRefusal(routers routerstate.View, o *observation) (latest *v1alpha1.RouterRefusedRegistration) {
-	key := snapshot.ProcedureKeyOf(o.procedure)
+	key := view.ProcedureKeyOf(o.procedure)
 	concerns := func(r *v1alpha1.RouterRefusedRegistration) bool {
 		if o.service != nil {
 			return r.Service == o.serviceID

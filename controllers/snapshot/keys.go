@@ -8,7 +8,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // ObjectKey names a WampRealm, a WampProcedure or a WampService.
@@ -25,9 +24,6 @@ func RealmKey(name types.NamespacedName) ObjectKey {
 func ProcedureObjectKey(name types.NamespacedName) ObjectKey {
 	return ObjectKey{Kind: v1alpha1.KindWampProcedure, NamespacedName: name}
 }
-
-// ProcedureKeyOf returns the realm, URI and match policy that p declares.
-func ProcedureKeyOf(p *v1alpha1.WampProcedure) view.ProcedureKey { return view.ProcedureKeyOf(p) }
 
 // compareAge orders objects by creationTimestamp, oldest first. Ties are broken by namespace and name, so that the order is
 // deterministic.

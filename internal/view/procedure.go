@@ -6,11 +6,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// ProcedureKey identifies a procedure within a cluster.
+// ProcedureKey identifies a procedure within a cluster. The web UI's script uses its JSON form.
 type ProcedureKey struct {
-	Realm string
-	URI   string
-	Match v1alpha1.MatchPolicy
+	Realm string               `json:"realm"`
+	Match v1alpha1.MatchPolicy `json:"match"`
+	URI   string               `json:"uri"`
 }
 
 // ProcedureKeyOf returns the key of a declared procedure.

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
 // WAMP_MAX_BACKOFF is for large fleets, whose attempts to connect would overload a gateway that is down. It makes a client
@@ -41,13 +43,6 @@ func (c *Client) connectPaced(retries *retryLog) {
 	}
 }
 
-// retryAfterError is the error of a WebSocket handshake that a server has refused.
-type retryAfterError interface {
-	error
-	// RetryAfter returns the header Retry-After of the response, or "".
-	RetryAfter() string
-}
-
 // addressHolds records which addresses have asked the client to stay away. Its zero value has no holds.
 type addressHolds struct {
 	mu sync.Mutex
@@ -62,11 +57,11 @@ type addressHold struct {
 
 // record holds the address back for about the time that err asks for, but at most for limit.
 func (h *addressHolds) record(at int, err error, limit time.Duration) {
-	refusal, ok := errors.AsType[retryAfterError](err)
+	refusal, ok := errors.AsType[*transport.RetryAfterError](err)
 	if !ok {
 		return
 	}
-	delay := spreadDelay(parseRetryAfter(refusal.RetryAfter(), limit), limit)
+	delay := spreadDelay(parseRetryAfter(refusal.RetryAfter, limit), limit)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.byAddress == nil {

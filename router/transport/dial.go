@@ -121,7 +121,7 @@ func (d *Dialer) dialWebSocket(ctx context.Context, u *url.URL, f wamp.Format) (
 	}
 	nc, br, hs, err := dialer.Dial(ctx, address)
 	if err != nil && retryAfter != "" {
-		err = &refusedHandshake{error: err, retryAfter: retryAfter}
+		err = &RetryAfterError{error: err, RetryAfter: retryAfter}
 	}
 	if err != nil && explanation != "" {
 		return nil, fmt.Errorf("WebSocket handshake: %w: %s", err, withoutHeaderValues(explanation, d.Header))

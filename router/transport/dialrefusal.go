@@ -15,16 +15,14 @@ const maxRefusalText = 512
 // text to be withheld as a possible leak. A prefix suffices, because the server may quote only the beginning of a token.
 const secretMatchLength = 8
 
-// refusedHandshake is the error of a WebSocket handshake that the server has refused with the header Retry-After.
-type refusedHandshake struct {
+// RetryAfterError is the error of a WebSocket handshake that the server has refused with the header Retry-After.
+type RetryAfterError struct {
 	error
-	retryAfter string
+	// RetryAfter is the value of that header.
+	RetryAfter string
 }
 
-func (h *refusedHandshake) Unwrap() error { return h.error }
-
-// RetryAfter returns the header's value. Package client finds this method with errors.As.
-func (h *refusedHandshake) RetryAfter() string { return h.retryAfter }
+func (h *RetryAfterError) Unwrap() error { return h.error }
 
 // readRefusal returns the explanation and the header Retry-After of an HTTP response that refuses a WebSocket handshake.
 // Each is "" if the response lacks it.

@@ -59,11 +59,11 @@ func TestProcedureIsScaledToZero(t *testing.T) {
 			Realm: "shop", URI: test.uri, Match: v1alpha1.MatchExact, ScalesToZero: test.scalesToZero,
 		}})
 		d.Note = test.note
-		h.declared[d.Key] = d
+		h.declared[d.ProcedureKey] = d
 		if test.callees > 0 {
-			h.registered[d.Key] = v1alpha1.RouterProcedureState{Callees: make([]v1alpha1.RouterCalleeState, test.callees)}
+			h.registered[d.ProcedureKey] = v1alpha1.RouterProcedureState{Callees: make([]v1alpha1.RouterCalleeState, test.callees)}
 		}
-		if got := h.procedure(d.Key).ScaledToZero; got != test.want {
+		if got := h.procedure(d.ProcedureKey).ScaledToZero; got != test.want {
 			t.Errorf("%s: ScaledToZero is %t, want %t", test.uri, got, test.want)
 		}
 	}

@@ -66,7 +66,7 @@ func (s *callStats) finish() {
 
 // procedureStats are the call statistics of a declared procedure, summed over all routers.
 type procedureStats struct {
-	Key
+	view.ProcedureKey
 	callStats
 	// Known is true if there are enough samples to compute rates. Otherwise only Running and Waiting are valid.
 	Known bool `json:"known"`
@@ -131,7 +131,7 @@ func (h *hub) registrationsToPoll(p *peer) (procedures, detailed []string) {
 }
 
 // appendIDs appends the registration id of each key to ids, in decimal, for a query to a router.
-func appendIDs(ids []string, keys []Key) []string {
+func appendIDs(ids []string, keys []view.ProcedureKey) []string {
 	for _, key := range keys {
 		match, err := wamp.ParseMatch(string(key.Match))
 		if err == nil {
@@ -143,16 +143,16 @@ func appendIDs(ids []string, keys []Key) []string {
 
 // offScreenProcedures returns the declared procedures that are not visible on s, but whose call statistics the page needs in order to
 // sort its list. It returns nil unless s.Ranked is set.
-func (h *hub) offScreenProcedures(s *visibleContent) []Key {
+func (h *hub) offScreenProcedures(s *visibleContent) []view.ProcedureKey {
 	if !s.Ranked {
 		return nil
 	}
-	visible := make(map[Key]bool, len(s.Procedures))
+	visible := make(map[view.ProcedureKey]bool, len(s.Procedures))
 	for _, key := range s.Procedures {
 		visible[key] = true
 	}
-	var keys []Key
-	add := func(key Key, service string) {
+	var keys []view.ProcedureKey
+	add := func(key view.ProcedureKey, service string) {
 		if !visible[key] && (s.Service == "" || s.Service == service) {
 			keys = append(keys, key)
 		}
@@ -209,13 +209,13 @@ func (p *peer) readStatsBatch(ctx context.Context, registrations []string, calle
 // addSamples appends the counters that the router has reported to each procedure's window of samples.
 func (p *peer) addSamples(now time.Time, all []v1alpha1.RouterProcedureFigures, callees bool) {
 	if p.statsSamples == nil {
-		p.statsSamples = map[Key]sampleWindow{}
+		p.statsSamples = map[view.ProcedureKey]sampleWindow{}
 	}
 	// Drop the procedures without a recent sample, which no page shows any more.
-	maps.DeleteFunc(p.statsSamples, func(_ Key, r sampleWindow) bool { return now.Sub(r[len(r)-1].At) > statsPeriod })
+	maps.DeleteFunc(p.statsSamples, func(_ view.ProcedureKey, r sampleWindow) bool { return now.Sub(r[len(r)-1].At) > statsPeriod })
 	for _, f := range all {
 		one := &sample{Tally: view.TallyOf(f.Outcomes), times: f.Times, callees: f.Sessions, trafficEntries: f.Traffic, hasCalleeCounters: callees}
-		key := Key{Realm: f.Realm, Match: f.Match, URI: f.URI}
+		key := view.ProcedureKey{Realm: f.Realm, Match: f.Match, URI: f.URI}
 		earlier := p.statsSamples[key]
 		if len(earlier) > 0 && earlier.Last().Calls > one.Calls {
 			earlier = nil // the router's counter was reset
@@ -226,10 +226,10 @@ func (p *peer) addSamples(now time.Time, all []v1alpha1.RouterProcedureFigures, 
 
 // statsOf returns the call statistics of the given procedures, summed over the connected routers. Procedures without data
 // are left out.
-func (h *hub) statsOf(keys []Key, callees bool) []procedureStats {
+func (h *hub) statsOf(keys []view.ProcedureKey, callees bool) []procedureStats {
 	out := []procedureStats{}
 	for _, key := range keys {
-		sum := procedureStats{Key: key, LoadUnknown: h.serviceOf(key) != ""}
+		sum := procedureStats{ProcedureKey: key, LoadUnknown: h.serviceOf(key) != ""}
 		for _, p := range h.peers {
 			if !p.connected {
 				continue

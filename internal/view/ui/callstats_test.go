@@ -5,9 +5,10 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-var orders = Key{Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.orders"}
+var orders = view.ProcedureKey{Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.orders"}
 
 // counts returns a router's call statistics, in which all calls took between 0.8 and 1 s.
 func counts(calls, errors uint64, callees ...v1alpha1.RouterCalleeFigures) []v1alpha1.RouterProcedureFigures {
@@ -23,7 +24,7 @@ func took(calls uint64) v1alpha1.RouterTimes {
 
 // The statistics cover the last statsPeriod, summed over all routers.
 func TestFiguresOfTheLastSeconds(t *testing.T) {
-	a, b := &peer{connected: true, load: map[Key]load{orders: {running: 3, waiting: 2}}}, &peer{connected: true}
+	a, b := &peer{connected: true, load: map[view.ProcedureKey]load{orders: {running: 3, waiting: 2}}}, &peer{connected: true}
 	h := &hub{peers: map[string]*peer{"a": a, "b": b}}
 	began := time.Now()
 	for i := range 20 {
@@ -31,7 +32,7 @@ func TestFiguresOfTheLastSeconds(t *testing.T) {
 		a.addSamples(at, counts(5000+uint64(i)*20, 70+uint64(i)*2), false) // 10 calls and one error a second
 		b.addSamples(at, counts(uint64(i)*2, 0), false)
 	}
-	all := h.statsOf([]Key{orders, {Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.unknown"}}, false)
+	all := h.statsOf([]view.ProcedureKey{orders, {Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.unknown"}}, false)
 	if len(all) != 1 {
 		t.Fatalf("statsOf() = %+v, want only the known procedure", all)
 	}
@@ -47,11 +48,11 @@ func TestFiguresOfTheLastSeconds(t *testing.T) {
 	b.connected = false
 	at := began.Add(20 * statsPollInterval)
 	a.addSamples(at, counts(4, 0), false)
-	if f := h.statsOf([]Key{orders}, false)[0]; f.Known {
+	if f := h.statsOf([]view.ProcedureKey{orders}, false)[0]; f.Known {
 		t.Errorf("statistics after a restart = %+v, want Known to be false", f)
 	}
 	a.addSamples(at.Add(statsPollInterval), counts(8, 2), false)
-	if f := h.statsOf([]Key{orders}, false)[0]; f.Calls != 2 || f.Errors != 1 {
+	if f := h.statsOf([]view.ProcedureKey{orders}, false)[0]; f.Calls != 2 || f.Errors != 1 {
 		t.Errorf("statistics after the second sample = %+v, want 2 calls and 1 error", f)
 	}
 
@@ -72,11 +73,11 @@ func TestFiguresOfCallees(t *testing.T) {
 	began := time.Now()
 	p.addSamples(began, counts(900, 0), false) // a sample for the list of procedures, which lacks callee statistics
 	p.addSamples(began.Add(2*time.Second), counts(1000, 0, callee(1, 1000, 10, 0)), true)
-	if f := h.statsOf([]Key{orders}, true)[0]; len(f.Callees) != 0 || f.Calls != 50 {
+	if f := h.statsOf([]view.ProcedureKey{orders}, true)[0]; len(f.Callees) != 0 || f.Calls != 50 {
 		t.Errorf("statistics after one sample of the callees = %+v, want 50 calls and no callees", f)
 	}
 	p.addSamples(began.Add(4*time.Second), counts(1100, 5, callee(1, 1080, 11, 1), callee(2, 20, 4, 0)), true)
-	f := h.statsOf([]Key{orders}, true)[0]
+	f := h.statsOf([]view.ProcedureKey{orders}, true)[0]
 	if len(f.Callees) != 2 {
 		t.Fatalf("statistics = %+v, want 2 callees", f)
 	}
@@ -87,11 +88,11 @@ func TestFiguresOfCallees(t *testing.T) {
 
 // Routers are polled only for visible procedures, and for callee statistics only if a page shows a single procedure.
 func TestOnlyTheScreenIsCounted(t *testing.T) {
-	mail := Key{Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.mail"}
+	mail := view.ProcedureKey{Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.mail"}
 	h := &hub{pages: map[string]*page{
-		"list":   {visibleContent: visibleContent{Procedures: []Key{orders, mail}}},
-		"one":    {visibleContent: visibleContent{Procedures: []Key{orders}, Callees: true}},
-		"hidden": {visibleContent: visibleContent{Hidden: true, Procedures: []Key{{Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.other"}}}},
+		"list":   {visibleContent: visibleContent{Procedures: []view.ProcedureKey{orders, mail}}},
+		"one":    {visibleContent: visibleContent{Procedures: []view.ProcedureKey{orders}, Callees: true}},
+		"hidden": {visibleContent: visibleContent{Hidden: true, Procedures: []view.ProcedureKey{{Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.other"}}}},
 	}}
 	list, single := h.registrationsToPoll(&peer{connected: true})
 	if len(list) != 1 || len(single) != 1 || list[0] == single[0] {

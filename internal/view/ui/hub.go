@@ -45,8 +45,8 @@ type hub struct {
 	peers       map[string]*peer
 	primary     *peer // the router whose procedures and services the pages show
 	// registered holds the procedures that have callees, and declared the procedures that have a WampProcedure.
-	registered map[Key]v1alpha1.RouterProcedureState
-	declared   map[Key]Declaration
+	registered map[view.ProcedureKey]v1alpha1.RouterProcedureState
+	declared   map[view.ProcedureKey]Declaration
 	// listLoaded is true once a router's full procedure list has been loaded. Later changes are recorded in the page's event
 	// log.
 	listLoaded        bool
@@ -54,7 +54,7 @@ type hub struct {
 	callees           map[string]int // maps a router's name to its number of callees
 	rotations         map[uint64]*rotation
 	reportedProblems  view.Problems // the problems of procedures and services, from all routers
-	procedureProblems map[Key]problemSummary
+	procedureProblems map[view.ProcedureKey]problemSummary
 	serviceProblems   map[string]problemSummary // maps a WampService.ID to the service's worst problem
 	config            routerConfig
 	// serviceStates caches the result of liveServices: it maps a WampService.ID to the merged state of a service with instances. A
@@ -63,7 +63,7 @@ type hub struct {
 	// queryResults maps each page's query for undeclared procedures to the router's last answer. queriedProcedures holds the
 	// procedures of all these answers.
 	queryResults      map[procedureQuery]*queryResult
-	queriedProcedures map[Key]v1alpha1.RouterProcedureState
+	queriedProcedures map[view.ProcedureKey]v1alpha1.RouterProcedureState
 	histories         map[string]*incidents.History // maps a member (one router process) to its incident history
 	mergedHistory     *historyView                  // caches the merged histories; nil after any has changed
 	journal           journal
@@ -71,9 +71,9 @@ type hub struct {
 }
 
 func newHub(source Source) *hub {
-	h := &hub{source: source, pages: map[string]*page{}, declared: map[Key]Declaration{}, histories: map[string]*incidents.History{}}
+	h := &hub{source: source, pages: map[string]*page{}, declared: map[view.ProcedureKey]Declaration{}, histories: map[string]*incidents.History{}}
 	h.queryWake = make(chan struct{}, 1)
-	h.journal = journal{calleeLeftAt: map[formerCallee]time.Time{}, lessees: map[Key]*v1alpha1.RouterCalleeState{}}
+	h.journal = journal{calleeLeftAt: map[formerCallee]time.Time{}, lessees: map[view.ProcedureKey]*v1alpha1.RouterCalleeState{}}
 	h.journal.onEvent = func(e *Event) { h.notifyPages(func(p *page) { p.queueEvent(e) }) }
 	h.reset()
 	return h
@@ -84,7 +84,7 @@ func newHub(source Source) *hub {
 func (h *hub) reset() {
 	h.primary, h.listLoaded, h.firstListLoaded = nil, false, make(chan struct{})
 	h.peers, h.callees, h.rotations = map[string]*peer{}, map[string]int{}, map[uint64]*rotation{}
-	h.registered = map[Key]v1alpha1.RouterProcedureState{}
+	h.registered = map[view.ProcedureKey]v1alpha1.RouterProcedureState{}
 	h.reportedProblems = view.Problems{}
 	h.procedureProblems = nil
 	h.serviceProblems = nil
@@ -231,10 +231,10 @@ func (h *hub) syncRouters(ctx context.Context, cluster *Cluster) {
 
 // setDeclarations replaces the declared procedures, and notifies the pages of each procedure whose declaration has changed.
 func (h *hub) setDeclarations(all []Declaration) {
-	next := make(map[Key]Declaration, len(all))
+	next := make(map[view.ProcedureKey]Declaration, len(all))
 	for _, d := range all {
-		if next[d.Key] = d; h.declared[d.Key] != d {
-			h.procedureChanged(d.Key)
+		if next[d.ProcedureKey] = d; h.declared[d.ProcedureKey] != d {
+			h.procedureChanged(d.ProcedureKey)
 		}
 	}
 	for key := range h.declared {
@@ -253,7 +253,7 @@ func (h *hub) notifyPages(mark func(*page)) {
 	}
 }
 
-func (h *hub) procedureChanged(key Key) {
+func (h *hub) procedureChanged(key view.ProcedureKey) {
 	h.notifyPages(func(p *page) { p.procedures[key] = struct{}{} })
 }
 
@@ -342,7 +342,7 @@ func (h *hub) choosePrimary() {
 			}
 		}
 		for key, state := range p.report.Procedures {
-			h.apply(keyOf(key), state)
+			h.apply(key, state)
 		}
 		wake(h.queryWake)
 		if !h.listLoaded {
@@ -370,7 +370,7 @@ func (h *hub) isolated(p *peer) bool {
 
 // isOutdated reports whether a procedure's new state (next) would bring back a callee that has already left its own router.
 // That can happen after the pages' data source switches to a router that lags behind the previous one.
-func (h *hub) isOutdated(key Key, last, next v1alpha1.RouterProcedureState) bool {
+func (h *hub) isOutdated(key view.ProcedureKey, last, next v1alpha1.RouterProcedureState) bool {
 	return slices.ContainsFunc(next.Callees, func(c v1alpha1.RouterCalleeState) bool {
 		_, ended := h.journal.calleeLeftAt[formerCallee{key, c.Stamp}]
 		return ended && !containsCallee(last.Callees, c)
@@ -379,13 +379,13 @@ func (h *hub) isOutdated(key Key, last, next v1alpha1.RouterProcedureState) bool
 
 // apply stores the state of a procedure, as reported by the router that is the pages' data source. After the initial load,
 // it also records the changes in the event log.
-func (h *hub) apply(key Key, next v1alpha1.RouterProcedureState) {
+func (h *hub) apply(key view.ProcedureKey, next v1alpha1.RouterProcedureState) {
 	h.updateProcedure(key, next, h.listLoaded)
 }
 
 // updateProcedure stores the state of a procedure and notifies the pages, unless next is unchanged or outdated. If record is
 // true, it adds the differences from the previous state to the journal as events.
-func (h *hub) updateProcedure(key Key, next v1alpha1.RouterProcedureState, record bool) {
+func (h *hub) updateProcedure(key view.ProcedureKey, next v1alpha1.RouterProcedureState, record bool) {
 	last := h.registered[key]
 	leaseWaitChanged := procedureAwaitsLease(&last) != procedureAwaitsLease(&next)
 	same := last.Invoke == next.Invoke && last.Active == next.Active && last.Service == next.Service && slices.Equal(last.Callees, next.Callees)

@@ -26,9 +26,9 @@ type Event struct {
 	// Kind is "lost" or "back" for a router, and "joined", "left" or "takeover" for a callee.
 	Kind string `json:"kind"`
 	// Procedure is the callee's procedure. It is nil if the event is about a router.
-	Procedure *Key   `json:"procedure,omitempty"`
-	Replica   string `json:"replica"`
-	Session   uint64 `json:"session,omitempty"`
+	Procedure *view.ProcedureKey `json:"procedure,omitempty"`
+	Replica   string             `json:"replica"`
+	Session   uint64             `json:"session,omitempty"`
 	// Callee is the callee that joined, left or took over.
 	Callee *v1alpha1.RouterCalleeState `json:"callee,omitempty"`
 	// Cause is the reason for a take-over, if the router reports it.
@@ -46,12 +46,12 @@ type journal struct {
 	calleeLeftAt map[formerCallee]time.Time
 	// lessees maps each procedure whose calls wait for a lease to its previous active callee, which may be nil. The take-over
 	// is recorded when the lease has ended.
-	lessees map[Key]*v1alpha1.RouterCalleeState
+	lessees map[view.ProcedureKey]*v1alpha1.RouterCalleeState
 }
 
 // formerCallee is a callee that has left a procedure.
 type formerCallee struct {
-	Key
+	view.ProcedureKey
 	stamp uint64
 }
 
@@ -67,7 +67,7 @@ func (j *journal) add(e Event) {
 }
 
 // eventsOf returns up to limit of a procedure's latest events, the newest first.
-func (j *journal) eventsOf(key Key, limit int) []Event {
+func (j *journal) eventsOf(key view.ProcedureKey, limit int) []Event {
 	out := []Event{}
 	for _, e := range slices.Backward(j.events) {
 		if e.Procedure != nil && *e.Procedure == key {
@@ -81,7 +81,7 @@ func (j *journal) eventsOf(key Key, limit int) []Event {
 
 // recordDepartures compares two lists of a procedure's callees, and records the current time for each callee of the given
 // router that is missing from the newer list.
-func (j *journal) recordDepartures(key Key, router string, before, after []v1alpha1.RouterCalleeState) {
+func (j *journal) recordDepartures(key view.ProcedureKey, router string, before, after []v1alpha1.RouterCalleeState) {
 	for _, c := range before {
 		if c.Replica == router && !containsCallee(after, c) {
 			j.calleeLeftAt[formerCallee{key, c.Stamp}] = time.Now()
@@ -96,7 +96,7 @@ func (j *journal) prune() {
 
 // record compares two states of a procedure, and adds an event to the journal for each callee that left, joined or took
 // over.
-func (h *hub) record(key Key, last, next v1alpha1.RouterProcedureState) {
+func (h *hub) record(key view.ProcedureKey, last, next v1alpha1.RouterProcedureState) {
 	for _, c := range last.Callees {
 		if !containsCallee(next.Callees, c) {
 			h.journal.add(Event{Kind: "left", Procedure: &key, Replica: c.Replica, Session: c.Session, Callee: &c})

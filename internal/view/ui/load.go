@@ -31,10 +31,10 @@ func (p *peer) applyLoadLine(ctx context.Context, line *v1alpha1.RouterLoad) {
 		return
 	}
 	if line.Complete || p.load == nil {
-		p.load = map[Key]load{}
+		p.load = map[view.ProcedureKey]load{}
 	}
 	for _, l := range line.Procedures {
-		key := Key{Realm: l.Realm, Match: l.Match, URI: l.URI}
+		key := view.ProcedureKey{Realm: l.Realm, Match: l.Match, URI: l.URI}
 		if now := (load{l.Running, l.Waiting}); now == (load{}) && l.Service == "" {
 			delete(p.load, key)
 		} else {

@@ -26,7 +26,7 @@ type page struct {
 
 	needsFullList, clusterChanged, activityChanged bool
 	servicesChanged, historyChanged, queryChanged  bool
-	procedures                                     map[Key]struct{}
+	procedures                                     map[view.ProcedureKey]struct{}
 	events                                         []*Event
 	// statsChanged is true if there are new call statistics to send. They are sent at most once per statsSendInterval.
 	statsChanged bool
@@ -39,8 +39,8 @@ type visibleContent struct {
 	Hidden bool `json:"hidden"`
 	// Registrations lists the procedures whose round-robin rotations the page shows, and Procedures the procedures whose
 	// call statistics it shows.
-	Registrations []uint64 `json:"registrations"`
-	Procedures    []Key    `json:"procedures"`
+	Registrations []uint64            `json:"registrations"`
+	Procedures    []view.ProcedureKey `json:"procedures"`
 	// Callees is true if the page also shows the call statistics of each callee.
 	Callees bool `json:"callees"`
 	// Service is the WampService.ID of the service whose detail view is open, or "".
@@ -53,7 +53,7 @@ type visibleContent struct {
 }
 
 func newPage(id string) *page {
-	p := &page{id: id, woken: make(chan struct{}, 1), ended: make(chan struct{}), procedures: map[Key]struct{}{}}
+	p := &page{id: id, woken: make(chan struct{}, 1), ended: make(chan struct{}), procedures: map[view.ProcedureKey]struct{}{}}
 	p.needsFullList, p.clusterChanged, p.activityChanged = true, true, true
 	p.servicesChanged = true
 	p.historyChanged = true
@@ -100,7 +100,7 @@ type message struct {
 
 // procedureView is a procedure as sent to a browser. If both Callees and Declared are empty, the procedure was removed.
 type procedureView struct {
-	Key
+	view.ProcedureKey
 	Invoke       v1alpha1.InvocationPolicy `json:"invoke,omitempty"`
 	Registration uint64                    `json:"registration,omitempty"`
 	Callees      []calleeView              `json:"callees,omitempty"`
@@ -204,10 +204,10 @@ func (h *hub) nextMessage(p *page) *message {
 	return m
 }
 
-func (h *hub) procedure(key Key) procedureView {
+func (h *hub) procedure(key view.ProcedureKey) procedureView {
 	state, declared := h.registered[key], h.declared[key]
 	out := procedureView{
-		Key: key, Invoke: state.Invoke, Registration: state.Registration,
+		ProcedureKey: key, Invoke: state.Invoke, Registration: state.Registration,
 		Declared: declared.Name, Rule: declared.Rule, Service: h.serviceOf(key), AwaitsLease: procedureAwaitsLease(&state),
 	}
 	if c := activeCallee(state); c != nil {

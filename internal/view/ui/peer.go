@@ -45,8 +45,8 @@ type peer struct {
 	activity         activity
 	// load maps a procedure to its numbers of running and waiting calls. Idle procedures are left out, unless they are
 	// listed in a WampService's spec.procedures.
-	load         map[Key]load
-	statsSamples map[Key]sampleWindow
+	load         map[view.ProcedureKey]load
+	statsSamples map[view.ProcedureKey]sampleWindow
 	statsWake    chan struct{} // triggers a poll of the call statistics
 	pollWake     chan struct{} // triggers a poll of the router's counters and status
 }
@@ -57,8 +57,8 @@ func (p *peer) canBePrimary() bool {
 }
 
 // streamIncludes reports whether the router's state stream currently lists the procedure key.
-func (p *peer) streamIncludes(key Key) bool {
-	_, listed := p.report.Procedures[key.toViewKey()]
+func (p *peer) streamIncludes(key view.ProcedureKey) bool {
+	_, listed := p.report.Procedures[key]
 	return listed
 }
 
@@ -134,7 +134,7 @@ func (p *peer) applyLine(ctx context.Context, line *view.State) {
 	}
 	for i := range line.Procedures {
 		key := view.KeyOf(&line.Procedures[i])
-		h.journal.recordDepartures(keyOf(key), p.Name, p.report.Procedures[key].Callees, line.Procedures[i].Callees)
+		h.journal.recordDepartures(key, p.Name, p.report.Procedures[key].Callees, line.Procedures[i].Callees)
 	}
 	members := p.members()
 	p.report.Name = p.Name
@@ -150,7 +150,7 @@ func (p *peer) applyLine(ctx context.Context, line *view.State) {
 	if p.hasFullStream && h.primary == p && !line.Complete && p.canBePrimary() && (line.Router == nil || !h.isolated(p)) {
 		for i := range line.Procedures {
 			key := view.KeyOf(&line.Procedures[i])
-			h.apply(keyOf(key), p.report.Procedures[key])
+			h.apply(key, p.report.Procedures[key])
 		}
 		return
 	}

@@ -36,7 +36,7 @@ func (h *hub) mergeProblems() {
 		}
 	}
 	h.reportedProblems = *view.MergeProblems(answers)
-	notes := map[Key]problemSummary{}
+	notes := map[view.ProcedureKey]problemSummary{}
 	serviceNotes := map[string]problemSummary{}
 	for _, problem := range h.reportedProblems.Problems {
 		found := problemSummary{problem.Summary, severityOf(problem.Reason)}
@@ -71,11 +71,11 @@ func (h *hub) mergeProblems() {
 
 // affectedProcedures returns the procedures on which the page shows problem. If calls that match a service's pattern have
 // failed, that is the pattern and the URIs of those calls, but not the pattern's other procedures.
-func affectedProcedures(problem *view.Problem) []Key {
+func affectedProcedures(problem *view.Problem) []view.ProcedureKey {
 	if !problem.IsProcedure() {
 		return nil
 	}
-	keys := []Key{{Realm: problem.Realm, Match: problem.Match, URI: problem.URI}}
+	keys := []view.ProcedureKey{{Realm: problem.Realm, Match: problem.Match, URI: problem.URI}}
 	if problem.Service == "" || problem.Calls == nil {
 		return keys
 	}
@@ -87,7 +87,7 @@ func affectedProcedures(problem *view.Problem) []Key {
 		called = problem.Calls.Missing
 	}
 	for _, uri := range called {
-		keys = append(keys, Key{Realm: problem.Realm, Match: v1alpha1.MatchExact, URI: uri})
+		keys = append(keys, view.ProcedureKey{Realm: problem.Realm, Match: v1alpha1.MatchExact, URI: uri})
 	}
 	return keys
 }
@@ -204,7 +204,7 @@ func newProblemView(p *view.Problem) problemView {
 	out.Calls = p.Reason == view.CallsFail || p.Reason == view.CallsUnserved || p.Reason == view.CallsDenied
 	// A service's URI pattern is not a registered procedure, so link its problem only to the service.
 	if p.IsProcedure() && (p.Service == "" || p.Match == v1alpha1.MatchExact) {
-		out.Procedure = &Key{Realm: p.Realm, Match: p.Match, URI: p.URI}
+		out.Procedure = &view.ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}
 	}
 	return out
 }

@@ -20,7 +20,7 @@ func hubWithFailingCalls() *hub {
 func TestFailingCallsMarkOnlyTheCalledProcedure(t *testing.T) {
 	h := hubWithFailingCalls()
 	for uri, want := range map[string]string{"orders.place": "calls fail", "orders.get": ""} {
-		key := Key{Realm: "shop", Match: v1alpha1.MatchExact, URI: uri}
+		key := view.ProcedureKey{Realm: "shop", Match: v1alpha1.MatchExact, URI: uri}
 		h.registered[key] = v1alpha1.RouterProcedureState{Service: "orders", Callees: make([]v1alpha1.RouterCalleeState, 2)}
 		if got := h.procedure(key).Note; got != want {
 			t.Errorf("%s has the note %q, want %q", uri, got, want)

@@ -167,7 +167,7 @@ func (s *Server) watch(w http.ResponseWriter, r *http.Request) {
 // procedure handles GET /procedure. It responds with a procedure's callees, including their names, and its latest events.
 func (s *Server) procedure(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
-	key := Key{Realm: query.Get("realm"), Match: v1alpha1.MatchPolicy(query.Get("match")), URI: query.Get("uri")}
+	key := view.ProcedureKey{Realm: query.Get("realm"), Match: v1alpha1.MatchPolicy(query.Get("match")), URI: query.Get("uri")}
 	path := "/v1/callees?" + url.Values{"realm": {key.Realm}, "match": {string(key.Match)}, "uri": {key.URI}}.Encode()
 	callees, err := fetchFromPrimary[v1alpha1.RouterCallees](r.Context(), s.hub, path)
 	if err != nil {

@@ -46,7 +46,7 @@ type serviceDetail struct {
 	Exclusive bool           `json:"exclusive"`
 	Instances []instanceView `json:"instances"`
 	// Entries lists the URIs and patterns in spec.procedures. Routers count calls per entry.
-	Entries      []Key                   `json:"entries"`
+	Entries      []view.ProcedureKey     `json:"entries"`
 	Missing      []string                `json:"missing,omitempty"`
 	MissingCount int                     `json:"missingCount"`
 	Traffic      []v1alpha1.TrafficShare `json:"traffic,omitempty"`
@@ -114,7 +114,7 @@ func (p *peer) readConfig(ctx context.Context) {
 }
 
 // serviceOf returns the WampService.ID of the service that a procedure belongs to, or "".
-func (h *hub) serviceOf(key Key) string {
+func (h *hub) serviceOf(key view.ProcedureKey) string {
 	if state, registered := h.registered[key]; registered || h.config.index == nil {
 		return state.Service
 	}
@@ -196,7 +196,7 @@ func (h *hub) services(detailed string) []serviceView {
 
 func (h *hub) serviceDetail(declared *v1alpha1.WampService, state *v1alpha1.RouterServiceState) *serviceDetail {
 	out := &serviceDetail{
-		Exclusive: state.Exclusive, Instances: []instanceView{}, Entries: []Key{},
+		Exclusive: state.Exclusive, Instances: []instanceView{}, Entries: []view.ProcedureKey{},
 		Missing: state.Missing, MissingCount: state.MissingCount, Traffic: declared.Spec.Traffic,
 	}
 	for i := range state.Instances {
@@ -210,7 +210,7 @@ func (h *hub) serviceDetail(declared *v1alpha1.WampService, state *v1alpha1.Rout
 	var required []string
 	for _, entry := range declared.Spec.Procedures {
 		match := cmp.Or(entry.Match, v1alpha1.MatchExact)
-		out.Entries = append(out.Entries, Key{Realm: declared.Spec.Realm, Match: match, URI: entry.URI})
+		out.Entries = append(out.Entries, view.ProcedureKey{Realm: declared.Spec.Realm, Match: match, URI: entry.URI})
 		if match == v1alpha1.MatchExact && !entry.Optional {
 			required = append(required, entry.URI)
 		}

@@ -58,14 +58,14 @@ type Problem struct {
 	// Last is the time of the latest failure, for a problem or notice that consists of failures.
 	Last time.Time `json:"last,omitzero"`
 	// Procedure is the affected procedure, or nil.
-	Procedure *Key `json:"procedure,omitempty"`
+	Procedure *view.ProcedureKey `json:"procedure,omitempty"`
 	// Service is the affected WampService, or the service of the affected procedure.
 	Service string `json:"service,omitempty"`
 }
 
 // Declaration holds the settings of a WampProcedure that the page shows.
 type Declaration struct {
-	Key
+	view.ProcedureKey
 	Invoke v1alpha1.InvocationPolicy
 	// Name is the name of the WampProcedure, as "namespace/name" if it has a namespace.
 	Name string
@@ -79,22 +79,9 @@ type Declaration struct {
 	needsNoCallee bool
 }
 
-// Key identifies a procedure.
-type Key struct {
-	Realm string               `json:"realm"`
-	Match v1alpha1.MatchPolicy `json:"match"`
-	URI   string               `json:"uri"`
-}
-
-func keyOf(key view.ProcedureKey) Key { return Key{Realm: key.Realm, Match: key.Match, URI: key.URI} }
-
-func (k Key) toViewKey() view.ProcedureKey {
-	return view.ProcedureKey{Realm: k.Realm, URI: k.URI, Match: k.Match}
-}
-
 // NewDeclaration returns the Declaration for p, whose defaults must already be set.
 func NewDeclaration(p *v1alpha1.WampProcedure) Declaration {
-	d := Declaration{Key: Key{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI}, Invoke: p.Spec.Invoke, Name: p.Name}
+	d := Declaration{ProcedureKey: view.ProcedureKey{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI}, Invoke: p.Spec.Invoke, Name: p.Name}
 	d.needsNoCallee = view.NeedsNoCallee(&p.Spec)
 	if p.Namespace != "" {
 		d.Name = p.Namespace + "/" + p.Name

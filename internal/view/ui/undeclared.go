@@ -114,7 +114,7 @@ func (h *hub) activeQueries() (*peer, map[procedureQuery]*queryResult) {
 
 // applyQueryResults replaces the hub's undeclared procedures with the procedures in contents, and notifies the pages.
 func (h *hub) applyQueryResults(contents map[procedureQuery]*queryResult) {
-	next := map[Key]v1alpha1.RouterProcedureState{}
+	next := map[view.ProcedureKey]v1alpha1.RouterProcedureState{}
 	// watched holds the procedures that both this fetch and the previous one have queried by URI. If such a procedure
 	// appears or disappears, its callees have really changed. Any other may just have entered or left the visible part of a
 	// list.
@@ -122,7 +122,7 @@ func (h *hub) applyQueryResults(contents map[procedureQuery]*queryResult) {
 	for w, content := range contents {
 		watched[w.URI] = w.URI != "" && h.queryResults[w] != nil
 		for i := range content.procedures {
-			next[keyOf(view.KeyOf(&content.procedures[i]))] = content.procedures[i]
+			next[view.KeyOf(&content.procedures[i])] = content.procedures[i]
 		}
 	}
 	for key := range h.queriedProcedures {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/netio/httpserve"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // withAccessCheck wraps serve in a check of the bearer token. Without a token, it checks the Host header too, because a
@@ -57,9 +58,9 @@ func (s *Server) serveCallStats(w http.ResponseWriter, r *http.Request) {
 
 // procedureFromQuery returns the procedure that the request's query names. If the query is invalid, it responds with status 400 and
 // returns false.
-func procedureFromQuery(w http.ResponseWriter, r *http.Request) (key ProcedureKey, ok bool) {
+func procedureFromQuery(w http.ResponseWriter, r *http.Request) (key view.ProcedureKey, ok bool) {
 	query := r.URL.Query()
-	key = ProcedureKey{Realm: query.Get("realm"), URI: query.Get("uri"), Match: v1alpha1.MatchPolicy(query.Get("match"))}
+	key = view.ProcedureKey{Realm: query.Get("realm"), URI: query.Get("uri"), Match: v1alpha1.MatchPolicy(query.Get("match"))}
 	switch key.Match {
 	case "":
 		key.Match = v1alpha1.MatchExact

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // loadInterval is the shortest time between two lines of GET /v1/load?watch=true, which streams the numbers of running and
@@ -14,7 +15,7 @@ const loadInterval = time.Second
 
 // CallHeld notifies the open streams of GET /v1/load that a call has begun to wait for a procedure without callees. It never
 // blocks, and is cheap if no stream is open.
-func (s *Server) CallHeld() { s.loadWatchers.changed(nil, ProcedureKey{}) }
+func (s *Server) CallHeld() { s.loadWatchers.changed(nil, view.ProcedureKey{}) }
 
 // load serves GET /v1/load (see v1alpha1.RouterLoad).
 func (s *Server) load(w http.ResponseWriter, r *http.Request) {
@@ -23,7 +24,7 @@ func (s *Server) load(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	stream := loadStream{source: s.cfg.Source, out: lineWriter{w: w}, lastSent: map[ProcedureKey]v1alpha1.RouterProcedureLoad{}}
+	stream := loadStream{source: s.cfg.Source, out: lineWriter{w: w}, lastSent: map[view.ProcedureKey]v1alpha1.RouterProcedureLoad{}}
 	held := s.loadWatchers.add(nil)
 	defer s.loadWatchers.remove(held)
 	stream.follow(r, held)
@@ -33,10 +34,10 @@ func (s *Server) load(w http.ResponseWriter, r *http.Request) {
 type loadStream struct {
 	source      Source
 	out         lineWriter
-	lastSent    map[ProcedureKey]v1alpha1.RouterProcedureLoad // the load last sent for each procedure
+	lastSent    map[view.ProcedureKey]v1alpha1.RouterProcedureLoad // the load last sent for each procedure
 	lastWriteAt time.Time
 	// declared is the set of procedures that were declared when the stream last checked for changes.
-	declared map[ProcedureKey]struct{}
+	declared map[view.ProcedureKey]struct{}
 }
 
 // follow streams the changes in load until the client disconnects or stops reading.
@@ -77,10 +78,10 @@ func (l *loadStream) follow(r *http.Request, held *watcher) {
 func (l *loadStream) difference() v1alpha1.RouterLoad {
 	now := l.source.Load()
 	now.Complete = l.lastWriteAt.IsZero()
-	l.declared = make(map[ProcedureKey]struct{}, len(now.Procedures))
+	l.declared = make(map[view.ProcedureKey]struct{}, len(now.Procedures))
 	changed := now.Procedures[:0]
 	for _, p := range now.Procedures {
-		key := ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}
+		key := view.ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}
 		l.declared[key] = struct{}{}
 		if last, known := l.lastSent[key]; !known || last != p {
 			changed = append(changed, p)
@@ -99,7 +100,7 @@ func (l *loadStream) difference() v1alpha1.RouterLoad {
 // was last sent to the client.
 func (l *loadStream) hasFirstWaiting(line v1alpha1.RouterLoad) bool {
 	for _, p := range line.Procedures {
-		if p.Waiting > 0 && l.lastSent[ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}].Waiting == 0 {
+		if p.Waiting > 0 && l.lastSent[view.ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}].Waiting == 0 {
 			return true
 		}
 	}
@@ -114,7 +115,7 @@ func (l *loadStream) write(line v1alpha1.RouterLoad) error {
 		return l.out.empty()
 	}
 	for _, p := range line.Procedures {
-		key := ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}
+		key := view.ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}
 		if _, ok := l.declared[key]; ok {
 			l.lastSent[key] = p
 		} else {

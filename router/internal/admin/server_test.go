@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 type source struct{ missing, notServing []string }
@@ -23,11 +24,11 @@ func (s source) State() v1alpha1.RouterReplicaState {
 func (s source) Missing() []string                                   { return s.missing }
 func (s source) NotServing() []string                                { return s.notServing }
 func (s source) Procedures(func(v1alpha1.RouterProcedureState) bool) {}
-func (s source) Procedure(key ProcedureKey) v1alpha1.RouterProcedureState {
+func (s source) Procedure(key view.ProcedureKey) v1alpha1.RouterProcedureState {
 	return v1alpha1.RouterProcedureState{Realm: key.Realm, Match: key.Match, URI: key.URI}
 }
 
-func (source) Declared(ProcedureKey) bool { return false }
+func (source) Declared(view.ProcedureKey) bool { return false }
 
 func (source) Activity([]uint64) v1alpha1.RouterActivity {
 	return v1alpha1.RouterActivity{Replica: "wamp-0"}
@@ -38,13 +39,13 @@ func (source) Realm(realm, _ string) (v1alpha1.RouterRealm, bool) {
 }
 
 func (s source) Links() v1alpha1.RouterLinks { return v1alpha1.RouterLinks{Replica: "wamp-0"} }
-func (s source) Callees(key ProcedureKey) v1alpha1.RouterCallees {
+func (s source) Callees(key view.ProcedureKey) v1alpha1.RouterCallees {
 	return v1alpha1.RouterCallees{RouterProcedureState: s.Procedure(key)}
 }
 
 func (source) Load() v1alpha1.RouterLoad { return v1alpha1.RouterLoad{Replica: "wamp-0"} }
 
-func (source) Figures(of *ProcedureKey) v1alpha1.RouterFigures {
+func (source) Figures(of *view.ProcedureKey) v1alpha1.RouterFigures {
 	out := v1alpha1.RouterFigures{Replica: "wamp-0"}
 	if of != nil {
 		out.Procedures = []v1alpha1.RouterProcedureFigures{{RouterProcedureLoad: v1alpha1.RouterProcedureLoad{Realm: of.Realm, URI: of.URI, Match: of.Match}}}
@@ -174,16 +175,16 @@ func TestProfilesAskForTheToken(t *testing.T) {
 func TestChangesCoalesce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w watchers
-		w.changed(nil, ProcedureKey{Realm: "realm1", URI: "com.example.before"})
-		one := w.add(func(ProcedureKey) bool { return true })
+		w.changed(nil, view.ProcedureKey{Realm: "realm1", URI: "com.example.before"})
+		one := w.add(func(view.ProcedureKey) bool { return true })
 		defer w.remove(one)
 		for range 1000 {
-			w.changed(nil, ProcedureKey{Realm: "realm1", URI: "com.example.a"})
-			w.changed(nil, ProcedureKey{})
+			w.changed(nil, view.ProcedureKey{Realm: "realm1", URI: "com.example.a"})
+			w.changed(nil, view.ProcedureKey{})
 		}
 		<-one.wake
 		replica, procedures := one.take()
-		if !replica || len(procedures) != 1 || procedures[ProcedureKey{Realm: "realm1", URI: "com.example.a"}].IsZero() {
+		if !replica || len(procedures) != 1 || procedures[view.ProcedureKey{Realm: "realm1", URI: "com.example.a"}].IsZero() {
 			t.Errorf("take() = %v, %v, want true and only com.example.a", replica, procedures)
 		}
 		select {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // ServiceKey identifies a WampService. ID is its WampService.ID.
@@ -18,9 +19,9 @@ type ServiceSource interface {
 	Services([]ServiceKey) []v1alpha1.RouterServiceState
 	// ServiceOf returns the service that a changed procedure belongs to, or the zero value. The bool is true if the key
 	// identifies the election of the service's active instance, and not a procedure.
-	ServiceOf(ProcedureKey) (service ServiceKey, itself bool)
+	ServiceOf(view.ProcedureKey) (service ServiceKey, itself bool)
 	// Followers returns the procedures whose active callee is determined by the service's active instance.
-	Followers(ServiceKey) []ProcedureKey
+	Followers(ServiceKey) []view.ProcedureKey
 }
 
 // serviceChange is a change of a WampService's state that has not yet been sent to a client of /v1/state.
@@ -42,7 +43,7 @@ func (s *Server) allServices() []v1alpha1.RouterServiceState {
 
 // changedServices returns the states of the services that have changed. If a service may have elected another active
 // instance, its procedures are added to the given map of changed procedures.
-func (s *Server) changedServices(changes *watcher, procedures map[ProcedureKey]time.Time) []v1alpha1.RouterServiceState {
+func (s *Server) changedServices(changes *watcher, procedures map[view.ProcedureKey]time.Time) []v1alpha1.RouterServiceState {
 	changed := changes.takeServices()
 	if len(changed) == 0 {
 		return nil
@@ -68,7 +69,7 @@ func (s *Server) changedServices(changes *watcher, procedures map[ProcedureKey]t
 
 // noteService records a change of the WampService that key belongs to. It reports whether key identifies the election of the
 // service's active instance, rather than one of its procedures.
-func (w *watcher) noteService(source ServiceSource, key ProcedureKey) (isElection bool) {
+func (w *watcher) noteService(source ServiceSource, key view.ProcedureKey) (isElection bool) {
 	if source == nil || w.wanted == nil || key.URI == "" {
 		return false
 	}

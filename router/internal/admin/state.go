@@ -47,7 +47,7 @@ func (s *Server) state(w http.ResponseWriter, r *http.Request) {
 // stateFilter selects the parts of the state that a request to /v1/state receives.
 type stateFilter struct {
 	// wanted reports whether the response includes a procedure. If it is nil, no procedure is included.
-	wanted func(ProcedureKey) bool
+	wanted func(view.ProcedureKey) bool
 	// selection is the request's filter, which allows reading only the matching procedures. It is nil if all procedures must
 	// be read.
 	selection *view.Selection
@@ -61,9 +61,9 @@ func (s *Server) stateFilterOf(procedures string, selection *view.Selection) sta
 	case procedures == "none":
 	case out.totals:
 		out.selection = selection
-		out.wanted = func(key ProcedureKey) bool {
+		out.wanted = func(key view.ProcedureKey) bool {
 			named := selection.URI != "" && key.URI == selection.URI
-			return named || lister.IsDeclared(view.ProcedureKey{Realm: key.Realm, URI: key.URI, Match: key.Match})
+			return named || lister.IsDeclared(key)
 		}
 	case procedures == "declared":
 		out.wanted = s.cfg.Source.Declared
@@ -71,7 +71,7 @@ func (s *Server) stateFilterOf(procedures string, selection *view.Selection) sta
 			out.selection = &view.Selection{}
 		}
 	default:
-		out.wanted = func(ProcedureKey) bool { return true }
+		out.wanted = func(view.ProcedureKey) bool { return true }
 	}
 	return out
 }
@@ -144,7 +144,7 @@ func (s *Server) fullState(scope stateFilter) *view.State {
 	if scope.wanted == nil {
 		return state
 	}
-	if scope.selection == nil || scope.selection.After == (view.ProcedureKey{}) {
+	if scope.selection == nil || scope.selection.After == (view.Cursor{}) {
 		state.Services = s.allServices()
 	}
 	if scope.selection != nil {
@@ -152,7 +152,7 @@ func (s *Server) fullState(scope stateFilter) *view.State {
 		return state
 	}
 	for procedure := range s.cfg.Source.Procedures {
-		if scope.wanted(ProcedureKey{Realm: procedure.Realm, Match: procedure.Match, URI: procedure.URI}) {
+		if scope.wanted(view.KeyOf(&procedure)) {
 			state.Procedures = append(state.Procedures, procedure)
 		}
 	}
@@ -165,8 +165,7 @@ func (s *Server) addSelected(state *view.State, scope stateFilter) {
 	if scope.totals {
 		state.Totals = totals
 	}
-	for _, selected := range keys {
-		key := ProcedureKey{Realm: selected.Realm, Match: selected.Match, URI: selected.URI}
+	for _, key := range keys {
 		if !scope.totals && !scope.wanted(key) {
 			continue
 		}

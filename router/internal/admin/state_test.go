@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // The state stream reports the first change at once, and merges the changes that follow within coalesceInterval into one line.
@@ -25,7 +27,7 @@ func TestStateStreamReportsTheFirstChangeAtOnce(t *testing.T) {
 			t.Fatalf("the stream begins with %+v, want one complete line", lines)
 		}
 		for _, name := range []string{"a", "b", "c"} {
-			s.Changed(ProcedureKey{Realm: "realm1", Match: "exact", URI: "com.example." + name})
+			s.Changed(view.ProcedureKey{Realm: "realm1", Match: "exact", URI: "com.example." + name})
 			synctest.Wait()
 		}
 		time.Sleep(time.Second)
@@ -43,7 +45,7 @@ func TestStateStreamReportsTheEmptyPrefix(t *testing.T) {
 		w := &streamWriter{header: http.Header{}, began: time.Now(), t: t}
 		go s.state(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/state?watch=true", nil))
 		synctest.Wait()
-		s.Changed(ProcedureKey{Realm: "realm1", Match: "prefix"})
+		s.Changed(view.ProcedureKey{Realm: "realm1", Match: "prefix"})
 		synctest.Wait()
 		if lines := w.take(); len(lines) != 2 || len(lines[1].Procedures) != 1 {
 			t.Errorf("lines = %+v, want two, the second with one procedure", lines)

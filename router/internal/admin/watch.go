@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // watchers is the set of open streams of one HTTP endpoint. Each stream keeps a set of the changes since its last line, so a
@@ -16,26 +17,19 @@ type watchers struct {
 	all   map[*watcher]struct{}
 }
 
-// ProcedureKey identifies a procedure.
-type ProcedureKey struct {
-	Realm string
-	Match v1alpha1.MatchPolicy
-	URI   string
-}
-
 type watcher struct {
-	wake   chan struct{}           // signals a change; has capacity 1
-	wanted func(ProcedureKey) bool // selects procedures; nil selects none
+	wake   chan struct{}                // signals a change; has capacity 1
+	wanted func(view.ProcedureKey) bool // selects procedures; nil selects none
 
 	mu            sync.Mutex
 	routerChanged bool
 	// procedures maps each changed procedure to the time of its first unreported change.
-	procedures map[ProcedureKey]time.Time
+	procedures map[view.ProcedureKey]time.Time
 	services   map[ServiceKey]serviceChange
 }
 
-func (w *watchers) add(wanted func(ProcedureKey) bool) *watcher {
-	added := &watcher{wake: make(chan struct{}, 1), wanted: wanted, procedures: map[ProcedureKey]time.Time{}}
+func (w *watchers) add(wanted func(view.ProcedureKey) bool) *watcher {
+	added := &watcher{wake: make(chan struct{}, 1), wanted: wanted, procedures: map[view.ProcedureKey]time.Time{}}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.all == nil {
@@ -53,7 +47,7 @@ func (w *watchers) remove(old *watcher) {
 	w.count.Add(-1)
 }
 
-func (w *watchers) changed(services ServiceSource, key ProcedureKey) {
+func (w *watchers) changed(services ServiceSource, key view.ProcedureKey) {
 	if w.count.Load() == 0 {
 		return
 	}
@@ -61,14 +55,14 @@ func (w *watchers) changed(services ServiceSource, key ProcedureKey) {
 	defer w.mu.Unlock()
 	for one := range w.all {
 		if one.noteService(services, key) {
-			one.recordChange(ProcedureKey{})
+			one.recordChange(view.ProcedureKey{})
 		} else {
 			one.recordChange(key)
 		}
 	}
 }
 
-func (w *watcher) recordChange(key ProcedureKey) {
+func (w *watcher) recordChange(key view.ProcedureKey) {
 	isProcedure := key.URI != "" || key.Match == v1alpha1.MatchPrefix
 	wanted := isProcedure && w.wanted != nil && w.wanted(key)
 	w.mu.Lock()
@@ -84,10 +78,10 @@ func (w *watcher) recordChange(key ProcedureKey) {
 }
 
 // take returns and clears the unreported changes. replica is true if the router's own state may have changed.
-func (w *watcher) take() (replica bool, procedures map[ProcedureKey]time.Time) {
+func (w *watcher) take() (replica bool, procedures map[view.ProcedureKey]time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	replica, procedures = w.routerChanged, w.procedures
-	w.routerChanged, w.procedures = false, map[ProcedureKey]time.Time{}
+	w.routerChanged, w.procedures = false, map[view.ProcedureKey]time.Time{}
 	return replica, procedures
 }

@@ -3,6 +3,7 @@ package broker
 import (
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 )
 
@@ -23,7 +24,7 @@ const (
 type retainedLosses struct{ testaments, others lossRecord }
 
 type lossRecord struct {
-	RetainedLoss
+	view.RetainedLoss
 	logged time.Time
 }
 
@@ -35,6 +36,7 @@ func (b *Broker) noteLoss(e *events.Event, cause string) {
 		l = &b.retainedLosses.testaments
 		l.Testaments = true
 	}
+	l.Realm = b.name
 	l.Events++
 	l.Last = time.Now()
 	l.Topic = truncateForLog(e.Topic)
@@ -46,10 +48,10 @@ func (b *Broker) noteLoss(e *events.Event, cause string) {
 }
 
 // RetainedLosses returns statistics on the retained events that this router has dropped for lack of room.
-func (b *Broker) RetainedLosses() []RetainedLoss {
+func (b *Broker) RetainedLosses() []view.RetainedLoss {
 	b.retained.mu.RLock()
 	defer b.retained.mu.RUnlock()
-	var all []RetainedLoss
+	var all []view.RetainedLoss
 	for _, l := range []*lossRecord{&b.retainedLosses.others, &b.retainedLosses.testaments} {
 		if l.Events > 0 {
 			all = append(all, l.RetainedLoss)

@@ -3,8 +3,8 @@ package realms
 import (
 	"sync/atomic"
 
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
@@ -124,5 +124,5 @@ func (h *handler) Leave() {
 	h.broker.Leave()
 	h.removeMoving(false)
 	h.set.leave(h)
-	h.set.Changed(admin.ProcedureKey{})
+	h.set.Changed(view.ProcedureKey{})
 }

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -32,7 +32,7 @@ func (st *Set) Join(s *session.Session, in *Realm, identity auth.Identity, id wa
 	}
 	h.allowPings()
 	h.watchExpiry()
-	st.Changed(admin.ProcedureKey{})
+	st.Changed(view.ProcedureKey{})
 	return h, nil
 }
 

@@ -11,9 +11,9 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/liveness"
 	"github.com/wamp-operator/wamp-operator/internal/rules/services"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
@@ -62,7 +62,7 @@ type Config struct {
 	DrainTimeout time.Duration
 	// Changed notifies the state stream that a procedure has changed. The zero key means that the router's own state has
 	// changed.
-	Changed func(admin.ProcedureKey)
+	Changed func(view.ProcedureKey)
 	// Calls records failed and slow calls. Jobs is called when a job requests or releases a lease, or reports on its work.
 	// OnPeerMessage receives the diagnostic messages of other routers (Node.SendNote). Each may be nil.
 	Calls         *calllog.Log

@@ -4,6 +4,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 	"github.com/wamp-operator/wamp-operator/internal/rules/services"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -20,30 +21,24 @@ type effectiveProcedure struct {
 	overridesService, isServicePattern bool
 }
 
-type procedureName struct {
-	realm string
-	match v1alpha1.MatchPolicy
-	uri   string
-}
-
 // effectiveProcedures returns the WampProcedures and the entries in spec.procedures of the WampServices, without duplicates.
 // A procedure that belongs to a service inherits the service's settings.
 func effectiveProcedures(docs *config.Documents) (all []effectiveProcedure) {
 	index := services.NewIndex(docs.Services, docs.Procedures)
-	positions := map[procedureName]int{}
+	positions := map[view.ProcedureKey]int{}
 	for _, p := range docs.Procedures {
 		service, spec := index.Lookup(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
 		if service != nil {
 			p = &v1alpha1.WampProcedure{Spec: spec}
 		}
-		positions[procedureName{p.Spec.Realm, p.Spec.Match, p.Spec.URI}] = len(all)
+		positions[view.ProcedureKey{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI}] = len(all)
 		all = append(all, effectiveProcedure{WampProcedure: p, service: service, overridesService: service != nil})
 	}
 	for _, service := range docs.Services {
 		for _, entry := range service.Spec.Procedures {
-			name := procedureName{service.Spec.Realm, entry.Match, entry.URI}
+			name := view.ProcedureKey{Realm: service.Spec.Realm, Match: entry.Match, URI: entry.URI}
 			if _, listed := positions[name]; !listed {
-				_, spec := index.Lookup(name.realm, name.match, name.uri)
+				_, spec := index.Lookup(name.Realm, name.Match, name.URI)
 				positions[name] = len(all)
 				all = append(all, effectiveProcedure{WampProcedure: &v1alpha1.WampProcedure{Spec: spec}, service: service})
 			}

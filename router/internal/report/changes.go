@@ -10,7 +10,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/internal/view/incidents"
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -198,7 +197,7 @@ func keyOf(subject view.Subject) registry.ProcedureKey {
 	if subject.Service != "" {
 		return registry.ServiceKey(subject.Realm, subject.Service)
 	}
-	return clusterKey(admin.ProcedureKey{Realm: subject.Realm, Match: subject.Match, URI: subject.URI})
+	return clusterKey(view.ProcedureKey{Realm: subject.Realm, Match: subject.Match, URI: subject.URI})
 }
 
 // calleesOf maps each of the given services and procedures to its callees. A session may be listed several times.

@@ -13,7 +13,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -81,7 +80,7 @@ func (r *Reporter) isResolved(group *view.CallGroup) bool {
 // completeGroup fills in the service of a group of failed calls and, if they were denied, the permission that they lack.
 func (r *Reporter) completeGroup(group *view.CallGroup) {
 	if declared := group.Declaration; declared != nil {
-		d := r.realms.Node.Declaration(clusterKey(admin.ProcedureKey{Realm: declared.Realm, Match: declared.Match, URI: declared.URI}))
+		d := r.realms.Node.Declaration(clusterKey(view.ProcedureKey{Realm: declared.Realm, Match: declared.Match, URI: declared.URI}))
 		if d != nil {
 			declared.Service = d.Service
 		}

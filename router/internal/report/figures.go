@@ -6,7 +6,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/realms"
@@ -16,18 +15,18 @@ import (
 
 // Figures implements admin.Source. It returns the call statistics of one procedure and its callees, or of all declared
 // procedures if the key is nil.
-func (r *Reporter) Figures(of *admin.ProcedureKey) v1alpha1.RouterFigures {
+func (r *Reporter) Figures(of *view.ProcedureKey) v1alpha1.RouterFigures {
 	out := v1alpha1.RouterFigures{Replica: r.realms.Replica}
 	load := r.Load().Procedures
 	if of != nil {
 		declared := r.realms.Node.DeclaredAs(clusterKey(*of)) // a procedure that matches a service's pattern is counted under that pattern
 		load = slices.DeleteFunc(load, func(p v1alpha1.RouterProcedureLoad) bool {
-			return clusterKey(admin.ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}) != declared
+			return clusterKey(view.ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}) != declared
 		})
 	}
 	overloads := r.overloads()
 	for _, p := range load {
-		overload := overloads[clusterKey(admin.ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI})]
+		overload := overloads[clusterKey(view.ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI})]
 		figures := v1alpha1.RouterProcedureFigures{
 			RouterProcedureLoad: p,
 			Backlog:             overload.Backlog,
@@ -75,7 +74,7 @@ func (r *Reporter) FiguresOf(registrations []uint64, callees bool) v1alpha1.Rout
 			}
 			if callees {
 				one.Traffic = trafficStats(in.Dealer, id)
-				one.Sessions = r.calleeStats(&admin.ProcedureKey{Realm: one.Realm, Match: one.Match, URI: one.URI}, id)
+				one.Sessions = r.calleeStats(&view.ProcedureKey{Realm: one.Realm, Match: one.Match, URI: one.URI}, id)
 			}
 			out.Procedures = append(out.Procedures, one)
 		}
@@ -103,7 +102,7 @@ func times(c *calllog.Durations) v1alpha1.RouterTimes {
 }
 
 // calleeStats returns the call statistics of a procedure's callees at this router.
-func (r *Reporter) calleeStats(of *admin.ProcedureKey, id wamp.ID) (all []v1alpha1.RouterCalleeFigures) {
+func (r *Reporter) calleeStats(of *view.ProcedureKey, id wamp.ID) (all []v1alpha1.RouterCalleeFigures) {
 	here := r.realms.Replica
 	for _, callee := range r.Procedure(*of).Callees {
 		if callee.Replica != here || len(all) == v1alpha1.MaxRouterCallees {
@@ -141,7 +140,7 @@ func (r *Reporter) patternMatchedStats(in *realms.Realm, id wamp.ID, callees boo
 	if declared == info.ProcedureKey {
 		return nil
 	}
-	key := admin.ProcedureKey{Realm: in.Name, Match: v1alpha1.MatchPolicy(info.Match.String()), URI: info.URI}
+	key := view.ProcedureKey{Realm: in.Name, Match: v1alpha1.MatchPolicy(info.Match.String()), URI: info.URI}
 	sum := v1alpha1.RouterProcedureFigures{
 		RouterProcedureLoad: v1alpha1.RouterProcedureLoad{Realm: key.Realm, URI: key.URI, Match: key.Match},
 		Outcomes:            map[string]uint64{},

@@ -7,7 +7,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/config"
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -45,7 +44,7 @@ func (f *ProblemFinder) hangingCallProblems(spec *v1alpha1.WampProcedureSpec, st
 		if !here {
 			continue
 		}
-		running, _ := client.Calls(in.Node.ProcedureID(clusterKey(admin.ProcedureKey{Realm: spec.Realm, Match: spec.Match, URI: spec.URI})))
+		running, _ := client.Calls(in.Node.ProcedureID(clusterKey(view.ProcedureKey{Realm: spec.Realm, Match: spec.Match, URI: spec.URI})))
 		if running > 0 {
 			instances = append(instances, callee.Name())
 			open += running

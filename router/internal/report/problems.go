@@ -207,7 +207,7 @@ func (f *ProblemFinder) calleeProblems(docs *config.Documents) (found []view.Pro
 		if service != nil {
 			continue // the service is evaluated as a whole below
 		}
-		state := f.reporter.Procedure(admin.ProcedureKey{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI})
+		state := f.reporter.Procedure(view.ProcedureKey{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI})
 		found = append(found, view.EvaluateProcedure(&p.Spec, &state)...)
 		found = append(found, f.hangingCallProblems(&p.Spec, &state)...)
 		if view.ProcedureLacksOnlyCallee(&p.Spec, &state) {

@@ -2,7 +2,7 @@ package report
 
 import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -12,19 +12,19 @@ func (r *Reporter) Procedures(yield func(v1alpha1.RouterProcedureState) bool) {
 	r.realms.Node.Procedures(func(info registry.ProcedureInfo) bool { return yield(r.procedureState(info)) })
 }
 
-func clusterKey(named admin.ProcedureKey) registry.ProcedureKey {
+func clusterKey(named view.ProcedureKey) registry.ProcedureKey {
 	match, _ := wamp.ParseMatch(string(named.Match))
 	return registry.ProcedureKey{Realm: named.Realm, Match: match, URI: named.URI}
 }
 
 // Declared implements admin.Source.
-func (r *Reporter) Declared(named admin.ProcedureKey) bool {
+func (r *Reporter) Declared(named view.ProcedureKey) bool {
 	d := r.realms.Node.Declaration(clusterKey(named))
 	return d != nil && (d.Service == "" || d.Refined)
 }
 
 // Procedure implements admin.Source.
-func (r *Reporter) Procedure(named admin.ProcedureKey) v1alpha1.RouterProcedureState {
+func (r *Reporter) Procedure(named view.ProcedureKey) v1alpha1.RouterProcedureState {
 	key := clusterKey(named)
 	info, ok := r.realms.Node.Procedure(key)
 	if !ok {
@@ -85,7 +85,7 @@ func (r *Reporter) activeChanges(key registry.ProcedureKey) (all []v1alpha1.Rout
 }
 
 // Callees implements admin.Source.
-func (r *Reporter) Callees(named admin.ProcedureKey) v1alpha1.RouterCallees {
+func (r *Reporter) Callees(named view.ProcedureKey) v1alpha1.RouterCallees {
 	out := v1alpha1.RouterCallees{RouterProcedureState: r.Procedure(named)}
 	if beyond := len(out.Callees) - v1alpha1.MaxRouterCallees; beyond > 0 {
 		out.Callees, out.Omitted = out.Callees[:v1alpha1.MaxRouterCallees], beyond

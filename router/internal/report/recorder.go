@@ -13,7 +13,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/internal/view/incidents"
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
@@ -99,7 +98,7 @@ type Recorder struct {
 type pendingChanges struct {
 	// since is the time of the first pending notification, or zero if there is none.
 	since time.Time
-	keys  map[admin.ProcedureKey]struct{}
+	keys  map[view.ProcedureKey]struct{}
 	// all is true if any service or procedure may have changed.
 	all bool
 	// peerMessages holds the messages from other routers' Recorders, and peerMessageBytes is their total size.
@@ -128,14 +127,14 @@ func NewRecorder(logger *slog.Logger) *Recorder {
 
 // Changed notifies the Recorder that a procedure has changed. An empty key means that the router's state or the cluster's
 // membership has changed. It never blocks.
-func (r *Recorder) Changed(key admin.ProcedureKey) {
+func (r *Recorder) Changed(key view.ProcedureKey) {
 	r.updatePending(func(p *pendingChanges) {
 		switch {
 		case key.Realm == "" || p.all:
 		case len(p.keys) == maxPending:
 			p.all = true
 		case p.keys == nil:
-			p.keys = map[admin.ProcedureKey]struct{}{key: {}}
+			p.keys = map[view.ProcedureKey]struct{}{key: {}}
 		default:
 			p.keys[key] = struct{}{}
 		}

@@ -12,9 +12,7 @@ func (f *ProblemFinder) retainedLosses() []view.RetainedLoss {
 	for realm := range f.reporter.realms.All {
 		for _, l := range realm.Broker.RetainedLosses() {
 			if realm.Access.Load() != nil && time.Since(l.Last) <= view.RetainedLossShownFor {
-				recent = append(recent, view.RetainedLoss{
-					Realm: realm.Name, Testaments: l.Testaments, Events: l.Events, Last: l.Last, Topic: l.Topic, Cause: l.Cause,
-				})
+				recent = append(recent, l)
 			}
 		}
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -14,7 +13,7 @@ type Lister struct{ *Reporter }
 
 // IsDeclared implements view.Lister.
 func (l Lister) IsDeclared(key view.ProcedureKey) bool {
-	return l.realms.Node.Declared(clusterKey(admin.ProcedureKey{Realm: key.Realm, Match: key.Match, URI: key.URI}))
+	return l.realms.Node.Declared(clusterKey(key))
 }
 
 // Totals implements view.Lister.
@@ -26,7 +25,7 @@ func (l Lister) Totals() *view.Totals {
 // Select implements view.Lister.
 func (l Lister) Select(selection view.Selection) ([]view.ProcedureKey, *view.Totals) {
 	var keys []view.ProcedureKey
-	if selection.After == (view.ProcedureKey{}) {
+	if selection.After == (view.Cursor{}) {
 		for key := range l.realms.Node.DeclaredKeys {
 			keys = append(keys, viewKey(key))
 		}
@@ -84,7 +83,9 @@ func (l Lister) page(selection view.Selection, totals *view.Totals) []view.Proce
 		}
 	}
 	trim()
-	totals.Next = last
+	if last != nil {
+		totals.Next = &view.Cursor{Realm: last.Realm, URI: last.URI, Match: last.Match}
+	}
 	return page
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -14,7 +15,7 @@ import (
 var _ admin.ServiceSource = (*Reporter)(nil)
 
 // ServiceOf implements admin.ServiceSource.
-func (r *Reporter) ServiceOf(named admin.ProcedureKey) (service admin.ServiceKey, itself bool) {
+func (r *Reporter) ServiceOf(named view.ProcedureKey) (service admin.ServiceKey, itself bool) {
 	key := clusterKey(named)
 	if key.IsService() {
 		return admin.ServiceKey{Realm: key.Realm, ID: key.ServiceID()}, true
@@ -35,9 +36,9 @@ func (r *Reporter) ServiceKeys() (keys []admin.ServiceKey) {
 
 // Followers implements admin.ServiceSource. It returns the procedures whose active callee is determined by the service's
 // active instance.
-func (r *Reporter) Followers(service admin.ServiceKey) (keys []admin.ProcedureKey) {
+func (r *Reporter) Followers(service admin.ServiceKey) (keys []view.ProcedureKey) {
 	for _, p := range r.realms.Node.Followers(registry.ServiceKey(service.Realm, service.ID)) {
-		keys = append(keys, admin.ProcedureKey{Realm: p.Realm, Match: v1alpha1.MatchPolicy(p.Match.String()), URI: p.URI})
+		keys = append(keys, view.ProcedureKey{Realm: p.Realm, Match: v1alpha1.MatchPolicy(p.Match.String()), URI: p.URI})
 	}
 	return keys
 }

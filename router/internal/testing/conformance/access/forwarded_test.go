@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router"
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -99,7 +99,7 @@ func TestForwardedAddressIsShownButIdentifiesNoPod(t *testing.T) {
 				t.Errorf("a search for the client's address finds the sessions %+v, want one at 203.0.113.9:0", listed)
 			}
 			// The operator finds a callee's pod by the callee's listed address, so a forwarded address must not replace it.
-			callees := r.Procedure(admin.ProcedureKey{Realm: "realm1", URI: suite.URI}).Callees
+			callees := r.Procedure(view.ProcedureKey{Realm: "realm1", URI: suite.URI}).Callees
 			if len(callees) != 1 || !strings.HasPrefix(callees[0].Address, "127.0.0.1:") {
 				t.Errorf("the callees are %+v, want one with the proxy's address", callees)
 			}

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router"
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -44,7 +44,7 @@ func newFaultyCallee(t *testing.T, dev *router.Dev, i int, invoke string) *fault
 // ejected returns the sessions that a router shows as ejected.
 func ejected(r *router.Router) map[uint64]bool {
 	out := map[uint64]bool{}
-	for _, c := range r.Procedure(admin.ProcedureKey{Realm: "realm1", URI: suite.URI}).Callees {
+	for _, c := range r.Procedure(view.ProcedureKey{Realm: "realm1", URI: suite.URI}).Callees {
 		if c.EjectedUntil != 0 {
 			out[c.Session] = true
 		}

@@ -18,7 +18,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router"
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -67,7 +66,7 @@ func awaitUnreachable(t *testing.T, dev *router.Dev, want bool) {
 	t.Helper()
 	for _, r := range dev.Routers {
 		suite.Eventually(t, "the expected reachability of the first callee", func() bool {
-			return r.Procedure(admin.ProcedureKey{Realm: "realm1", URI: suite.URI}).Callees[0].Unreachable == want
+			return r.Procedure(view.ProcedureKey{Realm: "realm1", URI: suite.URI}).Callees[0].Unreachable == want
 		})
 	}
 }

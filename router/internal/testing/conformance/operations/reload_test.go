@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -116,7 +116,7 @@ func TestDeclaredProcedure(t *testing.T) {
 	if _, err := c.Register(suite.URI, map[string]any{"invoke": "first"}, func(m *wamptest.Message) { c.Yield(m) }); err != nil {
 		t.Errorf("REGISTER under Override: unexpected error: %v", err)
 	}
-	if invoke := s.Router.Procedure(admin.ProcedureKey{Realm: "realm1", URI: suite.URI}).Invoke; invoke != "last" {
+	if invoke := s.Router.Procedure(view.ProcedureKey{Realm: "realm1", URI: suite.URI}).Invoke; invoke != "last" {
 		t.Errorf("invoke %s, want the declared last", invoke)
 	}
 }

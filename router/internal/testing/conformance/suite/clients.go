@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router"
-	"github.com/wamp-operator/wamp-operator/router/internal/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -83,7 +83,7 @@ func Who(t testing.TB, caller *wamptest.Client) string {
 // Listed returns the session IDs of the callees of URI that a replica knows.
 func Listed(r *router.Router) []uint64 {
 	var sessions []uint64
-	for _, c := range r.Procedure(admin.ProcedureKey{Realm: "realm1", URI: URI}).Callees {
+	for _, c := range r.Procedure(view.ProcedureKey{Realm: "realm1", URI: URI}).Callees {
 		sessions = append(sessions, c.Session)
 	}
 	return sessions

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/admin"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/report"
 )
 
@@ -94,7 +94,7 @@ func (r *Router) watchProblems() {
 
 // nameConflict returns a message if this router is linked with another one of the same name, and "" otherwise.
 func (r *Router) nameConflict() string {
-	namesake := func(l cluster.LinkInfo) bool { return l.Up && l.Replica == r.replica() }
+	namesake := func(l v1alpha1.RouterLinkState) bool { return l.Up && l.Replica == r.replica() }
 	if !slices.ContainsFunc(r.node.Links(), namesake) {
 		return ""
 	}

@@ -57,6 +57,11 @@ func (source) FiguresOf([]uint64, bool) v1alpha1.RouterFigures {
 	return v1alpha1.RouterFigures{Replica: "wamp-0"}
 }
 
+func (source) ServiceKeys() []ServiceKey                           { return nil }
+func (source) Services([]ServiceKey) []v1alpha1.RouterServiceState { return nil }
+func (source) ServiceOf(view.ProcedureKey) (ServiceKey, bool)      { return ServiceKey{}, false }
+func (source) Followers(ServiceKey) []view.ProcedureKey            { return nil }
+
 func server(s source, token func() (string, error)) *Server {
 	return New(Config{Source: s, Gatherer: prometheus.NewRegistry(), Token: token, Logger: slog.New(slog.DiscardHandler)})
 }
@@ -175,12 +180,12 @@ func TestProfilesAskForTheToken(t *testing.T) {
 func TestChangesCoalesce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w watchers
-		w.changed(nil, view.ProcedureKey{Realm: "realm1", URI: "com.example.before"})
+		w.changed(source{}, view.ProcedureKey{Realm: "realm1", URI: "com.example.before"})
 		one := w.add(func(view.ProcedureKey) bool { return true })
 		defer w.remove(one)
 		for range 1000 {
-			w.changed(nil, view.ProcedureKey{Realm: "realm1", URI: "com.example.a"})
-			w.changed(nil, view.ProcedureKey{})
+			w.changed(source{}, view.ProcedureKey{Realm: "realm1", URI: "com.example.a"})
+			w.changed(source{}, view.ProcedureKey{})
 		}
 		<-one.wake
 		replica, procedures := one.take()

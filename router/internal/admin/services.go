@@ -11,19 +11,6 @@ import (
 // ServiceKey identifies a WampService. ID is its WampService.ID.
 type ServiceKey struct{ Realm, ID string }
 
-// ServiceSource describes the WampServices for the state stream.
-type ServiceSource interface {
-	// ServiceKeys returns the declared services.
-	ServiceKeys() []ServiceKey
-	// Services returns the state of each given service, in the order of the keys.
-	Services([]ServiceKey) []v1alpha1.RouterServiceState
-	// ServiceOf returns the service that a changed procedure belongs to, or the zero value. The bool is true if the key
-	// identifies the election of the service's active instance, and not a procedure.
-	ServiceOf(view.ProcedureKey) (service ServiceKey, itself bool)
-	// Followers returns the procedures whose active callee is determined by the service's active instance.
-	Followers(ServiceKey) []view.ProcedureKey
-}
-
 // serviceChange is a change of a WampService's state that has not yet been sent to a client of /v1/state.
 type serviceChange struct {
 	since time.Time
@@ -34,10 +21,7 @@ type serviceChange struct {
 
 // allServices returns the states of the services that have instances.
 func (s *Server) allServices() []v1alpha1.RouterServiceState {
-	source := s.cfg.Services
-	if source == nil {
-		return nil
-	}
+	source := s.cfg.Source
 	return slices.DeleteFunc(source.Services(source.ServiceKeys()), func(state v1alpha1.RouterServiceState) bool { return len(state.Instances) == 0 })
 }
 
@@ -54,13 +38,13 @@ func (s *Server) changedServices(changes *watcher, procedures map[view.Procedure
 		if !change.electionChanged {
 			continue
 		}
-		for _, follower := range s.cfg.Services.Followers(key) {
+		for _, follower := range s.cfg.Source.Followers(key) {
 			if _, noted := procedures[follower]; !noted && changes.wanted(follower) {
 				procedures[follower] = change.since
 			}
 		}
 	}
-	states := s.cfg.Services.Services(keys)
+	states := s.cfg.Source.Services(keys)
 	for i, key := range keys {
 		states[i].ChangedAgo = time.Since(changed[key].since).Microseconds()
 	}
@@ -69,8 +53,8 @@ func (s *Server) changedServices(changes *watcher, procedures map[view.Procedure
 
 // noteService records a change of the WampService that key belongs to. It reports whether key identifies the election of the
 // service's active instance, rather than one of its procedures.
-func (w *watcher) noteService(source ServiceSource, key view.ProcedureKey) (isElection bool) {
-	if source == nil || w.wanted == nil || key.URI == "" {
+func (w *watcher) noteService(source Source, key view.ProcedureKey) (isElection bool) {
+	if w.wanted == nil || key.URI == "" {
 		return false
 	}
 	service, isElection := source.ServiceOf(key)

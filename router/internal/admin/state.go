@@ -55,21 +55,18 @@ type stateFilter struct {
 }
 
 func (s *Server) stateFilterOf(procedures string, selection *view.Selection) stateFilter {
-	lister := s.cfg.Lister
-	out := stateFilter{totals: selection != nil && lister != nil}
+	out := stateFilter{totals: selection != nil}
 	switch {
 	case procedures == "none":
 	case out.totals:
 		out.selection = selection
 		out.wanted = func(key view.ProcedureKey) bool {
 			named := selection.URI != "" && key.URI == selection.URI
-			return named || lister.IsDeclared(key)
+			return named || s.cfg.Lister.IsDeclared(key)
 		}
 	case procedures == "declared":
 		out.wanted = s.cfg.Source.Declared
-		if lister != nil {
-			out.selection = &view.Selection{}
-		}
+		out.selection = &view.Selection{}
 	default:
 		out.wanted = func(view.ProcedureKey) bool { return true }
 	}

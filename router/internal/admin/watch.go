@@ -47,7 +47,7 @@ func (w *watchers) remove(old *watcher) {
 	w.count.Add(-1)
 }
 
-func (w *watchers) changed(services ServiceSource, key view.ProcedureKey) {
+func (w *watchers) changed(services Source, key view.ProcedureKey) {
 	if w.count.Load() == 0 {
 		return
 	}

@@ -5,7 +5,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -111,38 +113,27 @@ func yieldCalleeCounts(batch []*registry.Procedure, yield func(realm string, cal
 	return true
 }
 
-// LinkInfo describes the link to another replica.
-type LinkInfo struct {
-	Replica string
-	Member  member.ID
-	// Address is where the replica accepts connections from other routers. It is empty if gossip does not know the replica.
-	Address string
-	// Up is true if calls can be sent on the link.
-	Up bool
-	// Via is the replica that relays the link. It is empty if the link is direct.
-	Via string
-	// Since is when the link came up or broke.
-	Since time.Time
-}
-
 // Links describes the links to all other replicas that are linked or that gossip reports as alive, sorted by member name.
-func (n *Node) Links() []LinkInfo {
+func (n *Node) Links() []v1alpha1.RouterLinkState {
 	n.core.Lock()
 	defer n.core.Unlock()
-	var links []LinkInfo
+	var links []v1alpha1.RouterLinkState
 	for _, p := range n.m.Peers {
 		if p.Gone || !p.Alive && !p.Live() {
 			continue
 		}
-		info := LinkInfo{Replica: p.Replica, Member: p.ID, Address: n.links.Address(p.ID), Since: p.DownSince}
+		info := v1alpha1.RouterLinkState{Replica: p.Replica, Member: string(p.ID), Address: n.links.Address(p.ID)}
+		since := p.DownSince
 		l, ok := n.core.LinkTo(p.ID).(*nodeLink)
 		if ok {
 			info.Up = p.Up.Load()
-			info.Since = l.UpSince
+			since = l.UpSince
 			if !l.Direct() {
 				info.Via = l.RelayedBy
 			}
 		}
+		info.Since = metav1.NewTime(since)
+		info.SinceAgo = time.Since(since).Microseconds()
 		links = append(links, info)
 	}
 	return links

@@ -112,8 +112,8 @@ func (cl *calleeSide) invocationID(caller calls.Caller) wamp.ID {
 	return cl.searchInvocation(caller)
 }
 
-// searchInvocation scans the open invocations for caller, and returns the id or 0. It is the fallback for Caller
-// implementations from other Go modules, which do not store the id.
+// searchInvocation scans the open invocations for caller, and returns the id or 0. It is the fallback for callers that do not
+// store the id, such as those of tests.
 func (cl *calleeSide) searchInvocation(caller calls.Caller) wamp.ID {
 	for id, inv := range cl.invocations.All() {
 		if inv.caller == caller {

@@ -40,9 +40,7 @@ func (cl *callerSide) callMeta(m *wamp.Message) {
 		c.answerCalleeLookup(cl.dealer.meta.Call(cl.session, m.URI, m.Dict, m.Payload))
 		return
 	}
-	if !cl.dealer.meta.Start(cl.session, m.URI, m.Payload, c.answerMeta) {
-		c.answerMeta(cl.dealer.meta.Call(cl.session, m.URI, m.Dict, m.Payload))
-	}
+	c.answerMeta(cl.dealer.meta.Call(cl.session, m.URI, m.Dict, m.Payload))
 }
 
 // startMeta starts a meta procedure that answers asynchronously, and returns false for any other procedure. CANCEL or the
@@ -51,7 +49,7 @@ func (cl *callerSide) callMeta(m *wamp.Message) {
 func (cl *callerSide) startMeta(c *call, m *wamp.Message) bool {
 	if m.URI == wampext.LeaseProcedure || m.URI == wampext.LeaveProcedure {
 		cl.leaseRequests.Add(1)
-		_, started := cl.dealer.meta.StartCancelable(cl.session, m.URI, m.Payload, c.answerLease)
+		_, started := cl.dealer.meta.Start(cl.session, m.URI, m.Payload, c.answerLease)
 		if !started {
 			cl.leaseRequests.Add(-1)
 		}
@@ -62,7 +60,7 @@ func (cl *callerSide) startMeta(c *call, m *wamp.Message) bool {
 	if c.dropAfterGoodbye() {
 		return true
 	}
-	cancel, started := cl.dealer.meta.StartCancelable(cl.session, m.URI, m.Payload, c.answerMeta)
+	cancel, started := cl.dealer.meta.Start(cl.session, m.URI, m.Payload, c.answerMeta)
 	if !started {
 		cl.callsOpen.Add(-1)
 	} else if cancel != nil {

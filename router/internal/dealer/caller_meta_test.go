@@ -16,11 +16,7 @@ func (f procedures) Call(_ *session.Session, procedure string, _ wamp.Dict, _ wa
 	return f(procedure)
 }
 
-func (procedures) Start(*session.Session, string, wamp.Payload, func(wamp.Payload, error)) bool {
-	return false
-}
-
-func (procedures) StartCancelable(*session.Session, string, wamp.Payload, func(wamp.Payload, error)) (func(), bool) {
+func (procedures) Start(*session.Session, string, wamp.Payload, func(wamp.Payload, error)) (func(), bool) {
 	return nil, false
 }
 

@@ -89,11 +89,9 @@ type MetaProcedures interface {
 	// Call runs in the goroutine that reads the caller's connection. Its arguments are valid only
 	// during the call. An error is a *registry.Error.
 	Call(caller *session.Session, procedure string, options wamp.Dict, p wamp.Payload) (result wamp.Payload, err error)
-	// Start begins an asynchronous call, and later passes its result to done. It returns false if procedure is answered
-	// synchronously.
-	Start(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) bool
-	// StartCancelable is like Start. cancel cancels the call, and is nil if that is not possible.
-	StartCancelable(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) (cancel func(), started bool)
+	// Start begins an asynchronous call, and later passes its result to done. started is false if procedure is answered
+	// synchronously. cancel cancels the call, and is nil if that is not possible.
+	Start(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) (cancel func(), started bool)
 	// RemoveCallee requests the removal of a registration from a callee on any router. It does not wait for the removal.
 	RemoveCallee(registration, callee wamp.ID, reason string)
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -85,14 +84,6 @@ func (m *Meta) getActive(a *arguments) (result, error) {
 	p, active, err := m.findActiveCallee(a)
 	details := activeDetails(m.registrationID(a.caller.ID, &p), p.URI, p.Match, &active)
 	return singleResult(m.withService(details, p.Match, p.URI)), err
-}
-
-// Start begins a call of a meta procedure that may have to wait, such as a switchover, and passes the answer to done once.
-// It returns false for all other procedures, which Call answers. The caller's connection must be read meanwhile, because a
-// switchover may wait for the caller's own open calls.
-func (m *Meta) Start(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) bool {
-	_, started := m.StartCancelable(caller, procedure, p, done)
-	return started
 }
 
 // startSwitchover begins a call of wamp.registration.switchover. It returns a function that cancels the switchover, or nil

@@ -75,9 +75,10 @@ func (m *Meta) publishElection(e *control.MetaEvent) (ofService bool) {
 	return true
 }
 
-// StartCancelable begins a call of a meta procedure that may have to wait, and passes the answer to done. started is false
-// for all other procedures. cancel cancels the call, and is nil if that is not possible.
-func (m *Meta) StartCancelable(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) (cancel func(), started bool) {
+// Start begins a call of a meta procedure that may have to wait, and passes the answer to done once. started is false for
+// all other procedures, which Call answers. cancel cancels the call, and is nil if that is not possible. The caller's
+// connection must be read meanwhile, because a switchover may wait for the caller's own open calls.
+func (m *Meta) Start(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) (cancel func(), started bool) {
 	if procedure == wampext.LeaseProcedure {
 		m.startLease(newArguments(caller, procedure, p), done)
 		return nil, true

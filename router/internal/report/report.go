@@ -6,9 +6,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
-
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/httpapi"
@@ -106,12 +103,5 @@ func (r *Reporter) hasName(s *registry.SessionInfo, matches func(string) bool) b
 
 // Links implements admin.Source.
 func (r *Reporter) Links() v1alpha1.RouterLinks {
-	links := v1alpha1.RouterLinks{Replica: r.realms.Replica}
-	for _, l := range r.realms.Node.Links() {
-		links.Links = append(links.Links, v1alpha1.RouterLinkState{
-			Replica: l.Replica, Member: string(l.Member), Up: l.Up, Via: l.Via, Since: metav1.NewTime(l.Since),
-			SinceAgo: time.Since(l.Since).Microseconds(), Address: l.Address,
-		})
-	}
-	return links
+	return v1alpha1.RouterLinks{Replica: r.realms.Replica, Links: r.realms.Node.Links()}
 }

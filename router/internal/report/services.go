@@ -12,9 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-var _ admin.ServiceSource = (*Reporter)(nil)
-
-// ServiceOf implements admin.ServiceSource.
+// ServiceOf implements admin.Source.
 func (r *Reporter) ServiceOf(named view.ProcedureKey) (service admin.ServiceKey, itself bool) {
 	key := clusterKey(named)
 	if key.IsService() {
@@ -26,7 +24,7 @@ func (r *Reporter) ServiceOf(named view.ProcedureKey) (service admin.ServiceKey,
 	return admin.ServiceKey{}, false
 }
 
-// ServiceKeys implements admin.ServiceSource.
+// ServiceKeys implements admin.Source.
 func (r *Reporter) ServiceKeys() (keys []admin.ServiceKey) {
 	for _, key := range r.realms.Node.ServiceKeys() {
 		keys = append(keys, admin.ServiceKey{Realm: key.Realm, ID: key.ServiceID()})
@@ -34,7 +32,7 @@ func (r *Reporter) ServiceKeys() (keys []admin.ServiceKey) {
 	return keys
 }
 
-// Followers implements admin.ServiceSource. It returns the procedures whose active callee is determined by the service's
+// Followers implements admin.Source. It returns the procedures whose active callee is determined by the service's
 // active instance.
 func (r *Reporter) Followers(service admin.ServiceKey) (keys []view.ProcedureKey) {
 	for _, p := range r.realms.Node.Followers(registry.ServiceKey(service.Realm, service.ID)) {
@@ -43,7 +41,7 @@ func (r *Reporter) Followers(service admin.ServiceKey) (keys []view.ProcedureKey
 	return keys
 }
 
-// Services implements admin.ServiceSource.
+// Services implements admin.Source.
 func (r *Reporter) Services(named []admin.ServiceKey) (states []v1alpha1.RouterServiceState) {
 	var keys []registry.ProcedureKey
 	for _, service := range named {

@@ -17,10 +17,24 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
+// inputName is the file name of standard input in findings.
+const inputName = "standard input"
+
+// checkOptions holds the flags of the command check.
+type checkOptions struct {
+	documents               []string
+	file                    string
+	strict, externalSecrets bool
+}
+
+// checkedCluster holds the manifests of one cluster, their warnings, and the notes about its router's configuration.
+type checkedCluster struct {
+	config.ClusterDocuments
+	warnings, notes []string
+}
+
 func checkCommand() *cobra.Command {
-	var documents []string
-	var file string
-	var strict, externalSecrets bool
+	var o checkOptions
 	cmd := &cobra.Command{
 		Use:   "check [-f FILE ...] [--config FILE] [--strict] [--external-secrets]",
 		Short: "Check documents or a configuration and report problems with file and line",
@@ -30,72 +44,99 @@ and the documents, so run it where the router will run.
 
 Warnings name what is valid but leaves a resource not Ready, leaves a port unprotected, or is
 probably a mistake. With --strict they make the check fail. Documents of other kinds, such as a
-Deployment, are skipped. A List, which kubectl get -o yaml prints, stands for its items.
+Deployment, are skipped. A List, which kubectl get -o yaml prints, stands for its items. Without
+--config, each WampCluster is checked with the resources that refer to it.
 
 A value that Kubernetes refuses and a router can serve is a warning. With -f it is an error if a
 router would misread it, such as a fraction in place of a whole number.`,
-		Example: "  wamp-router check -f config/samples\n  wamp-router check --strict --external-secrets -f deploy/\n  wamp-router check --config /etc/wamp/router/router.yaml",
-		Args:    noArguments("-f"),
+		Example: "  wamp-router check -f config/samples\n  wamp-router check --strict --external-secrets -f deploy/\n" +
+			"  kubectl get wamp,hpa -A -o yaml | wamp-router check --external-secrets -f -\n  wamp-router check --config /etc/wamp/router/router.yaml",
+		Args: noArguments("-f"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if file == "" && len(documents) == 0 {
+			if o.file == "" && len(o.documents) == 0 {
 				return errors.New("check needs -f FILE, or --config FILE")
 			}
-			out := cmd.OutOrStdout()
-			var warnings []string
 			// Standard input may never end.
-			docs, err := clientcmd.Interruptible(cmd.Context(), func() (docs *config.Documents, err error) {
-				docs, warnings, err = load(file, documents)
-				return docs, err
-			})
+			clusters, err := clientcmd.Interruptible(cmd.Context(), func() ([]checkedCluster, error) { return load(o.file, o.documents) })
 			if err != nil {
 				return err
 			}
-			// Values that a router would misread are errors only with -f. With --config alone they stay warnings, because
-			// installed systemd units start the router only if that check passes.
-			misread := docs.NotServedAsWritten()
-			if len(documents) > 0 && len(misread) > 0 {
-				return errors.Join(misread...)
-			}
-			if externalSecrets {
-				var external []string
-				warnings, external = withoutExternalSecrets(warnings, docs)
-				for _, secret := range external {
-					printNote(out, "Secret "+secret+" must come from elsewhere")
-				}
-			}
-			var fetchedKeys []string
-			// With --config, the router runs without an operator that could fetch token issuers' keys.
-			if externalSecrets && file == "" {
-				warnings, fetchedKeys = withoutFetchedKeys(warnings)
-			}
-			warn(out, warnings)
-			noteMisread(out, file)
-			for _, realm := range docs.Realms {
-				for _, narrowed := range realm.NarrowedPermissions() {
-					printNote(out, "realm "+realm.Spec.Realm+": "+narrowed)
-				}
-			}
-			for _, note := range slices.Concat(fetchedKeys, placeholderNotes(docs), undeclaredNames(docs), hangingCallNotes(docs), queueNotes(docs), poolNotes(docs), proxyNotes(file, docs), docs.Ignored) {
-				printNote(out, note)
-			}
-			if docs.Refused > 0 {
-				return fmt.Errorf("%s to another namespace would be refused", phrase.Count(docs.Refused, "reference"))
-			}
-			if strict && len(warnings) > 0 {
-				return fmt.Errorf("%s, and --strict allows none", phrase.Count(len(warnings), "warning"))
-			}
-			if file != "" {
-				fmt.Fprintf(out, "%s is good\n", file)
-			}
-			fmt.Fprintln(out, "good:", countDocuments(docs))
-			return nil
+			return o.reportAll(cmd.OutOrStdout(), clusters)
 		},
 	}
-	cmd.Flags().StringSliceVarP(&documents, "filename", "f", nil, "file or folder of documents, or - for standard input; may be repeated")
-	cmd.Flags().StringVarP(&file, "config", "c", "", "RouterConfiguration; the documents that it names are checked too")
-	cmd.Flags().BoolVar(&strict, "strict", false, "fail if there is a warning")
-	cmd.Flags().BoolVar(&externalSecrets, "external-secrets", false, "do not warn of Secrets that are not among the documents")
+	cmd.Flags().StringSliceVarP(&o.documents, "filename", "f", nil, "file or folder of documents, or - for standard input; may be repeated")
+	cmd.Flags().StringVarP(&o.file, "config", "c", "", "RouterConfiguration; the documents that it names are checked too")
+	cmd.Flags().BoolVar(&o.strict, "strict", false, "fail if there is a warning")
+	cmd.Flags().BoolVar(&o.externalSecrets, "external-secrets", false, "do not warn of Secrets that are not among the documents")
 	return cmd
+}
+
+// reportAll prints the findings of each cluster, under its name if there are several. A failure of one cluster does not hide
+// the findings of the others.
+func (o *checkOptions) reportAll(out io.Writer, clusters []checkedCluster) error {
+	if len(clusters) == 1 {
+		return o.report(out, &clusters[0])
+	}
+	var errs []error
+	for i := range clusters {
+		title := "WampCluster " + clusters[i].Name
+		fmt.Fprintf(out, "%s:\n", printable(title))
+		if err := o.report(out, &clusters[i]); err != nil {
+			fmt.Fprintln(out, "failed: see the errors at the end")
+			errs = append(errs, fmt.Errorf("%s: %w", title, err))
+		}
+		fmt.Fprintln(out)
+	}
+	return errors.Join(errs...)
+}
+
+// report prints the findings of one cluster, and returns an error if they make the check fail.
+func (o *checkOptions) report(out io.Writer, c *checkedCluster) error {
+	if c.Err != nil {
+		return c.Err
+	}
+	docs := c.Documents
+	warnings := c.warnings
+	// Values that a router would misread are errors only with -f. With --config alone they stay warnings, because
+	// installed systemd units start the router only if that check passes.
+	misread := docs.NotServedAsWritten()
+	if len(o.documents) > 0 && len(misread) > 0 {
+		return errors.Join(misread...)
+	}
+	if o.externalSecrets {
+		var external []string
+		warnings, external = withoutExternalSecrets(warnings, docs)
+		for _, secret := range external {
+			printNote(out, "Secret "+secret+" must come from elsewhere")
+		}
+	}
+	var fetchedKeys []string
+	// With --config, the router runs without an operator that could fetch token issuers' keys.
+	if o.externalSecrets && o.file == "" {
+		warnings, fetchedKeys = withoutFetchedKeys(warnings)
+	}
+	warn(out, warnings)
+	noteMisread(out, o.file)
+	for _, realm := range docs.Realms {
+		for _, narrowed := range realm.NarrowedPermissions() {
+			printNote(out, "realm "+realm.Spec.Realm+": "+narrowed)
+		}
+	}
+	for _, note := range slices.Concat(fetchedKeys, placeholderNotes(docs), undeclaredNames(docs), hangingCallNotes(docs), queueNotes(docs),
+		poolNotes(docs), proxyNotes(o.file, docs), c.notes, docs.Notes, docs.Ignored) {
+		printNote(out, note)
+	}
+	if docs.Refused > 0 {
+		return fmt.Errorf("%s to another namespace would be refused", phrase.Count(docs.Refused, "reference"))
+	}
+	if o.strict && len(warnings) > 0 {
+		return fmt.Errorf("%s, and --strict allows none", phrase.Count(len(warnings), "warning"))
+	}
+	if o.file != "" {
+		fmt.Fprintf(out, "%s is good\n", o.file)
+	}
+	fmt.Fprintln(out, "good:", countDocuments(docs))
+	return nil
 }
 
 // countDocuments returns a text such as "1 realm, 2 procedures".
@@ -107,24 +148,40 @@ func countDocuments(docs *config.Documents) string {
 	return text
 }
 
-// load reads the manifests at the given paths. If file names a RouterConfiguration, load also checks it and reads the
-// manifests that it lists. It returns the manifests and all warnings.
-func load(file string, documents []string) (*config.Documents, []string, error) {
-	if file == "" {
-		docs, err := loadManifests(documents, nil)
-		if err != nil {
-			return nil, nil, err
-		}
-		// Without a WampCluster, the size is in a file that only --config names.
-		partitioning, _ := docs.Partitioning(config.Routers{})
-		return docs, append(partitionWarnings(partitioning), warningsOf(docs)...), nil
+// load reads the manifests at the given paths, where "-" means standard input. If file names a RouterConfiguration, they
+// and the manifests that it lists must all belong to that router's cluster.
+func load(file string, documents []string) ([]checkedCluster, error) {
+	var input io.Reader
+	if slices.Contains(documents, "-") {
+		input = os.Stdin
 	}
+	paths := slices.DeleteFunc(slices.Clone(documents), func(path string) bool { return path == "-" })
+	if file != "" {
+		cluster, err := loadRouter(file, input, paths)
+		return []checkedCluster{cluster}, err
+	}
+	loaded, err := config.LoadByCluster(inputName, input, paths)
+	clusters := make([]checkedCluster, len(loaded))
+	for i, c := range loaded {
+		clusters[i].ClusterDocuments = c
+		if c.Err == nil {
+			// Without a WampCluster, the size is in a file that only --config names.
+			partitioning, _ := c.Documents.Partitioning(config.Routers{})
+			clusters[i].warnings = append(partitionWarnings("", c.Documents, partitioning), warningsOf(c.Documents)...)
+		}
+	}
+	return clusters, err
+}
+
+// loadRouter checks the RouterConfiguration in file, with the manifests in input, at paths, and in the files that it lists.
+// input may be nil.
+func loadRouter(file string, input io.Reader, paths []string) (checkedCluster, error) {
 	cfg, err := config.LoadRouter(file)
 	if err != nil {
-		return nil, nil, err
+		return checkedCluster{}, err
 	}
 	if err := config.CheckFiles(cfg); err != nil {
-		return nil, nil, err
+		return checkedCluster{}, err
 	}
 	var unknown []string
 	peersFile := config.PeersFile(file)
@@ -132,14 +189,14 @@ func load(file string, documents []string) (*config.Documents, []string, error) 
 		unknown = append(unknown, fmt.Sprintf("%s: %s is not known and has no effect", peersFile, field))
 	})
 	if err != nil {
-		return nil, nil, err
+		return checkedCluster{}, err
 	}
-	docs, err := loadManifests(documents, cfg.Documents)
+	docs, err := config.LoadDocumentsWithInput(inputName, input, slices.Concat(paths, cfg.Documents))
 	if err != nil {
-		return nil, nil, err
+		return checkedCluster{}, err
 	}
 	if err := docs.CheckTLS(cfg); err != nil {
-		return nil, nil, &config.Problem{File: file, Path: "tls", Message: err.Error()}
+		return checkedCluster{}, config.ProblemIn(file, "tls", err.Error())
 	}
 	routers := config.Routers{Peers: int(peers.Replicas)}
 	if cfg.Cluster == nil {
@@ -147,20 +204,14 @@ func load(file string, documents []string) (*config.Documents, []string, error) 
 	}
 	partitioning, err := docs.Partitioning(routers)
 	if err != nil {
-		return nil, nil, &config.Problem{File: file, Path: "cluster", Message: err.Error()}
+		return checkedCluster{}, config.ProblemIn(file, "cluster", err.Error())
 	}
-	warnings := slices.Concat(unknown, exposureWarnings(cfg, docs), partitionWarnings(partitioning),
-		replicaCountWarnings(peers, docs), ordinalWarnings(cfg, peers, partitioning))
-	return docs, slices.Concat(warnings, exemptionWarnings(cfg, docs), warningsOf(docs)), nil
-}
-
-// loadManifests reads the manifests that -f gives, where "-" means standard input, and those that a RouterConfiguration lists.
-func loadManifests(given, configured []string) (*config.Documents, error) {
-	if !slices.Contains(given, "-") {
-		return config.LoadDocuments(slices.Concat(given, configured))
-	}
-	paths := slices.DeleteFunc(slices.Clone(given), func(path string) bool { return path == "-" })
-	return config.LoadDocumentsWithInput("standard input", os.Stdin, slices.Concat(paths, configured))
+	return checkedCluster{
+		ClusterDocuments: config.ClusterDocuments{Documents: docs},
+		warnings: slices.Concat(unknown, exposureWarnings(cfg, docs), partitionWarnings(peersFile, docs, partitioning),
+			replicaCountWarnings(peers, docs), ordinalWarnings(cfg, peers, partitioning), exemptionWarnings(cfg, docs), warningsOf(docs)),
+		notes: append(config.RouterNotes(file, cfg), coldStartNotes(file, peers, partitioning)...),
+	}, nil
 }
 
 // warningsOf returns warnings about settings in docs that are valid, but leave a resource not Ready or are probably a

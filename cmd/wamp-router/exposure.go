@@ -32,12 +32,30 @@ func acceptsTickets(realm *v1alpha1.WampRealmSpec) bool {
 		slices.ContainsFunc(realm.Authenticators, func(a v1alpha1.Authenticator) bool { return slices.Contains(a.Methods, "ticket") })
 }
 
-// partitionWarnings returns a warning if two routers have no stated partition policy.
-func partitionWarnings(partitioning config.Partitioning) []string {
-	if partitioning.Warning == "" {
+// partitionWarnings returns a warning if two routers have no stated partition policy. Their number is in the WampCluster, or
+// else in peersFile.
+func partitionWarnings(peersFile string, docs *config.Documents, partitioning config.Partitioning) []string {
+	warning := partitioning.Warning
+	switch {
+	case warning == "":
+		return nil
+	case docs.Cluster == nil || int(*docs.Cluster.Spec.Replicas) != partitioning.Size:
+		return []string{config.ProblemIn(peersFile, "replicas", warning).Error()}
+	case docs.Cluster.Status.PartitionPolicy == v1alpha1.PartitionMajority: // the operator has scaled it to two
+		warning = "two routers have no partitionPolicy and keep Majority, so the cluster stops while either is lost or replaced: " +
+			"run three routers, or set spec.partitionPolicy to AllSides"
+	}
+	return []string{docs.ProblemInCluster("spec.replicas", warning).Error()}
+}
+
+// coldStartNotes returns a note if the routers of a cluster have no peers file, and take their number from the WampCluster.
+func coldStartNotes(file string, peers *v1alpha1.RouterPeers, partitioning config.Partitioning) []string {
+	if peers.Replicas > 0 || partitioning.Size < 2 {
 		return nil
 	}
-	return []string{partitioning.Warning}
+	return []string{config.ProblemIn(file, "cluster", fmt.Sprintf(
+		"without %s, a starting router waits for more than half of the WampCluster's %d replicas: write that file with the number of routers that run",
+		v1alpha1.RouterPeersFile, partitioning.Size)).Error()}
 }
 
 // replicaCountWarnings returns a warning if the peers file and the WampCluster specify different numbers of routers.

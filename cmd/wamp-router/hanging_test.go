@@ -3,6 +3,8 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
 func TestCheckNotesCallsThatCanHang(t *testing.T) {
@@ -42,7 +44,7 @@ spec: {clusterRef: {name: wamp}, realm: realm1, procedures: [{uri: com.example.,
 
 func TestSamplesHaveNoCallsThatCanHang(t *testing.T) {
 	for _, folder := range []string{"", "people", "failover"} {
-		docs, _, err := load("", []string{"../../config/samples/" + folder})
+		docs, err := config.LoadDocuments([]string{"../../config/samples/" + folder})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -214,7 +214,7 @@ func TestCheckOpensWhatIsNamed(t *testing.T) {
 		{"admin: {tokenFile: none}", "none: cannot be read"},
 		{"cluster: {name: demo, keyFile: token}", "the key is not base64"},
 		{"cluster: {name: demo}", "cluster.keyFile: Required value"},
-		{"cluster: {name: demo, keyFile: key}", "bad.cfg: cluster: the number of routers in the cluster is not given"},
+		{"cluster: {name: demo, keyFile: key}", "bad.cfg:4: cluster: the number of routers in the cluster is not given"},
 		{"unixSocket: {path: none/wamp.sock}", "the Unix socket cannot be made in this folder"},
 	} {
 		out.Reset()

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
 func TestCheckNotesQueues(t *testing.T) {
@@ -48,7 +50,7 @@ spec: {clusterRef: {name: wamp}, realm: realm1, invoke: roundrobin, %s}
 
 func TestShippedPoolsGetNoQueueNote(t *testing.T) {
 	for _, path := range []string{"config/samples", "examples/shop/wamp.yaml", "examples/production.yaml"} {
-		docs, _, err := load("", []string{"../../" + path})
+		docs, err := config.LoadDocuments([]string{"../../" + path})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -27,9 +27,7 @@ func (p *parser) recordUserDocument(f file, doc *document, object any) {
 // addAdvice adds warnings about valid fields that do not have the effect that their author probably
 // expects.
 func (d *Documents) addAdvice(from userDocument) {
-	warn := func(field, format string, args ...any) {
-		d.advice = append(d.advice, from.doc.problem(field, format, args...).Error())
-	}
+	warn := func(field, format string, args ...any) { d.warn(from.doc, field, format, args...) }
 	pattern := func(field, match, uri string) {
 		if text := permissions.StarWarning(match, uri); text != "" {
 			warn(field, "%s", text)

@@ -30,15 +30,17 @@ func (d *Documents) adviseOnCluster(object any, warn func(field, format string, 
 		}
 		return
 	}
-	// An empty namespace matches any other, because kubectl can apply such a manifest to any namespace.
-	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
 	from := cluster.Spec.AllowedNamespaces.From
 	switch key := ref.Key(namespace); {
 	case key.Name != cluster.Name:
 		warn("spec.clusterRef", "there is no WampCluster %s among the documents; did you mean %s?", key.Name, cluster.Name)
-	case differ(key.Namespace, cluster.Namespace):
+	case namespacesDiffer(key.Namespace, cluster.Namespace):
 		warn("spec.clusterRef", "the WampCluster %s is in the namespace %s, not in %s: set clusterRef.namespace", cluster.Name, cluster.Namespace, key.Namespace)
-	case differ(namespace, cluster.Namespace) && (from == "" || from == v1alpha1.NamespacesFromSame):
+	case namespacesDiffer(namespace, cluster.Namespace) && (from == "" || from == v1alpha1.NamespacesFromSame):
 		warn("metadata.namespace", "the WampCluster %s does not allow the namespace %s: set its spec.allowedNamespaces", cluster.Name, namespace)
 	}
 }
+
+// namespacesDiffer reports whether two manifests are in different namespaces. An empty namespace matches any other, because
+// kubectl can apply such a manifest to any namespace.
+func namespacesDiffer(a, b string) bool { return a != "" && b != "" && a != b }

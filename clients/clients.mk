@@ -5,11 +5,13 @@
 # Debian has the oldest supported Autobahn|Python. The newest one and the linters come from conda-forge.
 # cryptosign needs pynacl, base58 and ecdsa, and scram needs argon2 and passlib.
 CLIENTS_CONDA := python=3.11 autobahn=25.12.2 pynacl base58 ecdsa argon2-cffi passlib ruff=0.16.9 mypy=2.3.0
+# The package's other dependencies. Debian has only msgpack, so its Python tests the code for a platform without the others.
+CLIENTS_CONDA += msgpack-python=1.2.3 orjson=3.12.0 pybase64=1.4.3 websockets=16.0
 # The package's extras, and the frameworks in which the tests run it.
 CLIENTS_CONDA += pydantic=2.14.1 opentelemetry-sdk=1.44.0 fastapi-core=0.136.3 httpx=0.28.1 pytest=9.1.1 flask=3.1.3 gunicorn=25.3.0 daphne=4.2.1
 CLIENTS_CONDA += gevent=25.9.1 eventlet=0.40.4 django=5.2.9 psycopg=3.3.3 psycopg-pool=3.3.0 postgresql=18.6 uvicorn=0.54.0 multiprocess=0.70.19
 CLIENTS_ENV = $(call conda_env,$(CLIENTS_CONDA))
-CLIENTS_DEBIAN := python3-autobahn python3-argon2 python3-nacl python3-passlib python3-pip python3-setuptools python3-wheel
+CLIENTS_DEBIAN := python3-autobahn python3-msgpack python3-argon2 python3-nacl python3-passlib python3-pip python3-setuptools python3-wheel
 # The tests read streams with requests, and through HAProxy.
 CLIENTS_DEBIAN += python3-requests haproxy
 # The manual has a recipe for Twisted. The conda environment gets Twisted with daphne.
@@ -80,8 +82,8 @@ ifeq ($(LEVEL),long)
 endif
 
 # The oldest and the newest supported Python, each with the newest Autobahn that conda-forge has for it.
-PYTHON_CONDA_oldest := python=3.10 autobahn=24.4.2 pydantic=2.13.3 multiprocess=0.70.19
-PYTHON_CONDA_newest := python=3.14 autobahn=25.12.2 pydantic=2.13.5 multiprocess=0.70.19
+PYTHON_CONDA_oldest := python=3.10 autobahn=24.4.2 msgpack-python orjson=3.11.8 websockets=16.0 pydantic=2.13.3 multiprocess=0.70.19
+PYTHON_CONDA_newest := python=3.14 autobahn=25.12.2 msgpack-python orjson=3.11.8 websockets=16.0 pydantic=2.13.5 multiprocess=0.70.19
 
 # test_python runs the package's tests with the conda packages $(1), and those with child processes for each start method.
 define test_python
@@ -112,7 +114,7 @@ clients/node_modules/go.mod: clients/node_modules/.package-lock.json
 
 .PHONY: clients-tools
 clients-tools: $(CLIENTS_MODULES)
-	@'$(OLDEST_PYTHON)' -c 'import setuptools, autobahn, argon2, nacl, passlib, pip, wheel, requests, twisted' 2>/dev/null && [ -x '$(HAPROXY)' ] || \
+	@'$(OLDEST_PYTHON)' -c 'import setuptools, autobahn, msgpack, argon2, nacl, passlib, pip, wheel, requests, twisted' 2>/dev/null && [ -x '$(HAPROXY)' ] || \
 		hack/apt-install $(CLIENTS_DEBIAN)
 	@$(call conda_install,$(CLIENTS_CONDA))
 

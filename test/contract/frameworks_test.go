@@ -14,7 +14,6 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
-	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
@@ -22,13 +21,9 @@ import (
 // The web frameworks come from the newest Python's environment. It returns the project's directory and interpreter.
 func pythonProject(t *testing.T, name string) (project, interpreter string) {
 	t.Helper()
-	if *pythonNewest == "" {
-		testrun.Missing(t, "no interpreter is given; make test-contract installs one")
-	}
 	project = t.TempDir()
 	must.Succeed(t, os.CopyFS(project, os.DirFS(filepath.Join("testdata", name))))
-	interpreter = filepath.Join(project, ".venv", "bin", "python")
-	run(t, project, *pythonNewest, "-m", "venv", "--system-site-packages", "--without-pip", ".venv")
+	interpreter = newVirtualenv(t, project)
 	wheel := filepath.Join(built(t, archives), "wamp_service-1.2.3rc1-py3-none-any.whl")
 	if out := run(t, project, interpreter, "-m", "pip", "install", "--no-index", "--no-cache-dir", wheel+"[pydantic]"); strings.Contains(out, "does not provide") {
 		t.Errorf("the wheel lacks its extra:\n%s", out)

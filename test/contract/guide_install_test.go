@@ -37,14 +37,14 @@ func TestPrintedNpmInstallOutlastsLaterCommands(t *testing.T) {
 	}
 }
 
-// The manual's pip command installs a package that still works after the checkout is removed. Autobahn, pip and setuptools come from the
-// system, so that the test needs no package index.
+// The manual's pip command installs a package that still works after the checkout is removed. Its dependencies, pip and setuptools come
+// from the interpreter, so that the test needs no package index.
 func TestPrintedPipInstallOutlastsTheCheckout(t *testing.T) {
 	t.Parallel()
 	project := t.TempDir()
-	run(t, project, *pythonOldest, "-m", "venv", "--system-site-packages", "--without-pip", ".venv")
+	interpreter := newVirtualenv(t, project)
 	const pip = "#!/bin/sh\nexec .venv/bin/python -m pip \"$@\" --no-index --no-build-isolation --no-cache-dir\n"
 	must.Succeed(t, os.WriteFile(filepath.Join(project, ".venv", "bin", "pip"), []byte(pip), 0o700))
 	installAsPrinted(t, project, "python", ".venv/bin/pip install", "")
-	run(t, project, filepath.Join(project, ".venv", "bin", "python"), "-c", "import wamp_service")
+	run(t, project, interpreter, "-c", "import wamp_service")
 }

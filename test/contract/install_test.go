@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // archives returns a folder with the packages as make release builds them.
@@ -52,6 +53,17 @@ func serveExample(t *testing.T, project, interpreter, example string) {
 	caller.awaitOutput("Hello world, from service")
 }
 
+// newVirtualenv creates .venv in a project, and returns its interpreter. It sees the packages of the newest Python, since only that one
+// has all dependencies of the package.
+func newVirtualenv(t *testing.T, project string) string {
+	t.Helper()
+	if *pythonNewest == "" {
+		testrun.Missing(t, "no interpreter is given; make test-contract installs one")
+	}
+	run(t, project, *pythonNewest, "-m", "venv", "--system-site-packages", "--without-pip", ".venv")
+	return filepath.Join(project, ".venv", "bin", "python")
+}
+
 // describeInstalled prints what pip has installed, apart from the version.
 const describeInstalled = `
 import re
@@ -64,8 +76,8 @@ for field in "Name", "Summary", "Classifier", "Requires-Python", "Provides-Extra
 print([sorted(re.findall(r"[<>=]*[\w.]+", requirement)) for requirement in d.requires])
 `
 
-// The Python package installs from its wheel and from a git URL, with the same result. Autobahn and setuptools come
-// from the system, so that the test needs no package index.
+// The Python package installs from its wheel and from a git URL, with the same result. Its dependencies and setuptools
+// come from the interpreter, so that the test needs no package index.
 func TestInstallPython(t *testing.T) {
 	t.Parallel()
 	repository := t.TempDir()
@@ -80,8 +92,7 @@ func TestInstallPython(t *testing.T) {
 		"git+file://" + repository + "#subdirectory=clients/python",
 	} {
 		project := t.TempDir()
-		interpreter := filepath.Join(project, ".venv", "bin", "python")
-		run(t, project, *pythonOldest, "-m", "venv", "--system-site-packages", "--without-pip", ".venv")
+		interpreter := newVirtualenv(t, project)
 		run(t, project, interpreter, "-m", "pip", "install", "--no-index", "--no-build-isolation", "--no-cache-dir", source)
 		described = append(described, run(t, project, interpreter, "-c", describeInstalled))
 		serveExample(t, project, interpreter, "python/*.py")

@@ -18,8 +18,8 @@ import (
 // These flags default to environment variables that make test-contract sets.
 var (
 	routerFlag   = flag.String("router", os.Getenv("TEST_ROUTER"), "the program wamp-router; by default it is built")
-	pythonOldest = flag.String("python-oldest", cmp.Or(os.Getenv("TEST_OLDEST_PYTHON"), "/usr/bin/python3"), "a Python with the oldest supported Autobahn, pip and venv")
-	pythonNewest = flag.String("python-newest", os.Getenv("TEST_NEWEST_PYTHON"), "a Python with the newest Autobahn")
+	pythonOldest = flag.String("python-oldest", cmp.Or(os.Getenv("TEST_OLDEST_PYTHON"), "/usr/bin/python3"), "a Python with the oldest supported Autobahn")
+	pythonNewest = flag.String("python-newest", os.Getenv("TEST_NEWEST_PYTHON"), "a Python with the newest Autobahn, all other dependencies, pip and venv")
 )
 
 // scratch is the temporary directory for programs and packages that are built once for all tests.

@@ -28,8 +28,11 @@ type valuePeer struct {
 
 func (p valuePeer) String() string { return p.language + "-" + p.format.String() }
 
+// valuePeers has Python's JSON twice, because only python-newest has the native libraries.
 var valuePeers = []valuePeer{
-	{"python", wamp.JSON}, {"javascript", wamp.JSON}, {"go", wamp.JSON}, {"go", wamp.MessagePack}, {"go", wamp.CBOR},
+	{"python", wamp.JSON}, {"python-newest", wamp.JSON}, {"python-newest", wamp.MessagePack},
+	{"javascript", wamp.JSON}, {"javascript", wamp.MessagePack},
+	{"go", wamp.JSON}, {"go", wamp.MessagePack}, {"go", wamp.CBOR},
 }
 
 // valueRoute is the sender and the receiver of a value.
@@ -64,7 +67,8 @@ const (
 
 var conversions = []conversion{
 	{"a float without a fraction, such as `1.0` or `-0.0`", func(r valueRoute, sent, got tree) bool {
-		return r.uses(wamp.JSON) && sent.Kind == "float" && got.Kind == "int" && isSameNumber(sent, got)
+		hasOneNumberType := r.uses(wamp.JSON) || r.from.language == "javascript" || r.to.language == "javascript"
+		return hasOneNumberType && sent.Kind == "float" && got.Kind == "int" && isSameNumber(sent, got)
 	}},
 	{"an integer beyond 64 bits", func(r valueRoute, sent, got tree) bool {
 		if !r.uses(wamp.MessagePack) || sent.Kind != "int" || sent.number().Num().IsInt64() || sent.number().Num().IsUint64() {
@@ -173,7 +177,8 @@ func exchangeValues(t *testing.T, samples []sample) map[string]event {
 	for _, peer := range valuePeers {
 		l := languages[slices.IndexFunc(languages, func(l language) bool { return l.name == peer.language })]
 		f.command, f.env = l.program(t, "values", goValuesProgram)
-		programs = append(programs, f.launch(peer.format.String(), peer.String(), "VALUES="+file, "PEERS="+strings.Join(names, ",")))
+		env := []string{"VALUES=" + file, "PEERS=" + strings.Join(names, ","), "WAMP_SERIALIZER=" + peer.format.String()}
+		programs = append(programs, f.launch(peer.format.String(), peer.String(), env...))
 	}
 	for _, p := range programs {
 		p.first("ready", "")

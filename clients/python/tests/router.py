@@ -6,9 +6,10 @@ import logging
 import os
 import unittest
 from collections.abc import Awaitable, Callable
-from typing import Any, TypeVar
+from typing import Any, Literal, TypeVar
 from unittest import mock
 
+import msgpack
 from autobahn.asyncio.websocket import WebSocketServerFactory, WebSocketServerProtocol
 from wamp_service import Service
 
@@ -51,13 +52,16 @@ class Peer(WebSocketServerProtocol):
     def onConnect(self, request: Any) -> str:
         self.inbox: asyncio.Queue[list[Any]] = asyncio.Queue()
         self.factory.peers.put_nowait(self)
-        return "wamp.2.json"
+        [protocol] = request.protocols
+        self.binary = protocol == "wamp.2.msgpack"
+        return str(protocol)
 
     def onMessage(self, payload: bytes, binary: bool) -> None:
-        self.inbox.put_nowait(json.loads(payload))
+        assert binary == self.binary, "the type of the frame does not fit the serialization"
+        self.inbox.put_nowait(msgpack.unpackb(payload) if binary else json.loads(payload))
 
     def send(self, *fields: Any) -> None:
-        self.sendMessage(json.dumps(fields).encode())
+        self.sendMessage(msgpack.packb(fields) if self.binary else json.dumps(fields).encode(), self.binary)
 
     def drop(self) -> None:
         if self.transport:
@@ -80,6 +84,8 @@ class Peer(WebSocketServerProtocol):
 class RouterTest(unittest.IsolatedAsyncioTestCase):
     """A test case with a fake router, and a service for that router that is not started yet."""
 
+    serializer: Literal["json", "msgpack"] = "json"
+
     async def asyncSetUp(self) -> None:
         asyncio.get_running_loop().set_debug(False)
         self.factory = WebSocketServerFactory(loop=asyncio.get_running_loop())
@@ -89,7 +95,7 @@ class RouterTest(unittest.IsolatedAsyncioTestCase):
         self.server = await asyncio.get_running_loop().create_server(self.factory, "127.0.0.1", 0)
         self.address = f"ws://127.0.0.1:{self.server.sockets[0].getsockname()[1]}"
         with mock.patch.dict(os.environ, clear=True):
-            self.service = Service(self.address, redial_after=60)
+            self.service = Service(self.address, redial_after=60, serializer=self.serializer)
         self.peer: Peer
         self.log: list[str] = []
         handler = logging.Handler()

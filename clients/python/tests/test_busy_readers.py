@@ -7,6 +7,7 @@ import unittest
 from unittest import mock
 
 from wamp_service._calls import Call
+from wamp_service._json import JSON
 from wamp_service._streams import END, Stream
 
 from .router import RESULT
@@ -32,7 +33,7 @@ class BusyReaderTest(unittest.IsolatedAsyncioTestCase):
                     call.on_progress(ROW, json.dumps(ROW).encode())
                 await asyncio.sleep(0)
 
-        stream = Stream(Call("com.rows", [], {}, False, None, None), perform, TEN_ROWS)
+        stream = Stream(Call(JSON, "com.rows", [], {}, False, None, None), perform, TEN_ROWS)
         with mock.patch("time.monotonic", lambda: rows * seconds_per_row):
             while await stream.next() is not END:
                 rows += 1
@@ -50,7 +51,7 @@ class BusyReaderTest(unittest.IsolatedAsyncioTestCase):
                     call.on_progress(ROW, json.dumps(ROW).encode())
                 await asyncio.sleep(0)
 
-        stream = Stream(Call("com.rows", [], {}, False, None, None), perform, TEN_ROWS)
+        stream = Stream(Call(JSON, "com.rows", [], {}, False, None, None), perform, TEN_ROWS)
         with mock.patch("time.monotonic", lambda: rows * seconds_per_row), mock.patch.object(Call, "abort") as abort:
             while rows < 100:
                 await stream.next()

@@ -1,8 +1,10 @@
 import asyncio
+import contextvars
 import socket
 from unittest import mock
 
 from autobahn.exception import Disconnected
+from wamp_service._outbox import _PIECE_SIZE
 from wamp_service._session import Session
 from wamp_service._transport import Protocol
 
@@ -45,29 +47,33 @@ class ConnectionTest(RouterTest):
                 connecting = asyncio.get_running_loop().time() - began
                 self.assertTrue(want <= timeout <= want + connecting, f"{abilities}: {timeout} s")
 
-    async def test_large_messages_arrive_without_autobahns_slow_mask(self) -> None:
-        self.service.procedure("com.p")(lambda size: "é" + "x" * size)
+    async def test_messages_of_each_length_arrive(self) -> None:
+        self.service.procedure("com.p")(lambda text: text)
         peer = await self.join()
         await peer.accept_registration()
         envelope = len('[70,1,{},["é"]]'.encode())
-        with (
-            mock.patch("wamp_service._transport._NATIVE_MASKER", False),
-            mock.patch.object(Protocol, "sendFrame", autospec=True, side_effect=Protocol.sendFrame) as send_frame,
-        ):
-            # Try the sizes around which a WebSocket frame changes the encoding of its length.
-            for size in [*range(124, 133), *range(65534, 65538)]:
-                send_frame.reset_mock()
-                peer.send(INVOCATION, 1, 1, {}, [size - envelope])
-                self.assertEqual((await peer.expect(YIELD))[3], ["é" + "x" * (size - envelope)])
-                texts = [call for call in send_frame.call_args_list if call.kwargs["opcode"] == 1]
-                self.assertEqual(len(texts), 1 if size < 128 else 0, size)
+        # Try the sizes around which a frame changes the encoding of its length, or is written in pieces.
+        for size in [*range(124, 133), *range(65534, 65538), *range(_PIECE_SIZE, _PIECE_SIZE + 2), 2 * _PIECE_SIZE + 3]:
+            text = "é" + "x" * (size - envelope)
+            peer.send(INVOCATION, 1, 1, {}, [text])
+            self.assertEqual((await peer.expect(YIELD))[3], [text])
 
-    def test_large_message_is_refused_while_the_websocket_closes(self) -> None:
-        protocol = Protocol.__new__(Protocol)
+    async def test_message_is_refused_while_the_websocket_closes(self) -> None:
+        protocol = Protocol()
         protocol.state = Protocol.STATE_CLOSING
-        with (
-            mock.patch("wamp_service._transport._NATIVE_MASKER", False),
-            mock.patch.object(Protocol, "isOpen", return_value=True),
-            self.assertRaises(Disconnected),
-        ):
+        with self.assertRaises(Disconnected):
             protocol.sendMessage(b"x" * 1000)
+
+    async def test_handler_does_not_see_the_context_of_a_reader_that_resumes_the_socket(self) -> None:
+        tenant = contextvars.ContextVar("tenant", default="none")
+        self.service.procedure("com.p")(lambda: tenant.get())
+        peer = await self.join()
+        await peer.accept_registration()
+        await soon(self.service.ready())
+        session = self.service.session
+        assert isinstance(session, Session)
+        tenant.set("acme")
+        session.protocol.set_reading(False)
+        session.protocol.set_reading(True)
+        peer.send(INVOCATION, 1, 1, {})
+        self.assertEqual((await peer.expect(YIELD))[3], ["none"])

@@ -5,13 +5,15 @@ import importlib.util
 import itertools
 import sys
 import unittest
+import warnings
 import weakref
 from collections import deque
 from collections.abc import AsyncIterator, Iterable, Iterator
 from typing import Annotated, Any
 from unittest import mock
 
-from wamp_service import Service, _json
+from wamp_service import Service
+from wamp_service._json import JSON
 from wamp_service._types import MismatchError, Parameters, take_converter
 
 if not importlib.util.find_spec("pydantic"):
@@ -157,7 +159,7 @@ def as_text(value: Any) -> Any:
 
 
 def received(value: Any) -> Any:
-    return _json.decode(b"[0%b]" % _json.fields(value))[1]
+    return JSON.decode(JSON.result(value)[0])[0]
 
 
 class ModelsTest(unittest.TestCase):
@@ -221,6 +223,28 @@ class ModelsTest(unittest.TestCase):
         self.assertEqual(received(Post(tags={Tag(name="a")})), {"tags": [{"name": "a"}]})
         with self.assertRaisesRegex(Exception, "unhashable"):
             received(Post(tags={Tag(name=b"a")}))
+
+    def test_lists_of_models_arrive_like_their_items(self) -> None:
+        class Line(BaseModel):
+            count: int = Field(default=1, serialization_alias="n")
+            note: str | None = None
+            day: datetime.date = datetime.date(2026, 1, 2)
+            hidden: str = Field(default="hash", exclude=True)
+
+        class Longer(Line):
+            more: int = 2
+
+        class Open(BaseModel, extra="allow"):
+            pass
+
+        line = {"n": 1, "note": None, "day": "2026-01-02"}
+        self.assertEqual(received([Line(), Line()]), [line, line])
+        self.assertEqual(received([Line(), Longer(), 3]), [line, {**line, "more": 2}, 3])
+        self.assertEqual(received([Open.model_validate({"data": b"a"})]), [{"data": b"a"}])
+        misfit = Line().model_copy(update={"note": b"a"})
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")
+            self.assertEqual(received([Line(), misfit]), [line, {**line, "note": b"a"}])
 
     def test_own_model_dump_and_model_serializer_are_obeyed(self) -> None:
         class Own(BaseModel):
@@ -334,7 +358,7 @@ class FirstVersionTest(unittest.TestCase):
                 return self.dict(by_alias=by_alias)
 
         with mock.patch.dict(sys.modules, pydantic=v1):
-            self.assertEqual(_json.dumps(User(name="a")), b'{"name":"a"}')
+            self.assertEqual(JSON.dumps(User(name="a")), b'{"name":"a"}')
 
 
 class IterablesTest(unittest.TestCase):
@@ -343,18 +367,18 @@ class IterablesTest(unittest.TestCase):
             rows: Iterable[int]
 
         page = Page(rows=[1, 2])
-        self.assertEqual(_json.dumps([page, {datetime.date(2026, 1, 2): 0}]), b'[{"rows":[1,2]},{"2026-01-02":0}]')
+        self.assertEqual(JSON.dumps([page, {datetime.date(2026, 1, 2): 0}]), b'[{"rows":[1,2]},{"2026-01-02":0}]')
         with self.assertRaisesRegex(Exception, "cannot be sent"):
-            _json.dumps([page, object()])
+            JSON.dumps([page, object()])
         page.rows = iter([3])
-        self.assertEqual(_json.dumps(page), b'{"rows":[3]}')
+        self.assertEqual(JSON.dumps(page), b'{"rows":[3]}')
 
     def test_nested_and_untyped_items_survive_too(self) -> None:
         for annotation, extra in itertools.product([Any, dict[str, list[Iterable[int]]]], ["a", b"a"]):
             kind = pydantic.create_model("Holder", data=(annotation, ...), extra=(type(extra), ...))
             holder = kind(data={"rows": [(row for row in [1, 2])]}, extra=extra)
             with self.subTest(annotation=annotation, extra=extra):
-                self.assertIn(b'{"rows":[[1,2]]}', _json.dumps([holder, {datetime.date(2026, 1, 2): 0}]))
+                self.assertIn(b'{"rows":[[1,2]]}', JSON.dumps([holder, {datetime.date(2026, 1, 2): 0}]))
 
     def test_dumps_without_iterators_do_not_pile_up(self) -> None:
         class Dump(dict[str, Any]):
@@ -370,7 +394,7 @@ class IterablesTest(unittest.TestCase):
                 dumps.append(weakref.ref(dump))
                 return dump
 
-        _json.dumps([Row() for _ in range(20)])
+        JSON.dumps([Row() for _ in range(20)])
         self.assertLessEqual(max(alive), 2)
 
     def test_bytes_are_sent_as_bytes_or_refused(self) -> None:
@@ -388,7 +412,7 @@ class IterablesTest(unittest.TestCase):
             kind = pydantic.create_model("Holder", data=(annotation, ...))
             for _ in range(2):
                 with self.subTest(annotation), self.assertRaisesRegex(Exception, "Holder has bytes .*; use a list"):
-                    _json.dumps(kind(data=value))
+                    JSON.dumps(kind(data=value))
         sent: list[tuple[Any, object]] = [
             (set[bytes], {b"a"}),
             (deque[bytes], [b"a"]),
@@ -401,4 +425,4 @@ class IterablesTest(unittest.TestCase):
         for annotation, value in sent:
             kind = pydantic.create_model("Holder", data=(annotation, ...))
             with self.subTest(annotation):
-                self.assertIn(b'"\\u0000YQ=="', _json.dumps(kind(data=value)))
+                self.assertIn(b'"\\u0000YQ=="', JSON.dumps(kind(data=value)))

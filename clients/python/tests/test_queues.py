@@ -4,6 +4,7 @@ import tracemalloc
 
 from wamp_service import CallError, Service
 from wamp_service._backlog import Backlog
+from wamp_service._json import JSON
 
 from .router import (
     CALL,
@@ -112,7 +113,7 @@ class QueuesTest(RouterTest):
     def test_full_backlog_takes_less_than_twice_its_limit(self) -> None:
         values: list[object] = [[{}] * 100, [{"t": i, "v": 21.5} for i in range(100)], 1, "x" * 5000]
         for value in values:
-            backlog: Backlog[None] = Backlog(1 << 20)
+            backlog: Backlog[None] = Backlog(JSON, 1 << 20)
             tracemalloc.start()
             while not backlog.full:
                 data = json.dumps([EVENT, 5, 1, {}, [value]], separators=(",", ":")).encode()

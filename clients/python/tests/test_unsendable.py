@@ -1,12 +1,13 @@
 """Tests that a value that cannot arrive unchanged fails its request, with its place in the error."""
 
 import dataclasses
+import enum
 import importlib.util
 import math
 import re
 import unittest
 from collections.abc import Iterable, Iterator
-from typing import Any
+from typing import Any, Literal
 
 from wamp_service import CallError, Service
 from wamp_service.testing import TestClient
@@ -17,14 +18,24 @@ class Limit:
     value: Any
 
 
+class Bound(enum.Enum):
+    NONE = math.inf
+
+
+class Float64(float):  # as in NumPy
+    pass
+
+
 class UnsendableTest(unittest.IsolatedAsyncioTestCase):
+    serializer: Literal["json", "msgpack"] = "json"
+
     async def check(self, value: Any, fault: str) -> None:
         """Sends value() in each way. fault is the error's text behind the root of the place."""
 
         def items() -> Iterator[Any]:
             yield value()
 
-        service = Service()
+        service = Service(serializer=self.serializer)
         service.procedure("com.result")(value)
         service.procedure("com.items")(items)
         fault = re.escape(fault)
@@ -45,17 +56,19 @@ class UnsendableTest(unittest.IsolatedAsyncioTestCase):
             await self.check(lambda: {"a b": [0, Limit(-math.inf)]}, '["a b"][1].value: -Infinity is not a finite')
             await self.check(lambda: {1: {"tags": set()}}, '["1"].tags: a value of type set cannot be sent')
             await self.check(lambda: [{(1, 2): 0}], "[0]: a key of type tuple cannot be sent")
+            await self.check(lambda: [{1: "a", "1": "b"}], "[0]: two keys would arrive as the same string")
+            await self.check(lambda: [None, Bound.NONE], "[1]: Infinity is not a finite number")
+            await self.check(lambda: [Float64("nan")], "[0]: NaN is not a finite number")
             await self.check(lambda: cycle, "[0]: the value contains itself")
 
     @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs pydantic")
     async def test_number_in_a_model_does_not_become_null(self) -> None:
         import pydantic
 
-        class Float64(float):  # as in NumPy
-            pass
-
         cases: list[tuple[Any, Any, str]] = [
             (float, math.inf, ""),
+            (list[float | None], [None, math.inf], "[1]"),
+            (float | str, Float64(math.inf), ""),
             (Any, math.inf, ""),
             (Any, Float64(math.inf), ""),
             (dict[str, Any], {"a": [math.inf]}, ".a[0]"),
@@ -65,3 +78,13 @@ class UnsendableTest(unittest.IsolatedAsyncioTestCase):
             kind = pydantic.create_model("Reading", data=(annotation, ...))
             with self.subTest(annotation), self.assertLogs("wamp_service", "ERROR"):
                 await self.check(lambda kind=kind, value=value: kind(data=value), f".data{place}: Infinity is not")
+                await self.check(lambda kind=kind, value=value: [kind(data=value)], f"[0].data{place}: Infinity is not")
+
+
+class UnsendableInMessagePackTest(UnsendableTest):
+    serializer = "msgpack"
+
+    async def test_half_a_surrogate_pair_is_refused(self) -> None:
+        with self.assertLogs("wamp_service", "ERROR"):
+            await self.check(lambda: {"a": "\ud83d"}, ".a: MessagePack has no form for half a surrogate pair")
+            await self.check(lambda: [{"\ud83d": 1}], "[0]: MessagePack has no form for half a surrogate pair")

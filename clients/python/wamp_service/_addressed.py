@@ -68,7 +68,9 @@ async def _find_callees(call: Call, connection: Connection) -> list[dict[str, An
     """Starts the call's timeout, and returns the procedure's callees, filtered by call.instance if that is set."""
     call.begin()
     selection = {} if call.instance is None else {"instance": call.instance}
-    find = Call(FIND_CALLEES, [call.uri], selection, idempotent=True, timeout=call.timeout, transaction_hash=None)
+    find = Call(
+        call.codec, FIND_CALLEES, [call.uri], selection, idempotent=True, timeout=call.timeout, transaction_hash=None
+    )
     try:
         callees: list[dict[str, Any]] = await find.perform(connection, _never_local)
     except CallError as error:

@@ -10,32 +10,56 @@ from autobahn.wamp.exception import ApplicationError
 from autobahn.wamp.serializer import JsonObjectSerializer, JsonSerializer, Serializer
 from autobahn.wamp.types import CallResult
 
-from . import _json
+from . import _messages
+from ._codec import Codec
 from ._errors import INVALID_PAYLOAD
+from ._json import JSON
 
 # The keyword names that Autobahn itself passes to CallResult. A result's own keyword arguments would collide with them.
 _RESULT_DETAILS = dict.fromkeys(["callee", "callee_authid", "callee_authrole", "forward_for"])
 
 
-class _Codec(JsonObjectSerializer):
+class _TolerantJson(JsonObjectSerializer):
     def serialize(self, obj: Any) -> Any:
         try:
             return super().serialize(obj)
         except UnicodeEncodeError:
-            return _json.dumps(obj)
+            return JSON.dumps(obj)
 
     def unserialize(self, payload: bytes) -> Any:
         try:
             return super().unserialize(payload)
         except ValueError:
-            return [_json.decode(payload)]
+            return [JSON.decode(payload)]
 
 
-class TolerantSerializer(JsonSerializer):
+class _JsonSerializer(JsonSerializer):
     """Autobahn's JSON serializer, with a fallback to the package's codec for values that Autobahn refuses."""
 
     def __init__(self) -> None:
-        Serializer.__init__(self, _Codec())
+        Serializer.__init__(self, _TolerantJson())
+
+
+class _CodecAdapter:
+    """Implements Autobahn's IObjectSerializer."""
+
+    def __init__(self, codec: Codec) -> None:
+        self.NAME = codec.name
+        self.BINARY = codec.binary
+        self.serialize = codec.dumps
+        self._codec = codec
+
+    def unserialize(self, payload: bytes) -> Any:
+        return [self._codec.decode(payload)]
+
+
+def serializer_for(codec: Codec) -> Any:
+    """Returns the serializer with which Autobahn speaks the serialization of codec."""
+    if codec is JSON:
+        return _JsonSerializer()
+    serializer = Serializer(_CodecAdapter(codec))
+    serializer.SERIALIZER_ID = codec.name
+    return serializer
 
 
 def describe_keywords(error: Exception) -> str:
@@ -50,9 +74,9 @@ def deliverable(msg: Any) -> Any:
     try:
         if isinstance(msg, message.Result) and msg.kwargs and not msg.progress:
             CallResult(**_RESULT_DETAILS, **msg.kwargs)
-        elif isinstance(msg, message.Error) and msg.kwargs and msg.request_type == _json.CALL:
+        elif isinstance(msg, message.Error) and msg.kwargs and msg.request_type == _messages.CALL:
             ApplicationError(msg.error, **msg.kwargs)
     except (TypeError, AssertionError) as error:
         uri = msg.error if isinstance(msg, message.Error) else INVALID_PAYLOAD
-        return message.Error(_json.CALL, msg.request, uri, [describe_keywords(error)])
+        return message.Error(_messages.CALL, msg.request, uri, [describe_keywords(error)])
     return msg

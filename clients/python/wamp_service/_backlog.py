@@ -3,8 +3,8 @@
 from collections import deque
 from typing import Generic, TypeVar
 
-from . import _json
-from ._json import Message
+from ._codec import Codec
+from ._messages import Message
 
 Tag = TypeVar("Tag")
 
@@ -19,7 +19,8 @@ _DECODED_FRACTION = 1 / 64
 class Backlog(Generic[Tag]):
     """A queue of unread messages, each with a tag of metadata. limit bounds their total size in bytes."""
 
-    def __init__(self, limit: int) -> None:
+    def __init__(self, codec: Codec, limit: int) -> None:
+        self._codec = codec
         self.limit = limit
         self._items: deque[tuple[Tag, Message | bytes, int]] = deque()
         self._size = 0
@@ -48,7 +49,7 @@ class Backlog(Generic[Tag]):
     def pop(self) -> tuple[Tag, Message]:
         tag, item, size = self._items.popleft()
         self._size -= size
-        return tag, item if isinstance(item, list) else _json.decode(item)
+        return tag, item if isinstance(item, list) else self._codec.decode(item)
 
     def clear(self) -> None:
         self._items.clear()

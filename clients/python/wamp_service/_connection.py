@@ -22,6 +22,7 @@ from ._headers import fetch_headers
 from ._session import Session
 from ._settings import Settings
 from ._tasks import cancel, log, wait_any
+from ._timers import Timeouts
 from ._tokens import renew_token
 from ._transport import HandshakeError, Protocol, dial
 
@@ -65,6 +66,7 @@ class Connection:
         # Maps the sequence number of each waiting request to the future that wakes it.
         self._waiting: dict[int, asyncio.Future[None]] = {}
         self.sequence_numbers = itertools.count(1)  # orders requests; a retry keeps its number
+        self.timeouts = Timeouts()  # those of the open calls
         self._finishing = False
         self._leaving = False
         self._logged_failures: dict[str, str] = {}  # the last failure of each address since the last session
@@ -96,7 +98,10 @@ class Connection:
 
     def usable_now(self) -> Session | None:
         """Returns the session for a new request, or None if the request has to wait."""
-        return None if self._waiting else self._usable()
+        session = self._session
+        if self._waiting or not session or session.moving or session.retired.is_set():
+            return None
+        return session
 
     async def wait(self, timeout: float, sequence: int | None = None, ending: Session | None = None) -> Session | None:
         """Returns the session for a request, or None if there is none within the timeout.

@@ -5,21 +5,25 @@ import contextlib
 import contextvars
 import functools
 import logging
+import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from . import _json, _traces
+from . import _messages, _traces
 from ._errors import CallError
-from ._json import Message
+from ._messages import Message
 from ._middleware import Chain, Incoming
 from ._refusals import RefusalLog
 from ._runtime import Runtime
 from ._steps import StepRun
-from ._tasks import is_foreign_cancellation, log
+from ._tasks import has_ready_callbacks, is_foreign_cancellation, log
 from ._threads import Worker
 from ._topics import Inbox
 from ._types import MismatchError, Parameters
+
+# A handler whose events keep waiting yields to the event loop after this many seconds, so that a lease is renewed.
+_YIELD_INTERVAL = 0.001
 
 
 @dataclass(frozen=True)
@@ -54,7 +58,7 @@ class Event:
 
 
 def event_of(uri: str, position: str | None, msg: Message) -> Event:
-    return Event(msg[3].get("topic") or uri, position, msg[3], *_json.arguments(msg, 4))
+    return Event(msg[3].get("topic") or uri, position, msg[3], *_messages.arguments(msg, 4))
 
 
 @dataclass(eq=False)
@@ -83,7 +87,9 @@ class EventHandler(Inbox):
 
     def __init__(self, declaration: SubscriptionDeclaration, runtime: Runtime) -> None:
         resumes = declaration.position is not None
-        super().__init__(declaration.uri, runtime.max_backlog, resumes, declaration.retained, bool(declaration.on_gap))
+        super().__init__(
+            runtime.codec, declaration.uri, runtime.max_backlog, resumes, declaration.retained, bool(declaration.on_gap)
+        )
         self.resumes_by_default = declaration.resumes_by_default
         self.position = declaration.position  # the history position of the last event passed to the handler
         self.declaration = declaration
@@ -127,13 +133,17 @@ class EventHandler(Inbox):
 
     async def _deliver(self) -> None:
         inherited = contextvars.copy_context()
+        loop = asyncio.get_running_loop()
+        yield_at = time.monotonic() + _YIELD_INTERVAL
         while self.queue and not self.declaration.ended:
             event = event_of(self.uri, *self.take())
             self.position = event.position
             self.declaration.save_position(event.position)
             await self._process(event)
-            # Yield, so that a long queue of events does not delay the renewal of the jobs' lease.
-            await asyncio.sleep(0)
+            # What the handler has started, such as a publication, runs before the next event.
+            if self.queue and (has_ready_callbacks(loop) or time.monotonic() > yield_at):
+                await asyncio.sleep(0)
+                yield_at = time.monotonic() + _YIELD_INTERVAL
             if self.queue and self._has_set_variables(inherited):
                 return  # _on_done starts a new task, so the next event does not see the changed context variables
 

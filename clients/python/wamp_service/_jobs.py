@@ -14,7 +14,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import Any
 
-from . import _json
+from . import _messages
 from ._errors import INVALID_ARGUMENT, CallError, SessionLostError
 from ._procedures import Procedure
 from ._progress import Progress
@@ -339,4 +339,4 @@ class Jobs:
         if self._failed:
             kwargs["failed"] = True
             self._failed = False
-        return session.request(_json.CALL, _json.fields({}, uri, [procedure.uri], kwargs)).answer
+        return session.request(_messages.CALL, ({}, uri), session.codec.payload([procedure.uri], kwargs)).answer

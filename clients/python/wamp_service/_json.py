@@ -1,216 +1,117 @@
 """WAMP's JSON, in which binary data is a string: the character \\0 and base64.
 
-Arguments are encoded once, and each message that carries them is assembled from those bytes. So a retried call sends
-the data that it was given, whatever the program has done with it since.
+orjson does the work wherever its result is that of the standard library, which handles the rest:
+
+- orjson refuses integers beyond 64 bits, half a surrogate pair, keys that are not strings, and deep nesting.
+- It writes NaN and the infinities as null, so a value whose JSON has a null is checked.
+- It reads an integer beyond 64 bits as a float, so it gets no message that may have one.
 """
 
-import base64
-import dataclasses
-import datetime
-import decimal
-import enum
 import json
-import math
-import threading
-import uuid
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
-from ._errors import INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, PayloadError, UnsendableError
-from ._models import BINARY, binary_as_text, dump, is_model
-from ._options import Options
+from ._codec import Codec, Payload
+from ._messages import Message
+from ._models import BINARY, binary_as_text
+from ._native import b64decode, b64encode, orjson
+from ._values import are_portable, convert, portable
 
-WELCOME = 2
-GOODBYE = 6
-ERROR = 8
-PUBLISH = 16
-PUBLISHED = 17
-SUBSCRIBE = 32
-SUBSCRIBED = 33
-UNSUBSCRIBE = 34
-UNSUBSCRIBED = 35
-EVENT = 36
-CALL = 48
-CANCEL = 49
-RESULT = 50
-REGISTER = 64
-REGISTERED = 65
-UNREGISTER = 66
-UNREGISTERED = 67
-INVOCATION = 68
-INTERRUPT = 69
-YIELD = 70
-
-ENCRYPTED = "an encrypted payload (enc_algo) cannot be read"
-
+# With these options, orjson passes to _for_orjson the types that it would write in its own way.
+_OPTIONS = (
+    orjson and orjson.OPT_PASSTHROUGH_DATACLASS | orjson.OPT_PASSTHROUGH_DATETIME | orjson.OPT_PASSTHROUGH_SUBCLASS
+)
 # UTF-8 has no form for half a surrogate pair. This error handler writes it as an escape of JSON.
 _ESCAPE = "backslashreplace"
-
-# A Message is the list of its fields, beginning with its type.
-Message = list[Any]
-
-
-class _Encoding(threading.local):
-    """The per-thread state of one call of _encode."""
-
-    def __init__(self) -> None:
-        # Maps the id of each pydantic model with an iterator to the model and its dump. A second dump would find the
-        # iterator exhausted. Other dumps are not kept, because they are many times larger than their JSON.
-        self.dumps: dict[int, tuple[Any, Any]] = {}
+# _SHAPES turns digits and the minus sign into 0, and each byte that can precede a number into a comma. An integer
+# beyond 64 bits then begins with _LONG_INTEGER.
+_SHAPES = bytes.maketrans(b"-123456789[: \t\r\n", b"0000000000,,,,,,")
+_LONG_INTEGER = b"," + b"0" * 20
+_MIN_INTEGER = float(-1 << 63)
+_MAX_INTEGER = float(1 << 64)
+_BACKSLASH = ord("\\")
 
 
-_encoding = _Encoding()
+def _for_standard_library(value: Any) -> Any:
+    return binary_as_text(value) if isinstance(value, BINARY) else portable(convert(value))
 
 
-def _dump_once(model: Any) -> Any:
-    known = _encoding.dumps.get(id(model))
-    if known:
-        return known[1]
-    written, consumed = dump(model)
-    if consumed:
-        _encoding.dumps[id(model)] = (model, written)  # the reference keeps the id from being reused
-    return written
+_encoder = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_for_standard_library)
 
 
-def _to_json(value: Any) -> Any:
-    """Converts a value of a non-JSON type for sending, or raises UnsendableError."""
+def _encode_slowly(value: Any) -> bytes:
+    return _encoder.encode(portable(value)).encode("utf-8", _ESCAPE)
+
+
+def _for_orjson(value: Any) -> Any:
+    """Converts a value. A container is encoded here, so that _encode can check it without a second conversion."""
     if isinstance(value, BINARY):
-        return binary_as_text(value)
-    if isinstance(value, enum.Enum):
-        return value.value
-    if isinstance(value, datetime.date | datetime.time):
-        return value.isoformat()
-    if isinstance(value, uuid.UUID | decimal.Decimal):
-        return str(value)
-    if is_model(value):
-        return _dump_once(value)
-    if isinstance(value, Options):
-        return value._to_data()
-    if dataclasses.is_dataclass(value) and not isinstance(value, type):
-        return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
-    raise UnsendableError(f"a value of type {type(value).__name__} cannot be sent")
-
-
-def _converted(value: Any) -> Any:
-    """Returns a copy of value in which _to_json has replaced each key and value of a non-JSON type."""
-    if isinstance(value, str | int | float | None):
-        return value
+        return orjson.Fragment(b'"\\u0000%b"' % b64encode(value))
+    if isinstance(value, str):
+        return str.__str__(value)
     if isinstance(value, dict):
-        return {_converted(key): _converted(item) for key, item in value.items()}
-    if isinstance(value, list | tuple):
-        return tuple(_converted(item) for item in value)
-    return _converted(_to_json(value))
-
-
-_encoder = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_to_json)
-
-
-def _encode(values: Sequence[Any], roots: Mapping[str, Any]) -> bytes:
-    """Encodes values as message fields. roots has the same data, under the names with which an error's place begins."""
-    try:
-        try:
-            text = _encoder.encode(values)
-        except TypeError:  # the encoder converts values, but no keys
-            text = _encoder.encode(_converted(values))
-        return b"," + text[1:-1].encode("utf-8", _ESCAPE)
-    except Exception as error:
-        raise _explain(error, roots) from None
-    finally:
-        _encoding.dumps.clear()
-
-
-def _explain(error: Exception, roots: Mapping[str, Any]) -> PayloadError:
-    """Returns the error for data that the encoder has refused, with the place of the first value at fault."""
-    for name, value in roots.items():
-        try:
-            _check(value, name, set())
-        except PayloadError as located:
-            return located
-        except RecursionError:
-            return PayloadError(INVALID_PAYLOAD, f"{name}: the value is nested too deeply")
-    return PayloadError(INVALID_PAYLOAD, "not valid JSON", error)
-
-
-def _check(value: Any, place: str, enclosing: set[int]) -> None:
-    """Raises PayloadError if value cannot be encoded. enclosing has the ids of the values that contain it."""
-    if id(value) in enclosing:
-        raise PayloadError(INVALID_PAYLOAD, f"{place}: the value contains itself")
-    try:
-        parts = _parts(value)
-    except UnsendableError as error:
-        raise PayloadError(INVALID_PAYLOAD, f"{place}: {error}") from None
-    except RecursionError:
-        raise
-    except Exception as error:
-        reason = f"{place}: the value of type {type(value).__name__} cannot be converted"
-        raise PayloadError(INVALID_PAYLOAD, reason, error) from None
-    enclosing.add(id(value))
-    for step, part in parts:
-        _check(part, place + step, enclosing)
-    enclosing.remove(id(value))
-
-
-def _parts(value: Any) -> list[tuple[str, Any]]:
-    """Returns the values directly inside a value, each with its step in a place. It raises if value is at fault."""
-    if isinstance(value, dict):
-        return [(_step(key), item) for key, item in value.items()]
-    if isinstance(value, list | tuple):
-        return [(f"[{index}]", item) for index, item in enumerate(value)]
-    if not isinstance(value, str | int | float | None):
-        return [("", _to_json(value))]
-    if isinstance(value, float) and not math.isfinite(value):
-        raise UnsendableError(f"{json.dumps(value)} is not a finite number")
-    _encoder.encode(value)  # an integer can have too many digits
-    return []
-
-
-def _step(key: Any) -> str:
-    try:
-        [text] = json.loads(_encoder.encode({_converted(key): None}))
-    except (TypeError, ValueError):
-        raise UnsendableError(f"a key of type {type(key).__name__} cannot be sent") from None
-    return f".{text}" if text.isidentifier() else f"[{json.dumps(text)}]"
-
-
-def fields(*values: Any) -> bytes:
-    """Encodes values as message fields, each preceded by a comma. It raises PayloadError."""
-    return _encode(values, {})
-
-
-def dumps(value: Any, name: str = "value") -> bytes:
-    """Returns one value as JSON. It raises PayloadError, whose place begins with name."""
-    return _encode([value], {name: value})[1:]
-
-
-def payload(args: Sequence[Any], kwargs: Mapping[str, Any] | None = None) -> bytes:
-    """Encodes args and kwargs as the trailing fields of a message. It raises PayloadError."""
-    if kwargs:
-        return _encode([args, kwargs], {"args": args, "kwargs": kwargs})
-    return _encode([args], {"args": args}) if args else b""
-
-
-def result(value: Any) -> bytes:
-    """Like payload, for the only value of a result."""
-    return _encode([[value]], {"result": value})
-
-
-def encode(kind: int, request: int, rest: bytes, max_size: int) -> bytes:
-    """Returns a message, or raises PayloadError. A router ends the session for a message above its limit."""
-    if kind == ERROR:
-        data = b"[%d,%d,%d%b]" % (ERROR, INVOCATION, request, rest)
+        converted: Any = dict(value.items())
+    elif isinstance(value, (list, tuple)):
+        converted = list(value)
+    elif isinstance(value, float):
+        converted = float.__float__(value)
+    elif isinstance(value, int):
+        converted = int.__int__(value)
     else:
-        data = b"[%d,%d%b]" % (kind, request, rest)
-    if len(data) > max_size:
-        raise PayloadError(PAYLOAD_SIZE_EXCEEDED, f"the message has {len(data)} bytes, and the limit is {max_size}")
-    return data
+        converted = convert(value)
+    return converted if type(converted) is str else orjson.Fragment(_encode(converted))
 
 
-def decode(data: bytes) -> Message:
+def _encode(value: Any) -> bytes:
+    if orjson:
+        try:
+            data: bytes = orjson.dumps(value, _for_orjson, _OPTIONS)
+        except TypeError:
+            return _encode_slowly(value)
+        if data.find(b"null") < 0 or are_portable((value,)):
+            return data
+    return _encode_slowly(value)
+
+
+class Json(Codec):
+    name = "json"
+    binary = False
+    _encode = staticmethod(_encode)
+
+    def decode(self, data: bytes) -> Message:
+        # Searching for one byte is much faster than for several.
+        has_bytes = _BACKSLASH in data and b'"\\u0000' in data
+        if orjson and (has_bytes or data.translate(_SHAPES).find(_LONG_INTEGER) < 0):
+            try:
+                message: Message = orjson.loads(data)
+            except ValueError:
+                return _decode_slowly(data, has_bytes)
+            if not has_bytes or not _restore_bytes(message):
+                return message
+        return _decode_slowly(data, has_bytes)
+
+    def array(self, items: Sequence[bytes]) -> bytes:
+        return b"[%b]" % b",".join(items)
+
+    def _extend(self, fields: Message, payload: Payload) -> bytes:
+        head = _encode(fields)
+        return b"".join((head[:-1], b",", b",".join(payload), b"]")) if payload else head
+
+    def _check_text(self, text: str) -> None:
+        """Accepts any string."""
+
+
+JSON = Json()
+
+
+def _decode_slowly(data: bytes, has_bytes: bool) -> Message:
     try:
         message: Message = json.loads(data.decode())
     except ValueError:
         message = json.loads(data.decode(), parse_int=_integer_or_digits)
-    return _with_bytes(message) if b'"\\u0000' in data else message
+    if has_bytes:
+        _restore_bytes(message)
+    return message
 
 
 def _integer_or_digits(digits: str) -> int | str:
@@ -221,26 +122,29 @@ def _integer_or_digits(digits: str) -> int | str:
         return digits
 
 
-def _with_bytes(value: Any) -> Any:
-    if isinstance(value, list):
-        return [_with_bytes(item) for item in value]
-    if isinstance(value, dict):
-        return {key: _with_bytes(item) for key, item in value.items()}
-    if isinstance(value, str) and value.startswith("\0"):
-        try:
-            return base64.b64decode(value[1:], validate=True)
-        except ValueError:
-            return value
-    return value
+def _restore_bytes(container: Any) -> bool:
+    """Replaces the strings of binary data in a decoded list or dict.
+
+    It reports whether there is a float that may have been an integer beyond 64 bits. That saves a search of the
+    message, most of which is usually base64.
+    """
+    has_large_float = False
+    for key, item in container.items() if type(container) is dict else enumerate(container):
+        kind = type(item)
+        if kind is str:
+            if item[:1] == "\0":
+                container[key] = _bytes_or_text(item)
+        elif kind is dict or kind is list:
+            has_large_float |= _restore_bytes(item)
+        elif kind is float and not _MIN_INTEGER < item < _MAX_INTEGER:
+            has_large_float = True
+    return has_large_float
 
 
-def is_encrypted(message: Message, index: int) -> bool:
-    """Reports whether a message has an opaque payload in place of the arguments, which begin at an index."""
-    return len(message) > index and not isinstance(message[index], list | None)
-
-
-def arguments(message: Message, index: int) -> tuple[list[Any], dict[str, Any]]:
-    """Returns the positional and keyword arguments of a message, which begin at an index. Check is_encrypted first."""
-    args = message[index] if len(message) > index else None
-    kwargs = message[index + 1] if len(message) > index + 1 else None
-    return args if isinstance(args, list) else [], kwargs if isinstance(kwargs, dict) else {}
+def _bytes_or_text(text: str) -> bytes | str:
+    if len(text) % 4 != 1 or text.endswith("==="):  # the standard library accepts needless padding
+        return text
+    try:
+        return b64decode(text[1:], validate=True)
+    except ValueError:
+        return text

@@ -6,12 +6,13 @@ become active too early. So that call runs in this process instead, with the cal
 """
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
-from . import _json
+from . import _messages
+from ._codec import Codec, Payload
 from ._errors import CallError, PayloadError
-from ._json import Message
+from ._messages import Message
 from ._session import Receiver, Request
 
 _REQUEST = 1
@@ -20,42 +21,45 @@ _REQUEST = 1
 class LocalSession:
     """Replaces Session for both caller and callee of an in-process call. Messages are encoded as for a router."""
 
-    def __init__(self, begin: Callable[["LocalSession", Message], None], term: int, max_message_size: int) -> None:
+    def __init__(
+        self, codec: Codec, begin: Callable[["LocalSession", Message], None], term: int, max_message_size: int
+    ) -> None:
         # Simulated WELCOME details. x_marks_refusals keeps a handler's error from being mistaken for a router's refusal
         # of the call.
         self.abilities: dict[str, Any] = {"x_marks_refusals": True}
         self.interrupts: dict[int, Callable[[bool], object]] = {}
+        self.codec = codec
         self._begin = begin
         self._term = term
         self.max_message_size = max_message_size
-        self._request = Request(_json.CALL, _REQUEST, asyncio.get_running_loop().create_future(), None)
+        self._request = Request(_messages.CALL, _REQUEST, asyncio.get_running_loop().create_future(), None)
         self._writable = asyncio.Event()
         self._writable.set()
 
-    def request(self, kind: int, rest: bytes, on_answer: Receiver | None = None) -> Request:
+    def request(self, kind: int, fields: Sequence[Any], payload: Payload, on_answer: Receiver | None = None) -> Request:
         """Starts the handler for a CALL."""
         self._request.on_answer = on_answer
         try:
-            call = _json.decode(_json.encode(kind, _REQUEST, rest, self.max_message_size))
+            call = self.codec.decode(self.codec.message(kind, _REQUEST, fields, payload, self.max_message_size))
         except PayloadError as error:
             self._request.answer.set_exception(error.for_caller())
         else:
-            self._begin(self, [_json.INVOCATION, _REQUEST, 0, {**call[2], "_term": self._term}, *call[4:]])
+            self._begin(self, [_messages.INVOCATION, _REQUEST, 0, {**call[2], "_term": self._term}, *call[4:]])
         return self._request
 
     def cancel(self, request: Request) -> None:
         if request.id in self.interrupts:
             self.interrupts[request.id](False)
 
-    def send(self, kind: int, request: int, rest: bytes) -> bool:
+    def send(self, kind: int, request: int, fields: Sequence[Any], payload: Payload) -> bool:
         """Delivers the handler's YIELD or ERROR. It raises PayloadError."""
         answer = self._request.answer
         if answer.done():
             return False
-        data = _json.encode(kind, request, rest, self.max_message_size)
-        msg = _json.decode(data)
-        if kind == _json.ERROR:
-            answer.set_exception(CallError(msg[4], *_json.arguments(msg, 5)))
+        data = self.codec.message(kind, request, fields, payload, self.max_message_size)
+        msg = self.codec.decode(data)
+        if kind == _messages.ERROR:
+            answer.set_exception(CallError(msg[4], *_messages.arguments(msg, 5)))
         elif not msg[2].get("progress"):
             # A YIELD has the same fields as a RESULT, so the caller gets it unchanged.
             answer.set_result(msg)

@@ -5,12 +5,12 @@ import itertools
 from dataclasses import dataclass, field
 from typing import Any
 
-from . import _json
+from . import _messages
 from ._activity import REPORT_ACTIVITY, REPORTS_ACTIVITY
 from ._calls import ADDRESSED_CALLS, CALLEE, FINAL_REFUSAL, FIND_CALLEES
 from ._connection import Connection, OnDown, Serve
 from ._errors import CANCELED, INVALID_ARGUMENT, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE
-from ._json import Message
+from ._messages import Message
 from ._options import SHARE_CUSTOM
 from ._publications import RESERVED_IN_EVENTS, attribute_in
 from ._session import Session
@@ -142,7 +142,7 @@ class Router:
 
     def receive(self, session: Session, msg: Message) -> None:
         kind = msg[0]
-        if kind == _json.REGISTER:
+        if kind == _messages.REGISTER:
             key = (msg[3], msg[2].get("match", "exact"))
             stand_in_stays = key in self._callees
             registration = (
@@ -153,25 +153,25 @@ class Router:
             if msg[2].get(REPORT_ACTIVITY):
                 self._reporting[key] = session
                 self._report_activity(key)
-            self._send(session, _json.REGISTERED, msg[1], registration)
-        elif kind == _json.UNREGISTER:
+            self._send(session, _messages.REGISTERED, msg[1], registration)
+        elif kind == _messages.UNREGISTER:
             self._unregister(msg[2])
-            self._send(session, _json.UNREGISTERED, msg[1])
-        elif kind == _json.SUBSCRIBE:
+            self._send(session, _messages.UNREGISTERED, msg[1])
+        elif kind == _messages.SUBSCRIBE:
             self._subscribe(session, msg)
-        elif kind == _json.UNSUBSCRIBE:
+        elif kind == _messages.UNSUBSCRIBE:
             self._subscriptions = {key: number for key, number in self._subscriptions.items() if number != msg[2]}
-            self._send(session, _json.UNSUBSCRIBED, msg[1])
-        elif kind == _json.PUBLISH:
+            self._send(session, _messages.UNSUBSCRIBED, msg[1])
+        elif kind == _messages.PUBLISH:
             self._publish(session, msg)
-        elif kind == _json.CALL:
+        elif kind == _messages.CALL:
             self._call(session, msg)
-        elif kind == _json.CANCEL:
+        elif kind == _messages.CANCEL:
             self._cancel(session, msg[1])
-        elif kind == _json.YIELD:
-            self._answer(msg[1], [_json.RESULT], msg[2:], final=not msg[2].get("progress"))
-        elif kind == _json.ERROR:
-            self._answer(msg[2], [_json.ERROR, _json.CALL], msg[3:], final=True)
+        elif kind == _messages.YIELD:
+            self._answer(msg[1], [_messages.RESULT], msg[2:], final=not msg[2].get("progress"))
+        elif kind == _messages.ERROR:
+            self._answer(msg[2], [_messages.ERROR, _messages.CALL], msg[3:], final=True)
 
     def _unregister(self, registration: int) -> None:
         key = self._keys.pop(registration, None)
@@ -204,15 +204,15 @@ class Router:
         return self._callees[min(matching, key=_rank)]
 
     def _refuse(self, caller: Session, request: int, error: str, text: str) -> None:
-        self._send(caller, _json.ERROR, _json.CALL, request, {}, error, [text], {"refused_by_router": True})
+        self._send(caller, _messages.ERROR, _messages.CALL, request, {}, error, [text], {"refused_by_router": True})
 
     def _find_callees(self, caller: Session, msg: Message) -> None:
-        [uri], selection = _json.arguments(msg, 4)
+        [uri], selection = _messages.arguments(msg, 4)
         instance = selection.get("instance")
         pool = self._pool(uri)
         found = [{"session": c.registration, "instance": c.instance} for c in pool if instance in (None, c.instance)]
         if found:
-            self._send(caller, _json.RESULT, msg[1], {}, [found])
+            self._send(caller, _messages.RESULT, msg[1], {}, [found])
         elif pool:
             self._refuse(caller, msg[1], NO_AVAILABLE_CALLEE, f"no callee of {uri} is the instance {instance}")
         else:
@@ -234,7 +234,7 @@ class Router:
         invocation = next(self._ids)
         self._calls[invocation] = (caller, msg[1], callee)
         details = {**msg[2], **self._disclosed(caller, "caller"), "procedure": uri, "_term": self.term}
-        message = [_json.INVOCATION, invocation, registration, details, *msg[4:]]
+        message = [_messages.INVOCATION, invocation, registration, details, *msg[4:]]
         limit = self._limits.get(registration)
         if limit:
             limit.waiting[invocation] = message
@@ -246,8 +246,8 @@ class Router:
         for invocation, (caller, number, callee) in list(self._calls.items()):
             if caller is session and number == request:
                 del self._calls[invocation]
-                self._send(callee, _json.INTERRUPT, invocation, {})
-                self._send(caller, _json.ERROR, _json.CALL, request, {}, CANCELED)
+                self._send(callee, _messages.INTERRUPT, invocation, {})
+                self._send(caller, _messages.ERROR, _messages.CALL, request, {}, CANCELED)
 
     def _subscribe(self, session: Session, msg: Message) -> None:
         options = msg[2]
@@ -255,11 +255,11 @@ class Router:
         position = options.get("_position")
         if position and not position.isdecimal():
             text = f"{position!r} is no position of the test client"
-            self._send(session, _json.ERROR, _json.SUBSCRIBE, msg[1], {}, INVALID_ARGUMENT, [text])
+            self._send(session, _messages.ERROR, _messages.SUBSCRIBE, msg[1], {}, INVALID_ARGUMENT, [text])
             return
         is_new = (session, key) not in self._subscriptions
         subscription = self._subscriptions.setdefault((session, key), next(self._ids))
-        self._send(session, _json.SUBSCRIBED, msg[1], subscription)
+        self._send(session, _messages.SUBSCRIBED, msg[1], subscription)
         stored = [(index, each) for index, each in enumerate(self._history, 1) if _matches(key, each.event.topic)]
         if options.get("get_retained"):
             for each in {each.event.topic: each for _, each in stored if each.event.options.get("retain")}.values():
@@ -273,9 +273,9 @@ class Router:
         # A position beyond the end of the history is from an earlier test, so report a gap.
         if start > len(self._history):
             start = default
-            self._send(session, _json.EVENT, subscription, 0, {"_notice": "gap", "_position": str(start)})
+            self._send(session, _messages.EVENT, subscription, 0, {"_notice": "gap", "_position": str(start)})
         else:
-            self._send(session, _json.EVENT, subscription, 0, {"_notice": "start", "_position": str(start)})
+            self._send(session, _messages.EVENT, subscription, 0, {"_notice": "start", "_position": str(start)})
         for index, each in stored:
             if index > start and not each.addressed:
                 self._send_event(session, subscription, each, {"_position": str(index)})
@@ -283,13 +283,13 @@ class Router:
     def _publish(self, publisher: Session, msg: Message) -> None:
         internal = ("acknowledge", SHARE_CUSTOM, *RESERVED_IN_EVENTS)
         options = {name: value for name, value in msg[2].items() if name not in internal}
-        event = Published(msg[3], *_json.arguments(msg, 4), options)
+        event = Published(msg[3], *_messages.arguments(msg, 4), options)
         if publisher is not self.client:
             self.published.append(event)
         # The service under test is the only subscriber, so only its attributes need checking.
         if self._admits_service(options):
             self._distribute(_Stored(publisher, event, self._disclosed(publisher, "publisher")))
-        self._send(publisher, _json.PUBLISHED, msg[1], next(self._ids))
+        self._send(publisher, _messages.PUBLISHED, msg[1], next(self._ids))
 
     def _admits_service(self, options: dict[str, Any]) -> bool:
         """Reports whether the options eligible_NAME and exclude_NAME admit the service's attributes."""
@@ -310,7 +310,7 @@ class Router:
         event = stored.event
         if session is not stored.publisher or event.options.get("exclude_me") is False:
             details = {**stored.custom, **details, **stored.details, "topic": event.topic}
-            self._send(session, _json.EVENT, subscription, next(self._ids), details, event.args, event.kwargs)
+            self._send(session, _messages.EVENT, subscription, next(self._ids), details, event.args, event.kwargs)
 
     def _disclosed(self, session: Session, role: str) -> dict[str, Any]:
         if session is not self.client:
@@ -318,7 +318,7 @@ class Router:
         return {f"{role}_{name}": value for name, value in self.identity.items() if value}
 
     def _send(self, session: Session, *fields: Any) -> None:
-        data = b"[%b]" % _json.fields(*fields)[1:]
+        data = session.codec.dumps(fields)
 
         def deliver() -> None:
             self.undelivered -= 1
@@ -356,8 +356,9 @@ class _Protocol(Protocol):
     def isOpen(self) -> bool:
         return True
 
-    def sendMessage(self, payload: bytes, isBinary: bool = False) -> None:
-        self._router.receive(self._sender, _json.decode(payload))
+    def post(self, message: bytes, binary: bool) -> bool:
+        self._router.receive(self._sender, self._sender.codec.decode(message))
+        return True
 
     async def wait_for_silence(self, timeout: float) -> None:
         await self.closed.wait()

@@ -14,6 +14,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequen
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
+from ._outbox import flush_outboxes
 from ._threads import Worker, uninterrupted
 
 _UNSET = object()
@@ -105,6 +106,7 @@ class Chain:
 
     async def _advance(self, generator: Any, in_thread: bool, error: BaseException | None) -> bool:
         """Resumes a hook, with an error if there is one, and reports whether it has yielded."""
+        flush_outboxes()
         if inspect.isasyncgen(generator):
             return await _resume_async(generator, error)
         if not in_thread:

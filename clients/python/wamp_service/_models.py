@@ -3,25 +3,35 @@
 The result is what pydantic writes as JSON, except that binary data stays binary. pydantic writes it as text, and fails
 if it is not UTF-8. So a model with binary data is written twice: as Python objects, which shows where that data is,
 and as JSON with base64, which runs all serializers. Where the two agree, the binary data is put back.
+A plain class, whose fields can hold neither binary data nor untyped values, is written once.
 """
 
 import base64
+import contextlib
 import dataclasses
 import functools
 import math
 import sys
 import weakref
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from ._errors import UnsendableError
+from ._native import b64encode
 
 BINARY = (bytes, bytearray, memoryview)
 _COLLECTIONS = (list, tuple, set, frozenset, deque)
 _NON_SCHEMA_KEYS = ("default", "metadata", "expected", "members")  # the parts of a core schema that hold no schemas
 SCALARS = frozenset([str, int, float, bool, type(None)])
 _CONFIG: Any = {"ser_json_bytes": "base64", "ser_json_inf_nan": "constants"}
+# The types of core schemas whose values pydantic writes unchanged, if that holds for the schemas inside them.
+_PLAIN_SCHEMAS = frozenset(
+    {"none", "bool", "int", "float", "decimal", "str", "date", "time", "datetime", "timedelta", "uuid"}
+    | {"model", "model-fields", "model-field", "dataclass", "dataclass-args", "dataclass-field"}
+    | {"typed-dict", "typed-dict-field", "default", "nullable", "union", "tagged-union", "tuple"}
+    | {"definitions", "definition-ref", "function-before", "function-after", "function-wrap", "no-info", "with-info"}
+)
 # The classes that _refuse_bytes_as_text has checked.
 _checked: "weakref.WeakSet[type]" = weakref.WeakSet()
 
@@ -60,7 +70,10 @@ def _writer(model: Any) -> Any:
 
 def dump(model: Any) -> tuple[Any, bool]:
     """Returns a model as JSON's types and bytes, and whether that may have consumed an iterator of the model."""
-    kind: type[Any] = type(model)
+    kind: Any = type(model)
+    if _is_plain(kind):
+        with contextlib.suppress(Exception):  # the code below handles a value that does not fit its field
+            return kind.__pydantic_serializer__.to_python(model, mode="json", by_alias=True, warnings="error"), False
     try:
         objects = _as_objects(model)
     except TypeError:  # pydantic can write a set of models only as JSON
@@ -81,6 +94,56 @@ def dump(model: Any) -> tuple[Any, bool]:
     return _writer(model)(mode="json", by_alias=True), consumes
 
 
+def dump_lists(values: Iterable[Any]) -> list[Any]:
+    """Returns values, with each list of one plain class dumped. That is much faster than a dump of each item."""
+    dumped = list(values)
+    for index, value in enumerate(dumped):
+        kind: Any = type(value[0]) if type(value) is list and value else None
+        if kind is not None and _is_plain(kind):
+            dumped[index] = _dump_list(value)
+    return dumped
+
+
+def _dump_list(models: list[Any]) -> Any:
+    kinds = set(map(type, models))
+    if len(kinds) > 1:
+        return models
+    try:
+        return _list_serializer(kinds.pop()).to_python(models, mode="json", by_alias=True, warnings="error")
+    except Exception:  # dump handles a value that does not fit its field
+        return models
+
+
+@functools.lru_cache(256)
+def _list_serializer(kind: Any) -> Any:
+    return sys.modules["pydantic"].TypeAdapter(list[kind]).serializer
+
+
+@functools.lru_cache(1024)
+def _is_plain(kind: Any) -> bool:
+    """Reports whether a class is pydantic's, and its schema shows that a dump as JSON changes no value."""
+    if "__pydantic_serializer__" not in vars(kind) or has_own_dump(kind):
+        return False
+    schema = vars(kind).get("__pydantic_core_schema__")
+    return isinstance(schema, dict) and all(map(_is_plain_schema, _schemas_in(schema, {})))
+
+
+def _is_plain_schema(schema: dict[str, Any]) -> bool:
+    config = schema.get("config", {})
+    allows_extra = "allow" in (schema.get("extra_behavior"), config.get("extra_fields_behavior"))
+    if "serialization" in schema or allows_extra or config.get("polymorphic_serialization"):
+        return False
+    match schema["type"]:
+        case "list" | "set" | "frozenset":
+            return "items_schema" in schema
+        case "dict":
+            return "keys_schema" in schema and "values_schema" in schema
+        case "literal" | "enum":
+            values = schema.get("expected") or schema["members"]
+            return all(isinstance(getattr(value, "value", value), str | int | None) for value in values)
+    return schema["type"] in _PLAIN_SCHEMAS
+
+
 def has_own_dump(kind: type) -> bool:
     """Reports whether a model class overrides model_dump."""
     plain_dump = sys.modules["pydantic"].BaseModel.model_dump
@@ -89,7 +152,7 @@ def has_own_dump(kind: type) -> bool:
 
 def binary_as_text(data: bytes | bytearray | memoryview) -> str:
     """Returns the string that WAMP's JSON has for binary data."""
-    return "\0" + base64.b64encode(data).decode()
+    return "\0" + b64encode(data).decode()
 
 
 def _dump_with_bytes(model: Any, objects: Any) -> Any:

@@ -93,13 +93,18 @@ _CALL_FIELDS = {"rkey": "routing_key", "routing_key": "routing_key", "disclose_m
 # The types that are never sent as arguments. The package's PublishOptions is omitted, because a program may pass it to
 # a procedure that publishes.
 _OPTION_TYPES = (CallOptions, types.CallOptions, types.PublishOptions)
+# The common types of arguments, which need no closer look.
+_DATA_TYPES = frozenset([str, int, float, bool, type(None), bytes, list, dict])
 
 
 def take_options(
     kind: type[Options], args: Sequence[Any], kwargs: Mapping[str, Any]
 ) -> tuple[Sequence[Any], Mapping[str, Any], dict[str, Any]]:
     """Returns the arguments without the options, and the options under their names in WAMP."""
-    found = [value for value in (*args, *kwargs.values()) if isinstance(value, (kind, _OPTION_TYPES))]
+    values = (*args, *kwargs.values())
+    if _DATA_TYPES.issuperset(map(type, values)):
+        return args, kwargs, {}
+    found = [value for value in values if isinstance(value, (kind, _OPTION_TYPES))]
     if not found:
         return args, kwargs, {}
     for value in found:
@@ -121,6 +126,8 @@ def keywords(
 
     It raises TypeError if one of the others looks like an option, also inside a dictionary named options.
     """
+    if kwargs is None and not more:
+        return {}
     if kwargs is not None and not isinstance(kwargs, Mapping):
         raise TypeError('kwargs is not a mapping; for data with that name, pass kwargs={"kwargs": ...}')
     for keyword, value in more.items():

@@ -209,6 +209,11 @@ def inherit(transaction_hash: str | None) -> tuple[PermitRequest, ...]:
     return claims
 
 
+def blocks_a_thread() -> bool:
+    """Reports whether a handler's thread waits for the current context. Otherwise waiting_for does nothing."""
+    return bool(_waiting.get())
+
+
 def waiting_for(transaction_hash: str) -> AbstractContextManager[None]:
     """Returns a context manager for a call, within which the callee can borrow the blocked thread's permit."""
     claims = _waiting.get()

@@ -8,13 +8,15 @@ import itertools
 import logging
 from collections.abc import AsyncGenerator, Callable, Mapping, Sequence
 from dataclasses import dataclass
+from types import AsyncGeneratorType, GeneratorType
 from typing import Any, cast
 
 from autobahn.wamp.exception import ApplicationError
 from autobahn.wamp.types import CallResult
 
-from . import _json, _traces
+from . import _messages, _traces
 from ._activity import REPORT_ACTIVITY
+from ._codec import Codec, Payload
 from ._declared import Shape, result_shape
 from ._errors import (
     CANCELED,
@@ -26,9 +28,10 @@ from ._errors import (
     PayloadError,
     log_failure,
 )
-from ._json import Message
 from ._local import LocalSession
+from ._messages import Message
 from ._middleware import Chain, Incoming
+from ._outbox import flush_outboxes
 from ._refusals import RefusalLog
 from ._results import result_converter
 from ._runtime import Runtime
@@ -42,6 +45,9 @@ from ._uris import is_uri
 _END = object()
 # The maximum characters of an error text. An encoder's or validator's error can quote a value of any size.
 _MAX_TEXT = 300
+# The options of a YIELD.
+_FINAL: tuple[dict[str, Any]] = ({},)
+_PROGRESS = ({"progress": True},)
 
 
 @dataclass(frozen=True)
@@ -93,6 +99,8 @@ class _Execution:
     def __init__(self, invocation: Invocation, grace_period: float) -> None:
         self.invocation = invocation
         self.task: asyncio.Task[None]
+        # The done callback of task. It is None after the call, and while an eager task factory runs the first step.
+        self.on_done: Callable[[object], None] | None = None
         self.worker: Worker | None = None  # set when the handler begins
         self.streaming = False
         # Cancels a handler that runs too long after its session has ended.
@@ -161,8 +169,8 @@ class Procedure:
         if request and self._requested_in is session and not request.answer.done():
             return request
         reporting = {REPORT_ACTIVITY: True} if session.reports_activity else {}
-        fields = _json.fields({**self.declaration.options, **reporting}, self.uri)
-        request = session.request(_json.REGISTER, fields, lambda registered, _: self.attach(session, registered[2]))
+        fields = ({**self.declaration.options, **reporting}, self.uri)
+        request = session.request(_messages.REGISTER, fields, on_answer=lambda msg, _: self.attach(session, msg[2]))
         request.answer.add_done_callback(discard_error)
         self._register_request = request
         self._requested_in = session
@@ -183,7 +191,7 @@ class Procedure:
             await asyncio.wait([self._register_request.answer])
         if self.is_open(session):
             with contextlib.suppress(CallError):
-                await session.request(_json.UNREGISTER, _json.fields(self._registration)).answer
+                await session.request(_messages.UNREGISTER, [self._registration]).answer
 
     def begin(self, session: Session | LocalSession, msg: Message) -> None:
         """Starts the handler for an INVOCATION."""
@@ -199,27 +207,33 @@ class Procedure:
         if self._concurrency:
             self._count_toward_concurrency(task)
         session.interrupts[request] = execution.interrupt
+        execution.on_done = functools.partial(self._on_done, session, request, execution)
+        task.add_done_callback(execution.on_done)
 
-        def on_done(_: object) -> None:
-            del self._runtime.running[task]
-            if execution.timer:
-                execution.timer.cancel()
-            del session.interrupts[request]
-            try:
-                task.result()
-            except asyncio.CancelledError as error:
-                if invocation.canceled:
-                    session.send(_json.ERROR, request, _error(CANCELED, ["the handler was canceled"]))
-                    return
-                # The call was not canceled: the handler has awaited a canceled task. Send a runtime error, because
-                # CANCELED would make the caller retry an idempotent call.
-                text = self._report(procedure, error, "the handler has awaited something that was canceled")
-                session.send(_json.ERROR, request, _error(RUNTIME_ERROR, [text]))
-            except BaseException as error:  # converting the handler's error to an ERROR message has failed
-                text = self._report(procedure, error, "the handler failed")
-                session.send(_json.ERROR, request, _error(RUNTIME_ERROR, [text]))
+    def _forget(self, session: Session | LocalSession, request: int, execution: _Execution) -> None:
+        execution.on_done = None  # ends a reference cycle
+        del self._runtime.running[execution.task]
+        if execution.timer:
+            execution.timer.cancel()
+        del session.interrupts[request]
 
-        task.add_done_callback(on_done)
+    def _on_done(self, session: Session | LocalSession, request: int, execution: _Execution, _: object) -> None:
+        """Ends a call whose task has not sent a result, and answers it if the task has not."""
+        self._forget(session, request, execution)
+        procedure = execution.invocation.procedure
+        try:
+            execution.task.result()
+        except asyncio.CancelledError as error:
+            if execution.invocation.canceled:
+                _send_error(session, request, CANCELED, ["the handler was canceled"])
+                return
+            # The call was not canceled: the handler has awaited a canceled task. Send a runtime error, because
+            # CANCELED would make the caller retry an idempotent call.
+            text = self._report(procedure, error, "the handler has awaited something that was canceled")
+            _send_error(session, request, RUNTIME_ERROR, [text])
+        except BaseException as error:  # converting the handler's error to an ERROR message has failed
+            text = self._report(procedure, error, "the handler failed")
+            _send_error(session, request, RUNTIME_ERROR, [text])
 
     def _count_toward_concurrency(self, task: "asyncio.Task[None]") -> None:
         key = (self.uri, self.match)
@@ -255,7 +269,7 @@ class Procedure:
                 execution.worker = worker
                 result = self._result_in_hooks if self._runtime.hooks else self._result
                 try:
-                    session.send(_json.YIELD, msg[1], await result(session, msg, execution, worker))
+                    session.send(_messages.YIELD, msg[1], _FINAL, await result(session, msg, execution, worker))
                 except Exception as error:
                     _traces.set_status(span, self._error_uri(msg, error))
                     raise
@@ -263,38 +277,43 @@ class Procedure:
                     worker.close()
         except Exception as error:
             try:
-                session.send(_json.ERROR, msg[1], self._failure(msg, invocation, error))
+                self._send_failure(session, msg, invocation, error)
             except PayloadError as unsendable:
-                session.send(_json.ERROR, msg[1], self._failure(msg, invocation, unsendable))
+                self._send_failure(session, msg, invocation, unsendable)
+        else:
+            # Spare the usual call the cost of a callback, and of another pass of the event loop.
+            if execution.on_done:
+                execution.task.remove_done_callback(execution.on_done)
+                self._forget(session, msg[1], execution)
 
     async def _result_in_hooks(
         self, session: Session | LocalSession, msg: Message, execution: _Execution, worker: Worker
-    ) -> bytes:
+    ) -> Payload:
         invocation = execution.invocation
-        incoming = Incoming("call", invocation.procedure, invocation.details, *_json.arguments(msg, 4))
+        incoming = Incoming("call", invocation.procedure, invocation.details, *_messages.arguments(msg, 4))
         handle = functools.partial(self._result, session, msg, execution, worker)
-        result: bytes = await Chain(incoming, worker, self._handler, handle).run(self._runtime.hooks)
+        result: Payload = await Chain(incoming, worker, self._handler, handle).run(self._runtime.hooks)
         return result
 
     async def _result(
         self, session: Session | LocalSession, msg: Message, execution: _Execution, worker: Worker
-    ) -> bytes:
-        """Runs the handler, and returns the fields of its final YIELD."""
-        if _json.is_encrypted(msg, 4):
-            raise MismatchError(_json.ENCRYPTED)
-        args, kwargs = _json.arguments(msg, 4)
+    ) -> Payload:
+        """Runs the handler, and returns the payload of its final YIELD."""
+        if _messages.is_encrypted(msg, 4):
+            raise MismatchError(_messages.ENCRYPTED)
+        args, kwargs = _messages.arguments(msg, 4)
         if self._parameters:
             args, kwargs = self._parameters.convert(args, kwargs)
         result = await worker.invoke(self._handler, args, kwargs)
-        if inspect.isgenerator(result):
+        if isinstance(result, GeneratorType):
             result = _in_thread(worker, result)
-        if inspect.isasyncgen(result):
+        if isinstance(result, AsyncGeneratorType):
             execution.streaming = True
             # Free the thread permit, so that a caller that reads the stream slowly does not block other handlers.
             worker.release_permit()
             return await _stream(session, msg[1], execution.invocation, result, self._shape.items)
         convert = self._convert_result or self._shape.restrict
-        return b",{}" + _payload(convert(result))
+        return _payload(session.codec, convert(result))
 
     def _error_uri(self, msg: Message, error: Exception) -> str:
         """Returns the URI that the caller gets for an exception."""
@@ -309,23 +328,27 @@ class Procedure:
             return INVALID_ARGUMENT
         return RUNTIME_ERROR
 
-    def _failure(self, msg: Message, invocation: Invocation, error: Exception) -> bytes:
-        """Returns the fields of the ERROR for an exception. It raises PayloadError."""
+    def _send_failure(
+        self, session: Session | LocalSession, msg: Message, invocation: Invocation, error: Exception
+    ) -> None:
+        """Sends the ERROR for an exception. It raises PayloadError."""
         uri = self._error_uri(msg, error)
+        send = functools.partial(_send_error, session, msg[1], uri)
         if isinstance(error, PayloadError):
             subject = f"the answer of {invocation.procedure} cannot be sent"
             self._refusals[uri].write(f"{subject}: {error}")
             text = f"{subject}: {error if self._runtime.shows_causes else error.reason}"
-            return _error(uri, [text[:_MAX_TEXT]])
-        if isinstance(error, CallError) and error.error.startswith("wamp."):
-            return _error(uri, [self._report(invocation.procedure, error, str(error))], {"cause": error.error})
-        if isinstance(error, ApplicationError) and uri == error.error:
-            return _error(uri, error.args, error.kwargs)
-        if uri == INVALID_ARGUMENT:
-            text = str(error)[:_MAX_TEXT]
+            send([_shortened(text)])
+        elif isinstance(error, CallError) and error.error.startswith("wamp."):
+            send([self._report(invocation.procedure, error, str(error))], {"cause": error.error})
+        elif isinstance(error, ApplicationError) and uri == error.error:
+            send(error.args, error.kwargs)
+        elif uri == INVALID_ARGUMENT:
+            text = _shortened(str(error))
             self._refusals[uri].write(f"refused the arguments of {invocation.procedure}: {text}")
-            return _error(uri, [text])
-        return _error(uri, [self._report(invocation.procedure, error)])
+            send([text])
+        else:
+            send([self._report(invocation.procedure, error)])
 
     def _report(self, procedure: str, error: BaseException, cause: str = "") -> str:
         """Logs an unexpected error, and returns the text for the caller. A test gets cause, or the error's text."""
@@ -338,7 +361,7 @@ class Procedure:
         # MismatchError.
         if self._parameters:
             return False
-        args, kwargs = _json.arguments(msg, 4)
+        args, kwargs = _messages.arguments(msg, 4)
         try:
             inspect.signature(self._handler).bind(*args, **kwargs)
         except TypeError as mismatch:
@@ -357,13 +380,15 @@ class Procedure:
 
 async def _stream(
     session: Session | LocalSession, request: int, invocation: Invocation, items: AsyncGenerator[Any, Any], shape: Shape
-) -> bytes:
-    """Sends each item as a partial result, and returns the fields of the final YIELD.
+) -> Payload:
+    """Sends each item as a partial result, and returns the payload of the final YIELD.
 
     A caller without receive_progress gets a list of all items, if that fits into a message.
     """
     progressive = invocation.details.get("receive_progress")
-    collected = bytearray()  # each item is encoded at once, because the handler may change it after the yield
+    collected: list[bytes] = []  # each item is encoded at once, because the handler may change it after the yield
+    size = 0
+    codec = session.codec
     async with contextlib.aclosing(items):
         if invocation.canceled:  # the session ended while the handler was preparing the generator
             raise asyncio.CancelledError
@@ -372,16 +397,18 @@ async def _stream(
                 raise asyncio.CancelledError
             item = shape.restrict(item)
             if progressive:
-                session.send(_json.YIELD, request, b',{"progress":true}' + _payload(item))
+                session.send(_messages.YIELD, request, _PROGRESS, _payload(codec, item))
             else:
-                collected += b"," + _json.dumps(item, "result")
-                if len(collected) > session.max_message_size:
+                collected.append(codec.dumps(item, "result"))
+                size += len(collected[-1]) + 1  # JSON has a comma for each
+                if size > session.max_message_size:
                     reason = f"the items exceed the limit of {session.max_message_size} bytes for a message"
                     raise PayloadError(PAYLOAD_SIZE_EXCEEDED, reason)
             await session.wait_until_writable()
             # Yield, so that a generator that never waits does not block the renewal of the jobs' lease.
             await asyncio.sleep(0)
-    return b",{}" if progressive else b",{},[[%b]]" % bytes(collected[1:])
+            flush_outboxes()
+    return () if progressive else (codec.array([codec.array(collected)]),)
 
 
 async def _in_thread(worker: Worker, generator: Any) -> AsyncGenerator[Any, None]:
@@ -395,11 +422,22 @@ async def _in_thread(worker: Worker, generator: Any) -> AsyncGenerator[Any, None
         await worker.run(generator.close)
 
 
-def _payload(value: Any) -> bytes:
+def _payload(codec: Codec, value: Any) -> Payload:
     if isinstance(value, CallResult):
-        return _json.payload(value.results, value.kwresults)
-    return _json.result(value)
+        return codec.payload(value.results, value.kwresults)
+    return codec.result(value)
 
 
-def _error(uri: str, args: Sequence[Any], kwargs: Mapping[str, Any] | None = None) -> bytes:
-    return _json.fields({}, uri) + _json.payload(args, kwargs)
+def _shortened(text: str) -> str:
+    """Returns the beginning of an error text, without half a surrogate pair, which MessagePack would refuse."""
+    return text[:_MAX_TEXT].encode("utf-8", "backslashreplace").decode()
+
+
+def _send_error(
+    session: Session | LocalSession,
+    request: int,
+    uri: str,
+    args: Sequence[Any],
+    kwargs: Mapping[str, Any] | None = None,
+) -> None:
+    session.send(_messages.ERROR, request, ({}, uri), session.codec.payload(args, kwargs))

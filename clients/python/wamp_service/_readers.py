@@ -10,11 +10,12 @@ from collections.abc import AsyncIterator, Callable, Iterator
 from dataclasses import dataclass
 from typing import Any, Protocol
 
+from ._codec import Codec
 from ._connection import Connection, OnDown, Serve
 from ._errors import UNAVAILABLE, CallError, SessionLostError
 from ._events import Event, event_of
 from ._jobs import Lease
-from ._json import Message
+from ._messages import Message
 from ._progress import Entry
 from ._runtime import Runtime
 from ._session import Session
@@ -30,8 +31,8 @@ class Reader(Inbox):
     Its methods run on the service's event loop.
     """
 
-    def __init__(self, uri: str, match: str, position: str, lease: Lease, limit: int) -> None:
-        super().__init__(uri, limit, resumes=True, retained=False, reports_drops=True)
+    def __init__(self, codec: Codec, uri: str, match: str, position: str, lease: Lease, limit: int) -> None:
+        super().__init__(codec, uri, limit, resumes=True, retained=False, reports_drops=True)
         self.closed = asyncio.Event()
         self.connection: Connection | None = None
         self._lease = lease
@@ -195,7 +196,8 @@ class Events:
             self._run.call_on_loop(reader.closed.set)
 
     async def _open(self) -> Reader:
-        reader = Reader(self._topic, self._match, self._position, self._lease, self._run.runtime.max_backlog)
+        runtime = self._run.runtime
+        reader = Reader(runtime.codec, self._topic, self._match, self._position, self._lease, runtime.max_backlog)
         self._run.read(reader)
         return reader
 

@@ -8,9 +8,9 @@ import asyncio
 import functools
 from dataclasses import dataclass
 
-from . import _json
+from . import _messages
 from ._errors import CANCELED, NO_SUCH_REGISTRATION, UNAVAILABLE, CallError, SessionLostError
-from ._json import Message
+from ._messages import Message
 from ._procedures import Procedure, ProcedureDeclaration
 from ._session import Session
 from ._tasks import log
@@ -140,15 +140,17 @@ class Registrations:
             change.set()
 
     def _send_register(self, entry: _Entry) -> None:
-        fields = _json.fields(entry.procedure.declaration.options, entry.procedure.uri)
-        entry.answer = entry.session.request(_json.REGISTER, fields, functools.partial(self._attach, entry)).answer
+        fields = (entry.procedure.declaration.options, entry.procedure.uri)
+        entry.answer = entry.session.request(
+            _messages.REGISTER, fields, on_answer=functools.partial(self._attach, entry)
+        ).answer
         entry.answer.add_done_callback(functools.partial(self._on_register_done, entry))
 
     def _send_unregister(self, entry: _Entry) -> None:
         _cancel_retry(entry)
         # The handler stays attached, because the router delivers calls until it answers.
-        fields = _json.fields(entry.registration)
-        entry.answer = entry.session.request(_json.UNREGISTER, fields, lambda *_: _detach(entry)).answer
+        fields = [entry.registration]
+        entry.answer = entry.session.request(_messages.UNREGISTER, fields, on_answer=lambda *_: _detach(entry)).answer
         entry.answer.add_done_callback(functools.partial(self._on_unregister_done, entry))
 
     def _attach(self, entry: _Entry, registered: Message, _: bytes) -> None:

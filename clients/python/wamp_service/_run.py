@@ -92,6 +92,7 @@ class Run:
         self.status = Status(declared.listeners)
         self.connection = connect(settings, self._begin_session, self.status.set_down)
         self.runtime = Runtime(
+            settings.codec,
             declared.validate,
             declared.max_backlog,
             declared.grace_period,
@@ -257,7 +258,8 @@ class Run:
         task.add_done_callback(self.readers.pop)
 
     async def call(self, call: Call) -> Any:
-        await self._begin_request(call)
+        if not self._begin_request(call):
+            await self._begin_request_later(call)
         try:
             if call.instance is not None:
                 return await call_instance(call, self.connection)
@@ -266,14 +268,16 @@ class Run:
             self._end_request(call)
 
     async def call_all(self, call: Call, convert: Callable[[Any], Any]) -> list[Outcome]:
-        await self._begin_request(call)
+        if not self._begin_request(call):
+            await self._begin_request_later(call)
         try:
             return await call_all(call, self.connection, convert)
         finally:
             self._end_request(call)
 
     async def publish(self, publication: Publication) -> None:
-        await self._begin_request(publication)
+        if not self._begin_request(publication):
+            await self._begin_request_later(publication)
         try:
             await self._publisher.publish(publication)
         finally:
@@ -320,8 +324,16 @@ class Run:
         if not self.task:
             raise RuntimeError("the Service is not started: use run(main), start() or async with")
 
-    async def _begin_request(self, request: Call | Publication) -> None:
-        """Records a request as open, and sends due SUBSCRIBEs first. It raises if the service is not running."""
+    def _begin_request(self, request: Call | Publication) -> bool:
+        """Records a request as open, and sends due SUBSCRIBEs first. It reports false if that needs a wait."""
+        if self._closed or self._handed_over or self._deferred or not self.active:
+            return False
+        self._requests.add(request)
+        self._subscribe_added()
+        return True
+
+    async def _begin_request_later(self, request: Call | Publication) -> None:
+        """Like _begin_request, but it follows the deferred requests. It raises if the service is not running."""
         self._check_started()
         if self._closed or not self.active:
             await asyncio.sleep(_STOPPED_PAUSE)
@@ -422,7 +434,7 @@ class Run:
         procedure = self._procedures.get((uri, "exact")) or self.registrations.wanted.get((uri, "exact"))
         if not procedure or not isinstance(outer, Invocation):
             return None
-        return LocalSession(procedure.begin, outer.term, self.connection.max_message_size)
+        return LocalSession(self.runtime.codec, procedure.begin, outer.term, self.connection.max_message_size)
 
     async def _finish_handlers(self) -> None:
         self._unregistered = True

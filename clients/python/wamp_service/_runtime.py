@@ -7,6 +7,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any
 
+from ._codec import Codec
 from ._middleware import Hook
 from ._refusals import RefusalLog
 from ._threads import Threads
@@ -17,6 +18,7 @@ _MAX_LOGGED_GAPS = 10
 
 @dataclass
 class Runtime:
+    codec: Codec
     validate: bool
     max_backlog: int
     grace_period: float

@@ -11,9 +11,10 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-from . import _json
+from ._codec import Codec
 from ._errors import PayloadError
 from ._headers import HeadersFunction, copy_headers
+from ._json import JSON
 from ._login import Login, TokenFunction
 from ._proxy import Proxy
 from ._tasks import log
@@ -35,6 +36,7 @@ class Settings:
     max_backoff: float | None  # if None, pauses stay short and Retry-After is ignored
     spread: bool
     max_message_size: int
+    codec: Codec
     proxy: Proxy | None
     authextra: dict[str, Any]
     headers: dict[str, str] | HeadersFunction = field(repr=False)
@@ -89,6 +91,17 @@ def proxy(given: str | None) -> Proxy | None:
         raise ValueError(f"{source} is not a URL such as http://host:3128") from None
 
 
+def codec(given: str | None) -> Codec:
+    name = (variable("WAMP_SERIALIZER") or "json") if given is None else given
+    if name == "json":
+        return JSON
+    if name == "msgpack":
+        from ._msgpack import MessagePack  # the default does not need the library
+
+        return MessagePack()
+    raise ValueError(f"{'WAMP_SERIALIZER' if given is None else 'serializer'}: {name!r} is not json or msgpack")
+
+
 def authextra(given: Mapping[str, Any] | None) -> dict[str, Any]:
     """Returns a copy of given, converted to JSON types and without the keys in _OWN_EXTRA."""
     if given is None:
@@ -96,7 +109,7 @@ def authextra(given: Mapping[str, Any] | None) -> dict[str, Any]:
     if not isinstance(given, Mapping):
         raise ValueError(f"authextra: a value of type {type(given).__name__} is not a mapping")
     try:
-        extra: dict[str, Any] = _json.decode(_json.dumps([dict(given)]))[0]
+        extra: dict[str, Any] = JSON.decode(JSON.dumps([dict(given)]))[0]
     except PayloadError as error:
         raise ValueError(f"authextra: {error}") from None
     reserved = [key for key in extra if key in _OWN_EXTRA]

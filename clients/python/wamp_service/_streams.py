@@ -8,7 +8,7 @@ from typing import Any
 from ._backlog import Backlog
 from ._calls import Call, value_of
 from ._errors import CANCELED, CallError
-from ._json import Message
+from ._messages import Message
 from ._tasks import cancel
 
 END = object()
@@ -26,7 +26,7 @@ class Stream:
         call.on_progress = self._receive
         self._call = call
         self._perform = perform
-        self._items: Backlog[None] = Backlog(limit)
+        self._items: Backlog[None] = Backlog(call.codec, limit)
         self._changed = asyncio.Event()
         self._calling: asyncio.Task[Any] | None = None
         self._ended = False  # the reader has got the final result

@@ -54,6 +54,14 @@ def is_foreign_cancellation() -> bool:
     return sys.version_info >= (3, 11) and task is not None and not task.cancelling()
 
 
+def has_ready_callbacks(loop: asyncio.AbstractEventLoop) -> bool:
+    """Reports whether a loop may have more to run before it waits for input.
+
+    asyncio has no public way to ask. The answer is always true for other loops, such as uvloop.
+    """
+    return bool(getattr(loop, "_ready", True))
+
+
 def running_loop() -> asyncio.AbstractEventLoop | None:
     try:
         return asyncio.get_running_loop()
@@ -61,10 +69,19 @@ def running_loop() -> asyncio.AbstractEventLoop | None:
         return None
 
 
-async def on_loop(loop: asyncio.AbstractEventLoop | None, coroutine: Coroutine[Any, Any, Result]) -> Result:
-    """Runs a coroutine on loop, which may be another thread's. If loop is None or closed, it uses the current one."""
+def on_loop(
+    loop: asyncio.AbstractEventLoop | None, coroutine: Coroutine[Any, Any, Result]
+) -> Coroutine[Any, Any, Result]:
+    """Returns a coroutine that runs another on loop, which may be another thread's.
+
+    If loop is None or closed, it runs on the current one.
+    """
     if not loop or loop is asyncio.get_running_loop() or loop.is_closed():
-        return await coroutine
+        return coroutine
+    return _on_other_loop(loop, coroutine)
+
+
+async def _on_other_loop(loop: asyncio.AbstractEventLoop, coroutine: Coroutine[Any, Any, Result]) -> Result:
     return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(coroutine, loop))
 
 

@@ -7,9 +7,11 @@ import functools
 import inspect
 import queue
 import threading
+import types
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from ._outbox import flush_outboxes
 from ._permits import PermitRequest, Permits, inherit
 
 
@@ -95,7 +97,8 @@ class Worker:
 
     async def invoke(self, function: Callable[..., Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> Any:
         """Calls a user's function: a coroutine function on the event loop, and any other in the thread."""
-        if inspect.iscoroutinefunction(function):
+        flush_outboxes()
+        if _is_coroutine_function(function):
             return await function(*args, **kwargs)
         if inspect.isasyncgenfunction(function):
             return function(*args, **kwargs)
@@ -166,6 +169,13 @@ class Worker:
 
         self._thread.inbox.put(work)
         return result
+
+
+def _is_coroutine_function(function: Callable[..., Any]) -> bool:
+    """Like inspect.iscoroutinefunction, but much faster for a plain async def."""
+    if type(function) is types.FunctionType and function.__code__.co_flags & inspect.CO_COROUTINE:
+        return True
+    return inspect.iscoroutinefunction(function)
 
 
 async def uninterrupted(result: "asyncio.Future[Any]") -> Any:

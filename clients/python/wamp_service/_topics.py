@@ -11,15 +11,16 @@ import logging
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from . import _json
+from . import _messages
 from ._backlog import Backlog
+from ._codec import Codec
 from ._errors import CallError
-from ._json import Message
+from ._messages import Message
 from ._refusals import RefusalLog
 from ._session import Session
 from ._tasks import discard_error, log
 
-_GAP = b'[36,0,0,{"_notice":"gap"}]'
+_GAP = [_messages.EVENT, 0, 0, {"_notice": "gap"}]
 
 
 class Inbox:
@@ -28,18 +29,19 @@ class Inbox:
     Each is tagged with its history position, or None without resume.
     """
 
-    def __init__(self, uri: str, limit: int, resumes: bool, retained: bool, reports_drops: bool) -> None:
+    def __init__(self, codec: Codec, uri: str, limit: int, resumes: bool, retained: bool, reports_drops: bool) -> None:
         self.uri = uri
         self.resumes = resumes
         self.resumes_by_default = False  # if true, it resumes only at routers that announce x_resumes
         self.retained = retained
-        self.queue: Backlog[str | None] = Backlog(limit)
+        self.queue: Backlog[str | None] = Backlog(codec, limit)
         self.topic: Topic | None = None  # set while the inbox gets events
         # The number of events dropped since the queue filled up. While it is not 0, all events are dropped, so that
         # they form a single gap.
         self.dropped = 0
         self.refusal: str | None = None  # the error URI last passed to on_refused; reset by an accepted SUBSCRIBE
         self._reports_drops = reports_drops
+        self._codec = codec
 
     def on_arrival(self) -> None:
         raise NotImplementedError
@@ -59,7 +61,7 @@ class Inbox:
 
     def put_gap(self, position: str | None) -> None:
         if self.resumes and not self.dropped:
-            self._push(position, _GAP, None)
+            self._push(position, self._codec.dumps(_GAP), None)
 
     def put_position(self, position: str | None, data: bytes) -> None:
         """Is called for a notice that advances the history position without an event."""
@@ -295,7 +297,7 @@ class Topic:
             options["get_retained"] = True
             if position and session is not self._last_session and not self._insists_on_resume():
                 options["_all_retained"] = True  # by default, a handler gets the retained events in each session
-        answer = session.request(_json.SUBSCRIBE, _json.fields(options, self.uri), on_subscribed).answer
+        answer = session.request(_messages.SUBSCRIBE, (options, self.uri), on_answer=on_subscribed).answer
         answer.add_done_callback(discard_error)  # open awaits only the latest request, and not during a stop
         self._request = _Subscribe(session, epoch, position, answer)
 
@@ -321,7 +323,7 @@ class Topic:
         if session.autobahn_subscribes(subscription):
             detach()
             return None
-        answer = session.request(_json.UNSUBSCRIBE, _json.fields(subscription)).answer
+        answer = session.request(_messages.UNSUBSCRIBE, [subscription]).answer
         answer.add_done_callback(detach)
         answer.add_done_callback(discard_error)  # the subscription or its session has ended already
         return answer
@@ -340,8 +342,8 @@ class Topic:
                 self._on_change()
                 return
             self.position = details["_position"]
-        if _json.is_encrypted(msg, 4):
-            self._unreadable.write(f"dropped an event of {self.uri}: {_json.ENCRYPTED}")
+        if _messages.is_encrypted(msg, 4):
+            self._unreadable.write(f"dropped an event of {self.uri}: {_messages.ENCRYPTED}")
             return
         notice = details.get("_notice")
         decoded: Message | None = msg

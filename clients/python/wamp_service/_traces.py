@@ -19,6 +19,13 @@ Address = Callable[[], str | None]  # returns the URL of the router, if it is kn
 _OPERATIONS = {"PRODUCER": "publish", "CONSUMER": "process"}
 # The details of the INVOCATION or EVENT that is being handled, by any Service of the process.
 handled_details: ContextVar[Mapping[str, Any] | None] = ContextVar("wamp_service_trace", default=None)
+_NO_SPAN = contextlib.nullcontext()
+
+
+def is_tracing() -> bool:
+    """Reports whether a request may need a span or trace options. Otherwise sending does nothing."""
+    details = handled_details.get()
+    return "opentelemetry.trace" in sys.modules or (details is not None and bool(_carrier(details)))
 
 
 def sending(uri: str, kind: str, address: Address) -> AbstractContextManager[dict[str, str]]:
@@ -42,7 +49,7 @@ def handling(
     handled_details.set(details)
     tracer = _tracer()
     if not tracer:
-        return contextlib.nullcontext()
+        return _NO_SPAN
     return _span(tracer, declared or "*", uri, kind, address(), _propagator().extract(_carrier(details)))
 
 

@@ -1,6 +1,7 @@
 """Autobahn's WebSocket transport, with detection of a dead router."""
 
 import asyncio
+import contextvars
 import functools
 import os
 import time
@@ -8,9 +9,11 @@ from collections.abc import Callable
 from typing import Any
 
 from autobahn.asyncio.websocket import WampWebSocketClientFactory, WampWebSocketClientProtocol
-from autobahn.websocket.xormasker import create_xor_masker
+from autobahn.exception import Disconnected
 
-from ._autobahn import TolerantSerializer
+from ._autobahn import serializer_for
+from ._frames import Splitter
+from ._outbox import Outbox
 from ._settings import Settings
 from ._sockets import connect
 from ._tasks import log, wait_any
@@ -26,15 +29,8 @@ _STALL = 2.0
 _MAX_UNREAD = 1 << 20
 _READ_PING = b"read"
 _READ_WAIT = 1.0
-# Messages of at least this many bytes get their WebSocket masking from _text_frame, because Autobahn without native
-# code masks slowly, byte by byte.
-_FAST_MASK_MIN_SIZE = 128
-_NATIVE_MASKER = type(create_xor_masker(b"mask", _FAST_MASK_MIN_SIZE)).__module__ != "autobahn.websocket.xormasker"
-# The first byte of an unfragmented text frame, and the mask bit and length codes of the second (RFC 6455, section 5.2).
-_WHOLE_TEXT = 0x81
-_MASKED = 0x80
-_LENGTH_IN_2_BYTES = 126
-_LENGTH_IN_8_BYTES = 127
+# The most bytes of one read, as in asyncio.
+_READ_SIZE = 256 << 10
 # The error reasons with which OpenSSL versions report a server that answers in plain text.
 _NOT_TLS = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE")
 
@@ -47,11 +43,17 @@ class HandshakeError(ConnectionError):
         self.retry_after = retry_after
 
 
-class Protocol(WampWebSocketClientProtocol):
+class Protocol(WampWebSocketClientProtocol, asyncio.BufferedProtocol):
     """One WebSocket. Autobahn's autoPingTimeout is not used: it also expires while a large message arrives."""
 
     def __init__(self) -> None:
         super().__init__()
+        self._outbox = Outbox(self._write)
+        self._splitter = Splitter(self.onMessage, super().data_received)
+        # Without a buffer of the protocol, asyncio maps and unmaps memory for each read.
+        self._buffer = memoryview(bytearray(_READ_SIZE))
+        # The context of received messages, and so of handlers. asyncio would use that of the last resume_reading.
+        self._context = contextvars.copy_context()
         self.closed = asyncio.Event()
         self.writable = asyncio.Event()
         self.writable.set()
@@ -82,23 +84,34 @@ class Protocol(WampWebSocketClientProtocol):
             self._caught_up.set()
 
     def onMessage(self, payload: bytes, binary: bool) -> None:
-        if not self.intercept(payload):
+        if self.state != self.STATE_CLOSED and not self.intercept(payload):
             super().onMessage(payload, binary)
 
     def send(self, msg: Any) -> None:
         if not self.intercept_sent(msg):
             super().send(msg)
 
+    def post(self, message: bytes, binary: bool) -> bool:
+        """Sends a message with the others of this pass of the loop. It reports false if the WebSocket is closing."""
+        if self.state != self.STATE_OPEN:
+            return False
+        self.unread += len(message)
+        self._outbox.add(message, binary)
+        return True
+
     def sendMessage(self, payload: bytes, isBinary: bool = False) -> None:
-        if _NATIVE_MASKER or len(payload) < _FAST_MASK_MIN_SIZE or isBinary or self.state != self.STATE_OPEN:
-            super().sendMessage(payload, isBinary)
-        else:
-            self.sendData(_text_frame(payload))
+        if not self.post(payload, isBinary):
+            raise Disconnected("the WebSocket is not open")
+        self._outbox.flush()  # a program that uses Autobahn's session may block right after a publish
 
     def sendData(self, data: bytes, *args: Any, **kwargs: Any) -> None:
+        self._outbox.flush()
+        self._write(data)
+
+    def _write(self, data: bytes) -> None:
         # After a write has failed, asyncio warns of each further one until the event loop reports the loss.
         if self.transport and not self.transport.is_closing():
-            super().sendData(data, *args, **kwargs)
+            self.transport.write(data)
 
     def failHandshake(self, reason: str) -> None:
         """Ends a refused handshake without Autobahn's warning for each attempt. The package logs the reason once."""
@@ -111,9 +124,15 @@ class Protocol(WampWebSocketClientProtocol):
         reason = self.wasNotCleanReason or "the WebSocket handshake failed"
         return HandshakeError(reason, headers.get("retry-after", ""))
 
+    def get_buffer(self, sizehint: int) -> memoryview:
+        return self._buffer
+
+    def buffer_updated(self, nbytes: int) -> None:
+        self.data_received(self._buffer[:nbytes].tobytes())
+
     def data_received(self, data: bytes) -> None:
         self._quiet = 0
-        super().data_received(data)
+        self._context.run(self._splitter.feed, data)
 
     def set_reading(self, reading: bool) -> None:
         if reading == self._reading or not self.transport:
@@ -131,12 +150,14 @@ class Protocol(WampWebSocketClientProtocol):
         self.writable.set()
 
     def connection_lost(self, exc: Exception | None) -> None:
+        self._outbox.discard()
         super().connection_lost(exc)
         self.closed.set()
         self.writable.set()
 
     def drop(self) -> None:
         if self.transport:
+            self._outbox.flush()
             self.transport.abort()
 
     def close_after_fork(self) -> None:
@@ -144,6 +165,7 @@ class Protocol(WampWebSocketClientProtocol):
 
         The descriptor stays allocated, because the socket object still owns its number.
         """
+        self._outbox.discard()
         socket = self.transport.get_extra_info("socket") if self.transport else None
         if socket and socket.fileno() >= 0:
             with open(os.devnull) as null:
@@ -189,35 +211,15 @@ async def _sleep_and_report_stall(seconds: float) -> None:
             )
 
 
-def _text_frame(payload: bytes) -> bytes:
-    """Returns the masked frame for a message of at least 126 bytes."""
-    size = len(payload)
-    if size < 1 << 16:
-        head = bytes([_WHOLE_TEXT, _MASKED | _LENGTH_IN_2_BYTES]) + size.to_bytes(2, "big")
-    else:
-        head = bytes([_WHOLE_TEXT, _MASKED | _LENGTH_IN_8_BYTES]) + size.to_bytes(8, "big")
-    mask = os.urandom(4)
-    masked = bytearray(payload)
-    for offset, key in enumerate(mask):
-        masked[offset::4] = masked[offset::4].translate(_xor_table(key))
-    return b"".join((head, mask, masked))
-
-
-@functools.cache
-def _xor_table(key: int) -> bytes:
-    return bytes(value ^ key for value in range(256))
-
-
 async def dial(address: str, settings: Settings, session: Any, headers: dict[str, str]) -> Protocol:
     """Connects to a router. The WebSocket handshake follows, and then Autobahn opens the session."""
     loop = asyncio.get_running_loop()
-    factory = WampWebSocketClientFactory(lambda: session, url=address, serializers=[TolerantSerializer()], loop=loop)
+    serializers = [serializer_for(settings.codec)]
+    factory = WampWebSocketClientFactory(lambda: session, url=address, serializers=serializers, loop=loop)
     factory.protocol = functools.partial(_ProtocolWithHeaders, headers) if headers else Protocol
     if "user-agent" in map(str.lower, headers):
         factory.useragent = None
-    # Turn off two checks of Autobahn: dial's caller has its own timeout, and decoding a message validates its UTF-8
-    # much faster.
-    factory.setProtocolOptions(openHandshakeTimeout=0, utf8validateIncoming=False)
+    factory.setProtocolOptions(openHandshakeTimeout=0)  # dial's caller has its own timeout
     tls = settings.tls() if factory.isSecure else None
     name = (settings.server_name or factory.host) if tls else None
     open_socket = settings.proxy.connect if settings.proxy else connect

@@ -50,10 +50,10 @@ def take_converter(uri: str, keywords: dict[str, Any]) -> Callable[[Any], Any]:
     The function raises CallError for a result that does not fit.
     """
     if isinstance(keywords.get("returns"), _DATA_TYPES):
-        return lambda value: value
+        return _unchanged
     annotation = keywords.pop("returns")
     try:
-        adapter = _cached_adapter(annotation, repr(annotation))
+        adapter = _cached_adapter(annotation, _spelling(annotation))
     except TypeError:  # the annotation is not hashable
         adapter = _cached_adapter.__wrapped__(annotation, "")
 
@@ -66,11 +66,22 @@ def take_converter(uri: str, keywords: dict[str, Any]) -> Callable[[Any], Any]:
     return convert
 
 
+def _unchanged(value: Any) -> Any:
+    return value
+
+
+def _spelling(annotation: Any) -> Any:
+    """Returns a key that differs for A | B and B | A, at any depth. Those are equal as annotations."""
+    if type(annotation) is GenericAlias:
+        return tuple(map(_spelling, annotation.__args__))
+    return None if isinstance(annotation, type) else repr(annotation)
+
+
 @functools.lru_cache(256)
-def _cached_adapter(annotation: Any, _spelling: str) -> Any:
+def _cached_adapter(annotation: Any, _key: Any) -> Any:
     """Returns a TypeAdapter.
 
-    _spelling is part of the cache key, because A | B equals B | A, but pydantic prefers a union's first member.
+    _key is the annotation's _spelling, because pydantic prefers a union's first member.
     """
     return require_pydantic("returns").TypeAdapter(annotation)
 
@@ -104,6 +115,9 @@ class Parameters:
         self._aliases = {each.keyword: name for name, each in self.all.items() if each.keyword != name}
         taken = self.all.keys() | self._aliases.keys()
         self._choices = [(key, name) for name, each in self.all.items() for key in each.choices if key not in taken]
+        # The names of all parameters in their order, if each can be passed by its position and by its name.
+        plain = all(each.declared.kind is each.declared.POSITIONAL_OR_KEYWORD for each in self.all.values())
+        self._names = list(self.all) if plain else None
 
     def convert(self, args: list[Any], kwargs: dict[str, Any]) -> Arguments:
         """Returns the arguments with the types of their parameters, or raises MismatchError."""
@@ -112,6 +126,13 @@ class Parameters:
             for choice, name in self._choices:
                 if choice in kwargs and name not in kwargs:
                     kwargs[name] = kwargs.pop(choice)
+        names = self._names
+        # A call that passes each parameter once needs no bind, which takes longer than most validations.
+        if names is not None and len(args) + len(kwargs) == len(names):
+            rest = names[len(args) :]
+            if not rest or kwargs.keys() == set(rest):
+                values = [*args, *map(kwargs.get, rest)]
+                return list(map(_converted, self.all.values(), values)), {}
         try:
             bound = self._signature.bind_partial(*args, **kwargs)
         except TypeError as error:
@@ -205,9 +226,10 @@ def _converted(parameter: Parameter, value: Any) -> Any:
     adapter = parameter.adapter
     if not adapter:
         return value
-    if parameter.declared.kind is inspect.Parameter.VAR_POSITIONAL:
+    kind = parameter.declared.kind
+    if kind is inspect.Parameter.VAR_POSITIONAL:
         return [validate(adapter, item, f"{parameter.keyword}.{i}") for i, item in enumerate(value)]
-    if parameter.declared.kind is inspect.Parameter.VAR_KEYWORD:
+    if kind is inspect.Parameter.VAR_KEYWORD:
         return {key: validate(adapter, item, key) for key, item in value.items()}
     return validate(adapter, value, parameter.keyword)
 
@@ -271,7 +293,8 @@ def _saved_as_json(saved: bytes | str | None) -> str | None:
 
 
 def _may_change_values(adapter: Any) -> bool:
-    if adapter not in _exposes_input_cache:
-        # dict() makes pydantic build a deferred schema.
-        _exposes_input_cache[adapter] = exposes_input(dict(adapter.core_schema))
-    return _exposes_input_cache[adapter]
+    exposes = _exposes_input_cache.get(adapter)
+    if exposes is None:
+        exposes = exposes_input(dict(adapter.core_schema))  # dict() makes pydantic build a deferred schema
+        _exposes_input_cache[adapter] = exposes
+    return exposes

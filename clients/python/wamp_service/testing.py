@@ -44,8 +44,9 @@ class TestClient:
         self._lifecycle = service._wamp_service
         self._router = Router(realistic, dict(service_attributes))
         self._router.term = term
+        serializer: Any = self._lifecycle.settings.codec.name
         # The dummy token keeps the Service from reading log-in settings from the environment.
-        self._client = Service("ws://test-client", token=lambda: "")
+        self._client = Service("ws://test-client", token=lambda: "", serializer=serializer)
         # The mock handlers from stand_in that are not registered yet, with their instance names.
         self._stand_ins: list[tuple[ProcedureDeclaration, str]] = []
         self._failures: list[BaseException] = []

@@ -1,0 +1,184 @@
+"""Converts a program's values to those that every serialization has, and finds the place of one that cannot be sent."""
+
+import dataclasses
+import datetime
+import decimal
+import enum
+import functools
+import json
+import math
+import threading
+import uuid
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any
+
+from ._errors import INVALID_PAYLOAD, PayloadError, UnsendableError
+from ._models import BINARY, binary_as_text, dump, is_model
+from ._options import Options
+
+_LEAVES = frozenset([str, int, bool, type(None), bytes])
+# The types whose subclasses an encoder may write without asking convert.
+_INSPECTED = (dict, list, tuple, float)
+
+
+class _Encoding(threading.local):
+    """The per-thread state of encoding one message."""
+
+    def __init__(self) -> None:
+        # Maps the id of each pydantic model with an iterator to the model and its dump. A second dump would find the
+        # iterator exhausted. Other dumps are not kept, because they are many times larger than their JSON.
+        self.dumps: dict[int, tuple[Any, Any]] = {}
+
+
+encoding = _Encoding()
+
+
+def _dump_once(model: Any) -> Any:
+    known = encoding.dumps.get(id(model))
+    if known:
+        return known[1]
+    written, consumed = dump(model)
+    if consumed:
+        encoding.dumps[id(model)] = (model, written)  # the reference keeps the id from being reused
+    return written
+
+
+def convert(value: Any) -> Any:
+    """Converts a value of a type that WAMP lacks, but not the values inside it. It raises UnsendableError."""
+    if isinstance(value, datetime.date | datetime.time):
+        return value.isoformat()
+    if isinstance(value, enum.Enum):
+        return value.value
+    if isinstance(value, uuid.UUID | decimal.Decimal):
+        return str(value)
+    if is_model(value):
+        return _dump_once(value)
+    if isinstance(value, Options):
+        return value._to_data()
+    if dataclasses.is_dataclass(value) and not isinstance(value, type):
+        return {name: getattr(value, name) for name in _field_names(value.__class__)}
+    raise UnsendableError(f"a value of type {type(value).__name__} cannot be sent")
+
+
+@functools.lru_cache(1024)
+def _field_names(kind: type) -> list[str]:
+    return [field.name for field in dataclasses.fields(kind)]
+
+
+def portable(value: Any) -> Any:
+    """Returns value, or a copy, in which all keys are strings and all floats finite. It raises UnsendableError.
+
+    It leaves the values that need convert as they are, so the encoder has to pass their conversions here too.
+    """
+    return value if are_portable((value,)) else _portable_copy(value)
+
+
+def are_portable(values: Iterable[Any]) -> bool:
+    """Reports whether portable would leave all values alone."""
+    for value in values:
+        kind = type(value)
+        if kind in _LEAVES:
+            continue
+        if kind is float:
+            if value - value:  # NaN, for NaN and the infinities
+                return False
+        elif kind is dict:
+            for key in value:
+                if type(key) is not str:
+                    return False
+            if not are_portable(value.values()):
+                return False
+        elif kind is list or kind is tuple:
+            if not are_portable(value):
+                return False
+        elif isinstance(value, _INSPECTED) or (isinstance(value, enum.Enum) and not are_portable([value.value])):
+            return False
+    return True
+
+
+def _portable_copy(value: Any) -> Any:
+    if type(value) in _LEAVES:
+        return value
+    if isinstance(value, dict):
+        return {key: _portable_copy(item) for key, item in with_text_keys(value).items()}
+    if isinstance(value, list | tuple):
+        return [_portable_copy(item) for item in value]
+    if isinstance(value, float) and not math.isfinite(value):
+        raise UnsendableError(f"{json.dumps(value)} is not a finite number")
+    return value
+
+
+def with_text_keys(value: dict[Any, Any]) -> dict[str, Any]:
+    """Returns a dict with the keys that JSON has for those of value. It raises UnsendableError."""
+    items = list(value.items())
+    converted = {key if type(key) is str else _key_text(key): item for key, item in items}
+    if len(converted) < len(items):
+        raise UnsendableError("two keys would arrive as the same string")
+    return converted
+
+
+def _key_text(key: Any) -> str:
+    if isinstance(key, str):
+        return str.__str__(key)
+    if isinstance(key, BINARY):
+        return binary_as_text(key)
+    try:
+        if type(key) is int:
+            return str(key)
+        if isinstance(key, int | float | None):
+            return json.dumps(key, allow_nan=False)
+        return _key_text(convert(key))
+    except (TypeError, ValueError):
+        raise UnsendableError(f"a key of type {type(key).__name__} cannot be sent") from None
+
+
+def explain(error: Exception, roots: Mapping[str, Any], check_text: Callable[[str], None]) -> PayloadError:
+    """Returns the error for data that an encoder has refused, with the place of the first value at fault.
+
+    roots has the data, under the names with which a place begins. check_text raises UnsendableError for a string that
+    the serialization lacks.
+    """
+    for name, value in roots.items():
+        try:
+            _check(value, name, set(), check_text)
+        except PayloadError as located:
+            return located
+        except RecursionError:
+            return PayloadError(INVALID_PAYLOAD, f"{name}: the value is nested too deeply")
+    return PayloadError(INVALID_PAYLOAD, f"{' or '.join(roots)}: the value cannot be encoded", error)
+
+
+def _check(value: Any, place: str, enclosing: set[int], check_text: Callable[[str], None]) -> None:
+    """Raises PayloadError if value cannot be encoded. enclosing has the ids of the values that contain it."""
+    if id(value) in enclosing:
+        raise PayloadError(INVALID_PAYLOAD, f"{place}: the value contains itself")
+    try:
+        parts = _parts(value, check_text)
+    except UnsendableError as error:
+        raise PayloadError(INVALID_PAYLOAD, f"{place}: {error}") from None
+    except RecursionError:
+        raise
+    except Exception as error:
+        reason = f"{place}: the value of type {type(value).__name__} cannot be converted"
+        raise PayloadError(INVALID_PAYLOAD, reason, error) from None
+    enclosing.add(id(value))
+    for step, part in parts:
+        _check(part, place + step, enclosing, check_text)
+    enclosing.remove(id(value))
+
+
+def _parts(value: Any, check_text: Callable[[str], None]) -> list[tuple[str, Any]]:
+    """Returns the values directly inside a value, each with its step in a place. It raises if value is at fault."""
+    if isinstance(value, dict):
+        entries = with_text_keys(value)
+        check_text("".join(entries))
+        return [(f".{key}" if key.isidentifier() else f"[{json.dumps(key)}]", item) for key, item in entries.items()]
+    if isinstance(value, list | tuple):
+        return [(f"[{index}]", item) for index, item in enumerate(value)]
+    if isinstance(value, str):
+        check_text(value)
+    elif isinstance(value, int | float | None):
+        json.dumps(portable(value))  # an integer can have too many digits
+    elif not isinstance(value, BINARY):
+        return [("", convert(value))]
+    return []

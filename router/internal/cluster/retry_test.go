@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -31,7 +32,7 @@ func TestLostCallWaitsForTheNextCallee(t *testing.T) {
 		after time.Duration
 	}{
 		"the next callee registers in time": {3 * time.Second, "next", 3 * time.Second},
-		"no callee registers":               {0, wamp.ErrCanceled, calls.RouteWait},
+		"no callee registers":               {0, wamp.ErrCanceled, waiting.RouteWait},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

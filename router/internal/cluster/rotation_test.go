@@ -7,6 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -59,7 +60,7 @@ func TestMinorityRefusesTheRotationOfTheCluster(t *testing.T) {
 	})
 }
 
-// If all listed callees are unreachable, a call waits for its hold or for calls.RouteWait, whichever is longer. The wait does not
+// If all listed callees are unreachable, a call waits for its hold or for waiting.RouteWait, whichever is longer. The wait does not
 // block the caller.
 func TestHeldCallOfACalleeOutOfReach(t *testing.T) {
 	t.Parallel()
@@ -67,7 +68,7 @@ func TestHeldCallOfACalleeOutOfReach(t *testing.T) {
 		hold time.Duration
 		want time.Duration
 	}{
-		"short hold": {time.Second, calls.RouteWait},
+		"short hold": {time.Second, waiting.RouteWait},
 		"long hold":  {20 * time.Second, 20 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"github.com/tinylib/msgp/msgp"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -83,7 +84,7 @@ func (rt *Router) failNoneAvailable(r *routing) {
 
 // failTimeout fails r because no callee became reachable in time.
 func (rt *Router) failTimeout(r *routing) {
-	waited := max(RouteWait, rt.holdTime(r))
+	waited := max(waiting.RouteWait, rt.holdTime(r))
 	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf(
 		"no callee of %q could take the call within %v: their routers, or the one that chooses among them, cannot be reached", rt.procedureName(r), waited))
 }

@@ -93,7 +93,7 @@ func (r *routing) Dequeued() {
 func (rt *Router) holdTime(r *routing) time.Duration {
 	hold := rt.table.CallLimits.Load().Hold(r.realm, r.uri)
 	if r.lostAttempts > 0 {
-		hold = max(hold, RouteWait)
+		hold = max(hold, waiting.RouteWait)
 	}
 	return hold
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
@@ -50,7 +51,7 @@ func (rt *Router) replyLater(to *registry.Member, f wire.Frame) {
 func (rt *Router) retryReplies(to *registry.Member) {
 	next := rt.unsent.first(to)
 	for more := true; more; {
-		wanted := rt.clock.Now().Sub(next.since) < RouteWait && rt.table.Member(to.Hash) == to
+		wanted := rt.clock.Now().Sub(next.since) < waiting.RouteWait && rt.table.Member(to.Hash) == to
 		if !wire.Send(to, nil, *next.frame) && wanted {
 			rt.clock.AfterFunc(RetryInterval, func() { rt.retryReplies(to) })
 			return

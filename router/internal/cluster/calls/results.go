@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
@@ -50,7 +51,7 @@ func (s *answerStream) retry(c *RemoteCaller, since time.Time) {
 		switch {
 		case len(s.unsent) == 0:
 			s.buffering = false
-		case c.x.clock.Now().Sub(since) < RouteWait && c.x.table.Member(c.callerRouter.Hash) == c.callerRouter:
+		case c.x.clock.Now().Sub(since) < waiting.RouteWait && c.x.table.Member(c.callerRouter.Hash) == c.callerRouter:
 			s.retry(c, since)
 		default:
 			for _, f := range s.unsent {

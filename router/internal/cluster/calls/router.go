@@ -13,12 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-const (
-	// RouteWait is how long a call waits while no callee can be reached, or the router that must choose the callee cannot.
-	RouteWait = waiting.RouteWait
-	// RetryInterval is the polling interval for retries that no event can trigger.
-	RetryInterval = 5 * time.Millisecond
-)
+// RetryInterval is the polling interval for retries that no event can trigger.
+const RetryInterval = 5 * time.Millisecond
 
 // Router routes the calls of one router. It sends the calls of local callers, delivers calls to local callees, and chooses
 // callees for the whole cluster for the procedures assigned to it. Its exported fields must be set before the first call.

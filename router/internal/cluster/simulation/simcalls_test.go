@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
@@ -147,7 +146,9 @@ func (w *simCluster) wasResent(call *simCall) bool {
 }
 
 // exceededRouteWait reports whether a call has been open for the maximum wait for a route or for memory.
-func (c *simCall) exceededRouteWait() bool { return c.w.net.now.Sub(c.begun) >= calls.RouteWait*98/100 }
+func (c *simCall) exceededRouteWait() bool {
+	return c.w.net.now.Sub(c.begun) >= waiting.RouteWait*98/100
+}
 
 // wasRedirected reports whether a call was first sent to another callee, which had just left or become busy, or by
 // an owner that had just been replaced.
@@ -289,7 +290,7 @@ func (w *simCluster) judgeAnswer(c *simCall) {
 
 // maxDuration returns how long a call may take. The call may wait for a callee once, and again after each callee that it loses.
 func (c *simCall) maxDuration() time.Duration {
-	return time.Duration(1+c.lost)*calls.RouteWait + 3*time.Second + c.w.net.lateNotice
+	return time.Duration(1+c.lost)*waiting.RouteWait + 3*time.Second + c.w.net.lateNotice
 }
 
 // judgeCalls checks at the end that each call was answered, and that the routers keep no state of ended calls.

@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/core"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/flaw"
@@ -218,7 +219,7 @@ func (w *simCluster) runInBubble() {
 	w.judgeEjections()
 	w.repeatRandomly(10*time.Millisecond, quiet.Add(500*time.Millisecond), func() { w.callRandomProcedure(simProcedures) })
 	s.tickEvery = 4 * core.TickInterval
-	s.run(quiet.Add(calls.RouteWait + 2*time.Second))
+	s.run(quiet.Add(waiting.RouteWait + 2*time.Second))
 	w.awaitLateCalls()
 	w.judgeCalls()
 	w.judgeEnd()
@@ -240,7 +241,7 @@ func (w *simCluster) awaitLateCalls() {
 	}
 	limit := s.now.Add(2 * time.Minute)
 	for s.failed == nil && s.now.Before(limit) && slices.ContainsFunc(w.calls, late) {
-		s.run(s.now.Add(calls.RouteWait))
+		s.run(s.now.Add(waiting.RouteWait))
 		if !slices.ContainsFunc(w.calls, late) {
 			s.run(s.now.Add(orphanCleanupTime)) // let the routers drop their state of the last call
 		}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
-	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -23,7 +23,7 @@ const (
 	// rotated is the procedure whose round-robin order is checked.
 	rotated = "com.rotate"
 	// answerWait is how long a request may stay unanswered.
-	answerWait = calls.RouteWait + 5*time.Second
+	answerWait = waiting.RouteWait + 5*time.Second
 )
 
 var errNoAnswer = errors.New("no answer")

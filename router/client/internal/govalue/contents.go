@@ -1,18 +1,18 @@
 package govalue
 
 import (
-	"encoding/json"
 	"reflect"
 	"sync"
 )
 
-// contents describes what the values of a type can hold, at any depth. Each function for special values slows json/v2 down, so
-// it gets only those that a type needs.
+// contents describes what the values of a type can hold, at any depth. A function for special values slows the library down
+// wherever it may apply, so a type gets only those that it needs.
 type contents struct {
-	binary bool
-	// special is true for interfaces, json.Number and errors.
-	special bool
-	float   bool
+	float bool
+	// namedBytes is true for byte slices other than []byte, such as ed25519.PublicKey, and for interfaces other than any.
+	namedBytes bool
+	// namedString is true for string types other than string, and for all interfaces.
+	namedString bool
 }
 
 // contentsByType caches the results of contentsOf by reflect.Type.
@@ -34,15 +34,20 @@ func (c *contents) add(t reflect.Type, visited map[reflect.Type]bool) {
 		return
 	}
 	visited[t] = true
-	c.binary = c.binary || isByteSlice(t)
-	c.special = c.special || t == reflect.TypeFor[json.Number]() || reflect.PointerTo(t).Implements(reflect.TypeFor[error]())
+	c.namedBytes = c.namedBytes || isByteSlice(t) && t != reflect.TypeFor[[]byte]()
 	switch t.Kind() {
 	case reflect.Interface:
-		c.binary = true
-		c.special = true
+		c.float = true
+		c.namedString = true
+		c.namedBytes = c.namedBytes || t != reflect.TypeFor[any]()
+	case reflect.String:
+		c.namedString = c.namedString || t != reflect.TypeFor[string]()
 	case reflect.Float32, reflect.Float64:
 		c.float = true
-	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
+	case reflect.Map:
+		c.add(t.Key(), visited)
+		c.add(t.Elem(), visited)
+	case reflect.Pointer, reflect.Slice, reflect.Array:
 		c.add(t.Elem(), visited)
 	case reflect.Struct:
 		for field := range t.Fields() {

@@ -45,8 +45,18 @@ func decodeCommon(v wamp.Value, into any) bool {
 	case *any:
 		value, err := v.AnyExact()
 		return err == nil && store(into, value)
+	case *[]any:
+		return into != nil && *into == nil && decodeContainer(v, into)
+	case *map[string]any:
+		return into != nil && *into == nil && decodeContainer(v, into)
 	}
 	return false
+}
+
+// decodeContainer decodes a list or dictionary of arbitrary values as unmarshalAny does.
+func decodeContainer[T any](v wamp.Value, into *T) bool {
+	value, err := decodeExact[T](v)
+	return err == nil && store(into, withFloats(value).(T))
 }
 
 func decodeScalar[T any](v wamp.Value, into *T) bool {

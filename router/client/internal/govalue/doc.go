@@ -1,9 +1,9 @@
 // Package govalue converts between a program's Go values and encoded WAMP values. A value keeps its content, or the
 // conversion fails with an error that names the place in the value.
 //
-// Structs and other types of the program follow the rules of encoding/json. Its successor, json/v2, applies them here,
-// because it accepts functions for the values that WAMP treats differently: binary data and large integers. The module
-// go-json-experiment/json mirrors that package, which the standard library has only from Go 1.27 on.
+// Structs and other types of the program follow the rules of encoding/json. The library goccy/go-json applies them here, through
+// the API of json/v2, which accepts functions for the values that WAMP treats differently: binary data and large integers. It is
+// so much faster than encoding/json that the binary serializations can afford to pass through JSON.
 package govalue
 
 import (

@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"math"
 	"math/big"
 	"net"
@@ -80,6 +81,46 @@ func TestBytesAreBinaryAtAnyDepth(t *testing.T) {
 		}
 		if !bytes.Equal(own.Data, pdf) || !reflect.DeepEqual(forwarded, dict{"Data": pdf}) {
 			t.Errorf("%v: UnmarshalJSON got %q, and a RawMessage sent on %q, want %q", format, own.Data, forwarded, pdf)
+		}
+	}
+}
+
+// Each of these types gets other options of the library, so each stands alone in its value.
+func TestBinaryDataInEachKindOfField(t *testing.T) {
+	data := []byte{0, 0xff}
+	type stringer struct{ Data fmt.Stringer }
+	for _, format := range wamp.Formats {
+		for _, sent := range []any{
+			struct{ Data []byte }{data},
+			struct{ Data *[]byte }{&data},
+			struct{ Data ed25519.PublicKey }{data},
+			struct{ Data any }{data},
+			struct{ Data any }{ed25519.PublicKey(data)},
+			stringer{net.HardwareAddr(data)},
+		} {
+			got, err := encode(t, format, sent).Any()
+			if err != nil || !reflect.DeepEqual(got, dict{"Data": data}) {
+				t.Errorf("%v: %#v was sent as %#v, %v; want binary data", format, sent, got, err)
+			}
+		}
+		encoded := encode(t, format, dict{"Data": data})
+		for _, into := range []any{new(struct{ Data string }), new(struct{ Data label }), new(struct{ Data level }), new(map[string]string)} {
+			if err := govalue.Decode(encoded, into); err == nil || !strings.Contains(err.Error(), "Data: cannot decode binary data") {
+				t.Errorf("%v: binary data into %T: got the error %v, want a refusal with the place", format, into, err)
+			}
+		}
+	}
+}
+
+func TestLargeFloatStaysAFloatAtEachOffset(t *testing.T) {
+	for n := range 40 {
+		sent := struct {
+			Padding string
+			F       any
+		}{strings.Repeat("x", n/2) + strings.Repeat("1", n%16), float64(1 << 53)}
+		got, err := encode(t, wamp.JSON, sent).Any()
+		if err != nil || got.(dict)["F"] != sent.F {
+			t.Errorf("%+v was sent as %#v, %v; want a float", sent, got, err)
 		}
 	}
 }

@@ -10,52 +10,65 @@ import (
 	"slices"
 	"strconv"
 
-	jsonv2 "github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
-	jsonv1 "github.com/go-json-experiment/json/v1"
+	jsonv1 "github.com/goccy/go-json"
+	"github.com/goccy/go-json/jsontext"
+	jsonv2 "github.com/goccy/go-json/v2"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 var (
-	plainMarshalOptions = jsonv2.JoinOptions(
+	baseMarshalOptions = jsonv2.JoinOptions(
 		jsonv1.DefaultOptionsV1(),
 		jsontext.AllowInvalidUTF8(false),
 		jsontext.EscapeForHTML(false),
 		jsontext.EscapeForJS(false),
 	)
-	specialMarshalers     = jsonv2.JoinMarshalers(jsonv2.MarshalToFunc(marshalFloat), jsonv2.MarshalToFunc(marshalNumber), jsonv2.MarshalToFunc(refuseOpaqueError))
-	specialMarshalOptions = jsonv2.JoinOptions(plainMarshalOptions, jsonv2.WithMarshalers(specialMarshalers))
-	// binaryMarshalOptions run marshalBinary for every part of a value. A function for []byte alone would miss named types, such
-	// as ed25519.PublicKey.
-	binaryMarshalOptions = jsonv2.JoinOptions(plainMarshalOptions,
-		jsonv2.WithMarshalers(jsonv2.JoinMarshalers(specialMarshalers, jsonv2.MarshalToFunc(marshalBinary))))
+	commonMarshalers = jsonv2.JoinMarshalers(
+		jsonv2.MarshalFunc(marshalBytes),
+		jsonv2.MarshalToFunc(marshalNumber),
+		standardMarshalers,
+		jsonv2.MarshalToFunc(refuseOpaqueError),
+	)
+	// quickMarshalOptions suit a value without named byte slices and large floats.
+	quickMarshalOptions = jsonv2.JoinOptions(baseMarshalOptions,
+		jsonv2.WithMarshalers(jsonv2.JoinMarshalers(commonMarshalers, jsonv2.MarshalToFunc(checkDynamicType))))
+	// thoroughMarshalOptions suit all values. They are slow, because marshalNamedBytes runs for every part of a value.
+	thoroughMarshalOptions = jsonv2.JoinOptions(baseMarshalOptions,
+		jsonv2.WithMarshalers(jsonv2.JoinMarshalers(commonMarshalers, jsonv2.MarshalToFunc(marshalFloat), jsonv2.MarshalToFunc(marshalNamedBytes))))
 
-	errOpaqueError = errors.New("an error would arrive as an empty dictionary; send its text")
+	errOpaqueError   = errors.New("an error would arrive as an empty dictionary; send its text")
+	errNeedsThorough = errors.New("the value needs the thorough options")
 )
 
 // marshal encodes v in WAMP's JSON.
 func marshal(v any) (any, error) {
-	holds := contentsOf(reflect.TypeOf(v))
-	options := plainMarshalOptions
-	if holds.binary {
-		options = binaryMarshalOptions
-	} else if holds.special {
-		options = specialMarshalOptions
-	}
-	text, err := jsonv2.Marshal(v, options)
-	if holds.float && !holds.binary && !holds.special && err == nil && hasLongInteger(text) { // see marshalFloat
-		text, err = jsonv2.Marshal(v, specialMarshalOptions)
+	text, err := marshalQuickly(v)
+	if errors.Is(err, errNeedsThorough) {
+		text, err = jsonv2.Marshal(v, thoroughMarshalOptions)
 	}
 	if err != nil {
-		return nil, locateMarshalError(v, options, err)
+		return nil, locateMarshalError(v, err)
 	}
 	return wamp.Value{Format: wamp.JSON, Raw: text}, nil
 }
 
+// marshalQuickly encodes v with quickMarshalOptions. It returns errNeedsThorough if those may not suit v.
+func marshalQuickly(v any) ([]byte, error) {
+	holds := contentsOf(reflect.TypeOf(v))
+	if holds.namedBytes {
+		return nil, errNeedsThorough
+	}
+	text, err := jsonv2.Marshal(v, quickMarshalOptions)
+	if err == nil && holds.float && hasLongInteger(text) { // see marshalFloat
+		return nil, errNeedsThorough
+	}
+	return text, err
+}
+
 // locateMarshalError adds the place to an error of marshal. The errors of encoding/json have none, so it encodes v again with
 // those of json/v2. That mode does not suit the first attempt, since it refuses struct tags that encoding/json tolerates.
-func locateMarshalError(v any, options jsonv2.Options, cause error) error {
+func locateMarshalError(v any, cause error) error {
 	if unsupported, ok := errors.AsType[*jsonv1.UnsupportedValueError](cause); ok && !IsFromMethod(cause) {
 		f, err := strconv.ParseFloat(unsupported.Str, 64)
 		if err != nil {
@@ -69,7 +82,7 @@ func locateMarshalError(v any, options jsonv2.Options, cause error) error {
 	if errors.Is(cause, errOpaqueError) {
 		cause = errOpaqueError
 	}
-	_, err := jsonv2.Marshal(v, options, jsonv1.ReportErrorsWithLegacySemantics(false))
+	_, err := jsonv2.Marshal(v, thoroughMarshalOptions, jsonv1.ReportErrorsWithLegacySemantics(false))
 	if semantic, ok := errors.AsType[*jsonv2.SemanticError](err); ok {
 		return At(pathOf(semantic.JSONPointer), cause)
 	}
@@ -79,15 +92,38 @@ func locateMarshalError(v any, options jsonv2.Options, cause error) error {
 	return cause
 }
 
-// marshalBinary writes a slice of bytes as binary data. pointer points to any part of a value.
-func marshalBinary(enc *jsontext.Encoder, pointer any) error {
+// checkDynamicType ends a quick attempt at an any whose value may hold named byte slices.
+func checkDynamicType(enc *jsontext.Encoder, v *any) error {
+	// The library dereferences a nil pointer in an any that a function has declined.
+	if r := reflect.ValueOf(*v); r.Kind() == reflect.Pointer && r.IsNil() {
+		return enc.WriteToken(jsontext.Null)
+	}
+	if contentsOf(reflect.TypeOf(*v)).namedBytes {
+		return errNeedsThorough
+	}
+	return errors.ErrUnsupported
+}
+
+// marshalBytes returns data as binary data.
+func marshalBytes(data []byte) ([]byte, error) {
+	if data == nil {
+		return []byte("null"), nil
+	}
+	size := len(binaryPrefix) + base64.StdEncoding.EncodedLen(len(data)) + len(`["]`)
+	list, err := wamp.AppendList(make([]byte, 0, size), wamp.JSON, []any{data})
+	if err != nil {
+		return nil, err
+	}
+	return list[1 : len(list)-1], nil
+}
+
+// marshalNamedBytes writes a slice of bytes of any type as binary data. pointer points to any part of a value.
+func marshalNamedBytes(enc *jsontext.Encoder, pointer any) error {
 	v := reflect.ValueOf(pointer).Elem()
-	if t := v.Type(); !isByteSlice(t) || v.IsNil() || encodesItself(t) || encodesItself(t.Elem()) {
+	if t := v.Type(); !isByteSlice(t) || encodesItself(t) || encodesItself(t.Elem()) {
 		return errors.ErrUnsupported
 	}
-	text := append(enc.AvailableBuffer(), binaryPrefix...)
-	text = base64.StdEncoding.AppendEncode(text, v.Bytes())
-	return enc.WriteValue(append(text, '"'))
+	return jsonv2.MarshalEncode(enc, v.Bytes())
 }
 
 // marshalFloat writes a large float with an exponent. Without one, receivers would read its shortest digits as an exact
@@ -99,9 +135,16 @@ func marshalFloat(enc *jsontext.Encoder, f *float64) error {
 	return enc.WriteValue(strconv.AppendFloat(enc.AvailableBuffer(), *f, 'e', -1, 64))
 }
 
-// marshalNumber writes a json.Number, which the mirror of json/v2 takes for a string.
+// marshalNumber writes a json.Number, which the library takes for a string.
 func marshalNumber(enc *jsontext.Encoder, n *json.Number) error {
-	return jsonv2.MarshalEncode(enc, jsonv1.Number(*n))
+	text, err := json.Marshal(*n)
+	if err != nil {
+		return err
+	}
+	if isQuoted(enc) {
+		return enc.WriteToken(jsontext.String(string(text)))
+	}
+	return enc.WriteValue(text)
 }
 
 // refuseOpaqueError fails for an error whose fields are all unexported, such as those of errors.New.
@@ -122,16 +165,23 @@ func isQuoted(enc *jsontext.Encoder) bool {
 // hasLongInteger reports whether JSON text may have an integer with as many digits as maxExactInteger.
 func hasLongInteger(text []byte) bool {
 	const long = 16
-	run := 0
-	for i, c := range text {
-		if c < '0' || c > '9' {
-			run = 0
+	// Steps of that length cannot skip such an integer.
+	for i := long - 1; i < len(text); i += long {
+		if !isDigit(text[i]) {
 			continue
 		}
-		run++
-		if run == long && (i < long || text[i-long] != '.') {
+		start := i
+		for start > 0 && isDigit(text[start-1]) {
+			start--
+		}
+		for i < len(text) && isDigit(text[i]) {
+			i++
+		}
+		if i-start >= long && (start == 0 || text[start-1] != '.') {
 			return true
 		}
 	}
 	return false
 }
+
+func isDigit(c byte) bool { return c >= '0' && c <= '9' }

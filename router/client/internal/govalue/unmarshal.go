@@ -12,21 +12,38 @@ import (
 	"strconv"
 	"strings"
 
-	jsonv2 "github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
-	jsonv1 "github.com/go-json-experiment/json/v1"
+	jsonv1 "github.com/goccy/go-json"
+	"github.com/goccy/go-json/jsontext"
+	jsonv2 "github.com/goccy/go-json/v2"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 var (
-	// plainUnmarshalOptions are the rules of encoding/json without its errors, for which the input would be read twice.
-	plainUnmarshalOptions   = jsonv2.JoinOptions(jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false))
-	specialUnmarshalers     = jsonv2.JoinUnmarshalers(jsonv2.UnmarshalFromFunc(unmarshalAny), jsonv2.UnmarshalFromFunc(unmarshalNumber))
-	specialUnmarshalOptions = jsonv2.JoinOptions(plainUnmarshalOptions, jsonv2.WithUnmarshalers(specialUnmarshalers))
-	binaryUnmarshalOptions  = jsonv2.JoinOptions(plainUnmarshalOptions,
-		jsonv2.WithUnmarshalers(jsonv2.JoinUnmarshalers(specialUnmarshalers, jsonv2.UnmarshalFromFunc(unmarshalBinary))))
+	commonUnmarshalers = jsonv2.JoinUnmarshalers(jsonv2.UnmarshalFromFunc(unmarshalAny), jsonv2.UnmarshalFunc(unmarshalNumber), standardUnmarshalers)
+	// textUnmarshalOptions suit a value without binary data.
+	textUnmarshalOptions = unmarshalOptions()
+	// binaryUnmarshalOptions suit a target without named strings and named byte slices.
+	binaryUnmarshalOptions = unmarshalOptions(
+		binaryUnmarshaler[json.Unmarshaler](),
+		binaryUnmarshaler[encoding.TextUnmarshaler](),
+		binaryUnmarshaler[*string](),
+		binaryUnmarshaler[*[]byte](),
+	)
+	// thoroughUnmarshalOptions suit all values. They are slow, because unmarshalBinary runs for every part of a value.
+	thoroughUnmarshalOptions = unmarshalOptions(binaryUnmarshaler[any]())
 )
+
+// unmarshalOptions returns the rules of encoding/json without its errors, for which the input would be read twice.
+func unmarshalOptions(forBinary ...*jsonv2.Unmarshalers) jsonv2.Options {
+	functions := jsonv2.JoinUnmarshalers(commonUnmarshalers, jsonv2.JoinUnmarshalers(forBinary...))
+	return jsonv2.JoinOptions(jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false), jsonv2.WithUnmarshalers(functions))
+}
+
+// binaryUnmarshaler applies unmarshalBinary to the targets of type T.
+func binaryUnmarshaler[T any]() *jsonv2.Unmarshalers {
+	return jsonv2.UnmarshalFromFunc(func(dec *jsontext.Decoder, pointer T) error { return unmarshalBinary(dec, pointer) })
+}
 
 // unmarshal decodes v by way of WAMP's JSON.
 func unmarshal(v wamp.Value, into any) error {
@@ -34,11 +51,12 @@ func unmarshal(v wamp.Value, into any) error {
 	if err != nil {
 		return err
 	}
-	options := plainUnmarshalOptions
-	if bytes.Contains(text, []byte(binaryPrefix)) {
+	options := textUnmarshalOptions
+	if hasBinary(text) {
 		options = binaryUnmarshalOptions
-	} else if contentsOf(reflect.TypeOf(into)).special {
-		options = specialUnmarshalOptions
+		if holds := contentsOf(reflect.TypeOf(into)); holds.namedBytes || holds.namedString {
+			options = thoroughUnmarshalOptions
+		}
 	}
 	if jsonv2.Unmarshal(text, into, options) == nil {
 		return nil
@@ -49,6 +67,10 @@ func unmarshal(v wamp.Value, into any) error {
 	}
 	return jsonv2.Unmarshal(text, into, options, jsonv1.ReportErrorsWithLegacySemantics(true))
 }
+
+// hasBinary reports whether JSON text may hold binary data. It omits the prefix's quotation mark, since a search is slow if its
+// first byte is frequent.
+func hasBinary(text []byte) bool { return bytes.Contains(text, []byte(binaryPrefix[1:])) }
 
 // toJSON converts v to JSON. It fails for NaN and infinity, which would become null, and then 0 in a struct.
 func toJSON(v wamp.Value) ([]byte, error) {
@@ -144,10 +166,8 @@ func withFloats(v any) any {
 	return v
 }
 
-// unmarshalNumber reads a json.Number, which the mirror of json/v2 takes for a string.
-func unmarshalNumber(dec *jsontext.Decoder, into *json.Number) error {
-	return jsonv2.UnmarshalDecode(dec, (*jsonv1.Number)(into))
-}
+// unmarshalNumber reads a json.Number, which the library takes for a string.
+func unmarshalNumber(text []byte, into *json.Number) error { return json.Unmarshal(text, into) }
 
 // unmarshalBinary stores binary data in a slice of bytes, and keeps it out of strings. pointer points to any part of a value.
 func unmarshalBinary(dec *jsontext.Decoder, pointer any) error {

@@ -1,0 +1,19 @@
+//go:build goexperiment.jsonv2
+
+package govalue
+
+import (
+	"encoding/json"
+	standardv2 "encoding/json/v2"
+
+	jsonv2 "github.com/goccy/go-json/v2"
+)
+
+// From Go 1.27 on, encoding/json also calls the methods MarshalJSONTo and UnmarshalJSONFrom. The library ignores them, because
+// their parameters have types of the standard library, so these functions pass such values to encoding/json.
+var (
+	standardMarshalers   = jsonv2.MarshalFunc(func(v standardv2.MarshalerTo) ([]byte, error) { return json.Marshal(v) })
+	standardUnmarshalers = jsonv2.UnmarshalFunc(func(text []byte, into standardv2.UnmarshalerFrom) error {
+		return json.Unmarshal(withPlainBase64(text), into)
+	})
+)

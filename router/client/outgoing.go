@@ -20,6 +20,8 @@ type outgoingContent struct {
 	call      *CallOptions
 	publish   *PublishOptions
 	instance  Instance
+	// acknowledge is true for a publication that the router answers. It takes precedence over the entry in options.
+	acknowledge bool
 	// encoded, if not nil, is an already encoded payload that replaces args and kwargs.
 	encoded *wamp.Payload
 	policy  resendPolicy

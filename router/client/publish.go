@@ -10,7 +10,7 @@ import (
 )
 
 // Publish publishes an event, and waits until a router has accepted it. It sends the event again if a stopping router has not
-// accepted it.
+// accepted it. To publish many events in order without waiting for each, use [Client.GoPublish].
 //
 // With Options{"acknowledge": false}, Publish only queues the event, which is faster. The event is then lost without an error
 // if the router refuses it, or if it is in transit when the connection or the program ends.
@@ -24,7 +24,7 @@ func (c *Client) Publish(ctx context.Context, topic string, args ...any) (err er
 		defer func() { end(err) }()
 	}
 	o := requestHead{msgType: wamp.Publish, uri: topic}
-	if body.options["acknowledge"] == true {
+	if body.acknowledge {
 		open := c.openPublications.Load()
 		open.Add(1)
 		defer open.Add(-1)
@@ -34,19 +34,64 @@ func (c *Client) Publish(ctx context.Context, topic string, args ...any) (err er
 		}
 		return err
 	}
+	return c.sendUnacknowledged(ctx, o, &body)
+}
+
+// GoPublish is like [Client.Publish], but returns once the event is sent, and passes the outcome to done. The events keep the
+// order of the calls, also when a stopping router has not accepted some and they are sent again. GoPublish blocks, copies the
+// arguments and runs done as [Client.Go] does.
+//
+// ctx limits only the wait until the event is sent, so after the error of ctx it was not published. After [ErrLost] or
+// [ErrClosed] it may have been. An error does not stop later events.
+func (c *Client) GoPublish(ctx context.Context, done func(error), topic string, args ...any) {
+	body, err := splitPublishArgs(args)
+	if err != nil {
+		done(err)
+		return
+	}
+	end := func(error) {}
+	if c.cfg.Tracer != nil {
+		end = c.startSending(ctx, Operation{URI: topic, IsEvent: true}, &body)
+	}
+	open := c.openPublications.Load()
+	open.Add(1)
+	finish := func(_ *Result, err error) {
+		defer open.Add(-1)
+		end(err)
+		done(err)
+	}
+	o := requestHead{msgType: wamp.Publish, uri: topic}
+	if !body.acknowledge {
+		finish(nil, c.sendUnacknowledged(ctx, o, &body))
+		return
+	}
+	body.policy = resendAfterMove
+	c.startAsync(ctx, finish, o, &body)
+}
+
+// sendUnacknowledged sends a publication to which the router does not answer.
+func (c *Client) sendUnacknowledged(ctx context.Context, o requestHead, body *outgoingContent) error {
 	for {
-		s, err := c.sessionFor(ctx, o, &body)
+		s, err := c.sessionFor(ctx, o, body)
 		if err != nil {
 			return err
 		}
-		if _, err := s.encodeAndSend(ctx, o, &body, nil); err != errNotBegun { //nolint:errorlint // it is never wrapped
+		if _, err := s.encodeAndSend(ctx, o, body, nil); err != errNotBegun { //nolint:errorlint // it is never wrapped
 			return err
 		}
 	}
 }
 
-// splitPublishArgs is like splitArgs for a publication. It collects all options in the field options, in which "acknowledge"
-// is then a bool.
+// acknowledgeOnly holds the encoded options of most publications, for each serialization.
+var acknowledgeOnly = func() (options [wamp.CBOR + 1]wamp.Dict) {
+	for _, format := range wamp.Formats {
+		options[format] = wamp.MustDict(format, map[string]any{"acknowledge": true})
+	}
+	return options
+}()
+
+// splitPublishArgs is like splitArgs for a publication. It collects all options in the field options, and sets the field
+// acknowledge.
 func splitPublishArgs(args []any) (outgoingContent, error) {
 	c, err := splitArgs(args)
 	if err != nil {
@@ -58,11 +103,13 @@ func splitPublishArgs(args []any) (outgoingContent, error) {
 	if c.publish != nil {
 		c.options = merged(c.publish.options(), c.options)
 	}
-	if c.options["acknowledge"] == nil {
-		c.options = merged(c.options, Options{"acknowledge": true})
-	}
-	if _, ok := c.options["acknowledge"].(bool); !ok {
-		return c, fmt.Errorf("the option acknowledge is a %T, and must be a bool", c.options["acknowledge"])
+	switch option := c.options["acknowledge"].(type) {
+	case nil:
+		c.acknowledge = true
+	case bool:
+		c.acknowledge = option
+	default:
+		return c, fmt.Errorf("the option acknowledge is a %T, and must be a bool", option)
 	}
 	for name, value := range c.options {
 		// Routers take null for an absent option, so a missing value would send the event to all subscribers.

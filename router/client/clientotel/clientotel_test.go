@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -65,6 +66,23 @@ func TestSpansFormOneTrace(t *testing.T) {
 		}
 		if !slices.Equal(chain, want) || len(recorder.Ended()) != len(want)+1 {
 			t.Errorf("%d spans, with the chain %q, want %d and %q", len(recorder.Ended()), chain, len(want)+1, want)
+		}
+	})
+}
+
+func TestGoPublishHasASpan(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		recorder := tracetest.NewSpanRecorder()
+		service := newService(sdk.NewTracerProvider(sdk.WithSpanProcessor(recorder)))
+		c := clienttest.New(t, service)
+		done := make(chan error)
+		service.Client().GoPublish(t.Context(), func(err error) { done <- err }, "com.news")
+		if err := <-done; err != nil || len(recorder.Ended()) != 1 {
+			t.Fatalf("got the error %v and %d spans, want no error and one span", err, len(recorder.Ended()))
+		}
+		parent, _ := c.Published()[0].Details()["_traceparent"].(string)
+		if span := recorder.Ended()[0]; span.SpanKind() != trace.SpanKindProducer || !strings.Contains(parent, span.SpanContext().SpanID().String()) {
+			t.Errorf("the span %q was sent as %q, want the publication's span with its id", span.Name(), parent)
 		}
 	})
 }

@@ -16,6 +16,10 @@ var (
 	// ErrLost is returned by a request whose connection was lost before the answer arrived. The request may or may not have
 	// been executed.
 	ErrLost = errors.New("the connection was lost before the answer came")
+	// ErrEventsLost means that a subscription has missed events because its handler was too slow. The subscription continues.
+	// [Config.OnError] gets the error at once, and [Client.Shutdown] and [Service.Run] return it at their end. A subscription of
+	// [Client.Follow] gets a call of onGap instead.
+	ErrEventsLost = errors.New("events are lost because their handler was too slow")
 	// ErrNotExecuted matches, with errors.Is, the error of a call that certainly was not executed. Such a call is safe to
 	// repeat even if it is not idempotent. ErrNotExecuted matches the router's own refusals, and the timeout of a call that
 	// was still waiting for a callee. It never matches a callee's error with the same URI, nor the refusals of other router

@@ -6,12 +6,6 @@ import (
 	"sync/atomic"
 )
 
-// maxQueuedEvents and maxQueuedEventBytes limit the queue of events that wait for a subscription's handler.
-const (
-	maxQueuedEvents     = 1 << 16
-	maxQueuedEventBytes = 128 << 20
-)
-
 // eventQueue passes the events of a subscription to its handler, one at a time.
 type eventQueue struct {
 	c   *Client
@@ -25,18 +19,21 @@ type eventQueue struct {
 	// unhandled counts the events that the handler has not finished, including the batch that run has already taken from the
 	// queue.
 	unhandled atomic.Int64
+	// unhandledBytes is the total size of those events.
+	unhandledBytes atomic.Int64
 	// abandoned is true once a stop has given up on the remaining events.
 	abandoned atomic.Bool
 
 	mu sync.Mutex
 	// events holds nil for a call of onGap.
 	events []*Event
-	bytes  int // total size of the queued events
 	// running is true while a goroutine runs the method run. Client.busyQueues has the queue for that time.
 	running bool
 	dropped uint64
 	// loggedDrops is the total number of dropped events as of the last log line about them.
 	loggedDrops uint64
+	// reportedLoss is true if addLoss has reported a loss since the queue was last empty.
+	reportedLoss bool
 	// overflowed is true once loop.overflow is queued, which is the last event.
 	overflowed bool
 }
@@ -45,23 +42,39 @@ type eventQueue struct {
 func (q *eventQueue) add(e *Event) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	isFull := len(q.events) >= maxQueuedEvents || q.bytes >= maxQueuedEventBytes
 	switch {
 	case q.overflowed:
-	case !isFull:
-		q.bytes += e.size()
-		q.unhandled.Add(1)
-		q.enqueue(e)
-	case q.loop != nil:
+	case q.loop != nil && q.hasReached(softEventLimit):
 		q.overflowed = true
-		q.unhandled.Add(1)
-		q.enqueue(q.loop.overflow)
-	default:
-		if q.dropped == q.loggedDrops {
-			slog.Warn("dropping WAMP events because their handler is too slow", "topic", q.uri, "waiting", q.unhandled.Load())
-		}
+		q.enqueueEvent(q.loop.overflow)
+	case q.hasReached(hardEventLimit):
 		q.dropped++
-		q.enqueueGap()
+		q.enqueueLoss()
+	default:
+		q.enqueueEvent(e)
+	}
+}
+
+// enqueueEvent counts and queues an event. q.mu must be held.
+func (q *eventQueue) enqueueEvent(e *Event) {
+	q.unhandled.Add(1)
+	q.unhandledBytes.Add(int64(e.size()))
+	q.enqueue(e)
+}
+
+// addLoss reports that events are missing because the handler was too slow: to onGap, and without that function as an error.
+func (q *eventQueue) addLoss() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.enqueueLoss()
+}
+
+// enqueueLoss implements addLoss. q.mu must be held.
+func (q *eventQueue) enqueueLoss() {
+	q.enqueueGap()
+	if q.owner.Load().handlers.onGap == nil && !q.reportedLoss {
+		q.reportedLoss = q.running
+		q.c.reportLoss(q.uri)
 	}
 }
 
@@ -96,9 +109,9 @@ func (q *eventQueue) run() {
 		q.mu.Lock()
 		events := q.events
 		q.events = spare[:0]
-		q.bytes = 0
 		if len(events) == 0 {
 			q.logDropped()
+			q.reportedLoss = false
 			q.running = false
 			q.events = nil
 			q.c.busyQueues.remove(q)
@@ -130,6 +143,7 @@ func (q *eventQueue) deliver(e *Event) {
 		return
 	}
 	defer q.unhandled.Add(-1)
+	defer q.unhandledBytes.Add(-int64(e.size()))
 	if q.c.cfg.Tracer != nil {
 		q.handleInSpan(e, handlers.handler)
 		return

@@ -99,14 +99,16 @@ func (c *Client) finishSubscriptions(ctx context.Context, limit time.Duration) t
 
 // finish ends the subscription for a stop. Its handler still gets the events that precede the router's answer.
 func (sub *Subscription) finish() {
-	sub.finishing.Store(true)
+	if !sub.finishing.Swap(true) {
+		sub.reportSkipped()
+	}
 	sub.beginRelease()
 }
 
 // dropUnhandledEvents keeps further handlers from starting. It logs the events that remain, and returns an error if there are
-// any.
+// any, or if events were lost earlier.
 func (c *Client) dropUnhandledEvents() error {
-	var failures []error
+	failures := []error{c.lossError()}
 	for _, q := range c.busyQueues.list() {
 		q.abandoned.Store(true)
 		q.mu.Lock()

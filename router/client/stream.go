@@ -81,7 +81,7 @@ func (s *session) mayPauseFor(stream wamp.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, open := s.openRequests.get(stream)
-	if !open || s.closing || len(s.procedures) > 0 || len(s.topics) > 0 || s.runningInvocations.n > 0 {
+	if !open || s.mustKeepReading() || len(s.topics) > 0 {
 		return false
 	}
 	for r := range s.openRequests.all {
@@ -91,4 +91,9 @@ func (s *session) mayPauseFor(stream wamp.ID) bool {
 		}
 	}
 	return true
+}
+
+// mustKeepReading reports whether the session may get calls, is answering some, or is closing. s.mu must be held.
+func (s *session) mustKeepReading() bool {
+	return s.closing || len(s.procedures) > 0 || s.runningInvocations.n > 0
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/collections"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // resumeConfirmTimeout is how long the router may take after SUBSCRIBED to confirm that it resumes from the event history. A router
@@ -39,6 +40,11 @@ type topic struct {
 	position string
 	// resuming is true from SUBSCRIBED until the router confirms that it resumes from position.
 	resuming bool
+	// skipping is true while the arriving events are ignored, because a handler's queue was full. position then does not advance,
+	// and the next subscription resumes from there.
+	skipping bool
+	// slowAt is when a slow handler last made the client pause reading, or resume after skipping.
+	slowAt time.Time
 }
 
 // joinTopic adds sub to the subscriptions of its topic. c.mu must be held.
@@ -85,6 +91,7 @@ func (c *Client) leaveTopic(sub *Subscription) {
 	if len(t.queues) == 0 { // the remaining subscriptions are new, and have missed nothing
 		t.position = ""
 		t.resuming = false
+		t.skipping = false
 	}
 }
 
@@ -105,7 +112,8 @@ func (sub *Subscription) optionsIn(s *session) Options {
 		return sub.options
 	}
 	options := merged(sub.options, Options{wampext.PositionKey: t.position, wampext.SubscriberKey: sub.c.subscriberID})
-	if t.position != "" && sub.wantsRetained() && !sub.handlers.follows { // Subscribe gets the retained events in each session
+	// Subscribe gets the retained events in each session, but not again when it catches up.
+	if t.position != "" && sub.wantsRetained() && !sub.handlers.follows && !t.skipping {
 		options[wampext.AllRetainedKey] = true
 	}
 	return options
@@ -118,6 +126,10 @@ func (t *topic) handleSubscribed(s *session, sub *Subscription) {
 	defer t.mu.Unlock()
 	if t.session != s {
 		t.session = s
+		if t.skipping {
+			t.skipping = false
+			t.slowAt = time.Now()
+		}
 		t.resuming = t.position != ""
 		if t.resuming {
 			time.AfterFunc(resumeConfirmTimeout, func() { t.giveUpResuming(s) })
@@ -150,10 +162,13 @@ func (t *topic) giveUpResuming(s *session) {
 }
 
 // trackPosition records e's position in the event history, and reports a gap if events may be missing. It returns the queues of
-// the topic, and whether their handlers get e.
-func (t *topic) trackPosition(s *session, e *Event) (queues []*eventQueue, isForHandlers bool) {
+// the topic, and whether their handlers get e. id is the topic's subscription in s.
+func (t *topic) trackPosition(s *session, id wamp.ID, e *Event) (queues []*eventQueue, isForHandlers bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if t.skipsEvent(s, id) {
+		return nil, false
+	}
 	// The router's subscription may stem from an earlier SUBSCRIBE, which has asked for positions.
 	mayHavePositions := t.wantsPositions || s.abilities.Resumes
 	if !mayHavePositions || e.details.Raw == nil && !t.resuming {
@@ -193,8 +208,13 @@ func (t *topic) reportGap() {
 
 // queueGaps queues a call of each onGap. It returns true if a subscription that resumes has no such function. t.mu must be held.
 func (t *topic) queueGaps() (unreported bool) {
+	wasSlow := time.Since(t.slowAt) < slownessWindow
 	for _, q := range t.queues {
 		sub := q.owner.Load()
+		if wasSlow && !sub.skipsMissed {
+			q.addLoss()
+			continue
+		}
 		unreported = unreported || sub.handlers.onGap == nil && !sub.skipsMissed
 		q.addGap()
 	}

@@ -3,8 +3,6 @@ package goclient_test
 import (
 	"context"
 	"errors"
-	"fmt"
-	"log"
 	"net"
 	"strings"
 	"testing"
@@ -13,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -47,34 +44,6 @@ type logLines chan string
 func (l logLines) Write(line []byte) (int, error) {
 	l <- string(line)
 	return len(line), nil
-}
-
-func TestDroppedEventsAreLogged(t *testing.T) {
-	testrun.Need(t, testrun.Gate)
-	defer log.SetOutput(log.Writer())
-	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
-		lines := make(logLines, 10)
-		log.SetOutput(lines)
-		stalled := make(chan struct{})
-		subscription, err := dial(t, virtual(c, 0)).Subscribe(t.Context(), "tick", func(*client.Event) { <-stalled })
-		if err != nil {
-			t.Fatal(err)
-		}
-		publisher := dial(t, virtual(c, 0))
-		for range 66_000 {
-			if err := publisher.Publish(t.Context(), "tick", client.Options{"acknowledge": false}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		time.Sleep(10 * time.Second)
-		if line := receive(t, lines); !strings.Contains(line, "dropping") || !strings.Contains(line, "topic=tick") {
-			t.Errorf("log line at the first drop = %q, want \"dropping\" and the topic", line)
-		}
-		close(stalled)
-		if line := receive(t, lines); !strings.Contains(line, fmt.Sprint("dropped=", subscription.Dropped())) {
-			t.Errorf("log line after %d drops = %q, want that count", subscription.Dropped(), line)
-		}
-	})
 }
 
 // narrowConn lowers the size limit in a router's RawSocket handshake to 2 KiB. It sends the request ID of each JSON CALL to ids.

@@ -152,13 +152,17 @@ func connectWAMP[T any](ctx context.Context, t task, value T, onEvent func(error
 		}
 		return echoed, err
 	}
-	// Publish waits for the router's acknowledgement, so each event of a burst has a goroutine.
 	p.publish = func(count int) error {
-		var group errgroup.Group
+		answers := make(chan error, count)
 		for range count {
-			group.Go(func() error { return sender.Publish(ctx, t.Name, value) })
+			sender.GoPublish(ctx, func(err error) { answers <- err }, t.Name, value)
 		}
-		return group.Wait()
+		for range count {
+			if err := <-answers; err != nil {
+				return err
+			}
+		}
+		return nil
 	}
 	return p, nil
 }

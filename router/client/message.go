@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 
@@ -47,17 +48,19 @@ func (m *Message) fill(from *wamp.Message) {
 	if len(details) <= 2 { // an empty dictionary, in any serialization
 		details = nil
 	}
-	b := m.inlineBuffer[:0]
-	if n := from.Payload.Size() + len(details); n > len(m.inlineBuffer) {
-		b = make([]byte, 0, n)
+	var b []byte
+	if from.Payload.Size()+len(details) > len(m.inlineBuffer) {
+		b = bytes.Join([][]byte{from.Payload.Args, from.Payload.Kwargs, details}, nil) // unlike make, it does not clear the memory first
+	} else {
+		b = append(append(append(m.inlineBuffer[:0], from.Payload.Args...), from.Payload.Kwargs...), details...)
 	}
 	keep := func(part []byte) []byte {
 		if part == nil {
 			return nil
 		}
-		start := len(b)
-		b = append(b, part...)
-		return b[start:len(b):len(b)]
+		kept := b[:len(part):len(part)]
+		b = b[len(part):]
+		return kept
 	}
 	m.payload.Args, m.payload.Kwargs, m.details.Raw = keep(from.Payload.Args), keep(from.Payload.Kwargs), keep(details)
 }

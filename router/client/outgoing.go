@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/client/internal/govalue"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -20,8 +21,8 @@ type outgoingContent struct {
 	call      *CallOptions
 	publish   *PublishOptions
 	instance  Instance
-	// acknowledge is true for a publication that the router answers. It takes precedence over the entry in options.
-	acknowledge bool
+	// flag, if not nil, is sent in addition to options.
+	flag *flagOption
 	// encoded, if not nil, is an already encoded payload that replaces args and kwargs.
 	encoded *wamp.Payload
 	policy  resendPolicy
@@ -32,6 +33,25 @@ type outgoingContent struct {
 	// the session's setup. The client normally recognizes them by inspecting the goroutine's stack, but Go and CallAll send
 	// from another goroutine.
 	fromOnConnect bool
+}
+
+// flagOption is an option with the value true. It is the only option of most messages that have it, so it is encoded only once.
+type flagOption struct {
+	name  string
+	alone [wamp.CBOR + 1]wamp.Dict // by serialization
+}
+
+var (
+	acknowledgeFlag = newFlagOption("acknowledge")
+	progressFlag    = newFlagOption("progress")
+)
+
+func newFlagOption(name string) *flagOption {
+	flag := &flagOption{name: name}
+	for _, format := range wamp.Formats {
+		flag.alone[format] = wamp.MustDict(format, map[string]any{name: true})
+	}
+	return flag
 }
 
 // splitCallArgs is like splitArgs for a call: it also accepts an Instance, and refuses PublishOptions.
@@ -168,6 +188,21 @@ func (c *outgoingContent) forward(m *Message) error {
 	}
 	c.forwarded = m
 	return nil
+}
+
+// hasLargeArgument reports whether a single positional argument is known to exceed maxPooledBuffer.
+func (c *outgoingContent) hasLargeArgument() bool {
+	return slices.ContainsFunc(c.args, func(argument any) bool {
+		switch argument := argument.(type) {
+		case []byte:
+			return len(argument) > maxPooledBuffer
+		case string:
+			return len(argument) > maxPooledBuffer
+		case wamp.Value:
+			return len(argument.Raw) > maxPooledBuffer
+		}
+		return false
+	})
 }
 
 // payload encodes the arguments in format f, reusing buf for the positional arguments. It also returns the buffer, which may

@@ -24,7 +24,7 @@ func (c *Client) Publish(ctx context.Context, topic string, args ...any) (err er
 		defer func() { end(err) }()
 	}
 	o := requestHead{msgType: wamp.Publish, uri: topic}
-	if body.acknowledge {
+	if body.flag == acknowledgeFlag {
 		open := c.openPublications.Load()
 		open.Add(1)
 		defer open.Add(-1)
@@ -61,7 +61,7 @@ func (c *Client) GoPublish(ctx context.Context, done func(error), topic string, 
 		done(err)
 	}
 	o := requestHead{msgType: wamp.Publish, uri: topic}
-	if !body.acknowledge {
+	if body.flag != acknowledgeFlag {
 		finish(nil, c.sendUnacknowledged(ctx, o, &body))
 		return
 	}
@@ -82,16 +82,8 @@ func (c *Client) sendUnacknowledged(ctx context.Context, o requestHead, body *ou
 	}
 }
 
-// acknowledgeOnly holds the encoded options of most publications, for each serialization.
-var acknowledgeOnly = func() (options [wamp.CBOR + 1]wamp.Dict) {
-	for _, format := range wamp.Formats {
-		options[format] = wamp.MustDict(format, map[string]any{"acknowledge": true})
-	}
-	return options
-}()
-
 // splitPublishArgs is like splitArgs for a publication. It collects all options in the field options, and sets the field
-// acknowledge.
+// flag if the router is to answer.
 func splitPublishArgs(args []any) (outgoingContent, error) {
 	c, err := splitArgs(args)
 	if err != nil {
@@ -103,11 +95,10 @@ func splitPublishArgs(args []any) (outgoingContent, error) {
 	if c.publish != nil {
 		c.options = merged(c.publish.options(), c.options)
 	}
-	switch option := c.options["acknowledge"].(type) {
-	case nil:
-		c.acknowledge = true
-	case bool:
-		c.acknowledge = option
+	switch option := c.options["acknowledge"]; option {
+	case nil, true:
+		c.flag = acknowledgeFlag
+	case false:
 	default:
 		return c, fmt.Errorf("the option acknowledge is a %T, and must be a bool", option)
 	}

@@ -118,14 +118,30 @@ type scratch struct {
 	via backlog.Via
 }
 
-// maxPooledBuffer is the capacity in bytes above which a buffer is not reused.
+// maxPooledBuffer is the capacity in bytes above which a buffer is not reused for small messages.
 const maxPooledBuffer = 64 << 10
 
 var scratchPool = sync.Pool{New: func() any { return new(scratch) }}
 
+// largeBuffers holds each *[]byte above maxPooledBuffer. Only large messages take from it, so the garbage collector empties it
+// when those cease.
+var largeBuffers sync.Pool
+
+// setPayload encodes the arguments of body into s.m.
+func (s *scratch) setPayload(f wamp.Format, body *outgoingContent) (err error) {
+	if body.hasLargeArgument() {
+		if large, ok := largeBuffers.Get().(*[]byte); ok {
+			s.b = *large
+		}
+	}
+	s.m.Payload, s.b, err = body.payload(f, s.b)
+	return err
+}
+
 func (s *scratch) free() {
 	s.m = wamp.Message{}
 	if cap(s.b) > maxPooledBuffer {
+		largeBuffers.Put(new(s.b))
 		s.b = nil
 	}
 	scratchPool.Put(s)

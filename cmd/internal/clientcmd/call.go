@@ -47,7 +47,7 @@ a row for each, and ends with code 1 if one has failed.
 				return err
 			}
 			defer c.Close()
-			return with.sendEach(cmd, m, func() error {
+			return with.sendEach(cmd.Context(), cmd, m, func() error {
 				list := m.list()
 				if all {
 					return t.callAll(cmd, c, args[0], list)

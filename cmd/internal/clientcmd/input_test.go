@@ -4,14 +4,10 @@ import (
 	"context"
 	"strings"
 	"testing"
-
-	"github.com/spf13/cobra"
 )
 
 func TestTimeoutNamesItsLine(t *testing.T) {
-	cmd := &cobra.Command{}
-	cmd.SetContext(t.Context())
-	err := eachLine(cmd, strings.NewReader("\n\nslow\n"), discardingMessage(), func() error { return context.DeadlineExceeded })
+	err := eachLine(t.Context(), strings.NewReader("\n\nslow\n"), discardingMessage(), func() error { return context.DeadlineExceeded })
 	const want = "line 3: timed out waiting for an answer; see --timeout"
 	if FormatError(err) != want || failureOf(err).Message != want || ExitCode(err) != ExitTimeout {
 		t.Errorf("exit code = %d, message = %q; want %d, %q", ExitCode(err), FormatError(err), ExitTimeout, want)
@@ -35,10 +31,8 @@ func TestAmbiguousLineIsRefused(t *testing.T) {
 		"[INFO] started [main]\ntext {\n":   {2, ""},
 		"\"{not: JSON}\"\n[unclosed text\n": {2, ""},
 	} {
-		cmd := &cobra.Command{}
-		cmd.SetContext(t.Context())
 		sent := 0
-		err := eachLine(cmd, strings.NewReader(input), discardingMessage(), func() error {
+		err := eachLine(t.Context(), strings.NewReader(input), discardingMessage(), func() error {
 			sent++
 			return nil
 		})

@@ -112,6 +112,14 @@ class CodecsTest(unittest.TestCase):
         with without_native_libraries():
             self.check(JSON, values)
 
+    def test_nested_classes_with_odd_keys_take_no_exponential_time(self) -> None:
+        sent: Any = None
+        want: Any = None
+        for _ in range(50):
+            sent = Row(sent, {1: 2})
+            want = {"_id": want, "note": {"1": 2}}
+        self.assertEqual(received(JSON, sent), want)
+
     def test_message_pack(self) -> None:
         integers = [(2**64, 2.0**64), *[(each, str(each)) for each in (2**64 + 1, -(2**63) - 1, 2**1024 - 1, 7**400)]]
         self.check(MSGPACK, [*VALUES, *integers, ("\0AQI=", "\0AQI=")])

@@ -16,6 +16,7 @@ from wamp_service import CallError, Service
 from .router import (
     CALL,
     EVENT,
+    INTERRUPT,
     INVOCATION,
     PUBLISH,
     PUBLISHED,
@@ -120,6 +121,24 @@ class WritesTest(RouterTest):
         await peer.accept_registration()
         peer.send(INVOCATION, 1, 1, {"receive_progress": True})
         self.assertEqual([(await peer.expect(YIELD))[3] for _ in range(2)], [["early"], [True]])
+
+    async def test_generator_that_never_waits_is_interrupted(self) -> None:
+        closed = asyncio.Event()
+
+        @self.service.procedure("com.rows")
+        async def rows() -> Any:
+            try:
+                while True:
+                    yield 0
+            finally:
+                closed.set()
+
+        peer = await self.join()
+        await peer.accept_registration()
+        peer.send(INVOCATION, 1, 1, {"receive_progress": True})
+        await peer.expect(YIELD)
+        peer.send(INTERRUPT, 1, {})
+        await soon(closed.wait())
 
     async def test_blocking_event_handler_does_not_hold_back_a_publication_of_another_service(self) -> None:
         other = Service(self.address, redial_after=60, serializer="json")

@@ -5,7 +5,6 @@ import contextlib
 import contextvars
 import functools
 import logging
-import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import Any
@@ -17,13 +16,10 @@ from ._middleware import Chain, Incoming
 from ._refusals import RefusalLog
 from ._runtime import Runtime
 from ._steps import StepRun
-from ._tasks import has_ready_callbacks, is_foreign_cancellation, log
+from ._tasks import TimeSlice, is_foreign_cancellation, log
 from ._threads import Worker
 from ._topics import Inbox
 from ._types import MismatchError, Parameters
-
-# A handler whose events keep waiting yields to the event loop after this many seconds, so that a lease is renewed.
-_YIELD_INTERVAL = 0.001
 
 
 @dataclass(frozen=True)
@@ -133,17 +129,14 @@ class EventHandler(Inbox):
 
     async def _deliver(self) -> None:
         inherited = contextvars.copy_context()
-        loop = asyncio.get_running_loop()
-        yield_at = time.monotonic() + _YIELD_INTERVAL
+        time_slice = TimeSlice()
         while self.queue and not self.declaration.ended:
             event = event_of(self.uri, *self.take())
             self.position = event.position
             self.declaration.save_position(event.position)
             await self._process(event)
-            # What the handler has started, such as a publication, runs before the next event.
-            if self.queue and (has_ready_callbacks(loop) or time.monotonic() > yield_at):
-                await asyncio.sleep(0)
-                yield_at = time.monotonic() + _YIELD_INTERVAL
+            if self.queue and time_slice.is_over():
+                await time_slice.renew()
             if self.queue and self._has_set_variables(inherited):
                 return  # _on_done starts a new task, so the next event does not see the changed context variables
 

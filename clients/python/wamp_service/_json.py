@@ -7,6 +7,7 @@ orjson does the work wherever its result is that of the standard library, which 
 - It reads an integer beyond 64 bits as a float, so it gets no message that may have one.
 """
 
+import contextlib
 import json
 from collections.abc import Sequence
 from typing import Any
@@ -15,7 +16,7 @@ from ._codec import Codec, Payload
 from ._messages import Message
 from ._models import BINARY, binary_as_text
 from ._native import b64decode, b64encode, orjson
-from ._values import are_portable, convert, portable
+from ._values import are_portable, convert, portable, shortcut_for
 
 # With these options, orjson passes to _for_orjson the types that it would write in its own way.
 _OPTIONS = (
@@ -32,25 +33,34 @@ _MAX_INTEGER = float(1 << 64)
 _BACKSLASH = ord("\\")
 
 
-def _for_standard_library(value: Any) -> Any:
+def _convert_portably(value: Any) -> Any:
     return binary_as_text(value) if isinstance(value, BINARY) else portable(convert(value))
 
 
-_encoder = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_for_standard_library)
+_encoder = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_convert_portably)
 
 
-def _encode_slowly(value: Any) -> bytes:
-    return _encoder.encode(portable(value)).encode("utf-8", _ESCAPE)
+def _encode_unusual(value: Any) -> bytes:
+    """Encodes a value without orjson, or one that orjson has refused or may have changed."""
+    checked = portable(value)
+    if orjson and checked is not value:
+        # With _for_orjson, each level of nested classes would double the attempts.
+        with contextlib.suppress(TypeError):
+            return bytes(orjson.dumps(checked, _convert_portably, _OPTIONS))
+    return _encoder.encode(checked).encode("utf-8", _ESCAPE)
 
 
 def _for_orjson(value: Any) -> Any:
     """Converts a value. A container is encoded here, so that _encode can check it without a second conversion."""
-    if isinstance(value, BINARY):
+    kind: Any = type(value)
+    if shortcut := shortcut_for(kind):
+        converted: Any = shortcut(value)
+    elif isinstance(value, BINARY):
         return orjson.Fragment(b'"\\u0000%b"' % b64encode(value))
-    if isinstance(value, str):
-        return str.__str__(value)
-    if isinstance(value, dict):
-        converted: Any = dict(value.items())
+    elif isinstance(value, str):
+        converted = str.__str__(value)
+    elif isinstance(value, dict):
+        converted = dict(value.items())
     elif isinstance(value, (list, tuple)):
         converted = list(value)
     elif isinstance(value, float):
@@ -67,10 +77,10 @@ def _encode(value: Any) -> bytes:
         try:
             data: bytes = orjson.dumps(value, _for_orjson, _OPTIONS)
         except TypeError:
-            return _encode_slowly(value)
+            return _encode_unusual(value)
         if data.find(b"null") < 0 or are_portable((value,)):
             return data
-    return _encode_slowly(value)
+    return _encode_unusual(value)
 
 
 class Json(Codec):

@@ -7,7 +7,6 @@ A plain class, whose fields can hold neither binary data nor untyped values, is 
 """
 
 import base64
-import contextlib
 import dataclasses
 import functools
 import math
@@ -71,9 +70,11 @@ def _writer(model: Any) -> Any:
 def dump(model: Any) -> tuple[Any, bool]:
     """Returns a model as JSON's types and bytes, and whether that may have consumed an iterator of the model."""
     kind: Any = type(model)
-    if _is_plain(kind):
-        with contextlib.suppress(Exception):  # the code below handles a value that does not fit its field
+    if is_plain_model(kind):
+        try:
             return kind.__pydantic_serializer__.to_python(model, mode="json", by_alias=True, warnings="error"), False
+        except Exception:
+            pass  # the code below handles a value that does not fit its field
     try:
         objects = _as_objects(model)
     except TypeError:  # pydantic can write a set of models only as JSON
@@ -99,7 +100,7 @@ def dump_lists(values: Iterable[Any]) -> list[Any]:
     dumped = list(values)
     for index, value in enumerate(dumped):
         kind: Any = type(value[0]) if type(value) is list and value else None
-        if kind is not None and _is_plain(kind):
+        if kind is not None and is_plain_model(kind):
             dumped[index] = _dump_list(value)
     return dumped
 
@@ -120,7 +121,7 @@ def _list_serializer(kind: Any) -> Any:
 
 
 @functools.lru_cache(1024)
-def _is_plain(kind: Any) -> bool:
+def is_plain_model(kind: Any) -> bool:
     """Reports whether a class is pydantic's, and its schema shows that a dump as JSON changes no value."""
     if "__pydantic_serializer__" not in vars(kind) or has_own_dump(kind):
         return False

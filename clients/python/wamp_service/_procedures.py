@@ -37,7 +37,7 @@ from ._results import result_converter
 from ._runtime import Runtime
 from ._session import Request, Session
 from ._steps import StepRun
-from ._tasks import discard_error
+from ._tasks import TimeSlice, discard_error
 from ._threads import Worker
 from ._types import MismatchError, Parameters
 from ._uris import is_uri
@@ -389,6 +389,7 @@ async def _stream(
     collected: list[bytes] = []  # each item is encoded at once, because the handler may change it after the yield
     size = 0
     codec = session.codec
+    time_slice = TimeSlice()
     async with contextlib.aclosing(items):
         if invocation.canceled:  # the session ended while the handler was preparing the generator
             raise asyncio.CancelledError
@@ -405,8 +406,8 @@ async def _stream(
                     reason = f"the items exceed the limit of {session.max_message_size} bytes for a message"
                     raise PayloadError(PAYLOAD_SIZE_EXCEEDED, reason)
             await session.wait_until_writable()
-            # Yield, so that a generator that never waits does not block the renewal of the jobs' lease.
-            await asyncio.sleep(0)
+            if time_slice.is_over():
+                await time_slice.renew()
             flush_outboxes()
     return () if progressive else (codec.array([codec.array(collected)]),)
 

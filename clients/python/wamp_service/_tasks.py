@@ -5,6 +5,7 @@ import concurrent.futures
 import logging
 import sys
 import threading
+import time
 from collections.abc import Callable, Coroutine
 from types import CodeType
 from typing import Any, TypeVar
@@ -12,6 +13,9 @@ from typing import Any, TypeVar
 Result = TypeVar("Result")
 
 log = logging.getLogger("wamp_service")
+
+# A task that never has to wait yields to the event loop after this many seconds, so that a lease is renewed.
+_TIME_SLICE = 0.001
 
 
 async def wait_any(*events: asyncio.Event, timeout: float | None = None) -> None:
@@ -60,6 +64,22 @@ def has_ready_callbacks(loop: asyncio.AbstractEventLoop) -> bool:
     asyncio has no public way to ask. The answer is always true for other loops, such as uvloop.
     """
     return bool(getattr(loop, "_ready", True))
+
+
+class TimeSlice:
+    """Lets a task with many short steps skip the passes of the event loop in which nothing else would run."""
+
+    def __init__(self) -> None:
+        self._loop = asyncio.get_running_loop()
+        self._end = time.monotonic() + _TIME_SLICE
+
+    def is_over(self) -> bool:
+        """Reports whether the task has to await renew. What a step has started thus runs before the next step."""
+        return has_ready_callbacks(self._loop) or time.monotonic() > self._end
+
+    async def renew(self) -> None:
+        await asyncio.sleep(0)
+        self._end = time.monotonic() + _TIME_SLICE
 
 
 def running_loop() -> asyncio.AbstractEventLoop | None:

@@ -7,13 +7,14 @@ import enum
 import functools
 import json
 import math
+import operator
 import threading
 import uuid
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from ._errors import INVALID_PAYLOAD, PayloadError, UnsendableError
-from ._models import BINARY, binary_as_text, dump, is_model
+from ._models import BINARY, binary_as_text, dump, is_model, is_plain_model
 from ._options import Options
 
 _LEAVES = frozenset([str, int, bool, type(None), bytes])
@@ -45,6 +46,9 @@ def _dump_once(model: Any) -> Any:
 
 def convert(value: Any) -> Any:
     """Converts a value of a type that WAMP lacks, but not the values inside it. It raises UnsendableError."""
+    kind: Any = type(value)
+    if shortcut := shortcut_for(kind):
+        return shortcut(value)
     if isinstance(value, datetime.date | datetime.time):
         return value.isoformat()
     if isinstance(value, enum.Enum):
@@ -56,13 +60,22 @@ def convert(value: Any) -> Any:
     if isinstance(value, Options):
         return value._to_data()
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
-        return {name: getattr(value, name) for name in _field_names(value.__class__)}
+        return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
     raise UnsendableError(f"a value of type {type(value).__name__} cannot be sent")
 
 
 @functools.lru_cache(1024)
-def _field_names(kind: type) -> list[str]:
-    return [field.name for field in dataclasses.fields(kind)]
+def shortcut_for(kind: Any) -> Callable[[Any], Any] | None:
+    """Returns a faster equivalent of convert for a class whose values often come in large numbers, or None."""
+    if kind in (datetime.datetime, datetime.date):
+        return operator.methodcaller("isoformat")
+    if is_plain_model(kind):
+        return _dump_once
+    # A dataclass with another base may be an enum, a list or Options.
+    if hasattr(kind, "__pydantic_serializer__") or not all(map(dataclasses.is_dataclass, kind.__mro__[:-1] or [kind])):
+        return None
+    names = [field.name for field in dataclasses.fields(kind)]
+    return lambda value: {name: getattr(value, name) for name in names}
 
 
 def portable(value: Any) -> Any:
@@ -97,15 +110,13 @@ def are_portable(values: Iterable[Any]) -> bool:
 
 
 def _portable_copy(value: Any) -> Any:
-    if type(value) in _LEAVES:
-        return value
     if isinstance(value, dict):
-        return {key: _portable_copy(item) for key, item in with_text_keys(value).items()}
+        return {key: portable(item) for key, item in with_text_keys(value).items()}
     if isinstance(value, list | tuple):
-        return [_portable_copy(item) for item in value]
+        return [portable(item) for item in value]
     if isinstance(value, float) and not math.isfinite(value):
         raise UnsendableError(f"{json.dumps(value)} is not a finite number")
-    return value
+    return portable(value.value) if isinstance(value, enum.Enum) else value
 
 
 def with_text_keys(value: dict[Any, Any]) -> dict[str, Any]:

@@ -87,7 +87,8 @@ func TestInputsInOtherEncodings(t *testing.T) {
 	const password = "café crème\n"
 	const count = "call wamp.registration.match none"
 	const asZoe = " --realm cafe --authid zoe --address "
-	address := start(t, save("café.yaml", cafeRealm))
+	// Each log-in gets a router of its own, because a router delays the attempts after a denied one.
+	cafe := save("café.yaml", cafeRealm)
 	echo := startEcho(t)
 	inFile := func(s savedAs) string { return s.inFile }
 	inLines := func(s savedAs) string { return s.inLines }
@@ -125,14 +126,13 @@ func TestInputsInOtherEncodings(t *testing.T) {
 			return wamp(t, content, "call echo --lines --address ws://"+echo+"/ws")
 		}},
 		{"ticket in a file", password, "", inSecret, func(t *testing.T, content string) (string, bool) {
-			return wamp(t, "", count+asZoe+address+" --method ticket --secret-file "+save("secret", content))
+			return wamp(t, "", count+asZoe+start(t, cafe)+" --method ticket --secret-file "+save("secret", content))
 		}},
 		{"password in a file", password, "", inSecret, func(t *testing.T, content string) (string, bool) {
-			return wamp(t, "", count+asZoe+address+" --method wampcra --secret-file "+save("secret", content))
+			return wamp(t, "", count+asZoe+start(t, cafe)+" --method wampcra --secret-file "+save("secret", content))
 		}},
 		{"ticket on standard input", password, "", inSecret, func(t *testing.T, content string) (string, bool) {
-			t.Setenv("WAMP_CONFIG", filepath.Join(t.TempDir(), "contexts.yaml"))
-			if out, ok := wamp(t, content, "context set zoe --method ticket"+asZoe+address); !ok {
+			if out, ok := wamp(t, content, "context set zoe --method ticket"+asZoe+start(t, cafe)); !ok {
 				return out, false
 			}
 			return wamp(t, "", count+" --context zoe")

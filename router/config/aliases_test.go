@@ -24,7 +24,7 @@ func TestAliasesOfALongText(t *testing.T) {
 		content string
 		refused bool
 	}{
-		"in a list":         {goodRealm + "  procedureNamespaces: [" + anchor + strings.Repeat(", *a", 300) + "]", true},
+		"in a list":         {goodRealm + "  procedureNamespaces: [" + anchor + strings.Repeat(", *a", 60) + "]", true},
 		"in many documents": {secrets(100), true},
 		"of empty lists":    {laughs, true},
 		"in a few":          {secrets(10), false},

@@ -153,9 +153,9 @@ func (o *lineOutcomes) add(line openLine, err error) error {
 	case err == nil, errors.Is(err, client.ErrLost), errors.Is(err, client.ErrClosed):
 		list = &o.unknown
 	}
-	switch {
-	case list == nil:
-	case list == o.last:
+	switch list {
+	case nil:
+	case o.last:
 		(*list)[len(*list)-1].last = line.number
 	default:
 		*list = append(*list, lineRange{first: line.number, last: line.number})

@@ -67,7 +67,7 @@ var (
 	keyTypes   = typesOf("", label(""), 0, uint8(0), level(0))
 	fieldNames = []string{"", "", "a", "A", "b", "a_b", "ab", "é", "-", "<x>"}
 	tagOptions = []string{"", "", "", ",omitempty", ",omitzero", ",string", ",omitempty,string"}
-	texts      = []string{"", "a", "12", "null", "<é>&\u2028😀", "\"\\\n\t\x01", strings.Repeat("long ", 20)}
+	texts      = []string{"", "a", "12", "true", "<é>&\u2028😀", "\"\\\n\t\x01", strings.Repeat("long ", 20)}
 	// Binary data and numbers from 2^53 on in floats or interfaces differ from encoding/json on purpose, and have their own tests.
 	floats   = []float64{0, 1, -2.5, 20.57, 1e-7, 123456789.125, 1 << 40, 1e-30}
 	integers = []int64{0, 1, -1, 100, 1 << 31, 1<<53 + 1, math.MaxInt64, math.MinInt64}

@@ -63,6 +63,11 @@ api-reference: tool/crd-ref-docs
 		--renderer=markdown --output-path=docs/api.md --max-depth=20 2>&1 | { grep -v INFO || true; }
 	@grep -q '^## WampCluster' docs/api.md || { echo "docs/api.md came out empty: the types in api/v1alpha1 do not compile"; exit 1; }
 
+# Write the manual's pages on commands, conditions, timers and the router's configuration.
+.PHONY: reference
+reference:
+	@cd test && go test -count=1 ./docs -run TestGeneratedPagesAreCurrent -update
+
 GENERATED := api $(CRD_DIR) config/rbac config/prometheus config/grafana $(CHART_DIR)/files $(CHART_DIR)/README.md docs/api.md
 
 # Regenerate the generated files, and fail if any of them was out of date.

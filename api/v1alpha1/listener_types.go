@@ -29,7 +29,7 @@ type Listener struct {
 	ProxyProtocol *ProxyProtocolOptions `json:"proxyProtocol,omitempty"`
 	// trustedProxies are the networks that your Ingress or Gateway connects from, like 192.0.2.0/28. For a request from
 	// them, the client is the last entry of X-Forwarded-For that is not itself listed. Any program in these networks can
-	// claim any address, and so can the clients of a proxy that passes TLS or TCP through. See docs/gateway.md.
+	// claim any address, and so can the clients of a proxy that passes TLS or TCP through. See docs/network.md#the-clients-address.
 	// +optional
 	TrustedProxies Networks `json:"trustedProxies,omitempty"`
 }
@@ -204,7 +204,7 @@ type ProxyProtocolOptions struct {
 	// trustedSources are the networks (or addresses) that the load balancers connect from, like 192.0.2.0/28. Routers
 	// believe the client address in any PROXY header from these networks, so the networks must not contain pods.
 	// Connections without a header are served as well: clients inside the Kubernetes cluster bypass the load balancer.
-	// A header from elsewhere is refused. See docs/network.md.
+	// A header from elsewhere is refused. See docs/network.md#the-clients-address.
 	// +required
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64

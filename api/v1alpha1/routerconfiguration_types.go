@@ -15,7 +15,7 @@ type RouterConfiguration struct {
 	// UnixSocket is an additional listener for clients on the same machine. It serves WebSocket and RawSocket, always
 	// without TLS.
 	UnixSocket *RouterUnixSocket `json:"unixSocket,omitempty"`
-	// TLS, when set, makes the client port speak TLS only.
+	// TLS, when set, makes the client port speak TLS only. It is required if the WampCluster has listener.tls.
 	TLS *RouterTLS `json:"tls,omitempty"`
 	// ProxyProtocol accepts PROXY protocol headers, in which load balancers pass on the client's address.
 	ProxyProtocol *RouterProxyProtocol `json:"proxyProtocol,omitempty"`
@@ -33,10 +33,11 @@ type RouterConfiguration struct {
 	Admin RouterAdmin `json:"admin,omitempty"`
 	// Tracing, when set, sends spans of calls to an OpenTelemetry collector.
 	Tracing *Tracing `json:"tracing,omitempty"`
-	// Cluster configures how this router finds the others. If it is unset, the router runs alone.
+	// Cluster configures how this router finds the others. If it is unset, the router runs alone. If it is set, a
+	// WampCluster or peers.yaml has to give the number of routers.
 	Cluster *RouterClusterConfiguration `json:"cluster,omitempty"`
-	// Documents lists the files and folders with the WampRealm, WampProcedure and WampService manifests. A folder's *.yaml
-	// files are read in the order of their names. Changes are reloaded.
+	// Documents lists the files and folders with the WampRealm, WampProcedure and WampService manifests and their Secrets. A
+	// folder's *.yaml files are read in the order of their names, and its *.json files are skipped. Changes are reloaded.
 	Documents []string `json:"documents,omitempty"`
 	// DrainTimeout is how long a terminating router waits for calls in flight. Default 20s.
 	DrainTimeout *metav1.Duration `json:"drainTimeout,omitempty"`
@@ -50,12 +51,14 @@ type RouterConfiguration struct {
 
 // RouterTLS names a certificate chain and its key, both PEM; they are read again on change.
 type RouterTLS struct {
+	// CertFile is the certificate chain in PEM. It is reloaded when it changes.
 	CertFile string `json:"certFile"`
-	KeyFile  string `json:"keyFile"`
+	// KeyFile is the certificate's private key in PEM. It is reloaded when it changes.
+	KeyFile string `json:"keyFile"`
 	// ClientCAFile is a PEM file with the CA certificates that verify client certificates. It is reloaded when it changes.
 	ClientCAFile string `json:"clientCAFile,omitempty"`
 	// ClientAuth is the policy for client certificates: None, Request (optional, but verified if presented) or Require.
-	// Default: Request with a clientCAFile, else None.
+	// Default: Request with a clientCAFile, else None. It has to be Require if the WampCluster says so.
 	ClientAuth RouterClientAuth `json:"clientAuth,omitempty"`
 }
 
@@ -96,7 +99,8 @@ type RouterAdmin struct {
 // RouterClusterConfiguration configures how a router finds and connects to the other routers of its cluster.
 type RouterClusterConfiguration struct {
 	// Name is the cluster's name. Routers with a different cluster name are refused, so several clusters can share a
-	// network. The operator uses "namespace/name".
+	// network. The operator uses "namespace/name". If join then has a name in that namespace, a router with another
+	// POD_NAMESPACE waits for a new configuration.
 	Name string `json:"name"`
 	// Replica is the name of this replica, unique in the cluster: in Kubernetes the pod's
 	// name. Default: the environment variable POD_NAME, then the host name.
@@ -105,11 +109,12 @@ type RouterClusterConfiguration struct {
 	Gossip string `json:"gossip,omitempty"`
 	// Links is the address for the TCP links between replicas. Default ":7947".
 	Links string `json:"links,omitempty"`
-	// LinkTimeout is how long this router waits for data from another router before it considers that router lost. It ranges
-	// from DefaultLinkTimeout to MaxLinkTimeout.
+	// LinkTimeout is how long this router waits for data from another router before it considers that router lost. It has the
+	// range of spec.linkTimeout in a WampCluster. Default 800ms.
 	LinkTimeout *metav1.Duration `json:"linkTimeout,omitempty"`
 	// Advertise is the IP address that the others reach this replica by. Default: the
-	// environment variable POD_IP, then the first address that is not loopback.
+	// environment variable POD_IP, then a private IPv4 address, preferably that of the default route, then an IPv6
+	// address. A starting router stays unready while a live router of another name announces the same address.
 	Advertise string `json:"advertise,omitempty"`
 	// Join lists the host names or addresses of other routers, with optional ports. Names are resolved at each attempt, so a
 	// headless Service is sufficient.

@@ -15,7 +15,7 @@ var (
 	// helmCommand matches a helm command in a page of the manual, including its continuation lines.
 	helmCommand = regexp.MustCompile(`(?m)^    (helm (?:install|upgrade) (?:.*\\\n)*.*)$`)
 	// upgradeFlags removes the flags of helm upgrade that helm template lacks.
-	upgradeFlags = strings.NewReplacer(" --install", "", " --reset-then-reuse-values", "")
+	upgradeFlags = strings.NewReplacer(" --install", "", " --reset-then-reuse-values", "", " --reset-values --values values.yaml", "")
 	// unknownToServer matches manifests that the test's API server does not know: kinds that exist only in files, and kinds of other
 	// projects. make e2e-keda applies those of KEDA, and make test-manifests those of Gateway API.
 	unknownToServer = regexp.MustCompile(`(?m)^kind: (RouterConfiguration|RouterPeers|Gateway|BackendTLSPolicy|Kustomization)$|^# kustomization\.yaml|^apiVersion: keda\.sh|^- seriesQuery`)
@@ -40,11 +40,10 @@ func TestPagesWorkAsPrinted(t *testing.T) {
 		t.Fatalf("waiting for the CRDs failed: %s", out)
 	}
 	r := &release{s, t}
-	r.namespace(t, "platform") // the namespace of the shared realm in namespaces.md
+	r.namespace(t, "platform") // the namespace of the shared WampCluster in security.md
 	manifests, commands := 0, 0
 	pages := []string{
-		"install", "operations", "network", "security", "namespaces", "scaling", "production", "failover", "handovers",
-		"kubernetes-reference", "high-availability", "router-sizing", "certificates", "gateway", "network-reference", "monitoring", "tracing",
+		"install", "network", "security", "scaling", "production", "failover", "upgrade", "limits", "monitoring", "browser",
 	}
 	for _, name := range pages {
 		content, err := os.ReadFile("../../docs/" + name + ".md")

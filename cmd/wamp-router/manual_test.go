@@ -11,6 +11,8 @@ import (
 
 var (
 	yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
+	// quotedManifest matches a block that quotes a YAML file, or a part of it. Its group is the file.
+	quotedManifest = regexp.MustCompile("(?s)<!-- from (\\S+\\.yaml) -->\n```yaml\n.*?```")
 	// otherRealm matches the realm of an authenticator or authorizer, which an example in the manual names but does not declare.
 	otherRealm = regexp.MustCompile(`procedure: \S+, realm: ([\w.]+)`)
 	// loginEntry finds an entry of tokens or principals that is shown without its realm.
@@ -49,6 +51,18 @@ func realmsOf(page string) (all []string) {
 	return all
 }
 
+// withWholeManifests replaces each excerpt of a YAML file in a page by the whole file.
+func withWholeManifests(t *testing.T, page string) string {
+	t.Helper()
+	return quotedManifest.ReplaceAllStringFunc(page, func(block string) string {
+		manifest, err := os.ReadFile(filepath.Join("../..", quotedManifest.FindStringSubmatch(block)[1]))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return "```yaml\n" + string(manifest) + "```"
+	})
+}
+
 // The realms in the manual pass the strict check that production.md recommends for CI.
 func TestStrictCheckPassesTheRealmsOfTheManual(t *testing.T) {
 	pages, err := filepath.Glob("../../docs/*.md")
@@ -56,12 +70,12 @@ func TestStrictCheckPassesTheRealmsOfTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	var all strings.Builder
-	for _, page := range append(pages, "../../README.md") {
+	for _, page := range append(pages, "../../README.md", "../../examples/guides/identity-providers/README.md") {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, documents := range realmsOf(string(text)) {
+		for _, documents := range realmsOf(withWholeManifests(t, string(text))) {
 			var out strings.Builder
 			if err := run(t.Context(), &out, "check", "--strict", "--external-secrets", "-f", file(t, "realm.yaml", documents)); err != nil {
 				t.Errorf("%s: check --strict failed: %v\n%s", page, err, &out)

@@ -263,7 +263,7 @@ spec:
                   dialect selects the behavior where Crossbar.io differs from the WAMP specification. Defaults to WAMP. With
                   Crossbar, call timeouts are in seconds, a forbidden disclose_me or disclose_caller is ignored instead of
                   refused, wildcard permissions take precedence over prefix permissions, publishers receive their own retained
-                  events, and the meta API uses Crossbar.io's result formats. See docs/migration-reference.md for all
+                  events, and the meta API uses Crossbar.io's result formats. See docs/migration.md#crossbario for the
                   differences.
                 enum:
                 - WAMP

@@ -19,6 +19,9 @@ import (
 )
 
 // ReasonGateClosed is the reason of an event about a pod whose containers are ready while its readiness gate stays closed.
+//
+// Uses:
+//   - Event: the readiness gate of a pod stays closed.
 const ReasonGateClosed = "ReadinessGateClosed"
 
 // repeatAfter is the interval at which an unchanged event is recorded again, because the API server deletes events after an

@@ -22,7 +22,12 @@ const ReadinessGate corev1.PodConditionType = "wamp-operator.io/registered"
 
 // Reasons of the condition ReadinessGate.
 const (
-	ReasonRegistered        = "Registered"
+	// ReasonRegistered has these uses:
+	//   - Pod gate: the pod has registered a declared procedure. The condition stays `True` for the life of the pod.
+	ReasonRegistered = "Registered"
+	// ReasonProceduresMissing has these uses:
+	//   - Pod gate: the pod lacks expected procedures, which the message names. If your new version removes them on purpose, mark
+	//     them `optional`. See docs/releasing.md#what-the-readiness-gate-requires.
 	ReasonProceduresMissing = "ProceduresMissing"
 )
 

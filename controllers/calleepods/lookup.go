@@ -22,6 +22,10 @@ import (
 
 // ReasonCalleeNotVerified is the reason of the event for a pod whose name a callee claims, although neither the callee's
 // address nor its token proves that it runs there.
+//
+// Uses:
+//   - Event: a callee claims to be a pod that has the readiness gate, but the operator cannot verify this. See
+//     docs/releasing.md#what-the-readiness-gate-requires.
 const ReasonCalleeNotVerified = "CalleeNotVerified"
 
 const (

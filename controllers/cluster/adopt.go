@@ -26,6 +26,10 @@ import (
 )
 
 // ReasonAdopted is the reason of the event about an adopted object.
+//
+// Uses:
+//   - Event: the operator has adopted an object, for example after a restore from a backup. See
+//     docs/install.md#backup-and-restore.
 const ReasonAdopted = "Adopted"
 
 // errAdopting is returned after a WampCluster has been made the owner of orphaned objects. It ends the reconcile without a

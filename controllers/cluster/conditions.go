@@ -14,28 +14,101 @@ import (
 
 // Reasons of a WampCluster's conditions and events.
 const (
-	ReasonRoutersReady         = "RoutersReady"
-	ReasonNoRouterReady        = "NoRouterReady"
-	ReasonScaledToZero         = "ScaledToZero"
-	ReasonOtherOperator        = "OtherOperator"
-	ReasonKeyReplaced          = "GossipKeyReplaced"
-	ReasonGossipKeyUnusable    = "GossipKeyUnusable"
-	ReasonOtherKeys            = "OtherKeys"
-	ReasonSettled              = "Settled"
-	ReasonProgrammed           = "Programmed"
-	ReasonSnapshotTooLarge     = "SnapshotTooLarge"
-	ReasonRouterUnreachable    = "RouterUnreachable"
-	ReasonAgreed               = "Agreed"
-	ReasonDisagreement         = "Disagreement"
-	ReasonLookupFailed         = "LookupFailed"
-	ReasonMinority             = "Minority"
-	ReasonNameTaken            = "NameTaken"
-	ReasonCertManagerMissing   = "CertManagerMissing"
+	// ReasonRoutersReady has these uses:
+	//   - WampCluster Available: at least one router is ready for clients.
+	ReasonRoutersReady = "RoutersReady"
+	// ReasonNoRouterReady has these uses:
+	//   - WampCluster Available: no router is ready.
+	ReasonNoRouterReady = "NoRouterReady"
+	// ReasonScaledToZero has these uses:
+	//   - WampCluster Available: `spec.replicas` is 0.
+	//   - WampCluster Redundant: `spec.replicas` is 0. The condition is `True`.
+	//   - WampCluster Ready: `spec.replicas` is 0 and no router runs. The condition is `True`.
+	//   - Resource Available: no callee is registered or needed, so `Ready` is `True`. See docs/scaling.md#scale-to-zero.
+	ReasonScaledToZero = "ScaledToZero"
+	// ReasonOtherOperator has these uses:
+	//   - Event: the namespace of a WampCluster belongs to another operator. See docs/install.md#several-operators.
+	ReasonOtherOperator = "OtherOperator"
+	// ReasonKeyReplaced has these uses:
+	//   - Event: the gossip key has been replaced.
+	ReasonKeyReplaced = "GossipKeyReplaced"
+	// ReasonGossipKeyUnusable has these uses:
+	//   - WampCluster Stalled: the Secret `<cluster>-gossip` holds no usable key, and the operator has no backup of the key.
+	//     Updates and scaling wait. Correct the Secret, or delete it so that the operator creates a new key.
+	ReasonGossipKeyUnusable = "GossipKeyUnusable"
+	// ReasonOtherKeys has these uses:
+	//   - WampCluster Consistent: some routers use a different gossip key than the one in the Secret `<cluster>-gossip`. Restart
+	//     those routers. See docs/security.md#gossip-key-rotation.
+	//   - WampCluster Stalled: see `Programmed` and `Consistent`.
+	ReasonOtherKeys = "OtherKeys"
+	// ReasonSettled has these uses:
+	//   - WampCluster Progressing: every router matches the spec.
+	ReasonSettled = "Settled"
+	// ReasonProgrammed has these uses:
+	//   - WampCluster Programmed: every ready router serves the latest realms and procedures. Check the message for warnings, for
+	//     example about a field that an older router ignores.
+	ReasonProgrammed = "Programmed"
+	// ReasonSnapshotTooLarge has these uses:
+	//   - WampCluster Programmed: the realms and procedures are too large for the routers, even without the largest ones. Report
+	//     it as a bug.
+	//   - WampCluster Stalled: see `Programmed` and `Consistent`.
+	ReasonSnapshotTooLarge = "SnapshotTooLarge"
+	// ReasonRouterUnreachable has these uses:
+	//   - WampCluster Available: the operator reaches only routers in a minority, while Kubernetes calls the others ready. The
+	//     condition is `Unknown`, because the operator may be cut off. Check the nodes of both sides, which the message names. See
+	//     docs/production.md#node-failures.
+	//   - WampCluster Programmed: the operator cannot reach a router, or that router lacks the new administration token, so the
+	//     status may be out of date. Clients are not affected. Check that no NetworkPolicy blocks the operator from port 9090 of
+	//     the routers.
+	ReasonRouterUnreachable = "RouterUnreachable"
+	// ReasonAgreed has these uses:
+	//   - WampCluster Consistent: all routers agree on which callees are registered.
+	ReasonAgreed = "Agreed"
+	// ReasonDisagreement has these uses:
+	//   - WampCluster Consistent: for five seconds, routers have been disconnected or have had different callees, so callers may
+	//     not reach all callees. Callees are not compared while they change every second at all routers. Check the router or the
+	//     ports that the message names.
+	ReasonDisagreement = "Disagreement"
+	// ReasonLookupFailed has these uses:
+	//   - WampCluster Consistent: routers cannot find one another, because DNS returns no addresses or outdated addresses for
+	//     `<cluster>-headless`. Check the cluster DNS: CoreDNS, node-local caches.
+	ReasonLookupFailed = "LookupFailed"
+	// ReasonMinority has these uses:
+	//   - WampCluster Consistent: the policy is `Majority`, and some routers cannot reach more than half of the routers. They
+	//     refuse work. Follow the message. See docs/guarantees.md#p6-network-partitions.
+	ReasonMinority = "Minority"
+	// ReasonNameTaken has these uses:
+	//   - WampCluster Stalled: an object that does not belong to this WampCluster has a name that the operator needs. Delete that
+	//     object, or choose another name for the WampCluster.
+	ReasonNameTaken = "NameTaken"
+	// ReasonCertManagerMissing has these uses:
+	//   - WampCluster Stalled: `listener.tls.certificate` needs cert-manager, which is not installed. Install cert-manager (the
+	//     operator notices within a minute), or use `secretName`.
+	ReasonCertManagerMissing = "CertManagerMissing"
+	// ReasonCertificateNotIssued has these uses:
+	//   - WampCluster Progressing: cert-manager has not issued the certificate. See `Ready`.
+	//   - WampCluster Ready: cert-manager has not issued the certificate; the message names the issuer, or quotes cert-manager's
+	//     failure. Existing routers keep serving. Updates and scaling wait for the first certificate. Run
+	//     `kubectl get certificaterequests,challenges -o wide`. Usually the issuer is missing, or refuses one of the host names.
 	ReasonCertificateNotIssued = "CertificateNotIssued"
-	ReasonPodRefused           = "PodRefused"
-	ReasonRefused              = "Refused"
-	ReasonFailed               = "Failed"
-	ReasonReady                = "Ready"
+	// ReasonPodRefused has these uses:
+	//   - WampCluster Stalled: Kubernetes refuses to create a pod. Check quotas, Pod Security Standards, admission webhooks and
+	//     the priority class.
+	ReasonPodRefused = "PodRefused"
+	// ReasonRefused has these uses:
+	//   - WampCluster Stalled: Kubernetes refuses an object that the routers need, routers would refuse a setting, or the memory
+	//     limit is below `1Mi`. Correct the spec, the quota or the policy.
+	ReasonRefused = "Refused"
+	// ReasonFailed has these uses:
+	//   - WampCluster Stalled: for five minutes, a failing request has kept the spec from the routers, or the update has waited
+	//     for a router's report. Follow the message.
+	//   - WampCluster Ready: the operator has failed to reconcile the WampCluster for five seconds, and keeps trying. Work that
+	//     does not depend on the failed request goes on. See the operator's log.
+	ReasonFailed = "Failed"
+	// ReasonReady has these uses:
+	//   - WampCluster Ready: all routers that the spec asks for are ready, and have joined one cluster. Otherwise `Ready` repeats
+	//     the reason of the failing condition.
+	ReasonReady = "Ready"
 )
 
 // available returns the Available condition, which is True if at least one router is ready for clients.

@@ -15,6 +15,10 @@ import (
 
 // reasonObjectRefused is the reason of the event when the API server refuses an object that routers can run without, such as
 // the PodMonitor.
+//
+// Uses:
+//   - Event: Kubernetes refuses the PodDisruptionBudget, the PodMonitor or a NetworkPolicy in which you have listed no peers.
+//     The routers run without it, and `Ready` repeats the warning.
 const reasonObjectRefused = "ObjectRefused"
 
 // refusedObject is an object without which routers can run, and which the API server has refused.

@@ -19,6 +19,10 @@ import (
 
 // ReasonPaused is the reason of the Progressing condition while spec.paused is set. Programmed has it too if the pause keeps
 // a new snapshot from the routers.
+//
+// Uses:
+//   - WampCluster Progressing: `spec.paused` is set. The condition is `False`. Remove that field.
+//   - WampCluster Programmed: `spec.paused` keeps a change from reaching the routers. Remove `spec.paused`.
 const ReasonPaused = "Paused"
 
 // owns reports whether the WampCluster controls object. It also reports true for an orphan of the WampCluster whose adoption

@@ -20,6 +20,9 @@ import (
 )
 
 // reasonMovingRouter is the reason of the event that is emitted when a router is evicted to move it to another node or zone.
+//
+// Uses:
+//   - Event: the operator stops a router.
 const reasonMovingRouter = "MovingRouter"
 
 // capacityCheck caches the result of checking whether a replacement pod would be admitted and would fit on a node. The check

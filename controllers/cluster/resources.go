@@ -13,9 +13,17 @@ import (
 
 // Reasons of the condition ResourcesSufficient.
 const (
-	ReasonNoShortage     = "NoShortage"
+	// ReasonNoShortage has these uses:
+	//   - WampCluster ResourcesSufficient: no router is short of CPU or memory.
+	ReasonNoShortage = "NoShortage"
+	// ReasonCPULimitTooLow has these uses:
+	//   - WampCluster ResourcesSufficient: in the last ten minutes, a router's CPU limit has delayed its heartbeats. Raise or
+	//     remove `spec.pod.resources.limits.cpu`.
 	ReasonCPULimitTooLow = "CPULimitTooLow"
-	reasonOutOfMemory    = "OutOfMemory"
+	// reasonOutOfMemory has these uses:
+	//   - WampCluster ResourcesSufficient: a router was OOM-killed in the last ten minutes. Raise the memory limit in the message,
+	//     or lower `spec.limits.connections`. See docs/limits.md#size-the-routers.
+	reasonOutOfMemory = "OutOfMemory"
 )
 
 // oomKilled is the termination reason of a container that the kernel has killed for lack of memory.

@@ -16,8 +16,19 @@ import (
 
 // Reasons for which a condition is briefly False during normal operation. Their events are not Warnings.
 const (
-	ReasonPending    = "Pending"    // the latest snapshot is on its way to the routers
-	ReasonRollingOut = "RollingOut" // routers start, stop or are replaced
+	// ReasonPending has these uses:
+	//   - WampCluster Programmed: some routers have not received the latest realms and procedures yet. Wait: this usually takes a
+	//     second, and at most two minutes.
+	//   - WampCluster Stalled: for five minutes, a failing request has kept the spec from the routers, or the update has waited
+	//     for a router's report. Follow the message.
+	//   - Resource Programmed: some routers have not confirmed the current version yet.
+	ReasonPending = "Pending"
+	// ReasonRollingOut has these uses:
+	//   - WampCluster Progressing: pods are being added, removed or replaced, or the routers are being switched to `Majority`. See
+	//     docs/upgrade.md#scale-the-routers. Any other reason with `True` means that the update is blocked.
+	//   - WampCluster Stalled: Kubernetes has not processed the StatefulSet for five minutes. Check its events, and
+	//     kube-controller-manager.
+	ReasonRollingOut = "RollingOut"
 )
 
 // Event is the content of a Kubernetes event.

@@ -31,6 +31,9 @@ const (
 )
 
 // ReasonEventsLeftOut is the reason of the event that summarizes the events dropped by the rate limit.
+//
+// Uses:
+//   - Event: the operator has skipped events because there were too many.
 const ReasonEventsLeftOut = "EventsLeftOut"
 
 // Recorder rate-limits Kubernetes events. client-go's recorder sends one request per event, all concurrently. If thousands

@@ -18,6 +18,12 @@ const ReferenceTimeout = 2 * time.Minute
 
 // ReasonWaitingForReference is the reason of Stalled=False while a referenced object has been missing for less than
 // ReferenceTimeout.
+//
+// Uses:
+//   - WampCluster Stalled: the certificate or cert-manager is missing. The condition stays `False` for two minutes, so that you
+//     can apply the missing object.
+//   - Resource Stalled: an object, setting or token issuer is missing. `Stalled` stays `False` for two minutes, in case you are
+//     about to apply it.
 const ReasonWaitingForReference = "WaitingForReference"
 
 // referenceReasons are the reasons of Stalled that end when another object is created or changed. They are string literals,

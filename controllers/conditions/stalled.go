@@ -3,6 +3,11 @@ package conditions
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // ReasonNotStalled is the reason of the Stalled condition when it is False.
+//
+// Uses:
+//   - WampCluster Stalled: no action is needed, or the update is blocked by a cause that may still go away without your help.
+//     Any reason of `Progressing` that has blocked the update for five minutes makes the condition `True`, except
+//     `CertificateNotIssued`, `ImageTrial` and `ReplacingGossipKey`.
 const ReasonNotStalled = "NotStalled"
 
 // Stalled returns the Stalled condition. Each non-nil state is a problem that needs a user's action. The condition is True

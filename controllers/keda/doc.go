@@ -1,5 +1,5 @@
 // Package keda serves KEDA's external push scaler, so that a ScaledObject can scale callees by the
-// calls of their procedure or service. docs/autoscaling.md describes it for users.
+// calls of their procedure or service. docs/scaling.md describes it for users.
 //
 // Only the leading operator pod serves the scaler, because only it has the routers' state. It writes its own address to the
 // EndpointSlice of the scaler's Service (endpoint.go), so KEDA never reaches a standby pod. When the leader stops, it ends

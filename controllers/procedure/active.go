@@ -15,6 +15,8 @@ import (
 
 // Reasons of the Kubernetes events for WampProcedures and WampServices.
 const (
+	// ReasonActiveChanged has these uses:
+	//   - Event: the active callee of a WampProcedure or WampService changes.
 	ReasonActiveChanged = "ActiveCalleeChanged"
 )
 

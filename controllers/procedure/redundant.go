@@ -11,7 +11,13 @@ import (
 // Reasons of the Redundant condition if all standbys share a node or a router with the active callee. The condition is still
 // True, because a callee's router is chosen at random, and a script that waits for the condition must not depend on chance.
 const (
-	ReasonSharedNode   = "SharedNode"
+	// ReasonSharedNode has these uses:
+	//   - Resource Redundant: the condition is `True`, but all standbys share the active callee's node or router. A shared node is
+	//     detected only for pods in the resource's namespace.
+	ReasonSharedNode = "SharedNode"
+	// ReasonSharedRouter has these uses:
+	//   - Resource Redundant: the condition is `True`, but all standbys share the active callee's node or router. A shared node is
+	//     detected only for pods in the resource's namespace.
 	ReasonSharedRouter = "SharedRouter"
 )
 

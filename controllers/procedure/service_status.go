@@ -12,9 +12,18 @@ import (
 
 // Reasons of conditions that only a WampService has.
 const (
-	ReasonNoActiveInstance  = "NoActiveInstance"
+	// ReasonNoActiveInstance has these uses:
+	//   - Resource Available: in a WampService, instances are registered, but none is active. For example, too few routers may be
+	//     running to form a majority.
+	ReasonNoActiveInstance = "NoActiveInstance"
+	// ReasonProceduresMissing has these uses:
+	//   - Resource Available: in a WampService, no instance that gets calls has registered the procedures in
+	//     `status.missingProcedures`. Register them, or mark them `optional`.
 	ReasonProceduresMissing = "ProceduresMissing"
-	ReasonLimited           = "Limited"
+	// ReasonLimited has these uses:
+	//   - Resource Programmed: in a WampService, more than one instance could be active, or the role of the instances lacks a
+	//     permission. The message gives the cause. See docs/failover.md#run-a-standby.
+	ReasonLimited = "Limited"
 )
 
 // maxListedProcedures is the most missing procedures that a condition's message names.

@@ -14,15 +14,37 @@ import (
 
 // Reasons of the condition Accepted.
 const (
-	ReasonAccepted            = "Accepted"
-	ReasonClusterNotFound     = "ClusterNotFound"
-	ReasonOtherOperator       = "OtherOperator"
+	// ReasonAccepted has these uses:
+	//   - Resource Accepted: the WampCluster accepts the resource. The message may have warnings.
+	ReasonAccepted = "Accepted"
+	// ReasonClusterNotFound has these uses:
+	//   - Resource Accepted: there is no such WampCluster.
+	ReasonClusterNotFound = "ClusterNotFound"
+	// ReasonOtherOperator has these uses:
+	//   - Resource Accepted: another operator manages the namespace of the WampCluster. See docs/install.md#several-operators.
+	ReasonOtherOperator = "OtherOperator"
+	// ReasonNamespaceNotAllowed has these uses:
+	//   - Resource Accepted: `spec.allowedNamespaces` of the WampCluster does not include this namespace, or the WampRealm does
+	//     not let this namespace declare procedures. See docs/security.md#several-namespaces.
 	ReasonNamespaceNotAllowed = "NamespaceNotAllowed"
-	ReasonRealmNotDeclared    = "RealmNotDeclared"
-	ReasonConflict            = "Conflict"
-	ReasonInvalid             = "Invalid"
-	ReasonTooLarge            = "TooLarge"
-	ReasonUnsupported         = "Unsupported"
+	// ReasonRealmNotDeclared has these uses:
+	//   - Resource Accepted: no accepted WampRealm declares the realm of this procedure.
+	ReasonRealmNotDeclared = "RealmNotDeclared"
+	// ReasonConflict has these uses:
+	//   - Resource Accepted: an older object, named in the message, declares the same thing. Delete one of the two.
+	ReasonConflict = "Conflict"
+	// ReasonInvalid has these uses:
+	//   - Resource Accepted: the resource has an invalid value or is too large; the message names the field or the size. See
+	//     docs/security.md#several-namespaces.
+	ReasonInvalid = "Invalid"
+	// ReasonTooLarge has these uses:
+	//   - Resource Accepted: the resource has an invalid value or is too large; the message names the field or the size. See
+	//     docs/security.md#several-namespaces.
+	ReasonTooLarge = "TooLarge"
+	// ReasonUnsupported has these uses:
+	//   - Resource Accepted: a running router is too old for the field that the message names. Remove the field, or upgrade the
+	//     routers. See docs/upgrade.md.
+	ReasonUnsupported = "Unsupported"
 )
 
 func accepted() conditions.State {

@@ -8,9 +8,9 @@ const INTRODUCTION = `\
 # JavaScript API
 
 This page describes everything that \`wamp-service\` and \`wamp-service/testing\` export. Times are in milliseconds.
-[Write a service](services.md) introduces the package, and the [client reference](client-reference.md) has its exact rules.
+[Write a service](services.md) introduces the package, and [Connect a client](clients.md) has its settings.
 The signatures are those of a Service without an \`Api\`, in which \`AnyUri<Api>\` is any string. The
-[declarations](../clients/javascript/index.d.ts) also have the overloads for [typed calls](types.md).`;
+[declarations](../clients/javascript/index.d.ts) also have the overloads for [typed calls](services.md#typescript-and-openapi).`;
 
 const LINE_LENGTH = 80;
 const ORDER = [ReflectionKind.Class, ReflectionKind.Function, ReflectionKind.Interface, ReflectionKind.TypeAlias];

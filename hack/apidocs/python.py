@@ -10,8 +10,8 @@ INTRODUCTION = """\
 # Python API
 
 This page describes everything that `wamp_service` and `wamp_service.testing` export. Times are in seconds.
-[Write a service](services.md) introduces the package, and the [client reference](client-reference.md) has its exact
-rules."""
+[Write a service](services.md) introduces the package, and [Connect a client](clients.md) has its
+settings."""
 
 # The classes whose constructors are documented. Programs never construct the other classes themselves.
 CONSTRUCTED = {"Service", "CallError", "CallOptions", "PublishOptions", "TestClient"}

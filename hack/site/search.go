@@ -6,6 +6,7 @@ import "slices"
 // term but explain few.
 var lowRankedPages = []string{
 	indexPage, "docs/api.md", "docs/metrics.md", "docs/python.md", "docs/javascript.md", "charts/wamp-operator/README.md",
+	"docs/cli.md", "docs/conditions.md", "docs/timers.md", "docs/wamp-router.md",
 }
 
 // searchSettings returns the front matter that weights a page in the search. Guides have the full weight.

@@ -15,34 +15,69 @@ import (
 // Reason is the kind of a problem. It is used as a Prometheus label, so the values must not change.
 type Reason string
 
-// The reasons for problems. Unless noted, they concern a procedure or service.
+// The reasons for problems. Unless noted, they concern a procedure or service; RouterFull has no Subject.
+// docs/conditions.md is generated from their comments.
 const (
-	NoCallee          Reason = "NoCallee"
-	NoUsableCallee    Reason = "NoUsableCallee"
+	// NoCallee means that no callee is registered. With `standbys: 0`, in a WampService or in a WampProcedure that states a
+	// `hold`, that is at most a notice. Its alert is `WampProcedureNotServed`.
+	NoCallee Reason = "NoCallee"
+	// NoUsableCallee means that all callees are unreachable, ejected or drained. Its alert is `WampProcedureNotServed`.
+	NoUsableCallee Reason = "NoUsableCallee"
+	// ProceduresMissing means that the active instance has not registered all procedures of its WampService. Its alert is
+	// `WampProcedureNotServed`.
 	ProceduresMissing Reason = "ProceduresMissing"
-	CallsUnserved     Reason = "CallsUnserved"
-	CallsFail         Reason = "CallsFail"
-	CallsSlow         Reason = "CallsSlow"
-	PolicyDiffers     Reason = "PolicyDiffers"
-	CalleesFailing    Reason = "CalleesFailing"
-	StandbyMissing    Reason = "StandbyMissing"
-	GuaranteeLimited  Reason = "GuaranteeLimited"
-	CallsDenied       Reason = "CallsDenied"
-	CalleeCrashes     Reason = "CalleeCrashes"
-	JobFails          Reason = "JobFails"
-	JobLostEvents     Reason = "JobLostEvents"
-	JobBehindHistory  Reason = "JobBehindHistory"
-	JobNotRunning     Reason = "JobNotRunning"
-	CallsHang         Reason = "CallsHang"
-	// CalleeFrozen means that a callee has unanswered calls, and answers no ping.
+	// CallsUnserved means that at least 5 recent calls found no callee. Its alert is `WampProcedureHasNoCallee`.
+	CallsUnserved Reason = "CallsUnserved"
+	// CallsFail means that more than 5 % of the recent calls, and at least five, have failed. Or a callee answers most calls of
+	// one procedure with a standard WAMP error, such as `wamp.error.invalid_argument`. Its alert is `WampProcedureFails`.
+	CallsFail Reason = "CallsFail"
+	// CallsSlow means that more than 1 % of the recent calls took longer than `latencyTarget`. Fewer than five slow calls are
+	// ignored. Its alert is `WampProcedureSlow`.
+	CallsSlow Reason = "CallsSlow"
+	// PolicyDiffers means that the callees registered with a policy other than the declared one. Complete the change. Its alert is
+	// `WampProcedureAtRisk`. See docs/policies.md#change-a-policy.
+	PolicyDiffers Reason = "PolicyDiffers"
+	// CalleesFailing means that some callees get no calls because they are unreachable or ejected. Its alert is
+	// `WampProcedureAtRisk`. See docs/scaling.md#callees-that-fail.
+	CalleesFailing Reason = "CalleesFailing"
+	// StandbyMissing means that there are fewer standbys than `standbys` requires. Its alert is `WampProcedureAtRisk`.
+	StandbyMissing Reason = "StandbyMissing"
+	// GuaranteeLimited means that a WampService is being served, but several instances could be active at once, or the active one
+	// lacks a permission. `wamp status` names the cause. Its alert is `WampProcedureAtRisk`. See docs/failover.md#run-a-standby.
+	GuaranteeLimited Reason = "GuaranteeLimited"
+	// CallsDenied means that a role's calls are denied, and an edit has removed its permission within the last hour. Its alert is
+	// `WampProcedureFails`.
+	CallsDenied Reason = "CallsDenied"
+	// CalleeCrashes means that an instance has crashed three times, less than six minutes apart, under the same name. A name with
+	// a port or process id can change at each start. A blocked event loop can look like a crash. Its alert is
+	// `WampServiceUnstable`. See docs/failover.md#instance-names.
+	CalleeCrashes Reason = "CalleeCrashes"
+	// JobFails means that a job has failed three times in a row, at most a minute apart. Its alert is `WampServiceUnstable`.
+	JobFails Reason = "JobFails"
+	// JobLostEvents means that a job has provably missed an event in the last five minutes. Its alert is `WampJobLostEvents`.
+	JobLostEvents Reason = "JobLostEvents"
+	// JobBehindHistory means that the history has dropped part of a job's backlog. Its alert is `WampJobFallsBehind`. See
+	// docs/events.md#size-the-history.
+	JobBehindHistory Reason = "JobBehindHistory"
+	// JobNotRunning means that no instance has held the lease for 8 s, although one asks for it. Its alert is
+	// `WampServiceUnstable`.
+	JobNotRunning Reason = "JobNotRunning"
+	// CallsHang means that an unreachable callee has open calls. They hang, because the WampProcedure sets neither `failover` nor
+	// `timeout`.
+	CallsHang Reason = "CallsHang"
+	// CalleeFrozen means that a callee has unanswered calls, and has answered no ping for 8 s. See
+	// docs/policies.md#frozen-callees.
 	CalleeFrozen Reason = "CalleeFrozen"
-	// CalleeRefused means that a router has refused the registration of a callee that is missed.
+	// CalleeRefused means that routers have refused a callee's registration, and the procedure or service has too few callees.
+	// `wamp status` gives the reason. It lasts until that callee registers or leaves, and a minute at least.
 	CalleeRefused Reason = "CalleeRefused"
-	// AuthenticatorMissing and AuthenticatorSilent mean that a realm's log-ins fail, because its authenticator is not
-	// registered or does not answer.
+	// AuthenticatorMissing means that a realm's authenticator is not registered. See docs/authentication.md#authenticators.
 	AuthenticatorMissing Reason = "AuthenticatorMissing"
-	AuthenticatorSilent  Reason = "AuthenticatorSilent"
-	// RouterFull means that a router refuses clients or requests because of one of its limits. The problem has no Subject.
+	// AuthenticatorSilent means that three log-ins in a row got no answer from the authenticator, and no router has had an answer
+	// from it for 10 s.
+	AuthenticatorSilent Reason = "AuthenticatorSilent"
+	// RouterFull means that in the last minute a router has refused clients because of `limits.memory`, `limits.connections` or
+	// its container's memory limit. Its alert is `WampRouterFull`. See docs/limits.md#size-the-routers.
 	RouterFull Reason = "RouterFull"
 )
 

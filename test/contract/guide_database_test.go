@@ -31,7 +31,7 @@ spec:
     permissions: [{uri: com., match: prefix, allow: [call, register], disclose: Always}]
 `
 
-// The example of docs/application.md answers its probe, logs caller and trace, and finishes a query during its shutdown.
+// The example of docs/services.md answers its probe, logs caller and trace, and finishes a query during its shutdown.
 func TestApplicationGuide(t *testing.T) {
 	t.Parallel()
 	const folder = "../../examples/guides/application/"
@@ -74,7 +74,7 @@ func tryApplication(t *testing.T, command, env []string) {
 	must.Succeed(t, <-answered)
 }
 
-// In the JavaScript example of docs/periodic-jobs.md, a standby repeats the run of a paused instance. When the paused instance resumes,
+// In the JavaScript example of docs/jobs.md, a standby repeats the run of a paused instance. When the paused instance resumes,
 // it discards its own run.
 func TestPeriodicJobsGuide(t *testing.T) {
 	t.Parallel()

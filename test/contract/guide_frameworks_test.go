@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
-// Each application of docs/frameworks.md gets its answer from the stock service, and ends at SIGTERM.
+// Each application of docs/clients.md gets its answer from the stock service, and ends at SIGTERM.
 func TestFrameworksGuide(t *testing.T) {
 	t.Parallel()
 	const guides = "../../examples/guides/"
@@ -64,7 +64,7 @@ func TestImportErrorNamesTheTwistedRecipe(t *testing.T) {
 	t.Parallel()
 	_, env := python(t, *pythonOldest)
 	app := startProcess(t, "app", []string{*pythonOldest, "-B", "-c", "import autobahn.twisted.wamp, wamp_service"}, env...)
-	if app.exitCode() == 0 || !strings.Contains(app.log(), "see 'Twisted' in the manual's docs/frameworks.md") {
+	if app.exitCode() == 0 || !strings.Contains(app.log(), "see the manual's docs/clients.md#twisted") {
 		t.Errorf("want an ImportError that names the recipe, got\n%s", app.log())
 	}
 }

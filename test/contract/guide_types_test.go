@@ -11,11 +11,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
-// The service of docs/types.md refuses a wrong argument, and the page's commands build a caller from its description.
+// The service of examples/guides/types/README.md refuses a wrong argument, and the page's commands build a caller from its description.
 func TestTypesGuide(t *testing.T) {
 	t.Parallel()
 	_, env := python(t, *pythonNewest)
-	manual, err := os.ReadFile("../../docs/types.md")
+	manual, err := os.ReadFile("../../examples/guides/types/README.md")
 	must.Succeed(t, err)
 	find := func(pattern string) string {
 		t.Helper()
@@ -46,10 +46,10 @@ func TestTypesGuide(t *testing.T) {
 	caller.awaitOutput(find(`\$ node caller.mjs\n(.+)`))
 }
 
-// The TypeScript service of docs/types.md compiles with the page's command, and answers.
+// The TypeScript service of examples/guides/types/README.md compiles with the page's command, and answers.
 func TestTypeScriptServiceOfTheGuide(t *testing.T) {
 	t.Parallel()
-	manual, err := os.ReadFile("../../docs/types.md")
+	manual, err := os.ReadFile("../../examples/guides/types/README.md")
 	must.Succeed(t, err)
 	command := regexp.MustCompile(`npx (tsc .* desks.mts)`).FindSubmatch(manual)
 	if command == nil {

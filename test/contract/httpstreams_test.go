@@ -67,7 +67,7 @@ http {
 }
 `
 
-// Two tenants read streams from a pool, in Chromium and through nginx, with the code and the settings of docs/http-reference.md.
+// Two tenants read streams from a pool, in Chromium and through nginx, with the code and the settings of examples/guides/http/README.md.
 func TestHTTPStreams(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	if *nginxProgram == "" {
@@ -116,11 +116,11 @@ func openStreamingPage(t *testing.T, routers int) (*fixture, *page) {
 	t.Helper()
 	f := newFixture(t)
 	f.start(setup{routers: routers, realm: streamingTenants, documents: streamingPool, configure: func(c *v1alpha1.RouterConfiguration) { c.DrainTimeout = nil }})
-	manual, err := os.ReadFile("../../docs/http-reference.md")
+	manual, err := os.ReadFile("../../examples/guides/http/README.md")
 	must.Succeed(t, err)
 	code := regexp.MustCompile("(?s)```js\n(async function stream.*?)```").FindSubmatch(manual)
 	if code == nil {
-		t.Fatal("docs/http-reference.md has no function stream")
+		t.Fatal("examples/guides/http/README.md has no function stream")
 	}
 	f.write("manual.js", string(code[1]))
 	must.Succeed(t, os.CopyFS(f.dir, os.DirFS("testdata/streams")))

@@ -96,7 +96,7 @@ for name in result:
         print("needs", name)
 `
 
-// The quicktype command in docs/types.md generates working pydantic models from an OpenAPI description.
+// The quicktype command in examples/guides/types/README.md generates working pydantic models from an OpenAPI description.
 func TestGeneratedModels(t *testing.T) {
 	t.Parallel()
 	if *pythonNewest == "" {

@@ -61,7 +61,7 @@ type conversion struct {
 }
 
 const (
-	conversionsPage    = "../../docs/client-reference.md"
+	conversionsPage    = "../../docs/clients.md"
 	conversionsHeading = "### Forced conversions"
 )
 

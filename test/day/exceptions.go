@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 )
 
-// These constants repeat the defaults and time limits in docs/handovers.md and docs/operations.md.
+// These constants repeat the defaults and time limits in docs/failover.md and docs/upgrade.md.
 const (
 	finishWithin = 20 * time.Second
 	drainTimeout = 20 * time.Second

@@ -69,7 +69,7 @@ func (d *Demo) Deploy(ctx context.Context, namespace string, helmArgs ...string)
 		return err
 	}
 	d.Good("the operator runs in the namespace %s", namespace)
-	d.Say("No router runs until you create a WampCluster. Go on with README.md, or with docs/first-deployment.md.")
+	d.Say("No router runs until you create a WampCluster. Go on with README.md, or with docs/getting-started.md.")
 	return nil
 }
 

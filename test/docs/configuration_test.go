@@ -47,7 +47,8 @@ func declaredInAPI(of reflect.Type, field reflect.StructField) bool {
 	return len(field.Index) == 1 || of.Field(field.Index[0]).Type.PkgPath() == of.PkgPath()
 }
 
-// wamp-router.md documents every field of RouterConfiguration, except those of types that api.md covers.
+// wamp-router.md has every field of RouterConfiguration, except those of types that api.md covers. Its generator reads the source, so
+// this test uses reflection.
 func TestRouterConfigurationIsComplete(t *testing.T) {
 	t.Parallel()
 	page := read(t, "wamp-router.md")

@@ -21,7 +21,10 @@ func allPages(t *testing.T) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, pattern := range []string{"../*.md", "../examples/*.md", "../test/*.md", "../test/*/*.md", "../test/chaos/figures/*.md", "../charts/*/README.md"} {
+	for _, pattern := range []string{
+		"../*.md", "../examples/*.md", "../examples/*/README.md", "../examples/guides/*/README.md", "../test/*.md", "../test/*/*.md",
+		"../test/chaos/figures/*.md", "../charts/*/README.md", "../clients/*/README.md", "../hack/*/README.md",
+	} {
 		others, err := filepath.Glob(pattern)
 		if err != nil {
 			t.Fatal(err)

@@ -24,7 +24,7 @@ import (
 
 const (
 	gatewayNamespace = "wamp-gateway"
-	// gatewayHost and gatewayRealm must match the manifests in docs/gateway.md.
+	// gatewayHost and gatewayRealm must match the manifests in docs/network.md.
 	gatewayHost      = "wamp.example.com"
 	gatewayRealm     = "com.example.shop"
 	gatewayProcedure = "com.example.ping"
@@ -34,7 +34,7 @@ const (
 	visitorAddress = "127.0.0.81"
 )
 
-// gatewayPrerequisites holds the objects that docs/gateway.md assumes to exist.
+// gatewayPrerequisites holds the objects that docs/network.md assumes to exist.
 const gatewayPrerequisites = `
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
@@ -62,7 +62,7 @@ spec: {clusterRef: {name: demo}, realm: com.example.shop, uri: com.example.ping,
 ---
 `
 
-// gatewayCluster is the WampCluster of docs/gateway.md behind Traefik.
+// gatewayCluster is the WampCluster of docs/network.md behind Traefik.
 type gatewayCluster struct {
 	*testCluster
 	routerTLS bool
@@ -71,7 +71,7 @@ type gatewayCluster struct {
 	clientTLS *tls.Config
 }
 
-// behindTraefik applies the HTTPRoute of docs/gateway.md, without and with TLS at the routers.
+// behindTraefik applies the HTTPRoute of docs/network.md, without and with TLS at the routers.
 func behindTraefik(t *testing.T, ctx context.Context, h *harness) {
 	if os.Getenv("TEST_TRAEFIK") == "" {
 		testrun.Missing(t, "this step needs Traefik: run `make e2e-long`, which installs it")
@@ -102,19 +102,19 @@ func gatewayCRDs(t *testing.T, ctx context.Context, h *harness) string {
 	return filepath.Join(strings.TrimSpace(string(module)), "config", "crd", "standard")
 }
 
-// printedForGateway returns the first block of YAML in docs/gateway.md that contains a text.
+// printedForGateway returns the first block of YAML in docs/network.md that contains a text.
 func printedForGateway(t *testing.T, text string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/gateway.md")
+	page, err := os.ReadFile("../../docs/network.md")
 	must.Succeed(t, err)
 	match := regexp.MustCompile("```yaml\n([^`]*" + regexp.QuoteMeta(text) + "[^`]*)```").FindSubmatch(page)
 	if match == nil {
-		t.Fatalf("no manifest in docs/gateway.md has %q", text)
+		t.Fatalf("no manifest in docs/network.md has %q", text)
 	}
 	return string(match[1])
 }
 
-// restartUnderLoad adds the trustedProxies of docs/gateway.md, which restarts the routers, while calls go through Traefik.
+// restartUnderLoad adds the trustedProxies of docs/network.md, which restarts the routers, while calls go through Traefik.
 func (g *gatewayCluster) restartUnderLoad(t *testing.T, ctx context.Context) {
 	g.apply(t, ctx)
 	g.startTraefik(t, ctx)
@@ -146,7 +146,7 @@ func (g *gatewayCluster) restartUnderLoad(t *testing.T, ctx context.Context) {
 	g.expectPeer(t, ctx, caller, visitorAddress)
 }
 
-// apply creates the objects of docs/gateway.md and their certificates in a new namespace, and waits for the routers.
+// apply creates the objects of docs/network.md and their certificates in a new namespace, and waits for the routers.
 func (g *gatewayCluster) apply(t *testing.T, ctx context.Context) {
 	g.resetNamespace(t, ctx)
 	ca := newAuthority()

@@ -117,7 +117,7 @@ func (k *tokenSteps) stopIssuer() {
 	}
 }
 
-// awaitLogins waits until token log-ins succeed at every router, within the time that docs/auth-reference.md allows for new keys.
+// awaitLogins waits until token log-ins succeed at every router, within the time that docs/authentication.md allows for new keys.
 func (k *tokenSteps) awaitLogins(t *testing.T, ctx context.Context, s *testCluster, routers app.Routers) {
 	t.Helper()
 	s.eventually(t, ctx, 2*time.Minute, "log-ins with tokens at every router", func() (bool, string) {

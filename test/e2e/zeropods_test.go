@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
-// printedPool holds the manifests and the command that docs/autoscaling.md prints for a pool that scales to zero.
+// printedPool holds the manifests and the command that docs/scaling.md prints for a pool that scales to zero.
 type printedPool struct {
 	service, scaledObject string
 	// call holds the arguments of the page's kubectl wamp command.
@@ -21,12 +21,12 @@ type printedPool struct {
 
 func readPrintedPool(t *testing.T) printedPool {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/autoscaling.md")
+	page, err := os.ReadFile("../../docs/scaling.md")
 	must.Succeed(t, err)
 	find := func(pattern string) string {
 		match := regexp.MustCompile(pattern).FindSubmatch(page)
 		if match == nil {
-			t.Fatalf("nothing in docs/autoscaling.md matches %q", pattern)
+			t.Fatalf("nothing in docs/scaling.md matches %q", pattern)
 		}
 		return string(match[1])
 	}
@@ -37,7 +37,7 @@ func readPrintedPool(t *testing.T) printedPool {
 	}
 }
 
-// wakePrintedPool applies the pool of docs/autoscaling.md, and makes the page's call while no worker runs. Only the
+// wakePrintedPool applies the pool of docs/scaling.md, and makes the page's call while no worker runs. Only the
 // namespace of the operator differs from the page.
 func wakePrintedPool(t *testing.T, ctx context.Context, h *harness) {
 	// coldStart exceeds the default hold, and the default timeouts of the client packages and of the wamp command.

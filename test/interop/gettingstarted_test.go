@@ -119,12 +119,13 @@ func (w *walkthrough) awaitOutputMatching(command, pattern string) {
 	w.t.Fatalf("%s printed\n%s\nwhich does not match\n%s", command, out, pattern)
 }
 
-// The Deployments in docs/first-deployment.md log in and fail over. The test runs them as processes against local routers.
+// The Deployments in docs/getting-started.md log in and fail over. The test runs them as processes against local routers.
 func TestFirstDeployment(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
 	w.copyExample("examples/tutorial")
-	w.open("docs/first-deployment.md")
+	w.open("docs/getting-started.md")
+	w.skipTo("Deploy to Kubernetes")
 	files := strings.NewReplacer("kubectl apply", "-f tickets.yaml", "examples/tutorial/", "").Replace(w.line("kubectl apply"))
 	w.shell("wamp-router check --strict " + files)
 	w.page = "    wamp-router dev " + files

@@ -29,7 +29,7 @@ func TestAccessGuides(t *testing.T) {
 			t.Parallel()
 			w := newWalkthrough(t)
 			w.copyExample("examples/guides/" + guide.name)
-			w.open("docs/" + guide.name + ".md")
+			w.open("examples/guides/" + guide.name + "/README.md")
 			accessStartRouters(w)
 			w.terminal(w.line("WAMP_AUTHID=" + guide.principal))
 			for _, procedure := range guide.procedures {
@@ -45,7 +45,7 @@ func TestAccessGuideWithTokens(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
 	w.copyExample("examples/guides/identity-providers")
-	w.open("docs/identity-providers.md")
+	w.open("examples/guides/identity-providers/README.md")
 	key := jose.JSONWebKey{Key: ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), KeyID: "1"}
 	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{key.Public()}})
 	if err != nil {

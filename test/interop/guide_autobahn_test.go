@@ -9,7 +9,7 @@ func TestPlainAutobahnExample(t *testing.T) {
 	w.copyExample("examples/guides/autobahn")
 	w.open("examples/standby/greet.yaml")
 	w.write("greet.yaml", w.page)
-	w.open("docs/wamp.md")
+	w.open("examples/guides/autobahn/README.md")
 	w.startRouters()
 	w.terminal(w.line(".venv/bin/python greet.py one"))
 	w.awaitCallee("one", "active")

@@ -8,7 +8,7 @@ func TestGuideAutoscaling(t *testing.T) {
 	g := newFailoverGuide(t, "autoscaling")
 	g.open("examples/guides/scaling/worker.py")
 	g.write("worker.py", g.page)
-	g.open("docs/autoscaling.md")
+	g.open("examples/guides/autoscaling/README.md")
 
 	caller := g.terminal(g.line("wamp call"))
 	g.awaitMatch("curl -s http://127.0.0.1:"+g.ports[3]+"/metrics", `wamp_router_procedure_calls_waiting\{.*\} 1\n`)

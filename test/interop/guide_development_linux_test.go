@@ -52,7 +52,7 @@ func TestDevelopmentGuideBreakpoint(t *testing.T) {
 			w.copyExample("examples/guides/development")
 			w.edit("greeter.py", test.edits...)
 			w.edit("local.yaml", test.edits...)
-			w.open("docs/development.md")
+			w.open("examples/guides/development/README.md")
 			w.startRouters()
 			w.env = append(w.env, "WAMP_ADDRESS=ws://127.0.0.1:"+w.ports[1]+"/ws")
 			must.Succeed(t, syscall.Mkfifo(filepath.Join(w.dir, "keyboard"), 0o600))

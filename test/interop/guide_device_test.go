@@ -17,7 +17,7 @@ func TestDeviceGuide(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
 	w.copyExample("examples/guides/authenticators")
-	w.open("docs/authenticators.md")
+	w.open("examples/guides/authenticators/README.md")
 	accessStartRouters(w)
 	w.terminal(w.line("WAMP_AUTHID=accounts"))
 	accessAwaitProcedure(w, "com.club.authenticate")

@@ -15,8 +15,7 @@ func TestFleetsGuideDeviceGateway(t *testing.T) {
 			t.Parallel()
 			g := serviceGuide{newWalkthrough(t)}
 			g.copyExample("examples/guides/device-gateway")
-			g.open("docs/fleets.md")
-			g.skipTo("Devices behind a gateway")
+			g.open("examples/guides/device-gateway/README.md")
 			g.startRouters()
 			g.env = append(g.env, "WAMP_ADDRESS=ws://127.0.0.1:"+g.ports[1]+"/ws", "WAMP_SILENCE_TIMEOUT=300")
 			if !strings.Contains(g.page, command) {

@@ -7,7 +7,7 @@ func TestEventsGuide(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
 	w.copyExample("examples/guides/events")
-	w.open("docs/events.md")
+	w.open("examples/guides/events/README.md")
 	w.startRouters()
 	w.env = append(w.env, "WAMP_ADDRESS=ws://127.0.0.1:"+w.ports[1]+"/ws")
 	subscribers := []*exampleProcess{w.terminal(w.line(".venv/bin/python subscriber.py")), w.terminal("node subscriber.js")}
@@ -27,7 +27,7 @@ func TestEventsGuideAttachesARequestID(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
 	w.copyExample("examples/guides/events")
-	w.open("docs/events.md")
+	w.open("examples/guides/events/README.md")
 	w.startRouters()
 	w.env = append(w.env, "WAMP_ADDRESS=ws://127.0.0.1:"+w.ports[1]+"/ws")
 	subscribers := []*exampleProcess{w.terminal(w.line(".venv/bin/python audit.py")), w.terminal("node audit.js")}

@@ -11,12 +11,12 @@ import (
 // failoverGuide follows a guide whose example runs several instances of one service.
 type failoverGuide struct{ *walkthrough }
 
-// newFailoverGuide copies examples/guides/TOPIC, and starts the routers as docs/TOPIC.md describes.
+// newFailoverGuide copies examples/guides/TOPIC, and starts the routers as its README describes.
 func newFailoverGuide(t *testing.T, topic string) failoverGuide {
 	t.Helper()
 	w := newWalkthrough(t)
 	w.copyExample("examples/guides/" + topic)
-	w.open("docs/" + topic + ".md")
+	w.open("examples/guides/" + topic + "/README.md")
 	w.startRouters()
 	w.env = append(w.env, "WAMP_ADDRESS=ws://127.0.0.1:"+w.ports[1]+"/ws")
 	return failoverGuide{w}

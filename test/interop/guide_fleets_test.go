@@ -7,7 +7,7 @@ func TestFleetsGuide(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
 	w.copyExample("examples/guides/fleets")
-	w.open("docs/fleets.md")
+	w.open("examples/guides/fleets/README.md")
 	w.startRouters()
 	w.export()
 	w.env = append(w.env, "WAMP_ADDRESS=ws://127.0.0.1:"+w.ports[1]+"/ws")

@@ -6,12 +6,12 @@ import (
 	"testing"
 )
 
-// The requests in docs/http.md receive the responses that the page shows.
+// The requests in examples/guides/http/README.md receive the responses that the page shows.
 func TestHTTPGuide(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
 	w.copyExample("examples/guides/http")
-	w.open("docs/http.md")
+	w.open("examples/guides/http/README.md")
 	httpServerOnFreePort(w, "quote.yaml", "quote.py")
 	w.terminal(w.find("`(.venv/bin/python quote.py)`")).awaitOutput("listening")
 	w.startRouters()

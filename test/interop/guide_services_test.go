@@ -19,7 +19,7 @@ func inServiceLanguages(t *testing.T, name string, test func(t *testing.T, comma
 	}
 }
 
-// serviceGuide is the walkthrough of a page whose example is in the folder of the same name.
+// serviceGuide is the walkthrough of the README of an example in examples/guides.
 type serviceGuide struct {
 	*walkthrough
 }
@@ -29,7 +29,7 @@ func startServiceGuide(t *testing.T, topic string) serviceGuide {
 	t.Helper()
 	w := newWalkthrough(t)
 	w.copyExample("examples/guides/" + topic)
-	w.open("docs/" + topic + ".md")
+	w.open("examples/guides/" + topic + "/README.md")
 	w.startRouters()
 	// Raise the silence timeout, so that clients do not mistake a router on a busy machine for a dead one.
 	w.env = append(w.env, "WAMP_ADDRESS=ws://127.0.0.1:"+w.ports[1]+"/ws", "WAMP_SILENCE_TIMEOUT=300")

@@ -7,7 +7,7 @@ func TestStreamsGuide(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
 	w.copyExample("examples/guides/streams")
-	w.open("docs/streams.md")
+	w.open("examples/guides/streams/README.md")
 	w.startRouters()
 	w.env = append(w.env, "WAMP_ADDRESS=ws://127.0.0.1:"+w.ports[1]+"/ws")
 	for _, language := range []struct{ handler, reader string }{

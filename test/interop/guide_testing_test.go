@@ -9,7 +9,7 @@ func TestTestingGuide(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
 	w.copyExample("examples/guides/testing")
-	w.open("docs/testing.md")
+	w.open("examples/guides/testing/README.md")
 	// Check the output, because both test runners can succeed without finding a test.
 	if out := w.run(".venv/bin/python -m unittest"); !strings.Contains(out, "Ran 1 test") {
 		t.Errorf("unittest did not report one test:\n%s", out)

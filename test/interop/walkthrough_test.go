@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// walkthrough follows pages of the manual as a reader does: it saves the files that they show, and runs their commands in a
+// walkthrough follows the manual and the examples' READMEs as a reader does: it saves the files that they show, and runs their commands in a
 // shell. It substitutes only free ports and the tests' Python interpreter.
 type walkthrough struct {
 	t    *testing.T
@@ -64,6 +64,10 @@ func (w *walkthrough) createVirtualenv() {
 func (w *walkthrough) copyExample(folder string) {
 	w.t.Helper()
 	if err := os.CopyFS(w.dir, os.DirFS(filepath.Join("../..", folder))); err != nil {
+		w.t.Fatal(err)
+	}
+	// Remove the README, or the copy of a second example would fail on it.
+	if err := os.RemoveAll(filepath.Join(w.dir, "README.md")); err != nil {
 		w.t.Fatal(err)
 	}
 	modules := filepath.Join(w.dir, "node_modules")

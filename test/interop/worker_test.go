@@ -107,7 +107,7 @@ func nexusClient(t *testing.T, url, procedure string) worker {
 	return w
 }
 
-// A callee that stops as docs/shutdown.md describes gets no new calls, and answers its open ones.
+// A callee that stops as docs/releasing.md describes gets no new calls, and answers its open ones.
 func TestStoppedCalleeFinishesItsCalls(t *testing.T) {
 	t.Parallel()
 	r := newRestartableRouter(t)

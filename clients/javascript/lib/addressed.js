@@ -1,6 +1,6 @@
 // Calls one specific callee of a shared registration (a worker of a pool) by its instance name, or calls all of them.
 //
-// The router lists the workers, and each then gets a call that names its session. docs/wamp.md has the protocol.
+// The router lists the workers, and each then gets a call that names its session. docs/wamp.md#extensions has the protocol.
 'use strict';
 const { Call, DEFAULT_TIMEOUT, FIND_CALLEES } = require('./calls');
 const { CallError } = require('./errors');

@@ -13,7 +13,7 @@ except RuntimeError as error:  # Autobahn's txaio allows either asyncio or Twist
     raise ImportError(
         "wamp_service needs Autobahn on asyncio, but this process already runs Autobahn on Twisted, as daphne does. "
         "In Django, use uvicorn or gunicorn, and remove 'daphne' from INSTALLED_APPS. In a Twisted program, install "
-        "asyncioreactor and import nothing from autobahn.twisted: see 'Twisted' in the manual's docs/frameworks.md."
+        "asyncioreactor and import nothing from autobahn.twisted: see the manual's docs/clients.md#twisted."
     ) from error
 
 from autobahn.wamp.exception import ApplicationError

@@ -18,27 +18,75 @@ import (
 // Reasons for which a rolling update waits. The first four, like Pending and NotHeardYet, occur in every
 // rollout. The others need attention, and become the reason of the Progressing condition while they apply.
 const (
-	ReasonRouterStopping   = "RouterStopping"
-	ReasonPodMissing       = "PodMissing"
-	ReasonRouterStarting   = "RouterStarting"
-	ReasonRoutersSettling  = "RoutersSettling"
-	ReasonRouterBroken     = "RouterBroken"
-	ReasonRouterNotHeard   = "RouterNotHeard"
-	ReasonListsDiffer      = "ListsDiffer"
-	ReasonMajorityAtRisk   = "MajorityAtRisk"
+	// ReasonRouterStopping has these uses:
+	//   - WampCluster Stalled: the update has waited five minutes for an old pod that is still there after its grace period. Check
+	//     the pod's finalizers and its node.
+	ReasonRouterStopping = "RouterStopping"
+	// ReasonPodMissing has these uses:
+	//   - WampCluster Stalled: a pod has been missing for five minutes, and no event says why. Run `kubectl describe statefulset`.
+	ReasonPodMissing = "PodMissing"
+	// ReasonRouterStarting has these uses:
+	//   - WampCluster Stalled: a router has not become ready for five minutes, also the last or only one. Check the pod that the
+	//     message names.
+	ReasonRouterStarting = "RouterStarting"
+	// ReasonRoutersSettling has these uses:
+	//   - WampCluster Stalled: for five minutes, a failing request has kept the spec from the routers, or the update has waited
+	//     for a router's report. Follow the message.
+	ReasonRoutersSettling = "RoutersSettling"
+	// ReasonRouterBroken has these uses:
+	//   - WampCluster Progressing: a new router pod cannot become ready, or was OOM-killed. Correct the spec. See
+	//     docs/upgrade.md#rolling-updates.
+	//   - WampCluster Stalled: a router pod that was created from the latest spec cannot become ready, was OOM-killed during the
+	//     update, or for five minutes has had no node or has been rejected by kubelets. Check the image, the resources and the
+	//     Secrets in the spec, or add a node.
+	ReasonRouterBroken = "RouterBroken"
+	// ReasonRouterNotHeard has these uses:
+	//   - WampCluster Progressing: the operator cannot reach a router. As for `RouterUnreachable`.
+	ReasonRouterNotHeard = "RouterNotHeard"
+	// ReasonListsDiffer has these uses:
+	//   - WampCluster Progressing: the routers disagree on which callees are registered. See `Consistent`.
+	ReasonListsDiffer = "ListsDiffer"
+	// ReasonMajorityAtRisk has these uses:
+	//   - WampCluster Progressing: stopping the next router would leave the others without a majority. Fix the router that is not
+	//     ready.
+	ReasonMajorityAtRisk = "MajorityAtRisk"
+	// ReasonDisruptionBudget has these uses:
+	//   - WampCluster Progressing: a PodDisruptionBudget allows no eviction now, or more than one PodDisruptionBudget selects the
+	//     router pods. Check what else is evicting pods, such as a node drain. Keep only one budget. See
+	//     docs/production.md#node-failures.
+	//   - WampCluster Stalled: the cause will not go away by itself. See `Progressing`.
 	ReasonDisruptionBudget = "DisruptionBudget"
 	// ReasonDraining and ReasonRemoving are the reasons of the events for evicting and for deleting an outdated pod.
+	//
+	// Uses:
+	//   - Event: the operator stops a router.
 	ReasonDraining = "DrainingRouter"
+	// ReasonRemoving has these uses:
+	//   - Event: the operator stops a router.
 	ReasonRemoving = "RemovingPod"
 )
 
 // Reasons of the Progressing condition while the replacement for the next router might not start.
 const (
 	// ReasonNoRoom means that the replacement could not be created or scheduled.
+	//
+	// Uses:
+	//   - WampCluster Progressing: the next router's new pod could not start, because of a quota, an admission policy, a webhook
+	//     that is down, or full nodes. Remove the cause that the message names. Do not delete the router's pod, because it would
+	//     not come back.
+	//   - WampCluster Stalled: the cause will not go away by itself. See `Progressing`.
 	ReasonNoRoom = "NoRoom"
 	// ReasonImageTrial means that another WampCluster tries out a new default image, and ReasonImageTrialFailed that the
 	// image has failed there.
-	ReasonImageTrial       = "ImageTrial"
+	//
+	// Uses:
+	//   - WampCluster Progressing: the operator tries the new default router image in another WampCluster, which the message
+	//     names. Wait. See docs/upgrade.md#upgrade-with-helm.
+	ReasonImageTrial = "ImageTrial"
+	// ReasonImageTrialFailed has these uses:
+	//   - WampCluster Progressing: the new default image has failed in the WampCluster that tried it. Provide a working image, or
+	//     roll back. See docs/upgrade.md#rolling-back.
+	//   - WampCluster Stalled: the cause will not go away by itself. See `Progressing`.
 	ReasonImageTrialFailed = "ImageTrialFailed"
 )
 

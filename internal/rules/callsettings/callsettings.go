@@ -1,5 +1,5 @@
 // Package callsettings looks up the settings of a call, such as its timeout, from the called URI and the WampProcedures and
-// WampServices. It is the only implementation of that rule, which docs/procedures.md describes for users.
+// WampServices. It is the only implementation of that rule, which docs/policies.md describes for users.
 //
 // To add a setting, add it to Settings and Overrides, merge it in rankedOverrides.add and rankedOverrides.applyTo, and read
 // it from the resources in resources.go. Also add it to the reference implementation in the tests of

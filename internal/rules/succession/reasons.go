@@ -63,7 +63,7 @@ type Rule struct {
 	FollowsPolicy bool
 }
 
-// rules is the table of handovers, which docs/handovers.md shows in a user's words.
+// rules is the table of handovers, which docs/failover.md summarizes for users.
 var rules = [reasonCount]Rule{
 	Regrouped:      {Urgency: 12, Waits: LongCalls, Reelects: true},
 	Requested:      {Urgency: 11, Waits: LongCalls, NeedsAllProcedures: true},

@@ -280,7 +280,7 @@ func (o *output) yaml(router string) ([]byte, error) {
 #   kubectl apply -f %[2]s        # the operator starts the routers
 #
 # Calls fail while their service reconnects, as it does in each rolling update. To have them
-# wait instead, declare their procedures with a hold. See docs/procedures.md.
+# wait instead, declare their procedures with a hold. See docs/policies.md.
 `, router, file)
 	documents := []*document{o.clusterDoc}
 	for _, r := range o.realms {

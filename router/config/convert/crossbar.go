@@ -220,7 +220,7 @@ func sortActions(actions []v1alpha1.Action) []v1alpha1.Action {
 
 // reconnectAdvice is the advice for a Crossbar.io component or guest worker that becomes a Deployment. Crossbar.io stopped
 // such programs together with the router, so they may lack code to reconnect.
-const reconnectAdvice = "When its router restarts, it must reconnect or exit; otherwise add the liveness probe of docs/migration.md."
+const reconnectAdvice = "When its router restarts, it must reconnect or exit; otherwise add the liveness probe of docs/migration.md#programs-that-do-not-reconnect."
 
 // convertComponent converts a component that ran inside Crossbar.io. A REST bridge component becomes webhooks or a
 // WampProcedure. Any other gets a principal, with which it can connect as a client.

@@ -38,7 +38,7 @@ func (c *crossbar) recordBridge(point accessPoint, path, kind string, service *v
 		b.key = strings.Trim(strings.ReplaceAll(path, "/", "-")+"-webhook", "-")
 	}
 	if names := options.unread("debug"); len(names) > 0 {
-		c.warn("spec.listener", "Not converted, of the path %s: %s. See docs/http.md.", path, strings.Join(names, ", "))
+		c.warn("spec.listener", "Not converted, of the path %s: %s. See docs/migration.md#the-http-bridge.", path, strings.Join(names, ", "))
 	}
 	c.bridges = append(c.bridges, b)
 }

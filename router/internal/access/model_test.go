@@ -19,7 +19,7 @@ var (
 	matchKinds = []string{"exact", "prefix", "wildcard"}
 )
 
-// model is a role and its authorizer as docs/auth-reference.md describes them. It shares no code with
+// model is a role and its authorizer as docs/authentication.md describes them. It shares no code with
 // the router.
 type model struct {
 	permissions []permission      // all patterns differ, and at most one is a wildcard

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// statuses maps the router's error URIs to HTTP statuses. docs/http-reference.md has the same table.
+// statuses maps the router's error URIs to HTTP statuses. docs/http.md has the same table.
 var statuses = map[string]int{
 	wamp.ErrInvalidURI:                 http.StatusBadRequest,
 	wamp.ErrInvalidArgument:            http.StatusBadRequest,

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// statusErrors maps the status of an HTTP service's response to a WAMP error URI. docs/http-reference.md has the same table.
+// statusErrors maps the status of an HTTP service's response to a WAMP error URI. docs/http.md has the same table.
 var statusErrors = map[int]string{
 	http.StatusBadRequest:            wamp.ErrInvalidArgument,
 	http.StatusUnprocessableEntity:   wamp.ErrInvalidArgument,

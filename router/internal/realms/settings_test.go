@@ -121,7 +121,7 @@ func (w *declarationSet) String() string {
 	return string(text)
 }
 
-// The methods below are a reference implementation of the rules for call settings in docs/procedures.md. They simply loop over all
+// The methods below are a reference implementation of the rules for call settings in docs/policies.md. They simply loop over all
 // declarations.
 
 func (w *declarationSet) declaredNames() (names []name) {

@@ -1,5 +1,5 @@
 // Conversion measures how long package wamp and other Go libraries take to convert payloads between JSON, MessagePack and
-// CBOR. It prints the table of docs/performance.md.
+// CBOR. It prints the table of test/bench/README.md.
 package main
 
 import (

@@ -63,7 +63,7 @@ func switchovers(ctx context.Context, b *Bench) ([]Row, error) {
 	}, nil
 }
 
-// sites follows the recipe for two clusters in docs/handovers.md. The first site is lost with its callee, and
+// sites follows the recipe for two clusters in docs/failover.md. The first site is lost with its callee, and
 // then the callee comes back.
 func sites(ctx context.Context, b *Bench) ([]Row, error) {
 	var both [2]*service

@@ -1,4 +1,4 @@
-# What the pool of docs/autoscaling.md refers to.
+# What the pool of docs/scaling.md refers to.
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
 metadata: {name: shop}

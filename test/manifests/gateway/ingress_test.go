@@ -26,22 +26,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/internal/testing/apiserver"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-const page = "../../../docs/gateway.md"
-
 var yamlBlock = regexp.MustCompile("(?s)\n```yaml\n(.*?)\n```")
 
-// Each manifest of the page on Gateways is valid, and the references between manifests in the same block resolve.
+// Each manifest for a Gateway or an Ingress is valid, and the references between manifests in the same block resolve.
 func TestManifests(t *testing.T) {
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	blocks := yamlBlock.FindAllStringSubmatch(string(text), -1)
-	if len(blocks) < 4 {
-		t.Fatalf("found %d YAML blocks, want at least 4", len(blocks))
+	_, guide, _ := strings.Cut(string(must.Value(os.ReadFile("../../../docs/network.md"))), "\n## Ingress and Gateway API\n")
+	examples := must.Value(os.ReadFile("../../../examples/guides/gateway/README.md"))
+	blocks := yamlBlock.FindAllStringSubmatch(guide+string(examples), -1)
+	if len(blocks) < 6 {
+		t.Fatalf("found %d YAML blocks, want at least 6", len(blocks))
 	}
 	server := startServer(t)
 	for i, block := range blocks {

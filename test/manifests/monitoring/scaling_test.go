@@ -7,15 +7,15 @@ import (
 	"testing"
 )
 
-// The Prometheus Adapter query in docs/autoscaling.md sums one procedure's running, waiting and unmet calls over all routers.
+// The Prometheus Adapter query in examples/guides/autoscaling/README.md sums one procedure's running, waiting and unmet calls over all routers.
 func TestScalingQuery(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/autoscaling.md")
+	page, err := os.ReadFile("../../../examples/guides/autoscaling/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	query := regexp.MustCompile(`(?m)^  metricsQuery: (.*)$`).FindSubmatch(page)
 	if query == nil {
-		t.Fatal("docs/autoscaling.md has no metricsQuery")
+		t.Fatal("examples/guides/autoscaling/README.md has no metricsQuery")
 	}
 	known := exposed(t)
 	var series strings.Builder

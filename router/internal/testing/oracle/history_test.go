@@ -145,7 +145,7 @@ func (r *run) readersCaughtUp() bool {
 	return true
 }
 
-// checkReaders checks that each reader got all events. Of the causes of a gap notice in docs/event-reference.md, only a
+// checkReaders checks that each reader got all events. Of the causes of a gap notice in docs/events.md, only a
 // crash occurs here.
 func (r *run) checkReaders() {
 	for p, seen := range r.readings {

@@ -25,7 +25,7 @@ const (
 )
 
 // downloadPlan describes a stream whose callee and caller use their connections for nothing else. The caller stays within
-// the limits of "Slow readers of streams" in docs/procedures.md.
+// the limits of docs/calling.md#backpressure-and-large-downloads.
 type downloadPlan struct {
 	calleeAt, callerAt int
 	itemSize           int

@@ -188,7 +188,7 @@ func (i *instance) endCall(request wamp.ID) bool {
 	return true
 }
 
-// stop shuts the program down as docs/shutdown.md describes: it finishes its jobs, unregisters, and finishes its calls. After
+// stop shuts the program down as docs/releasing.md describes: it finishes its jobs, unregisters, and finishes its calls. After
 // unregistering, the instance does not call its own service. Only its successor could answer, and the successor's term would end the
 // term of this instance.
 func (i *instance) stop() {

@@ -111,7 +111,7 @@ func (j *job) begin(term uint64, until time.Duration) {
 	}
 }
 
-// fail ends a running job with an error. It returns the pause before the next attempt, as specified in docs/timers.md.
+// fail ends a running job with an error. It returns the pause before the next attempt, as specified in docs/jobs.md.
 func (j *job) fail() time.Duration {
 	const (
 		firstPause  = 500 * time.Millisecond

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 )
 
-// The active instance of a service, and the job of a pool, move only for a reason that docs/handovers.md names. Clients see a move
+// The active instance of a service, and the job of a pool, move only for a reason that docs/failover.md names. Clients see a move
 // when another session gets a call or begins the job. The routers have decided on it at some time since the last work of the old
 // session, so a reason counts if it held at any moment of that time, at any router.
 

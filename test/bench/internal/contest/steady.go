@@ -21,7 +21,7 @@ var steadyWorks = []Work{
 	{Callers: 1, Rate: 1000, Callees: 1, Bulk: 8, Payload: wire.Payload{Records: 1}, Policy: "roundrobin", Only: Entry{Ours, wire.RawJSON, 1}},
 }
 
-// steady prints the latencies of the chosen steadyWorks, as the table of docs/performance.md.
+// steady prints the latencies of the chosen steadyWorks, as the table of test/bench/README.md.
 func (cfg Config) steady(ctx context.Context) error {
 	cfg.Duration = max(cfg.Duration, steadyDuration)
 	header := "\n| steady load | server | p50 | p99 | p99.9 | failed calls |\n|---|---|---|---|---|---|\n"

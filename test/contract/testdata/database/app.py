@@ -1,4 +1,4 @@
-"""The recipes of docs/frameworks.md for Django: a service that queries its database, and an async view that calls."""
+"""The recipes of docs/clients.md for Django: a service that queries its database, and an async view that calls."""
 
 import os
 from collections.abc import AsyncIterator, Iterator

@@ -1,4 +1,4 @@
-"""The recipe of docs/frameworks.md for FastAPI, with validation."""
+"""The recipe of docs/clients.md for FastAPI, with validation."""
 
 import contextlib
 import datetime

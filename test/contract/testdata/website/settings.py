@@ -1,4 +1,4 @@
-"""The site around the code of docs/session-cookies.md. The test adds authenticator.py, views.py and page.js."""
+"""The site around the code of docs/browser.md. The test adds authenticator.py, views.py and page.js."""
 
 from pathlib import Path
 

@@ -25,7 +25,7 @@ type ListenerApplyConfiguration struct {
 	ProxyProtocol *ProxyProtocolOptionsApplyConfiguration `json:"proxyProtocol,omitempty"`
 	// trustedProxies are the networks that your Ingress or Gateway connects from, like 192.0.2.0/28. For a request from
 	// them, the client is the last entry of X-Forwarded-For that is not itself listed. Any program in these networks can
-	// claim any address, and so can the clients of a proxy that passes TLS or TCP through. See docs/gateway.md.
+	// claim any address, and so can the clients of a proxy that passes TLS or TCP through. See docs/network.md#the-clients-address.
 	TrustedProxies *apiv1alpha1.Networks `json:"trustedProxies,omitempty"`
 }
 

@@ -10,7 +10,7 @@ type ProxyProtocolOptionsApplyConfiguration struct {
 	// trustedSources are the networks (or addresses) that the load balancers connect from, like 192.0.2.0/28. Routers
 	// believe the client address in any PROXY header from these networks, so the networks must not contain pods.
 	// Connections without a header are served as well: clients inside the Kubernetes cluster bypass the load balancer.
-	// A header from elsewhere is refused. See docs/network.md.
+	// A header from elsewhere is refused. See docs/network.md#the-clients-address.
 	TrustedSources []string `json:"trustedSources,omitempty"`
 }
 

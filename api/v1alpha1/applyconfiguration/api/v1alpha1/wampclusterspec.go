@@ -23,7 +23,7 @@ type WampClusterSpecApplyConfiguration struct {
 	PartitionPolicy *apiv1alpha1.PartitionPolicy `json:"partitionPolicy,omitempty"`
 	// linkTimeout is how long routers wait for a silent router before they count it as lost, 800ms to 5s. Defaults to
 	// 800ms. A longer time rides out short network outages, and delays the take-over from a router that is frozen or
-	// cut off; see docs/network-reference.md. A change restarts the routers one at a time.
+	// cut off; see docs/network.md#between-routers. A change restarts the routers one at a time.
 	LinkTimeout *v1.Duration `json:"linkTimeout,omitempty"`
 	// placementRepair applies to partitionPolicy Majority, when the loss of one node or zone would take the majority.
 	// With Auto, the operator then replaces one router as soon as a better node has room for it. With None, it only
@@ -50,7 +50,7 @@ type WampClusterSpecApplyConfiguration struct {
 	DrainTimeout *v1.Duration `json:"drainTimeout,omitempty"`
 	// drainDelay is how long a terminating router keeps accepting and serving clients before drainTimeout begins, 0s
 	// to 1h. Defaults to 0s. Set it to the time that an external load balancer needs to deregister a pod; see
-	// docs/network.md.
+	// docs/network.md#health-checks-and-draindelay.
 	DrainDelay *v1.Duration `json:"drainDelay,omitempty"`
 	// eventLoop controls whether routers read clients in an event loop, which uses less CPU and memory than a
 	// goroutine for each. Defaults to Auto, which enables it unless a CPU limit or GOMAXPROCS gives the router more

@@ -11,7 +11,7 @@ import (
 )
 
 // If only the declared invoke policy changes, each refused REGISTER names enforcement: Override as the remedy. No call fails when
-// the policy is then changed with the steps in docs/procedures.md.
+// the policy is then changed with the steps in docs/policies.md.
 func TestChangeOfPolicyUnderTraffic(t *testing.T) {
 	for _, change := range []struct{ from, to string }{{"first", "roundrobin"}, {"roundrobin", "first"}, {"single", "last"}} {
 		t.Run(change.from+" to "+change.to, func(t *testing.T) {

@@ -61,7 +61,7 @@ func TestSuccessorWaitsForTheLeaseWithTheDefaultPartitionPolicy(t *testing.T) {
 	}
 }
 
-// A handler may call its own service while its instance stops. The active instance stops as docs/shutdown.md says: it unregisters,
+// A handler may call its own service while its instance stops. The active instance stops as docs/releasing.md says: it unregisters,
 // and then finishes its open calls.
 func TestStoppingInstanceMayCallItsOwnService(t *testing.T) {
 	t.Parallel()

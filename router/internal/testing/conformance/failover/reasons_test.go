@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// These tests check the table of handovers in docs/handovers.md, mostly where two reasons are due at once.
+// These tests check the table of handovers in docs/failover.md, mostly where two reasons are due at once.
 
 func TestNewReleaseTakesOverWhileAStreamBlocksFailback(t *testing.T) {
 	t.Parallel()

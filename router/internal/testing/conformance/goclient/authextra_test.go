@@ -98,7 +98,6 @@ func TestAuthExtra(t *testing.T) {
 	})
 }
 
-// docs/client-reference.md quotes part of this test, so a change here must be repeated there.
 func TestDeviceBehindAProxy(t *testing.T) {
 	documents := filepath.Join(t.TempDir(), "realms.yaml")
 	if err := os.WriteFile(documents, []byte(devicesRealm), 0o600); err != nil {

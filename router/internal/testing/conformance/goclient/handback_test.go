@@ -254,7 +254,7 @@ func TestPausesLeaveADeclinedCallTimeToRun(t *testing.T) {
 	})
 }
 
-// Workers that decline calls above their own limit, as docs/streams.md describes, lose no stream. Each router that stops has
+// Workers that decline calls above their own limit, as docs/calling.md describes, lose no stream. Each router that stops has
 // all the workers.
 func TestWorkersThatLimitThemselvesLoseNoStream(t *testing.T) {
 	testrun.Need(t, testrun.Gate)

@@ -173,7 +173,9 @@ class Conversion {
     let result = object;
     let key = '';
     try {
-      for (key of Object.keys(object)) {
+      // The engine runs this loop without creating the array of Object.keys, and without looking each key up.
+      for (key in object) {
+        if (!Object.prototype.hasOwnProperty.call(object, key)) continue;
         this.text(key);
         const value = object[key];
         const converted = this.convert(value, key, depth);

@@ -160,8 +160,11 @@ class Subscription {
       if (!this.#queue.halfFull) this.#resumeQueueing();
       declaration.position = note.position;
       try {
-        if (message) await handling(declaration.uri, source, message[3], {}, () => handleEvent(declaration, message, note.position));
-        else await this.#notify(note);
+        /** @type {any} */
+        const result = message
+          ? handling(declaration.uri, source, message[3], {}, () => handleEvent(declaration, message, note.position))
+          : this.#notify(note);
+        if (typeof result?.then === 'function') await result;
       } catch (error) {
         logger.error(`the handler of ${declaration.uri} failed: ${trace(error)}`);
       }

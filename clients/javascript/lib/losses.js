@@ -5,7 +5,7 @@ const { platform } = require('./node/index');
 function ignore() {}
 
 /**
- * The promise that Service.publish returns. It is a subclass, because `await` does not call the method `then` of a plain promise.
+ * The promise that Service.publish returns. It is a subclass, because a plain promise cannot notice an `await`.
  * @extends {Promise<void>}
  */
 class PublishPromise extends Promise {
@@ -14,8 +14,16 @@ class PublishPromise extends Promise {
   /** Is called when observed becomes true. @type {(() => void) | undefined} */
   onObserved;
 
-  static get [Symbol.species]() {
-    return Promise;
+  // await, then and Promise.all all read the property constructor. If it is not Promise, they wrap this promise in further ones.
+  static {
+    Object.defineProperty(this.prototype, 'constructor', {
+      /** @this {PublishPromise} */
+      get() {
+        if (!this.observed) this.onObserved?.();
+        this.observed = true;
+        return Promise;
+      },
+    });
   }
 
   /** @param {Promise<void>} accepted */
@@ -23,16 +31,11 @@ class PublishPromise extends Promise {
     return new PublishPromise((resolve, reject) => void accepted.then(resolve, reject));
   }
 
-  /** @type {Promise<void>['then']} */
-  then(onFulfilled, onRejected) {
-    if (!this.observed) this.onObserved?.();
-    this.observed = true;
-    return super.then(onFulfilled, onRejected);
-  }
-
   /** Keeps a rejection from ending the process. */
   markHandled() {
-    void super.then(undefined, ignore);
+    const { observed } = this;
+    void this.then(undefined, ignore);
+    this.observed = observed;
   }
 }
 

@@ -39,7 +39,8 @@ export interface Socket {
   readonly activity: number;
   /** The number of bytes that wait to be sent. */
   readonly backlog: number;
-  send(message: Encoded): void;
+  /** With mayWait, a loaded connection may keep even the first message of a pass of the event loop until the end of that pass. */
+  send(message: Encoded, mayWait?: boolean): void;
   /** Closes the connection without waiting for the router. */
   close(): void;
   ping?(): void;

@@ -48,6 +48,42 @@ const BACKLOG_POLL = 10;
 const FINAL = [{}];
 const PARTIAL = [{ progress: true }];
 
+/** A handler's third argument. Its signal is created on demand, because an AbortController costs more than the rest of a small call. */
+class LazyInvocation {
+  /** @type {AbortController | undefined} */
+  #controller;
+
+  // The signal is an own property, so that a copy of an invocation has it. With a getter for each, the engine would use a slow object.
+  static #signal = {
+    enumerable: true,
+    configurable: true,
+    /** @this {LazyInvocation} */
+    get() {
+      this.#controller ??= new AbortController();
+      return this.#controller.signal;
+    },
+  };
+
+  /**
+   * @param {string} procedure
+   * @param {Kwargs} details
+   */
+  constructor(procedure, details) {
+    this.procedure = procedure;
+    this.term = details._term ?? 0;
+    this.transactionHash = details.transaction_hash;
+    this.attributes = toAttributes(details.caller_attributes);
+    this.details = details;
+    Object.defineProperty(this, 'signal', LazyInvocation.#signal);
+  }
+
+  /** @param {LazyInvocation} invocation */
+  static interrupt(invocation) {
+    invocation.#controller ??= new AbortController();
+    invocation.#controller.abort();
+  }
+}
+
 /** A handler, with its registration in the current session. */
 class Procedure {
   #handler;
@@ -118,26 +154,8 @@ class Procedure {
    * @param {any[]} message
    */
   begin(session, [, request, , details, args, kwargs]) {
-    /**
-     * Aborts the invocation's signal. It is created on demand, because an AbortController costs more than the rest of a small call.
-     * @type {AbortController | undefined}
-     */
-    let interrupt;
-    const invocation = {
-      procedure: details.procedure ?? this.uri,
-      term: details._term ?? 0,
-      transactionHash: details.transaction_hash,
-      get signal() {
-        interrupt ??= new AbortController();
-        return interrupt.signal;
-      },
-      attributes: toAttributes(details.caller_attributes),
-      details,
-    };
-    session.invocations.set(request, () => {
-      interrupt ??= new AbortController();
-      interrupt.abort();
-    });
+    const invocation = /** @type {LazyInvocation & Required<Invocation>} */ (new LazyInvocation(details.procedure ?? this.uri, details));
+    session.invocations.set(request, () => LazyInvocation.interrupt(invocation));
     const finish = () => {
       session.forget(request);
       this.#owner.handlers.done(this.uri);

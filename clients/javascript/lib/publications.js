@@ -42,6 +42,8 @@ const WAMP_OPTIONS = {
   excludeAuthrole: list('exclude_authrole', 'string'),
 };
 const OPTIONS = ['kwargs', 'custom', ...Object.keys(WAMP_OPTIONS), ...ATTRIBUTE_OPTIONS];
+/** The default of publish's options. @type {PublishOptions} */
+const NO_OPTIONS = Object.freeze({});
 
 /**
  * Returns a copy of the options for PUBLISH.
@@ -50,6 +52,7 @@ const OPTIONS = ['kwargs', 'custom', ...Object.keys(WAMP_OPTIONS), ...ATTRIBUTE_
 function toWampOptions(options) {
   /** @type {Record<string, unknown>} */
   const converted = {};
+  if (options === NO_OPTIONS) return converted;
   for (const option of /** @type {(keyof PublishOptions)[]} */ (Object.keys(WAMP_OPTIONS))) {
     if (isOmitted(options, option)) continue;
     const value = options[option];
@@ -97,7 +100,6 @@ class Publication {
     const options = { acknowledge: true, ...this.options, ...toSharedOptions(this.custom), ...this.trace };
     this.session = session;
     this.request = session.request(PUBLISH, [options, this.topic], undefined, this.payload);
-    this.request.answer.catch(() => {}); // avoids an unhandled rejection before the publishing task awaits the answer
   }
 }
 
@@ -119,11 +121,24 @@ class Publisher {
    * @param {Publication} publication
    * @param {TraceOptions | undefined} trace
    */
-  async publish(publication, trace) {
+  publish(publication, trace) {
     publication.trace = trace;
     this.#open.add(publication);
+    const session = this.#connection.usableNow;
+    if (!session || session !== this.#session) return this.#retry(publication);
+    publication.send(session);
+    const { answer } = /** @type {Request} */ (publication.request);
+    return answer.then(() => void this.#open.delete(publication), () => this.#retry(publication));
+  }
+
+  /**
+   * Does the work of publish for a publication that waits for a session, or whose first attempt has failed.
+   * @param {Publication} publication
+   */
+  async #retry(publication) {
     try {
-      for (let deadline; ; deadline ??= performance.now() + DEFAULT_TIMEOUT) {
+      let deadline = publication.request && performance.now() + DEFAULT_TIMEOUT;
+      for (; ; deadline ??= performance.now() + DEFAULT_TIMEOUT) {
         if (publication.unsent) await this.#send(publication, deadline ?? performance.now() + DEFAULT_TIMEOUT);
         try {
           await publication.request?.answer;
@@ -150,9 +165,12 @@ class Publisher {
       return;
     }
     // The first task to get a new session sends all waiting publications, which keeps their order.
-    for (const waiting of session === this.#session ? [publication] : this.#open) waiting.send(session);
+    for (const waiting of session === this.#session ? [publication] : this.#open) {
+      waiting.send(session);
+      waiting.request?.answer.catch(() => {}); // avoids an unhandled rejection before the publication's task awaits the answer
+    }
     this.#session = session;
   }
 }
 
-module.exports = { Publication, Publisher };
+module.exports = { NO_OPTIONS, Publication, Publisher };

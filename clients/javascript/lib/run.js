@@ -299,24 +299,26 @@ class Run {
     ));
   }
 
-  /** @param {Publication} publication */
-  async publish(publication) {
+  /**
+   * It uses no async function, whose promises would be a fifth of a small event's cost.
+   * @param {Publication} publication
+   * @returns {Promise<void>}
+   */
+  publish(publication) {
     if (!this.running || this.#closed.isSet) {
-      await this.#refuse().catch((error) => {
+      return this.#refuse().catch((error) => {
         if (this.#expectsExit || performance.now() < this.#stoppedAt + CLEAN_UP_TIME) this.#reportLoss(publication, error);
         throw error;
       });
     }
+    const { connection } = this;
+    const accepted = sending(publication.topic, { kind: 'PRODUCER', connection }, (trace) => this.#publisher.publish(publication, trace));
     this.requests.add();
-    try {
-      const { connection } = this;
-      await sending(publication.topic, { kind: 'PRODUCER', connection }, (trace) => this.#publisher.publish(publication, trace));
-    } catch (/** @type {any} */ error) {
+    return accepted.then(() => this.requests.done(), (error) => {
+      this.requests.done();
       if (isFromConnection(error)) this.#reportLoss(publication, error);
       throw this.stopping.isSet ? markStopError(error) : error;
-    } finally {
-      this.requests.done();
-    }
+    });
   }
 
   /**

@@ -1,10 +1,11 @@
-// Tests when queued events and the items of a stream let the event loop run. The tests set the clock.
+// Tests when messages are written, and when queued events and the items of a stream let the event loop run. The tests set the clock.
 'use strict';
 const assert = require('node:assert/strict');
 const { EventEmitter, once } = require('node:events');
+const { Socket } = require('node:net');
 const { test } = require('node:test');
 const { platform } = require('../lib/node/index');
-const { INVOCATION, YIELD, setUp } = require('./router');
+const { CALL, INVOCATION, YIELD, setUp } = require('./router');
 
 /** Stops the clock, and returns it with a function that counts the waits for the event loop. */
 function stopClock(t) {
@@ -57,3 +58,27 @@ for (const [step, want] of [[0.5, 100], [1 / 16, 35]]) {
     assert.equal(passes(), want);
   });
 }
+
+test('the first message of a pass is written at once, except for a call on a loaded connection', async (t) => {
+  const { service, join } = await setUp(t);
+  const peer = await join();
+  await service.ready();
+  const { clock } = stopClock(t);
+  const write = t.mock.method(Socket.prototype, 'write');
+  const call = () => service.call('com.p', [], { timeout: null });
+  /** Returns how many writes the requests of one pass cause at once. */
+  async function writesOf(...requests) {
+    await platform.yieldToLoop();
+    write.mock.resetCalls();
+    for (const request of requests) request().catch(() => {});
+    const count = write.mock.callCount();
+    await platform.yieldToLoop();
+    return count;
+  }
+  assert.equal(await writesOf(call, call, call, call), 1);
+  assert.equal(await writesOf(call), 0);
+  assert.equal(await writesOf(call, () => service.publish('com.t')), 1);
+  clock.now += 10;
+  assert.equal(await writesOf(call), 1);
+  for (let i = 0; i < 6; i++) await peer.expect(CALL);
+});

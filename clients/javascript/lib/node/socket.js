@@ -22,6 +22,9 @@ const READ_WAIT = 1000;
 const NO_TLS = /wrong version number|packet length too long|before secure TLS connection|^read ECONNRESET/;
 // The longest wait for one of a host's IP addresses, in milliseconds. It leaves half of the longest connect timeout for the others.
 const MAX_IP_TIMEOUT = 5000;
+// A connection counts as loaded for LOADED_FOR milliseconds after a pass of the event loop with LOADED_FROM messages.
+const LOADED_FROM = 4;
+const LOADED_FOR = 10;
 
 /** @implements {Socket} */
 class NodeSocket {
@@ -31,10 +34,16 @@ class NodeSocket {
   #stream;
   /** It is undefined under Bun, whose ws does not expose its connection. @type {FrameWriter | undefined} */
   #writer;
-  /** Whether a message was sent in this pass of the event loop. Further ones are written together at its end. */
-  #busy = false;
+  /** The number of messages in this pass of the event loop. Those that wait are written together at its end. */
+  #inPass = 0;
+  /** Whether a message of this pass was written at once. */
+  #wroteInPass = false;
+  /** Until when the connection counts as loaded, in the time of performance.now. */
+  #loadedUntil = -Infinity;
   #flush = () => {
-    this.#busy = false;
+    if (this.#inPass >= LOADED_FROM) this.#loadedUntil = performance.now() + LOADED_FOR;
+    this.#inPass = 0;
+    this.#wroteInPass = false;
     if (this.isOpen) this.#writer?.flush();
   };
   /** About how many bytes were sent since the last READ_PING. */
@@ -108,8 +117,12 @@ class NodeSocket {
     return this.#socket.bufferedAmount + (this.#writer?.pending ?? 0);
   }
 
-  /** @param {Encoded} message */
-  send(message) {
+  /**
+   * Writes the first message of a pass at once, since the program may block or exit next. Under load, that would double the system calls.
+   * @param {Encoded} message
+   * @param {boolean} mayWait
+   */
+  send(message, mayWait = false) {
     if (!this.#writer) {
       const data = typeof message === 'string' ? message : Buffer.concat(message);
       this.#unread += data.length;
@@ -117,10 +130,11 @@ class NodeSocket {
       return;
     }
     this.#unread += this.#writer.add(message);
-    if (this.#busy) return;
-    this.#busy = true;
+    if (this.#inPass === 0) process.nextTick(this.#flush);
+    this.#inPass++;
+    if (this.#wroteInPass || (mayWait && (this.#inPass > 1 || performance.now() < this.#loadedUntil))) return;
+    this.#wroteInPass = true;
     this.#writer.flush();
-    process.nextTick(this.#flush);
   }
 
   awaitRouter() {

@@ -18,10 +18,10 @@ const maxCost = 1.3
 
 // TestCost compares the CPU time of a call with each client package and with bare Autobahn, both using JSON. The two run
 // concurrently, because the machine's load strongly affects CPU times. The test checks the median ratio of its rounds. Run
-// it with make bench-clients.
+// it with make bench-autobahn.
 func TestCost(t *testing.T) {
 	if !*cost {
-		t.Skip("make bench-clients runs this")
+		t.Skip("make bench-autobahn runs this")
 	}
 	f := newFixture(t)
 	f.start(setup{})

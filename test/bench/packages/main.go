@@ -100,7 +100,7 @@ func printTable(ctx context.Context, out io.Writer, cfg config) error {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer func() { _ = os.RemoveAll(dir) }()
 	s, err := startServers(ctx, cfg, dir)
 	if err != nil {
 		return err

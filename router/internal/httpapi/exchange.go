@@ -28,6 +28,13 @@ type answer struct {
 	buffer  *budget.Buffer // holds the payload, if it is not nil
 }
 
+// free releases the memory of the payload for other requests. Nothing may refer to the payload afterwards.
+func (a *answer) free() {
+	a.buffer.Free()
+	a.buffer = nil
+	a.payload = wamp.Payload{}
+}
+
 // Send stores m as the request's answer, unless an answer is already stored. It drops progressive results, since the client
 // gets only one response.
 func (e *exchange) Send(m *wamp.Message) error {

@@ -47,6 +47,7 @@ class Subscription {
   refusal;
 
   #owner;
+  #onUnreportedDrop;
   /** @type {Backlog<Note>} */
   #queue;
   /** The number of events dropped since #queue filled up. While it is not 0, all events are dropped, so that they form a single gap. */
@@ -59,14 +60,16 @@ class Subscription {
   /**
    * @param {SubscriptionDeclaration} declaration
    * @param {Owner} owner
+   * @param {() => void} onUnreportedDrop is called when a handler without onGap begins to lose events
    */
-  constructor(declaration, owner) {
+  constructor(declaration, owner, onUnreportedDrop) {
     this.declaration = declaration;
     // By default, a new start gets no replay: the program may have stopped for a log-out.
     this.position = declaration.byDefault ? '' : declaration.position;
     /** Whether the handler continues from a position, and so has had the retained events that the history covers. */
     this.continues = Boolean(this.position);
     this.#owner = owner;
+    this.#onUnreportedDrop = onUnreportedDrop;
     this.#queue = new Backlog(owner.maxBacklog, owner.serializer);
   }
 
@@ -127,6 +130,7 @@ class Subscription {
     if (this.#dropped === 0) {
       this.#owner.logger.warn(`dropping events of ${this.declaration.uri}: its handler is ${this.#queue.limit} behind (maxBacklog)`);
       if (this.declaration.onGap) this.#push('gap');
+      else this.#onUnreportedDrop();
     }
     this.#dropped++;
   }

@@ -1,4 +1,4 @@
-// Gives the process the exit status 1 if it has lost a publication without noticing.
+// Gives the process the exit status 1 if it has lost a publication or an event without noticing.
 'use strict';
 const { platform } = require('./node/index');
 
@@ -39,16 +39,18 @@ class PublishPromise extends Promise {
   }
 }
 
-/** Counts the failed publications of a Run whose promises the program ignores. */
+/** Counts the failed publications of a Run whose promises the program ignores, and the drops of events that no onGap reports. */
 class Losses {
   /**
-   * Whether #beforeStop fails the process too. That holds for a service that was never started, and after the main function of run has
+   * Whether #inServer fails the process too. That holds for a service that was never started, and after the main function of run has
    * ended without a signal. It does not hold for a service that is stopped days after an outage.
    */
   strict = true;
 
-  #beforeStop = 0;
-  #sinceStop = 0;
+  /** The losses before the stop, in a process that handles stop signals. */
+  #inServer = 0;
+  /** All other losses. A process that handles no stop signal reaches its exit only by ending on its own, as a script does. */
+  #fatal = 0;
   #watchesExit = false;
 
   /**
@@ -59,20 +61,22 @@ class Losses {
   add(outcome, stopping) {
     outcome.markHandled();
     if (outcome.observed) return;
-    this.#count(stopping, 1);
-    outcome.onObserved = () => this.#count(stopping, -1);
-    if (this.#watchesExit) return;
-    this.#watchesExit = true;
-    platform.atExit?.(() => (this.#sinceStop > 0 || (this.strict && this.#beforeStop > 0) ? 1 : 0));
+    outcome.onObserved = this.count(stopping);
   }
 
   /**
-   * @param {boolean} stopping
-   * @param {number} change
+   * Counts a loss, and returns a function that takes it back.
+   * @param {boolean} stopping whether the stop has begun
    */
-  #count(stopping, change) {
-    if (stopping) this.#sinceStop += change;
-    else this.#beforeStop += change;
+  count(stopping) {
+    if (!this.#watchesExit) platform.atExit?.(() => (this.#fatal > 0 || (this.strict && this.#inServer > 0) ? 1 : 0));
+    this.#watchesExit = true;
+    if (stopping || !platform.handlesSignals?.()) {
+      this.#fatal++;
+      return () => void this.#fatal--;
+    }
+    this.#inServer++;
+    return () => void this.#inServer--;
   }
 }
 

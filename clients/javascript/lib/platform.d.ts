@@ -84,6 +84,8 @@ export interface Platform {
    * called when the services have stopped.
    */
   onSignal(signaled: (signal: string, status: number) => void): () => void;
+  /** Reports whether the process listens for SIGTERM or Ctrl-C, through onSignal or by itself. */
+  handlesSignals?(): boolean;
   /** Calls check when the process exits. The highest result of all checks is the exit status, unless the program has chosen one. */
   atExit?(check: () => number): void;
   Result: typeof Result;

@@ -7,7 +7,8 @@ const { Socket, connect, getDefaultAutoSelectFamilyAttemptTimeout } = require('n
 const { test } = require('node:test');
 const { register } = require('..');
 const {
-  CALL, ERROR, EVENT, INVOCATION, PUBLISH, PUBLISHED, REGISTER, RESULT, SUBSCRIBE, UNREGISTER, YIELD, runCode, setUp, until,
+  CALL, ERROR, EVENT, INVOCATION, PUBLISH, PUBLISHED, REGISTER, RESULT, SUBSCRIBE, SUBSCRIBED, UNREGISTER, YIELD, runCode, setUp,
+  until,
 } = require('./router');
 
 const publishThrice = 'for (let i = 0; i < 3; i++) service.publish("com.t");';
@@ -76,6 +77,9 @@ for (const [name, code, want] of [
   ['a script that catches it', 'service.run(async () => { try { await service.publish("com.t"); } catch {} })', 0],
   ['a late handler', 'service.run(() => { const p = service.publish("com.t"); return lost.then(() => p.catch(String)); })', 0],
   ['a service that ignores it', 'service.run(); service.publish("com.t"); lost.then(() => process.kill(process.pid))', 0],
+  ['a script without run', 'service.start(); service.publish("com.t"); lost.then(() => service.stop())', 1],
+  ['a server without run', `process.once('SIGTERM', () => service.stop());
+    service.start(); service.publish("com.t"); lost.then(() => process.kill(process.pid))`, 0],
 ]) {
   test(`a publication that is lost with its session gives the status ${want} to ${name}`, async (t) => {
     const { address, welcome } = await setUp(t);
@@ -88,6 +92,27 @@ for (const [name, code, want] of [
     const { status, log } = await running;
     assert.equal(status, want, log);
     assert.match(log, /cannot publish to com.t: wamp.error.session_lost/);
+  });
+}
+
+for (const [options, want] of [['{}', 1], ['{ onGap() {} }', 0]]) {
+  test(`events that a full queue drops give the status ${want} to a script that subscribes with ${options}`, async (t) => {
+    const { address, welcome } = await setUp(t);
+    const running = runCode(address, `
+      let proceed;
+      const full = new Promise((resolve) => (proceed = resolve));
+      function warn(line) {
+        console.error(line);
+        if (line.startsWith('dropping events')) proceed();
+      }
+      const slow = new (require('..').Service)({ address: '${address}', maxBacklog: 3000, logger: { info() {}, warn, error: warn } });
+      slow.subscribe('com.t', () => full, ${options});
+      slow.run(() => full.then(() => slow.stop({ timeout: 0 })));`);
+    const peer = await welcome();
+    peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 5);
+    for (let i = 1; i <= 10; i++) peer.send(EVENT, 5, i, {}, ['x'.repeat(1000)]);
+    const { status, log } = await running;
+    assert.equal(status, want, log);
   });
 }
 

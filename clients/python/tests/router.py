@@ -107,7 +107,7 @@ class RouterTest(unittest.IsolatedAsyncioTestCase):
         self.server.close()
         if hasattr(self, "peer"):
             self.peer.drop()
-        await soon(self.service.stop())
+        await soon(self.service._wamp_service.run.stop())  # Service.stop would raise for what the test has lost
 
     async def join(self, **abilities: Any) -> Peer:
         """Starts the service unless it has joined before, and welcomes its next connection."""

@@ -61,6 +61,7 @@ class Lifecycle:
         self.current: ContextVar[Invocation | Event | Lease | None] = ContextVar("wamp_service", default=None)
         self.run = Run(settings, declared, self.current)  # the latest Run, which may not have started yet
         self.in_thread = False  # true if sync or autostart has started the run in a background thread
+        self.under_run = False  # true while the function run runs the service, and reports its losses at the end
         self._given_instance = given_instance
         self._starting = threading.Lock()
         self._process = os.getpid()  # the pid of the process that owns self.run

@@ -1,7 +1,9 @@
-"""Records the publications that fail without raising an error in the program, for the log and the exit status."""
+"""Records the events that are lost without raising an error in the program, for the log and the exit status."""
 
 import asyncio
 import logging
+import signal
+from typing import NamedTuple
 
 from ._errors import CallError
 from ._refusals import RefusalLog
@@ -10,17 +12,30 @@ from ._tasks import discard_error
 # The most failed tasks to keep while the program may still await them.
 _MAX_TASKS = 1000
 
+_PUBLICATION = "a publication that was not awaited has failed"
+
+
+class _Loss(NamedTuple):
+    description: str
+    during_stop: bool
+    # True if the process had no handler for SIGTERM. It then stops only by ending on its own, as a script does.
+    in_script: bool
+
 
 class Losses:
-    """The lost publications of one run of a Service."""
+    """The lost publications and dropped events of one run of a Service.
+
+    Each public attribute describes the first loss of its kind, or is "".
+    """
 
     def __init__(self, stopping: asyncio.Event) -> None:
-        self.at_any_time = False  # true if a publication was lost that the program has not awaited
-        self.during_stop = False  # true if that has happened after the stop began
+        self.at_any_time = ""
+        self.during_stop = ""
+        self.in_script = ""
         self._stopping = stopping
         self._log = RefusalLog(logging.WARNING)
-        # Maps each task of the program that has failed in publish to whether the service was stopping, oldest first.
-        self._tasks: dict[asyncio.Task[None], bool] = {}
+        # The tasks of the program that have failed in publish, oldest first.
+        self._tasks: dict[asyncio.Task[None], _Loss] = {}
         self._closed = False
 
     def log(self, topic: str, error: CallError) -> None:
@@ -29,11 +44,15 @@ class Losses:
     def add(self, topic: str, error: CallError) -> None:
         """Records a publication that the program cannot await."""
         self.log(topic, error)
-        self._count(self._stopping.is_set())
+        self._count(self._now(_PUBLICATION))
+
+    def add_drop(self, topic: str) -> None:
+        """Records that a handler without on_gap has begun to lose events, because its queue is full."""
+        self._count(self._now(f"events of {topic} were dropped because their handler was too slow"))
 
     def add_task(self, task: "asyncio.Task[None]") -> None:
         """Records a task that has failed in publish. It counts as lost unless the program retrieves its error."""
-        self._tasks[task] = self._stopping.is_set()
+        self._tasks[task] = self._now(_PUBLICATION)
         while len(self._tasks) > (0 if self._closed else _MAX_TASKS):
             self._judge_oldest()
 
@@ -44,12 +63,18 @@ class Losses:
 
     def _judge_oldest(self) -> None:
         task = next(iter(self._tasks))
-        during_stop = self._tasks.pop(task)
+        loss = self._tasks.pop(task)
         # asyncio has no public way to ask whether an exception was retrieved.
         if getattr(task, "_log_traceback", False):
-            self._count(during_stop)
+            self._count(loss)
         discard_error(task)  # otherwise asyncio would log a traceback for each of these tasks
 
-    def _count(self, during_stop: bool) -> None:
-        self.at_any_time = True
-        self.during_stop |= during_stop
+    def _now(self, description: str) -> _Loss:
+        return _Loss(description, self._stopping.is_set(), signal.getsignal(signal.SIGTERM) == signal.SIG_DFL)
+
+    def _count(self, loss: _Loss) -> None:
+        self.at_any_time = self.at_any_time or loss.description
+        if loss.during_stop:
+            self.during_stop = self.during_stop or loss.description
+        if loss.in_script:
+            self.in_script = self.in_script or loss.description

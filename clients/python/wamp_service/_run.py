@@ -120,7 +120,7 @@ class Run:
         self._changed = asyncio.Event()  # a topic needs a SUBSCRIBE or UNSUBSCRIBE
         # Wakes the callers of wait_active. It is replaced each time, so that no caller has to clear it.
         self._activity_changed = asyncio.Event()
-        self.subscriptions = Subscriptions(self._changed.set)
+        self.subscriptions = Subscriptions(self._changed.set, self.losses.add_drop)
         self.registrations = Registrations()
         self._jobs: Jobs | None = None
         self._requests: set[Call | Publication] = set()  # the open requests, which keep the connection open
@@ -172,12 +172,17 @@ class Run:
     def describe_loss(self, at_any_time: bool) -> str:
         """Describes what the finished stop has lost without an error, or returns "".
 
-        With at_any_time, a publication that was lost before the stop counts too.
+        With at_any_time, a loss before the stop counts too.
         """
         if self.subscriptions.has_dropped:
             return "the stop has dropped events"
-        lost = self.losses.at_any_time if at_any_time else self.losses.during_stop
-        return "a publication that was not awaited has failed" if lost else ""
+        return self.losses.at_any_time if at_any_time else self.losses.during_stop
+
+    def raise_loss(self) -> None:
+        """Raises RuntimeError for a loss of the finished stop, and in a script for an earlier one too."""
+        loss = self.describe_loss(at_any_time=False) or self.losses.in_script
+        if loss:
+            raise RuntimeError(loss)
 
     def start(self, loop: asyncio.AbstractEventLoop) -> None:
         declared = self._declarations

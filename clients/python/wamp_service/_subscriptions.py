@@ -13,8 +13,9 @@ from ._topics import Topic
 class Subscriptions:
     """Handlers, and the topics that they share. Its methods run on the service's event loop."""
 
-    def __init__(self, on_change: Callable[[], None]) -> None:
+    def __init__(self, on_change: Callable[[], None], on_unreported_drop: Callable[[str], None]) -> None:
         self._on_change = on_change
+        self._on_unreported_drop = on_unreported_drop
         self._topics: dict[tuple[str, str], Topic] = {}  # by URI and match
         # The topics that may need a SUBSCRIBE or UNSUBSCRIBE. All others are up to date in _checked_session.
         self._dirty_topics: dict[tuple[str, str], Topic] = {}
@@ -45,6 +46,7 @@ class Subscriptions:
         key = (declaration.uri, declaration.match)
         if key not in self._topics:
             self._topics[key] = Topic(*key, lambda: self._note_change(key), self._subscriber)
+        handler.on_unreported_drop = self._on_unreported_drop
         self._handlers[declaration] = handler
         self._topics[key].add(handler, declaration.position)
         self._added[self._topics[key]] = None

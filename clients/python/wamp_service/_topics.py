@@ -40,6 +40,8 @@ class Inbox:
         # they form a single gap.
         self.dropped = 0
         self.refusal: str | None = None  # the error URI last passed to on_refused; reset by an accepted SUBSCRIBE
+        # Called with the URI when events begin to be dropped, unless the program gets a gap notice for them.
+        self.on_unreported_drop: Callable[[str], None] = lambda _: None
         self._reports_drops = reports_drops
         self._codec = codec
 
@@ -57,6 +59,8 @@ class Inbox:
             log.warning("dropping events of %s: its handler is %s", self.uri, self.queue.describe_limit())
             if self._reports_drops:
                 self.put_gap(position)
+            else:
+                self.on_unreported_drop(self.uri)
         self.dropped += 1
 
     def put_gap(self, position: str | None) -> None:

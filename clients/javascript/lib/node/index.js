@@ -65,6 +65,7 @@ const platform = {
       if (stoppingRuns === 0) setTimeout(() => process.exit(), EXIT_AFTER).unref();
     };
   },
+  handlesSignals: () => SIGNALS.some((signal) => process.listenerCount(signal) > 0),
   atExit(check) {
     if (exitChecks.length === 0) process.once('exit', setExitStatus);
     exitChecks.push(check);

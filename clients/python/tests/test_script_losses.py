@@ -1,0 +1,81 @@
+"""Tests that a program learns at its end of the events that it has lost without an error."""
+
+import asyncio
+import os
+import unittest
+
+from wamp_service import Service
+
+from .router import EVENT, SUBSCRIBE, SUBSCRIBED, RouterTest, soon
+from .test_threads import start_python
+
+# The placeholders in this script are the router's address and the body of main. The router never answers HELLO.
+SCRIPT = """
+import asyncio, signal
+from wamp_service import Service, _connection, _publications
+
+_connection._FINISHING_TIMEOUT = _publications.DEFAULT_TIMEOUT = 0.01
+service = Service("%s")
+
+async def lose():
+    await asyncio.wait([asyncio.create_task(service.publish("com.t"))])
+    await asyncio.sleep(0)
+
+async def main():
+    %s
+
+asyncio.run(main())
+"""
+
+
+@unittest.skipUnless(os.name == "posix", "needs signals")
+class WithoutRunTest(RouterTest):
+    async def check(self, status: int, *lines: str) -> str:
+        program = await start_python(SCRIPT % (self.address, "\n    ".join(lines)))
+        self.assertEqual(program.returncode, status, program.stderr)
+        self.assertIn("cannot publish to com.t", program.stderr)
+        return program.stderr
+
+    async def test_script_fails_for_a_loss_before_its_stop(self) -> None:
+        error = "RuntimeError: a publication that was not awaited has failed"
+        self.assertIn(error, await self.check(1, "async with service: await lose()"))
+        self.assertIn(error, await self.check(1, "await service.start()", "await lose()", "await service.stop()"))
+
+    async def test_server_fails_only_for_a_loss_during_its_stop(self) -> None:
+        start = "signal.signal(signal.SIGTERM, print); await service.start()"
+        await self.check(0, start, "await lose()", "await service.stop()")
+        await self.check(1, start, "service.publish_nowait('com.t')", "await service.stop()")
+
+    async def test_stop_does_not_replace_an_exception(self) -> None:
+        lines = ["await service.start()", "await lose()", "try: raise SystemExit(7)", "finally: await service.stop()"]
+        await self.check(7, *lines)
+
+
+class FullQueueTest(RouterTest):
+    async def overflow(self, has_on_gap: bool) -> "asyncio.Task[None]":
+        """Overfills the queue of a handler, lets the handler catch up, and begins the stop."""
+        self.service = Service(self.address, redial_after=60, max_backlog=3000)
+        proceed = asyncio.Event()
+
+        async def handler(_: str) -> None:
+            await proceed.wait()
+
+        self.service.subscribe("com.t", on_gap=(lambda: None) if has_on_gap else None)(handler)
+        peer = await self.join()
+        peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 5)
+        await soon(self.service.ready())
+        for number in range(10):
+            peer.send(EVENT, 5, number + 1, {}, ["x" * 1000])
+        await self.until(lambda: any(line.startswith("dropping events of com.t") for line in self.log))
+        proceed.set()
+        await self.until(lambda: any(line.startswith("dropped ") for line in self.log))
+        self.server.close()
+        peer.drop()
+        return asyncio.create_task(self.service.stop())
+
+    async def test_script_fails_if_a_handler_has_lost_events(self) -> None:
+        with self.assertRaisesRegex(RuntimeError, "events of com.t were dropped"):
+            await soon(await self.overflow(has_on_gap=False))
+
+    async def test_loss_that_on_gap_has_reported_is_no_failure(self) -> None:
+        self.assertIsNone(await soon(await self.overflow(has_on_gap=True)))

@@ -123,7 +123,7 @@ class Handlers {
     if (this.#closed && this.#run.active) this.#run.logger.warn(`not subscribing to ${declaration.uri}: the service is stopping`);
     if (!this.#serving) return;
     const topic = this.#topic(declaration);
-    const countDrop = () => void this.#run.losses.count(this.#run.stopping.isSet);
+    const countDrop = () => this.#run.losses.addDrop();
     const subscription = this.#subscriptions.get(declaration)?.subscription ?? new Subscription(declaration, this.#run, countDrop);
     subscription.position = declaration.position === undefined ? undefined : (subscription.position ?? '');
     this.#subscriptions.set(declaration, { topic, subscription });

@@ -47,7 +47,7 @@ class Losses {
    */
   strict = true;
 
-  /** The losses before the stop, in a process that handles stop signals. */
+  /** The publications lost before the stop, in a process that handles stop signals. */
   #inServer = 0;
   /** All other losses. A process that handles no stop signal reaches its exit only by ending on its own, as a script does. */
   #fatal = 0;
@@ -61,17 +61,22 @@ class Losses {
   add(outcome, stopping) {
     outcome.markHandled();
     if (outcome.observed) return;
-    outcome.onObserved = this.count(stopping);
+    outcome.onObserved = this.#count(stopping || !platform.handlesSignals?.());
+  }
+
+  /** Records that a handler without onGap has begun to lose events, because its queue is full. */
+  addDrop() {
+    this.#count(true);
   }
 
   /**
    * Counts a loss, and returns a function that takes it back.
-   * @param {boolean} stopping whether the stop has begun
+   * @param {boolean} fatal whether it fails the process regardless of strict
    */
-  count(stopping) {
+  #count(fatal) {
     if (!this.#watchesExit) platform.atExit?.(() => (this.#fatal > 0 || (this.strict && this.#inServer > 0) ? 1 : 0));
     this.#watchesExit = true;
-    if (stopping || !platform.handlesSignals?.()) {
+    if (fatal) {
       this.#fatal++;
       return () => void this.#fatal--;
     }

@@ -96,7 +96,7 @@ for (const [name, code, want] of [
 }
 
 for (const [options, want] of [['{}', 1], ['{ onGap() {} }', 0]]) {
-  test(`events that a full queue drops give the status ${want} to a script that subscribes with ${options}`, async (t) => {
+  test(`events that a full queue drops give the status ${want} to a service that subscribes with ${options}`, async (t) => {
     const { address, welcome } = await setUp(t);
     const running = runCode(address, `
       let proceed;
@@ -107,7 +107,8 @@ for (const [options, want] of [['{}', 1], ['{ onGap() {} }', 0]]) {
       }
       const slow = new (require('..').Service)({ address: '${address}', maxBacklog: 3000, logger: { info() {}, warn, error: warn } });
       slow.subscribe('com.t', () => full, ${options});
-      slow.run(() => full.then(() => slow.stop({ timeout: 0 })));`);
+      slow.run();
+      full.then(() => slow.stop({ timeout: 0 }));`);
     const peer = await welcome();
     peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 5);
     for (let i = 1; i <= 10; i++) peer.send(EVENT, 5, i, {}, ['x'.repeat(1000)]);

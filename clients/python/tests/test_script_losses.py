@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import signal
 import unittest
 
 from wamp_service import Service
@@ -73,7 +74,8 @@ class FullQueueTest(RouterTest):
         peer.drop()
         return asyncio.create_task(self.service.stop())
 
-    async def test_script_fails_if_a_handler_has_lost_events(self) -> None:
+    async def test_even_a_server_fails_if_a_handler_has_lost_events(self) -> None:
+        self.addCleanup(signal.signal, signal.SIGTERM, signal.signal(signal.SIGTERM, print))
         with self.assertRaisesRegex(RuntimeError, "events of com.t were dropped"):
             await soon(await self.overflow(has_on_gap=False))
 

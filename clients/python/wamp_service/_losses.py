@@ -12,26 +12,23 @@ from ._tasks import discard_error
 # The most failed tasks to keep while the program may still await them.
 _MAX_TASKS = 1000
 
-_PUBLICATION = "a publication that was not awaited has failed"
-
 
 class _Loss(NamedTuple):
-    description: str
+    """The circumstances in which a publication was lost."""
+
     during_stop: bool
     # True if the process had no handler for SIGTERM. It then stops only by ending on its own, as a script does.
     in_script: bool
 
 
 class Losses:
-    """The lost publications and dropped events of one run of a Service.
-
-    Each public attribute describes the first loss of its kind, or is "".
-    """
+    """The lost publications and dropped events of one run of a Service."""
 
     def __init__(self, stopping: asyncio.Event) -> None:
-        self.at_any_time = ""
-        self.during_stop = ""
-        self.in_script = ""
+        self.at_any_time = False  # true if a publication was lost that the program has not awaited
+        self.during_stop = False  # true if that has happened after the stop began
+        self.in_script = False  # true if that has happened in a script
+        self.dropped = ""  # describes the first drop of events that no on_gap has reported
         self._stopping = stopping
         self._log = RefusalLog(logging.WARNING)
         # The tasks of the program that have failed in publish, oldest first.
@@ -44,15 +41,15 @@ class Losses:
     def add(self, topic: str, error: CallError) -> None:
         """Records a publication that the program cannot await."""
         self.log(topic, error)
-        self._count(self._now(_PUBLICATION))
+        self._count(self._now())
 
     def add_drop(self, topic: str) -> None:
         """Records that a handler without on_gap has begun to lose events, because its queue is full."""
-        self._count(self._now(f"events of {topic} were dropped because their handler was too slow"))
+        self.dropped = self.dropped or f"events of {topic} were dropped because their handler was too slow"
 
     def add_task(self, task: "asyncio.Task[None]") -> None:
         """Records a task that has failed in publish. It counts as lost unless the program retrieves its error."""
-        self._tasks[task] = self._now(_PUBLICATION)
+        self._tasks[task] = self._now()
         while len(self._tasks) > (0 if self._closed else _MAX_TASKS):
             self._judge_oldest()
 
@@ -69,12 +66,10 @@ class Losses:
             self._count(loss)
         discard_error(task)  # otherwise asyncio would log a traceback for each of these tasks
 
-    def _now(self, description: str) -> _Loss:
-        return _Loss(description, self._stopping.is_set(), signal.getsignal(signal.SIGTERM) == signal.SIG_DFL)
+    def _now(self) -> _Loss:
+        return _Loss(self._stopping.is_set(), signal.getsignal(signal.SIGTERM) == signal.SIG_DFL)
 
     def _count(self, loss: _Loss) -> None:
-        self.at_any_time = self.at_any_time or loss.description
-        if loss.during_stop:
-            self.during_stop = self.during_stop or loss.description
-        if loss.in_script:
-            self.in_script = self.in_script or loss.description
+        self.at_any_time = True
+        self.during_stop |= loss.during_stop
+        self.in_script |= loss.in_script

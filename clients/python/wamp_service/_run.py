@@ -170,17 +170,18 @@ class Run:
         return any(isinstance(request, Publication) for request in self._requests)
 
     def describe_loss(self, at_any_time: bool) -> str:
-        """Describes what the finished stop has lost without an error, or returns "".
+        """Describes what the stopped service has lost without an error, or returns "".
 
-        With at_any_time, a loss before the stop counts too.
+        A publication that was lost before the stop counts only with at_any_time.
         """
         if self.subscriptions.has_dropped:
             return "the stop has dropped events"
-        return self.losses.at_any_time if at_any_time else self.losses.during_stop
+        lost = self.losses.at_any_time if at_any_time else self.losses.during_stop
+        return "a publication that was not awaited has failed" if lost else self.losses.dropped
 
     def raise_loss(self) -> None:
-        """Raises RuntimeError for a loss of the finished stop, and in a script for an earlier one too."""
-        loss = self.describe_loss(at_any_time=False) or self.losses.in_script
+        """Raises RuntimeError if the stopped service has lost an event without an error."""
+        loss = self.describe_loss(at_any_time=self.losses.in_script)
         if loss:
             raise RuntimeError(loss)
 

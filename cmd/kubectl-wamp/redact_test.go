@@ -17,7 +17,7 @@ func TestReportRedactsRequests(t *testing.T) {
 	cluster := v1alpha1.ClusterReference{Name: "demo"}
 	realm := v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{ClusterRef: cluster, Realm: "r", Webhooks: []v1alpha1.Webhook{{Name: "h", URI: "t", HTTPTarget: target}}}}
 	realm.Name, realm.Annotations = "r", map[string]string{"kapp.k14s.io/original": `{"url":"` + target.URL + `"}`}
-	compiled := new(snapshot.Compiler).Compile(snapshot.ClusterInfo{Cluster: &v1alpha1.WampCluster{}}, []v1alpha1.WampRealm{realm}, nil)
+	compiled := new(snapshot.Compiler).Compile(snapshot.ClusterInfo{Cluster: &v1alpha1.WampCluster{}}, []v1alpha1.WampRealm{realm}, nil, nil)
 
 	a := &archive{files: map[string][]byte{}}
 	a.addObject("WampRealm", &realm)

@@ -15,7 +15,7 @@ func contentWith(count scaling.Count) []byte {
 	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "demo"}}
 	info := snapshot.ClusterInfo{Cluster: cluster, Routers: count.Routers, RoutersSerial: count.Serial}
 	info.Partition.Policy = v1alpha1.PartitionMajority
-	return new(snapshot.Compiler).Compile(info, nil, nil).Parts[0]
+	return new(snapshot.Compiler).Compile(info, nil, nil, nil).Parts[0]
 }
 
 func clusterSizeIn(part []byte) scaling.Count {

@@ -94,7 +94,7 @@ func compileWithConflictWinners(s *scope, info snapshot.ClusterInfo, realms []v1
 		info.RealmNamespaces[entry.Realm] = entry.Namespace
 		reserved[entry.Realm] = entry
 	}
-	compiled := s.memory.compiler.CompileWithServices(info, realms, procedures, services)
+	compiled := s.memory.compiler.Compile(info, realms, procedures, services)
 
 	var won []winnerKey
 	for key, decided := range compiled.Entries {

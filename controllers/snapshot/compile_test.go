@@ -50,7 +50,7 @@ func procedure(namespace, name, realm, uri string, age int) v1alpha1.WampProcedu
 
 // compile compiles a snapshot that refers to no Secret.
 func compile(c *Compiler, info ClusterInfo, realms []v1alpha1.WampRealm, procedures []v1alpha1.WampProcedure) *Snapshot {
-	s := c.Compile(info, realms, procedures)
+	s := c.Compile(info, realms, procedures, nil)
 	s.Resolve("salt", nil)
 	return s
 }

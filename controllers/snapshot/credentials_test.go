@@ -50,7 +50,7 @@ func referencedSecrets() Secrets {
 }
 
 func resolvedPeople(c *Compiler, secrets Secrets) *Snapshot {
-	s := c.Compile(info(), []v1alpha1.WampRealm{realmWithPrincipals()}, nil)
+	s := c.Compile(info(), []v1alpha1.WampRealm{realmWithPrincipals()}, nil, nil)
 	s.Resolve("salt", secrets)
 	return s
 }
@@ -146,7 +146,7 @@ func TestChangedSecretIsAnotherDocument(t *testing.T) {
 	other := realm("apps", "other", "realm2", 1)
 	c := new(Compiler)
 	compiled := func(secrets Secrets) *Snapshot {
-		s := c.Compile(info(), []v1alpha1.WampRealm{realmWithPrincipals(), other}, []v1alpha1.WampProcedure{procedure("apps", "p", "realm1", "com.example.a", 1)})
+		s := c.Compile(info(), []v1alpha1.WampRealm{realmWithPrincipals(), other}, []v1alpha1.WampProcedure{procedure("apps", "p", "realm1", "com.example.a", 1)}, nil)
 		s.Resolve("salt", secrets)
 		return s
 	}
@@ -168,7 +168,7 @@ func TestChangedSecretIsAnotherDocument(t *testing.T) {
 	store := NewStore()
 	store.Recall(name, before.Parts, before.Credentials)
 	realms := []v1alpha1.WampRealm{realmWithPrincipals(), other, realm("apps", "third", "realm3", 1)}
-	third := c.Compile(info(), realms, nil)
+	third := c.Compile(info(), realms, nil, nil)
 	third.Resolve("salt", secrets)
 	store.Publish(name, third)
 	mixed := func(content, credentials []byte) string {

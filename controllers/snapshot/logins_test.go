@@ -27,7 +27,7 @@ func TestConditionNamesTheLoginsThatRoutersRefuse(t *testing.T) {
 	} {
 		shop := tenant(t, "shop", c.spec)
 		shop.Annotations = map[string]string{permissions.SameUsersAnnotation: c.sameUsers}
-		s := compiler.Compile(sharedCluster(), []v1alpha1.WampRealm{shop}, nil)
+		s := compiler.Compile(sharedCluster(), []v1alpha1.WampRealm{shop}, nil, nil)
 		s.Resolve("salt", Secrets{types.NamespacedName{Namespace: "shop", Name: "s"}: secretOf("keys")})
 		expect(t, s, tenantKey("shop"), ReasonAccepted)
 		got := s.Entries[tenantKey("shop")].ResolvedRefs

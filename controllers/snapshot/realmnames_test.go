@@ -16,7 +16,7 @@ func TestRealmChangesItsNamespaceAfterRoutersRemovedIt(t *testing.T) {
 			t.Helper()
 			info := sharedCluster()
 			info.RealmNamespaces = store.RealmNamespaces(name)
-			s := new(Compiler).Compile(info, []v1alpha1.WampRealm{realm(namespace, "r", "orders", 1)}, nil)
+			s := new(Compiler).Compile(info, []v1alpha1.WampRealm{realm(namespace, "r", "orders", 1)}, nil, nil)
 			s.Resolve("salt", nil)
 			store.Publish(name, s)
 			expect(t, s, key(v1alpha1.KindWampRealm, namespace, "r"), want)

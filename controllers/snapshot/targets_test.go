@@ -18,7 +18,7 @@ func TestHTTPServices(t *testing.T) {
 			URL: "https://a.test", Headers: []v1alpha1.HTTPHeader{{Name: "Authorization", SecretRef: &token}},
 		}}
 	}
-	s := new(Compiler).Compile(in, []v1alpha1.WampRealm{realm("shop", "r", "r", 1)}, procedures)
+	s := new(Compiler).Compile(in, []v1alpha1.WampRealm{realm("shop", "r", "r", 1)}, procedures, nil)
 	s.Resolve("salt", Secrets{{Namespace: "shop", Name: "backend"}: {Values: map[string][]byte{"token": []byte("two\nlines")}}})
 
 	expect(t, s, key(v1alpha1.KindWampProcedure, "other", "foreign"), ReasonNamespaceNotAllowed, "namespace shop")

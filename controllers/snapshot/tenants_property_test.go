@@ -74,7 +74,7 @@ func TestGeneratedTenantsStopNoOther(t *testing.T) {
 			testrun.ReplayOnFailure(t, seed)
 			rnd := rand.New(rand.NewPCG(seed, 0))
 			realms, procedures := generateTenants(t, rnd)
-			s := new(Compiler).Compile(sharedCluster(), realms, procedures)
+			s := new(Compiler).Compile(sharedCluster(), realms, procedures, nil)
 			s.Resolve("salt", generateSecrets(rnd, s))
 			docs := load(t, s)
 			expect(t, s, tenantKey("shop"), ReasonAccepted)

@@ -85,7 +85,7 @@ func TestOnlyTheOffenderIsRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			realms := []v1alpha1.WampRealm{tenant(t, "shop", c.shop), tenant(t, "lab", c.lab), realm("late", "late", "lab", 0)}
-			s := new(Compiler).Compile(sharedCluster(), realms, []v1alpha1.WampProcedure{procedure("lab", "p", "lab", "p", 1)})
+			s := new(Compiler).Compile(sharedCluster(), realms, []v1alpha1.WampProcedure{procedure("lab", "p", "lab", "p", 1)}, nil)
 			s.Resolve("salt", Secrets{{Namespace: "shop", Name: "s"}: secretOf("t"), {Namespace: "lab", Name: "s"}: secretOf(strings.Repeat("x", 780000))})
 			load(t, s)
 			expect(t, s, tenantKey("shop"), ReasonAccepted)
@@ -123,7 +123,7 @@ func TestLargestNamespaceLosesItsNewestObjects(t *testing.T) {
 		realms = append(realms, realm("lab", fmt.Sprint("r", i), fmt.Sprint("r", i), 100-i))
 	}
 	c := new(Compiler)
-	c.Compile(sharedCluster(), realms, nil)
+	c.Compile(sharedCluster(), realms, nil, nil)
 	// Pad the cached documents, because encoding 12 MB of real ones would take seconds.
 	for _, r := range realms[1:] {
 		d := c.documents[r.UID]
@@ -145,7 +145,7 @@ func TestNamespaceThatNamesTooManySecrets(t *testing.T) {
 	t.Parallel()
 	realms := []v1alpha1.WampRealm{tenant(t, "shop", withTicket), tenant(t, "lab", withTicket), realm("lab", "greedy", "greedy", 100)}
 	c := new(Compiler)
-	c.Compile(sharedCluster(), realms, nil)
+	c.Compile(sharedCluster(), realms, nil, nil)
 	// Add the Secret references to the cached document, because encoding so many principals would take a second.
 	greedy := c.documents[realms[2].UID]
 	for i := range maxSecrets - 1 {
@@ -167,7 +167,7 @@ func TestURLInASecret(t *testing.T) {
 	for url, want := range map[string]string{
 		"https://a.test/hunter2\n": ReasonResolved, "https://b.test/hunter2": ReasonHostNotAllowed, "hunter2": ReasonValueUnusable,
 	} {
-		s := new(Compiler).Compile(sharedCluster(), []v1alpha1.WampRealm{shop}, nil)
+		s := new(Compiler).Compile(sharedCluster(), []v1alpha1.WampRealm{shop}, nil, nil)
 		s.Resolve("salt", Secrets{{Namespace: "shop", Name: "s"}: secretOf(url)})
 		if got := s.Entries[tenantKey("shop")].ResolvedRefs; got.Reason != want || strings.Contains(got.Message, "hunter2") {
 			t.Errorf("%q: ResolvedRefs = %+v, want %s", url, got, want)

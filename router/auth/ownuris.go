@@ -41,10 +41,6 @@ func (r *Role) CheckAuthID(authID string) error {
 	return nil
 }
 
-// WithAuthID returns a copy of r that also grants the permissions with {authid}, expanded with a client's proven authid.
-// It returns r itself, which grants none of them, if r is nil or declares none, or if authID is not one plain URI component.
-func (r *Role) WithAuthID(authID string) *Role { return r.ForClient(authID, nil) }
-
 // ForClient returns the role with the placeholders in its permissions replaced for one client: {authid} by authID, and
 // {attribute:NAME} by the value in attributes, which may be nil. A permission grants nothing if its value is not one plain
 // URI component.

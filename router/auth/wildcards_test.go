@@ -32,7 +32,7 @@ func TestWildcardLookupFindsTheFirstMatchOfAScan(t *testing.T) {
 			declared.Permissions = append(declared.Permissions, v1alpha1.Permission{URI: uri, Match: v1alpha1.PatternWildcard})
 		}
 		shared := compileRole(&declared)
-		for _, role := range []*Role{shared, shared.WithAuthID("a"), shared.ForClient("ann", permissions.ConstantAttributes("acme"))} {
+		for _, role := range []*Role{shared, shared.ForClient("a", nil), shared.ForClient("ann", permissions.ConstantAttributes("acme"))} {
 			for range 50 {
 				uri := uriOf("", "a", "a-b", "-", "ann", "acme", anyLiteral)
 				var want *wildcardPermission

@@ -35,7 +35,6 @@ const (
 	CloseInvalidData   CloseCode = 1007
 	ClosePolicy        CloseCode = 1008
 	CloseTooBig        CloseCode = 1009
-	CloseInternal      CloseCode = 1011
 	CloseTryLater      CloseCode = 1013
 )
 

@@ -93,7 +93,7 @@ func snapshotOf(t *testing.T, manifest string) string {
 	var declared v1alpha1.WampRealm
 	must.Succeed(t, yaml.UnmarshalStrict([]byte(manifest), &declared))
 	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo"}}
-	return string(new(snapshot.Compiler).Compile(snapshot.ClusterInfo{Cluster: cluster}, []v1alpha1.WampRealm{declared}, nil).Parts[0])
+	return string(new(snapshot.Compiler).Compile(snapshot.ClusterInfo{Cluster: cluster}, []v1alpha1.WampRealm{declared}, nil, nil).Parts[0])
 }
 
 // serveCurrent starts a router for the documents in a folder, and returns its address.

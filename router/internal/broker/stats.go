@@ -16,8 +16,6 @@ const (
 	TooLarge Reason = iota
 	// Unrepresentable: the subscriber's serialization cannot encode the payload.
 	Unrepresentable
-	// Passthru is never counted. It remains so that the metric keeps this label value.
-	Passthru
 	// Lost: the connection was lost, or was dropped because the client did not read.
 	Lost
 	// Forgotten: a stored event was dropped for a newer one, or was too large to store.
@@ -27,7 +25,7 @@ const (
 	reasons
 )
 
-var reasonNames = [reasons]string{"too_large", "unrepresentable", "passthru", "lost", "forgotten", "too_deep"}
+var reasonNames = [reasons]string{"too_large", "unrepresentable", "lost", "forgotten", "too_deep"}
 
 func (r Reason) String() string { return reasonNames[r] }
 

@@ -313,18 +313,6 @@ func (s *Shards[K, V]) Set(k K, v V) {
 	shard.Unlock()
 }
 
-// Update changes the value of a key, which may be missing, under the lock of its shard. f returns
-// the new value, and whether to store it.
-func (s *Shards[K, V]) Update(k K, f func(V, bool) (V, bool)) {
-	shard := &s.shards[s.indexOf(k)]
-	shard.Lock()
-	v, ok := shard.m[k]
-	if v, ok = f(v, ok); ok {
-		shard.m[k] = v
-	}
-	shard.Unlock()
-}
-
 // Take removes a key and returns its value.
 func (s *Shards[K, V]) Take(k K) (V, bool) {
 	shard := &s.shards[s.indexOf(k)]

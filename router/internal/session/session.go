@@ -428,18 +428,6 @@ func (s *Session) SendVia(via *backlog.Via, m *wamp.Message) error {
 // goroutine may use it, for example to pass it to SendVia; see transport.Conn.
 func (s *Session) Via() *backlog.Via { return s.conn.Via() }
 
-// SendEncoded is like Send, for a message that is already encoded in the client's serialization.
-func (s *Session) SendEncoded(message []byte) error {
-	if !s.gate.enter() {
-		return nil
-	}
-	if !s.sendsDirectly() {
-		return s.sendEncodedSlowPath(nil, message, &ReadabilityCheck{})
-	}
-	defer s.gate.leave()
-	return s.conn.SendEncodedVia(nil, message)
-}
-
 // SendEncodedVia writes an event that is already encoded in the client's serialization. It may postpone the write until via,
 // the sender's batch of writes, is flushed.
 func (s *Session) SendEncodedVia(via *backlog.Via, message []byte) error {

@@ -209,7 +209,7 @@ func compile(t *testing.T, docs *config.Documents) {
 		services = append(services, *service)
 	}
 	var compiler snapshot.Compiler
-	compiled := compiler.CompileWithServices(snapshot.ClusterInfo{Cluster: cluster, Routers: 1}, realms, procedures, services)
+	compiled := compiler.Compile(snapshot.ClusterInfo{Cluster: cluster, Routers: 1}, realms, procedures, services)
 	if compiled.Realms+compiled.Procedures+compiled.Services == 0 {
 		t.Errorf("the operator has accepted nothing: %v", compiled.Entries)
 	}

@@ -65,6 +65,10 @@ func (s *session) mayPauseForEvents() bool {
 
 // skipsEvent reports whether an arriving event is left to the history. id is the topic's subscription in s. t.mu must be held.
 func (t *topic) skipsEvent(s *session, id wamp.ID) bool {
+	// Without the router's confirmation that it resumes, the topic would lose its position.
+	if t.resuming {
+		return false
+	}
 	// After a stop has ended the last subscription, nothing would fetch the events.
 	if !t.skipping && t.position != "" && len(t.subscriptions) > 0 && anyHasReached(t.queues, hardEventLimit) {
 		t.skipping = true

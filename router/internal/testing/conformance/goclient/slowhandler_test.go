@@ -139,6 +139,23 @@ func TestSlowHandlerCatchesUpFromTheHistory(t *testing.T) {
 	})
 }
 
+func TestStalledHandlerCatchesUpAfterAReconnect(t *testing.T) {
+	runStalled(t, func(t *testing.T, c *routertest.Cluster, subscriber *client.Client, h *stalledHandler) {
+		keepReading(t, subscriber)
+		must.Value(subscriber.Subscribe(t.Context(), "com.kept", h.handle))
+		flood(t, c, "com.kept", fullQueue+1000)
+		first := subscriber.Session().ID
+		must.Value(dial(t, virtual(c, 0)).Call(t.Context(), "wamp.session.kill", first))
+		time.Sleep(time.Minute)
+		if id := subscriber.Session().ID; id == first || id == 0 {
+			t.Fatalf("the client has the session %d, want a new one", id)
+		}
+		receive(t, h.errs) // the end of the session
+		h.release()
+		h.expectAll(t, subscriber, fullQueue+1000)
+	})
+}
+
 func TestEventsThatASlowHandlerLosesAreAnError(t *testing.T) {
 	for name, test := range map[string]struct {
 		topic  string

@@ -9,7 +9,10 @@ import (
 // wherever it may apply, so a type gets only those that it needs.
 type contents struct {
 	float bool
-	// namedBytes is true for byte slices other than []byte, such as ed25519.PublicKey, and for interfaces other than any.
+	// float32 is true for floats of that size, and for all interfaces.
+	float32 bool
+	// namedBytes is true for byte slices other than []byte, such as ed25519.PublicKey. It is also true for the interfaces that
+	// checkDynamicType and checkDictionary do not see: those other than any, and those in maps other than map[string]any.
 	namedBytes bool
 	// namedString is true for string types other than string, and for all interfaces.
 	namedString bool
@@ -38,13 +41,16 @@ func (c *contents) add(t reflect.Type, visited map[reflect.Type]bool) {
 	switch t.Kind() {
 	case reflect.Interface:
 		c.float = true
+		c.float32 = true
 		c.namedString = true
 		c.namedBytes = c.namedBytes || t != reflect.TypeFor[any]()
 	case reflect.String:
 		c.namedString = c.namedString || t != reflect.TypeFor[string]()
 	case reflect.Float32, reflect.Float64:
 		c.float = true
+		c.float32 = c.float32 || t.Kind() == reflect.Float32
 	case reflect.Map:
+		c.namedBytes = c.namedBytes || t.Elem().Kind() == reflect.Interface && t != reflect.TypeFor[map[string]any]()
 		c.add(t.Key(), visited)
 		c.add(t.Elem(), visited)
 	case reflect.Pointer, reflect.Slice, reflect.Array:

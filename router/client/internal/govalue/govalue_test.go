@@ -112,6 +112,46 @@ func TestBinaryDataInEachKindOfField(t *testing.T) {
 	}
 }
 
+func TestNamedBytesInTheMapOfAStructAreBinary(t *testing.T) {
+	type attributes map[string]any
+	key := ed25519.PublicKey{0, 0xff}
+	want := dict{"Data": dict{"1": []byte(key)}}
+	for _, sent := range []any{
+		struct{ Data dict }{dict{"1": key}},
+		struct{ Data any }{dict{"1": key}},
+		struct{ Data attributes }{attributes{"1": key}},
+		struct{ Data any }{map[label]any{"1": key}},
+		struct{ Data map[int]any }{map[int]any{1: key}},
+	} {
+		got, err := encode(t, wamp.JSON, sent).Any()
+		if err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%#v was sent as %#v, %v; want binary data", sent, got, err)
+		}
+	}
+}
+
+func TestNumberCanBeTheKeyOfAMap(t *testing.T) {
+	if got := encode(t, wamp.JSON, map[json.Number]json.Number{"1": "2"}).Raw; string(got) != `{"1":2}` {
+		t.Errorf(`got %s, want {"1":2}`, got)
+	}
+}
+
+func TestFloat32IsRoundedOnce(t *testing.T) {
+	type weight float32
+	type sample struct {
+		Plain float32
+		Named []weight
+	}
+	sent := sample{7.038531e-26, []weight{-7.038531e-26, 0.1}}
+	for _, format := range wamp.Formats {
+		var got sample
+		check(t, govalue.Decode(encode(t, format, sent), &got))
+		if !reflect.DeepEqual(got, sent) {
+			t.Errorf("%v: got %v, want %v", format, got, sent)
+		}
+	}
+}
+
 func TestLargeFloatStaysAFloatAtEachOffset(t *testing.T) {
 	for n := range 40 {
 		sent := struct {

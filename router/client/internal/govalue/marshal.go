@@ -32,7 +32,7 @@ var (
 	)
 	// quickMarshalOptions suit a value without named byte slices and large floats.
 	quickMarshalOptions = jsonv2.JoinOptions(baseMarshalOptions,
-		jsonv2.WithMarshalers(jsonv2.JoinMarshalers(commonMarshalers, jsonv2.MarshalToFunc(checkDynamicType))))
+		jsonv2.WithMarshalers(jsonv2.JoinMarshalers(commonMarshalers, jsonv2.MarshalToFunc(checkDynamicType), jsonv2.MarshalToFunc(checkDictionary))))
 	// thoroughMarshalOptions suit all values. They are slow, because marshalNamedBytes runs for every part of a value.
 	thoroughMarshalOptions = jsonv2.JoinOptions(baseMarshalOptions,
 		jsonv2.WithMarshalers(jsonv2.JoinMarshalers(commonMarshalers, jsonv2.MarshalToFunc(marshalFloat), jsonv2.MarshalToFunc(marshalNamedBytes))))
@@ -104,6 +104,16 @@ func checkDynamicType(enc *jsontext.Encoder, v *any) error {
 	return errors.ErrUnsupported
 }
 
+// checkDictionary is like checkDynamicType for the values of a map, for which the library does not call that function.
+func checkDictionary(_ *jsontext.Encoder, dict *map[string]any) error {
+	for _, v := range *dict {
+		if contentsOf(reflect.TypeOf(v)).namedBytes {
+			return errNeedsThorough
+		}
+	}
+	return errors.ErrUnsupported
+}
+
 // marshalBytes returns data as binary data.
 func marshalBytes(data []byte) ([]byte, error) {
 	if data == nil {
@@ -141,10 +151,11 @@ func marshalNumber(enc *jsontext.Encoder, n *json.Number) error {
 	if err != nil {
 		return err
 	}
-	if isQuoted(enc) {
-		return enc.WriteToken(jsontext.String(string(text)))
+	// The encoder refuses a number only as the key of a map.
+	if !isQuoted(enc) && enc.WriteValue(text) == nil {
+		return nil
 	}
-	return enc.WriteValue(text)
+	return enc.WriteToken(jsontext.String(string(text)))
 }
 
 // refuseOpaqueError fails for an error whose fields are all unexported, such as those of errors.New.

@@ -30,13 +30,17 @@ var (
 		binaryUnmarshaler[*string](),
 		binaryUnmarshaler[*[]byte](),
 	)
-	// thoroughUnmarshalOptions suit all values. They are slow, because unmarshalBinary runs for every part of a value.
-	thoroughUnmarshalOptions = unmarshalOptions(binaryUnmarshaler[any]())
+	// thoroughUnmarshalOptions suit all values. They are slow, because their functions run for every part of a value.
+	thoroughUnmarshalOptions = unmarshalOptions(binaryUnmarshaler[any](), jsonv2.UnmarshalFromFunc(unmarshalFloat32))
 )
 
+// misroundedFloat32 is the only float32, apart from its negative, whose shortest digits become another float32 when they are
+// first rounded to a float64, as the library does.
+const misroundedFloat32 = "7.038531e-26"
+
 // unmarshalOptions returns the rules of encoding/json without its errors, for which the input would be read twice.
-func unmarshalOptions(forBinary ...*jsonv2.Unmarshalers) jsonv2.Options {
-	functions := jsonv2.JoinUnmarshalers(commonUnmarshalers, jsonv2.JoinUnmarshalers(forBinary...))
+func unmarshalOptions(more ...*jsonv2.Unmarshalers) jsonv2.Options {
+	functions := jsonv2.JoinUnmarshalers(commonUnmarshalers, jsonv2.JoinUnmarshalers(more...))
 	return jsonv2.JoinOptions(jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false), jsonv2.WithUnmarshalers(functions))
 }
 
@@ -51,13 +55,7 @@ func unmarshal(v wamp.Value, into any) error {
 	if err != nil {
 		return err
 	}
-	options := textUnmarshalOptions
-	if hasBinary(text) {
-		options = binaryUnmarshalOptions
-		if holds := contentsOf(reflect.TypeOf(into)); holds.namedBytes || holds.namedString {
-			options = thoroughUnmarshalOptions
-		}
-	}
+	options := unmarshalOptionsFor(text, contentsOf(reflect.TypeOf(into)))
 	if jsonv2.Unmarshal(text, into, options) == nil {
 		return nil
 	}
@@ -66,6 +64,19 @@ func unmarshal(v wamp.Value, into any) error {
 		return err
 	}
 	return jsonv2.Unmarshal(text, into, options, jsonv1.ReportErrorsWithLegacySemantics(true))
+}
+
+// unmarshalOptionsFor returns the fastest options that decode text into a target with the given contents.
+func unmarshalOptionsFor(text []byte, holds contents) jsonv2.Options {
+	switch {
+	case holds.float32 && bytes.Contains(text, []byte(misroundedFloat32)):
+		return thoroughUnmarshalOptions
+	case !hasBinary(text):
+		return textUnmarshalOptions
+	case holds.namedBytes || holds.namedString:
+		return thoroughUnmarshalOptions
+	}
+	return binaryUnmarshalOptions
 }
 
 // hasBinary reports whether JSON text may hold binary data. It omits the prefix's quotation mark, since a search is slow if its
@@ -168,6 +179,18 @@ func withFloats(v any) any {
 
 // unmarshalNumber reads a json.Number, which the library takes for a string.
 func unmarshalNumber(text []byte, into *json.Number) error { return json.Unmarshal(text, into) }
+
+// unmarshalFloat32 reads a float32 with encoding/json, which rounds only once. pointer points to any part of a value.
+func unmarshalFloat32(dec *jsontext.Decoder, pointer any) error {
+	if reflect.TypeOf(pointer).Elem().Kind() != reflect.Float32 || dec.PeekKind() != '0' {
+		return errors.ErrUnsupported
+	}
+	text, err := dec.ReadValue()
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, pointer)
+}
 
 // unmarshalBinary stores binary data in a slice of bytes, and keeps it out of strings. pointer points to any part of a value.
 func unmarshalBinary(dec *jsontext.Decoder, pointer any) error {

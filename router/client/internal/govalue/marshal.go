@@ -30,6 +30,7 @@ var (
 		standardMarshalers,
 		jsonv2.MarshalToFunc(refuseOpaqueError),
 	)
+	withoutChecks = jsonv2.WithMarshalers(commonMarshalers)
 	// quickMarshalOptions suit a value without named byte slices and large floats.
 	quickMarshalOptions = jsonv2.JoinOptions(baseMarshalOptions,
 		jsonv2.WithMarshalers(jsonv2.JoinMarshalers(commonMarshalers, jsonv2.MarshalToFunc(checkDynamicType), jsonv2.MarshalToFunc(checkDictionary))))
@@ -105,7 +106,10 @@ func checkDynamicType(enc *jsontext.Encoder, v *any) error {
 }
 
 // checkDictionary is like checkDynamicType for the values of a map, for which the library does not call that function.
-func checkDictionary(_ *jsontext.Encoder, dict *map[string]any) error {
+func checkDictionary(enc *jsontext.Encoder, dict *map[string]any) error {
+	if IsEncodable(*dict) { // then no part of it needs a check
+		return jsonv2.MarshalEncode(enc, *dict, withoutChecks)
+	}
 	for _, v := range *dict {
 		if contentsOf(reflect.TypeOf(v)).namedBytes {
 			return errNeedsThorough

@@ -27,7 +27,7 @@ stringData: {value: %q}
 `
 
 // Each authentication method works over TLS, with a server name that differs from the address's host. The client rereads its
-// secret for each attempt, and accepts a key file that begins with a byte order mark.
+// secret for each attempt, and accepts a key file that begins with a byte order mark. Any other secret keeps its mark.
 func logIn(t *testing.T, f *fixture) {
 	certificate, key := selfSigned(t, f)
 	public, private, err := ed25519.GenerateKey(nil)
@@ -71,6 +71,9 @@ func logIn(t *testing.T, f *fixture) {
 		return p
 	}
 	refused("certificate", "WAMP_SERVER_NAME=other.invalid").kill()
+	const markHint = "the secret begins with a byte order mark"
+	refused(markHint, "WAMP_TICKET_FILE="+f.write("marked", "\ufeff"+password)).kill()
+	refused(markHint, "WAMP_AUTHMETHOD=wampcra", "WAMP_SECRET_FILE="+f.write("marked", "\ufeff"+password)).kill()
 	rotated := refused("authentication_denied", "WAMP_AUTHMETHOD=wampcra", "WAMP_SECRET_FILE="+f.write("secret", "outdated"))
 	f.write("secret", password)
 	rotated.first("ready", "")

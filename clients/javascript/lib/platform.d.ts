@@ -6,6 +6,8 @@ import type { Session } from './session';
 export type Environment = Record<string, string | undefined>;
 
 export interface Authenticator {
+  /** A likely cause of a denied log-in that an editor does not show. */
+  hint?: string | undefined;
   authextra?: Kwargs;
   sign?(challenge: Kwargs): string | Promise<string>;
 }

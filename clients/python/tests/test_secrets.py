@@ -44,14 +44,12 @@ class ByteOrderMarkTest(unittest.TestCase):
     def read_marked(self, method: str, secret: str, authid: str | None = "ann") -> str | None:
         with tempfile.TemporaryDirectory() as folder:
             file = Path(folder, "secret")
-            file.write_text(f"{secret}\r\n", encoding="utf-8-sig")
+            file.write_bytes(f"{secret}\r\n".encode("utf-8-sig"))
             return Login(method, authid, str(file)).secret()
 
-    def test_mark_is_no_part_of_a_token(self) -> None:
-        self.assertEqual(self.read_marked("ticket", "eyJh.eyJz.a-_", authid=None), "eyJh.eyJz.a-_")
-
-    def test_mark_stays_in_the_ticket_of_a_principal(self) -> None:
-        self.assertEqual(self.read_marked("ticket", "eyJh.eyJz.a-_"), "\ufeffeyJh.eyJz.a-_")
+    def test_mark_stays_in_a_token(self) -> None:
+        for authid in "ann", None:
+            self.assertEqual(self.read_marked("ticket", "eyJh.eyJz.a-_", authid), "\ufeffeyJh.eyJz.a-_")
 
     @unittest.skipUnless(importlib.util.find_spec("nacl"), "needs PyNaCl")
     def test_mark_is_no_part_of_a_key(self) -> None:
@@ -59,4 +57,4 @@ class ByteOrderMarkTest(unittest.TestCase):
 
     def test_mark_stays_in_a_password(self) -> None:
         for method in "ticket", "wampcra":
-            self.assertEqual(self.read_marked(method, "sesame"), "\ufeffsesame")
+            self.assertEqual(self.read_marked(method, "open\r\nsesame"), "\ufeffopen\r\nsesame")

@@ -3,7 +3,6 @@
 import asyncio
 import importlib
 import inspect
-import re
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -24,12 +23,7 @@ _WITH_SECRET = {
     "wamp-scram": ("password", ["argon2", "passlib"]),
     "cryptosign": ("privkey", ["nacl"]),
 }
-# For each log-in method, matches a secret file with a UTF-8 byte order mark before a JWT or key, so that the mark can
-# be dropped. Other secrets keep the mark, because routers may read the same file.
-_WITH_BOM = {
-    "ticket": re.compile(rb"\xef\xbb\xbf\s*(eyJ[\w-]*\.[\w-]+\.[\w-]+)\s*"),
-    "cryptosign": re.compile(rb"\xef\xbb\xbf\s*(\w+)\s*"),
-}
+BYTE_ORDER_MARK = "\ufeff"
 
 
 @dataclass(frozen=True)
@@ -61,12 +55,9 @@ class Login:
         """Returns the ticket or secret, or None. It reads the file each time, because tokens are rotated."""
         if self.method in _WITHOUT_SECRET or not self.secret_file:
             return None
-        file = Path(self.secret_file)
-        # With an authid, the ticket is a principal's secret. It keeps any byte order mark, even if it looks like a JWT.
-        if self.method == "ticket" and self.authid:
-            return _read_secret(file)
-        marked = _WITH_BOM[self.method].fullmatch(file.read_bytes()) if self.method in _WITH_BOM else None
-        return marked[1].decode() if marked else _read_secret(file)
+        secret = _read_secret(Path(self.secret_file))
+        # A mark cannot be part of a key in hex. Any other secret keeps it, because the router's copy may have it too.
+        return secret.removeprefix(BYTE_ORDER_MARK).strip() if self.method == "cryptosign" else secret
 
     async def token_for_renewal(self) -> str | None:
         function = self.fresh_token or self.token
@@ -83,7 +74,7 @@ class Login:
 def _read_secret(file: Path) -> str:
     """Reads UTF-8, as routers and the other clients do, or else the locale's encoding."""
     try:
-        return file.read_text("utf-8").strip()
+        return file.read_bytes().decode().strip()
     except UnicodeDecodeError:
         return file.read_text().strip()
 

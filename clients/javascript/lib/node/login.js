@@ -8,17 +8,22 @@ const { read } = require('./files');
 
 /** @import { Authenticator, Platform } from '../platform' */
 
+// Unlike trim(), this leaves a byte order mark, because the router's copy of the secret may have it too.
+const OUTER_SPACE = /^[^\S\ufeff]+|[^\S\ufeff]+$/g;
+
 /** @type {Record<string, (secret: string) => Authenticator>} */
 const WITH_SECRET = {
-  ticket: (secret) => ({ sign: () => secret }),
+  ticket: (secret) => ({ hint: hintFor(secret), sign: () => secret }),
   wampcra: (secret) => ({
+    hint: hintFor(secret),
     sign({ challenge, salt, iterations, keylen }) {
       // Not Autobahn's derive_key, whose hash function depends on the version of crypto-js.
       const key = salt ? pbkdf2Sync(secret, salt, iterations, keylen, 'sha256').toString('base64') : secret;
       return autobahn.auth_cra.sign(key, challenge);
     },
   }),
-  cryptosign(secret) {
+  cryptosign(text) {
+    const secret = text.trim(); // a byte order mark cannot be part of a key in hex
     if (!/^[0-9a-f]{64}$/i.test(secret)) throw new TypeError('WAMP_SECRET_FILE must have 32 bytes in hex for cryptosign');
     const pair = autobahn.nacl.sign.keyPair.fromSeed(new Uint8Array(Buffer.from(secret, 'hex')));
     return {
@@ -27,6 +32,11 @@ const WITH_SECRET = {
     };
   },
 };
+
+/** @param {string} secret */
+function hintFor(secret) {
+  return secret.startsWith('\ufeff') ? 'the secret begins with a byte order mark' : undefined;
+}
 
 class Login {
   #secretFile;
@@ -51,7 +61,7 @@ class Login {
    */
   authenticator() {
     if (!this.#secretFile || !(this.method in WITH_SECRET)) return {};
-    return WITH_SECRET[this.method](readFileSync(this.#secretFile, 'utf8').trim());
+    return WITH_SECRET[this.method](readFileSync(this.#secretFile, 'utf8').replace(OUTER_SPACE, ''));
   }
 }
 

@@ -12,6 +12,7 @@ from typing import Any
 from unittest import mock
 
 from wamp_service import CallError, Service
+from wamp_service._outbox import Outbox
 
 from .router import (
     CALL,
@@ -176,6 +177,16 @@ class WritesTest(RouterTest):
         for request in 1, 2:
             peer.send(INVOCATION, request, 1, {})
             self.assertEqual((await peer.expect(YIELD))[1], request)
+
+
+class OtherLoopTest(unittest.TestCase):
+    def test_loop_such_as_uvloop_gets_each_message_at_once(self) -> None:
+        written: list[bytes] = []
+        with mock.patch("asyncio.get_running_loop", return_value=mock.Mock(asyncio.AbstractEventLoop)):
+            outbox = Outbox(written.append)
+        self.addCleanup(outbox.discard)
+        outbox.add(b"early", binary=False)
+        self.assertEqual(list(map(unmasked, written)), [b"early"])
 
 
 class LongTimeoutTest(RouterTest):

@@ -9,7 +9,7 @@ from collections.abc import Callable
 
 from ._frames import frame_head, masks
 from ._native import apply_mask
-from ._tasks import has_ready_callbacks
+from ._tasks import has_ready_callbacks, is_standard_loop
 
 # An outbox is written at once when it has this many bytes, so that the transport's flow control sees them.
 _MAX_SIZE = 64 << 10
@@ -26,6 +26,8 @@ class Outbox:
 
     def __init__(self, write: Callable[[bytes], None]) -> None:
         self.loop = asyncio.get_running_loop()
+        # uvloop collects the writes of a pass itself. A flush in the next pass would wait for that pass's handlers.
+        self._collects = is_standard_loop(self.loop)
         self._write = write
         self._masks = masks()
         self._parts: list[bytes] = []
@@ -41,7 +43,7 @@ class Outbox:
             self._write_in_pieces(head, message, mask)
             return
         body = apply_mask(message, mask)
-        if not self._parts and not has_ready_callbacks(self.loop):
+        if not self._parts and not (self._collects and has_ready_callbacks(self.loop)):
             self._write(head + body)
             return
         self._parts += (head, body)

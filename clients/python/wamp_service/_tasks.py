@@ -66,6 +66,11 @@ def has_ready_callbacks(loop: asyncio.AbstractEventLoop) -> bool:
     return bool(getattr(loop, "_ready", True))
 
 
+def is_standard_loop(loop: asyncio.AbstractEventLoop) -> bool:
+    """Reports whether a loop is asyncio's own, whose transports pass each write to the socket at once."""
+    return isinstance(loop, asyncio.BaseEventLoop)
+
+
 class TimeSlice:
     """Lets a task with many short steps skip the passes of the event loop in which nothing else would run."""
 

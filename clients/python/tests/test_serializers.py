@@ -11,6 +11,8 @@ import json
 import math
 import os
 import random
+import subprocess
+import sys
 import unittest
 import uuid
 from collections.abc import AsyncIterator, Iterator
@@ -20,6 +22,7 @@ from unittest import mock
 import msgpack
 from wamp_service import ApplicationError, Service, _json
 from wamp_service._codec import Codec
+from wamp_service._errors import PayloadError
 from wamp_service._json import JSON
 from wamp_service._msgpack import MessagePack
 
@@ -41,6 +44,25 @@ class Level(enum.IntEnum):
 
 class Holiday(enum.Enum):
     FIRST = datetime.date(2026, 1, 1)
+
+
+class Labeled(str):
+    def __new__(cls, value: int, label: str) -> Any:
+        member: Any = str.__new__(cls, label)
+        member._value_ = value
+        return member
+
+
+class Choices(enum.EnumMeta):
+    """A metaclass of its own, as Django's enums have."""
+
+
+class Size(Labeled, enum.Enum):
+    SMALL = 1, "small"
+
+
+class Weight(Labeled, enum.Enum, metaclass=Choices):
+    LIGHT = 2, "light"
 
 
 class Text(str):
@@ -77,6 +99,8 @@ VALUES: list[tuple[Any, Any]] = [
     ],
     ((bytearray(b"a"), memoryview(b"b")), [b"a", b"b"]),
     ([Color.RED, Level.HIGH, Holiday.FIRST], ["red", 3, "2026-01-01"]),
+    ([Size.SMALL, Weight.LIGHT], [1, 2]),
+    ({Size.SMALL: None}, {"1": None}),
     ([Text("a"), Number(1), Real(0.5), Point(1, None)], ["a", 1, 0.5, [1, None]]),
     (Form(a=[1, 2]), {"a": 2}),
     ([MOMENT, MOMENT.time()], ["2026-01-02T03:04:05.006000+00:00", "03:04:05.006000"]),
@@ -119,6 +143,23 @@ class CodecsTest(unittest.TestCase):
             sent = Row(sent, {1: 2})
             want = {"_id": want, "note": {"1": 2}}
         self.assertEqual(received(JSON, sent), want)
+
+    def test_object_that_contains_itself_is_refused_with_a_high_recursion_limit(self) -> None:
+        program = """
+import dataclasses, sys
+from wamp_service._json import JSON
+sys.setrecursionlimit(1_000_000)
+node = dataclasses.make_dataclass("Node", ["parent"])(None)
+node.parent = node
+JSON.result(node)
+"""
+        ended = subprocess.run([sys.executable, "-B", "-c", program], capture_output=True, text=True, check=False)
+        self.assertIn("result.parent: the value contains itself", ended.stderr)
+
+    def test_view_with_gaps_is_refused_with_its_place(self) -> None:
+        for codec in JSON, MSGPACK:
+            with self.assertRaisesRegex(PayloadError, r"^result\.a: the value of type memoryview cannot be converted"):
+                codec.result({"a": memoryview(b"abcd")[::2]})
 
     def test_message_pack(self) -> None:
         integers = [(2**64, 2.0**64), *[(each, str(each)) for each in (2**64 + 1, -(2**63) - 1, 2**1024 - 1, 7**400)]]

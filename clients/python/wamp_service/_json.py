@@ -8,6 +8,8 @@ orjson does the work wherever its result is that of the standard library, which 
 """
 
 import contextlib
+import enum
+import functools
 import json
 from collections.abc import Sequence
 from typing import Any
@@ -31,6 +33,9 @@ _LONG_INTEGER = b"," + b"0" * 20
 _MIN_INTEGER = float(-1 << 63)
 _MAX_INTEGER = float(1 << 64)
 _BACKSLASH = ord("\\")
+# Each converted container starts another call of orjson. Without a limit, an object that contains itself would overflow
+# the C stack in a program with a high recursion limit.
+_MAX_NESTED_CALLS = 16
 
 
 def _convert_portably(value: Any) -> Any:
@@ -50,11 +55,16 @@ def _encode_unusual(value: Any) -> bytes:
     return _encoder.encode(checked).encode("utf-8", _ESCAPE)
 
 
-def _for_orjson(value: Any) -> Any:
-    """Converts a value. A container is encoded here, so that _encode can check it without a second conversion."""
+def _for_orjson(calls: int, value: Any) -> Any:
+    """Converts a value, inside a number of nested calls of orjson.
+
+    A container is encoded here, so that _encode can check it without a second conversion.
+    """
     kind: Any = type(value)
     if shortcut := shortcut_for(kind):
         converted: Any = shortcut(value)
+    elif kind is not bytes and isinstance(value, enum.Enum):  # orjson passes on an enum with its own metaclass
+        converted = value.value
     elif isinstance(value, BINARY):
         return orjson.Fragment(b'"\\u0000%b"' % b64encode(value))
     elif isinstance(value, str):
@@ -69,13 +79,16 @@ def _for_orjson(value: Any) -> Any:
         converted = int.__int__(value)
     else:
         converted = convert(value)
-    return converted if type(converted) is str else orjson.Fragment(_encode(converted))
+    return converted if type(converted) is str else orjson.Fragment(_encode(converted, calls))
 
 
-def _encode(value: Any) -> bytes:
-    if orjson:
+_CONVERTERS = [functools.partial(_for_orjson, calls + 1) for calls in range(_MAX_NESTED_CALLS)]
+
+
+def _encode(value: Any, calls: int = 0) -> bytes:
+    if orjson and calls < _MAX_NESTED_CALLS:
         try:
-            data: bytes = orjson.dumps(value, _for_orjson, _OPTIONS)
+            data: bytes = orjson.dumps(value, _CONVERTERS[calls], _OPTIONS)
         except TypeError:
             return _encode_unusual(value)
         if data.find(b"null") < 0 or are_portable((value,)):

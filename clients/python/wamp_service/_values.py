@@ -104,19 +104,27 @@ def are_portable(values: Iterable[Any]) -> bool:
         elif kind is list or kind is tuple:
             if not are_portable(value):
                 return False
-        elif isinstance(value, _INSPECTED) or (isinstance(value, enum.Enum) and not are_portable([value.value])):
+        elif isinstance(value, _INSPECTED) or (isinstance(value, enum.Enum) and not _is_portable_member(value)):
             return False
     return True
 
 
+def _is_portable_member(member: enum.Enum) -> bool:
+    """Like are_portable. Some encoders write a member as the str, int or bytes that it is, and not as its value."""
+    value = member.value
+    return (member == value or not isinstance(member, str | int | bytes)) and are_portable((value,))
+
+
 def _portable_copy(value: Any) -> Any:
+    if isinstance(value, enum.Enum):
+        return portable(value.value)
     if isinstance(value, dict):
         return {key: portable(item) for key, item in with_text_keys(value).items()}
     if isinstance(value, list | tuple):
         return [portable(item) for item in value]
     if isinstance(value, float) and not math.isfinite(value):
         raise UnsendableError(f"{json.dumps(value)} is not a finite number")
-    return portable(value.value) if isinstance(value, enum.Enum) else value
+    return value
 
 
 def with_text_keys(value: dict[Any, Any]) -> dict[str, Any]:
@@ -129,6 +137,8 @@ def with_text_keys(value: dict[Any, Any]) -> dict[str, Any]:
 
 
 def _key_text(key: Any) -> str:
+    if isinstance(key, enum.Enum):
+        return _key_text(key.value)
     if isinstance(key, str):
         return str.__str__(key)
     if isinstance(key, BINARY):
@@ -180,6 +190,8 @@ def _check(value: Any, place: str, enclosing: set[int], check_text: Callable[[st
 
 def _parts(value: Any, check_text: Callable[[str], None]) -> list[tuple[str, Any]]:
     """Returns the values directly inside a value, each with its step in a place. It raises if value is at fault."""
+    if isinstance(value, enum.Enum):
+        return [("", value.value)]
     if isinstance(value, dict):
         entries = with_text_keys(value)
         check_text("".join(entries))
@@ -190,6 +202,8 @@ def _parts(value: Any, check_text: Callable[[str], None]) -> list[tuple[str, Any
         check_text(value)
     elif isinstance(value, int | float | None):
         json.dumps(portable(value))  # an integer can have too many digits
+    elif isinstance(value, memoryview):
+        binary_as_text(value)  # it fails for a view with gaps
     elif not isinstance(value, BINARY):
         return [("", convert(value))]
     return []

@@ -1,6 +1,7 @@
 """Calls one specific callee of a shared registration (a worker of a pool) by its instance name, or all of them.
 
-The router lists the workers, and each then gets a call that names its session. docs/wamp.md#extensions has the protocol.
+The router lists the workers, and each then gets a call that names its session.
+docs/wamp.md#extensions has the protocol.
 """
 
 import asyncio

@@ -1,8 +1,21 @@
 'use strict';
 const assert = require('node:assert/strict');
+const { mkdtempSync, rmSync, writeFileSync } = require('node:fs');
+const { tmpdir } = require('node:os');
+const path = require('node:path');
 const { test } = require('node:test');
 const { attemptOrder } = require('../lib/route');
 const { readSettings } = require('../lib/settings');
+
+test('a secret that is not UTF-8 is refused, and not altered', (t) => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'secret-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const file = path.join(folder, 'ticket');
+  for (const bytes of [Buffer.from('clé', 'latin1'), Buffer.from('\ufeffkey', 'utf16le')]) {
+    writeFileSync(file, bytes);
+    assert.throws(() => readSettings({}, { WAMP_TICKET_FILE: file }), /is not UTF-8 text/);
+  }
+});
 
 test('a bad variable is named', () => {
   for (const [name, value] of [

@@ -31,13 +31,16 @@ class PasswordTest(RouterTest):
 
 class EncodingTest(unittest.TestCase):
     @mock.patch("io.text_encoding", lambda encoding, *_: encoding or "cp1252")
-    def test_secret_is_utf8_or_else_in_the_encoding_of_the_locale(self) -> None:
-        for encoding in "utf-8", "cp1252":
-            with self.subTest(encoding), tempfile.TemporaryDirectory() as folder:
-                file = Path(folder, "secret")
-                file.write_text("clé\n", encoding)
-                for method, authid in ("ticket", "ann"), ("ticket", None), ("wampcra", "ann"):
-                    self.assertEqual(Login(method, authid, str(file)).secret(), "clé")
+    def test_secret_is_utf8_in_any_locale(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            file = Path(folder, "secret")
+            for method, authid in ("ticket", "ann"), ("ticket", None), ("wampcra", "ann"):
+                file.write_text("clé\n", "utf-8")
+                self.assertEqual(Login(method, authid, str(file)).secret(), "clé")
+                for encoding in "cp1252", "utf-16":
+                    file.write_text("clé\n", encoding)
+                    with self.subTest(encoding), self.assertRaisesRegex(ValueError, "is not UTF-8 text"):
+                        Login(method, authid, str(file))
 
 
 class ByteOrderMarkTest(unittest.TestCase):

@@ -42,10 +42,11 @@ class Login:
             raise ValueError(f"WAMP_AUTHMETHOD: {self.method!r} is not one of {known}")
         if not self.secret_file:
             raise ValueError(f"WAMP_AUTHMETHOD {self.method} needs WAMP_SECRET_FILE")
+        secret = self.secret()
         try:
             for module in _WITH_SECRET[self.method][1]:
                 importlib.import_module(module)
-            self.authenticator(self.secret())  # detects further missing modules that this Autobahn version needs
+            self.authenticator(secret)  # detects further missing modules that this Autobahn version needs
         except ImportError as error:
             raise ValueError(f"WAMP_AUTHMETHOD {self.method} needs autobahn[encryption,scram]: {error}") from None
         except ValueError:
@@ -72,11 +73,11 @@ class Login:
 
 
 def _read_secret(file: Path) -> str:
-    """Reads UTF-8, as routers and the other clients do, or else the locale's encoding."""
     try:
         return file.read_bytes().decode().strip()
     except UnicodeDecodeError:
-        return file.read_text().strip()
+        # The original error contains the secret.
+        raise ValueError(f"the secret in {file} is not UTF-8 text") from None
 
 
 async def call_provider(function: Callable[[], object], option: str) -> object:

@@ -1,5 +1,6 @@
 // Log-in methods. Autobahn computes the signatures.
 'use strict';
+const { isUtf8 } = require('node:buffer');
 const { pbkdf2Sync } = require('node:crypto');
 const { readFileSync } = require('node:fs');
 const autobahn = require('autobahn');
@@ -61,7 +62,9 @@ class Login {
    */
   authenticator() {
     if (!this.#secretFile || !(this.method in WITH_SECRET)) return {};
-    return WITH_SECRET[this.method](readFileSync(this.#secretFile, 'utf8').replace(OUTER_SPACE, ''));
+    const secret = readFileSync(this.#secretFile);
+    if (!isUtf8(secret)) throw new TypeError(`the secret in ${this.#secretFile} is not UTF-8 text`);
+    return WITH_SECRET[this.method](secret.toString().replace(OUTER_SPACE, ''));
   }
 }
 

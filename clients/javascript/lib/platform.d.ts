@@ -43,6 +43,8 @@ export interface Socket {
   readonly backlog: number;
   /** With mayWait, a loaded connection may keep even the first message of a pass of the event loop until the end of that pass. */
   send(message: Encoded, mayWait?: boolean): void;
+  /** Writes the messages that wait for the end of the pass. */
+  flush?(): void;
   /** Closes the connection without waiting for the router. */
   close(): void;
   ping?(): void;

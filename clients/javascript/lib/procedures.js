@@ -13,7 +13,7 @@ const { platform } = require('./node/index');
 const { ENCRYPTED, Items, NO_PAYLOAD, isEncrypted, onlyArgument, payload } = require('./payloads');
 const { ArgumentError, validate, validateResult } = require('./schemas');
 const { throwIfAborted } = require('./signals');
-const { StreamPace } = require('./slices');
+const { HandlerPace, StreamPace } = require('./slices');
 const { handling } = require('./traces');
 const { Throttle } = require('./warnings');
 
@@ -87,6 +87,7 @@ class LazyInvocation {
 /** A handler, with its registration in the current session. */
 class Procedure {
   #handler;
+  #pace = new HandlerPace();
   #hooks;
   #options;
   #owner;
@@ -217,8 +218,9 @@ class Procedure {
     if (isEncrypted(args)) throw new ArgumentError(INVALID_ARGUMENT, [ENCRYPTED]);
     if (schemas.args) args = await validate('args', schemas.args, args);
     if (schemas.kwargs) kwargs = await validate('kwargs', schemas.kwargs, kwargs);
+    if (this.#pace.mayBlock && 'flush' in session) session.flush();
     /** @type {any} */
-    let result = this.#handler(args, kwargs, invocation);
+    let result = this.#pace.run(() => this.#handler(args, kwargs, invocation));
     if (typeof result?.then === 'function') result = await result;
     const streams = isStream(result, Boolean(schemas.returns), Boolean(invocation.details.receive_progress));
     if (schemas.returns) result = await validateResult(schemas.returns, result);

@@ -1,5 +1,5 @@
 // Limits how long queued events and the items of streams keep the event loop busy, so that they do not delay the renewal of the jobs'
-// lease. A pass of the loop for each of them would cost more than the rest of its handling.
+// lease. A pass of the loop for each of them would cost more than the rest of its handling. It also notices handlers that block the loop.
 'use strict';
 const { platform } = require('./node/index');
 
@@ -23,14 +23,13 @@ function sliceIsOver(now) {
   return now - began >= SLICE;
 }
 
-// A stream is quick after this many items in a row that each took less than QUICK_ITEM milliseconds.
-const QUICK_RUN = 32;
-const QUICK_ITEM = 0.25;
+// A program's handler or stream is quick after this many steps in a row that did not block the event loop. Until then, waiting messages
+// are written before each step. Doing that always would nearly double the cost of a small call.
+const QUICK_RUN = 1000;
+// The milliseconds from which a stream's item counts as blocking. The garbage collector and the scheduler cause shorter pauses.
+const BLOCKING_ITEM = 20;
 
-/**
- * Decides when a stream lets the event loop run, which also writes its items. Only a quick stream goes on without that: another one may
- * report its progress and then block.
- */
+/** Decides when a stream lets the event loop run, which also writes its items. Only a quick stream goes on without that. */
 class StreamPace {
   #quickItems = 0;
   #resumedAt = performance.now();
@@ -38,9 +37,11 @@ class StreamPace {
   /** Returns the promise to await after an item, if any. */
   afterItem() {
     const now = performance.now();
-    this.#quickItems = now - this.#resumedAt < QUICK_ITEM ? this.#quickItems + 1 : 0;
+    this.#quickItems = now - this.#resumedAt < BLOCKING_ITEM ? this.#quickItems + 1 : 0;
     this.#resumedAt = now;
-    return this.#quickItems < QUICK_RUN || sliceIsOver(now) ? this.#pause() : undefined;
+    // The count also ends a slice, because fake timers stop the clock.
+    const pauses = this.#quickItems < QUICK_RUN || this.#quickItems % QUICK_RUN === 0 || sliceIsOver(now);
+    return pauses ? this.#pause() : undefined;
   }
 
   async #pause() {
@@ -49,4 +50,23 @@ class StreamPace {
   }
 }
 
-module.exports = { StreamPace, nextSlice, sliceIsOver };
+/** Notices whether a procedure's handler is quick. A run that takes a whole slice counts as blocking. */
+class HandlerPace {
+  #quickRuns = 0;
+
+  get mayBlock() {
+    return this.#quickRuns < QUICK_RUN;
+  }
+
+  /** @param {() => unknown} handler */
+  run(handler) {
+    const calledAt = performance.now();
+    try {
+      return handler();
+    } finally {
+      this.#quickRuns = performance.now() - calledAt < SLICE ? this.#quickRuns + 1 : 0;
+    }
+  }
+}
+
+module.exports = { HandlerPace, StreamPace, nextSlice, sliceIsOver };

@@ -26,6 +26,25 @@ const MAX_IP_TIMEOUT = 5000;
 const LOADED_FROM = 4;
 const LOADED_FOR = 10;
 
+/** The sockets that write their waiting messages when the process exits. @type {Set<NodeSocket>} */
+const openSockets = new Set();
+
+function flushAll() {
+  for (const socket of openSockets) socket.flush();
+}
+
+/** @param {NodeSocket} socket */
+function addOpenSocket(socket) {
+  if (openSockets.size === 0) process.on('exit', flushAll);
+  openSockets.add(socket);
+}
+
+/** @param {NodeSocket} socket */
+function removeOpenSocket(socket) {
+  openSockets.delete(socket);
+  if (openSockets.size === 0) process.off('exit', flushAll);
+}
+
 /** @implements {Socket} */
 class NodeSocket {
   #socket;
@@ -40,11 +59,11 @@ class NodeSocket {
   #wroteInPass = false;
   /** Until when the connection counts as loaded, in the time of performance.now. */
   #loadedUntil = -Infinity;
-  #flush = () => {
+  #endPass = () => {
     if (this.#inPass >= LOADED_FROM) this.#loadedUntil = performance.now() + LOADED_FOR;
     this.#inPass = 0;
     this.#wroteInPass = false;
-    if (this.isOpen) this.#writer?.flush();
+    this.flush();
   };
   /** About how many bytes were sent since the last READ_PING. */
   #unread = 0;
@@ -88,6 +107,8 @@ class NodeSocket {
       this.#stream = response.socket;
       if (!process.versions.bun) this.#writer = new FrameWriter(response.socket);
     });
+    this.#socket.on('open', () => addOpenSocket(this));
+    this.#socket.on('close', () => removeOpenSocket(this));
     this.#socket.on('open', listener.onOpen);
     this.#socket.on('message', (data, isBinary) => {
       this.#frames++;
@@ -118,7 +139,7 @@ class NodeSocket {
   }
 
   /**
-   * Writes the first message of a pass at once, since the program may block or exit next. Under load, that would double the system calls.
+   * Writes the first message of a pass at once, since the program may block next. Under load, that would double the system calls.
    * @param {Encoded} message
    * @param {boolean} mayWait
    */
@@ -130,17 +151,21 @@ class NodeSocket {
       return;
     }
     this.#unread += this.#writer.add(message);
-    if (this.#inPass === 0) process.nextTick(this.#flush);
+    if (this.#inPass === 0) process.nextTick(this.#endPass);
     this.#inPass++;
     if (this.#wroteInPass || (mayWait && (this.#inPass > 1 || performance.now() < this.#loadedUntil))) return;
     this.#wroteInPass = true;
     this.#writer.flush();
   }
 
+  flush() {
+    if (this.isOpen) this.#writer?.flush();
+  }
+
   awaitRouter() {
     if (this.#unread > MAX_UNREAD && this.isOpen) {
       this.#unread = 0;
-      this.#writer?.flush();
+      this.flush();
       this.#socket.ping(READ_PING);
       this.#caughtUp = new Promise((resolve) => {
         this.#onCaughtUp = resolve;
@@ -152,7 +177,7 @@ class NodeSocket {
 
   close() {
     this.#onCaughtUp();
-    this.#flush();
+    this.flush();
     this.#socket.terminate();
     this.#tunnel?.cancel();
   }

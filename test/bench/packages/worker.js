@@ -18,7 +18,7 @@ async function connectWamp(onEvent) {
   receiver.procedure(`${name}.stream`, async function* items([count]) {
     for (let i = 0; i < count; i++) yield value;
   });
-  receiver.subscribe(name, onEvent);
+  receiver.subscribe(name, (args) => onEvent(args[0]));
   for (const service of [sender, receiver]) {
     service.start();
     await service.ready();
@@ -27,8 +27,8 @@ async function connectWamp(onEvent) {
     call: () => sender.call(name, [value]),
     callWithKeywords: () => sender.call(`${name}.keywords`, [], { kwargs: { value } }),
     publish: (count) => Promise.all(Array.from({ length: count }, () => sender.publish(name, [value]))),
-    async stream(count) {
-      for await (const item of sender.stream(`${name}.stream`, [count])) assert.ok(item);
+    async stream(count, onItem) {
+      for await (const item of sender.stream(`${name}.stream`, [count])) onItem(item);
     },
   };
 }
@@ -56,13 +56,12 @@ async function connectNats(onEvent) {
     callWithKeywords: () => request(`${name}.keywords`, { value }),
     publish(count) {
       for (let i = 0; i < count; i++) sender.publish(name, dump(value));
-      return sender.flush();
     },
-    async stream(count) {
+    async stream(count, onItem) {
       const reply = createInbox();
       const items = sender.subscribe(reply, { max: count });
       sender.publish(`${name}.stream`, dump(count), { reply });
-      for await (const item of items) assert.ok(load(item));
+      for await (const item of items) onItem(load(item));
     },
   };
 }
@@ -70,7 +69,9 @@ async function connectNats(onEvent) {
 async function main() {
   let missing = 0;
   let onBurst;
-  const pair = await (task.nats ? connectNats : connectWamp)(() => {
+  let latest;
+  const pair = await (task.nats ? connectNats : connectWamp)((event) => {
+    latest = event;
     if (--missing === 0) onBurst();
   });
   const call = kind === 'call with keywords' ? pair.callWithKeywords : pair.call;
@@ -90,12 +91,22 @@ async function main() {
       await pair.publish(inFlight);
       await arrived;
     }
+    assert.deepEqual(latest, value);
+  }
+
+  async function readStream(count) {
+    missing = count;
+    await pair.stream(count, (item) => {
+      latest = item;
+      missing--;
+    });
+    assert.deepEqual([missing, latest], [0, value]);
   }
 
   for await (const line of createInterface({ input: process.stdin })) {
     const count = Number(line) / inFlight;
     if (kind === 'event') await publishBursts(count);
-    else if (kind === 'stream item') await pair.stream(count);
+    else if (kind === 'stream item') await readStream(count);
     else await Promise.all(Array.from({ length: inFlight }, () => callInLoop(count)));
     console.log('done');
   }

@@ -46,7 +46,7 @@ VALUE = load(Path(TASK["file"]).read_bytes())
 
 
 class WampPair:
-    async def connect(self, on_event: Callable[[], None]) -> None:
+    async def connect(self, on_event: Callable[[Any], None]) -> None:
         self.sender = Service()
         self.receiver = Service(validate=TASK["typed"])
         hint: Any = list[Record] if TASK["typed"] else object
@@ -56,7 +56,7 @@ class WampPair:
             return value
 
         async def event(value: hint) -> None:
-            on_event()
+            on_event(value)
 
         async def items(count: int) -> AsyncIterator[Any]:
             for _ in range(count):
@@ -78,13 +78,13 @@ class WampPair:
     async def publish(self, count: int) -> None:
         await asyncio.gather(*[self.sender.publish(NAME, VALUE) for _ in range(count)])
 
-    async def stream(self, count: int) -> None:
+    async def stream(self, count: int, on_item: Callable[[Any], None]) -> None:
         async for item in self.sender.stream(NAME + ".stream", count):
-            assert item
+            on_item(item)
 
 
 class NatsPair:
-    async def connect(self, on_event: Callable[[], None]) -> None:
+    async def connect(self, on_event: Callable[[Any], None]) -> None:
         import nats  # type: ignore[import-not-found, unused-ignore]
 
         tls = ssl.create_default_context(cafile=TASK["caFile"]) if TASK["caFile"] else None
@@ -98,8 +98,7 @@ class NatsPair:
             await message.respond(dump(load(message.data)["value"]))
 
         async def event(message: Any) -> None:
-            load(message.data)
-            on_event()
+            on_event(load(message.data))
 
         async def items(message: Any) -> None:
             for _ in range(load(message.data)):
@@ -122,22 +121,23 @@ class NatsPair:
     async def publish(self, count: int) -> None:
         for _ in range(count):
             await self.sender.publish(NAME, dump(VALUE))
-        await self.sender.flush()
 
-    async def stream(self, count: int) -> None:
+    async def stream(self, count: int, on_item: Callable[[Any], None]) -> None:
         inbox = self.sender.new_inbox()
         items = await self.sender.subscribe(inbox, max_msgs=count)
         await self.sender.publish(NAME + ".stream", dump(count), reply=inbox)
         async for item in items.messages:
-            assert load(item.data)
+            on_item(load(item.data))
 
 
 async def main() -> None:
     received = 0
+    latest = None
     burst_arrived = asyncio.Event()
 
-    def on_event() -> None:
-        nonlocal received
+    def on_event(value: Any) -> None:
+        nonlocal received, latest
+        latest = value
         received += 1
         if received % IN_FLIGHT == 0:
             burst_arrived.set()
@@ -153,13 +153,16 @@ async def main() -> None:
 
     while line := await asyncio.to_thread(sys.stdin.readline):
         count = int(line) // IN_FLIGHT
+        received = 0
         if TASK["kind"] == "event":
             for _ in range(count):
                 burst_arrived.clear()
                 await pair.publish(IN_FLIGHT)
                 await burst_arrived.wait()
+            assert latest == VALUE
         elif TASK["kind"] == "stream item":
-            await pair.stream(count)
+            await pair.stream(count, on_event)
+            assert (received, latest) == (count, VALUE)
         else:
             await asyncio.gather(*[call_in_loop(count) for _ in range(IN_FLIGHT)])
         print("done", flush=True)

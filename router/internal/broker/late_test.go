@@ -82,7 +82,7 @@ func TestLateAnswerToASessionThatLeft(t *testing.T) {
 	b := newBroker(r)
 	c := join(t, b, wamp.JSON)
 	c.subscribe(topicURI, getRetained)
-	c.Client.Leave()
+	c.Leave()
 	r.confirm()
 	for end := time.Now().Add(wamptest.Timeout); c.answering() && time.Now().Before(end); {
 		time.Sleep(time.Millisecond)

@@ -70,7 +70,7 @@ func TestObsoleteTestamentKeepsItsPositionAndReachesNoSubscriber(t *testing.T) {
 				old := a.announce("first")
 				a.setLinks(false, b, c)
 				b.announce("second")
-				old.Client.Leave()
+				old.Leave()
 				reunite(a, b, c)
 				a.setLinks(true, b, c)
 				join(a.t, a.Broker, wamp.JSON).publish("h.t", nil, "next")
@@ -91,7 +91,7 @@ func TestTestamentThatWaitsForAMissingEventDoesNotFollowTheNewSession(t *testing
 		old := a.announce("first")
 		a.setLinks(false, b, c)
 		missing := a.accept("h.other", 1)
-		old.Client.Leave()
+		old.Leave()
 		b.Event(a.lastStored())
 		b.announce("second")
 		b.Event(missing)
@@ -107,7 +107,7 @@ func TestWithdrawnTestamentIsDroppedFromTheHistoryLikeAnyEvent(t *testing.T) {
 		old := a.announce("first")
 		a.setLinks(false, b, c)
 		b.announce("second")
-		old.Client.Leave()
+		old.Leave()
 		a.setLinks(true, b, c)
 		a.emit(1, 2, 3)
 		want := 3 * eventSize(a.lastStored())
@@ -122,7 +122,7 @@ func TestNewRouterCopiesATrueTestamentFromAFullHistory(t *testing.T) {
 	withReplicas(t, 3, func(a, b, _ *replica, _ *reader) {
 		a.emit(1)
 		start := a.readFrom("").at
-		a.announce("first").Client.Leave()
+		a.announce("first").Leave()
 		b.announce("second")
 		startReplica(a.t, "d1", 3, a).subscribeFrom(start)("first", "offline", "second")
 	})
@@ -142,7 +142,7 @@ func TestReturningRouterDeliversATrueTestamentOnlyBeforeTheNewSession(t *testing
 				expect := c.subscribeFrom("")
 				old := a.announce("first")
 				c.setLinks(false, a, b)
-				old.Client.Leave()
+				old.Leave()
 				if test.missesAnotherEvent {
 					b.mesh.Publish(b.accept("h.other", 1))
 				}
@@ -166,10 +166,10 @@ func TestCopyOfAClosedSessionsEventSuppressesNoTestament(t *testing.T) {
 		}
 		newer.publish("h.t", nil, "second")
 		newer.FlushTestaments(Destroyed)
-		newer.Client.Leave()
+		newer.Leave()
 		advanceTime(assumeOpenFor)
 		a.setLinks(true, b)
-		older.Client.Leave()
+		older.Leave()
 		expect("first", "second", "offline")
 	})
 }

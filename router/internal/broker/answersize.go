@@ -24,12 +24,10 @@ const (
 // fitToAnswer truncates the history page p so that it fits into one message to the session. An event that the session cannot
 // receive even alone is skipped and reported as a gap. It converts payloads, so the caller must hold no lock.
 func (b *Broker) fitToAnswer(to *session.Session, p historyPage) historyPage {
-	overhead := answerOverhead + len(p.end.String())
-	room := to.SendLimit() - overhead
+	room := to.SendLimit() - answerOverhead - len(p.end.String())
 	fitted := historyPage{gap: p.gap, more: true, start: p.start, end: p.start}
 	used := 0
-	for _, stored := range p.events {
-		e := b.fitEntry(to, stored, overhead)
+	for _, e := range p.events {
 		size, err := entrySize(to, e, room)
 		switch {
 		case err != nil:
@@ -55,14 +53,14 @@ func entrySize(to *session.Session, e *events.Event, room int) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	size := entryOverhead + len(e.Topic) + content + customSizeFor(to, e)
+	size := entryOverhead + len(e.Topic) + content
 	if size > room {
 		return 0, transport.ErrTooLarge
 	}
 	return size, nil
 }
 
-// contentSize returns the size of the details and the payload of e in the session's serialization.
+// contentSize returns the size of the details, custom options and payload of e in the session's serialization.
 func contentSize(to *session.Session, e *events.Event) (int, error) {
 	payload, err := to.Convert(e.Payload)
 	if err != nil {
@@ -72,5 +70,6 @@ func contentSize(to *session.Session, e *events.Event) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	return details.Size() + payload.Size(), nil
+	custom, _ := CustomOf(e.Options).In(to.Format()) // all serializations can represent strings
+	return details.Size() + len(custom.Raw) + payload.Size(), nil
 }

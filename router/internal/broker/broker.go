@@ -85,12 +85,11 @@ type Broker struct {
 	log              *slog.Logger
 	logLimits        [reasons]loglimit.Limit // rate limits for logging dropped events, one per Reason
 
-	refusalLogLimit       loglimit.Limit // rate limit for logging refused publications
-	customOptionsLogLimit loglimit.Limit // rate limit for logging dropped custom options
-	testamentLogLimit     loglimit.Limit // rate limit for logging testaments that are not published
-	revocationLogLimit    loglimit.Limit // rate limit for logging revocations of which the subscriber is not notified
-	historyLogLimit       loglimit.Limit // rate limit for logging events that are too large for the history
-	optionWarnings        loglimit.Once
+	refusalLogLimit    loglimit.Limit // rate limit for logging refused publications
+	testamentLogLimit  loglimit.Limit // rate limit for logging testaments that are not published
+	revocationLogLimit loglimit.Limit // rate limit for logging revocations of which the subscriber is not notified
+	historyLogLimit    loglimit.Limit // rate limit for logging events that are too large for the history
+	optionWarnings     loglimit.Once
 
 	unappliedOptionLogLimit loglimit.Limit // rate limit for logging events that are published without an option
 

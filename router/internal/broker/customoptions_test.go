@@ -1,12 +1,12 @@
 package broker
 
 import (
-	"bytes"
-	"log/slog"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
@@ -53,11 +53,11 @@ func TestRepeatedCustomOptionArrivesOnce(t *testing.T) {
 	}
 }
 
-func TestCustomOptionsOfStoredEventsAndTheirLimits(t *testing.T) {
+func TestEventIsStoredWithItsCustomOptionsOrNotAtAll(t *testing.T) {
 	for _, row := range []struct {
 		name   string
 		limits Limits
-		// retained and history say whether the retained event and the event in the history keep their custom options.
+		// retained and history say whether the event is retained, and whether it is in the history.
 		retained, history bool
 	}{
 		{"enough room", Limits{}, true, true},
@@ -72,20 +72,17 @@ func TestCustomOptionsOfStoredEventsAndTheirLimits(t *testing.T) {
 				"published here":             func(b *Broker) { join(t, b, wamp.JSON).publish(topicURI, withLargeOption(retain), 1) },
 				"copied from another router": func(b *Broker) { b.Keep(new(published.published[0])) },
 			} {
-				var log bytes.Buffer
-				b := New(Config{Name: "realm1", Realm: &realm{}, Limits: row.limits, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+				b := New(Config{Name: "realm1", Realm: &realm{}, Limits: row.limits})
 				b.SetHistory([]HistoryRule{{URI: topicURI}})
 				store(b)
 				s := b.Stats()
-				if s.Retained != 1 || s.History != 1 {
-					t.Errorf("%s: %d events are retained and %d in the history, want 1 each", how, s.Retained, s.History)
+				if s.Retained > 0 != row.retained || s.History > 0 != row.history {
+					t.Errorf("%s: %d events are retained and %d in the history, want the event in them: %v and %v",
+						how, s.Retained, s.History, row.retained, row.history)
 				}
 				if s.RetainedBytes > 4000 != row.retained || s.HistoryBytes > 4000 != row.history {
 					t.Errorf("%s: %d bytes are retained and %d in the history, want the options in them: %v and %v",
 						how, s.RetainedBytes, s.HistoryBytes, row.retained, row.history)
-				}
-				if want := !row.retained || !row.history; strings.Contains(log.String(), optionsNotStorable) != want {
-					t.Errorf("%s: the log is %q, want a warning: %v", how, &log, want)
 				}
 				b.Forget()
 			}
@@ -93,15 +90,22 @@ func TestCustomOptionsOfStoredEventsAndTheirLimits(t *testing.T) {
 	}
 }
 
-func TestCustomOptionsDisplaceNoEventBeforeSubscribed(t *testing.T) {
+func TestEventThatCannotBeRetainedWithItsCustomOptionsIsRefused(t *testing.T) {
+	publisher := join(t, New(Config{Name: "realm1", Realm: &realm{}, Limits: Limits{RetainedBytes: 2000}}), wamp.JSON)
+	publisher.publish(topicURI, withLargeOption(map[string]any{"retain": true, "acknowledge": true}))
+	if m := publisher.conn.Sent()[0]; m.Type != wamp.Error || m.URI != wamp.ErrPayloadSizeExceeded {
+		t.Errorf("the answer is %v %s, want the error %s", m.Type, m.URI, wamp.ErrPayloadSizeExceeded)
+	}
+}
+
+func TestEventBeforeSubscribedIsQueuedWithItsCustomOptionsOrNotAtAll(t *testing.T) {
 	for _, row := range []struct {
-		name        string
-		memory      int64
-		events      int
-		withOptions bool
+		name      string
+		memory    int64
+		published int
 	}{
-		{"options exceed the queue's byte limit", 0, maxEventsBeforeSubscribed, true},
-		{"options exceed the memory budget", 4000, 1, false},
+		{"options exceed the queue's byte limit", 0, maxEventsBeforeSubscribed},
+		{"options exceed the memory budget", 4000, 1},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			r := &realm{hold: true}
@@ -111,16 +115,18 @@ func TestCustomOptionsDisplaceNoEventBeforeSubscribed(t *testing.T) {
 			subscriber.listen(topicURI, nil)
 			before := memory.Used()
 			publisher := join(t, b, wamp.MessagePack)
-			for i := range row.events {
+			for i := range row.published {
 				publisher.publish(topicURI, withLargeOption(nil), i)
 			}
 			r.confirm()
 			events := subscriber.conn.Sent()[1:]
-			if len(events) != row.events {
-				t.Fatalf("%d events follow SUBSCRIBED, want %d", len(events), row.events)
+			if len(events) == row.published {
+				t.Errorf("all %d events follow SUBSCRIBED, want only those that fit", len(events))
 			}
-			if _, got := events[0].Dict.Str("_text"); got != row.withOptions {
-				t.Errorf("the event has its options: %v, want %v", got, row.withOptions)
+			for i, m := range events {
+				if _, ok := m.Dict.Str("_text"); !ok {
+					t.Fatalf("event %d lacks its custom option", i)
+				}
 			}
 			if memory.Used() != before {
 				t.Errorf("%d bytes are charged after SUBSCRIBED, want %d", memory.Used(), before)
@@ -129,16 +135,15 @@ func TestCustomOptionsDisplaceNoEventBeforeSubscribed(t *testing.T) {
 	}
 }
 
-func TestCustomOptionsCauseNoRefusalOfATestament(t *testing.T) {
+func TestTestamentThatIsTooLargeWithItsCustomOptionsIsRefused(t *testing.T) {
 	for name, limits := range map[string]Limits{
 		"limit of testaments": {TestamentBytes: 1000},
 		"memory":              {Lasting: longLivedShare(budget.New(4000, nil))},
 	} {
 		device := join(t, New(Config{Name: "realm1", Realm: &realm{}, Limits: limits}), wamp.JSON)
-		for i := range 2 {
-			if err := device.AddTestament(topicURI, wamp.Payload{Format: wamp.JSON}, wamp.MustDict(wamp.JSON, withLargeOption(nil)), Destroyed); err != nil {
-				t.Errorf("%s: testament %d is refused with %v, want it accepted", name, i, err)
-			}
+		err := device.AddTestament(topicURI, wamp.Payload{Format: wamp.JSON}, wamp.MustDict(wamp.JSON, withLargeOption(nil)), Destroyed)
+		if err == nil || err.URI != wamp.ErrUnavailable {
+			t.Errorf("%s: the testament is answered with %v, want %s", name, err, wamp.ErrUnavailable)
 		}
 	}
 }
@@ -149,11 +154,11 @@ func TestPresenceIsRestoredWithCustomOptions(t *testing.T) {
 	if err := device.AddTestament(topicURI, wamp.Payload{Format: wamp.JSON}, wamp.MustDict(wamp.JSON, retain), Destroyed); err != nil {
 		t.Fatal(err)
 	}
-	device.publish(topicURI, withLargeOption(retain), strings.Repeat("x", maxRepublishedEventSize-1000))
+	device.publish(topicURI, withLargeOption(retain), strings.Repeat("x", maxRepublishedEventSize-5000))
 	subscriber := join(t, b, wamp.JSON)
 	subscriber.listen(topicURI, nil)
 	if !device.RestorePresence() {
-		t.Fatal("the retained event is not published again, although it is small enough without its options")
+		t.Fatal("the retained event is not published again")
 	}
 	if _, ok := subscriber.conn.Sent()[0].Dict.Str("_text"); !ok {
 		t.Error("the repeated event lacks its custom option")
@@ -170,19 +175,42 @@ func (c backloggedConn) Output() transport.Output {
 	return transport.Output{Unread: c.unread, SoftLimit: 1000, HardLimit: 6000}
 }
 
-func TestSubscriberNearItsHardLimitGetsNoCustomOptions(t *testing.T) {
-	for _, row := range []struct {
-		unread, optionBytes int
-		want                bool
-	}{{1500, 4000, true}, {2500, 4000, false}, {2500, 10, true}, {3500, 10, false}} {
+func TestSubscriberNearItsHardLimitGetsCustomOptions(t *testing.T) {
+	for _, row := range []struct{ unread, optionBytes int }{{1500, 4000}, {2500, 4000}, {3500, 10}} {
 		b := newBroker(&realm{})
 		conn := wamptest.NewConn(wamp.JSON)
 		joinOver(t, b, backloggedConn{conn, row.unread}, conn, wamptest.Hello("realm1", wamp.JSON), role("all")).listen(topicURI, nil)
 		join(t, b, wamp.JSON).publish(topicURI, map[string]any{"_text": strings.Repeat("o", row.optionBytes)})
-		if _, got := conn.Sent()[0].Dict.Str("_text"); got != row.want {
-			t.Errorf("with %d unread bytes, the event has its option of %d bytes: %v, want %v", row.unread, row.optionBytes, got, row.want)
+		if _, ok := conn.Sent()[0].Dict.Str("_text"); !ok {
+			t.Errorf("with %d unread bytes, the event lacks its option of %d bytes", row.unread, row.optionBytes)
 		}
 	}
+}
+
+// Publishers that never wait could fill a slow subscriber's buffer until it is disconnected.
+func TestPublishersWaitForASlowSubscriberAfterLargeCustomOptions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBroker(&realm{})
+		subscriber := join(t, b, wamp.JSON)
+		subscriber.listen(topicURI, nil)
+		subscriber.conn.SetFull(true)
+		// Each event has a new publisher, as each HTTP request has.
+		waited := func(options map[string]any) (total time.Duration) {
+			for range 20 {
+				publisher := join(t, b, wamp.JSON)
+				began := time.Now()
+				publisher.publish(topicURI, options)
+				total += time.Since(began)
+			}
+			return total
+		}
+		if got := waited(nil); got != 0 {
+			t.Errorf("publishers of empty events have waited %v, want no wait", got)
+		}
+		if waited(withLargeOption(nil)) == 0 {
+			t.Error("no publisher has waited, although 80 kB of options exceed the fanout.Allowance")
+		}
+	})
 }
 
 func TestCustomOptionsDoNotHideALostEvent(t *testing.T) {

@@ -14,6 +14,9 @@ import (
 // Routers keep an event's custom options as one dictionary among the options that they forward and store with the event.
 // They add them to EVENT.Details for each subscriber. So a receiver that does not ask for them, such as a webhook,
 // gets the event as it would without them.
+//
+// Custom options are part of the event, like its arguments: they count against every limit, and an event that is too large
+// with them is refused or lost as a whole.
 
 const (
 	// CustomKey is the forwarded option that holds the dictionary of custom options.

@@ -30,6 +30,7 @@ func (d *delivery) writeDeferred(s *subscription) {
 		format = e.Details.Format
 	}
 	details := extendDict(e.Details, format, nil, func(w *wamp.DictWriter) {
+		AddCustomTo(w, d.custom)
 		if d.positionAfter != nil {
 			w.Str(wampext.PositionKey, s.resumeState.position.String())
 		}
@@ -51,10 +52,6 @@ func (d *delivery) writeDeferred(s *subscription) {
 	}
 	m := wamp.Message{Type: wamp.Event, ID: s.id, Publication: e.Publication, Dict: details}
 	deferred := session.Deferred{Message: m, Shared: d.sharedPayloadFor(to), Done: done}
-	if d.custom.Raw != nil {
-		custom := d.custom.Clone()
-		deferred.Converted = func(m *wamp.Message) { s.addCustomOptions(m, custom, topic) }
-	}
 	if err := to.Defer(e.Via, deferred); err != nil {
 		done(err)
 	}

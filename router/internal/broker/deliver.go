@@ -54,15 +54,13 @@ type encodedEvent struct {
 	limit           int // the size limit that aborted the conversion, or 0
 	err             error
 	payload         wamp.Payload
-	details         wamp.Dict
+	details         wamp.Dict // includes the custom options
 	// detailsWithTopic holds the EVENT.Details for subscribers to patterns, which include the key "topic".
 	detailsWithTopic wamp.Dict
 	buffer           []byte // reusable storage for detailsWithTopic
 	frame            []byte // the EVENT for the current subscription; empty when it is not encoded yet
 	// frameCheck caches whether Autobahn|Python can read frame. It is reset whenever frame is encoded.
 	frameCheck session.ReadabilityCheck
-	// detailsWithOptions caches the EVENT details for the current subscription, with the event's custom options.
-	detailsWithOptions wamp.Dict
 	// detailsWithPosition caches the EVENT details that tell a subscriber where in the history to resume, namely at
 	// position. Most resumable subscriptions of a topic are at the same position, and share them.
 	detailsWithPosition wamp.Dict
@@ -149,7 +147,6 @@ const manySubscribers = 256
 func (d *delivery) sendToTopic(t *topic) {
 	for f := range d.encoded {
 		d.encoded[f].frame = d.encoded[f].frame[:0]
-		d.encoded[f].detailsWithOptions = wamp.Dict{}
 		d.encoded[f].detailsWithPosition = wamp.Dict{}
 	}
 	subscribers := t.list()
@@ -213,9 +210,6 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 		d.recordBackpressure(s)
 		return
 	case err != nil:
-	case d.custom.Raw != nil:
-		d.fillMessage(encoded, pattern)
-		err = d.sendWithCustomOptions(s, encoded, several)
 	case several:
 		if len(encoded.frame) == 0 {
 			d.fillMessage(encoded, pattern)
@@ -233,23 +227,6 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 	}
 	d.delivered++
 	d.recordBackpressure(s)
-}
-
-// sendWithCustomOptions sends d.m to s, with the event's custom options if s can take them. Only the subscribers that get the
-// options share the encoded EVENT. Called with s.mu held.
-func (d *delivery) sendWithCustomOptions(s *subscription, encoded *encodedEvent, several bool) error {
-	to := s.client.session
-	if encoded.detailsWithOptions.Raw == nil {
-		encoded.detailsWithOptions = withCustomOptions(d.m.Dict, to.Format(), d.custom)
-	}
-	hasOptions := s.useExtendedDetails(&d.m, encoded.detailsWithOptions, d.event.Topic)
-	if !hasOptions || !several {
-		return to.SendVia(d.event.Via, &d.m)
-	}
-	if len(encoded.frame) == 0 {
-		encoded.setFrame(to.Format(), &d.m)
-	}
-	return to.SendSharedEvent(d.event.Via, encoded.frame, &encoded.frameCheck)
 }
 
 // setFrame encodes the EVENT m for the subscribers that share its subscription id. The frame must be empty.
@@ -279,7 +256,8 @@ func (d *delivery) encodedFor(to *session.Session) *encodedEvent {
 	}
 	s.conversionTried = true
 	s.limit = 0
-	if e := d.event; e.Payload.Format == f && e.Details.Raw == nil { // the usual case: nothing to convert, so no size limit applies here
+	// The usual case: there is nothing to convert, so no size limit applies here.
+	if e := d.event; e.Payload.Format == f && e.Details.Raw == nil && d.custom.Raw == nil {
 		s.payload = e.Payload
 		s.details = wamp.Dict{Format: f}
 		s.err = nil
@@ -289,6 +267,9 @@ func (d *delivery) encodedFor(to *session.Session) *encodedEvent {
 	s.payload, s.err = d.event.Payload.InWithin(f, limit)
 	if s.err == nil {
 		s.details, s.err = d.event.Details.InWithin(f, limit)
+	}
+	if s.err == nil && d.custom.Raw != nil {
+		s.details = extendDict(s.details, f, nil, func(w *wamp.DictWriter) { AddCustomTo(w, d.custom) })
 	}
 	if errors.Is(s.err, wamp.ErrTooLarge) {
 		s.limit = limit

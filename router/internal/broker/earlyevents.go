@@ -26,14 +26,11 @@ var errQueueFullBeforeSubscribed = errors.New("too many events arrived before SU
 type eventsBeforeSubscribed struct {
 	events []*events.Event
 	bytes  int
-	// customBytes is the part of bytes that the events' custom options take. It does not count against
-	// maxBytesBeforeSubscribed, so that the options displace no event.
-	customBytes int
 }
 
 // hasRoom reports whether e still fits into the queue.
 func (s *eventsBeforeSubscribed) hasRoom(e *events.Event) bool {
-	return len(s.events) < maxEventsBeforeSubscribed && s.bytes-s.customBytes+sizeWithoutCustomOptions(e) <= maxBytesBeforeSubscribed
+	return len(s.events) < maxEventsBeforeSubscribed && s.bytes+eventSize(e) <= maxBytesBeforeSubscribed
 }
 
 // sendSubscribedIfQueueFull sends SUBSCRIBED for s early, to avoid dropping d's event. It does so if the queue of events
@@ -96,16 +93,12 @@ func (b *Broker) addPositionsToQueue(s *subscription, position wampext.Position)
 // queueEvent adds e to the queue that waits for SUBSCRIBED, and reports whether there was room. Called with s.mu held.
 func (s *subscription) queueEvent(e *events.Event) bool {
 	q := &s.queuedEvents
-	if !q.hasRoom(e) {
-		return false
-	}
-	e, err := s.client.takeLasting(e)
-	if err != nil {
+	size := eventSize(e)
+	if !q.hasRoom(e) || s.client.broker.limits.Lasting.Take(size) != nil {
 		return false
 	}
 	q.events = append(q.events, e)
-	q.bytes += eventSize(e)
-	q.customBytes += CustomSize(e.Options)
+	q.bytes += size
 	return true
 }
 
@@ -126,7 +119,6 @@ func (s *subscription) dropQueuedEvents(sent func(*events.Event) bool) {
 		if known {
 			size := eventSize(e)
 			s.queuedEvents.bytes -= size
-			s.queuedEvents.customBytes -= CustomSize(e.Options)
 			s.client.broker.limits.Lasting.Give(size)
 		}
 		return known
@@ -183,24 +175,23 @@ func (s *subscription) write(e *events.Event, details func(*wamp.DictWriter)) er
 	return s.send(e, s.details(e, details))
 }
 
-// details returns EVENT.Details for the subscriber, with the entries that add writes.
+// details returns EVENT.Details for the subscriber, with the custom options of e and the entries that add writes.
 func (s *subscription) details(e *events.Event, add func(*wamp.DictWriter)) wamp.Dict {
 	return extendDict(e.Details, s.client.session.Format(), nil, func(w *wamp.DictWriter) {
 		add(w)
+		AddCustomTo(w, CustomOf(e.Options))
 		if s.match != wamp.Exact {
 			w.Str("topic", e.Topic)
 		}
 	})
 }
 
-// send converts the payload of e to the subscriber's serialization, and sends the EVENT with dict and the
-// custom options of e as its details.
+// send converts the payload of e to the subscriber's serialization, and sends the EVENT with dict as its details.
 func (s *subscription) send(e *events.Event, dict wamp.Dict) error {
 	payload, err := s.client.session.Convert(e.Payload)
 	if err != nil {
 		return err
 	}
 	m := wamp.Message{Type: wamp.Event, ID: s.id, Publication: e.Publication, Dict: dict, Payload: payload}
-	s.addCustomOptions(&m, CustomOf(e.Options), e.Topic)
 	return s.client.session.SendVia(e.Via, &m)
 }

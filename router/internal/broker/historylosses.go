@@ -63,7 +63,7 @@ type dropEntry struct {
 // Each router orders those differently, so they cannot be compared with a reader's position.
 func (l *dropLog) note(rule HistoryRule, e *events.Event) {
 	options := e.Options
-	if mayHaveAudience(options) && hasCustomOptions(e) {
+	if mayHaveAudience(options) && CustomOf(options).Raw != nil {
 		options = WithoutCustom(options)
 	}
 	key := dropKey{topic: e.Topic, hasAudience: mayHaveAudience(options)}

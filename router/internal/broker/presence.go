@@ -115,7 +115,7 @@ func (c *Client) rememberLastRetained(t *testamentTopic) bool {
 	last := store.last(t.name)
 	store.mu.RUnlock()
 	t.lastRetained = nil
-	if by, ok := publisherIdentityOf(last); ok && by.session == c.session.ID && sizeWithoutCustomOptions(last) <= maxRepublishedEventSize {
+	if by, ok := publisherIdentityOf(last); ok && by.session == c.session.ID && eventSize(last) <= maxRepublishedEventSize {
 		t.lastRetained = last
 	}
 	return t.lastRetained != nil

@@ -126,7 +126,7 @@ func storedSize(events []*events.Event) (size int) {
 func (c *Client) convertedSize(events []*events.Event, limit int) (size int) {
 	for _, e := range events {
 		content, _ := contentSize(c.session, e) // an event that cannot be converted takes no room
-		size += entryOverhead + len(e.Topic) + content + customSizeFor(c.session, e)
+		size += entryOverhead + len(e.Topic) + content
 		if size > limit {
 			break
 		}

@@ -24,7 +24,7 @@ func cloneEvent(e *events.Event) *events.Event {
 }
 
 func eventSize(e *events.Event) int {
-	return eventOverhead + len(e.Topic) + len(e.Details.Raw) + len(e.Options.Raw) + e.Payload.Size()
+	return eventOverhead + len(e.Topic) + e.Size()
 }
 
 // compareEvents orders events by timestamp, and then by publication id. So events that two routers published in the same
@@ -102,7 +102,7 @@ func (b *Broker) Keep(e *events.Event) {
 			b.retained.mu.Lock()
 			defer b.retained.mu.Unlock()
 			if b.realmExists() {
-				b.retained.put(b.fitToStore(e, b.limits.RetainedBytes))
+				b.retained.put(e)
 			}
 		})
 	}

@@ -44,16 +44,6 @@ type testaments struct {
 	topics testamentTopics
 }
 
-// bytesWithoutCustomOptions returns the size that counts against Limits.TestamentBytes. Custom options do not count, so that
-// they cause no refusal.
-func (t *testaments) bytesWithoutCustomOptions() int {
-	bytes := t.bytes
-	for _, x := range t.list {
-		bytes -= CustomSize(x.event.Options)
-	}
-	return bytes
-}
-
 type testament struct {
 	number           uint64
 	scope            Scope
@@ -98,16 +88,15 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 	}
 	t := c.testaments.Load()
 	limits := &c.broker.limits
-	if len(t.list) >= limits.Testaments || t.bytesWithoutCustomOptions()+sizeWithoutCustomOptions(own) > limits.TestamentBytes {
+	size := eventSize(own)
+	if len(t.list) >= limits.Testaments || t.bytes+size > limits.TestamentBytes {
 		return &registry.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
 			"a session may have at most %d testaments, of %d bytes in total: flush some first", limits.Testaments, limits.TestamentBytes)}
 	}
-	own, err = c.takeLasting(own)
-	if err != nil {
+	if err := limits.Lasting.Take(size); err != nil {
 		c.broker.counts.refusedForMemory.Add(1)
 		return &registry.Error{URI: wamp.ErrUnavailable, Message: err.Error()}
 	}
-	size := eventSize(own)
 	by := c.publisherIdentityFor(c.addTestamentTopic(own, o.authorizerAnswer))
 	by.publishedByRouter = true
 	own.Options = by.addTo(own.Options)

@@ -8,9 +8,6 @@ type Deferred struct {
 	wamp.Message
 	// Shared replaces Message.Payload if it is not nil.
 	Shared *SharedPayload
-	// Converted may be nil. It is called with the message in the client's serialization just before that is sent, and may
-	// add details. It must not acquire a lock that a sender may hold.
-	Converted func(*wamp.Message)
 	// Done is called with the result of sending the message, before any later message is sent.
 	//
 	// If the error is nil, Done must neither send nor acquire a lock that a sender may hold. Otherwise it may send and

@@ -233,9 +233,6 @@ func (q *sendQueue) write(via *backlog.Via, e *queuedMessage) (err error) {
 	if err != nil {
 		return err
 	}
-	if e.Converted != nil {
-		e.Converted(m)
-	}
 	return s.conn.SendVia(via, m)
 }
 

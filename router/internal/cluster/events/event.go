@@ -33,6 +33,9 @@ type Event struct {
 	Previous uint64
 }
 
+// Size returns the bytes of the event's details, options and payload.
+func (e *Event) Size() int { return len(e.Details.Raw) + len(e.Options.Raw) + e.Payload.Size() }
+
 func (e *Event) message(realm string) wire.Event {
 	return wire.Event{
 		Realm:       realm,

@@ -106,7 +106,7 @@ func (s *slowTopics) wait(e *Event, k topicKey, to []registry.Receiver) {
 	if t == nil {
 		return
 	}
-	e.Publisher.WaitForSlow(uint64(e.Publication), e.Payload.Size(), &t.allowance, func() {
+	e.Publisher.WaitForSlow(uint64(e.Publication), e.Size(), &t.allowance, func() {
 		e.Via.BeforeWait()
 		timer := time.NewTimer(fanout.SubscriberWait)
 		defer timer.Stop()

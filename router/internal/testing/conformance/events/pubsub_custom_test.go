@@ -9,9 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/resource"
-
-	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -21,8 +19,6 @@ import (
 
 // ordersRealm keeps a history of the topics below com.orders.
 const ordersRealm = routertest.OpenRealm + "  eventHistory: [{uri: com.orders., match: prefix, limit: 100}]\n"
-
-const droppedOptionsMessage = "custom options of an event dropped"
 
 // requestOptions are custom options with characters that JSON escapes.
 var requestOptions = map[string]any{"_request_id": "r-42", "_note": "\"größer\"\n", "_empty": ""}
@@ -198,32 +194,24 @@ func TestOptionsThatAreNotPassedOn(t *testing.T) {
 	})
 }
 
-func TestEventThatFitsOnlyWithoutCustomOptions(t *testing.T) {
+// Each event would stay below a limit without its custom options.
+func TestEventArrivesWithItsCustomOptionsOrNotAtAll(t *testing.T) {
 	t.Parallel()
 	options := map[string]any{"_text": strings.Repeat("o", 4000)}
 	for _, row := range []struct {
-		name string
-		url  string
-		// accepted is the largest message that the subscriber reads, and outboundHard the router's limit for its buffer.
-		accepted     int
-		outboundHard string
-		size         int
+		name     string
+		url      string
+		accepted int // the largest message that the subscriber reads
+		size     int
+		arrives  bool
 	}{
-		{"size limit that RawSocket announces", "tcp://%s", 4096, "64Mi", 1000},
-		{"announced limit and a deferred conversion", "tcp://%s", 32 << 10, "64Mi", 30_000},
-		{"limit of Autobahn|Python, which is not announced", "ws://%s/ws", 1 << 20, "64Mi", 1<<20 - 1000},
-		{"outboundHard", "ws://%s/ws", 1 << 20, "64Ki", 63_000},
+		{"size limit that RawSocket announces", "tcp://%s", 4096, 1000, false},
+		{"announced limit and a deferred conversion", "tcp://%s", 32 << 10, 30_000, false},
+		{"1 MiB, the limit of some other clients", "ws://%s/ws", 2 << 20, 1<<20 - 1000, true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
-			var log suite.Logbook
-			config := routertest.Config{Replicas: 2, Documents: ordersRealm, Logger: slog.New(slog.NewTextHandler(&log, nil))}
-			config.Configure = func(replica int, c *v1alpha1.RouterConfiguration) {
-				if replica == 1 && row.outboundHard != "64Mi" {
-					limit := resource.MustParse(row.outboundHard)
-					c.Limits = v1alpha1.RouterLimits{MessageSize: &limit, OutboundSoft: &limit, OutboundHard: &limit}
-				}
-			}
+			config := routertest.Config{Replicas: 2, Documents: ordersRealm}
 			routertest.Run(t, config, func(t *testing.T, c *routertest.Cluster) {
 				const topic = "com.orders.paid"
 				join := func() *wamptest.Client {
@@ -239,30 +227,48 @@ func TestEventThatFitsOnlyWithoutCustomOptions(t *testing.T) {
 					return enterOver(t, conn)
 				}
 				payload := strings.Repeat("x", row.size)
-				expect := func(what string, m *wamptest.Message) {
+				// expect checks the first message of a subscription. Without the event, that is a gap notice or the next event.
+				expect := func(what string, m *wamptest.Message, notice any) {
 					t.Helper()
-					if len(m.Args) != 1 || m.Args[0] != payload {
-						t.Errorf("%s has %d arguments and the details %v, want the published argument", what, len(m.Args), wamptest.Details(m))
+					details := wamptest.Details(m)
+					switch arrived := len(m.Args) == 1 && m.Args[0] == payload; {
+					case arrived != row.arrives:
+						t.Errorf("%s has arrived: %v, want %v", what, arrived, row.arrives)
+					case arrived:
+						expectCustomOptions(t, what, details, options)
+					case details["_notice"] != notice:
+						t.Errorf("the notice in place of %s is %v, want %v", what, details["_notice"], notice)
 					}
-					expectCustomOptions(t, what, wamptest.Details(m), nil)
 				}
 				live := join().Listen(topic, nil)
 				withPositions := join().Listen(topic, map[string]any{"_position": ""})
 				start := wamptest.Details(wamptest.Receive(t, withPositions))["_position"]
-				publishWithOptions(t, c.Join(0), topic, []any{payload}, options, map[string]any{"retain": true})
+				publisher := c.Join(0)
+				publishWithOptions(t, publisher, topic, []any{payload}, options, map[string]any{"retain": true})
+				expect("the event with a position", wamptest.Receive(t, withPositions), "gap")
 
-				expect("the live event", wamptest.Receive(t, live))
-				expect("the event with a position", wamptest.Receive(t, withPositions))
-				expect("the retained event", wamptest.Receive(t, join().Listen(topic, map[string]any{"get_retained": true})))
+				retained := join().Listen(topic, map[string]any{"get_retained": true})
+				publishWithOptions(t, publisher, topic, []any{"next"})
+				expect("the live event", wamptest.Receive(t, live), nil)
+				expect("the retained event", wamptest.Receive(t, retained), nil)
 				reader := join()
 				replayed := nextPublication(t, reader.Listen(topic, map[string]any{"_position": start}))
-				expect("the replayed event", replayed)
-				for _, kwargs := range []map[string]any{nil, {"position": start}} {
-					entry := suite.Call(t, reader, "wamp.subscription.get_events", []any{replayed.ID}, kwargs).(map[string]any)
-					expectCustomOptions(t, fmt.Sprint("get_events with ", kwargs), entry["details"].(map[string]any), nil)
+				expect("the replayed event", replayed, "gap")
+
+				all, err := reader.Call("wamp.subscription.get_events", replayed.ID)
+				page := must.Value(reader.CallWith("wamp.subscription.get_events", []any{replayed.ID}, map[string]any{"position": start}))
+				if page.Kwargs["gap"] == row.arrives {
+					t.Errorf("get_events with a position reports a gap: %v, want %v", row.arrives, !row.arrives)
 				}
-				if !log.Has(droppedOptionsMessage, "too large for the client") {
-					t.Errorf("the log lacks %q", droppedOptionsMessage)
+				if !row.arrives {
+					if err == nil || !strings.Contains(err.Error(), wamp.ErrPayloadSizeExceeded) {
+						t.Errorf("get_events returns the error %v, want %s", err, wamp.ErrPayloadSizeExceeded)
+					}
+					return
+				}
+				must.Succeed(t, err)
+				for _, answer := range []*wamptest.Message{all, page} {
+					expectCustomOptions(t, "the event in get_events", answer.Args[0].(map[string]any)["details"].(map[string]any), options)
 				}
 			})
 		})

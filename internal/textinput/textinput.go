@@ -26,7 +26,7 @@ func Check(line []byte) error {
 // Decode returns the content of a file as UTF-8, without a byte order mark and with LF for each CRLF or CR. With an error,
 // it returns the number of the line that fails Check.
 func Decode(content []byte) (text []byte, invalidLine int, err error) {
-	text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), content)
+	text, _, err = transform.Bytes(newDecoder(), content)
 	if err != nil {
 		return nil, 1, err
 	}
@@ -44,22 +44,29 @@ func Decode(content []byte) (text []byte, invalidLine int, err error) {
 
 // NewReader returns a reader that removes a byte order mark from in, and converts UTF-16 to UTF-8. Other bytes pass
 // unchanged, so the caller must Check each line.
-func NewReader(in io.Reader) io.Reader {
-	return transform.NewReader(in, &promptStart{Transformer: unicode.BOMOverride(transform.Nop)})
+func NewReader(in io.Reader) io.Reader { return transform.NewReader(in, newDecoder()) }
+
+// decoder adapts BOMOverride in two ways. It passes on a first line such as "1\n" at once, where BOMOverride waits for a third
+// byte, which a program that waits for the answer never sends. And it makes broken UTF-16 fail Check.
+type decoder struct {
+	transform.Transformer
+	// started is true once the Transformer has consumed a byte. isUTF16 does not change after that.
+	started, isUTF16 bool
 }
 
-// promptStart passes on a first line such as "1\n" at once. BOMOverride alone waits for a third byte, which a program that
-// waits for the answer never sends.
-type promptStart struct {
-	transform.Transformer
-	// started is true once the Transformer has consumed a byte.
-	started bool
-}
+func newDecoder() *decoder { return &decoder{Transformer: unicode.BOMOverride(transform.Nop)} }
 
 // Transform implements transform.Transformer.
-func (p *promptStart) Transform(dst, src []byte, atEOF bool) (written, consumed int, err error) {
-	hasFirstLine := !p.started && bytes.HasSuffix(src, []byte("\n")) && len(src) <= len("1\n")
-	written, consumed, err = p.Transformer.Transform(dst, src, atEOF || hasFirstLine)
-	p.started = p.started || consumed > 0
+func (d *decoder) Transform(dst, src []byte, atEOF bool) (written, consumed int, err error) {
+	if !d.started {
+		d.isUTF16 = bytes.HasPrefix(src, []byte("\xff\xfe")) || bytes.HasPrefix(src, []byte("\xfe\xff"))
+		atEOF = atEOF || bytes.HasSuffix(src, []byte("\n")) && len(src) <= len("1\n")
+	}
+	written, consumed, err = d.Transformer.Transform(dst, src, atEOF)
+	d.started = d.started || consumed > 0
+	if d.isUTF16 {
+		// The library writes U+FFFD for half a character. Bytes that are not UTF-8 take its place.
+		copy(dst, bytes.ReplaceAll(dst[:written], []byte("\ufffd"), []byte("\xff\xff\xff")))
+	}
 	return written, consumed, err
 }

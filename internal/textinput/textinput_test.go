@@ -41,3 +41,23 @@ func TestNewReaderPassesOnALineAsItArrives(t *testing.T) {
 		})
 	}
 }
+
+func TestBrokenUTF16IsRefused(t *testing.T) {
+	for name, in := range map[string]string{
+		"a high surrogate alone":   "\xff\xfea\x00\n\x00\x3d\xd8b\x00\n\x00",
+		"a low surrogate alone":    "\xfe\xff\x00a\x00\n\xde\x00\x00b\x00\n",
+		"the end within a pair":    "\xff\xfea\x00\n\x00\x3d\xd8",
+		"a line of UTF-8 after it": "\xff\xfea\x00\n\x00bc\n",
+	} {
+		if text, line, err := Decode([]byte(in)); err == nil || line != 2 {
+			t.Errorf("%s: Decode() = %q, %d, %v, want an error in line 2", name, text, line, err)
+		}
+		text, err := io.ReadAll(NewReader(iotest.OneByteReader(strings.NewReader(in))))
+		if rest, found := strings.CutPrefix(string(text), "a\n"); err != nil || !found || Check([]byte(rest)) == nil {
+			t.Errorf("%s: read %q with the error %v, want a second line that fails Check", name, text, err)
+		}
+	}
+	if text, _, err := Decode([]byte("\ufeff\ufffd")); string(text) != "\ufffd" {
+		t.Errorf("U+FFFD in UTF-8: got %q and the error %v, want it unchanged", text, err)
+	}
+}

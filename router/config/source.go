@@ -87,7 +87,10 @@ func documentsIn(path string, content []byte) iter.Seq2[*document, *Problem] {
 
 func countLines(text []byte) int { return bytes.Count(text, []byte("\n")) }
 
-const separator = "---"
+const (
+	separator = "---"
+	endMarker = "...\n"
+)
 
 // nextDocument parses the document at the start of text, which is at the given line of its file. length is the number of
 // bytes that it has read. doc is nil for an empty document.
@@ -99,7 +102,8 @@ func nextDocument(path string, text []byte, line int) (doc *document, length int
 		// The decoder reads a bytes.Buffer in place.
 		r := jsonReader{Decoder: jsontext.NewDecoder(bytes.NewBuffer(body), jsontext.AllowDuplicateNames(true)), text: body, line: line + countLines(text[:start])}
 		if node, err := r.node(); err == nil {
-			return &document{Node: node, file: path, source: body[:r.offset], isJSON: true}, len(text) - len(bytes.TrimLeft(body[r.offset:], " \t\n")), nil
+			rest := bytes.TrimPrefix(bytes.TrimLeft(body[r.offset:], " \t\n"), []byte(endMarker))
+			return &document{Node: node, file: path, source: body[:r.offset], isJSON: true}, len(text) - len(rest), nil
 		}
 	}
 	source := text[:documentLength(text)]
@@ -135,11 +139,27 @@ func documentLength(text []byte) int {
 		if !strings.ContainsRune(lineBreaks, before) || size > 0 && !strings.ContainsRune(" \t"+lineBreaks, after) {
 			continue
 		}
-		// The separator after the directive %YAML begins the document.
-		if previousLine := text[bytes.LastIndexAny(text[:at-1], lineBreaks)+1:]; !bytes.HasPrefix(previousLine, []byte("%YAML ")) {
-			return at
+		// Directives belong to the document that the separator begins.
+		if start := directivesStart(text[:at]); start > 0 {
+			return start
 		}
 	}
+}
+
+// directivesStart returns the offset of the directives, such as %YAML 1.1, at the end of text, or the length of text.
+func directivesStart(text []byte) int {
+	start := len(text)
+	for len(text) > 0 {
+		at := bytes.LastIndexByte(text[:len(text)-1], '\n') + 1
+		switch line := text[at:]; {
+		case bytes.HasPrefix(line, []byte("%YAML ")), bytes.HasPrefix(line, []byte("%TAG ")):
+			start = at
+		case line[0] != '#' && line[0] != '\n':
+			return start
+		}
+		text = text[:at]
+	}
+	return start
 }
 
 func addToLines(n *yaml.Node, lines int) {

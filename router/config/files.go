@@ -86,6 +86,16 @@ func readFile(path string) ([]byte, error) {
 	return readLimited(path, f)
 }
 
+// readAgain returns the content of a file that was already loaded, or nil if it cannot be read again. A second read of a
+// named pipe would block.
+func readAgain(path string) []byte {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+	content, _ := readFile(path) // the first read has reported an error
+	return content
+}
+
 // readLimited reads at most maxFileSize bytes. It does not rely on a file's size, which a pipe or a device lacks.
 func readLimited(name string, input io.Reader) ([]byte, error) {
 	content, err := io.ReadAll(io.LimitReader(input, maxFileSize+1))

@@ -30,12 +30,10 @@ func (d *Documents) ProblemInCluster(field, message string) *Problem {
 }
 
 // ProblemIn returns a Problem with the line of a field in the first document of a file, or of the field's closest parent.
-// The Problem has no line if the file cannot be read.
+// The Problem has no line if the file cannot be read again.
 func ProblemIn(path, field, message string) *Problem {
-	if content, err := readFile(path); err == nil {
-		if doc, _ := firstDocument(path, content); doc != nil {
-			return doc.problem(field, "%s", message)
-		}
+	if doc, _ := firstDocument(path, readAgain(path)); doc != nil {
+		return doc.problem(field, "%s", message)
 	}
 	return &Problem{File: path, Path: field, Message: message}
 }

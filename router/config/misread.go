@@ -3,7 +3,6 @@ package config
 import (
 	"fmt"
 	"net"
-	"os"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
@@ -16,16 +15,9 @@ func Misread(configuration string) []*Problem {
 
 // misreadIn is Misread for one file, which should contain one document of the given kind.
 func misreadIn(path, kind string) (found []*Problem) {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a second read of a named pipe would block
-		return nil
-	}
-	content, err := readFile(path)
-	if err != nil {
-		return nil
-	}
 	const ignored = "only the first YAML document of this file is read"
 	first := true
-	for doc, problem := range documentsIn(path, content) {
+	for doc, problem := range documentsIn(path, readAgain(path)) {
 		switch {
 		case first && problem != nil:
 			return nil

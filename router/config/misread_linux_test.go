@@ -25,3 +25,14 @@ func TestMisreadDoesNotWaitForANamedPipe(t *testing.T) {
 		t.Error("Misread waits for the pipe to be written again")
 	}
 }
+
+// If ProblemIn opened the pipe, which has no writer, the test would run into its timeout.
+func TestProblemInDoesNotWaitForANamedPipe(t *testing.T) {
+	pipe := filepath.Join(t.TempDir(), "router.yaml")
+	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := ProblemIn(pipe, "tls", "missing").Error(), pipe+": tls: missing"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

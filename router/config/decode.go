@@ -52,17 +52,15 @@ func (d *document) decode(into any, unknown func(path string)) []*Problem {
 	if problem := d.convert(); problem != nil {
 		return []*Problem{problem}
 	}
-	leaves := appendLeaves(nil, leaf{value: d.object, goType: reflect.TypeOf(into)})
-	for _, l := range leaves {
-		if text, _ := l.value.(string); l.goType == reflect.TypeFor[resource.Quantity]() && slowQuantity.MatchString(text) {
-			return []*Problem{d.problem(l.path.String(), "%.40q is out of range: write a quantity such as 500m or 2Gi", text)}
-		}
+	root := leaf{value: d.object, goType: reflect.TypeOf(into)}
+	if problem := d.checkQuantities(root); problem != nil {
+		return []*Problem{problem}
 	}
 	unknownFields, err := decodeStrictly(d.object, into)
 	if err == nil && len(unknownFields) == 0 {
 		return nil
 	}
-	found := d.explain(leaves, unknown)
+	found := d.explain(appendLeaves(nil, root), unknown)
 	if unknown == nil {
 		err = errors.Join(err, errors.Join(unknownFields...))
 	}
@@ -70,6 +68,37 @@ func (d *document) decode(into any, unknown func(path string)) []*Problem {
 		return []*Problem{d.problem("", "%v", err)}
 	}
 	return found
+}
+
+// checkQuantities returns the first quantity below root that matches slowQuantity. Finding the type of each value is slow, so
+// it looks at the texts first.
+func (d *document) checkQuantities(root leaf) *Problem {
+	if !hasSlowText(root.value) {
+		return nil
+	}
+	for _, l := range appendLeaves(nil, root) {
+		if text, _ := l.value.(string); l.goType == reflect.TypeFor[resource.Quantity]() && slowQuantity.MatchString(text) {
+			return d.problem(l.path.String(), "%.40q is out of range: write a quantity such as 500m or 2Gi", text)
+		}
+	}
+	return nil
+}
+
+// hasSlowText reports whether a text in a JSON value matches slowQuantity.
+func hasSlowText(value any) bool {
+	switch value := value.(type) {
+	case string:
+		return slowQuantity.MatchString(value)
+	case []any:
+		return slices.ContainsFunc(value, hasSlowText)
+	case map[string]any:
+		for _, entry := range value {
+			if hasSlowText(entry) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func decodeStrictly(value, into any) (unknownFields []error, err error) {

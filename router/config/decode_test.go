@@ -2,8 +2,13 @@ package config
 
 import (
 	"fmt"
+	"maps"
+	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"go.yaml.in/yaml/v3"
+	kubeyaml "sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 )
@@ -63,6 +68,42 @@ func TestSeparatorAfterAnotherLineBreak(t *testing.T) {
 	for _, name := range []string{"one", "two"} {
 		if data, _ := docs.Secret("", name); string(data["key"]) != "a\n---\u2028" {
 			t.Errorf("the Secret %s has %q, want the text as written", name, data)
+		}
+	}
+}
+
+// The operator writes a snapshot with kubectl's library, and only with texts that both YAML parsers read back.
+func TestTextsOfASnapshotAreReadAsWritten(t *testing.T) {
+	parts := []string{
+		"no", "007", "1e3", "<<", "\u2028", "\u2029", "\u0085", "😀", "18446744073709551616", "\n", "\r", "---", "...", "%YAML 1.1", "\ufeff",
+		" ", "\t", "#", "2024-01-01", "0o17", "~", "{", "'", `"`, strings.Repeat("long line ", 30),
+	}
+	random := rand.New(rand.NewPCG(1, 0))
+	for range 1000 {
+		var text string
+		for range 1 + random.IntN(4) {
+			text += parts[random.IntN(len(parts))]
+		}
+		want := map[string]string{"z": text}
+		if random.IntN(2) == 0 {
+			want[text] = "a"
+		}
+		// This is the check of the operator of 0.15.0.
+		var read map[string]any
+		written, err := kubeyaml.Marshal(want)
+		if err != nil || yaml.Unmarshal(written, &read) != nil || fmt.Sprintf("%q", read) != fmt.Sprintf("%q", want) {
+			continue
+		}
+		documents := 0
+		for doc, problem := range documentsIn("d.yaml", fmt.Appendf(nil, "---\n%s---\n%[1]s", written)) {
+			var got map[string]string
+			if problem != nil || doc.decode(&got, nil) != nil || !maps.Equal(got, want) {
+				t.Errorf("%q is read as %q with the problem %v, want %q", written, got, problem, want)
+			}
+			documents++
+		}
+		if documents != 2 {
+			t.Errorf("%q twice is read as %d documents", written, documents)
 		}
 	}
 }

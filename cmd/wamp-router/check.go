@@ -48,7 +48,7 @@ Deployment, are skipped. A List, which kubectl get -o yaml prints, stands for it
 --config, each WampCluster is checked with the resources that refer to it.
 
 A value that Kubernetes refuses and a router can serve is a warning. With -f it is an error if a
-router would misread it, such as a fraction in place of a whole number.`,
+router would misread it, such as a word that is not among the values of its field.`,
 		Example: "  wamp-router check -f config/samples\n  wamp-router check --strict --external-secrets -f deploy/\n" +
 			"  kubectl get wamp,hpa -A -o yaml | wamp-router check --external-secrets -f -\n  wamp-router check --config /etc/wamp/router/router.yaml",
 		Args: noArguments("-f"),

@@ -194,7 +194,7 @@ spec: {minReplicas: 1, maxReplicas: 5, scaleTargetRef: {kind: WampCluster, name:
 		},
 		{
 			name: "a collector without a port", documents: cluster("tracing: {endpoint: 'http://collector'}") + open,
-			want: `note: \S+wamp.yaml:5: spec.tracing.endpoint: .*port 4317.*http://collector:443`,
+			want: `note: \S+wamp.yaml:5: spec.tracing.endpoint: .*port 4317.*http://collector:4317 or http://collector:443`,
 			from: "http://collector", to: "http://collector:443",
 		},
 		{

@@ -129,7 +129,7 @@ func noteCollectorPort(note noteFunc, field string, tracing *v1alpha1.Tracing) {
 		return
 	}
 	if u, err := url.Parse(tracing.Endpoint); err == nil && u.Scheme == "http" && u.Port() == "" {
-		note(field+".endpoint", "without a port, spans go to port 4317: write the collector's port, as in http://%s:443", u.Host)
+		note(field+".endpoint", "without a port, spans go to port 4317: write the collector's port, as in http://%s:4317 or http://%[1]s:443", u.Host)
 	}
 }
 

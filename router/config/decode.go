@@ -39,8 +39,9 @@ func (d *document) convert() *Problem {
 // conversionCause matches an error of the conversion to JSON up to the value that it quotes, which may be a password.
 var conversionCause = regexp.MustCompile("^(?:yaml: |json: )?([^:`]*)")
 
-// slowQuantity matches a quantity with a huge exponent or very many digits, which takes minutes to parse.
-var slowQuantity = regexp.MustCompile(`[eE][-+]?0*[1-9]\d{3}|\d{100}`)
+// slowQuantity matches a quantity with a huge exponent or very many digits, which takes minutes to parse. It gives up at the
+// first lowercase letter other than e, which no number has, because every text of a document is matched against it.
+var slowQuantity = regexp.MustCompile(`^[^a-df-z]*(?:[eE][-+]?0*[1-9]\d{3}|\d{100})`)
 
 // decode decodes the document into a Kubernetes-style type with json tags, as kubectl and the API server do with strict
 // validation. Each Problem has a line and a suggested fix. If unknown is not nil, unknown fields are not errors: it is called

@@ -31,6 +31,8 @@ type checkOptions struct {
 type checkedCluster struct {
 	config.ClusterDocuments
 	warnings, notes []string
+	// trustedProxies is that field of the router's configuration, which may be in a pipe that can be read only once.
+	trustedProxies []string
 }
 
 func checkCommand() *cobra.Command {
@@ -123,7 +125,7 @@ func (o *checkOptions) report(out io.Writer, c *checkedCluster) error {
 		}
 	}
 	for _, note := range slices.Concat(fetchedKeys, placeholderNotes(docs), undeclaredNames(docs), hangingCallNotes(docs), queueNotes(docs),
-		poolNotes(docs), proxyNotes(o.file, docs), c.notes, docs.Notes, docs.Ignored) {
+		poolNotes(docs), proxyNotes(c.trustedProxies, docs), c.notes, docs.Notes, docs.Ignored) {
 		printNote(out, note)
 	}
 	if docs.Refused > 0 {
@@ -208,6 +210,7 @@ func loadRouter(file string, input io.Reader, paths []string) (checkedCluster, e
 	}
 	return checkedCluster{
 		ClusterDocuments: config.ClusterDocuments{Documents: docs},
+		trustedProxies:   cfg.TrustedProxies,
 		warnings: slices.Concat(unknown, exposureWarnings(cfg, docs), partitionWarnings(peersFile, docs, partitioning),
 			replicaCountWarnings(peers, docs), ordinalWarnings(cfg, peers, partitioning), exemptionWarnings(cfg, docs), warningsOf(docs)),
 		notes: append(config.RouterNotes(file, cfg), coldStartNotes(file, peers, partitioning)...),

@@ -8,18 +8,14 @@ import (
 )
 
 // proxyNotes returns a note for each network in trustedProxies that contains all addresses of its family. It looks at the
-// WampCluster, and at the configuration file if one is named. They are notes rather than warnings, so that --strict keeps
+// WampCluster, and at those of the router's configuration. They are notes rather than warnings, so that --strict keeps
 // accepting files that routers already run with.
-func proxyNotes(file string, docs *config.Documents) []string {
+func proxyNotes(configured []string, docs *config.Documents) []string {
 	var networks []string
 	if docs.Cluster != nil {
 		networks = append(networks, docs.Cluster.Spec.Listener.TrustedProxies...)
 	}
-	if file != "" {
-		if cfg, err := config.LoadRouter(file); err == nil { // load has reported the error
-			networks = append(networks, cfg.TrustedProxies...)
-		}
-	}
+	networks = append(networks, configured...)
 	var notes []string
 	for _, network := range networks {
 		if strings.HasSuffix(network, "/0") {

@@ -43,7 +43,7 @@ func TestCommandLines(t *testing.T) {
 		{line: `call echo {item:"chair"}`, code: 2, stderr: "not valid JSON"},
 		{line: `call echo "{item}"`, out: "{item}"},
 		{line: "call echo -k a=[b,c]", code: 2, stderr: "not valid JSON"},
-		{line: "call echo -", in: "[1]\n[2]\n", code: 2, stderr: "not valid JSON"},
+		{line: "call echo -", in: "[1]\n[2]\n", code: 2, stderr: "several JSON values"},
 		{line: "call echo --lines", in: "a\rb\r", code: 2, stderr: "line 1: a carriage return"},
 		{line: "register x --value {a:1}", code: 2, stderr: "not valid JSON"},
 		{line: "pub t 1 --option eligible_authid=null", code: 2, stderr: "nil is not a list"},

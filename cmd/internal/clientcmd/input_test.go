@@ -18,6 +18,19 @@ func discardingMessage() *message {
 	return &message{stdin: &slot{parse: parseArgument, set: func(any) {}}}
 }
 
+func TestRefusedArgumentNamesItsRemedy(t *testing.T) {
+	for text, remedy := range map[string]string{
+		"{\"id\": 1}\n{\"id\": 2}": "--lines",
+		"[1]\n[2]":                 "--lines",
+		"{user} logged in":         "jq -R",
+		"[done]":                   "jq -R",
+	} {
+		if _, err := parseArgument(text); err == nil || !strings.Contains(err.Error(), remedy) {
+			t.Errorf("%q: got the error %v, want one that names %s", text, err, remedy)
+		}
+	}
+}
+
 func TestAmbiguousLineIsRefused(t *testing.T) {
 	for input, want := range map[string]struct {
 		sent    int

@@ -54,7 +54,7 @@ var Methods = []string{"anonymous", "ticket", "wampcra", "scram", "cryptosign", 
 // Flags adds the connection and log-in flags to cmd and its subcommands, and binds them to t.
 func (t *Target) Flags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
-	f.StringArrayVar(&t.Addresses, "address", nil, "address of a router: ws, wss, tcp, tcps or unix; several are separated by commas (default "+DefaultAddress+")")
+	f.StringArrayVar(&t.Addresses, "address", nil, "address of a router: HOST:PORT, or a URL with ws, wss, ws+unix, tcp, tcps or unix; several are separated by commas (default "+DefaultAddress+")")
 	f.StringVar(&t.Realm, "realm", "", "realm to join (default "+DefaultRealm+")")
 	f.StringVar(&t.CAFile, "ca-file", "", "CA certificates to trust instead of the system's")
 	f.StringVar(&t.ServerName, "server-name", "", "name in the router's certificate, if it differs from the address")

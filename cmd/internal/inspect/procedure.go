@@ -24,8 +24,10 @@ of the procedure. With the name of a WampService it lists the instances.
   REGISTERED  the approximate time since the registration
   CALLS       active (receives all calls), standby (takes over), next (receives the next
               call of a rotation without traffic), in turn, any (random), drained, ejected,
-              unreachable (its host is silent), away (its place is kept while it reconnects),
-              or waiting (becomes active when the lease of the previous instance ends)
+              unreachable (it is frozen, or its host is silent), away (its place is kept while it
+              reconnects), waiting (becomes active when the lease of the previous instance ends),
+              serving (shares the calls), or incomplete (lacks procedures of the active instance).
+              With a selection it is by key, when least busy, or callers at ROUTER
   INSTANCE    the instance of the callee, else its address
 
 With traffic, a second table has the calls, errors and latency of each entry since it was declared.

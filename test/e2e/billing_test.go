@@ -24,6 +24,10 @@ const (
 type billing struct {
 	// end stops the callers after their open calls, and closes all clients.
 	end func()
+	// procedure is the URI that is served and called, and callee and caller configure the clients. Another procedure or
+	// realm has to be set before the first client starts.
+	procedure      string
+	callee, caller client.Config
 
 	stop    chan struct{}
 	callers sync.WaitGroup
@@ -37,7 +41,14 @@ type billing struct {
 }
 
 func newBilling(t *testing.T) *billing {
-	b := &billing{stop: make(chan struct{}), first: map[string]time.Time{}, last: map[string]time.Time{}}
+	b := &billing{
+		procedure: chargeURI,
+		callee:    client.Config{Realm: load.Realm},
+		caller:    client.Config{Realm: load.Realm},
+		stop:      make(chan struct{}),
+		first:     map[string]time.Time{},
+		last:      map[string]time.Time{},
+	}
 	b.end = sync.OnceFunc(func() {
 		close(b.stop)
 		b.callers.Wait()
@@ -49,9 +60,11 @@ func newBilling(t *testing.T) *billing {
 	return b
 }
 
-func (b *billing) dial(t *testing.T, ctx context.Context, url, instance string) *client.Client {
+func (b *billing) dial(t *testing.T, ctx context.Context, config client.Config, url, instance string) *client.Client {
 	t.Helper()
-	c, err := client.Dial(ctx, client.Config{Addresses: []string{url}, Realm: load.Realm, Instance: instance})
+	config.Addresses = []string{url}
+	config.Instance = instance
+	c, err := client.Dial(ctx, config)
 	must.Succeed(t, err)
 	b.clients = append(b.clients, c)
 	return c
@@ -69,14 +82,14 @@ func (b *billing) serve(t *testing.T, ctx context.Context, url, instance string)
 		}
 		return instance, nil
 	}
-	_, err := b.dial(t, ctx, url, instance).Register(ctx, chargeURI, charge, client.Options{"invoke": "first"})
+	_, err := b.dial(t, ctx, b.callee, url, instance).Register(ctx, b.procedure, charge, client.Options{"invoke": "first"})
 	must.Succeed(t, err)
 }
 
 // call starts a caller that connects to url, and gives each call the time timeout.
 func (b *billing) call(t *testing.T, ctx context.Context, url string, timeout time.Duration) {
 	t.Helper()
-	caller := b.dial(t, ctx, url, "")
+	caller := b.dial(t, ctx, b.caller, url, "")
 	b.callers.Go(func() {
 		for {
 			select {
@@ -85,12 +98,12 @@ func (b *billing) call(t *testing.T, ctx context.Context, url string, timeout ti
 			case <-time.After(chargePause):
 			}
 			bounded, cancel := context.WithTimeout(ctx, timeout)
-			_, err := caller.Call(bounded, chargeURI)
+			_, err := caller.Call(bounded, b.procedure)
 			cancel()
 			b.mu.Lock()
 			b.calls++
 			if err != nil {
-				b.failures = append(b.failures, err)
+				b.failures = append(b.failures, fmt.Errorf("at %s: %w", time.Now().Format("15:04:05.000"), err))
 			}
 			b.mu.Unlock()
 		}
@@ -118,15 +131,21 @@ func (s *testCluster) billingTraffic(t *testing.T, ctx context.Context) (end fun
 	b.call(t, ctx, url, 30*time.Second)
 	return func(figure string) {
 		t.Helper()
-		b.end()
-		s.Say("%d calls of the WampService, of which %d failed", b.calls, len(b.failures))
-		for _, err := range b.failures {
-			t.Logf("%s failed: %v", chargeURI, err)
-		}
-		s.record(t, figure, float64(len(b.failures)))
-		if b.calls < trafficLeast/2 {
-			t.Errorf("there were only %d calls of the WampService, want %d or more", b.calls, trafficLeast/2)
-		}
+		s.endBilling(t, b, figure)
+	}
+}
+
+// endBilling stops the clients of b, and records the number of failed calls as the given figure.
+func (s *testCluster) endBilling(t *testing.T, b *billing, figure string) {
+	t.Helper()
+	b.end()
+	s.Say("%d calls of %s, of which %d failed", b.calls, b.procedure, len(b.failures))
+	for _, err := range b.failures {
+		t.Logf("%s failed %v", b.procedure, err)
+	}
+	s.record(t, figure, float64(len(b.failures)))
+	if b.calls < trafficLeast/2 {
+		t.Errorf("there were only %d calls of %s, want %d or more", b.calls, b.procedure, trafficLeast/2)
 	}
 }
 

@@ -53,16 +53,18 @@ type upgraded struct {
 func upgrades(t *testing.T, h *harness) {
 	u := &upgraded{testCluster: &testCluster{harness: h, namespace: "wamp-upgrade", cluster: "demo"}}
 	h.localStepAt(t, testrun.Gate, "Upgrade from the previous version", func(t *testing.T, ctx context.Context) {
-		u.installPrevious(t, ctx)
+		u.installPrevious(t, ctx, upgradeManifest+trafficManifest(u.cluster))
 		u.upgradeOperator(t, ctx)
 		u.upgradeRouters(t, ctx)
 		oneInstanceStaysActive(t, ctx, u.testCluster)
 	})
 	h.localStep(t, "Upgrade is rolled back with its routers", u.rollBackRouters)
+	h.localStep(t, "Upgrade with the README's manifests", func(t *testing.T, ctx context.Context) { upgradeREADME(t, ctx, h) })
+	h.localStep(t, "Upgrade with the production example", func(t *testing.T, ctx context.Context) { upgradeProduction(t, ctx, h) })
 }
 
-// installPrevious installs the previous release's chart, and creates a WampCluster with it.
-func (u *upgraded) installPrevious(t *testing.T, ctx context.Context) {
+// installPrevious installs the previous release's chart, and applies a manifest with a WampCluster of three routers.
+func (u *upgraded) installPrevious(t *testing.T, ctx context.Context, manifest string) {
 	u.Step("The previous version, " + previous.Tag)
 	operator, router, err := previous.Images(ctx, u.Cluster.Repo)
 	must.Succeed(t, err)
@@ -78,7 +80,7 @@ func (u *upgraded) installPrevious(t *testing.T, ctx context.Context) {
 	u.resetNamespace(t, ctx)
 	u.helm(t, ctx, previousChart, append(ownValues(), "podAnnotations.removed=later")...)
 	u.awaitOperatorImage(t, ctx, operator.Ref)
-	must.Succeed(t, u.Cluster.Apply(ctx, u.namespace, upgradeManifest+trafficManifest(u.cluster)))
+	must.Succeed(t, u.Cluster.Apply(ctx, u.namespace, manifest))
 	u.awaitHealthy(t, ctx, 3, 90*time.Second)
 	u.resources = u.stored(t, ctx)
 	u.fromValues = u.objectsFromValues(t, ctx)
@@ -161,10 +163,15 @@ func (u *upgraded) rollBackRouters(t *testing.T, ctx context.Context) {
 	endBilling(mixedFailed)
 	calls.end(t, ctx, mixedFailed)
 	u.resourcesKept(t, ctx)
+	u.remove(t, ctx)
+}
 
-	_, err := u.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--wait", "--timeout=60s")
+// remove uninstalls the chart and deletes the namespace, if they exist.
+func (u *upgraded) remove(t *testing.T, ctx context.Context) {
+	t.Helper()
+	_, err := u.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--ignore-not-found", "--wait", "--timeout=60s")
 	must.Succeed(t, err)
-	_, err = u.Cluster.Kubectl(ctx, "delete", "namespace", u.namespace, "--timeout=90s")
+	_, err = u.Cluster.Kubectl(ctx, "delete", "namespace", u.namespace, "--ignore-not-found", "--timeout=90s")
 	must.Succeed(t, err)
 }
 

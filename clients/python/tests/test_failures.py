@@ -10,7 +10,7 @@ from typing import Annotated, Any
 from wamp_service import ApplicationError, CallError, Incoming, Service
 from wamp_service.testing import TestClient
 
-from .router import ERROR, INVOCATION, RouterTest, soon
+from .router import ERROR, INVOCATION, PUBLISH, RouterTest, soon
 
 
 def leak() -> None:
@@ -53,6 +53,20 @@ class FailuresTest(RouterTest):
         for kind in "plain", "plain", "stream", "bad URI", "canceled":
             self.assertEqual(await self.expect_reference([kind]), [])
         self.assertEqual(await self.expect_reference(["nested"]), [{"cause": "wamp.error.timeout"}])
+
+    async def test_handler_that_loses_its_session_is_not_logged_as_failed(self) -> None:
+        async def handler() -> None:
+            await self.service.publish("com.t")
+
+        await self.serve(handler)
+        with self.assertLogs("wamp_service", "INFO") as logs:
+            self.peer.send(INVOCATION, 1, 1, {})
+            await self.peer.expect(PUBLISH)
+            self.peer.drop()
+            await self.until(lambda: any("the handler of com.p" in line for line in logs.output))
+        [record] = [record for record in logs.records if "the handler of com.p" in record.getMessage()]
+        self.assertIn("ended with its session", record.getMessage())
+        self.assertIsNone(record.exc_info)
 
     async def test_caller_of_an_autobahn_handler_gets_a_reference_too(self) -> None:
         await self.serve(print)

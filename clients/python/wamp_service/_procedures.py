@@ -26,6 +26,7 @@ from ._errors import (
     RUNTIME_ERROR,
     CallError,
     PayloadError,
+    SessionLostError,
     log_failure,
 )
 from ._local import LocalSession
@@ -37,7 +38,7 @@ from ._results import result_converter
 from ._runtime import Runtime
 from ._session import Request, Session
 from ._steps import StepRun
-from ._tasks import TimeSlice, discard_error
+from ._tasks import TimeSlice, discard_error, log
 from ._threads import Worker
 from ._types import MismatchError, Parameters
 from ._uris import is_uri
@@ -332,6 +333,10 @@ class Procedure:
         self, session: Session | LocalSession, msg: Message, invocation: Invocation, error: Exception
     ) -> None:
         """Sends the ERROR for an exception. It raises PayloadError."""
+        if isinstance(error, SessionLostError) and isinstance(session, Session) and session.ended.is_set():
+            # The program has no fault to trace, and the router has already failed or resent the call.
+            log.info("the handler of %s ended with its session: %s", invocation.procedure, error)
+            return
         uri = self._error_uri(msg, error)
         send = functools.partial(_send_error, session, msg[1], uri)
         if isinstance(error, PayloadError):

@@ -202,8 +202,9 @@ class Subscription {
  * @param {any[]} message
  * @param {string | undefined} position
  */
-function handleEvent({ uri, handler, hooks }, [, , , details, args, kwargs], position) {
+function handleEvent({ uri, handler, hooks, byDefault }, [, , , details, args, kwargs], position) {
   if (isEncrypted(args)) throw new Error(`dropped an event: ${ENCRYPTED}`);
+  if (position === '' && byDefault) position = undefined; // the topic has no history
   /** @type {Required<Event>} */
   const event = { topic: details.topic ?? uri, position, attributes: toAttributes(details.publisher_attributes), details };
   if (!hooks?.length) return handler(args ?? [], kwargs ?? {}, event);

@@ -26,6 +26,16 @@ for (const options of [{}, { resume: null }]) {
   });
 }
 
+test('an event of a topic without a history has no position', async (t) => {
+  const { service, join } = await setUp(t);
+  const got = [];
+  service.subscribe('com.t', (_args, _kwargs, event) => got.push(event.position));
+  const peer = await join(RESUMES);
+  await peer.acceptSubscription(5, [{}], [{ _position: 'a' }]);
+  await until(() => got.length === 2);
+  assert.deepEqual(got, [undefined, 'a']);
+});
+
 test('one line logs the topics without a history, except those with resume: false', async (t) => {
   const { service, join, log } = await setUp(t);
   service.subscribe('com.never', () => {}, { resume: false });

@@ -44,6 +44,19 @@ class ResumeTest(RouterTest):
         await self.until(lambda: got == [1, 2, "gap"])
         self.assertEqual(await self.reconnect(True), first)
 
+    async def test_event_of_a_topic_without_a_history_has_no_position(self) -> None:
+        got: list[str | None] = []
+
+        @self.service.subscribe("com.t")
+        async def note() -> None:
+            got.append(self.service.event.position)
+
+        await self.reconnect(True)
+        self.peer.send(EVENT, 5, 1, {})
+        self.peer.send(EVENT, 5, 2, {"_position": "a"})
+        await self.until(lambda: len(got) == 2)
+        self.assertEqual(got, [None, "a"])
+
     async def test_true_resumes_at_any_router(self) -> None:
         self.service.subscribe("com.t", resume=True)(print)
         self.assertEqual(await self.reconnect(False), {"_position": ""})

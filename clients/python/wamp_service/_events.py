@@ -131,10 +131,12 @@ class EventHandler(Inbox):
         inherited = contextvars.copy_context()
         time_slice = TimeSlice()
         while self.queue and not self.declaration.ended:
-            event = event_of(self.uri, *self.take())
-            self.position = event.position
-            self.declaration.save_position(event.position)
-            await self._process(event)
+            position, msg = self.take()
+            self.position = position
+            self.declaration.save_position(position)
+            if position == "" and self.resumes_by_default:  # the topic has no history
+                position = None
+            await self._process(event_of(self.uri, position, msg))
             if self.queue and time_slice.is_over():
                 await time_slice.renew()
             if self.queue and self._has_set_variables(inherited):

@@ -34,10 +34,15 @@ SENT = {"id": str(LINE.id), "size": "s", "at": "2024-02-29T12:00:00", "photo": "
 
 
 class SendingTest(RouterTest):
+    async def test_returns_that_is_not_a_type_is_refused(self) -> None:
+        for value in "Line", 5, None, [Line]:
+            with self.subTest(value), self.assertRaisesRegex(TypeError, "returns is not a type"):
+                await self.service.call("com.p", returns=value)
+
     async def test_a_repeat_sends_the_values_that_the_call_was_given(self) -> None:
         peer = await self.join()
         lines = [LINE]
-        call = asyncio.create_task(self.service.call("com.p", lines, returns="data", idempotent=True))
+        call = asyncio.create_task(self.service.call("com.p", lines, kwargs={"returns": "data"}, idempotent=True))
         for _ in range(2):
             sent = await peer.expect(CALL)
             self.assertEqual(sent[4:], [[[SENT]], {"returns": "data"}])

@@ -21,7 +21,7 @@ from ._models import exposes_input
 Arguments = tuple[list[Any], dict[str, Any]]
 # An error names at most this many fields.
 _MAX_FIELDS = 5
-# If the argument "returns" has one of these types, it is data for the callee and not a result type.
+# The option returns refuses values of these types, which are probably meant for the callee.
 _DATA_TYPES = (type(None), str, bytes, int, float, decimal.Decimal, list, tuple, dict)
 # Caches for each pydantic TypeAdapter whether its validators get the raw input, and so may modify it.
 _exposes_input_cache: "weakref.WeakKeyDictionary[Any, bool]" = weakref.WeakKeyDictionary()
@@ -49,9 +49,11 @@ def take_converter(uri: str, keywords: dict[str, Any]) -> Callable[[Any], Any]:
 
     The function raises CallError for a result that does not fit.
     """
-    if isinstance(keywords.get("returns"), _DATA_TYPES):
+    if "returns" not in keywords:
         return _unchanged
     annotation = keywords.pop("returns")
+    if isinstance(annotation, _DATA_TYPES):
+        raise TypeError('returns is not a type; for data with that name, pass kwargs={"returns": ...}')
     try:
         adapter = _cached_adapter(annotation, _spelling(annotation))
     except TypeError:  # the annotation is not hashable

@@ -1,6 +1,5 @@
 // Plays the shop's customers, prints what they see, and tells the page's customers their discount.
 'use strict';
-const { setTimeout: sleep } = require('node:timers/promises');
 const { Service, run } = require('wamp-service');
 const { browse, download, listOrders, order, report, watch } = require('./customers');
 const { offerDiscounts } = require('./discounts');
@@ -23,18 +22,19 @@ service.subscribe('com.shop.news.', (args, _, event) => console.log(event.topic,
  * @param {(service: Service) => Promise<string>} action
  * @param {Service} via
  */
-async function every(seconds, action, via = service) {
-  while (!service.stopping) {
-    action(via).then(console.log, (error) => console.log(`${action.name} failed: ${error}`));
-    await sleep(seconds * 1000, undefined, { ref: false });
-  }
+function every(seconds, action, via = service) {
+  const start = () => {
+    if (!service.stopping) action(via).then(console.log, (error) => console.log(`${action.name} failed: ${error}`));
+  };
+  start();
+  setInterval(start, seconds * 1000).unref();
 }
 
-run([service, downloads], () => Promise.all([
-  every(2, browse),
-  every(3, order),
-  every(5, listOrders),
-  every(60, report),
-  every(60, download, downloads),
-  watch(service, console.log),
-]));
+run([service, downloads], () => {
+  every(2, browse);
+  every(3, order);
+  every(5, listOrders);
+  every(60, report);
+  every(60, download, downloads);
+  return watch(service, console.log);
+});

@@ -102,6 +102,9 @@ func (e StoredEvent) Frame() Frame {
 	return f
 }
 
+// StoredEvent returns the content of a frame of KindStoredEvent.
+func (f *Frame) StoredEvent() StoredEvent { return StoredEvent(f.Event()) }
+
 // EventsAck acknowledges a realm's events to the router that sent them, on the link that they came on.
 type EventsAck struct {
 	Realm string

@@ -7,7 +7,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/collections"
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
-	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/ordering"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
@@ -214,11 +213,6 @@ func (rt *Router) onAnswer(via *backlog.Via, from *registry.Member, answer wire.
 	a.Served = answer.CalleeDuration
 	a.Details = answer.Details
 	a.Payload = answer.Payload
-	// A callee may pass on an error that a router has marked as "not executed", which is false for this call. Older routers
-	// do not remove that mark from their callees' errors, so do it here.
-	if a.Error != "" {
-		a.Error, a.Payload = wampext.ConvertCalleeError(a.Error, a.Payload)
-	}
 	c.caller.Answer(a)
 	*a = Answer{}
 	answerPool.Put(a)

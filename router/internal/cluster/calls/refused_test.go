@@ -9,7 +9,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/internal/namehash"
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
-	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
@@ -218,20 +217,6 @@ func TestWaitOverheadCoversItsStructs(t *testing.T) {
 	size := unsafe.Sizeof(routing{}) + unsafe.Sizeof(waitState{})
 	if size > waitOverhead {
 		t.Errorf("the structs of a waiting call take %d bytes, want at most waitOverhead (%d)", size, waitOverhead)
-	}
-}
-
-// A callee's error that arrives from another router must not look like a router's own refusal, so the refusal mark is
-// removed. A router of another release leaves the mark in place when its callee forwards a refusal.
-func TestMarkFromAnotherRouterIsRemoved(t *testing.T) {
-	t.Parallel()
-	r := newRefusingLink(0)
-	caller := &outcome{}
-	r.calls.open.set(1, openCall{callRecord: callRecord{caller: caller}, currentRouter: r.member})
-	passedOn := wampext.RefusalPayload(wamp.ErrNoSuchProcedure, "text")
-	r.calls.onAnswer(nil, r.member, wire.Answer{Number: 1, Error: wamp.ErrNoSuchProcedure, Payload: passedOn})
-	if caller.uri != wamp.ErrRuntime || caller.text != "text" {
-		t.Errorf("the caller got %s: %s, want %s: text", caller.uri, caller.text, wamp.ErrRuntime)
 	}
 }
 

@@ -3,19 +3,15 @@ package v1alpha1
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"sort"
+	"maps"
+	"slices"
 )
 
 // HashDocuments returns a hash of the files' names and contents. The operator compares it with the hash that a router
 // reports, to learn whether the router serves the current snapshot.
 func HashDocuments(files map[string][]byte) string {
-	names := make([]string, 0, len(files))
-	for name := range files {
-		names = append(names, name)
-	}
-	sort.Strings(names)
 	h := sha256.New()
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(files)) {
 		content := sha256.Sum256(files[name])
 		h.Write([]byte(name))
 		h.Write([]byte{0})

@@ -84,24 +84,32 @@ service, and whether the callee lists of the routers are the same. It reads the 
 	return cmd
 }
 
+// historyPrinter prints the part of the routers' history that a realm and a command's argument select.
+type historyPrinter func(cmd *cobra.Command, readers routers.Readers, realm, argument string, now time.Time) error
+
+// printHistory returns a command's function that calls printer with all routers of the cluster.
+func (p *globalOptions) printHistory(printer historyPrinter) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		all, err := p.routers(cmd)
+		if err != nil {
+			return err
+		}
+		defer all.Close()
+		_, readers, err := all.Discover(cmd.Context())
+		if err != nil {
+			return &clientcmd.UnreachableError{Err: err}
+		}
+		return printer(cmd, readers, p.fromFlags.Realm, strings.Join(args, ""), time.Now())
+	}
+}
+
 func eventsCommand(p *globalOptions) *cobra.Command {
 	var events inspect.Events
 	cmd := &cobra.Command{
 		Use:     "events [NAME]",
 		Example: "  wamp events\n  wamp events billing --since 1h --details",
 		Args:    cobra.MaximumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			all, err := p.routers(cmd)
-			if err != nil {
-				return err
-			}
-			defer all.Close()
-			_, readers, err := all.Discover(cmd.Context())
-			if err != nil {
-				return &clientcmd.UnreachableError{Err: err}
-			}
-			return events.Print(cmd, readers, p.fromFlags.Realm, strings.Join(args, ""), time.Now())
-		},
+		RunE:    p.printHistory(events.Print),
 	}
 	events.Describe(cmd)
 	return cmd
@@ -144,18 +152,7 @@ func callsCommand(p *globalOptions) *cobra.Command {
 		Use:     "calls [TEXT]",
 		Example: "  wamp calls\n  wamp calls --failed\n  wamp calls com.billing. --realm shop --slow",
 		Args:    cobra.MaximumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			all, err := p.routers(cmd)
-			if err != nil {
-				return err
-			}
-			defer all.Close()
-			_, readers, err := all.Discover(cmd.Context())
-			if err != nil {
-				return &clientcmd.UnreachableError{Err: err}
-			}
-			return calls.Print(cmd, readers, p.fromFlags.Realm, strings.Join(args, ""), time.Now())
-		},
+		RunE:    p.printHistory(calls.Print),
 	}
 	calls.Describe(cmd)
 	return cmd

@@ -1,6 +1,7 @@
 package routerstate
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -14,21 +15,12 @@ func merge(key view.ProcedureKey, reports map[string]*view.Report) (view.Procedu
 
 func sortedReports(reports map[string]*view.Report) []view.Report {
 	sorted := make([]view.Report, 0, len(reports))
-	for _, name := range sortedNames(reports) {
+	for _, name := range slices.Sorted(maps.Keys(reports)) {
 		r := *reports[name]
 		r.Name = name
 		sorted = append(sorted, r)
 	}
 	return sorted
-}
-
-func sortedNames(reports map[string]*view.Report) []string {
-	names := make([]string, 0, len(reports))
-	for name := range reports {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
 }
 
 // addRefusals marks a procedure and its service as changed if a refused registration for it has appeared or disappeared

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"net/netip"
@@ -47,12 +48,12 @@ func defaultLimits(cfg *v1alpha1.RouterConfiguration) {
 		}
 	}
 	if p := cfg.LongPoll; p != nil {
-		defaultString(&p.Path, "/longpoll")
+		p.Path = cmp.Or(p.Path, "/longpoll")
 		defaultDuration(&p.PollTimeout, 10*time.Second)
 		defaultDuration(&p.IdleTimeout, 30*time.Second)
 	}
 	if u := cfg.UnixSocket; u != nil {
-		defaultString(&u.Mode, "0660")
+		u.Mode = cmp.Or(u.Mode, "0660")
 	}
 	if t := cfg.TLS; t != nil && t.ClientAuth == "" {
 		t.ClientAuth = v1alpha1.ClientAuthNone

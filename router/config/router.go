@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -70,26 +71,20 @@ func readConfiguration(path, kind string) (*document, error) {
 // DefaultRouter fills in the defaults of a configuration that was not read from a file. It can be
 // called repeatedly.
 func DefaultRouter(cfg *v1alpha1.RouterConfiguration) {
-	defaultString(&cfg.Listen, DefaultListen)
-	defaultString(&cfg.Admin.Listen, DefaultAdminListen)
+	cfg.Listen = cmp.Or(cfg.Listen, DefaultListen)
+	cfg.Admin.Listen = cmp.Or(cfg.Admin.Listen, DefaultAdminListen)
 	if cfg.DrainTimeout == nil {
 		cfg.DrainTimeout = &metav1.Duration{Duration: DefaultDrainTimeout}
 	}
 	defaultLimits(cfg)
 	if c := cfg.Cluster; c != nil {
-		defaultString(&c.Gossip, DefaultGossip)
-		defaultString(&c.Links, DefaultLinks)
-		defaultString(&c.Replica, os.Getenv("POD_NAME"))
-		defaultString(&c.Advertise, os.Getenv("POD_IP"))
+		c.Gossip = cmp.Or(c.Gossip, DefaultGossip)
+		c.Links = cmp.Or(c.Links, DefaultLinks)
+		c.Replica = cmp.Or(c.Replica, os.Getenv("POD_NAME"))
+		c.Advertise = cmp.Or(c.Advertise, os.Getenv("POD_IP"))
 		if c.Replica == "" {
 			c.Replica, _ = os.Hostname()
 		}
-	}
-}
-
-func defaultString(s *string, value string) {
-	if *s == "" {
-		*s = value
 	}
 }
 

@@ -3,6 +3,8 @@ package clientcmd
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -58,7 +60,7 @@ func (p *printer) total(f *benchStats) error {
 	if f.Failed == 0 {
 		return nil
 	}
-	for _, reason := range sortedKeys(f.Errors) {
+	for _, reason := range slices.Sorted(maps.Keys(f.Errors)) {
 		fmt.Fprintf(p.cmd.ErrOrStderr(), "%d calls ended in %s\n", f.Errors[reason], sanitize(reason))
 	}
 	return &callsFailedError{f.Failed, f.Calls + f.Failed}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -91,7 +92,7 @@ func (o *outcome) describe() (status, answer string) {
 	for _, value := range o.Result.Args {
 		values = append(values, oneLine(value))
 	}
-	for _, name := range sortedKeys(o.Result.Kwargs) {
+	for _, name := range slices.Sorted(maps.Keys(o.Result.Kwargs)) {
 		values = append(values, name+"="+oneLine(o.Result.Kwargs[name]))
 	}
 	return "ok", strings.Join(values, "  ")

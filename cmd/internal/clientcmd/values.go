@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -33,19 +34,10 @@ func (c *content) lines() []string {
 	for _, a := range c.Args {
 		lines = append(lines, formatValue(a))
 	}
-	for _, name := range sortedKeys(c.Kwargs) {
+	for _, name := range slices.Sorted(maps.Keys(c.Kwargs)) {
 		lines = append(lines, name+": "+formatValue(c.Kwargs[name]))
 	}
 	return lines
-}
-
-func sortedKeys[V any](m map[string]V) []string {
-	names := make([]string, 0, len(m))
-	for name := range m {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
 }
 
 // maxInlineJSON is the length in bytes above which a list or dictionary is printed indented, on several lines.

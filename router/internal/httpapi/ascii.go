@@ -6,6 +6,8 @@ import (
 	"encoding/hex"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/segmentio/asm/ascii"
 )
 
 // Server-sent events are written in ASCII, with JSON's escapes for all other characters. The standard prescribes UTF-8, but
@@ -27,7 +29,7 @@ const (
 // writeASCII writes text with JSON escapes in place of non-ASCII characters, and reports whether all was written. text must
 // consist of whole server-sent events, with such characters only inside JSON strings.
 func (o *output) writeASCII(ctx context.Context, text []byte) bool {
-	if isASCII(text) {
+	if ascii.Valid(text) {
 		return o.write(ctx, text)
 	}
 	chunk := make([]byte, 0, min(maxEscapeGrowth*len(text), escapedChunkSize+longestEscape))
@@ -39,21 +41,6 @@ func (o *output) writeASCII(ctx context.Context, text []byte) bool {
 		o.partial = len(text) > 0
 	}
 	return true
-}
-
-// isASCII reports whether text contains only ASCII. It reads 8 bytes at a time, since it checks every byte of every stream.
-func isASCII(text []byte) bool {
-	const highBits = 0x8080808080808080
-	var seen uint64
-	for len(text) >= 32 {
-		seen |= binary.LittleEndian.Uint64(text) | binary.LittleEndian.Uint64(text[8:])
-		seen |= binary.LittleEndian.Uint64(text[16:]) | binary.LittleEndian.Uint64(text[24:])
-		text = text[32:]
-	}
-	for _, c := range text {
-		seen |= uint64(c)
-	}
-	return seen&highBits == 0
 }
 
 // escapeChunk appends text to chunk, with JSON escapes for non-ASCII characters, until chunk has escapedChunkSize bytes. It

@@ -1,29 +1,12 @@
 package httpapi
 
 import (
-	"bytes"
 	"encoding/json"
 	"slices"
 	"testing"
 	"unicode"
 	"unicode/utf8"
 )
-
-func TestIsASCIISeesEveryByte(t *testing.T) {
-	for size := range 100 {
-		text := bytes.Repeat([]byte{unicode.MaxASCII}, size)
-		if !isASCII(text) {
-			t.Errorf("isASCII() = false for %d bytes of ASCII", size)
-		}
-		for i := range text {
-			text[i] = utf8.RuneSelf
-			if isASCII(text) {
-				t.Errorf("isASCII() = true although byte %d of %d is not ASCII", i, size)
-			}
-			text[i] = 0
-		}
-	}
-}
 
 func TestEveryCharacterSurvivesItsEscape(t *testing.T) {
 	var want []byte

@@ -37,13 +37,9 @@ func (col *Collector) collectOutgoing(out *sink) {
 		}
 	}
 	services := col.Realms.Services.Requests()
-	for _, key := range slices.SortedFunc(maps.Keys(services), compareKeys) {
+	for _, key := range slices.SortedFunc(maps.Keys(services), registry.ProcedureKey.Compare) {
 		for result, n := range services[key] {
 			out.forRealm(key.Realm, key.URI, key.Match.String()).counter(descServiceRequests, n, result)
 		}
 	}
-}
-
-func compareKeys(a, b registry.ProcedureKey) int {
-	return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
 }

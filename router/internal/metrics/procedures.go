@@ -54,7 +54,7 @@ func (col *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 			declared = append(declared, declaredProcedure{realm: realm, key: registry.ProcedureKey{Realm: realm.Name, Match: f.Match, URI: f.URI}, stats: f})
 		}
 	}
-	slices.SortFunc(declared, func(a, b declaredProcedure) int { return compareKeys(a.key, b.key) })
+	slices.SortFunc(declared, func(a, b declaredProcedure) int { return a.key.Compare(b.key) })
 
 	for _, p := range col.State.Load().Procedures { // emitted first, so that autoscalers get them even if series are omitted
 		of := out.forRealm(p.Realm, p.URI, string(p.Match))

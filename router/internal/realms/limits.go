@@ -3,6 +3,8 @@ package realms
 import (
 	"math"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
@@ -32,33 +34,26 @@ func NewLimits(l *v1alpha1.RouterLimits, memory *budget.Budget) Limits {
 		Realms: budget.NewRealms(memory, calls),
 		URIs:   uriLimits(l),
 		Dealer: dealer.Limits{
-			CallsInFlight: valueOr(l.CallsInFlight, 65_536), Registrations: valueOr(l.Registrations, 10_000),
+			CallsInFlight: int(ptr.Deref(l.CallsInFlight, 65_536)), Registrations: int(ptr.Deref(l.Registrations, 10_000)),
 			CallMemory: l.CallMemory.Value(), Calls: calls, MessageSize: l.MessageSize.Value(),
 		},
 		Broker: broker.Limits{
 			Subscriptions: limitOrMax(l.Subscriptions, 10_000), Store: broker.NewStore(memory),
 		},
-		SessionsPerPrincipal: valueOr(l.SessionsPerPrincipal, 0),
+		SessionsPerPrincipal: int(ptr.Deref(l.SessionsPerPrincipal, 0)),
 		rateExempt:           l.RateExempt,
 	}
 }
 
 // uriLimits returns the configured limits for the URIs that clients send, or their defaults.
 func uriLimits(l *v1alpha1.RouterLimits) wamp.URILimits {
-	return wamp.URILimits{Length: valueOr(l.URILength, 4096), Components: valueOr(l.URIComponents, 128)}
-}
-
-func valueOr(value *int32, standard int) int {
-	if value == nil {
-		return standard
-	}
-	return int(*value)
+	return wamp.URILimits{Length: int(ptr.Deref(l.URILength, 4096)), Components: int(ptr.Deref(l.URIComponents, 128))}
 }
 
 // limitOrMax returns *value, or standard if value is nil. It returns math.MaxInt in place of 0, which means no limit in the
 // configuration.
-func limitOrMax(value *int32, standard int) int {
-	if n := valueOr(value, standard); n > 0 {
+func limitOrMax(value *int32, standard int32) int {
+	if n := int(ptr.Deref(value, standard)); n > 0 {
 		return n
 	}
 	return math.MaxInt

@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -35,6 +36,11 @@ type ProcedureKey struct {
 	Realm string
 	Match wamp.Match
 	URI   string
+}
+
+// Compare orders keys by realm, URI and match.
+func (k ProcedureKey) Compare(other ProcedureKey) int {
+	return cmp.Or(cmp.Compare(k.Realm, other.Realm), cmp.Compare(k.URI, other.URI), cmp.Compare(k.Match, other.Match))
 }
 
 // CalleeInfo describes one callee of a procedure.

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -47,12 +48,7 @@ func (m *Machine) RevokeRivals() {
 	if len(m.conflicts) == 0 {
 		return
 	}
-	ids := make([]wamp.ID, 0, len(m.conflicts))
-	for id := range m.conflicts {
-		ids = append(ids, id)
-	}
-	slices.Sort(ids)
-	for _, id := range ids {
+	for _, id := range slices.Sorted(maps.Keys(m.conflicts)) {
 		p, ok := m.Table.Procedures.Get(id)
 		if !ok || len(p.Callees().Rivals()) == 0 {
 			delete(m.conflicts, id)

@@ -112,7 +112,7 @@ func (m *Machine) readServices() map[Key]*service {
 	for _, s := range all {
 		s.scope = tenure.NewScope(s.scope.Procedures, s.scope.Patterns)
 		s.encodedScope = s.scope.Encode()
-		slices.SortFunc(s.exactProcedures, compareKeys)
+		slices.SortFunc(s.exactProcedures, Key.Compare)
 	}
 	return all
 }

@@ -247,7 +247,7 @@ func (h *serviceHistory) trackReleaseFailures(successor *instanceProcedures) {
 	var first Key
 	for procedure, entry := range successor.procedures {
 		_, served := h.activeProcedures[procedure]
-		if entry.required && !served && (first == Key{} || compareKeys(procedure, first) < 0) {
+		if entry.required && !served && (first == Key{} || procedure.Compare(first) < 0) {
 			first = procedure
 		}
 	}

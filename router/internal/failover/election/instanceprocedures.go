@@ -139,7 +139,7 @@ func (m *Machine) addInstanceProcedure(service, procedure Key, e *registry.Entry
 	declaredIn, s := m.declaredIn(procedure)
 	added := procedureFlags{required: declaredIn == service && !m.isOptional(procedure), reconnecting: e.Left(), outsideService: declaredIn != service}
 	if added.required {
-		_, added.inManifest = slices.BinarySearchFunc(s.exactProcedures, procedure, compareKeys)
+		_, added.inManifest = slices.BinarySearchFunc(s.exactProcedures, procedure, Key.Compare)
 	}
 	if el := m.elections[service]; el != nil && added.required {
 		_, added.sharedWithActive = el.history.activeProcedures[procedure]
@@ -239,7 +239,7 @@ func lackedBy(own, other *instanceProcedures) []Key {
 		return nil
 	}
 	optional := func(procedure Key) bool { return !own.procedures[procedure].required }
-	return succession.Missing(maps.Keys(own.procedures), other.has, optional, compareKeys)
+	return succession.Missing(maps.Keys(own.procedures), other.has, optional, Key.Compare)
 }
 
 // isStillRegistering reports whether session has added a procedure of c's service within the last registrationQuietPeriod; see

@@ -191,7 +191,7 @@ func (m *Machine) isPaused(c *candidate) bool {
 // back their new calls.
 func (m *Machine) wakePaused(realm string, session wamp.ID, procedures longcalls.Pauses) {
 	key := func(p longcalls.Procedure) Key { return Key{Realm: realm, Match: p.Match, URI: p.URI} }
-	order := func(a, b longcalls.Procedure) int { return compareKeys(key(a), key(b)) }
+	order := func(a, b longcalls.Procedure) int { return key(a).Compare(key(b)) }
 	for _, p := range slices.SortedFunc(maps.Keys(procedures), order) {
 		m.wakeSession(key(p), session)
 	}

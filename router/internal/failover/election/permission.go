@@ -127,7 +127,7 @@ func (m *Machine) MissingPermissions(service Key, role string) []Key {
 		return nil
 	}
 	declared := slices.Concat(s.scope.Patterns, s.scope.Procedures, s.exactProcedures)
-	slices.SortFunc(declared, compareKeys)
+	slices.SortFunc(declared, Key.Compare)
 	return slices.DeleteFunc(slices.Compact(declared), func(key Key) bool {
 		return m.rules.MayRegister(key.Realm, role, key.Match, key.URI) || m.isOptional(key)
 	})

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/failover/tenure"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -374,9 +373,7 @@ func (m *Machine) needsState(key Key) bool {
 	return (list.Held && !follows) || (m.failoverOf(key) != nil && m.ServiceFor(key) == "")
 }
 
-func compareKeys(a, b Key) int { return tenure.CompareKeys(a, b) }
-
 // sortedKeys returns the keys of a map in a fixed order, so that simulations are reproducible.
 func sortedKeys[V any](byKey map[Key]V) []Key {
-	return slices.SortedFunc(maps.Keys(byKey), compareKeys)
+	return slices.SortedFunc(maps.Keys(byKey), Key.Compare)
 }

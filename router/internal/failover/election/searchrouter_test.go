@@ -201,7 +201,7 @@ func (r *router) declare() {
 	r.loadDeclarations()
 	var procedures []*registry.Procedure
 	r.table().Procedures.Each(func(_ wamp.ID, p *registry.Procedure) { procedures = append(procedures, p) })
-	slices.SortFunc(procedures, func(a, b *registry.Procedure) int { return compareKeys(a.Key, b.Key) })
+	slices.SortFunc(procedures, func(a, b *registry.Procedure) int { return a.Key.Compare(b.Key) })
 	for _, p := range procedures {
 		r.table().UpdateCallees(p, nil, nil)
 	}
@@ -329,7 +329,7 @@ func (r *router) apply(next record) {
 	}
 	r.records = append(r.records, next)
 	slices.SortFunc(r.records, func(a, b record) int {
-		return cmp.Or(compareKeys(a.key, b.key), cmp.Compare(a.entry.Session, b.entry.Session))
+		return cmp.Or(a.key.Compare(b.key), cmp.Compare(a.entry.Session, b.entry.Session))
 	})
 	t.UpdateCallees(p, &next.entry, func(e *registry.Entry) bool { return e == old })
 	r.machine.OnRegistrationChanged(p, before, old, &next.entry)

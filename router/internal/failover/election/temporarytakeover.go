@@ -68,7 +68,7 @@ func (m *Machine) proceduresBlockedByTerm(c *candidate, services []Key) []Key {
 			found = append(found, seat.Election)
 		}
 	}
-	slices.SortFunc(found, compareKeys)
+	slices.SortFunc(found, Key.Compare)
 	return slices.Compact(found)
 }
 

@@ -11,7 +11,7 @@ import (
 // lease. It scans all state, and is meant for tests to call between two inputs.
 func (l *Ledger) Check() error {
 	var errs []error
-	for _, election := range slices.SortedFunc(maps.Keys(l.scopes.byElection), CompareKeys) {
+	for _, election := range slices.SortedFunc(maps.Keys(l.scopes.byElection), Key.Compare) {
 		for _, t := range l.scopes.byElection[election] {
 			errs = append(errs, l.checkScopeState(t))
 		}

@@ -73,7 +73,7 @@ func (l *Ledger) LeaseCovering(procedure Key) *ScopeState {
 // Leases returns the current and the recently released leases. They must be sent to each newly connected router, ahead of
 // this router's registrations.
 func (l *Ledger) Leases() (all []*LeaseUpdate) {
-	for _, election := range slices.SortedFunc(maps.Keys(l.leases), CompareKeys) {
+	for _, election := range slices.SortedFunc(maps.Keys(l.leases), Key.Compare) {
 		all = append(all, l.leaseUpdateOf(election, l.leases[election], true))
 	}
 	return all

@@ -14,11 +14,6 @@ import (
 // election of a service's active instance.
 type Key = registry.ProcedureKey
 
-// CompareKeys orders keys by realm, URI and match.
-func CompareKeys(a, b Key) int {
-	return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
-}
-
 // CandidateID identifies one session as a candidate for active callee of one procedure or service.
 type CandidateID struct {
 	Election Key
@@ -26,7 +21,7 @@ type CandidateID struct {
 }
 
 func compareCandidates(a, b CandidateID) int {
-	return cmp.Or(CompareKeys(a.Election, b.Election), cmp.Compare(a.Session, b.Session))
+	return cmp.Or(a.Election.Compare(b.Election), cmp.Compare(a.Session, b.Session))
 }
 
 // Host is the interface through which the Ledger queries its router, sends messages and sets timers. No method blocks or

@@ -21,7 +21,7 @@ type Scope struct {
 // so that a WampService entry which only overrides a procedure's settings does not change the scope.
 func NewScope(procedures, patterns []Key) Scope {
 	var s Scope
-	slices.SortFunc(patterns, CompareKeys)
+	slices.SortFunc(patterns, Key.Compare)
 	// prefix is the index of the last prefix pattern kept. The patterns that it covers sort directly after it.
 	prefix := -1
 	for _, key := range patterns {
@@ -34,7 +34,7 @@ func NewScope(procedures, patterns []Key) Scope {
 		s.Patterns = append(s.Patterns, key)
 	}
 	s.Procedures = slices.DeleteFunc(procedures, s.Contains)
-	slices.SortFunc(s.Procedures, CompareKeys)
+	slices.SortFunc(s.Procedures, Key.Compare)
 	return s
 }
 
@@ -43,7 +43,7 @@ func ScopeOf(key Key) Scope { return Scope{Procedures: []Key{key}} }
 
 // Contains reports whether a procedure is in the scope.
 func (s Scope) Contains(key Key) bool {
-	_, named := slices.BinarySearchFunc(s.Procedures, key, CompareKeys)
+	_, named := slices.BinarySearchFunc(s.Procedures, key, Key.Compare)
 	return named || slices.ContainsFunc(s.Patterns, func(pattern Key) bool { return Selects(pattern, key) })
 }
 

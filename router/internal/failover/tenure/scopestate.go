@@ -96,7 +96,7 @@ func isBefore(a, b indexEntry) bool {
 	case a.scopeState == nil || b.scopeState == nil:
 		return b.scopeState != nil
 	}
-	order = cmp.Or(CompareKeys(a.key, b.key), CompareKeys(a.scopeState.election, b.scopeState.election))
+	order = cmp.Or(a.key.Compare(b.key), a.scopeState.election.Compare(b.scopeState.election))
 	return cmp.Or(order, cmp.Compare(a.scopeState.encoded, b.scopeState.encoded)) < 0
 }
 

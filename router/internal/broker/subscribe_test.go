@@ -58,7 +58,7 @@ func TestConfirmationComesTooLate(t *testing.T) {
 	b := newBroker(r)
 	c, publisher := join(t, b, wamp.JSON), join(t, b, wamp.CBOR)
 	c.listen(topicURI, nil)
-	c.Client.Leave()
+	c.Leave()
 	r.confirm()
 	publisher.publish(topicURI, nil)
 	if sent := c.conn.Sent(); len(sent) != 0 || b.Topics() != 0 {
@@ -94,7 +94,7 @@ func TestManySubscribersComeAndGo(t *testing.T) {
 	}
 	for i, c := range all {
 		if i%5 != 0 {
-			c.Client.Leave()
+			c.Leave()
 		}
 	}
 	publisher.publish(topicURI, nil)
@@ -106,7 +106,7 @@ func TestManySubscribersComeAndGo(t *testing.T) {
 		if got := len(c.conn.Sent()); got != want {
 			t.Errorf("subscriber %d got %d events, want %d", i, got, want)
 		}
-		c.Client.Leave()
+		c.Leave()
 	}
 	if b.Topics() != 0 || b.HasSubscribers(topicURI) || len(b.byPattern) != 0 {
 		t.Errorf("%d topics are left, want no topics, subscribers or patterns", b.Topics())

@@ -108,7 +108,7 @@ func TestTestamentThatIsNotPublishedIsLogged(t *testing.T) {
 				want := []string{"testament not published", topicURI, cause, fmt.Sprint("session=", device.session.ID)}
 				b.Testament(content) // as after the loss of the device's router
 				expectLogLine(t, log, want...)
-				device.Client.Leave()
+				device.Leave()
 				expectLogLine(t, log, want...)
 			})
 		})

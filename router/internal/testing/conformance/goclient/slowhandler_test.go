@@ -150,7 +150,7 @@ func TestStalledHandlerCatchesUpAfterAReconnect(t *testing.T) {
 		if id := subscriber.Session().ID; id == first || id == 0 {
 			t.Fatalf("the client has the session %d, want a new one", id)
 		}
-		receive(t, h.errs) // the end of the session
+		_ = receive(t, h.errs) // the end of the session
 		h.release()
 		h.expectAll(t, subscriber, fullQueue+1000)
 	})

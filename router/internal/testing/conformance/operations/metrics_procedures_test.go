@@ -114,9 +114,10 @@ func TestProcedureCalls(t *testing.T) {
 		callee.Fail(calls1.Next(t), wamp.ErrUnavailable)
 		ends("unavailable", answer)
 
-		_, answer = caller.StartOptions(suite.URI, map[string]any{"timeout": 5}, nil)
-		ends("timeout", answer)
+		// A call that times out before a busy router has routed it reaches no callee, so the timeout must not be short.
+		_, answer = caller.StartOptions(suite.URI, map[string]any{"timeout": 2000}, nil)
 		calls1.Next(t)
+		ends("timeout", answer)
 
 		request, answer := caller.StartOptions(suite.URI, nil, nil)
 		calls1.Next(t)

@@ -5,6 +5,8 @@ import (
 	"math/bits"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
 // escapeLetter maps a byte to the letter of its short escape in JSON, or to 0 if it has none. escapedByte is the reverse,
@@ -14,10 +16,19 @@ var (
 	escapedByte  = [256]byte{'"': '"', '\\': '\\', 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t', '/': '/'}
 )
 
+// wordsBeforeVectors is how many words of eight bytes appendLiteral copies before it expects a long text.
+const wordsBeforeVectors = 32
+
 // appendLiteral appends the bytes of b before its first quote, backslash or control character, and returns the rest of b.
 // It tests eight bytes at once as plainBytes does, but passes bytes beyond ASCII.
 func appendLiteral(dst, b []byte) (_, rest []byte) {
-	for len(b) > 8 {
+	for words := 0; len(b) > 8; words++ {
+		if words == wordsBeforeVectors {
+			n := scan.LiteralPrefix(b)
+			dst = append(dst, b[:n]...)
+			b = b[n:]
+			continue
+		}
 		x := binary.LittleEndian.Uint64(b)
 		dst = binary.LittleEndian.AppendUint64(dst, x)
 		quoteOrControl := (x ^ 2*lowBits) - '!'*lowBits // flipping this bit maps a quote to 0x20

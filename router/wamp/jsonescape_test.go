@@ -66,3 +66,22 @@ func TestGeneratedTextsAreEscapedAndUnescaped(t *testing.T) {
 		compareUnescaping(t, content)
 	}
 }
+
+// A long run without escapes is copied by vector instructions, which must stop at each byte that needs one.
+func TestLongTextsKeepTheirEscapes(t *testing.T) {
+	t.Parallel()
+	const size = 8*wordsBeforeVectors + 200
+	for _, special := range []string{`"`, `\`, "\n", "\x1f", "温"} {
+		for i := range size {
+			text := strings.Repeat("a", i) + special + strings.Repeat("b", size-i)
+			quoted := jsonSyntax{}.appendString(nil, text)
+			var read string
+			if err := json.Unmarshal(quoted, &read); err != nil || read != text {
+				t.Fatalf("%q is written as %s (%v)", text, quoted, err)
+			}
+			if back, rest := appendUnescaped(nil, quoted[1:]); string(back) != text || len(rest) > 0 {
+				t.Fatalf("%s is read as %q, with the rest %q", quoted, back, rest)
+			}
+		}
+	}
+}

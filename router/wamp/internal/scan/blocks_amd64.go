@@ -67,6 +67,16 @@ func checkBlocks(state *grammar, blocks *block, src *byte, n int) (end int)
 //go:noescape
 func skipText(src *byte, n int) (size int, beyondASCII bool)
 
+// LiteralPrefix returns the size of a prefix of b that has no quote, backslash or control character. The prefix need not be the
+// longest, and may be empty.
+func LiteralPrefix(b []byte) int {
+	if !hasVectors || len(b) < 64 {
+		return 0
+	}
+	size, _ := skipText(&b[0], len(b)/64)
+	return size
+}
+
 func jsonByBlocks(b []byte, at int) int {
 	state := grammar{open: 1, colon: true}
 	var blocks [8]block

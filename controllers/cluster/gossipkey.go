@@ -177,7 +177,8 @@ func (r *Reconciler) rotateGossipKey(ctx context.Context, s *scope) error {
 		why, reason := "replacing the gossip key: next step", ""
 		switch {
 		case m.state.request == "":
-			why, reason = "replacing the gossip key as requested by the annotation", conditions.ReasonReplacingKey
+			why = "replacing the gossip key as requested by the annotation"
+			reason = conditions.ReasonReplacingKey
 		case next.request == "":
 			why, reason = "gossip key replaced", ReasonKeyReplaced
 		}

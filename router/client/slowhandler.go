@@ -37,7 +37,7 @@ func (q *eventQueue) hasReached(limit backlogLimit) bool {
 	return q.unhandled.Load() >= limit.events || q.unhandledBytes.Load() >= limit.bytes
 }
 
-// anyHasReached reports whether a handler has reached limit. A loop of Service.Events is no handler: it catches up by itself.
+// anyHasReached reports whether a handler has reached limit. It ignores loops of Service.Events, which catch up by themselves.
 func anyHasReached(queues []*eventQueue, limit backlogLimit) bool {
 	return slices.ContainsFunc(queues, func(q *eventQueue) bool { return q.hasReached(limit) && q.loop == nil })
 }

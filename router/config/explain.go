@@ -85,7 +85,7 @@ func (d *document) explain(leaves []leaf, unknown func(path string)) (found []*P
 	return found
 }
 
-// wrongValue says how to correct a value that could not be decoded as t.
+// wrongValue returns the advice for a value that could not be decoded as t.
 func wrongValue(written *yaml.Node, t reflect.Type, path string, err error) string {
 	var want string
 	switch {

@@ -78,7 +78,7 @@ const extensionCodec = {
 };
 
 /**
- * Returns a timestamp in the form of RFC 3339, or its bytes if it is no valid date.
+ * Returns a timestamp in the form of RFC 3339, or its bytes if it is not a valid date.
  * @param {Uint8Array} data
  */
 function formatTimestamp(data) {

@@ -82,6 +82,7 @@ func (w *watcher) take() (replica bool, procedures map[view.ProcedureKey]time.Ti
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	replica, procedures = w.routerChanged, w.procedures
-	w.routerChanged, w.procedures = false, map[view.ProcedureKey]time.Time{}
+	w.routerChanged = false
+	w.procedures = map[view.ProcedureKey]time.Time{}
 	return replica, procedures
 }

@@ -55,7 +55,7 @@ func newFailover(m *Machine) *Failover {
 	return f
 }
 
-// SetRules tells the election of active callees which procedures a service's instances may omit, and which procedures each
+// SetRules sets, for the election of active callees, which procedures a service's instances may omit, and which procedures each
 // role may register. The rules take effect with the next SetDeclared.
 func (f *Failover) SetRules(rules election.Rules) { f.election.SetRules(rules) }
 

@@ -200,7 +200,7 @@ func New(self *registry.Member, t *registry.Table, logger *slog.Logger, random f
 func (m *Machine) TakeOutput() Output {
 	out := m.Out
 	m.Out = Output{}
-	m.Failover.election.SetTime(m.Now) // tells the election that a new input begins, although the time is unchanged
+	m.Failover.election.SetTime(m.Now) // marks the start of a new input for the election, although the time is unchanged
 	return out
 }
 

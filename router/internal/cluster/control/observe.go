@@ -260,7 +260,8 @@ func (f *Failover) Activation(p *registry.Procedure) Activation {
 // Describe returns a description of p and its callees. During a handover, it still names the previous active callee as
 // active, for as long as that callee is listed.
 func (f *Failover) Describe(p *registry.Procedure) registry.ProcedureInfo {
-	info, w := p.Info(), f.trackers[p.ID]
+	info := p.Info()
+	w := f.trackers[p.ID]
 	if _, follows := p.Callees().Follows(); w != nil && !follows && !p.Callees().Open() && slices.ContainsFunc(info.Callees, func(c registry.CalleeInfo) bool { return c.Stamp == w.last.Stamp }) {
 		info.Active, info.Term = w.last.Stamp, w.current.Term
 	}

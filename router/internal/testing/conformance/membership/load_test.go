@@ -76,7 +76,7 @@ type callee struct {
 	id     wamp.ID
 }
 
-// list is what the clients know of a procedure's registrations.
+// list holds a procedure's registrations as the clients have seen them.
 type list struct {
 	// callees are in the order of their REGISTERED.
 	callees []callee

@@ -282,8 +282,8 @@ func (r *run) crossed(earlier, later *call) bool {
 	if p.concurrency > 0 && waited.to-overtook < transit && r.awaitsRotation(earlier, sentOn) {
 		return true // calls that have waited for a killed router's rotation go on together, and may find their first callee full
 	}
-	if p.concurrency > 0 && r.waitedForOwnRegister(earlier, around(overtook, transit)) {
-		return true // likewise
+	if p.concurrency > 0 && waited.to-overtook < transit && r.waitedForOwnRegister(earlier, around(overtook, transit)) {
+		return true // so do calls that have waited for their session's REGISTER
 	}
 	if r.late(later.life.from, overtook, later.invocations[0].callee) {
 		// Both calls have waited, so they can have crossed only when the router sent them on.

@@ -12,7 +12,6 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -157,11 +156,7 @@ func prune(ctx context.Context, c client.Client, owner *corev1.ConfigMap, wanted
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind + "List"))
 		err := retryUntilDone(ctx, func(ctx context.Context) error {
-			err := c.List(ctx, list, client.InNamespace(owner.Namespace), client.MatchingLabels{LabelAppliedFrom: owner.Name})
-			if kind == v1alpha1.KindWampService && meta.IsNoMatchError(err) {
-				return nil // separately managed CRDs may be from a release without WampService
-			}
-			return err
+			return c.List(ctx, list, client.InNamespace(owner.Namespace), client.MatchingLabels{LabelAppliedFrom: owner.Name})
 		})
 		if err != nil {
 			return fmt.Errorf("listing the applied objects: %w", err)

@@ -49,6 +49,8 @@ type resizePod struct {
 	// file is the cluster size in the pod's documents, and current is true if those are the latest. A stuck pod gets no new documents.
 	file           int
 	current, stuck bool
+	// grewAt is when the router read a larger size after a size of one.
+	grewAt time.Time
 	// instance is nil while no instance is registered or registering.
 	instance *simService
 }
@@ -136,6 +138,9 @@ func (s *resizeFixture) readDocuments(p *resizePod) {
 		}
 	}
 	s.net.note("%s reads the size %d", p.id, s.count)
+	if p.file == 1 && s.count > 1 {
+		p.grewAt = s.net.now
+	}
 	p.file = s.count
 	p.current = true
 	p.core.SetQuorum(p.file)
@@ -242,6 +247,10 @@ func (s *resizeFixture) restartRandomRouter() {
 		return // P8 does not cover a lease that only a lost router knew
 	}
 	p := s.pods[s.net.random.IntN(len(s.pods))]
+	grantedAlone := p.file == 1 || s.net.now.Sub(p.grewAt) < resizeLease
+	if grantedAlone && len(p.links) == 0 {
+		return // no added router has reached it and learned of the lease
+	}
 	s.net.crash(p.simNode, s.net.oneIn(2))
 	s.startRouter(p, p.replica)
 }

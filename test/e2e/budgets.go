@@ -31,6 +31,7 @@ const (
 	rolloutForeign      = "rollout-foreign"
 	rolloutUnready      = "rollout-unready"
 	killTakeover        = "kill"
+	exclusiveTakeover   = "exclusive"
 	killWhole           = "kill-whole"
 	clientsBack         = "clients-back"
 	drainTime           = "drain"
@@ -96,7 +97,8 @@ var Budgets = []Budget{
 	{rolloutFailed, "calls", 0, "calls that failed meanwhile"},
 	{rolloutForeign, "calls", 0, "calls of nexus's client and of Autobahn|JS, to callees of these and of Wampy.js, that failed meanwhile"},
 	{rolloutUnready, "pods", 1, "routers that were not ready at the same time, meanwhile; the most"},
-	{killTakeover, "s", 1, "a router is killed, until the standby of its callee answers"},
+	{exclusiveTakeover, "s", 1.5, "a router is killed, until the standby of its exclusive callee answers, also while the operator or the API server is down; the longest"},
+	{killTakeover, "s", 1, "a router is killed, until the standby of its callee answers, with `exclusive: false`"},
 	{killWhole, "s", 30, "... until three routers are ready and agree again"},
 	{clientsBack, "s", 15, "the router of a callee of Autobahn|JS or Wampy.js is killed, until it is registered again and answers, though its program does nothing for it"},
 	{drainTime, "s", 120, "`kubectl drain` of a node with two of three routers, under load"},
@@ -117,9 +119,9 @@ var Budgets = []Budget{
 	{releaseChanges, "changes", 1, "changes of the active instance meanwhile"},
 	{restoreTime, "s", 60, "a namespace is restored without owner references, until the WampCluster is Ready"},
 	{restoreRevocation, "s", 10, "... anonymous access is revoked, until its sessions have ended"},
-	{operatorTakeover, "s", 1, "the operator and a router are killed at once, until the standby answers"},
+	{operatorTakeover, "s", 1, "the operator and a router are killed at once, until the standby answers, with `exclusive: false`"},
 	{operatorStatus, "s", 30, "... until the status of the WampCluster and of the WampProcedure is right again"},
-	{apiTakeover, "s", 1, "the API server is down and a router is killed, until the standby answers"},
+	{apiTakeover, "s", 1, "the API server is down and a router is killed, until the standby answers, with `exclusive: false`"},
 	{apiStatus, "s", 30, "the API server is back after 12 s, until the status is right again"},
 	{apiRestarts, "pods", 0, "routers that were restarted meanwhile, beside the one that was killed"},
 	{familiesTime, "s", 60, "a WampCluster whose Services have IPv6 alone is created, until calls over it are answered"},

@@ -37,12 +37,12 @@ func whileStopped(t *testing.T, pid int, f func()) {
 }
 
 // operatorKilled kills the operator and the router of the active callee at the same moment.
-func operatorKilled(t *testing.T, ctx context.Context, s *testCluster) {
+func operatorKilled(t *testing.T, ctx context.Context, s *testCluster, figure string) {
 	s.Step("The operator is killed while a standby takes over")
 	operator := s.operatorPod(t, ctx)
 	active, others := s.active(t, ctx)
 	var lost time.Time
-	s.takeover(t, ctx, operatorTakeover, "com.example.primary", s.routersByPodIP(t, ctx, "realm1", others...), func() time.Time {
+	s.takeover(t, ctx, figure, "com.example.primary", s.routersByPodIP(t, ctx, "realm1", others...), func() time.Time {
 		s.kill(t, ctx, demo.OperatorNamespace, operator)
 		lost = s.kill(t, ctx, s.namespace, active)
 		return lost
@@ -56,7 +56,7 @@ func operatorKilled(t *testing.T, ctx context.Context, s *testCluster) {
 const apiOutage = 12 * time.Second
 
 // apiServerDown kills the API server, and then kills the router of the active callee.
-func apiServerDown(t *testing.T, ctx context.Context, s *testCluster) {
+func apiServerDown(t *testing.T, ctx context.Context, s *testCluster, figure string) {
 	s.Step("The API server is down while a standby takes over")
 	active, others := s.active(t, ctx)
 	before, callers := s.incarnations(t, ctx), s.routersByPodIP(t, ctx, "realm1", others...)
@@ -80,7 +80,7 @@ func apiServerDown(t *testing.T, ctx context.Context, s *testCluster) {
 	if s.tokens.issuer != nil {
 		whileStopped(t, operator, func() { s.tokens.expectLogins(t, ctx, s, routers) })
 	}
-	s.takeover(t, ctx, apiTakeover, "com.example.primary", callers, func() time.Time { return s.kill(t, ctx, s.namespace, active) })
+	s.takeover(t, ctx, figure, "com.example.primary", callers, func() time.Time { return s.kill(t, ctx, s.namespace, active) })
 	sleep(ctx, time.Until(stopped.Add(apiOutage)))
 	kube("start-component", "kube-apiserver")
 	back = true

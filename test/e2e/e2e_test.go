@@ -74,8 +74,8 @@ func TestOneDealer(t *testing.T) {
 func runRoutineSteps(t *testing.T, h *harness) {
 	main := h.demoCluster()
 	h.stepAt(t, testrun.Gate, "Rotation is exact", func(t *testing.T, ctx context.Context) { rotation(t, ctx, h.Demo) })
-	h.stepAt(t, testrun.Gate, "Failover", func(t *testing.T, ctx context.Context) { failover(t, ctx, main) })
-	h.step(t, "Failover to the next standby", func(t *testing.T, ctx context.Context) { failover(t, ctx, main) })
+	h.stepAt(t, testrun.Gate, "Failover", func(t *testing.T, ctx context.Context) { failover(t, ctx, main, exclusiveTakeover) })
+	h.step(t, "Failover to the next standby", func(t *testing.T, ctx context.Context) { withBothElections(failover, killTakeover)(t, ctx, main) })
 	h.stepAt(t, testrun.Gate, "Rotation is exact after failover", func(t *testing.T, ctx context.Context) { rotation(t, ctx, h.Demo) })
 	h.stepAt(t, testrun.Gate, "Refusals", func(t *testing.T, ctx context.Context) { refusals(t, ctx, h.Demo) })
 	h.localStepAt(t, testrun.Gate, "A restored copy stays apart", func(t *testing.T, ctx context.Context) { restoreCopy(t, ctx, main) })
@@ -111,8 +111,8 @@ func runFaultSteps(t *testing.T, h *harness) {
 		{testrun.Gate, "Another image", rollout},
 		{testrun.Long, "Other people's clients stay", clientsReconnect},
 		{testrun.Long, "Tokens of a new key", h.tokens.rotated},
-		{testrun.Long, "The operator is killed", operatorKilled},
-		{testrun.Long, "The API server is down", apiServerDown},
+		{testrun.Long, "The operator is killed", withBothElections(operatorKilled, operatorTakeover)},
+		{testrun.Long, "The API server is down", withBothElections(apiServerDown, apiTakeover)},
 		{testrun.Long, "A node is lost", nodeLost},
 		{testrun.Long, "The node of a callee is lost", calleeNodeLost},
 		{testrun.Gate, "A pod network fails", podNetworkFails},
@@ -203,12 +203,31 @@ func rotation(t *testing.T, ctx context.Context, d *demo.Demo) {
 	}
 }
 
+// takeoverStep kills the router of the active callee of com.example.primary, and records the take-over's duration as figure.
+type takeoverStep func(t *testing.T, ctx context.Context, s *testCluster, figure string)
+
+// withBothElections returns a step that runs kill twice: with `exclusive: false`, recorded as figure, and with the default. Only an
+// exclusive standby waits until the killed router's votes have expired, so the two have different budgets.
+func withBothElections(kill takeoverStep, figure string) func(*testing.T, context.Context, *testCluster) {
+	return func(t *testing.T, ctx context.Context, s *testCluster) {
+		setExclusive := func(value string) {
+			t.Helper()
+			s.do(t, ctx, "patch", "wampprocedure/primary", "--type=merge", "-p", `{"spec":{"failover":{"exclusive":`+value+`}}}`)
+			s.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=30s", "wampprocedure/primary")
+		}
+		setExclusive("false")
+		kill(t, ctx, s, figure)
+		setExclusive("null")
+		kill(t, ctx, s, exclusiveTakeover)
+	}
+}
+
 // failover kills the active callee's router, and then expects the cluster to recover fully.
-func failover(t *testing.T, ctx context.Context, d *testCluster) {
+func failover(t *testing.T, ctx context.Context, d *testCluster, figure string) {
 	takeover, err := d.Failover(ctx)
 	must.Succeed(t, err)
 	killed := time.Now().Add(-takeover.After)
-	d.recordDuration(t, killTakeover, takeover.After)
+	d.recordDuration(t, figure, takeover.After)
 	if takeover.Unanswered != 0 || takeover.Results+takeover.Failed() != takeover.Calls {
 		t.Errorf("%d of %d calls were not answered", takeover.Unanswered, takeover.Calls)
 	}

@@ -12,8 +12,7 @@ func (m *Machine) removeCallee(who *registry.Member, k registry.RecordKey) {
 	}
 }
 
-// removeCallees removes registrations of a member, which are all for one procedure. It replaces the list of
-// callees once, so that the loss of a router with a large pool does not copy the list for each of them.
+// removeCallees removes registrations of a member, which are all for one procedure.
 func (m *Machine) removeCallees(who *registry.Member, keys []registry.RecordKey) {
 	p, ok := m.Table.Find(keys[0].Procedure())
 	if !ok {
@@ -23,7 +22,12 @@ func (m *Machine) removeCallees(who *registry.Member, keys []registry.RecordKey)
 	for _, k := range keys {
 		sessions[k.Session] = true
 	}
-	selected := func(e *registry.Entry) bool { return e.Member == who && sessions[e.Session] }
+	m.removeSelectedCallees(who, p, func(e *registry.Entry) bool { return e.Member == who && sessions[e.Session] })
+}
+
+// removeSelectedCallees removes the selected callees of p, which must all belong to the member who. It replaces the list of
+// callees once, so that the loss of a router with a large pool does not copy the list for each of them.
+func (m *Machine) removeSelectedCallees(who *registry.Member, p *registry.Procedure, selected func(*registry.Entry) bool) {
 	var entries []*registry.Entry
 	var records []registry.Record
 	list := p.Callees()

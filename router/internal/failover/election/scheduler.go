@@ -59,12 +59,15 @@ type scheduler struct {
 // pendingWork is the scheduling state of one election.
 type pendingWork struct {
 	queued bool
+	// onlyContinues is true if the election is queued only because its last pass left standbys unevaluated. Nothing has changed
+	// since, so the other sessions are skipped: an evaluation of the active instance visits all standbys.
+	onlyContinues bool
 	// notifyWhenDone is true if the router has asked to be notified, through Out.Processed, when the election has no queued
 	// work left.
 	notifyWhenDone bool
 	// due holds the local sessions to evaluate when the election is processed next, and allDue is true if all must be
 	// evaluated. Other standbys are skipped unless they are next to take over, so the cost of a change does not depend on
-	// their number. Sessions that are not standbys are always evaluated.
+	// their number. Sessions that are not standbys are evaluated after every change.
 	due    map[wamp.ID]struct{}
 	allDue bool
 }
@@ -139,6 +142,7 @@ func (m *Machine) runPolls() {
 }
 
 func (m *Machine) enqueue(el *election) {
+	el.onlyContinues = false
 	if !el.queued {
 		el.queued = true
 		m.scheduler.queue = append(m.scheduler.queue, el.key)
@@ -320,10 +324,9 @@ func (m *Machine) processElection(el *election) {
 			}
 		}
 	}
-	sessions := slices.Sorted(maps.Keys(el.nonStandbys))
-	next := m.nextInLine(el.key, list)
-	if next != nil && next.Member == m.self && !slices.Contains(sessions, next.Session) {
-		sessions = append(sessions, next.Session)
+	var sessions []wamp.ID
+	if !el.onlyContinues {
+		sessions = m.leadingSessions(el, list)
 	}
 	for _, session := range sessions {
 		delete(el.due, session)
@@ -331,7 +334,9 @@ func (m *Machine) processElection(el *election) {
 	standbys := slices.Sorted(maps.Keys(el.due))
 	if len(standbys) > maxStandbysPerPass {
 		standbys = standbys[:maxStandbysPerPass]
+		unchanged := !el.queued
 		m.enqueue(el)
+		el.onlyContinues = unchanged
 	}
 	for _, session := range append(sessions, standbys...) {
 		delete(el.due, session)
@@ -345,6 +350,16 @@ func (m *Machine) processElection(el *election) {
 		delete(m.elections, el.key)
 		m.ledger.Forget(el.key)
 	}
+}
+
+// leadingSessions returns the local sessions of the election el that are not standbys, and the standby that is next to take over.
+func (m *Machine) leadingSessions(el *election, list *registry.CalleeList) []wamp.ID {
+	sessions := slices.Sorted(maps.Keys(el.nonStandbys))
+	next := m.nextInLine(el.key, list)
+	if next != nil && next.Member == m.self && !slices.Contains(sessions, next.Session) {
+		sessions = append(sessions, next.Session)
+	}
+	return sessions
 }
 
 // nextInLine returns the candidate that should become active, or nil if the election already has an active instance.

@@ -118,7 +118,9 @@ func (m *Machine) candidate(p *registry.Procedure, e *registry.Entry) *candidate
 	if s == nil {
 		s = &candidateState{instanceInfo: m.nameOf(e.Session)}
 		put(&el.candidates, e.Session, s)
-		m.session(e.Session).elections[p.Key] = struct{}{}
+		owner := m.session(e.Session)
+		owner.elections[p.Key] = struct{}{}
+		m.indexElection(owner, p.Key)
 	}
 	c := &candidate{
 		candidateState: s, key: p.Key, election: el, procedure: p, list: p.Callees(), entry: e,
@@ -144,6 +146,7 @@ func (m *Machine) removeCandidateState(el *election, id wamp.ID) {
 	delete(el.nonStandbys, id)
 	owner := m.sessions[id]
 	delete(owner.elections, el.key)
+	m.unindexElection(owner, el.key)
 	delete(owner.finishing, el.key)
 	delete(owner.acceptsCallbacksIn, el.key)
 	if len(owner.elections) == 0 && (!owner.jobsMustStop || owner.closed) {

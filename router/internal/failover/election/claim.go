@@ -49,10 +49,9 @@ func (m *Machine) awaitsUnelectedCallee(c *candidate) bool {
 		return false
 	}
 	incumbents := map[wamp.ID]*registry.Entry{}
-	for key := range m.session(c.entry.Session).elections {
-		service, _ := m.declaredIn(key)
+	for key := range m.declaredProceduresOf(c.key, c.entry.Session) {
 		list := m.list(key)
-		if service != c.key || list.Held {
+		if list.Held {
 			continue
 		}
 		incumbent := list.Active()

@@ -57,6 +57,9 @@ func (m *Machine) isPooled(procedure Key, e *registry.Entry) bool {
 func (m *Machine) ApplyDeclarations(procedures []*registry.Procedure) {
 	m.declared = m.readServices()
 	m.migrateHistories()
+	for _, s := range m.sessions {
+		s.electionsByService = nil
+	}
 	before := m.proceduresByInstance
 	m.proceduresByInstance = map[Key]map[wamp.ID]*instanceProcedures{}
 	for _, p := range procedures {

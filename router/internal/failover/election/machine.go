@@ -171,6 +171,9 @@ type session struct {
 	// elections holds the services and procedures in whose elections the session is a candidate. finishing holds those in
 	// which it is finishing its open calls for a handover.
 	elections, finishing map[Key]struct{}
+	// electionsByService holds the procedures of elections, by the service in which they are declared. It is nil until
+	// Machine.declaredProceduresOf needs it, and again after the declarations have changed.
+	electionsByService map[Key]map[Key]struct{}
 	// acceptsCallbacksIn holds the elections in which the session still accepts calls from other services, although a handover holds
 	// back its other calls.
 	acceptsCallbacksIn map[Key]struct{}

@@ -187,11 +187,12 @@ func prepareTimeoutOfAll(fx *fixture) func() {
 
 func prepareCallerOfAllLeaves(fx *fixture) func() { return fx.replaceCaller }
 
-// prepareRouterLost makes the other routers remove all sessions at the router of the callees at once.
+// prepareRouterLost makes the other routers remove all sessions at the router of the callees at once. It ends just before
+// that router sends its callees away. They then leave one by one, which the operation calleeLeaves measures.
 func prepareRouterLost(fx *fixture) func() {
 	return func() {
 		fx.cluster.Split(fx.calleeRouter % fx.cluster.Size())
-		time.Sleep(2 * time.Second)
+		time.Sleep(1900 * time.Millisecond)
 		if members := fx.cluster.Router(fx.callerRouter).State().Members; len(members) != 2 {
 			fx.t.Fatalf("the router of the callers still has the members %v, want 2", members)
 		}

@@ -126,6 +126,9 @@ func (r *Realm) ElectionOf(match wamp.Match, uri string) Election {
 	return DeclaredElection(key, r.node.table.Declaration(key))
 }
 
+// DeclaredVersion returns a number that changes whenever a result of ElectionOf may have changed.
+func (r *Realm) DeclaredVersion() uint64 { return r.node.table.DeclaredVersion() }
+
 // Services returns the sorted ids of the services that are declared in the realm.
 func (r *Realm) Services() (ids []string) {
 	for _, key := range r.node.ServiceKeys() {

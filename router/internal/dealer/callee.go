@@ -39,6 +39,10 @@ type calleeSide struct {
 	registrations    map[wamp.ID]*registration
 	// byClientVisibleID maps the id that the client received in REGISTERED to the registration.
 	byClientVisibleID map[wamp.ID]*registration
+	// byService holds the confirmed registrations whose callee has asked for notices of activity, by the id of their service.
+	// It is complete while byServiceVersion equals Realm.DeclaredVersion.
+	byService        map[string]map[*registration]struct{}
+	byServiceVersion uint64
 	// burst is nil unless the session waits for the answers to REGISTERs of new procedures.
 	burst *registerBurst
 	// uris accounts for the memory of the registered URIs. It is nil before the first REGISTER.

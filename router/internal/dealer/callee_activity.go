@@ -71,10 +71,24 @@ func (cl *calleeSide) reportElection(election registry.ProcedureKey) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	if election.IsService() {
-		for _, reg := range cl.registrations {
+		cl.reportService(election.ServiceID())
+	} else if reg := cl.registrations[id]; reg != nil {
+		cl.reportActivity(reg)
+	}
+}
+
+// reportService sends the due notices about the registrations of a service. Called with mu held.
+func (cl *calleeSide) reportService(service string) {
+	version := cl.dealer.realm.DeclaredVersion()
+	if version == cl.byServiceVersion {
+		for reg := range cl.byService[service] {
 			cl.reportActivity(reg)
 		}
-	} else if reg := cl.registrations[id]; reg != nil {
+		return
+	}
+	// A new service can elect an instance before ApplyDeclared runs, and the notice must precede the first call.
+	cl.byServiceVersion = version
+	for _, reg := range cl.registrations {
 		cl.reportActivity(reg)
 	}
 }
@@ -84,15 +98,38 @@ func (cl *calleeSide) reportActivity(reg *registration) {
 	if !reg.reportsActivity || !reg.confirmed {
 		return
 	}
-	now := cl.activityIn(reg)
+	election := cl.dealer.realm.ElectionOf(reg.match, reg.uri)
+	cl.listUnderService(reg, election.Key.ServiceID())
+	now := cl.activityIn(election)
 	if now != reg.activity {
 		reg.activity = now
 		cl.sendActivity(reg, activityNames[now])
 	}
 }
 
-func (cl *calleeSide) activityIn(reg *registration) activity {
-	election := cl.dealer.realm.ElectionOf(reg.match, reg.uri)
+// listUnderService moves reg within byService, or removes it if service is "". Called with mu held.
+func (cl *calleeSide) listUnderService(reg *registration, service string) {
+	if service == reg.service {
+		return
+	}
+	delete(cl.byService[reg.service], reg)
+	if len(cl.byService[reg.service]) == 0 {
+		delete(cl.byService, reg.service)
+	}
+	reg.service = service
+	if service == "" {
+		return
+	}
+	if cl.byService == nil {
+		cl.byService = map[string]map[*registration]struct{}{}
+	}
+	if cl.byService[service] == nil {
+		cl.byService[service] = map[*registration]struct{}{}
+	}
+	cl.byService[service][reg] = struct{}{}
+}
+
+func (cl *calleeSide) activityIn(election cluster.Election) activity {
 	switch {
 	case election == cluster.Election{}:
 		return noElection
@@ -106,6 +143,7 @@ func (cl *calleeSide) activityIn(reg *registration) activity {
 
 // withdrawActivity voids the notices about a registration that ends. Called with mu held.
 func (cl *calleeSide) withdrawActivity(reg *registration) {
+	cl.listUnderService(reg, "")
 	if reg.activity != noElection {
 		reg.activity = noElection
 		cl.sendActivity(reg, wampext.Unregistered)

@@ -42,6 +42,7 @@ type registration struct {
 	hidesCallers     bool     // the callee lacks the permission to see who calls
 	reportsActivity  bool     // the callee has asked for notices of whether it is active
 	activity         activity // the state in the last such notice
+	service          string   // the key under which calleeSide.byService lists the registration, or ""
 	requestedLimit   int      // the concurrency that the callee requested; 0 is no limit
 	limit            int      // the effective concurrency limit; 0 is no limit
 	open             int      // open invocations

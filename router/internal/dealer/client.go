@@ -80,6 +80,7 @@ func (cl *Client) Leave() {
 	cl.sessionEnded = true
 	cl.registrations = nil
 	cl.byClientVisibleID = nil
+	cl.byService = nil
 	cl.uris.Close()
 	cl.mu.Unlock()
 	cl.answerLost(lost, suspect, why)

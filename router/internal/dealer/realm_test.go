@@ -44,4 +44,6 @@ func (*realm) HasLease(wamp.Match, string) bool             { return true }
 
 func (*realm) ElectionOf(wamp.Match, string) cluster.Election { return cluster.Election{} }
 
+func (*realm) DeclaredVersion() uint64 { return 0 }
+
 func (*realm) NoteRevoked(wamp.ID, wamp.Match, string) {}

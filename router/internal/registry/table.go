@@ -62,6 +62,7 @@ type Table struct {
 	CallLimits      atomic.Pointer[CallLimits]
 	declaredMu      sync.RWMutex
 	declared        map[ProcedureKey]*Declaration
+	declaredVersion uint64 // counts the calls of SetDeclared
 	servicePatterns servicePatternIndex
 	stats           procedureStats
 
@@ -232,6 +233,7 @@ func (t *Table) SetDeclared(declared map[ProcedureKey]*Declaration) (previous ma
 	t.declaredMu.Lock()
 	previous, t.declared = t.declared, declared
 	t.servicePatterns = covering
+	t.declaredVersion++
 	t.declaredMu.Unlock()
 	for key := range previous {
 		t.Release(t.IDOf(key))
@@ -258,6 +260,13 @@ func (t *Table) Declarations() map[ProcedureKey]*Declaration {
 	t.declaredMu.RLock()
 	defer t.declaredMu.RUnlock()
 	return t.declared
+}
+
+// DeclaredVersion returns a number that changes with each SetDeclared.
+func (t *Table) DeclaredVersion() uint64 {
+	t.declaredMu.RLock()
+	defer t.declaredMu.RUnlock()
+	return t.declaredVersion
 }
 
 // InSlots calls f for each procedure in the given hash buckets.

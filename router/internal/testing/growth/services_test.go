@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -66,13 +67,16 @@ func (f *fleet) declare(count int) {
 // URIs of the same length.
 func (f *fleet) start(router int, name string) (sessions []*wamptest.Client) {
 	uri := func(service, procedure int) string { return fmt.Sprintf("fleet.s%04d.p%d", service, procedure) }
+	options := map[string]any{"invoke": "first", wampext.ReportActivityKey: true}
 	var answers []<-chan *wamptest.Message
 	for i := range f.size {
 		if i%f.perSession == 0 {
-			sessions = append(sessions, f.fx.cluster.JoinWith(router, map[string]any{"instance": fmt.Sprint(name, i)}))
+			session := f.fx.cluster.JoinWith(router, map[string]any{"instance": fmt.Sprint(name, i)})
+			session.Expect(wampext.StopSubscription, ignore) // the notices of activity
+			sessions = append(sessions, session)
 		}
 		for p := range proceduresOfService {
-			answers = append(answers, sessions[i/f.perSession].StartRegister(uri(i, p), map[string]any{"invoke": "first"}, ignore))
+			answers = append(answers, sessions[i/f.perSession].StartRegister(uri(i, p), options, ignore))
 		}
 	}
 	for _, answer := range answers {

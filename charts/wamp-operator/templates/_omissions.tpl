@@ -17,12 +17,12 @@ The argument is the list of those values and the stored ConfigMap with the manif
 {{- /* The deletion of everything was ordered. */}}
 {{- else if $key }}
 {{- if kindIs "invalid" (index $values $key) }}
-{{- fail (printf "this upgrade would delete %s, because cluster.%s is unset. %s To delete all %s, set cluster.%s to {}" $object $key $advice $key $key) }}
+{{- fail (printf "this upgrade would delete %s, because cluster.%s is unset. %s To delete all %s, set cluster.%s to {} in a values file or with --set-json" $object $key $advice $key $key) }}
 {{- end }}
 {{- else if and (not $values.name) (ne $stored.metadata.name "wamp") }}
 {{- fail (printf "this upgrade would delete %s, because cluster.name is unset. %s To replace it, set cluster.name to wamp" $object $advice) }}
 {{- else if and (kindIs "invalid" $values.spec) $stored.spec }}
-{{- fail (printf "this upgrade would clear the spec of %s, because cluster.spec is unset. %s To clear it, set cluster.spec to {}" $object $advice) }}
+{{- fail (printf "this upgrade would clear the spec of %s, because cluster.spec is unset. %s To clear it, set cluster.spec to {} in a values file or with --set-json" $object $advice) }}
 {{- end }}
 {{- end }}
 {{- end -}}
@@ -38,7 +38,7 @@ so that an omission differs from the empty list. A flag in extraArgs restricts t
 {{- range dig "spec" "template" "spec" "containers" list $stored }}
 {{- range .args }}
 {{- if hasPrefix $flag . }}
-{{- fail (printf "this upgrade would let the operator watch all namespaces in place of %s, because watchNamespaces is unset. %s To watch all, set watchNamespaces to []" (trimPrefix $flag .) (include "wamp-operator.omissionAdvice" $)) }}
+{{- fail (printf "this upgrade would let the operator watch all namespaces in place of %s, because watchNamespaces is unset. %s To watch all, set watchNamespaces to [] in a values file or with --set-json" (trimPrefix $flag .) (include "wamp-operator.omissionAdvice" $)) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -39,7 +40,10 @@ func allInOne(t *testing.T, ctx context.Context, h *harness) {
 		t.Errorf("helm test did not report Succeeded:\n%s", printed)
 	}
 
-	s.helm(t, ctx, "charts/wamp-operator", values...)
+	s.Command("helm upgrade " + demo.Release + " charts/wamp-operator --set-json 'cluster.procedures={}' --set …")
+	_, err = h.Cluster.Helm(ctx, "upgrade", demo.Release, filepath.Join(h.Cluster.Repo, "charts/wamp-operator"), "-n", demo.OperatorNamespace,
+		"--reset-values", "--set-json", "cluster.procedures={}", "--set", strings.Join(values, ","), "--wait", "--timeout=3m")
+	must.Succeed(t, err)
 	if left := s.kubectl(t, ctx, "get", "wampprocedures", "-o", "name"); left != "" {
 		t.Errorf("WampProcedures remain after their removal from the values: %s", left)
 	}

@@ -145,6 +145,8 @@ func (cl *calleeSide) deliver(d *calls.Delivery, payload wamp.Payload) error {
 	switch {
 	case reg.freeCapacity() <= 0 && d.Flags&calls.Queue == 0:
 		return calls.ErrLimit
+	case cl.wouldOvertakeBurst(reg):
+		return calls.ErrBusy
 	case reg.busy() || !reg.confirmed || cl.mustAwaitTurn(reg) || d.Early:
 		return cl.enqueue(reg, d)
 	}

@@ -10,6 +10,10 @@ import (
 // the calls of its procedure, a caller's calls would arrive grouped by procedure. So while some of these REGISTERs are
 // unanswered, the registrations report no room for the calls that wait at their callers' routers. Calls that have already
 // arrived are written in the order of their arrival.
+//
+// That can hold a call of a procedure whose REGISTERED is already written. Its caller's next call may be for one of the
+// session's older registrations, so these are busy meanwhile. They queue nothing, since their traffic could overflow the
+// connection when it is written all at once.
 
 // registerBurst holds the new registrations that a session has requested while an earlier request was unanswered. It ends when
 // all are answered, and at the latest waiting.OrderWait after the second was requested.
@@ -20,6 +24,10 @@ type registerBurst struct {
 	// arrivals lists the queued calls that have awaitsTurn set, in the order in which they arrived. It may also list calls
 	// that have been canceled or returned.
 	arrivals []arrival
+	// confirmedArrivals is the number of arrivals that have confirmed set.
+	confirmedArrivals int
+	// blocked lists the registrations that have blockedByBurst set.
+	blocked []*registration
 	// timer ends the burst. It is nil while there is only one registration.
 	timer *time.Timer
 }
@@ -28,6 +36,7 @@ type registerBurst struct {
 type arrival struct {
 	registration *registration
 	call         *queuedCall
+	confirmed    bool // the registration was confirmed when the call arrived, so the call waits only for other calls
 }
 
 // joinBurst adds a new registration to the session's burst, and begins one if necessary. Called with mu held.
@@ -56,10 +65,27 @@ func (cl *calleeSide) mustAwaitTurn(reg *registration) bool {
 	return reg.inBurst && (!reg.confirmed || len(cl.burst.arrivals) > 0)
 }
 
+// wouldOvertakeBurst reports whether reg is older than the burst, and a call of it would overtake one that the burst holds for a
+// confirmed registration. Called with mu held.
+func (cl *calleeSide) wouldOvertakeBurst(reg *registration) bool {
+	return cl.burst != nil && cl.burst.confirmedArrivals > 0 && !reg.inBurst
+}
+
+// reportWhenUnblocked has the cluster notified when calls of reg no longer overtake the burst. Called with mu held.
+func (cl *calleeSide) reportWhenUnblocked(reg *registration) {
+	if !reg.blockedByBurst {
+		reg.blockedByBurst = true
+		cl.burst.blocked = append(cl.burst.blocked, reg)
+	}
+}
+
 // awaitTurn keeps the queued call w from being written before the calls that have arrived earlier. Called with mu held.
 func (cl *calleeSide) awaitTurn(reg *registration, w *queuedCall) {
 	w.awaitsTurn = true
-	cl.burst.arrivals = append(cl.burst.arrivals, arrival{reg, w})
+	cl.burst.arrivals = append(cl.burst.arrivals, arrival{reg, w, reg.confirmed})
+	if reg.confirmed {
+		cl.burst.confirmedArrivals++
+	}
 }
 
 // advanceBurst writes the calls whose turn has come after a REGISTER was answered, and ends the burst if that was its last.
@@ -69,7 +95,7 @@ func (cl *calleeSide) advanceBurst() {
 	if burst == nil {
 		return
 	}
-	for len(burst.arrivals) > 0 && burst.arrivals[0].registration.pendingRegisters == 0 {
+	for len(burst.arrivals) > 0 && !burst.arrivals[0].registration.awaitsRegistered() {
 		cl.writeFirstArrival()
 	}
 	for burst.unanswered < len(burst.registrations) && burst.registrations[burst.unanswered].pendingRegisters == 0 {
@@ -80,6 +106,9 @@ func (cl *calleeSide) advanceBurst() {
 	}
 }
 
+// awaitsRegistered reports whether the registration is not confirmed, but may still be.
+func (r *registration) awaitsRegistered() bool { return !r.confirmed && r.pendingRegisters > 0 }
+
 // writeFirstArrival lets the oldest call of the burst be written. Called with mu held.
 func (cl *calleeSide) writeFirstArrival() {
 	first := cl.burst.arrivals[0]
@@ -88,6 +117,16 @@ func (cl *calleeSide) writeFirstArrival() {
 	first.call.awaitsTurn = false
 	if !first.registration.forbidden {
 		cl.dispatch(first.registration)
+	}
+	if first.confirmed {
+		cl.burst.confirmedArrivals--
+	}
+	if cl.burst.confirmedArrivals == 0 {
+		for _, reg := range cl.burst.blocked {
+			reg.blockedByBurst = false
+			cl.noteLoadChange(reg)
+		}
+		cl.burst.blocked = nil
 	}
 }
 

@@ -26,6 +26,9 @@ func (cl *calleeSide) Room(registration wamp.ID) (int, error) {
 		return 0, calls.ErrLimit
 	case reg.inBurst:
 		return 0, calls.ErrBusy
+	case cl.wouldOvertakeBurst(reg):
+		cl.reportWhenUnblocked(reg)
+		return 0, calls.ErrBusy
 	case cl.session.Full():
 		if !reg.awaitsSendBuffer {
 			reg.awaitsSendBuffer = true

@@ -231,7 +231,7 @@ func (cl *calleeSide) Release(registration wamp.ID, caller calls.Caller) {
 		for at, w := range reg.queue {
 			if w.outOfOrder && calls.SameCall(w.delivery.Caller, caller) {
 				w.outOfOrder = false
-				if cl.mustAwaitTurn(reg) {
+				if cl.mustAwaitTurn(reg) || cl.wouldOvertakeBurst(reg) {
 					cl.awaitTurn(reg, w)
 				}
 				// Move the call to the end of the queue, since its caller's earlier calls may be queued behind it.

@@ -58,6 +58,7 @@ type registration struct {
 	awaitsSendBuffer bool
 	paused           bool // only the session's own calls are accepted; see Client.Pause
 	inBurst          bool // the registration belongs to calleeSide.burst
+	blockedByBurst   bool // the registration has reported no room because its calls would overtake calleeSide.burst
 	// forbidden is true if the permissions forbade the registration when its latest REGISTER was answered. Its queued calls
 	// then wait for the revocation.
 	forbidden bool

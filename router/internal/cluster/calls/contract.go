@@ -16,8 +16,8 @@ import (
 type Callee interface {
 	// Deliver writes an INVOCATION for the call to the session and returns nil. If it returns an
 	// error it has written nothing: ErrGone if the session is closed or closing, ErrBusy if its
-	// outbound queue is full, and ErrLimit if the registration has as many open invocations as its
-	// concurrency allows and the delivery does not ask to be queued.
+	// outbound queue is full or the call would overtake one that it holds, and ErrLimit if the registration has as many
+	// open invocations as its concurrency allows and the delivery does not ask to be queued.
 	//
 	// Deliver never waits for the client, but may wait for the conversion or compression of the session's earlier messages.
 	// It must not call the cluster, since Procedure.RotationMu may be held. d and its memory are valid only until Deliver

@@ -48,6 +48,8 @@ type CalleeInfo struct {
 	Stamp   uint64
 	Replica string
 	Session wamp.ID
+	// Member is the process of the router Replica.
+	Member *Member
 	// EjectedUntil is when the callee's ejection ends. It is zero unless calls avoid the callee because it has failed.
 	EjectedUntil time.Time
 	// EjectionIgnored is true if the callee was ejected for failing calls but still gets calls, because too many callees are

@@ -22,6 +22,9 @@ type Member struct {
 	// Dropped is true if the router has left the cluster or was declared lost. Some of its registrations may still be
 	// listed, because there can be too many to remove at once.
 	Dropped atomic.Bool
+	// LostSince is, while Dropped is true, the time since which no router has had a link to the member. With partitionPolicy
+	// Majority, that is about a second before the member was dropped.
+	LostSince atomic.Pointer[time.Time]
 	// Connected is true while the links to the member are open, even if nothing arrives on them.
 	Connected atomic.Bool
 	// InDoubt is true, with partitionPolicy Majority, while calls cannot be sent to the member but it may still have a majority,

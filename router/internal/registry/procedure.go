@@ -217,7 +217,7 @@ func (p *Procedure) Info() ProcedureInfo {
 		if info.Created.IsZero() {
 			info.Created = StampTime(e.Stamp)
 		}
-		callee := CalleeInfo{Stamp: e.Stamp, Replica: e.Member.Replica, Session: e.Session}
+		callee := CalleeInfo{Stamp: e.Stamp, Replica: e.Member.Replica, Session: e.Session, Member: e.Member}
 		callee.Unreachable, callee.Left = e.Unreachable(), e.Left()
 		if _, candidate := v.electionEntry(&e); candidate != nil {
 			callee.Unreachable = candidate.Unreachable()

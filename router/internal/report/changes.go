@@ -33,10 +33,10 @@ type memberState struct {
 // previous call.
 func (r *Recorder) compareMembers(at time.Time) []incidents.Change {
 	var changes []incidents.Change
-	add := func(kind incidents.Kind, m *memberState) {
-		changes = append(changes, incidents.Change{At: at, Kind: kind, Router: m.Replica, ID: string(m.ID)})
+	add := func(kind incidents.Kind, m *memberState, happened time.Time) {
+		changes = append(changes, incidents.Change{At: happened, Kind: kind, Router: m.Replica, ID: string(m.ID)})
 		if kind != incidents.RouterJoined {
-			r.routerLeft = at
+			r.routerLeft = happened
 			r.routerLeaving = at
 		}
 	}
@@ -49,7 +49,7 @@ func (r *Recorder) compareMembers(at time.Time) []incidents.Change {
 		known := r.members[id]
 		if !known.stopped && known.Draining.Load() {
 			known.stopped = true
-			add(incidents.RouterStopped, known)
+			add(incidents.RouterStopped, known, at)
 		}
 		if known.stopped {
 			r.routerLeaving = at
@@ -60,7 +60,7 @@ func (r *Recorder) compareMembers(at time.Time) []incidents.Change {
 		delete(r.members, id)
 		r.departed[id] = known
 		if !known.stopped {
-			add(incidents.RouterLost, known)
+			add(incidents.RouterLost, known, departureTime(known.Member, at))
 		}
 	}
 	for _, m := range live {
@@ -69,9 +69,18 @@ func (r *Recorder) compareMembers(at time.Time) []incidents.Change {
 			continue
 		}
 		r.members[m.ID] = &memberState{Member: m, firstSeen: time.Now()}
-		add(incidents.RouterJoined, r.members[m.ID])
+		add(incidents.RouterJoined, r.members[m.ID], at)
 	}
 	return changes
+}
+
+// departureTime returns when a router, or an instance at that router, has left. noticed is when it was removed from the
+// registry. A lost router and its instances are removed only after a wait, in which they already serve nobody.
+func departureTime(router *registry.Member, noticed time.Time) time.Time {
+	if lost := router.LostSince.Load(); lost != nil && lost.Before(noticed) {
+		return *lost
+	}
+	return noticed
 }
 
 // subjectState is the Recorder's last known state of a service or a declared procedure.
@@ -83,6 +92,8 @@ type subjectState struct {
 	lastTakeOver int64
 	// leaseWait is the history entry for the lease that calls currently wait for, or nil.
 	leaseWait *incidents.Change
+	// lastDeparture is the latest time at which an instance has left.
+	lastDeparture time.Time
 	// inOutage is true if the service or procedure has lost all its instances.
 	inOutage    bool
 	outageEnded time.Time
@@ -104,7 +115,9 @@ func (s *subjectState) noteChange(change, entry *incidents.Change) {
 	if change.Kind == incidents.InstanceJoined {
 		return
 	}
-	s.lastDisruption = change.At
+	if change.At.After(s.lastDisruption) {
+		s.lastDisruption = change.At
+	}
 	if change.Kind == incidents.OutageBegan {
 		s.outageHasEntry = entry.Subject == change.Subject
 	}
@@ -117,6 +130,7 @@ func (s *subjectState) noteChange(change, entry *incidents.Change) {
 
 type instanceName struct {
 	name, router string
+	member       *registry.Member
 	// since is the time of the instance's oldest registration.
 	since time.Time
 }
@@ -238,24 +252,32 @@ func (r *Recorder) compareInstances(subject view.Subject, state *subjectState, c
 			expected = true
 		case seen:
 		case wasPresent:
+			known.member = callee.Member // a router that has rejoined can have a new Member
 			present[callee.Session] = known
 		default:
 			present[callee.Session] = r.nameOf(callee)
 		}
 	}
 	var changes []incidents.Change
-	differences := func(kind incidents.Kind, in, notIn map[wamp.ID]instanceName) {
-		for _, session := range slices.Sorted(maps.Keys(in)) {
-			if _, both := notIn[session]; !both {
-				changes = append(changes, incidents.Change{
-					At: at, Kind: kind, Subject: subject, Instance: in[session].name, Router: in[session].router,
-					ID: strconv.FormatUint(uint64(session), 10),
-				})
-			}
-		}
+	add := func(kind incidents.Kind, session wamp.ID, instance instanceName, happened time.Time) {
+		changes = append(changes, incidents.Change{
+			At: happened, Kind: kind, Subject: subject, Instance: instance.name, Router: instance.router,
+			ID: strconv.FormatUint(uint64(session), 10),
+		})
 	}
-	differences(incidents.InstanceLeft, state.instances, present)
-	differences(incidents.InstanceJoined, present, state.instances)
+	emptySince := at
+	for _, session := range sessionsOnlyIn(state.instances, present) {
+		instance := state.instances[session]
+		left := departureTime(instance.member, at)
+		add(incidents.InstanceLeft, session, instance, left)
+		if left.After(state.lastDeparture) {
+			state.lastDeparture = left
+		}
+		emptySince = state.lastDeparture
+	}
+	for _, session := range sessionsOnlyIn(present, state.instances) {
+		add(incidents.InstanceJoined, session, present[session], at)
+	}
 	switch {
 	case len(present) > 0 && state.inOutage:
 		state.inOutage = false
@@ -264,12 +286,20 @@ func (r *Recorder) compareInstances(subject view.Subject, state *subjectState, c
 	case len(present) == 0 && state.instances != nil && !state.inOutage && !expected:
 		state.inOutage = true
 		state.active = ""
-		changes = append(changes, incidents.Change{At: at, Kind: incidents.OutageBegan, Subject: subject})
+		changes = append(changes, incidents.Change{At: emptySince, Kind: incidents.OutageBegan, Subject: subject})
 	}
 	if len(present) > 0 || state.instances != nil { // nil means that the service or procedure never had an instance
 		state.instances = present
 	}
 	return changes
+}
+
+// sessionsOnlyIn returns the sessions that are keys of in but not of notIn, in ascending order.
+func sessionsOnlyIn(in, notIn map[wamp.ID]instanceName) []wamp.ID {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(in)), func(session wamp.ID) bool {
+		_, both := notIn[session]
+		return both
+	})
 }
 
 // collectInstanceExits appends to r.instanceExits this router's instances of a service or procedure that have stopped or
@@ -295,7 +325,12 @@ func (r *Recorder) collectInstanceExits(subject view.Subject, before, after map[
 func (r *Recorder) nameOf(callee *registry.CalleeInfo) instanceName {
 	who := r.reporter.realms.Node.CalleeName(callee)
 	name := v1alpha1.RouterCalleeState{Instance: who.Instance, AuthID: who.AuthID, Address: who.Address}.Name()
-	return instanceName{name: cmp.Or(name, "session "+strconv.FormatUint(uint64(callee.Session), 10)), router: callee.Replica, since: registry.StampTime(callee.Stamp)}
+	return instanceName{
+		name:   cmp.Or(name, "session "+strconv.FormatUint(uint64(callee.Session), 10)),
+		router: callee.Replica,
+		member: callee.Member,
+		since:  registry.StampTime(callee.Stamp),
+	}
 }
 
 // compareActive returns a history entry for each time that the active instance of a service or procedure has changed since

@@ -141,6 +141,7 @@ func (m *Machine) LinkUp(id member.ID, replica string) {
 	p.listDue = true
 	p.answeredProbe = m.lastProbe
 	p.Dropped.Store(false)
+	p.LostSince.Store(nil)
 	p.DownSince = time.Time{}
 	p.Connected.Store(true)
 	p.linkCount++

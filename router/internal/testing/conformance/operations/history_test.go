@@ -122,6 +122,57 @@ func TestHistoryHasOneIncidentForAFault(t *testing.T) {
 	}
 }
 
+// The routers wait about a second before they drop a lost router. That wait is part of the durations in an incident.
+func TestIncidentLastsFromTheLossOfARouter(t *testing.T) {
+	for name, tc := range map[string]struct {
+		// otherLeavesAfter is how long after the loss the instance at another router ends. Zero means that there is none.
+		otherLeavesAfter time.Duration
+		restartAfter     time.Duration
+		want             string
+	}{
+		"the only instance is at the lost router": {
+			restartAfter: 5 * time.Second,
+			want:         `failure: \S+0 lost for 5\.[01] s; orders had no instance for 8\.0 s.*`,
+		},
+		"the router restarts during the wait": {
+			restartAfter: 300 * time.Millisecond,
+			want:         `failure: \S+0 lost for 3\d\d ms; orders had no instance for 8\.0 s.*`,
+		},
+		"the last instance ends during the wait": {
+			otherLeavesAfter: 500 * time.Millisecond,
+			restartAfter:     5 * time.Second,
+			want:             `failure: \S+0 lost for 5\.[01] s; orders had no instance for 7\.5 s.*`,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			documents := routertest.OpenRealm + routertest.Service("orders", "")
+			routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+				startInstance(t, c, 0, "one", "orders.place")
+				var other *wamptest.Client
+				if tc.otherLeavesAfter != 0 {
+					other = startInstance(t, c, 1, "two", "orders.place")
+				}
+				time.Sleep(afterIncident)
+				began := time.Now()
+				c.Kill(0)
+				if other != nil {
+					time.AfterFunc(tc.otherLeavesAfter, other.Kill)
+				}
+				time.Sleep(tc.restartAfter)
+				c.Start(0)
+				time.Sleep(time.Until(began.Add(8 * time.Second)))
+				startInstance(t, c, 2, "three", "orders.place")
+				time.Sleep(afterIncident)
+				got := incidentsAfter(t, c, began)
+				if !regexp.MustCompile("^" + tc.want + "$").MatchString(got) {
+					t.Errorf("incidents:\n%s\nwant a match of:\n%s", got, tc.want)
+				}
+			})
+		})
+	}
+}
+
 func TestHistoryOfACalleeWithManyProcedures(t *testing.T) {
 	t.Parallel()
 	documents := routertest.OpenRealm

@@ -23,7 +23,7 @@ type Envelope struct {
 type News struct {
 	Election Key
 	// LargestTerm is the largest term in which the election has had an active callee. Places holds the take-over positions
-	// of disconnected instances. Both are sent only to a newly connected router.
+	// of disconnected instances. Both are sent to a newly connected router, and LargestTerm also by reportSupersededTerm.
 	LargestTerm uint64
 	Places      []RememberedPosition `cbor:",omitempty"`
 	// Replicas is the cluster size that the sender assumes; see control/quorum.go.
@@ -91,6 +91,22 @@ func (m *Machine) InitialSyncMessages() (messages []Message) {
 	return messages
 }
 
+// reportSupersededTerm sends an election's largest term to the router of the active instance, if that term has ended and the
+// instance has a smaller one. That router may never have seen the term: it can end before a new link has carried its record, or
+// its router can be lost first. The instance would then keep a term that a fenced database refuses.
+func (m *Machine) reportSupersededTerm(election Key) {
+	largest := m.ledger.LargestTerm(election)
+	list := m.list(election)
+	holder := list.FindTenured(func(e *registry.Entry) bool {
+		s := e.Standing()
+		return s.Phase.Holds() && s.Term != 0 && s.Term < largest && e.Member != m.self && e.Member.Connected.Load()
+	})
+	if holder == nil || list.FindTenured(func(e *registry.Entry) bool { return e.Standing().Term >= largest }) != nil {
+		return
+	}
+	m.Out.Messages = append(m.Out.Messages, Envelope{To: holder.Member, Message: &News{Election: election, LargestTerm: largest}})
+}
+
 func (m *Machine) onNews(from *registry.Member, news *News) {
 	if news.LargestTerm != 0 {
 		el := m.election(news.Election)
@@ -99,6 +115,7 @@ func (m *Machine) onNews(from *registry.Member, news *News) {
 			m.rememberPosition(el, p)
 		}
 		m.enqueue(el)
+		m.reportSupersededTerm(el.key)
 	}
 	if news.Serial != 0 {
 		m.ledger.OnLeaseUpdate(from, news.lease())

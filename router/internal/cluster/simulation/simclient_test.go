@@ -11,6 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/servicetest"
@@ -171,6 +172,16 @@ func (h simCalleeHandle) Probe(answered func()) bool {
 		}
 	})
 	return true
+}
+
+// UnfinishedOf implements election.Callee. It converts ended from the router's skewed clock to that of the bubble, which the
+// dealer reads. In a real router, the election and the dealer read the same clock.
+func (h simCalleeHandle) UnfinishedOf(selects func(wamp.Match, string) bool, ended time.Time) election.Work {
+	if !ended.IsZero() {
+		n := h.client.node
+		ended = n.net.now.Add(ended.Sub(n.Now()))
+	}
+	return h.Client.UnfinishedOf(selects, ended)
 }
 
 // Drop implements control.Callee.

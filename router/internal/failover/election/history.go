@@ -169,6 +169,7 @@ func (m *Machine) noteNewActiveInstance(el *election, list *registry.CalleeList,
 // entries of each moved procedure are transferred to the history of its new service.
 func (m *Machine) migrateHistories() {
 	for _, key := range sortedKeys(m.elections) {
+		m.inheritElectedProcedure(key)
 		from := &m.elections[key].history
 		for procedure := range from.activeProcedures {
 			to, held := m.historyOfNewService(procedure, key)
@@ -178,9 +179,7 @@ func (m *Machine) migrateHistories() {
 			if held {
 				to.addPreviouslyServed(procedure, m.now)
 			} else {
-				add(&to.activeProcedures, procedure)
-				to.servedVersion++
-				to.inherited = true
+				to.inherit(procedure)
 			}
 			delete(from.activeProcedures, procedure)
 			from.servedVersion++
@@ -194,7 +193,28 @@ func (m *Machine) migrateHistories() {
 	}
 }
 
-// historyOfNewService finds the service to which an edit has moved procedure; the parameter former is its old service. It
+// inheritElectedProcedure adds a procedure that has an elected callee of its own to the history of the service that an edit has
+// moved it to, unless that service has an active instance. An instance that lacks the procedure can still win the service's
+// first election, if it has served an undeclared one. The history then lets the former callee restore the procedure.
+func (m *Machine) inheritElectedProcedure(procedure Key) {
+	callee := electedCalleeOf(m.list(procedure))
+	if callee == nil || callee.Standing().Term == 0 {
+		return
+	}
+	to, held := m.historyOfNewService(procedure, procedure)
+	if to != nil && !held {
+		to.inherit(procedure)
+	}
+}
+
+// inherit counts a procedure that an edit has moved to this service among those of the most recently active instance.
+func (h *serviceHistory) inherit(procedure Key) {
+	add(&h.activeProcedures, procedure)
+	h.servedVersion++
+	h.inherited = true
+}
+
+// historyOfNewService finds the service to which an edit has moved procedure; the parameter former is its old election. It
 // returns the new service's history of served procedures, and whether that service has an active instance. history is nil if
 // no other service contains the procedure.
 func (m *Machine) historyOfNewService(procedure, former Key) (history *serviceHistory, held bool) {

@@ -218,6 +218,37 @@ func TestInstanceWithTheProceduresOfBothServicesBecomesActiveWhenTheyAreMerged(t
 	})
 }
 
+// A service that replaces WampProcedures ends up at their active callee. The older standby is of a release that has renamed svc.a.
+// It serves the undeclared svc.x, and so also enters the service's election as an active callee.
+func TestServiceThatReplacesWampProceduresServesThemAllBesideARenamedRelease(t *testing.T) {
+	t.Parallel()
+	const fields = "invoke: first, failover: {}"
+	procedures := routertest.Procedure("svc.a", fields) + routertest.Procedure("svc.b", fields)
+	for _, order := range [][]int{{0, 1, 2}, {1, 0, 2}} {
+		t.Run(fmt.Sprint("order ", order), func(t *testing.T) {
+			eachPartitionPolicy(t, func(t *testing.T, cluster string) {
+				withFenced(t, "first", cluster+procedures, func(_ *testing.T, f *fenced) {
+					f.start(0, "renamed", "svc.b", "svc.x")
+					time.Sleep(time.Second)
+					f.start(1, "serving", "svc.a", "svc.b")
+					time.Sleep(2 * time.Second)
+					f.switchOver("svc.b")
+					f.expectServedBy("serving", "svc.b")
+
+					f.startCall("svc.b", 800*time.Millisecond) // The call keeps the election open until all routers have the edit.
+					f.declareInTurn(cluster+serviceOf("svc", svcPrefixEntry), order...)
+					time.Sleep(500 * time.Millisecond)
+					began := time.Now()
+					f.startCall("svc.a", 0).expectAnswerFrom("serving")
+					expectWaitAtMost(f.t, time.Since(began), 1500*time.Millisecond)
+					time.Sleep(10 * time.Second) // Outlast the probation period of 5 s.
+					f.expectServedBy("serving", "svc.a", "svc.b")
+				})
+			})
+		})
+	}
+}
+
 // A drained standby does not take over when a new service reaches its router first. The active callee, which has a call from before
 // the service, keeps serving without a term.
 func TestDrainedStandbyDoesNotTakeOverWhenItsRouterLearnsOfTheServiceFirst(t *testing.T) {

@@ -57,6 +57,8 @@ func (c *Client) joinTopic(sub *Subscription) error {
 		t = &topic{}
 		if loop := sub.queue.loop; loop != nil {
 			t.position = loop.start
+		} else if sub.handlers.readsPositions {
+			t.position, _ = sub.options[wampext.PositionKey].(string)
 		}
 		c.topics[sub.key()] = t
 	}
@@ -111,7 +113,7 @@ func (sub *Subscription) optionsIn(s *session) Options {
 		t.position = "" // a later replay from there would repeat the events of this session
 		return sub.options
 	}
-	options := merged(sub.options, Options{wampext.PositionKey: t.position, wampext.SubscriberKey: sub.c.subscriberID})
+	options := merged(Options{wampext.SubscriberKey: sub.c.subscriberID}, merged(sub.options, Options{wampext.PositionKey: t.position}))
 	// Subscribe gets the retained events in each session, but not again when it catches up.
 	if t.position != "" && sub.wantsRetained() && !sub.handlers.follows && !t.skipping {
 		options[wampext.AllRetainedKey] = true
@@ -175,8 +177,10 @@ func (t *topic) trackPosition(s *session, id wamp.ID, e *Event) (queues []*event
 		return t.queues, true
 	}
 	var loop *readingLoop
+	showsPositions := false
 	if len(t.queues) > 0 {
 		loop = t.queues[0].loop
+		showsPositions = loop != nil || t.queues[0].owner.Load().handlers.readsPositions
 	}
 	notice, isNotice := e.details.Str(wampext.NoticeKey)
 	if t.resuming && !isNotice { // the router ignored the request to resume
@@ -186,7 +190,7 @@ func (t *topic) trackPosition(s *session, id wamp.ID, e *Event) (queues []*event
 	t.resuming = false
 	if at, ok := e.details.Str(wampext.PositionKey); ok {
 		t.position = strings.Clone(at)
-		if loop == nil {
+		if !showsPositions {
 			e.details = wampext.WithoutPosition(e.details)
 		}
 	}
@@ -196,7 +200,7 @@ func (t *topic) trackPosition(s *session, id wamp.ID, e *Event) (queues []*event
 		}
 		t.reportGap()
 	}
-	return t.queues, !isNotice || loop != nil
+	return t.queues, !isNotice || showsPositions
 }
 
 // reportGap passes a gap to the subscriptions that have onGap, and logs it for the others. t.mu must be held.

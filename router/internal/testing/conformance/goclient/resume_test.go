@@ -97,6 +97,43 @@ func TestSubscriptionsResumeByDefault(t *testing.T) {
 	})
 }
 
+func TestSubscribeContinuesFromASavedPosition(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, ordersWithHistory, func(t *testing.T, c *routertest.Cluster) {
+		publisher := dial(t, virtual(c, 0))
+		events := make(inbox, 10)
+		var saved atomic.Value
+		saved.Store("")
+		subscribe := func(subscriber *client.Client) {
+			must.Value(subscriber.Subscribe(t.Context(), "com.orders", func(e *client.Event) {
+				saved.Store(fmt.Sprint(e.Details()["_position"]))
+				if notice, isNotice := e.Details()["_notice"].(string); isNotice {
+					events <- notice
+				} else {
+					events.handle(e)
+				}
+			}, client.Options{"_position": saved.Load()}))
+		}
+		first := dial(t, virtual(c, 0))
+		subscribe(first)
+		publish(t, publisher, "com.orders", "a")
+		events.expect(t, "the first client", "start a")
+		first.Close()
+
+		publish(t, publisher, "com.orders", "b")
+		link := &flakyLink{cluster: c}
+		second := dial(t, link.config())
+		subscribe(second)
+		events.expect(t, "the second client", "start b")
+		link.interrupt(func() { publish(t, publisher, "com.orders", "c") })
+		events.expect(t, "the second client after a reconnect", "start c")
+
+		if _, err := second.Subscribe(t.Context(), "com.orders", events.handle, client.Options{"_position": ""}); err == nil {
+			t.Error("a second position for the topic was accepted, and cannot take effect")
+		}
+	})
+}
+
 func TestSubscribeGetsTheRetainedEventInEachSession(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, ordersWithHistory, func(t *testing.T, c *routertest.Cluster) {

@@ -11,11 +11,12 @@ from collections.abc import Iterator
 from typing import Any
 from unittest import mock
 
-from wamp_service import CallError, Service
+from wamp_service import ApplicationError, CallError, Service
 from wamp_service._outbox import Outbox
 
 from .router import (
     CALL,
+    ERROR,
     EVENT,
     INTERRUPT,
     INVOCATION,
@@ -111,6 +112,26 @@ class WritesTest(RouterTest):
 
         await self.answer_two_calls()
         self.assertEqual(arrived, [True])
+
+    async def test_task_that_a_handler_starts_does_not_hold_back_its_answer(self) -> None:
+        tasks: list[asyncio.Task[bool]] = []
+
+        async def work() -> bool:
+            return block_until_received(self.peer, b"early")
+
+        @self.service.procedure("com.start")
+        async def start(fails: bool) -> str:
+            tasks.append(asyncio.create_task(work()))
+            if fails:
+                raise ApplicationError("com.early")
+            return "early"
+
+        peer = await self.join()
+        await peer.accept_registration()
+        for request, answer in enumerate([YIELD, ERROR], 1):
+            peer.send(INVOCATION, request, 1, {}, [answer == ERROR])
+            await peer.expect(answer)
+        self.assertEqual(await asyncio.gather(*tasks), [True, True])
 
     async def test_blocking_generator_does_not_hold_back_its_earlier_item(self) -> None:
         @self.service.procedure("com.rows")

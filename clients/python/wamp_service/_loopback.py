@@ -356,7 +356,7 @@ class _Protocol(Protocol):
     def isOpen(self) -> bool:
         return True
 
-    def post(self, message: bytes, binary: bool) -> bool:
+    def post(self, message: bytes, binary: bool, at_once: bool) -> bool:
         self._router.receive(self._sender, self._sender.codec.decode(message))
         return True
 

@@ -34,8 +34,8 @@ class Outbox:
         self._size = 0
         self._scheduled = False  # true while the loop has a callback that flushes
 
-    def add(self, message: bytes, binary: bool) -> None:
-        """Writes a message after the callbacks that the loop has ready, which may add further messages."""
+    def add(self, message: bytes, binary: bool, at_once: bool = False) -> None:
+        """Writes a message at once, or after the callbacks that the loop has ready, which may add further messages."""
         size = len(message)
         mask = next(self._masks)
         head = frame_head(size, binary, mask)
@@ -43,13 +43,13 @@ class Outbox:
             self._write_in_pieces(head, message, mask)
             return
         body = apply_mask(message, mask)
-        if not self._parts and not (self._collects and has_ready_callbacks(self.loop)):
+        if not self._parts and (at_once or not (self._collects and has_ready_callbacks(self.loop))):
             self._write(head + body)
             return
         self._parts += (head, body)
         self._size += size
         _filled[self] = None
-        if self._size >= _MAX_SIZE:
+        if at_once or self._size >= _MAX_SIZE:
             self.flush()
         elif not self._scheduled:
             self._scheduled = True

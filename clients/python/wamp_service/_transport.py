@@ -91,18 +91,21 @@ class Protocol(WampWebSocketClientProtocol, asyncio.BufferedProtocol):
         if not self.intercept_sent(msg):
             super().send(msg)
 
-    def post(self, message: bytes, binary: bool) -> bool:
-        """Sends a message with the others of this pass of the loop. It reports false if the WebSocket is closing."""
+    def post(self, message: bytes, binary: bool, at_once: bool) -> bool:
+        """Sends a message, at once or with the others of this pass of the loop.
+
+        It reports false if the WebSocket is closing.
+        """
         if self.state != self.STATE_OPEN:
             return False
         self.unread += len(message)
-        self._outbox.add(message, binary)
+        self._outbox.add(message, binary, at_once)
         return True
 
     def sendMessage(self, payload: bytes, isBinary: bool = False) -> None:
-        if not self.post(payload, isBinary):
+        # A program that uses Autobahn's session may block right after a publish.
+        if not self.post(payload, isBinary, at_once=True):
             raise Disconnected("the WebSocket is not open")
-        self._outbox.flush()  # a program that uses Autobahn's session may block right after a publish
 
     def sendData(self, data: bytes, *args: Any, **kwargs: Any) -> None:
         self._outbox.flush()

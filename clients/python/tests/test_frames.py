@@ -1,6 +1,7 @@
 """Tests the reading and masking of WebSocket frames."""
 
 import random
+import tracemalloc
 import unittest
 from unittest import mock
 
@@ -52,6 +53,13 @@ class FramesTest(RouterTest):
         peer.sendMessage(b'[%d,1,1,{},["text"]]' % INVOCATION, fragmentSize=3)
         self.assertEqual((await peer.expect(YIELD))[3], ["text"])
         await self.until(lambda: pongs == [b"hi"])
+
+    async def test_further_connections_need_little_memory(self) -> None:
+        protocols = [Protocol()]
+        tracemalloc.start()
+        self.addCleanup(tracemalloc.stop)
+        protocols += [Protocol() for _ in range(10)]
+        self.assertLess(tracemalloc.get_traced_memory()[0] / 10, 32 << 10)
 
     async def test_invalid_frame_ends_the_connection(self) -> None:
         frames = {

@@ -5,6 +5,7 @@ import contextvars
 import functools
 import os
 import time
+import weakref
 from collections.abc import Callable
 from typing import Any
 
@@ -34,6 +35,17 @@ _READ_SIZE = 256 << 10
 # The error reasons with which OpenSSL versions report a server that answers in plain text.
 _NOT_TLS = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE")
 
+# Without a buffer of the protocol, asyncio maps and unmaps memory for each read. The connections of a loop share one,
+# because each copies its bytes right after the read.
+_read_buffers: "weakref.WeakKeyDictionary[asyncio.AbstractEventLoop, memoryview]" = weakref.WeakKeyDictionary()
+
+
+def _read_buffer() -> memoryview:
+    loop = asyncio.get_running_loop()
+    if loop not in _read_buffers:
+        _read_buffers[loop] = memoryview(bytearray(_READ_SIZE))
+    return _read_buffers[loop]
+
 
 class HandshakeError(ConnectionError):
     """The WebSocket handshake has failed. retry_after is the response's header Retry-After, or empty."""
@@ -50,8 +62,7 @@ class Protocol(WampWebSocketClientProtocol, asyncio.BufferedProtocol):
         super().__init__()
         self._outbox = Outbox(self._write)
         self._splitter = Splitter(self.onMessage, super().data_received)
-        # Without a buffer of the protocol, asyncio maps and unmaps memory for each read.
-        self._buffer = memoryview(bytearray(_READ_SIZE))
+        self._buffer = _read_buffer()
         # The context of received messages, and so of handlers. asyncio would use that of the last resume_reading.
         self._context = contextvars.copy_context()
         self.closed = asyncio.Event()

@@ -108,6 +108,7 @@ func (m *Message) Details() map[string]any {
 //
 // A target of type any gets the types of [Message.Args]. Other targets are filled as by encoding/json. So an any inside a
 // struct, slice or map gets numbers as float64, except for integers from 2^53 on, which keep their type, as []byte does.
+// A json.RawMessage gets WAMP's JSON, in which binary data is U+0000 followed by base64.
 func (m *Message) Decode(into ...any) error {
 	if m.isEncrypted() {
 		return errEncrypted

@@ -1,7 +1,7 @@
 # Builds the image of one program, for several architectures at once with
 #   docker buildx build --platform linux/amd64,linux/arm64 --build-arg PROGRAM=wamp-router -t wamp-router .
 # (`make images` and `make release` build the same programs into images without Docker.)
-ARG GO_VERSION=1.26
+ARG GO_VERSION=1.27
 # On the machine's own architecture: Go compiles for the others without emulation.
 FROM --platform=$BUILDPLATFORM golang:${GO_VERSION} AS build
 ARG PROGRAM=wamp-operator

@@ -57,7 +57,7 @@ jobs:
         persist-credentials: false
     - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
       with:
-        go-version: "1.26.x" # the newest patch; go.mod names the oldest
+        go-version: "1.27.x" # the newest patch; go.mod names the oldest
         check-latest: true
         cache-dependency-path: "**/go.sum"
     - run: make demo

@@ -16,7 +16,7 @@ jobs:
         persist-credentials: false
     - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
       with:
-        go-version: "1.26.x"
+        go-version: "1.27.x"
         check-latest: true
         cache: false
     - run: go run ./hack/release -check -version "$GITHUB_REF_NAME"
@@ -41,7 +41,7 @@ jobs:
         persist-credentials: false
     - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
       with:
-        go-version: "1.26.x" # the newest patch; go.mod names the oldest
+        go-version: "1.27.x" # the newest patch; go.mod names the oldest
         check-latest: true
         cache: false # nothing that another run left goes into a release
     - run: make release VERSION="$GITHUB_REF_NAME"
@@ -158,7 +158,7 @@ jobs:
         path: dist
     - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
       with:
-        node-version: 24 # trusted publishing needs npm 11.5.1
+        node-version: "26"
     - name: Publish the package
       run: |
         channel=latest; case "$GITHUB_REF_NAME" in *-*) channel=next;; esac

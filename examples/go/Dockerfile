@@ -1,5 +1,5 @@
 # docker build -t greeter-go:dev -f examples/go/Dockerfile .
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY . .
 RUN CGO_ENABLED=0 go build -o /app/ ./examples/go/...

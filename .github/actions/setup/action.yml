@@ -20,12 +20,12 @@ runs:
   - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
     id: go
     with:
-      go-version: "1.26.x" # the newest patch; go.mod names the oldest
+      go-version: "1.27.x" # the newest patch; go.mod names the oldest
       check-latest: true
       cache: false # all jobs would share one cache
   - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
     with:
-      node-version: "22"
+      node-version: "26"
   # The key changes with what is slow to build: dependencies, Kubernetes, tools and the previous release.
   - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
     with:

@@ -1,7 +1,7 @@
 // The libraries of the oldest supported Kubernetes, 1.31. The other modules require newer ones.
 module github.com/wamp-operator/wamp-operator/test/manifests/oldest
 
-go 1.26.0
+go 1.27.0
 
 require (
 	k8s.io/apiextensions-apiserver v0.31.0

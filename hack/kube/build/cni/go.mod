@@ -1,7 +1,7 @@
 // CNI plugins for the development cluster. See ../../README.md.
 module github.com/wamp-operator/wamp-operator/hack/kube/build/cni
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/alexflint/go-filemutex v1.3.0 // indirect

@@ -1,7 +1,7 @@
 // containerd for the development cluster. See ../../README.md.
 module github.com/wamp-operator/wamp-operator/hack/kube/build/containerd
 
-go 1.26.6
+go 1.27.0
 
 require (
 	cyphar.com/go-pathrs v0.2.5 // indirect

@@ -1,7 +1,7 @@
 // CoreDNS for the development cluster. See ../../README.md.
 module github.com/wamp-operator/wamp-operator/hack/kube/build/coredns
 
-go 1.26.0
+go 1.27.0
 
 require github.com/coredns/coredns v1.15.0
 

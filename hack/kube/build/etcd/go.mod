@@ -1,7 +1,7 @@
 // etcd for the development cluster. See ../../README.md.
 module github.com/wamp-operator/wamp-operator/hack/kube/build/etcd
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/beorn7/perks v1.0.1 // indirect

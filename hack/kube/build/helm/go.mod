@@ -1,7 +1,7 @@
 // Helm, used to install the chart on the development cluster. See ../../README.md.
 module github.com/wamp-operator/wamp-operator/hack/kube/build/helm
 
-go 1.26.0
+go 1.27.0
 
 tool helm.sh/helm/v4/cmd/helm
 

@@ -1,7 +1,7 @@
 // The Kubernetes components of the development cluster. See ../../README.md.
 module github.com/wamp-operator/wamp-operator/hack/kube/build/kubernetes
 
-go 1.26.0
+go 1.27.0
 
 require (
 	cel.dev/expr v0.25.1 // indirect

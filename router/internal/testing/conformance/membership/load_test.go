@@ -283,8 +283,8 @@ func (l *load) registerListed(at *clients, uri, invoke string) bool {
 // register registers a callee that answers after a short delay.
 func (l *load) register(at *clients, uri, invoke string) (callee, error) {
 	number := l.nextSerial()
-	// The delay is never zero: in a synctest bubble, a timer without a delay runs on the runtime's stack, where Go
-	// 1.26's race detector may crash.
+	// The delay is never zero: in a synctest bubble, a timer without a delay runs on the runtime's stack, where the
+	// race detector may crash.
 	delay := time.Duration(1+number%8) * 500 * time.Microsecond
 	reply := at.callee.StartRegister(uri, map[string]any{"invoke": invoke}, func(invocation *wamptest.Message) {
 		time.AfterFunc(delay, func() { at.callee.Yield(invocation, fmt.Sprint(number)) })

@@ -1,5 +1,3 @@
-//go:build goexperiment.jsonv2
-
 package govalue
 
 import (
@@ -9,7 +7,7 @@ import (
 	jsonv2 "github.com/goccy/go-json/v2"
 )
 
-// From Go 1.27 on, encoding/json also calls the methods MarshalJSONTo and UnmarshalJSONFrom. The library ignores them, because
+// encoding/json also calls the methods MarshalJSONTo and UnmarshalJSONFrom. The library ignores them, because
 // their parameters have types of the standard library, so these functions pass such values to encoding/json.
 var (
 	standardMarshalers   = jsonv2.MarshalFunc(func(v standardv2.MarshalerTo) ([]byte, error) { return json.Marshal(v) })

@@ -45,6 +45,8 @@ class Subscription {
   onQueueSpace;
   /** The error URI last passed to onRefused. An accepted SUBSCRIBE resets it. @type {string | undefined} */
   refusal;
+  /** Whether events were left to the history because the queue was full, and no router has accepted a SUBSCRIBE since. */
+  skipped = false;
 
   #owner;
   #onUnreportedDrop;
@@ -52,6 +54,8 @@ class Subscription {
   #queue;
   /** The number of events dropped since #queue filled up. While it is not 0, all events are dropped, so that they form a single gap. */
   #dropped = 0;
+  /** Whether the topic's current subscription began at events that were left to the history. */
+  #catchingUp = false;
   #delivering = false;
   #closed = false;
   /** The number of events in #queue, which also holds notices. */
@@ -101,7 +105,10 @@ class Subscription {
   receive(details, data, message) {
     const notice = details._notice;
     if (this.#closed) return;
-    if (notice === 'gap' && details._lost) this.declaration.onLoss?.();
+    if (notice === 'gap' && details._lost) {
+      this.declaration.onLoss?.();
+      if (this.#catchingUp) this.#loseSkipped();
+    }
     if (this.position !== undefined) this.position = details._position ?? this.position;
     if (notice === undefined && (this.#dropped > 0 || this.#queue.full)) this.#drop();
     else if (notice === undefined) this.#push('event', data, message);
@@ -112,6 +119,28 @@ class Subscription {
   /** Queues a notice that events may be missing, unless the subscription has resume: false. */
   reportGap() {
     if (this.position !== undefined && this.#dropped === 0 && !this.#closed) this.#push('gap');
+  }
+
+  /** Records that a router has begun a subscription of the topic. */
+  noteSubscribed() {
+    this.#catchingUp = this.skipped;
+    this.skipped = false;
+    if (this.#catchingUp && this.position === '') this.#loseSkipped();
+  }
+
+  /** Reports the events that a stop leaves in the history. A program that has passed a saved position gets them in its next process. */
+  abandonSkipped() {
+    if (!this.skipped || this.declaration.saved) return;
+    this.skipped = false;
+    this.#loseSkipped();
+    if (this.declaration.onGap) this.reportGap();
+  }
+
+  /** Records the loss of the events that were left to the history, unless onGap reports it. */
+  #loseSkipped() {
+    if (this.declaration.onGap) return;
+    this.#owner.logger.error(`events of ${this.declaration.uri} are lost because their handler is too slow`);
+    this.#onUnreportedDrop();
   }
 
   /** @param {CallError} error */

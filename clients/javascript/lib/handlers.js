@@ -89,7 +89,7 @@ class Handlers {
    * @param {Session | undefined} session
    */
   async closeTopics(session) {
-    if (session) await Promise.all([...this.#topics.values()].map((topic) => topic.close(session)));
+    await Promise.all([...this.#topics.values()].map((topic) => topic.close(session)));
   }
 
   /**

@@ -117,10 +117,12 @@ class Topic {
 
   /**
    * Unsubscribes because the service is stopping. The handlers still get the events that precede the router's answer.
-   * @param {Session} session
+   * @param {Session | undefined} session
    */
   async close(session) {
     this.#closed = true;
+    for (const subscription of this.subscriptions) subscription.abandonSkipped();
+    if (!session) return;
     await Promise.allSettled([this.#pendingSubscribe]);
     if (!this.#isSubscribed(session)) return;
     const id = this.#id;
@@ -213,6 +215,7 @@ class Topic {
   #confirm(fresh, retained) {
     this.#getRetained = retained;
     for (const subscription of this.subscriptions) {
+      if (fresh) subscription.noteSubscribed();
       // Without a history position, events missed since the previous subscription cannot be fetched, so report a gap.
       if (fresh && subscription.confirmed && subscription.position === '') {
         if (subscription.declaration.onGap) subscription.reportGap();
@@ -256,6 +259,8 @@ class Topic {
     if (this.subscriptions.size !== 1 || !subscription.full || !subscription.position) return false;
     if (this.#session?.openSubscribes.has(this.#key) || this.#session?.autobahnSubscribes(this.#id)) return false;
     this.#paused = true;
+    subscription.skipped = true;
+    if (this.#closed) subscription.abandonSkipped();
     this.#unsubscribe();
     subscription.onQueueSpace = () => {
       this.#paused = false;

@@ -18,7 +18,7 @@ CLIENTS_DEBIAN += python3-requests haproxy
 CLIENTS_DEBIAN += python3-twisted
 OLDEST_PYTHON ?= /usr/bin/python3
 HAPROXY ?= $(or $(shell command -v haproxy),/usr/sbin/haproxy)
-CLIENTS_MODULES := clients/node_modules/go.mod $(patsubst %,test/contract/%/node_modules/.package-lock.json,oldest node20 express typescript7 quicktype)
+CLIENTS_MODULES := clients/node_modules/go.mod $(patsubst %,test/contract/%/node_modules/.package-lock.json,oldest express typescript5 quicktype)
 
 PYTHON_SOURCES := clients/python/wamp_service clients/python/tests $(wildcard test/contract/programs/*.py) test/chaos/ledger/service.py examples/python \
 	examples/shop/orders $(wildcard test/day/programs/*.py) test/bench/packages/worker.py
@@ -104,9 +104,9 @@ lint-clients: clients-tools tool/mkdocs $(TYPEDOC)
 	done
 	$(CLIENTS_ENV)/bin/mypy --cache-dir $(MKDOCS_ENV)/mypy-cache --strict --follow-untyped-imports --python-executable $(MKDOCS_ENV)/bin/python $(PYTHON_SCRIPTS)
 	clients/node_modules/.bin/eslint --config clients/eslint.config.js $(JAVASCRIPT_SOURCES) hack/apidocs hack/site 'examples/{tutorial,guides}/**/*.{js,mjs}'
-	clients/node_modules/.bin/tsc --project clients
-	clients/node_modules/.bin/tsc --project clients/tsconfig.guides.json
-	clients/node_modules/.bin/tsc --project hack
+	test/contract/typescript5/node_modules/.bin/tsc --project clients
+	test/contract/typescript5/node_modules/.bin/tsc --project clients/tsconfig.guides.json
+	test/contract/typescript5/node_modules/.bin/tsc --project hack
 
 # A package of npm has Go files, which ./... must not match.
 clients/node_modules/go.mod: clients/node_modules/.package-lock.json
@@ -149,9 +149,9 @@ shop-page:
 	@cd examples/shop/page && npm install --no-package-lock --ignore-scripts --no-audit --no-fund --loglevel=error && npm run dev
 
 .PHONY: shop-types
-shop-types: clients/node_modules/.package-lock.json ## Generate the types of the shop's front from the descriptions of its services
+shop-types: test/contract/typescript5/node_modules/.package-lock.json ## Generate the types of the shop's front from the descriptions of its services
 	@for service in orders stock; do \
-		clients/node_modules/.bin/openapi-typescript examples/shop/$$service/openapi.json --default-non-nullable=false \
+		test/contract/typescript5/node_modules/.bin/openapi-typescript examples/shop/$$service/openapi.json --default-non-nullable=false \
 			--output examples/shop/front/generated/$$service.d.ts >/dev/null || exit; \
 	done
 

@@ -39,7 +39,7 @@ func TestTypesGuide(t *testing.T) {
 
 	packages, err := filepath.Abs("../../clients/python")
 	must.Succeed(t, err)
-	script := strings.NewReplacer("$ ", "", ".venv/bin/python", "'"+*pythonNewest+"' -B", "npx ", "'"+installed(t, ".bin")+"'/").
+	script := strings.NewReplacer("$ ", "", ".venv/bin/python", "'"+*pythonNewest+"' -B", "npx ", "'"+generatorPrograms(t)+"'/").
 		Replace(find(`(?s)(\$ .venv/bin/python describe.py.*?)\$ node`))
 	run(t, project, "env", "PYTHONPATH="+packages, "sh", "-ec", script)
 	caller := startProcess(t, "caller", []string{"node", filepath.Join(project, "caller.mjs")}, f.settings("caller")...)
@@ -56,7 +56,7 @@ func TestTypeScriptServiceOfTheGuide(t *testing.T) {
 		t.Fatal("the page does not compile desks.mts")
 	}
 	project := javascriptProject(t, "../../examples/guides/types")
-	run(t, project, "sh", "-ec", "'"+installed(t, ".bin")+"'/"+string(command[1]))
+	run(t, project, "sh", "-ec", "'"+generatorPrograms(t)+"'/"+string(command[1]))
 	f := newFixture(t)
 	f.start(setup{})
 	desks := startProcess(t, "desks", []string{"node", filepath.Join(project, "desks.mjs")}, f.settings("desks")...)

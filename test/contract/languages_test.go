@@ -54,7 +54,6 @@ var languages = []language{
 	{name: "go", prepare: func(t *testing.T) ([]string, []string) { return []string{built(t, goProgram)}, nil }},
 	{name: "python-newest", variant: true, prepare: func(t *testing.T) ([]string, []string) { return python(t, *pythonNewest) }},
 	{name: "javascript-oldest", variant: true, prepare: func(t *testing.T) ([]string, []string) { return javascript(t, oldestModules) }},
-	{name: "javascript-node20", variant: true, prepare: func(t *testing.T) ([]string, []string) { return javascript(t, node20Modules) }},
 	{name: "javascript-msgpack", variant: true, prepare: func(t *testing.T) ([]string, []string) {
 		command, env := javascript(t, newestModules)
 		return command, append(env, "WAMP_SERIALIZER=msgpack")
@@ -83,7 +82,6 @@ func (l language) program(t *testing.T, name string, buildGo func() (string, err
 const (
 	newestModules = "../../clients/node_modules"
 	oldestModules = "oldest/node_modules"
-	node20Modules = "node20/node_modules"
 )
 
 func python(t *testing.T, interpreter string) (command, env []string) {

@@ -12,8 +12,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// compilers are the folders with TypeScript 5 and 7.
-var compilers = []string{newestModules, "typescript7/node_modules"}
+// generatorModules has openapi-typescript, and TypeScript 5, which that generator requires of its users.
+const generatorModules = "typescript5/node_modules"
+
+// compilers are the folders with the tested versions of TypeScript.
+var compilers = []string{generatorModules, newestModules}
+
+// generatorPrograms returns the absolute path of the folder with the programs of generatorModules.
+func generatorPrograms(t *testing.T) string {
+	t.Helper()
+	path, err := filepath.Abs(filepath.Join(generatorModules, ".bin"))
+	must.Succeed(t, err)
+	return path
+}
 
 // compile checks the types of files in a project, and returns the compiler's errors.
 func compile(t *testing.T, modules, project string, arguments ...string) string {
@@ -34,7 +45,7 @@ func compile(t *testing.T, modules, project string, arguments ...string) string 
 func generateTypes(t *testing.T, project, name string, description []byte) {
 	t.Helper()
 	must.Succeed(t, os.WriteFile(filepath.Join(project, name+".json"), description, 0o600))
-	run(t, project, installed(t, ".bin/openapi-typescript"), name+".json", "--default-non-nullable=false", "--output", "generated/"+name+".d.ts")
+	run(t, project, filepath.Join(generatorPrograms(t), "openapi-typescript"), name+".json", "--default-non-nullable=false", "--output", "generated/"+name+".d.ts")
 }
 
 // The shop's front end type-checks against the descriptions of the Python and Go services, and fails to after a breaking
@@ -52,7 +63,7 @@ func TestShopFrontTypes(t *testing.T) {
 
 	describe("orders")
 	describe("stock")
-	if diagnostics := compile(t, compilers[1], project, front...); diagnostics != "" {
+	if diagnostics := compile(t, newestModules, project, front...); diagnostics != "" {
 		t.Errorf("the front end does not compile against the current services:\n%s", diagnostics)
 	}
 
@@ -130,12 +141,12 @@ func TestGeneratedModels(t *testing.T) {
 	}
 }
 
-// The package's type declarations compile with TypeScript 7. TestInstallJavaScript compiles the same program with TypeScript 5.
-func TestDeclarationsWithTypeScript7(t *testing.T) {
+// The package's type declarations compile with TypeScript 5. TestInstallJavaScript compiles the same program with the latest version.
+func TestDeclarationsWithTypeScript5(t *testing.T) {
 	t.Parallel()
 	project := javascriptProject(t, "testdata/typescript")
 	link(t, project, "zod")
-	if diagnostics := compile(t, compilers[1], project, "shop.mts"); diagnostics != "" {
-		t.Errorf("TypeScript 7 reported errors, want none:\n%s", diagnostics)
+	if diagnostics := compile(t, generatorModules, project, "shop.mts"); diagnostics != "" {
+		t.Errorf("TypeScript 5 reported errors, want none:\n%s", diagnostics)
 	}
 }

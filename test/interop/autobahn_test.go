@@ -23,7 +23,7 @@ func node(t *testing.T, script string, args ...string) map[string]json.RawMessag
 	t.Helper()
 	program, err := exec.LookPath("node")
 	if err != nil {
-		t.Fatal("node is not in PATH: install Node.js with npm (apt-get install nodejs npm), then run `make test-interop`")
+		t.Fatal("node is not in PATH: install Node.js 26 with npm, then run `make test-interop`")
 	}
 	if _, err := os.Stat("autobahn/node_modules/autobahn"); err != nil {
 		t.Fatal("Autobahn|JS is not installed: run `make test-interop`, which installs it with npm")

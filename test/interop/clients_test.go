@@ -41,7 +41,7 @@ func nodeDriver(name, dir string) func() (*driver, error) {
 	return func() (*driver, error) {
 		program, err := exec.LookPath("node")
 		if err != nil {
-			return nil, fmt.Errorf("node is not in PATH: install Node.js with npm (apt-get install nodejs npm), then run `make test-interop`")
+			return nil, fmt.Errorf("node is not in PATH: install Node.js 26 with npm, then run `make test-interop`")
 		}
 		if _, err := os.Stat(dir + "/node_modules"); err != nil {
 			return nil, fmt.Errorf("%s is not installed: run `make test-interop`, which installs it with npm", name)

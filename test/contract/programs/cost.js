@@ -3,10 +3,6 @@
 const assert = require('node:assert/strict');
 const autobahn = require('autobahn');
 const { Service } = require('wamp-service');
-const { WebSocket } = require('ws');
-
-// The newest Autobahn expects the global WebSocket that Node.js has from version 22 on.
-/** @type {any} */ (globalThis).WebSocket ??= WebSocket;
 
 const CALLS = 9600;
 const [side, inFlight] = process.argv.slice(2);

@@ -1,4 +1,3 @@
 // This program runs the test driver with the current version of Autobahn|JS.
 'use strict';
-require('./websocket.js');
 require('../autobahn.js')(require('autobahn'));

@@ -1,7 +1,6 @@
 // This module has the helpers that the test scripts share. They open and close sessions, and print each observation as a
 // line of JSON for the Go test.
 'use strict';
-require('./websocket.js');
 const autobahn = require('autobahn');
 
 const serializers = {

@@ -1,6 +1,5 @@
 // This script makes a call whose connection closes before the answer, and prints how the call ends. docs/wamp.md quotes this code.
 'use strict';
-require('./websocket.js');
 const autobahn = require('autobahn');
 
 const connection = new autobahn.Connection({ url: process.argv[2], realm: 'realm1' });

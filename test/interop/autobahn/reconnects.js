@@ -1,6 +1,5 @@
 // This callee and subscriber relies on Autobahn's automatic reconnect.
 'use strict';
-require('./websocket.js');
 const autobahn = require('autobahn');
 
 const connection = new autobahn.Connection({ url: process.argv[2], realm: 'realm1' });

@@ -1,7 +1,6 @@
 // This program is an Autobahn|JS callee with default options. Usage: node standby.js CONFIG. Package test/chaos/autobahn
 // describes CONFIG, the arguments of a call and the lines that are printed.
 'use strict';
-require('./websocket.js');
 console.warn = () => {};
 const autobahn = require('autobahn');
 const crypto = require('crypto');

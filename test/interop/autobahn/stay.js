@@ -1,7 +1,6 @@
 // This program runs an Autobahn|JS callee and caller that reconnect when they lose their router. The caller calls
 // continuously until standard input closes, and then prints the totals. Usage: node stay.js URL REALM PROCEDURE
 'use strict';
-require('./websocket.js');
 // Silence the warning that Autobahn logs for every closed connection.
 console.warn = () => {};
 const autobahn = require('autobahn');

@@ -1,7 +1,6 @@
 // This program is a typical Autobahn|JS callee, without any code for router restarts. It prints a line for each REGISTERED,
 // and exits when standard input closes. Usage: node stays.js URL REALM PROCEDURE [INVOKE]
 'use strict';
-require('./websocket.js');
 // Silence the warning that Autobahn logs for every closed connection.
 console.warn = () => {};
 const autobahn = require('autobahn');

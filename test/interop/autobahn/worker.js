@@ -1,7 +1,6 @@
 // This Autobahn|JS callee finishes its open calls when it is stopped. A call's first argument is its duration in
 // milliseconds. Usage: node worker.js URL REALM PROCEDURE
 'use strict';
-require('./websocket.js');
 console.warn = () => {};
 const autobahn = require('autobahn');
 

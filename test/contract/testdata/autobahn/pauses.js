@@ -1,4 +1,3 @@
-globalThis.WebSocket ??= require('ws'); // Node.js 20 has none
 const { setTimeout: sleep } = require('node:timers/promises');
 const autobahn = require('autobahn');
 

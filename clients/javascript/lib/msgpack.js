@@ -4,7 +4,7 @@ const { Decoder, EXT_TIMESTAMP, Encoder, decodeTimestampToTimeSpec } = require('
 const { Conversion, Unsendable } = require('./encoding');
 const { fitsNumber } = require('./integers');
 const { json } = require('./json');
-const { PROTO_STAND_IN, keyDecoder } = require('./msgpackkeys');
+const { escapeKey, keyDecoder, unescapeKey } = require('./msgpackkeys');
 const { concatBytes, copyBytes, toBase64 } = require('./node/values');
 
 /** @import { Kwargs } from '..' */
@@ -137,16 +137,16 @@ class Restoration {
 
   /** @param {Kwargs} object */
   #properties(object) {
-    let hasProto = false;
+    let hasEscapedKey = false;
     for (const key in object) {
       if (!Object.prototype.hasOwnProperty.call(object, key)) continue;
-      if (key === PROTO_STAND_IN) hasProto = true;
+      if (key !== unescapeKey(key)) hasEscapedKey = true;
       const value = object[key];
       const restored = this.restore(value);
       if (restored !== value) object[key] = restored;
     }
-    if (!hasProto) return object;
-    return Object.fromEntries(Object.entries(object).map(([key, value]) => [key === PROTO_STAND_IN ? '__proto__' : key, value]));
+    if (!hasEscapedKey) return object;
+    return Object.fromEntries(Object.entries(object).map(([key, value]) => [unescapeKey(key), value]));
   }
 }
 
@@ -174,7 +174,7 @@ function containsMark(bytes) {
  */
 function restoreMarks(container, raw) {
   for (const [key, value] of Object.entries(container)) {
-    const rawValue = raw[key === '__proto__' ? PROTO_STAND_IN : key];
+    const rawValue = raw[escapeKey(key)];
     if (rawValue === undefined) continue; // the key is an array or map with text in it
     if (typeof value === 'string' && hasMarkAt(rawValue, 0)) {
       container[key] = BYTE_ORDER_MARK + new TextDecoder().decode(rawValue);

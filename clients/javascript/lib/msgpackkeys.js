@@ -1,8 +1,9 @@
-// Decodes the keys of MessagePack's maps. The library's own decoder would refuse a whole message for the key __proto__.
+// Decodes the keys of MessagePack's maps. The library's own decoder would refuse a whole message for one of RESERVED_KEYS.
 'use strict';
 
-// The key that replaces __proto__ until the map is complete. It is half a surrogate pair, so no key in UTF-8 is decoded as it.
-const PROTO_STAND_IN = '\ud800';
+const RESERVED_KEYS = ['__proto__', 'constructor', 'prototype'];
+// Precedes a reserved key until its map is complete. It is the second half of a surrogate pair, so no key in UTF-8 begins with it.
+const ESCAPE = '\udc00';
 const MAX_CACHED_LENGTH = 32;
 const CACHE_SIZE = 1024;
 
@@ -25,6 +26,11 @@ function spells(key, bytes, offset, length) {
   return true;
 }
 
+/** @param {string} key */
+const escapeKey = (key) => (RESERVED_KEYS.includes(key) ? ESCAPE + key : key);
+/** @param {string} key */
+const unescapeKey = (key) => (key[0] === ESCAPE ? key.slice(1) : key);
+
 const keyDecoder = {
   canBeCached: () => true, // the library calls decode only if this is true
   /**
@@ -36,12 +42,11 @@ const keyDecoder = {
     let hash = 0;
     for (let i = 0; i < Math.min(length, MAX_CACHED_LENGTH); i++) hash = (31 * hash + bytes[offset + i]) % CACHE_SIZE;
     if (spells(cache[hash], bytes, offset, length)) return cache[hash];
-    const key = utf8.decode(bytes.subarray(offset, offset + length));
-    if (key === '__proto__') return PROTO_STAND_IN;
+    const key = escapeKey(utf8.decode(bytes.subarray(offset, offset + length)));
     const isAscii = key.length === length;
     if (isAscii && length <= MAX_CACHED_LENGTH) cache[hash] = key;
     return key;
   },
 };
 
-module.exports = { PROTO_STAND_IN, keyDecoder };
+module.exports = { escapeKey, keyDecoder, unescapeKey };

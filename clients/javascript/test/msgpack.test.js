@@ -38,6 +38,7 @@ test('values arrive and are refused as with JSON', () => {
     1e20, 1e21, 5n, 2n ** 53n + 1n, 2n ** 63n, 2n ** 64n - 1n, -(2n ** 63n), '', '😀', BYTE_ORDER_MARK, longText,
     'a'.repeat(70_000),
     JSON.parse(`{"b":1,"__proto__":{"__proto__":["${longText}"]},"c":2}`), { [longText]: 1, é: 2, constructor: 3, 7: 4 },
+    { a: 1, prototype: { constructor: longText }, '\u{10000}': 2, '': 3 },
     new Date(0), new URL('ws://a/'), new Point(), new String('a'), Object.create(null), new Array(2), { toJSON: () => 2n ** 60n + 1n },
     Buffer.alloc(0), Buffer.of(0, 1).subarray(1), Uint8Array.of(1), Uint8Array.of(1).buffer, Buffer.alloc(3 << 20, 1), nest(400),
     NaN, -Infinity, new Map([[1, 2]]), new Set([1]), new Float32Array(1), new DataView(new ArrayBuffer(1)), new Error('a'), new Date(NaN),

@@ -17,6 +17,9 @@ const MAX_BYTES_PER_UNIT = 3;
 const EXPONENT_FROM = 1e21;
 // Binary data of this size or more bypasses JSON.stringify, which takes several times longer to quote base64 than it takes to compute it.
 const LARGE_BINARY = 1024;
+// Base64 of this length or more is checked by decoding it, which is ten times faster than a search. A shorter text is searched first,
+// because the exception for each of many wrong ones would block the event loop.
+const LONG_BASE64 = 512;
 
 /** Converts one value for JSON.stringify. */
 class JsonConversion extends Conversion {
@@ -128,8 +131,24 @@ function countSafeNumbers(array) {
  */
 function restorePart(container, key, part) {
   if (typeof part !== 'string') return typeof part === 'object' && part !== null && restoreBinary(part);
-  if (part.length % 4 === 1 && part.charCodeAt(0) === 0 && isBase64(part.slice(1))) container[key] = fromBase64(part.slice(1));
+  if (part.length % 4 === 1 && part.charCodeAt(0) === 0) container[key] = readBinary(part.slice(1)) ?? part;
   return false;
+}
+
+/**
+ * Returns the bytes of a text, or undefined if it is not base64.
+ * @param {string} text whose length is a multiple of four
+ */
+function readBinary(text) {
+  if (text.length < LONG_BASE64) return isBase64(text) ? fromBase64(text) : undefined;
+  const padding = text.endsWith('==') ? 2 : text.endsWith('=') ? 1 : 0;
+  try {
+    const bytes = fromBase64(text);
+    // A text with white space has fewer bytes.
+    return bytes.length === (text.length / 4) * 3 - padding ? bytes : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /** @param {string} text whose length is a multiple of four */

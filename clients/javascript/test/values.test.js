@@ -92,9 +92,16 @@ test('a string that looks like the placeholder of a literal is sent as it is', (
 });
 
 test('only NUL followed by valid base64 arrives as binary data', () => {
-  const texts = ['\0A===', '\0AQ=I', '\0=AQI', '\0AQ-_', '\0AQ\u0141=', '\0AQI'];
-  assert.deepEqual(decode(JSON.stringify([...texts, '\0', '\0AQID', '\0AQI=', '\0AQ=='])),
-    [...texts, Buffer.of(), Buffer.of(1, 2, 3), Buffer.of(1, 2), Buffer.of(1)]);
+  const wrong = ['A===', '====', 'AQ=I', '=AQI', 'AQ-_', 'AQ\u0141=', 'AQI', 'AQI ', 'AQ= ', 'AQ =', '\r\n\r\n', '    AQ==', 'AQ==AQ=='];
+  const right = { '': [], AQID: [1, 2, 3], 'AQI=': [1, 2], 'AQ==': [1], 'AR==': [1] };
+  // A long text is checked in another way than a short one.
+  for (const zeros of [Buffer.alloc(0), Buffer.alloc(3000)]) {
+    const marked = (end) => `\0${zeros.toString('base64')}${end}`;
+    assert.deepEqual(decode(JSON.stringify(wrong.map(marked))), wrong.map(marked));
+    for (const [end, bytes] of Object.entries(right)) {
+      assert.deepEqual(decode(JSON.stringify([marked(end)])), [Buffer.of(...zeros, ...bytes)]);
+    }
+  }
 });
 
 test('a large number stays that number', () => {

@@ -14,9 +14,13 @@ module.exports = {
   /** @type {(text: string) => number} */
   byteLength: (text) => Buffer.byteLength(text),
   /** @type {(bytes: Uint8Array) => string} */
-  toBase64: (bytes) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64'),
-  /** @type {(text: string) => Uint8Array} */
-  fromBase64: (text) => Buffer.from(text, 'base64'),
+  toBase64: (bytes) => bytes.toBase64(),
+  /** Skips white space, and throws for any other text that is not base64. @type {(text: string) => Uint8Array} */
+  fromBase64(text) {
+    const bytes = Buffer.allocUnsafe(Buffer.byteLength(text, 'base64'));
+    const { written } = bytes.setFromBase64(text);
+    return written === bytes.length ? bytes : bytes.subarray(0, written);
+  },
   /** @type {(bytes: Uint8Array) => Uint8Array} */
   copyBytes(bytes) {
     const copy = Buffer.allocUnsafe(bytes.length);

@@ -76,7 +76,7 @@ export interface Platform {
   /** A browser lacks it, because a bundler would add MessagePack to every page. */
   loadMessagePack?(): Serializer;
   /** Like AsyncLocalStorage. In a browser, a value lasts only until the function's first await. */
-  createStorage<T>(): { getStore(): T | undefined; run<R>(value: T, action: () => R): R; disable?(): void };
+  createStorage<T>(): { getStore(): T | undefined; run<R>(value: T, action: () => R): R };
   /** Whether a value of createStorage lasts across await. */
   hasAsyncContext: boolean;
   /** Resolves after one pass of the event loop. */

@@ -69,7 +69,7 @@ function handling(uri, source, details, scope, handle) {
   const state = details._tracestate ?? details.tracestate;
   if (typeof parent === 'string') scope.trace = { _traceparent: parent, _tracestate: typeof state === 'string' ? state : undefined };
   const tracer = findTracer();
-  // Avoid AsyncLocalStorage if possible: once used, it slows down every promise of the process.
+  // Skip an empty scope, because each run of an AsyncLocalStorage copies the async context.
   if (!tracer) return scope.owner || scope.trace ? scopes.run(scope, handle) : handle();
   return inSpan(tracer, uri, source, withParent(api.ROOT_CONTEXT, scope.trace), (span) => {
     const actual = details.procedure ?? details.topic;

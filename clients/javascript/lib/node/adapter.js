@@ -199,8 +199,8 @@ function encodeFields(serializer, type, values) {
 /** Returns a deferred result as Autobahn expects one. Partial results go to the promise's onProgress. */
 function defer() {
   /** @type {any} */
-  const deferred = { notify: (/** @type {any} */ value) => deferred.promise.onProgress?.(value) };
-  deferred.promise = new Promise((resolve, reject) => Object.assign(deferred, { resolve, reject }));
+  const deferred = Promise.withResolvers();
+  deferred.notify = (/** @type {any} */ value) => deferred.promise.onProgress?.(value);
   return deferred;
 }
 

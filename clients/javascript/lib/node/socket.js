@@ -195,13 +195,13 @@ class NodeSocket {
 
 /**
  * Returns the milliseconds after which Node.js abandons an IP address that is not the host's last, or undefined for its default. That
- * default, 250 or 500, is less than a round trip of a slow link.
+ * default, 500, is less than a round trip of a slow link.
  * @param {number} timeoutFactor
  */
 function ipTimeout(timeoutFactor) {
   if (timeoutFactor === 1) return undefined;
-  const standard = getDefaultAutoSelectFamilyAttemptTimeout?.(); // other runtimes may lack the function
-  return standard && Math.max(standard, Math.min(Math.round(standard * timeoutFactor), MAX_IP_TIMEOUT));
+  const standard = getDefaultAutoSelectFamilyAttemptTimeout();
+  return Math.max(standard, Math.min(Math.round(standard * timeoutFactor), MAX_IP_TIMEOUT));
 }
 
 /**

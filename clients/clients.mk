@@ -104,9 +104,9 @@ lint-clients: clients-tools tool/mkdocs $(TYPEDOC)
 	done
 	$(CLIENTS_ENV)/bin/mypy --cache-dir $(MKDOCS_ENV)/mypy-cache --strict --follow-untyped-imports --python-executable $(MKDOCS_ENV)/bin/python $(PYTHON_SCRIPTS)
 	clients/node_modules/.bin/eslint --config clients/eslint.config.js $(JAVASCRIPT_SOURCES) hack/apidocs hack/site 'examples/{tutorial,guides}/**/*.{js,mjs}'
-	test/contract/typescript5/node_modules/.bin/tsc --project clients
-	test/contract/typescript5/node_modules/.bin/tsc --project clients/tsconfig.guides.json
-	test/contract/typescript5/node_modules/.bin/tsc --project hack
+	clients/node_modules/.bin/tsc --project clients
+	clients/node_modules/.bin/tsc --project clients/tsconfig.guides.json
+	clients/node_modules/.bin/tsc --project hack
 
 # A package of npm has Go files, which ./... must not match.
 clients/node_modules/go.mod: clients/node_modules/.package-lock.json

@@ -11,6 +11,11 @@ const OVERHEAD = 256;
 const DECODED_FRACTION = 1 / 64;
 
 /**
+ * @template Note
+ * @typedef {{note: Note, content: any[] | Received, size: number, next?: Link<Note>}} Link
+ */
+
+/**
  * A queue of messages that the program has not read yet, each with a note (the caller's metadata). It is a linked list, because shift is
  * slow in long arrays.
  * @template Note
@@ -18,10 +23,9 @@ const DECODED_FRACTION = 1 / 64;
 class Backlog {
   length = 0;
 
-  /** @typedef {{note: Note, content: any[] | Received, size: number, next?: Link}} Link */
-  /** @type {Link | undefined} */
+  /** @type {Link<Note> | undefined} */
   #first;
-  /** @type {Link | undefined} */
+  /** @type {Link<Note> | undefined} */
   #last;
   #size = 0;
   #limit;
@@ -70,7 +74,7 @@ class Backlog {
    * @returns {{note: Note, message: any[] | undefined}}
    */
   pop() {
-    const { note, content, size, next } = /** @type {Link} */ (this.#first);
+    const { note, content, size, next } = /** @type {Link<Note>} */ (this.#first);
     this.#first = next;
     if (!next) this.#last = undefined;
     this.#size -= size;
@@ -88,4 +92,5 @@ function detach(data) {
   return typeof data === 'string' ? data : new Uint8Array(data);
 }
 
-module.exports = { Backlog, DEFAULT_LIMIT };
+exports.Backlog = Backlog;
+exports.DEFAULT_LIMIT = DEFAULT_LIMIT;

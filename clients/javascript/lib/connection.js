@@ -327,4 +327,4 @@ class Connection {
   }
 }
 
-module.exports = { Connection };
+exports.Connection = Connection;

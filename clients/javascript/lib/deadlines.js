@@ -58,4 +58,4 @@ class Deadlines {
   }
 }
 
-module.exports = { Deadlines };
+exports.Deadlines = Deadlines;

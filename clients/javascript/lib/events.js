@@ -242,4 +242,5 @@ function handleEvent({ uri, handler, hooks, byDefault }, [, , , details, args, k
   return runHooks(hooks, incoming, () => handler(incoming.args, incoming.kwargs, event));
 }
 
-module.exports = { Subscription, handleEvent };
+exports.Subscription = Subscription;
+exports.handleEvent = handleEvent;

@@ -84,4 +84,8 @@ class Counter {
   }
 }
 
-module.exports = { Counter, Flag, MAX_DELAY, settled, waitAny };
+exports.Counter = Counter;
+exports.Flag = Flag;
+exports.MAX_DELAY = MAX_DELAY;
+exports.settled = settled;
+exports.waitAny = waitAny;

@@ -92,7 +92,10 @@ class Jobs {
   #session;
   /** The procedures whose WampService may grant a lease. Lease requests identify the service by the first one's URI. @type {Procedure[]} */
   #candidates = [];
-  /** Maps each procedure for which the router has no lease to grant to the error of the lease request. @type {Map<Procedure, CallError>} */
+  /**
+   * Maps each procedure for which the router has no lease to grant to the error of the lease request.
+   * @type {Map<Procedure, import('..').CallError>}
+   */
   #leaseless = new Map();
   #candidatesChanged = new Flag();
   /** True if a job has failed since the last lease request. The next request reports that for the service's status. */
@@ -285,7 +288,7 @@ class Jobs {
     }
   }
 
-  /** @param {CallError} error */
+  /** @param {import('..').CallError} error */
   #logRefusal(error) {
     if (error.error !== this.#refusal) this.#logger.warn(`no lease: ${error.message}`);
     this.#refusal = error.error;
@@ -317,4 +320,5 @@ class Jobs {
   }
 }
 
-module.exports = { Jobs, HeldLease };
+exports.Jobs = Jobs;
+exports.HeldLease = HeldLease;

@@ -102,4 +102,4 @@ class LocalSession {
   }
 }
 
-module.exports = { LocalSession };
+exports.LocalSession = LocalSession;

@@ -85,4 +85,5 @@ class Losses {
   }
 }
 
-module.exports = { Losses, PublishPromise };
+exports.Losses = Losses;
+exports.PublishPromise = PublishPromise;

@@ -342,4 +342,4 @@ function toError(uri, args, kwargs) {
   return [kwargs ? [{}, uri, args, kwargs] : [{}, uri, args], NO_PAYLOAD];
 }
 
-module.exports = { Procedure };
+exports.Procedure = Procedure;

@@ -48,4 +48,4 @@ class Progress {
   }
 }
 
-module.exports = { Progress };
+exports.Progress = Progress;

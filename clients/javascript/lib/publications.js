@@ -173,4 +173,6 @@ class Publisher {
   }
 }
 
-module.exports = { NO_OPTIONS, Publication, Publisher };
+exports.NO_OPTIONS = NO_OPTIONS;
+exports.Publication = Publication;
+exports.Publisher = Publisher;

@@ -93,4 +93,6 @@ function register(service, uri, handler, options = {}) {
   return service[ADD_PROCEDURE](uri, handler, options);
 }
 
-module.exports = { ADD_PROCEDURE, RegistrationDeclaration, register };
+exports.ADD_PROCEDURE = ADD_PROCEDURE;
+exports.RegistrationDeclaration = RegistrationDeclaration;
+exports.register = register;

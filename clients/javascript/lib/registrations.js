@@ -246,4 +246,4 @@ class Registrations {
   }
 }
 
-module.exports = { Registrations };
+exports.Registrations = Registrations;

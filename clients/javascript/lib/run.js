@@ -435,4 +435,5 @@ class Run {
   }
 }
 
-module.exports = { Run, noDeclarations };
+exports.Run = Run;
+exports.noDeclarations = noDeclarations;

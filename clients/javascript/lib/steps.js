@@ -69,4 +69,5 @@ function findRepeated(declarations, origin) {
   return { repeated: later, overtaken: later !== undefined };
 }
 
-module.exports = { StepRuns, findRepeated };
+exports.StepRuns = StepRuns;
+exports.findRepeated = findRepeated;

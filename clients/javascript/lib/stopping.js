@@ -63,4 +63,5 @@ async function explainSlowStop(stopping, finished, describe, logger) {
   clearInterval(checks);
 }
 
-module.exports = { RunningHandlers, explainSlowStop };
+exports.RunningHandlers = RunningHandlers;
+exports.explainSlowStop = explainSlowStop;

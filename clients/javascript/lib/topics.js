@@ -270,4 +270,4 @@ class Topic {
   }
 }
 
-module.exports = { Topic };
+exports.Topic = Topic;

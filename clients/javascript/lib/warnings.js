@@ -61,4 +61,5 @@ class Throttle {
   }
 }
 
-module.exports = { Warnings, Throttle };
+exports.Warnings = Warnings;
+exports.Throttle = Throttle;

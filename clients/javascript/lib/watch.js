@@ -96,4 +96,4 @@ class SilenceWatch {
   }
 }
 
-module.exports = { SilenceWatch };
+exports.SilenceWatch = SilenceWatch;

@@ -1,4 +1,4 @@
-// Conversions of values in a browser.
+// Conversions of values in a browser, and in React Native, whose Uint8Array may have no methods for base64.
 'use strict';
 
 // The most arguments that String.fromCharCode gets at once.
@@ -14,14 +14,14 @@ module.exports = {
     }
   },
   byteLength: (text) => new TextEncoder().encode(text).length,
-  toBase64(/** @type {Uint8Array & {toBase64?(): string}} */ bytes) {
+  toBase64(bytes) {
     if (bytes.toBase64) return bytes.toBase64();
     let binary = '';
     for (let i = 0; i < bytes.length; i += CHUNK) binary += Reflect.apply(String.fromCharCode, null, bytes.subarray(i, i + CHUNK));
     return btoa(binary);
   },
   fromBase64(text) {
-    if ('fromBase64' in Uint8Array) return /** @type {any} */ (Uint8Array).fromBase64(text);
+    if (Uint8Array.fromBase64) return Uint8Array.fromBase64(text);
     const binary = atob(text);
     const bytes = new Uint8Array(binary.length);
     for (let i = 0; i < bytes.length; i++) bytes[i] = binary.charCodeAt(i);

@@ -145,4 +145,4 @@ class FrameWriter {
   }
 }
 
-module.exports = { FrameWriter };
+exports.FrameWriter = FrameWriter;

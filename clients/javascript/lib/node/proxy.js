@@ -106,4 +106,5 @@ class Tunnel {
   }
 }
 
-module.exports = { Tunnel, readProxy };
+exports.Tunnel = Tunnel;
+exports.readProxy = readProxy;

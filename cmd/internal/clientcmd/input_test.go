@@ -2,8 +2,11 @@ package clientcmd
 
 import (
 	"context"
+	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
 )
 
 func TestTimeoutNamesItsLine(t *testing.T) {
@@ -60,5 +63,15 @@ func TestCustomOptionIsText(t *testing.T) {
 		if got, err := parseOption("_request_id", text); got != want {
 			t.Errorf("%s became %#v with the error %v, want %q", text, got, err, want)
 		}
+	}
+}
+
+// Only calls and events have custom options. Other routers, such as Bondy, have options of their own that begin with "_".
+func TestOptionOfARegistrationOrSubscriptionKeepsItsType(t *testing.T) {
+	flags := messageFlags{options: []string{"_prefer_local=true", "_region=north"}}
+	options, err := flags.registerOrSubscribeOptions(&cobra.Command{}, "com.work", "exact")
+	got, _ := json.Marshal(options)
+	if want := `{"_prefer_local":true,"_region":"north"}`; string(got) != want {
+		t.Errorf("got the options %s with the error %v, want %s", got, err, want)
 	}
 }

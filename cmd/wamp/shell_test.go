@@ -39,6 +39,8 @@ func TestCommandLines(t *testing.T) {
 	}{
 		{line: "call echo 5 -3 -o json -0.5", out: `{"args":[5,-3,-0.5]}`},
 		{line: "call echo --progress -3 -- -x", out: "-3\n-x"},
+		{line: "call echo 1 --option receive_progress=true", code: 2, stderr: "use --progress"},
+		{line: "call echo 1 --option receive_progress=true --progress", out: "1"},
 		{line: "call echo -o -3", code: 2, stderr: `-o "-3"`},
 		{line: `call echo {item:"chair"}`, code: 2, stderr: "not valid JSON"},
 		{line: `call echo "{item}"`, out: "{item}"},

@@ -42,6 +42,9 @@ a row for each, and ends with code 1 if one has failed.
 			if _, given := m.options["timeout"]; given && all {
 				return errors.New("--all does not take the option timeout: use --timeout")
 			}
+			if m.options["receive_progress"] == true && !progress {
+				return errors.New("the option receive_progress would drop the progressive results: use --progress, which prints them")
+			}
 			c, err := t.connectShortLived(cmd)
 			if err != nil {
 				return err

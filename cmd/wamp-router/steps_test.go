@@ -102,6 +102,25 @@ spec: {minReplicas: 1, maxReplicas: 5, scaleTargetRef: {kind: WampCluster, name:
 			from: "failover: {}", to: "failover: {exclusive: false}",
 		},
 		{
+			name: "a declared authorizer", documents: procedure("invoke: single") + shop("anonymous: {role: guest}, roles: [{name: guest, authorizer: {procedure: com.pay}}]"),
+			want: `note: \S+wamp.yaml:5: spec.hold: while the authorizer com.pay has no callee, each request waits.*set hold: 0s`,
+			from: "invoke: single", to: "hold: 0s",
+		},
+		{
+			name: "an authorizer that a prefix declares in another realm",
+			documents: procedure("match: prefix") + open + manifest("WampRealm", "name: club, namespace: shop",
+				"clusterRef: {name: wamp}, realm: club, anonymous: {role: guest}, roles: [{name: guest, authorizer: {procedure: com.pay.allow, realm: shop}}]"),
+			want: `note: \S+wamp.yaml:5: spec.hold: while the authorizer com.pay.allow has no callee`,
+			from: "match: prefix", to: "match: prefix, hold: 10s",
+		},
+		{
+			name: "an authorizer that gets a declaration of its own below a prefix",
+			documents: procedure("match: prefix") + shop("anonymous: {role: guest}, roles: [{name: guest, authorizer: {procedure: com.pay.allow}}]") +
+				manifest("WampProcedure", "name: allow, namespace: shop", inShop+"uri: com.other, hold: 0s"),
+			want: `note: \S+wamp.yaml:5: spec.hold: while the authorizer com.pay.allow has no callee`,
+			from: "com.other", to: "com.pay.allow",
+		},
+		{
 			name: "a drained procedure under single", documents: procedure("traffic: [{instances: a, percent: 0}]") + open,
 			want: `note: \S+wamp.yaml:5: spec.traffic: with invoke: single, another instance takes over`,
 			from: "instances: a", to: "instances: '*'",

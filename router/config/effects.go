@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/url"
@@ -14,6 +15,8 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/pattern"
+	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 	"github.com/wamp-operator/wamp-operator/internal/rules/services"
 )
 
@@ -45,6 +48,7 @@ func (p *parser) noteEffects() {
 	}
 	docs := p.docs
 	index := services.NewIndex(docs.Services, nil)
+	authorizers := docs.heldAuthorizers()
 	for _, from := range p.userDocuments {
 		if p.deniedByRealm[from.object] {
 			continue
@@ -65,6 +69,7 @@ func (p *parser) noteEffects() {
 			if service, _ := index.Lookup(o.Spec.Realm, o.Spec.Match, o.Spec.URI); service == nil {
 				noteExclusive(note, o, docs.Cluster)
 				noteDrain(note, o.Spec.Invoke, o.Spec.Traffic)
+				noteHeldAuthorizer(note, &o.Spec, authorizers[o.Spec.Realm])
 			}
 		case *v1alpha1.WampService:
 			noteDrain(note, o.Spec.Invoke, &o.Spec.Traffic)
@@ -114,6 +119,44 @@ func noteDrain(note noteFunc, invoke v1alpha1.InvocationPolicy, traffic *v1alpha
 	drainsAll := slices.ContainsFunc(drained, func(share v1alpha1.TrafficShare) bool { return share.Instances == "*" })
 	if invoke == v1alpha1.InvokeSingle && len(drained) > 0 && !drainsAll {
 		note("spec.traffic", `with invoke: single, another instance takes over from a drained one, and stays active after the drain: to stop all calls, write instances: "*"`)
+	}
+}
+
+// authorizersByRealm maps a realm's name to the URIs of the authorizers that are registered in it.
+func authorizersByRealm(realms []*v1alpha1.WampRealm) map[string][]string {
+	uris := map[string][]string{}
+	for _, realm := range realms {
+		for i := range realm.Spec.Roles {
+			if a := realm.Spec.Roles[i].Authorizer; a != nil {
+				name := cmp.Or(a.Realm, realm.Spec.Realm)
+				uris[name] = append(uris[name], a.Procedure)
+			}
+		}
+	}
+	return uris
+}
+
+// heldAuthorizers is like authorizersByRealm, but returns only those whose calls wait for a callee because a WampProcedure
+// states no hold.
+func (d *Documents) heldAuthorizers() map[string][]string {
+	authorizers := authorizersByRealm(d.Realms)
+	declarations := callsettings.Declarations(d.Services, d.Procedures)
+	hasDefaultHold := func(declared callsettings.Declaration) bool { return declared.HasDefaultHold }
+	for realm, uris := range authorizers {
+		all := callsettings.NewRealm(declarations[realm])
+		stated := callsettings.NewRealm(slices.DeleteFunc(slices.Clone(declarations[realm]), hasDefaultHold))
+		authorizers[realm] = slices.DeleteFunc(uris, func(uri string) bool { return all.Lookup(uri, nil).Hold <= stated.Lookup(uri, nil).Hold })
+	}
+	return authorizers
+}
+
+// noteHeldAuthorizer names the price of the default of hold for a procedure that declares one of the authorizers.
+func noteHeldAuthorizer(note noteFunc, spec *v1alpha1.WampProcedureSpec, authorizers []string) {
+	name := callsettings.NameOf(spec.Match, spec.URI)
+	i := slices.IndexFunc(authorizers, func(uri string) bool { return pattern.Matches(name.Match, name.URI, uri) })
+	if i >= 0 && spec.Hold == nil && spec.HTTP == nil {
+		note("spec.hold", "while the authorizer %s has no callee, each request waits 5 s before it is refused: "+
+			"set hold: 0s so that only the first one waits, or hold: %v to confirm", authorizers[i], v1alpha1.DefaultServiceHold)
 	}
 }
 

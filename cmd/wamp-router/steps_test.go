@@ -102,6 +102,34 @@ spec: {minReplicas: 1, maxReplicas: 5, scaleTargetRef: {kind: WampCluster, name:
 			from: "failover: {}", to: "failover: {exclusive: false}",
 		},
 		{
+			name: "a short timeout under roundrobin", documents: procedure("invoke: roundrobin, timeout: 1s") + open,
+			want: `note: \S+wamp.yaml:5: spec.timeout: with Majority, a pool's calls can wait up to 2s.*raise the timeout`,
+			from: "timeout: 1s", to: "timeout: 2s",
+		},
+		{
+			name: "a short timeout under the cluster's rotation", documents: procedure("invoke: roundrobin, rotation: Cluster, timeout: 1s") + open,
+			want: `note: \S+wamp.yaml:5: spec.timeout: with Majority`,
+			from: "rotation: Cluster", to: "rotation: Replica",
+		},
+		{
+			name:      "a short timeout under LeastBusy",
+			documents: manifest("WampService", "name: pay", inShop+"invoke: random, selection: {by: LeastBusy}, timeout: 1s, procedures: [{uri: com.pay}]") + cluster("replicas: 3") + open,
+			want:      `note: \S+wamp.yaml:5: spec.timeout: with Majority.*set partitionPolicy: AllSides`,
+			from:      "replicas: 3", to: "partitionPolicy: AllSides",
+		},
+		{
+			name:      "a short timeout of a service's entry",
+			documents: manifest("WampService", "name: pay", inShop+"invoke: roundrobin, procedures: [{uri: com.pay, timeout: 500ms}]") + open,
+			want:      `note: \S+wamp.yaml:5: spec.procedures\[0\].timeout: with Majority`,
+			from:      "500ms", to: "5s",
+		},
+		{
+			name:      "a short timeout of a procedure in a service",
+			documents: procedure("invoke: roundrobin, timeout: 1s") + manifest("WampService", "name: pay", inShop+"invoke: roundrobin, procedures: [{uri: com.pay}]") + open,
+			want:      `note: \S+wamp.yaml:5: spec.timeout: with Majority`,
+			from:      "timeout: 1s", to: "timeout: 5s",
+		},
+		{
 			name: "a declared authorizer", documents: procedure("invoke: single") + shop("anonymous: {role: guest}, roles: [{name: guest, authorizer: {procedure: com.pay}}]"),
 			want: `note: \S+wamp.yaml:5: spec.hold: while the authorizer com.pay has no callee, each request waits.*set hold: 0s`,
 			from: "invoke: single", to: "hold: 0s",

@@ -9,9 +9,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -47,7 +49,7 @@ func (p *parser) noteEffects() {
 		return
 	}
 	docs := p.docs
-	index := services.NewIndex(docs.Services, nil)
+	index := services.NewIndex(docs.Services, docs.Procedures)
 	authorizers := docs.heldAuthorizers()
 	for _, from := range p.userDocuments {
 		if p.deniedByRealm[from.object] {
@@ -66,13 +68,21 @@ func (p *parser) noteEffects() {
 			}
 		case *v1alpha1.WampProcedure:
 			// A WampService decides on the failover of the procedures that it selects.
-			if service, _ := index.Lookup(o.Spec.Realm, o.Spec.Match, o.Spec.URI); service == nil {
+			service, spec := index.Lookup(o.Spec.Realm, o.Spec.Match, o.Spec.URI)
+			if service == nil {
+				spec = o.Spec
 				noteExclusive(note, o, docs.Cluster)
 				noteDrain(note, o.Spec.Invoke, o.Spec.Traffic)
 				noteHeldAuthorizer(note, &o.Spec, authorizers[o.Spec.Realm])
 			}
+			docs.noteShortTimeout(note, "spec.timeout", o.Spec.Timeout, &spec)
 		case *v1alpha1.WampService:
 			noteDrain(note, o.Spec.Invoke, &o.Spec.Traffic)
+			spec := o.Spec.ProcedureSpec()
+			docs.noteShortTimeout(note, "spec.timeout", o.Spec.Timeout, &spec)
+			for i := range o.Spec.Procedures {
+				docs.noteShortTimeout(note, fmt.Sprintf("spec.procedures[%d].timeout", i), o.Spec.Procedures[i].Timeout, &spec)
+			}
 		}
 	}
 }
@@ -120,6 +130,29 @@ func noteDrain(note noteFunc, invoke v1alpha1.InvocationPolicy, traffic *v1alpha
 	if invoke == v1alpha1.InvokeSingle && len(drained) > 0 && !drainsAll {
 		note("spec.traffic", `with invoke: single, another instance takes over from a drained one, and stays active after the drain: to stop all calls, write instances: "*"`)
 	}
+}
+
+// ownerLossWait is how long, under Majority, a call can wait for a new owner of its procedure after a router was lost.
+const ownerLossWait = 2 * time.Second
+
+// noteShortTimeout adds a note if a call of a procedure with the settings in spec can time out while it waits for a new owner.
+// timeout may be nil.
+func (d *Documents) noteShortTimeout(note noteFunc, field string, timeout *metav1.Duration, spec *v1alpha1.WampProcedureSpec) {
+	if timeout == nil || timeout.Duration >= ownerLossWait || !ownerChoosesCallee(spec) {
+		return
+	}
+	if c := d.Cluster; c == nil || c.Spec.PartitionPolicy != v1alpha1.PartitionAllSides && *c.Spec.Replicas > 2 {
+		note(field, "with Majority, a pool's calls can wait up to %v after a router was lost, and then time out: "+
+			"raise the timeout, or set partitionPolicy: AllSides in the WampCluster", ownerLossWait)
+	}
+}
+
+// ownerChoosesCallee reports whether all calls pass through the router that owns the procedure.
+func ownerChoosesCallee(spec *v1alpha1.WampProcedureSpec) bool {
+	if spec.Selection != nil {
+		return spec.Selection.By == v1alpha1.SelectLeastBusy
+	}
+	return spec.Invoke == v1alpha1.InvokeRoundRobin && spec.Rotation != v1alpha1.RotationReplica
 }
 
 // authorizersByRealm maps a realm's name to the URIs of the authorizers that are registered in it.

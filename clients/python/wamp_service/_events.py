@@ -87,6 +87,7 @@ class EventHandler(Inbox):
             runtime.codec, declaration.uri, runtime.max_backlog, resumes, declaration.retained, bool(declaration.on_gap)
         )
         self.resumes_by_default = declaration.resumes_by_default
+        self.has_saved_position = declaration.exclusive
         self.position = declaration.position  # the history position of the last event passed to the handler
         self.declaration = declaration
         self._parameters = Parameters(self.uri, declaration.handler) if runtime.validate else None

@@ -3,7 +3,7 @@
 A session has one subscription for each topic or pattern, so a Topic passes its events on to several inboxes. An inbox
 is the queue of one handler or job. If an inbox that resumes is full, the Topic unsubscribes. When there is
 room, it subscribes again at its position, and the router sends the missed events from the history. Any other full inbox
-drops events.
+drops events. The events that were left to the history are lost if a stop comes first, or if the history is too short.
 """
 
 import asyncio
@@ -33,6 +33,7 @@ class Inbox:
         self.uri = uri
         self.resumes = resumes
         self.resumes_by_default = False  # if true, it resumes only at routers that announce x_resumes
+        self.has_saved_position = False  # true if the program has passed a position, as its next process will
         self.retained = retained
         self.queue: Backlog[str | None] = Backlog(codec, limit)
         self.topic: Topic | None = None  # set while the inbox gets events
@@ -72,6 +73,20 @@ class Inbox:
 
     def note_loss(self) -> None:
         """Is called for a gap notice in which the router has proven that events are missing."""
+
+    def lose_skipped(self) -> None:
+        """Records the loss of the events that were left to the history, unless a gap notice reports it."""
+        if not self._reports_drops:
+            log.error("events of %s are lost because their handler is too slow", self.uri)
+            self.on_unreported_drop(self.uri)
+
+    def abandon_skipped(self, position: str | None) -> None:
+        """Reports that a stop leaves events in the history."""
+        if self.has_saved_position:
+            return
+        self.lose_skipped()
+        if self._reports_drops:
+            self.put_gap(position)
 
     def take(self) -> tuple[str | None, Message]:
         item = self.queue.pop()
@@ -117,6 +132,8 @@ class Topic:
         self._on_change = on_change
         # True while unsubscribed because a handler's queue was full. The history keeps the missed events.
         self._paused = False
+        self._skipped = False  # true from a pause until a router has accepted the next SUBSCRIBE
+        self._catching_up = False  # true if the current subscription has followed a pause
         self._was_subscribed = False  # a router has accepted a SUBSCRIBE since the first handler was added
         # Incremented to invalidate the current subscription, whose events are then ignored until it is unsubscribed.
         self._epoch = 0
@@ -151,6 +168,7 @@ class Topic:
                 inboxes.remove(inbox)
         if not self.inboxes:
             self.position = None
+            self._skipped = False
             self._was_subscribed = False
             self._epoch += 1
         self.continue_if_room()
@@ -213,6 +231,7 @@ class Topic:
     async def close(self, session: Session | None) -> None:
         """Unsubscribes for good. The inboxes still get the events that precede the router's answer."""
         self._closed = True
+        self._abandon_skipped()
         if not session:
             return
         request = self._request_in(session)
@@ -220,6 +239,12 @@ class Topic:
             await asyncio.wait([request.answer])
         if self._is_subscribed(session):
             await self._unsubscribe(session)
+
+    def _abandon_skipped(self) -> None:
+        if self._closed and self._skipped:
+            self._skipped = False
+            for inbox in self.inboxes:
+                inbox.abandon_skipped(self.position)
 
     def _insists_on_resume(self) -> bool:
         return any(inbox.resumes and not inbox.resumes_by_default for inbox in self.inboxes)
@@ -282,6 +307,9 @@ class Topic:
             if epoch != self._epoch:
                 return
             self._was_subscribed = True
+            if not again:
+                self._catching_up = self._skipped
+                self._skipped = False
             for inbox in self.inboxes:
                 inbox.refusal = None
             self._get_retained = [inbox for inbox in asking if inbox.topic]
@@ -290,6 +318,8 @@ class Topic:
             # gap.
             if missed and self.position == "":
                 for inbox in self.inboxes:
+                    if self._catching_up:
+                        inbox.lose_skipped()
                     inbox.put_gap("")
 
         options: dict[str, object] = {} if self._match == "exact" else {"match": self._match}
@@ -342,7 +372,9 @@ class Topic:
         if "_position" in details and self.position is not None:
             if self._must_pause():
                 self._paused = True
+                self._skipped = True
                 self._epoch += 1
+                self._abandon_skipped()
                 self._on_change()
                 return
             self.position = details["_position"]
@@ -358,6 +390,8 @@ class Topic:
             elif notice == "gap":
                 if details.get("_lost"):
                     inbox.note_loss()
+                    if self._catching_up:
+                        inbox.lose_skipped()
                 inbox.put_gap(self.position)
             else:
                 inbox.put_position(self.position, data)

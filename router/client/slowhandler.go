@@ -140,7 +140,8 @@ func (s *session) subscribeAgain(subs []*Subscription) {
 	}
 }
 
-// reportSkipped reports the events that were left to the history as lost for sub, which a stop is ending.
+// reportSkipped reports the events that were left to the history as lost for sub, which a stop is ending. A program that
+// has passed a position gets them in its next process.
 func (sub *Subscription) reportSkipped() {
 	sub.c.mu.Lock()
 	t := sub.topic
@@ -150,7 +151,7 @@ func (sub *Subscription) reportSkipped() {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.skipping {
+	if t.skipping && !sub.handlers.readsPositions {
 		sub.queue.addLoss()
 	}
 }

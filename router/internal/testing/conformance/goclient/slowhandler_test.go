@@ -185,6 +185,16 @@ func TestStopBeforeCatchingUpIsAnError(t *testing.T) {
 	})
 }
 
+func TestStopBeforeCatchingUpLosesNothingWithASavedPosition(t *testing.T) {
+	runStalled(t, func(t *testing.T, c *routertest.Cluster, subscriber *client.Client, h *stalledHandler) {
+		keepReading(t, subscriber)
+		must.Value(subscriber.Subscribe(t.Context(), "com.kept", func(*client.Event) { <-h.released }, client.Options{"_position": ""}))
+		flood(t, c, "com.kept", fullQueue+10)
+		time.AfterFunc(time.Second, func() { close(h.released) })
+		must.Succeed(t, subscriber.Shutdown(t.Context()))
+	})
+}
+
 func TestDisconnectionWhileReadingIsPausedIsAnError(t *testing.T) {
 	runStalled(t, func(t *testing.T, c *routertest.Cluster, subscriber *client.Client, h *stalledHandler) {
 		must.Value(subscriber.Subscribe(t.Context(), "com.tick", h.handle))

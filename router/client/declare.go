@@ -80,13 +80,13 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 // serviceHandler wraps handler for a Service. The wrapper adds the invocation to the context, runs the hooks, and logs
 // invalid arguments.
 func (s *Service) serviceHandler(handler Handler) Handler {
-	var refused argumentErrorLog
+	var refused errorLog
 	return func(ctx context.Context, call *Invocation) (any, error) {
 		s.runningHandlers.Add(1)
 		defer s.runningHandlers.Add(-1)
 		result, err := s.hooks.call(context.WithValue(ctx, invocationKey{}, call), call, handler)
 		if _, invalid := errors.AsType[argumentError](err); invalid && ctx.Err() == nil {
-			refused.write(call.Procedure, err)
+			refused.write("WAMP handler refused its arguments", call.Procedure, err)
 		}
 		return result, err
 	}

@@ -43,7 +43,13 @@ func (c *Client) Publish(ctx context.Context, topic string, args ...any) (err er
 //
 // ctx limits only the wait until the event is sent, so after the error of ctx it was not published. After [ErrLost] or
 // [ErrClosed] it may have been. An error does not stop later events.
+//
+// An error that done gets is the program's to handle: [Client.Shutdown] and [Service.Run] wait for that call. If done is nil, the
+// client logs a failure, at most once in 10 s, and those methods return the first.
 func (c *Client) GoPublish(ctx context.Context, done func(error), topic string, args ...any) {
+	if done == nil {
+		done = func(err error) { c.lostPublications.record(topic, err) }
+	}
 	body, err := splitPublishArgs(args)
 	if err != nil {
 		done(err)

@@ -3,9 +3,11 @@
 package client
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -34,11 +36,29 @@ func TestRepeatedSignalCountsAsOneAndASignalAfterTheStopEndsTheProcess(t *testin
 	}
 }
 
+func TestPublicationThatFailsAfterTheSignalFailsTheService(t *testing.T) {
+	c := newClient(Config{})
+	defer c.Close()
+	signaled, signal := context.WithCancel(t.Context())
+	c.lostPublications.onlyLogUntil(signaled)
+	c.GoPublish(t.Context(), nil, "com.before", make(chan int))
+	signal()
+	c.GoPublish(t.Context(), nil, "com.after", make(chan int))
+	if err := c.lostPublications.err(); !strings.Contains(fmt.Sprint(err), "com.after") {
+		t.Errorf("got %v, want an error about com.after", err)
+	}
+}
+
 func runSignalChild() {
 	terminate := func() { _ = syscall.Kill(os.Getpid(), syscall.SIGTERM) }
 	var first sync.Once
-	service := NewService(func(cfg *Config) {
-		cfg.OnError = func(error) { first.Do(terminate) } // a failed attempt shows that the service handles signals
+	var service *Service
+	loseAndTerminate := func() {
+		service.client.GoPublish(context.Background(), nil, "com.tick", make(chan int)) // a loss before the signal is only logged
+		terminate()
+	}
+	service = NewService(func(cfg *Config) {
+		cfg.OnError = func(error) { first.Do(loseAndTerminate) } // a failed attempt shows that the service handles signals
 	})
 	err := service.runUntilSignal(func() {
 		<-service.client.ctx.Done()

@@ -3,9 +3,13 @@ package goclient_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
@@ -93,6 +97,76 @@ func TestGoPublishReportsWhyAnEventWasNotPublished(t *testing.T) {
 		publisher.GoPublish(ctx, done, "com.tick")
 		if err := receive(t, outcome); !errors.Is(err, context.Canceled) {
 			t.Errorf("an event whose context had ended: got %v, want that error", err)
+		}
+	})
+}
+
+// runStoppingPublishers runs a test with a Client and with a Service. stop returns the error of Shutdown or Run.
+func runStoppingPublishers(t *testing.T, test func(t *testing.T, c *routertest.Cluster, publisher *client.Client, stop func() error)) {
+	t.Run("Client", func(t *testing.T) {
+		routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+			publisher := dial(t, virtual(c, 0))
+			test(t, c, publisher, func() error { return publisher.Shutdown(t.Context()) })
+		})
+	})
+	t.Run("Service", func(t *testing.T) {
+		routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+			service := newService(c, "one", 0)
+			test(t, c, service.Client(), startFailingService(t, service))
+		})
+	})
+}
+
+func TestStopReportsARefusalThatNoFunctionGot(t *testing.T) {
+	logged := captureLog(t)
+	runStoppingPublishers(t, func(t *testing.T, _ *routertest.Cluster, publisher *client.Client, stop func() error) {
+		publisher.GoPublish(t.Context(), nil, "no topic")
+		publisher.GoPublish(t.Context(), nil, "no topic")
+		time.Sleep(time.Minute)
+		if err := stop(); !strings.Contains(fmt.Sprint(err), "no topic that was not awaited has failed: "+wamp.ErrInvalidURI) {
+			t.Errorf("the stop returned %v, want the topic and the refusal", err)
+		}
+		if n := strings.Count(logged(), "WAMP publication failed"); n != 1 {
+			t.Errorf("the log has %d lines about the failures, want 1", n)
+		}
+	})
+}
+
+func TestStopIgnoresAcceptedEventsAndHandledFailures(t *testing.T) {
+	runStoppingPublishers(t, func(t *testing.T, c *routertest.Cluster, publisher *client.Client, stop func() error) {
+		c.Net.SetDelay(networkDelay, 0)
+		publisher.GoPublish(t.Context(), func(error) {}, "no topic")
+		publisher.GoPublish(t.Context(), nil, "com.tick")
+		must.Succeed(t, stop())
+	})
+}
+
+func TestStopReportsThePublicationsThatItEnds(t *testing.T) {
+	captureLog(t)
+	runStoppingPublishers(t, func(t *testing.T, c *routertest.Cluster, publisher *client.Client, stop func() error) {
+		c.Net.SetDelay(time.Minute, 0)
+		publisher.GoPublish(t.Context(), nil, "com.tick")
+		err := stop()
+		if !strings.Contains(fmt.Sprint(err), "com.tick") || errors.Is(err, client.ErrClosed) {
+			t.Errorf("the stop returned %v, want an error about com.tick that does not match ErrClosed", err)
+		}
+	})
+}
+
+func TestStopReportsToAPublicationThatWaitsForASession(t *testing.T) {
+	captureLog(t)
+	runStoppingPublishers(t, func(t *testing.T, c *routertest.Cluster, publisher *client.Client, stop func() error) {
+		c.Kill(0)
+		time.Sleep(time.Second)
+		var reported atomic.Bool
+		go publisher.GoPublish(t.Context(), func(err error) {
+			time.Sleep(time.Second / 2)
+			reported.Store(err != nil)
+		}, "com.tick")
+		synctest.Wait()
+		must.Succeed(t, stop())
+		if !reported.Load() {
+			t.Error("the stop has returned before the function done had handled its error")
 		}
 	})
 }

@@ -2,7 +2,9 @@
 
 import asyncio
 import os
+import pathlib
 import signal
+import tempfile
 import unittest
 
 from wamp_service import Service
@@ -28,6 +30,27 @@ async def main():
 asyncio.run(main())
 """
 
+# The placeholders in this script are the router's address and the further lines. The router never answers HELLO.
+SYNC_SCRIPT = """
+import atexit, contextlib, gc, os, signal, sys, time
+atexit.register(print, "cleaned up")
+from wamp_service import CallError, Service, _connection, _publications
+
+_connection._FINISHING_TIMEOUT = _publications.DEFAULT_TIMEOUT = 0.01
+service = Service("%s", autostart=True)
+
+def fail():
+    with contextlib.suppress(CallError):
+        service.sync.publish("com.t")
+
+def lose():
+    service.publish_nowait("com.t")
+    while not service._wamp_service.run.losses.at_any_time:
+        time.sleep(0.001)
+
+%s
+"""
+
 
 @unittest.skipUnless(os.name == "posix", "needs signals")
 class WithoutRunTest(RouterTest):
@@ -47,9 +70,50 @@ class WithoutRunTest(RouterTest):
         await self.check(0, start, "await lose()", "await service.stop()")
         await self.check(1, start, "service.publish_nowait('com.t')", "await service.stop()")
 
+    async def test_script_without_a_stop_fails_for_a_loss(self) -> None:
+        await self.check(1, "await service.start()", "await lose()")
+        await self.check(1, "await service.start()", "service.publish_nowait('com.t')")
+
+    async def test_error_of_stop_that_the_program_has_handled_is_no_failure(self) -> None:
+        lines = ["await service.start()", "await lose()", "try: await service.stop()", "except RuntimeError: pass"]
+        await self.check(0, *lines)
+
     async def test_stop_does_not_replace_an_exception(self) -> None:
         lines = ["await service.start()", "await lose()", "try: raise SystemExit(7)", "finally: await service.stop()"]
         await self.check(7, *lines)
+
+
+@unittest.skipUnless(os.name == "posix", "needs signals and fork")
+class InThreadTest(RouterTest):
+    async def check(self, status: int, *lines: str) -> None:
+        program = await start_python(SYNC_SCRIPT % (self.address, "\n".join(lines)))
+        self.assertEqual(program.returncode, status, program.stderr)
+        self.assertIn("cleaned up", program.stdout)
+        self.assertNotIn("Traceback", program.stderr)
+
+    async def test_script_fails_for_a_loss_at_any_time(self) -> None:
+        await self.check(1, "lose()", "sys.exit(0)")
+        await self.check(1, "lose()", "service.from_thread(service.stop())")
+        await self.check(1, "service.publish_nowait('com.t')", "del service", "gc.collect()")
+
+    async def test_failure_that_the_program_has_handled_is_no_loss(self) -> None:
+        await self.check(0, "fail()")
+
+    async def test_server_fails_only_for_a_loss_during_its_stop(self) -> None:
+        await self.check(0, "signal.signal(signal.SIGTERM, print)", "lose()")
+        # The timeout outlasts the script, and the stop shortens it.
+        slow = "_publications.DEFAULT_TIMEOUT = 600"
+        await self.check(1, "signal.signal(signal.SIGTERM, print)", slow, "service.publish_nowait('com.t')")
+
+    async def test_failing_script_keeps_what_it_has_written_to_an_open_file(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            path = pathlib.Path(folder, "report")
+            await self.check(1, f"report = open({str(path)!r}, 'w')", "report.write('done')", "lose()")
+            self.assertEqual(await asyncio.to_thread(path.read_text), "done")
+
+    async def test_forked_process_does_not_fail_for_its_parent(self) -> None:
+        stop = "service.from_thread(service.stop())"
+        await self.check(0, "lose()", stop, "if os.fork(): os._exit(os.waitstatus_to_exitcode(os.wait()[1]))")
 
 
 class FullQueueTest(RouterTest):

@@ -13,13 +13,14 @@ from typing import Any, Protocol, TypeVar
 from . import _settings
 from ._errors import CANCELED, CallError
 from ._events import Event, SubscriptionDeclaration
+from ._exit import fail_at_exit
 from ._jobs import Lease
 from ._procedures import Invocation, ProcedureDeclaration
 from ._run import Declarations, Run
 from ._steps import replaces
 from ._sync import start_in_thread
 from ._sync_streams import close_abandoned_streams
-from ._tasks import on_loop
+from ._tasks import log, on_loop
 
 Result = TypeVar("Result")
 
@@ -78,6 +79,7 @@ class Lifecycle:
                 self.run = Run(self.settings, self.declared, self.current)
             self.in_thread = False
             self.run.start(asyncio.get_running_loop())
+            self._report_loss_at_end(self.run)
 
     def start_on_demand(self) -> None:
         """Starts the service in a thread of its own, unless this process has started it before."""
@@ -87,8 +89,30 @@ class Lifecycle:
             if not self.run.task:
                 start = start_in_thread(self.run)
                 self.in_thread = True
+                self._report_loss_at_end(self.run)
         if start:
             start()
+
+    def _report_loss_at_end(self, run: Run) -> None:
+        """Makes a loss fail the process if neither stop nor the function run can report it.
+
+        The run's task then refers to this object, so _stop_threads also finds a Service that the program has dropped.
+        """
+
+        def report(_: object) -> None:
+            if self.in_thread:
+                loss = run.describe_loss(at_any_time=run.losses.in_script)
+            elif self.under_run or run.stopping.is_set():
+                return
+            else:
+                # The event loop has ended without a stop. Waiting events do not count: tests often end like this.
+                loss = run.losses.describe(at_any_time=run.losses.in_script)
+            if loss:
+                log.error("the exit status will be 1: %s", loss)
+                fail_at_exit()
+
+        assert run.task
+        run.task.add_done_callback(report)
 
     def run_for_request(self) -> Run:
         """Returns the Run for an async request, and starts it in a background thread if autostart is set.

@@ -35,6 +35,11 @@ class Losses:
         self._tasks: dict[asyncio.Task[None], _Loss] = {}
         self._closed = False
 
+    def describe(self, at_any_time: bool) -> str:
+        """Describes a loss, or returns "". A publication that was lost before the stop counts only with at_any_time."""
+        lost = self.at_any_time if at_any_time else self.during_stop
+        return "a publication that was not awaited has failed" if lost else self.dropped
+
     def log(self, topic: str, error: CallError) -> None:
         self._log.write(f"cannot publish to {topic}: {error}")
 

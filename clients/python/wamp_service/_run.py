@@ -170,14 +170,8 @@ class Run:
         return any(isinstance(request, Publication) for request in self._requests)
 
     def describe_loss(self, at_any_time: bool) -> str:
-        """Describes what the stopped service has lost without an error, or returns "".
-
-        A publication that was lost before the stop counts only with at_any_time.
-        """
-        if self.subscriptions.has_dropped:
-            return "the stop has dropped events"
-        lost = self.losses.at_any_time if at_any_time else self.losses.during_stop
-        return "a publication that was not awaited has failed" if lost else self.losses.dropped
+        """Like Losses.describe, but includes the waiting events that the stop has dropped."""
+        return "the stop has dropped events" if self.subscriptions.has_dropped else self.losses.describe(at_any_time)
 
     def raise_loss(self) -> None:
         """Raises RuntimeError if the stopped service has lost an event without an error."""

@@ -61,7 +61,7 @@ func check(t *testing.T, where, expression string, known map[string][]string) {
 	t.Helper()
 	// Replace Grafana's variables with a valid duration or pattern.
 	expression = strings.NewReplacer("$__rate_interval", "5m", "$namespace", ".*", "$cluster", ".*", "$procedure", ".*").Replace(expression)
-	parsed, err := parser.ParseExpr(expression)
+	parsed, err := parser.NewParser(parser.Options{}).ParseExpr(expression)
 	if err != nil {
 		t.Errorf("%s: cannot parse the query: %v\n%s", where, err, expression)
 		return
@@ -142,7 +142,7 @@ func TestAlerts(t *testing.T) {
 // remaining returns the labels that the outermost aggregation keeps, or nil if there is no aggregation.
 func remaining(t *testing.T, expression string) (names []string) {
 	t.Helper()
-	parsed, err := parser.ParseExpr(expression)
+	parsed, err := parser.NewParser(parser.Options{}).ParseExpr(expression)
 	if err != nil {
 		return nil
 	}

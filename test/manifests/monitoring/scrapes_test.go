@@ -37,7 +37,7 @@ func (s timeSeries) countsSuccesses() bool {
 // parseSeries parses one series in promtool's notation. If a router metric has no pod label, it adds the target labels for pod.
 func parseSeries(t *testing.T, line, pod string) timeSeries {
 	t.Helper()
-	parsed, values, err := parser.ParseSeriesDesc(strings.TrimSpace(line))
+	parsed, values, err := parser.NewParser(parser.Options{}).ParseSeriesDesc(strings.TrimSpace(line))
 	if err != nil {
 		t.Fatalf("parsing the series %s: %v", line, err)
 	}

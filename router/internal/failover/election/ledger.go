@@ -78,10 +78,7 @@ func (m *Machine) noteTenure(el *election, list *registry.CalleeList, old, next 
 		m.ledger.Observe(el.key, r)
 	case isTenured(old):
 		m.ledger.Observe(el.key, tenure.Record{Member: old.Member, Session: old.Session})
-	default:
-		return
 	}
-	m.reportSupersededTerm(el.key)
 }
 
 // scopeStateOf returns the set of procedures for which the callee e is elected or collecting votes, with their election

@@ -161,7 +161,8 @@ type election struct {
 	// single procedure.
 	history serviceHistory
 	// jobRunner is the instance that was last elected to run the background job of a load-balanced service, or nil.
-	jobRunner *instanceInfo
+	jobRunner      *instanceInfo
+	lastTermReport termReport
 	instanceComparison
 	pendingWork
 }

@@ -91,12 +91,20 @@ func (m *Machine) InitialSyncMessages() (messages []Message) {
 	return messages
 }
 
+// termReport identifies a message of reportSupersededTerm. It need not be repeated, because a new link begins with the largest term.
+type termReport struct {
+	to   *registry.Member
+	term uint64
+}
+
 // reportSupersededTerm sends an election's largest term to the router of the active instance, if that term has ended and the
 // instance has a smaller one. That router may never have seen the term: it can end before a new link has carried its record, or
 // its router can be lost first. The instance would then keep a term that a fenced database refuses.
-func (m *Machine) reportSupersededTerm(election Key) {
-	largest := m.ledger.LargestTerm(election)
-	list := m.list(election)
+func (m *Machine) reportSupersededTerm(el *election, list *registry.CalleeList) {
+	if m.members.RegistrationsPending {
+		return // the missing list may show that the term goes on
+	}
+	largest := m.ledger.LargestTerm(el.key)
 	holder := list.FindTenured(func(e *registry.Entry) bool {
 		s := e.Standing()
 		return s.Phase.Holds() && s.Term != 0 && s.Term < largest && e.Member != m.self && e.Member.Connected.Load()
@@ -104,7 +112,11 @@ func (m *Machine) reportSupersededTerm(election Key) {
 	if holder == nil || list.FindTenured(func(e *registry.Entry) bool { return e.Standing().Term >= largest }) != nil {
 		return
 	}
-	m.Out.Messages = append(m.Out.Messages, Envelope{To: holder.Member, Message: &News{Election: election, LargestTerm: largest}})
+	report := termReport{to: holder.Member, term: largest}
+	if report != el.lastTermReport {
+		el.lastTermReport = report
+		m.Out.Messages = append(m.Out.Messages, Envelope{To: holder.Member, Message: &News{Election: el.key, LargestTerm: largest}})
+	}
 }
 
 func (m *Machine) onNews(from *registry.Member, news *News) {
@@ -115,7 +127,6 @@ func (m *Machine) onNews(from *registry.Member, news *News) {
 			m.rememberPosition(el, p)
 		}
 		m.enqueue(el)
-		m.reportSupersededTerm(el.key)
 	}
 	if news.Serial != 0 {
 		m.ledger.OnLeaseUpdate(from, news.lease())

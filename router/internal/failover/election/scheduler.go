@@ -316,6 +316,7 @@ func (m *Machine) cachedNextActive(list *registry.CalleeList) *registry.Entry {
 func (m *Machine) processElection(el *election) {
 	list := m.list(el.key)
 	m.compareInstances(el, list)
+	m.reportSupersededTerm(el, list)
 	if el.allDue {
 		el.allDue = false
 		for i := range list.Entries {

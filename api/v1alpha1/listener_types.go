@@ -163,7 +163,7 @@ type WebSocketOptions struct {
 
 // CompressionOptions configures permessage-deflate.
 type CompressionOptions struct {
-	// level is the compression level, from 1 (fastest) to 9 (smallest). Defaults to 1, or to 6 with contextTakeover.
+	// level is the compression level, from 1 (fastest) to 9 (smallest). Defaults to 1, or to 7 with contextTakeover.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 9",message="must be between 1 (fast) and 9 (small)"
 	Level int32 `json:"level,omitempty"`

@@ -22,7 +22,7 @@ type RouterConfiguration struct {
 	// TrustedProxies are the networks of the HTTP proxies whose header X-Forwarded-For names the client.
 	TrustedProxies Networks `json:"trustedProxies,omitempty"`
 	// WebSocket configures the WebSocket transport. The compression level defaults to 1. With contextTakeover it defaults to
-	// 6, because level 1 does not keep small messages in its context.
+	// 7, because lower levels do not keep small messages in their context.
 	WebSocket RouterWebSocket `json:"webSocket,omitempty,omitzero"`
 	// LongPoll, when set (an empty map will do), serves the HTTP long-poll transport too.
 	LongPoll *RouterLongPoll `json:"longPoll,omitempty"`

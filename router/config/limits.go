@@ -42,7 +42,7 @@ func defaultLimits(cfg *v1alpha1.RouterConfiguration) {
 		defaultSize(&c.MinSize, "256")
 		switch {
 		case c.Level == 0 && c.ContextTakeover:
-			c.Level = 6
+			c.Level = 7
 		case c.Level == 0:
 			c.Level = 1
 		}

@@ -77,8 +77,8 @@ type Config struct {
 // Compression configures permessage-deflate (RFC 7692). It takes much CPU for each message, and
 // pays off on slow networks and for large texts.
 type Compression struct {
-	// Level is that of compress/flate, from 1 (fast) to 9 (small). Default 1, or 6 with
-	// ContextTakeover, because level 1 does not use earlier small messages.
+	// Level is that of compress/flate, from 1 (fast) to 9 (small). Default 1, or 7 with
+	// ContextTakeover, because lower levels do not use earlier small messages.
 	Level int
 	// MinSize is the smallest size, in bytes, at which messages are compressed. Default 256.
 	MinSize int
@@ -116,7 +116,7 @@ func (c Config) withDefaults() *Config {
 		own := *c.Compression
 		level := 1
 		if own.ContextTakeover {
-			level = 6
+			level = 7
 		}
 		setDefault(&own.Level, level)
 		own.Level = min(own.Level, 9)

@@ -88,7 +88,7 @@ func (c *compressor) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// compressors holds unused compressors by level; each takes 0.6 to 1.3 MiB.
+// compressors holds unused compressors by level; each takes 0.8 to 1.2 MiB.
 var compressors [flate.BestCompression + 1]sync.Pool
 
 func newCompressor(level int) (*compressor, error) {

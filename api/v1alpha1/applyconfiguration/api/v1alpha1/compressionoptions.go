@@ -11,7 +11,7 @@ import (
 //
 // CompressionOptions configures permessage-deflate.
 type CompressionOptionsApplyConfiguration struct {
-	// level is the compression level, from 1 (fastest) to 9 (smallest). Defaults to 1, or to 6 with contextTakeover.
+	// level is the compression level, from 1 (fastest) to 9 (smallest). Defaults to 1, or to 7 with contextTakeover.
 	Level *int32 `json:"level,omitempty"`
 	// minSize is the size in bytes of the smallest message that is compressed, 1 to 16Mi. Defaults to 256.
 	MinSize *resource.Quantity `json:"minSize,omitempty"`

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/go-logr/logr"
-	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 )
 
@@ -19,7 +18,7 @@ func TestLogOf(t *testing.T) {
 	if out.Len() > 0 {
 		t.Errorf("log at startup = %q, want it empty", &out)
 	}
-	of(&ctrl.Request{NamespacedName: types.NamespacedName{Namespace: "apps", Name: "demo"}}).Info("replacing pod")
+	of(&ctrl.Request{Namespace: "apps", Name: "demo"}).Info("replacing pod")
 	if !strings.Contains(out.String(), "controller=wampcluster WampCluster.name=demo WampCluster.namespace=apps") {
 		t.Errorf("log line = %q, want the controller and the WampCluster's name and namespace", &out)
 	}

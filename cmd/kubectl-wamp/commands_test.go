@@ -66,16 +66,16 @@ func newFakePlugin(t *testing.T, intercept interceptor.Funcs, more ...client.Obj
 	server := httptest.NewServer(http.HandlerFunc(serveAdminAPI))
 	t.Cleanup(server.Close)
 	one := int32(1)
-	demo := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo"}, Spec: v1alpha1.WampClusterSpec{Replicas: &one}}
+	demo := &v1alpha1.WampCluster{Namespace: "shop", Name: "demo", Spec: v1alpha1.WampClusterSpec{Replicas: &one}}
 	demo.Status.Conditions = []metav1.Condition{{Type: "Ready", Status: "True", Message: "1 router acts as one dealer."}}
-	operator := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "wamp-system", Name: "wamp-operator", Labels: operatorLabels}}
+	operator := &appsv1.Deployment{Namespace: "wamp-system", Name: "wamp-operator", Labels: operatorLabels}
 	operator.Spec.Template.Spec.Containers = []corev1.Container{{Image: "wamp-operator:1.5.0"}}
 	objects := append(more, demo, operator,
-		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo-admin"}, Data: map[string][]byte{"token": []byte("secret")}},
-		&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo-0", Labels: resource.Selector("demo")}, Status: corev1.PodStatus{Phase: corev1.PodRunning}},
-		&v1alpha1.WampRealm{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "realm1"},
+		&corev1.Secret{Namespace: "shop", Name: "demo-admin", Data: map[string][]byte{"token": []byte("secret")}},
+		&corev1.Pod{Namespace: "shop", Name: "demo-0", Labels: resource.Selector("demo"), Status: corev1.PodStatus{Phase: corev1.PodRunning}},
+		&v1alpha1.WampRealm{Namespace: "shop", Name: "realm1",
 			Spec: v1alpha1.WampRealmSpec{ClusterRef: v1alpha1.ClusterReference{Name: "demo"}, Realm: "realm1"}},
-		&v1alpha1.WampProcedure{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "subtract"},
+		&v1alpha1.WampProcedure{Namespace: "shop", Name: "subtract",
 			Spec: v1alpha1.WampProcedureSpec{ClusterRef: v1alpha1.ClusterReference{Name: "demo"}, Realm: "realm1", URI: "com.example.subtract"}})
 	source := &kube.Source{
 		Clock: func() time.Time { return now },
@@ -115,16 +115,16 @@ func TestCommands(t *testing.T) {
 		"procedures demo --match subtract": {"shop/subtract"},
 		"callees demo com.example.add":     {"demo-0 owns the rotation", "adder", "next", "60s"},
 		"callees demo com.example.add --realm realm1": {"adder"},
-		"explain subtract":                            {"is not Ready", "NO   it has a callee", "No callee has registered com.example.subtract"},
-		"version":                                     {"wamp-system/wamp-operator", "wamp-operator:1.5.0", "shop/demo", "v1.5.0"},
-		"version --client":                            {"kubectl-wamp"},
-		"__complete status d":                         {"demo"},
-		"__complete callees demo ":                    {"com.example.add", "com.example.subtract"},
-		"__complete explain ":                         {"subtract"},
-		"__complete procedures demo --realm ":         {"realm1"},
-		"__complete callees demo x --pattern ":        {"wildcard"},
-		"completion bash":                             {"kubectl-wamp"},
-		"rotate-gossip-key demo":                      {"Requested a new gossip key", "2026-11-23T03:14:00.000Z"},
+		"explain subtract":                     {"is not Ready", "NO   it has a callee", "No callee has registered com.example.subtract"},
+		"version":                              {"wamp-system/wamp-operator", "wamp-operator:1.5.0", "shop/demo", "v1.5.0"},
+		"version --client":                     {"kubectl-wamp"},
+		"__complete status d":                  {"demo"},
+		"__complete callees demo ":             {"com.example.add", "com.example.subtract"},
+		"__complete explain ":                  {"subtract"},
+		"__complete procedures demo --realm ":  {"realm1"},
+		"__complete callees demo x --pattern ": {"wildcard"},
+		"completion bash":                      {"kubectl-wamp"},
+		"rotate-gossip-key demo":               {"Requested a new gossip key", "2026-11-23T03:14:00.000Z"},
 	} {
 		out, err := run(newFakePlugin(t, interceptor.Funcs{}), strings.Split(line, " ")...)
 		if err != nil {
@@ -140,7 +140,7 @@ func TestCommands(t *testing.T) {
 
 // If no operator is active, the stale status is shown with its age, beside the routers' own reports.
 func TestWithoutOperator(t *testing.T) {
-	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: ownership.LeaseName}, Spec: coordinationv1.LeaseSpec{
+	lease := &coordinationv1.Lease{Namespace: "shop", Name: ownership.LeaseName, Spec: coordinationv1.LeaseSpec{
 		LeaseDurationSeconds: ptr.To[int32](60), RenewTime: ptr.To(metav1.NewMicroTime(now.Add(-7 * time.Minute))),
 	}}
 	for line, want := range map[string]string{

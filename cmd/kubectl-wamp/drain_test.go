@@ -14,7 +14,7 @@ import (
 
 // exampleService returns a round-robin WampService with a canary group. Its procedures include com.example.add.
 func exampleService(name string) *v1alpha1.WampService {
-	service := &v1alpha1.WampService{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}, Spec: v1alpha1.WampServiceSpec{
+	service := &v1alpha1.WampService{Namespace: "shop", Name: name, Spec: v1alpha1.WampServiceSpec{
 		ClusterRef: v1alpha1.ClusterReference{Name: "demo"},
 		Realm:      "realm1",
 		Invoke:     v1alpha1.InvokeRoundRobin,
@@ -28,7 +28,7 @@ func exampleService(name string) *v1alpha1.WampService {
 		{Type: v1alpha1.ConditionAvailable, Status: metav1.ConditionFalse, Message: "No instance has registered com.example.refund."},
 	}
 	for _, instance := range []string{"stable-0", "canary-0"} {
-		service.Status.InstanceList = append(service.Status.InstanceList, v1alpha1.InstanceStatus{CalleeStatus: v1alpha1.CalleeStatus{Instance: instance}})
+		service.Status.InstanceList = append(service.Status.InstanceList, v1alpha1.InstanceStatus{Instance: instance})
 	}
 	return service
 }
@@ -97,7 +97,7 @@ func TestListsKnowServices(t *testing.T) {
 
 func TestDrainAsksForForceIfProceduresGoMissing(t *testing.T) {
 	instance := func(name string, lacks int32, lacked ...string) v1alpha1.InstanceStatus {
-		return v1alpha1.InstanceStatus{CalleeStatus: v1alpha1.CalleeStatus{Instance: name}, Lacks: lacks, LackedProcedures: v1alpha1.NewURIList(lacked...)}
+		return v1alpha1.InstanceStatus{Instance: name, Lacks: lacks, LackedProcedures: v1alpha1.NewURIList(lacked...)}
 	}
 	for name, test := range map[string]struct {
 		invoke v1alpha1.InvocationPolicy

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -36,9 +35,9 @@ func (pool largePool) plugin(t *testing.T) *plugin {
 	service.Status.Instances = int32(workers + pool.omitted)
 	service.Status.InstanceList = nil
 	procedure := &v1alpha1.WampProcedure{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "pool"},
-		Spec:       v1alpha1.WampProcedureSpec{ClusterRef: service.Spec.ClusterRef, Realm: "realm1", URI: "com.work"},
-		Status:     v1alpha1.WampProcedureStatus{Callees: workers},
+		Namespace: "shop", Name: "pool",
+		Spec:   v1alpha1.WampProcedureSpec{ClusterRef: service.Spec.ClusterRef, Realm: "realm1", URI: "com.work"},
+		Status: v1alpha1.WampProcedureStatus{Callees: workers},
 	}
 	state := v1alpha1.RouterState{
 		Complete:   true,

@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/kube"
@@ -25,8 +24,8 @@ func TestResultOfAJobOutlastsABrokenLog(t *testing.T) {
 		"a truncated log is read again": {logs: []string{result[:5], result}},
 		"a log without a result":        {logs: []string{"", ""}, fails: true},
 	} {
-		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: "bench"}}
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "bench-x", Labels: map[string]string{batchv1.JobNameLabel: job.Name}}}
+		job := &batchv1.Job{Name: "bench"}
+		pod := &corev1.Pod{Name: "bench-x", Labels: map[string]string{batchv1.JobNameLabel: job.Name}}
 		pod.Status = corev1.PodStatus{Phase: corev1.PodSucceeded, ContainerStatuses: []corev1.ContainerStatus{{Name: benchContainer}}}
 		s := &kubeSession{Source: &kube.Source{Client: fake.NewClientBuilder().WithScheme(newScheme()).WithObjects(pod).Build()}}
 		s.logs = func(context.Context, string, string, *corev1.PodLogOptions) (io.ReadCloser, error) {

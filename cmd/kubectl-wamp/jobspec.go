@@ -142,13 +142,12 @@ func (a *realmAccess) job(image string, args []string, duration time.Duration, m
 		SecurityContext: router.Spec.SecurityContext, ImagePullSecrets: a.pullSecrets(),
 		NodeSelector: a.cluster.Spec.Pod.NodeSelector, Tolerations: a.cluster.Spec.Pod.Tolerations,
 	}
-	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{
+	job := &batchv1.Job{
 		Namespace: a.cluster.Namespace, Name: a.cluster.Name + "-bench-" + random.String(5),
-		Labels: map[string]string{"app.kubernetes.io/name": "wamp-bench", "app.kubernetes.io/instance": a.cluster.Name},
-	}}
+		Labels: map[string]string{"app.kubernetes.io/name": "wamp-bench", "app.kubernetes.io/instance": a.cluster.Name}}
 	if mountCredentials {
 		container.VolumeMounts = []corev1.VolumeMount{{Name: "login", MountPath: credentialsDir, ReadOnly: true}}
-		spec.Volumes = []corev1.Volume{{Name: "login", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: job.Name}}}}
+		spec.Volumes = []corev1.Volume{{Name: "login", Secret: &corev1.SecretVolumeSource{SecretName: job.Name}}}
 	}
 	if duration <= 0 {
 		duration = maxJobDuration

@@ -107,7 +107,7 @@ func newRealmFixture(t *testing.T, intercept interceptor.Funcs, listener *v1alph
 		t.Fatal(err)
 	}
 	s := &realmFixture{plugin: &plugin{}, addresses: map[string]string{"demo.shop.svc:8080": dev.Routers[0].Address()}}
-	demo := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo"}}
+	demo := &v1alpha1.WampCluster{Namespace: "shop", Name: "demo"}
 	if listener != nil {
 		demo.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "certificate"}
 	}
@@ -115,7 +115,7 @@ func newRealmFixture(t *testing.T, intercept interceptor.Funcs, listener *v1alph
 	for i, r := range dev.Routers {
 		name := fmt.Sprintf("demo-%d", i)
 		s.addresses[name+":8080"], s.addresses[name+":9090"] = r.Address(), r.AdminAddress()
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, Labels: resource.Selector("demo")}}
+		pod := &corev1.Pod{Namespace: "shop", Name: name, Labels: resource.Selector("demo")}
 		pod.Spec.Containers = []corev1.Container{{Name: "router", Image: "wamp-router:1.5.0"}}
 		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 		objects = append(objects, pod)
@@ -289,12 +289,12 @@ func TestLoginIgnoresRefusedRealms(t *testing.T) {
 			t.Errorf("%v: exit code = %d, want 0: %s", flags, code, said)
 		}
 	}
-	if err := s.Delete(t.Context(), &v1alpha1.WampRealm{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "closed"}}); err != nil {
+	if err := s.Delete(t.Context(), &v1alpha1.WampRealm{Namespace: "shop", Name: "closed"}); err != nil {
 		t.Fatal(err)
 	}
 	call()
 
-	refused := &v1alpha1.WampRealm{ObjectMeta: metav1.ObjectMeta{Namespace: "lab", Name: "copy"}}
+	refused := &v1alpha1.WampRealm{Namespace: "lab", Name: "copy"}
 	refused.Spec = v1alpha1.WampRealmSpec{ClusterRef: v1alpha1.ClusterReference{Namespace: "shop", Name: "demo"}, Realm: "realm1"}
 	refused.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionAccepted, Status: metav1.ConditionFalse}}
 	if err := s.Create(t.Context(), refused); err != nil {
@@ -344,7 +344,7 @@ func newCluster(t *testing.T, listener *v1alpha1.RouterTLS) *cluster {
 				return nil
 			}
 			c.job = job.DeepCopy()
-			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: job.Namespace, Name: job.Name + "-x", Labels: map[string]string{batchv1.JobNameLabel: job.Name}}}
+			pod := &corev1.Pod{Namespace: job.Namespace, Name: job.Name + "-x", Labels: map[string]string{batchv1.JobNameLabel: job.Name}}
 			pod.Status.Phase = corev1.PodRunning
 			pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: benchContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}}
 			return w.Create(ctx, pod)

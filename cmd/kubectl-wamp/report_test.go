@@ -53,7 +53,7 @@ func unpack(t *testing.T, archive []byte) map[string]string {
 func newReportPlugin(t *testing.T, forbidden bool) *plugin {
 	t.Helper()
 	event := func(name, of string) *corev1.Event {
-		return &corev1.Event{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}, Reason: "Pulled", Message: "about " + of,
+		return &corev1.Event{Namespace: "shop", Name: name, Reason: "Pulled", Message: "about " + of,
 			InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: "shop", Name: of}}
 	}
 	p := newFakePlugin(t, interceptor.Funcs{}, event("one", "demo-0"), event("two", "database-0"))

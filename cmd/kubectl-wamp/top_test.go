@@ -9,7 +9,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
@@ -20,7 +19,7 @@ import (
 // top lists the slowest of three callees on two routers first, with a note.
 func TestTopFindsTheSlowCallee(t *testing.T) {
 	s := newRealmFixture(t, interceptor.Funcs{}, nil)
-	token := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo-admin"}, Data: map[string][]byte{"token": []byte("any")}}
+	token := &corev1.Secret{Namespace: "shop", Name: "demo-admin", Data: map[string][]byte{"token": []byte("any")}}
 	if err := s.Create(t.Context(), token); err != nil {
 		t.Fatal(err)
 	}

@@ -170,5 +170,5 @@ func (r *Reconciler) subscribe(_ context.Context, queue workqueue.TypedRateLimit
 }
 
 func requestFor(namespace string) ctrl.Request {
-	return ctrl.Request{NamespacedName: types.NamespacedName{Name: namespace}}
+	return ctrl.Request{Name: namespace}
 }

@@ -155,7 +155,7 @@ func (r *Reconciler) addService(ctx context.Context, all *declarations, object *
 func (r *Reconciler) isReported(ctx context.Context, all *declarations, object client.Object, key snapshot.ObjectKey, ref v1alpha1.ClusterReference) (bool, error) {
 	// Accept any generation of the object, because routers serve the previous generation until an edit has been compiled
 	// into the snapshot. If the object were skipped meanwhile, pods that lack its procedures would become ready.
-	anyGeneration := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: object.GetNamespace(), UID: object.GetUID()}}
+	anyGeneration := &metav1.PartialObjectMetadata{Namespace: object.GetNamespace(), UID: object.GetUID()}
 	facts, known, err := r.Resolver.Resolve(ctx, anyGeneration, key, ref)
 	switch {
 	case err != nil:

@@ -123,7 +123,7 @@ func (r *Reconciler) writeCondition(ctx context.Context, p *pod, condition corev
 	if err != nil {
 		return err
 	}
-	object := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: p.name.Namespace, Name: p.name.Name}}
+	object := &corev1.Pod{Namespace: p.name.Namespace, Name: p.name.Name}
 	err = r.Client.Status().Patch(ctx, object, client.RawPatch(types.StrategicMergePatchType, patch))
 	if apierrors.IsNotFound(err) || isOtherUID(err) {
 		return nil

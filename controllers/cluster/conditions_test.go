@@ -311,9 +311,9 @@ func TestPodStates(t *testing.T) {
 	now := metav1.Now()
 	ready := corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}}
 	got := podStates([]corev1.Pod{
-		{ObjectMeta: metav1.ObjectMeta{Name: "demo-0"}, Status: ready},
-		{ObjectMeta: metav1.ObjectMeta{Name: "demo-1", DeletionTimestamp: &now}, Status: ready},
-		{ObjectMeta: metav1.ObjectMeta{Name: "demo-2"}},
+		{Name: "demo-0", Status: ready},
+		{Name: "demo-1", DeletionTimestamp: &now, Status: ready},
+		{Name: "demo-2"},
 	}, time.Time{})
 	if len(got) != 2 || !got[0].ready || got[1].ready || got[1].name != "demo-2" {
 		t.Errorf("podStates = %+v, want a ready demo-0 and an unready demo-2", got)

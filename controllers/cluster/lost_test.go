@@ -51,8 +51,8 @@ func partitioned(routers string) *scope {
 		}[letter]
 		ready.Type = corev1.PodReady
 		s.pods = append(s.pods, corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name)},
-			Spec:       corev1.PodSpec{NodeName: fmt.Sprint("node", i)},
+			Name: name, UID: types.UID(name),
+			Spec: corev1.PodSpec{NodeName: fmt.Sprint("node", i)},
 			Status: corev1.PodStatus{Phase: corev1.PodRunning, PodIP: "192.0.2.1", Conditions: []corev1.PodCondition{
 				ready, {Type: corev1.ContainersReady, Status: corev1.ConditionTrue},
 			}},

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
@@ -19,7 +18,7 @@ func TestChooseFounder(t *testing.T) {
 	s := &scope{memory: &clusterState{}, view: routerstate.View{Replicas: map[string]routerstate.Replica{}}}
 	router := func(number int, state *v1alpha1.RouterReplicaState) {
 		name := fmt.Sprintf("demo-%d", number)
-		s.pods = append(s.pods, corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name}, Status: corev1.PodStatus{
+		s.pods = append(s.pods, corev1.Pod{Name: name, Status: corev1.PodStatus{
 			Phase: corev1.PodRunning, PodIP: "10.0.0.1", ContainerStatuses: []corev1.ContainerStatus{{
 				Name: resource.ContainerName, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}},
 		}})
@@ -40,7 +39,7 @@ func TestChooseFounder(t *testing.T) {
 	expect(0, "")
 	expect(startAloneAfter-1, "")
 	expect(startAloneAfter, "demo-1.a")
-	s.pods = append(s.pods, corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "demo-2"}, Status: corev1.PodStatus{Phase: corev1.PodPending}})
+	s.pods = append(s.pods, corev1.Pod{Name: "demo-2", Status: corev1.PodStatus{Phase: corev1.PodPending}})
 	expect(startAloneAfter+1, "demo-1.a")
 	s.pods, s.view.Replicas = nil, map[string]routerstate.Replica{}
 	router(0, waiting("demo-0.a"))

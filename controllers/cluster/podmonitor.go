@@ -19,8 +19,7 @@ func (r *Reconciler) podMonitor(ctx context.Context, s *scope) (err error) {
 		err = r.thirdPartyApplier.Remove(ctx, s.cluster, resource.PodMonitorKind, client.ObjectKey{
 			Namespace: s.name.Namespace, Name: resource.PodMonitorName(s.name.Name)})
 	}
-	var missing *kubeapi.KindMissingError
-	if errors.As(err, &missing) {
+	if missing, ok := errors.AsType[*kubeapi.KindMissingError](err); ok {
 		s.requeueAfter(missing.Again)
 		return nil
 	}

@@ -8,7 +8,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -19,7 +18,7 @@ import (
 // StatefulSet recreates that pod repeatedly, beside an old router or as the only pod.
 func TestRejectedPodIsNamedAtOnceAndStallsLater(t *testing.T) {
 	pod := func(name, revision string, status corev1.PodStatus) []corev1.Pod {
-		return []corev1.Pod{{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{appsv1.StatefulSetRevisionLabel: revision}}, Status: status}}
+		return []corev1.Pod{{Name: name, Labels: map[string]string{appsv1.StatefulSetRevisionLabel: revision}, Status: status}}
 	}
 	running := corev1.PodStatus{Phase: corev1.PodRunning}
 	rejected := pod("demo-0", "new", corev1.PodStatus{Phase: corev1.PodFailed, Reason: "SysctlForbidden", Message: "Pod was rejected: forbidden sysctl"})

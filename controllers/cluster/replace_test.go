@@ -40,7 +40,7 @@ func TestPodOnALostNodeDoesNotHoldACorrectedTemplate(t *testing.T) {
 			set.Spec.Template.Spec.Containers = []corev1.Container{{}}
 			set.Status.UpdateRevision = "corrected"
 			deadline := metav1.NewTime(s.now.Add(-test.sinceDeadline))
-			terminating := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "demo-2", DeletionTimestamp: &deadline}}
+			terminating := &corev1.Pod{Name: "demo-2", DeletionTimestamp: &deadline}
 
 			got := rollout.Decide(rollout.View{Desired: 3, Pods: []rollout.Pod{
 				{Name: "demo-0", Outdated: true, HasRun: true}, test.second, rolloutPodOf(s, set, terminating, false),
@@ -92,7 +92,7 @@ func TestFailedTrialKeepsOnlyCrashingPodsWithAnotherImage(t *testing.T) {
 	set.Status.UpdateRevision = "corrected"
 	s := &scope{name: types.NamespacedName{Name: "demo"}}
 	for image, want := range map[string]rollout.Action{"router:1": rollout.ActionWait, "router:2": rollout.ActionRemove} {
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "demo-0"}}
+		pod := &corev1.Pod{Name: "demo-0"}
 		pod.Spec.Containers = []corev1.Container{{Name: resource.ContainerName, Image: image}}
 		pod.Status.Phase = corev1.PodRunning
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{
@@ -111,7 +111,7 @@ func TestFailedTrialKeepsOnlyCrashingPodsWithAnotherImage(t *testing.T) {
 }
 
 func TestLongOutageAllowsOneReplacement(t *testing.T) {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "demo-0", Labels: resource.Labels("demo")}}
+	pod := &corev1.Pod{Name: "demo-0", Labels: resource.Labels("demo")}
 	other := pod.DeepCopy()
 	other.Name = "demo-1"
 	r := &Reconciler{Client: fake.NewClientBuilder().WithObjects(pod, other).Build(), Watcher: &routerstate.Watcher{}}

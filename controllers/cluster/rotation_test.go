@@ -152,7 +152,7 @@ func TestRotationNeverSplits(t *testing.T) {
 func TestKeyReports(t *testing.T) {
 	now := metav1.Now()
 	pod := func(name string, change func(*corev1.Pod)) corev1.Pod {
-		p := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name}, Status: corev1.PodStatus{Phase: corev1.PodRunning, PodIP: "10.0.0.1"}}
+		p := corev1.Pod{Name: name, Status: corev1.PodStatus{Phase: corev1.PodRunning, PodIP: "10.0.0.1"}}
 		p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.ContainerName}}
 		if change != nil {
 			change(&p)

@@ -4,15 +4,13 @@ import (
 	"bytes"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/cluster/scaling"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
 func contentWith(count scaling.Count) []byte {
-	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "demo"}}
+	cluster := &v1alpha1.WampCluster{Namespace: "apps", Name: "demo"}
 	info := snapshot.ClusterInfo{Cluster: cluster, Routers: count.Routers, RoutersSerial: count.Serial}
 	info.Partition.Policy = v1alpha1.PartitionMajority
 	return new(snapshot.Compiler).Compile(info, nil, nil, nil).Parts[0]

@@ -54,8 +54,8 @@ func (r *Reconciler) replaceServices(ctx context.Context, s *scope) error {
 // API server refuses the dry run.
 func (r *Reconciler) defaultIPFamily(ctx context.Context, namespace string) (corev1.IPFamily, error) {
 	service := &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{GenerateName: "wamp-operator-", Namespace: namespace},
-		Spec:       corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 1}}},
+		GenerateName: "wamp-operator-", Namespace: namespace,
+		Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 1}}},
 	}
 	err := r.Client.Create(ctx, service, client.DryRunAll)
 	kind := kubeapi.Classify(err)

@@ -25,8 +25,8 @@ func TestWhenAHoldStalls(t *testing.T) {
 	wait := func(reason string, lasting bool) rollout.Decision {
 		return rollout.Decision{Action: rollout.ActionWait, Reason: reason, NeedsUser: lasting}
 	}
-	terminating := corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.NewTime(start.Add(-time.Second)))}}
-	draining := corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.NewTime(start.Add(2 * time.Hour)))}}
+	terminating := corev1.Pod{DeletionTimestamp: new(metav1.NewTime(start.Add(-time.Second)))}
+	draining := corev1.Pod{DeletionTimestamp: new(metav1.NewTime(start.Add(2 * time.Hour)))}
 	for name, test := range map[string]struct {
 		decision rollout.Decision
 		pods     []corev1.Pod
@@ -191,7 +191,7 @@ func TestLastingBlockerStallsOnTimeBehindAnotherOne(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			start := time.Now()
-			s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &clusterState{}, pods: []corev1.Pod{{ObjectMeta: metav1.ObjectMeta{Name: "demo-0"}}}}
+			s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &clusterState{}, pods: []corev1.Pod{{Name: "demo-0"}}}
 			s.memory.scale.size = test.size
 			stalledAt := func(passed time.Duration, m moment) conditions.State {
 				s.now = start.Add(passed)

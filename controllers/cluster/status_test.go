@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
@@ -17,8 +16,8 @@ func clientWith(objects ...client.Object) client.WithWatch {
 
 func TestUpdateIsIncompleteWhileTheCacheLacksIt(t *testing.T) {
 	cached := &appsv1.StatefulSet{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo", Generation: 1},
-		Status:     appsv1.StatefulSetStatus{ObservedGeneration: 1},
+		Namespace: "shop", Name: "demo", Generation: 1,
+		Status: appsv1.StatefulSetStatus{ObservedGeneration: 1},
 	}
 	r := &Reconciler{Client: clientWith(cached)}
 	for applied, want := range map[int64]bool{0: true, 1: true, 2: false} {

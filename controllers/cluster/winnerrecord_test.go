@@ -34,7 +34,7 @@ func TestRestore(t *testing.T) {
 		{name: "an object with the winner's name has another realm", cluster: "second", object: "second", realm: "bank", awaited: 1},
 		{name: "only the WampCluster is new", cluster: "second", object: "first", realm: "shop", age: 2 * restoreWindow, keepsAge: true},
 	} {
-		cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{UID: test.cluster, CreationTimestamp: restored}}
+		cluster := &v1alpha1.WampCluster{UID: test.cluster, CreationTimestamp: restored}
 		object := &metav1.ObjectMeta{UID: test.object, CreationTimestamp: restored}
 		objects := map[winnerKey]winnerObject{}
 		if test.object != "" {
@@ -62,7 +62,7 @@ func TestRecordIsBounded(t *testing.T) {
 	}
 	realm := winnerKey{v1alpha1.KindWampRealm, "shop", "shop"}
 	add(realm)
-	text, err := winnerRecord{}.With(&v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{UID: uid}}, objects, won).Encode()
+	text, err := winnerRecord{}.With(&v1alpha1.WampCluster{UID: uid}, objects, won).Encode()
 	if err != nil || len(text) > 1<<20-16<<10 || parseWinners(text)[0].winnerKey != realm {
 		t.Errorf("the record has %d bytes (error %v), and begins with %.80s; want it to fit a ConfigMap and begin with the WampRealm", len(text), err, text)
 	}

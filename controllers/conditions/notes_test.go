@@ -10,7 +10,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
@@ -51,7 +50,7 @@ func TestAnotherNoteIsAnotherEvent(t *testing.T) {
 			t.Fatal(err)
 		}
 		recorder.To = to
-		demo := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "demo", UID: "1", ResourceVersion: "7"}}
+		demo := &v1alpha1.WampCluster{Namespace: "apps", Name: "demo", UID: "1", ResourceVersion: "7"}
 		for _, note := range []string{"100% of a", "100% of a", "b"} {
 			Emit(recorder, demo, nil, Event{Type: corev1.EventTypeWarning, Reason: "Refused", Action: "Stall", Note: note})
 			synctest.Wait()

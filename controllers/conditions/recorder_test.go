@@ -10,7 +10,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -52,7 +51,7 @@ func newRecorder(t *testing.T) (*Recorder, *fakeRecorder) {
 		t.Fatal(err)
 	}
 	sink := &fakeRecorder{}
-	demo := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "demo"}}
+	demo := &v1alpha1.WampCluster{Namespace: "apps", Name: "demo"}
 	return &Recorder{
 		To: sink, Scheme: scheme, Now: time.Now,
 		Clusters: fake.NewClientBuilder().WithScheme(scheme).WithObjects(demo).Build(),
@@ -60,7 +59,7 @@ func newRecorder(t *testing.T) (*Recorder, *fakeRecorder) {
 }
 
 func procedureOf(cluster string, i int) *v1alpha1.WampProcedure {
-	p := &v1alpha1.WampProcedure{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: fmt.Sprintf("p%d", i), ResourceVersion: "7"}}
+	p := &v1alpha1.WampProcedure{Namespace: "apps", Name: fmt.Sprintf("p%d", i), ResourceVersion: "7"}
 	p.Spec.ClusterRef.Name = cluster
 	return p
 }
@@ -81,8 +80,8 @@ func TestTooManyEvents(t *testing.T) {
 			t.Errorf("wrote %d events, starting with %q; want %d, starting with the warning about p0", len(written), written[:1], Burst)
 		}
 		Emit(r, procedureOf("other", 1), nil, bad)
-		Emit(r, &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "demo", ResourceVersion: "8"}},
-			&corev1.Pod{ObjectMeta: metav1.ObjectMeta{ResourceVersion: "9"}}, bad)
+		Emit(r, &v1alpha1.WampCluster{Namespace: "apps", Name: "demo", ResourceVersion: "8"},
+			&corev1.Pod{ResourceVersion: "9"}, bad)
 		if written := sink.since(); len(written) != 2 || written[1] != "WampCluster/demo@ and Pod Warning NoRouters 100% bad" {
 			t.Errorf("events outside the rate limit = %q, want 2, the second about the WampCluster and a Pod", written)
 		}

@@ -10,7 +10,6 @@ import (
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -54,7 +53,7 @@ func (fx *fixture) operatorClient() client.Client {
 func (fx *fixture) routerAndSet(before, after string) (*corev1.Pod, *appsv1.StatefulSet) {
 	fx.t.Helper()
 	with := func(resources string) *appsv1.StatefulSet {
-		set := &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Name: "demo", UID: "set"}}
+		set := &appsv1.StatefulSet{Name: "demo", UID: "set"}
 		set.Spec.Template.Spec.Containers = []corev1.Container{{Name: "router", Image: routerImage, Resources: parsed[corev1.ResourceRequirements](fx, resources)}}
 		return set
 	}
@@ -146,7 +145,7 @@ func TestPodSecurityRefusesTheSuccessor(t *testing.T) {
 	t.Parallel()
 	fx := newFixtureWithoutOperator(t)
 	router, set := fx.routerAndSet("{}", "{}")
-	fx.patch(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: fx.namespace}}, `{"metadata":{"labels":{"pod-security.kubernetes.io/enforce":"restricted"}}}`)
+	fx.patch(&corev1.Namespace{Name: fx.namespace}, `{"metadata":{"labels":{"pod-security.kubernetes.io/enforce":"restricted"}}}`)
 	api := fx.operatorClient()
 	fx.Eventually(func() (placement.Obstacle, error) {
 		return placement.UpdateObstacle(fx.ctx, api, set, router, nil)

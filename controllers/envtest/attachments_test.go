@@ -74,7 +74,7 @@ func TestNamespaces(t *testing.T) {
 	fx.Eventually(fx.condition(stranger, v1alpha1.ConditionAccepted)).Should(And(
 		be(metav1.ConditionFalse, "NamespaceNotAllowed"), HaveField("Message", ContainSubstring(`"team=a"`))))
 
-	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: other}}
+	namespace := &corev1.Namespace{Name: other}
 	fx.Expect(admin.Patch(fx.ctx, namespace, client.RawPatch("application/merge-patch+json", []byte(`{"metadata":{"labels":{"team":"a"}}}`)))).To(Succeed())
 	fx.Eventually(fx.condition(stranger, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
 }

@@ -233,8 +233,8 @@ func TestMissingCertificate(t *testing.T) {
 	cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "clients"}
 	fx.create(cluster)
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: "demo-0", Namespace: fx.namespace, Labels: resource.Labels("demo")},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: resource.ContainerName, Image: routerImage}}},
+		Name: "demo-0", Namespace: fx.namespace, Labels: resource.Labels("demo"),
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: resource.ContainerName, Image: routerImage}}},
 	}
 	fx.create(pod)
 	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionReady)).Should(HaveField("Message",

@@ -103,7 +103,7 @@ func (l *actionRunner) actions() []action {
 		}},
 		{name: "the Secret is created or deleted", do: func(x string) { l.toggle(l.actionSecret(x)) }},
 		{name: "the other namespace gets another label", do: func(string) {
-			change(l, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: l.other}}, func(n *corev1.Namespace) { n.Labels["team"] = other(n.Labels["team"], "a", "b") })
+			change(l, &corev1.Namespace{Name: l.other}, func(n *corev1.Namespace) { n.Labels["team"] = other(n.Labels["team"], "a", "b") })
 		}},
 		{name: "the cluster is scaled", do: func(x string) { l.spec(x, func(s *v1alpha1.WampClusterSpec) { *s.Replicas = int32(1 + 2*l.IntN(2)) }) }},
 		{name: "the cluster gets another image", slow: true, do: func(x string) { l.spec(x, func(s *v1alpha1.WampClusterSpec) { s.Image = "example.com/wamp-router:2" }) }},

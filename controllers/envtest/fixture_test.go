@@ -79,8 +79,8 @@ func (fx *fixture) startPods(cluster string, n int) {
 func (fx *fixture) startPod(cluster, name string) {
 	fx.t.Helper()
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: fx.namespace, Labels: resource.Labels(cluster)},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: resource.ContainerName, Image: routerImage}}},
+		Name: name, Namespace: fx.namespace, Labels: resource.Labels(cluster),
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: resource.ContainerName, Image: routerImage}}},
 	}
 	if fx.nodeOf != nil {
 		pod.Spec.NodeName = fx.nodeOf(name)

@@ -43,7 +43,7 @@ func TestWithScheduler(t *testing.T) {
 // nodeWith creates a node with capacity for the given number of pods. zone may be empty.
 func (fx *fixture) nodeWith(name, zone string, slots int, taints ...corev1.Taint) {
 	fx.t.Helper()
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: fx.namespace + "-" + name}}
+	node := &corev1.Node{Name: fx.namespace + "-" + name}
 	node.Labels = map[string]string{"test": fx.namespace, corev1.LabelHostname: node.Name}
 	if zone != "" {
 		node.Labels[corev1.LabelTopologyZone] = zone

@@ -26,7 +26,7 @@ func (fx *fixture) followAdvice(message string) {
 	fx.t.Helper()
 	command := forceCommand.FindStringSubmatch(message)
 	fx.Expect(command).NotTo(BeNil(), message)
-	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: command[1], Name: command[2]}}
+	cluster := &v1alpha1.WampCluster{Namespace: command[1], Name: command[2]}
 	fx.patch(cluster, fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, command[3], command[4]))
 }
 

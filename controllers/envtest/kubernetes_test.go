@@ -201,11 +201,10 @@ func (k *fakeKubernetes) roll(ctx context.Context, set *appsv1.StatefulSet) ([]c
 
 // pod creates a running and ready pod of a StatefulSet.
 func (k *fakeKubernetes) pod(ctx context.Context, set *appsv1.StatefulSet, ordinal int, revision string) (*corev1.Pod, error) {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
+	pod := &corev1.Pod{
 		Name: fmt.Sprintf("%s-%d", set.Name, ordinal), Namespace: set.Namespace,
 		Labels: set.Spec.Template.DeepCopy().Labels, Annotations: set.Spec.Template.DeepCopy().Annotations,
-		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("StatefulSet"))},
-	}, Spec: set.Spec.Template.Spec}
+		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("StatefulSet"))}, Spec: set.Spec.Template.Spec}
 	pod.Labels[appsv1.StatefulSetRevisionLabel] = revision
 	if k.nodeOf != nil {
 		pod.Spec.NodeName = k.nodeOf(pod.Name)

@@ -93,7 +93,7 @@ func TestNetworkPolicyFollowsTheMesh(t *testing.T) {
 	mesh := And(ContainSubstring("fd16:"), ContainSubstring("15008"))
 	noMesh := Not(Or(ContainSubstring("CIDR"), ContainSubstring("15008")))
 	fx.Eventually(policy).Should(noMesh)
-	fx.patch(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: fx.namespace}}, `{"metadata":{"labels":{"istio.io/dataplane-mode":"ambient"}}}`)
+	fx.patch(&corev1.Namespace{Name: fx.namespace}, `{"metadata":{"labels":{"istio.io/dataplane-mode":"ambient"}}}`)
 	fx.Eventually(policy).Should(mesh)
 	fx.patch(cluster, `{"spec":{"pod":{"labels":{"istio.io/dataplane-mode":"none"}}}}`)
 	fx.Eventually(policy).Should(noMesh)

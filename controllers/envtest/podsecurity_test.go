@@ -8,7 +8,6 @@ import (
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
@@ -18,7 +17,7 @@ import (
 
 // admitted creates a pod from template in a dry run, and returns the API server's error.
 func admitted(t *testing.T, namespace string, template corev1.PodTemplateSpec) error {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "pod", Namespace: namespace, Labels: template.Labels, Annotations: template.Annotations},
+	pod := &corev1.Pod{Name: "pod", Namespace: namespace, Labels: template.Labels, Annotations: template.Annotations,
 		Spec: template.Spec}
 	return admin.Create(t.Context(), pod, client.DryRunAll)
 }

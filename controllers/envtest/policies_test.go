@@ -6,7 +6,6 @@ import (
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -16,7 +15,7 @@ func (fx *fixture) withoutUpdateRights() {
 	fx.user = "operator-of-" + fx.namespace
 	full := &rbacv1.ClusterRole{}
 	fx.Expect(admin.Get(fx.ctx, client.ObjectKey{Name: "wamp-operator"}, full)).To(Succeed())
-	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: fx.user}}
+	role := &rbacv1.ClusterRole{Name: fx.user}
 	lacking := map[string]string{"pods": "create", "poddisruptionbudgets": "delete"}
 	for _, rule := range full.Rules {
 		for _, resource := range rule.Resources {
@@ -27,9 +26,9 @@ func (fx *fixture) withoutUpdateRights() {
 		}
 	}
 	fx.create(role, &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: fx.user},
-		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: fx.user},
-		Subjects:   binding(fx.user, "").Subjects,
+		Name:     fx.user,
+		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: fx.user},
+		Subjects: binding(fx.user, "").Subjects,
 	})
 }
 

@@ -22,18 +22,18 @@ import (
 // binding returns a RoleBinding that grants user the operator's rights in a namespace, as the chart's Role and RoleBinding do.
 func binding(user, namespace string) *rbacv1.RoleBinding {
 	return &rbacv1.RoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: user, Namespace: namespace},
-		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "wamp-operator"},
-		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: user}},
+		Name: user, Namespace: namespace,
+		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "wamp-operator"},
+		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: user}},
 	}
 }
 
 // readNamespaces grants user the ClusterRole of an operator with watchNamespaces.
 func (fx *fixture) readNamespaces(user string) {
 	fx.t.Helper()
-	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: user},
+	role := &rbacv1.ClusterRole{Name: user,
 		Rules: []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"namespaces"}, Verbs: []string{"get", "list", "watch"}}}}
-	bound := &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: user},
+	bound := &rbacv1.ClusterRoleBinding{Name: user,
 		RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: user}, Subjects: binding(user, "").Subjects}
 	fx.create(role, bound)
 	fx.t.Cleanup(func() {
@@ -77,7 +77,7 @@ func TestOneWatchedNamespaceIsGone(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() { ended <- may.Start(fx.ctx) }()
 	fx.Consistently(ended, 300*time.Millisecond).ShouldNot(Receive())
-	fx.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: gone}})
+	fx.create(&corev1.Namespace{Name: gone})
 	fx.Consistently(ended, 300*time.Millisecond).ShouldNot(Receive(), "there is no role in the namespace yet")
 	fx.create(binding(fx.user, gone))
 	fx.Eventually(ended).Should(Receive(MatchError(installation.ErrNamespaceBack)))
@@ -92,7 +92,7 @@ func TestWithoutRightsIsNotReady(t *testing.T) {
 	_, err := may.Begin(fx.ctx)
 	fx.Expect(err).To(MatchError(ContainSubstring("missing permissions in all namespaces: list wampclusters.wamp-operator.io")))
 	fx.Expect(may.Ready(nil)).To(MatchError(err.Error()))
-	all := &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: user}, RoleRef: binding(user, "").RoleRef, Subjects: binding(user, "").Subjects}
+	all := &rbacv1.ClusterRoleBinding{Name: user, RoleRef: binding(user, "").RoleRef, Subjects: binding(user, "").Subjects}
 	fx.create(all)
 	go func() { _ = may.Start(fx.ctx) }()
 	fx.Eventually(func() error { return may.Ready(nil) }).Should(Succeed())

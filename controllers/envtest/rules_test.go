@@ -167,14 +167,14 @@ func TestWhatCannotBeChanged(t *testing.T) {
 	g := NewWithT(t)
 	namespace := newNamespace(t, nil)
 	procedure := &v1alpha1.WampProcedure{
-		ObjectMeta: metav1.ObjectMeta{Name: "p", Namespace: namespace},
+		Name: "p", Namespace: namespace,
 		Spec: v1alpha1.WampProcedureSpec{
 			ClusterRef: v1alpha1.ClusterReference{Name: "demo"}, Realm: "realm1", URI: "com.example.add",
 		},
 	}
 	realm := &v1alpha1.WampRealm{
-		ObjectMeta: metav1.ObjectMeta{Name: "r", Namespace: namespace},
-		Spec:       v1alpha1.WampRealmSpec{ClusterRef: v1alpha1.ClusterReference{Name: "demo"}, Realm: "realm1"},
+		Name: "r", Namespace: namespace,
+		Spec: v1alpha1.WampRealmSpec{ClusterRef: v1alpha1.ClusterReference{Name: "demo"}, Realm: "realm1"},
 	}
 	g.Expect(admin.Create(t.Context(), procedure)).To(Succeed())
 	g.Expect(admin.Create(t.Context(), realm)).To(Succeed())
@@ -205,7 +205,7 @@ func TestWhatCannotBeChanged(t *testing.T) {
 func TestScale(t *testing.T) {
 	t.Parallel()
 	g := NewWithT(t)
-	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Name: "scaled", Namespace: newNamespace(t, nil)}}
+	cluster := &v1alpha1.WampCluster{Name: "scaled", Namespace: newNamespace(t, nil)}
 	g.Expect(admin.Create(t.Context(), cluster)).To(Succeed())
 	scale := &autoscalingv1.Scale{}
 	g.Expect(admin.SubResource("scale").Get(t.Context(), cluster, scale)).To(Succeed())

@@ -18,7 +18,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -243,11 +242,11 @@ func TestScalerService(t *testing.T) {
 		t.Fatal(err)
 	}
 	fx := newFixtureWithoutOperator(t)
-	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: fx.namespace, Name: "scaler"},
+	service := &corev1.Service{Namespace: fx.namespace, Name: "scaler",
 		Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Name: "scaler", Port: 9443}}}}
 	fx.create(service)
-	role := &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Namespace: fx.namespace, Name: "scaler"}, Rules: scalerRules(t)}
-	fx.create(role, &rbacv1.RoleBinding{ObjectMeta: metav1.ObjectMeta{Namespace: fx.namespace, Name: "scaler"},
+	role := &rbacv1.Role{Namespace: fx.namespace, Name: "scaler", Rules: scalerRules(t)}
+	fx.create(role, &rbacv1.RoleBinding{Namespace: fx.namespace, Name: "scaler",
 		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: "scaler"},
 		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: operatorUser}}})
 	fx.scaler = keda.Options{Listener: ln, Address: ":9443"}

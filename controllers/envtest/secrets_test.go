@@ -176,7 +176,7 @@ func TestSecretsOfTheRealmsNamespace(t *testing.T) {
 	realm := fx.principals("realm1", "realm1", "demo", map[string]v1alpha1.SecretKeyReference{"alice": {Name: "people", Key: "alice"}})
 	realm.Namespace, realm.Spec.ClusterRef.Namespace = other, fx.namespace
 	foreign := &corev1.Secret{ObjectMeta: fx.meta("people"), StringData: map[string]string{"alice": "not-this"}}
-	theirs := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "people", Namespace: other}, StringData: map[string]string{"alice": "but-this"}}
+	theirs := &corev1.Secret{Name: "people", Namespace: other, StringData: map[string]string{"alice": "but-this"}}
 	fx.create(cluster, foreign, theirs, realm)
 	published := &corev1.Secret{}
 	fx.Eventually(func() string {

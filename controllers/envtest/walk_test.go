@@ -121,7 +121,7 @@ func (k *randomEditor) delete(o client.Object) {
 func (k *randomEditor) label() {
 	k.t.Helper()
 	patch := fmt.Sprintf(`{"metadata":{"labels":{"team":"%c"}}}`, 'a'+k.IntN(2))
-	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: k.other}}
+	namespace := &corev1.Namespace{Name: k.other}
 	k.did = append(k.did, "label "+patch)
 	k.Expect(admin.Patch(k.ctx, namespace, client.RawPatch("application/merge-patch+json", []byte(patch)))).To(Succeed())
 }

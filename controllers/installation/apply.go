@@ -74,7 +74,7 @@ func ownJob(ctx context.Context, c client.Client, owner *corev1.ConfigMap) error
 	if err != nil {
 		return err
 	}
-	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: owner.Namespace, Name: owner.Name}}
+	job := &batchv1.Job{Namespace: owner.Namespace, Name: owner.Name}
 	// A strategic merge patch keeps the Job's other owner references.
 	return client.IgnoreNotFound(c.Patch(ctx, job, client.RawPatch(types.StrategicMergePatchType, patch)))
 }

@@ -5,11 +5,10 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 func owner(text string) *corev1.ConfigMap {
-	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "it"}, Data: map[string]string{ManifestsKey: text}}
+	return &corev1.ConfigMap{Namespace: "apps", Name: "it", Data: map[string]string{ManifestsKey: text}}
 }
 
 // manifests sorts objects before those that refer to them, and puts all of them into their owner's namespace. The chart's tests

@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
 	applydiscoveryv1 "k8s.io/client-go/applyconfigurations/discovery/v1"
@@ -76,7 +75,7 @@ func (e *Endpoint) withdraw() {
 		{"op": "test", "path": "/endpoints/0/targetRef/name", "value": %q},
 		{"op": "test", "path": "/endpoints/0/addresses/0", "value": %q},
 		{"op": "remove", "path": "/endpoints/0"}]`, e.PodName, e.published)
-	slice := &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{Namespace: e.Service.Namespace, Name: e.Service.Name}}
+	slice := &discoveryv1.EndpointSlice{Namespace: e.Service.Namespace, Name: e.Service.Name}
 	err := e.client.Patch(ctx, slice, client.RawPatch(types.JSONPatchType, patch), client.FieldOwner(endpointOwner))
 	if client.IgnoreNotFound(err) != nil && !apierrors.IsInvalid(err) { // Invalid: a JSON Patch "test" failed, so this pod is not listed
 		e.log.Info("the Service of the scaler still leads here", "service", e.Service, "reason", err.Error())
@@ -111,7 +110,7 @@ func (e *Endpoint) write(ctx context.Context) error {
 		return err
 	}
 	// The family of an EndpointSlice is immutable, so one of the other family has to be replaced.
-	if e.client.Delete(ctx, &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{Namespace: e.Service.Namespace, Name: e.Service.Name}}) != nil {
+	if e.client.Delete(ctx, &discoveryv1.EndpointSlice{Namespace: e.Service.Namespace, Name: e.Service.Name}) != nil {
 		return err
 	}
 	return e.client.Apply(ctx, slice, client.FieldOwner(endpointOwner), client.ForceOwnership)

@@ -9,7 +9,6 @@ import (
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 )
@@ -17,7 +16,7 @@ import (
 func TestDeletedEndpointSliceIsWrittenAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := NewWithT(t)
-		service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "wamp-system", Name: "scaler", UID: "1"}}
+		service := &corev1.Service{Namespace: "wamp-system", Name: "scaler", UID: "1"}
 		api := fake.NewClientBuilder().WithObjects(service).Build()
 		e := &Endpoint{Service: client.ObjectKeyFromObject(service), PodName: "operator-0", PodIPs: []netip.Addr{netip.MustParseAddr("10.1.2.3")}, Port: 9443, client: api, live: api}
 		go e.publish(t.Context())

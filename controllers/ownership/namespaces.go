@@ -177,8 +177,8 @@ func (n *Namespaces) acquireOrRenew(ctx context.Context, namespace string, c *cl
 	err := n.Live.Get(ctx, types.NamespacedName{Namespace: namespace, Name: LeaseName}, lease)
 	if apierrors.IsNotFound(err) {
 		lease = &coordinationv1.Lease{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: LeaseName, Labels: resource.OperatorLabels()},
-			Spec:       spec,
+			Namespace: namespace, Name: LeaseName, Labels: resource.OperatorLabels(),
+			Spec: spec,
 		}
 		if err = n.Client.Create(ctx, lease); err == nil {
 			c.held = lease

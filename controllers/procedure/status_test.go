@@ -7,12 +7,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/controllers/attachment"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
@@ -23,12 +21,11 @@ var now = time.Unix(5000, 0)
 
 // observed returns the observation of a procedure with the given policy and n callees, served by three routers.
 func observed(invoke v1alpha1.InvocationPolicy, n int, change func(*observation)) observation {
-	p := &v1alpha1.WampProcedure{ObjectMeta: metav1.ObjectMeta{Name: "p", Namespace: "apps", Generation: 3}}
+	p := &v1alpha1.WampProcedure{Name: "p", Namespace: "apps", Generation: 3}
 	p.Spec = v1alpha1.WampProcedureSpec{Realm: "realm1", URI: "com.example.add", Invoke: invoke, Standbys: ptr.To[int32](1)}
-	o := observation{procedure: p, Facts: attachment.Facts{
+	o := observation{procedure: p,
 		Cluster: types.NamespacedName{Namespace: "apps", Name: "demo"}, Accepted: conditions.True("Accepted", "Fine."),
-		Reachability: routerstate.Reachable, Serving: 3, Current: 3,
-	}}
+		Reachability: routerstate.Reachable, Serving: 3, Current: 3}
 	for i := range n {
 		o.live.Registration, o.live.Invoke = 77, invoke
 		o.live.Callees = append(o.live.Callees, v1alpha1.RouterCalleeState{Replica: "demo-1", Session: uint64(10 + i), Stamp: uint64(100 + i)})

@@ -6,7 +6,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/attachment"
@@ -15,7 +14,7 @@ import (
 )
 
 func TestStatus(t *testing.T) {
-	realm := &v1alpha1.WampRealm{ObjectMeta: metav1.ObjectMeta{Generation: 2}}
+	realm := &v1alpha1.WampRealm{Generation: 2}
 	accepted, resolved := conditions.True("Accepted", "Fine."), conditions.True("Resolved", "Fine.")
 	now := time.Unix(5000, 0)
 	for name, c := range map[string]struct {

@@ -87,13 +87,11 @@ func Certificate(cluster *v1alpha1.WampCluster) *unstructured.Unstructured {
 func CertificateSecret(cluster *v1alpha1.WampCluster) *corev1.Secret {
 	owner := kubeapi.Convert[metav1.OwnerReference](ownerReference(cluster).WithController(false))
 	return &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: CertificateName(cluster.Name), Namespace: cluster.Namespace,
-			Labels: certificateSecretLabels(cluster), Annotations: objectAnnotations(cluster),
-			OwnerReferences: []metav1.OwnerReference{*owner},
-		},
-		Type: corev1.SecretTypeTLS,
-		Data: map[string][]byte{corev1.TLSCertKey: {}, corev1.TLSPrivateKeyKey: {}}, // required in a TLS Secret
+		Name: CertificateName(cluster.Name), Namespace: cluster.Namespace,
+		Labels: certificateSecretLabels(cluster), Annotations: objectAnnotations(cluster),
+		OwnerReferences: []metav1.OwnerReference{*owner},
+		Type:            corev1.SecretTypeTLS,
+		Data:            map[string][]byte{corev1.TLSCertKey: {}, corev1.TLSPrivateKeyKey: {}}, // required in a TLS Secret
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -15,7 +14,7 @@ const image = "example.com/wamp-router:1"
 // demo returns a WampCluster with the API server's defaults filled in.
 func demo() *v1alpha1.WampCluster {
 	return &v1alpha1.WampCluster{
-		ObjectMeta: metav1.ObjectMeta{Name: "demo", Namespace: "apps", UID: "demo-uid", Generation: 1},
+		Name: "demo", Namespace: "apps", UID: "demo-uid", Generation: 1,
 		Spec: v1alpha1.WampClusterSpec{
 			Replicas:          ptr.To[int32](3),
 			Listener:          v1alpha1.Listener{Port: 8080},

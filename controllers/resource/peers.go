@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
 	"sigs.k8s.io/yaml"
 
@@ -32,7 +31,7 @@ func PeersService(cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfigura
 // the PeersService, or "". founder is the member that may start without waiting for the others, or "".
 func RouterPeers(cluster *v1alpha1.WampCluster, replicas int32, address, founder string) *v1alpha1.RouterPeers {
 	peers := &v1alpha1.RouterPeers{
-		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.KindRouterPeers},
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.KindRouterPeers,
 		Replicas:   max(1, replicas),
 		NamePrefix: StatefulSetName(cluster.Name) + "-",
 		Founder:    founder,

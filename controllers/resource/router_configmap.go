@@ -27,11 +27,9 @@ const (
 // number of replicas, on realms or on procedures.
 func RouterConfiguration(cluster *v1alpha1.WampCluster) *v1alpha1.RouterConfiguration {
 	config := &v1alpha1.RouterConfiguration{
-		TypeMeta: metav1.TypeMeta{
-			APIVersion: v1alpha1.GroupVersion.String(),
-			Kind:       v1alpha1.KindRouterConfiguration,
-		},
-		Listen: listen(ClientPort(cluster)),
+		APIVersion: v1alpha1.GroupVersion.String(),
+		Kind:       v1alpha1.KindRouterConfiguration,
+		Listen:     listen(ClientPort(cluster)),
 		Admin: v1alpha1.RouterAdmin{
 			Listen:    listen(PortAdmin),
 			TokenFile: adminDir + "/" + AdminToken,

@@ -94,7 +94,7 @@ func simulate(t *testing.T, seed uint64, test func(*simulator)) {
 		sim := &simulator{
 			t:            t,
 			Rand:         rand.New(rand.NewPCG(seed, 0)),
-			store:        store{objects: map[key][]byte{}},
+			objects:      map[key][]byte{},
 			applied:      map[string]object{},
 			lags:         map[string]time.Duration{},
 			flaws:        map[string]flaw{},

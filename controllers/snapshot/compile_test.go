@@ -19,8 +19,8 @@ import (
 
 func cluster(allowed v1alpha1.AllowedNamespaces) *v1alpha1.WampCluster {
 	return &v1alpha1.WampCluster{
-		ObjectMeta: metav1.ObjectMeta{Name: "demo", Namespace: "apps"},
-		Spec:       v1alpha1.WampClusterSpec{AllowedNamespaces: allowed},
+		Name: "demo", Namespace: "apps",
+		Spec: v1alpha1.WampClusterSpec{AllowedNamespaces: allowed},
 	}
 }
 
@@ -56,7 +56,7 @@ func compile(c *Compiler, info ClusterInfo, realms []v1alpha1.WampRealm, procedu
 }
 
 func key(kind, namespace, name string) ObjectKey {
-	return ObjectKey{Kind: kind, NamespacedName: types.NamespacedName{Namespace: namespace, Name: name}}
+	return ObjectKey{Kind: kind, Namespace: namespace, Name: name}
 }
 
 func expect(t *testing.T, s *Snapshot, k ObjectKey, reason string, words ...string) {

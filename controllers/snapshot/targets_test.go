@@ -14,9 +14,8 @@ func TestHTTPServices(t *testing.T) {
 	token := ref("backend", "token")
 	for i := range procedures {
 		procedures[i].Spec.Invoke = v1alpha1.InvokeRandom
-		procedures[i].Spec.HTTP = &v1alpha1.HTTPService{HTTPTarget: v1alpha1.HTTPTarget{
-			URL: "https://a.test", Headers: []v1alpha1.HTTPHeader{{Name: "Authorization", SecretRef: &token}},
-		}}
+		procedures[i].Spec.HTTP = &v1alpha1.HTTPService{
+			URL: "https://a.test", Headers: []v1alpha1.HTTPHeader{{Name: "Authorization", SecretRef: &token}}}
 	}
 	s := new(Compiler).Compile(in, []v1alpha1.WampRealm{realm("shop", "r", "r", 1)}, procedures, nil)
 	s.Resolve("salt", Secrets{{Namespace: "shop", Name: "backend"}: {Values: map[string][]byte{"token": []byte("two\nlines")}}})

@@ -95,7 +95,7 @@ func generateTenants(t *testing.T, rnd *rand.Rand) ([]v1alpha1.WampRealm, []v1al
 		name := fmt.Sprint("tenant", i)
 		r, p := tenant(t, name, fullRealm), procedure(name, "p", []string{name, name, "shop"}[rnd.IntN(3)], "p", 2)
 		if rnd.IntN(2) == 0 {
-			p.Spec.Invoke, p.Spec.HTTP = v1alpha1.InvokeRandom, &v1alpha1.HTTPService{HTTPTarget: v1alpha1.HTTPTarget{URL: "https://a.test/"}}
+			p.Spec.Invoke, p.Spec.HTTP = v1alpha1.InvokeRandom, &v1alpha1.HTTPService{URL: "https://a.test/"}
 		}
 		if rnd.IntN(16) == 0 {
 			r.Spec.Authenticators[0].Realm = "shop"

@@ -120,8 +120,7 @@ func loadImages(l layout, files []string) error {
 // output runs a command and returns what it prints.
 func output(argv []string) (string, error) {
 	out, err := exec.Command(argv[0], argv[1:]...).Output()
-	var exit *exec.ExitError
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return "", fmt.Errorf("%s: %w: %s", strings.Join(argv, " "), err, strings.TrimSpace(string(exit.Stderr)))
 	}
 	return string(out), err

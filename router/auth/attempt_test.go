@@ -101,8 +101,7 @@ func respondWith(text string) func(map[string]any) (string, map[string]any) {
 }
 
 func uriOf(err error) string {
-	var refusal *Refusal
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
 		return refusal.URI
 	}
 	return fmt.Sprint(err)

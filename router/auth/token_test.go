@@ -107,8 +107,7 @@ func keysOf(t testing.TB, set []byte) []byte {
 
 func describeAdmission(id Identity, err error) string {
 	if err != nil {
-		var refusal *Refusal
-		if errors.As(err, &refusal) {
+		if refusal, ok := errors.AsType[*Refusal](err); ok {
 			return refusal.URI + ": " + refusal.Message
 		}
 		return err.Error()

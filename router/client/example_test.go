@@ -87,8 +87,7 @@ func ExampleError() {
 		log.Fatal(err)
 	}
 	_, err = c.Call(ctx, "com.example.buy", "chair")
-	var e *client.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*client.Error](err); ok {
 		fmt.Println(e.URI, e.Args)
 	}
 }

@@ -40,8 +40,7 @@ func CheckFiles(cfg *v1alpha1.RouterConfiguration) error {
 func checkFolder(path string) error {
 	f, err := os.CreateTemp(path, ".wamp-router-check-*")
 	if err != nil {
-		var inner *os.PathError
-		if errors.As(err, &inner) {
+		if inner, ok := errors.AsType[*os.PathError](err); ok {
 			err = inner.Err
 		}
 		return &Problem{File: path, Message: fmt.Sprintf("the Unix socket cannot be made in this folder: %v", err)}

@@ -117,8 +117,7 @@ func checkPiped(name string, content []byte) error {
 }
 
 func readError(path string, err error) error {
-	var inner *os.PathError
-	if errors.As(err, &inner) {
+	if inner, ok := errors.AsType[*os.PathError](err); ok {
 		err = inner.Err
 	}
 	return &Problem{File: path, Message: fmt.Sprintf("cannot be read: %v", err)}

@@ -174,8 +174,7 @@ func validateRouter(cfg *v1alpha1.RouterConfiguration) error {
 func checkAddress(address string) error {
 	_, port, err := net.SplitHostPort(address)
 	if err != nil {
-		var inner *net.AddrError
-		if errors.As(err, &inner) {
+		if inner, ok := errors.AsType[*net.AddrError](err); ok {
 			return errors.New(inner.Err)
 		}
 		return err
@@ -211,8 +210,7 @@ func ReadKeys(path string) ([][]byte, error) {
 
 func parseKeys(path string, content []byte) ([][]byte, error) {
 	keys, err := v1alpha1.ParseKeys(content)
-	var wrong *v1alpha1.KeyFileError
-	if errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*v1alpha1.KeyFileError](err); ok {
 		return nil, &Problem{File: path, Line: wrong.Line, Message: wrong.Message}
 	}
 	return keys, err

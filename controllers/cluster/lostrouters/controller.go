@@ -247,7 +247,7 @@ func clusterOfPod(_ context.Context, pod client.Object) []ctrl.Request {
 	if name == "" {
 		return nil
 	}
-	return []ctrl.Request{{NamespacedName: types.NamespacedName{Namespace: pod.GetNamespace(), Name: name}}}
+	return []ctrl.Request{{Namespace: pod.GetNamespace(), Name: name}}
 }
 
 // withoutLeaderElection runs a Watcher without leader election.

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -32,8 +31,8 @@ func newPod(name string, condition corev1.PodCondition) *corev1.Pod {
 		containers.Status = corev1.ConditionFalse
 	}
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name)},
-		Status:     corev1.PodStatus{Conditions: []corev1.PodCondition{condition, containers}},
+		Name: name, UID: types.UID(name),
+		Status: corev1.PodStatus{Conditions: []corev1.PodCondition{condition, containers}},
 	}
 }
 

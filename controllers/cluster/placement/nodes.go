@@ -10,7 +10,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -132,15 +131,13 @@ func TrimNode(object any) (any, error) {
 		return object, nil
 	}
 	trimmed := &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{
-			Name:              node.Name,
-			UID:               node.UID,
-			ResourceVersion:   node.ResourceVersion,
-			DeletionTimestamp: node.DeletionTimestamp,
-			Labels:            node.Labels,
-		},
-		Spec:   corev1.NodeSpec{Unschedulable: node.Spec.Unschedulable, Taints: node.Spec.Taints},
-		Status: corev1.NodeStatus{Allocatable: node.Status.Allocatable},
+		Name:              node.Name,
+		UID:               node.UID,
+		ResourceVersion:   node.ResourceVersion,
+		DeletionTimestamp: node.DeletionTimestamp,
+		Labels:            node.Labels,
+		Spec:              corev1.NodeSpec{Unschedulable: node.Spec.Unschedulable, Taints: node.Spec.Taints},
+		Status:            corev1.NodeStatus{Allocatable: node.Status.Allocatable},
 	}
 	for _, c := range node.Status.Conditions {
 		if c.Type == corev1.NodeReady {

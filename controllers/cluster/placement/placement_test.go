@@ -8,7 +8,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 )
 
@@ -18,8 +17,8 @@ func nodesOf(list string) map[string]*corev1.Node {
 	for entry := range strings.FieldsSeq(list) {
 		name, zone, _ := strings.Cut(entry, "/")
 		nodes[name] = &corev1.Node{
-			ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"pool": "general"}},
-			Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}},
+			Name: name, Labels: map[string]string{"pool": "general"},
+			Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}},
 		}
 		if zone != "" {
 			nodes[name].Labels[corev1.LabelTopologyZone] = zone
@@ -76,7 +75,7 @@ func TestAssess(t *testing.T) {
 	} {
 		var routers []*corev1.Pod
 		for i, node := range strings.Fields(test.routers) {
-			routers = append(routers, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("r", i)}, Spec: corev1.PodSpec{
+			routers = append(routers, &corev1.Pod{Name: fmt.Sprint("r", i), Spec: corev1.PodSpec{
 				NodeName:                  node,
 				NodeSelector:              map[string]string{"pool": "general"},
 				TopologySpreadConstraints: []corev1.TopologySpreadConstraint{{TopologyKey: test.spread}},
@@ -120,7 +119,7 @@ func TestRepairsEnd(t *testing.T) {
 			pauses = append(pauses, next.Sub(now).String())
 			now = next
 		}
-		risk := &Risk{PodToEvict: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: pod}}}
+		risk := &Risk{PodToEvict: &corev1.Pod{UID: pod}}
 		history = history.WithEviction(risk, now)
 		again, allowed := history.NextEvictionTime(pod)
 		if !allowed || !again.IsZero() || history.WithEviction(risk, now.Add(time.Second)) != history {
@@ -144,7 +143,7 @@ func TestRepairsEnd(t *testing.T) {
 func TestRepairInVainWaitsForOtherNodes(t *testing.T) {
 	nodes := nodesOf("c d")
 	risk := func(pod types.UID, excess int, targets ...*corev1.Node) *Risk {
-		return &Risk{PodToEvict: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: pod}}, Targets: targets, excess: excess}
+		return &Risk{PodToEvict: &corev1.Pod{UID: pod}, Targets: targets, excess: excess}
 	}
 	history := History{}.WithEviction(risk("evicted", 2, nodes["c"]), time.Time{})
 	for name, test := range map[string]struct {

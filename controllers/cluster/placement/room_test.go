@@ -81,9 +81,9 @@ func TestFindRoom(t *testing.T) {
 	}
 	quota := func(name corev1.ResourceName, used, hard string, scopes ...corev1.ResourceQuotaScope) []corev1.ResourceQuota {
 		return []corev1.ResourceQuota{{
-			ObjectMeta: metav1.ObjectMeta{Name: "team"},
-			Spec:       corev1.ResourceQuotaSpec{Hard: amount(name, hard), Scopes: scopes},
-			Status:     corev1.ResourceQuotaStatus{Used: amount(name, used)},
+			Name:   "team",
+			Spec:   corev1.ResourceQuotaSpec{Hard: amount(name, hard), Scopes: scopes},
+			Status: corev1.ResourceQuotaStatus{Used: amount(name, used)},
 		}}
 	}
 	alone := func(p *corev1.Pod) {

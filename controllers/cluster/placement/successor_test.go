@@ -48,7 +48,7 @@ func TestEstimateFollowsAWebhook(t *testing.T) {
 			Spec:   corev1.ResourceQuotaSpec{Hard: memory(test.hard)},
 			Status: corev1.ResourceQuotaStatus{Used: memory(test.used)},
 		}
-		api := fakeAPIWithRevision{fakeAPI: fakeAPI{quotas: []corev1.ResourceQuota{quota}}, previous: setWith(requesting("1Gi"))}
+		api := fakeAPIWithRevision{quotas: []corev1.ResourceQuota{quota}, previous: setWith(requesting("1Gi"))}
 		obstacle, err := UpdateObstacle(t.Context(), api, setWith(requesting(test.next)), router, nil)
 		if held := obstacle.Message != ""; err != nil || held != test.held {
 			t.Errorf("%s: UpdateObstacle = %q, %v; want an obstacle: %t", name, obstacle.Message, err, test.held)

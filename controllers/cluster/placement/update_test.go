@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 )
 
@@ -24,9 +23,9 @@ func TestUpdateObstacle(t *testing.T) {
 	}
 	quota := func(used, hard string) []corev1.ResourceQuota {
 		return []corev1.ResourceQuota{{
-			ObjectMeta: metav1.ObjectMeta{Name: "team"},
-			Spec:       corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(hard)}},
-			Status:     corev1.ResourceQuotaStatus{Used: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(used)}},
+			Name:   "team",
+			Spec:   corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(hard)}},
+			Status: corev1.ResourceQuotaStatus{Used: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(used)}},
 		}}
 	}
 	nodes := nodesOf("a b")
@@ -40,7 +39,7 @@ func TestUpdateObstacle(t *testing.T) {
 	untried := pod("", "1")
 	untried.Status.Conditions = nil
 	claiming := pod("", "1")
-	claiming.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{}}}}
+	claiming.Spec.Volumes = []corev1.Volume{{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{}}}
 	full := pod("b", "2")
 	for name, test := range map[string]struct {
 		pods   []corev1.Pod

@@ -67,8 +67,8 @@ func wanted(names ...string) map[types.NamespacedName][]string {
 
 func object(name, version string) *metav1.PartialObjectMetadata {
 	return &metav1.PartialObjectMetadata{
-		TypeMeta:   metav1.TypeMeta{APIVersion: corev1.SchemeGroupVersion.String(), Kind: "Secret"},
-		ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: name, ResourceVersion: version},
+		APIVersion: corev1.SchemeGroupVersion.String(), Kind: "Secret",
+		Namespace: "apps", Name: name, ResourceVersion: version,
 	}
 }
 

@@ -191,8 +191,7 @@ func (p *peer) readStatsBatch(ctx context.Context, registrations []string, calle
 		path += "&callees=true"
 	}
 	got, err := fetch[v1alpha1.RouterFigures](ctx, p, path)
-	var refused *view.StatusError
-	if errors.As(err, &refused) {
+	if _, ok := errors.AsType[*view.StatusError](err); ok {
 		return err
 	}
 	p.hub.mu.Lock()

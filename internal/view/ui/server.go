@@ -204,8 +204,7 @@ func forward[T any](s *Server, w http.ResponseWriter, r *http.Request, path stri
 
 func fail(w http.ResponseWriter, err error) {
 	code := http.StatusBadGateway
-	var refused *view.StatusError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*view.StatusError](err); ok {
 		code = refused.Code
 	}
 	http.Error(w, err.Error(), code)

@@ -314,8 +314,7 @@ func TestSameSessionRegistersAgain(t *testing.T) {
 	defer func() { _ = n.Close() }()
 	r := n.Realm("realm1")
 	uri := func(err error) string {
-		var refused *registry.Error
-		if errors.As(err, &refused) {
+		if refused, ok := errors.AsType[*registry.Error](err); ok {
 			return refused.URI
 		}
 		return fmt.Sprint(err)

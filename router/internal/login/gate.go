@@ -172,8 +172,7 @@ func (g *Gate) authenticate(ctx context.Context, s *session.Session, hello *sess
 // refuse returns the refusal for an authentication error, and logs errors that an administrator can
 // fix.
 func (g *Gate) refuse(realm string, err error) *session.Refusal {
-	var ended *session.Refusal
-	if errors.As(err, &ended) {
+	if ended, ok := errors.AsType[*session.Refusal](err); ok {
 		logged := *ended
 		logged.Logged = true
 		return &logged

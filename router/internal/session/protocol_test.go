@@ -33,8 +33,7 @@ func TestSessionBeginsWithHello(t *testing.T) {
 				t.Errorf("Receive(%v) = %v, %v, want Close", kind, step, err)
 			}
 		default:
-			var v *Violation
-			if !errors.As(err, &v) {
+			if _, ok := errors.AsType[*Violation](err); !ok {
 				t.Errorf("%v before HELLO: %v, %v, want a Violation", kind, step, err)
 			}
 		}
@@ -121,8 +120,7 @@ func TestNobodyIsHandledBeforeAuthenticate(t *testing.T) {
 				t.Errorf("Receive(%v) = %v, %v, want Close", kind, step, err)
 			}
 		default:
-			var v *Violation
-			if !errors.As(err, &v) {
+			if _, ok := errors.AsType[*Violation](err); !ok {
 				t.Errorf("%v in place of AUTHENTICATE: %v, %v, want a Violation", kind, step, err)
 			}
 		}

@@ -328,8 +328,7 @@ func (s *Session) readMessage() ([]byte, error) {
 
 // readFailed reports a read error, and returns the Refusal with which the session ends.
 func (s *Session) readFailed(err error) *Refusal {
-	var broken *transport.ProtocolError
-	if errors.As(err, &broken) {
+	if broken, ok := errors.AsType[*transport.ProtocolError](err); ok {
 		if broken.Oversized != nil && s.handler != nil && !s.leaveCalled {
 			s.handler.OnOversizedMessage(broken.Oversized)
 		}

@@ -58,8 +58,7 @@ func (e *Err) Error() string { return fmt.Sprintf("%s %v", e.URI, e.Args) }
 
 // URI returns the WAMP error URI of err, the text of any other error, or "" for nil.
 func URI(err error) string {
-	var e *Err
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Err](err); ok {
 		return e.URI
 	}
 	if err != nil {

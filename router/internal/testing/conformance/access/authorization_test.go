@@ -98,8 +98,7 @@ func authorizedEverywhere(t *testing.T, test func(t *testing.T, join func(i int,
 func answers(context.Context, *client.Invocation) (any, error) { return "done", nil }
 
 func refusal(err error) string {
-	var e *client.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*client.Error](err); ok {
 		return e.URI
 	}
 	return fmt.Sprint(err)

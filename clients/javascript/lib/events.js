@@ -14,6 +14,9 @@ const { handling } = require('./traces');
 /** @import { Received } from './serializer' */
 /** @import { Origin } from './steps' */
 
+/** For how many milliseconds after a pause a gap is attributed to the slow handler. Later gaps have other causes, such as a lost router. */
+const SLOWNESS_WINDOW = 60_000;
+
 /**
  * @typedef {object} SubscriptionDeclaration
  * @property {string} uri
@@ -54,8 +57,8 @@ class Subscription {
   #queue;
   /** The number of events dropped since #queue filled up. While it is not 0, all events are dropped, so that they form a single gap. */
   #dropped = 0;
-  /** Whether the topic's current subscription began at events that were left to the history. */
-  #catchingUp = false;
+  /** Until this time of performance.now(), a gap is attributed to the events that were left to the history. */
+  #slowUntil = 0;
   #delivering = false;
   #closed = false;
   /** The number of events in #queue, which also holds notices. */
@@ -107,7 +110,7 @@ class Subscription {
     if (this.#closed) return;
     if (notice === 'gap' && details._lost) {
       this.declaration.onLoss?.();
-      if (this.#catchingUp) this.#loseSkipped();
+      if (performance.now() < this.#slowUntil) this.#loseSkipped();
     }
     if (this.position !== undefined) this.position = details._position ?? this.position;
     if (notice === undefined && (this.#dropped > 0 || this.#queue.full)) this.#drop();
@@ -123,9 +126,10 @@ class Subscription {
 
   /** Records that a router has begun a subscription of the topic. */
   noteSubscribed() {
-    this.#catchingUp = this.skipped;
+    const catchesUp = this.skipped;
     this.skipped = false;
-    if (this.#catchingUp && this.position === '') this.#loseSkipped();
+    this.#slowUntil = catchesUp ? performance.now() + SLOWNESS_WINDOW : 0;
+    if (catchesUp && this.position === '') this.#loseSkipped();
   }
 
   /** Reports the events that a stop leaves in the history. A program that has passed a saved position gets them in its next process. */

@@ -53,7 +53,7 @@ async function subscribe(t, options) {
   }
 
   await accept();
-  return { service, peer, proceed, accept, flood, pause, reconnect, expectStatus };
+  return { service, peer, proceed, accept, flood, pause, reconnect, roundTrip, expectStatus };
 }
 
 test('a stop before the handler has caught up is a loss', async (t) => {
@@ -109,5 +109,17 @@ test('a handler that has caught up has lost nothing', async (t) => {
   await accept({ _notice: 'start', _position: '10' });
   await reconnect({ x_resumes: true });
   await accept({ _notice: 'gap', _lost: true, _position: '99' }); // the outage has caused this one
+  await expectStatus(0);
+});
+
+test('a gap long after a pause is not attributed to the handler', async (t) => {
+  const { peer, pause, proceed, accept, roundTrip, expectStatus } = await subscribe(t);
+  await pause();
+  proceed();
+  await accept({ _notice: 'start', _position: '10' });
+  const later = performance.now() + 61_000;
+  t.mock.method(performance, 'now', () => later);
+  peer.send(EVENT, 5, 11, { _notice: 'gap', _lost: true, _position: '99' });
+  await roundTrip();
   await expectStatus(0);
 });

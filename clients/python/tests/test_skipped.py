@@ -2,8 +2,9 @@
 
 import asyncio
 from typing import Any
+from unittest import mock
 
-from wamp_service import Service
+from wamp_service import Service, _topics
 
 from .router import CALL, EVENT, RESULT, SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED, RouterTest, soon
 
@@ -104,4 +105,13 @@ class LeftToHistoryTest(RouterTest):
         self.peer.drop()
         await self.welcome(x_resumes=True)
         await self.accept({"_notice": "gap", "_lost": True, "_position": "99"})  # the outage has caused this one
+        await self.stop()
+
+    async def test_gap_long_after_a_pause_is_not_attributed_to_the_handler(self) -> None:
+        await self.pause()
+        self.proceed.set()
+        with mock.patch.object(_topics, "_SLOWNESS_WINDOW", 0.0):
+            await self.accept({"_notice": "start", "_position": "10"})
+        self.peer.send(EVENT, 5, 11, {"_notice": "gap", "_lost": True, "_position": "99"})
+        await self.round_trip()
         await self.stop()

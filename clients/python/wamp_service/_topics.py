@@ -8,6 +8,7 @@ drops events. The events that were left to the history are lost if a stop comes 
 
 import asyncio
 import logging
+import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
@@ -21,6 +22,8 @@ from ._session import Session
 from ._tasks import discard_error, log
 
 _GAP = [_messages.EVENT, 0, 0, {"_notice": "gap"}]
+# For how many seconds after a pause a gap is attributed to the slow handler. Later gaps have other causes.
+_SLOWNESS_WINDOW = 60.0
 
 
 class Inbox:
@@ -133,7 +136,7 @@ class Topic:
         # True while unsubscribed because a handler's queue was full. The history keeps the missed events.
         self._paused = False
         self._skipped = False  # true from a pause until a router has accepted the next SUBSCRIBE
-        self._catching_up = False  # true if the current subscription has followed a pause
+        self._slow_until = 0.0  # until this monotonic time, a gap is attributed to the pause before this subscription
         self._was_subscribed = False  # a router has accepted a SUBSCRIBE since the first handler was added
         # Incremented to invalidate the current subscription, whose events are then ignored until it is unsubscribed.
         self._epoch = 0
@@ -308,7 +311,7 @@ class Topic:
                 return
             self._was_subscribed = True
             if not again:
-                self._catching_up = self._skipped
+                self._slow_until = time.monotonic() + _SLOWNESS_WINDOW if self._skipped else 0.0
                 self._skipped = False
             for inbox in self.inboxes:
                 inbox.refusal = None
@@ -318,7 +321,7 @@ class Topic:
             # gap.
             if missed and self.position == "":
                 for inbox in self.inboxes:
-                    if self._catching_up:
+                    if time.monotonic() < self._slow_until:
                         inbox.lose_skipped()
                     inbox.put_gap("")
 
@@ -390,7 +393,7 @@ class Topic:
             elif notice == "gap":
                 if details.get("_lost"):
                     inbox.note_loss()
-                    if self._catching_up:
+                    if time.monotonic() < self._slow_until:
                         inbox.lose_skipped()
                 inbox.put_gap(self.position)
             else:

@@ -146,7 +146,8 @@ function readBinary(text) {
     const bytes = fromBase64(text);
     // A text with white space has fewer bytes.
     return bytes.length === (text.length / 4) * 3 - padding ? bytes : undefined;
-  } catch {
+  } catch (error) {
+    if (error instanceof TypeError) throw error; // the runtime lacks the decoder
     return undefined;
   }
 }

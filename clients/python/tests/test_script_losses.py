@@ -4,6 +4,7 @@ import asyncio
 import os
 import pathlib
 import signal
+import sys
 import tempfile
 import unittest
 
@@ -74,6 +75,15 @@ class WithoutRunTest(RouterTest):
         await self.check(1, "await service.start()", "await lose()")
         await self.check(1, "await service.start()", "service.publish_nowait('com.t')")
 
+    @unittest.skipIf(sys.version_info < (3, 11), "needs Task.cancelling")
+    async def test_end_of_the_loop_loses_a_publication_in_a_task(self) -> None:
+        lines = ["_publications.DEFAULT_TIMEOUT = 600", "await service.start()"]
+        lines += ["task = asyncio.create_task(service.publish('com.t'))", "await asyncio.sleep(0)"]
+        await self.check(1, *lines)
+        lines += ["task.cancel()", "await asyncio.wait([task])"]
+        canceling = await start_python(SCRIPT % (self.address, "\n    ".join(lines)))
+        self.assertEqual((canceling.returncode, canceling.stderr), (0, ""))
+
     async def test_error_of_stop_that_the_program_has_handled_is_no_failure(self) -> None:
         lines = ["await service.start()", "await lose()", "try: await service.stop()", "except RuntimeError: pass"]
         await self.check(0, *lines)
@@ -89,6 +99,7 @@ class InThreadTest(RouterTest):
         program = await start_python(SYNC_SCRIPT % (self.address, "\n".join(lines)))
         self.assertEqual(program.returncode, status, program.stderr)
         self.assertIn("cleaned up", program.stdout)
+        self.assertEqual("wamp_service: exit status 1: a publication" in program.stderr, status == 1, program.stderr)
         self.assertNotIn("Traceback", program.stderr)
 
     async def test_script_fails_for_a_loss_at_any_time(self) -> None:
@@ -108,8 +119,11 @@ class InThreadTest(RouterTest):
     async def test_failing_script_keeps_what_it_has_written_to_an_open_file(self) -> None:
         with tempfile.TemporaryDirectory() as folder:
             path = pathlib.Path(folder, "report")
-            await self.check(1, f"report = open({str(path)!r}, 'w')", "report.write('done')", "lose()")
-            self.assertEqual(await asyncio.to_thread(path.read_text), "done")
+            writes = [f"report = open({str(path)!r}, 'w')", "report.write('done')", "lose()"]
+            # A hook keeps the script's variables beyond the end of its module.
+            for hook in "", "sys.excepthook = lambda *_: None", "os.register_at_fork(before=lambda: None)":
+                await self.check(1, *writes, hook)
+                self.assertEqual(await asyncio.to_thread(path.read_text), "done", hook)
 
     async def test_forked_process_does_not_fail_for_its_parent(self) -> None:
         stop = "service.from_thread(service.stop())"

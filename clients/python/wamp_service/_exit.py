@@ -1,11 +1,12 @@
 """Sets the exit status of a process whose main program the package does not run.
 
 Python has no function for that: it ignores the exceptions of atexit handlers, and os._exit in one of them would skip
-the others and lose the buffers of open files. But the interpreter clears the module sys after all other modules, so the
-finalizer of an attribute of sys can end the process when the program's cleanup is over.
+the others. But the interpreter clears the module sys after all other modules, so the finalizer of an attribute of sys
+can end the process when the program's cleanup is over.
 """
 
 import gc
+import io
 import os
 import sys
 
@@ -13,26 +14,41 @@ import sys
 class _Failure:
     """Ends the process with status 1 when the interpreter finalizes it."""
 
-    def __init__(self) -> None:
+    def __init__(self, reason: str) -> None:
         self._process = os.getpid()
-        # The finalizer runs when the modules are empty.
+        self._message = f"wamp_service: exit status 1: {reason}\n".encode(errors="backslashreplace")
+        # The finalizer runs when the modules are empty, builtins included.
         self._getpid = os.getpid
         self._is_finalizing = sys.is_finalizing
         self._collect = gc.collect
+        self._objects = gc.get_objects
+        self._write = os.write
         self._exit = os._exit
-        self._stdout = sys.__stdout__
+        self._type = type
+        self._file_base = io.IOBase.__mro__[1]  # the base of all files; IOBase itself only registers most of them
+        self._any_error = Exception
 
     def __del__(self) -> None:
         if not self._is_finalizing() or self._getpid() != self._process:
             return
         try:
             self._collect()
-            if self._stdout:
-                self._stdout.flush()
+            self._flush_files()
+            self._write(2, self._message)  # a test runner may have captured the log
         finally:
             self._exit(1)
 
+    def _flush_files(self) -> None:
+        """Flushes the files that the interpreter would close only after sys, such as those that a fork hook keeps."""
+        for candidate in self._objects():
+            if self._file_base in self._type(candidate).__mro__:
+                try:
+                    candidate.flush()
+                except self._any_error:
+                    continue  # it is closed
 
-def fail_at_exit() -> None:
+
+def fail_at_exit(reason: str) -> None:
     """Makes 1 the exit status of this process, in place of any other. A process that it forks is not affected."""
-    vars(sys)["_wamp_service_failure"] = _Failure()
+    # A name with a leading underscore would be cleared before the other attributes of sys.
+    vars(sys)["wamp_service_failure"] = _Failure(reason)

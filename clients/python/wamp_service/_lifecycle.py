@@ -109,7 +109,7 @@ class Lifecycle:
                 loss = run.losses.describe(at_any_time=run.losses.in_script)
             if loss:
                 log.error("the exit status will be 1: %s", loss)
-                fail_at_exit()
+                fail_at_exit(loss)
 
         assert run.task
         run.task.add_done_callback(report)

@@ -5,7 +5,7 @@ import logging
 import signal
 from typing import NamedTuple
 
-from ._errors import CallError
+from ._errors import CANCELED, CallError
 from ._refusals import RefusalLog
 from ._tasks import discard_error
 
@@ -47,6 +47,10 @@ class Losses:
         """Records a publication that the program cannot await."""
         self.log(topic, error)
         self._count(self._now())
+
+    def add_cut_off(self, topic: str) -> None:
+        """Records a publication that the end of the event loop has canceled."""
+        self.add(topic, CallError(CANCELED, ["the event loop has ended before the service"]))
 
     def add_drop(self, topic: str) -> None:
         """Records that a handler without on_gap has begun to lose events, because its queue is full."""

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import dataclasses
+import sys
 import time
 from collections import deque
 from collections.abc import Callable, Coroutine
@@ -169,6 +170,10 @@ class Run:
     def _is_publishing(self) -> bool:
         return any(isinstance(request, Publication) for request in self._requests)
 
+    def ends_with_its_loop(self) -> bool:
+        """Reports whether the end of the event loop has canceled the run's task. Python 3.10 cannot tell."""
+        return sys.version_info >= (3, 11) and self.task is not None and self.task.cancelling() > 0
+
     def describe_loss(self, at_any_time: bool) -> str:
         """Like Losses.describe, but includes the waiting events that the stop has dropped."""
         return "the stop has dropped events" if self.subscriptions.has_dropped else self.losses.describe(at_any_time)
@@ -317,7 +322,7 @@ class Run:
         except CallError as error:
             self.losses.add(publication.topic, error)
         except asyncio.CancelledError:
-            self.losses.add(publication.topic, CallError(CANCELED, ["the event loop has ended before the service"]))
+            self.losses.add_cut_off(publication.topic)
             raise
 
     def _check_started(self) -> None:

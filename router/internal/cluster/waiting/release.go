@@ -36,6 +36,8 @@ type serviceQueues struct {
 	// wokenInTerm is the term of the active instance for which all queues were last woken, and wokenAt is when.
 	wokenInTerm uint64
 	wokenAt     time.Time
+	// wokenInPause is true if the registry still showed that instance as paused then, so that the queues released nothing.
+	wokenInPause bool
 	// foundPause is true if one of the queues has found its callee paused since wokenAt.
 	foundPause bool
 }
@@ -91,6 +93,7 @@ func (q *Queue) endPauses() {
 	for _, t := range q.blocked {
 		if q.holdsForPause(t) && !q.m.router.Paused(q.procedure, q.callees, t.callee) {
 			t.granted = max(t.granted, t.earlyCredit)
+			t.spendAtAdvance = 0 // the other queues may have had their turn during the pause
 			q.setReason(t, Busy)
 			q.schedule(t)
 		}
@@ -100,7 +103,12 @@ func (q *Queue) endPauses() {
 // setAsideEarlyCredit keeps a credit from being spent while the registry still shows its callee as paused, because the other
 // queues cannot release their calls yet. It reports whether it did.
 func (q *Queue) setAsideEarlyCredit(t *blockedCallee) bool {
-	if t.granted == 0 || !q.holdsForPause(t) || !q.m.router.Paused(q.procedure, q.callees, t.callee) {
+	if t.granted == 0 || !q.holdsForPause(t) {
+		return false
+	}
+	// With held calls, postponeCredit has made the queue read the registry. If the pause has ended since, the other queues have
+	// not seen that.
+	if !q.releasesCalls && !q.m.router.Paused(q.procedure, q.callees, t.callee) {
 		return false
 	}
 	t.earlyCredit = t.granted
@@ -120,7 +128,7 @@ func (q *Queue) postponeCredit(t *blockedCallee) bool {
 		if q.holdsForPause(t) {
 			m.CalleesChanged(q.Key, m.now)
 		}
-		q.wakeService(q.callees.Tenure(t.callee).Term)
+		q.wakeService(t.callee)
 		t.spendAtAdvance = m.advances + 1 + uint64(len(m.dirty))
 	}
 	if m.advances >= t.spendAtAdvance {
@@ -131,16 +139,23 @@ func (q *Queue) postponeCredit(t *blockedCallee) bool {
 }
 
 // wakeService makes all queues of q's service look at their callees again, unless they have done so for this term and found no
-// pause since. Their own notices of a new active instance can come later than q's credit.
+// pause since. A wake-up before the registry shows the end of the pause does not count. Their own notices of a new active
+// instance can come later than q's credit.
 //
 // It does so at most once in PollInterval for a term. A queue whose pause the registry does not show takes each wake-up for the
 // end of that pause, and so delays q's calls until its callee's router has answered. q then needs a new credit.
-func (q *Queue) wakeService(term uint64) {
+func (q *Queue) wakeService(callee *registry.Entry) {
 	s := q.service
-	if s == nil || s.wokenInTerm == term && (!s.foundPause || q.m.now.Sub(s.wokenAt) < PollInterval) {
+	if s == nil {
+		return
+	}
+	paused := q.m.router.Paused(q.procedure, q.callees, callee)
+	term := q.callees.Tenure(callee).Term
+	if s.wokenInTerm == term && s.wokenInPause == paused && (!s.foundPause || q.m.now.Sub(s.wokenAt) < PollInterval) {
 		return
 	}
 	s.wokenInTerm = term
+	s.wokenInPause = paused
 	s.wokenAt = q.m.now
 	s.foundPause = false
 	for _, other := range s.queues {

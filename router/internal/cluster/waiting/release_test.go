@@ -1,0 +1,93 @@
+package waiting
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// instanceStamp is the stamp of each registration of the instance in a handover.
+const instanceStamp = 1
+
+// handover is a fake Router with one instance of a service, which takes over when paused becomes false.
+type handover struct {
+	*pool
+	paused bool
+}
+
+func (h *handover) Paused(*registry.Procedure, *registry.CalleeList, *registry.Entry) bool {
+	return h.paused
+}
+
+func (h *handover) RequestCredit(_ wamp.ID, _ *registry.Member, _ uint64, ask CreditRequest) Credit {
+	if h.paused {
+		return Credit{}
+	}
+	return Credit{Calls: ask.Calls}
+}
+
+func (h *handover) register(key registry.ProcedureKey, standing registry.Standing) {
+	entry := &registry.Entry{Stamp: instanceStamp, Session: 1, Invoke: registry.First, Member: h.member}
+	entry.SetStanding(standing.Encode(), nil)
+	h.m.table.UpdateCallees(h.m.table.FindOrAdd(key), entry, nil)
+}
+
+// handoverRequest is a call of one of the service's procedures.
+type handoverRequest struct {
+	request
+	handover  *handover
+	procedure registry.ProcedureKey
+}
+
+func (r *handoverRequest) Resolve() registry.ProcedureKey { return r.procedure }
+
+func (r *handoverRequest) Keyed(*registry.CalleeList) bool { return false }
+
+func (r *handoverRequest) Send(creditFrom *registry.Entry) SendResult {
+	q := r.call.queue
+	callee := r.SoleCallee(q.callees)
+	switch {
+	case r.handover.paused:
+		return SendResult{Reason: Paused, Callee: callee}
+	case creditFrom == nil && (q.BlockedReason(instanceStamp) != 0 || r.call.NeedsCredit()):
+		return SendResult{Reason: Busy, Callee: callee}
+	}
+	r.pool.events = append(r.pool.events, r.name)
+	return SendResult{}
+}
+
+// The new instance's credit can overtake its registry record, and the queues learn of that record one after another.
+func TestEarlyCreditKeepsTheOrderOfCallsThatAHandoverReleases(t *testing.T) {
+	h := &handover{pool: newPool(t, nil), paused: true}
+	h.m.router = h
+	create := registry.ProcedureKey{Realm: "realm1", URI: "shop.create"}
+	pay := registry.ProcedureKey{Realm: "realm1", URI: "shop.pay"}
+	h.register(registry.ServiceKey("realm1", "shop"), registry.Standing{Declared: true, Phase: registry.Claiming, Term: 1})
+	h.register(create, registry.Standing{Declared: true, Service: "shop"})
+	h.register(pay, registry.Standing{Declared: true, Service: "shop"})
+
+	caller := &Caller{}
+	sent := []string{"create 1", "pay 1", "create 2", "pay 2"}
+	for i, name := range sent {
+		r := &handoverRequest{pool: h.pool, name: name, only: instanceStamp, handover: h, procedure: []registry.ProcedureKey{create, pay}[i%2]}
+		r.call = Call{Request: r, Caller: caller, Position: uint64(i + 1), Size: 1}
+		h.m.Add(&r.call, r.procedure)
+		h.run(0)
+	}
+	if !h.m.ApplyCredit(pay, instanceStamp, Credit{Calls: 2}) {
+		t.Fatal("the calls of shop.pay do not wait for the instance")
+	}
+	h.run(0)
+
+	h.paused = false
+	for _, key := range []registry.ProcedureKey{pay, create} {
+		h.m.CalleesChanged(key, h.m.now)
+		h.run(0)
+	}
+	h.run(OrderWait)
+	if !slices.Equal(h.events, sent) {
+		t.Errorf("the instance got the calls %q, want %q", h.events, sent)
+	}
+}

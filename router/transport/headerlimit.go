@@ -34,7 +34,7 @@ func (m *headerMeter) exhausted() bool {
 	return !m.complete && (m.bytes >= maxHeaderBytes || m.lines > requestLine+maxHeaders)
 }
 
-// clip shortens a read buffer so that a head cannot exceed maxHeaderBytes.
+// clip shortens a read buffer so that no more than maxHeaderBytes are read for a head.
 func (m *headerMeter) clip(b []byte) []byte {
 	if m.complete {
 		return b
@@ -62,11 +62,21 @@ func (c *httpConn) refuseHead() {
 	closeWriteAndDrain(c.Conn)
 }
 
-// hasTooManyHeaders reports whether a complete head exceeds maxHeaders. A headerMeter misses the lines of the head's last read.
-func hasTooManyHeaders(r *http.Request) bool {
-	headers := 1 // net/http has removed Host
-	for _, values := range r.Header {
-		headers += len(values)
+// exceedsHeaderLimits reports whether a complete head exceeds a limit. A headerMeter misses the lines of the head's last read,
+// and the bytes that net/http has read ahead during the previous request.
+func exceedsHeaderLimits(r *http.Request) bool {
+	const lineEnd = len("\r\n")
+	size := len(r.Method) + len(" ") + len(r.RequestURI) + len(" ") + len(r.Proto) + lineEnd
+	headers := 0
+	add := func(name, value string) {
+		size += len(name) + len(": ") + len(value) + lineEnd
+		headers++
 	}
-	return headers > maxHeaders
+	add("Host", r.Host) // net/http has removed it from r.Header
+	for name, values := range r.Header {
+		for _, value := range values {
+			add(name, value)
+		}
+	}
+	return headers > maxHeaders || size+lineEnd > maxHeaderBytes
 }

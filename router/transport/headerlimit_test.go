@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"bufio"
 	"io"
 	"net/http"
 	"strings"
@@ -28,17 +29,48 @@ func TestHeaderLimits(t *testing.T) {
 		"one byte more":              {sized(maxHeaderBytes + 1), true},
 		"a large body of many lines": {start + "Content-Length: 40000\r\n\r\n" + strings.Repeat("\n", 40000), false},
 	} {
-		for _, earlierRequests := range []int{0, 2} {
+		check := func(when string, r *http.Response, body string) {
+			t.Helper()
+			refused := r.StatusCode == http.StatusRequestHeaderFieldsTooLarge && strings.Contains(body, headerLimitText)
+			if refused != c.refused || !refused && r.StatusCode != http.StatusOK {
+				t.Errorf("%s, %s: the answer is %s %q, want refused = %t", name, when, r.Status, body, c.refused)
+			}
+		}
+		for when, earlierRequests := range map[string]int{"as the first request": 0, "after two requests": 2} {
 			nc := connect(t, address)
 			for range earlierRequests {
 				request(t, nc, sized(maxHeaderBytes/2))
 			}
 			r, body := request(t, nc, c.text)
-			refused := r.StatusCode == http.StatusRequestHeaderFieldsTooLarge && strings.Contains(body, headerLimitText)
-			if refused != c.refused || !refused && r.StatusCode != http.StatusOK {
-				t.Errorf("%s, after %d requests: the answer is %s %q, want refused = %t", name, earlierRequests, r.Status, body, c.refused)
-			}
+			check(when, r, body)
 			_ = nc.Close()
 		}
+		if strings.Contains(c.text, "\r\n\r\n") {
+			r, body := pipelined(t, address, start+"\r\n", c.text)
+			check("in one write with an earlier request", r, body)
+		}
 	}
+}
+
+// pipelined sends two requests in one write, and returns the answer to the second. net/http reads the start of the second
+// request before it has answered the first.
+func pipelined(t *testing.T, address, first, second string) (r *http.Response, body string) {
+	t.Helper()
+	nc := connect(t, address)
+	defer func() { _ = nc.Close() }()
+	write(t, nc, first+second)
+	answers := bufio.NewReader(nc)
+	for range 2 {
+		var err error
+		r, err = http.ReadResponse(answers, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		content, err := io.ReadAll(r.Body)
+		if err != nil {
+			t.Fatal(err)
+		}
+		body = string(content)
+	}
+	return r, body
 }

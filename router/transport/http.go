@@ -190,7 +190,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	if !wantsUpgrade {
 		from.opening.clear(&s.Stats)
 	}
-	if hasTooManyHeaders(r) {
+	if exceedsHeaderLimits(r) {
 		w.Header().Set("Connection", "close")
 		http.Error(w, headerLimitText, http.StatusRequestHeaderFieldsTooLarge)
 		return

@@ -15,10 +15,20 @@ const instanceStamp = 1
 type handover struct {
 	*pool
 	paused bool
+	// readsLeft, if positive, is the read of the registry at which the pause ends. The registry changes without the queues' lock.
+	readsLeft int
+}
+
+func (h *handover) readPause() bool {
+	if h.readsLeft > 0 {
+		h.readsLeft--
+		h.paused = h.readsLeft > 0
+	}
+	return h.paused
 }
 
 func (h *handover) Paused(*registry.Procedure, *registry.CalleeList, *registry.Entry) bool {
-	return h.paused
+	return h.readPause()
 }
 
 func (h *handover) RequestCredit(_ wamp.ID, _ *registry.Member, _ uint64, ask CreditRequest) Credit {
@@ -49,7 +59,7 @@ func (r *handoverRequest) Send(creditFrom *registry.Entry) SendResult {
 	q := r.call.queue
 	callee := r.SoleCallee(q.callees)
 	switch {
-	case r.handover.paused:
+	case r.handover.readPause():
 		return SendResult{Reason: Paused, Callee: callee}
 	case creditFrom == nil && (q.BlockedReason(instanceStamp) != 0 || r.call.NeedsCredit()):
 		return SendResult{Reason: Busy, Callee: callee}
@@ -58,36 +68,42 @@ func (r *handoverRequest) Send(creditFrom *registry.Entry) SendResult {
 	return SendResult{}
 }
 
-// The new instance's credit can overtake its registry record, and the queues learn of that record one after another.
+// The new instance's credit can overtake its registry record. That record can arrive between any two reads of the registry, and
+// the queues learn of it one after another.
 func TestEarlyCreditKeepsTheOrderOfCallsThatAHandoverReleases(t *testing.T) {
-	h := &handover{pool: newPool(t, nil), paused: true}
-	h.m.router = h
 	create := registry.ProcedureKey{Realm: "realm1", URI: "shop.create"}
 	pay := registry.ProcedureKey{Realm: "realm1", URI: "shop.pay"}
-	h.register(registry.ServiceKey("realm1", "shop"), registry.Standing{Declared: true, Phase: registry.Claiming, Term: 1})
-	h.register(create, registry.Standing{Declared: true, Service: "shop"})
-	h.register(pay, registry.Standing{Declared: true, Service: "shop"})
-
-	caller := &Caller{}
 	sent := []string{"create 1", "pay 1", "create 2", "pay 2"}
-	for i, name := range sent {
-		r := &handoverRequest{pool: h.pool, name: name, only: instanceStamp, handover: h, procedure: []registry.ProcedureKey{create, pay}[i%2]}
-		r.call = Call{Request: r, Caller: caller, Position: uint64(i + 1), Size: 1}
-		h.m.Add(&r.call, r.procedure)
-		h.run(0)
-	}
-	if !h.m.ApplyCredit(pay, instanceStamp, Credit{Calls: 2}) {
-		t.Fatal("the calls of shop.pay do not wait for the instance")
-	}
-	h.run(0)
+	for _, credited := range [][]registry.ProcedureKey{{pay}, {create}, {pay, create}, {create, pay}} {
+		for reads := range 40 {
+			h := &handover{pool: newPool(t, nil), paused: true}
+			h.m.router = h
+			h.register(registry.ServiceKey("realm1", "shop"), registry.Standing{Declared: true, Phase: registry.Claiming, Term: 1})
+			h.register(create, registry.Standing{Declared: true, Service: "shop"})
+			h.register(pay, registry.Standing{Declared: true, Service: "shop"})
 
-	h.paused = false
-	for _, key := range []registry.ProcedureKey{pay, create} {
-		h.m.CalleesChanged(key, h.m.now)
-		h.run(0)
-	}
-	h.run(OrderWait)
-	if !slices.Equal(h.events, sent) {
-		t.Errorf("the instance got the calls %q, want %q", h.events, sent)
+			caller := &Caller{}
+			for i, name := range sent {
+				r := &handoverRequest{pool: h.pool, name: name, only: instanceStamp, handover: h, procedure: []registry.ProcedureKey{create, pay}[i%2]}
+				r.call = Call{Request: r, Caller: caller, Position: uint64(i + 1), Size: 1}
+				h.m.Add(&r.call, r.procedure)
+				h.run(0)
+			}
+			h.readsLeft = reads
+			for _, key := range credited {
+				h.m.ApplyCredit(key, instanceStamp, Credit{Calls: 2})
+				h.run(0)
+			}
+
+			h.readsLeft = 0
+			h.paused = false
+			for _, key := range []registry.ProcedureKey{pay, create} {
+				h.m.CalleesChanged(key, h.m.now)
+				h.run(0)
+			}
+			if !slices.Equal(h.events, sent) {
+				t.Errorf("with credits for %v and the pause ending at read %d, the instance got the calls %q, want %q", credited, reads, h.events, sent)
+			}
+		}
 	}
 }

@@ -236,6 +236,9 @@ func (l *CalleeList) FindTenured(which func(*Entry) bool) *Entry {
 	return findAmong(index.nonStandbys, which)
 }
 
+// HasStamp reports whether the list has a callee with the given stamp.
+func (l *CalleeList) HasStamp(stamp uint64) bool { return len(l.withStamp(stamp)) > 0 }
+
 // withStamp returns the callees with the given stamp, the sequence number of a registration. There can be several, because
 // the sides of a split cluster can assign equal stamps.
 func (l *CalleeList) withStamp(stamp uint64) []Entry {

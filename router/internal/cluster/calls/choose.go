@@ -26,6 +26,9 @@ func (rt *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routin
 		return rt.sendToAddressee(p, v, r)
 	}
 	if r.creditFrom != nil {
+		if r.wait.WasHeld() {
+			rt.countHeldTurn(p, v, r)
+		}
 		return waiting.SendResult{Reason: rt.sendToCallee(p, r.creditFrom, r)}
 	}
 	switch rt.chooser(p, v, r) {

@@ -70,12 +70,7 @@ func (rt *Router) dispatchOnce(p *registry.Procedure, r *routing, d *dispatchSta
 		return waiting.SendResult{Reason: waiting.NoCallee}
 	}
 	rotation := p.EnsureRotation()
-	next := registry.Turn{Epoch: epoch, Seq: rotation.Dealt.Seq + 1}
-	if rotation.Dealt.Epoch != epoch {
-		// Number the dispatched calls starting from the current time, so that the numbers keep growing even if the procedure
-		// is removed for lack of callees and then registered again.
-		next.Seq = uint64(rt.clock.Now().UnixMicro())
-	}
+	next := rt.nextTurn(rotation, epoch)
 	balance := rt.prepareLeastBusy(p, r)
 	r.findKey(v)
 	group := r.group(v)
@@ -104,6 +99,16 @@ func (rt *Router) dispatchOnce(p *registry.Procedure, r *routing, d *dispatchSta
 		}
 		return why
 	})
+}
+
+// nextTurn returns the next step of a rotation that this router runs in the given epoch. The step has no callee yet.
+func (rt *Router) nextTurn(rotation *registry.Rotation, epoch uint64) registry.Turn {
+	if rotation.Dealt.Epoch == epoch {
+		return registry.Turn{Epoch: epoch, Seq: rotation.Dealt.Seq + 1}
+	}
+	// Number the dispatched calls starting from the current time, so that the numbers keep growing even if the procedure
+	// is removed for lack of callees and then registered again.
+	return registry.Turn{Epoch: epoch, Seq: uint64(rt.clock.Now().UnixMicro())}
 }
 
 // dispatchLocal delivers r to the local callee e, which this router has just chosen. The caller may be on any router.

@@ -19,6 +19,8 @@ func (rt *Router) Receive(from *registry.Member, f *wire.Frame) {
 		rt.onDispatchedCall(f)
 	case wire.KindRouted:
 		rt.onRouted(from, f.Routed())
+	case wire.KindTurnTaken:
+		rt.onTurnTaken(f.TurnTaken())
 	case wire.KindRefused:
 		rt.onRefused(f.Via, from, f.Refused())
 	case wire.KindAnswer:

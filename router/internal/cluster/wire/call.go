@@ -229,6 +229,23 @@ func (f *Frame) Routed() Routed {
 	return Routed{Number: f.number, To: f.origin, Callee: f.stamp}
 }
 
+// TurnTaken tells the router that chooses a procedure's callees that the caller's router has sent a held call straight to a callee.
+type TurnTaken struct {
+	Procedure Procedure
+	// Callee is the stamp of the callee.
+	Callee uint64
+}
+
+// Frame implements Message.
+func (t TurnTaken) Frame() Frame {
+	return Frame{Kind: KindTurnTaken, procedure: t.Procedure, stamp: t.Callee}
+}
+
+// TurnTaken returns the content of a frame of KindTurnTaken.
+func (f *Frame) TurnTaken() TurnTaken {
+	return TurnTaken{Procedure: f.procedure, Callee: f.stamp}
+}
+
 // Answer goes from the callee's router to the caller's, with a RESULT or an ERROR.
 type Answer struct {
 	Number uint64

@@ -36,6 +36,7 @@ const (
 	KindPathProbeAck          Kind = 26
 	KindEndedCallsQuery       Kind = 27
 	KindEndedCalls            Kind = 28
+	KindTurnTaken             Kind = 29
 	KindNote                  Kind = 40
 	KindEventsAck             Kind = 64
 	KindFragment              Kind = 65
@@ -69,6 +70,7 @@ var kindNames = map[Kind]string{
 	KindPathProbeAck:          "PathProbeAck",
 	KindEndedCallsQuery:       "EndedCallsQuery",
 	KindEndedCalls:            "EndedCalls",
+	KindTurnTaken:             "TurnTaken",
 	KindNote:                  "Note",
 	KindEventsAck:             "EventsAck",
 	KindFragment:              "Fragment",

@@ -62,6 +62,7 @@ func examples(version int) []example {
 		{"deal", deal, 0},
 		{"turn", turn, 0},
 		{"routed", Routed{Number: 0x11, To: 0x33, Callee: 0x44}, 0},
+		{"turn taken", TurnTaken{Procedure: procedure, Callee: 0x44}, 9},
 		{"refused call", refusal(call, waiting.Limit), 0},
 		{"refused deal", refusal(deal, waiting.NotOwner), 0},
 		{"refused turn", refusal(turn, waiting.Stale), 0},
@@ -116,13 +117,10 @@ func encode(m Message) []byte {
 	return Append(nil, &f)
 }
 
-// lastWithOtherFrames is the last protocol that has golden frames of its own.
-const lastWithOtherFrames = 8
-
 // golden returns the bytes of the examples by their names. They were written by the encoder of the release that
 // introduced the protocol, and must never change.
 func golden(t testing.TB, version int) map[string][]byte {
-	text, err := os.ReadFile(fmt.Sprintf("testdata/protocol%d.txt", min(version, lastWithOtherFrames)))
+	text, err := os.ReadFile(fmt.Sprintf("testdata/protocol%d.txt", version))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -112,6 +112,24 @@ func TestLinearizable(t *testing.T) {
 			6 7 b register 2 last`},
 		{"a policy mismatch is reported without a registration", true, `
 			6 7 b register 2 last mismatch`},
+		{"a callee leaves while the call of its turn is on its way", false, `
+			1 2 a register 1 roundrobin
+			3 4 b register 2 roundrobin
+			5 20 a call 2
+			7 8 b call 2
+			10 12 a end 1`},
+		{"a callee is skipped by two calls, and leaves after them", true, `
+			1 2 a register 1 roundrobin
+			3 4 b register 2 roundrobin
+			5 9 a call 2
+			7 8 b call 2
+			10 12 a end 1`},
+		{"policy first skips a callee that leaves during another call", true, `
+			1 2 a register 1 first
+			3 4 b register 2 first
+			5 20 a call 2
+			7 8 b call 2
+			10 12 a end 1`},
 		{"policy first selects the oldest callee", false, `
 			1 5 a register 1 first
 			6 7 b register 2 first

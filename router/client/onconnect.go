@@ -3,7 +3,9 @@ package client
 import (
 	"reflect"
 	"runtime"
+	"runtime/debug"
 	"slices"
+	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -11,25 +13,18 @@ import (
 // Config.OnConnect runs in each session, but its subscriptions and registrations outlive the session. So each of them replaces
 // the one that an earlier run has made. Otherwise each reconnect would add a handler, or fail to register.
 
-// onConnectOrigin identifies the run of Config.OnConnect during which a binding was made.
-type onConnectOrigin struct {
-	// run counts from 1.
-	run uint64
-	// ownGoroutine is true if OnConnect's goroutine has made the binding. It keeps OnConnect from replacing a binding that the rest
-	// of the program has made at the same time.
-	ownGoroutine bool
-}
-
 // onConnectRuns records the runs of Config.OnConnect and their bindings. Client.mu guards it.
 type onConnectRuns struct {
-	latest  uint64
-	running bool
-	// bindings holds the members of Client.bindingSet that have an origin, oldest first.
+	// latest is the number of the latest run, counted from 1.
+	latest uint64
+	// goroutine is the id of that run's goroutine. It is empty while OnConnect does not run.
+	goroutine string
+	// bindings holds the members of Client.bindingSet that a run has made, oldest first.
 	bindings map[bindingKey][]*binding
 }
 
 func (o *onConnectRuns) add(b *binding) {
-	if b.origin.run == 0 {
+	if b.onConnectRun == 0 {
 		return
 	}
 	if o.bindings == nil {
@@ -39,7 +34,7 @@ func (o *onConnectRuns) add(b *binding) {
 }
 
 func (o *onConnectRuns) remove(b *binding) {
-	if b.origin.run == 0 {
+	if b.onConnectRun == 0 {
 		return
 	}
 	key := b.bindingKey()
@@ -52,10 +47,21 @@ func (o *onConnectRuns) remove(b *binding) {
 func (c *Client) setOnConnectRunning(running bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.onConnect.running = running
+	c.onConnect.goroutine = ""
 	if running {
+		c.onConnect.goroutine, _ = goroutineIDs()
 		c.onConnect.latest++
 	}
+}
+
+// goroutineIDs returns the ids of the calling goroutine and of the one that has started it, if any. Only a stack trace has them.
+func goroutineIDs() (own, parent string) {
+	stack := string(debug.Stack())
+	own, _, _ = strings.Cut(strings.TrimPrefix(stack, "goroutine "), " ")
+	_, creator, _ := strings.Cut(stack, "\ncreated by ")
+	creator, _, _ = strings.Cut(creator, "\n")
+	_, parent, _ = strings.Cut(creator, " in goroutine ")
+	return own, parent
 }
 
 // callOnConnect calls Config.OnConnect. It is a separate function so that isOnConnectGoroutine can find it on the stack.
@@ -78,18 +84,22 @@ func isOnConnectGoroutine() bool {
 	}
 }
 
-// claimForOnConnect sets the origin of the new binding b, if Config.OnConnect is running. It returns the binding that b has to
-// replace, or nil. It returns each binding only once.
+// claimForOnConnect sets b.onConnectRun if the running Config.OnConnect, or a goroutine that it has started, is making the new
+// binding b. It returns the binding that b has to replace, or nil. It returns each binding only once.
 func (c *Client) claimForOnConnect(b *binding) (replaced *binding) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.onConnect.running {
+	if c.onConnect.goroutine == "" {
 		return nil
 	}
-	b.origin = onConnectOrigin{run: c.onConnect.latest, ownGoroutine: isOnConnectGoroutine()}
+	// The rest of the program may subscribe at the same time, and its handlers have to stay.
+	if own, parent := goroutineIDs(); own != c.onConnect.goroutine && parent != c.onConnect.goroutine {
+		return nil
+	}
+	b.onConnectRun = c.onConnect.latest
 	for _, earlier := range c.onConnect.bindings[b.bindingKey()] {
-		sameKind := earlier.origin.ownGoroutine == b.origin.ownGoroutine && (earlier.dynamic == nil) == (b.dynamic == nil)
-		if sameKind && earlier.origin.run < b.origin.run {
+		sameKind := (earlier.dynamic == nil) == (b.dynamic == nil)
+		if sameKind && earlier.onConnectRun < b.onConnectRun {
 			c.onConnect.remove(earlier)
 			return earlier
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -237,6 +238,43 @@ func TestOnConnectReplacesItsEarlierHandlers(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOnConnectReplacesNoHandlerOfTheRestOfTheProgram(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		link := &flakyLink{cluster: c}
+		began := make(chan struct{})
+		proceed := make(chan struct{})
+		var service *client.Service
+		var own atomic.Int32
+		service = client.NewService(func(cfg *client.Config) {
+			*cfg = link.config()
+			cfg.OnConnect = func(client.Session) {
+				var group sync.WaitGroup
+				group.Go(func() { must.Value(service.AddSubscription("com.news", func(*client.Event) { own.Add(1) })) })
+				group.Wait()
+				began <- struct{}{}
+				<-proceed
+			}
+		})
+		// A server subscribes for a visitor who happens to arrive while OnConnect runs.
+		var visitors [2]atomic.Int32
+		go func() {
+			for i := range visitors {
+				<-began
+				must.Value(service.AddSubscription("com.news", func(*client.Event) { visitors[i].Add(1) }))
+				proceed <- struct{}{}
+			}
+		}()
+		startService(t, service)
+		link.interrupt(func() {})
+		publish(t, dial(t, virtual(c, 0)), "com.news", "a")
+		time.Sleep(time.Second)
+		if got := [3]int32{own.Load(), visitors[0].Load(), visitors[1].Load()}; got != [3]int32{1, 1, 1} {
+			t.Errorf("OnConnect's handlers and the two visitors got %v events, want one each", got)
+		}
+	})
 }
 
 func TestReplacedSubscriptionEndsAlone(t *testing.T) {

@@ -52,17 +52,21 @@ class StepRuns {
 
 /**
  * Returns the first of a URI's declarations that another run of the same step has made. One of an earlier run takes precedence.
- * @template {{origin?: Origin}} Declaration
+ * @template {{origin?: Origin, handler: Function}} Declaration
  * @param {Iterable<Declaration>} declarations
  * @param {Origin | undefined} origin
+ * @param {Function} handler the new declaration's
  * @returns {{repeated?: Declaration, overtaken: boolean}} overtaken is true if a later run has made it, so that it must stay
  */
-function findRepeated(declarations, origin) {
+function findRepeated(declarations, origin, handler) {
   if (!origin) return { overtaken: false };
   let later;
   for (const declaration of declarations) {
     const other = declaration.origin;
-    if (!other || (other.step && origin.step && other.step !== origin.step)) continue;
+    if (!other) continue;
+    // Without a known step, any part of the page may have subscribed while a step waited. A step repeats its handler's code.
+    const isSameStep = other.step && origin.step ? other.step === origin.step : String(declaration.handler) === String(handler);
+    if (!isSameStep) continue;
     if (other.round < origin.round) return { repeated: declaration, overtaken: false };
     if (other.round > origin.round) later ??= declaration;
   }

@@ -57,6 +57,26 @@ for (const where of ['Node.js', 'a browser']) {
   });
 }
 
+test('in a browser, parts of a page that subscribe while a step waits keep their handlers', async (t) => {
+  simulateBrowser(t);
+  const { service, join } = await setUp(t);
+  const got = [];
+  const parts = [() => got.push('header'), () => got.push('chart')];
+  let finishStep;
+  service.subscribe('com.t', () => {}); // keeps the topic subscribed
+  service.onSession(() => new Promise((resolve) => (finishStep = resolve)));
+  for (const [i, part] of parts.entries()) {
+    finishStep = undefined;
+    const peer = await join();
+    await peer.acceptSubscription(5);
+    await until(() => finishStep);
+    service.subscribe('com.t', part);
+    finishStep();
+    assert.deepEqual(await receivers(service, peer, got), i === 0 ? ['header'] : ['chart', 'header']);
+    peer.socket.terminate();
+  }
+});
+
 test('the new handler takes over the queue and the position', async (t) => {
   const { service, join } = await setUp(t);
   const got = [];

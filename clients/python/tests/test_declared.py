@@ -166,6 +166,35 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
             (User | pydantic.BaseModel, Login.model_validate(WHOLE), {"name": "ann", "password": "s"}),
         )
 
+    @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs pydantic")
+    async def test_what_pydantic_is_told_to_keep_stays(self) -> None:
+        import pydantic
+
+        as_any: Any = pydantic.SerializeAsAny
+        root: Any = pydantic.RootModel
+        holder = pydantic.create_model("Holder", kept=(as_any[User], ...), plain=(User, ...))
+        polymorphic: Any = {"polymorphic_serialization": True}
+
+        class Animal(pydantic.BaseModel):
+            model_config = polymorphic
+            name: str = "ann"
+
+        class Cat(Animal):
+            secret: str = "s"
+
+        class Login(pydantic.BaseModel):
+            name: str
+            password: str = pydantic.Field(validation_alias=pydantic.AliasChoices("pin", "secret"))
+
+        await self.check(
+            (as_any[User], ANN, WHOLE),
+            (list[as_any[User]], [ANN], [WHOLE]),
+            (root[as_any[User]], ANN, WHOLE),
+            (holder, {"kept": ANN, "plain": ANN}, {"kept": WHOLE, "plain": PUBLIC}),
+            (list[Animal], [Cat(), Unrelated(), WHOLE], [WHOLE, PUBLIC, PUBLIC]),
+            (Login, WHOLE, WHOLE),
+        )
+
     async def test_name_that_only_type_checkers_import_is_found_in_the_value(self) -> None:
         @dataclasses.dataclass
         class Local(User):

@@ -77,6 +77,8 @@ class _Hint:
             inner = self.arguments
         elif kind in (collections.abc.Awaitable, collections.abc.Coroutine):
             inner = self.arguments[-1:]
+        elif kind is typing.Annotated and _serializes_as_any(annotation):
+            inner = [self.beside(Any)]
         elif typing.get_origin(annotation) and getattr(kind, "__name__", None) in _QUALIFIERS:
             inner = self.arguments[:1]
         elif isinstance(annotation, typing.NewType):
@@ -85,7 +87,7 @@ class _Hint:
             inner = [_Hint(kind.__value__, _names_of(kind), self.bindings(kind.__type_params__))]
         else:
             yield self
-            inner = [self.beside(kind.model_fields["root"].annotation)] if _is_root_model(kind) else []
+            inner = [self.beside(kind.model_fields["root"].rebuild_annotation())] if _is_root_model(kind) else []
         for hint in inner:
             yield from hint.alternatives()
 
@@ -149,7 +151,7 @@ class Shape:
             return value
         record = self._record_of(kind)
         if record and isinstance(written, dict):
-            return record.restrict(written, value)
+            return written if record.is_polymorphic else record.restrict(written, value)
         return written if any(_may_extend(kind, base) for base in self._bases) else self.restrict(written)
 
     def _restrict_sequence(self, value: list[Any] | tuple[Any, ...]) -> Any:
@@ -201,6 +203,8 @@ class _Record:
         self.keys = _keys_of(self.kind)
         self._model_fields = _model_fields(self.kind)
         self.allows_extra = _allows_extra(self.kind)
+        # With this setting, pydantic writes the fields of subclasses too.
+        self.is_polymorphic = bool(_config_of(self.kind).get("polymorphic_serialization"))
         decorators = getattr(self.kind, "__pydantic_decorators__", None)
         self._writes_own_keys = bool(decorators and (decorators.model_serializers or has_own_dump(self.kind)))
 
@@ -288,11 +292,20 @@ def _has_fields(kind: type) -> bool:
     return dataclasses.is_dataclass(kind) or (is_model_class and not _is_root_model(kind))
 
 
+def _serializes_as_any(annotated: Any) -> bool:
+    """Reports whether an Annotated has pydantic's mark for sending the fields of subclasses too."""
+    return any(type(mark).__name__ == "SerializeAsAny" for mark in annotated.__metadata__)
+
+
+def _config_of(kind: type) -> Mapping[str, Any]:
+    return getattr(kind, "model_config", None) or getattr(kind, "__pydantic_config__", None) or {}
+
+
 def _allows_extra(kind: type) -> bool:
     """Reports whether a class declares that its values have further fields."""
-    config = getattr(kind, "model_config", None) or getattr(kind, "__pydantic_config__", None) or {}
     items = getattr(kind, "__extra_items__", None)  # of a TypedDict. Its default is None or NoExtraItems
-    return config.get("extra") == "allow" or not (items is None or repr(items).endswith(("NoExtraItems", ".Never")))
+    has_extra_items = not (items is None or repr(items).endswith(("NoExtraItems", ".Never")))
+    return has_extra_items or _config_of(kind).get("extra") == "allow"
 
 
 def _may_extend(kind: type, base: type) -> bool:
@@ -329,7 +342,7 @@ def _field_hints(hint: _Hint) -> dict[str, _Hint]:
     variables = hint.bindings(getattr(kind, "__parameters__", ()))
     own = _Hint(kind, _names_of(kind), variables)
     if _model_fields(kind):
-        return {name: own.beside(field.annotation) for name, field in _model_fields(kind).items()}
+        return {name: own.beside(field.rebuild_annotation()) for name, field in _model_fields(kind).items()}
     hints = {name: own.beside(annotation) for name, annotation in _annotations_of(kind).items()}
     for base in map(own.beside, vars(kind).get("__orig_bases__", kind.__bases__)):
         if isinstance(base.kind, type) and _has_fields(base.kind):
@@ -348,7 +361,8 @@ def _keys_of(kind: type) -> dict[str, str]:
     computed = {name: each.info for name, each in vars(kind)["__pydantic_decorators__"].computed_fields.items()}
     fields = {**_model_fields(kind), **computed}
     inputs = {name: getattr(field, "validation_alias", None) for name, field in fields.items()}
-    keys = {alias: name for name, alias in inputs.items() if isinstance(alias, str)}
+    choices = {name: getattr(alias, "choices", [alias]) for name, alias in inputs.items()}
+    keys = {alias: name for name, aliases in choices.items() for alias in aliases if isinstance(alias, str)}
     keys.update({name: name for name in fields})
     for attribute in "alias", "serialization_alias":
         keys.update({getattr(field, attribute, None) or name: name for name, field in fields.items()})

@@ -40,6 +40,8 @@ type service struct {
 	term, largestTerm uint64
 	// formerlyActive has all sessions that have been active.
 	formerlyActive []*member
+	// possiblyElected has the sessions of a pool that routers may have elected while a missing permission stopped its job.
+	possiblyElected []*member
 	// crashes counts, by instance name, the crashes in a row while the instance was active and nothing else happened.
 	crashes map[string]int
 	// ejections counts how often a session was replaced only for an ejection. Routers lose that count in a reconnect.
@@ -61,8 +63,17 @@ func (w *RecoveryWorld) serviceOf(uri string) *service {
 
 func (w *RecoveryWorld) noteWork(m *member, work *judge.Work) {
 	s := w.serviceOf(work.Procedure)
+	startsPoolJob := w.Scenario.first.pool() && work.Life.From == w.driver.Now()
+	// Only the job shows whom a pool has elected, and elections go on while a missing permission stops the job.
+	if startsPoolJob && w.mayLackPermission(s, s.since) {
+		for _, other := range w.members {
+			if other.open || other.endedAt > s.since {
+				s.possiblyElected = append(s.possiblyElected, other)
+			}
+		}
+	}
 	// A pool's job that keeps failing has to move, so its next start is judged even in the same session.
-	isOverdue := w.Scenario.first.pool() && m.jobs[0].failures >= movingFailure && work.Life.From == w.driver.Now()
+	isOverdue := startsPoolJob && m.jobs[0].failures >= movingFailure
 	if s.active != nil && (s.active != m || isOverdue) {
 		w.judgeMove(s, m)
 	}
@@ -178,7 +189,8 @@ func (w *RecoveryWorld) mayReplace(s *service, m *member) bool {
 func (w *RecoveryWorld) hasReasonToReplace(s *service, m *member) bool {
 	active := s.active
 	restores := func(uri string) bool {
-		wasServed := slices.ContainsFunc(s.formerlyActive, func(f *member) bool { return slices.Contains(f.program.uris, uri) })
+		serves := func(f *member) bool { return slices.Contains(f.program.uris, uri) }
+		wasServed := slices.ContainsFunc(s.formerlyActive, serves) || slices.ContainsFunc(s.possiblyElected, serves)
 		isListed := w.byList && uri != addedProcedure
 		return s.uri == mainURI && (wasServed || isListed) && !slices.Contains(active.program.uris, uri)
 	}

@@ -261,10 +261,11 @@ func (r *run) mayBeSent(c *call, when span) bool {
 }
 
 // crossed reports whether a later call may overtake an earlier one, because the earlier call was being returned from
-// another callee's router. A call is returned if its callee is at its concurrency limit, has left, or does not read.
+// another router. A call is returned if its callee is at its concurrency limit, has left, or does not read,
+// or if its rotation has moved.
 func (r *run) crossed(earlier, later *call) bool {
 	p := earlier.procedure
-	if r.newCalleeLeft(earlier, span{later.life.from, later.invocations[0].life.from}) {
+	if r.newCalleeLeft(earlier, span{later.life.from, later.invocations[0].life.from}) || r.passedMovingRotation(earlier, later) {
 		return true
 	}
 	if !p.shared() || len(p.callees) <= 1 {

@@ -35,8 +35,36 @@ func (r *run) hadOtherCallee(inv *invocation, when span) bool {
 // awaitsRotation reports whether a call needs a router to choose its callee, and that may be a killed router which was not yet
 // replaced within a span.
 func (r *run) awaitsRotation(c *call, when span) bool {
+	return c.needsRotation() && r.awaitsReplacement(when)
+}
+
+// needsRotation reports whether the callee of c is chosen by one router for the whole cluster.
+func (c *call) needsRotation() bool {
 	p := c.procedure
 	chosenByKey := p.selection == "Key" && c.key != ""
 	rotates := p.invoke == "roundrobin" && !p.localRotation || p.selection == "LeastBusy"
-	return rotates && !chosenByKey && c.named == nil && r.awaitsReplacement(when)
+	return rotates && !chosenByKey && c.named == nil
+}
+
+// passedMovingRotation reports whether the earlier call may have been returned because its rotation had just moved to another
+// router, and the later call had left by then on another path. P7 allows that. Calls of the same rotation are returned together,
+// so they must keep their order.
+func (r *run) passedMovingRotation(earlier, later *call) bool {
+	sameRotation := later.procedure == earlier.procedure && later.needsRotation()
+	return earlier.needsRotation() && !sameRotation && later.life.from-earlier.life.from < transit &&
+		r.rotationsMayMove(around(earlier.life.from, transit))
+}
+
+// rotationsMayMove reports whether a router may have given up its rotations at the start of a drain, or have taken them back after
+// a restart, within a span.
+func (r *run) rotationsMayMove(when span) bool {
+	return slices.ContainsFunc(r.outages, func(o *outage) bool {
+		switch o.kind {
+		case drain:
+			return when.has(o.from) || span{o.to, o.settled}.overlaps(when)
+		case kill:
+			return span{o.from + o.lasts, o.settled}.overlaps(when)
+		}
+		return false
+	})
 }

@@ -280,11 +280,11 @@ func (r *run) crossed(earlier, later *call) bool {
 	}
 	overtook := later.invocations[0].life.from
 	sentOn := span{overtook, waited.to}.widen(transit)
-	if p.concurrency > 0 && waited.to-overtook < transit && r.awaitsRotation(earlier, sentOn) {
-		return true // calls that have waited for a killed router's rotation go on together, and may find their first callee full
-	}
-	if p.concurrency > 0 && waited.to-overtook < transit && r.waitedForOwnRegister(earlier, around(overtook, transit)) {
-		return true // so do calls that have waited for their session's REGISTER
+	// Calls that have waited for a killed router's rotation, or for their session's REGISTER, go on together, and may find their
+	// first callee full.
+	released := r.awaitsRotation(earlier, sentOn) || r.waitedForOwnRegister(earlier, around(overtook, transit))
+	if p.concurrency > 0 && released && waited.to-overtook < transit && r.otherCalleeLackedRoom(earlier, sentOn) {
+		return true
 	}
 	if r.late(later.life.from, overtook, later.invocations[0].callee) {
 		// Both calls have waited, so they can have crossed only when the router sent them on.
@@ -294,6 +294,22 @@ func (r *run) crossed(earlier, later *call) bool {
 		return r.followedAtOnce(earlier)
 	}
 	return (p.concurrency > 0 || leaves) && later.life.from-earlier.life.from < transit
+}
+
+// otherCalleeLackedRoom reports whether a callee other than the final receiver of c may have been at its concurrency limit, stalled or
+// leaving within a span. The receiver itself cannot cause a crossing, because its router also returns the calls behind a returned one.
+func (r *run) otherCalleeLackedRoom(c *call, when span) bool {
+	p := c.procedure
+	return slices.ContainsFunc(r.registrations[p], func(reg *registration) bool {
+		open := 0
+		for _, inv := range r.invocations {
+			if inv.registration == reg && inv.life.overlaps(when) {
+				open++
+			}
+		}
+		unavailable := reg.callee.stalls.overlaps(when.widen(slack)) || when.has(reg.life.to) || r.draining(reg.callee, when)
+		return reg != c.invocations[0].registration && (open >= p.concurrency || unavailable)
+	})
 }
 
 // waitedForOwnRegister reports whether c was sent behind a REGISTER of its session that a killed router delayed until the given span.

@@ -118,6 +118,15 @@ func TestVerdict(t *testing.T) {
 			s.fail(uriPlace, seconds(10, 20), outcome{})
 			s.fail(uriReserve, seconds(10, 20), notExecuted)
 		}, ""},
+		{"a nested call times out at starved routers", func(s *stepFixture) {
+			s.exceptions.addFault(0, ranOutOfTime).during = seconds(10, 20)
+			s.fail(uriPlace, seconds(10, 20), outcome{}).Error = errRuntime
+			s.fail(uriReserve, seconds(10, 20), notExecuted).Error = errTimeout
+		}, ""},
+		{"a handler fails by itself at starved routers", func(s *stepFixture) {
+			s.exceptions.addFault(0, ranOutOfTime).during = seconds(10, 20)
+			s.fail(uriPlace, seconds(10, 20), outcome{}).Error = errRuntime
+		}, "1 failed"},
 		{"a call runs twice", func(s *stepFixture) {
 			s.add("front-1", seconds(10, 13), record{Kind: kindCall, ID: uriPlace, URI: uriPlace})
 			s.execute(uriPlace, seconds(10, 11))
@@ -196,6 +205,8 @@ func TestRegressions(t *testing.T) {
 		{"the same call fails with another error", Row{Failed: 1, Excused: 1}, Row{Failed: 1}, 0},
 		{"an outage fails one more call", Row{Failed: 40}, Row{Failed: 41}, 0},
 		{"an outage is twice as long", Row{Failed: 40, Excused: 40}, Row{Failed: 80, Excused: 80}, 1},
+		{"routers without a majority let calls time out", Row{}, Row{Failed: 80, Excused: 80, LostMajority: true}, 0},
+		{"routers without a majority fail a call otherwise", Row{}, Row{Failed: 81, Excused: 80, LostMajority: true}, 1},
 		{"a step is missing", Row{Step: "a"}, Row{Step: "b"}, 1},
 	} {
 		if got := Regressions([]Row{c.before}, []Row{c.now}); len(got) != c.want {

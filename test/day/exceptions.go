@@ -104,6 +104,7 @@ func (e *exceptions) killedDuring(span judge.Span) bool {
 const (
 	errTimeout  = "wamp.error.timeout"
 	errCanceled = "wamp.error.canceled"
+	errRuntime  = "wamp.error.runtime_error"
 )
 
 var namesDeadline = regexp.MustCompile(`finishWithin|drainTimeout`)
@@ -116,7 +117,7 @@ func endedAsDeclared(o *operation) bool {
 // allowsFailure reports whether the failure of a request is allowed. operations holds all operations of the run.
 func (e *exceptions) allowsFailure(failed *operation, operations []*operation) bool {
 	switch {
-	case slices.ContainsFunc(e.faults, func(f *fault) bool { return f.during.Overlaps(failed.life) && f.hits(failed) }):
+	case e.isHit(failed), e.failedWithNestedCall(failed, operations):
 		return true
 	case failed.URI == uriWatch && e.deadline != 0 && failed.life.To >= e.deadline && namesDeadline.MatchString(failed.Text):
 		return true
@@ -124,6 +125,18 @@ func (e *exceptions) allowsFailure(failed *operation, operations []*operation) b
 		return failed.NotExecuted || cameBackTooLate(failed, operations) || e.lacksNestedCall(failed, operations)
 	}
 	return e.lacksNestedCall(failed, operations)
+}
+
+// isHit reports whether a fault of the step may fail the request.
+func (e *exceptions) isHit(request *operation) bool {
+	return slices.ContainsFunc(e.faults, func(f *fault) bool { return f.during.Overlaps(request.life) && f.hits(request) })
+}
+
+// failedWithNestedCall reports whether a handler has failed after a fault had failed one of its own calls.
+func (e *exceptions) failedWithNestedCall(outer *operation, operations []*operation) bool {
+	return outer.Error == errRuntime && slices.ContainsFunc(operations, func(o *operation) bool {
+		return o.Kind == kindCall && isNested(o, outer) && o.Error != "" && e.isHit(o)
+	})
 }
 
 // cameBackTooLate reports whether a call has timed out because its procedure came back just before the timeout. The call was delivered,

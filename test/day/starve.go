@@ -33,6 +33,7 @@ func starveRouters(d *driver) {
 		// With Majority, the default, calls may time out, because no vote returns within the 0.8 s for which it is valid.
 		if d.manifest.Cluster.PartitionPolicy != v1alpha1.PartitionAllSides {
 			hits = ranOutOfTime
+			d.row.LostMajority = true
 			for _, service := range services {
 				d.allowMissingJob(service)
 			}
@@ -41,7 +42,7 @@ func starveRouters(d *driver) {
 	})
 }
 
-// ranOutOfTime reports whether a request, or a call nested in it, has waited too long for the routers.
+// ranOutOfTime reports whether a request has waited too long for the routers.
 func ranOutOfTime(o *operation) bool {
 	return slices.Contains([]string{errTimeout, "wamp.error.unavailable", "wamp.error.no_available_callee"}, o.Error)
 }

@@ -20,16 +20,6 @@ type registration struct {
 	leaving    int64 // when the Unregister began, or history.Never
 	place      uint8
 	unknown    bool // the outcome of the Register is unknown
-	roundRobin bool
-	// redirectedSince is the start of the earliest call that was open when the Unregister began, and that another callee has
-	// answered. It is history.Never if there is none.
-	redirectedSince int64
-}
-
-// mayMissTurnBy reports whether the registration's turn may have been dealt before an answered call ended, to another call that
-// arrived only after the callee had left. The rotation has then moved on, though the callee got no call.
-func (r *registration) mayMissTurnBy(call history.Op) bool {
-	return r.roundRobin && call.Error == "" && r.redirectedSince < call.End
 }
 
 // prepare makes a history of one procedure into operations of the model.
@@ -78,7 +68,7 @@ func prepare(ops []history.Op, faults map[string][]span) ([]porcupine.Operation,
 		case history.Call:
 			in := request{}
 			for _, r := range known {
-				if r.unknown || r.end > op.Start || r.leaving < op.End || r.mayMissTurnBy(op) || overlapsFault(faults[r.replica], op) {
+				if r.unknown || r.end > op.Start || r.leaving < op.End || overlapsFault(faults[r.replica], op) {
 					in.excuse |= 1 << r.place
 				}
 			}
@@ -129,19 +119,11 @@ func registrations(ops []history.Op) (map[int64]*registration, error) {
 		known[op.Callee] = &registration{
 			replica: op.Replica, start: op.Start, end: op.End, leaving: history.Never,
 			place: uint8(len(known)), unknown: registered(op).outcome == unknown,
-			roundRobin: op.Policy == "roundrobin", redirectedSince: history.Never,
 		}
 	}
 	for _, op := range ops {
 		if r := known[op.Callee]; r != nil && op.Kind == history.Unregister {
 			r.leaving = min(r.leaving, op.Start)
-		}
-	}
-	for number, r := range known {
-		for _, op := range ops {
-			if op.Kind == history.Call && op.Callee != 0 && op.Callee != number && op.Start < r.leaving && r.leaving < op.End {
-				r.redirectedSince = min(r.redirectedSince, op.Start)
-			}
 		}
 	}
 	return known, nil

@@ -26,7 +26,7 @@ func (rt *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routin
 		return rt.sendToAddressee(p, v, r)
 	}
 	if r.creditFrom != nil {
-		if r.wait.WasHeld() {
+		if r.queue().AwaitsFirstCredit() {
 			rt.countHeldTurn(p, v, r)
 		}
 		return waiting.SendResult{Reason: rt.sendToCallee(p, r.creditFrom, r)}

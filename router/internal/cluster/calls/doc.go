@@ -14,7 +14,7 @@
 // is called dispatching: the call goes to the procedure's owner as a wire.DispatchRequest (dispatch.go), and from there to
 // the callee's router as a wire.DispatchedCall (dispatched.go). The callee's router refuses a call from an earlier ownership
 // epoch than it has accepted, so a replaced owner chooses no callee. The wire.Answer always goes directly to the caller's
-// router.
+// router. A held call that gets a credit bypasses the owner, which learns of it by a wire.TurnTaken (heldturn.go).
 //
 // # One record, one answer
 //

@@ -6,8 +6,9 @@ import (
 )
 
 // A held call may need a credit, and then goes straight to the callee that has granted it. The rotation still stands at a callee
-// that has left, so the next call could go to the same callee as the held one. Therefore the held call moves the rotation to its
-// callee. It does not move a rotation that other calls have resumed meanwhile, since their callees would get a second turn.
+// that has left, so the next call could go to the same callee as the held one. Therefore a queue's first such call moves the
+// rotation to its callee. It does not move a rotation that other calls have resumed meanwhile, since their callees would get
+// a second turn.
 
 // countHeldTurn moves the rotation of p to the callee that has granted a credit for the held call r. It must precede the
 // delivery, so that the caller's next call cannot reach the rotation first.

@@ -71,7 +71,7 @@ type Router struct {
 	Memory *budget.Budget
 
 	// Observe is a test hook for round-robin calls. It is called when a router chooses the callee for the whole cluster, and
-	// when the callee's router delivers the call. passed identifies the callees that were skipped.
+	// when the callee's router delivers the call, or the owner counts a held call's turn. passed identifies the skipped callees.
 	Observe func(p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool)
 	// OnQueued is a test hook, called for each call that has to wait in a queue.
 	OnQueued func(Caller)

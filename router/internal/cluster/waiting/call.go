@@ -155,9 +155,6 @@ func (c *Call) Queue() *Queue { return c.queue }
 // NeedsCredit reports whether the call may be sent only after a callee's router has reserved capacity for it.
 func (c *Call) NeedsCredit() bool { return c.needsCredit }
 
-// WasHeld reports whether the call has waited without a reachable callee or for a paused one, and has not found a callee full since.
-func (c *Call) WasHeld() bool { return c.wasHeld }
-
 // UnroutedTime returns the total time that the call has waited to be routed, or for a reachable callee. That excludes waits for a
 // full callee.
 func (c *Call) UnroutedTime() time.Duration {

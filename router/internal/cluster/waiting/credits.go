@@ -432,6 +432,7 @@ func (q *Queue) spendCredit(t *blockedCallee) {
 		switch c.Request.Send(t.callee).Reason {
 		case 0, NoMemory:
 			left--
+			q.awaitsFirstCredit = false
 			*bytesLeft -= c.Size
 			q.m.shareCredit(c, bytesLeft)
 			q.endTurn(c, t)

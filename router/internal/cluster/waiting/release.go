@@ -23,6 +23,8 @@ import (
 type releaseState struct {
 	// releasesCalls is true once any call in the queue has been held.
 	releasesCalls bool
+	// awaitsFirstCredit is true from when a call is held until the queue has sent a call with a credit.
+	awaitsFirstCredit bool
 	// service lists the queue as service.queues[serviceIndex]. It is nil unless a service elects the procedure's callee.
 	service      *serviceQueues
 	serviceIndex int
@@ -55,7 +57,11 @@ func (c *Caller) noteQueue(q *Queue) {
 func (q *Queue) markHeld(c *Call) {
 	c.wasHeld = true
 	q.releasesCalls = true
+	q.awaitsFirstCredit = true
 }
+
+// AwaitsFirstCredit reports whether the queue has sent no call with a credit since it last held one.
+func (q *Queue) AwaitsFirstCredit() bool { return q.awaitsFirstCredit }
 
 // mayBeReleasedWithOthers reports whether c was held, and its caller may have such calls in other queues.
 func (c *Call) mayBeReleasedWithOthers() bool {

@@ -49,3 +49,36 @@ func TestHeldCallUsesUpItsCalleesTurn(t *testing.T) {
 		})
 	}
 }
+
+// A second callee registers while the held calls wait for the first one's credit. Whichever gets a held call, the other is next.
+func TestHeldCallUsesUpATurnWhenCalleesReturnTogether(t *testing.T) {
+	t.Parallel()
+	options := map[string]any{"invoke": "roundrobin"}
+	var documents string
+	for _, uri := range shopProcedures {
+		documents += routertest.Procedure(uri, "invoke: roundrobin")
+	}
+	for lead := time.Duration(0); lead <= 8*time.Millisecond; lead += 250 * time.Microsecond {
+		t.Run(lead.String(), func(t *testing.T) {
+			withShop(t, documents, func(s *shop) {
+				first := s.c.Join(0)
+				second := s.c.Join(1)
+				s.call(len(shopProcedures), time.Millisecond, "")
+				s.startRegistering(first, options, shopProcedures...)
+				time.Sleep(lead)
+				s.register(second, options, shopProcedures...)
+				time.Sleep(time.Second)
+				s.call(len(shopProcedures), 100*time.Millisecond, "")
+
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				for held, uri := range shopProcedures {
+					next := held + len(shopProcedures)
+					if slices.Contains(s.arrived[first], held) == slices.Contains(s.arrived[first], next) {
+						s.t.Errorf("one callee got both calls of %s: the callees got %v and %v", uri, s.arrived[first], s.arrived[second])
+					}
+				}
+			})
+		})
+	}
+}

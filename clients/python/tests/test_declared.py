@@ -189,6 +189,8 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
         await self.check(
             (as_any[User], ANN, WHOLE),
             (list[as_any[User]], [ANN], [WHOLE]),
+            (as_any[list[User]], [ANN, WHOLE], [WHOLE, WHOLE]),
+            (as_any[Animal] | User, ANN, PUBLIC),
             (root[as_any[User]], ANN, WHOLE),
             (holder, {"kept": ANN, "plain": ANN}, {"kept": WHOLE, "plain": PUBLIC}),
             (list[Animal], [Cat(), Unrelated(), WHOLE], [WHOLE, PUBLIC, PUBLIC]),

@@ -48,6 +48,8 @@ class _Hint:
     annotation: Any
     names: dict[str, Any]
     variables: "Mapping[Any, _Hint]" = dataclasses.field(default_factory=dict)
+    # True within pydantic's SerializeAsAny, which declares the fields of subclasses too.
+    is_polymorphic: bool = False
 
     @property
     def kind(self) -> Any:
@@ -58,7 +60,7 @@ class _Hint:
         return [self.beside(argument) for argument in typing.get_args(self.annotation)]
 
     def beside(self, annotation: Any) -> "_Hint":
-        return _Hint(annotation, self.names, self.variables)
+        return _Hint(annotation, self.names, self.variables, self.is_polymorphic)
 
     def bindings(self, parameters: Iterable[Any]) -> "dict[Any, _Hint]":
         return dict(zip(parameters, self.arguments, strict=False))
@@ -78,7 +80,7 @@ class _Hint:
         elif kind in (collections.abc.Awaitable, collections.abc.Coroutine):
             inner = self.arguments[-1:]
         elif kind is typing.Annotated and _serializes_as_any(annotation):
-            inner = [self.beside(Any)]
+            inner = [dataclasses.replace(self.arguments[0], is_polymorphic=True)]
         elif typing.get_origin(annotation) and getattr(kind, "__name__", None) in _QUALIFIERS:
             inner = self.arguments[:1]
         elif isinstance(annotation, typing.NewType):
@@ -89,7 +91,7 @@ class _Hint:
             yield self
             inner = [self.beside(kind.model_fields["root"].rebuild_annotation())] if _is_root_model(kind) else []
         for hint in inner:
-            yield from hint.alternatives()
+            yield from (dataclasses.replace(hint, is_polymorphic=True) if self.is_polymorphic else hint).alternatives()
 
     def _evaluate(self, source: str) -> Any:
         variables = {variable.__name__: variable for variable in self.variables}
@@ -108,7 +110,9 @@ class Shape:
             members = []
         self._classes = [member for member in members if isinstance(member.kind, type)]
         records = [member for member in self._classes if _has_fields(member.kind)]
-        self._records = [_Record(each) if each.arguments else _plain_record(each.kind) for each in records]
+        self._records = [
+            _Record(each) if each.arguments or each.is_polymorphic else _plain_record(each.kind) for each in records
+        ]
         # An unresolved name may be a TypedDict or an alias, so it is an alternative for each part of a value too.
         self._unresolved = [member for member in self._classes if isinstance(member.kind, _Unresolved)]
         others = [member for member in self._classes if not _has_fields(member.kind)]
@@ -202,9 +206,9 @@ class _Record:
         self._hint = hint
         self.keys = _keys_of(self.kind)
         self._model_fields = _model_fields(self.kind)
-        self.allows_extra = _allows_extra(self.kind)
+        self.allows_extra = hint.is_polymorphic or _allows_extra(self.kind)
         # With this setting, pydantic writes the fields of subclasses too.
-        self.is_polymorphic = bool(_config_of(self.kind).get("polymorphic_serialization"))
+        self.is_polymorphic = hint.is_polymorphic or bool(_config_of(self.kind).get("polymorphic_serialization"))
         decorators = getattr(self.kind, "__pydantic_decorators__", None)
         self._writes_own_keys = bool(decorators and (decorators.model_serializers or has_own_dump(self.kind)))
 

@@ -51,11 +51,20 @@ class StepRuns {
 }
 
 /**
+ * Reports whether two functions come from the same code. Bound functions all have the same text, and differ only in their names.
+ * @param {Function} a
+ * @param {Function} b
+ */
+function hasSameCode(a, b) {
+  return a.name === b.name && String(a) === String(b);
+}
+
+/**
  * Returns the first of a URI's declarations that another run of the same step has made. One of an earlier run takes precedence.
  * @template {{origin?: Origin, handler: Function}} Declaration
  * @param {Iterable<Declaration>} declarations
  * @param {Origin | undefined} origin
- * @param {Function} handler the new declaration's
+ * @param {Function} [handler] the new declaration's, if a URI can have several
  * @returns {{repeated?: Declaration, overtaken: boolean}} overtaken is true if a later run has made it, so that it must stay
  */
 function findRepeated(declarations, origin, handler) {
@@ -65,7 +74,7 @@ function findRepeated(declarations, origin, handler) {
     const other = declaration.origin;
     if (!other) continue;
     // Without a known step, any part of the page may have subscribed while a step waited. A step repeats its handler's code.
-    const isSameStep = other.step && origin.step ? other.step === origin.step : String(declaration.handler) === String(handler);
+    const isSameStep = other.step && origin.step ? other.step === origin.step : !handler || hasSameCode(declaration.handler, handler);
     if (!isSameStep) continue;
     if (other.round < origin.round) return { repeated: declaration, overtaken: false };
     if (other.round > origin.round) later ??= declaration;

@@ -57,22 +57,43 @@ for (const where of ['Node.js', 'a browser']) {
   });
 }
 
-test('in a browser, parts of a page that subscribe while a step waits keep their handlers', async (t) => {
+for (const kind of ['plain', 'bound']) {
+  test(`in a browser, parts of a page that subscribe while a step waits keep their ${kind} handlers`, async (t) => {
+    simulateBrowser(t);
+    const { service, join } = await setUp(t);
+    const got = [];
+    const page = { header: () => got.push('header'), chart: () => got.push('chart') };
+    const parts = Object.values(page).map((handler) => (kind === 'bound' ? handler.bind(page) : handler));
+    let finishStep;
+    service.subscribe('com.t', () => {}); // keeps the topic subscribed
+    service.onSession(() => new Promise((resolve) => (finishStep = resolve)));
+    for (const [i, part] of parts.entries()) {
+      finishStep = undefined;
+      const peer = await join();
+      await peer.acceptSubscription(5);
+      await until(() => finishStep);
+      service.subscribe('com.t', part);
+      finishStep();
+      assert.deepEqual(await receivers(service, peer, got), i === 0 ? ['header'] : ['chart', 'header']);
+      peer.socket.terminate();
+    }
+  });
+}
+
+test('in a browser, a step that has waited replaces its registration with any handler', async (t) => {
   simulateBrowser(t);
   const { service, join } = await setUp(t);
-  const got = [];
-  const parts = [() => got.push('header'), () => got.push('chart')];
-  let finishStep;
-  service.subscribe('com.t', () => {}); // keeps the topic subscribed
-  service.onSession(() => new Promise((resolve) => (finishStep = resolve)));
-  for (const [i, part] of parts.entries()) {
-    finishStep = undefined;
+  const handlers = [() => 'user', () => 'admin'];
+  let registered = 0;
+  service.onSession(async () => {
+    await setImmediate();
+    register(service, 'com.role', handlers[registered]);
+    registered++;
+  });
+  for (const session of [1, 2]) {
     const peer = await join();
-    await peer.acceptSubscription(5);
-    await until(() => finishStep);
-    service.subscribe('com.t', part);
-    finishStep();
-    assert.deepEqual(await receivers(service, peer, got), i === 0 ? ['header'] : ['chart', 'header']);
+    await peer.acceptRegistration(7);
+    await until(() => registered === session);
     peer.socket.terminate();
   }
 });

@@ -118,6 +118,13 @@ func TestLinearizable(t *testing.T) {
 			5 20 a call 2
 			7 8 b call 2
 			10 12 a end 1`},
+		{"a callee is skipped in several rounds while one call is on its way", true, `
+			1 2 a register 1 roundrobin
+			3 4 b register 2 roundrobin
+			5 20 a call 2
+			7 8 b call 2
+			9 10 b call 2
+			18 19 a end 1`},
 		{"a callee is skipped by two calls, and leaves after them", true, `
 			1 2 a register 1 roundrobin
 			3 4 b register 2 roundrobin

@@ -44,6 +44,9 @@ const (
 	exists                  // refused because a single registration exists
 	mismatch                // refused because the procedure has another policy
 	noSuch
+	// returned means that a call may have used a callee's turn, and arrived after that callee had left. Another operation has
+	// the call's answer.
+	returned
 )
 
 // state is the model dealer of one procedure. It is comparable with ==.
@@ -128,6 +131,12 @@ func (s state) call(in request, out answer) []any {
 			if !in.excused(c) {
 				return nil
 			}
+		}
+		return []any{s}
+	case returned:
+		i := strings.IndexByte(s.list, out.callee)
+		if s.policy == "roundrobin" && i >= 0 && s.reaches(in, i) {
+			return []any{s, s.called(i)}
 		}
 		return []any{s}
 	case unknown:
@@ -219,6 +228,8 @@ func (r request) describe(a answer) string {
 		text += " -> other policy"
 	case noSuch:
 		text += " -> no such procedure"
+	case returned:
+		text += fmt.Sprintf(" -> perhaps returned by #%d", a.callee)
 	case done:
 		if r.kind == history.Call {
 			text += fmt.Sprintf(" -> #%d (%d)", a.callee, a.number)

@@ -22,6 +22,11 @@ type registration struct {
 	unknown    bool // the outcome of the Register is unknown
 }
 
+// mayHaveReturned reports whether a call that another callee has answered was open when this registration began to end.
+func (r *registration) mayHaveReturned(call history.Op, by answer) bool {
+	return by.outcome == done && by.callee != r.place && call.Start < r.leaving && r.leaving < call.End
+}
+
 // prepare makes a history of one procedure into operations of the model.
 func prepare(ops []history.Op, faults map[string][]span) ([]porcupine.Operation, error) {
 	known, err := registrations(ops)
@@ -85,6 +90,11 @@ func prepare(ops []history.Op, faults map[string][]span) ([]porcupine.Operation,
 				out = answer{outcome: done, callee: r.place, number: op.Callee}
 			}
 			add(op, in, out)
+			for _, r := range known {
+				if r.mayHaveReturned(op, out) {
+					add(op, in, answer{outcome: returned, callee: r.place})
+				}
+			}
 		}
 	}
 	spread(all)

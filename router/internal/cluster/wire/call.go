@@ -229,7 +229,7 @@ func (f *Frame) Routed() Routed {
 	return Routed{Number: f.number, To: f.origin, Callee: f.stamp}
 }
 
-// TurnTaken tells the router that chooses a procedure's callees that the caller's router has sent a held call straight to a callee.
+// TurnTaken reports a held call that went straight to a callee. The caller's router sends it to the procedure's owner.
 type TurnTaken struct {
 	Procedure Procedure
 	// Callee is the stamp of the callee.

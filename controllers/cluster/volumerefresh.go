@@ -33,30 +33,41 @@ type volumeRefresh struct {
 	last  time.Time
 }
 
-// maxRefreshes is the most times that a pod is annotated for the same volume content. After that, the operator relies on the
+// These constants limit how often a pod is annotated for the same volume content. After that, the operator relies on the
 // kubelet's periodic refresh, which takes a minute or two.
-const maxRefreshes = 6
+const (
+	// maxRefreshes applies while a router reports that it has other content. These refreshes span two minutes, because after
+	// an outage of the API server a kubelet can take more than a minute to watch ConfigMaps and Secrets again.
+	maxRefreshes = 19
+	// maxBlindRefreshes applies to content that routers do not report, so that most refreshes are needless.
+	maxBlindRefreshes = 6
+)
+
+// refreshDelay returns the delay after a volume's nth refresh. It doubles from 500 ms to 8 s.
+func refreshDelay(n int) time.Duration {
+	return min(500*time.Millisecond<<(n-1), 8*time.Second)
+}
 
 // next returns the pod annotation value that makes the kubelet refresh the volume again, or "" if no refresh is due. It also
 // returns the delay until the next check, or 0 for none, and the updated record.
 //
 // A refresh can deliver the old content, because the kubelet may see the pod's change before the ConfigMap's. So while the
-// router lacks the content with this hash (behind is true), refreshes are repeated at intervals that double from 500 ms.
-func (r volumeRefresh) next(hash string, behind bool, now time.Time) (annotation string, again time.Duration, after volumeRefresh) {
+// router lacks the content with this hash (behind is true), the volume is refreshed again, up to limit times in all.
+func (r volumeRefresh) next(hash string, behind bool, limit int, now time.Time) (annotation string, again time.Duration, after volumeRefresh) {
 	if !behind {
 		return "", 0, r
 	}
 	if r.hash != hash {
-		return hash, 500 * time.Millisecond, volumeRefresh{hash: hash, times: 1, last: now}
+		return hash, refreshDelay(1), volumeRefresh{hash: hash, times: 1, last: now}
 	}
-	if r.times >= maxRefreshes {
+	if r.times >= limit {
 		return "", 0, r
 	}
-	if wait := 500*time.Millisecond<<(r.times-1) - now.Sub(r.last); wait > 0 {
+	if wait := refreshDelay(r.times) - now.Sub(r.last); wait > 0 {
 		return "", wait, r
 	}
 	after = volumeRefresh{hash: hash, times: r.times + 1, last: now}
-	return hash + "." + strconv.Itoa(r.times), 500 * time.Millisecond << r.times, after
+	return hash + "." + strconv.Itoa(r.times), refreshDelay(after.times), after
 }
 
 // behindSnapshot and behindKeys report whether a connected router has a different snapshot or different gossip keys than
@@ -82,8 +93,8 @@ func (r *Reconciler) refreshVolumes(ctx context.Context, s *scope) error {
 		}
 		replica, next := s.view.Replicas[pod.Name], s.memory.volumeRefreshes[pod.UID]
 		annotations := map[string]string{}
-		refresh := func(n *volumeRefresh, name, hash string, behind bool) {
-			annotation, again, after := n.next(hash, behind, s.now)
+		refresh := func(n *volumeRefresh, name, hash string, limit int, behind bool) {
+			annotation, again, after := n.next(hash, behind, limit, s.now)
 			*n = after
 			if again > 0 {
 				s.requeueAfter(again)
@@ -93,14 +104,15 @@ func (r *Reconciler) refreshVolumes(ctx context.Context, s *scope) error {
 			}
 		}
 		hash := s.memory.compiled.Hash
-		refresh(&next.snapshot, resource.AnnotationSnapshot, hash, !s.memory.compiled.TooLarge() && behindSnapshot(hash, replica))
-		refresh(&next.keys, resource.AnnotationKeys, strings.Join(keys, "-"), behindKeys(keys, replica))
+		refresh(&next.snapshot, resource.AnnotationSnapshot, hash, maxRefreshes, !s.memory.compiled.TooLarge() && behindSnapshot(hash, replica))
+		refresh(&next.keys, resource.AnnotationKeys, strings.Join(keys, "-"), maxRefreshes, behindKeys(keys, replica))
 		// Routers do not report which certificate they have loaded. So each pod that was created before the listener's
-		// Secrets last changed is refreshed maxRefreshes times.
-		refresh(&next.listener, resource.AnnotationListener, secrets, secrets != "" && pod.CreationTimestamp.Time.Before(changed))
+		// Secrets last changed is refreshed maxBlindRefreshes times.
+		refresh(&next.listener, resource.AnnotationListener, secrets, maxBlindRefreshes, secrets != "" && pod.CreationTimestamp.Time.Before(changed))
 		// Only routers that still wait for their peers need a current peers.yaml.
 		peersVersion := s.memory.bootstrap.peersVersion
-		refresh(&next.peers, resource.AnnotationPeers, peersVersion, peersVersion != "" && hasState(replica) && replica.State.Waiting != "")
+		waiting := hasState(replica) && replica.State.Waiting != ""
+		refresh(&next.peers, resource.AnnotationPeers, peersVersion, maxBlindRefreshes, peersVersion != "" && waiting)
 		if len(annotations) > 0 {
 			if err := r.annotate(ctx, pod, annotations); err != nil {
 				return err

@@ -57,6 +57,7 @@ const (
 	apiTakeover         = "api-down"
 	apiStatus           = "api-status"
 	apiRestarts         = "api-restarts"
+	apiEdit             = "api-edit"
 	familiesTime        = "families"
 	certificateTime     = "certificate"
 	certificateFailed   = "certificate-failed"
@@ -124,6 +125,7 @@ var Budgets = []Budget{
 	{apiTakeover, "s", 1, "the API server is down and a router is killed, until the standby answers, with `exclusive: false`"},
 	{apiStatus, "s", 30, "the API server is back after 12 s, until the status is right again"},
 	{apiRestarts, "pods", 0, "routers that were restarted meanwhile, beside the one that was killed"},
+	{apiEdit, "s", 120, "a WampProcedure is created just after that outage, until it is Programmed"},
 	{familiesTime, "s", 60, "a WampCluster whose Services have IPv6 alone is created, until calls over it are answered"},
 	{certificateTime, "s", 10, "the Secret of the certificate is changed, until every router shows the new one to new connections"},
 	{certificateFailed, "calls", 0, "calls over TLS that failed meanwhile"},

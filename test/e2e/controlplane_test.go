@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"fmt"
 	"strconv"
 	"strings"
 	"syscall"
@@ -90,4 +91,20 @@ func apiServerDown(t *testing.T, ctx context.Context, s *testCluster, figure str
 	// Wait long enough for an unwanted restart of a router to begin.
 	sleep(ctx, 5*time.Second)
 	s.record(t, apiRestarts, countRestarts(before, s.incarnations(t, ctx), active))
+	editAfterOutage(t, ctx, s)
+}
+
+// editAfterOutage measures how long an edit takes to reach the routers while the kubelets still back off from a failed API server.
+func editAfterOutage(t *testing.T, ctx context.Context, s *testCluster) {
+	begin := time.Now()
+	s.Command("kubectl apply …")
+	must.Succeed(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(`
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: after-outage}
+spec: {clusterRef: {name: %s}, realm: realm1, uri: com.example.after_outage, invoke: roundrobin}
+`, s.cluster)))
+	s.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=2m", "wampprocedure/after-outage")
+	s.recordDuration(t, apiEdit, time.Since(begin))
+	s.do(t, ctx, "delete", "wampprocedure/after-outage", "--timeout=15s")
 }

@@ -213,8 +213,7 @@ func withBothElections(kill takeoverStep, figure string) func(*testing.T, contex
 		setExclusive := func(value string) {
 			t.Helper()
 			s.do(t, ctx, "patch", "wampprocedure/primary", "--type=merge", "-p", `{"spec":{"failover":{"exclusive":`+value+`}}}`)
-			// After an outage of the API server, a kubelet renews its watches late, and updates the volume at its periodic sync.
-			s.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=2m", "wampprocedure/primary")
+			s.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=30s", "wampprocedure/primary")
 		}
 		setExclusive("false")
 		kill(t, ctx, s, figure)

@@ -197,6 +197,64 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
             (Login, WHOLE, WHOLE),
         )
 
+    @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs pydantic")
+    async def test_models_keep_their_own_keys_inside_a_value_of_another_class(self) -> None:
+        import pydantic
+
+        root: Any = pydantic.RootModel
+        polymorphic: Any = {"polymorphic_serialization": True}
+
+        class Order(pydantic.BaseModel):
+            buyer: User = ANN
+
+            @pydantic.field_serializer("buyer")
+            def write_buyer(self, buyer: User) -> dict[str, str]:
+                return {"name": buyer.name, "initial": buyer.name[0]}
+
+            @pydantic.model_serializer(mode="wrap")
+            def add(self, write: Any) -> Any:
+                return {**write(self), "version": 1}
+
+        class StoredOrder(Order):
+            secret: str = "s"
+
+        class Animal(pydantic.BaseModel):
+            model_config = polymorphic
+            name: str = "ann"
+
+        class Cat(Animal):
+            secret: str = "s"
+
+        class Listing(pydantic.BaseModel, Generic[T]):
+            rows: list[T]
+
+            @pydantic.model_serializer(mode="wrap")
+            def add(self, write: Any) -> Any:
+                return {**write(self), "count": len(self.rows)}
+
+        class Batch(pydantic.BaseModel, Generic[T]):
+            rows: dict[str, T]
+
+        class StoredBatch(pydantic.BaseModel):
+            rows: dict[str, StoredOrder]
+            secret: str = "s"
+
+        @pydantic.dataclasses.dataclass
+        class Box(Generic[T]):
+            rows: list[T]
+
+        order = {"buyer": {"name": "ann", "initial": "a"}, "version": 1}
+        await self.check(
+            (Listing[Order], Listing(rows=[Order(), StoredOrder()]), {"rows": [order, order], "count": 2}),
+            (Listing[Order], Listing[StoredOrder](rows=[StoredOrder()]), {"rows": [order], "count": 1}),
+            (Listing[Animal], Listing(rows=[Cat()]), {"rows": [WHOLE], "count": 1}),
+            (Batch[User] | Batch[Order], Batch(rows={"a": StoredOrder()}), {"rows": {"a": order}}),
+            (Batch[Order], StoredBatch(rows={"a": StoredOrder()}), {"rows": {"a": order}}),
+            (list[Order], root[Any]([StoredOrder()]), [order]),
+            (Box[Order], Box([StoredOrder()]), {"rows": [order]}),
+            (Box[User], Box([ANN]), {"rows": [PUBLIC]}),
+        )
+
     async def test_name_that_only_type_checkers_import_is_found_in_the_value(self) -> None:
         @dataclasses.dataclass
         class Local(User):

@@ -121,7 +121,9 @@ class Shape:
         self._bases = [each.kind for each in others if not _is_sequence(each.kind)]
         self._entries: dict[tuple[tuple[_Record, str | None], ...], Shape | None] = {}
         # pydantic writes the fields of these classes by their annotations, so an instance needs no further work.
-        self._models = {each.kind for each in self._classes if "__pydantic_serializer__" in vars(each.kind)}
+        self._models = {
+            each.kind for each in self._classes if "__pydantic_serializer__" in vars(each.kind) and not each.arguments
+        }
         self._restricts = bool(self._records or self._unresolved or self._mappings or self._sequences)
 
     @functools.cached_property
@@ -138,32 +140,47 @@ class Shape:
             return []
         return [Shape([hint]) for hint in _item_hints(only)]
 
-    def restrict(self, value: Any) -> Any:
-        """Returns value, or a copy for sending that has only the declared fields."""
+    def restrict(self, value: Any, source: Any = None) -> Any:
+        """Returns value, or a copy for sending that has only the declared fields.
+
+        If value is a part of a dumped model, source is what it was written from. Only the class of source shows which
+        keys its serializers have added.
+        """
         kind = type(value)
-        if not self._restricts or kind in SCALARS or kind in self._models:
+        if not self._restricts or kind in SCALARS or kind in self._models or type(source) in self._models:
             return value
+        if source is not None and source is not value and _is_object(source):
+            return self._restrict_object(value, source)
         if isinstance(value, list | tuple):
-            return self._restrict_sequence(value)
+            return self._restrict_sequence(value, source)
         if isinstance(value, dict):
-            return self._restrict_dict(value)
+            return self._restrict_dict(value, source)
         if is_model(value):
-            written = dump(value)[0]
-        elif dataclasses.is_dataclass(kind):
+            return self._restrict_object(dump(value)[0], value)
+        if dataclasses.is_dataclass(kind):
             written = {field.name: getattr(value, field.name) for field in dataclasses.fields(kind)}
-        else:
-            return value
+            return self._restrict_object(written, value)
+        return value
+
+    def _restrict_object(self, written: Any, source: Any) -> Any:
+        """Returns the declared part of what was written for source, which is a model or a dataclass."""
+        kind = type(source)
         record = self._record_of(kind)
         if record and isinstance(written, dict):
-            return written if record.is_polymorphic else record.restrict(written, value)
-        return written if any(_may_extend(kind, base) for base in self._bases) else self.restrict(written)
+            return written if record.is_polymorphic else record.restrict_object(written, source)
+        if any(_may_extend(kind, base) for base in self._bases):
+            return written
+        if _is_root_model(kind):
+            return self.restrict(written, source.root)
+        return self._restrict_dict(written, source) if isinstance(written, dict) else self.restrict(written)
 
-    def _restrict_sequence(self, value: list[Any] | tuple[Any, ...]) -> Any:
+    def _restrict_sequence(self, value: list[Any] | tuple[Any, ...], source: Any) -> Any:
+        sources = source if isinstance(source, list | tuple) and len(source) == len(value) else [None] * len(value)
         if self._sequences and len(self._positions) == len(value):
-            return [shape.restrict(item) for shape, item in zip(self._positions, value, strict=True)]
-        return [self.items.restrict(item) for item in value] if self.items._restricts else value
+            return list(map(Shape.restrict, self._positions, value, sources))
+        return list(map(self.items.restrict, value, sources)) if self.items._restricts else value
 
-    def _restrict_dict(self, value: dict[Any, Any]) -> Any:
+    def _restrict_dict(self, value: dict[Any, Any], source: Any) -> Any:
         """Keeps what any of the likeliest alternatives declares, since a dictionary does not name its class."""
         shared = {record: count for record in self._records if (count := record.shared_keys(value))}
         most = max(shared.values(), default=0)
@@ -172,11 +189,13 @@ class Shape:
             values = self._entry_shape(()) if self._mappings else None
             if not values or not values._restricts:
                 return value
-            return {key: values.restrict(item) for key, item in value.items()}
+            sources = _sources_of(value, source)
+            return {key: values.restrict(item, sources.get(key)) for key, item in value.items()}
+        sources = _sources_of(value, source)
         if len(records) == 1 and not self._mappings and not self._unresolved:
-            return records[0].restrict(value, value)
+            return records[0].restrict_dict(value, sources)
         shapes = {key: self._entry_shape(tuple((each, each.keys.get(key)) for each in records)) for key in value}
-        return {key: shape.restrict(value[key]) for key, shape in shapes.items() if shape}
+        return {key: shape.restrict(value[key], sources.get(key)) for key, shape in shapes.items() if shape}
 
     def _entry_shape(self, fields: "tuple[tuple[_Record, str | None], ...]") -> "Shape | None":
         """Returns the shape of a dictionary's entry, or None if it is undeclared. fields has its name in each class."""
@@ -193,6 +212,10 @@ class Shape:
             for record in self._records:
                 if record.kind is base:
                     return record
+            # To pydantic, Page[User] is a subclass of Page, and so is no base of a plain Page or of Page[Admin].
+            variants = [record for record in self._records if record.generic_origin is base]
+            if len(variants) == 1:
+                return variants[0]
             if any(each.kind.__name__ == base.__name__ for each in self._unresolved) and _has_fields(base):
                 return _plain_record(base)
         return None
@@ -203,6 +226,7 @@ class _Record:
 
     def __init__(self, hint: _Hint) -> None:
         self.kind = hint.kind
+        self.generic_origin = getattr(self.kind, "__pydantic_generic_metadata__", {}).get("origin")
         self._hint = hint
         self.keys = _keys_of(self.kind)
         self._model_fields = _model_fields(self.kind)
@@ -223,27 +247,66 @@ class _Record:
     def shared_keys(self, value: dict[Any, Any]) -> int:
         return len(self.keys.keys() & value.keys())
 
-    def restrict(self, written: dict[Any, Any], source: Any) -> dict[Any, Any]:
-        """Returns the declared entries of written, which has the fields of the object or dictionary source."""
-        is_dict = source is written
+    def restrict_dict(self, value: dict[Any, Any], sources: Mapping[Any, Any]) -> dict[Any, Any]:
+        """Returns the declared entries of value. sources is the result of _sources_of."""
+        kept = {}
+        for key, item in value.items():
+            name = self.keys.get(key)
+            if name in self._shapes:
+                kept[key] = self._shapes[name].restrict(item, sources.get(key))
+            elif name or self.allows_extra:
+                kept[key] = item
+        return kept
+
+    def restrict_object(self, written: dict[Any, Any], source: Any) -> dict[Any, Any]:
+        """Returns the declared entries of written, which has the fields of source, an object of a related class."""
         kind: type = type(source)
-        keys = self.keys if is_dict else _keys_of(kind)
+        keys = _keys_of(kind)
         model_fields = _model_fields(kind)
         extra = getattr(source, "__pydantic_extra__", None) or {}
         kept = {}
         for key, item in written.items():
             name = keys.get(key)
             if name is None:
-                if self.allows_extra or (self._writes_own_keys and key not in extra and not is_dict):
+                if self.allows_extra or (self._writes_own_keys and key not in extra):
                     kept[key] = item
+            elif name in self._shapes and not self._is_written_as_declared(name, model_fields.get(name)):
+                kept[key] = self._shapes[name].restrict(item, getattr(source, name, None))
             elif name in self.keys:
-                # pydantic has written an inherited field by its annotation, perhaps with a serializer of other keys.
-                own = model_fields.get(name)
-                is_inherited = (
-                    own and name in self._model_fields and own.annotation == self._model_fields[name].annotation
-                )
-                kept[key] = item if is_inherited or name not in self._shapes else self._shapes[name].restrict(item)
+                kept[key] = item
         return kept
+
+    def _is_written_as_declared(self, name: str, field: Any) -> bool:
+        """Reports whether pydantic writes field by the annotation that this class has for name.
+
+        The field may then have a serializer that writes other keys. pydantic does not know the type arguments of a
+        generic dataclass.
+        """
+        declared = self._model_fields.get(name)
+        if not field or not declared or field.annotation != declared.annotation:
+            return False
+        variables = getattr(field.annotation, "__parameters__", ())
+        is_generic = bool(variables) or isinstance(field.annotation, typing.TypeVar)
+        return not (is_generic and self._hint.arguments)
+
+
+def _is_object(value: Any) -> bool:
+    return is_model(value) or dataclasses.is_dataclass(type(value))
+
+
+def _sources_of(written: dict[Any, Any], source: Any) -> Mapping[Any, Any]:
+    """Maps the keys of written to the parts of source from which their entries were written, where those are known."""
+    if isinstance(source, dict):
+        # pydantic keeps the order of the entries, and may turn their keys into text.
+        is_keyed_by_text = all(isinstance(key, str) for key in source)
+        if is_keyed_by_text or len(source) != len(written):
+            return source
+        return dict(zip(written, source.values(), strict=True))
+    if source is None or not _is_object(source):
+        return {}
+    kind: type = type(source)
+    keys = _keys_of(kind)
+    return {key: getattr(source, keys[key], None) for key in written if key in keys}
 
 
 @functools.lru_cache(1024)

@@ -7,6 +7,7 @@ import dataclasses
 import datetime
 import decimal
 import enum
+import importlib.util
 import json
 import math
 import os
@@ -224,6 +225,23 @@ class MessagePackTest(RouterTest):
             self.assertEqual(call[3:], ["com.p", [b"\xff"], {"name": "a"}])
             peer.send(RESULT, call[1], {}, [b"\xfe"])
             self.assertEqual(await soon(result), b"\xfe")
+
+    @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs pydantic")
+    async def test_bytes_in_an_untyped_field_of_a_model_stay_bytes(self) -> None:
+        import pydantic
+
+        class Upload(pydantic.BaseModel):
+            meta: dict[str, Any]
+
+        @self.service.procedure("com.upload")
+        async def upload() -> Upload:
+            return Upload(meta={"thumb": b"\xff", "parts": iter([b"a"]), "inner": Upload(meta={"b": b"b"})})
+
+        peer = await self.join()
+        await peer.accept_registration(1)
+        peer.send(INVOCATION, 1, 1, {})
+        meta = {"thumb": b"\xff", "parts": [b"a"], "inner": {"meta": {"b": b"b"}}}
+        self.assertEqual(await peer.expect(YIELD), [YIELD, 1, {}, [{"meta": meta}]])
 
     async def test_streams_and_errors(self) -> None:
         @self.service.procedure("com.rows")

@@ -10,6 +10,7 @@ import base64
 import dataclasses
 import functools
 import math
+import os
 import sys
 import weakref
 from collections import deque
@@ -17,7 +18,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from ._errors import UnsendableError
-from ._native import b64encode
+from ._native import b64decode, b64encode
 
 BINARY = (bytes, bytearray, memoryview)
 _COLLECTIONS = (list, tuple, set, frozenset, deque)
@@ -31,6 +32,8 @@ _PLAIN_SCHEMAS = frozenset(
     | {"typed-dict", "typed-dict-field", "default", "nullable", "union", "tagged-union", "tuple"}
     | {"definitions", "definition-ref", "function-before", "function-after", "function-wrap", "no-info", "with-info"}
 )
+# Begins the text that stands for untyped binary data during a dump. It is random, so that no other text has it.
+_BYTES_MARK = os.urandom(16).hex()
 # The classes that _refuse_bytes_as_text has checked.
 _checked: "weakref.WeakSet[type]" = weakref.WeakSet()
 
@@ -158,7 +161,7 @@ def binary_as_text(data: bytes | bytearray | memoryview) -> str:
 
 def _dump_with_bytes(model: Any, objects: Any) -> Any:
     """Dumps a model, and keeps its binary data and its NaN. objects is the result of _as_objects."""
-    written = _dump_with_base64(model)
+    written = _with_marked_bytes(_dump_with_base64(model))
     if not has_own_dump(type(model)):
         return _with_bytes(written, objects)
     # A model_dump of the program's own may add, change or remove fields, which the serializer does not know.
@@ -317,12 +320,23 @@ def _with_base64(schema: Any, replaced: set[type] | None) -> Any:
 def _with_models_dumped(value: Any) -> Any:
     """Dumps the models inside an untyped value. pydantic would use their own serializers, without base64.
 
-    Binary data gets its final form here, because _with_bytes cannot find it inside an iterator.
+    Binary data is marked for _with_marked_bytes, because _with_bytes cannot find it inside an iterator.
     """
     if isinstance(value, BINARY):
-        return binary_as_text(value)
+        return _BYTES_MARK + b64encode(value).decode()
     if isinstance(value, dict):
         return {key: _with_models_dumped(item) for key, item in value.items()}
     if isinstance(value, (*_COLLECTIONS, Iterator)):
         return [_with_models_dumped(item) for item in value]
     return _with_models_dumped(dump(value)[0]) if is_model(value) else value
+
+
+def _with_marked_bytes(written: Any) -> Any:
+    """Returns written with the binary data that _with_models_dumped has marked."""
+    if isinstance(written, str) and written.startswith(_BYTES_MARK):
+        return b64decode(written.removeprefix(_BYTES_MARK))
+    if isinstance(written, dict):
+        return {key: _with_marked_bytes(item) for key, item in written.items()}
+    if isinstance(written, list):
+        return [_with_marked_bytes(item) for item in written]
+    return written

@@ -16,6 +16,8 @@ type contents struct {
 	namedBytes bool
 	// namedString is true for string types other than string, and for all interfaces.
 	namedString bool
+	// unmarshaler is true for types that decode themselves, and for all interfaces.
+	unmarshaler bool
 }
 
 // contentsByType caches the results of contentsOf by reflect.Type.
@@ -38,8 +40,10 @@ func (c *contents) add(t reflect.Type, visited map[reflect.Type]bool) {
 	}
 	visited[t] = true
 	c.namedBytes = c.namedBytes || isByteSlice(t) && t != reflect.TypeFor[[]byte]()
+	c.unmarshaler = c.unmarshaler || decodesItself(t)
 	switch t.Kind() {
 	case reflect.Interface:
+		c.unmarshaler = true
 		c.float = true
 		c.float32 = true
 		c.namedString = true

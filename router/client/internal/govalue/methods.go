@@ -1,8 +1,10 @@
 package govalue
 
 import (
+	"encoding"
 	"encoding/json"
 	standardv2 "encoding/json/v2"
+	"reflect"
 
 	jsonv2 "github.com/goccy/go-json/v2"
 )
@@ -15,3 +17,14 @@ var (
 		return json.Unmarshal(withPlainBase64(text), into)
 	})
 )
+
+// decodesItself reports whether encoding/json decodes t with a method that may keep a part of its receiver.
+func decodesItself(t reflect.Type) bool {
+	switch reflect.Zero(reflect.PointerTo(t)).Interface().(type) {
+	case *json.RawMessage:
+		return false
+	case json.Unmarshaler, standardv2.UnmarshalerFrom, encoding.TextUnmarshaler:
+		return true
+	}
+	return false
+}

@@ -55,15 +55,35 @@ func unmarshal(v wamp.Value, into any) error {
 	if err != nil {
 		return err
 	}
-	options := unmarshalOptionsFor(text, contentsOf(reflect.TypeOf(into)))
-	if jsonv2.Unmarshal(text, into, options) == nil {
+	holds := contentsOf(reflect.TypeOf(into))
+	options := unmarshalOptionsFor(text, holds)
+	if unmarshalStrictly(text, into, holds, options) {
 		return nil
 	}
-	// The first attempt also fails for 3.0 in an integer field, and for struct tags that only encoding/json tolerates.
+	// The strict attempt also fails for 3.0 in an integer field, and for struct tags that only encoding/json tolerates.
 	if text, err = withoutWholeFloats(text); err != nil {
 		return err
 	}
 	return jsonv2.Unmarshal(text, into, options, jsonv1.ReportErrorsWithLegacySemantics(true))
+}
+
+// unmarshalStrictly tries the fast way to decode text, and reports whether that succeeded. If not, text may be decoded into the same
+// target again.
+func unmarshalStrictly(text []byte, into any, holds contents, options jsonv2.Options) bool {
+	pointer := reflect.ValueOf(into)
+	if !holds.unmarshaler || pointer.Kind() != reflect.Pointer || pointer.IsNil() {
+		return jsonv2.Unmarshal(text, into, options) == nil
+	}
+	// A method may add to its receiver, so a failed attempt must be undone. That is possible only for an empty target.
+	target := pointer.Elem()
+	if !target.IsZero() {
+		return false
+	}
+	if jsonv2.Unmarshal(text, into, options) == nil {
+		return true
+	}
+	target.SetZero()
+	return false
 }
 
 // unmarshalOptionsFor returns the fastest options that decode text into a target with the given contents.
@@ -131,10 +151,10 @@ func withoutWholeFloats(text []byte) ([]byte, error) {
 		}
 		if token.Kind() == '0' && strings.ContainsAny(token.String(), ".eE") {
 			number := token.String()
-			if f, _ := strconv.ParseFloat(number, 64); f == math.Trunc(f) && math.Abs(f) <= maxExactInteger {
+			if integer, ok := asInteger(number); ok {
 				end := int(dec.InputOffset())
 				out = append(out, text[copied:end-len(number)]...)
-				out = strconv.AppendFloat(out, f, 'f', 0, 64)
+				out = append(out, integer...)
 				copied = end
 			}
 		}
@@ -142,6 +162,19 @@ func withoutWholeFloats(text []byte) ([]byte, error) {
 			return append(out, text[copied:]...), nil
 		}
 	}
+}
+
+// asInteger returns the integer that equals a JSON number, if there is one that a float64 holds exactly.
+func asInteger(number string) (string, bool) {
+	f, _ := strconv.ParseFloat(number, 64)
+	if f != math.Trunc(f) || math.Abs(f) > maxExactInteger {
+		return "", false
+	}
+	// ParseFloat rounds, so a tiny fraction shows only in the digits.
+	integer := strconv.FormatFloat(f, 'f', 0, 64)
+	mantissa, _, _ := strings.Cut(strings.ToLower(number), "e")
+	digits := strings.Replace(mantissa, ".", "", 1)
+	return integer, strings.Trim(digits, "-0") == strings.Trim(integer, "-0")
 }
 
 // unmarshalAny fills an empty interface as encoding/json does, except for the values that this would change.

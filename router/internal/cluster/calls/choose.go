@@ -35,7 +35,9 @@ func (rt *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routin
 	case registry.LocalRotation:
 		return rt.rotateLocally(p, v, r)
 	case registry.Owner:
-		return rt.routeThroughOwner(p, v, r)
+		if r.queue() == nil || !r.wait.SharesCredit() {
+			return rt.routeThroughOwner(p, v, r)
+		}
 	}
 	// This router can choose by itself, since all routers choose from the same list by the same rule.
 	return rt.choose(p, v, r, r.group(v), 0, func(e *registry.Entry) waiting.Reason { return rt.sendToCallee(p, e, r) })

@@ -92,6 +92,8 @@ type Call struct {
 	// waited for a full or paused callee, or has waited for any callee in a backlog of more than CreditBytes. Otherwise the
 	// whole backlog would be sent to each new callee, only to be refused and sent back.
 	needsCredit bool
+	// sharesCredit is true if the call was last routed on the rest of an earlier call's credit; see release.go.
+	sharesCredit bool
 	// wasHeld is true if the call has waited without a reachable callee or for a paused one, and has not found a callee full
 	// since. It is then ordered with the calls that are released together with it; see release.go.
 	wasHeld bool
@@ -154,6 +156,9 @@ func (c *Call) Queue() *Queue { return c.queue }
 
 // NeedsCredit reports whether the call may be sent only after a callee's router has reserved capacity for it.
 func (c *Call) NeedsCredit() bool { return c.needsCredit }
+
+// SharesCredit reports whether the call must go straight to its only callee, behind an earlier call that had a credit.
+func (c *Call) SharesCredit() bool { return c.sharesCredit }
 
 // UnroutedTime returns the total time that the call has waited to be routed, or for a reachable callee. That excludes waits for a
 // full callee.

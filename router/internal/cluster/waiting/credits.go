@@ -433,6 +433,7 @@ func (q *Queue) spendCredit(t *blockedCallee) {
 		case 0, NoMemory:
 			left--
 			q.awaitsFirstCredit = false
+			q.creditedStamp = t.callee.Stamp
 			*bytesLeft -= c.Size
 			q.m.shareCredit(c, bytesLeft)
 			q.endTurn(c, t)

@@ -207,8 +207,9 @@ func (q *Queue) route(c *Call) {
 	if q.deferIfOvertaking(c, sole) {
 		return
 	}
+	c.sharesCredit = false
 	if sole != nil && c.mayBeReleasedWithOthers() {
-		q.m.orderReleased(c)
+		q.orderReleased(c, sole)
 	}
 	callee := q.boundCallee(c)
 	if callee != nil {
@@ -218,6 +219,9 @@ func (q *Queue) route(c *Call) {
 	verdict := c.Request.Send(nil)
 	switch {
 	case verdict.Reason == 0 || verdict.Reason == NoMemory:
+		if !c.sharesCredit {
+			q.creditedStamp = 0
+		}
 		q.m.Remove(c)
 	case verdict.Reason == CalleesChanged:
 		q.refresh()

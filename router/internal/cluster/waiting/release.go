@@ -12,12 +12,13 @@ import (
 // One event, such as the end of a handover, can release the calls of many queues. Those calls join the ordered lists of
 // callorder.go as they are routed. So no queue may send a released call before the other queues have routed theirs:
 //
-//  1. A released call needs a credit if its caller has calls in several queues (Machine.orderReleased). The callee's router
+//  1. A released call needs a credit if its caller has calls in several queues (Queue.orderReleased). The callee's router
 //     gives none while it is still answering the REGISTERs that the callee has sent together.
 //  2. Before a queue spends a credit, it wakes the other queues of its service, and lets all scheduled queues go first
 //     (Queue.postponeCredit).
 //  3. The calls that follow in an ordered list use up the rest of the credit's bytes. Otherwise each change of procedure
-//     would cost a round trip for another credit.
+//     would cost a round trip for another credit. They go straight to the callee. On the path through a procedure's owner, they
+//     could arrive before their router has returned that credit, and be refused while later calls pass.
 
 // releaseState is a queue's state for ordering its released calls with those of other queues.
 type releaseState struct {
@@ -25,6 +26,9 @@ type releaseState struct {
 	releasesCalls bool
 	// awaitsFirstCredit is true from when a call is held until the queue has sent a call with a credit.
 	awaitsFirstCredit bool
+	// creditedStamp identifies the registration that got the queue's latest call with a credit. It is 0 if a later call has been
+	// sent that neither had nor shared one.
+	creditedStamp uint64
 	// service lists the queue as service.queues[serviceIndex]. It is nil unless a service elects the procedure's callee.
 	service      *serviceQueues
 	serviceIndex int
@@ -69,10 +73,15 @@ func (c *Call) mayBeReleasedWithOthers() bool {
 }
 
 // orderReleased decides whether a released call needs a credit. c must be the next call of its caller to its sole callee.
-func (m *Machine) orderReleased(c *Call) {
-	calls := m.ordered[c.orderedKey]
-	c.needsCredit = calls == nil || calls.creditBytes == nil || *calls.creditBytes < c.Size
-	if !c.needsCredit {
+func (q *Queue) orderReleased(c *Call, callee *registry.Entry) {
+	calls := q.m.ordered[c.orderedKey]
+	hasBytes := calls != nil && calls.creditBytes != nil && *calls.creditBytes >= c.Size
+	// The first call that bypasses a procedure's owner needs its own credit. Only then does it wait for the calls that are still
+	// on the owner's path, and move the rotation.
+	isFirstBypass := q.creditedStamp != callee.Stamp && c.Request.OwnerChoosesCallee(q.callees)
+	c.sharesCredit = hasBytes && !isFirstBypass
+	c.needsCredit = !c.sharesCredit
+	if c.sharesCredit {
 		*calls.creditBytes -= c.Size
 	}
 }

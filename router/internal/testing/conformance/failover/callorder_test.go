@@ -2,6 +2,7 @@ package failover_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -9,6 +10,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -158,6 +161,20 @@ func TestLargeBacklogKeepsItsOrderAndIsReleasedQuickly(t *testing.T) {
 		s.expectInOrder(successor, 1500)
 		if took := time.Since(began); took > 400*time.Millisecond {
 			s.t.Errorf("the calls took %v, of which the switchover explains 320ms", took)
+		}
+	})
+}
+
+func TestLargeBacklogOfAPoolKeepsItsOrderAndIsReleasedQuickly(t *testing.T) {
+	withShop(t, routertest.Service("shop", "invoke: roundrobin"), func(s *shop) {
+		s.call(1500, 0, strings.Repeat("x", 400))
+		time.Sleep(250 * time.Millisecond)
+		callee := s.c.Join(1)
+		began := time.Now()
+		s.register(callee, nil, shopProcedures...)
+		s.expectInOrder(callee, 1500)
+		if took := time.Since(began); took > 100*time.Millisecond {
+			s.t.Errorf("the released calls took %v, want at most 100ms", took)
 		}
 	})
 }
@@ -325,6 +342,38 @@ func TestCallerWithWaitingCallsReachesANewCalleeBehindABrokenPath(t *testing.T) 
 					})
 				}
 				calls.Wait()
+			})
+		})
+	}
+}
+
+// A roundrobin call normally passes its procedure's owner, whereas a credit is returned straight to the callee's router. Each seed
+// makes other paths slow.
+func TestReleasedCallsKeepTheirOrderAcrossRotations(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm
+	for _, uri := range shopProcedures {
+		documents += routertest.Procedure(uri, "invoke: roundrobin, hold: 10s")
+	}
+	for _, seed := range testrun.Seeds(t, 30, 30, 300) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			cfg := routertest.Config{Replicas: 3, Documents: documents, Seed: seed}
+			routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
+				s := &shop{t: t, c: c, caller: c.Join(int(seed % 3)), arrived: map[*wamptest.Client][]int{}}
+				callee := c.Join(int(seed / 3 % 3))
+				random := rand.New(rand.NewPCG(seed, 0))
+				for from := range 3 {
+					for to := range 3 {
+						c.Net.SetPath(c.IP(from), c.IP(to), memnet.Path{Delay: time.Duration(random.IntN(2)) * 20 * time.Millisecond})
+					}
+				}
+				s.call(6, 0, "")
+				time.Sleep(250 * time.Millisecond)
+				s.register(callee, map[string]any{"invoke": "roundrobin"}, shopProcedures...)
+				s.expectInOrder(callee, 6)
+				if t.Failed() {
+					t.Log(testrun.Replay(t, seed))
+				}
 			})
 		})
 	}

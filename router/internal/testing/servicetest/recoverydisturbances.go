@@ -187,9 +187,21 @@ func (w *RecoveryWorld) switchOver() bool {
 		o.until = w.driver.Now()
 		if m == nil || m.URI == wamp.ErrUnavailable { // the outcome is unknown, so the switchover may go on
 			o.until += w.handoverTime()
+		} else if m.Type == wamp.Result {
+			w.noteSuccessor(o, successorIn(m))
 		}
 	})
 	return true
+}
+
+// noteSuccessor records the instance that a switchover has made active, which may end before it gets any work.
+func (w *RecoveryWorld) noteSuccessor(o *switchover, name string) {
+	s := w.serviceOf(o.uri)
+	for _, m := range w.members {
+		if m.name+m.suffix == name && (m.open || m.endedAt > w.driver.Now()-inTransit) {
+			s.possiblyElected = append(s.possiblyElected, m)
+		}
+	}
 }
 
 // disrupt causes a fault of one router, if no earlier fault is still in effect. In a cluster of one router, only a pause applies.

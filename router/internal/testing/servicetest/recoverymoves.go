@@ -40,7 +40,8 @@ type service struct {
 	term, largestTerm uint64
 	// formerlyActive has all sessions that have been active.
 	formerlyActive []*member
-	// possiblyElected has the sessions of a pool that routers may have elected while a missing permission stopped its job.
+	// possiblyElected has the sessions that may have been active without any work: the successors of switchovers, and the sessions
+	// of a pool while a missing permission stopped its job.
 	possiblyElected []*member
 	// crashes counts, by instance name, the crashes in a row while the instance was active and nothing else happened.
 	crashes map[string]int

@@ -197,6 +197,16 @@ func (w *simCluster) wasForwardedOnNewLink(call *simCall) bool {
 	})
 }
 
+// hasStablePath reports whether the links on which a call and its cancellation travel to a callee's router are undisturbed. That
+// includes the links of each owner that has forwarded the call.
+func (w *simCluster) hasStablePath(call *simCall, to *simNode) bool {
+	isStable := func(a, b *simNode) bool { return w.net.hasStableLink(a, b, disagreementWindow) }
+	passesUnstableOwner := func(t *simTurn) bool {
+		return t.call == call && t.by != call.node && t.by != to && (!isStable(call.node, t.by) || !isStable(t.by, to))
+	}
+	return isStable(call.node, to) && !slices.ContainsFunc(w.turns[call.procedure.uri], passesUnstableOwner)
+}
+
 // mayBeOvertaken reports whether a later call of another procedure may overtake a call. It may not if the call has waited
 // only for the connection of its callee, and both calls could go to no other callee.
 func (w *simCluster) mayBeOvertaken(inv *simInvocation, later *simCall) bool {
@@ -224,7 +234,7 @@ func (w *simCluster) judgeDelivery(inv *simInvocation) {
 	if call.waited || len(call.returns) > 0 {
 		w.stats.Ordered++
 	}
-	if since := w.elapsed() - call.record.CanceledAt; call.record.CancelMode != "" && since > time.Second && s.hasStableLink(call.node, c.node, disagreementWindow) {
+	if since := w.elapsed() - call.record.CanceledAt; call.record.CancelMode != "" && since > time.Second && w.hasStablePath(call, c.node) {
 		s.fail("P5: a call was delivered %v after it was canceled: %v", since, call)
 	}
 	w.judgeOrderAtRouter(inv)

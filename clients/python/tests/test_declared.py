@@ -239,11 +239,25 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
             rows: dict[str, StoredOrder]
             secret: str = "s"
 
+        class Reversed(pydantic.BaseModel, Generic[T]):
+            rows: list[T]
+
+            @pydantic.field_serializer("rows", mode="wrap")
+            def reverse(self, rows: list[T], write: Any) -> Any:
+                return write(rows[::-1])
+
+        class Photo(pydantic.BaseModel):
+            url: str = "u"
+
+        class StoredPhoto(Photo):
+            secret: str = "s"
+
         @pydantic.dataclasses.dataclass
         class Box(Generic[T]):
             rows: list[T]
 
         order = {"buyer": {"name": "ann", "initial": "a"}, "version": 1}
+        other_order = {"buyer": {"name": "al", "initial": "a"}, "version": 1}
         await self.check(
             (Listing[Order], Listing(rows=[Order(), StoredOrder()]), {"rows": [order, order], "count": 2}),
             (Listing[Order], Listing[StoredOrder](rows=[StoredOrder()]), {"rows": [order], "count": 1}),
@@ -251,6 +265,8 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
             (Batch[User] | Batch[Order], Batch(rows={"a": StoredOrder()}), {"rows": {"a": order}}),
             (Batch[Order], StoredBatch(rows={"a": StoredOrder()}), {"rows": {"a": order}}),
             (list[Order], root[Any]([StoredOrder()]), [order]),
+            (Reversed[Photo | Animal], Reversed(rows=[StoredPhoto(), Animal()]), {"rows": [PUBLIC, {"url": "u"}]}),
+            (Reversed[Order], Reversed(rows=[Order(buyer=User("al")), Order()]), {"rows": [order, other_order]}),
             (Box[Order], Box([StoredOrder()]), {"rows": [order]}),
             (Box[User], Box([ANN]), {"rows": [PUBLIC]}),
         )

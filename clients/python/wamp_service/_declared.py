@@ -135,6 +135,8 @@ class Shape:
     @functools.cached_property
     def _positions(self) -> "list[Shape]":
         """The shape of each item, if the only sequence is a tuple of a fixed length."""
+        if not self._sequences:
+            return []
         [only, *others] = self._sequences
         if others or self._unresolved or not issubclass(only.kind, tuple) or ... in typing.get_args(only.annotation):
             return []
@@ -143,14 +145,14 @@ class Shape:
     def restrict(self, value: Any, source: Any = None) -> Any:
         """Returns value, or a copy for sending that has only the declared fields.
 
-        If value is a part of a dumped model, source is what it was written from. Only the class of source shows which
-        keys its serializers have added.
+        If value is a part of a dumped model, source is the object at the same place. Only the class of source shows
+        which keys its serializers have added.
         """
         kind = type(value)
-        if not self._restricts or kind in SCALARS or kind in self._models or type(source) in self._models:
+        if not self._restricts or kind in SCALARS or kind in self._models:
             return value
-        if source is not None and source is not value and _is_object(source):
-            return self._restrict_object(value, source)
+        if source is not None and _is_dump_of(value, source):
+            return value if type(source) in self._models else self._restrict_object(value, source)
         if isinstance(value, list | tuple):
             return self._restrict_sequence(value, source)
         if isinstance(value, dict):
@@ -175,8 +177,11 @@ class Shape:
         return self._restrict_dict(written, source) if isinstance(written, dict) else self.restrict(written)
 
     def _restrict_sequence(self, value: list[Any] | tuple[Any, ...], source: Any) -> Any:
-        sources = source if isinstance(source, list | tuple) and len(source) == len(value) else [None] * len(value)
-        if self._sequences and len(self._positions) == len(value):
+        parts = source if isinstance(source, list | tuple) else ()
+        if parts and not self._positions and all(type(part) in self.items._models for part in parts):
+            return value
+        sources = parts if len(parts) == len(value) else [None] * len(value)
+        if len(self._positions) == len(value):
             return list(map(Shape.restrict, self._positions, value, sources))
         return list(map(self.items.restrict, value, sources)) if self.items._restricts else value
 
@@ -290,21 +295,30 @@ class _Record:
         return not (is_generic and self._hint.arguments)
 
 
-def _is_object(value: Any) -> bool:
-    return is_model(value) or dataclasses.is_dataclass(type(value))
+def _is_dump_of(written: Any, source: Any) -> bool:
+    """Reports whether written is the dump of the model source, or of the fields of one of its bases.
+
+    Their place does not prove that, because a serializer may have reordered or replaced the parts of a value.
+    """
+    if source is written or not is_model(source):
+        return False
+    whole = dump(source)[0]
+    if isinstance(written, dict) and isinstance(whole, dict):
+        return written.items() <= whole.items()
+    return bool(written == whole)
 
 
 def _sources_of(written: dict[Any, Any], source: Any) -> Mapping[Any, Any]:
-    """Maps the keys of written to the parts of source from which their entries were written, where those are known."""
+    """Maps the keys of written to the parts of source that are at the same places."""
     if isinstance(source, dict):
         # pydantic keeps the order of the entries, and may turn their keys into text.
         is_keyed_by_text = all(isinstance(key, str) for key in source)
         if is_keyed_by_text or len(source) != len(written):
             return source
         return dict(zip(written, source.values(), strict=True))
-    if source is None or not _is_object(source):
-        return {}
     kind: type = type(source)
+    if source is None or not (is_model(source) or dataclasses.is_dataclass(kind)):
+        return {}
     keys = _keys_of(kind)
     return {key: getattr(source, keys[key], None) for key in written if key in keys}
 

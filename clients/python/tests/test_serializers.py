@@ -231,16 +231,25 @@ class MessagePackTest(RouterTest):
         import pydantic
 
         class Upload(pydantic.BaseModel):
-            meta: dict[str, Any]
+            meta: dict[Any, Any]
+
+        class Quoted(pydantic.BaseModel):
+            data: Any
+            plain: Any
+
+            @pydantic.field_serializer("data", mode="wrap")
+            def quote(self, data: Any, write: Any) -> str:
+                return f"{write(data)}!"
 
         @self.service.procedure("com.upload")
         async def upload() -> Upload:
-            return Upload(meta={"thumb": b"\xff", "parts": iter([b"a"]), "inner": Upload(meta={"b": b"b"})})
+            inner = Upload(meta={b"a": Quoted(data=b"abc", plain=b"b")})
+            return Upload(meta={"thumb": b"\xff", "parts": iter([b"a"]), "inner": inner})
 
         peer = await self.join()
         await peer.accept_registration(1)
         peer.send(INVOCATION, 1, 1, {})
-        meta = {"thumb": b"\xff", "parts": [b"a"], "inner": {"meta": {"b": b"b"}}}
+        meta = {"thumb": b"\xff", "parts": [b"a"], "inner": {"meta": {"\0YQ==": {"data": "YWJj!", "plain": b"b"}}}}
         self.assertEqual(await peer.expect(YIELD), [YIELD, 1, {}, [{"meta": meta}]])
 
     async def test_streams_and_errors(self) -> None:

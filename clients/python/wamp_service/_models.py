@@ -18,7 +18,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from ._errors import UnsendableError
-from ._native import b64decode, b64encode
+from ._native import b64encode
 
 BINARY = (bytes, bytearray, memoryview)
 _COLLECTIONS = (list, tuple, set, frozenset, deque)
@@ -32,7 +32,7 @@ _PLAIN_SCHEMAS = frozenset(
     | {"typed-dict", "typed-dict-field", "default", "nullable", "union", "tagged-union", "tuple"}
     | {"definitions", "definition-ref", "function-before", "function-after", "function-wrap", "no-info", "with-info"}
 )
-# Begins the text that stands for untyped binary data during a dump. It is random, so that no other text has it.
+# Encloses the base64 of untyped binary data during a dump. It is random, so that no other text has it.
 _BYTES_MARK = os.urandom(16).hex()
 # The classes that _refuse_bytes_as_text has checked.
 _checked: "weakref.WeakSet[type]" = weakref.WeakSet()
@@ -323,7 +323,7 @@ def _with_models_dumped(value: Any) -> Any:
     Binary data is marked for _with_marked_bytes, because _with_bytes cannot find it inside an iterator.
     """
     if isinstance(value, BINARY):
-        return _BYTES_MARK + b64encode(value).decode()
+        return _BYTES_MARK + _base64(value) + _BYTES_MARK
     if isinstance(value, dict):
         return {key: _with_models_dumped(item) for key, item in value.items()}
     if isinstance(value, (*_COLLECTIONS, Iterator)):
@@ -333,10 +333,14 @@ def _with_models_dumped(value: Any) -> Any:
 
 def _with_marked_bytes(written: Any) -> Any:
     """Returns written with the binary data that _with_models_dumped has marked."""
-    if isinstance(written, str) and written.startswith(_BYTES_MARK):
-        return b64decode(written.removeprefix(_BYTES_MARK))
+    if isinstance(written, str) and _BYTES_MARK in written:
+        match written.split(_BYTES_MARK):
+            case ["", text, ""]:
+                return base64.urlsafe_b64decode(text)
+            case parts:  # a serializer of the program has made the base64 a part of its own text
+                return "".join(parts)
     if isinstance(written, dict):
-        return {key: _with_marked_bytes(item) for key, item in written.items()}
+        return {_with_marked_bytes(key): _with_marked_bytes(item) for key, item in written.items()}
     if isinstance(written, list):
         return [_with_marked_bytes(item) for item in written]
     return written

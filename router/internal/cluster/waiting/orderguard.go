@@ -1,6 +1,7 @@
 package waiting
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"sync"
@@ -34,10 +35,19 @@ type OrderGuard struct {
 type refusalRule struct {
 	why Reason
 	// procedure is the ID of the refused call's procedure. Only a probe for this procedure ends the refusals of later calls.
-	procedure       uint64
-	lastRefusedCall uint64
+	procedure uint64
+	// refused begins at the first refused call, and is endless until the probe arrives. Calls before it may still be on a slower
+	// path. They pass, or a call with a credit could be refused at each attempt, because of a call that was sent behind it.
+	refused callRange
+	// formerlyRefused covers the key's earlier ranges, whose calls may still be on a path that their probe has not taken.
+	formerlyRefused callRange
 	expires         time.Time
 }
+
+// callRange holds the call numbers from first to last. The zero value holds none, since numbers begin at 1.
+type callRange struct{ first, last uint64 }
+
+func (r callRange) contains(call uint64) bool { return r.first <= call && call <= r.last }
 
 // StartRefusing records that a call was refused, so that Check refuses the later calls with the same key w, which could
 // overtake it. It returns true if g was empty before, in which case the caller must begin to call Expire periodically.
@@ -49,8 +59,12 @@ func (g *OrderGuard) StartRefusing(w OrderKey, procedure, call uint64, why Reaso
 		g.rules = map[OrderKey]refusalRule{}
 	}
 	raised, ok := g.rules[w]
-	if !ok || call > raised.lastRefusedCall {
-		raised = refusalRule{why: why, procedure: procedure, lastRefusedCall: math.MaxUint64}
+	if !ok || call > raised.refused.last {
+		former := callRange{min(cmp.Or(raised.formerlyRefused.first, raised.refused.first), raised.refused.first), raised.refused.last}
+		raised = refusalRule{why: why, procedure: procedure, refused: callRange{call, math.MaxUint64}, formerlyRefused: former}
+	}
+	if !raised.formerlyRefused.contains(call) {
+		raised.refused.first = min(raised.refused.first, call)
 	}
 	raised.expires = now.Add(RefusalTTL)
 	g.rules[w] = raised
@@ -67,7 +81,7 @@ func (g *OrderGuard) Check(w OrderKey, call uint64) Reason {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	found := g.rules[w]
-	if call <= found.lastRefusedCall {
+	if found.refused.contains(call) || found.formerlyRefused.contains(call) {
 		return found.why
 	}
 	return 0
@@ -79,8 +93,8 @@ func (g *OrderGuard) AcceptAfter(origin, procedure, last uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for w, found := range g.rules {
-		if w.Origin == origin && found.procedure == procedure && found.lastRefusedCall > last {
-			found.lastRefusedCall = last
+		if w.Origin == origin && found.procedure == procedure && found.refused.last > last {
+			found.refused.last = last
 			g.rules[w] = found
 		}
 	}

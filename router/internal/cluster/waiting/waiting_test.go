@@ -58,6 +58,20 @@ func TestArbiterTakesBackACreditThatWasLost(t *testing.T) {
 	wantCredits(t, g.Grant(1, 0, later), Grant[string]{"next", Credit{Calls: 1}})
 }
 
+func TestOrderGuardPassesCallsThatWereSentBeforeTheRefusedOne(t *testing.T) {
+	var guard OrderGuard
+	way := OrderKey{Origin: 1, Callee: 3}
+	guard.StartRefusing(way, 2, 10, Busy, start)
+	guard.AcceptAfter(1, 2, 20)
+	guard.StartRefusing(way, 2, 30, Busy, start)
+	guard.StartRefusing(way, 2, 15, Busy, start) // a late call of the first range
+	for call, want := range map[uint64]Reason{9: 0, 10: Busy, 20: Busy, 21: 0, 29: 0, 30: Busy, 99: Busy} {
+		if got := guard.Check(way, call); got != want {
+			t.Errorf("Check of call %d = %v, want %v", call, got, want)
+		}
+	}
+}
+
 func TestBarReturnsCallsUpToTheRecall(t *testing.T) {
 	var b OrderGuard
 	way := OrderKey{Origin: 1, Procedure: 2, Callee: 3}

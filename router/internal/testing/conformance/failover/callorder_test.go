@@ -347,9 +347,10 @@ func TestCallerWithWaitingCallsReachesANewCalleeBehindABrokenPath(t *testing.T) 
 	}
 }
 
-// A roundrobin call normally passes its procedure's owner, whereas a credit is returned straight to the callee's router. Each seed
-// makes other paths slow.
-func TestReleasedCallsKeepTheirOrderAcrossRotations(t *testing.T) {
+// withSlowPaths runs a test once for each seed, with roundrobin procedures that hold calls. Such a call normally passes its
+// procedure's owner, whereas one with a credit goes straight to the callee's router. Each seed makes other paths slow.
+func withSlowPaths(t *testing.T, test func(s *shop, callee *wamptest.Client, random *rand.Rand)) {
+	t.Helper()
 	t.Parallel()
 	documents := routertest.OpenRealm
 	for _, uri := range shopProcedures {
@@ -357,6 +358,12 @@ func TestReleasedCallsKeepTheirOrderAcrossRotations(t *testing.T) {
 	}
 	for _, seed := range testrun.Seeds(t, 30, 30, 300) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			replay := testrun.Replay(t, seed)
+			defer func() {
+				if t.Failed() {
+					t.Log(replay)
+				}
+			}()
 			cfg := routertest.Config{Replicas: 3, Documents: documents, Seed: seed}
 			routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
 				s := &shop{t: t, c: c, caller: c.Join(int(seed % 3)), arrived: map[*wamptest.Client][]int{}}
@@ -364,17 +371,45 @@ func TestReleasedCallsKeepTheirOrderAcrossRotations(t *testing.T) {
 				random := rand.New(rand.NewPCG(seed, 0))
 				for from := range 3 {
 					for to := range 3 {
-						c.Net.SetPath(c.IP(from), c.IP(to), memnet.Path{Delay: time.Duration(random.IntN(2)) * 20 * time.Millisecond})
+						delay := time.Duration(random.IntN(2)) * 20 * time.Millisecond
+						c.Net.SetPath(c.IP(from), c.IP(to), memnet.Path{Delay: delay})
 					}
 				}
-				s.call(6, 0, "")
-				time.Sleep(250 * time.Millisecond)
-				s.register(callee, map[string]any{"invoke": "roundrobin"}, shopProcedures...)
-				s.expectInOrder(callee, 6)
-				if t.Failed() {
-					t.Log(testrun.Replay(t, seed))
-				}
+				test(s, callee, random)
 			})
 		})
 	}
+}
+
+func TestReleasedCallsKeepTheirOrderAcrossRotations(t *testing.T) {
+	withSlowPaths(t, func(s *shop, callee *wamptest.Client, _ *rand.Rand) {
+		s.call(6, 0, "")
+		time.Sleep(250 * time.Millisecond)
+		s.register(callee, map[string]any{"invoke": "roundrobin"}, shopProcedures...)
+		s.expectInOrder(callee, 6)
+	})
+}
+
+// A new call can reach the callee's router before the released ones, and be refused there. That must not get the earlier calls
+// refused too, or the same could happen at each attempt.
+func TestCallsDuringAReleaseAreAnsweredAndKeepEachProceduresOrder(t *testing.T) {
+	withSlowPaths(t, func(s *shop, callee *wamptest.Client, random *rand.Rand) {
+		s.call(12, 0, "")
+		time.Sleep(250 * time.Millisecond)
+		s.register(callee, map[string]any{"invoke": "roundrobin"}, shopProcedures...)
+		s.call(3+3*random.IntN(12), time.Duration(random.IntN(8))*time.Millisecond, "")
+		time.Sleep(5 * time.Second)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		got := s.arrived[callee]
+		if len(got) != len(s.replies) {
+			s.t.Errorf("the callee got %d of %d calls within 5 s: %v", len(got), len(s.replies), got)
+		}
+		for i, uri := range shopProcedures {
+			own := slices.DeleteFunc(slices.Clone(got), func(n int) bool { return n%len(shopProcedures) != i })
+			if !slices.IsSorted(own) {
+				s.t.Errorf("the calls of %s arrived in the order %v", uri, own)
+			}
+		}
+	})
 }

@@ -113,6 +113,7 @@ func (q *Queue) advance() bool {
 	}
 	switch {
 	case q.dirty:
+	case q.empty() && q.probeBypass():
 	case q.empty() && len(q.blocked) == 0 && !q.tracksUsage():
 		q.m.close(q)
 	case len(q.blocked) > 0 || q.calls[ForEarlierCall] > 0 || q.deadline.IsZero():
@@ -216,12 +217,14 @@ func (q *Queue) route(c *Call) {
 		q.awaitCapacity(c, SendResult{Busy, callee})
 		return
 	}
+	if !c.sharesCredit && !c.needsCredit && q.probeBypass() {
+		return
+	}
+	bypassesOwner := c.sharesCredit && c.Request.OwnerChoosesCallee(q.callees)
 	verdict := c.Request.Send(nil)
 	switch {
 	case verdict.Reason == 0 || verdict.Reason == NoMemory:
-		if !c.sharesCredit {
-			q.creditedStamp = 0
-		}
+		q.noteUncreditedSend(c, sole, bypassesOwner)
 		q.m.Remove(c)
 	case verdict.Reason == CalleesChanged:
 		q.refresh()

@@ -29,6 +29,9 @@ type releaseState struct {
 	// creditedStamp identifies the registration that got the queue's latest call with a credit. It is 0 if a later call has been
 	// sent that neither had nor shared one.
 	creditedStamp uint64
+	// bypassedTo is the router to which calls that shared a credit went past their procedure's owner. It is nil once a probe has
+	// followed them.
+	bypassedTo *registry.Member
 	// service lists the queue as service.queues[serviceIndex]. It is nil unless a service elects the procedure's callee.
 	service      *serviceQueues
 	serviceIndex int
@@ -84,6 +87,29 @@ func (q *Queue) orderReleased(c *Call, callee *registry.Entry) {
 	if c.sharesCredit {
 		*calls.creditBytes -= c.Size
 	}
+}
+
+// noteUncreditedSend records that c was sent without a credit of its own. sole is its only possible callee, or nil.
+func (q *Queue) noteUncreditedSend(c *Call, sole *registry.Entry, bypassesOwner bool) {
+	switch {
+	case !c.sharesCredit:
+		q.creditedStamp = 0
+	case bypassesOwner && sole.Member != q.m.self:
+		q.bypassedTo = sole.Member
+	}
+}
+
+// probeBypass makes the queue wait for the calls that went past their procedure's owner, and reports whether there are any. No
+// capacity is reserved for them, so a later call on the owner's path could take it, and get them refused.
+func (q *Queue) probeBypass() bool {
+	to := q.bypassedTo
+	if to == nil {
+		return false
+	}
+	q.bypassedTo = nil
+	q.probePaths([]Path{{to, to}})
+	q.markDirty()
+	return true
 }
 
 // shareCredit lets the released calls that are ordered behind c use the bytes that are left of the credit for c.

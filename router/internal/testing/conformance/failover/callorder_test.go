@@ -349,12 +349,12 @@ func TestCallerWithWaitingCallsReachesANewCalleeBehindABrokenPath(t *testing.T) 
 
 // withSlowPaths runs a test once for each seed, with roundrobin procedures that hold calls. Such a call normally passes its
 // procedure's owner, whereas one with a credit goes straight to the callee's router. Each seed makes other paths slow.
-func withSlowPaths(t *testing.T, test func(s *shop, callee *wamptest.Client, random *rand.Rand)) {
+func withSlowPaths(t *testing.T, fields string, test func(s *shop, callee *wamptest.Client, random *rand.Rand)) {
 	t.Helper()
 	t.Parallel()
 	documents := routertest.OpenRealm
 	for _, uri := range shopProcedures {
-		documents += routertest.Procedure(uri, "invoke: roundrobin, hold: 10s")
+		documents += routertest.Procedure(uri, "invoke: roundrobin, hold: 10s"+fields)
 	}
 	for _, seed := range testrun.Seeds(t, 30, 30, 300) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -382,7 +382,7 @@ func withSlowPaths(t *testing.T, test func(s *shop, callee *wamptest.Client, ran
 }
 
 func TestReleasedCallsKeepTheirOrderAcrossRotations(t *testing.T) {
-	withSlowPaths(t, func(s *shop, callee *wamptest.Client, _ *rand.Rand) {
+	withSlowPaths(t, "", func(s *shop, callee *wamptest.Client, _ *rand.Rand) {
 		s.call(6, 0, "")
 		time.Sleep(250 * time.Millisecond)
 		s.register(callee, map[string]any{"invoke": "roundrobin"}, shopProcedures...)
@@ -390,26 +390,30 @@ func TestReleasedCallsKeepTheirOrderAcrossRotations(t *testing.T) {
 	})
 }
 
-// A new call can reach the callee's router before the released ones, and be refused there. That must not get the earlier calls
-// refused too, or the same could happen at each attempt.
+// A new call can reach the callee's router before the released ones. If it is refused there, the earlier calls must still pass, or
+// the same could happen at each attempt. It must not take the capacity that they need either.
 func TestCallsDuringAReleaseAreAnsweredAndKeepEachProceduresOrder(t *testing.T) {
-	withSlowPaths(t, func(s *shop, callee *wamptest.Client, random *rand.Rand) {
-		s.call(12, 0, "")
-		time.Sleep(250 * time.Millisecond)
-		s.register(callee, map[string]any{"invoke": "roundrobin"}, shopProcedures...)
-		s.call(3+3*random.IntN(12), time.Duration(random.IntN(8))*time.Millisecond, "")
-		time.Sleep(5 * time.Second)
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		got := s.arrived[callee]
-		if len(got) != len(s.replies) {
-			s.t.Errorf("the callee got %d of %d calls within 5 s: %v", len(got), len(s.replies), got)
+	t.Parallel()
+	t.Run("unlimited", func(t *testing.T) { withSlowPaths(t, "", callDuringRelease) })
+	t.Run("with concurrency", func(t *testing.T) { withSlowPaths(t, ", concurrency: 2", callDuringRelease) })
+}
+
+func callDuringRelease(s *shop, callee *wamptest.Client, random *rand.Rand) {
+	s.call(12, 0, "")
+	time.Sleep(250 * time.Millisecond)
+	s.register(callee, map[string]any{"invoke": "roundrobin"}, shopProcedures...)
+	s.call(3+3*random.IntN(12), time.Duration(random.IntN(8))*time.Millisecond, "")
+	time.Sleep(5 * time.Second)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	got := s.arrived[callee]
+	if len(got) != len(s.replies) {
+		s.t.Errorf("the callee got %d of %d calls within 5 s: %v", len(got), len(s.replies), got)
+	}
+	for i, uri := range shopProcedures {
+		own := slices.DeleteFunc(slices.Clone(got), func(n int) bool { return n%len(shopProcedures) != i })
+		if !slices.IsSorted(own) {
+			s.t.Errorf("the calls of %s arrived in the order %v", uri, own)
 		}
-		for i, uri := range shopProcedures {
-			own := slices.DeleteFunc(slices.Clone(got), func(n int) bool { return n%len(shopProcedures) != i })
-			if !slices.IsSorted(own) {
-				s.t.Errorf("the calls of %s arrived in the order %v", uri, own)
-			}
-		}
-	})
+	}
 }

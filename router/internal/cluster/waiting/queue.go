@@ -92,7 +92,7 @@ func (q *Queue) advance() bool {
 	}
 	if q.checkPendingProbe() {
 		q.wakeWithin(PollInterval)
-		return true
+		return !q.releasesCalls || q.routeAll()
 	}
 	if q.collectPatternCalls() {
 		return true
@@ -161,6 +161,10 @@ func (q *Queue) routeAll() bool {
 			q.rerouted = false
 			return true
 		}
+		if q.probe != nil && !q.onlyJoinsOrder(c) { // wait until the calls in flight are delivered or returned
+			q.routingPass = 0
+			return true
+		}
 		if q.m.workLeft <= 0 {
 			return false
 		}
@@ -169,10 +173,6 @@ func (q *Queue) routeAll() bool {
 			c.needsCredit = true
 		}
 		q.route(c)
-		if q.probe != nil { // wait until the calls in flight are delivered or returned
-			q.routingPass = 0
-			return true
-		}
 	}
 }
 

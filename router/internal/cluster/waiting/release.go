@@ -75,6 +75,16 @@ func (c *Call) mayBeReleasedWithOthers() bool {
 	return c.wasHeld && c.Caller != nil && c.Caller.spansQueues
 }
 
+// onlyJoinsOrder reports whether c is a released call that routing would not send, because its only callee is busy. Such a call
+// is routed while its queue waits for a probe, or its caller's calls in other queues would not wait for it.
+func (q *Queue) onlyJoinsOrder(c *Call) bool {
+	if !c.mayBeReleasedWithOthers() || c.Request.Resolve() != q.Key {
+		return false
+	}
+	callee := q.calleeForOrdering(c)
+	return callee != nil && q.BlockedReason(callee.Stamp) == Busy && !q.m.router.TakesCallbacks(q.callees, callee)
+}
+
 // orderReleased decides whether a released call needs a credit. c must be the next call of its caller to its sole callee.
 func (q *Queue) orderReleased(c *Call, callee *registry.Entry) {
 	calls := q.m.ordered[c.orderedKey]

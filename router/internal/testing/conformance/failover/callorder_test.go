@@ -26,6 +26,8 @@ type shop struct {
 	t      *testing.T
 	c      *routertest.Cluster
 	caller *wamptest.Client
+	// replica is the caller's router.
+	replica int
 	// replies has the reply of each call, by its number.
 	replies []<-chan *wamptest.Message
 
@@ -41,7 +43,7 @@ func withShop(t *testing.T, documents string, test func(*shop)) {
 		t.Run(fmt.Sprint("caller at ", replica), func(t *testing.T) {
 			cfg := routertest.Config{Replicas: 3, Documents: routertest.OpenRealm + documents}
 			routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
-				test(&shop{t: t, c: c, caller: c.Join(replica), arrived: map[*wamptest.Client][]int{}})
+				test(&shop{t: t, c: c, caller: c.Join(replica), replica: replica, arrived: map[*wamptest.Client][]int{}})
 			})
 		})
 	}
@@ -366,7 +368,8 @@ func withSlowPaths(t *testing.T, fields string, test func(s *shop, callee *wampt
 			}()
 			cfg := routertest.Config{Replicas: 3, Documents: documents, Seed: seed}
 			routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
-				s := &shop{t: t, c: c, caller: c.Join(int(seed % 3)), arrived: map[*wamptest.Client][]int{}}
+				replica := int(seed % 3)
+				s := &shop{t: t, c: c, caller: c.Join(replica), replica: replica, arrived: map[*wamptest.Client][]int{}}
 				callee := c.Join(int(seed / 3 % 3))
 				random := rand.New(rand.NewPCG(seed, 0))
 				for from := range 3 {
@@ -387,6 +390,38 @@ func TestReleasedCallsKeepTheirOrderAcrossRotations(t *testing.T) {
 		time.Sleep(250 * time.Millisecond)
 		s.register(callee, map[string]any{"invoke": "roundrobin"}, shopProcedures...)
 		s.expectInOrder(callee, 6)
+	})
+}
+
+// The first released call of a queue makes it wait for a probe. The other callers' calls in that queue must keep their places
+// meanwhile.
+func TestReleasedCallsKeepTheirOrderBehindAnotherCallersCall(t *testing.T) {
+	withSlowPaths(t, "", func(s *shop, callee *wamptest.Client, random *rand.Rand) {
+		var mu sync.Mutex
+		var got []int
+		other := s.c.Join(s.replica)
+		first := random.IntN(len(shopProcedures))
+		other.StartCall(shopProcedures[first], -1)
+		other.StartCall(shopProcedures[(first+1)%len(shopProcedures)], -1)
+		time.Sleep(10 * time.Millisecond)
+		s.call(6, 0, "")
+		time.Sleep(250 * time.Millisecond)
+		for _, uri := range shopProcedures {
+			callee.StartRegister(uri, map[string]any{"invoke": "roundrobin"}, func(m *wamptest.Message) {
+				mu.Lock()
+				defer mu.Unlock()
+				if len(m.Args) > 1 {
+					got = append(got, int(wholeNumber(m.Args[0])))
+				}
+				callee.Yield(m)
+			})
+		}
+		time.Sleep(time.Second)
+		mu.Lock()
+		defer mu.Unlock()
+		if want := []int{0, 1, 2, 3, 4, 5}; !slices.Equal(got, want) {
+			s.t.Errorf("the callee got the calls %v, want %v", got, want)
+		}
 	})
 }
 

@@ -4,6 +4,7 @@ import abc
 import dataclasses
 import functools
 import importlib.util
+import itertools
 import unittest
 from collections.abc import AsyncIterator, Awaitable, Iterable, Iterator, Mapping, Sequence
 from typing import Annotated, Any, Generic, NamedTuple, NewType, Optional, Protocol, TypedDict, TypeVar
@@ -203,6 +204,7 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
 
         root: Any = pydantic.RootModel
         polymorphic: Any = {"polymorphic_serialization": True}
+        signatures = itertools.count()
 
         class Order(pydantic.BaseModel):
             buyer: User = ANN
@@ -246,6 +248,16 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
             def reverse(self, rows: list[T], write: Any) -> Any:
                 return write(rows[::-1])
 
+        class Link(pydantic.BaseModel):
+            name: str = "ann"
+
+            @pydantic.model_serializer(mode="wrap")
+            def sign(self, write: Any) -> Any:
+                return {**write(self), "signature": next(signatures)}
+
+        class Reply(pydantic.BaseModel, Generic[T]):
+            data: T
+
         class Photo(pydantic.BaseModel):
             url: str = "u"
 
@@ -270,6 +282,8 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
             (Box[Order], Box([StoredOrder()]), {"rows": [order]}),
             (Box[User], Box([ANN]), {"rows": [PUBLIC]}),
         )
+        # Each dump of this model differs from the one before.
+        self.assertEqual(list((await answer(Reply[Link], Reply(data=Link())))["data"]), ["name", "signature"])
 
     async def test_name_that_only_type_checkers_import_is_found_in_the_value(self) -> None:
         @dataclasses.dataclass

@@ -145,13 +145,13 @@ class Shape:
     def restrict(self, value: Any, source: Any = None) -> Any:
         """Returns value, or a copy for sending that has only the declared fields.
 
-        If value is a part of a dumped model, source is the object at the same place. Only the class of source shows
-        which keys its serializers have added.
+        If value is a part of a dumped model, source is what it was written from. Only the class of source shows which
+        keys its serializers have added.
         """
         kind = type(value)
         if not self._restricts or kind in SCALARS or kind in self._models:
             return value
-        if source is not None and _is_dump_of(value, source):
+        if source is not None and source is not value and is_model(source):
             return value if type(source) in self._models else self._restrict_object(value, source)
         if isinstance(value, list | tuple):
             return self._restrict_sequence(value, source)
@@ -164,6 +164,12 @@ class Shape:
             return self._restrict_object(written, value)
         return value
 
+    def has_declared_classes(self, value: Any) -> bool:
+        """Reports whether value is a model of exactly a declared class, or a list of such models."""
+        if isinstance(value, list | tuple):
+            return bool(value) and not self._positions and all(map(self.items.has_declared_classes, value))
+        return type(value) in self._models
+
     def _restrict_object(self, written: Any, source: Any) -> Any:
         """Returns the declared part of what was written for source, which is a model or a dataclass."""
         kind = type(source)
@@ -173,14 +179,11 @@ class Shape:
         if any(_may_extend(kind, base) for base in self._bases):
             return written
         if _is_root_model(kind):
-            return self.restrict(written, source.root)
+            return self.restrict(written, _source_of(source, "root"))
         return self._restrict_dict(written, source) if isinstance(written, dict) else self.restrict(written)
 
     def _restrict_sequence(self, value: list[Any] | tuple[Any, ...], source: Any) -> Any:
-        parts = source if isinstance(source, list | tuple) else ()
-        if parts and not self._positions and all(type(part) in self.items._models for part in parts):
-            return value
-        sources = parts if len(parts) == len(value) else [None] * len(value)
+        sources = source if isinstance(source, list | tuple) and len(source) == len(value) else [None] * len(value)
         if len(self._positions) == len(value):
             return list(map(Shape.restrict, self._positions, value, sources))
         return list(map(self.items.restrict, value, sources)) if self.items._restricts else value
@@ -276,7 +279,9 @@ class _Record:
                 if self.allows_extra or (self._writes_own_keys and key not in extra):
                     kept[key] = item
             elif name in self._shapes and not self._is_written_as_declared(name, model_fields.get(name)):
-                kept[key] = self._shapes[name].restrict(item, getattr(source, name, None))
+                shape = self._shapes[name]
+                is_declared = shape.has_declared_classes(getattr(source, name, None))
+                kept[key] = item if is_declared else shape.restrict(item, _source_of(source, name))
             elif name in self.keys:
                 kept[key] = item
         return kept
@@ -295,21 +300,28 @@ class _Record:
         return not (is_generic and self._hint.arguments)
 
 
-def _is_dump_of(written: Any, source: Any) -> bool:
-    """Reports whether written is the dump of the model source, or of the fields of one of its bases.
+@functools.lru_cache(1024)
+def _rewritten_fields(kind: type) -> frozenset[str]:
+    """Returns the fields of a class that have a serializer of their own, which may reorder or replace their parts."""
+    fields = _model_fields(kind)
+    if not fields:
+        return frozenset()
+    decorated = {
+        name for each in vars(kind)["__pydantic_decorators__"].field_serializers.values() for name in each.info.fields
+    }
+    marks = {name: {type(mark).__name__ for mark in field.metadata} for name, field in fields.items()}
+    annotated = {name for name in fields if marks[name] & {"PlainSerializer", "WrapSerializer"}}
+    return frozenset(fields if "*" in decorated else decorated | annotated)
 
-    Their place does not prove that, because a serializer may have reordered or replaced the parts of a value.
-    """
-    if source is written or not is_model(source):
-        return False
-    whole = dump(source)[0]
-    if isinstance(written, dict) and isinstance(whole, dict):
-        return written.items() <= whole.items()
-    return bool(written == whole)
+
+def _source_of(source: Any, name: str) -> Any:
+    """Returns the object from which a field of source was written, or None if that is unknown."""
+    kind: type = type(source)
+    return None if name in _rewritten_fields(kind) else getattr(source, name, None)
 
 
 def _sources_of(written: dict[Any, Any], source: Any) -> Mapping[Any, Any]:
-    """Maps the keys of written to the parts of source that are at the same places."""
+    """Maps the keys of written to the parts of source from which their entries were written."""
     if isinstance(source, dict):
         # pydantic keeps the order of the entries, and may turn their keys into text.
         is_keyed_by_text = all(isinstance(key, str) for key in source)
@@ -320,7 +332,7 @@ def _sources_of(written: dict[Any, Any], source: Any) -> Mapping[Any, Any]:
     if source is None or not (is_model(source) or dataclasses.is_dataclass(kind)):
         return {}
     keys = _keys_of(kind)
-    return {key: getattr(source, keys[key], None) for key in written if key in keys}
+    return {key: _source_of(source, keys[key]) for key in written if key in keys}
 
 
 @functools.lru_cache(1024)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -17,7 +16,7 @@ import (
 //  1. It stops reading the connection, so that the router slows the publishers down. As for a stream, only a session without
 //     other work does so. In particular, a handler that makes a call gets its answer.
 //  2. It skips the events of a topic with a history, and later subscribes again at the position of the last queued event.
-//  3. It drops events, and reports that to onGap or as ErrEventsLost.
+//  3. It drops events, and reports that to onGap or as ErrEventsLost. That is the only measure for a topic with several handlers.
 
 // backlogLimit bounds the events that a handler has not finished.
 type backlogLimit struct{ events, bytes int64 }
@@ -37,14 +36,15 @@ func (q *eventQueue) hasReached(limit backlogLimit) bool {
 	return q.unhandled.Load() >= limit.events || q.unhandledBytes.Load() >= limit.bytes
 }
 
-// anyHasReached reports whether a handler has reached limit. It ignores loops of Service.Events, which catch up by themselves.
-func anyHasReached(queues []*eventQueue, limit backlogLimit) bool {
-	return slices.ContainsFunc(queues, func(q *eventQueue) bool { return q.hasReached(limit) && q.loop == nil })
+// onlyHandlerHasReached reports whether a topic has one handler, which has reached limit. Further handlers would be held up with
+// it, and could lose events. It ignores loops of Service.Events, which catch up by themselves.
+func onlyHandlerHasReached(queues []*eventQueue, limit backlogLimit) bool {
+	return len(queues) == 1 && queues[0].hasReached(limit) && queues[0].loop == nil
 }
 
-// awaitHandlers blocks the reader goroutine while one of t's queues is at the soft limit, and the session has no other work.
+// awaitHandlers blocks the reader goroutine while t's only queue is at the soft limit, and the session has no other work.
 func (s *session) awaitHandlers(t *topic, queues []*eventQueue) {
-	for anyHasReached(queues, softEventLimit) && s.mayPauseForEvents() && pause(s.c.ctx, pausePollInterval) {
+	for onlyHandlerHasReached(queues, softEventLimit) && s.mayPauseForEvents() && pause(s.c.ctx, pausePollInterval) {
 		// Other goroutines may have queued messages for this goroutine to write, so write them during the pause.
 		s.conn.Flush(false)
 		t.mu.Lock()
@@ -70,14 +70,14 @@ func (t *topic) skipsEvent(s *session, id wamp.ID) bool {
 		return false
 	}
 	// After a stop has ended the last subscription, nothing would fetch the events.
-	if !t.skipping && t.position != "" && len(t.subscriptions) > 0 && anyHasReached(t.queues, hardEventLimit) {
+	if !t.skipping && t.position != "" && len(t.subscriptions) > 0 && onlyHandlerHasReached(t.queues, hardEventLimit) {
 		t.skipping = true
 		go t.catchUp(s, id)
 	}
 	return t.skipping
 }
 
-// catchUp waits until the handlers have room, and then subscribes again at t.position. If s ends first, the next session does so.
+// catchUp waits until the handler has room, and then subscribes again at t.position. If s ends first, the next session does so.
 func (t *topic) catchUp(s *session, id wamp.ID) {
 	for pause(s.ctx, pausePollInterval) {
 		t.mu.Lock()
@@ -87,7 +87,7 @@ func (t *topic) catchUp(s *session, id wamp.ID) {
 		if !skipping {
 			return
 		}
-		if anyHasReached(queues, softEventLimit) {
+		if onlyHandlerHasReached(queues, softEventLimit) {
 			continue
 		}
 		if subs, done := s.detachSubscriptions(id); done {

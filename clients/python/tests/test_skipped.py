@@ -56,6 +56,20 @@ class LeftToHistoryTest(RouterTest):
             await self.stop()
         self.assertIn("events of com.t are lost because their handler is too slow", self.log)
 
+    async def test_full_queue_does_not_hold_up_the_other_handler_of_its_topic(self) -> None:
+        await self.subscribe()
+        got: list[str] = []
+
+        async def quick(text: str) -> None:
+            got.append(text)
+
+        self.service.subscribe("com.t")(quick)
+        for number in range(1, 11):
+            self.peer.send(EVENT, 5, number, {"_position": str(number)}, ["x" * 1000])
+            await self.until(lambda number=number: len(got) == number)  # type: ignore[misc]
+        with self.assertRaisesRegex(RuntimeError, "events of com.t were dropped"):
+            await self.stop()
+
     async def test_stop_before_catching_up_is_a_loss(self) -> None:
         await self.pause()
         await self.expect_loss()

@@ -1,9 +1,10 @@
 """Subscribes to topics, and queues their events.
 
 A session has one subscription for each topic or pattern, so a Topic passes its events on to several inboxes. An inbox
-is the queue of one handler or job. If an inbox that resumes is full, the Topic unsubscribes. When there is
-room, it subscribes again at its position, and the router sends the missed events from the history. Any other full inbox
-drops events. The events that were left to the history are lost if a stop comes first, or if the history is too short.
+is the queue of one handler or job. If an inbox that resumes is full, and is the only one or has the option resume, the
+Topic unsubscribes. When there is room, it subscribes again at its position, and the router sends the missed events from
+the history. Any other full inbox drops events. The events that were left to the history are lost if a stop comes first,
+or if the history is too short.
 """
 
 import asyncio
@@ -162,6 +163,7 @@ class Topic:
         # An inbox with a saved position has seen the retained events that precede it.
         if inbox.retained and not position and inbox not in self._lack_retained:
             self._lack_retained.append(inbox)
+        self.continue_if_room()
         self._on_change()
 
     def remove(self, inbox: Inbox) -> None:
@@ -184,7 +186,7 @@ class Topic:
                 inbox.on_refused(error)
 
     def continue_if_room(self) -> None:
-        if self._paused and not any(inbox.resumes and inbox.queue.half_full for inbox in self.inboxes):
+        if self._paused and not any(inbox.queue.half_full and self._may_pause_for(inbox) for inbox in self.inboxes):
             self._paused = False
             self._on_change()
 
@@ -399,7 +401,15 @@ class Topic:
             else:
                 inbox.put_position(self.position, data)
 
+    def _may_pause_for(self, inbox: Inbox) -> bool:
+        """Reports whether the topic unsubscribes while inbox is full.
+
+        A pause holds up the topic's other handlers too, and can lose their events. Only the option resume asks
+        for that.
+        """
+        return inbox.resumes and (len(self.inboxes) == 1 or not inbox.resumes_by_default)
+
     def _must_pause(self) -> bool:
-        if not self.position or not any(inbox.resumes and inbox.queue.full for inbox in self.inboxes):
+        if not self.position or not any(inbox.queue.full and self._may_pause_for(inbox) for inbox in self.inboxes):
             return False
         return self._session is not None and not self._session.autobahn_subscribes(self._subscription)

@@ -125,17 +125,26 @@ func TestSlowHandlerGetsTheAnswerToItsCall(t *testing.T) {
 func TestSlowHandlerCatchesUpFromTheHistory(t *testing.T) {
 	runStalled(t, func(t *testing.T, c *routertest.Cluster, subscriber *client.Client, h *stalledHandler) {
 		keepReading(t, subscriber)
-		var quick recorder
 		must.Value(subscriber.Subscribe(t.Context(), "com.kept", h.handle))
-		must.Value(subscriber.Subscribe(t.Context(), "com.kept", func(e *client.Event) { quick.add(&e.Message) }))
 		flood(t, c, "com.kept", fullQueue+1000)
 		h.release()
 		publish(t, dial(t, virtual(c, 0)), "com.kept", fullQueue+1000)
 		time.Sleep(time.Second)
 		h.expectAll(t, subscriber, fullQueue+1001)
-		if !slices.Equal(quick.all(), h.all()) {
-			t.Errorf("the topic's other handler got %d events, want the same %d", len(quick.all()), len(h.all()))
+	})
+}
+
+func TestSlowHandlerDoesNotHoldUpTheOtherHandlerOfItsTopic(t *testing.T) {
+	runStalled(t, func(t *testing.T, c *routertest.Cluster, subscriber *client.Client, h *stalledHandler) {
+		var quick recorder
+		must.Value(subscriber.Subscribe(t.Context(), "com.kept", h.handle))
+		must.Value(subscriber.Subscribe(t.Context(), "com.kept", func(e *client.Event) { quick.add(&e.Message) }))
+		flood(t, c, "com.kept", fullQueue+1000)
+		if got := quick.all(); !slices.Equal(got, numbersBelow(fullQueue+1000)) {
+			t.Errorf("the other handler got %d events, want %d in order", len(got), fullQueue+1000)
 		}
+		h.release()
+		h.expectLoss(t, subscriber)
 	})
 }
 

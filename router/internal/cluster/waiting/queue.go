@@ -217,7 +217,7 @@ func (q *Queue) route(c *Call) {
 		q.awaitCapacity(c, SendResult{Busy, callee})
 		return
 	}
-	if !c.sharesCredit && !c.needsCredit && q.probeBypass() {
+	if !c.sharesCredit && !c.needsCredit && q.bypassedBy[c.Caller] && q.probeBypass() {
 		return
 	}
 	bypassesOwner := c.sharesCredit && c.Request.OwnerChoosesCallee(q.callees)

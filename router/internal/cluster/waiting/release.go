@@ -32,6 +32,9 @@ type releaseState struct {
 	// bypassedTo is the router to which calls that shared a credit went past their procedure's owner. It is nil once a probe has
 	// followed them.
 	bypassedTo *registry.Member
+	// bypassedBy has the callers of those calls. Only their later calls wait for the probe, or each call of another caller would
+	// interrupt the release for a round trip.
+	bypassedBy map[*Caller]bool
 	// service lists the queue as service.queues[serviceIndex]. It is nil unless a service elects the procedure's callee.
 	service      *serviceQueues
 	serviceIndex int
@@ -106,6 +109,10 @@ func (q *Queue) noteUncreditedSend(c *Call, sole *registry.Entry, bypassesOwner 
 		q.creditedStamp = 0
 	case bypassesOwner && sole.Member != q.m.self:
 		q.bypassedTo = sole.Member
+		if q.bypassedBy == nil {
+			q.bypassedBy = map[*Caller]bool{}
+		}
+		q.bypassedBy[c.Caller] = true
 	}
 }
 
@@ -117,6 +124,7 @@ func (q *Queue) probeBypass() bool {
 		return false
 	}
 	q.bypassedTo = nil
+	q.bypassedBy = nil
 	q.probePaths([]Path{{to, to}})
 	q.markDirty()
 	return true

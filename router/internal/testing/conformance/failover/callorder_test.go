@@ -181,6 +181,27 @@ func TestLargeBacklogOfAPoolKeepsItsOrderAndIsReleasedQuickly(t *testing.T) {
 	})
 }
 
+// The other caller's calls take the owner's path, and the released ones bypass it. Neither must wait for the other at each call.
+func TestLargeBacklogOfAPoolDoesNotDelayAnotherCaller(t *testing.T) {
+	withShop(t, routertest.Service("shop", "invoke: roundrobin"), func(s *shop) {
+		s.call(3000, 0, "")
+		time.Sleep(250 * time.Millisecond)
+		other := s.c.Join(s.replica)
+		s.register(s.c.Join(1), nil, shopProcedures...)
+		began := time.Now()
+		for i := range 30 {
+			s.replies = append(s.replies, other.StartCall(shopProcedures[i%len(shopProcedures)], -1))
+			time.Sleep(time.Millisecond)
+		}
+		for _, reply := range s.replies[3000:] {
+			must.Value(other.Await(reply))
+		}
+		if took := time.Since(began); took > 200*time.Millisecond {
+			s.t.Errorf("the other caller's calls took %v, want at most 200ms", took)
+		}
+	})
+}
+
 func TestUnregistrationKeepsTheOrderOfCallsAcrossProcedures(t *testing.T) {
 	withShop(t, routertest.Service("shop", ""), func(s *shop) {
 		old, ids := s.startInstance(0)

@@ -279,16 +279,16 @@ func (r *run) crossed(earlier, later *call) bool {
 		return false
 	}
 	overtook := later.invocations[0].life.from
-	sentOn := span{overtook, waited.to}.widen(transit)
+	sentOn := around(overtook, transit)
 	// Calls that have waited for a killed router's rotation, or for their session's REGISTER, go on together, and may find their
-	// first callee full.
-	released := r.awaitsRotation(earlier, sentOn) || r.waitedForOwnRegister(earlier, around(overtook, transit))
-	if p.concurrency > 0 && released && waited.to-overtook < transit && r.otherCalleeLackedRoom(earlier, sentOn) {
+	// first callee full. A call that is returned for that reason then waits until any callee has room.
+	released := r.awaitsRotation(earlier, sentOn) || r.waitedForOwnRegister(earlier, sentOn)
+	if p.concurrency > 0 && released && r.otherCalleeLackedRoom(earlier, sentOn) {
 		return true
 	}
 	if r.late(later.life.from, overtook, later.invocations[0].callee) {
 		// Both calls have waited, so they can have crossed only when the router sent them on.
-		return waited.to-overtook < transit && r.calleeLeft(p, sentOn)
+		return waited.to-overtook < transit && r.calleeLeft(p, span{overtook, waited.to}.widen(transit))
 	}
 	if waited.to-waited.from >= time.Second && r.otherCalleeStalled(earlier) {
 		return r.followedAtOnce(earlier)

@@ -198,13 +198,16 @@ func (w *simCluster) wasForwardedOnNewLink(call *simCall) bool {
 }
 
 // hasStablePath reports whether the links on which a call and its cancellation travel to a callee's router are undisturbed. That
-// includes the links of each owner that has forwarded the call.
+// includes the links of the owner that has forwarded the call last.
 func (w *simCluster) hasStablePath(call *simCall, to *simNode) bool {
 	isStable := func(a, b *simNode) bool { return w.net.hasStableLink(a, b, disagreementWindow) }
-	passesUnstableOwner := func(t *simTurn) bool {
-		return t.call == call && t.by != call.node && t.by != to && (!isStable(call.node, t.by) || !isStable(t.by, to))
+	for _, t := range slices.Backward(w.turns[call.procedure.uri]) {
+		if t.call == call {
+			isDirect := t.by == call.node || t.by == to
+			return isStable(call.node, to) && (isDirect || isStable(call.node, t.by) && isStable(t.by, to))
+		}
 	}
-	return isStable(call.node, to) && !slices.ContainsFunc(w.turns[call.procedure.uri], passesUnstableOwner)
+	return isStable(call.node, to)
 }
 
 // mayBeOvertaken reports whether a later call of another procedure may overtake a call. It may not if the call has waited

@@ -258,6 +258,20 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
         class Reply(pydantic.BaseModel, Generic[T]):
             data: T
 
+        class Index(pydantic.BaseModel, Generic[T]):
+            rows: dict[str, T]
+
+            @pydantic.field_serializer("*", mode="wrap")
+            def pass_on(self, value: Any, write: Any) -> Any:
+                return write(value)
+
+        class Newest(pydantic.BaseModel, Generic[T]):
+            rows: list[T]
+
+            @pydantic.model_serializer(mode="wrap")
+            def reverse(self, write: Any) -> Any:
+                return {"rows": write(self)["rows"][::-1]}
+
         class Photo(pydantic.BaseModel):
             url: str = "u"
 
@@ -279,6 +293,8 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
             (list[Order], root[Any]([StoredOrder()]), [order]),
             (Reversed[Photo | Animal], Reversed(rows=[StoredPhoto(), Animal()]), {"rows": [PUBLIC, {"url": "u"}]}),
             (Reversed[Order], Reversed(rows=[Order(buyer=User("al")), Order()]), {"rows": [order, other_order]}),
+            (Newest[Photo | Animal], Newest(rows=[StoredPhoto(), Animal()]), {"rows": [PUBLIC, {"url": "u"}]}),
+            (Index[Order], Index(rows={"a": StoredOrder()}), {"rows": {"a": order}}),
             (Box[Order], Box([StoredOrder()]), {"rows": [order]}),
             (Box[User], Box([ANN]), {"rows": [PUBLIC]}),
         )

@@ -152,7 +152,9 @@ class Shape:
         if not self._restricts or kind in SCALARS or kind in self._models:
             return value
         if source is not None and source is not value and is_model(source):
-            return value if type(source) in self._models else self._restrict_object(value, source)
+            if _may_be_dump_of(value, source):
+                return value if type(source) in self._models else self._restrict_object(value, source)
+            source = None
         if isinstance(value, list | tuple):
             return self._restrict_sequence(value, source)
         if isinstance(value, dict):
@@ -179,7 +181,7 @@ class Shape:
         if any(_may_extend(kind, base) for base in self._bases):
             return written
         if _is_root_model(kind):
-            return self.restrict(written, _source_of(source, "root"))
+            return self.restrict(written, source.root)
         return self._restrict_dict(written, source) if isinstance(written, dict) else self.restrict(written)
 
     def _restrict_sequence(self, value: list[Any] | tuple[Any, ...], source: Any) -> Any:
@@ -241,8 +243,7 @@ class _Record:
         self.allows_extra = hint.is_polymorphic or _allows_extra(self.kind)
         # With this setting, pydantic writes the fields of subclasses too.
         self.is_polymorphic = hint.is_polymorphic or bool(_config_of(self.kind).get("polymorphic_serialization"))
-        decorators = getattr(self.kind, "__pydantic_decorators__", None)
-        self._writes_own_keys = bool(decorators and (decorators.model_serializers or has_own_dump(self.kind)))
+        self._writes_own_keys = _writes_own_keys(self.kind)
 
     @functools.cached_property
     def _shapes(self) -> dict[str, Shape]:
@@ -280,8 +281,8 @@ class _Record:
                     kept[key] = item
             elif name in self._shapes and not self._is_written_as_declared(name, model_fields.get(name)):
                 shape = self._shapes[name]
-                is_declared = shape.has_declared_classes(getattr(source, name, None))
-                kept[key] = item if is_declared else shape.restrict(item, _source_of(source, name))
+                part = getattr(source, name, None)
+                kept[key] = item if shape.has_declared_classes(part) else shape.restrict(item, part)
             elif name in self.keys:
                 kept[key] = item
         return kept
@@ -300,24 +301,22 @@ class _Record:
         return not (is_generic and self._hint.arguments)
 
 
-@functools.lru_cache(1024)
-def _rewritten_fields(kind: type) -> frozenset[str]:
-    """Returns the fields of a class that have a serializer of their own, which may reorder or replace their parts."""
-    fields = _model_fields(kind)
-    if not fields:
-        return frozenset()
-    decorated = {
-        name for each in vars(kind)["__pydantic_decorators__"].field_serializers.values() for name in each.info.fields
-    }
-    marks = {name: {type(mark).__name__ for mark in field.metadata} for name, field in fields.items()}
-    annotated = {name for name in fields if marks[name] & {"PlainSerializer", "WrapSerializer"}}
-    return frozenset(fields if "*" in decorated else decorated | annotated)
+def _may_be_dump_of(written: Any, source: Any) -> bool:
+    """Reports whether the model source can have written these keys.
 
-
-def _source_of(source: Any, name: str) -> Any:
-    """Returns the object from which a field of source was written, or None if that is unknown."""
+    Its place does not prove that, because a serializer of an enclosing model may have reordered or replaced parts.
+    """
     kind: type = type(source)
-    return None if name in _rewritten_fields(kind) else getattr(source, name, None)
+    if not isinstance(written, dict) or _is_root_model(kind) or _writes_own_keys(kind):
+        return True
+    extra = getattr(source, "__pydantic_extra__", None) or {}
+    return written.keys() <= _keys_of(kind).keys() | extra.keys()
+
+
+def _writes_own_keys(kind: type) -> bool:
+    """Reports whether the dump of a class may have keys that are not those of its fields."""
+    decorators = getattr(kind, "__pydantic_decorators__", None)
+    return bool(decorators and (decorators.model_serializers or has_own_dump(kind)))
 
 
 def _sources_of(written: dict[Any, Any], source: Any) -> Mapping[Any, Any]:
@@ -332,7 +331,7 @@ def _sources_of(written: dict[Any, Any], source: Any) -> Mapping[Any, Any]:
     if source is None or not (is_model(source) or dataclasses.is_dataclass(kind)):
         return {}
     keys = _keys_of(kind)
-    return {key: _source_of(source, keys[key]) for key in written if key in keys}
+    return {key: getattr(source, keys[key], None) for key in written if key in keys}
 
 
 @functools.lru_cache(1024)

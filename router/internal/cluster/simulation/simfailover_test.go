@@ -43,6 +43,16 @@ type simService struct {
 	busyUntil time.Time
 	// leasedUntil is when the session's lease expires and its background job stops.
 	leasedUntil time.Time
+	// answersPings is true for a client that answers pings, as real ones do while they wait for a renewal.
+	answersPings bool
+}
+
+// Probe implements control.Callee.
+func (c *simService) Probe(answered func()) bool {
+	if c.answersPings {
+		c.node.later(time.Millisecond, answered)
+	}
+	return c.answersPings
 }
 
 func (c *simService) String() string { return fmt.Sprint("session ", c.session) }

@@ -143,6 +143,7 @@ func runStarvedTerm(_ *testing.T, seed uint64, options ...simOption) *simCluster
 		s.advance(time.Second)
 	}
 	active := s.services[0]
+	active.answersPings = true
 	s.keepLease(active)
 	s.advance(time.Second)
 	s.beginStarvation()

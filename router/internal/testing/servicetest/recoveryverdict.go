@@ -219,7 +219,19 @@ func (w *RecoveryWorld) keepsTakingOver(uri string) bool {
 			return true
 		}
 	}
-	return false
+	return w.keepsCrashingGroupAhead(uri)
+}
+
+// keepsCrashingGroupAhead reports whether a preferred instance that ends without open calls and lease keeps one that crashes in
+// each call ahead of the healthy instance. P9 allows that: under changing names, routers can judge only their entry of prefer.
+func (w *RecoveryWorld) keepsCrashingGroupAhead(uri string) bool {
+	s := w.serviceOf(uri)
+	ranks := map[defect]int{}
+	for name, d := range w.defects {
+		ranks[d] = max(ranks[d], s.rank(name))
+	}
+	isOneGroup := ranks[crashesAtWork] == ranks[crashesInCalls] && ranks[crashesAtWork] > s.rank(w.healthy)
+	return w.renames && isOneGroup && !slices.Contains(w.Scenario.jobs, s.uri)
 }
 
 // unmetProgress describes what the service still lacks to have recovered (the first rule of guarantee P9), or returns

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
@@ -91,6 +92,9 @@ func withLock(lock sync.Locker, f func()) {
 	f()
 }
 
+// startupLease exceeds the time for which a new router allows for leases that it has not seen.
+const startupLease = 5 * time.Second
+
 // mixedAttempts is the maximum number of runs of one seed.
 const mixedAttempts = 3
 
@@ -116,6 +120,9 @@ func runMixed(t *testing.T, seed uint64, mayRepeat bool) (repeat bool) {
 	for i, r := range releases {
 		cluster.setProgram(i, r.other().program())
 	}
+	// A router that has just started votes only when earlier leases have expired, unless it knows that it has heard from all
+	// routers. One of the previous release that states no policy does not know their number. In an update, it has run for long.
+	time.Sleep(startupLease)
 	r := newRun(p)
 	stall := cluster.longestStall(func() { r.executeOn(t, cluster, faults) })
 	var found string

@@ -150,12 +150,17 @@ func startReplica(t *testing.T, name, documents string, others []*replica) *repl
 		started.Close()
 	})
 	go func() { r.ended <- started.Run(ctx) }()
-	for end := time.Now().Add(patience); len(r.Missing()) > 0 || len(r.State().Members) != len(others)+1; time.Sleep(5 * time.Millisecond) {
+	return r
+}
+
+// awaitReady waits until the replica is ready, and knows all three. Alone, it is no majority.
+func (r *replica) awaitReady(t *testing.T) {
+	t.Helper()
+	for end := time.Now().Add(patience); len(r.Missing()) > 0 || len(r.State().Members) != 3; time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("%s is not ready after %s: %v, members %v", name, patience, r.Missing(), r.State().Members)
+			t.Fatalf("the replica at %s is not ready after %s: %v, members %v", r.Address(), patience, r.Missing(), r.State().Members)
 		}
 	}
-	return r
 }
 
 // A load balancer keeps sending clients to routers for seconds after they were told to stop. With drainDelay, a rolling update of three
@@ -177,6 +182,9 @@ func TestRollingUpdateBehindALateProxy(t *testing.T) {
 		r := startReplica(t, fmt.Sprintf("late-%d", i), documents, replicas)
 		replicas = append(replicas, r)
 		targets = append(targets, r.Address())
+	}
+	for _, r := range replicas {
+		r.awaitReady(t)
 	}
 	proxy := startLateProxy(t, targets)
 	address := proxy.listener.Addr().String()
@@ -204,6 +212,7 @@ func TestRollingUpdateBehindALateProxy(t *testing.T) {
 		}
 		others := append(append([]*replica{}, replicas[:i]...), replicas[i+1:]...)
 		replicas[i] = startReplica(t, fmt.Sprintf("late-%d", i), documents, others)
+		replicas[i].awaitReady(t)
 		proxy.change("", replicas[i].Address())
 	}
 	awaitCalls(t, w, 10_000)

@@ -121,7 +121,7 @@ func runMixed(t *testing.T, seed uint64, mayRepeat bool) (repeat bool) {
 		cluster.setProgram(i, r.other().program())
 	}
 	// A router that has just started votes only when earlier leases have expired, unless it knows that it has heard from all
-	// routers. One of the previous release that states no policy does not know their number. In an update, it has run for long.
+	// routers. One of the previous release that states no policy does not know their number.
 	time.Sleep(startupLease)
 	r := newRun(p)
 	stall := cluster.longestStall(func() { r.executeOn(t, cluster, faults) })

@@ -105,6 +105,15 @@ func (sub *Subscription) finish() {
 	sub.beginRelease()
 }
 
+// dropOverdueEvents calls dropUnhandledEvents if a handler is busy and no time is left for it, and otherwise returns nil. It must
+// precede Close, which fails the handler's requests. The handler could then return at once, and seem to have finished.
+func (c *Client) dropOverdueEvents(left time.Duration) error {
+	if left > 0 || !c.hasBusyQueues() {
+		return nil
+	}
+	return c.dropUnhandledEvents()
+}
+
 // dropUnhandledEvents keeps further handlers from starting. It logs the events that remain, and returns an error if there are
 // any, or if events were lost earlier.
 func (c *Client) dropUnhandledEvents() error {

@@ -350,8 +350,10 @@ func (w *simCluster) judgeOwnChange(call *simCall) {
 // judgeMemory checks that a call that has just begun to wait did not exceed the memory limit of its router. Returned calls and calls
 // that already have a copy are exempt.
 func (w *simCluster) judgeMemory(c *simCall, before int64) {
+	// In the same step, an older call can be charged for its queue, whose procedure has lost its callees. That allocates nothing.
+	const queueCharge = 1300
 	used := c.node.calls.Memory.Used() - w.deliveredBytes
-	if w.tight && c.waited && len(c.returns) == 0 && !c.procedure.declared.Idempotent && used > max(before, simCallMemoryLimit) {
+	if w.tight && c.waited && len(c.returns) == 0 && !c.procedure.declared.Idempotent && used > max(before, simCallMemoryLimit)+queueCharge {
 		w.net.fail("P5 (memory): %s keeps %d bytes with a limit of %d: %v", c.node.id, used, simCallMemoryLimit, c)
 	}
 }

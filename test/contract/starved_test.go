@@ -97,7 +97,7 @@ func TestJobThatIsCutOffStopsSoon(t *testing.T) {
 
 // callSlowRouters makes roundrobin calls while the routers take turns on a processor. check returns the fault of a call, or nil.
 func callSlowRouters(t *testing.T, timeout time.Duration, check func(took time.Duration, err error) error) {
-	f := startThree(t, setup{partitionPolicy: "Available"})
+	f := startThree(t, setup{partitionPolicy: "AllSides"})
 	handler := func(context.Context, *client.Invocation) (any, error) { return nil, nil }
 	_, err := f.peer(0).Register(t.Context(), "com.work", handler, client.Options{"invoke": "roundrobin"})
 	must.Succeed(t, err)

@@ -153,7 +153,8 @@ func startReplica(t *testing.T, name, documents string, others []*replica) *repl
 	return r
 }
 
-// awaitReady waits until the replica is ready, and knows all three. Alone, it is no majority.
+// awaitReady waits until the router r is ready and lists all three routers as members. Call it only after all three have been
+// started, because a single router lacks a majority and stays unready.
 func (r *replica) awaitReady(t *testing.T) {
 	t.Helper()
 	for end := time.Now().Add(patience); len(r.Missing()) > 0 || len(r.State().Members) != 3; time.Sleep(5 * time.Millisecond) {

@@ -40,8 +40,6 @@ type member struct {
 	joinedAt, endedAt, hungAt time.Duration
 	// crashed is true if the process has ended without unregistering. failureScheduled is true if a failure is scheduled.
 	crashed, failureScheduled bool
-	// crashedIdle is true if no call was open at the crash.
-	crashedIdle bool
 	// hadToYield is true if the session was last replaced for a failure of its own, and not by a failback or a drain.
 	hadToYield bool
 }
@@ -90,7 +88,6 @@ func (w *RecoveryWorld) restart(m *member) {
 func (m *member) crash() {
 	m.w.driver.Logf("CRASH of %v", m)
 	m.crashed = true
-	m.crashedIdle = len(m.working) == 0
 	m.close()
 }
 

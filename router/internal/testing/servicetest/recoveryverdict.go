@@ -37,8 +37,6 @@ const (
 	steadyTime = time.Second
 	// turnsPerDefect is how often a faulty instance may become active. By then a failbackAfter of 0 has grown to a minute.
 	turnsPerDefect = 8
-	// recentCrash is how long a crash counts as a part of a crash loop.
-	recentCrash = 10 * time.Second
 	// arrivalGap is the time after the start of a stream during which short calls of its procedure may be paused.
 	arrivalGap = 10 * time.Second
 )
@@ -221,27 +219,7 @@ func (w *RecoveryWorld) keepsTakingOver(uri string) bool {
 			return true
 		}
 	}
-	return w.keepsCrashingGroupAhead(uri)
-}
-
-// keepsCrashingGroupAhead reports whether a preferred instance that ends without open calls and lease keeps one that crashes in
-// each call ahead of the healthy instance. P9 allows that: under changing names, routers can judge only their entry of prefer.
-func (w *RecoveryWorld) keepsCrashingGroupAhead(uri string) bool {
-	s := w.serviceOf(uri)
-	if !w.renames || slices.Contains(w.Scenario.jobs, s.uri) {
-		return false
-	}
-	return slices.ContainsFunc(s.formerlyActive, func(m *member) bool {
-		if !m.crashedIdle || m.endedAt < w.driver.Now()-recentCrash || s.rank(m.name) <= s.rank(w.healthy) {
-			return false
-		}
-		for name, d := range w.defects {
-			if d == crashesInCalls && name != m.name && s.rank(name) == s.rank(m.name) {
-				return true
-			}
-		}
-		return false
-	})
+	return false
 }
 
 // unmetProgress describes what the service still lacks to have recovered (the first rule of guarantee P9), or returns

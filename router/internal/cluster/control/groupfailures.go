@@ -53,16 +53,17 @@ func (f *Failover) groupOf(key registry.ProcedureKey, e *registry.Entry) string 
 }
 
 // countGroupFailure counts a failure of the last active callee for its group. planned is true if the callee left without a
-// crash, which ends the group's demotion.
+// crash. That resets the count only of a group that has recovered. Otherwise an instance that keeps stopping would protect
+// one that keeps crashing from demotion.
 func (h *activeHistory) countGroupFailure(v *registry.CalleeList, planned bool) {
 	count, known := h.groupFailures[h.lastPreferredGroup]
 	if h.groupFailures == nil || (!known && len(h.groupFailures) >= maxTrackedFailingInstances) {
 		h.groupFailures = map[string]groupFailureCount{}
 	}
 	switch {
-	case planned:
+	case planned && count.recovered:
 		count.unplanned = 0
-	case h.lastPosition > count.horizon:
+	case !planned && h.lastPosition > count.horizon:
 		count.all++
 		count.unplanned++
 		count.recovered = false
@@ -71,11 +72,11 @@ func (h *activeHistory) countGroupFailure(v *registry.CalleeList, planned bool) 
 	h.groupFailures[h.lastPreferredGroup] = count
 }
 
-// noteGroupRecoveries ends the demotion of each group that has an instance in v whose failback wait is over.
+// noteGroupRecoveries marks each failed group that has an instance in v whose failback wait is over. That ends its demotion.
 func (f *Failover) noteGroupRecoveries(w *activeCalleeTracker, v *registry.CalleeList) {
 	for group, count := range w.groupFailures {
 		hasRecovered := func(e *registry.Entry) bool { return hasPassedFailbackWait(e) && f.groupOf(w.key, e) == group }
-		if count.repeated().demoting() > 1 && v.Find(hasRecovered) != nil {
+		if count.demoting() > 0 && v.Find(hasRecovered) != nil {
 			count.recovered = true
 			w.groupFailures[group] = count
 		}

@@ -96,6 +96,50 @@ func TestJobMovesAwayFromCrashingPreferredInstancesAndReturnsWhenTheyRecover(t *
 	})
 }
 
+// An instance that stops soon after its start says nothing about the health of its group, so it does not cancel the group's crashes.
+func TestJobMovesAwayFromCrashingPreferredInstancesAlthoughOthersStopBetweenTheCrashes(t *testing.T) {
+	withEastGroup(t, 2, func(t *testing.T, g *eastGroup, spare *job) {
+		for ends := 0; g.indexOfRunningJob() >= 0; ends++ {
+			if ends == 8 {
+				t.Fatal("the group still has the job after 4 crashes, want the healthy instance to have it")
+			}
+			active := g.indexOfRunningJob()
+			if ends%2 == 1 {
+				g.jobs[active].sayGoodbye()
+			}
+			g.kill(active)
+			g.add()
+			time.Sleep(2 * time.Second)
+		}
+		if state := spare.state(); state.term == 0 {
+			t.Errorf("the job of the healthy instance is %+v, want it to run", state)
+		}
+	})
+}
+
+// A stop cancels the crashes of a group that has been healthy for its failback wait, so occasional crashes do not add up.
+func TestJobStaysWithPreferredInstancesThatRecoverAndStopBetweenCrashes(t *testing.T) {
+	withEastGroup(t, 1, func(t *testing.T, g *eastGroup, spare *job) {
+		stopAndReplace := func() {
+			g.add()
+			g.jobs[0].sayGoodbye()
+			g.kill(0)
+			time.Sleep(2 * time.Second)
+		}
+		for crashes := 1; crashes <= 3; crashes++ {
+			g.add()
+			g.kill(0)
+			time.Sleep(2 * time.Second)
+			stopAndReplace()        // If the group is demoted, the spare instance takes over here.
+			time.Sleep(time.Minute) // This is longer than the failback wait after three crashes.
+			stopAndReplace()
+			if state := spare.state(); state.starts > 0 {
+				t.Fatalf("after %d crashes, the job of the spare instance is %+v, want no start", crashes, state)
+			}
+		}
+	})
+}
+
 // A rolling release does not move the job out of the favored group. The old instances are busy and send no GOODBYE, so routers count
 // the end of each active instance as a crash.
 func TestJobStaysWithPreferredInstancesInARolloutThatEndsThemWithoutGoodbye(t *testing.T) {

@@ -237,6 +237,37 @@ func TestStopRefusesAnEventHandlersCallOfItsOwnService(t *testing.T) {
 	})
 }
 
+// Closing the client fails the handler's call, so the handler returns at once. Its event has not been handled all the same.
+func TestShutdownReportsAHandlerThatItsContextCutsOff(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		other := dial(t, virtual(c, 0))
+		register(t, other, "com.mail", func(ctx context.Context, _ *client.Invocation) (any, error) {
+			<-ctx.Done()
+			return nil, nil
+		})
+		// Without a report before the close, the result depends on whether the handler or Shutdown runs first.
+		for range 20 {
+			subscriber := dial(t, virtual(c, 0))
+			_, err := subscriber.Subscribe(t.Context(), "com.placed", func(*client.Event) {
+				if _, err := subscriber.Call(t.Context(), "com.mail"); !errors.Is(err, client.ErrClosed) {
+					t.Errorf("the handler's call ended with %v, want ErrClosed", err)
+				}
+			})
+			must.Succeed(t, err)
+			publish(t, other, "com.placed", 1)
+			time.Sleep(time.Second)
+
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			err = subscriber.Shutdown(ctx)
+			cancel()
+			if err == nil || !strings.Contains(err.Error(), "dropped 1 events of com.placed") {
+				t.Fatalf("Shutdown returned %v, want an error that names the event", err)
+			}
+		}
+	})
+}
+
 // A call that begins while a stop waits for event handlers gets 5 s after they have returned. The call of a handler gets the
 // time of its event.
 func TestStopLimitsLateCalls(t *testing.T) {

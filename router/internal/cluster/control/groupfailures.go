@@ -72,11 +72,15 @@ func (h *activeHistory) countGroupFailure(v *registry.CalleeList, planned bool) 
 	h.groupFailures[h.lastPreferredGroup] = count
 }
 
-// noteGroupRecoveries marks each failed group that has an instance in v whose failback wait is over. That ends its demotion.
+// noteGroupRecoveries marks each failed group whose best instance in v has passed its failback wait. That ends its demotion.
+// The other instances do not count, because one that lacks a procedure stays healthy while the crashing ones are elected.
 func (f *Failover) noteGroupRecoveries(w *activeCalleeTracker, v *registry.CalleeList) {
 	for group, count := range w.groupFailures {
-		hasRecovered := func(e *registry.Entry) bool { return hasPassedFailbackWait(e) && f.groupOf(w.key, e) == group }
-		if count.demoting() > 0 && v.Find(hasRecovered) != nil {
+		if count.demoting() == 0 {
+			continue
+		}
+		best := v.Best(func(e *registry.Entry) bool { return f.groupOf(w.key, e) == group })
+		if best != nil && hasPassedFailbackWait(best) {
 			count.recovered = true
 			w.groupFailures[group] = count
 		}

@@ -117,6 +117,25 @@ func TestJobMovesAwayFromCrashingPreferredInstancesAlthoughOthersStopBetweenTheC
 	})
 }
 
+// An instance that lacks a procedure is passed over, so its health does not show that its group has recovered.
+func TestJobMovesAwayFromCrashingPreferredInstancesBesideAHealthyOneThatLacksAProcedure(t *testing.T) {
+	withEastGroup(t, 2, func(t *testing.T, g *eastGroup, spare *job) {
+		g.f.start(0, "east-old", "svc.a").runJob("svc.a", 0)
+		time.Sleep(15 * time.Second)
+		for crashes := 0; g.indexOfRunningJob() >= 0; crashes++ {
+			if crashes == 6 {
+				t.Fatalf("the group still has the job after %d crashes, want the spare instance to have it", crashes)
+			}
+			g.kill(g.indexOfRunningJob())
+			g.add()
+			time.Sleep(2 * time.Second)
+		}
+		if state := spare.state(); state.term == 0 {
+			t.Errorf("the job of the spare instance is %+v, want it to run", state)
+		}
+	})
+}
+
 // A stop cancels the crashes of a group that has been healthy for its failback wait, so occasional crashes do not add up.
 func TestJobStaysWithPreferredInstancesThatRecoverAndStopBetweenCrashes(t *testing.T) {
 	withEastGroup(t, 1, func(t *testing.T, g *eastGroup, spare *job) {

@@ -104,10 +104,10 @@ func TestConnectsAgain(t *testing.T) {
 	receive(t, events)
 }
 
-// While one replica after the other stops, each call is answered.
+// While one replica after the other stops, each call is answered. Three of five remain, since a minority would stop serving.
 func TestNoCallIsLostWhenRoutersStop(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	dev := start(t, 3)
+	dev := start(t, 5)
 	addresses := []string{raw(dev.Routers[0]), raw(dev.Routers[1]), raw(dev.Routers[2])}
 	for _, first := range []int{0, 2} { // The callees start at different routers, so one is always connected.
 		c := dial(t, client.Config{Addresses: append(slices.Clone(addresses[first:]), addresses[:first]...)})

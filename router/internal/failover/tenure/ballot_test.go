@@ -206,6 +206,16 @@ func TestCandidatesTermCountsAsTheLargestKnownTermOnlyAfterItHasWon(t *testing.T
 	}
 }
 
+// No vote from before a router's start can be valid in a cluster that it has founded.
+func TestCandidateWinsRightAfterItsRouterHasFoundedTheCluster(t *testing.T) {
+	b := justStartedFixture(t)
+	b.founded = true
+	b.claim()
+	b.receiveVote(b.r1, true, true)
+	b.receiveVote(b.r2, true, true)
+	b.expectProgress(Won)
+}
+
 func TestCandidateCannotWinAnElectionRightAfterItsRouterHasStarted(t *testing.T) {
 	b := justStartedFixture(t)
 	b.advance(VoteTTL - 1)

@@ -36,8 +36,8 @@ type router struct {
 	*Ledger
 	peers []*registry.Member
 
-	exclusive, hasAllLists bool
-	declared               cbor.ByteString
+	exclusive, hasAllLists, founded bool
+	declared                        cbor.ByteString
 
 	sent         []envelope
 	woken        []CandidateID
@@ -89,7 +89,7 @@ func recordOf(id CandidateID, at *registry.Member, phase registry.Phase, term ui
 
 func (r *router) Peers() []*registry.Member         { return r.peers }
 func (r *router) HasAllRegistrations() bool         { return r.hasAllLists }
-func (*router) FoundedCluster() bool                { return false }
+func (r *router) FoundedCluster() bool              { return r.founded }
 func (r *router) Exclusive(Key) bool                { return r.exclusive }
 func (r *router) LeaseDuration(Key) time.Duration   { return testLease }
 func (r *router) DeclaredScope(Key) cbor.ByteString { return r.declared }

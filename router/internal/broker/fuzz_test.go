@@ -16,6 +16,11 @@ func FuzzPublish(f *testing.F) {
 		{"acknowledge": true, "exclude": []any{1, 2}, "eligible": []any{}},
 		{"exclude_me": false, "retain": true, "disclose_me": true},
 		{"eligible_authrole": []any{"all"}, "exclude_authid": []any{"x"}, "publisher": 1},
+		{"acknowledge": []any{}},
+		{"retain": "yes"},
+		{"exclude_floor": true},
+		{"eligible_floor": []any{}},
+		{thruwayAuthIDs: []any{"x"}},
 		{"ppt_scheme": "x", "ppt_keyid": "y"},
 		{"eligible_group": []any{"a"}, "exclude_floor": []any{"1"}, "eligible": []any{1}, "among": []any{2}},
 	} {
@@ -42,14 +47,23 @@ func FuzzPublish(f *testing.F) {
 		r.published = nil
 		p.Publish(&m)
 		given, err := parseOptions(m.Dict)
+		if err == nil {
+			err = given.verify(m.Dict, p.session.Access.Load())
+		}
+		if err == nil && given.acknowledge && given.unapplied != nil { // a publisher that can learn of the refusal gets one
+			err = given.unapplied
+		}
 		if (err == nil) != (len(r.published) == 1) {
-			t.Fatalf("%d events were published, and parseOptions returned %v, want one event exactly if the options are valid", len(r.published), err)
+			t.Fatalf("%d events were published, and the options have the error %v, want one event exactly if the options are valid", len(r.published), err)
 		}
 		for i := range r.published {
 			e := &r.published[i]
 			o, err := parseForwarded(e.Options)
 			if err != nil {
 				t.Fatalf("parsing the forwarded options: %v", err)
+			}
+			if given.audience != nil {
+				given.audience.rewritten = false // this flag says how to forward the audience, not who is in it
 			}
 			if !reflect.DeepEqual(o.audience, given.audience) || o.retain != given.retain {
 				t.Fatalf("the options %+v are forwarded as %+v, want the same audience and retain flag", given, o)

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"encoding/binary"
+	"math"
 	"strings"
 	"testing"
 
@@ -121,12 +122,17 @@ func TestMessagesOfABatchAreNotListed(t *testing.T) {
 	const count = 100_000
 	batch := []byte(strings.Repeat("\x1e", count))
 	messages := 0
-	allocations := testing.AllocsPerRun(1, func() {
+	countMessages := func() {
 		messages = 0
 		for range batchLines.messages(batch) {
 			messages++
 		}
-	})
+	}
+	// AllocsPerRun also counts what other goroutines allocate, so take the least of several results.
+	allocations := math.Inf(1)
+	for range 5 {
+		allocations = min(allocations, testing.AllocsPerRun(1, countMessages))
+	}
 	if err := batchLines.check(batch); err != nil || messages != count || allocations > 10 {
 		t.Errorf("got %d messages with %v allocations and the error %v, want %d with next to none", messages, allocations, err, count)
 	}

@@ -5,13 +5,19 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/wamp-operator/wamp-operator/internal/netio/socket"
 )
 
 func TestResponseEndsWhenTheClientsHostIsGone(t *testing.T) {
+	if os.Getenv("ROUTER_TEST_EMULATOR") != "" && socket.LacksTCPState() {
+		t.Skip("the emulator returns only the first four bytes of TCP_INFO, so the server cannot see that acknowledgements are missing")
+	}
 	ended := make(chan struct{})
 	stream := func(w http.ResponseWriter, r *Request) {
 		defer close(ended)

@@ -179,11 +179,11 @@ func frozen(ctx context.Context, b *Bench) ([]Row, error) {
 }
 
 // computing leaves callees idle for longer than limits.keepAlive. Then it blocks them for 20 s, and fills
-// their receive windows meanwhile.
+// their receive windows meanwhile. That must not look like a lost host. The default unresponsiveAfter would take them for frozen.
 func computing(ctx context.Context, b *Bench) ([]Row, error) {
 	const block, large = 20 * time.Second, 12
 	limits := v1alpha1.RouterLimits{KeepAlive: &metav1.Duration{Duration: 10 * time.Second}}
-	s, err := b.service(ctx, lab.Config{Hosts: 1, Limits: limits}, libraries("failover", fields{}))
+	s, err := b.service(ctx, lab.Config{Hosts: 1, Limits: limits}, libraries("failover", fields{"unresponsiveAfter": "30s"}))
 	if err != nil {
 		return nil, err
 	}
@@ -222,7 +222,7 @@ func computing(ctx context.Context, b *Bench) ([]Row, error) {
 		}
 	}
 	lost := s.sessionsLost()
-	return []Row{{"callees are idle for 35 s, then compute for 20 s with a full receive window, `failover: {}`: sessions ended, and calls that they did not answer",
+	return []Row{{"callees are idle for 35 s, then compute for 20 s with a full receive window, `unresponsiveAfter: 30s`: sessions ended, and calls that they did not answer",
 		"0, 0", fmt.Sprintf("%d, %d of %d", lost, wrong, cap(replies)), promise(lost+wrong == 0)}}, nil
 }
 

@@ -309,6 +309,12 @@ func (r *release) checkHelmTest() {
 	if err := r.admin.Create(ctx, l); err != nil {
 		r.t.Fatal(err)
 	}
+	// With -count, the next run uses the same API server.
+	defer func() {
+		if err := r.admin.Delete(ctx, l); err != nil {
+			r.t.Error(err)
+		}
+	}()
 	short, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	err := installation.Check(short, r.admin, name, lease, func(string) {})

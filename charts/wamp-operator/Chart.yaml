@@ -2,8 +2,8 @@ apiVersion: v2
 name: wamp-operator
 description: WAMP routers on Kubernetes that act as one dealer
 type: application
-version: 0.16.0
-appVersion: 0.16.0
+version: 0.17.0
+appVersion: 0.17.0
 kubeVersion: ">=1.31.0-0"
 keywords: [wamp, router, rpc, pubsub, operator]
 home: https://github.com/wamp-operator/wamp-operator
@@ -16,9 +16,9 @@ annotations:
   # Artifact Hub does not find the router's image in the templates, where it is only an argument.
   artifacthub.io/images: |
     - name: wamp-operator
-      image: ghcr.io/wamp-operator/wamp-operator:0.16.0
+      image: ghcr.io/wamp-operator/wamp-operator:0.17.0
     - name: wamp-router
-      image: ghcr.io/wamp-operator/wamp-router:0.16.0
+      image: ghcr.io/wamp-operator/wamp-router:0.17.0
   artifacthub.io/crds: |
     - kind: WampCluster
       version: v1alpha1

@@ -18,11 +18,11 @@ import (
 var effects = map[string]struct{ set, with, object, text string }{
 	"image.repository":                   {`"example.com/o"`, "", "Deployment wamp-operator", "image: example.com/o:"},
 	"image.tag":                          {`"1.2.3"`, "", "Deployment wamp-operator", "wamp-operator:1.2.3"},
-	"image.digest":                       {`"` + digest + `"`, "", "Deployment wamp-operator", "wamp-operator:0.16.0@" + digest},
+	"image.digest":                       {`"` + digest + `"`, "", "Deployment wamp-operator", "wamp-operator:0.17.0@" + digest},
 	"image.pullPolicy":                   {`"Always"`, "", "Deployment wamp-operator", "imagePullPolicy: Always"},
 	"router.image.repository":            {`"example.com/r"`, "", "Deployment wamp-operator", "--router-image=example.com/r:"},
 	"router.image.tag":                   {`"1.2.3"`, "", "Deployment wamp-operator", "wamp-router:1.2.3"},
-	"router.image.digest":                {`"` + digest + `"`, "", "Deployment wamp-operator", "wamp-router:0.16.0@" + digest},
+	"router.image.digest":                {`"` + digest + `"`, "", "Deployment wamp-operator", "wamp-router:0.17.0@" + digest},
 	"router.imagePullSecrets":            {`["registry"]`, "", "Deployment wamp-operator", "--router-image-pull-secrets=registry"},
 	"imagePullSecrets":                   {`["registry"]`, "", "Deployment wamp-operator", "imagePullSecrets:\n      - name: registry"},
 	"watchNamespaces":                    {`["one"]`, "", "Deployment wamp-operator", "--watch-namespaces=one"},

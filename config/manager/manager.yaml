@@ -27,11 +27,11 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: ghcr.io/wamp-operator/wamp-operator:0.16.0
+        image: ghcr.io/wamp-operator/wamp-operator:0.17.0
         imagePullPolicy: IfNotPresent
         args:
         - --leader-elect
-        - --router-image=ghcr.io/wamp-operator/wamp-router:0.16.0
+        - --router-image=ghcr.io/wamp-operator/wamp-router:0.17.0
         - --log-level=info
         - --metrics-bind-address=:8443
         - --metrics-secure=true

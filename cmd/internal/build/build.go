@@ -7,7 +7,7 @@ import (
 )
 
 // sourceVersion is the version under which this source tree is, or will be, released. It equals the Helm chart's appVersion.
-const sourceVersion = "v0.16.0"
+const sourceVersion = "v0.17.0"
 
 // pseudoVersion matches the version that Go assigns to an untagged commit. The capture group is the commit hash.
 var pseudoVersion = regexp.MustCompile(`[-.]\d{14}-([0-9a-f]{12}(?:\+dirty)?)$`)

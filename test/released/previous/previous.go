@@ -16,9 +16,9 @@ import (
 
 const (
 	// Commit is the commit of the previous release, from which upgrades are tested.
-	Commit = "63402a80c73d88e92a3a763ca496018e7eac7f6d"
+	Commit = "edd4de9fc1c4f5bd992bf2c8b0ceded44c96b5f2"
 	// Tag is the previous release's image tag, which equals its chart's appVersion.
-	Tag = "0.15.0"
+	Tag = "0.16.0"
 )
 
 // Image holds the reference of one of the previous release's images, and the path of its archive.

@@ -154,7 +154,7 @@ spec:
                       description: |-
                         cookie is the name of a web application's session cookie. If a client without other credentials sends it, the
                         procedure gets its value as details.ticket, and must return an authid. The cookie counts only for pages of the
-                        router's own host and of origins that allowedOrigins lists, never for "*". Requires ticket or anonymous in methods.
+                        router's own origin and of those that allowedOrigins lists, never for "*". Requires ticket or anonymous in methods.
                       maxLength: 255
                       type: string
                       x-kubernetes-validations:
@@ -263,7 +263,7 @@ spec:
                   dialect selects the behavior where Crossbar.io differs from the WAMP specification. Defaults to WAMP. With
                   Crossbar, call timeouts are in seconds, a forbidden disclose_me or disclose_caller is ignored instead of
                   refused, wildcard permissions take precedence over prefix permissions, publishers receive their own retained
-                  events, and the meta API uses Crossbar.io's result formats. See docs/migration-reference.md for all
+                  events, and the meta API uses Crossbar.io's result formats. See docs/migration.md#crossbario for the
                   differences.
                 enum:
                 - WAMP
@@ -333,7 +333,7 @@ spec:
               principals:
                 description: |-
                   principals lists the identities that may join, at most 512 with unique authids. Use an authenticator for more.
-                  Changes apply to new sessions. Removing a principal or changing its role ends its sessions.
+                  Removing a principal or changing its role ends its sessions. Replacing its secret does so after two minutes.
                 items:
                   description: |-
                     Principal is an identity that may join the realm, with its role and credentials. The first method that the client
@@ -446,7 +446,7 @@ spec:
                     http:
                       description: |-
                         http holds secrets for webhooks and signed HTTP requests. They cannot open a session or an event stream. If http
-                        is set, the principal's wampcra secret is not accepted for signed HTTP requests.
+                        is unset, the principal's wampcra secret is accepted for signed requests of the scheme Crossbar.
                       properties:
                         signatures:
                           description: |-
@@ -758,8 +758,8 @@ spec:
               procedureNamespaces:
                 description: |-
                   procedureNamespaces lists the namespaces whose WampProcedures and WampServices may declare procedures in this
-                  realm. The WampRealm's own namespace is always allowed; list only that one to exclude all others. If unset,
-                  every namespace that the WampCluster allows is allowed.
+                  realm. The WampRealm's own namespace is always allowed, and by default no other one. "*" matches
+                  every namespace that the WampCluster allows.
                 items:
                   maxLength: 63
                   type: string
@@ -984,8 +984,8 @@ spec:
                       type: string
                     authidPrefix:
                       description: |-
-                        authidPrefix is put before the value of authidClaim, for example "staff:". It keeps the users of this issuer apart
-                        from those of other issuers and from principals. At most 63 characters, without white space, '.' and '#'.
+                        authidPrefix is put before the value of authidClaim, for example "staff:". Each further issuer needs its own, unless
+                        the annotation wamp-operator.io/same-users lists both. At most 63 characters, without white space, '.' and '#'.
                       maxLength: 63
                       type: string
                       x-kubernetes-validations:
@@ -1000,8 +1000,8 @@ spec:
                       type: string
                     cookie:
                       description: |-
-                        cookie is the name of a cookie that may carry the token, for browsers. If the listener allows every origin,
-                        the cookie is accepted only from pages of the router's own host.
+                        cookie is the name of a cookie that may carry the token, for browsers. It is accepted only from pages of the
+                        router's own origin, and from those that the listener's allowedOrigins lists.
                       maxLength: 255
                       type: string
                       x-kubernetes-validations:

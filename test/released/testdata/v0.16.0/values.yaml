@@ -26,11 +26,11 @@ router:
 # -- Names of Secrets in the release's namespace to pull the operator's image with.
 imagePullSecrets: []
 
-# -- Namespaces to watch. If empty, all are watched. With a list, the operator gets roles only in these, and
-# cannot read Secrets elsewhere. Any user who can create a WampRealm in a watched namespace can use any
+# -- (list) Namespaces to watch. If unset or empty, all are watched. With a list, the operator gets roles only in these, and
+# cannot read Secrets elsewhere. An upgrade that omits the list fails; set [] to watch all again. Any user who can create a WampRealm in a watched namespace can use any
 # Secret of that namespace as a password, so grant that permission only to users who may know these Secrets.
 # @section -- Scope and permissions
-watchNamespaces: []
+watchNamespaces:
 
 # -- debug, info or error.
 logLevel: info
@@ -162,7 +162,7 @@ metrics:
 
 scaler:
   # -- Serve KEDA's external push scaler at the Service RELEASE-wamp-operator-scaler (wamp-operator-scaler for
-  # a release of that name), and let the operator write the endpoint of that Service. See docs/autoscaling.md.
+  # a release of that name), and let the operator write the endpoint of that Service. See docs/scaling.md#autoscaling-with-keda.
   # @section -- Autoscaling of callees
   enabled: false
   # -- Port of the scaler.
@@ -180,19 +180,19 @@ scaler:
   clientCertificates: false
 
 cluster:
-  # -- Create a WampCluster with the realms and procedures below in the release's namespace. A Job applies them
+  # -- (bool) Create a WampCluster with the realms and procedures below in the release's namespace. A Job applies them
   # after install, upgrade and rollback, and prunes removed entries; helm uninstall deletes them all. An
   # invalid resource fails the release. For the error, run kubectl logs job/RELEASE-wamp-operator-cluster
   # (job/wamp-operator-cluster for a release of that name).
   # @section -- A WampCluster in the same release
-  enabled: false
-  # -- Name of the WampCluster, of at most 40 characters: clients connect to ws://NAME:8080/ws.
-  name: wamp
-  # -- Spec of the WampCluster; see `kubectl explain wampcluster.spec`.
-  spec: {}
-  # -- WampRealm specs by name, without clusterRef. realm defaults to the name.
-  realms: {}
-  # -- WampProcedures: a spec for each name, without clusterRef.
-  procedures: {}
-  # -- WampServices: a spec for each name, without clusterRef.
-  services: {}
+  enabled:
+  # -- (string) Name of the WampCluster, of at most 40 characters: clients connect to ws://NAME:8080/ws. If unset, it is wamp.
+  name:
+  # -- (object) Spec of the WampCluster; see `kubectl explain wampcluster.spec`. A new one with 2 replicas needs a partitionPolicy.
+  spec:
+  # -- (object) WampRealm specs by name, without clusterRef. realm defaults to the name.
+  realms:
+  # -- (object) WampProcedures: a spec for each name, without clusterRef.
+  procedures:
+  # -- (object) WampServices: a spec for each name, without clusterRef.
+  services:

@@ -4,56 +4,52 @@ kind: CustomResourceDefinition
 metadata:
   annotations:
     controller-gen.kubebuilder.io/version: v0.23.0
-  name: wampprocedures.wamp-operator.io
+  name: wampservices.wamp-operator.io
 spec:
   group: wamp-operator.io
   names:
     categories:
     - wamp
-    kind: WampProcedure
-    listKind: WampProcedureList
-    plural: wampprocedures
+    kind: WampService
+    listKind: WampServiceList
+    plural: wampservices
     shortNames:
-    - wampp
-    singular: wampprocedure
+    - wamps
+    singular: wampservice
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
     - jsonPath: .spec.realm
       name: Realm
       type: string
-    - jsonPath: .spec.uri
-      name: URI
-      type: string
     - jsonPath: .spec.invoke
       name: Policy
       type: string
-    - jsonPath: .status.callees
-      name: Callees
+    - jsonPath: .status.procedures
+      name: Procedures
       type: integer
-    - jsonPath: .status.activeCallee
+    - jsonPath: .status.activeInstance
       name: Active
       type: string
+    - jsonPath: .status.standbys
+      name: Standbys
+      type: integer
+    - jsonPath: .status.term
+      name: Term
+      type: integer
     - jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
-      type: string
-    - jsonPath: .status.activeName
-      name: Instance
       type: string
     - jsonPath: .status.conditions[?(@.type=="Redundant")].status
       name: Redundant
       priority: 1
       type: string
-    - jsonPath: .spec.match
-      name: Match
+    - jsonPath: .status.lease
+      name: Lease
       priority: 1
       type: string
     - jsonPath: .spec.clusterRef.name
       name: Cluster
-      priority: 1
-      type: string
-    - jsonPath: .status.activePod
-      name: Pod
       priority: 1
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].message
@@ -67,8 +63,9 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          WampProcedure declares the URI and the invocation policy of a procedure for all routers of a WampCluster. If it
-          is deleted, callees stay registered, and the policy under which the oldest of them registered applies.
+          WampService declares the invocation policy of all procedures of a service. With invoke single, first or last they
+          have one active instance and fail over together. A WampProcedure can override settings such as the timeout for one of
+          these procedures.
         properties:
           apiVersion:
             description: |-
@@ -88,10 +85,10 @@ spec:
           metadata:
             type: object
           spec:
-            description: spec is the desired state of the WampProcedure.
+            description: spec is the desired state of the WampService.
             properties:
               clusterRef:
-                description: clusterRef names the WampCluster that serves the procedure.
+                description: clusterRef names the WampCluster that serves the service.
                 properties:
                   name:
                     description: name of the WampCluster.
@@ -112,12 +109,12 @@ spec:
                 type: object
                 x-kubernetes-map-type: atomic
                 x-kubernetes-validations:
-                - message: 'field is immutable: delete and recreate the WampProcedure'
+                - message: 'field is immutable: delete and recreate the WampService'
                   rule: self == oldSelf
               concurrency:
                 description: |-
-                  concurrency is the maximum number of concurrent calls per callee, from 1 to 1000000. A callee may register with
-                  a lower limit. Further calls wait. If unset, only the callee's own limit applies.
+                  concurrency is the maximum number of concurrent calls of each procedure per callee, from 1 to 1000000. Further
+                  calls wait. If unset, only the callee's own limit applies.
                 format: int32
                 type: integer
                 x-kubernetes-validations:
@@ -128,37 +125,37 @@ spec:
                   duringHandover selects what happens to open calls during a planned handover. Wait waits for them, up to
                   failover.finishWithin. Overlap lets them finish at the old instance with their old term, while the successor gets the
                   new calls and runs the job. Overlap applies even with failover.exclusive, and does not suit calls with fenced writes.
-                  End ends them with wamp.error.canceled, which suits endless streams. If unset, Wait applies. It needs failover.
+                  End ends them with wamp.error.canceled, which suits endless streams. If unset, Wait applies.
                 enum:
                 - Wait
                 - Overlap
                 - End
                 type: string
               enforcement:
-                default: Require
+                default: Override
                 description: |-
-                  enforcement specifies what happens to a REGISTER that asks for another policy: Require refuses it, Override
-                  applies the declared one.
+                  enforcement specifies what happens to a REGISTER that asks for another policy, or for none: Override applies
+                  the declared one, Require refuses it.
                 enum:
                 - Require
                 - Override
                 type: string
               failover:
-                description: failover configures how a standby takes over. An empty
-                  object enables it with the defaults.
+                default: {}
+                description: failover configures how a standby takes over. It is always
+                  enabled.
                 properties:
                   exclusive:
                     description: |-
-                      exclusive guarantees that only one callee at a time gets calls, even during a network partition. Take-over from a
-                      lost router takes one to two seconds. Requires invoke single, first or last, and partitionPolicy Majority in the
-                      WampCluster. Terms and leases do not depend on it.
+                      exclusive guarantees that only one instance at a time gets calls, even during a network partition. With false,
+                      take-over from a lost router is faster, and each side of a partition may have an active instance. Defaults to true
+                      with invoke single, first or last, and cannot be true otherwise. It has no effect with partitionPolicy AllSides.
                     type: boolean
                   failbackAfter:
                     default: 30s
                     description: |-
                       failbackAfter is how long a preferred instance must be registered and healthy before it replaces the active
-                      callee. A switchover is not undone until the preferred instance has restarted or, without returnWithin, its router
-                      has. A duration from 0s to 720h.
+                      one. A duration from 0s to 720h.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -182,9 +179,11 @@ spec:
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('100ms') && duration(self) <= duration('5m')
                   leaseDuration:
+                    default: 5s
                     description: |-
-                      leaseDuration is how long a lease for background work lasts unless the active callee renews it. A successor
-                      waits until the lease is released or has expired. A duration from 1s to 5m. Defaults to 5s.
+                      leaseDuration is how long a lease for background work lasts unless its holder renews it. The holder is the active
+                      instance or, with roundrobin and random, one of the instances. A successor waits until the lease is released or
+                      has expired. A duration from 1s to 5m.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -192,9 +191,10 @@ spec:
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('1s') && duration(self) <= duration('5m')
                   maxAttempts:
+                    default: 3
                     description: |-
                       maxAttempts is the maximum number of deliveries of a call to an idempotent procedure, including the first. From
-                      1 to 16. Defaults to 16.
+                      1 to 16.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
@@ -202,7 +202,7 @@ spec:
                       rule: self >= 1 && self <= 16
                   prefer:
                     description: |-
-                      prefer lists instances in the order in which they should be active; other callees come after them. '*' matches
+                      prefer lists instances in the order in which they should be active; other instances come after them. '*' matches
                       any text, as in billing-east-*. An entry of the form instance@authid applies to that principal only. Requires
                       invoke first or last.
                     items:
@@ -213,11 +213,11 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   returnWithin:
+                    default: 5s
                     description: |-
-                      returnWithin is how long routers wait for an instance to reconnect after its router has stopped or its token has
-                      expired. If the instance reconnects in time, it stays active and keeps its selection keys. Its calls wait
-                      meanwhile. After a crash, routers wait only for the lease. A stopping router waits no longer than its
-                      drainTimeout. A duration from 0s to 5m. If unset or 0s, routers do not wait.
+                      returnWithin is how long routers wait for a named instance to reconnect after its router has stopped or its token
+                      has expired. If the instance reconnects in time, it stays active and keeps its selection keys. Its calls wait
+                      meanwhile. After a crash, routers wait only for the lease. A duration from 0s to 5m. With 0s, routers do not wait.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -227,8 +227,8 @@ spec:
                   unreachableAfter:
                     default: 3s
                     description: |-
-                      unreachableAfter ends the session of a callee, active or standby, whose host has not acknowledged TCP for this
-                      long. A callee that is merely busy is not affected. A duration from 2s to 1h.
+                      unreachableAfter ends the session of an instance, active or standby, whose host has not acknowledged TCP for
+                      this long. An instance that is merely busy is not affected. A duration from 2s to 1h.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -236,10 +236,11 @@ spec:
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('2s') && duration(self) <= duration('1h')
                   unresponsiveAfter:
+                    default: 10s
                     description: |-
-                      unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects frozen
+                      unresponsiveAfter ends the session of an instance that has not answered pings for this long. It detects frozen
                       processes, and works behind proxies and sidecars. Set it higher than the longest time for which a handler blocks
-                      the callee's process. A duration from 1s to 1h. If unset, only limits.keepAlive applies.
+                      the instance's process. A duration from 1s to 1h.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -248,199 +249,37 @@ spec:
                         >= duration('1s') && duration(self) <= duration('1h')
                 type: object
               hold:
+                default: 10s
                 description: |-
-                  hold is how long a call waits while the procedure has no callee, for example while the only one restarts. After
-                  that, the call fails with wamp.error.no_such_procedure. A duration from 0s to 5m. If unset or 0s, calls do not
-                  wait.
+                  hold is how long a call waits while its procedure has no callee. After that, the call fails with
+                  wamp.error.no_such_procedure. A duration from 0s to 5m.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
                 - message: must be a duration between 0s and 5m, for example 5s
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                     <= duration('5m')
-              http:
-                description: |-
-                  http makes an HTTP service answer the calls. Every router registers as a callee for it, so invoke must be random
-                  or roundrobin. Unless selection is set, the caller's router sends the request. The WampProcedure must be in the
-                  namespace of its WampRealm.
-                properties:
-                  format:
-                    default: JSON
-                    description: |-
-                      format selects how a call maps to a request. With JSON, the body has procedure, args and kwargs, and the JSON
-                      response is the result. With Request, the caller passes method, url (below the declared one), body, headers and
-                      params, and gets code, content and headers, as from the RESTCallee of Crossbar.io.
-                    enum:
-                    - JSON
-                    - Request
-                    type: string
-                  headers:
-                    description: headers are added to each request. At most 16.
-                    items:
-                      description: HTTPHeader is a header of a request.
-                      properties:
-                        name:
-                          description: name of the header.
-                          maxLength: 63
-                          type: string
-                          x-kubernetes-validations:
-                          - message: must be a header name of letters, digits, '-',
-                              '_' and '.', for example Authorization
-                            rule: self.matches('^[A-Za-z0-9_.-]+$')
-                          - message: must not be a header that the router controls
-                            rule: '!self.matches(''^(?i)(host|connection|content-length|transfer-encoding|accept-encoding|te|trailer|upgrade|webhook-(id|timestamp|signature))$'')'
-                        secretRef:
-                          description: secretRef references a Secret key that holds
-                            the complete header value.
-                          properties:
-                            key:
-                              description: key in the Secret's data.
-                              maxLength: 253
-                              type: string
-                              x-kubernetes-validations:
-                              - message: must be a key of the Secret's data
-                                rule: self.size() > 0
-                            name:
-                              description: name of the Secret.
-                              maxLength: 253
-                              type: string
-                              x-kubernetes-validations:
-                              - message: must be the name of a Secret
-                                rule: self.size() > 0
-                          required:
-                          - key
-                          - name
-                          type: object
-                          x-kubernetes-map-type: atomic
-                        value:
-                          description: value of the header.
-                          maxLength: 1024
-                          minLength: 1
-                          type: string
-                          x-kubernetes-validations:
-                          - message: must be one line without control characters
-                            rule: '!self.matches(''[[:cntrl:]]'')'
-                      required:
-                      - name
-                      type: object
-                      x-kubernetes-validations:
-                      - message: exactly one of value and secretRef must be set
-                        rule: has(self.value) != has(self.secretRef)
-                    maxItems: 16
-                    type: array
-                    x-kubernetes-list-type: atomic
-                  maxResponseBytes:
-                    default: 1048576
-                    description: maxResponseBytes is the maximum size of a response
-                      body, after decompression. From 1 to 16777216.
-                    format: int32
-                    type: integer
-                    x-kubernetes-validations:
-                    - message: must be between 1 and 16777216
-                      rule: self >= 1 && self <= 16777216
-                  method:
-                    default: POST
-                    description: method is the HTTP method.
-                    enum:
-                    - POST
-                    - PUT
-                    - PATCH
-                    type: string
-                  retries:
-                    default: 2
-                    description: |-
-                      retries is the maximum number of retries after a failure to send, or status 429 or 503. Requests of an
-                      idempotent procedure are also retried after a timeout, a broken connection, 502 and 504. From 0 to 10.
-                    format: int32
-                    type: integer
-                    x-kubernetes-validations:
-                    - message: must be between 0 and 10
-                      rule: self >= 0 && self <= 10
-                  signingSecretRef:
-                    description: |-
-                      signingSecretRef references the Standard Webhooks signing secret: whsec_ followed by a base64 key. Multiple
-                      secrets, separated by whitespace, produce one signature each. If unset, requests are not signed.
-                    properties:
-                      key:
-                        description: key in the Secret's data.
-                        maxLength: 253
-                        type: string
-                        x-kubernetes-validations:
-                        - message: must be a key of the Secret's data
-                          rule: self.size() > 0
-                      name:
-                        description: name of the Secret.
-                        maxLength: 253
-                        type: string
-                        x-kubernetes-validations:
-                        - message: must be the name of a Secret
-                          rule: self.size() > 0
-                    required:
-                    - key
-                    - name
-                    type: object
-                    x-kubernetes-map-type: atomic
-                  timeout:
-                    default: 30s
-                    description: timeout is the maximum duration of one attempt, including
-                      the response body. A duration from 1ms to 24h.
-                    maxLength: 32
-                    type: string
-                    x-kubernetes-validations:
-                    - message: must be a duration between 1ms and 24h, for example
-                        30s
-                      rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
-                        >= duration('1ms') && duration(self) <= duration('24h')
-                  url:
-                    description: url is the request URL. spec.egress of the WampCluster
-                      must allow its host.
-                    maxLength: 2048
-                    type: string
-                    x-kubernetes-validations:
-                    - message: must be an http or https URL without user, password,
-                        white space and '#', for example https://api.example.com/orders
-                      rule: self.matches('^https?://[^\\s?#@/:][^\\s?#@/]*([/?][^\\s#]*)?$')
-                        && isURL(self)
-                  urlSecretRef:
-                    description: urlSecretRef references a Secret key that holds the
-                      URL. Use it for URLs that contain a token.
-                    properties:
-                      key:
-                        description: key in the Secret's data.
-                        maxLength: 253
-                        type: string
-                        x-kubernetes-validations:
-                        - message: must be a key of the Secret's data
-                          rule: self.size() > 0
-                      name:
-                        description: name of the Secret.
-                        maxLength: 253
-                        type: string
-                        x-kubernetes-validations:
-                        - message: must be the name of a Secret
-                          rule: self.size() > 0
-                    required:
-                    - key
-                    - name
-                    type: object
-                    x-kubernetes-map-type: atomic
-                type: object
-                x-kubernetes-validations:
-                - message: exactly one of url and urlSecretRef must be set
-                  rule: has(self.url) != has(self.urlSecretRef)
               idempotent:
                 description: |-
-                  idempotent allows a call to be executed more than once. A call that is lost with its callee or router is sent to
-                  the next callee instead of failing with wamp.error.canceled. Progressive calls, and calls that have delivered a
-                  progressive result, are not sent again.
+                  idempotent allows calls to be executed more than once. A call that is lost with its callee or router is sent
+                  to the next callee instead of failing with wamp.error.canceled.
                 type: boolean
-              invoke:
-                default: single
+              instanceConcurrency:
                 description: |-
-                  invoke is the invocation policy: which callee gets a call. single allows one callee, and refuses a second. first
-                  sends all calls to the callee that registered first, and last to the one that registered last; the others stand
-                  by. roundrobin sends calls to the callees in turn, whichever router the caller is connected to. random picks any
-                  callee with equal probability. Defaults to single.
+                  instanceConcurrency is the maximum number of concurrent calls per session over all procedures of the service,
+                  from 1 to 1000000. Further calls wait, and the procedures take turns. Mark a procedure that the service's own
+                  handlers call as exempt. If unset, only concurrency applies.
+                format: int32
+                type: integer
+                x-kubernetes-validations:
+                - message: must be between 1 and 1000000
+                  rule: self >= 1 && self <= 1000000
+              invoke:
+                default: first
+                description: |-
+                  invoke is the invocation policy of all procedures. With single, first and last, one instance is active for all
+                  procedures of the service: the only one, the one that registered first, or the one that registered last.
+                  roundrobin sends calls to the instances in turn, and random to any of them. Defaults to first.
                 enum:
                 - single
                 - roundrobin
@@ -451,33 +290,17 @@ spec:
               latencyTarget:
                 description: |-
                   latencyTarget is the time within which 99% of calls should be answered. It does not affect routing: routers
-                  count slower calls, and the WampProcedureSlow alert fires when they exceed 1%. A duration from 1ms to 24h. If
-                  unset, the alert is disabled.
+                  count slower calls for the WampProcedureSlow alert. A duration from 1ms to 24h. If unset, the alert is disabled.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
                 - message: must be a duration between 1ms and 24h, for example 250ms
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                     >= duration('1ms') && duration(self) <= duration('24h')
-              match:
-                default: exact
-                description: |-
-                  match specifies how uri is compared with the URI of a call. prefix compares by character: "com.example" also
-                  matches com.examples.add, and "com.example." does not. With wildcard, an empty component matches any value, as
-                  in "com..add". A call goes to the exact procedure if there is one, else to the longest prefix, else to a
-                  wildcard. The same uri with another match is another procedure.
-                enum:
-                - exact
-                - prefix
-                - wildcard
-                type: string
-                x-kubernetes-validations:
-                - message: 'field is immutable: delete and recreate the WampProcedure'
-                  rule: self == oldSelf
               outlierDetection:
                 description: |-
-                  outlierDetection temporarily ejects callees that fail consecutive calls, with any policy and selection. An empty
-                  object enables it with the defaults. If unset, no callee is ejected.
+                  outlierDetection temporarily ejects callees that fail consecutive calls. With single, first and last the whole
+                  service moves to a standby. An empty object enables it with the defaults. If unset, no callee is ejected.
                 properties:
                   baseEjectionTime:
                     default: 30s
@@ -524,6 +347,227 @@ spec:
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('1s') && duration(self) <= duration('24h')
                 type: object
+              procedures:
+                description: |-
+                  procedures selects the registrations that belong to the service. An entry can override settings of the service
+                  for the procedures that it selects. If several entries set the same field, an exact entry wins, then the longest
+                  prefix, and then a wildcard. From 1 to 2000 entries.
+                items:
+                  description: ServiceProcedure selects procedures of a WampService,
+                    and overrides limits of the service for them.
+                  properties:
+                    concurrency:
+                      description: concurrency overrides spec.concurrency.
+                      format: int32
+                      type: integer
+                      x-kubernetes-validations:
+                      - message: must be between 1 and 1000000
+                        rule: self >= 1 && self <= 1000000
+                    duringHandover:
+                      description: duringHandover overrides spec.duringHandover.
+                      enum:
+                      - Wait
+                      - Overlap
+                      - End
+                      type: string
+                    exempt:
+                      description: |-
+                        exempt excludes the selected procedures from spec.instanceConcurrency: their calls neither count toward that
+                        limit nor wait for it.
+                      type: boolean
+                    hold:
+                      description: hold overrides spec.hold.
+                      maxLength: 32
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be a duration between 0s and 5m, for example
+                          5s
+                        rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') &&
+                          duration(self) <= duration('5m')
+                    idempotent:
+                      description: idempotent overrides spec.idempotent.
+                      type: boolean
+                    latencyTarget:
+                      description: latencyTarget overrides spec.latencyTarget.
+                      maxLength: 32
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be a duration between 1ms and 24h, for example
+                          250ms
+                        rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') &&
+                          duration(self) >= duration('1ms') && duration(self) <= duration('24h')
+                    match:
+                      default: exact
+                      description: |-
+                        match specifies which registrations the entry selects. exact selects the procedure uri. prefix selects every
+                        procedure or registered pattern whose URI begins with uri. wildcard selects every procedure that matches uri,
+                        where an empty component matches any value. It also selects a wildcard registration of uri itself.
+                      enum:
+                      - exact
+                      - prefix
+                      - wildcard
+                      type: string
+                    optional:
+                      description: |-
+                        optional marks the selected procedures as ones that a successor need not have. An instance without them can
+                        become active, and its pod passes the readiness gate. Set it before a release that removes a procedure.
+                      type: boolean
+                    outlierDetection:
+                      description: outlierDetection overrides spec.outlierDetection
+                        as a whole.
+                      properties:
+                        baseEjectionTime:
+                          default: 30s
+                          description: |-
+                            baseEjectionTime is the duration of the first ejection. The duration doubles if the first call after an ejection
+                            fails, and decreases again while calls succeed. A duration from 1s to 1h.
+                          maxLength: 32
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a duration between 1s and 1h, for example
+                              30s
+                            rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$')
+                              && duration(self) >= duration('1s') && duration(self)
+                              <= duration('1h')
+                        consecutiveFailures:
+                          default: 5
+                          description: |-
+                            consecutiveFailures is the number of consecutive failed calls, across all routers, after which a callee is
+                            ejected. From 1 to 1000.
+                          format: int32
+                          type: integer
+                          x-kubernetes-validations:
+                          - message: must be between 1 and 1000
+                            rule: self >= 1 && self <= 1000
+                        errors:
+                          description: |-
+                            errors lists the application's errors that mean a broken callee, and count as failures too. Ejections for these
+                            errors are ignored while more than half of the callees are ejected. It needs invoke random or roundrobin.
+                          items:
+                            maxLength: 255
+                            pattern: ^[^\s.#]+([.][^\s.#]+)*$
+                            type: string
+                          maxItems: 32
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        maxEjectionTime:
+                          default: 5m
+                          description: |-
+                            maxEjectionTime is the maximum duration of an ejection. If it is less than baseEjectionTime, baseEjectionTime is
+                            used. A duration from 1s to 24h.
+                          maxLength: 32
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a duration between 1s and 24h, for example
+                              5m
+                            rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$')
+                              && duration(self) >= duration('1s') && duration(self)
+                              <= duration('24h')
+                      type: object
+                    queue:
+                      description: queue overrides those fields of spec.queue that
+                        it sets.
+                      properties:
+                        fairness:
+                          description: fairness lets the waiting calls of different
+                            callers take turns. If unset, the oldest call goes first.
+                          properties:
+                            attribute:
+                              description: attribute is the name of the session's
+                                attribute, for example tenant. It is required when
+                                by is Attribute.
+                              maxLength: 63
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must have 1 to 63 letters, digits and '_',
+                                  with a letter first, for example tenant
+                                rule: self.matches('^[A-Za-z][A-Za-z0-9_]*$')
+                            by:
+                              description: |-
+                                by selects how waiting calls are grouped into flows: by the caller's Session, its AuthID, or the value of an
+                                Attribute. Callers without a verified authid, or without the attribute, share one flow.
+                              enum:
+                              - Session
+                              - AuthID
+                              - Attribute
+                              type: string
+                          required:
+                          - by
+                          type: object
+                          x-kubernetes-validations:
+                          - fieldPath: .attribute
+                            message: attribute must be set when by is Attribute, and
+                              only then
+                            rule: has(self.attribute) == (self.by == 'Attribute')
+                        share:
+                          description: |-
+                            share selects what is divided evenly among the groups of callers that fairness defines, and among the procedures that
+                            share instanceConcurrency. With Calls, each gets the same number of calls. With Time, each occupies the callees for
+                            the same time, so slow calls do not crowd out quick ones. If unset, Calls applies.
+                          enum:
+                          - Calls
+                          - Time
+                          type: string
+                        timeout:
+                          description: |-
+                            timeout is how long a call may wait for a busy callee. After that, the call fails with wamp.error.timeout and
+                            refused_by_router, and has not run. A duration from 0s, which means no wait, to 24h. If unset, only half of the
+                            call's timeout bounds the wait.
+                          maxLength: 32
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a duration between 0s and 24h, for example
+                              1s
+                            rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$')
+                              && duration(self) <= duration('24h')
+                      type: object
+                    reroute:
+                      description: reroute overrides spec.reroute.
+                      type: boolean
+                    timeout:
+                      description: timeout overrides spec.timeout.
+                      maxLength: 32
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be a duration between 1ms and 24h, for example
+                          30s
+                        rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') &&
+                          duration(self) >= duration('1ms') && duration(self) <= duration('24h')
+                    uri:
+                      description: uri is the URI of a procedure, or a pattern, depending
+                        on match. At most 255 characters.
+                      maxLength: 255
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must not begin with 'wamp.', which is reserved; use
+                          a domain of your own, for example com.example.add
+                        rule: self != 'wamp' && !self.startsWith('wamp.')
+                  required:
+                  - uri
+                  type: object
+                  x-kubernetes-validations:
+                  - fieldPath: .uri
+                    message: 'must be a URI of dot-separated components, without white
+                      space and ''#'', for example com.example.add; a pattern needs
+                      match: prefix or wildcard'
+                    rule: self.match != 'exact' || self.uri.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
+                  - fieldPath: .uri
+                    message: 'with match: prefix, must be the beginning of a URI,
+                      without white space and ''#'', for example com.example. (with
+                      the dot it matches whole components only)'
+                    rule: self.match != 'prefix' || self.uri.matches('^[^\\s.#]+([.][^\\s.#]+)*[.]?$')
+                  - fieldPath: .uri
+                    message: 'with match: wildcard, must be a URI in which an empty
+                      component stands for any, without white space and ''#'', for
+                      example com..add'
+                    rule: self.match != 'wildcard' || self.uri.matches('^[^\\s#]+$')
+                maxItems: 2000
+                minItems: 1
+                type: array
+                x-kubernetes-list-map-keys:
+                - uri
+                - match
+                x-kubernetes-list-type: map
               queue:
                 description: |-
                   queue keeps the callees useful under overload: it bounds the wait for a busy callee, and can let callers take
@@ -593,7 +637,7 @@ spec:
                 - message: must not begin with 'wamp.', which is reserved; use another
                     realm, for example realm1
                   rule: self != 'wamp' && !self.startsWith('wamp.')
-                - message: 'field is immutable: delete and recreate the WampProcedure'
+                - message: 'field is immutable: delete and recreate the WampService'
                   rule: self == oldSelf
               reroute:
                 description: |-
@@ -603,22 +647,22 @@ spec:
               rotation:
                 default: Cluster
                 description: |-
-                  rotation is the scope of a roundrobin rotation. With Cluster, all routers share one rotation. With Replica, each
-                  router has its own rotation over all callees, which saves a network hop. Ignored for other policies.
+                  rotation is the scope of the roundrobin rotation of each procedure. With Cluster, all routers share one rotation.
+                  With Replica, each router has its own rotation over all callees, which saves a network hop. Ignored for other
+                  policies.
                 enum:
                 - Cluster
                 - Replica
                 type: string
               scalesToZero:
                 description: |-
-                  scalesToZero declares that no callee is needed, for example because an autoscaler starts one on demand. Without
-                  callees, the WampProcedure is then Ready, and neither wamp status nor an alert reports their absence. While there
-                  are callees, standbys applies. It does not affect routing: set hold to let calls wait. Ignored with http.
+                  scalesToZero declares that no instance is needed, for example because an autoscaler starts one on demand. Without
+                  instances, the WampService and its WampProcedures are then Ready, and neither wamp status nor an alert reports
+                  their absence. While there are instances, standbys applies. It does not affect routing: set hold to let calls wait.
                 type: boolean
               selection:
-                description: |-
-                  selection chooses the callee of a call for the policies random and roundrobin. It requires no change to clients.
-                  If unset, invoke alone decides.
+                description: selection chooses the callee of a call for the policies
+                  random and roundrobin. If unset, invoke alone decides.
                 properties:
                   by:
                     description: |-
@@ -674,8 +718,8 @@ spec:
               standbys:
                 default: 1
                 description: |-
-                  standbys is the number of additional callees required for the Redundant condition, from 0 to 1000. It does not
-                  affect routing. Ignored for invoke: single, where Redundant is True with the reason SingleCallee.
+                  standbys is the number of additional instances required for the Redundant condition, from 0 to 1000. It does
+                  not affect routing. Ignored for invoke: single.
                 format: int32
                 type: integer
                 x-kubernetes-validations:
@@ -684,8 +728,7 @@ spec:
               timeout:
                 description: |-
                   timeout is the maximum duration of a call, 1ms to 24h. It applies to calls that request no timeout or a longer
-                  one. On expiry the caller gets wamp.error.timeout and the callee is interrupted. Each progressive result resets
-                  it. If unset, only the caller's timeout applies.
+                  one. If unset, only the caller's timeout applies.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -727,45 +770,16 @@ spec:
                 x-kubernetes-validations:
                 - message: the percentages must not add up to more than 100
                   rule: self.map(t, t.percent).sum() <= 100
-              uri:
-                description: uri is the URI of the procedure, or a pattern, depending
-                  on match. At most 255 characters.
-                maxLength: 255
-                type: string
-                x-kubernetes-validations:
-                - message: must not begin with 'wamp.', which is reserved; use a domain
-                    of your own, for example com.example.add
-                  rule: self != 'wamp' && !self.startsWith('wamp.')
-                - message: 'field is immutable: delete and recreate the WampProcedure'
-                  rule: self == oldSelf
             required:
             - clusterRef
+            - procedures
             - realm
-            - uri
             type: object
             x-kubernetes-validations:
-            - fieldPath: .uri
-              message: 'must be a URI of dot-separated components, without white space
-                and ''#'', for example com.example.add; a pattern needs match: prefix
-                or wildcard'
-              rule: self.match != 'exact' || self.uri.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
-            - fieldPath: .uri
-              message: 'with match: prefix, must be the beginning of a URI, without
-                white space and ''#'', for example com.example. (with the dot it matches
-                whole components only)'
-              rule: self.match != 'prefix' || self.uri.matches('^[^\\s.#]+([.][^\\s.#]+)*[.]?$')
-            - fieldPath: .uri
-              message: 'with match: wildcard, must be a URI in which an empty component
-                stands for any, without white space and ''#'', for example com..add'
-              rule: self.match != 'wildcard' || self.uri.matches('^[^\\s#]+$')
             - fieldPath: .selection
               message: selection may only be set when invoke is random or roundrobin
               rule: '!has(self.selection) || self.invoke == ''random'' || self.invoke
                 == ''roundrobin'''
-            - fieldPath: .http
-              message: http may only be set when invoke is random or roundrobin
-              rule: '!has(self.http) || self.invoke == ''random'' || self.invoke ==
-                ''roundrobin'''
             - fieldPath: .failover.prefer
               message: prefer may only be set when invoke is first or last
               rule: '!has(self.failover) || !has(self.failover.prefer) || size(self.failover.prefer)
@@ -775,106 +789,35 @@ spec:
               rule: '!has(self.failover) || !has(self.failover.exclusive) || !self.failover.exclusive
                 || self.invoke == ''single'' || self.invoke == ''first'' || self.invoke
                 == ''last'''
-            - fieldPath: .duringHandover
-              message: duringHandover may only be set together with failover
-              rule: '!has(self.duringHandover) || has(self.failover)'
             - fieldPath: .traffic
               message: percent must be 0 when invoke is single, first or last
               rule: '!has(self.traffic) || self.invoke == ''random'' || self.invoke
                 == ''roundrobin'' || self.traffic.all(t, t.percent == 0)'
-            - fieldPath: .traffic
-              message: traffic may not be set together with http
-              rule: '!has(self.traffic) || !has(self.http)'
             - fieldPath: .outlierDetection.errors
               message: outlierDetection.errors may only be set when invoke is random
                 or roundrobin
               rule: self.invoke == 'random' || self.invoke == 'roundrobin' || !has(self.outlierDetection)
                 || !has(self.outlierDetection.errors) || size(self.outlierDetection.errors)
                 == 0
+            - fieldPath: .procedures
+              message: outlierDetection.errors may only be set when invoke is random
+                or roundrobin
+              rule: self.invoke == 'random' || self.invoke == 'roundrobin' || self.procedures.all(p,
+                !has(p.outlierDetection) || !has(p.outlierDetection.errors) || size(p.outlierDetection.errors)
+                == 0)
           status:
             default:
               observedGeneration: -1
-            description: status is the most recently observed state of the WampProcedure.
+            description: status is the most recently observed state of the WampService.
             properties:
-              activeCallee:
-                description: |-
-                  activeCallee is the callee that gets the calls with single, first and last, written as its router and session id
-                  with a slash between them. It is "all" with roundrobin and random, and "none" if there is no callee.
-                type: string
               activeInstance:
                 description: |-
-                  activeInstance names the active callee: its instance, else authid@address. It is "all" or "none" in the same
-                  cases as activeCallee.
+                  activeInstance names the active instance: its instance name, else authid@address. It is "all" with roundrobin
+                  and random, and "none" if no instance is active.
                 type: string
-              activeName:
-                description: activeName is activeInstance, with activePod in place
-                  of authid@address if that pod is known.
-                type: string
-              activePod:
-                description: activePod is the pod from which the active callee connects,
-                  if that pod is in the namespace of the WampProcedure.
-                type: string
-              calleeList:
-                description: calleeList lists the first 20 callees, in policy order.
-                items:
-                  description: CalleeStatus describes one callee of a procedure.
-                  properties:
-                    address:
-                      description: address is the remote address of the callee's connection.
-                      type: string
-                    authid:
-                      description: authid is the authid of the callee's session.
-                      type: string
-                    away:
-                      description: away is true while routers wait for the callee
-                        to reconnect; see failover.returnWithin.
-                      type: boolean
-                    drained:
-                      description: drained is true while the callee gets no new calls
-                        because its entry in traffic has percent 0.
-                      type: boolean
-                    ejectedUntil:
-                      description: ejectedUntil is when the callee's ejection by outlierDetection
-                        ends.
-                      format: date-time
-                      type: string
-                    instance:
-                      description: instance is the name of the callee, if it has one;
-                        see failover.
-                      type: string
-                    replica:
-                      description: replica is the router pod that the callee is connected
-                        to.
-                      type: string
-                    session:
-                      description: session is the id of the callee's WAMP session.
-                      format: int64
-                      type: integer
-                    stamp:
-                      description: stamp orders the callees. It is the approximate
-                        registration time, in microseconds since the Unix epoch.
-                      format: int64
-                      type: integer
-                    unreachable:
-                      description: unreachable is true while the callee's host does
-                        not acknowledge TCP.
-                      type: boolean
-                  required:
-                  - replica
-                  - session
-                  - stamp
-                  type: object
-                maxItems: 20
-                type: array
-                x-kubernetes-list-type: atomic
-              callees:
-                description: callees is the number of callees.
-                format: int32
-                type: integer
               conditions:
-                description: |-
-                  conditions are Accepted, Programmed, Available, Redundant, Stalled and Ready; with spec.http also
-                  ResolvedRefs.
+                description: conditions are Accepted, Programmed, Available, Redundant,
+                  Stalled and Ready.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -934,13 +877,82 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
-              ejectedCallees:
-                description: ejectedCallees is the number of callees that outlierDetection
-                  has ejected.
+              instanceList:
+                description: instanceList lists the first 20 instances, in policy
+                  order.
+                items:
+                  description: InstanceStatus is one instance of a WampService.
+                  properties:
+                    address:
+                      description: address is the remote address of the callee's connection.
+                      type: string
+                    authid:
+                      description: authid is the authid of the callee's session.
+                      type: string
+                    away:
+                      description: away is true while routers wait for the callee
+                        to reconnect; see failover.returnWithin.
+                      type: boolean
+                    drained:
+                      description: drained is true while the callee gets no new calls
+                        because its entry in traffic has percent 0.
+                      type: boolean
+                    ejectedUntil:
+                      description: ejectedUntil is when the callee's ejection by outlierDetection
+                        ends.
+                      format: date-time
+                      type: string
+                    instance:
+                      description: instance is the name of the callee, if it has one;
+                        see failover.
+                      type: string
+                    lackedProcedures:
+                      description: lackedProcedures lists the URIs of the first five
+                        procedures counted in lacks, separated by spaces.
+                      type: string
+                    lacks:
+                      description: |-
+                        lacks is the number of procedures that other instances serve and this instance has not registered. Optional
+                        procedures do not count.
+                      format: int32
+                      type: integer
+                    procedures:
+                      description: procedures is the number of procedures of the service
+                        that the instance has registered.
+                      format: int32
+                      type: integer
+                    replica:
+                      description: replica is the router pod that the callee is connected
+                        to.
+                      type: string
+                    session:
+                      description: session is the id of the callee's WAMP session.
+                      format: int64
+                      type: integer
+                    stamp:
+                      description: stamp orders the callees. It is the approximate
+                        registration time, in microseconds since the Unix epoch.
+                      format: int64
+                      type: integer
+                    unreachable:
+                      description: unreachable is true while the callee's host does
+                        not acknowledge TCP, or its process is frozen.
+                      type: boolean
+                  required:
+                  - replica
+                  - session
+                  - stamp
+                  type: object
+                maxItems: 20
+                type: array
+                x-kubernetes-list-type: atomic
+              instances:
+                description: instances is the number of sessions that have registered
+                  a procedure of the service.
                 format: int32
                 type: integer
               lastActiveChange:
-                description: lastActiveChange is the latest change of the active callee.
+                description: lastActiveChange is the latest change of the active instance.
                 properties:
                   cause:
                     description: |-
@@ -962,37 +974,47 @@ spec:
                 - cause
                 - time
                 type: object
+              lease:
+                description: |-
+                  lease is Held while an instance has the lease for background work, and Recalled while a planned change
+                  waits for its release. Unset if there is no lease.
+                type: string
+              missingProcedures:
+                description: |-
+                  missingProcedures lists up to 20 procedures that are expected, and that no instance which gets calls has
+                  registered. A procedure is expected if spec.procedures names it exactly, or if a standby or a drained instance has
+                  registered it, unless it is optional.
+                items:
+                  type: string
+                maxItems: 20
+                type: array
+                x-kubernetes-list-type: atomic
               observedGeneration:
                 description: observedGeneration is the generation that this status
                   is based on.
                 format: int64
                 type: integer
-              registration:
-                description: registration is the registration id, which is the same
-                  on every router. Unset if there is no callee.
-                format: int64
+              procedures:
+                description: procedures is the number of procedures that at least
+                  one instance has registered.
+                format: int32
                 type: integer
-              service:
-                description: service is the name of the WampService that the procedure
-                  belongs to, and whose policy and failover it has.
-                type: string
+              standbys:
+                description: |-
+                  standbys is the number of instances that could take over: reachable, not drained, and with all procedures that
+                  are served and not optional. With roundrobin and random it is the number of usable instances minus one.
+                format: int32
+                type: integer
               term:
                 description: |-
-                  term is a number that grows each time a callee becomes active, if the procedure has failover. A callee can use
-                  it as a fencing token.
+                  term is a number that grows each time an instance becomes active or, with roundrobin and random, is chosen to
+                  hold the lease. An instance can use it as a fencing token.
                 format: int64
-                type: integer
-              unreachableCallees:
-                description: unreachableCallees is the number of callees whose host
-                  does not acknowledge TCP.
-                format: int32
                 type: integer
             type: object
         required:
         - spec
         type: object
-    selectableFields:
-    - jsonPath: .spec.uri
     served: true
     storage: true
     subresources:

@@ -34,7 +34,7 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
-    - jsonPath: .spec.partitionPolicy
+    - jsonPath: .status.partitionPolicy
       name: Partition-Policy
       priority: 1
       type: string
@@ -182,7 +182,7 @@ spec:
                 description: |-
                   drainDelay is how long a terminating router keeps accepting and serving clients before drainTimeout begins, 0s
                   to 1h. Defaults to 0s. Set it to the time that an external load balancer needs to deregister a pod; see
-                  docs/network.md.
+                  docs/network.md#health-checks-and-draindelay.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -555,7 +555,7 @@ spec:
                 description: |-
                   linkTimeout is how long routers wait for a silent router before they count it as lost, 800ms to 5s. Defaults to
                   800ms. A longer time rides out short network outages, and delays the take-over from a router that is frozen or
-                  cut off; see docs/network-reference.md. A change restarts the routers one at a time.
+                  cut off; see docs/network.md#between-routers. A change restarts the routers one at a time.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -628,7 +628,7 @@ spec:
                           trustedSources are the networks (or addresses) that the load balancers connect from, like 192.0.2.0/28. Routers
                           believe the client address in any PROXY header from these networks, so the networks must not contain pods.
                           Connections without a header are served as well: clients inside the Kubernetes cluster bypass the load balancer.
-                          A header from elsewhere is refused. See docs/network.md.
+                          A header from elsewhere is refused. See docs/network.md#the-clients-address.
                         items:
                           maxLength: 64
                           type: string
@@ -768,7 +768,7 @@ spec:
                     description: |-
                       trustedProxies are the networks that your Ingress or Gateway connects from, like 192.0.2.0/28. For a request from
                       them, the client is the last entry of X-Forwarded-For that is not itself listed. Any program in these networks can
-                      claim any address, and so can the clients of a proxy that passes TLS or TCP through. See docs/gateway.md.
+                      claim any address, and so can the clients of a proxy that passes TLS or TCP through. See docs/network.md#the-clients-address.
                     items:
                       maxLength: 64
                       type: string
@@ -810,7 +810,7 @@ spec:
                             type: boolean
                           level:
                             description: level is the compression level, from 1 (fastest)
-                              to 9 (smallest). Defaults to 1, or to 6 with contextTakeover.
+                              to 9 (smallest). Defaults to 1, or to 7 with contextTakeover.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
@@ -1160,16 +1160,16 @@ spec:
                     x-kubernetes-list-type: atomic
                 type: object
               partitionPolicy:
-                default: Available
                 description: |-
-                  partitionPolicy is the behavior during a network partition. With Available, every side keeps serving. If both
-                  sides then register a procedure with invoke single, the newer registration is revoked when the partition heals.
-                  With Majority, only a side with more than half of spec.replicas is ready. The other routers refuse registrations
-                  and roundrobin calls with wamp.error.unavailable. Change this field only while all routers reach each other.
-                  With Majority, the operator adds or removes one router at a time, and a new router counts when it has joined.
+                  partitionPolicy is the behavior during a network partition. With Majority, only a side with more than half of
+                  spec.replicas is ready, so that one instance is active. The operator then adds or removes one router at a time.
+                  With AllSides, every side keeps serving, each with its own active instances. If unset or Available, the cluster
+                  follows Majority; status.partitionPolicy shows whether it has been switched yet. A new cluster of two routers
+                  must state a policy. Change this field only while all routers reach each other.
                 enum:
-                - Available
                 - Majority
+                - AllSides
+                - Available
                 type: string
               paused:
                 description: |-
@@ -3226,6 +3226,16 @@ spec:
                 - endpoint
                 type: object
             type: object
+            x-kubernetes-validations:
+            - fieldPath: .partitionPolicy
+              message: 'two routers have no useful majority, so state a policy or
+                run three: with Majority, the loss of either router stops the other;
+                with AllSides, both keep serving in a split, each with its own active
+                instances'
+              optionalOldSelf: true
+              reason: FieldValueRequired
+              rule: oldSelf.hasValue() || !has(self.replicas) || self.replicas !=
+                2 || has(self.partitionPolicy)
           status:
             default:
               observedGeneration: -1
@@ -3307,6 +3317,15 @@ spec:
                   is based on.
                 format: int64
                 type: integer
+              partitionPolicy:
+                description: |-
+                  partitionPolicy is the policy in force, Majority or AllSides. Without a stated policy, a cluster that serves on
+                  all sides is switched to Majority when all its routers are ready. One of two routers waits until it has three.
+                enum:
+                - Majority
+                - AllSides
+                - Available
+                type: string
               procedures:
                 description: procedures is the number of procedures in the snapshot.
                 format: int32

@@ -14,6 +14,9 @@
 - command: wamp call echo '"a\u001b[2J\nb"'
   output: "a\e[2J\nb\n"
   status: 0
+- command: 'wamp call echo ''{item: chair}'''
+  output: ""
+  status: 2
 - command: 'echo ''{"from": "stdin"}'' | wamp call echo - -k x=y'
   output: |
     {"from":"stdin"}
@@ -92,6 +95,11 @@
     {"procedure":"job","args":[2,3]}
     {"procedure":"job","args":[2,3]}
   status: 0
+- command: wamp register failing --count 1 -q -- sh -c 'echo no >&2; exit 1' 2>log
+    & until grep -q registered log; do sleep 0.02; done; wamp call failing -o json
+  output: |
+    {"error":"wamp.error.runtime_error","message":"wamp.error.runtime_error: the handler failed (reference ID)","args":["the handler failed (reference ID)"]}
+  status: 1
 - command: wamp register slow --address $WAMP_ADDRESS -- sh -c 'touch running; sleep
     1; echo done' >calls 2>log & callee=$!; until grep -q registered log; do sleep
     0.02; done; wamp call slow --address $WAMP_ADDRESS & until [ -e running ]; do

@@ -17,17 +17,17 @@ runs:
   - name: Remove unused SDKs
     shell: bash
     run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet /usr/local/.ghcup
-  - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+  - uses: actions/setup-go@d8cbb8045d7f43706b9177cceb36c1f91a6644d5 # v7.1.0
     id: go
     with:
       go-version: "1.27.x" # the newest patch; go.mod names the oldest
       check-latest: true
       cache: false # all jobs would share one cache
-  - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+  - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
     with:
       node-version: "26"
   # The key changes with what is slow to build: dependencies, Kubernetes, tools and the previous release.
-  - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+  - uses: actions/cache@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
     with:
       path: |
         ~/.cache/go-build

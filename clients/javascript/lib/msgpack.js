@@ -103,7 +103,8 @@ function mapKeyConverter(key) {
 const newEncoder = () => new Encoder({ extensionCodec, useBigInt64: true, ignoreUndefined: true, maxDepth: Infinity });
 const conversion = new MessagePackConversion();
 let encoder = newEncoder();
-const decoding = { extensionCodec, keyDecoder, mapKeyConverter, useBigInt64: true };
+// The router limits the depth. The decoder's default is lower than that limit, and it refuses Infinity.
+const decoding = { extensionCodec, keyDecoder, mapKeyConverter, useBigInt64: true, maxDepth: Number.MAX_SAFE_INTEGER };
 const decoder = new Decoder(decoding);
 const rawTextDecoder = new Decoder({ ...decoding, rawStrings: true });
 

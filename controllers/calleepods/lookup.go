@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cenkalti/backoff/v7"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -39,9 +40,9 @@ const (
 type lookup struct {
 	// pod is set once the pod is found. A session never changes its pod.
 	pod *pod
-	// due is the time of the next attempt. delay is the current back-off, which is 0 before the first attempt.
-	due   time.Time
-	delay time.Duration
+	// due is the time of the next attempt. It is zero until an attempt has found no pod.
+	due    time.Time
+	delays backoff.ExponentialBackOff
 	// warned is true once an event with ReasonCalleeNotVerified has been recorded.
 	warned bool
 }
@@ -83,7 +84,7 @@ func (r *Reconciler) lookUpPods(ctx context.Context, namespace string, state *na
 	lookups := make(map[session]*lookup, len(callees))
 	var open []session
 	for id, c := range callees {
-		lookups[id] = cmp.Or(state.lookups[id], &lookup{})
+		lookups[id] = cmp.Or(state.lookups[id], &lookup{delays: backoff.ExponentialBackOff{InitialInterval: firstRetry, Multiplier: 2, MaxInterval: maxRetry}})
 		if lookups[id].pod == nil && c.mayRunIn(namespace) {
 			open = append(open, id)
 		}
@@ -115,9 +116,9 @@ func (r *Reconciler) lookUpPods(ctx context.Context, namespace string, state *na
 			l.pod = newPod(object, callees[id])
 			continue
 		}
-		l.delay = min(max(2*l.delay, firstRetry), maxRetry)
-		l.due = now.Add(l.delay)
-		waits = append(waits, l.delay)
+		delay := l.delays.NextBackOff()
+		l.due = now.Add(delay)
+		waits = append(waits, delay)
 	}
 	if len(waits) == 0 {
 		return 0, nil
@@ -130,7 +131,7 @@ func (r *Reconciler) lookUpPods(ctx context.Context, namespace string, state *na
 func delayedCallees(namespace string, state *namespaceState, callees map[session]*callee) map[session]*callee {
 	delayed := map[session]*callee{}
 	for id, l := range state.lookups {
-		if l.pod == nil && l.delay == 0 && callees[id].mayRunIn(namespace) {
+		if l.pod == nil && l.due.IsZero() && callees[id].mayRunIn(namespace) {
 			delayed[id] = callees[id]
 		}
 	}

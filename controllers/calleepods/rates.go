@@ -38,7 +38,7 @@ func (r *Reconciler) limitersFor(state *namespaceState, l *lookup) limiters {
 		state.requests = newLimiter(namespaceRate)
 		state.retries = newLimiter(repeatRate)
 	}
-	if l.delay == 0 {
+	if l.due.IsZero() {
 		return limiters{r.requests, state.requests}
 	}
 	return limiters{r.requests, state.requests, state.retries}

@@ -204,7 +204,8 @@ func (s *Service) keepBound(ctx context.Context, d declaration, b *binding) erro
 // bindWithRetries registers or subscribes d, and retries with a back-off after each temporary refusal. The callback refused
 // runs before each retry.
 func (s *Service) bindWithRetries(ctx context.Context, d declaration, retries *retryLog, refused func()) (*binding, error) {
-	for backoff := minBackoff; ; backoff = min(2*backoff, maxBindBackoff) {
+	pauses := newBackoff(minBackoff, maxBindBackoff)
+	for {
 		b, err := d.bind(ctx)
 		if err == nil {
 			retries.succeeded()
@@ -215,7 +216,7 @@ func (s *Service) bindWithRetries(ctx context.Context, d declaration, retries *r
 		}
 		retries.failed(fmt.Errorf("%s was refused: %w", d.name, err))
 		refused()
-		pause(ctx, backoff)
+		pause(ctx, pauses.NextBackOff())
 	}
 }
 

@@ -13,7 +13,7 @@ func TestImports(t *testing.T) {
 	allowed := []string{
 		own + "internal", own + "router/client", own + "router/transport", own + "router/wamp",
 		"github.com/goccy/go-json", "github.com/gobwas/httphead", "github.com/gobwas/ws", "github.com/philhofer/fwd", "github.com/tinylib/msgp/msgp", "github.com/segmentio/asm", "github.com/x448/float16",
-		"golang.org/x/crypto", "golang.org/x/net/idna", "golang.org/x/sys", "golang.org/x/text",
+		"github.com/cenkalti/backoff", "golang.org/x/crypto", "golang.org/x/net/idna", "golang.org/x/sys", "golang.org/x/text",
 	}
 	for _, path := range list(t, "-deps", "-f", "{{if not .Standard}}{{.ImportPath}}{{end}}", ".") {
 		if !slices.ContainsFunc(allowed, func(tree string) bool { return strings.HasPrefix(path+"/", tree+"/") }) {
@@ -28,6 +28,7 @@ func TestTidyDownloadsLittle(t *testing.T) {
 	allowed := []string{
 		"github.com/wamp-operator/wamp-operator",
 		"github.com/goccy/go-json", "github.com/gobwas/", "github.com/philhofer/fwd", "github.com/tinylib/msgp", "github.com/segmentio/asm", "github.com/x448/float16", "golang.org/x/",
+		"github.com/cenkalti/backoff",
 		"github.com/fxamacker/cbor", "go.uber.org/goleak", "pgregory.net/rapid", // test dependencies
 	}
 	own := list(t, "-deps", "-f", "{{if .Module}}{{if .Module.Main}}{{.ImportPath}}{{end}}{{end}}", ".")

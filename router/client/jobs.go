@@ -10,6 +10,8 @@ import (
 	"runtime"
 	"runtime/debug"
 	"time"
+
+	"github.com/cenkalti/backoff/v7"
 )
 
 const (
@@ -31,9 +33,12 @@ type job struct {
 	name string
 	// due is the earliest time at which the job may start again.
 	due time.Time
-	// backoff is the restart delay after the job's next failure.
-	backoff time.Duration
+	// delays yields the restart delays after the job's next failures.
+	delays *backoff.ExponentialBackOff
 }
+
+// resetDelays makes first the restart delay after the job's next failure.
+func (j *job) resetDelays(first time.Duration) { j.delays = newBackoff(first, maxJobBackoff) }
 
 // Job declares a background job. It runs while this instance is the active one and holds the lease of its WampService, with
 // the contexts that [Registration.WhileActive] describes.
@@ -43,7 +48,9 @@ type job struct {
 // released whenever none of them runs.
 func (s *Service) Job(work func(ctx context.Context, lease *Lease) error) {
 	name := runtime.FuncForPC(reflect.ValueOf(work).Pointer()).Name()
-	s.declare(func() { s.jobs = append(s.jobs, &job{work: work, name: name, backoff: firstJobBackoff}) })
+	s.declare(func() {
+		s.jobs = append(s.jobs, &job{work: work, name: name, delays: newBackoff(firstJobBackoff, maxJobBackoff)})
+	})
 }
 
 // untilNextJob returns the time until the next job is due to start. It must not be called while a job is running.
@@ -98,7 +105,7 @@ func (j *job) run(ctx context.Context, lease *Lease) (failed bool) {
 	err := j.runRecovering(ctx, lease)
 	stopped := ctx.Err() != nil
 	if err == nil || stopped && errors.Is(err, context.Canceled) {
-		j.backoff = firstJobBackoff
+		j.resetDelays(firstJobBackoff)
 		if !stopped {
 			j.due = time.Now().Add(jobRestartPause)
 		}
@@ -106,13 +113,13 @@ func (j *job) run(ctx context.Context, lease *Lease) (failed bool) {
 	}
 	switch ran := time.Since(began); {
 	case ran > jobBackoffResetAfter:
-		j.backoff = firstJobBackoff
+		j.resetDelays(firstJobBackoff)
 	case ran > maxJobBackoff:
-		j.backoff = min(j.backoff, longRunJobBackoff)
+		j.resetDelays(min(j.delays.NextBackOff(), longRunJobBackoff))
 	}
-	slog.Error("job failed", "job", j.name, "term", lease.Term, "retryIn", j.backoff, "error", err)
-	j.due = time.Now().Add(j.backoff)
-	j.backoff = min(2*j.backoff, maxJobBackoff)
+	delay := j.delays.NextBackOff()
+	slog.Error("job failed", "job", j.name, "term", lease.Term, "retryIn", delay, "error", err)
+	j.due = time.Now().Add(delay)
 	return true
 }
 

@@ -12,7 +12,7 @@ import (
 // only then do routers move the job to another instance of the pool.
 func TestPauseOfAFailingJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		j := &job{backoff: firstJobBackoff}
+		j := &job{delays: newBackoff(firstJobBackoff, maxJobBackoff)}
 		for i, run := range []struct{ takes, pause time.Duration }{
 			{31 * time.Second, 500 * time.Millisecond},
 			{31 * time.Second, time.Second},

@@ -66,7 +66,8 @@ func (s *session) awaitSuccessor() *session {
 func (s *session) openSuccessor() *session {
 	c := s.c
 	at := s.addressIndex
-	for backoff := minBackoff; ; backoff = min(2*backoff, maxSuccessorBackoff) {
+	pauses := newBackoff(minBackoff, maxSuccessorBackoff)
+	for {
 		c.holds.clear() // a move cannot wait for a Retry-After
 		for range c.cfg.Addresses {
 			at = (at + 1) % len(c.cfg.Addresses)
@@ -77,7 +78,7 @@ func (s *session) openSuccessor() *session {
 				return nil
 			}
 		}
-		if !pause(s.ctx, jittered(backoff)) {
+		if !pause(s.ctx, jittered(pauses.NextBackOff())) {
 			return nil
 		}
 	}

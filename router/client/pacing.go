@@ -36,7 +36,8 @@ func (c *Client) wasStable(s *session, lasted time.Duration) bool {
 // connectPaced continues connectAndRun for a paced client, after each address has failed once.
 func (c *Client) connectPaced(retries *retryLog) {
 	last := len(c.cfg.Addresses) - 1
-	s, _ := c.reopen(last, jittered(minBackoff), minBackoff, retries)
+	pauses := newBackoff(minBackoff, c.cfg.MaxBackoff)
+	s, _ := c.reopen(last, jittered(pauses.NextBackOff()), pauses, retries)
 	if s != nil {
 		c.setCurrent(s)
 		c.run(s)

@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/cenkalti/backoff/v7"
+
 	"github.com/wamp-operator/wamp-operator/internal/dialing"
 )
 
@@ -32,7 +34,8 @@ func (c *Client) joinAny(ctx context.Context) (*session, error) {
 // closed.
 func (c *Client) connectAndRun() {
 	retries := retryLog{client: c, subject: "connection"}
-	for backoff := minBackoff; ; backoff = min(2*backoff, c.cfg.MaxBackoff) {
+	pauses := newBackoff(minBackoff, c.cfg.MaxBackoff)
+	for {
 		s, err := c.joinAny(c.ctx)
 		if err == nil {
 			retries.succeeded()
@@ -47,7 +50,7 @@ func (c *Client) connectAndRun() {
 			c.connectPaced(&retries)
 			return
 		}
-		if !pause(c.ctx, backoff) {
+		if !pause(c.ctx, pauses.NextBackOff()) {
 			return
 		}
 	}
@@ -56,7 +59,8 @@ func (c *Client) connectAndRun() {
 // run keeps the client connected until it is closed. It restores the registrations and subscriptions in each session,
 // starting with s, and opens a new session when one ends.
 func (c *Client) run(s *session) {
-	backoff := minBackoff
+	pauses := newBackoff(minBackoff, c.cfg.MaxBackoff)
+	interval := pauses.NextBackOff()
 	for {
 		since := time.Now()
 		c.restore(s)
@@ -70,7 +74,8 @@ func (c *Client) run(s *session) {
 			return
 		}
 		if c.wasStable(s, time.Since(since)) {
-			backoff = minBackoff
+			pauses.Reset()
+			interval = pauses.NextBackOff()
 		}
 		if next != nil {
 			c.replaceSession(s, next)
@@ -79,13 +84,13 @@ func (c *Client) run(s *session) {
 		}
 		retries := retryLog{client: c, subject: "connection"}
 		retries.failed(fmt.Errorf("%s: the session ended: %w", dialing.Redact(s.Address), s.reason()))
-		wait := jittered(backoff)
+		wait := jittered(interval)
 		// No jitter is needed: a stopping router already staggers the disconnection of its clients.
 		if s.isRouterStopping() {
 			wait = 0
 			c.holds.clear()
 		}
-		next, backoff = c.reopen(s.addressIndex, wait, backoff, &retries)
+		next, interval = c.reopen(s.addressIndex, wait, pauses, &retries)
 		if next == nil {
 			return
 		}
@@ -95,35 +100,41 @@ func (c *Client) run(s *session) {
 }
 
 // reopen tries the addresses that follow Config.Addresses[at] in turn, until a session opens. It pauses for wait before the
-// first attempt, and then with a back-off that grows from backoff. It returns the session and the back-off that it has
+// first attempt, and then for the next intervals of pauses. It returns the session and the interval that it has
 // reached. The session is nil if the client is closed.
-func (c *Client) reopen(at int, wait, backoff time.Duration, retries *retryLog) (*session, time.Duration) {
-	for ; pause(c.ctx, wait); wait = jittered(backoff) {
-		backoff = min(2*backoff, c.cfg.MaxBackoff)
+func (c *Client) reopen(at int, wait time.Duration, pauses *backoff.ExponentialBackOff, retries *retryLog) (*session, time.Duration) {
+	var interval time.Duration
+	for ; pause(c.ctx, wait); wait = jittered(interval) {
+		interval = pauses.NextBackOff()
 		var held time.Duration
 		at, held = c.holds.next(at, len(c.cfg.Addresses))
 		if held > 0 && !pause(c.ctx, held) {
 			break
 		}
 		dial := c.dial
-		if backoff > c.connectedBackoff() {
+		if interval > c.connectedBackoff() {
 			dial = c.dialOnce
 		}
 		s, err := c.logIn(c.ctx, dial(c.ctx, at), 0)
 		if err == nil {
 			retries.succeeded()
-			return s, backoff
+			return s, interval
 		}
 		if c.ctx.Err() != nil {
 			break
 		}
 		retries.failed(fmt.Errorf("not connected: %w", err))
 	}
-	return nil, backoff
+	return nil, interval
 }
 
-// jittered returns a random time between half of a back-off and all of it.
-func jittered(backoff time.Duration) time.Duration { return backoff/2 + rand.N(backoff/2+1) }
+// newBackoff returns a back-off without jitter, whose intervals double from first to longest.
+func newBackoff(first, longest time.Duration) *backoff.ExponentialBackOff {
+	return &backoff.ExponentialBackOff{InitialInterval: first, Multiplier: 2, MaxInterval: longest}
+}
+
+// jittered returns a random time between half of an interval and all of it.
+func jittered(interval time.Duration) time.Duration { return interval/2 + rand.N(interval/2+1) }
 
 // pause sleeps for d. It returns false if ctx ends first.
 func pause(ctx context.Context, d time.Duration) bool {

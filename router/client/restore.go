@@ -23,7 +23,7 @@ const (
 // restore establishes the client's registrations and subscriptions in s, and then runs Config.OnConnect. It retries with a
 // back-off until it succeeds or s ends.
 func (c *Client) restore(s *session) {
-	backoff := minBackoff
+	pauses := newBackoff(minBackoff, c.connectedBackoff())
 	retries := retryLog{client: c, subject: "registrations and subscriptions"}
 	attempted := sync.OnceFunc(func() { close(s.restored) })
 	for {
@@ -37,10 +37,9 @@ func (c *Client) restore(s *session) {
 			break
 		}
 		retries.failed(err)
-		if !pause(s.ctx, backoff) {
+		if !pause(s.ctx, pauses.NextBackOff()) {
 			return
 		}
-		backoff = min(2*backoff, c.connectedBackoff())
 	}
 	if c.cfg.OnConnect != nil {
 		c.runOnConnect(s)

@@ -129,7 +129,7 @@ func (c *retryingCall) run() (*Result, error) {
 	if !limited {
 		lastRepeat = time.Now().Add(defaultRetryTime)
 	}
-	backoff := firstRetryPause
+	pauses := newBackoff(firstRetryPause, maxRetryPause)
 	for {
 		s, err := c.connect(c.ctx, lastRepeat)
 		if err != nil {
@@ -160,14 +160,13 @@ func (c *retryingCall) run() (*Result, error) {
 		}
 		// Give up if the next attempt would start just before lastRepeat, the deadline for retries. It would time out, and
 		// the caller could not tell whether it was executed.
-		wait := jittered(backoff)
+		wait := jittered(pauses.NextBackOff())
 		if time.Until(lastRepeat) < wait+firstRetryPause {
 			return nil, err
 		}
 		if !pause(c.ctx, wait) {
 			return nil, c.ctx.Err()
 		}
-		backoff = min(2*backoff, maxRetryPause)
 	}
 }
 

@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cenkalti/backoff/v7"
+
 	"github.com/wamp-operator/wamp-operator/internal/loglimit"
 	"github.com/wamp-operator/wamp-operator/internal/netio/eventloop"
 	"github.com/wamp-operator/wamp-operator/internal/netio/socket"
@@ -105,11 +107,12 @@ func (s *Server) Serve(ln net.Listener) error {
 		delete(s.listeners, ln)
 		s.mu.Unlock()
 	}()
-	for pause := time.Duration(0); ; {
+	pauses := backoff.ExponentialBackOff{InitialInterval: 5 * time.Millisecond, Multiplier: 2, MaxInterval: time.Second}
+	for {
 		nc, err := ln.Accept()
 		switch {
 		case err == nil:
-			pause = 0
+			pauses.Reset()
 			s.admit(nc)
 			if s.OverMemory != nil && s.OverMemory() {
 				time.Sleep(overMemoryPause)
@@ -119,7 +122,7 @@ func (s *Server) Serve(ln net.Listener) error {
 		case errors.Is(err, net.ErrClosed):
 			return fmt.Errorf("accepting connections: %w", err)
 		default: // temporary, for example too many open files
-			pause = min(max(2*pause, 5*time.Millisecond), time.Second)
+			pause := pauses.NextBackOff()
 			s.Log.Warn("cannot accept connections, retrying", "error", err, "retry", pause)
 			time.Sleep(pause)
 		}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cenkalti/backoff/v7"
 	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
@@ -150,7 +151,7 @@ func (w *Watcher) startReader(s Source, r *reader) {
 
 func (w *Watcher) run(ctx context.Context, s Source, r *reader) {
 	every := cmp.Or(w.Every, readEvery)
-	pause := min(retry, every)
+	pauses := backoff.ExponentialBackOff{InitialInterval: retry, Multiplier: 2, MaxInterval: every}
 	for {
 		keys, err := w.read(ctx, s)
 		if ctx.Err() != nil {
@@ -159,9 +160,9 @@ func (w *Watcher) run(ctx context.Context, s Source, r *reader) {
 		w.store(s, r, keys, err)
 		wait := every
 		if err != nil {
-			wait, pause = pause, min(2*pause, every)
+			wait = pauses.NextBackOff()
 		} else {
-			pause = min(retry, every)
+			pauses.Reset()
 		}
 		if !r.wait(ctx, wait*9/10+rand.N(wait/5)) {
 			return

@@ -3,10 +3,10 @@ package secrets
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"time"
 
+	"github.com/cenkalti/backoff/v7"
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -121,7 +121,7 @@ func (w *Watcher) startStream(name types.NamespacedName) *stream {
 
 // run watches the named Secret until ctx is done, and reopens a broken watch with back-off.
 func (w *Watcher) run(ctx context.Context, name types.NamespacedName) {
-	pause := retry
+	pauses := backoff.ExponentialBackOff{InitialInterval: retry, Multiplier: 2, MaxInterval: retryMax, RandomizationFactor: 0.5}
 	for ctx.Err() == nil {
 		began := time.Now()
 		err := w.watchOnce(ctx, name)
@@ -129,16 +129,15 @@ func (w *Watcher) run(ctx context.Context, name types.NamespacedName) {
 			return
 		}
 		if time.Since(began) > retryMax {
-			pause = retry
+			pauses.Reset()
 		}
 		if err != nil {
 			w.log.Info("watch of a secret ended", "secret", name.String(), "reason", err.Error())
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(pause/2 + rand.N(pause)):
+		case <-time.After(pauses.NextBackOff()):
 		}
-		pause = min(2*pause, retryMax)
 	}
 }
 

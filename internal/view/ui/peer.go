@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cenkalti/backoff/v7"
+
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
@@ -64,7 +66,7 @@ func (p *peer) streamIncludes(key view.ProcedureKey) bool {
 
 // follow reads the router's state stream, and reopens it with backoff until ctx is done.
 func (p *peer) follow(ctx context.Context) {
-	pause := initialBackoff
+	pauses := backoff.ExponentialBackOff{InitialInterval: initialBackoff, Multiplier: 2, MaxInterval: 20 * initialBackoff}
 	for {
 		err := p.streamState(ctx)
 		if ctx.Err() != nil {
@@ -75,16 +77,15 @@ func (p *peer) follow(ctx context.Context) {
 		}
 		p.hub.mu.Lock()
 		if p.connected {
-			pause = initialBackoff
+			pauses.Reset()
 		}
 		p.hub.markDisconnected(p, err.Error())
 		p.hub.mu.Unlock()
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(pause):
+		case <-time.After(pauses.NextBackOff()):
 		}
-		pause = min(2*pause, 20*initialBackoff)
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cenkalti/backoff/v7"
+
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
@@ -159,13 +161,16 @@ func (rt *Router) countReceivedResult(from *registry.Member, call uint64, c *ope
 	due := window.received-window.reported >= answerWindow/4 && !window.ackDelayed
 	window.mu.Unlock()
 	if due {
-		rt.ackResults(from, call, c.caller, window, 0)
+		rt.ackResults(from, call, c.caller, window, ackBackoff)
 	}
 }
 
+// ackBackoff is the back-off with which ackResults begins. Each call advances its own copy.
+var ackBackoff = backoff.ExponentialBackOff{InitialInterval: RetryInterval, Multiplier: 2, MaxInterval: maxResultAckBackoff}
+
 // ackResults acknowledges the received bytes to the callee's router. While the caller cannot accept more results, it
 // retries with back-off instead.
-func (rt *Router) ackResults(to *registry.Member, call uint64, caller Caller, t *resultWindow, pause time.Duration) {
+func (rt *Router) ackResults(to *registry.Member, call uint64, caller Caller, t *resultWindow, pauses backoff.ExponentialBackOff) {
 	room := caller.Room() == nil
 	t.mu.Lock()
 	t.ackDelayed = !room
@@ -178,8 +183,8 @@ func (rt *Router) ackResults(to *registry.Member, call uint64, caller Caller, t 
 	case room:
 		wire.Send(to, nil, wire.ResultsAck{Number: call, Bytes: received})
 	case caller.Open():
-		pause = min(max(RetryInterval, 2*pause), maxResultAckBackoff)
-		rt.clock.AfterFunc(pause, func() { rt.ackResults(to, call, caller, t, pause) })
+		pause := pauses.NextBackOff()
+		rt.clock.AfterFunc(pause, func() { rt.ackResults(to, call, caller, t, pauses) })
 	}
 }
 

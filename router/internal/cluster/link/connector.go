@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cenkalti/backoff/v7"
+
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 )
 
@@ -157,7 +159,8 @@ func (c *connector) serve(l *Link) {
 func (c *connector) restoreDirect(ctx context.Context, l *Link) {
 	h := c.mesh.self
 	h.To, h.Link, h.Move = c.id, l.id, true
-	for wait := time.Duration(0); ; wait = min(max(2*wait, directRetryMin), DirectRetryMax) {
+	pauses := backoff.ExponentialBackOff{InitialInterval: directRetryMin, Multiplier: 2, MaxInterval: DirectRetryMax}
+	for wait := time.Duration(0); ; wait = pauses.NextBackOff() {
 		select {
 		case <-ctx.Done():
 			return

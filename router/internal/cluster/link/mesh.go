@@ -6,10 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"sync"
 	"time"
+
+	"github.com/cenkalti/backoff/v7"
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/socket"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
@@ -110,7 +111,8 @@ func (m *Mesh) Forget(id member.ID) {
 // keepLinked dials a member and serves the link, and redials with backoff until ctx ends.
 func (m *Mesh) keepLinked(ctx context.Context, id member.ID, replica, addr string) {
 	const first, most = 5 * time.Millisecond, 500 * time.Millisecond
-	pause, logged := first, ""
+	pauses := backoff.ExponentialBackOff{InitialInterval: first, Multiplier: 2, MaxInterval: most, RandomizationFactor: 0.5}
+	logged := ""
 	d := connector{mesh: m, id: id, replica: replica, addr: addr}
 	for ctx.Err() == nil {
 		if link := m.LinkTo(id); link != nil {
@@ -121,7 +123,8 @@ func (m *Mesh) keepLinked(ctx context.Context, id member.ID, replica, addr strin
 			case <-link.Done:
 			}
 		} else if link, err := d.dial(ctx); err == nil {
-			pause, logged = first, ""
+			pauses.Reset()
+			logged = ""
 			d.serve(link)
 		} else if err.Error() != logged && ctx.Err() == nil {
 			logged = err.Error()
@@ -129,9 +132,8 @@ func (m *Mesh) keepLinked(ctx context.Context, id member.ID, replica, addr strin
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(pause/2 + time.Duration(rand.Int64N(int64(pause)))):
+		case <-time.After(pauses.NextBackOff()):
 		}
-		pause = min(2*pause, most)
 	}
 }
 

@@ -96,8 +96,7 @@ type retainedIndex struct {
 	entries *btree.BTreeG[retainedEntry]
 	// attributes counts the events that are indexed by each attribute.
 	attributes map[string]int
-	// bytes is charged to memory. It does not count against Limits.RetainedBytes.
-	bytes  int
+	// memory is charged for the index, which does not count against Limits.RetainedBytes.
 	memory *budget.Budget
 }
 
@@ -122,9 +121,7 @@ func (i *retainedIndex) add(e *events.Event) {
 	if attribute != "" {
 		i.attributes[strings.Clone(attribute)]++ // the name may outlive the event
 	}
-	size := indexedSize(recipients, attribute)
-	i.bytes += size
-	i.memory.Force(size)
+	i.memory.Force(indexedSize(recipients, attribute))
 }
 
 func (i *retainedIndex) remove(e *events.Event) {
@@ -137,9 +134,7 @@ func (i *retainedIndex) remove(e *events.Event) {
 	} else {
 		delete(i.attributes, attribute)
 	}
-	size := indexedSize(recipients, attribute)
-	i.bytes -= size
-	i.memory.Give(size)
+	i.memory.Give(indexedSize(recipients, attribute))
 }
 
 // recipientsFor returns the recipients under which the events for a session may be indexed, each once.

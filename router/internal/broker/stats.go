@@ -31,7 +31,6 @@ func (r Reason) String() string { return reasonNames[r] }
 
 // Stats holds a broker's counters, and the number and size of its stored events.
 type Stats struct {
-	Topics        int               // topics and patterns with a subscriber on this replica
 	Delivered     uint64            // events written to subscribers on this replica
 	Dropped       map[string]uint64 // maps a Reason's name to the number of dropped events
 	Refused       uint64            // subscriptions refused because of the per-session limit
@@ -49,9 +48,9 @@ type counts struct {
 	dropped          [reasons]atomic.Uint64
 }
 
-// Stats returns the broker's current statistics, for metrics. It is expensive, because it iterates over all topics.
+// Stats returns the broker's current statistics, for metrics.
 func (b *Broker) Stats() Stats {
-	s := Stats{Topics: b.Topics(), Delivered: b.counts.delivered.Load(), Refused: b.counts.refused.Load(), Dropped: map[string]uint64{}}
+	s := Stats{Delivered: b.counts.delivered.Load(), Refused: b.counts.refused.Load(), Dropped: map[string]uint64{}}
 	s.RefusedFull = b.counts.refusedForMemory.Load()
 	for r := range reasons {
 		s.Dropped[r.String()] = b.counts.dropped[r].Load()

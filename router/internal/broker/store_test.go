@@ -22,7 +22,10 @@ func retainedEvent(topic string, stamp uint64) *events.Event {
 
 // indexBytes returns the memory of the indexes of a broker's stored events.
 func indexBytes(b *Broker) int {
-	bytes := b.retained.index.bytes
+	bytes := 0
+	for element := b.retained.order.Front(); element != nil; element = element.Next() {
+		bytes += indexedSize(recipientsOf(element.Value.(*events.Event)))
+	}
 	for _, t := range b.history.Load().topics {
 		if t.byTopic != nil {
 			bytes += t.byTopic.bytes

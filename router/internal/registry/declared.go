@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"math"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/pattern"
@@ -138,7 +137,6 @@ func (t *Table) applyRetrySettings(key ProcedureKey, v *CalleeList) {
 	}
 	v.Flags |= Idempotent
 	v.Settings = new(realm.Lookup(key.URI, &name))
-	v.MaxAttempts = uint8(min(v.Settings.MaxAttempts, math.MaxUint8))
 }
 
 // RealmTimeouts indexes the declared timeouts of one realm. A declaration without a timeout maps to 0. A realm without any

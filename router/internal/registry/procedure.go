@@ -95,13 +95,12 @@ type CalleeList struct {
 	// Settings caches the settings, such as the timeout and the retry limit, for a call of exactly the registered URI. For a
 	// pattern registration, other matching URIs may have other settings. The cache serves retries, so it is empty unless
 	// some calls are declared idempotent. It must not be modified.
-	Settings    *callsettings.Settings
-	Key         KeySource // the argument whose value selects the callee, if Selection is ByKey
-	Invoke      Policy
-	Selection   Selection
-	Chooser     Chooser
-	Flags       RegistrationFlags // the union of the callees' flags
-	MaxAttempts uint8             // how often an idempotent call may be tried (from Settings), or 0
+	Settings  *callsettings.Settings
+	Key       KeySource // the argument whose value selects the callee, if Selection is ByKey
+	Invoke    Policy
+	Selection Selection
+	Chooser   Chooser
+	Flags     RegistrationFlags // the union of the callees' flags
 	// DetectsOutliers is true if callees are ejected when they fail.
 	DetectsOutliers bool
 	// KeyWaits applies if calls are routed by a key, such as an argument. If it is true, a call waits for its key's callee

@@ -8,12 +8,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
-// The methods in this file verify the invariants that are documented at the fields of Router and its parts. They are not
-// safe for concurrent use, so only the simulation calls them. waiting.Machine.Check covers the queues.
+// The functions in this file verify the invariants that are documented at the fields of Router and its parts. They are not
+// safe for concurrent use, so only the simulation calls them. waiting.Check covers the queues.
 
 // CheckStep verifies the state of the calls in flight, and the counters and indexes of the queues and of the local callees
 // for which calls wait. It may be called while a realm's queues are locked.
-func (rt *Router) CheckStep() error {
+func CheckStep(rt *Router) error {
 	queues := 0
 	for _, room := range rt.queued.byRealm.Range {
 		for q := range room.(*realmQueues).machine.Queues() {
@@ -58,7 +58,7 @@ func (rt *Router) checkInFlight() error {
 
 // CheckRecords verifies that no call is stored twice, whether in flight or queued, and that the index by call number lists
 // exactly the queued calls.
-func (rt *Router) CheckRecords() error {
+func CheckRecords(rt *Router) error {
 	var broken error
 	seen := map[Caller]bool{}
 	note := func(record *callRecord) {
@@ -89,7 +89,7 @@ func (rt *Router) CheckRecords() error {
 }
 
 // CheckIdle verifies that no state of any call has leaked. All calls of the cluster must have ended some seconds ago.
-func (rt *Router) CheckIdle() error {
+func CheckIdle(rt *Router) error {
 	inFlight := 0
 	rt.open.each(func(uint64, openCall) { inFlight++ })
 	var leftovers []error

@@ -69,10 +69,6 @@ func (f *Failover) MissingPermissions(service registry.ProcedureKey, role string
 	return f.election.MissingPermissions(service, role)
 }
 
-// CheckElection returns an error if the election of active callees violates one of its invariants. Tests call it between
-// inputs.
-func (f *Failover) CheckElection() error { return f.election.Check() }
-
 func (f *Failover) tick() {
 	f.election.Tick()
 	f.expirePings()

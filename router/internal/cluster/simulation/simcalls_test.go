@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
@@ -329,7 +330,7 @@ func (w *simCluster) judgeCalls() {
 		if used := n.calls.Memory.Used(); used != 0 && !open[n] {
 			s.fail("P5 (memory): %s has no open calls but counts %d bytes for calls, want 0", n.id, used)
 		}
-		if err := n.calls.CheckIdle(); err != nil && len(open) == 0 {
+		if err := calls.CheckIdle(n.calls); err != nil && len(open) == 0 {
 			s.fail("P5 (leftovers): at %s: %v", n.id, err)
 		}
 	}

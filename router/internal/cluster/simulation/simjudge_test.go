@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
@@ -50,7 +51,7 @@ func (w *simCluster) checkInvariants() {
 	s := w.net
 	ready := w.readyRouters()
 	for _, n := range ready {
-		if err := n.calls.CheckRecords(); err != nil {
+		if err := calls.CheckRecords(n.calls); err != nil {
 			s.fail("P5 (records): at %s: %v", n.id, err)
 		}
 		seen := w.versions[n]

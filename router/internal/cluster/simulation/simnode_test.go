@@ -279,7 +279,7 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 	maxStep := []int{3, 16, waiting.DefaultCallsPerStep}[s.random.IntN(3)]
 	n.calls.SetWaitingHooks(nil, func(m *waiting.Machine) {
 		m.MaxCallsPerStep = maxStep
-		if err := errors.Join(m.Check(), n.calls.CheckStep()); err != nil {
+		if err := errors.Join(waiting.Check(m), calls.CheckStep(n.calls)); err != nil {
 			s.fail("the waiting calls of %s: %v", id, err)
 		}
 	})
@@ -410,7 +410,7 @@ func (n *simNode) AfterStep(control.Output) {
 }
 
 func (n *simNode) checkElection() {
-	err := n.m.Failover.CheckElection()
+	err := control.CheckElection(n.m)
 	if err != nil {
 		n.net.fail("the election at %s: %v", n.id, err)
 	}

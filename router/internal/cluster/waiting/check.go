@@ -9,7 +9,7 @@ import (
 
 // Check verifies the invariants that are documented at the fields of Machine, Queue and Call. It visits every call, so only
 // tests use it.
-func (m *Machine) Check() error {
+func Check(m *Machine) error {
 	if len(m.queues) != len(m.deadlines) {
 		return fmt.Errorf("the machine has %d queues, but %d deadlines", len(m.queues), len(m.deadlines))
 	}

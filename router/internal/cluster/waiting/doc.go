@@ -123,6 +123,6 @@
 // (follow.go). When a callee joins, calls with keys are routed again only if their keys prefer the new callee (keys.go). The
 // queues that a new pattern affects are found in an index (patterns.go). Package growth tests these bounds.
 //
-// The invariants are documented at the fields to which they apply. [Machine.Check] verifies them, and the simulation calls
+// The invariants are documented at the fields to which they apply. [Check] verifies them, and the simulation calls
 // it after each step.
 package waiting

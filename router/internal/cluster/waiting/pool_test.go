@@ -77,7 +77,7 @@ func (p *pool) run(d time.Duration) {
 	end := p.m.now.Add(d)
 	for {
 		p.m.Step()
-		if err := p.m.Check(); err != nil {
+		if err := Check(p.m); err != nil {
 			p.t.Fatal(err)
 		}
 		next, needed := p.m.Deadline()

@@ -11,8 +11,8 @@ import (
 
 // Check returns an error if this router's election state violates an invariant. It scans all state, and is meant for tests
 // to call between two passes of the control loop.
-func (m *Machine) Check() error {
-	errs := []error{m.violation, m.ledger.Check(), m.checkTimers()}
+func Check(m *Machine) error {
+	errs := []error{m.violation, tenure.Check(m.ledger), m.checkTimers()}
 	for _, key := range sortedKeys(m.elections) {
 		errs = append(errs, m.checkElection(m.elections[key]))
 	}

@@ -98,7 +98,7 @@
 //
 // # Checks
 //
-// [Machine.Check] verifies a machine's invariants. search_test.go runs several machines through the scenarios of
+// [Check] verifies a machine's invariants. search_test.go runs several machines through the scenarios of
 // searchscenarios_test.go. Package simulation runs machines with real records, links and calls, from random seeds. It checks
 // the progress rules and the reasons for handovers on the recoveries that package servicetest generates.
 package election

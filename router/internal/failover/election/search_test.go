@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
-// The search runs the real machines of two to four routers through the events of a scenario, and checks P8 and Machine.Check
+// The search runs the real machines of two to four routers through the events of a scenario, and checks P8 and Check
 // after each step. The events are ticks, faults, their repairs, and the arrival of one edit at each router. They are tried
 // in every order, whenever no packet is in flight. Packets arrive in the order in which they were sent, except for a
 // deviation: it lets an event happen between two packets, or delays all packets on one link in one direction, for any number

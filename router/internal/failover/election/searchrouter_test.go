@@ -245,7 +245,7 @@ func (r *router) step(input func()) {
 	for _, callback := range out.Callbacks {
 		callback()
 	}
-	err := m.Check()
+	err := Check(m)
 	if err != nil {
 		w.fail("r%d: %v", r.index, err)
 	}

@@ -9,7 +9,7 @@ import (
 
 // Check verifies the index that tracks which procedures are being voted on, have an elected callee or are covered by a
 // lease. It scans all state, and is meant for tests to call between two inputs.
-func (l *Ledger) Check() error {
+func Check(l *Ledger) error {
 	var errs []error
 	for _, election := range slices.SortedFunc(maps.Keys(l.scopes.byElection), Key.Compare) {
 		for _, t := range l.scopes.byElection[election] {

@@ -32,7 +32,7 @@ func justStartedFixture(t *testing.T) *fixture {
 	b.peers = []*registry.Member{b.r1, b.r2}
 	linkUp(b.r1, epoch)
 	linkUp(b.r2, epoch)
-	t.Cleanup(func() { expect(t, "the result of Check", b.Check(), nil) })
+	t.Cleanup(func() { expect(t, "the result of Check", Check(b.Ledger), nil) })
 	return b
 }
 

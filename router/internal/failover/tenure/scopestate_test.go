@@ -89,7 +89,7 @@ func TestLookupOfOverlappingElectionsFindsExactlyThoseThatShareAProcedure(t *tes
 		}
 		held[session] = a
 		b.observeRecordWithScope(CandidateID{a.election, session}, b.r1, registry.Claiming, 1, a.scope.Encode())
-		expect(t, "the result of Check", b.Check(), nil)
+		expect(t, "the result of Check", Check(b.Ledger), nil)
 	}
 	for session, a := range held {
 		b.observeRecord(CandidateID{a.election, session}, b.r1, registry.Standby, 0)
@@ -147,7 +147,7 @@ func TestInvariantCheckDetectsACorruptedIndexOfActiveInstancesAndLeases(t *testi
 		b.win()
 		b.Renew(localCandidate, procedureA, testLease)
 		damage(b, b.LeaseCovering(procedureA))
-		expect(t, "Check finds "+name, b.Check() != nil, true)
+		expect(t, "Check finds "+name, Check(b.Ledger) != nil, true)
 		clear(b.scopes.byElection)
 	}
 }

@@ -186,7 +186,7 @@ func randomRun(table *registry.Table, seed uint64, trace *[]string) *testCluster
 		w.step(m, random)
 	}
 	for _, n := range w.nodes {
-		err := n.Check()
+		err := Check(n.Ledger)
 		if err != nil {
 			w.fail("r%d: %v", n.index, err)
 		}

@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
 // This file ensures that the same object wins a conflict between duplicate declarations after a restore from a backup.
@@ -44,6 +44,10 @@ type winnerKey struct {
 	Kind      string `json:"kind"`
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
+}
+
+func winnerKeyOf(key snapshot.ObjectKey) winnerKey {
+	return winnerKey{Kind: key.Kind, Namespace: key.Namespace, Name: key.Name}
 }
 
 // winnerObject is a WampRealm, WampProcedure or WampService that refers to the WampCluster.
@@ -134,16 +138,4 @@ func (r winnerRecord) With(cluster *v1alpha1.WampCluster, objects map[winnerKey]
 			cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
 	})
 	return all[:min(len(all), maxEntries)]
-}
-
-var olderObject = regexp.MustCompile(`^The older (\w+) ([^/ ]+)/(\S+) `)
-
-// winnerInMessage extracts the winning object from the message of an Accepted condition with the reason Conflict. It reports false
-// if the message names none.
-func winnerInMessage(message string) (winnerKey, bool) {
-	match := olderObject.FindStringSubmatch(message)
-	if match == nil {
-		return winnerKey{}, false
-	}
-	return winnerKey{Kind: match[1], Namespace: match[2], Name: match[3]}, true
 }

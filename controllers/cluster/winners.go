@@ -96,23 +96,23 @@ func compileWithConflictWinners(s *scope, info snapshot.ClusterInfo, realms []v1
 	}
 	compiled := s.memory.compiler.Compile(info, realms, procedures, services)
 
-	var won []winnerKey
 	for key, decided := range compiled.Entries {
-		if decided.Accepted.Reason != snapshot.ReasonConflict {
+		if key.Kind != v1alpha1.KindWampRealm || decided.Accepted.Reason != snapshot.ReasonConflict {
 			continue
 		}
-		loser := objects[winnerKey{Kind: key.Kind, Namespace: key.Namespace, Name: key.Name}]
-		awaited, isReserved := reserved[loser.Realm]
-		winner, named := winnerInMessage(decided.Accepted.Message)
-		switch {
-		case isReserved && key.Kind == v1alpha1.KindWampRealm:
+		if awaited, isReserved := reserved[objects[winnerKeyOf(key)].Realm]; isReserved {
 			decided.Accepted.Message = fmt.Sprintf(
 				"The realm %q belonged to WampRealm %s/%s before the restore, and is kept for it until %s: restore that WampRealm, or remove its entry from ConfigMap %s/%s.",
 				awaited.Realm, awaited.Namespace, awaited.Name, restoreDeadline(s.cluster).UTC().Format(time.RFC3339),
 				s.name.Namespace, winnersConfigMapName(s.name.Name))
 			compiled.Entries[key] = decided
-		case named:
-			won = append(won, winner)
+		}
+	}
+	var won []winnerKey
+	for _, key := range compiled.Winners {
+		// The oldest WampRealm for a reserved name has not won yet.
+		if _, isReserved := reserved[objects[winnerKeyOf(key)].Realm]; !isReserved || key.Kind != v1alpha1.KindWampRealm {
+			won = append(won, winnerKeyOf(key))
 		}
 	}
 	s.memory.conflicts.record = record.With(s.cluster, objects, won)

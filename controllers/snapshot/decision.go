@@ -83,9 +83,12 @@ func refusal(reason string, err error) conditions.State {
 	return conditions.False(reason, fmt.Sprintf("The object is not served: %.2000v.", err))
 }
 
-func conflict(kind string, older client.Object, about string) conditions.State {
-	return conditions.False(ReasonConflict, fmt.Sprintf(
-		"The older %s %s already declares %s: delete one of the two.", kind, client.ObjectKeyFromObject(older), about))
+// loseTo returns the Accepted condition for an object that conflicts with an older one, and adds that one to
+// Snapshot.Winners. claim completes a sentence whose subject is the older object.
+func (c *compilation) loseTo(kind string, older metav1.Object, claim string) conditions.State {
+	winner := ObjectKey{Kind: kind, NamespacedName: types.NamespacedName{Namespace: older.GetNamespace(), Name: older.GetName()}}
+	c.snapshot.Winners = append(c.snapshot.Winners, winner)
+	return conditions.False(ReasonConflict, fmt.Sprintf("The older %s %s %s.", kind, winner.NamespacedName, claim))
 }
 
 // realmNameStillInUse returns the Accepted condition for a WampRealm whose realm name some routers may still serve for another

@@ -21,7 +21,7 @@ func ServiceKey(name types.NamespacedName) ObjectKey {
 // decideConflicts refuses each service that conflicts with an older service or procedure, and each procedure that conflicts
 // with an older service. candidates are the defaulted services that are otherwise acceptable. It updates the Accepted
 // conditions in procedures, and returns the Accepted conditions of the refused services by UID.
-func decideConflicts(claims *services.ConflictChecker, candidates []*v1alpha1.WampService, procedures map[*v1alpha1.WampProcedure]conditions.State) map[types.UID]conditions.State {
+func (c *compilation) decideConflicts(claims *services.ConflictChecker, candidates []*v1alpha1.WampService, procedures map[*v1alpha1.WampProcedure]conditions.State) map[types.UID]conditions.State {
 	if len(candidates) == 0 {
 		return nil
 	}
@@ -40,11 +40,11 @@ func decideConflicts(claims *services.ConflictChecker, candidates []*v1alpha1.Wa
 		switch object := object.(type) {
 		case *v1alpha1.WampService:
 			if found := claims.AddService(object); found != nil {
-				refused[object.UID] = serviceConflict(found)
+				refused[object.UID] = c.loseTo(found.Kind, found.With, found.Reason)
 			}
 		case *v1alpha1.WampProcedure:
 			if found := claims.AddProcedure(object); found != nil {
-				procedures[object] = serviceConflict(found)
+				procedures[object] = c.loseTo(found.Kind, found.With, found.Reason)
 			}
 		}
 	}
@@ -61,11 +61,6 @@ func comparePrecedence(a, b client.Object) int {
 		return 1
 	}
 	return cmp.Or(a.GetCreationTimestamp().Compare(b.GetCreationTimestamp().Time), rank(a)-rank(b), compareName(a, b))
-}
-
-func serviceConflict(found *services.Conflict) conditions.State {
-	return conditions.False(ReasonConflict, fmt.Sprintf(
-		"The older %s %s/%s %s.", found.Kind, found.With.GetNamespace(), found.With.GetName(), found.Reason))
 }
 
 // recordParentServices fills in the service fields in the Entry of each accepted procedure that belongs to an accepted

@@ -211,7 +211,7 @@ func programmed(o observation) conditions.State {
 			if replica.Trouble == "" {
 				return conditions.Unknown(conditions.ReasonNotHeardYet, fmt.Sprintf("Router %s has not reported its state yet.", pod.name))
 			}
-			if routerstate.RejectsToken(replica.Trouble) {
+			if replica.RejectsToken {
 				return conditions.Unknown(ReasonRouterUnreachable, fmt.Sprintf(routerstate.StaleTokenMessage, pod.name))
 			}
 			return conditions.Unknown(ReasonRouterUnreachable, fmt.Sprintf(

@@ -12,8 +12,11 @@ import (
 
 func TestRejectedTokenIsNotBlamedOnTheNetwork(t *testing.T) {
 	rejected := (&view.StatusError{Path: "/v1/state", Code: http.StatusUnauthorized}).Error()
-	status := ready(threeRouters(func(o *observation) { o.view.Replicas["demo-1"] = routerstate.Replica{Trouble: rejected} }))
-	update := rollout.Decide(rollout.View{Desired: 1, Pods: []rollout.Pod{{Name: "demo-1", Outdated: true, Ready: true, Running: true, StateError: rejected}}})
+	status := ready(threeRouters(func(o *observation) {
+		o.view.Replicas["demo-1"] = routerstate.Replica{Trouble: rejected, RejectsToken: true}
+	}))
+	pod := rollout.Pod{Name: "demo-1", Outdated: true, Ready: true, Running: true, StateError: rejected, RejectsToken: true}
+	update := rollout.Decide(rollout.View{Desired: 1, Pods: []rollout.Pod{pod}})
 	for _, message := range []string{status.Message, update.Message} {
 		if !strings.Contains(message, "demo-1 does not have the current administration token") || strings.Contains(message, "connect") {
 			t.Errorf("the message is %q, want it to blame the token and not the connection", message)

@@ -87,7 +87,7 @@ func isInMinority(replica routerstate.Replica) bool {
 // connection does not count as unreachable: the node is alive, and its kubelet reports the router's state.
 func isCutOff(view routerstate.View, name string) bool {
 	replica := view.Replicas[name]
-	if replica.Connected || replica.Trouble == "" || strings.Contains(replica.Trouble, "refused") {
+	if replica.Connected || replica.Trouble == "" || replica.RefusesConnections {
 		return false
 	}
 	reporting := routersWith(view, hasState)

@@ -3,12 +3,13 @@ package routerstate
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"io"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -42,7 +43,7 @@ func (n *network) RoundTrip(request *http.Request) (*http.Response, error) {
 	host := request.URL.Hostname()
 	n.dials[host]++
 	if n.refuse[host] {
-		return nil, errors.New("connection refused")
+		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
 	}
 	if request.URL.Port() != "9090" || request.URL.Path != "/v1/state" || request.URL.RawQuery != "watch=true&procedures=declared" {
 		return &http.Response{StatusCode: http.StatusNotFound, Status: "404 Not Found", Body: http.NoBody, Request: request}, nil
@@ -242,6 +243,9 @@ func TestGrace(t *testing.T) {
 		if v := h.View(demo); len(v.ServingHashes()) != 0 || !strings.Contains(v.Replicas["demo-0"].Trouble, "connection refused") {
 			t.Errorf("view = %+v, want no serving router, and connection refused for demo-0", v)
 		}
+		if r := h.View(demo).Replicas["demo-0"]; !r.RefusesConnections || r.RejectsToken {
+			t.Errorf("demo-0 = %+v, want only RefusesConnections", r)
+		}
 	})
 }
 
@@ -252,8 +256,8 @@ func TestNeverHeard(t *testing.T) {
 		time.Sleep(6 * time.Second)
 		synctest.Wait()
 		h.expectReachability(t, Unreachable)
-		if trouble := h.View(demo).Replicas["demo-0"].Trouble; !strings.Contains(trouble, "401") {
-			t.Errorf("Trouble = %q, want status 401", trouble)
+		if r := h.View(demo).Replicas["demo-0"]; !strings.Contains(r.Trouble, "401") || !r.RejectsToken || r.RefusesConnections {
+			t.Errorf("demo-0 = %+v, want status 401, and only RejectsToken", r)
 		}
 		// Retries back off, so that a hundred unavailable routers do not cause a flood of requests.
 		time.Sleep(time.Minute)

@@ -3,9 +3,11 @@ package simulation
 import (
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"reflect"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -79,7 +81,7 @@ func (sim *simulator) serveRouter(r *http.Request) (*http.Response, error) {
 	defer sim.mu.Unlock()
 	c, p := sim.findPod(func(p *pod) bool { return p.ip == r.URL.Hostname() })
 	if p == nil || !p.runs() || slices.Contains([]behavior{exits, hangs}, sim.flawOf(p.template.Labels).router) {
-		return nil, errors.New("dial tcp: connection refused")
+		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
 	}
 	if r.Header.Get("Authorization") != "Bearer "+c.adminToken {
 		return response(http.StatusUnauthorized, nil), nil

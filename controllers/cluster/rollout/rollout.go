@@ -209,6 +209,8 @@ type Pod struct {
 	// StateKnown is true if the operator receives the router's state. Otherwise StateError says why not.
 	StateKnown bool
 	StateError string
+	// RejectsToken is true if the router refuses the operator's admin token.
+	RejectsToken bool
 	// HasLatestSnapshot is true if the router serves the published snapshot. SnapshotError is the router's error in loading
 	// that snapshot, or "".
 	HasLatestSnapshot bool
@@ -369,7 +371,7 @@ func (v View) waitBeforeDrain(updated, serving []Pod) *Decision {
 		case p.StateKnown:
 		case p.StateError == "":
 			return held(p.wait(conditions.ReasonNotHeardYet, "Router %s has not reported its state yet.", p.Name))
-		case routerstate.RejectsToken(p.StateError):
+		case p.RejectsToken:
 			return held(p.wait(ReasonRouterNotHeard, routerstate.StaleTokenMessage, p.Name))
 		default:
 			return held(p.wait(ReasonRouterNotHeard,

@@ -16,9 +16,6 @@ const (
 // concurrencyAdvice is the remedy for log-ins that time out in the queue of an authenticator.
 const concurrencyAdvice = "If the authenticator works on only a few log-ins at a time, register it with that number as the option concurrency."
 
-// AuthenticatorTimeoutSuffix is the suffix of CallGroup.Detail for log-ins that an authenticator has not answered in time.
-const AuthenticatorTimeoutSuffix = " (timed out)"
-
 // Authenticator is one router's view of a procedure that authenticates the clients of a realm.
 type Authenticator struct {
 	// ClientRealm is the realm that the clients log in to. Realm and URI identify the authenticator's procedure.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/phrase"
@@ -69,7 +68,7 @@ func (g *CallGroup) notice() Problem {
 	}
 	if g.Cause == CauseHandoverDelayed {
 		p.Summary = g.URI + " delayed a handover"
-		p.Text = fmt.Sprintf("Its calls at %s kept a handover waiting, or were ended by it. Set %s.", caller, strings.TrimPrefix(g.Detail, "set "))
+		p.Text = fmt.Sprintf("Its calls at %s kept a handover waiting, or were ended by it: %s.", caller, g.Detail)
 		return p
 	}
 	p.Summary = g.URI + " " + g.Cause.phrase()
@@ -108,7 +107,7 @@ func (g *CallGroup) Hint() string {
 		return "The nearest registered URI is " + g.SimilarURI + "."
 	case g.Permission != "":
 		return fmt.Sprintf("The role %s lacks the permission %s.", g.Role, g.Permission)
-	case g.Cause == CauseLoginFailed && strings.HasSuffix(g.Detail, AuthenticatorTimeoutSuffix):
+	case g.AuthenticatorTimedOut:
 		return "The router said: " + g.Detail + ". " + concurrencyAdvice
 	case g.Detail != "":
 		return "The router said: " + g.Detail + "."

@@ -79,6 +79,8 @@ type Call struct {
 	// AddresseeWithdrawn is true if the call was addressed to a specific callee that is drained or has left. That says
 	// nothing about the health of the other callees, so the call is listed, but is not reported as a problem.
 	AddresseeWithdrawn bool
+	// AuthenticatorTimedOut is true for a log-in that its authenticator has not answered in time.
+	AuthenticatorTimedOut bool
 }
 
 // Log holds the recent failed and slow calls of one router. It is safe for concurrent use.
@@ -133,6 +135,8 @@ type group struct {
 	detail     string
 	authID     string
 	attributes permissions.Attributes
+	// authenticatorTimedOut is Call.AuthenticatorTimedOut of the newest call.
+	authenticatorTimedOut bool
 	// latest is a ring buffer. The newest call is at (count-1) modulo its length.
 	latest   [view.CallsPerGroup]sample
 	loggedAt time.Time
@@ -169,6 +173,7 @@ func (l *Log) Add(c *Call) {
 	g.detail = truncatedCopy(g.detail, c.Detail)
 	g.authID = truncatedCopy(g.authID, c.AuthID)
 	g.attributes = c.Attributes
+	g.authenticatorTimedOut = c.AuthenticatorTimedOut
 	last := g.newest(0)
 	*last = sample{at: now, caller: truncatedCopy(last.caller, c.Caller), ref: c.Ref, number: c.Number, took: c.Took, ran: c.Ran, traceID: c.TraceID}
 	last.timedOutWaiting = c.TimedOutWaiting
@@ -181,9 +186,10 @@ func (l *Log) Add(c *Call) {
 	}
 }
 
-// LoginFailed records a refused log-in. detail is empty unless the router could not check the credentials. l may be nil.
-func (l *Log) LoginFailed(realm, method, authID, errorURI, detail string) {
-	l.Add(&Call{Cause: LoginFailed, Realm: realm, Role: method, Caller: authID, Error: errorURI, Detail: detail})
+// LoginFailed records a refused log-in. detail is empty unless the router could not check the credentials, and timedOut is true
+// if that was for lack of an answer. l may be nil.
+func (l *Log) LoginFailed(realm, method, authID, errorURI, detail string, timedOut bool) {
+	l.Add(&Call{Cause: LoginFailed, Realm: realm, Role: method, Caller: authID, Error: errorURI, Detail: detail, AuthenticatorTimedOut: timedOut})
 }
 
 // groupOf returns the group of the calls with the same realm, URI, error and role as c. It creates the group if necessary.
@@ -313,6 +319,7 @@ func (l *Log) Groups(cause Cause) []view.CallGroup {
 			continue
 		}
 		listed := view.CallGroup{CallKind: g.kind, Count: g.count, First: g.first, Last: last, Detail: g.detail, AuthID: g.authID, Attributes: g.attributes}
+		listed.AuthenticatorTimedOut = g.authenticatorTimedOut
 		if declared := g.scope.key.declared; declared != (Pattern{}) {
 			listed.Declaration = &view.Subject{Realm: g.kind.Realm, URI: declared.URI, Match: v1alpha1.MatchPolicy(declared.Match.String())}
 		}

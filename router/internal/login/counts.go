@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/loglimit"
-	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/access/opencalls"
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
@@ -57,9 +56,10 @@ func (g *Gate) recordLogin(s *session.Session, hello *session.Hello, served bool
 	var refused *auth.Refusal
 	switch {
 	case key.result == loginDenied:
-		g.Realms.Calls.LoginFailed(hello.Realm, key.method, hello.AuthID, loginReason(err), "")
+		g.Realms.Calls.LoginFailed(hello.Realm, key.method, hello.AuthID, loginReason(err), "", false)
 	case errors.As(err, &refused) && errors.Is(refused.Cause, auth.ErrUnreachable):
-		g.Realms.Calls.LoginFailed(hello.Realm, key.method, hello.AuthID, refused.URI, describeUnreachable(refused.Cause))
+		detail, timedOut := describeUnreachable(refused.Cause)
+		g.Realms.Calls.LoginFailed(hello.Realm, key.method, hello.AuthID, refused.URI, detail, timedOut)
 	}
 	g.logins.count(key)
 	if key.result == loginOK {
@@ -81,12 +81,13 @@ func (g *Gate) recordLogin(s *session.Session, hello *session.Hello, served bool
 }
 
 // describeUnreachable returns the text that the call log shows for a log-in whose authenticator did not answer.
-func describeUnreachable(cause error) string {
-	text := cause.Error()
+func describeUnreachable(cause error) (text string, timedOut bool) {
+	const suffix = " (timed out)"
+	text = cause.Error()
 	if errors.Is(cause, context.DeadlineExceeded) || errors.Is(cause, opencalls.ErrNotAnswering) {
-		return text[:min(len(text), calllog.MaxText-len(view.AuthenticatorTimeoutSuffix))] + view.AuthenticatorTimeoutSuffix
+		return text[:min(len(text), calllog.MaxText-len(suffix))] + suffix, true
 	}
-	return text
+	return text, false
 }
 
 // triedMethod returns the authentication method of the CHALLENGE that was sent or, if none was, the first method in HELLO.

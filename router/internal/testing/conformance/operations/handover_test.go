@@ -28,7 +28,7 @@ func TestCallThatDelaysAHandoverIsNamed(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		s.expectProblems("")
 		s.expect("notices", describeAll(view.Notices(s.ended(), time.Now())),
-			`HandoverDelayed: Realm realm1: orders.get delayed a handover\. Its calls at one .* Set duringHandover: Overlap .*\.`)
+			`HandoverDelayed: Realm realm1: orders.get delayed a handover\. Its calls at one .*: set duringHandover: Overlap .*\.`)
 		s.expectIncidents(began, "routine: "+delayedBy)
 		for router, ended := range askAll[view.EndedCalls](s, "/v1/ended") {
 			for cause := range ended.Totals {

@@ -95,9 +95,20 @@ type RouterDocumentsState struct {
 	Hash string `json:"hash"`
 	// Error is the reason why the newest files were refused, with file and line. It is empty if they are served.
 	Error string `json:"error,omitempty"`
+	// RefusedFields lists the unknown fields and invalid values that Error names.
+	RefusedFields []RouterRefusedField `json:"refusedFields,omitempty"`
 	// Warnings lists up to 20 non-fatal problems in the loaded files, one per line. Examples are a principal whose Secret is
 	// missing, and a procedure's field that this router's version does not support.
 	Warnings string `json:"warnings,omitempty"`
+}
+
+// RouterRefusedField is a field for which a router refuses a whole snapshot.
+type RouterRefusedField struct {
+	// Path is the field's path in its resource, such as spec.roles[0].name.
+	Path string `json:"path"`
+	// Unknown is true if the router does not know the field. Otherwise it refuses Value.
+	Unknown bool   `json:"unknown,omitempty"`
+	Value   string `json:"value,omitempty"`
 }
 
 // RouterProcedureState is one procedure and its callees.

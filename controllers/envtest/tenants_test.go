@@ -48,10 +48,13 @@ func TestRealmThatOlderRoutersRefuse(t *testing.T) {
 	lab.Spec.Dialect = v1alpha1.DialectCrossbar
 	fx.create(shop, cluster)
 	fx.Eventually(fx.condition(shop, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
-	report := func(problem string) {
-		fx.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.Documents.Error = problem })
+	report := func(problem string, fields ...v1alpha1.RouterRefusedField) {
+		fx.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) {
+			s.Documents.Error = problem
+			s.Documents.RefusedFields = fields
+		})
 	}
-	report("/etc/wamp/snapshot.yaml:9: spec.dialect: unknown field; known here: realm")
+	report("the snapshot is refused", v1alpha1.RouterRefusedField{Path: "spec.dialect", Unknown: true})
 	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionFalse, "SnapshotRefused"))
 	report("")
 	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))

@@ -5,7 +5,6 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -14,8 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Unsupported is a field or value for which a router refuses a whole snapshot. It is parsed from the router's error message,
-// because routers have no other way to report it.
+// Unsupported is a field or value for which a router refuses a whole snapshot.
 type Unsupported struct {
 	path    string // the field's path under spec, without list indexes
 	unknown bool   // true if the router does not support the field at all, whatever its value
@@ -37,21 +35,21 @@ func (u Unsupported) String() string {
 	return "the value of spec." + u.path
 }
 
-var (
-	// routerProblem matches a line of a router's snapshot error (a config.Problem), in the format of any release. The line
-	// number is ignored, because the error does not say which snapshot it refers to.
-	routerProblem = regexp.MustCompile(`(?m)^\S+:\d+: spec\.([\w.\[\]]+): (?:unknown field|("(?:[^"\\]|\\.)*") is not valid)`)
-	listIndex     = regexp.MustCompile(`\[\d+\]`)
-)
+var listIndex = regexp.MustCompile(`\[\d+\]`)
 
-// AppendUnsupported parses a router's snapshot error (state.Error) for the fields and values that the router does not
-// support. It appends them to the given list, without duplicates.
+// AppendUnsupported appends the fields and values of a spec that a router refuses to the given list, without duplicates.
 func (st *Store) AppendUnsupported(known []Unsupported, cluster types.NamespacedName, state v1alpha1.RouterDocumentsState) []Unsupported {
 	st.mu.RLock()
 	defer st.mu.RUnlock()
-	for _, m := range routerProblem.FindAllStringSubmatch(state.Error, -1) {
-		u := Unsupported{path: listIndex.ReplaceAllString(m[1], ""), unknown: m[2] == ""}
-		u.value, _ = strconv.Unquote(m[2]) // empty for an unknown field
+	if len(state.RefusedFields) == 0 {
+		state.RefusedFields = refusedFieldsInText(state.Error)
+	}
+	for _, refused := range state.RefusedFields {
+		path, inSpec := strings.CutPrefix(refused.Path, "spec.")
+		if !inSpec {
+			continue
+		}
+		u := Unsupported{path: listIndex.ReplaceAllString(path, ""), unknown: refused.Unknown, value: refused.Value}
 		if p := st.clusters[cluster]; p != nil {
 			u.loaded = p.published[state.Hash].documents
 		}

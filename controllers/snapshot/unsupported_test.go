@@ -21,21 +21,20 @@ func TestObjectsThatRoutersRefuse(t *testing.T) {
 	procedures := []v1alpha1.WampProcedure{procedure("plain", "callee", "plain", "a", 1), procedure("plain", "service", "plain", "b", 1)}
 	procedures[1].Spec.Invoke = v1alpha1.InvokeRandom
 	procedures[1].Spec.HTTP = &v1alpha1.HTTPService{HTTPTarget: realms[1].Spec.Webhooks[0].HTTPTarget}
-	// These are the errors of a router that does not know a field or a value.
-	for problem, offender := range map[string]string{
-		`spec.webhooks[3].urlSecretRef: unknown field; known here: concurrency, headers`:    "hook",
-		`spec.tokens[0].audienceClaim: unknown field; known here: audience, authidClaim`:    "token",
-		`spec.http.url: "" is not valid: write an http or https URL`:                        "service",
-		`spec.roles[0].permissions[1].allow[1]: "disclose" is not valid: write one of call`: "action",
-		`spec.egress: unknown field; known here: replicas`:                                  "",
-		`spec.realm: "\nf:1: spec.roles: unknown field" is not valid: write a URI`:          "",
+	for problem, offender := range map[v1alpha1.RouterRefusedField]string{
+		{Path: "spec.webhooks[3].urlSecretRef", Unknown: true}:             "hook",
+		{Path: "spec.tokens[0].audienceClaim", Unknown: true}:              "token",
+		{Path: "spec.http.url"}:                                            "service",
+		{Path: "spec.roles[0].permissions[1].allow[1]", Value: "disclose"}: "action",
+		{Path: "spec.egress", Unknown: true}:                               "",
+		{Path: "spec.realm", Value: "other"}:                               "",
 	} {
 		in, store := sharedCluster(), NewStore()
 		name := client.ObjectKeyFromObject(in.Cluster)
-		state := v1alpha1.RouterDocumentsState{Error: "/etc/wamp/snapshot.yaml:3: " + problem + "\nand 3 more"}
+		state := v1alpha1.RouterDocumentsState{RefusedFields: []v1alpha1.RouterRefusedField{problem, {Path: "metadata.name"}}}
 		in.Unsupported = store.AppendUnsupported(store.AppendUnsupported(nil, name, state), name, state)
 		if len(in.Unsupported) != 1 {
-			t.Fatalf("%s: Unsupported = %v, want one entry", problem, in.Unsupported)
+			t.Fatalf("%v: Unsupported = %v, want one entry", problem, in.Unsupported)
 		}
 		s := compile(new(Compiler), in, realms, procedures)
 		load(t, s)
@@ -52,24 +51,33 @@ func TestObjectsThatRoutersRefuse(t *testing.T) {
 		state.Hash = all.Hash
 		in.Unsupported = store.AppendUnsupported(nil, name, state)
 		if compile(new(Compiler), in, realms, procedures).Hash != all.Hash {
-			t.Errorf("%s: an object that the router serves is left out", problem)
+			t.Errorf("%v: an object that the router serves is left out", problem)
 		}
 	}
 }
 
-// The operator understands the current router's errors for unknown fields and values. The next release's operator depends on
-// their wording.
+// laterSpecs maps fields of a WampRealm that a later release might add to the operator's description of them.
+var laterSpecs = map[string]string{
+	"roles: [{name: r, quota: 1}]": "the field spec.roles.quota",
+	"dialect: Later":               "the value of spec.dialect",
+}
+
+// routerError returns the error with which a router refuses a WampRealm with the given fields.
+func routerError(t *testing.T, spec string) error {
+	t.Helper()
+	_, err := config.ParseDocuments("snapshot.yaml", []byte(
+		"{apiVersion: wamp-operator.io/v1alpha1, kind: WampRealm, metadata: {name: a}, spec: {clusterRef: {name: c}, realm: a, "+spec+"}}"))
+	if err == nil {
+		t.Fatalf("the router accepts %s, want an error", spec)
+	}
+	return err
+}
+
 func TestErrorsOfTheRouterAreUnderstood(t *testing.T) {
 	t.Parallel()
-	for spec, want := range map[string]string{
-		"roles: [{name: r, quota: 1}]": "the field spec.roles.quota", "dialect: Later": "the value of spec.dialect",
-	} {
-		_, err := config.ParseDocuments("snapshot.yaml", []byte(
-			"{apiVersion: wamp-operator.io/v1alpha1, kind: WampRealm, metadata: {name: a}, spec: {clusterRef: {name: c}, realm: a, "+spec+"}}"))
-		if err == nil {
-			t.Fatalf("the router accepts %s, want an error", spec)
-		}
-		got := NewStore().AppendUnsupported(nil, client.ObjectKey{}, v1alpha1.RouterDocumentsState{Error: err.Error()})
+	for spec, want := range laterSpecs {
+		err := routerError(t, spec)
+		got := NewStore().AppendUnsupported(nil, client.ObjectKey{}, v1alpha1.RouterDocumentsState{RefusedFields: config.RefusedFields(err)})
 		if len(got) != 1 || got[0].String() != want {
 			t.Errorf("%v: unsupported features = %v, want %s", err, got, want)
 		}

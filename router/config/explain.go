@@ -12,6 +12,8 @@ import (
 	"go.yaml.in/yaml/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
 // This file finds the fields for which a document was refused. The JSON decoder stops at the first invalid value, and does
@@ -78,7 +80,9 @@ func (d *document) explain(leaves []leaf, unknown func(path string)) (found []*P
 		case unknown != nil:
 			unknown(path)
 		default:
-			found = append(found, d.problem(path, "unknown field; %s", suggest(l.name, fieldNames(l.parent))))
+			p := d.problem(path, "unknown field; %s", suggest(l.name, fieldNames(l.parent)))
+			p.refused = &v1alpha1.RouterRefusedField{Path: path, Unknown: true}
+			found = append(found, p)
 		}
 	}
 	slices.SortStableFunc(found, func(a, b *Problem) int { return cmp.Compare(a.Line, b.Line) })

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
 // Problem is an error in a configuration file or manifest, with its location and a message for the file's author.
@@ -13,6 +15,8 @@ type Problem struct {
 	Path      string // field path such as spec.roles[0].name; may be empty
 	Message   string // describes the error and how to fix it
 	temporary bool   // true if waiting will resolve it; see IsTemporary
+	// refused is set if the problem is an unknown field or an invalid value; see RefusedFields.
+	refused *v1alpha1.RouterRefusedField
 }
 
 func (p *Problem) Error() string {
@@ -28,6 +32,19 @@ func (p *Problem) Error() string {
 	}
 	b.WriteString(p.Message)
 	return b.String()
+}
+
+// RefusedFields returns the unknown fields and invalid values among the problems that err joins.
+func RefusedFields(err error) (fields []v1alpha1.RouterRefusedField) {
+	var joined interface{ Unwrap() []error }
+	if errors.As(err, &joined) {
+		for _, one := range joined.Unwrap() {
+			fields = append(fields, RefusedFields(one)...)
+		}
+	} else if p, ok := errors.AsType[*Problem](err); ok && p.refused != nil {
+		fields = append(fields, *p.refused)
+	}
+	return fields
 }
 
 // maxProblems is how many problems are reported at once: one mistake can cause hundreds.

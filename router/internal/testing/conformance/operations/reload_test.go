@@ -1,9 +1,11 @@
 package operations_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -82,15 +84,22 @@ func TestBrokenDocumentsKeepTheLastGoodOnes(t *testing.T) {
 	good := suite.RealmYAML("realm1", suite.Everything)
 	s := suite.Serve(t, good)
 	hash := s.Router.State().Documents.Hash
-	for _, broken := range []struct{ content, says string }{
-		{strings.Replace(good, "anonymous:", "anonymus:", 1), "docs.yaml:7: spec.anonymus: unknown field; did you mean anonymous?"},
-		{good + "]\n", "docs.yaml:14: this is not YAML"},
-		{good + good, "docs.yaml:14: realm realm1 is already declared"},
+	misspelled := []v1alpha1.RouterRefusedField{{Path: "spec.anonymus", Unknown: true}}
+	for _, broken := range []struct {
+		content, says string
+		fields        []v1alpha1.RouterRefusedField
+	}{
+		{strings.Replace(good, "anonymous:", "anonymus:", 1), "docs.yaml:7: spec.anonymus: unknown field; did you mean anonymous?", misspelled},
+		{good + "]\n", "docs.yaml:14: this is not YAML", nil},
+		{good + good, "docs.yaml:14: realm realm1 is already declared", nil},
 	} {
 		s.Rewrite(broken.content)
 		state := s.Router.State()
 		if state.Documents.Hash != hash || !strings.Contains(state.Documents.Error, broken.says) || !state.Ready {
 			t.Errorf("broken documents: %+v, ready %v, want %q", state.Documents, state.Ready, broken.says)
+		}
+		if !slices.Equal(state.Documents.RefusedFields, broken.fields) {
+			t.Errorf("RefusedFields = %v, want %v", state.Documents.RefusedFields, broken.fields)
 		}
 		if _, err := s.Join("realm1"); err != nil {
 			t.Errorf("the last good documents are not served: %v", err)

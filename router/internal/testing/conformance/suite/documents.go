@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -145,7 +146,7 @@ func (s *Served) Rewrite(content string) {
 	s.T.Helper()
 	before := s.Router.State().Documents
 	s.Write(content)
-	Eventually(s.T, "the new documents seen", func() bool { return s.Router.State().Documents != before })
+	Eventually(s.T, "the new documents seen", func() bool { return !reflect.DeepEqual(s.Router.State().Documents, before) })
 }
 
 func (s *Served) Join(realm string) (*wamptest.Client, error) {

@@ -50,7 +50,7 @@ type Abilities struct {
 	TokenExpiresIn time.Duration
 	// AddressedCalls is true if a call can name its callee; see addressed.go.
 	AddressedCalls bool
-	// Resumes is true if a client may send PositionKey in every SUBSCRIBE: the router then still omits the client's own events.
+	// Resumes is true if the router knows PositionKey, so that a client may send it in every SUBSCRIBE.
 	Resumes bool
 	// ReportsActivity is true if a callee can ask whether it is the active instance; see activity.go.
 	ReportsActivity bool

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A router of 0.15.0 sends no notices, so false would make the active instance act as a standby.
+// Another project's router sends no notices, so false would make the active instance act as a standby.
 func TestActiveIsAnErrorAtARouterWithoutNotices(t *testing.T) {
 	service := NewService()
 	defer service.client.stop()

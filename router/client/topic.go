@@ -102,7 +102,7 @@ func (sub *Subscription) optionsIn(s *session) Options {
 	t := sub.topic
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	// Other routers would send a resuming subscriber its own events, so only Follow resumes there.
+	// Other projects' routers do not know the extension, so only Follow tries it there.
 	resumes := slices.ContainsFunc(t.subscriptions, func(other *Subscription) bool {
 		return other.handlers.follows || s.abilities.Resumes && !other.skipsMissed
 	})

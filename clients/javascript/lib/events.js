@@ -24,7 +24,7 @@ const SLOWNESS_WINDOW = 60_000;
  * @property {EventHandler<any, Kwargs, Required<Event>>} handler
  * @property {string | undefined} position the history position of the last event passed to the handler, where the next start of the Service
  *   resumes unless byDefault is true. It is undefined with resume: false
- * @property {boolean} [byDefault] true without the option resume. It then resumes only at a router that announces x_resumes
+ * @property {boolean} [byDefault] true without the option resume
  * @property {Origin} [origin] the run of an onSession step that has made it
  * @property {Hook[]} [hooks] undefined for the subscription of Service.events
  * @property {boolean} [retained]

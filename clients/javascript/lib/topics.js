@@ -82,7 +82,7 @@ class Topic {
 
   /**
    * Discards the history positions and starts with new events, because the handlers had reached different positions when the Service
-   * stopped, or the topic does not resume at the current router.
+   * stopped, or none of them resumes any more.
    */
   #forgetPositions() {
     this.#position = '';
@@ -140,7 +140,7 @@ class Topic {
   /** @param {Session} session */
   #subscribe(session) {
     const fresh = !this.#isSubscribed(session);
-    const resumes = this.#resumesIn(session);
+    const resumes = [...this.subscriptions].some(({ position }) => position !== undefined);
     // A position that this router does not advance would later replay the events that it has delivered.
     if (fresh && !resumes && this.#position) this.#forgetPositions();
     const retained = this.#chooseRetained(session, fresh);
@@ -169,16 +169,6 @@ class Topic {
       for (const subscription of [...this.subscriptions]) void subscription.reportRefusal(error);
     });
     return answer;
-  }
-
-  /**
-   * Reports whether SUBSCRIBE has a position. A router without x_resumes sends a resuming client its own events, so there a handler must
-   * have asked for that.
-   * @param {Session} session
-   */
-  #resumesIn(session) {
-    const offered = session.abilities.x_resumes === true;
-    return offered ? [...this.subscriptions].some(({ position }) => position !== undefined) : this.#insistsOnResume();
   }
 
   /** Reports whether a handler has set the option resume to true or to a position. */

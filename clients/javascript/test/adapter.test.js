@@ -69,7 +69,7 @@ test('a handler of Autobahn cannot change the event that the package delivers', 
 test("a handler of Autobahn gets no notice of the package's subscription", async (t) => {
   const { service, join } = await setUp(t);
   service.subscribe('com.t', () => {});
-  const peer = await join({ x_resumes: true });
+  const peer = await join();
   await peer.acceptSubscription(1);
   await service.ready();
   const got = [];

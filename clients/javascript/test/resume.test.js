@@ -5,22 +5,20 @@ const { test } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { CALL, GOODBYE, SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED, setUp, until } = require('./router');
 
-const RESUMES = { x_resumes: true };
-
 for (const options of [{}, { resume: null }]) {
-  test(`a subscription with ${JSON.stringify(options)} resumes at the routers that offer it`, async (t) => {
+  test(`a subscription with ${JSON.stringify(options)} resumes`, async (t) => {
     const { service, join } = await setUp(t);
     const got = [];
     service.subscribe('com.t', ([name]) => got.push(name), { ...options, onGap: () => got.push('gap') });
     const sent = [];
-    for (const [abilities, name, position] of [[RESUMES, 'a', '1'], [RESUMES, 'b', '2'], [{}, 'c'], [RESUMES, 'd', '4']]) {
-      const peer = await join(abilities);
+    for (const [name, position] of [['a', '1'], ['b', '2']]) {
+      const peer = await join();
       sent.push(await peer.acceptSubscription(5, [{ _position: position }, name]));
       await until(() => got.includes(name));
       peer.socket.terminate();
     }
-    assert.deepEqual(sent.map((each) => each._position), ['', '1', undefined, '']);
-    assert.deepEqual(got, ['a', 'b', 'gap', 'c', 'gap', 'd']);
+    assert.deepEqual(sent.map((each) => each._position), ['', '1']);
+    assert.deepEqual(got, ['a', 'b']);
     assert.match(sent[0]._subscriber, /^[0-9a-f]{32}$/);
     assert.equal(sent[1]._subscriber, sent[0]._subscriber);
   });
@@ -30,7 +28,7 @@ test('an event of a topic without a history has no position', async (t) => {
   const { service, join } = await setUp(t);
   const got = [];
   service.subscribe('com.t', (_args, _kwargs, event) => got.push(event.position));
-  const peer = await join(RESUMES);
+  const peer = await join();
   await peer.acceptSubscription(5, [{}], [{ _position: 'a' }]);
   await until(() => got.length === 2);
   assert.deepEqual(got, [undefined, 'a']);
@@ -41,7 +39,7 @@ test('one line logs the topics without a history, except those with resume: fals
   service.subscribe('com.never', () => {}, { resume: false });
   for (let i = 0; i < 12; i++) service.subscribe(`com.t${i}`, () => {});
   for (const session of [1, 2]) {
-    const peer = await join(RESUMES);
+    const peer = await join();
     assert.deepEqual(await peer.acceptSubscription(100), { match: 'exact' });
     for (let i = 0; i < 12; i++) await peer.acceptSubscription(i + 1);
     await until(() => log.filter((line) => line.startsWith('ready')).length === session);
@@ -56,13 +54,13 @@ test('a handler that is added during an outage gets all retained events', async 
   const { service, join } = await setUp(t);
   const got = [];
   service.subscribe('com.t', () => got.push('first'));
-  let peer = await join(RESUMES);
+  let peer = await join();
   await peer.acceptSubscription(5, [{ _position: '1' }]);
   await until(() => got.length === 1);
   peer.socket.terminate();
   await until(() => service.state === 'connecting');
   service.subscribe('com.t', ([name]) => got.push(name), { retained: true });
-  peer = await join(RESUMES);
+  peer = await join();
   assert.equal((await peer.acceptSubscription(5)).get_retained, undefined);
   assert.equal((await peer.acceptSubscription(5, [{ retained: true }, 'state'])).get_retained, true);
   await until(() => got.length === 2);
@@ -74,11 +72,11 @@ for (const [resume, all] of [[undefined, true], [true, undefined]]) {
     const { service, join } = await setUp(t);
     const got = [];
     service.subscribe('com.t', ([name]) => got.push(name), { retained: true, resume });
-    const peer = await join(RESUMES);
+    const peer = await join();
     await peer.acceptSubscription(5, [{ _position: '1' }, 'a']);
     await until(() => got.length === 1);
     peer.socket.terminate();
-    const options = await (await join(RESUMES)).acceptSubscription(5);
+    const options = await (await join()).acceptSubscription(5);
     assert.deepEqual([options._position, options.get_retained, options._all_retained], ['1', true, all]);
   });
 }
@@ -87,7 +85,7 @@ test('by default, a new start gets no replay', async (t) => {
   const { service, join } = await setUp(t);
   const got = [];
   service.subscribe('com.t', ([name]) => got.push(name));
-  const peer = await join(RESUMES);
+  const peer = await join();
   await peer.acceptSubscription(5, [{ _position: '1' }, 'a']);
   await until(() => got.length === 1);
   const stopped = service.stop();
@@ -96,7 +94,7 @@ test('by default, a new start gets no replay', async (t) => {
   peer.send(GOODBYE, {}, 'wamp.close.goodbye_and_out');
   await stopped;
   service.start();
-  assert.equal((await (await join(RESUMES)).acceptSubscription(5))._position, '');
+  assert.equal((await (await join()).acceptSubscription(5))._position, '');
 });
 
 test("a call's timeout runs once the earlier subscriptions are answered", async (t) => {

@@ -14,7 +14,7 @@ async function subscribe(t, options) {
   let proceed;
   const released = new Promise((resolve) => (proceed = resolve));
   service.subscribe('com.t', () => released, options);
-  let peer = await join({ x_resumes: true });
+  let peer = await join();
 
   async function roundTrip() {
     const call = service.call('com.p', [], { timeout: null });
@@ -93,21 +93,12 @@ test('a history that is too short for a slow handler is a loss', async (t) => {
   await expectStatus(1);
 });
 
-test('a router that does not resume for a slow handler is a loss', async (t) => {
-  const { pause, reconnect, proceed, accept, expectStatus } = await subscribe(t);
-  await pause();
-  await reconnect();
-  proceed();
-  await accept();
-  await expectStatus(1);
-});
-
 test('a handler that has caught up has lost nothing', async (t) => {
   const { pause, reconnect, proceed, accept, expectStatus } = await subscribe(t);
   await pause();
   proceed();
   await accept({ _notice: 'start', _position: '10' });
-  await reconnect({ x_resumes: true });
+  await reconnect();
   await accept({ _notice: 'gap', _lost: true, _position: '99' }); // the outage has caused this one
   await expectStatus(0);
 });

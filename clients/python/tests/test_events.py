@@ -102,9 +102,10 @@ class SubscriptionsTest(RouterTest):
         asking: list[str] = []
         self.service.subscribe("com.t")(plain.append)
         peer = await self.join()
-        self.assertEqual(await accept(peer), {})
+        options = await accept(peer)
+        self.assertNotIn("get_retained", options)
         self.service.subscribe("com.t", retained=True)(asking.append)
-        self.assertEqual(await accept(peer), {"get_retained": True})
+        self.assertEqual(await accept(peer), {**options, "get_retained": True})
         peer.send(EVENT, 5, 1, {"retained": True}, ["old"])
         peer.send(EVENT, 5, 2, {}, ["new"])
         await self.until(lambda: "new" in plain and "new" in asking)

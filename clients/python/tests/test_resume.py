@@ -24,25 +24,22 @@ from .test_events import accept
 
 
 class ResumeTest(RouterTest):
-    async def reconnect(self, resumes: bool) -> Any:
-        """Begins a session at a router with or without x_resumes, and returns the options of its SUBSCRIBE."""
+    async def reconnect(self) -> Any:
+        """Begins a session, and returns the options of its SUBSCRIBE."""
         if hasattr(self, "peer"):
             self.peer.drop()
-        return await accept(await self.join(x_resumes=resumes))
+        return await accept(await self.join())
 
-    async def test_default_resumes_only_at_a_router_that_announces_it(self) -> None:
+    async def test_default_resumes(self) -> None:
         got: list[object] = []
         self.service.subscribe("com.t", on_gap=lambda: got.append("gap"))(got.append)
-        first = await self.reconnect(True)
+        first = await self.reconnect()
         self.assertEqual(first["_position"], "")
         self.peer.send(EVENT, 5, 1, {"_position": "a"}, [1])
         await self.until(lambda: got == [1])
-        self.assertEqual(await self.reconnect(True), {"_position": "a", "_subscriber": first["_subscriber"]})
+        self.assertEqual(await self.reconnect(), {"_position": "a", "_subscriber": first["_subscriber"]})
         self.peer.send(EVENT, 5, 1, {"_position": "b"}, [2])
         await self.until(lambda: got == [1, 2])
-        self.assertEqual(await self.reconnect(False), {})
-        await self.until(lambda: got == [1, 2, "gap"])
-        self.assertEqual(await self.reconnect(True), first)
 
     async def test_event_of_a_topic_without_a_history_has_no_position(self) -> None:
         got: list[str | None] = []
@@ -51,48 +48,44 @@ class ResumeTest(RouterTest):
         async def note() -> None:
             got.append(self.service.event.position)
 
-        await self.reconnect(True)
+        await self.reconnect()
         self.peer.send(EVENT, 5, 1, {})
         self.peer.send(EVENT, 5, 2, {"_position": "a"})
         await self.until(lambda: len(got) == 2)
         self.assertEqual(got, [None, "a"])
 
-    async def test_true_resumes_at_any_router(self) -> None:
-        self.service.subscribe("com.t", resume=True)(print)
-        self.assertEqual(await self.reconnect(False), {"_position": ""})
-
     async def test_false_never_resumes(self) -> None:
         self.service.subscribe("com.t", resume=False)(print)
-        self.assertEqual(await self.reconnect(True), {})
+        self.assertEqual(await self.reconnect(), {})
         with self.assertRaisesRegex(ValueError, "resume=False"):
             self.service.subscribe("com.t", resume=False, on_gap=print)
 
     async def test_reconnect_without_a_history_is_logged(self) -> None:
         self.service.subscribe("com.t")(print)
-        await self.reconnect(True)
+        await self.reconnect()
         await soon(self.service.ready())
-        await self.reconnect(True)
+        await self.reconnect()
         await self.until(lambda: "events of com.t may be missing" in self.log)
 
     async def test_handler_that_joins_during_an_outage_gets_all_retained_events(self) -> None:
         got: list[int] = []
         self.service.subscribe("com.t")(got.append)
-        await self.reconnect(True)
+        await self.reconnect()
         self.peer.send(EVENT, 5, 1, {"_position": "a"}, [1])
         await self.until(lambda: got)
         self.peer.drop()
         await self.until(lambda: not self.service.session)
         self.service.subscribe("com.t", retained=True)(print)
-        self.assertNotIn("get_retained", await self.reconnect(True))
+        self.assertNotIn("get_retained", await self.reconnect())
         self.assertIn("get_retained", await accept(self.peer))
 
     async def resume_with_retained(self, resume: bool | None) -> Any:
         got: list[int] = []
         self.service.subscribe("com.t", retained=True, resume=resume)(got.append)
-        await self.reconnect(True)
+        await self.reconnect()
         self.peer.send(EVENT, 5, 1, {"_position": "a"}, [1])
         await self.until(lambda: got)
-        return await self.reconnect(True)
+        return await self.reconnect()
 
     async def test_default_asks_for_all_retained_events_in_each_session(self) -> None:
         self.assertIs((await self.resume_with_retained(None)).get("_all_retained"), True)
@@ -103,7 +96,7 @@ class ResumeTest(RouterTest):
     async def test_handler_of_autobahn_gets_no_notice(self) -> None:
         got: list[object] = []
         self.service.subscribe("com.t")(lambda *_: None)
-        await self.reconnect(True)
+        await self.reconnect()
         session: Any = self.service.session
         subscribing = session.subscribe(lambda *args: got.append(args), "com.t")
         await accept(self.peer)
@@ -114,7 +107,7 @@ class ResumeTest(RouterTest):
         self.assertEqual(got, [(1,)])
 
     async def test_leaving_and_returning_within_a_round_trip_keeps_the_order_and_the_position(self) -> None:
-        await self.join(x_resumes=True)
+        await self.join()
         await soon(self.service.ready())
         left = self.service.subscribe("com.t")
         left(print)
@@ -127,7 +120,7 @@ class ResumeTest(RouterTest):
         self.peer.send(EVENT, 5, 1, {"_position": "a", "_notice": "start"})
         self.peer.send(SUBSCRIBED, second[1], 5)
         await soon(self.service.ready())
-        self.assertEqual((await self.reconnect(True))["_position"], "a")
+        self.assertEqual((await self.reconnect())["_position"], "a")
 
 
 class StepsTest(RouterTest):

@@ -277,7 +277,7 @@ class MessagePackTest(RouterTest):
         seen: list[list[object]] = [[], []]
         for each in seen:
             self.service.subscribe("com.news", on_gap=lambda each=each: each.append("gap"))(each.append)  # type: ignore[misc]
-        peer = await self.join(x_resumes=True)
+        peer = await self.join()
         peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 1)
         peer.send(EVENT, 1, 1, {}, [b"a"])
         peer.send(EVENT, 1, 0, {"_notice": "gap"})

@@ -19,7 +19,7 @@ class LeftToHistoryTest(RouterTest):
             await self.proceed.wait()
 
         self.service.subscribe("com.t", **options)(handler)
-        await self.join(x_resumes=True)
+        await self.join()
         await self.accept()
 
     async def accept(self, *notices: dict[str, object]) -> None:
@@ -87,7 +87,7 @@ class LeftToHistoryTest(RouterTest):
     async def test_queue_that_fills_up_during_the_stop_is_a_loss(self) -> None:
         await self.subscribe()
         self.peer.drop()
-        await self.welcome(x_resumes=True)
+        await self.welcome()
         request = (await self.peer.expect(SUBSCRIBE))[1]
         stopping = asyncio.create_task(self.service.stop())
         await self.until(lambda: self.service._wamp_service.run.subscriptions._closed)
@@ -104,20 +104,12 @@ class LeftToHistoryTest(RouterTest):
         await self.accept({"_notice": "gap", "_lost": True, "_position": "9"})
         await self.expect_loss()
 
-    async def test_router_that_does_not_resume_is_a_loss(self) -> None:
-        await self.pause()
-        self.peer.drop()
-        await self.welcome()
-        self.proceed.set()
-        await self.accept()
-        await self.expect_loss()
-
     async def test_handler_that_has_caught_up_has_lost_nothing(self) -> None:
         await self.pause()
         self.proceed.set()
         await self.accept({"_notice": "start", "_position": "10"})
         self.peer.drop()
-        await self.welcome(x_resumes=True)
+        await self.welcome()
         await self.accept({"_notice": "gap", "_lost": True, "_position": "99"})  # the outage has caused this one
         await self.stop()
 

@@ -2,6 +2,7 @@
 
 import asyncio
 from typing import Any
+from unittest.mock import ANY
 
 from wamp_service import CallError, Subscription
 
@@ -249,10 +250,10 @@ class SubscribeOrderTest(RouterTest):
         return (await self.peer.expect(SUBSCRIBE))[2]
 
     async def test_returning_with_a_saved_position_gets_a_new_subscription(self) -> None:
-        self.assertEqual(await self.options_after_returning("saved"), {"_position": "saved"})
+        self.assertEqual(await self.options_after_returning("saved"), {"_position": "saved", "_subscriber": ANY})
 
     async def test_returning_with_resume_gets_a_new_subscription(self) -> None:
-        self.assertEqual(await self.options_after_returning(True), {"_position": ""})
+        self.assertEqual(await self.options_after_returning(True), {"_position": "", "_subscriber": ANY})
 
     async def test_handlers_that_are_added_together_share_a_subscribe_with_all_their_options(self) -> None:
         async def program() -> None:
@@ -263,7 +264,8 @@ class SubscribeOrderTest(RouterTest):
 
         await self.connect()
         self.start(program())
-        self.assertEqual((await self.peer.expect(SUBSCRIBE))[2], {"_position": "", "get_retained": True})
+        options = (await self.peer.expect(SUBSCRIBE))[2]
+        self.assertEqual(options, {"_position": "", "_subscriber": ANY, "get_retained": True})
         await self.expect(CALL)
 
     async def test_unsubscribing_before_the_answer_leaves_no_subscription(self) -> None:

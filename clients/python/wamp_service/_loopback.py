@@ -370,7 +370,6 @@ class _Session(Session):
         self.abilities = {
             "roles": {},
             "x_marks_refusals": True,
-            "x_resumes": True,
             ADDRESSED_CALLS: True,
             FINAL_REFUSAL: NO_SUCH_PROCEDURE,
             REPORTS_ACTIVITY: True,

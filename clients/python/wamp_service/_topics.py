@@ -36,7 +36,7 @@ class Inbox:
     def __init__(self, codec: Codec, uri: str, limit: int, resumes: bool, retained: bool, reports_drops: bool) -> None:
         self.uri = uri
         self.resumes = resumes
-        self.resumes_by_default = False  # if true, it resumes only at routers that announce x_resumes
+        self.resumes_by_default = False  # true if the program has not set resume
         self.has_saved_position = False  # true if the program has passed a position, as its next process will
         self.retained = retained
         self.queue: Backlog[str | None] = Backlog(codec, limit)
@@ -199,7 +199,7 @@ class Topic:
         if not self.inboxes or self._paused or self._is_up_to_date(session):
             return
         request = self._request_in(session)
-        position = self._position_for(session)
+        position = self._position_to_send()
         if request and not request.answer.done():
             # If the topic was left since that request, the answer to a second SUBSCRIBE marks where the events for the
             # new handlers begin. But a router reads only the first one's history position. So for another position,
@@ -254,13 +254,9 @@ class Topic:
     def _insists_on_resume(self) -> bool:
         return any(inbox.resumes and not inbox.resumes_by_default for inbox in self.inboxes)
 
-    def _position_for(self, session: Session) -> str | None:
-        """Returns the option _position for a SUBSCRIBE, or None.
-
-        A router without x_resumes would send the client its own events, so it gets the option only on request.
-        """
-        by_default = session.resumes and any(inbox.resumes for inbox in self.inboxes)
-        return self.position if by_default or self._insists_on_resume() else None
+    def _position_to_send(self) -> str | None:
+        """Returns the option _position for a SUBSCRIBE, or None if no handler resumes."""
+        return self.position if any(inbox.resumes for inbox in self.inboxes) else None
 
     def _request_in(self, session: Session) -> _Subscribe | None:
         return self._request if self._request and self._request.session is session else None
@@ -290,7 +286,7 @@ class Topic:
         epoch = self._epoch
         # If true, this SUBSCRIBE only fetches the retained events.
         again = self._is_subscribed(session) and not self._is_outdated(session)
-        position = self._position_for(session)
+        position = self._position_to_send()
         if position is None and self.position and not again:
             self.position = ""  # a later router would replay what this subscription delivers
         asking = [inbox for inbox in (self._lack_retained if again else self.inboxes) if inbox.retained]
@@ -330,7 +326,7 @@ class Topic:
         options: dict[str, object] = {} if self._match == "exact" else {"match": self._match}
         if position is not None:
             options["_position"] = position
-            if self._subscriber and session.resumes:
+            if self._subscriber:
                 options["_subscriber"] = self._subscriber
         if asking:
             options["get_retained"] = True

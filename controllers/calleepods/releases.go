@@ -10,8 +10,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-
-	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 )
 
 // +kubebuilder:rbac:groups=apps,resources=replicasets;controllerrevisions,verbs=get
@@ -70,8 +68,7 @@ func (r *Reconciler) readRelease(ctx context.Context, namespace string, of revis
 	object := &metav1.PartialObjectMetadata{}
 	object.SetGroupVersionKind(appsv1.SchemeGroupVersion.WithKind(of.kind))
 	err := r.Live.Get(ctx, types.NamespacedName{Namespace: namespace, Name: of.name}, object)
-	// Tolerate Forbidden, because the RBAC role of an earlier operator release does not allow this request.
-	if apierrors.IsNotFound(err) || kubeapi.Classify(err) == kubeapi.Forbidden {
+	if apierrors.IsNotFound(err) {
 		return release{}, nil
 	}
 	if err != nil {

@@ -142,7 +142,7 @@ func chooseRouterToStartAlone(s *scope) string {
 		}
 		switch replica := s.view.Replicas[pod.Name]; {
 		case isReady(pod), hasState(replica) && replica.State.Waiting == "":
-			m.since = time.Time{} // this router serves, or its release does not wait for peers
+			m.since = time.Time{} // this router serves, or has joined and is about to
 			return ""
 		case hasState(replica):
 			waiting = append(waiting, replica.State.Member)

@@ -20,8 +20,7 @@ func (fx *fixture) podNamespaceVariables() []corev1.EnvVar {
 	return slices.DeleteFunc(fx.template("demo").Spec.Containers[0].Env, func(v corev1.EnvVar) bool { return !isPodNamespace(v) })
 }
 
-// A StatefulSet of release 0.15.0 gains POD_NAMESPACE only with another image, and loses it if that image is reverted. So
-// neither an upgrade of the operator alone nor a reverted image restarts its routers.
+// A stored StatefulSet without POD_NAMESPACE gains it only with another image. So an upgrade of the operator alone restarts no router.
 func TestPodNamespaceComesWithANewImage(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -41,20 +40,16 @@ func TestPodNamespaceComesWithANewImage(t *testing.T) {
 	fx.Expect(admin.Get(fx.ctx, fx.key("demo"), set)).To(Succeed())
 	router := &set.Spec.Template.Spec.Containers[0]
 	router.Env = slices.DeleteFunc(router.Env, isPodNamespace)
-	set.Annotations["wamp-operator.io/applied"] = fmt.Sprintf(`{"image":%q,"parts":16,"bypassesMesh":true}`, routerImage)
+	set.Annotations["wamp-operator.io/applied"] = fmt.Sprintf(`{"image":%[1]q,"imageWithoutNamespace":%[1]q}`, routerImage)
 	fx.Expect(admin.Update(fx.ctx, set)).To(Succeed())
 	released := fx.template("demo")
-	template := func() corev1.PodTemplateSpec { return fx.template("demo") }
 	fx.startOperator()
 	edit(`{"spec":{"replicas":4}}`)
 	fx.Eventually(fx.set("demo")).Should(HaveField("Spec.Replicas", HaveValue(BeEquivalentTo(4))))
-	fx.Expect(template()).To(Equal(released))
+	fx.Expect(fx.template("demo")).To(Equal(released))
 
 	edit(fmt.Sprintf(`{"spec":{"image":%q}}`, nextImage))
 	fx.Eventually(fx.podNamespaceVariables).Should(fromPod)
-	fx.upgradeTo(routerImage) // the restarted operator knows the earlier image only from the StatefulSet
-	edit(`{"spec":{"image":null}}`)
-	fx.Eventually(template).Should(Equal(released))
 }
 
 func TestPodNamespaceOfTheSpecIsKept(t *testing.T) {

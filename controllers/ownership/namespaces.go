@@ -215,8 +215,7 @@ func (n *Namespaces) write(ctx context.Context, c *claim, read *coordinationv1.L
 }
 
 // ignoreRefusal returns the last known owner instead of err if err means that no Lease can be written: the namespace is
-// terminating, admission refuses Leases, or the operator has the RBAC role of a release without these Leases. The operator
-// then works without a Lease.
+// terminating, or admission or RBAC refuses Leases. The operator then works without a Lease.
 func ignoreRefusal(c *claim, err error) (string, error) {
 	refused := kubeapi.Classify(err).IsRefusal()
 	if refused || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {

@@ -175,7 +175,7 @@ func TestNamespaceGone(t *testing.T) {
 	})
 }
 
-// An operator whose role has no permission for Leases, as in earlier releases, works in the namespace without a Lease.
+// An operator whose role has no permission for Leases works in the namespace without a Lease.
 func TestWithoutRightToLeases(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newKubernetes()

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/kubeapi"
 )
 
-// operatorPodLabels are two alternative label sets that select the operator's pods. Both are needed: the name label differs
-// if the chart is a subchart with an alias, and pods from older charts lack LabelOperator.
+// operatorPodLabels are two alternative label sets that select the operator's pods. The name label differs if the chart is
+// a subchart with an alias. docs/security.md names both, so other pods may rely on either.
 var operatorPodLabels = []map[string]string{{"app.kubernetes.io/name": "wamp-operator"}, {LabelOperator: "true"}}
 
 // WantsNetworkPolicy reports whether the operator should create a NetworkPolicy for cluster.

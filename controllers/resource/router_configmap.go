@@ -62,8 +62,7 @@ func RouterConfiguration(cluster *v1alpha1.WampCluster) *v1alpha1.RouterConfigur
 // not affect the pod template.
 //
 // A label excludes the ConfigMap from Velero backups, unless spec.commonMetadata overrides it. Both files contain the
-// addresses of this namespace's routers, so they are of no use in another namespace. A router that gets them there waits,
-// unless it is of release 0.15.0, which joins the original cluster.
+// addresses of this namespace's routers, so they are of no use in another namespace. A router that gets them there waits.
 func RouterConfigMap(cluster *v1alpha1.WampCluster, peers *v1alpha1.RouterPeers) *corev1ac.ConfigMapApplyConfiguration {
 	return corev1ac.ConfigMap(ConfigName(cluster.Name), cluster.Namespace).
 		WithLabels(map[string]string{labelExcludeFromBackup: "true"}).

@@ -197,9 +197,8 @@ func TestRestoredPairServesOnAllSides(t *testing.T) {
 	})
 }
 
-// An operator of 0.15.0 publishes no policy, and may leave status.partitionPolicy behind. After the next upgrade, that status must
-// not switch two routers to Majority.
-func TestSecondUpgradeIgnoresThePolicyFromBeforeTheRollback(t *testing.T) {
+// The snapshot records the policy. A stored status.partitionPolicy that contradicts it must not switch two routers to Majority.
+func TestOutdatedStatusDoesNotSwitchToMajority(t *testing.T) {
 	simulate(t, 1, func(sim *simulator) {
 		c := sim.startStoredCluster(2, func(*cluster) {})
 		sim.replace(key{"wampclusters", c.name}, "status", object{"partitionPolicy": string(v1alpha1.PartitionMajority)})

@@ -40,7 +40,7 @@ func TestConditionNamesTheLoginsThatRoutersRefuse(t *testing.T) {
 	}
 }
 
-// Routers treat a snapshot without the annotation as one of the previous release, in which all users are the same.
+// Routers treat a snapshot without the annotation as one that 0.15.0 has stored, in which all users are the same.
 func TestSnapshotStatesWhetherAnIssuerHasThePrincipalsUsers(t *testing.T) {
 	t.Parallel()
 	const spec = `roles: [{name: r}], principals: [{authid: ann, role: r, certificate: {names: [ann]}}],
@@ -48,7 +48,7 @@ func TestSnapshotStatesWhetherAnIssuerHasThePrincipalsUsers(t *testing.T) {
 	for _, want := range []string{"", "https://a.example principals"} {
 		shop := tenant(t, "shop", spec)
 		shop.Annotations = map[string]string{permissions.SameUsersAnnotation: want}
-		s := compile(new(Compiler), sharedCluster(), []v1alpha1.WampRealm{storedByPreviousRelease(t, shop)}, nil)
+		s := compile(new(Compiler), sharedCluster(), []v1alpha1.WampRealm{shop}, nil)
 		if got, stated := load(t, s).Realms[0].Annotations[permissions.SameUsersAnnotation]; !stated || got != want {
 			t.Errorf("routers get the same users %q (stated: %t), want %q", got, stated, want)
 		}

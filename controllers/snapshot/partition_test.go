@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Routers of 0.15.0 refuse a snapshot with AllSides. No router may derive a policy from the spec, which it does not see.
+// A snapshot states AllSides by having no policy. No router may derive a policy from the spec, which it does not see.
 func TestSnapshotHasNoPolicyButMajority(t *testing.T) {
 	for _, stored := range []v1alpha1.PartitionPolicy{"", v1alpha1.PartitionAvailable, v1alpha1.PartitionAllSides} {
 		for _, pair := range []bool{false, true} {

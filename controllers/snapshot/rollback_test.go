@@ -42,7 +42,7 @@ func storedByPreviousRelease(t *testing.T, written v1alpha1.WampRealm) (stored v
 	return stored
 }
 
-// What lets namespaces share a realm can be written before an upgrade, and is still there after a rollback.
+// What lets namespaces share a realm is still there after a rollback.
 func TestSharingSurvivesThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	lab := tenant(t, "lab", `authenticators: [{methods: [ticket], procedure: login, realm: shop}]`)
@@ -61,7 +61,7 @@ func TestSharingSurvivesThePreviousRelease(t *testing.T) {
 	}
 }
 
-// The statement that two issuers have the same users can be written before an upgrade, and is still there after a rollback.
+// The statement that two issuers have the same users is still there after a rollback.
 func TestSameUsersSurviveThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	shop := tenant(t, "shop", twoIssuers)

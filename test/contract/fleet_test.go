@@ -38,7 +38,7 @@ func TestFleet(t *testing.T) {
 	runFleetScenarios(t, routerProgram)
 }
 
-// The scenarios of TestFleet need no change in the routers. The test needs LEVEL=long, because it builds the previous release.
+// This release's packages work with the previous release's routers. The test needs LEVEL=long, because it builds the previous release.
 func TestFleetOnPreviousRouters(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	t.Parallel()

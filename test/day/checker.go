@@ -18,8 +18,6 @@ type Row struct {
 	// Calls counts calls, streams and publications, including nested ones. Failed counts those that ended in an error, and
 	// Excused the failures that the step allows.
 	Calls, Failed, Excused int
-	// LostMajority is true if the step has kept the routers from forming the majority that their policy requires.
-	LostMajority bool
 	// LongestWait is the time of the slowest short call or publication that succeeded.
 	LongestWait time.Duration
 	LostEvents  int

@@ -205,8 +205,6 @@ func TestRegressions(t *testing.T) {
 		{"the same call fails with another error", Row{Failed: 1, Excused: 1}, Row{Failed: 1}, 0},
 		{"an outage fails one more call", Row{Failed: 40}, Row{Failed: 41}, 0},
 		{"an outage is twice as long", Row{Failed: 40, Excused: 40}, Row{Failed: 80, Excused: 80}, 1},
-		{"routers without a majority let calls time out", Row{}, Row{Failed: 80, Excused: 80, LostMajority: true}, 0},
-		{"routers without a majority fail a call otherwise", Row{}, Row{Failed: 81, Excused: 80, LostMajority: true}, 1},
 		{"a step is missing", Row{Step: "a"}, Row{Step: "b"}, 1},
 	} {
 		if got := Regressions([]Row{c.before}, []Row{c.now}); len(got) != c.want {

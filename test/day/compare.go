@@ -47,11 +47,6 @@ func sum(rows []Row, like Row) Sum {
 	for _, row := range rows {
 		if row.Scenario == like.Scenario && row.Step == like.Step {
 			s.Days++
-			if row.LostMajority {
-				// These routers stop serving by design, whereas those of the previous release serve on all sides.
-				s.Failed += row.Failed - row.Excused
-				continue
-			}
 			s.Failed += row.Failed
 			s.Excused += row.Excused
 		}

@@ -33,7 +33,6 @@ func starveRouters(d *driver) {
 		// With Majority, the default, calls may time out, because no vote returns within the 0.8 s for which it is valid.
 		if d.manifest.Cluster.PartitionPolicy != v1alpha1.PartitionAllSides {
 			hits = ranOutOfTime
-			d.row.LostMajority = true
 			for _, service := range services {
 				d.allowMissingJob(service)
 			}

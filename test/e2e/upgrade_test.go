@@ -82,13 +82,13 @@ func (u *upgraded) installPrevious(t *testing.T, ctx context.Context, manifest s
 	u.awaitOperatorImage(t, ctx, operator.Ref)
 	must.Succeed(t, u.Cluster.Apply(ctx, u.namespace, manifest))
 	u.awaitHealthy(t, ctx, 3, 90*time.Second)
+	u.awaitPolicy(t, ctx, v1alpha1.PartitionMajority)
 	u.resources = u.stored(t, ctx)
 	u.fromValues = u.objectsFromValues(t, ctx)
 	u.Good("three routers of the previous version are one dealer")
 }
 
-// upgradeOperator upgrades the operator alone and rolls it back. That switches the routers to Majority and back, and must
-// restart none.
+// upgradeOperator upgrades the operator alone and rolls it back. That must restart no router.
 func (u *upgraded) upgradeOperator(t *testing.T, ctx context.Context) {
 	u.Step("helm upgrade with the router image pinned, and helm rollback, under load")
 	before := u.incarnations(t, ctx)
@@ -103,6 +103,7 @@ func (u *upgraded) upgradeOperator(t *testing.T, ctx context.Context) {
 	upgrade()
 	u.rollback(t, ctx)
 	u.keepsRouters(t, ctx, u.previousOperator)
+	u.awaitPolicy(t, ctx, v1alpha1.PartitionMajority)
 	if testrun.AtLeast(testrun.Long) {
 		upgrade()
 	}

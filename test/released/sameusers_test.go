@@ -49,24 +49,24 @@ metadata:
 
 var issuerKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 
-// A realm that is prepared for the upgrade keeps its log-ins with every combination of releases that an upgrade or a rollback
-// passes through. TestSameUsersSurviveThePreviousRelease in controllers/snapshot covers the CRD.
+// A realm admits the same issuers with every combination of releases that an upgrade or a rollback passes through.
+// TestSameUsersSurviveThePreviousRelease in controllers/snapshot covers the CRD.
 func TestIssuersWithTheSameUsersLogInAcrossReleases(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	unprepared := strings.Replace(issuersRealm, sameUsers, "", 1)
+	unstated := strings.Replace(issuersRealm, sameUsers, "", 1)
 	for name, c := range map[string]struct {
 		documents string
 		serve     func(t *testing.T, folder string) string
 		want      string
 	}{
-		"file, previous router":         {issuersRealm, servePrevious, "a b c"},
-		"file, current router":          {issuersRealm, serveCurrent, "a b c"},
-		"snapshot, previous router":     {snapshotOf(t, issuersRealm), servePrevious, "a b c"},
-		"snapshot, current router":      {snapshotOf(t, issuersRealm), serveCurrent, "a b c"},
-		"previous operator's snapshot":  {v1alpha1.SnapshotHeader + "\n---\n" + unprepared, serveCurrent, "a b c"}, // it copies no such annotation
-		"unprepared file":               {unprepared, serveCurrent, "a c"},
-		"unprepared snapshot":           {snapshotOf(t, unprepared), serveCurrent, "a c"},
-		"unprepared snapshot, previous": {snapshotOf(t, unprepared), servePrevious, "a b c"},
+		"file, previous router":       {issuersRealm, servePrevious, "a b c"},
+		"file, current router":        {issuersRealm, serveCurrent, "a b c"},
+		"snapshot, previous router":   {snapshotOf(t, issuersRealm), servePrevious, "a b c"},
+		"snapshot, current router":    {snapshotOf(t, issuersRealm), serveCurrent, "a b c"},
+		"stored snapshot":             {v1alpha1.SnapshotHeader + "\n---\n" + unstated, serveCurrent, "a b c"}, // 0.15.0 copied no such annotation
+		"unstated file":               {unstated, serveCurrent, "a c"},
+		"unstated snapshot":           {snapshotOf(t, unstated), serveCurrent, "a c"},
+		"unstated snapshot, previous": {snapshotOf(t, unstated), servePrevious, "a c"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			folder := t.TempDir()

@@ -132,7 +132,7 @@ func expectResumableStream(ctx context.Context, t *testing.T, l *lab.Lab, addres
 
 const historyTopic = "news"
 
-// documents returns an open realm, and a WampProcedure with a hold for each lane.
+// documents returns an open realm, and a WampProcedure for each lane.
 func documents(lanes int) []any {
 	meta := func(kind string) metav1.TypeMeta {
 		return metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: kind}
@@ -153,7 +153,7 @@ func documents(lanes int) []any {
 			TypeMeta: meta("WampProcedure"), ObjectMeta: metav1.ObjectMeta{Name: uri},
 			Spec: v1alpha1.WampProcedureSpec{
 				ClusterRef: v1alpha1.ClusterReference{Name: "mixed"}, Realm: load.Realm, URI: uri,
-				Match: v1alpha1.MatchExact, Invoke: v1alpha1.InvokeRoundRobin, Hold: &metav1.Duration{Duration: 5 * time.Second},
+				Match: v1alpha1.MatchExact, Invoke: v1alpha1.InvokeRoundRobin,
 			},
 		})
 	}

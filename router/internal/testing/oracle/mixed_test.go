@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
@@ -92,9 +91,6 @@ func withLock(lock sync.Locker, f func()) {
 	f()
 }
 
-// startupLease exceeds the time for which a new router allows for leases that it has not seen.
-const startupLease = 5 * time.Second
-
 // mixedAttempts is the maximum number of runs of one seed.
 const mixedAttempts = 3
 
@@ -109,7 +105,6 @@ func runMixed(t *testing.T, seed uint64, mayRepeat bool) (repeat bool) {
 	p := generate(seed)
 	p.addAddressed()
 	p.raiseMemory()
-	p.allSides = false // the previous release does not know that value
 	releases := mixtures[seed/2%uint64(len(mixtures))]
 	var faults []fault
 	if seed%2 == 0 {
@@ -120,9 +115,6 @@ func runMixed(t *testing.T, seed uint64, mayRepeat bool) (repeat bool) {
 	for i, r := range releases {
 		cluster.setProgram(i, r.other().program())
 	}
-	// A router that has just started votes only when earlier leases have expired, unless it knows that it has heard from all
-	// routers. One of the previous release that states no policy does not know their number.
-	time.Sleep(startupLease)
 	r := newRun(p)
 	stall := cluster.longestStall(func() { r.executeOn(t, cluster, faults) })
 	var found string

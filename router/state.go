@@ -38,11 +38,6 @@ func (r *Router) State() v1alpha1.RouterReplicaState {
 		CPUShortage:      r.cpu.LowLimitWarning(),
 
 		CertificateExpiredAt: r.certificate.expiredAt(),
-		Features: []v1alpha1.RouterFeature{
-			v1alpha1.FeatureServices, v1alpha1.FeatureLeases, v1alpha1.FeaturePreferPatterns, v1alpha1.FeatureTraffic,
-			v1alpha1.FeatureOptionalProcedures, v1alpha1.FeatureDuringHandover, v1alpha1.FeaturePools,
-			v1alpha1.FeatureQueueShare, v1alpha1.FeatureScalesToZero,
-		},
 		RefusedRegistrations: r.realms.RefusedRegistrations(),
 	}
 }

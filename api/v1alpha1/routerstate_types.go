@@ -61,8 +61,6 @@ type RouterReplicaState struct {
 	// CertificateExpiredAt is the time, in seconds since 1970, at which the certificate that the router presents to clients
 	// expired. It is 0 without TLS, and while the certificate is valid.
 	CertificateExpiredAt int64 `json:"certificateExpiredAt,omitempty"`
-	// Features are the parts of the API that this router supports. The operator of 0.15.0 reads them.
-	Features []RouterFeature `json:"features,omitempty"`
 	// RefusedRegistrations has the latest refused REGISTER of each declared procedure within the last hour, the newest
 	// first. At most 50.
 	RefusedRegistrations []RouterRefusedRegistration `json:"refusedRegistrations,omitempty"`

@@ -1943,11 +1943,6 @@ func (in *RouterReplicaState) DeepCopyInto(out *RouterReplicaState) {
 			(*out)[key] = val
 		}
 	}
-	if in.Features != nil {
-		in, out := &in.Features, &out.Features
-		*out = make([]RouterFeature, len(*in))
-		copy(*out, *in)
-	}
 	if in.RefusedRegistrations != nil {
 		in, out := &in.RefusedRegistrations, &out.RefusedRegistrations
 		*out = make([]RouterRefusedRegistration, len(*in))

@@ -59,7 +59,7 @@ func TestOfService(t *testing.T) {
 		"no instance":                           {v1alpha1.RouterServiceState{MissingCount: 1}, []Reason{NoCallee}},
 		"the standby lacks a procedure":         {v1alpha1.RouterServiceState{Instances: instances{{}, {Lacks: 1}}}, []Reason{StandbyMissing}},
 		"the active instance lacks a procedure": {v1alpha1.RouterServiceState{Instances: instances{{}, {}}, MissingCount: 1}, []Reason{ProceduresMissing}},
-		"beside an older router":                {v1alpha1.RouterServiceState{Instances: instances{{}, {}}, Active: 1, Limitations: []string{"Old."}}, []Reason{GuaranteeLimited}},
+		"with a limitation":                     {v1alpha1.RouterServiceState{Instances: instances{{}, {}}, Active: 1, Limitations: []string{"Limited."}}, []Reason{GuaranteeLimited}},
 	} {
 		if got := reasons(EvaluateService(service, &c.state)); !slices.Equal(got, c.want) {
 			t.Errorf("%s: reasons = %v, want %v", name, got, c.want)

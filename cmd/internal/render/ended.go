@@ -63,7 +63,7 @@ func (e *EndedCalls) Write(w io.Writer) error {
 	} else if err := table(w, []string{"LAST", "COUNT", "CAUSE", "REALM", "PROCEDURE", "ERROR", "CALLER", "INSTANCE", "WAITED", "RAN", "TRACE"}, rows); err != nil {
 		return err
 	}
-	if len(rows) > 0 && !e.whole && !e.Since.IsZero() {
+	if len(rows) > 0 && !e.whole {
 		notes = append(notes, "Calls that ended more than "+ago(e.now, e.Since)+" ago may be missing.")
 	}
 	if e.Omitted > 0 {
@@ -80,11 +80,8 @@ func (e *EndedCalls) Write(w io.Writer) error {
 
 // emptyText returns the text in place of an empty list. It claims no longer period than the routers have recorded.
 func (e *EndedCalls) emptyText() string {
-	switch {
-	case e.whole:
+	if e.whole {
 		return "No such calls in the last hour."
-	case e.Since.IsZero():
-		return "No such calls since the routers started, or in the last hour if they are older."
 	}
 	return "No such calls in the last " + ago(e.now, e.Since) + ". Earlier calls may be missing."
 }

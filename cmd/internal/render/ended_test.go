@@ -17,7 +17,6 @@ func TestEndedCallsClaimOnlyWhatIsKnown(t *testing.T) {
 	}{
 		{view.EndedCalls{Since: now.Add(-2 * time.Hour)}, "No such calls in the last hour."},
 		{view.EndedCalls{Since: now.Add(-40 * time.Second)}, "No such calls in the last 40s. Earlier calls may be missing."},
-		{view.EndedCalls{}, "No such calls since the routers started"},
 		{view.EndedCalls{Since: now.Add(-40 * time.Second), Groups: lost}, "? <=250ms - Calls that ended more than 40s ago may be missing."},
 	} {
 		var out strings.Builder

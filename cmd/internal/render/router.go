@@ -39,8 +39,8 @@ type Router struct {
 	// is the snapshot's hash, or "refused".
 	Snapshot string   `json:"snapshot,omitempty"`
 	Members  []string `json:"members,omitempty"`
-	// Links lists the routers to which this router has a working connection for calls. It is nil if the router's release
-	// does not report links.
+	// Links lists the routers to which this router has a working connection for calls. It is nil if there are none, or if
+	// the request for them has failed.
 	Links    []string `json:"links,omitempty"`
 	ListHash string   `json:"listHash,omitempty"`
 	Keys     []string `json:"keys,omitempty"`

@@ -13,8 +13,6 @@ import (
 // This file has the rules that refuse a log-in because its authid would give it the identity or the URIs of another user.
 
 // SameUsersAnnotation lists token issuers of a WampRealm, separated by white space, whose equal authids mean the same user.
-// It is an annotation because the CRD of 0.15.0 prunes unknown fields, and the statement has to exist before an upgrade
-// and after a rollback.
 const SameUsersAnnotation = "wamp-operator.io/same-users"
 
 // PrincipalsEntry is the entry of SameUsersAnnotation for the realm's principals. It cannot be an issuer, which is a URL.

@@ -84,7 +84,7 @@ func generate(random *rand.Rand) *Case {
 		}
 		c.States[name] = &v1alpha1.RouterState{
 			Complete: true,
-			Router:   &v1alpha1.RouterReplicaState{Replica: name, Ready: true, Members: routers, Features: []v1alpha1.RouterFeature{v1alpha1.FeatureServices}},
+			Router:   &v1alpha1.RouterReplicaState{Replica: name, Ready: true, Members: routers},
 			Services: []v1alpha1.RouterServiceState{reported},
 		}
 	}

@@ -90,7 +90,7 @@ func (p *peer) pollStats(ctx context.Context) {
 		pause := statsPollInterval
 		procedures, detailed := p.hub.registrationsToPoll(p)
 		if p.readStats(ctx, procedures, false) != nil || p.readStats(ctx, detailed, true) != nil {
-			pause = time.Minute // the router's version lacks GET /v1/figures
+			pause = time.Minute
 		}
 		select {
 		case <-ctx.Done():

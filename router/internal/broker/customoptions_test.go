@@ -31,7 +31,7 @@ func TestNamesOfTheBrokerAreReserved(t *testing.T) {
 	}
 }
 
-// Custom options are forwarded in an event's options, because an older router would pass details of any size to all its subscribers
+// Custom options are forwarded in an event's options, because the receiving router passes details of any size to all its subscribers
 // and streams.
 func TestCustomOptionsAreNotForwardedAsDetails(t *testing.T) {
 	r := &realm{}

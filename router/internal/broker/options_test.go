@@ -47,9 +47,8 @@ func TestPassthruOptionsThatMakeNoSense(t *testing.T) {
 	}
 }
 
-// A router that does not know attributes delivers an event restricted by attribute to no subscriber. Other
-// routers read the full audience.
-func TestAttributesForOlderRouters(t *testing.T) {
+// Other routers read the full audience of an event that is restricted by attribute.
+func TestForwardedAudienceKeepsItsAttributes(t *testing.T) {
 	for _, format := range wamp.Formats {
 		for _, given := range []map[string]any{
 			{"eligible_group": []any{"a"}}, {"eligible_group": []any{"a"}, "eligible": []any{7, 8}}, {"eligible_group": []any{"a"}, "eligible": nil},
@@ -61,10 +60,6 @@ func TestAttributesForOlderRouters(t *testing.T) {
 			}
 			w := wamp.StartDict(format, nil)
 			o.audience.write(&w, d)
-			older, err := parseOptions(w.Dict())
-			if err != nil || older.audience.eligible == nil || len(older.audience.eligible) > 0 {
-				t.Errorf("%s %v: an older router reads %+v, %v, want an empty eligible list", format, given, older.audience, err)
-			}
 			if passed, err := parseForwarded(w.Dict()); err != nil || !reflect.DeepEqual(passed.audience, o.audience) {
 				t.Errorf("%s %v: parseForwarded() = %+v, %v, want the original audience", format, given, passed.audience, err)
 			}

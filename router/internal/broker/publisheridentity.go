@@ -25,8 +25,7 @@ type publisherIdentity struct {
 	// testamentHash is a hash of the authid, the topic and the payload of the session's first testament on the event's topic. It
 	// is 0 if the session has no testament there.
 	testamentHash uint64
-	// instanceHash is a hash of the client's instance name. It is 0 if the client has no such name, and in the events of older
-	// routers.
+	// instanceHash is a hash of the client's instance name. It is 0 if the client has no such name.
 	instanceHash uint64
 	// publishedByRouter is true if the router publishes the event on a session's behalf, as it does for a testament. The client may
 	// already have replaced that session with a new one.

@@ -7,8 +7,8 @@ import (
 )
 
 // historySummaryTopic is the internal topic of the summary, the last event that a router sends when it transfers its history. The
-// summary states up to which position that history was complete, and which events it had dropped. No session is eligible for
-// it, so older routers ignore it.
+// summary states up to which position that history was complete, and which events it had dropped. As an event, it stays in
+// order behind the history's events. Broker.Event and Broker.Keep pass it to no subscriber.
 const historySummaryTopic = "wamp.router.history"
 
 func (r HistoryRule) key() string { return r.Match.String() + " " + r.URI }
@@ -33,7 +33,6 @@ func (b *Broker) historyWithSummary() []*events.Event {
 }
 
 func summaryEvent(fields map[string]any) *events.Event {
-	fields["eligible"] = []any{}
 	return &events.Event{
 		Topic: historySummaryTopic, Publication: wamp.RandomID(), Everywhere: true,
 		Options: wamp.MustDict(wamp.CBOR, fields), Payload: wamp.Payload{Format: wamp.CBOR},

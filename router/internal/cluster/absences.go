@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
@@ -21,28 +20,23 @@ type absences struct {
 }
 
 type replicaLink struct {
-	id member.ID
 	// member is nil once the link has broken, so that an absent router's buffers and connections can be freed.
 	member *registry.Member
 	// upSince identifies the link among those to member.
 	upSince time.Time
 	// brokeAt is zero while the link is up.
 	brokeAt time.Time
-	// keepsRevocations is false if the link's version is below member.RevocationsProtocol.
-	keepsRevocations bool
 }
 
-// linkUp records a new link to m. It reports whether m returns from an absence, and cannot pass on the revocations of that time.
-func (a *absences) linkUp(m *registry.Member, l *nodeLink) (mayHaveMissedRevocations bool) {
+// linkUp records a new link to m.
+func (a *absences) linkUp(m *registry.Member, l *nodeLink) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.expire()
 	if a.byReplica == nil {
 		a.byReplica = map[string]replicaLink{}
 	}
-	last, known := a.byReplica[m.Replica]
-	a.byReplica[m.Replica] = replicaLink{id: m.ID, member: m, upSince: l.UpSince, keepsRevocations: l.Version() >= member.RevocationsProtocol}
-	return known && last.id == m.ID && !last.keepsRevocations
+	a.byReplica[m.Replica] = replicaLink{member: m, upSince: l.UpSince}
 }
 
 // linkDown records that the link l to m has ended. It does nothing if a newer link has replaced l.
@@ -77,17 +71,4 @@ func (a *absences) earliest() time.Time {
 		}
 	}
 	return since
-}
-
-// unreachedOlderRouter returns the name of an absent or silent router that would not catch up on revocations, or "".
-func (a *absences) unreachedOlderRouter() string {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.expire()
-	for replica, l := range a.byReplica {
-		if !l.keepsRevocations && (!l.brokeAt.IsZero() || !l.member.Up.Load()) {
-			return replica
-		}
-	}
-	return ""
 }

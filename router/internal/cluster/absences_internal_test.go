@@ -14,7 +14,4 @@ func TestAbsencesExpire(t *testing.T) {
 	if since := a.earliest(); !since.Equal(recent) || len(a.byReplica) != 1 {
 		t.Errorf("earliest() = %v with %d records, want %v with one", since, len(a.byReplica), recent)
 	}
-	if name := a.unreachedOlderRouter(); name != "recent" {
-		t.Errorf("unreachedOlderRouter() = %q, want recent", name)
-	}
 }

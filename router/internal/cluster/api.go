@@ -83,7 +83,4 @@ type Host interface {
 	ObservePeers(live func() []*registry.Member)
 	// RouterReconnected is called when a router that was unreachable is connected again. It must not block.
 	RouterReconnected(control.RouterReconnection)
-	// RevocationsInDoubt is called when a router is linked again that does not pass on the revocations that this one has missed. It must
-	// not block.
-	RevocationsInDoubt()
 }

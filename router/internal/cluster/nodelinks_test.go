@@ -35,6 +35,7 @@ func TestLinkReplaced(t *testing.T) {
 	var last *link.Link
 	for range 100 {
 		last = link.FromConns("b.1", "b", pipe(t), pipe(t))
+		n.lists.missed.Store(last.Replica, last.To) // the node has no gossip, so it must invite no push
 		serving.Go(func() { n.serveLink(last) })
 		for used := false; !used; time.Sleep(100 * time.Microsecond) {
 			n.core.Lock()

@@ -9,7 +9,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip"
-	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 )
 
 // A whole list travels by memberlist's push/pull, and the link gives it a place in the order of the control messages:
@@ -64,7 +63,7 @@ func (n *Node) newListCarrier(l *nodeLink) *listCarrier {
 	c := &listCarrier{node: n, link: l.Link}
 	c.ctx, c.cancel = context.WithCancel(n.ctx)
 	missed, _ := n.lists.missed.LoadAndDelete(l.Replica)
-	if l.Version() < member.PushedListsProtocol || missed == l.To {
+	if missed == l.To {
 		return c
 	}
 	inbox, err := n.gossip.OpenInbox()

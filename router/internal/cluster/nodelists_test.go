@@ -13,12 +13,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 
-// withTwoNodes runs a test on two linked nodes, of which the first has the given protocol versions.
-func withTwoNodes(t *testing.T, versions member.Versions, test func(t *testing.T, a, b *Node)) {
+// withTwoNodes runs a test on two linked nodes.
+func withTwoNodes(t *testing.T, test func(t *testing.T, a, b *Node)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(1)
-		a, _ := startWithVersions(t, net, 1, versions)
+		a, _ := startWithVersions(t, net, 1, member.Versions{})
 		b, _ := startWithVersions(t, net, 2, member.Versions{})
 		time.Sleep(founding.JoinWait)
 		test(t, a, b)
@@ -46,19 +46,10 @@ func expectRepair(t *testing.T, from, to *Node, want ListCounts) {
 	}
 }
 
-func TestLinkCarriesTheListsOfAnOlderRouter(t *testing.T) {
-	t.Parallel()
-	older := member.Versions{Least: member.OldestProtocol, Most: member.PushedListsProtocol - 1}
-	withTwoNodes(t, older, func(t *testing.T, a, b *Node) {
-		expectRepair(t, a, b, ListCounts{Link: 1})
-		expectRepair(t, b, a, ListCounts{Link: 1})
-	})
-}
-
 // The exchange succeeds, but its part is dropped, as if memberlist had refused to merge it.
 func TestNextLinkCarriesAPushedListThatWasLost(t *testing.T) {
 	t.Parallel()
-	withTwoNodes(t, member.Versions{}, func(t *testing.T, a, b *Node) {
+	withTwoNodes(t, func(t *testing.T, a, b *Node) {
 		b.core.Lock()
 		b.core.LinkTo(a.self.ID).(*nodeLink).lists.inbox.Close()
 		b.core.Unlock()

@@ -45,5 +45,3 @@ func (silentHost) WantsMeta(string, control.MetaKind) bool      { return true }
 func (silentHost) ReceiveNote(*registry.Member, string)         {}
 func (silentHost) ObservePeers(func() []*registry.Member)       {}
 func (silentHost) RouterReconnected(control.RouterReconnection) {}
-
-func (silentHost) RevocationsInDoubt() {}

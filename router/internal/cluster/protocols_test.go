@@ -91,7 +91,11 @@ func TestReplicasOfReleasesThatOverlap(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		net := memnet.New(2)
-		speaks := []member.Versions{{Least: 6, Most: 8}, {Least: member.OldestProtocol, Most: member.CurrentProtocol}, {Least: member.OldestProtocol, Most: member.CurrentProtocol + 1}}
+		speaks := []member.Versions{
+			{Least: 8, Most: 9}, // release 0.16.0
+			{Least: member.OldestProtocol, Most: member.CurrentProtocol},
+			{Least: member.OldestProtocol, Most: member.CurrentProtocol + 1},
+		}
 		var nodes []*Node
 		for i, p := range speaks {
 			n, _ := startWithVersions(t, net, 1+i, p)

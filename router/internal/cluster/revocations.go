@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
@@ -39,9 +38,6 @@ func (r *Realm) ConfirmRevocation() error {
 	}
 	if !reached.IsMajority() {
 		return errors.New("this router reaches no majority of the routers")
-	}
-	if replica := n.absences.unreachedOlderRouter(); replica != "" {
-		return fmt.Errorf("the router %s is out of reach, and runs an older release", replica)
 	}
 	return nil
 }

@@ -101,5 +101,3 @@ func (host) WantsMeta(string, control.MetaKind) bool      { return true }
 func (host) ReceiveNote(*registry.Member, string)         {}
 func (host) ObservePeers(func() []*registry.Member)       {}
 func (host) RouterReconnected(control.RouterReconnection) {}
-
-func (host) RevocationsInDoubt() {}

@@ -59,9 +59,6 @@ func copyForResend(c *calls.Call) calls.Waiter {
 	s.bytes = s.bytes[:0]
 	s.memory = reserved
 	s.settings = c.Settings
-	if s.settings == nil { // a Cluster implementation in another Go module cannot set the internal settings, only MaxAttempts
-		s.settings = &callsettings.Settings{MaxAttempts: int(c.MaxAttempts)}
-	}
 	c.CopyForRetry(&s.call)
 	s.call.URI = uri
 	s.call.Payload = s.bytes.copyPayload(c.Payload)

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
@@ -23,6 +24,7 @@ type lossyCaller struct {
 func newLossyCaller(t *testing.T, flags registry.RegistrationFlags) *lossyCaller {
 	l := &lossyCaller{realm: &realm{}}
 	l.realm.call = func(c *calls.Call) calls.Waiter {
+		c.Settings = callsettings.None
 		c.Describe(c, flags)
 		l.first = c.Caller
 		return nil

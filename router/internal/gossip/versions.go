@@ -12,7 +12,7 @@ import (
 
 // minDelegateVersion is the lowest memberlist DelegateProtocolVersion announced by any release that can share a cluster with this
 // release.
-const minDelegateVersion = 3
+const minDelegateVersion = 8
 
 // announceVersions sets the protocol versions that gossip announces.
 //

@@ -6,7 +6,7 @@ var (
 	descLinkBreaks    = describe("link_breaks_total", "Breaks of the link to a router that kept running.", "peer")
 	descLinkLastBreak = describe("link_last_break_info", "Always 1. The reason is Silence, DeadConnection, Stalled, Reset or Other.", "peer", "reason")
 	descWholeLists    = describe("whole_lists_total", "Whole lists of registrations that this router has exchanged with other routers. The direction is "+
-		"sent or received. via is push_pull (gossip), or link if the link is relayed, the other router is older, or push/pull has failed.", "direction", "via")
+		"sent or received. via is push_pull (gossip), or link if the link is relayed or push/pull has failed.", "direction", "via")
 )
 
 var descLinks = []*prometheus.Desc{descLinkBreaks, descLinkLastBreak, descWholeLists}

@@ -12,7 +12,6 @@ import (
 // A stopping router hands the events that it could not deliver to another router. For each webhook, it
 //
 //  1. asks the other routers how much room their queues have. Routers that stop too, or lack the webhook, have none.
-//     Routers of 0.15.0 do not answer.
 //  2. stops sending, and lets its open requests finish if there is time.
 //  3. sends its events to the router with the most room, oldest first, in batches that each get an answer.
 //

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// link connects a router to others, and returns their members. A nil router never answers, like one of 0.15.0.
+// link connects a router to others, and returns their members. A nil router never answers, like one that is frozen.
 func (h *hooks) link(others ...*hooks) (members []*registry.Member) {
 	self := &registry.Member{}
 	routers := map[*registry.Member]*hooks{}

@@ -50,7 +50,8 @@ const (
 	InstanceDrained Cause = "InstanceDrained"
 )
 
-// Standing is the health and failover state of one registration. It is the zero value for most registrations.
+// Standing is the health and failover state of one registration. It is the zero value for most registrations. The key 41 is
+// reserved.
 type Standing struct {
 	// Unreachable is true if the callee's host does not respond.
 	Unreachable bool `cbor:"1,keyasint,omitempty"`
@@ -110,8 +111,6 @@ type Standing struct {
 	// Paused is true while a handover waits for this procedure's open calls, and the active instance still serves its other
 	// procedures. New calls wait as in phase Finishing.
 	Paused bool `cbor:"34,keyasint,omitempty"`
-	// SupportsDemotion is always true. Without it, routers of 0.15.0 give no standby a negative Rank.
-	SupportsDemotion bool `cbor:"41,keyasint,omitempty"`
 
 	Tenure
 }

@@ -14,8 +14,7 @@ import (
 )
 
 // The Recorders of a cluster's routers send each other messages, with facts that only the sender can observe. A message may
-// be lost, which makes a history less precise and has no other effect. A Recorder requests a reply from each router that has
-// sent nothing yet, and learns from the reply that the router's release supports these messages.
+// be lost, which makes a history less precise and has no other effect.
 
 const (
 	// maxPeerMessageBytes limits the messages that the Recorders of different routers exchange: both the total size of the
@@ -30,8 +29,6 @@ const (
 
 // peerMessage is a JSON message from one router's Recorder to another's. Later releases may add fields.
 type peerMessage struct {
-	// WantsReply is set by routers of 0.15.0, which report no absent job until each other router has replied.
-	WantsReply bool `json:"greets,omitempty"`
 	// InstanceExits lists the instances at the sending router that have stopped or crashed.
 	InstanceExits []formerInstance `json:"departures,omitempty"`
 	// ReleasedLeases lists the services and procedures whose job has released its lease at the sending router.
@@ -64,7 +61,7 @@ func (r *Recorder) ReceivePeerMessage(from *registry.Member, content string) {
 	})
 }
 
-// applyPeerMessages applies the messages received from other routers' Recorders, and replies to those that request it.
+// applyPeerMessages applies the messages received from other routers' Recorders.
 func (r *Recorder) applyPeerMessages(received []receivedPeerMessage) {
 	for _, one := range received {
 		var n peerMessage
@@ -90,9 +87,6 @@ func (r *Recorder) applyPeerMessages(received []receivedPeerMessage) {
 
 // applyMessageOf applies the parts of a message that depend on its sender.
 func (r *Recorder) applyMessageOf(sender *memberState, n *peerMessage) {
-	if n.WantsReply {
-		r.send(&peerMessage{}, sender)
-	}
 	if len(n.Deliveries) > 0 {
 		r.reporter.realms.Calls.NoteCallees(sender.Replica, n.Deliveries)
 	}

@@ -159,8 +159,7 @@ const (
 	// is still set if another router refuses the call and sends it back, because routers preserve all
 	// flags.
 	Addressed
-	// ExtendsTimeout is set for each stream. Without it, a callee's router of 0.15.0 does not wait long for a slow caller.
-	ExtendsTimeout
+	_ // reserved, because routers of 0.16.0 set this flag for each stream
 )
 
 // Delivery is a call for a callee of this router.

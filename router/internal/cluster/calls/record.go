@@ -29,9 +29,7 @@ type Call struct {
 	// Must is true if the call may be copied even if that exceeds the caller's memory budget. Normally the router stops
 	// reading from the client until memory is free. That is not possible for retries or for the router's own calls, for
 	// example.
-	Must bool
-	// MaxAttempts is how many times an idempotent call may be attempted. It is copied from Settings.
-	MaxAttempts   uint8
+	Must          bool
 	preparedFlags registry.RegistrationFlags // the callees' registration flags for which the call is already prepared
 	// Timeout is CALL.Options.timeout, or the declared timeout, in milliseconds. 0 means none. It
 	// is sent to callees that handle timeouts themselves.

@@ -10,11 +10,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// emptyFields returns the names of the exported fields of a Call that have their zero value. It leaves out Settings and
-// MaxAttempts, which are set anew for each Describe.
+// emptyFields returns the names of the exported fields of a Call that have their zero value. It leaves out Settings,
+// which is set anew for each Describe.
 func emptyFields(c *Call) (names []string) {
 	for field, value := range reflect.ValueOf(c).Elem().Fields() {
-		if field.IsExported() && value.IsZero() && field.Name != "MaxAttempts" && field.Name != "Settings" {
+		if field.IsExported() && value.IsZero() && field.Name != "Settings" {
 			names = append(names, field.Name)
 		}
 	}

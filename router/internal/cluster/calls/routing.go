@@ -1,7 +1,6 @@
 package calls
 
 import (
-	"math"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
@@ -142,7 +141,6 @@ func (r *routing) prepareForFlags(flags registry.RegistrationFlags, settings *ca
 		c = r.rebuildCall()
 	}
 	c.Settings = settings
-	c.MaxAttempts = uint8(min(settings.MaxAttempts, math.MaxUint8))
 	details, lacks := r.describe(c, missing)
 	if lacks != nil {
 		return lacks

@@ -14,7 +14,7 @@ import (
 func FuzzLinkHello(f *testing.F) {
 	for _, h := range []Hello{
 		{Least: 3, Most: 4, Cluster: "test", From: "a.1", Replica: "a", To: "b.1", Link: 1, Calls: true},
-		{Least: 2, Relay: "c.1", RelayedBy: "c", Move: true},
+		{Least: 2, Most: 2, Relay: "c.1", RelayedBy: "c", Move: true},
 	} {
 		b, err := cbor.Marshal(h)
 		if err != nil {

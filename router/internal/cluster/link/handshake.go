@@ -28,10 +28,9 @@ type Dialer interface {
 
 var errHandshakeTimeout = errors.New("connected, but the handshake got no answer (the router is frozen, or large packets are dropped)")
 
-// Hello is the first frame on each connection of a link. The side that dialed sends it.
+// Hello is the first frame on each connection of a link. The side that dialed sends it. The key 12 is reserved.
 type Hello struct {
-	// Least and Most are the lowest and the highest protocol version that the sender supports. Routers up to version 2 omit
-	// Most.
+	// Least and Most are the lowest and the highest protocol version that the sender supports.
 	Least   int       `cbor:"1,keyasint"`
 	Cluster string    `cbor:"2,keyasint"`
 	From    member.ID `cbor:"3,keyasint"`
@@ -47,14 +46,11 @@ type Hello struct {
 	RelayedBy string `cbor:"10,keyasint,omitempty"`
 	// Move is true if this connection replaces a relayed connection of the existing link whose number is Link.
 	Move bool `cbor:"11,keyasint,omitempty"`
-	// Pings is true if the sender sends pings (Handler.Ping). Such a router also accepts handshakes with fullPadding bytes
-	// of filler, which test the network path for large packets.
-	Pings bool `cbor:"12,keyasint,omitempty"`
 }
 
 // versions returns the protocol versions that the sender supports.
 func (h *Hello) versions() member.Versions {
-	return member.Versions{Least: h.Least, Most: max(h.Least, h.Most)}
+	return member.Versions{Least: h.Least, Most: h.Most}
 }
 
 // paddedHello is a Hello with the fields that test a path for large packets; see padding.go.
@@ -66,14 +62,12 @@ type paddedHello struct {
 	LargePing bool `cbor:"14,keyasint,omitempty"`
 }
 
-// helloReply is the answer to Hello.
+// helloReply is the answer to Hello. The key 3 is reserved.
 type helloReply struct {
 	Refused string `cbor:"1,keyasint,omitempty"`
 	// Protocol is the version that both sides use from now on.
 	Protocol int `cbor:"2,keyasint,omitempty"`
-	// Pings is true if the accepting side sends pings and accepts fully padded handshakes. Padding is filler that tests
-	// whether the network path carries large packets.
-	Pings   bool   `cbor:"3,keyasint,omitempty"`
+	// Padding is filler that tests whether the network path carries large packets.
 	Padding []byte `cbor:"4,keyasint,omitempty"`
 }
 

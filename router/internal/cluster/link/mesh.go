@@ -223,7 +223,7 @@ func (m *Mesh) handshake(conn net.Conn) error {
 		return refuse(why)
 	}
 	s.protocol, _ = m.self.versions().Common(h.versions())
-	welcome := helloReply{Protocol: s.protocol, Pings: m.self.Pings}
+	welcome := helloReply{Protocol: s.protocol}
 	if h.Relay != "" {
 		if received.LargePing {
 			m.sendLargePing(h.Relay)

@@ -15,8 +15,8 @@ const (
 // pingPadding makes a large ping bigger than an Ethernet jumbo frame.
 var pingPadding = strings.Repeat(" ", 10<<10)
 
-// Ping checks the connection that carries calls between two routers, and measures its round trip. It is encoded as a Fence
-// frame, and its answer as a FenceAck, so that even a release that does not know pings answers it.
+// Ping checks the connection that carries calls between two routers, and measures its round trip. Like barriers and link
+// checks, it is encoded as a Fence frame with a tagged number, and its answer as a FenceAck.
 type Ping struct {
 	// Sent is when the ping was sent, measured from the time at which the link came up at the pinging router.
 	Sent time.Duration

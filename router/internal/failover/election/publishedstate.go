@@ -64,7 +64,6 @@ func (m *Machine) applyConfiguration(c *candidate) {
 		m.updateInstanceName(c)
 		m.inheritPosition(c)
 		m.updatePreferenceRank(c)
-		s.SupportsDemotion = true
 		m.demoteIfFailing(c)
 		s.Refused = m.countRefused(c)
 		s.Incomplete = m.isIncomplete(c.election, c.entry)

@@ -9,11 +9,6 @@ package member
 const (
 	// CurrentProtocol is the protocol version of this release, for links and for the routers' data in gossip.
 	CurrentProtocol = 9
-	// OldestProtocol is the oldest version that this release supports, that of release 0.15.0.
-	OldestProtocol = 8
-	// PushedListsProtocol is the first version in which whole lists travel by push/pull.
-	PushedListsProtocol = 9
-	// RevocationsProtocol is the first version in which routers keep session kills and the revocations of authorizers, and pass them
-	// to routers that have missed them.
-	RevocationsProtocol = 9
+	// OldestProtocol is the oldest version that this release supports.
+	OldestProtocol = 9
 )

@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/wamp-operator/wamp-operator/router/config"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/outgoing"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
@@ -21,13 +22,13 @@ func (r *Router) startOutgoing(limits *dealer.Limits) {
 	r.egress = outgoing.NewClient(r.sessions.Agent, api)
 	r.webhooks = outgoing.NewWebhooks(r.egress, r.memory, outgoing.Peers{
 		Live: func() []*registry.Member { return r.realms.LivePeers() },
-		Send: func(to *registry.Member, content string) bool { return r.node.SendNote(to, content) },
+		Send: func(to *registry.Member, content string) bool {
+			return r.node.SendNote(to, wire.Note{Kind: wire.NoteWebhooks, Content: content})
+		},
 	}, r.log)
-	otherNotes := r.realms.OnPeerMessage
-	r.realms.OnPeerMessage = func(from *registry.Member, content string) {
-		if !r.webhooks.ReceiveNote(from, content) {
-			otherNotes(from, content)
-		}
+	r.realms.NoteHandlers = map[wire.NoteKind]func(*registry.Member, string){
+		wire.NoteReport:   r.recorder.ReceivePeerMessage,
+		wire.NoteWebhooks: r.webhooks.ReceiveNote,
 	}
 	r.realms.Exporter = r.webhooks.Exporter
 	r.realms.Services = outgoing.NewServices(outgoing.ServicesConfig{

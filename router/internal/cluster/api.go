@@ -5,6 +5,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -77,8 +78,8 @@ type Host interface {
 	Pending(f func(calls.Callee, calls.Caller))
 	// WantsMeta reports whether the Host needs a realm's meta events of the given kind. It must not block, nor call the node.
 	WantsMeta(realm string, kind control.MetaKind) bool
-	// ReceiveNote handles a message from another router. It must not block, and content is valid only during the call.
-	ReceiveNote(from *registry.Member, content string)
+	// ReceiveNote handles a message from another router. It must not block, and the content is valid only during the call.
+	ReceiveNote(from *registry.Member, note wire.Note)
 	// ObservePeers is called once, during Start. live returns the other routers that Node.Members lists.
 	ObservePeers(live func() []*registry.Member)
 	// RouterReconnected is called when a router that was unreachable is connected again. It must not block.

@@ -6,16 +6,16 @@ import (
 )
 
 // SendNote sends a message that the cluster does not interpret to another router. It returns false if there is no open link.
-func (n *Node) SendNote(to *registry.Member, content string) bool {
-	return wire.Send(to, nil, wire.Note{Content: content})
+func (n *Node) SendNote(to *registry.Member, note wire.Note) bool {
+	return wire.Send(to, nil, note)
 }
 
-// receiveNote reports whether f is a note from another router. If so, it passes the content to the Host, which handles
+// receiveNote reports whether f is a note from another router. If so, it passes the note to the Host, which handles
 // incident histories and the handover of webhook events.
 func (n *Node) receiveNote(from *registry.Member, f *wire.Frame) bool {
 	if f.Kind != wire.KindNote {
 		return false
 	}
-	n.host.ReceiveNote(from, f.Note().Content)
+	n.host.ReceiveNote(from, f.Note())
 	return true
 }

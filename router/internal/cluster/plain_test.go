@@ -5,6 +5,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/idle"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -42,6 +43,6 @@ type freeCaller struct{ calls.CallerDefaults }
 func (freeCaller) Memory() *budget.Budget { return nil }
 
 func (silentHost) WantsMeta(string, control.MetaKind) bool      { return true }
-func (silentHost) ReceiveNote(*registry.Member, string)         {}
+func (silentHost) ReceiveNote(*registry.Member, wire.Note)      {}
 func (silentHost) ObservePeers(func() []*registry.Member)       {}
 func (silentHost) RouterReconnected(control.RouterReconnection) {}

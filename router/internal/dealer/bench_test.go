@@ -11,6 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -98,6 +99,6 @@ func benchmarkCall(b *testing.B, kind string, declared bool, without ...string) 
 }
 
 func (host) WantsMeta(string, control.MetaKind) bool      { return true }
-func (host) ReceiveNote(*registry.Member, string)         {}
+func (host) ReceiveNote(*registry.Member, wire.Note)      {}
 func (host) ObservePeers(func() []*registry.Member)       {}
 func (host) RouterReconnected(control.RouterReconnection) {}

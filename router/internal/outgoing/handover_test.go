@@ -24,13 +24,19 @@ func (h *hooks) link(others ...*hooks) (members []*registry.Member) {
 		members = append(members, m)
 		routers[m] = other
 		if other != nil {
-			other.peers.Send = func(_ *registry.Member, content string) bool { return h.ReceiveNote(m, content) }
+			other.peers.Send = func(_ *registry.Member, content string) bool {
+				h.ReceiveNote(m, content)
+				return true
+			}
 		}
 	}
 	h.peers = Peers{
 		Live: func() []*registry.Member { return slices.Clone(members) },
 		Send: func(to *registry.Member, content string) bool {
-			return routers[to] == nil || routers[to].ReceiveNote(self, content)
+			if routers[to] != nil {
+				routers[to].ReceiveNote(self, content)
+			}
+			return true
 		},
 	}
 	return members

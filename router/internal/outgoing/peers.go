@@ -19,10 +19,7 @@ type Peers struct {
 	Send func(to *registry.Member, content string) bool
 }
 
-// notePrefix begins the notes of a handover. Other notes are JSON, and routers of 0.15.0 ignore a note that is not.
-const notePrefix = "webhooks\n"
-
-// note is a request or its answer, encoded with gob after notePrefix. Later releases may add fields.
+// note is a request or its answer, encoded with gob. Later releases may add fields.
 type note struct {
 	ID      uint64 // the number of the request at its sender
 	Request *handoverRequest
@@ -87,7 +84,6 @@ func (ws *Webhooks) ask(ctx context.Context, routers []*registry.Member, request
 
 func (ws *Webhooks) sendNote(to *registry.Member, n *note) bool {
 	var content strings.Builder
-	content.WriteString(notePrefix)
 	if err := gob.NewEncoder(&content).Encode(n); err != nil {
 		ws.log.Error("cannot encode a note about webhook events", "error", err)
 		return false
@@ -95,14 +91,10 @@ func (ws *Webhooks) sendNote(to *registry.Member, n *note) bool {
 	return ws.peers.Send(to, content.String())
 }
 
-// ReceiveNote handles a note from another router, and reports whether it concerns webhooks. It does not keep content.
-func (ws *Webhooks) ReceiveNote(from *registry.Member, content string) bool {
-	encoded, ours := strings.CutPrefix(content, notePrefix)
-	if !ours {
-		return false
-	}
+// ReceiveNote handles a note from the webhooks of another router. It does not keep content.
+func (ws *Webhooks) ReceiveNote(from *registry.Member, content string) {
 	var n note
-	err := gob.NewDecoder(strings.NewReader(encoded)).Decode(&n)
+	err := gob.NewDecoder(strings.NewReader(content)).Decode(&n)
 	switch {
 	case err != nil:
 		ws.log.Warn("ignoring an invalid note about webhook events", "router", from.Replica, "error", err)
@@ -111,7 +103,6 @@ func (ws *Webhooks) ReceiveNote(from *registry.Member, content string) bool {
 	case n.Answer != nil:
 		ws.passAnswer(n.ID, receivedAnswer{from, n.Answer})
 	}
-	return true
 }
 
 // passAnswer passes an answer to the call of ask that waits for it, if there still is one.

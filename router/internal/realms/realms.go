@@ -18,6 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/httpapi"
 	"github.com/wamp-operator/wamp-operator/router/internal/meta"
@@ -64,14 +65,15 @@ type Config struct {
 	// changed.
 	Changed func(view.ProcedureKey)
 	// Calls records failed and slow calls. Jobs is called when a job requests or releases a lease, or reports on its work.
-	// OnPeerMessage receives the diagnostic messages of other routers (Node.SendNote). Each may be nil.
-	Calls         *calllog.Log
-	Jobs          func(meta.JobEvent)
-	OnPeerMessage func(from *registry.Member, content string)
+	// Each may be nil.
+	Calls *calllog.Log
+	Jobs  func(meta.JobEvent)
 
 	// The following fields depend on the Set, so they are assigned after New, but before Serve is called.
 
 	Node *cluster.Node
+	// NoteHandlers receive the notes of other routers (Node.SendNote), by their kind.
+	NoteHandlers map[wire.NoteKind]func(from *registry.Member, content string)
 	// LivePeers returns the other routers of the cluster.
 	LivePeers func() []*registry.Member
 	Services  *outgoing.Services

@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/internal/view/incidents"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
@@ -125,9 +126,9 @@ func (r *Recorder) send(n *peerMessage, to ...*memberState) (sent int) {
 	if err != nil || len(encoded) > maxPeerMessageBytes {
 		return 0
 	}
-	content := string(encoded)
+	note := wire.Note{Kind: wire.NoteReport, Content: string(encoded)}
 	for _, member := range to {
-		if r.reporter.realms.Node.SendNote(member.Member, content) {
+		if r.reporter.realms.Node.SendNote(member.Member, note) {
 			sent++
 		}
 	}

@@ -84,6 +84,7 @@ func examples(version int) []example {
 		{"some slow", SlowSubscriber{Realm: "realm1", Topic: "com.news", OthersKeepUp: true}, 0},
 		{"slow over", SlowSubscriberCleared{Realm: "realm1", Topic: "com.news"}, 0},
 		{"note", Note{Content: "{}"}, 0},
+		{"note of webhooks", Note{Kind: NoteWebhooks, Content: "{}"}, 0},
 		{"fence", Fence{Number: 0x11}, 0},
 		{"fenced", FenceAck{Number: 0x11}, 0},
 		{"mark", OrderMarker{Number: 0x11, ForwardToAll: true}, 0},

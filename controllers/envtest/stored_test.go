@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"testing"
 
 	. "github.com/onsi/gomega"
@@ -17,28 +19,37 @@ import (
 )
 
 // The resources that releases have stored open whole: the API server keeps each field, the operator accepts them, and real routers
-// serve its snapshot of them. Each case is a namespace of a file, and is named after its WampCluster.
+// serve its snapshot of them. Each case is a namespace of a file.
 func TestStoredResourcesAreServed(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	for name, test := range map[string]struct{ file, namespace string }{
-		"plain":  {"stored-0.15.0.yaml", "plain"},
-		"secure": {"stored-0.15.0.yaml", "secure"},
-		"demo":   {"stored-0.1.0.yaml", "samples"},
+	for name, test := range map[string]struct {
+		file, namespace, cluster string
+		// loser is the WampProcedure that has lost a conflict, if any.
+		loser string
+	}{
+		"0.16.0 default": {file: "stored-0.16.0.yaml", namespace: "default", cluster: "demo"},
+		"0.16.0 secure":  {file: "stored-0.16.0.yaml", namespace: "secure", cluster: "example"},
+		"0.16.0 sides":   {file: "stored-0.16.0.yaml", namespace: "sides", cluster: "two", loser: "newer"},
+		"0.15.0 plain":   {file: "stored-0.15.0.yaml", namespace: "plain", cluster: "plain"},
+		"0.15.0 secure":  {file: "stored-0.15.0.yaml", namespace: "secure", cluster: "secure"},
+		"0.1.0 samples":  {file: "stored-0.1.0.yaml", namespace: "samples", cluster: "demo"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			fx := newFixtureWithoutOperator(t)
 			resources := fx.restoreStored(test.file, test.namespace)
 			fx.startOperator()
-			pods := fx.startRealRouters(name)
+			pods := fx.startRealRouters(test.cluster)
 			count := map[string]int32{}
 			for _, u := range resources {
-				count[u.GetKind()]++
+				if u.GetName() != test.loser {
+					count[u.GetKind()]++
+				}
 			}
 
 			// The stored status is ready too, so wait for one with the version and the snapshot of these routers.
-			cluster := &v1alpha1.WampCluster{ObjectMeta: fx.meta(name)}
+			cluster := &v1alpha1.WampCluster{ObjectMeta: fx.meta(test.cluster)}
 			fx.Eventually(func(g Gomega) {
 				g.Expect(pods.mount()).To(Succeed())
 				g.Expect(fx.condition(cluster, v1alpha1.ConditionReady)()).To(be(metav1.ConditionTrue, "Ready"))
@@ -52,7 +63,11 @@ func TestStoredResourcesAreServed(t *testing.T) {
 				HaveField("Realms", count["WampRealm"]), HaveField("Procedures", count["WampProcedure"]), HaveField("Services", count["WampService"]),
 			))
 			for _, u := range resources {
-				fx.Eventually(fx.condition(fx.typed(u), v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"), "%s %s", u.GetKind(), u.GetName())
+				want := be(metav1.ConditionTrue, "Programmed")
+				if u.GetName() == test.loser {
+					want = be(metav1.ConditionFalse, "NotAccepted")
+				}
+				fx.Eventually(fx.condition(fx.typed(u), v1alpha1.ConditionProgrammed)).Should(want, "%s %s", u.GetKind(), u.GetName())
 				fx.expectStored(u, "spec")
 			}
 		})
@@ -86,8 +101,11 @@ func (fx *fixture) restoreStored(file, namespace string) (resources []*unstructu
 		u := stored.DeepCopy()
 		u.SetResourceVersion("")
 		u.SetUID("")
-		// The files have placeholders for certificates, which would expire.
+		// The files have placeholders for certificates, which would expire. A record of winners names their namespace.
+		winners, hasWinners, _ := unstructured.NestedString(u.Object, "data", "winners.json")
 		switch {
+		case hasWinners:
+			u.Object["data"] = map[string]any{"winners.json": strings.ReplaceAll(winners, strconv.Quote(namespace), strconv.Quote(fx.namespace))}
 		case u.Object["type"] == string(corev1.SecretTypeTLS):
 			u.Object["data"] = map[string]any{corev1.TLSCertKey: certificate[corev1.TLSCertKey], corev1.TLSPrivateKeyKey: certificate[corev1.TLSPrivateKeyKey]}
 		case u.GetKind() == "ConfigMap":

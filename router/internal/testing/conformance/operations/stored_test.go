@@ -10,11 +10,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A router serves a snapshot as the operator of 0.15.0 has written it. Its WampService is commented out, and its permissions with
-// placeholders are only in annotations: in that for attributes in the realm shop, and in that for authids in the realm fleet.
+// A router serves the same resources from the snapshot of each release. In that of 0.15.0, the WampService is commented out, and
+// the permissions with placeholders are only in annotations: in that for attributes in the realm shop, and in that for authids in the
+// realm fleet.
 func TestStoredSnapshotIsServed(t *testing.T) {
 	t.Parallel()
-	dev := suite.Start(t, 1, func(c *router.DevConfig) { c.Documents = []string{"testdata/snapshot-0.15.0"} })
+	for _, release := range []string{"0.15.0", "0.16.0"} {
+		t.Run(release, func(t *testing.T) {
+			t.Parallel()
+			expectStoredSnapshotServed(t, "testdata/snapshot-"+release)
+		})
+	}
+}
+
+func expectStoredSnapshotServed(t *testing.T, folder string) {
+	dev := suite.Start(t, 1, func(c *router.DevConfig) { c.Documents = []string{folder} })
 	r := dev.Routers[0]
 	for _, test := range []struct{ realm, authID, own, foreign string }{
 		{"shop", "ann", "shop.acme.orders", "shop.globex.orders"},

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"net"
 	"regexp"
 	"strconv"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproxy"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -91,54 +91,17 @@ func TestLinesKeepTheirOrderWhenTheirRouterStops(t *testing.T) {
 	events.await(t, sent)
 }
 
-// muteProxy forwards one connection to a router.
-type muteProxy struct {
-	address string
-	client  net.Conn
-	// muted is true if the router's bytes are discarded.
-	muted atomic.Bool
-}
-
-func (p *muteProxy) Write(b []byte) (int, error) {
-	if p.muted.Load() {
-		return len(b), nil
-	}
-	return p.client.Write(b)
-}
-
-// startMuteProxy returns a proxy, and a function that cuts its connection to the router.
-func startMuteProxy(t *testing.T, target string) (p *muteProxy, cut func()) {
-	listener := must.Value(net.Listen("tcp", "127.0.0.1:0"))
-	router := must.Value(net.Dial("tcp", target))
-	p = &muteProxy{address: listener.Addr().String()}
-	go func() {
-		var err error
-		if p.client, err = listener.Accept(); err != nil {
-			return
-		}
-		go func() { _, _ = io.Copy(router, p.client) }()
-		_, _ = io.Copy(p, router)
-		_ = p.client.Close()
-	}()
-	cut = func() {
-		_ = listener.Close()
-		_ = router.Close()
-	}
-	t.Cleanup(cut)
-	return p, cut
-}
-
 func TestLostConnectionNamesTheLinesInDoubt(t *testing.T) {
 	address := startRouter(t).Address()
 	events := subscribeToNumbers(t, address)
-	proxy, cut := startMuteProxy(t, address)
-	feed, wait := startPublishing(t, "--address", proxy.address)
+	proxy := testproxy.Start(t, address)
+	feed, wait := startPublishing(t, "--address", proxy.Address)
 	_, _ = io.WriteString(feed, numberedLines(1, 2))
 	events.await(t, 2) // line 2 follows the answer to line 1
-	proxy.muted.Store(true)
+	proxy.Mute(testproxy.Targets)
 	_, _ = io.WriteString(feed, numberedLines(3, 1000))
 	events.await(t, 257)
-	cut()
+	proxy.Close()
 	code, stderr := wait()
 	// The answer to line 2 may have passed the proxy.
 	want := regexp.MustCompile(`connection was lost.*\(accepted lines: (1; .*: 2-257|1-2; .*: 3-25[78])\)`)

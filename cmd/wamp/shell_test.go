@@ -3,13 +3,13 @@ package main
 import (
 	"context"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproxy"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -141,21 +141,9 @@ func TestProxy(t *testing.T) {
 			w.WriteHeader(http.StatusProxyAuthRequired)
 			return
 		}
-		router, err := net.Dial("tcp", host)
-		if err != nil {
+		if err := testproxy.Tunnel(w, host); err != nil {
 			t.Error(err)
-			return
 		}
-		defer func() { _ = router.Close() }()
-		conn, _, err := http.NewResponseController(w).Hijack()
-		if err != nil {
-			t.Error(err)
-			return
-		}
-		defer func() { _ = conn.Close() }()
-		_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\n\r\n")
-		go func() { _, _ = io.Copy(router, conn) }()
-		_, _ = io.Copy(conn, router)
 	}))
 	defer proxy.Close()
 	for name, value := range map[string]string{

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproxy"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -38,9 +39,9 @@ func backlog(t *testing.T, f *fixture) {
 		return n, err
 	}, client.Options{"invoke": "roundrobin"})
 	must.Succeed(t, err)
-	proxies := []*faultyProxy{f.startProxy(0), f.startProxy(1)}
-	caller := f.caller(addressEnv(proxies[0].address, proxies[1].address))
-	old := slices.IndexFunc(proxies, func(l *faultyProxy) bool { return l.accepted.Load() > 0 })
+	proxies := []*testproxy.Proxy{f.startProxy(0), f.startProxy(1)}
+	caller := f.caller(addressEnv(proxies[0].URL(), proxies[1].URL()))
+	old := slices.IndexFunc(proxies, func(l *testproxy.Proxy) bool { return l.Accepted.Load() > 0 })
 
 	caller.begin(callOf("call-0", uri, 0))
 	testwait.Poll(t, patience, pollInterval, "the first call to arrive", func() bool { return len(arrived) > 0 })

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproxy"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
@@ -118,9 +119,9 @@ func callsOf(uri string) func(id string, number int) command {
 // during the outage.
 func routerStopsAndCrashes(t *testing.T, f *fleet) {
 	f.start(setup{routers: 3})
-	fronts := []*front{f.startFront(0), f.startFront(1)}
-	g := f.gateway("gateway", addressEnv(fronts[0].address, fronts[1].address), "WAMP_MAX_BACKOFF=30")
-	first := slices.IndexFunc(fronts, func(fr *front) bool { return fr.forwarded.Load() > 0 })
+	fronts := []*testproxy.Proxy{f.startProxy(0), f.startProxy(1)}
+	g := f.gateway("gateway", addressEnv(fronts[0].URL(), fronts[1].URL()), "WAMP_MAX_BACKOFF=30")
+	first := slices.IndexFunc(fronts, func(fr *testproxy.Proxy) bool { return fr.Forwarded.Load() > 0 })
 	second := 1 - first
 	g.add(lamp, heater, valve)
 
@@ -133,10 +134,10 @@ func routerStopsAndCrashes(t *testing.T, f *fleet) {
 	l.verify(g.process)
 
 	g.succeed("remove", heater)
-	fronts[first].hold()
+	fronts[first].Hold()
 	must.Succeed(t, f.routers[second].Kill())
 	g.succeed("remove", valve)
-	fronts[first].open()
+	fronts[first].Release()
 	l.caller.probe(lamp)
 	f.awaitDevices([]*client.Client{f.peer(first), f.peer(2)}, lamp)
 }
@@ -165,11 +166,11 @@ func hookRefusesStranger(t *testing.T, f *fleet) {
 // A bad URI or option, or a URI that has a handler, is an error at the call, also without a connection. It registers nothing.
 func badRegistrations(t *testing.T, f *fleet) {
 	f.start(setup{})
-	fr := f.startFront(0)
-	g := f.gateway("gateway", addressEnv(fr.address))
+	fr := f.startProxy(0)
+	g := f.gateway("gateway", addressEnv(fr.URL()))
 	g.add(lamp)
-	fr.hold()
-	fr.disconnect()
+	fr.Hold()
+	fr.Disconnect()
 	for _, mistake := range []struct {
 		uri     string
 		options map[string]any
@@ -189,7 +190,7 @@ func badRegistrations(t *testing.T, f *fleet) {
 			t.Errorf("adding %q with %v gave the error %q, want one that names %q", mistake.uri, mistake.options, answer.Error, mistake.named)
 		}
 	}
-	fr.open()
+	fr.Release()
 	g.add(valve)
 	f.awaitDevices([]*client.Client{f.peer(0)}, lamp, valve)
 }
@@ -247,9 +248,9 @@ func callDevice(ctx context.Context, peer *client.Client, uri string) error {
 func randomDevices(t *testing.T, f *fleet) {
 	random := rand.New(rand.NewPCG(testrun.Seed(t), 0))
 	f.start(setup{routers: 3})
-	fronts := []*front{f.startFront(0), f.startFront(1), f.startFront(2)}
+	fronts := []*testproxy.Proxy{f.startProxy(0), f.startProxy(1), f.startProxy(2)}
 	peers := []*client.Client{f.peer(0), f.peer(1), f.peer(2)}
-	g := f.gateway("gateway", addressEnv(fronts[0].address, fronts[1].address, fronts[2].address))
+	g := f.gateway("gateway", addressEnv(fronts[0].URL(), fronts[1].URL(), fronts[2].URL()))
 	devices := map[string]bool{}
 	for round := range testrun.ByLevel(6, 6, 40) {
 		follow := g.command("follow", "", randomPlans(random, devices)...)
@@ -262,7 +263,7 @@ func randomDevices(t *testing.T, f *fleet) {
 		testwait.Until(t, patience, "the gateway to follow its plans", func() bool {
 			if !disconnected && time.Now().After(disconnectAt) {
 				for _, fr := range fronts {
-					fr.disconnect()
+					fr.Disconnect()
 				}
 				disconnected = true
 			}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproxy"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
@@ -136,9 +137,9 @@ func frozenInstance(t *testing.T, f *fixture) {
 func cutInstance(t *testing.T, f *fixture) {
 	f.start(setup{lease: "2s"})
 	l := f.startProxy(0)
-	one := f.startActive("one", "steady", addressEnv(l.address))
+	one := f.startActive("one", "steady", addressEnv(l.URL()))
 	two := f.service("two", "JOBS=steady")
-	l.cut()
+	l.Cut()
 	awaitLeaseLoss(t, one)
 	awaitTakeover(t, one, two)
 }
@@ -154,8 +155,8 @@ func lostRouter(t *testing.T, f *fixture, signal syscall.Signal) {
 	f.start(setup{routers: 3, lease: "2s"})
 	other := f.startProxy(1)
 	// Block the path to router 1 until the programs have connected to router 0.
-	other.cut()
-	env := append(slices.Clone(defaultTimeouts), addressEnv(f.address(0), other.address))
+	other.Cut()
+	env := append(slices.Clone(defaultTimeouts), addressEnv(f.address(0), other.URL()))
 	one := f.startActive("one", "steady", env...)
 	caller := f.caller(env...)
 	caller.begin(callOf("once", charge, "once", forever))
@@ -164,7 +165,7 @@ func lostRouter(t *testing.T, f *fixture, signal syscall.Signal) {
 	one.first("executed", "again")
 
 	must.Succeed(t, f.routers[0].Signal(signal))
-	other.restore()
+	other.Restore()
 	if answer := caller.first("answer", "once"); answer.Error == "" || answer.NotExecuted {
 		t.Errorf("the open call ended with %+v, want an error without NotExecuted", answer)
 	}
@@ -180,7 +181,7 @@ func lostRouter(t *testing.T, f *fixture, signal syscall.Signal) {
 func resume(t *testing.T, f *fixture) {
 	f.start(setup{})
 	l := f.startProxy(0)
-	follower := f.caller(append(slices.Clone(defaultTimeouts), addressEnv(l.address), "FOLLOW=com.news")...)
+	follower := f.caller(append(slices.Clone(defaultTimeouts), addressEnv(l.URL()), "FOLLOW=com.news")...)
 	published := 0
 	publish := func(events int) {
 		f.withAdminClient(func(ctx context.Context, c *client.Client) error {
@@ -209,16 +210,16 @@ func resume(t *testing.T, f *fixture) {
 	}
 	received()
 
-	l.cut()
+	l.Cut()
 	publish(5)
-	l.restore()
+	l.Restore()
 	if got := fmt.Sprint(received()); got != "[0 1 2 3 4 5]" || len(follower.all("gap", "")) > 0 {
 		t.Errorf("got the events %s and %d gap notices, want [0 1 2 3 4 5] and none", got, len(follower.all("gap", "")))
 	}
 
-	l.cut()
+	l.Cut()
 	publish(30)
-	l.restore()
+	l.Restore()
 	received()
 	follower.first("gap", "")
 }
@@ -226,10 +227,10 @@ func resume(t *testing.T, f *fixture) {
 // Programs with the same list of addresses do not all connect to the same one. The test fails by chance with a probability of 3^-19.
 func spread(t *testing.T, f *fixture) {
 	f.start(setup{})
-	proxies := []*faultyProxy{f.startProxy(0), f.startProxy(0), f.startProxy(0)}
+	proxies := []*testproxy.Proxy{f.startProxy(0), f.startProxy(0), f.startProxy(0)}
 	for range 20 {
-		f.caller(addressEnv(proxies[0].address, proxies[1].address, proxies[2].address)).kill()
-		unused := slices.DeleteFunc(slices.Clone(proxies), func(l *faultyProxy) bool { return l.accepted.Load() > 0 })
+		f.caller(addressEnv(proxies[0].URL(), proxies[1].URL(), proxies[2].URL())).kill()
+		unused := slices.DeleteFunc(slices.Clone(proxies), func(l *testproxy.Proxy) bool { return l.Accepted.Load() > 0 })
 		if len(unused) < 2 {
 			return
 		}

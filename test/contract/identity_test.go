@@ -57,11 +57,11 @@ func expiredToken(t *testing.T, f *fixture) {
 	}
 	l := f.startProxy(0)
 	service := f.launch("service", "one", "JOBS=steady", issue(lifetime))
-	caller := f.launch("caller", "caller", addressEnv(l.address), issue(lifetime))
+	caller := f.launch("caller", "caller", addressEnv(l.URL()), issue(lifetime))
 	rotateUntil("the first log-ins", func() bool { return len(service.all("job_started", "")) > 0 && len(caller.all("ready", "")) > 0 })
 	starts := len(service.all("job_started", ""))
-	connections := l.accepted.Load()
-	rotateUntil("new sessions", func() bool { return len(service.all("job_started", "")) > starts && l.accepted.Load() > connections })
+	connections := l.Accepted.Load()
+	rotateUntil("new sessions", func() bool { return len(service.all("job_started", "")) > starts && l.Accepted.Load() > connections })
 	issue(time.Hour)
 	testwait.Poll(t, patience, pollInterval, "a call and the job in the same term", func() bool {
 		term := caller.probe(charge).Term
@@ -76,14 +76,14 @@ func renewedToken(t *testing.T, f *fixture) {
 	issue := f.startWithTokens("2s")
 	for lifetime := 4 * time.Second; lifetime < patience/2; lifetime *= 3 {
 		l := f.startProxy(0)
-		service := f.launch("service", "one", "JOBS=steady", addressEnv(l.address), issue("alice", lifetime))
+		service := f.launch("service", "one", "JOBS=steady", addressEnv(l.URL()), issue("alice", lifetime))
 		testwait.Poll(t, patience, pollInterval, "the job", func() bool {
 			issue("alice", lifetime)
 			return len(service.all("job_started", "")) > 0
 		})
 		issue("alice", time.Hour)
 		time.Sleep(lifetime + time.Second)
-		renewed := l.accepted.Load() == 1 && len(service.all("job_ended", "")) == 0
+		renewed := l.Accepted.Load() == 1 && len(service.all("job_ended", "")) == 0
 		service.stop()
 		if renewed {
 			return

@@ -8,6 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproxy"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -33,9 +34,9 @@ func busyCaller(t *testing.T, f *fixture) {
 		return 1, nil
 	})
 	must.Succeed(t, err)
-	proxies := []*faultyProxy{f.startProxy(0), f.startProxy(1)}
-	caller := f.caller(addressEnv(proxies[0].address, proxies[1].address), "WAMP_AUTHID=alice", "WAMP_TICKET_FILE="+f.write("ticket", "ticket"))
-	stopping := f.routers[slices.IndexFunc(proxies, func(l *faultyProxy) bool { return l.accepted.Load() > 0 })]
+	proxies := []*testproxy.Proxy{f.startProxy(0), f.startProxy(1)}
+	caller := f.caller(addressEnv(proxies[0].URL(), proxies[1].URL()), "WAMP_AUTHID=alice", "WAMP_TICKET_FILE="+f.write("ticket", "ticket"))
+	stopping := f.routers[slices.IndexFunc(proxies, func(l *testproxy.Proxy) bool { return l.Accepted.Load() > 0 })]
 
 	calls := 0
 	next := func() chan struct{} {

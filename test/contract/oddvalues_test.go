@@ -91,7 +91,7 @@ func (o unusualValues) draw(r *rand.Rand, depth int) string {
 func oddValues(t *testing.T, f *fixture) {
 	f.start(setup{})
 	l := f.startProxy(0)
-	one := f.service("one", "LISTEN=1", addressEnv(l.address))
+	one := f.service("one", "LISTEN=1", addressEnv(l.URL()))
 	seeds := testrun.Seeds(t, 5, 15, 300)
 	for i, o := range unusualValuesByFormat {
 		peer := f.rawPeer(o.format)
@@ -100,7 +100,7 @@ func oddValues(t *testing.T, f *fixture) {
 		peer.expect(wamp.Registered)
 		try := func(options map[string]any, args, kwargs []byte, hint string) {
 			peer.deliver(procedure, wamp.MustDict(o.format, options), wamp.Payload{Format: o.format, Args: args, Kwargs: kwargs})
-			if l.accepted.Load() != 1 {
+			if l.Accepted.Load() != 1 {
 				t.Fatalf("the session has ended after %s %.200q %.200q; %s", o.format, args, kwargs, hint)
 			}
 		}

@@ -2,8 +2,6 @@ package contract
 
 import (
 	"encoding/base64"
-	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -12,7 +10,13 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproxy"
 )
+
+// startProxy starts a TCP proxy in front of a router.
+func (f *fixture) startProxy(router int) *testproxy.Proxy {
+	return testproxy.Start(f.t, f.replicas[router].Address)
+}
 
 // proxyUser is the user and password that the forward proxy accepts, as they appear in a URL.
 const proxyUser = "ann:sesame%40home@"
@@ -28,31 +32,11 @@ func (f *fixture) forwardProxy(targets string) string {
 		case r.Method != http.MethodConnect || !known.MatchString(r.RequestURI):
 			answer.WriteHeader(http.StatusForbidden)
 		default:
-			tunnel(answer, f.replicas[0].Address)
+			_ = testproxy.Tunnel(answer, f.replicas[0].Address) // the client reports a failure
 		}
 	}))
 	f.t.Cleanup(server.Close)
 	return server.Listener.Addr().String()
-}
-
-// tunnel answers a CONNECT, and copies bytes until either side closes.
-func tunnel(answer http.ResponseWriter, address string) {
-	far, err := net.Dial("tcp", address)
-	if err != nil {
-		answer.WriteHeader(http.StatusBadGateway)
-		return
-	}
-	defer func() { _ = far.Close() }()
-	near, _, err := http.NewResponseController(answer).Hijack()
-	if err != nil {
-		return
-	}
-	_, _ = io.WriteString(near, "HTTP/1.1 200 OK\r\n\r\n")
-	go func() {
-		_, _ = io.Copy(near, far)
-		_ = near.Close()
-	}()
-	_, _ = io.Copy(far, near)
 }
 
 // expectNoPassword fails the test if the process has printed a password. Every password in these scenarios contains "sesame".

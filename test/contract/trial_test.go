@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproxy"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
@@ -30,7 +31,7 @@ type trial struct {
 	*fixture
 	habit   habit
 	family  string // of the program's language
-	front   *front
+	front   *testproxy.Proxy
 	witness *witness
 	program *process
 	// turns are those of the current process.
@@ -47,8 +48,8 @@ type turn struct {
 
 func newTrial(f *fixture, h habit, family string) *trial {
 	f.start(setup{})
-	tr := &trial{fixture: f, habit: h, family: family, front: f.startFront(0), witness: &witness{endFeeds: make(chan struct{})}}
-	tr.front.slow.Store(h.slowLink)
+	tr := &trial{fixture: f, habit: h, family: family, front: f.startProxy(0), witness: &witness{endFeeds: make(chan struct{})}}
+	tr.front.Trickle.Store(h.slowLink)
 	tr.witness.join(f)
 	return tr
 }
@@ -78,7 +79,7 @@ func (tr *trial) run() {
 // launchProgram starts a process, which begins the given turns before it connects.
 func (tr *trial) launchProgram(turns ...string) {
 	command := slices.Concat(tr.command, []string{tr.habit.name}, turns)
-	env := slices.Concat(tr.env, tr.settings("program"), []string{addressEnv(tr.front.address)}, tr.habit.env)
+	env := slices.Concat(tr.env, tr.settings("program"), []string{addressEnv(tr.front.URL())}, tr.habit.env)
 	tr.program = startProcess(tr.t, "the program", command, env...)
 	tr.turns = nil
 }
@@ -100,21 +101,21 @@ func (tr *trial) beginTurn(name string, mayLose bool, logStart int) {
 func (tr *trial) mayLose(state programState) bool { return slices.Contains(tr.habit.mayLose, state) }
 
 func (tr *trial) whileStarting() {
-	tr.front.hold()
+	tr.front.Hold()
 	tr.launchProgram("starting")
 	tr.program.first("began", tr.addTurn("starting", tr.mayLose(starting), 0))
-	tr.interrupt(&tr.front.accepted)
-	tr.front.open()
+	tr.interrupt(&tr.front.Accepted)
+	tr.front.Release()
 	tr.judge()
 }
 
 func (tr *trial) whileConnected() {
 	tr.awaitRegistered(true)
-	connections := tr.front.forwarded.Load()
+	connections := tr.front.Forwarded.Load()
 	tr.beginTurn("connected", false, len(tr.program.log()))
 	tr.interrupt(&tr.witness.slowCalls)
 	tr.judge()
-	if tr.front.forwarded.Load() != connections {
+	if tr.front.Forwarded.Load() != connections {
 		tr.t.Error("the program has reconnected, want it to keep its connection")
 	}
 }
@@ -124,12 +125,12 @@ func (tr *trial) whileConnected() {
 func (tr *trial) whileRouterIsKilled() {
 	tr.awaitRegistered(true)
 	logStart := len(tr.program.log())
-	tr.front.hold()
+	tr.front.Hold()
 	tr.beginTurn("killed", true, logStart)
 	testwait.Poll(tr.t, patience, pollInterval, "the program to send a request or end its turn", func() bool {
-		return tr.front.dropped.Load() > 0 || len(tr.program.all("ended", "killed")) > 0
+		return tr.front.Dropped.Load() > 0 || len(tr.program.all("ended", "killed")) > 0
 	})
-	tr.interrupt(&tr.front.dropped)
+	tr.interrupt(&tr.front.Dropped)
 	must.Succeed(tr.t, tr.routers[0].Kill())
 	tr.witness.client.Close()
 	if !tr.habit.exits {
@@ -140,7 +141,7 @@ func (tr *trial) whileRouterIsKilled() {
 	tr.startRouter(0)
 	must.Succeed(tr.t, tr.awaitReady(0))
 	tr.witness.join(tr.fixture)
-	tr.front.open()
+	tr.front.Release()
 	tr.judge()
 	if !tr.habit.exits {
 		tr.awaitRegistered(true)

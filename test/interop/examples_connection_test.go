@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproxy"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	own "github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -38,20 +39,20 @@ func TestExamplesLeaveADeadRouter(t *testing.T) {
 			t.Parallel()
 			commands := exampleCommands(t, language)
 			router := startDev(t)
-			hanging := newFaultyProxy(t, router)
-			hanging.dead.Store(true)
-			dying := newFaultyProxy(t, router)
-			spare := newFaultyProxy(t, router)
+			hanging := testproxy.Start(t, router)
+			hanging.Mute(testproxy.Both)
+			dying := testproxy.Start(t, router)
+			spare := testproxy.Start(t, router)
 			// The programs choose an address at random. Block the spare proxy until they have connected through the dying one.
-			spare.dead.Store(true)
+			spare.Mute(testproxy.Both)
 			// Delay redialing, so that the programs keep their first connection even on a busy machine.
-			first := []string{"WAMP_REDIAL_AFTER=3", "WAMP_ADDRESS=" + dying.url + "," + hanging.url + "," + spare.url}
+			first := []string{"WAMP_REDIAL_AFTER=3", "WAMP_ADDRESS=" + dying.URL() + "," + hanging.URL() + "," + spare.URL()}
 			service := startExample(t, commands["service"], append(first, "INSTANCE=one")...)
 			caller := startExample(t, commands["caller"], first...)
 			caller.awaitOutput("Hello world, from one")
 
-			dying.dead.Store(true)
-			spare.dead.Store(false)
+			dying.Mute(testproxy.Both)
+			spare.Mute(testproxy.Neither)
 			died := time.Now()
 			service.awaitOutput("the router sent nothing for")
 			caller.awaitOutput("the router sent nothing for")
@@ -71,8 +72,8 @@ func TestExamplesStayOnASlowLine(t *testing.T) {
 		t.Run(language, func(t *testing.T) {
 			t.Parallel()
 			router := startDev(t)
-			slow := newFaultyProxy(t, router)
-			startExample(t, exampleCommands(t, language)["service"], "WAMP_ADDRESS="+slow.url)
+			slow := testproxy.Start(t, router)
+			startExample(t, exampleCommands(t, language)["service"], "WAMP_ADDRESS="+slow.URL())
 			ctx, cancel := context.WithTimeout(t.Context(), patience)
 			defer cancel()
 			caller, err := own.Dial(ctx, own.Config{Addresses: []string{"ws://" + router}, Realm: "realm1"})
@@ -86,7 +87,7 @@ func TestExamplesStayOnASlowLine(t *testing.T) {
 				}
 				time.Sleep(50 * time.Millisecond)
 			}
-			slow.bytesPerSecond.Store(10_000)
+			slow.BytesPerSecond.Store(10_000)
 			if _, err := caller.Call(ctx, "com.example.greet", strings.Repeat("x", 40_000)); err != nil {
 				t.Error(err)
 			}

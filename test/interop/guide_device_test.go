@@ -1,15 +1,14 @@
 package interop
 
 import (
-	"context"
 	"encoding/base64"
-	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproxy"
 )
 
 // The devices of the guide on authenticators log in through a proxy, and exchange data with the authenticator.
@@ -28,7 +27,7 @@ func TestDeviceGuide(t *testing.T) {
 			t.Errorf("the proxy got the credentials %q, want Basic authentication for kiosk", got)
 		}
 		tunnels.Add(1)
-		if err := serveTunnel(t.Context(), answer, "127.0.0.1:"+w.ports[1]); err != nil {
+		if err := testproxy.Tunnel(answer, "127.0.0.1:"+w.ports[1]); err != nil {
 			t.Error(err)
 		}
 	}))
@@ -45,25 +44,4 @@ func TestDeviceGuide(t *testing.T) {
 			t.Errorf("%s did not use the proxy", device)
 		}
 	}
-}
-
-// serveTunnel answers a CONNECT with a tunnel to address, and returns when the client has closed it.
-func serveTunnel(ctx context.Context, answer http.ResponseWriter, address string) error {
-	server, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = server.Close() }()
-	conn, _, err := http.NewResponseController(answer).Hijack()
-	if err != nil {
-		return err
-	}
-	defer func() { _ = conn.Close() }()
-	_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\n\r\n")
-	go func() {
-		_, _ = io.Copy(conn, server)
-		_ = conn.Close()
-	}()
-	_, _ = io.Copy(server, conn)
-	return nil
 }

@@ -4,18 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"os"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproxy"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
@@ -27,98 +26,6 @@ const (
 	drainDelay  = 4 * time.Second
 	heldLanes   = 12
 )
-
-// lateProxy is a load balancer that learns of changes to its targets with a delay.
-type lateProxy struct {
-	listener net.Listener
-	running  sync.WaitGroup
-	refused  atomic.Int64 // number of connections that no router accepted
-
-	mu      sync.Mutex
-	targets []string
-	next    int
-	open    map[net.Conn]struct{}
-}
-
-func startLateProxy(t *testing.T, targets []string) *lateProxy {
-	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := &lateProxy{listener: ln, targets: targets, open: map[net.Conn]struct{}{}}
-	p.running.Go(func() {
-		for {
-			nc, err := ln.Accept()
-			if err != nil {
-				return
-			}
-			p.running.Go(func() { p.pass(nc) })
-		}
-	})
-	t.Cleanup(func() {
-		_ = ln.Close()
-		p.mu.Lock()
-		for nc := range p.open {
-			_ = nc.Close()
-		}
-		p.mu.Unlock()
-		p.running.Wait()
-	})
-	return p
-}
-
-func (p *lateProxy) change(from, to string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	targets := []string{}
-	for _, target := range p.targets {
-		if target != from {
-			targets = append(targets, target)
-		}
-	}
-	if to != "" {
-		targets = append(targets, to)
-	}
-	p.targets = targets
-}
-
-func (p *lateProxy) target() string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.next++
-	return p.targets[p.next%len(p.targets)]
-}
-
-func (p *lateProxy) keep(nc net.Conn) func() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.open[nc] = struct{}{}
-	return func() {
-		_ = nc.Close()
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		delete(p.open, nc)
-	}
-}
-
-func (p *lateProxy) pass(from net.Conn) {
-	defer p.keep(from)()
-	to, err := net.Dial("tcp", p.target())
-	if err != nil {
-		p.refused.Add(1)
-		return
-	}
-	defer p.keep(to)()
-	var both sync.WaitGroup
-	for _, way := range [][2]net.Conn{{from, to}, {to, from}} {
-		both.Go(func() {
-			_, _ = io.Copy(way[1], way[0])
-			_ = way[1].(*net.TCPConn).CloseWrite()
-		})
-	}
-	both.Wait()
-}
 
 // replica is an in-process router that is started and stopped like a pod.
 type replica struct {
@@ -187,8 +94,9 @@ func TestRollingUpdateBehindALateProxy(t *testing.T) {
 	for _, r := range replicas {
 		r.awaitReady(t)
 	}
-	proxy := startLateProxy(t, targets)
-	address := proxy.listener.Addr().String()
+	proxy := testproxy.Start(t, targets...)
+	proxy.HalfClose.Store(true)
+	address := proxy.Address
 
 	var d net.Dialer
 	w := NewWorld([]Router{{Name: "one", Address: address}, {Name: "two", Address: address}, {Name: "three", Address: address}}, d.DialContext, 1)
@@ -203,18 +111,18 @@ func TestRollingUpdateBehindALateProxy(t *testing.T) {
 	for i := len(replicas) - 1; i >= 0; i-- {
 		old := replicas[i]
 		old.stop()
-		learned := time.AfterFunc(learnsAfter, func() { proxy.change(old.Address(), "") })
+		learned := time.AfterFunc(learnsAfter, func() { proxy.Remove(old.Address()) })
 		if err := <-old.ended; err != nil {
 			t.Error(err)
 		}
 		if learned.Stop() {
 			t.Errorf("replica %d exited before the proxy removed it, want it to wait for drainDelay", i)
-			proxy.change(old.Address(), "")
+			proxy.Remove(old.Address())
 		}
 		others := append(append([]*replica{}, replicas[:i]...), replicas[i+1:]...)
 		replicas[i] = startReplica(t, fmt.Sprintf("late-%d", i), documents, others)
 		replicas[i].awaitReady(t)
-		proxy.change("", replicas[i].Address())
+		proxy.Add(replicas[i].Address())
 	}
 	awaitCalls(t, w, 10_000)
 	joined, refusals := newcomers()
@@ -223,12 +131,12 @@ func TestRollingUpdateBehindALateProxy(t *testing.T) {
 	lanes.Leave()
 	w.Wait()
 	t.Logf("%d calls: %d results, errors %v, lost %d, unanswered %d, the longest took %s; %d newcomers joined, %d were refused; %d connections refused",
-		r.Calls, r.Results, r.Errors, r.Lost, r.Unanswered, r.Longest, joined, len(refusals), proxy.refused.Load())
+		r.Calls, r.Results, r.Errors, r.Lost, r.Unanswered, r.Longest, joined, len(refusals), proxy.Failed.Load())
 	if failed := r.Failed() + r.Lost + r.Unanswered; failed > 0 || r.Twice > 0 {
 		t.Errorf("%d of %d calls failed and %d were delivered twice, want none", failed, r.Calls, r.Twice)
 	}
-	if proxy.refused.Load() > 0 || len(refusals) > 0 || joined < 100 {
-		t.Errorf("%d connections were refused, and of %d new clients %d could not join; want no refusal and at least 100 clients: %s", proxy.refused.Load(), joined+len(refusals), len(refusals), errors.Join(refusals...))
+	if proxy.Failed.Load() > 0 || len(refusals) > 0 || joined < 100 {
+		t.Errorf("%d connections were refused, and of %d new clients %d could not join; want no refusal and at least 100 clients: %s", proxy.Failed.Load(), joined+len(refusals), len(refusals), errors.Join(refusals...))
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -15,6 +14,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproxy"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -38,24 +38,8 @@ func startProxy(t *testing.T, target string) *forwardProxy {
 			w.WriteHeader(http.StatusForbidden)
 			return
 		}
-		far, err := net.Dial("tcp", target)
-		if err != nil {
-			w.WriteHeader(http.StatusBadGateway)
-			return
-		}
-		defer far.Close()
-		near, _, err := http.NewResponseController(w).Hijack()
-		if err != nil {
-			t.Error(err)
-			return
-		}
 		p.tunnels.Add(1)
-		_, _ = io.WriteString(near, "HTTP/1.1 200 OK\r\n\r\n")
-		go func() {
-			defer near.Close()
-			_, _ = io.Copy(near, far)
-		}()
-		_, _ = io.Copy(far, near)
+		_ = testproxy.Tunnel(w, target) // the client reports a failure
 	}))
 	t.Cleanup(server.Close)
 	p.host = server.Listener.Addr().String()

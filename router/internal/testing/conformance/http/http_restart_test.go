@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"io"
-	"net"
 	"net/http"
 	"os/exec"
 	"strings"
@@ -13,73 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproxy"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 )
 
 var curlRequests = flag.Int("http.curl", 0, "how many requests curl makes while routers are replaced; 0: some by Go's client")
-
-// service forwards connections to replicas, as a Service of Kubernetes does.
-type service struct {
-	net.Listener
-	mu   sync.Mutex
-	all  []string
-	out  map[int]bool // out marks the replicas that get no further connections.
-	next int
-}
-
-func newService(t *testing.T, replicas []suite.Process) *service {
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := &service{Listener: ln, out: map[int]bool{}}
-	for _, r := range replicas {
-		s.all = append(s.all, strings.TrimPrefix(r.Address, "tcp://"))
-	}
-	var connections sync.WaitGroup
-	connections.Go(func() {
-		for client, err := ln.Accept(); err == nil; client, err = ln.Accept() {
-			connections.Go(func() { s.forward(client) })
-		}
-	})
-	t.Cleanup(func() {
-		_ = ln.Close()
-		connections.Wait()
-	})
-	return s
-}
-
-func (s *service) forward(client net.Conn) {
-	defer client.Close()
-	router, err := net.Dial("tcp", s.choose())
-	if err != nil {
-		return
-	}
-	defer router.Close()
-	go func() {
-		_, _ = io.Copy(router, client)
-		_ = router.(*net.TCPConn).CloseWrite()
-	}()
-	_, _ = io.Copy(client, router)
-}
-
-func (s *service) choose() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for {
-		s.next = (s.next + 1) % len(s.all)
-		if !s.out[s.next] {
-			return s.all[s.next]
-		}
-	}
-}
-
-func (s *service) set(i int, out bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.out[i] = out
-}
 
 // curl posts with a new connection, and returns the status and the body.
 func curl(ctx context.Context, url, body string) (string, error) {
@@ -108,7 +46,12 @@ func TestReplacedRoutersFailNoRequest(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	replicas := suite.Processes(t, 3, suite.Declaration("invoke: single", "hold: 1m", "idempotent: true"))
-	service := newService(t, replicas)
+	var targets []string
+	for _, r := range replicas {
+		targets = append(targets, strings.TrimPrefix(r.Address, "tcp://"))
+	}
+	service := testproxy.Start(t, targets...)
+	service.HalfClose.Store(true)
 	serving, stopServing := context.WithCancel(t.Context())
 	var callee, callers sync.WaitGroup
 	callee.Go(func() { suite.NewVisitor(t, serving, replicas, 0).Serve("single") })
@@ -122,7 +65,7 @@ func TestReplacedRoutersFailNoRequest(t *testing.T) {
 	for range 4 {
 		callers.Go(func() {
 			for !stop.Load() || calls.Load() < wanted {
-				got, err := post(t.Context(), "http://"+service.Addr().String()+"/realm1/call/"+suite.URI, "[7]")
+				got, err := post(t.Context(), "http://"+service.Address+"/realm1/call/"+suite.URI, "[7]")
 				if err != nil || got != "{\"args\":[7]}\n 200" {
 					failed.Add(1)
 					t.Errorf("request %d returned %q, %v, want the result 7 with status 200", calls.Load(), got, err)
@@ -136,10 +79,10 @@ func TestReplacedRoutersFailNoRequest(t *testing.T) {
 		for i := range replicas {
 			before := calls.Load()
 			suite.Eventually(t, "requests going on", func() bool { return calls.Load() > before+20 })
-			late := time.AfterFunc(100*time.Millisecond, func() { service.set(i, true) }) // A Kubernetes Service updates its endpoints with a delay.
+			late := time.AfterFunc(100*time.Millisecond, func() { service.Remove(targets[i]) }) // A Kubernetes Service updates its endpoints with a delay.
 			replicas[i].Restart(t, len(replicas))
 			late.Stop()
-			service.set(i, false)
+			service.Add(targets[i])
 		}
 	}
 	stop.Store(true)

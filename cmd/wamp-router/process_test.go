@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
@@ -41,8 +43,8 @@ drainTimeout: 1s
 	return cmd
 }
 
-// startWithFullLog starts a command whose standard error is a full pipe, and returns the reading end.
-func startWithFullLog(t *testing.T, cmd *exec.Cmd) io.Reader {
+// startWithFullLog starts a command whose standard error is a full pipe, and returns the process and the pipe's reading end.
+func startWithFullLog(t *testing.T, cmd *exec.Cmd) (*testproc.Process, io.Reader) {
 	t.Helper()
 	reader, writer, err := os.Pipe()
 	if err != nil {
@@ -57,17 +59,13 @@ func startWithFullLog(t *testing.T, cmd *exec.Cmd) io.Reader {
 		return written > 0 && errors.Is(err, os.ErrDeadlineExceeded)
 	})
 	cmd.Stderr = writer
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	return reader
+	return testproc.StartFor(t, cmd, testproc.Options{}), reader
 }
 
 func TestRouterWithAFullLogServesAndStops(t *testing.T) {
 	t.Parallel()
 	address := "127.0.0.1:" + freePort(t)
-	cmd := serveCommandLine(t, os.Args[0], address)
-	log := startWithFullLog(t, cmd)
+	router, log := startWithFullLog(t, serveCommandLine(t, os.Args[0], address))
 	testwait.Until(t, time.Minute, "the answer to a failed call, which is logged first", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
@@ -79,7 +77,7 @@ func TestRouterWithAFullLogServesAndStops(t *testing.T) {
 		_, err = c.Call(ctx, "com.unknown")
 		return strings.Contains(fmt.Sprint(err), wamp.ErrNoSuchProcedure)
 	})
-	if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
+	if err := router.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
 	testwait.Until(t, time.Minute, "the end of the router, which leaves the backlog to the exit", func() bool {
@@ -90,7 +88,7 @@ func TestRouterWithAFullLogServesAndStops(t *testing.T) {
 		return err != nil
 	})
 	text, err := io.ReadAll(log)
-	if err := errors.Join(err, cmd.Wait()); err != nil {
+	if err := errors.Join(err, router.Wait()); err != nil {
 		t.Error(err)
 	}
 	_, afterCall, _ := strings.Cut(string(text), "call failed")
@@ -103,16 +101,15 @@ func TestRouterDrainsAfterItsLogIsClosed(t *testing.T) {
 	t.Parallel()
 	cmd := serveCommandLine(t, os.Args[0], "127.0.0.1:0")
 	log, err := cmd.StderrPipe()
-	if err := errors.Join(err, cmd.Start()); err != nil {
-		t.Fatal(err)
-	}
+	must.Succeed(t, err)
+	router := testproc.StartFor(t, cmd, testproc.Options{})
 	lines := bufio.NewScanner(log)
 	for lines.Scan() {
 		if strings.Contains(lines.Text(), "msg=serving") {
 			break
 		}
 	}
-	if err := errors.Join(log.Close(), cmd.Process.Signal(os.Interrupt), cmd.Wait()); err != nil {
+	if err := errors.Join(log.Close(), router.Signal(os.Interrupt), router.Wait()); err != nil {
 		t.Error(err)
 	}
 }
@@ -120,8 +117,8 @@ func TestRouterDrainsAfterItsLogIsClosed(t *testing.T) {
 func TestFatalErrorEndsARouterWithAFullLog(t *testing.T) {
 	t.Parallel()
 	cmd := serveCommandLine(t, os.Args[0], "no address")
-	startWithFullLog(t, cmd)
-	if err := cmd.Wait(); cmd.ProcessState.ExitCode() != 1 {
+	router, _ := startWithFullLog(t, cmd)
+	if err := router.Wait(); cmd.ProcessState.ExitCode() != 1 {
 		t.Errorf("the router ended with %v, want status 1", err)
 	}
 }

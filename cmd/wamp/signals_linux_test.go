@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -35,17 +36,17 @@ func TestNoProgramOutlivesRegister(t *testing.T) {
 			must.Succeed(t, syscall.Mkfifo(pipe, 0o600))
 			uri := "work." + strings.Fields(fatal.String())[0]
 			var stderr output
-			register := exec.CommandContext(t.Context(), os.Args[0], "register", uri, "--address", address, "--", "sh", "-c", `exec 3> "$0"; `+sleep, pipe)
-			register.Env = append(os.Environ(), "TEST_RUN_MAIN=1")
-			register.Stderr = &stderr
-			must.Succeed(t, register.Start())
+			cmd := exec.CommandContext(t.Context(), os.Args[0], "register", uri, "--address", address, "--", "sh", "-c", `exec 3> "$0"; `+sleep, pipe)
+			cmd.Env = append(os.Environ(), "TEST_RUN_MAIN=1")
+			cmd.Stderr = &stderr
+			register := testproc.StartFor(t, cmd, testproc.Options{})
 			stderr.until(t, "registered")
 			caller.Go(t.Context(), func(*client.Result, error) {}, uri)
 			running, err := os.Open(pipe)
 			must.Succeed(t, err)
 			defer running.Close()
 
-			must.Succeed(t, register.Process.Signal(fatal))
+			must.Succeed(t, register.Signal(fatal))
 			must.Succeed(t, running.SetReadDeadline(time.Now().Add(patience)))
 			if _, err := io.ReadAll(running); err != nil {
 				t.Errorf("the program still runs: %v", err)

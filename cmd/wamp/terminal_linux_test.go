@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 )
 
 func TestMain(m *testing.M) {
@@ -27,7 +28,7 @@ func TestMain(m *testing.M) {
 type testTerminal struct {
 	output
 	keyboard, tty *os.File
-	process       *exec.Cmd
+	process       *testproc.Process
 }
 
 func inTerminal(t *testing.T, args ...string) *testTerminal {
@@ -47,8 +48,7 @@ func programInTerminal(t *testing.T, program string, args ...string) *testTermin
 	p := exec.CommandContext(ctx, program, args...)
 	p.Env, p.Stdin, p.Stdout, p.Stderr = append(os.Environ(), "TEST_RUN_MAIN=1"), tty, tty, tty
 	p.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
-	must.Succeed(t, p.Start())
-	term := &testTerminal{keyboard: keyboard, tty: tty, process: p}
+	term := &testTerminal{keyboard: keyboard, tty: tty, process: testproc.StartFor(t, p, testproc.Options{})}
 	go func() { _, _ = io.Copy(term, keyboard) }()
 	return term
 }
@@ -60,7 +60,7 @@ func (term *testTerminal) ctrlC(t *testing.T) {
 
 func (term *testTerminal) exits(t *testing.T, code int) {
 	t.Helper()
-	if err := term.process.Wait(); term.process.ProcessState.ExitCode() != code {
+	if err := term.process.Wait(); term.process.Cmd.ProcessState.ExitCode() != code {
 		t.Errorf("got %v, want exit code %d:\n%s", err, code, term.String())
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 )
 
 // startScheduler runs the real kube-scheduler and kube-controller-manager until the test ends. They would disturb the tests
@@ -41,11 +42,7 @@ func startScheduler(t *testing.T) {
 	} {
 		flags = append(flags, "--kubeconfig="+kubeconfig, "--leader-elect=false", "--secure-port=0")
 		command := exec.CommandContext(t.Context(), filepath.Join(os.Getenv("KUBEBUILDER_ASSETS"), program), flags...)
-		err := command.Start()
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = command.Wait() })
+		testproc.StartFor(t, command, testproc.Options{})
 	}
 }
 

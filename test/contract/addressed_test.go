@@ -181,7 +181,7 @@ func allWorkersInRollouts(t *testing.T, f *fixture) {
 		workers = append(workers, next)
 		l.until("the new worker to get a call", func() bool { return len(next.all("executed", "")) > 0 })
 		old.signal(syscall.SIGTERM)
-		l.until("the old worker to exit", func() bool { return !old.running() })
+		l.until("the old worker to exit", func() bool { return !old.Running() })
 	}
 	l.awaitProgress()
 	l.caller.nth(l.begun, "answer", "")

@@ -62,7 +62,7 @@ func (c command) as(action string) command {
 // begin sends a command to a caller.
 func (p *process) begin(c command) {
 	p.t.Helper()
-	must.Succeed(p.t, json.NewEncoder(p.stdin).Encode(c))
+	must.Succeed(p.t, json.NewEncoder(p.Input).Encode(c))
 }
 
 // do sends a command and waits for its answer.

@@ -51,8 +51,8 @@ func (p *postgres) runWithServer(do func()) {
 func (p *process) awaitLog(pattern string) string {
 	p.t.Helper()
 	wanted := regexp.MustCompile(pattern)
-	testwait.Poll(p.t, patience, pollInterval, p.name+" to log "+pattern, func() bool { return !p.running() || wanted.MatchString(p.log()) })
-	if !p.running() {
+	testwait.Poll(p.t, patience, pollInterval, p.name+" to log "+pattern, func() bool { return !p.Running() || wanted.MatchString(p.log()) })
+	if !p.Running() {
 		p.t.Fatalf("%s exited while the test waited for its log", p.name)
 	}
 	return wanted.FindString(p.log())

@@ -62,8 +62,8 @@ func TestFlask(t *testing.T) {
 	}
 	gunicorn := startProcess(t, "gunicorn", command, f.settings("app")...)
 	listening := regexp.MustCompile(`Listening at: (\S+)`)
-	testwait.Poll(t, patience, pollInterval, "gunicorn to listen", func() bool { return listening.MatchString(gunicorn.log()) || !gunicorn.running() })
-	if !gunicorn.running() {
+	testwait.Poll(t, patience, pollInterval, "gunicorn to listen", func() bool { return listening.MatchString(gunicorn.log()) || !gunicorn.Running() })
+	if !gunicorn.Running() {
 		t.Fatal("gunicorn has exited")
 	}
 	defer gunicorn.stop()

@@ -57,7 +57,7 @@ func TestProbeFindsAGuestThatHasLostItsRouter(t *testing.T) {
 		f.startRouter(0)
 		must.Succeed(t, f.awaitReady(0))
 		testwait.Poll(t, patience, pollInterval, "a probe that fails", func() bool { return !alive() })
-		if !guest.running() {
+		if !guest.Running() {
 			t.Fatal("the guest has exited, so it needs no probe")
 		}
 		guest.kill()

@@ -77,7 +77,7 @@ func firstAnswerOfApp(t *testing.T, app *process, url string) string {
 	var response *http.Response
 	testwait.Poll(t, patience, pollInterval, app.name+" to listen", func() bool {
 		response, err = (&http.Client{Timeout: patience}).Do(request)
-		return err == nil || !app.running()
+		return err == nil || !app.Running()
 	})
 	must.Succeed(t, err)
 	defer func() { _ = response.Body.Close() }()

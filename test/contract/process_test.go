@@ -8,14 +8,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
-	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 )
 
@@ -44,12 +43,10 @@ func awaitVerdict(t *testing.T, check func() error) {
 // process is a program that runs until the test ends. Its output goes to files: whatever it has printed can be read at
 // once, so a test can compare the order of events in two processes.
 type process struct {
-	t      *testing.T
-	name   string
-	cmd    *exec.Cmd
-	stdin  io.Writer
-	dir    string
-	exited chan struct{}
+	*testproc.Process
+	t    *testing.T
+	name string
+	dir  string
 
 	parsed []event
 	offset int64 // the number of bytes of stdout that have been parsed
@@ -57,35 +54,28 @@ type process struct {
 
 func startProcess(t *testing.T, name string, command []string, env ...string) *process {
 	t.Helper()
-	p := &process{t: t, name: name, dir: t.TempDir(), exited: make(chan struct{})}
+	p := &process{t: t, name: name, dir: t.TempDir()}
 	stdout, err := os.Create(filepath.Join(p.dir, "stdout"))
 	must.Succeed(t, err)
 	stderr, err := os.Create(filepath.Join(p.dir, "stderr"))
 	must.Succeed(t, err)
-	p.cmd = exec.CommandContext(t.Context(), command[0], command[1:]...)
-	p.cmd.Env = append(slices.DeleteFunc(os.Environ(), isSetting), env...)
-	p.cmd.Stdout = stdout
-	p.cmd.Stderr = stderr
-	p.stdin, err = p.cmd.StdinPipe()
-	must.Succeed(t, err)
-	must.Succeed(t, errors.Join(p.cmd.Start(), stdout.Close(), stderr.Close()))
-	go func() {
-		_ = p.cmd.Wait()
-		close(p.exited)
-	}()
 	t.Cleanup(func() {
-		<-p.exited
 		if t.Failed() {
 			t.Logf("%s printed:\n%s\nand logged:\n%s", name, tail(p.output()), tail(p.log()))
 		}
 	})
+	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
+	cmd.Env = append(cleanEnv(), env...)
+	cmd.Stdout = stdout
+	cmd.Stderr = stderr
+	p.Process = testproc.StartFor(t, cmd, testproc.Options{Input: true})
+	must.Succeed(t, errors.Join(stdout.Close(), stderr.Close()))
 	return p
 }
 
-// isSetting reports whether a variable of the developer's shell would change what a program does.
-func isSetting(variable string) bool {
-	name, _, _ := strings.Cut(variable, "=")
-	return strings.HasPrefix(name, "WAMP_") || slices.Contains([]string{"JOBS", "MAIL", "UNLISTED", "LEDGER", "POOL", "FOLLOW", "LISTEN", "AUTHEXTRA", "OWNER", "PYTHONPATH", "NODE_PATH"}, name)
+// cleanEnv returns the environment without the variables of the developer's shell that would change what a program does.
+func cleanEnv() []string {
+	return testproc.CleanEnv("JOBS", "MAIL", "UNLISTED", "LEDGER", "POOL", "FOLLOW", "LISTEN", "AUTHEXTRA", "OWNER", "PYTHONPATH", "NODE_PATH")
 }
 
 func tail(text string) string {
@@ -111,23 +101,14 @@ func (p *process) awaitOutput(text string) {
 
 func (p *process) signal(signal syscall.Signal) {
 	p.t.Helper()
-	must.Succeed(p.t, routerproc.Signal(p.cmd.Process, signal))
-}
-
-func (p *process) running() bool {
-	select {
-	case <-p.exited:
-		return false
-	default:
-		return true
-	}
+	must.Succeed(p.t, p.Signal(signal))
 }
 
 // exitCode waits for the process to exit, and returns its exit code.
 func (p *process) exitCode() int {
 	p.t.Helper()
-	testwait.Poll(p.t, patience, pollInterval, p.name+" to exit", func() bool { return !p.running() })
-	return p.cmd.ProcessState.ExitCode()
+	testwait.Poll(p.t, patience, pollInterval, p.name+" to exit", func() bool { return !p.Running() })
+	return p.Cmd.ProcessState.ExitCode()
 }
 
 // stop sends SIGTERM, and expects a clean exit.
@@ -141,8 +122,7 @@ func (p *process) stop() {
 
 func (p *process) kill() {
 	p.t.Helper()
-	p.signal(syscall.SIGKILL)
-	p.exitCode()
+	must.Succeed(p.t, p.Kill())
 }
 
 // event is a line of JSON in which a test program reports something that it did or observed.
@@ -196,7 +176,7 @@ func (p *process) all(kind, subject string) []event {
 func (p *process) nth(n int, kind, subject string) event {
 	p.t.Helper()
 	testwait.Poll(p.t, patience, pollInterval, p.name+" to print "+kind+" "+subject, func() bool {
-		running := p.running()
+		running := p.Running()
 		found := len(p.all(kind, subject)) >= n
 		if !found && !running {
 			p.t.Fatalf("%s has exited without printing %s %s", p.name, kind, subject)

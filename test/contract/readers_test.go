@@ -161,7 +161,7 @@ func (f *fixture) freePort() string {
 func (p *process) awaitListening(address string) {
 	p.t.Helper()
 	testwait.Poll(p.t, patience, pollInterval, p.name+" to listen", func() bool {
-		if !p.running() {
+		if !p.Running() {
 			p.t.Fatalf("%s exited before it listened", p.name)
 		}
 		conn, err := net.Dial("tcp", address)

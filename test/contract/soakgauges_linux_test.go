@@ -59,7 +59,7 @@ func (s *soak) measureClients() {
 		must.Succeed(s.t, s.callClient(language, "measure").Decode(&figures))
 		s.trends.add(language, heapGauge, figures["heap"]/1024)
 		s.trends.add(language, taskGauge, figures["tasks"])
-		s.measureDescriptors(language, p.cmd.Process.Pid)
+		s.measureDescriptors(language, p.Pid)
 	}
 }
 
@@ -73,10 +73,10 @@ func (s *soak) measurePage() {
 	must.Succeed(s.t, err)
 	s.trends.add("page", nodeGauge, float64(dom.Nodes+dom.JsEventListeners))
 
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.ui.cmd.Process.Pid))
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.ui.Pid))
 	must.Succeed(s.t, err)
 	s.trends.add(s.ui.name, residentGauge, s.numberAfter(string(status), "VmRSS:"))
-	s.measureDescriptors(s.ui.name, s.ui.cmd.Process.Pid)
+	s.measureDescriptors(s.ui.name, s.ui.Pid)
 }
 
 func (s *soak) measureDescriptors(subject string, pid int) {

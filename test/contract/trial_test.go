@@ -67,7 +67,7 @@ func (tr *trial) run() {
 		if tr.habit.states != nil && !slices.Contains(tr.habit.states, step.state) {
 			continue
 		}
-		if step.state != starting && !tr.program.running() {
+		if step.state != starting && !tr.program.Running() {
 			// Otherwise the procedures of the process that has exited could pass for those of the new one.
 			tr.awaitRegistered(false)
 			tr.launchProgram()
@@ -93,7 +93,7 @@ func (tr *trial) addTurn(name string, mayLose bool, logStart int) string {
 // beginTurn makes the program practice its habit.
 func (tr *trial) beginTurn(name string, mayLose bool, logStart int) {
 	tr.t.Helper()
-	_, err := fmt.Fprintln(tr.program.stdin, tr.addTurn(name, mayLose, logStart))
+	_, err := fmt.Fprintln(tr.program.Input, tr.addTurn(name, mayLose, logStart))
 	must.Succeed(tr.t, err)
 	tr.program.first("began", name)
 }
@@ -182,7 +182,7 @@ func (tr *trial) interrupt(activity *atomic.Int64) {
 	testwait.Until(tr.t, patience, "the program's call", func() bool { return activity.Load() > 0 })
 	tr.program.signal(syscall.SIGINT)
 	time.Sleep(10 * time.Millisecond)
-	_ = tr.program.cmd.Process.Signal(syscall.SIGINT) // a program without a connection may have exited
+	_ = tr.program.Signal(syscall.SIGINT) // a program without a connection may have exited
 }
 
 // awaitRegistered waits until the router lists both procedures of the program, or neither.
@@ -205,12 +205,12 @@ func (tr *trial) awaitRegistered(registered bool) {
 
 func (tr *trial) awaitExit() {
 	tr.t.Helper()
-	testwait.Poll(tr.t, verdictTimeout, pollInterval, "the program to exit", func() bool { return !tr.program.running() })
+	testwait.Poll(tr.t, verdictTimeout, pollInterval, "the program to exit", func() bool { return !tr.program.Running() })
 	want := tr.habit.status
 	if slices.Contains(tr.habit.lossFails, tr.family) && tr.expectLog(tr.habit.lossLog, 0) == nil {
 		want = 1
 	}
-	if state := tr.program.cmd.ProcessState; state.ExitCode() != want {
+	if state := tr.program.Cmd.ProcessState; state.ExitCode() != want {
 		tr.t.Fatalf("in the turn %q, the program ended with %v, want the exit status %d", tr.lastTurn(), state, want)
 	}
 }
@@ -225,8 +225,8 @@ func (tr *trial) judge() {
 	}
 	mustLive := !tr.habit.exits && tr.lastTurn() != "stopping"
 	awaitVerdict(tr.t, func() error {
-		if mustLive && !tr.program.running() {
-			tr.t.Fatalf("in the turn %q, the program ended with %v, want it to go on", tr.lastTurn(), tr.program.cmd.ProcessState)
+		if mustLive && !tr.program.Running() {
+			tr.t.Fatalf("in the turn %q, the program ended with %v, want it to go on", tr.lastTurn(), tr.program.Cmd.ProcessState)
 		}
 		var faults []error
 		for _, turn := range tr.turns {
@@ -243,7 +243,7 @@ func (tr *trial) judge() {
 
 // judgeTurn returns the fault of a turn, from what the program has printed and logged and the witness has received.
 func (tr *trial) judgeTurn(turn turn) error {
-	if tr.program.running() && len(tr.program.all("ended", turn.name)) == 0 {
+	if tr.program.Running() && len(tr.program.all("ended", turn.name)) == 0 {
 		return errors.New("the program still waits")
 	}
 	want := tr.habit.itemsOf(turn.name)

@@ -184,7 +184,7 @@ func exchangeValues(t *testing.T, samples []sample) map[string]event {
 		p.first("ready", "")
 	}
 	for _, p := range programs {
-		_, err := fmt.Fprintln(p.stdin, "begin")
+		_, err := fmt.Fprintln(p.Input, "begin")
 		must.Succeed(t, err)
 	}
 	for _, p := range programs {

@@ -101,7 +101,7 @@ func (s *website) startDjango(recipe cookieRecipe) string {
 	server := start("site", "-m", "uvicorn", "--app-dir", project, "--host", s.ip, "--port=0", "--factory", "django.core.asgi:get_asgi_application")
 	listening := regexp.MustCompile(`running on http://\S+:(\d+)`)
 	testwait.Poll(t, patience, pollInterval, "the site and its authenticator", func() bool {
-		if !server.running() || !authenticator.running() {
+		if !server.Running() || !authenticator.Running() {
 			t.Fatal("the site or its authenticator exited during startup")
 		}
 		return listening.MatchString(server.log()) && strings.Contains(authenticator.log(), "ready (procedures: 1")

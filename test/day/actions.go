@@ -83,8 +83,8 @@ func (d *driver) start(service string, release Release) *instance {
 func (d *driver) awaitRegistered(i *instance) {
 	declared := slices.DeleteFunc(i.release.procedures(i.program), func(uri string) bool { return !d.manifest.declares(uri) })
 	d.await(i.name+" to register", func() bool {
-		if !i.running() {
-			must(fmt.Errorf("%s has ended before it registered: %v", i.name, i.cmd.ProcessState))
+		if !i.Running() {
+			must(fmt.Errorf("%s has ended before it registered: %v", i.name, i.Cmd.ProcessState))
 		}
 		return d.routers.lookUp(i.name).Procedures >= len(declared)
 	})
@@ -134,12 +134,12 @@ func (d *driver) expectHandover(service string, jobPause time.Duration) {
 // awaitExit waits for terminated instances, which have to end cleanly within the grace period.
 func (d *driver) awaitExit(instances ...*instance) {
 	for _, i := range instances {
-		if d.Timed && !d.poll(gracePeriod-time.Since(i.signaled), func() bool { return !i.running() }) {
+		if d.Timed && !d.poll(gracePeriod-time.Since(i.signaled), func() bool { return !i.Running() }) {
 			d.row.violatef("%s still runs %v after SIGTERM", i.name, gracePeriod)
 		}
-		d.await(i.name+" to exit", func() bool { return !i.running() })
-		if !i.cmd.ProcessState.Success() {
-			d.row.violatef("%s has ended with %v after SIGTERM", i.name, i.cmd.ProcessState)
+		d.await(i.name+" to exit", func() bool { return !i.Running() })
+		if !i.Cmd.ProcessState.Success() {
+			d.row.violatef("%s has ended with %v after SIGTERM", i.name, i.Cmd.ProcessState)
 		}
 	}
 }

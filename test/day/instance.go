@@ -3,25 +3,23 @@ package day
 import (
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 )
 
 // instance is a process of the shop.
 type instance struct {
+	// The process has ended only when the journal has all its records.
+	*testproc.Process
 	name    string
 	program string
 	release Release
 	started time.Duration
-	cmd     *exec.Cmd
-	stdin   io.Writer
-	// exited is closed when the process has ended, and the journal has all its records.
-	exited chan struct{}
 	// signaled is when the process was sent a signal to exit, or the zero time.
 	signaled time.Time
 }
@@ -38,23 +36,13 @@ func (d *driver) launchAs(name, program string, release Release) *instance {
 	command := d.Programs.command(program)
 	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Env = slices.Concat(d.env(program), release.Env(), []string{"INSTANCE=" + name, d.ledger()})
-	log, err := os.OpenFile(filepath.Join(d.Dir, name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	record := func(output io.Reader) { d.journal.read(name, output) }
+	process, err := testproc.Start(cmd, testproc.Options{Input: true, Read: record, Log: filepath.Join(d.Dir, name+".log")})
 	must(err)
-	defer log.Close()
-	cmd.Stderr = log
-	stdin, err := cmd.StdinPipe()
-	must(err)
-	stdout, err := cmd.StdoutPipe()
-	must(err)
-	must(cmd.Start())
-
-	i := &instance{name: name, program: program, release: release, started: started, cmd: cmd, stdin: stdin, exited: make(chan struct{})}
+	i := &instance{Process: process, name: name, program: program, release: release, started: started}
 	d.instances = append(d.instances, i)
 	go func() {
-		defer close(i.exited)
-		d.journal.read(name, stdout)
-		// Ignore the error, because cmd.ProcessState holds the exit status.
-		_ = cmd.Wait()
+		<-i.Exited
 		d.journal.notef("%s has ended: %v", name, cmd.ProcessState)
 	}()
 	return i
@@ -62,34 +50,24 @@ func (d *driver) launchAs(name, program string, release Release) *instance {
 
 // env returns the environment of a program, without the WAMP_ variables of the developer's shell.
 func (d *driver) env(program string) []string {
-	inherited := slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WAMP_") })
-	return slices.Concat(inherited, d.Programs.env(), d.platform.connection(program), []string{"NO_PROXY=*", "no_proxy=*"})
-}
-
-func (i *instance) running() bool {
-	select {
-	case <-i.exited:
-		return false
-	default:
-		return true
-	}
+	return slices.Concat(testproc.CleanEnv(), d.Programs.env(), d.platform.connection(program), []string{"NO_PROXY=*", "no_proxy=*"})
 }
 
 func (i *instance) signal(signal syscall.Signal) {
 	i.signaled = time.Now()
 	// Ignore the error: it means that the process has already exited, which checkInstances reports.
-	_ = i.cmd.Process.Signal(signal)
+	_ = i.Signal(signal)
 }
 
 func (i *instance) kill() {
 	i.signal(syscall.SIGKILL)
-	<-i.exited
+	<-i.Exited
 }
 
 // sendCommand sends a command to an instance. programs/ lists the commands.
 func (d *driver) sendCommand(i *instance, command string) {
 	d.journal.notef("tell %s: %s", i.name, command)
-	_, err := fmt.Fprintln(i.stdin, command)
+	_, err := fmt.Fprintln(i.Input, command)
 	must(err)
 }
 
@@ -112,9 +90,9 @@ func (d *driver) serving(program string) []*instance {
 // checkInstances reports each process that has ended without a signal.
 func (d *driver) checkInstances() {
 	for _, i := range d.instances {
-		if i.signaled.IsZero() && !i.running() {
+		if i.signaled.IsZero() && !i.Running() {
 			i.signaled = time.Now()
-			d.row.violatef("%s has ended by itself: %v", i.name, i.cmd.ProcessState)
+			d.row.violatef("%s has ended by itself: %v", i.name, i.Cmd.ProcessState)
 		}
 	}
 }

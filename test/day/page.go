@@ -10,6 +10,8 @@ import (
 	"os/exec"
 	"strings"
 	"sync"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 )
 
 // page follows the event stream that `wamp ui` sends to a browser, and keeps the latest data.
@@ -32,14 +34,19 @@ func (d *driver) openPage() (*page, error) {
 	ctx, cancel := context.WithCancel(d.ctx)
 	cmd := exec.CommandContext(ctx, d.Programs.Wamp, "ui", "--browser=false")
 	cmd.Env = d.env("wamp")
+	process, err := testproc.Start(cmd, testproc.Options{Output: true})
+	if err != nil {
+		cancel()
+		return nil, fmt.Errorf("starting wamp ui: %w", err)
+	}
 	var reading sync.WaitGroup
 	p := &page{close: func() {
 		cancel()
 		reading.Wait()
-		// Ignore the error, because cancel has killed the process.
-		_ = cmd.Wait()
+		// Ignore the error, because cancel may have killed the process.
+		_ = process.Kill()
 	}}
-	stream, err := connectPage(ctx, cmd)
+	stream, err := connectPage(ctx, process.Output)
 	if err != nil {
 		p.close()
 		return nil, fmt.Errorf("opening the page of wamp ui: %w", err)
@@ -51,15 +58,8 @@ func (d *driver) openPage() (*page, error) {
 	return p, nil
 }
 
-func connectPage(ctx context.Context, cmd *exec.Cmd) (*http.Response, error) {
-	stdout, err := cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	if err := cmd.Start(); err != nil {
-		return nil, err
-	}
-	address, err := bufio.NewReader(stdout).ReadString('\n')
+func connectPage(ctx context.Context, output *bufio.Reader) (*http.Response, error) {
+	address, err := output.ReadString('\n')
 	if err != nil {
 		return nil, err
 	}

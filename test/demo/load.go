@@ -7,47 +7,38 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"strings"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
 // load is a set of callers in the client pod that call continuously.
 type load struct {
-	command *exec.Cmd
-	stop    io.WriteCloser
+	process *testproc.Process
 	events  *bufio.Scanner
 }
 
 // startLoad starts callers at the given routers. The caller must call end.
 func (d *Demo) startLoad(ctx context.Context, uri string, routers []string) (*load, error) {
-	l := &load{command: d.Cluster.Command(ctx, "kubectl", "exec", "-i", "-n", Namespace, clientPod, "--",
-		"wamp-demo", "load", "-routers", strings.Join(routers, ","), uri)}
-	var err error
-	if l.stop, err = l.command.StdinPipe(); err != nil {
-		return nil, err
-	}
-	out, err := l.command.StdoutPipe()
+	cmd := d.Cluster.Command(ctx, "kubectl", "exec", "-i", "-n", Namespace, clientPod, "--",
+		"wamp-demo", "load", "-routers", strings.Join(routers, ","), uri)
+	cmd.Stderr = os.Stderr
+	process, err := testproc.Start(cmd, testproc.Options{Input: true, Output: true})
 	if err != nil {
 		return nil, err
 	}
-	l.command.Stderr = os.Stderr
-	if err := l.command.Start(); err != nil {
-		return nil, err
-	}
-	l.events = bufio.NewScanner(out)
-	return l, nil
+	return &load{process: process, events: bufio.NewScanner(process.Output)}, nil
 }
 
 func (l *load) end() {
-	_ = l.stop.Close()
-	_ = l.command.Wait()
+	_ = l.process.Input.Close()
+	_ = l.process.Wait()
 }
 
 // sum stops the callers, and returns the outcomes of their calls.
 func (l *load) sum() (app.Load, error) {
-	_ = l.stop.Close()
+	_ = l.process.Input.Close()
 	for l.events.Scan() {
 		var e app.LoadEvent
 		if err := json.Unmarshal(l.events.Bytes(), &e); err != nil {

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"os"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 )
 
 // exampleProcedure is the URI that the services of the examples register.
@@ -76,25 +76,14 @@ func (s *testCluster) startExample(t *testing.T, ctx context.Context, language, 
 	cmd.Dir = s.Cluster.Repo
 	cmd.Env = append(os.Environ(), "WAMP_ADDRESS=ws://"+s.service(t, ctx)+"/ws", "INSTANCE="+instance,
 		"NODE_PATH=test/interop/autobahn/node_modules", "PYTHONPATH=clients/python", "NO_PROXY=*", "no_proxy=*")
-	output, err := cmd.StdoutPipe()
-	must.Succeed(t, err)
-	cmd.Stderr = cmd.Stdout
-	must.Succeed(t, cmd.Start())
-
 	p := &exampleProgram{name: instance}
-	var reading sync.WaitGroup
-	reading.Go(func() {
-		for lines := bufio.NewScanner(output); lines.Scan(); {
-			p.mu.Lock()
-			p.lines = append(p.lines, outputLine{time.Now(), lines.Text()})
-			p.mu.Unlock()
-		}
+	record := testproc.EachLine(func(line string) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.lines = append(p.lines, outputLine{time.Now(), line})
 	})
-	p.stop = sync.OnceFunc(func() {
-		_ = cmd.Process.Kill()
-		reading.Wait()
-		_ = cmd.Wait()
-	})
+	process := testproc.StartFor(t, cmd, testproc.Options{Read: record, Combined: true})
+	p.stop = func() { _ = process.Kill() }
 	t.Cleanup(func() {
 		p.stop()
 		if t.Failed() {

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -170,22 +171,19 @@ func (g *gatewayCluster) apply(t *testing.T, ctx context.Context) {
 
 // startTraefik runs Traefik with its default timings until the test ends.
 func (g *gatewayCluster) startTraefik(t *testing.T, ctx context.Context) {
-	ctx, stop := context.WithCancel(ctx)
 	traefik := g.Cluster.Command(ctx, os.Getenv("TEST_TRAEFIK"), "--global.checkNewVersion=false", "--log.level=INFO", "--log.noColor",
 		"--entryPoints.https.address="+traefikAddress, "--providers.kubernetesGateway.namespaces="+g.namespace)
 	// Pass only KUBECONFIG. Other variables could point Traefik to a forward proxy, or to a cluster in which this test itself runs.
 	traefik.Env = slices.DeleteFunc(traefik.Env, func(variable string) bool { return !strings.HasPrefix(variable, "KUBECONFIG=") })
 	var log bytes.Buffer
 	traefik.Stdout = &log
-	traefik.Stderr = &log
+	process := testproc.StartFor(t, traefik, testproc.Options{Combined: true})
 	t.Cleanup(func() {
-		stop()
-		err := traefik.Wait()
+		err := process.Terminate(5 * time.Second)
 		if t.Failed() {
 			t.Logf("Traefik: %v\n%s", err, &log)
 		}
 	})
-	must.Succeed(t, traefik.Start())
 }
 
 // dialTraefik connects to Traefik from visitorAddress, in place of a DNS record for gatewayHost.

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
@@ -43,34 +43,21 @@ func (s *testCluster) interop(t *testing.T, library string) string {
 func (s *testCluster) startReconnectingCallee(t *testing.T, ctx context.Context, library, procedure, invoke string) *reconnectingCallee {
 	t.Helper()
 	dir := s.interop(t, library)
-	ctx, kill := context.WithCancel(ctx)
 	cmd := s.Cluster.Command(ctx, "node", filepath.Join(dir, "stays.js"), "ws://"+s.service(t, ctx)+"/ws", "realm1", procedure, invoke)
 	cmd.Dir, cmd.Stderr = dir, os.Stderr
-	// Keep standard input open, because the script exits when it closes.
-	_, err := cmd.StdinPipe()
-	must.Succeed(t, err)
-	out, err := cmd.StdoutPipe()
-	must.Succeed(t, err)
-	must.Succeed(t, cmd.Start())
 	c := &reconnectingCallee{library: library, procedure: procedure}
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		for lines := bufio.NewScanner(out); lines.Scan(); {
-			c.mu.Lock()
-			if lines.Text() == "registered" {
-				c.registered++
-			} else {
-				c.errors = append(c.errors, lines.Text())
-			}
-			c.mu.Unlock()
+	record := testproc.EachLine(func(line string) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if line == "registered" {
+			c.registered++
+		} else {
+			c.errors = append(c.errors, line)
 		}
-	}()
-	c.leave = sync.OnceFunc(func() {
-		kill()
-		<-ended
-		_ = cmd.Wait()
 	})
+	// Keep standard input open, because the script exits when it closes.
+	process := testproc.StartFor(t, cmd, testproc.Options{Input: true, Read: record})
+	c.leave = func() { _ = process.Terminate(5 * time.Second) }
 	t.Cleanup(c.leave)
 	s.awaitRegistrations(t, ctx, c, 1)
 	return c

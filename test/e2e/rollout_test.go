@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
@@ -127,13 +128,11 @@ func (s *testCluster) autobahn(t *testing.T, ctx context.Context, realm, procedu
 	cmd.Dir = dir
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, os.Stderr
-	in, err := cmd.StdinPipe()
-	must.Succeed(t, err)
-	must.Succeed(t, cmd.Start())
+	process := testproc.StartFor(t, cmd, testproc.Options{Input: true})
 	return func() int {
 		t.Helper()
-		must.Succeed(t, in.Close())
-		if err := cmd.Wait(); err != nil {
+		must.Succeed(t, process.Input.Close())
+		if err := process.Wait(); err != nil {
 			t.Fatalf("running the Autobahn|JS client: %v: %s", err, out.String())
 		}
 		var sum struct {

@@ -3,24 +3,21 @@ package e2e
 import (
 	"context"
 	"encoding/json"
+	"io"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 )
 
 // watch runs kubectl get --watch with args, and calls changed for each event until the returned function is called.
 func watch[T any](t *testing.T, ctx context.Context, s *testCluster, changed func(event string, object *T), args ...string) (stop func()) {
 	t.Helper()
-	ctx, cancel := context.WithCancel(ctx)
 	cmd := s.Cluster.Command(ctx, "kubectl", append([]string{"get", "-n", s.namespace, "--watch", "--output-watch-events", "-o", "json"}, args...)...)
-	out, err := cmd.StdoutPipe()
-	must.Succeed(t, err)
-	must.Succeed(t, cmd.Start())
 	ended := make(chan error, 1)
-	go func() {
+	follow := func(out io.Reader) {
 		changes := json.NewDecoder(out)
 		for {
 			var change struct {
@@ -33,7 +30,8 @@ func watch[T any](t *testing.T, ctx context.Context, s *testCluster, changed fun
 			}
 			changed(change.Type, &change.Object)
 		}
-	}()
+	}
+	process := testproc.StartFor(t, cmd, testproc.Options{Read: follow})
 	return func() {
 		t.Helper()
 		var early error
@@ -41,8 +39,7 @@ func watch[T any](t *testing.T, ctx context.Context, s *testCluster, changed fun
 		case early = <-ended:
 		default:
 		}
-		cancel()
-		_ = cmd.Wait()
+		_ = process.Terminate(5 * time.Second)
 		if early != nil {
 			t.Errorf("the watch of %v ended: %v", args, early)
 		}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gammazero/nexus/v3/router"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	own "github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -136,10 +137,7 @@ func TestCommandWithOtherRouters(t *testing.T) {
 				}
 				return string(out)
 			}
-			callee := prepare("register", "com.myapp.answer", "--value", "42", "--count", "1")
-			if err := callee.Start(); err != nil {
-				t.Fatal(err)
-			}
+			callee := testproc.StartFor(t, prepare("register", "com.myapp.answer", "--value", "42", "--count", "1"), testproc.Options{})
 			testwait.Poll(t, patience, 50*time.Millisecond, "wamp procedures to list com.myapp.answer", func() bool {
 				return strings.Contains(run("procedures"), "com.myapp.answer")
 			})

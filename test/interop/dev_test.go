@@ -5,18 +5,17 @@ package interop
 
 import (
 	"bufio"
-	"context"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testport"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -87,23 +86,14 @@ func (c *cluster) start(binary, documents string, replicas int) (stop func(), er
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	router := exec.CommandContext(ctx, binary, "dev", "--replicas", fmt.Sprint(replicas), "--listen", fmt.Sprintf("127.0.0.1:%d", port), "-f", documents)
-	router.Cancel = func() error { return router.Process.Signal(syscall.SIGTERM) }
-	router.WaitDelay = 10 * time.Second
-	router.Stderr = os.Stderr
-	stop = func() {
-		cancel()
-		_ = router.Wait()
-	}
-	out, err := router.StdoutPipe()
-	if err == nil {
-		err = router.Start()
-	}
-	if err == nil {
-		err = c.readAddresses(out, replicas)
-	}
+	cmd := exec.Command(binary, "dev", "--replicas", fmt.Sprint(replicas), "--listen", fmt.Sprintf("127.0.0.1:%d", port), "-f", documents)
+	cmd.Stderr = os.Stderr
+	router, err := testproc.Start(cmd, testproc.Options{Output: true})
 	if err != nil {
+		return nil, err
+	}
+	stop = func() { _ = router.Terminate(10 * time.Second) }
+	if err := c.readAddresses(router.Output, replicas); err != nil {
 		stop()
 		return nil, err
 	}

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 )
 
 // patience is the timeout of every wait. It is generous, because its only purpose is to end a test that hangs.
@@ -89,23 +91,16 @@ func startProcess(name, dir string, environment []string, program string, args .
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), environment...)
 	cmd.Stderr = os.Stderr
-	in, err := cmd.StdinPipe()
+	p, err := testproc.Start(cmd, testproc.Options{Input: true, Output: true})
 	if err != nil {
-		return nil, err
-	}
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("starting the driver of %s: %w", name, err)
 	}
 	atExit = append(atExit, func() {
 		// A driver exits when its standard input closes.
-		_ = in.Close()
-		_ = cmd.Wait()
+		_ = p.Input.Close()
+		_ = p.Wait()
 	})
-	return newDriver(name, in, out), nil
+	return newDriver(name, p.Input, p.Output), nil
 }
 
 // atExit holds the functions that stop the shared processes after all tests.

@@ -16,14 +16,15 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/logbuffer"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	own "github.com/wamp-operator/wamp-operator/router/client"
 )
 
 // exampleProcess is a running program with its output.
 type exampleProcess struct {
-	t   *testing.T
-	cmd *exec.Cmd
+	*testproc.Process
+	t *testing.T
 
 	out  logbuffer.Buffer
 	read int
@@ -31,18 +32,13 @@ type exampleProcess struct {
 
 func startExampleProcess(t *testing.T, command []string, env ...string) *exampleProcess {
 	t.Helper()
-	p := &exampleProcess{t: t, cmd: exec.CommandContext(t.Context(), command[0], command[1:]...)}
+	p := &exampleProcess{t: t}
+	t.Cleanup(func() { t.Logf("%s:\n%s", command, p.out.String()) })
+	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
 	// Unbuffered, Python writes each argument of print separately, and another thread's log can come between them.
-	p.cmd.Env = slices.Concat(os.Environ(), []string{"PYTHONUNBUFFERED="}, env)
-	p.cmd.Stdout = &p.out
-	p.cmd.Stderr = &p.out
-	if err := p.cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = p.cmd.Wait()
-		t.Logf("%s:\n%s", command, p.out.String())
-	})
+	cmd.Env = slices.Concat(os.Environ(), []string{"PYTHONUNBUFFERED="}, env)
+	cmd.Stdout = &p.out
+	p.Process = testproc.StartFor(t, cmd, testproc.Options{Combined: true})
 	return p
 }
 
@@ -50,7 +46,7 @@ func startExampleProcess(t *testing.T, command []string, env ...string) *example
 func (p *exampleProcess) awaitOutput(text string) string {
 	p.t.Helper()
 	var before string
-	testwait.Poll(p.t, patience, 20*time.Millisecond, fmt.Sprintf("%s to print %q", p.cmd, text), func() (found bool) {
+	testwait.Poll(p.t, patience, 20*time.Millisecond, fmt.Sprintf("%s to print %q", p.Cmd, text), func() (found bool) {
 		before, _, found = strings.Cut(p.out.String()[p.read:], text)
 		return found
 	})
@@ -60,10 +56,9 @@ func (p *exampleProcess) awaitOutput(text string) string {
 
 func (p *exampleProcess) stop() {
 	p.t.Helper()
-	_ = p.cmd.Process.Signal(syscall.SIGTERM)
-	defer time.AfterFunc(patience, func() { _ = p.cmd.Process.Kill() }).Stop()
-	if err := p.cmd.Wait(); err != nil {
-		p.t.Errorf("%s exited with %v after SIGTERM, want status 0", p.cmd, err)
+	_ = p.Signal(syscall.SIGTERM)
+	if err := p.WaitWithin(patience); err != nil {
+		p.t.Errorf("%s exited with %v after SIGTERM, want status 0", p.Cmd, err)
 	}
 }
 
@@ -191,7 +186,7 @@ func runExample(t *testing.T, commands map[string][]string, ready map[string]str
 	three.awaitOutput("three is active")
 	four := start("service", "four", 0)
 	four.awaitOutput(ready["service"])
-	if err := three.cmd.Process.Kill(); err != nil {
+	if err := three.Signal(syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
 	four.awaitOutput("four is active")
@@ -199,12 +194,12 @@ func runExample(t *testing.T, commands map[string][]string, ready map[string]str
 
 	five := start("service", "five", 1)
 	five.awaitOutput(ready["service"])
-	if err := four.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+	if err := four.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
 	five.awaitOutput("five is active")
 	answers("five")
-	if err := four.cmd.Process.Signal(syscall.SIGCONT); err != nil {
+	if err := four.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
 	four.awaitOutput("four is standby")

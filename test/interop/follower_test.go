@@ -43,7 +43,7 @@ func TestFollowerExamples(t *testing.T) {
 		p := startExample(t, command, "WAMP_ADDRESS="+url)
 		p.awaitOutput(packageReady)
 		for _, step := range [][2]string{{"a b", "event a\nevent b\n"}, {"c d e f", "event c\nevents may be missing\nevent e\nevent f\n"}} {
-			must.Succeed(t, p.cmd.Process.Signal(syscall.SIGSTOP))
+			must.Succeed(t, p.Signal(syscall.SIGSTOP))
 			for i, v := range strings.Fields(step[0]) {
 				must.Succeed(t, admin.Publish(t.Context(), "com.example.greeting", v, own.Options{"acknowledge": true}))
 				// Kill the sessions after the first event, so that it arrives together with GOODBYE, as in a rollout.
@@ -52,7 +52,7 @@ func TestFollowerExamples(t *testing.T) {
 					must.Succeed(t, err)
 				}
 			}
-			must.Succeed(t, p.cmd.Process.Signal(syscall.SIGCONT))
+			must.Succeed(t, p.Signal(syscall.SIGCONT))
 			// Wait for each line separately, because the log of the reconnect can appear between the lines.
 			for line := range strings.Lines(step[1]) {
 				before := p.awaitOutput(line)

@@ -63,7 +63,7 @@ func TestGettingStarted(t *testing.T) {
 	caller.awaitOutput("from one")
 	two = w.terminal(startTwo)
 	w.awaitCallee("two", "standby")
-	if err := one.cmd.Process.Signal(syscall.SIGQUIT); err != nil {
+	if err := one.Signal(syscall.SIGQUIT); err != nil {
 		t.Fatal(err)
 	}
 	two.awaitOutput("working in term")

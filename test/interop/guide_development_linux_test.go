@@ -27,10 +27,10 @@ func (w *walkthrough) startProcessGroup(line string) (parent *exampleProcess, st
 	w.t.Helper()
 	parent = w.terminal("setsid " + line)
 	return parent, func() {
-		group := -parent.cmd.Process.Pid
+		group := -parent.Pid
 		_ = syscall.Kill(group, syscall.SIGTERM)
 		defer time.AfterFunc(patience, func() { _ = syscall.Kill(group, syscall.SIGKILL) }).Stop()
-		_ = parent.cmd.Wait()
+		_ = parent.Wait()
 	}
 }
 

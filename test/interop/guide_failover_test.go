@@ -65,7 +65,7 @@ func (g failoverGuide) replay() {
 
 func (g failoverGuide) signal(instance *exampleProcess, signal syscall.Signal) {
 	g.t.Helper()
-	if err := instance.cmd.Process.Signal(signal); err != nil {
+	if err := instance.Signal(signal); err != nil {
 		g.t.Fatal(err)
 	}
 }

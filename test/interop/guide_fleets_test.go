@@ -1,6 +1,9 @@
 package interop
 
-import "testing"
+import (
+	"syscall"
+	"testing"
+)
 
 // A subscriber gets the retained state of a device, and the testament when that device crashes.
 func TestFleetsGuide(t *testing.T) {
@@ -15,7 +18,7 @@ func TestFleetsGuide(t *testing.T) {
 	device.awaitOutput("connected to")
 	subscriber := w.terminal(w.line("wamp subscribe"))
 	subscriber.awaitOutput("online")
-	if err := device.cmd.Process.Kill(); err != nil {
+	if err := device.Signal(syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
 	subscriber.awaitOutput("offline")

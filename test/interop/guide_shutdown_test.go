@@ -19,7 +19,7 @@ func stopDuringACall(t *testing.T, command string) {
 	one.awaitOutput(packageReady)
 	long := g.terminal("wamp call com.videos.convert 4")
 	one.awaitOutput(shown[0])
-	if err := one.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+	if err := one.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
 
@@ -30,7 +30,7 @@ func stopDuringACall(t *testing.T, command string) {
 	for _, line := range shown[1:] {
 		one.awaitOutput(line)
 	}
-	if err := one.cmd.Wait(); err != nil {
+	if err := one.Wait(); err != nil {
 		t.Errorf("the worker exited with %v after SIGTERM, want status 0", err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 )
 
 // Libraries with automatic reconnect do reconnect after a router's graceful stop, such as in a rolling update.
@@ -21,24 +22,14 @@ func TestClientsStayWhenTheRouterStops(t *testing.T) {
 			r := newRestartableRouter(t)
 			r.start(t)
 			const procedure = "com.myapp.stays"
-			client := exec.CommandContext(t.Context(), "node", "stays.js", fmt.Sprintf("ws://127.0.0.1:%d/ws", r.port), "realm1", procedure)
-			client.Dir = library
-			client.Stderr = os.Stderr
-			in, err := client.StdinPipe()
-			if err != nil {
-				t.Fatal(err)
-			}
-			out, err := client.StdoutPipe()
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := client.Start(); err != nil {
-				t.Fatal(err)
-			}
+			cmd := exec.CommandContext(t.Context(), "node", "stays.js", fmt.Sprintf("ws://127.0.0.1:%d/ws", r.port), "realm1", procedure)
+			cmd.Dir = library
+			cmd.Stderr = os.Stderr
+			client := testproc.StartFor(t, cmd, testproc.Options{Input: true, Output: true})
 			lines := make(chan string)
 			go func() {
 				defer close(lines)
-				for s := bufio.NewScanner(out); s.Scan(); {
+				for s := bufio.NewScanner(client.Output); s.Scan(); {
 					lines <- s.Text()
 				}
 			}()
@@ -57,7 +48,7 @@ func TestClientsStayWhenTheRouterStops(t *testing.T) {
 			r.stop(t)
 			r.start(t)
 			registered("when the router is back")
-			_ = in.Close()
+			_ = client.Input.Close()
 			// Drain the output until the client exits.
 			for range lines {
 			}

@@ -1,7 +1,6 @@
 package interop
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"os"
@@ -14,6 +13,7 @@ import (
 	gammazero "github.com/gammazero/nexus/v3/client"
 	"github.com/gammazero/nexus/v3/wamp"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -30,23 +30,10 @@ func process(t *testing.T, dir, program string, args ...string) worker {
 	w := worker{registered: make(chan struct{}), ended: make(chan error, 1)}
 	cmd := exec.CommandContext(t.Context(), program, args...)
 	cmd.Dir, cmd.Stderr = dir, os.Stderr
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	w.stop = func() { _ = cmd.Process.Signal(syscall.SIGTERM) }
-	go func() {
-		lines := bufio.NewScanner(out)
-		if lines.Scan() {
-			close(w.registered)
-		}
-		for lines.Scan() {
-		}
-		w.ended <- cmd.Wait()
-	}()
+	registered := sync.OnceFunc(func() { close(w.registered) })
+	p := testproc.StartFor(t, cmd, testproc.Options{Read: testproc.EachLine(func(string) { registered() })})
+	w.stop = func() { _ = p.Signal(syscall.SIGTERM) }
+	go func() { w.ended <- p.Wait() }()
 	return w
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/test/released/previous"
@@ -118,8 +119,7 @@ func servePrevious(t *testing.T, folder string) string {
 	must.Succeed(t, os.WriteFile(file, fmt.Appendf(nil, configuration, address, folder), 0o600))
 	process := exec.CommandContext(t.Context(), binary, "serve", "--config", file)
 	process.Stderr = t.Output()
-	must.Succeed(t, process.Start())
-	t.Cleanup(func() { _ = process.Wait() })
+	testproc.StartFor(t, process, testproc.Options{})
 	for range 300 {
 		if publishAs(t, address, "https://a.example") == http.StatusOK {
 			return address

@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"bufio"
 	"context"
 	"flag"
 	"fmt"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -35,17 +35,9 @@ func TestCost(t *testing.T) {
 	if output, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("building wamp-router: %v\n%s", err, output)
 	}
-	routers := exec.Command(binary, "dev", "--listen", fmt.Sprintf("127.0.0.1:%d", port))
-	out, err := routers.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := routers.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = routers.Process.Signal(os.Interrupt); _ = routers.Wait() })
+	routers := testproc.StartFor(t, exec.Command(binary, "dev", "--listen", fmt.Sprintf("127.0.0.1:%d", port)), testproc.Options{Output: true})
 	// wamp-router dev prints its first line when all replicas are ready.
-	if _, err := bufio.NewReader(out).ReadString('\n'); err != nil {
+	if _, err := routers.Output.ReadString('\n'); err != nil {
 		t.Fatalf("the routers exited before they were ready: %v", err)
 	}
 	join := func(at int) *client.Client {
@@ -83,10 +75,10 @@ func TestCost(t *testing.T) {
 
 	measure := func(what string, browser int) {
 		time.Sleep(3 * time.Second)
-		began, calls0, router0, browser0 := time.Now(), calls.Load(), processorTime(t, routers.Process.Pid), processorTime(t, browser)
+		began, calls0, router0, browser0 := time.Now(), calls.Load(), processorTime(t, routers.Pid), processorTime(t, browser)
 		time.Sleep(*cost)
 		passed, made := time.Since(began), calls.Load()-calls0
-		used := processorTime(t, routers.Process.Pid) - router0
+		used := processorTime(t, routers.Pid) - router0
 		t.Logf("%-22s %5.0f calls/s, routers %4d µs a call, browser %4.1f %% of a processor", what,
 			float64(made)/passed.Seconds(), used.Microseconds()/max(made, 1), 100*(processorTime(t, browser)-browser0).Seconds()/passed.Seconds())
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/router"
 )
 
@@ -96,16 +97,9 @@ func startChatBackend(t *testing.T, address string) {
 	t.Helper()
 	backend := chatCommand(t, "node", "backend.js")
 	backend.Env = append(backend.Env, "WAMP_ADDRESS=ws://"+address+"/ws", "WAMP_SILENCE_TIMEOUT=300")
-	log, err := backend.StderrPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := backend.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = backend.Wait() })
-	defer time.AfterFunc(patience, func() { _ = backend.Process.Kill() }).Stop()
-	for lines := bufio.NewScanner(log); lines.Scan(); {
+	process := testproc.StartFor(t, backend, testproc.Options{Output: true, Combined: true})
+	defer time.AfterFunc(patience, func() { _ = process.Kill() }).Stop()
+	for lines := bufio.NewScanner(process.Output); lines.Scan(); {
 		t.Log(lines.Text())
 		if strings.Contains(lines.Text(), "ready (") {
 			return

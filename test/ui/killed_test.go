@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -18,6 +17,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/internal/view/ui"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/client"
@@ -36,7 +36,7 @@ type replica struct {
 	// Version and Documents are as in router.DevConfig.
 	Version   string
 	Documents []string
-	process   *os.Process
+	process   *testproc.Process
 }
 
 // runReplica runs a replica in this process until it is killed.
@@ -107,20 +107,8 @@ func startReplicasLike(t *testing.T, n int, model replica) (all replicas) {
 		}
 		cmd := exec.Command(os.Args[0])
 		cmd.Env = append(os.Environ(), replicaVariable+"="+string(text))
-		out, err := cmd.StdoutPipe()
-		if err != nil {
-			t.Fatal(err)
-		}
-		in, err := cmd.StdinPipe()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = in.Close(); _ = cmd.Process.Kill(); _ = cmd.Wait() })
-		line, err := bufio.NewReader(out).ReadBytes('\n')
-		r := &replica{process: cmd.Process}
+		r := &replica{process: testproc.StartFor(t, cmd, testproc.Options{Input: true, Output: true})}
+		line, err := r.process.Output.ReadBytes('\n')
 		if err == nil {
 			err = json.Unmarshal(line, r)
 		}

@@ -7,7 +7,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/process"
 )
 
@@ -117,13 +117,11 @@ func span(seconds float64) string {
 
 // worker is the running process of a task.
 type worker struct {
-	cmd     *exec.Cmd
-	input   io.Writer
-	output  *bufio.Scanner
-	log     bytes.Buffer
-	step    int // each count is a multiple of it
-	count   int // of one measurement
-	stopped bool
+	*testproc.Process
+	output *bufio.Scanner
+	log    bytes.Buffer
+	step   int // each count is a multiple of it
+	count  int // of one measurement
 }
 
 func (s *servers) startWorker(ctx context.Context, r row, nats bool) (*worker, error) {
@@ -160,19 +158,15 @@ func (s *servers) startWorker(ctx context.Context, r row, nats bool) (*worker, e
 		command = []string{"node", filepath.Join(s.programs, "worker.js")}
 	}
 	w := &worker{step: r.inFlight, count: r.inFlight}
-	w.cmd = exec.CommandContext(ctx, command[0], append(command[1:], string(argument))...)
+	cmd := exec.CommandContext(ctx, command[0], append(command[1:], string(argument))...)
 	pythonPath := append([]string{filepath.Join(s.source, "clients", "python")}, filepath.SplitList(os.Getenv("PYTHONPATH"))...)
-	w.cmd.Env = append(s.clientEnv(), "WAMP_SERIALIZER="+r.serializer, "PYTHONPATH="+strings.Join(pythonPath, string(os.PathListSeparator)))
-	w.cmd.Stderr = &w.log
-	if w.input, err = w.cmd.StdinPipe(); err != nil {
+	cmd.Env = append(s.clientEnv(), "WAMP_SERIALIZER="+r.serializer, "PYTHONPATH="+strings.Join(pythonPath, string(os.PathListSeparator)))
+	cmd.Stderr = &w.log
+	if w.Process, err = testproc.Start(cmd, testproc.Options{Input: true, Output: true}); err != nil {
 		return nil, err
 	}
-	output, err := w.cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	w.output = bufio.NewScanner(output)
-	return w, w.cmd.Start()
+	w.output = bufio.NewScanner(w.Output)
+	return w, nil
 }
 
 // clientEnv returns the environment of a program that connects to the router.
@@ -185,7 +179,7 @@ func (w *worker) warmUp(warmup, duration time.Duration) error {
 	if _, err := w.measure(); err != nil { // This one includes the start of the process.
 		return err
 	}
-	for began := process.CPU(w.cmd.Process.Pid); process.CPU(w.cmd.Process.Pid)-began < warmup; {
+	for began := process.CPU(w.Pid); process.CPU(w.Pid)-began < warmup; {
 		each, err := w.measure()
 		if err != nil {
 			return err
@@ -196,19 +190,13 @@ func (w *worker) warmUp(warmup, duration time.Duration) error {
 }
 
 func (w *worker) measure() (time.Duration, error) {
-	before := process.CPU(w.cmd.Process.Pid)
-	if _, err := fmt.Fprintln(w.input, w.count); err != nil || !w.output.Scan() {
+	before := process.CPU(w.Pid)
+	if _, err := fmt.Fprintln(w.Input, w.count); err != nil || !w.output.Scan() {
 		w.stop()
-		return 0, fmt.Errorf("%s ended (%v); it logged:\n%s", w.cmd.Path, w.cmd.ProcessState, &w.log)
+		return 0, fmt.Errorf("%s ended (%v); it logged:\n%s", w.Cmd.Path, w.Cmd.ProcessState, &w.log)
 	}
-	return (process.CPU(w.cmd.Process.Pid) - before) / time.Duration(w.count), nil
+	return (process.CPU(w.Pid) - before) / time.Duration(w.count), nil
 }
 
-func (w *worker) stop() {
-	if w.stopped {
-		return
-	}
-	w.stopped = true
-	_ = w.cmd.Process.Kill()
-	_ = w.cmd.Wait()
-}
+// stop ends the process, unless it has exited already.
+func (w *worker) stop() { _ = w.Kill() }

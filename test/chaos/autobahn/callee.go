@@ -6,13 +6,11 @@
 package autobahn
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,6 +18,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 )
 
 // Config describes a callee.
@@ -59,9 +59,8 @@ type Call struct {
 
 // Callee is a running Autobahn callee process.
 type Callee struct {
-	cmd    *exec.Cmd
-	stderr bytes.Buffer
-	ended  chan struct{}
+	process *testproc.Process
+	stderr  bytes.Buffer
 
 	mu       sync.Mutex
 	sessions int
@@ -81,16 +80,14 @@ func Start(ctx context.Context, repo string, run func(*exec.Cmd) error, cfg Conf
 	if cfg.Python {
 		program, script = cmp.Or(os.Getenv("PYTHON"), "/usr/bin/python3"), "python/standby.py"
 	}
-	c := &Callee{cmd: exec.Command(program, filepath.Join(repo, "test/interop", script), string(argument)), ended: make(chan struct{})}
-	c.cmd.Stderr, c.cmd.SysProcAttr = &c.stderr, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	out, err := c.cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	if err := run(c.cmd); err != nil {
+	c := &Callee{}
+	cmd := exec.Command(program, filepath.Join(repo, "test/interop", script), string(argument))
+	cmd.Stderr = &c.stderr
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	record := testproc.EachLine(func(line string) { c.record(line, cfg.Number) })
+	if c.process, err = testproc.Start(cmd, testproc.Options{Read: record, Launch: run}); err != nil {
 		return nil, fmt.Errorf("starting %s: %w", script, err)
 	}
-	go c.read(out, cfg.Number)
 	if err := c.AwaitSessions(ctx, len(cfg.URLs)); err != nil {
 		c.Kill()
 		return nil, err
@@ -98,26 +95,22 @@ func Start(ctx context.Context, repo string, run func(*exec.Cmd) error, cfg Conf
 	return c, nil
 }
 
-func (c *Callee) read(out io.Reader, number int) {
-	defer close(c.ended)
-	for lines := bufio.NewScanner(out); lines.Scan(); {
-		var line struct {
-			Joined bool
-			Call   *Call
-		}
-		if json.Unmarshal(lines.Bytes(), &line) != nil {
-			continue // Lines that are not JSON are Autobahn's own log output.
-		}
-		c.mu.Lock()
-		if line.Joined {
-			c.sessions++
-		} else if line.Call != nil {
-			line.Call.Callee = number
-			c.calls = append(c.calls, *line.Call)
-		}
-		c.mu.Unlock()
+func (c *Callee) record(text string, number int) {
+	var line struct {
+		Joined bool
+		Call   *Call
 	}
-	_ = c.cmd.Wait()
+	if json.Unmarshal([]byte(text), &line) != nil {
+		return // Lines that are not JSON are Autobahn's own log output.
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if line.Joined {
+		c.sessions++
+	} else if line.Call != nil {
+		line.Call.Callee = number
+		c.calls = append(c.calls, *line.Call)
+	}
 }
 
 // Sessions returns how often the callee has joined and registered.
@@ -128,14 +121,7 @@ func (c *Callee) Sessions() int {
 }
 
 // Stayed reports whether the callee runs and has not joined a second time.
-func (c *Callee) Stayed() bool {
-	select {
-	case <-c.ended:
-		return false
-	default:
-		return c.Sessions() == 1
-	}
-}
+func (c *Callee) Stayed() bool { return c.process.Running() && c.Sessions() == 1 }
 
 // AwaitSessions waits until Sessions is at least n.
 func (c *Callee) AwaitSessions(ctx context.Context, n int) error {
@@ -143,8 +129,8 @@ func (c *Callee) AwaitSessions(ctx context.Context, n int) error {
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("waiting for session %d of a callee: %w", n, ctx.Err())
-		case <-c.ended:
-			return fmt.Errorf("%s has ended: %s", c.cmd.Args[1], &c.stderr)
+		case <-c.process.Exited:
+			return fmt.Errorf("%s has ended: %s", c.process.Cmd.Args[1], &c.stderr)
 		case <-time.After(10 * time.Millisecond):
 		}
 	}
@@ -152,16 +138,13 @@ func (c *Callee) AwaitSessions(ctx context.Context, n int) error {
 }
 
 // Freeze stops the process. Its kernel goes on acknowledging TCP.
-func (c *Callee) Freeze() error { return c.cmd.Process.Signal(syscall.SIGSTOP) }
+func (c *Callee) Freeze() error { return c.process.Signal(syscall.SIGSTOP) }
 
 // Thaw continues the process after Freeze.
-func (c *Callee) Thaw() error { return c.cmd.Process.Signal(syscall.SIGCONT) }
+func (c *Callee) Thaw() error { return c.process.Signal(syscall.SIGCONT) }
 
 // Kill ends the process.
-func (c *Callee) Kill() {
-	_ = c.cmd.Process.Kill()
-	<-c.ended
-}
+func (c *Callee) Kill() { _ = c.process.Kill() }
 
 // Calls returns the calls that the callees have executed, in the order of their start.
 func Calls(callees ...*Callee) (all []Call) {

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -135,27 +136,19 @@ func (f *fleet) watch(total *disturbance, router int, change func() error) (err 
 	}
 	cmd := exec.CommandContext(f.ctx, self, "-"+UntouchedFlag, string(order))
 	cmd.Stderr = os.Stderr
-	input, err := cmd.StdinPipe()
+	process, err := testproc.Start(cmd, testproc.Options{Input: true, Output: true, Launch: f.Run})
 	if err != nil {
 		return err
 	}
-	output, err := cmd.StdoutPipe()
-	if err != nil {
-		return err
-	}
-	err = f.Run(cmd)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, cmd.Wait()) }()
+	defer func() { err = errors.Join(err, process.Wait()) }()
 
 	var noticed disturbance
-	reports := json.NewDecoder(output)
+	reports := json.NewDecoder(process.Output)
 	err = reports.Decode(&noticed)
 	if err != nil {
 		return fmt.Errorf("starting the untouched service: %w", err)
 	}
-	err = errors.Join(change(), input.Close(), reports.Decode(&noticed))
+	err = errors.Join(change(), process.Input.Close(), reports.Decode(&noticed))
 	total.add(noticed)
 	f.bench.answered(noticed.Calls, noticed.Unanswered)
 	return err

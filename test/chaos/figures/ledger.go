@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/test/chaos/lab"
 )
@@ -29,9 +30,9 @@ type ledger struct {
 	bench     *Bench
 	dir       string
 	renamings int
-	instances map[string]*exec.Cmd
-	proxy     *exec.Cmd
-	processes []*exec.Cmd
+	instances map[string]*testproc.Process
+	proxy     *testproc.Process
+	processes []*testproc.Process
 	admin     *client.Client
 	stop      context.CancelFunc
 
@@ -149,7 +150,7 @@ func (b *Bench) ledger(ctx context.Context, load ledgerLoad) (*ledger, error) {
 	}
 	l := &ledger{
 		cluster: c, bench: b, dir: filepath.Join(b.Dir, fmt.Sprintf("cluster%d", b.labs)), ledgerLoad: load,
-		instances: map[string]*exec.Cmd{}, paused: map[string]*pauseSpan{},
+		instances: map[string]*testproc.Process{}, paused: map[string]*pauseSpan{},
 	}
 	if err := l.begin(); err != nil {
 		l.close()
@@ -163,14 +164,10 @@ func (l *ledger) begin() error {
 	var ctx context.Context
 	ctx, l.stop = context.WithCancel(l.ctx)
 	database := exec.Command(pythonProgram(), l.source("test/chaos/ledger/database.py"), filepath.Join(l.dir, "ledger.sock"))
-	attempts, err := database.StdoutPipe()
+	_, err := l.spawn("database", database, testproc.Options{Read: l.record, Launch: l.Run})
 	if err != nil {
 		return err
 	}
-	if err := l.spawn("database", database, l.Run); err != nil {
-		return err
-	}
-	go l.record(attempts)
 	if err := l.startProxy(); err != nil {
 		return err
 	}
@@ -214,26 +211,19 @@ func pythonProgram() string { return cmp.Or(os.Getenv("PYTHON"), "/usr/bin/pytho
 func (l *ledger) source(path string) string { return filepath.Join(l.bench.Repo, path) }
 
 // spawn starts a process, whose output is added to NAME.log.
-func (l *ledger) spawn(name string, cmd *exec.Cmd, run func(*exec.Cmd) error) error {
-	log, err := os.OpenFile(filepath.Join(l.dir, name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = log.Close() }()
-	if cmd.Stdout == nil {
-		cmd.Stdout = log
-	}
-	cmd.Stderr = log
+func (l *ledger) spawn(name string, cmd *exec.Cmd, o testproc.Options) (*testproc.Process, error) {
+	o.Log = filepath.Join(l.dir, name+".log")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := run(cmd); err != nil {
-		return fmt.Errorf("starting %s: %w", name, err)
+	process, err := testproc.Start(cmd, o)
+	if err != nil {
+		return nil, fmt.Errorf("starting %s: %w", name, err)
 	}
-	l.processes = append(l.processes, cmd)
-	return nil
+	l.processes = append(l.processes, process)
+	return process, nil
 }
 
 // startProxy starts HAProxy, or reloads it. The old process ends its connections a second later.
-func (l *ledger) startProxy() error {
+func (l *ledger) startProxy() (err error) {
 	var config strings.Builder
 	config.WriteString("global\n  hard-stop-after 1s\n  maxconn 200\ndefaults\n  mode tcp\n  timeout connect 1s\n  timeout client 1h\n  timeout server 1h\n")
 	config.WriteString("  option httpchk GET /readyz\n  default-server check port 9090 inter 500ms fall 2 rise 1\n")
@@ -248,10 +238,10 @@ func (l *ledger) startProxy() error {
 	}
 	next := exec.Command("haproxy", "-db", "-f", file)
 	if l.proxy != nil {
-		next.Args = append(next.Args, "-sf", fmt.Sprint(l.proxy.Process.Pid))
+		next.Args = append(next.Args, "-sf", fmt.Sprint(l.proxy.Pid))
 	}
-	l.proxy = next
-	return l.spawn("haproxy", next, host.Run)
+	l.proxy, err = l.spawn("haproxy", next, testproc.Options{Launch: host.Run})
+	return err
 }
 
 // program returns the command for a program in one of the languages, with the settings of the examples. Scripts are
@@ -268,26 +258,24 @@ func (l *ledger) program(language, folder, script, binary string, port int) *exe
 }
 
 // startInstance starts the instance in one of the languages, which connects to a port of the proxy.
-func (l *ledger) startInstance(number, port int) error {
+func (l *ledger) startInstance(number, port int) (err error) {
 	name := languages[number]
 	cmd := l.program(name, "test/chaos/ledger", "service", "ledger", port)
 	cmd.Env = append(cmd.Env, "INSTANCE="+name, "LEDGER="+filepath.Join(l.dir, "ledger.sock"), fmt.Sprint("PROCEDURES=", l.procedures))
 	if l.noJob {
 		cmd.Env = append(cmd.Env, "NO_JOB=1")
 	}
-	l.instances[name] = cmd
-	return l.spawn(name, cmd, l.Hosts[number].Run)
+	l.instances[name], err = l.spawn(name, cmd, testproc.Options{Launch: l.Hosts[number].Run})
+	return err
 }
 
 // endInstance sends a signal to an instance, and waits until it has ended.
 func (l *ledger) endInstance(name string, signal syscall.Signal) error {
-	cmd := l.instances[name]
-	if err := cmd.Process.Signal(signal); err != nil {
+	process := l.instances[name]
+	if err := process.Signal(signal); err != nil {
 		return err
 	}
-	limit := time.AfterFunc(settleTimeout, func() { _ = cmd.Process.Kill() })
-	defer limit.Stop()
-	if err := cmd.Wait(); err != nil && signal != syscall.SIGKILL {
+	if err := process.WaitWithin(settleTimeout); err != nil && signal != syscall.SIGKILL {
 		return fmt.Errorf("stopping the instance %s: %w", name, err)
 	}
 	return nil
@@ -297,7 +285,7 @@ func (l *ledger) endInstance(name string, signal syscall.Signal) error {
 func (l *ledger) startExampleCallers() error {
 	for _, language := range languages {
 		cmd := l.program(language, filepath.Join("examples", language), "caller", "caller", anyRouterPort)
-		if err := l.spawn(language+"-caller", cmd, l.Hosts[callersHost].Run); err != nil {
+		if _, err := l.spawn(language+"-caller", cmd, testproc.Options{Launch: l.Hosts[callersHost].Run}); err != nil {
 			return err
 		}
 	}
@@ -391,9 +379,8 @@ func (l *ledger) close() {
 	if l.admin != nil {
 		l.admin.Close()
 	}
-	for _, cmd := range l.processes {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
+	for _, process := range l.processes {
+		_ = process.Kill()
 	}
 	l.cluster.close()
 }

@@ -55,7 +55,7 @@ func (l *ledger) renameService() error {
 
 // faults returns the faults that can hit an instance or a router for some time, by name.
 func (l *ledger) faults(name string, r *lab.Replica, lasts time.Duration) map[string]func() error {
-	process := l.instances[name].Process
+	process := l.instances[name].Cmd.Process
 	others := []int{(r.Number() + 1) % 3, (r.Number() + 2) % 3}
 	during := func(begin func()) func() error {
 		return func() error {

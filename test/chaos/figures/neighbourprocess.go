@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
 )
 
@@ -85,7 +86,7 @@ func MakeNoise(ctx context.Context, order string) error {
 
 // noiseProcess is a running process of the noisy realm.
 type noiseProcess struct {
-	cmd *exec.Cmd
+	*testproc.Process
 	// outcome receives the result when the load has ended.
 	outcome chan error
 }
@@ -104,19 +105,14 @@ func (c *cluster) startNoise(noise, size int) (*noiseProcess, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &noiseProcess{cmd: exec.CommandContext(c.ctx, self, "-"+NoiseFlag, string(encoded)), outcome: make(chan error, 1)}
-	p.cmd.Stderr = os.Stderr
-	if _, err := p.cmd.StdinPipe(); err != nil { // The child exits when this pipe closes, so it cannot outlive this process.
+	cmd := exec.CommandContext(c.ctx, self, "-"+NoiseFlag, string(encoded))
+	cmd.Stderr = os.Stderr
+	p := &noiseProcess{outcome: make(chan error, 1)}
+	read := func(output io.Reader) { p.outcome <- readOutcome(output) }
+	// The child exits when its input closes, so it cannot outlive this process.
+	if p.Process, err = testproc.Start(cmd, testproc.Options{Input: true, Read: read, Launch: c.Run}); err != nil {
 		return nil, err
 	}
-	output, err := p.cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	if err := c.Run(p.cmd); err != nil {
-		return nil, err
-	}
-	go func() { p.outcome <- readOutcome(output) }()
 	return p, nil
 }
 
@@ -132,7 +128,4 @@ func readOutcome(output io.Reader) error {
 }
 
 // kill ends the process, and so all its connections at once.
-func (p *noiseProcess) kill() {
-	_ = p.cmd.Process.Kill()
-	_ = p.cmd.Wait() // Wait only reports that the process was killed.
-}
+func (p *noiseProcess) kill() { _ = p.Kill() }

@@ -13,22 +13,18 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 )
 
 // launcher is programs/matrix.py, which forks a process for each connection.
 type launcher struct {
-	cmd      *exec.Cmd
+	process  *testproc.Process
 	listener *net.UnixListener
 }
 
 func startLauncher(p Programs, dir string) (*launcher, error) {
-	log, err := os.Create(filepath.Join(dir, "launcher.log"))
-	if err != nil {
-		return nil, err
-	}
-	defer log.Close()
 	listener, err := net.ListenUnix("unix", &net.UnixAddr{Net: "unix", Name: filepath.Join(dir, "socket")})
 	if err != nil {
 		return nil, err
@@ -41,29 +37,27 @@ func startLauncher(p Programs, dir string) (*launcher, error) {
 	cmd := exec.Command(p.Python, "-B", filepath.Join(p.Repo, "test/day/programs/matrix.py"), "3")
 	cmd.Env = append(cleanEnv(), "PYTHONPATH="+filepath.Join(p.Source, "clients/python"))
 	cmd.ExtraFiles = []*os.File{socket}
-	cmd.Stderr = log
-	if err := cmd.Start(); err != nil {
+	process, err := testproc.Start(cmd, testproc.Options{Log: filepath.Join(dir, "launcher.log")})
+	if err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
 	go func() {
-		// Ignore the error, because launcher.log shows why the launcher exited.
-		_ = cmd.Wait()
+		<-process.Exited
 		// Closing the listener makes pending launches fail instead of hang.
 		_ = listener.Close()
 	}()
-	return &launcher{cmd: cmd, listener: listener}, nil
+	return &launcher{process: process, listener: listener}, nil
 }
 
 func (l *launcher) stop() {
 	// Ignore the error, because the process may already have exited.
-	_ = l.cmd.Process.Kill()
+	_ = l.process.Kill()
 	_ = l.listener.Close()
 }
 
 // cleanEnv returns the environment without the settings of the developer's shell.
 func cleanEnv() []string {
-	inherited := slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WAMP_") })
-	return append(inherited, "NO_PROXY=*", "no_proxy=*")
+	return append(testproc.CleanEnv(), "NO_PROXY=*", "no_proxy=*")
 }
 
 // settings configures a forked process, which reads it as its first line of input. For a caller, Calls and Streams are empty.
@@ -197,11 +191,10 @@ func (j *journal) all() []operation {
 
 // process is a forked Python process, which runs either a service instance or the caller.
 type process struct {
+	// The process has ended only when the journal has all its records.
+	*testproc.Process
 	name       string
 	connection net.Conn
-	os         *os.Process
-	// exited is closed when the process has ended, and the journal has all its records.
-	exited chan struct{}
 }
 
 // launch starts a process, whose records go to a journal.
@@ -210,47 +203,33 @@ func (l *launcher) launch(name string, s settings, j *journal) (*process, error)
 	if err != nil {
 		return nil, fmt.Errorf("starting %s, see launcher.log: %w", name, err)
 	}
-	p := &process{name: name, connection: connection, exited: make(chan struct{})}
+	p := &process{name: name, connection: connection}
 	records := json.NewDecoder(bufio.NewReader(connection))
 	var started record
+	var forked *os.Process
 	err = errors.Join(p.send(s), records.Decode(&started))
 	if err == nil {
-		p.os, err = os.FindProcess(started.Pid)
+		forked, err = os.FindProcess(started.Pid)
 	}
 	if err != nil {
 		_ = connection.Close()
 		return nil, fmt.Errorf("starting %s, see launcher.log: %w", name, err)
 	}
-	go func() {
-		defer close(p.exited)
+	p.Process = testproc.Adopt(forked, func() error {
 		defer connection.Close()
 		for {
 			var r record
 			if records.Decode(&r) != nil {
 				j.add(name, record{Kind: kindExit, At: time.Now().UnixMicro(), outcome: outcome{Error: "exited"}})
-				return
+				return nil
 			}
 			j.add(name, r)
 		}
-	}()
+	})
 	return p, nil
 }
 
 func (p *process) send(line any) error { return json.NewEncoder(p.connection).Encode(line) }
 
-func (p *process) running() bool {
-	select {
-	case <-p.exited:
-		return false
-	default:
-		return true
-	}
-}
-
-func (p *process) kill() {
-	if p.running() {
-		// Ignore the error, because the process may already have exited.
-		_ = p.os.Signal(syscall.SIGKILL)
-	}
-	<-p.exited
-}
+// kill ends the process, unless it has exited already.
+func (p *process) kill() { _ = p.Kill() }

@@ -87,10 +87,10 @@ func (t *trial) switchOver(ctx context.Context) bool {
 
 // terminate stops the old instance as the kubelet does, and reports whether that took SIGKILL.
 func (t *trial) terminate(ctx context.Context) (killed bool, err error) {
-	if err := t.old.os.Signal(syscall.SIGTERM); err != nil {
+	if err := t.old.Signal(syscall.SIGTERM); err != nil {
 		return false, err
 	}
-	exited := poll(ctx, gracePeriod, func() bool { return !t.old.running() })
+	exited := poll(ctx, gracePeriod, func() bool { return !t.old.Running() })
 	t.old.kill()
 	return !exited, nil
 }

@@ -130,7 +130,7 @@ func (t *trial) run(ctx context.Context) (Figures, error) {
 		return !t.journal.has(func(o operation) bool { return o.Kind == kindCall && o.open() && o.procedure() != watch })
 	})
 	for _, p := range t.processes {
-		if !p.running() && (p != t.old || t.Step != stepSigterm) {
+		if !p.Running() && (p != t.old || t.Step != stepSigterm) {
 			return Figures{}, fmt.Errorf("%s has ended by itself", p.name)
 		}
 	}
@@ -219,7 +219,7 @@ func (t *trial) start(ctx context.Context, name string, s settings) (*process, e
 	ready := func() bool {
 		return t.journal.has(func(o operation) bool { return o.Kind == kindReady && o.by == name })
 	}
-	poll(ctx, patience, func() bool { return ready() || !p.running() })
+	poll(ctx, patience, func() bool { return ready() || !p.Running() })
 	if !ready() {
 		return nil, fmt.Errorf("%s has not become ready, see %s", name, s.Log)
 	}

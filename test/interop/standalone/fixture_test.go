@@ -6,8 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -15,6 +13,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
 	"github.com/wamp-operator/wamp-operator/router/client"
@@ -124,8 +123,7 @@ func (f *fixture) joinAt(url, instance string) *client.Client {
 // wampCommand returns a wamp command that sees neither the contexts nor the WAMP_ variables of the developer's shell.
 func (f *fixture) wampCommand(args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(f.ctx, f.wamp, args...)
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WAMP_") })
-	cmd.Env = append(cmd.Env, "WAMP_CONFIG="+filepath.Join(f.dir, "contexts"))
+	cmd.Env = append(testproc.CleanEnv(), "WAMP_CONFIG="+filepath.Join(f.dir, "contexts"))
 	return cmd
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 )
 
 const (
@@ -30,18 +31,13 @@ func registerThroughRestart(f *fixture, change func(secretFile string)) {
 	file := f.write("secret", "the-old-secret")
 	cmd := f.wampCommand("register", "com.echo", "--echo",
 		"--address", url, "--method", "wampcra", "--authid", "worker", "--secret-file", file)
-	log, err := os.Create(f.logFile("register"))
-	must.Succeed(f.t, err)
-	defer log.Close()
-	cmd.Stderr = log
-	must.Succeed(f.t, cmd.Start())
-	// The test's context kills the process, so its exit status is irrelevant.
-	f.t.Cleanup(func() { _ = cmd.Wait() })
+	log := f.logFile("register")
+	testproc.StartFor(f.t, cmd, testproc.Options{Log: log})
 	awaitService := func() {
 		caller := f.joinAt(url, "caller")
 		defer caller.Close()
 		f.require("the command to serve", func() bool {
-			if strings.Contains(f.read(log.Name()), "authentication_denied") {
+			if strings.Contains(f.read(log), "authentication_denied") {
 				f.t.Fatal("the command's login was denied")
 			}
 			_, err := caller.Call(f.ctx, "com.echo")

@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testproc"
 )
 
 const (
@@ -20,33 +22,28 @@ const (
 
 // Server is a process that serves until it is stopped.
 type Server struct {
-	PID  int
-	name string
-	cmd  *exec.Cmd
-	log  string
-	done chan struct{}
+	PID     int
+	name    string
+	process *testproc.Process
+	log     string
 }
 
 // Start starts a program and waits until it listens at the addresses. The program logs to a file in dir, and is killed when the calling
 // process ends for any reason.
 func Start(ctx context.Context, dir, name string, listens []string, program string, args ...string) (*Server, error) {
-	s := &Server{name: name, log: filepath.Join(dir, name+".log"), done: make(chan struct{})}
+	s := &Server{name: name, log: filepath.Join(dir, name+".log")}
 	output, err := os.Create(s.log)
 	if err != nil {
 		return nil, err
 	}
 	defer output.Close()
-	s.cmd = exec.Command(program, args...)
-	s.cmd.Stdout, s.cmd.Stderr = output, output
-	s.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := s.cmd.Start(); err != nil {
+	cmd := exec.Command(program, args...)
+	cmd.Stdout = output
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	if s.process, err = testproc.Start(cmd, testproc.Options{Combined: true}); err != nil {
 		return nil, fmt.Errorf("starting %s: %w", name, err)
 	}
-	s.PID = s.cmd.Process.Pid
-	go func() {
-		defer close(s.done)
-		_ = s.cmd.Wait()
-	}()
+	s.PID = s.process.Pid
 	for _, address := range listens {
 		if err := s.Await(ctx, "listen at "+address, func() bool { return listening(address) }); err != nil {
 			s.Stop()
@@ -80,7 +77,7 @@ func (s *Server) AwaitWithin(ctx context.Context, limit time.Duration, what stri
 	for !does() {
 		select {
 		case <-look.C:
-		case <-s.done:
+		case <-s.process.Exited:
 			return fmt.Errorf("%s ended; it logged:\n%s", s.name, s.Log())
 		case <-ctx.Done():
 			return fmt.Errorf("%s does not %s; it logged:\n%s", s.name, what, s.Log())
@@ -96,24 +93,14 @@ func (s *Server) Log() []byte {
 }
 
 // Stop sends SIGTERM to the server, and kills it after stopTimeout.
-func (s *Server) Stop() {
-	_ = s.cmd.Process.Signal(syscall.SIGTERM)
-	select {
-	case <-s.done:
-	case <-time.After(stopTimeout):
-		s.Kill()
-	}
-}
+func (s *Server) Stop() { _ = s.process.Terminate(stopTimeout) }
 
 // Kill ends the server as a crash does.
-func (s *Server) Kill() {
-	_ = s.cmd.Process.Kill()
-	<-s.done
-}
+func (s *Server) Kill() { _ = s.process.Kill() }
 
 // StartAgain starts the program of an ended server with the same arguments and a new log. It does not wait for the server.
 func (s *Server) StartAgain(ctx context.Context) (*Server, error) {
-	return Start(ctx, filepath.Dir(s.log), s.name, nil, s.cmd.Path, s.cmd.Args[1:]...)
+	return Start(ctx, filepath.Dir(s.log), s.name, nil, s.process.Cmd.Path, s.process.Cmd.Args[1:]...)
 }
 
 // FreePorts returns ports of the loopback interface that are not in use.

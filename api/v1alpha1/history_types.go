@@ -2,9 +2,9 @@ package v1alpha1
 
 // EventHistory stores the latest events of a topic or pattern for wamp.subscription.get_events. Every router keeps the
 // events in memory, so they are lost if all routers stop at once. The entries of a realm share 64 MiB evenly.
-// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="with match: exact, must be a URI of dot-separated components, without white space and '#', for example com.example.add"
-// +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^([^\\\\s.#]+[.])*[^\\\\s.#]*$')",message="with match: prefix, must be the beginning of a URI, for example com.example. (an empty uri matches every URI)"
-// +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard, must be a URI in which an empty component stands for any, for example com..add"
+// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="with match: exact, must be a URI of dot-separated components, without white space and '#', for example com.example.add",fieldPath=".uri"
+// +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^([^\\\\s.#]+[.])*[^\\\\s.#]*$')",message="with match: prefix, must be the beginning of a URI, for example com.example. (an empty uri matches every URI)",fieldPath=".uri"
+// +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard, must be a URI in which an empty component stands for any, for example com..add",fieldPath=".uri"
 type EventHistory struct {
 	// uri or pattern of the topics.
 	// +required

@@ -7,9 +7,9 @@ import (
 
 // Limits restricts what clients may use of one router. Sizes are quantities of bytes, such as 512Ki. The routers'
 // metrics count what the limits refuse.
-// +kubebuilder:validation:XValidation:rule="quantity(has(self.outboundHard) ? string(self.outboundHard) : '64Mi').compareTo(quantity(has(self.outboundSoft) ? string(self.outboundSoft) : '1Mi')) >= 0",message="outboundHard (default 64Mi) must not be below outboundSoft (default 1Mi)"
-// +kubebuilder:validation:XValidation:rule="quantity(has(self.outboundHard) ? string(self.outboundHard) : '64Mi').compareTo(quantity(has(self.messageSize) ? string(self.messageSize) : '16Mi')) >= 0",message="outboundHard (default 64Mi) must not be below messageSize (default 16Mi)"
-// +kubebuilder:validation:XValidation:rule="!has(self.messageBurst) || self.messageBurst == 0 || (has(self.messagesPerSecond) && self.messagesPerSecond > 0)",message="messageBurst requires messagesPerSecond"
+// +kubebuilder:validation:XValidation:rule="quantity(has(self.outboundHard) ? string(self.outboundHard) : '64Mi').compareTo(quantity(has(self.outboundSoft) ? string(self.outboundSoft) : '1Mi')) >= 0",message="outboundHard (default 64Mi) must not be below outboundSoft (default 1Mi)",fieldPath=".outboundHard"
+// +kubebuilder:validation:XValidation:rule="quantity(has(self.outboundHard) ? string(self.outboundHard) : '64Mi').compareTo(quantity(has(self.messageSize) ? string(self.messageSize) : '16Mi')) >= 0",message="outboundHard (default 64Mi) must not be below messageSize (default 16Mi)",fieldPath=".outboundHard"
+// +kubebuilder:validation:XValidation:rule="!has(self.messageBurst) || self.messageBurst == 0 || (has(self.messagesPerSecond) && self.messagesPerSecond > 0)",message="messageBurst requires messagesPerSecond",fieldPath=".messageBurst"
 type Limits struct {
 	// messageSize is the maximum size of a message from a client, 1Ki to 16Mi. Defaults to 16Mi. It applies to a whole
 	// batch, and after decompression. RawSocket announces it rounded down to a power of two. A larger message closes

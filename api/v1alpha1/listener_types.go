@@ -43,7 +43,7 @@ type Networks []string
 
 // ListenerTLS names the certificate of the client port.
 // +kubebuilder:validation:XValidation:rule="has(self.secretName) != has(self.certificate)",message="exactly one of secretName and certificate must be set"
-// +kubebuilder:validation:XValidation:rule="!has(self.clientAuth) || self.clientAuth == 'None' || has(self.clientCA)",message="clientCA is required when clientAuth is Request or Require"
+// +kubebuilder:validation:XValidation:rule="!has(self.clientAuth) || self.clientAuth == 'None' || has(self.clientCA)",message="clientCA is required when clientAuth is Request or Require",fieldPath=".clientCA"
 type ListenerTLS struct {
 	// secretName names a Secret of type kubernetes.io/tls in the WampCluster's namespace. A renewed certificate is
 	// loaded without a restart. Exactly one of secretName and certificate must be set.
@@ -77,7 +77,7 @@ const (
 )
 
 // ListenerCertificate is a Certificate of cert-manager.
-// +kubebuilder:validation:XValidation:rule="self.serviceNames != 'Omit' || (has(self.dnsNames) && self.dnsNames.size() > 0)",message="dnsNames is required when serviceNames is Omit"
+// +kubebuilder:validation:XValidation:rule="self.serviceNames != 'Omit' || (has(self.dnsNames) && self.dnsNames.size() > 0)",message="dnsNames is required when serviceNames is Omit",fieldPath=".dnsNames"
 type ListenerCertificate struct {
 	// issuerRef references the cert-manager issuer.
 	// +required

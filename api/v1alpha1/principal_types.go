@@ -123,8 +123,8 @@ const (
 )
 
 // SCRAMCredential is a password verifier. It does not contain the password and is not sufficient to log in.
-// +kubebuilder:validation:XValidation:rule="self.kdf == 'pbkdf2' ? !has(self.memory) : has(self.memory)",message="memory is required for argon2id13 and forbidden for pbkdf2"
-// +kubebuilder:validation:XValidation:rule="self.kdf == 'pbkdf2' ? self.iterations >= 4096 && self.iterations <= 10000000 : self.iterations >= 1 && self.iterations <= 100000",message="must be between 4096 and 10000000 for pbkdf2, or between 1 and 100000 for argon2id13"
+// +kubebuilder:validation:XValidation:rule="self.kdf == 'pbkdf2' ? !has(self.memory) : has(self.memory)",message="memory is required for argon2id13 and forbidden for pbkdf2",fieldPath=".memory"
+// +kubebuilder:validation:XValidation:rule="self.kdf == 'pbkdf2' ? self.iterations >= 4096 && self.iterations <= 10000000 : self.iterations >= 1 && self.iterations <= 100000",message="must be between 4096 and 10000000 for pbkdf2, or between 1 and 100000 for argon2id13",fieldPath=".iterations"
 type SCRAMCredential struct {
 	// kdf is the function that derived the keys from the password.
 	// +optional
@@ -196,7 +196,7 @@ type CertificateCredential struct {
 // wampcra it also returns secret, or the derived key with salt, iterations and keylen. For the method ticket, the
 // procedure must check details.ticket. For cryptosign, it must check details.authextra.pubkey, and the router verifies
 // that the client has the private key. An error, or no answer within 5 seconds, refuses the client.
-// +kubebuilder:validation:XValidation:rule="!has(self.cookie) || self.methods.exists(m, m == 'ticket' || m == 'anonymous')",message="cookie requires ticket or anonymous in methods"
+// +kubebuilder:validation:XValidation:rule="!has(self.cookie) || self.methods.exists(m, m == 'ticket' || m == 'anonymous')",message="cookie requires ticket or anonymous in methods",fieldPath=".cookie"
 type Authenticator struct {
 	// methods lists the authentication methods that the procedure handles.
 	// +required

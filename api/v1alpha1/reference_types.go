@@ -8,7 +8,7 @@ type ClusterReference struct {
 	// name of the WampCluster.
 	// +required
 	// +kubebuilder:validation:MaxLength=253
-	// +kubebuilder:validation:XValidation:rule="self.size() > 0",message="must be the name of a WampCluster"
+	// +kubebuilder:validation:XValidation:rule="self.size() > 0",message="must be the name of a WampCluster (a router outside Kubernetes takes any)"
 	Name string `json:"name"`
 	// namespace of the WampCluster. Defaults to the namespace of this object. A WampCluster in another namespace must
 	// allow this one in its allowedNamespaces.

@@ -30,8 +30,8 @@ const (
 
 // SignatureCredential is a secret that is valid for one kind of signed HTTP request. The role of the principal must
 // allow the request as well.
-// +kubebuilder:validation:XValidation:rule="self.scheme == 'Crossbar' || has(self.uri)",message="uri is required unless scheme is Crossbar: the signature of a webhook does not cover its URL"
-// +kubebuilder:validation:XValidation:rule="self.action == 'call' || self.action == 'publish'",message="action must be call or publish"
+// +kubebuilder:validation:XValidation:rule="self.scheme == 'Crossbar' || has(self.uri)",message="uri is required unless scheme is Crossbar: the signature of a webhook does not cover its URL",fieldPath=".uri"
+// +kubebuilder:validation:XValidation:rule="self.action == 'call' || self.action == 'publish'",message="action must be call or publish",fieldPath=".action"
 type SignatureCredential struct {
 	// scheme of the signature.
 	// +required

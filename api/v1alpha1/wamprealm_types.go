@@ -68,10 +68,10 @@ const (
 )
 
 // Permission allows a role actions on matching URIs.
-// +kubebuilder:validation:XValidation:rule="!has(self.disclose) || self.disclose != 'Always' || self.allow.exists(a, a == 'call' || a == 'publish')",message="disclose: Always requires call or publish in allow"
-// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="with match: exact, must be a URI of dot-separated components, without white space and '#', for example com.example.add"
-// +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^([^\\\\s.#]+[.])*[^\\\\s.#]*$')",message="with match: prefix, must be the beginning of a URI, for example com.example. (an empty uri matches every URI)"
-// +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard, must be a URI in which an empty component stands for any, for example com..add"
+// +kubebuilder:validation:XValidation:rule="!has(self.disclose) || self.disclose != 'Always' || self.allow.exists(a, a == 'call' || a == 'publish')",message="disclose: Always requires call or publish in allow",fieldPath=".disclose"
+// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="with match: exact, must be a URI of dot-separated components, without white space and '#', for example com.example.add",fieldPath=".uri"
+// +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^([^\\\\s.#]+[.])*[^\\\\s.#]*$')",message="with match: prefix, must be the beginning of a URI, for example com.example. (an empty uri matches every URI)",fieldPath=".uri"
+// +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard, must be a URI in which an empty component stands for any, for example com..add",fieldPath=".uri"
 type Permission struct {
 	// uri or pattern. With match: prefix it is compared character by character, so that
 	// "com.example" also matches com.examples.add and "com.example." does not; "" matches
@@ -131,12 +131,12 @@ type AnonymousAccess struct {
 }
 
 // WampRealmSpec declares authentication and permissions for a realm. By default no client can join.
-// +kubebuilder:validation:XValidation:rule="!has(self.anonymous) || (has(self.roles) && self.roles.exists(r, r.name == self.anonymous.role))",message="anonymous.role must be listed in roles"
-// +kubebuilder:validation:XValidation:rule="!has(self.principals) || self.principals.all(p, has(self.roles) && self.roles.exists(r, r.name == p.role))",message="the role of each principal must be listed in roles"
-// +kubebuilder:validation:XValidation:rule="!has(self.tokens) || self.tokens.all(t, !has(t.role) || (has(self.roles) && self.roles.exists(r, r.name == t.role)))",message="the role of each entry of tokens must be listed in roles"
-// +kubebuilder:validation:XValidation:rule="!has(self.tokens) || self.tokens.all(t, self.tokens.exists_one(u, u.issuer == t.issuer && u.audience == t.audience))",message="each combination of issuer and audience must be unique"
-// +kubebuilder:validation:XValidation:rule="!has(self.authenticators) || self.authenticators.all(a, a.methods.all(m, self.authenticators.exists_one(b, m in b.methods)))",message="each method must be listed in at most one authenticator"
-// +kubebuilder:validation:XValidation:rule="!has(self.anonymous) || !has(self.authenticators) || !self.authenticators.exists(a, 'anonymous' in a.methods)",message="anonymous and an authenticator for the method anonymous are mutually exclusive"
+// +kubebuilder:validation:XValidation:rule="!has(self.anonymous) || (has(self.roles) && self.roles.exists(r, r.name == self.anonymous.role))",message="anonymous.role must be listed in roles",fieldPath=".anonymous.role"
+// +kubebuilder:validation:XValidation:rule="!has(self.principals) || self.principals.all(p, has(self.roles) && self.roles.exists(r, r.name == p.role))",message="the role of each principal must be listed in roles",fieldPath=".principals"
+// +kubebuilder:validation:XValidation:rule="!has(self.tokens) || self.tokens.all(t, !has(t.role) || (has(self.roles) && self.roles.exists(r, r.name == t.role)))",message="the role of each entry of tokens must be listed in roles",fieldPath=".tokens"
+// +kubebuilder:validation:XValidation:rule="!has(self.tokens) || self.tokens.all(t, self.tokens.exists_one(u, u.issuer == t.issuer && u.audience == t.audience))",message="each combination of issuer and audience must be unique",fieldPath=".tokens"
+// +kubebuilder:validation:XValidation:rule="!has(self.authenticators) || self.authenticators.all(a, a.methods.all(m, self.authenticators.exists_one(b, m in b.methods)))",message="each method must be listed in at most one authenticator",fieldPath=".authenticators"
+// +kubebuilder:validation:XValidation:rule="!has(self.anonymous) || !has(self.authenticators) || !self.authenticators.exists(a, 'anonymous' in a.methods)",message="anonymous and an authenticator for the method anonymous are mutually exclusive",fieldPath=".anonymous"
 type WampRealmSpec struct {
 	// clusterRef names the WampCluster that serves the realm.
 	// +required

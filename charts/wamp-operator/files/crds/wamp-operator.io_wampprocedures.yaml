@@ -98,7 +98,8 @@ spec:
                     maxLength: 253
                     type: string
                     x-kubernetes-validations:
-                    - message: must be the name of a WampCluster
+                    - message: must be the name of a WampCluster (a router outside
+                        Kubernetes takes any)
                       rule: self.size() > 0
                   namespace:
                     description: |-

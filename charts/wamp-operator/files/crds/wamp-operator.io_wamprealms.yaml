@@ -228,7 +228,8 @@ spec:
                   - procedure
                   type: object
                   x-kubernetes-validations:
-                  - message: cookie requires ticket or anonymous in methods
+                  - fieldPath: .cookie
+                    message: cookie requires ticket or anonymous in methods
                     rule: '!has(self.cookie) || self.methods.exists(m, m == ''ticket''
                       || m == ''anonymous'')'
                 maxItems: 4
@@ -242,7 +243,8 @@ spec:
                     maxLength: 253
                     type: string
                     x-kubernetes-validations:
-                    - message: must be the name of a WampCluster
+                    - message: must be the name of a WampCluster (a router outside
+                        Kubernetes takes any)
                       rule: self.size() > 0
                   namespace:
                     description: |-
@@ -303,13 +305,16 @@ spec:
                   - uri
                   type: object
                   x-kubernetes-validations:
-                  - message: 'with match: exact, must be a URI of dot-separated components,
+                  - fieldPath: .uri
+                    message: 'with match: exact, must be a URI of dot-separated components,
                       without white space and ''#'', for example com.example.add'
                     rule: self.match != 'exact' || self.uri.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
-                  - message: 'with match: prefix, must be the beginning of a URI,
+                  - fieldPath: .uri
+                    message: 'with match: prefix, must be the beginning of a URI,
                       for example com.example. (an empty uri matches every URI)'
                     rule: self.match != 'prefix' || self.uri.matches('^([^\\s.#]+[.])*[^\\s.#]*$')
-                  - message: 'with match: wildcard, must be a URI in which an empty
+                  - fieldPath: .uri
+                    message: 'with match: wildcard, must be a URI in which an empty
                       component stands for any, for example com..add'
                     rule: self.match != 'wildcard' || self.uri.matches('^[^\\s#]+$')
                 maxItems: 64
@@ -511,10 +516,12 @@ spec:
                             - secretRef
                             type: object
                             x-kubernetes-validations:
-                            - message: 'uri is required unless scheme is Crossbar:
+                            - fieldPath: .uri
+                              message: 'uri is required unless scheme is Crossbar:
                                 the signature of a webhook does not cover its URL'
                               rule: self.scheme == 'Crossbar' || has(self.uri)
-                            - message: action must be call or publish
+                            - fieldPath: .action
+                              message: action must be call or publish
                               rule: self.action == 'call' || self.action == 'publish'
                           maxItems: 4
                           minItems: 1
@@ -618,10 +625,12 @@ spec:
                       - storedKeyRef
                       type: object
                       x-kubernetes-validations:
-                      - message: memory is required for argon2id13 and forbidden for
+                      - fieldPath: .memory
+                        message: memory is required for argon2id13 and forbidden for
                           pbkdf2
                         rule: 'self.kdf == ''pbkdf2'' ? !has(self.memory) : has(self.memory)'
-                      - message: must be between 4096 and 10000000 for pbkdf2, or
+                      - fieldPath: .iterations
+                        message: must be between 4096 and 10000000 for pbkdf2, or
                           between 1 and 100000 for argon2id13
                         rule: 'self.kdf == ''pbkdf2'' ? self.iterations >= 4096 &&
                           self.iterations <= 10000000 : self.iterations >= 1 && self.iterations
@@ -884,18 +893,22 @@ spec:
                         - uri
                         type: object
                         x-kubernetes-validations:
-                        - message: 'disclose: Always requires call or publish in allow'
+                        - fieldPath: .disclose
+                          message: 'disclose: Always requires call or publish in allow'
                           rule: '!has(self.disclose) || self.disclose != ''Always''
                             || self.allow.exists(a, a == ''call'' || a == ''publish'')'
-                        - message: 'with match: exact, must be a URI of dot-separated
+                        - fieldPath: .uri
+                          message: 'with match: exact, must be a URI of dot-separated
                             components, without white space and ''#'', for example
                             com.example.add'
                           rule: self.match != 'exact' || self.uri.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
-                        - message: 'with match: prefix, must be the beginning of a
+                        - fieldPath: .uri
+                          message: 'with match: prefix, must be the beginning of a
                             URI, for example com.example. (an empty uri matches every
                             URI)'
                           rule: self.match != 'prefix' || self.uri.matches('^([^\\s.#]+[.])*[^\\s.#]*$')
-                        - message: 'with match: wildcard, must be a URI in which an
+                        - fieldPath: .uri
+                          message: 'with match: wildcard, must be a URI in which an
                             empty component stands for any, for example com..add'
                           rule: self.match != 'wildcard' || self.uri.matches('^[^\\s#]+$')
                       maxItems: 128
@@ -1276,13 +1289,16 @@ spec:
                   - uri
                   type: object
                   x-kubernetes-validations:
-                  - message: 'with match: exact, must be a URI of dot-separated components,
+                  - fieldPath: .uri
+                    message: 'with match: exact, must be a URI of dot-separated components,
                       without white space and ''#'', for example com.example.add'
                     rule: self.match != 'exact' || self.uri.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
-                  - message: 'with match: prefix, must be the beginning of a URI,
+                  - fieldPath: .uri
+                    message: 'with match: prefix, must be the beginning of a URI,
                       for example com.example. (an empty uri matches every URI)'
                     rule: self.match != 'prefix' || self.uri.matches('^([^\\s.#]+[.])*[^\\s.#]*$')
-                  - message: 'with match: wildcard, must be a URI in which an empty
+                  - fieldPath: .uri
+                    message: 'with match: wildcard, must be a URI in which an empty
                       component stands for any, for example com..add'
                     rule: self.match != 'wildcard' || self.uri.matches('^[^\\s#]+$')
                   - message: exactly one of url and urlSecretRef must be set
@@ -1297,22 +1313,28 @@ spec:
             - realm
             type: object
             x-kubernetes-validations:
-            - message: anonymous.role must be listed in roles
+            - fieldPath: .anonymous.role
+              message: anonymous.role must be listed in roles
               rule: '!has(self.anonymous) || (has(self.roles) && self.roles.exists(r,
                 r.name == self.anonymous.role))'
-            - message: the role of each principal must be listed in roles
+            - fieldPath: .principals
+              message: the role of each principal must be listed in roles
               rule: '!has(self.principals) || self.principals.all(p, has(self.roles)
                 && self.roles.exists(r, r.name == p.role))'
-            - message: the role of each entry of tokens must be listed in roles
+            - fieldPath: .tokens
+              message: the role of each entry of tokens must be listed in roles
               rule: '!has(self.tokens) || self.tokens.all(t, !has(t.role) || (has(self.roles)
                 && self.roles.exists(r, r.name == t.role)))'
-            - message: each combination of issuer and audience must be unique
+            - fieldPath: .tokens
+              message: each combination of issuer and audience must be unique
               rule: '!has(self.tokens) || self.tokens.all(t, self.tokens.exists_one(u,
                 u.issuer == t.issuer && u.audience == t.audience))'
-            - message: each method must be listed in at most one authenticator
+            - fieldPath: .authenticators
+              message: each method must be listed in at most one authenticator
               rule: '!has(self.authenticators) || self.authenticators.all(a, a.methods.all(m,
                 self.authenticators.exists_one(b, m in b.methods)))'
-            - message: anonymous and an authenticator for the method anonymous are
+            - fieldPath: .anonymous
+              message: anonymous and an authenticator for the method anonymous are
                 mutually exclusive
               rule: '!has(self.anonymous) || !has(self.authenticators) || !self.authenticators.exists(a,
                 ''anonymous'' in a.methods)'

@@ -24,6 +24,11 @@ func (d *document) convert() *Problem {
 	text := d.source
 	var err error
 	if !d.isJSON {
+		if object, isPlain := d.plainObject(); isPlain {
+			d.object = object
+			d.source = nil
+			return nil
+		}
 		text, err = kubeyaml.YAMLToJSON(d.source)
 	}
 	if err == nil {

@@ -20,8 +20,8 @@ import (
 
 // document is one YAML or JSON document of a file, or one item of a List.
 type document struct {
-	// Node is the syntax tree, with the lines of the file. Values are not decoded from it, since its parser reads YAML 1.2
-	// and kubectl reads YAML 1.1.
+	// Node is the syntax tree, with the lines of the file. Its parser reads YAML 1.2 and kubectl reads YAML 1.1, so only
+	// the method plainObject takes values from it.
 	*yaml.Node
 	file string
 	// source is the text of the document. The method convert replaces it with object.

@@ -7,13 +7,14 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strconv"
 
 	"go.yaml.in/yaml/v3"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/rules/schemas"
 )
 
 // This file finds the fields for which a document was refused. The JSON decoder stops at the first invalid value, and does
@@ -95,14 +96,16 @@ func wrongValue(written *yaml.Node, t reflect.Type, path string, err error) stri
 	switch {
 	case t == reflect.TypeFor[metav1.Duration]():
 		return fmt.Sprintf("%q cannot be read: write a duration with its unit, for example 30s or 500ms", written.Value)
+	case t == reflect.TypeFor[resource.Quantity]():
+		return fmt.Sprintf("%q cannot be read: write a quantity such as 500m, 64Mi or 2Gi", written.Value)
 	case reflect.PointerTo(t).Implements(unmarshaler):
 		return fmt.Sprintf("%q cannot be read: %v", written.Value, err)
 	case t.Kind() == reflect.Struct:
-		return fmt.Sprintf("this must be a map with some of the fields %s, not %s", joinNames(fieldNames(t)), kindOf(written))
+		return fmt.Sprintf("this must be a map with some of the fields %s, not %s", joinNames(fieldNames(t)), kindOf(written, path))
 	case t.Kind() == reflect.Map:
-		return "this must be a map, not " + kindOf(written)
+		return "this must be a map, not " + kindOf(written, path)
 	case t.Kind() == reflect.Slice:
-		return `this must be a list (lines that begin with "- "), not ` + kindOf(written)
+		return `this must be a list (lines that begin with "- "), not ` + kindOf(written, path)
 	case t.Kind() == reflect.Bool:
 		want = "true or false"
 	case t.Kind() != reflect.String:
@@ -111,22 +114,26 @@ func wrongValue(written *yaml.Node, t reflect.Type, path string, err error) stri
 		want = "a text"
 	case written.Tag == "!!int" && slices.Contains([]string{"listen", "admin.listen", "cluster.gossip", "cluster.links"}, path):
 		want = fmt.Sprintf("an address: write %q", ":"+written.Value)
+	case schemas.IsSecret(path):
+		want = "a text: write it in quotes"
 	default:
 		want = fmt.Sprintf("a text: write it in quotes, %q", written.Value)
 	}
 	if written.Kind != yaml.ScalarNode {
-		return fmt.Sprintf("this must be %s, not %s", want, kindOf(written))
+		return fmt.Sprintf("this must be %s, not %s", want, kindOf(written, path))
 	}
-	return fmt.Sprintf("%q is not %s", written.Value, want)
+	return fmt.Sprintf("%s is not %s", schemas.Quote(path, written.Value), want)
 }
 
-func kindOf(n *yaml.Node) string {
+func kindOf(n *yaml.Node, path string) string {
 	switch n.Kind {
 	case yaml.MappingNode:
 		return "a map"
 	case yaml.SequenceNode:
 		return "a list"
-	default:
-		return strconv.Quote(n.Value)
 	}
+	if schemas.IsSecret(path) {
+		return "a single value"
+	}
+	return schemas.Quote(path, n.Value)
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	utilerrors "k8s.io/apimachinery/pkg/util/errors"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -53,6 +54,26 @@ func LoadRouter(path string) (*v1alpha1.RouterConfiguration, error) {
 		return nil, joinProblems(validationProblems(doc, err))
 	}
 	return cfg, nil
+}
+
+// validationProblems converts the errors in a configuration to Problems, each with the line of its field in doc.
+func validationProblems(doc *document, err error) []*Problem {
+	errs := []error{err}
+	if all, ok := errors.AsType[utilerrors.Aggregate](err); ok {
+		errs = all.Errors()
+	}
+	found := make([]*Problem, 0, len(errs))
+	for _, err := range errs {
+		p := doc.problem("", "%v", err)
+		if f, ok := errors.AsType[*field.Error](err); ok {
+			p = doc.problem(f.Field, "%s", f.ErrorBody())
+			if f.Type == field.ErrorTypeInvalid {
+				p.Message = fmt.Sprintf("%q is not valid: %s", fmt.Sprint(f.BadValue), f.Detail)
+			}
+		}
+		found = append(found, p)
+	}
+	return found
 }
 
 // readConfiguration returns the first document of a file. kind is the kind that the error for an empty file asks for.

@@ -1,13 +1,12 @@
 package schemas
 
 import (
-	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
+	"k8s.io/apimachinery/pkg/api/validate/content"
 	"k8s.io/apimachinery/pkg/api/validation"
-	metav1validation "k8s.io/apimachinery/pkg/apis/meta/v1/validation"
-	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
 // metadataSchema describes the metadata fields that users write. CRDs contain no schema for them, because the API server
@@ -19,34 +18,39 @@ var metadataSchema = &Schema{Type: "object", Properties: map[string]*Schema{
 	"annotations": {Type: "object", Values: &Schema{Type: "string"}},
 }}
 
+// These messages replace the API server's own, which quote regular expressions.
+const (
+	nameForm      = "must have 1 to 253 lower-case letters, digits, '-' and '.', with a letter or digit first, last and around each dot, for example my-name"
+	namespaceForm = "must have 1 to 63 lower-case letters, digits and '-', with a letter or digit first and last, for example my-shop"
+	labelForm     = "must have at most 63 letters, digits, '-', '_' and '.', with a letter or digit first and last"
+	keyForm       = "a name " + labelForm + ", and may follow a domain and '/', for example example.com/team"
+)
+
 // metadata validates an object's name, namespace, labels and annotations as the API server does.
 func (c *checker) metadata(metadata map[string]any) {
-	for _, name := range slices.Sorted(maps.Keys(metadata)) {
-		value := metadata[name]
-		text, _ := value.(string)
-		path := field.NewPath("metadata", name)
-		var messages []string
-		var errs field.ErrorList
-		switch {
-		case name == "name" && value != nil:
-			messages = validation.NameIsDNSSubdomain(text, false)
-		case name == "namespace" && text != "":
-			messages = validation.ValidateNamespaceName(text, false)
-		case name == "labels":
-			errs = metav1validation.ValidateLabels(textsOf(value), path)
-		case name == "annotations":
-			errs = validation.ValidateAnnotations(textsOf(value), path)
+	if name, isSet := metadata["name"].(string); isSet && len(validation.NameIsDNSSubdomain(name, false)) > 0 {
+		c.invalid("metadata.name", name, nameForm)
+	}
+	if namespace, _ := metadata["namespace"].(string); namespace != "" && len(validation.ValidateNamespaceName(namespace, false)) > 0 {
+		c.invalid("metadata.namespace", namespace, namespaceForm)
+	}
+	labels := textsOf(metadata["labels"])
+	for _, key := range slices.Sorted(maps.Keys(labels)) {
+		if len(content.IsLabelKey(key)) > 0 {
+			c.invalid("metadata.labels."+key, key, keyForm)
 		}
-		for i, message := range messages {
-			messages[i] = fmt.Sprintf("%q is not valid: %s", text, message)
+		if len(content.IsLabelValue(labels[key])) > 0 {
+			c.invalid("metadata.labels."+key, labels[key], labelForm)
 		}
-		for _, err := range errs {
-			messages = append(messages, err.ErrorBody())
+	}
+	annotations := textsOf(metadata["annotations"])
+	for _, key := range slices.Sorted(maps.Keys(annotations)) {
+		if len(content.IsLabelKey(strings.ToLower(key))) > 0 {
+			c.invalid("metadata.annotations."+key, key, keyForm)
 		}
-		slices.Sort(messages) // errors about labels and annotations come in random order
-		for _, message := range messages {
-			c.refuse(path.String(), "%s", message)
-		}
+	}
+	if err := validation.ValidateAnnotationsSize(annotations); err != nil {
+		c.refuse("metadata.annotations", "%v", err)
 	}
 }
 

@@ -6,4 +6,4 @@ import (
 )
 
 // OutgoingProblems returns the reasons why a router could not serve some of the webhooks and HTTP procedures in docs.
-func OutgoingProblems(docs *config.Documents) []string { return outgoing.Compile(docs).Problems }
+func OutgoingProblems(docs *config.Documents) []error { return outgoing.Compile(docs).Problems }

@@ -30,7 +30,8 @@ type checkOptions struct {
 // checkedCluster holds the manifests of one cluster, their warnings, and the notes about its router's configuration.
 type checkedCluster struct {
 	config.ClusterDocuments
-	warnings, notes []string
+	warnings []error
+	notes    []string
 	// trustedProxies is that field of the router's configuration, which may be in a pipe that can be read only once.
 	trustedProxies []string
 }
@@ -169,7 +170,7 @@ func load(file string, documents []string) ([]checkedCluster, error) {
 		if c.Err == nil {
 			// Without a WampCluster, the size is in a file that only --config names.
 			partitioning, _ := c.Documents.Partitioning(config.Routers{})
-			clusters[i].warnings = append(partitionWarnings("", c.Documents, partitioning), warningsOf(c.Documents)...)
+			clusters[i].warnings = append(asErrors(partitionWarnings("", c.Documents, partitioning)), warningsOf(c.Documents)...)
 		}
 	}
 	return clusters, err
@@ -208,33 +209,42 @@ func loadRouter(file string, input io.Reader, paths []string) (checkedCluster, e
 	if err != nil {
 		return checkedCluster{}, config.ProblemIn(file, "cluster", err.Error())
 	}
+	warnings := slices.Concat(unknown, exposureWarnings(cfg, docs), partitionWarnings(peersFile, docs, partitioning),
+		replicaCountWarnings(peers, docs), ordinalWarnings(cfg, peers, partitioning), exemptionWarnings(cfg, docs))
 	return checkedCluster{
 		ClusterDocuments: config.ClusterDocuments{Documents: docs},
 		trustedProxies:   cfg.TrustedProxies,
-		warnings: slices.Concat(unknown, exposureWarnings(cfg, docs), partitionWarnings(peersFile, docs, partitioning),
-			replicaCountWarnings(peers, docs), ordinalWarnings(cfg, peers, partitioning), exemptionWarnings(cfg, docs), warningsOf(docs)),
-		notes: append(config.RouterNotes(file, cfg), coldStartNotes(file, peers, partitioning)...),
+		warnings:         append(asErrors(warnings), warningsOf(docs)...),
+		notes:            append(config.RouterNotes(file, cfg), coldStartNotes(file, peers, partitioning)...),
 	}, nil
 }
 
 // warningsOf returns warnings about settings in docs that are valid, but leave a resource not Ready or are probably a
 // mistake.
-func warningsOf(docs *config.Documents) []string {
-	var warnings []string
+func warningsOf(docs *config.Documents) []error {
+	var warnings []error
 	for _, realm := range docs.Realms {
 		for _, problem := range auth.CompileWith(realm, auth.Options{Secret: docs.Secret}).Problems() {
-			warnings = append(warnings, problem.String())
+			warnings = append(warnings, problem)
 		}
 	}
 	if len(docs.Realms) == 0 {
-		warnings = append(warnings, "there is no WampRealm among the documents: nobody can join")
+		warnings = append(warnings, errors.New("there is no WampRealm among the documents: nobody can join"))
 	}
-	return slices.Concat(warnings, router.OutgoingProblems(docs), docs.Warnings(), docs.Unknown)
+	return slices.Concat(warnings, router.OutgoingProblems(docs), asErrors(docs.Warnings()), asErrors(docs.Unknown))
 }
 
-func warn(out io.Writer, warnings []string) {
+func asErrors(messages []string) []error {
+	errs := make([]error, len(messages))
+	for i, message := range messages {
+		errs[i] = errors.New(message)
+	}
+	return errs
+}
+
+func warn(out io.Writer, warnings []error) {
 	for _, warning := range warnings {
-		fmt.Fprintln(out, "warning:", printable(warning))
+		fmt.Fprintln(out, "warning:", printable(warning.Error()))
 	}
 }
 

@@ -140,11 +140,8 @@ func describeDocuments(out io.Writer, docs *config.Documents, openRealms bool) {
 		fmt.Fprintln(out, "note: there is no WampRealm among the documents, so everyone may join and do everything")
 	}
 	warn(out, warningsOf(docs))
-	for _, ignored := range docs.Ignored {
-		// Print only the notes about skipped input. The other entries concern the WampCluster, or were printed as warnings.
-		if strings.Contains(ignored, " is skipped: ") {
-			printNote(out, ignored)
-		}
+	for _, skipped := range docs.Skipped {
+		printNote(out, skipped)
 	}
 	if ignored := ignoredSettings(docs.Cluster); len(ignored) > 0 {
 		fmt.Fprintf(out, "note: dev ignores these settings of WampCluster %s: %s\n", docs.Cluster.Name, strings.Join(ignored, ", "))

@@ -218,7 +218,7 @@ func TestProblemsNameThePlaceAndNoSecret(t *testing.T) {
 		t.Fatalf("Problems() = %v, want %q", r.Problems(), want)
 	}
 	for i, p := range r.Problems() {
-		if p.String() != want[i] {
+		if p.Error() != want[i] {
 			t.Errorf("problem = %s\nwant %s", p, want[i])
 		}
 	}

@@ -61,7 +61,7 @@ func (r *Realm) newIssuer(t *v1alpha1.TokenIssuer, secrets *secrets) *issuer {
 	keysRef := t.KeysPlace()
 	i.setKeys(secrets.publicValue(keysRef))
 	if i.keysErr != nil {
-		r.problems = append(r.problems, Problem{Realm: r.name, Issuer: i.name, Message: i.keysErr.Error()})
+		r.problems = append(r.problems, Problem{Realm: r.name, Issuer: i.name, Err: i.keysErr})
 	}
 	return i
 }
@@ -80,7 +80,7 @@ func (r *Realm) newServiceAccountIssuer(authID string, secrets *secrets) *issuer
 	i := &issuer{name: about.Issuer, audience: about.Audience, singleAudience: true, authIDClaim: "sub"}
 	i.setKeys(value, err)
 	if i.keysErr != nil {
-		r.problems = append(r.problems, Problem{Realm: r.name, AuthID: authID, Method: serviceAccountMethod, Message: i.keysErr.Error()})
+		r.problems = append(r.problems, Problem{Realm: r.name, AuthID: authID, Method: serviceAccountMethod, Err: i.keysErr})
 	}
 	return i
 }

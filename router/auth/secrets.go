@@ -12,6 +12,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
+// ErrKeysNotFetched means that the keys of a token issuer are missing, which only the operator fetches.
+var ErrKeysNotFetched = errors.New("the operator has not read the keys of the issuer; without an operator, set keysRef in spec.tokens")
+
+// MissingSecretError means that a Secret does not exist, or lacks a value that the wrapping error names.
+type MissingSecretError struct{ Namespace, Name string }
+
+// Secret returns NAMESPACE/NAME, or NAME if there is no namespace.
+func (e *MissingSecretError) Secret() string {
+	if e.Namespace == "" {
+		return e.Name
+	}
+	return e.Namespace + "/" + e.Name
+}
+
+func (e *MissingSecretError) Error() string { return "there is no Secret " + e.Secret() }
+
 // secrets reads the Secrets of a realm's principals.
 type secrets struct {
 	namespace  string
@@ -24,11 +40,11 @@ type secrets struct {
 // or empty, it returns random bytes together with the error. Errors name the Secret and key, and never contain a value.
 func (s *secrets) value(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	if s.get == nil {
-		return randomSecret(), fmt.Errorf("there is no Secret %s", s.qualifiedName(ref))
+		return randomSecret(), s.missing(ref)
 	}
 	data, ok := s.get(s.namespace, ref.Name)
 	if !ok {
-		return randomSecret(), fmt.Errorf("there is no Secret %s", s.qualifiedName(ref))
+		return randomSecret(), s.missing(ref)
 	}
 	content, ok := data[ref.Key]
 	if !ok {
@@ -54,9 +70,9 @@ func (s *secrets) publicValue(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 		}
 	}
 	if ref.Name == v1alpha1.IssuerKeysName {
-		return nil, errors.New("the operator has not read the keys of the issuer; without an operator, set keysRef in spec.tokens")
+		return nil, ErrKeysNotFetched
 	}
-	return nil, fmt.Errorf("there is no Secret %s with the key %s", s.qualifiedName(ref), ref.Key)
+	return nil, fmt.Errorf("%w with the key %s", s.missing(ref), ref.Key)
 }
 
 // key returns the 32-byte key that ref points to, decoded from base64 or hex.
@@ -72,11 +88,12 @@ func (s *secrets) key(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	return key, nil
 }
 
+func (s *secrets) missing(ref v1alpha1.SecretKeyReference) *MissingSecretError {
+	return &MissingSecretError{Namespace: s.namespace, Name: ref.Name}
+}
+
 func (s *secrets) qualifiedName(ref v1alpha1.SecretKeyReference) string {
-	if s.namespace == "" {
-		return ref.Name
-	}
-	return s.namespace + "/" + ref.Name
+	return s.missing(ref).Secret()
 }
 
 var errNoKey = errors.New("is not 32 bytes in base64 or hex")

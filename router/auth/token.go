@@ -61,7 +61,7 @@ func (r *Realm) compileTokens(declared *v1alpha1.WampRealm, secrets *secrets) {
 		known.subject = subjectOf(p.ServiceAccount, declared.Namespace)
 		if first := r.tokens.bySubject[known.subject]; first != nil {
 			r.problems = append(r.problems, Problem{Realm: r.name, AuthID: p.AuthID, Method: serviceAccountMethod,
-				Message: "principal " + first.authID + " has the same ServiceAccount: keep one of the two"})
+				Err: fmt.Errorf("principal %s has the same ServiceAccount: keep one of the two", first.authID)})
 			continue
 		}
 		r.tokens.bySubject[known.subject] = known

@@ -161,7 +161,7 @@ func TestTicketIsAToken(t *testing.T) {
 	}
 	var problems []string
 	for _, p := range r.Problems() {
-		problems = append(problems, p.String())
+		problems = append(problems, p.Error())
 	}
 	if len(problems) != 1 || !strings.Contains(problems[0], "tokens of https://silent.example.com cannot be verified") {
 		t.Errorf("Problems() = %q, want one about the keys of silent.example.com", problems)
@@ -288,7 +288,7 @@ func TestServiceAccountOfTwoPrincipals(t *testing.T) {
 	if got := describeAdmission(r.Admit(t.Context(), (&scriptedClient{}).attempt("", respondWith(ticket), Ticket))); got != "billing as backend" {
 		t.Errorf("Admit() = %s, want billing as backend", got)
 	}
-	if p := r.Problems(); len(p) != 1 || p[0].AuthID != "copy" || !strings.Contains(p[0].Message, "principal billing has the same ServiceAccount") {
+	if p := r.Problems(); len(p) != 1 || p[0].AuthID != "copy" || !strings.Contains(p[0].Error(), "principal billing has the same ServiceAccount") {
 		t.Errorf("Problems() = %v, want one about the duplicate ServiceAccount of the principal copy", p)
 	}
 }

@@ -30,7 +30,8 @@ func LoadByCluster(name string, input io.Reader, paths []string) ([]ClusterDocum
 	if err != nil {
 		return nil, err
 	}
-	common := newParser(&Documents{Hash: hash(files), Ignored: skippedJSONNotes(paths, files)})
+	skipped := skippedJSONNotes(paths, files)
+	common := newParser(&Documents{Hash: hash(files), Ignored: skipped, Skipped: slices.Clone(skipped)})
 	common.defersResources = true
 	for _, f := range files {
 		common.file(f)
@@ -42,6 +43,7 @@ func LoadByCluster(name string, input io.Reader, paths []string) ([]ClusterDocum
 		docs := *common.docs
 		if i > 0 { // the findings that concern no WampCluster appear once
 			docs.Ignored = nil
+			docs.Skipped = nil
 			docs.advice = nil
 		}
 		p := newParser(&docs)

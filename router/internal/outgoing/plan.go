@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -14,8 +15,8 @@ import (
 
 // Plan holds the webhooks and HTTP services that the router's manifests declare, with their Secret references resolved.
 type Plan struct {
-	// Problems holds a message for each webhook or HTTP service that cannot send requests.
-	Problems []string
+	// Problems holds an error for each webhook or HTTP service that cannot send requests.
+	Problems []error
 
 	webhooks map[webhookKey]*webhookSpec
 	services map[registry.ProcedureKey]*serviceSpec
@@ -71,7 +72,7 @@ func (p *Plan) addWebhook(docs *config.Documents, realm *v1alpha1.WampRealm, fro
 	spec := &webhookSpec{uri: from.URI, maxAge: from.MaxAge.Duration, queueLength: int(*from.QueueLength), concurrency: int(*from.Concurrency)}
 	spec.match, _ = wamp.ParseMatch(string(from.Match))
 	if spec.problem = spec.compile(docs, realm.Namespace, &from.HTTPTarget); spec.problem != nil {
-		p.Problems = append(p.Problems, fmt.Sprintf("webhook %s of realm %s cannot send events: %v", from.Name, realm.Spec.Realm, spec.problem))
+		p.Problems = append(p.Problems, fmt.Errorf("webhook %s of realm %s cannot send events: %w", from.Name, realm.Spec.Realm, spec.problem))
 	}
 	p.webhooks[webhookKey{realm.Spec.Realm, from.Name}] = spec
 }
@@ -79,7 +80,7 @@ func (p *Plan) addWebhook(docs *config.Documents, realm *v1alpha1.WampRealm, fro
 func (p *Plan) addService(docs *config.Documents, namespace string, from *v1alpha1.WampProcedureSpec, dialect v1alpha1.Dialect) {
 	spec := &serviceSpec{format: jsonFormat{}, idempotent: from.Idempotent, retries: int(*from.HTTP.Retries), maxResponse: int(*from.HTTP.MaxResponseBytes)}
 	if err := spec.compile(docs, namespace, &from.HTTP.HTTPTarget); err != nil {
-		p.Problems = append(p.Problems, fmt.Sprintf("procedure %s of realm %s cannot call its HTTP service: %v", from.URI, from.Realm, err))
+		p.Problems = append(p.Problems, fmt.Errorf("procedure %s of realm %s cannot call its HTTP service: %w", from.URI, from.Realm, err))
 		return
 	}
 	if from.HTTP.Format == v1alpha1.FormatRequest {
@@ -126,7 +127,7 @@ func secretValue(docs *config.Documents, namespace string, ref *v1alpha1.SecretK
 	data, _ := docs.Secret(namespace, ref.Name)
 	value := bytes.TrimSpace(data[ref.Key])
 	if len(value) == 0 {
-		return nil, fmt.Errorf("there is no Secret %s with a value for the key %s", ref.Name, ref.Key)
+		return nil, fmt.Errorf("%w with a value for the key %s", &auth.MissingSecretError{Namespace: namespace, Name: ref.Name}, ref.Key)
 	}
 	return value, nil
 }

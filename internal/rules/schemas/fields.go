@@ -30,7 +30,7 @@ func lookUp[T any](table map[string]T, path string) (entry T) {
 }
 
 // advice says in words what a field must be, for the markers that have no message: Pattern, MinLength, MinItems and required.
-// Each field with a Pattern needs an entry. So does an enum with values that a user should not write there.
+// Each field with a Pattern needs an entry.
 var advice = map[string]string{
 	"anonymous.role":          "must be a name that roles lists",
 	"failover.prefer":         "must be the name of an instance",
@@ -41,15 +41,19 @@ var advice = map[string]string{
 	"realmLimits.memory":      "must be between 1Mi and 1Ti, in whole Mi or M or in Gi or G, for example 512Mi",
 	"realmLimits.realm":       "must be the name of a realm, or *",
 	"serviceAccount.name":     "must be the name of a ServiceAccount",
-	"signatures.action":       "must be call or publish",
 	"signatures.uri":          "must be a URI of dot-separated components, without white space and '#', for example com.example.paid",
-	"spec.partitionPolicy":    "must be one of Majority, AllSides",
 	"spec.procedures":         "must have at least one entry, for example {uri: com.example., match: prefix}",
 	"tokens.audience":         "must be the audience that the tokens have in aud",
 	"traffic.instances":       "must be the name of an instance, or a pattern such as billing-canary-*",
 }
 
 func adviceFor(path string) string { return lookUp(advice, path) }
+
+// choices lists the values to suggest for the fields whose enum has further ones that a user should not write there.
+var choices = map[string]string{
+	"signatures.action":    "call, publish",
+	"spec.partitionPolicy": "Majority, AllSides",
+}
 
 // tolerated lists the texts that the API server refuses but stored files can have, so that routers serve them with a warning.
 var tolerated = map[string]func(text string) bool{

@@ -32,7 +32,8 @@ func allFields() map[string][]*Schema {
 func TestTablesNameExistingFields(t *testing.T) {
 	t.Parallel()
 	paths := slices.Collect(maps.Keys(allFields()))
-	for _, name := range slices.Concat(slices.Collect(maps.Keys(advice)), slices.Collect(maps.Keys(tolerated)), secretFields) {
+	names := slices.Concat(secretFields, slices.Collect(maps.Keys(advice)), slices.Collect(maps.Keys(choices)), slices.Collect(maps.Keys(tolerated)))
+	for _, name := range names {
 		if !slices.ContainsFunc(paths, func(path string) bool { return isField(path, name) }) {
 			t.Errorf("no CRD has the field %s", name)
 		}

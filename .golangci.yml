@@ -9,6 +9,7 @@ linters:
     - depguard
     - errorlint
     - misspell
+    - modernize
     - nolintlint
     - unconvert
     - unparam

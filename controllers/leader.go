@@ -8,7 +8,6 @@ import (
 
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 )
 
@@ -32,7 +31,7 @@ func ElectLeader(options *ctrl.Options, namespace string) {
 	options.LeaderElectionID = LeaseName
 	options.LeaderElectionNamespace = namespace
 	options.LeaderElectionReleaseOnCancel = true
-	options.LeaseDuration, options.RenewDeadline, options.RetryPeriod = ptr.To(leaseDuration), ptr.To(renewDeadline), ptr.To(leaseRetry)
+	options.LeaseDuration, options.RenewDeadline, options.RetryPeriod = new(leaseDuration), new(renewDeadline), new(leaseRetry)
 }
 
 // NameLeader makes the pod's name the identity in the leader election. Call it after ElectLeader. A leader that crashes and

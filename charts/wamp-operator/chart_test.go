@@ -70,7 +70,7 @@ func renderWith(t *testing.T, flags ...string) []*unstructured.Unstructured {
 
 func split(t *testing.T, data []byte) (objects []*unstructured.Unstructured) {
 	t.Helper()
-	for _, part := range strings.Split("\n"+string(data), "\n---") {
+	for part := range strings.SplitSeq("\n"+string(data), "\n---") {
 		u := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal([]byte(part), &u.Object); err != nil {
 			t.Fatalf("decoding a manifest failed: %v\n%s", err, part)

@@ -239,7 +239,7 @@ func TestLifecycle(t *testing.T) {
 	if err := r.helm(append([]string{"upgrade", "wamp-operator", chart}, values(`{"a":{"realm":"realm1","uri":"com..a"}}`, realm)...)...); err == nil {
 		t.Error("helm upgrade succeeded with an invalid procedure, want an error")
 	}
-	other := &v1alpha1.WampProcedure{ObjectMeta: metav1.ObjectMeta{Name: "other", Namespace: releaseNamespace},
+	other := &v1alpha1.WampProcedure{Name: "other", Namespace: releaseNamespace,
 		Spec: v1alpha1.WampProcedureSpec{ClusterRef: v1alpha1.ClusterReference{Name: "wamp"}, Realm: "realm1", URI: "com.other"}}
 	if err := r.admin.Create(ctx, other); err != nil {
 		t.Fatal(err)
@@ -304,7 +304,7 @@ func (r *release) checkHelmTest() {
 		r.t.Fatal(err)
 	}
 	holder, seconds, hourAgo := "wamp-operator-0", int32(15), metav1.NewMicroTime(time.Now().Add(-time.Hour))
-	l := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: releaseNamespace, Name: lease},
+	l := &coordinationv1.Lease{Namespace: releaseNamespace, Name: lease,
 		Spec: coordinationv1.LeaseSpec{HolderIdentity: &holder, LeaseDurationSeconds: &seconds, RenewTime: &hourAgo}}
 	if err := r.admin.Create(ctx, l); err != nil {
 		r.t.Fatal(err)
@@ -359,7 +359,7 @@ func TestUpgradeWithoutNamespace(t *testing.T) {
 	}
 	defer func() { r.mustHelm("uninstall", "wamp-some") }()
 	// Without a namespace controller, the namespace stays Terminating and accepts no new objects.
-	if err := r.admin.Delete(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "upgrade-ending"}}); err != nil {
+	if err := r.admin.Delete(t.Context(), &corev1.Namespace{Name: "upgrade-ending"}); err != nil {
 		t.Fatal(err)
 	}
 	if err := r.admin.DeleteAllOf(t.Context(), &rbacv1.Role{}, client.InNamespace("upgrade-ending")); err != nil {

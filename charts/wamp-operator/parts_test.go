@@ -70,7 +70,7 @@ func TestPartOfAnotherChart(t *testing.T) {
 // reachesAdminPort reports whether a WampCluster's NetworkPolicy opens the admin port specifically to pods with these labels.
 func reachesAdminPort(t *testing.T, pod map[string]string) bool {
 	t.Helper()
-	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "demo"}}
+	cluster := &v1alpha1.WampCluster{Namespace: "apps", Name: "demo"}
 	cluster.Spec.NetworkPolicy.Monitoring = []networkingv1.NetworkPolicyPeer{{IPBlock: &networkingv1.IPBlock{CIDR: "192.0.2.1/32"}}}
 	policy := kubeapi.Convert[networkingv1.NetworkPolicy](resource.NetworkPolicy(cluster))
 	for _, rule := range policy.Spec.Ingress {

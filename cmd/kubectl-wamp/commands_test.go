@@ -20,7 +20,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -141,7 +140,7 @@ func TestCommands(t *testing.T) {
 // If no operator is active, the stale status is shown with its age, beside the routers' own reports.
 func TestWithoutOperator(t *testing.T) {
 	lease := &coordinationv1.Lease{Namespace: "shop", Name: ownership.LeaseName, Spec: coordinationv1.LeaseSpec{
-		LeaseDurationSeconds: ptr.To[int32](60), RenewTime: ptr.To(metav1.NewMicroTime(now.Add(-7 * time.Minute))),
+		LeaseDurationSeconds: new(int32(60)), RenewTime: new(metav1.NewMicroTime(now.Add(-7 * time.Minute))),
 	}}
 	for line, want := range map[string]string{
 		"status demo": "WampCluster shop/demo was Ready 7m ago",
@@ -153,7 +152,7 @@ func TestWithoutOperator(t *testing.T) {
 			t.Errorf("%s: %v, no %q in\n%s", line, err, want, out)
 		}
 	}
-	lease.Spec.RenewTime = ptr.To(metav1.NewMicroTime(now.Add(-time.Minute)))
+	lease.Spec.RenewTime = new(metav1.NewMicroTime(now.Add(-time.Minute)))
 	if out, err := run(newFakePlugin(t, interceptor.Funcs{}, lease), "status", "demo"); err != nil || strings.Contains(out, "No operator") {
 		t.Errorf("with an active operator, status returned %v, want success and no warning about the operator:\n%s", err, out)
 	}

@@ -19,7 +19,6 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	random "k8s.io/apimachinery/pkg/util/rand"
-	"k8s.io/utils/ptr"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
@@ -138,7 +137,7 @@ func (a *realmAccess) job(image string, args []string, duration time.Duration, m
 		container.Image, container.ImagePullPolicy = image, ""
 	}
 	spec := corev1.PodSpec{
-		RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: ptr.To(false),
+		RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: new(false),
 		SecurityContext: router.Spec.SecurityContext, ImagePullSecrets: a.pullSecrets(),
 		NodeSelector: a.cluster.Spec.Pod.NodeSelector, Tolerations: a.cluster.Spec.Pod.Tolerations,
 	}
@@ -154,8 +153,8 @@ func (a *realmAccess) job(image string, args []string, duration time.Duration, m
 	}
 	spec.Containers = []corev1.Container{container}
 	job.Spec = batchv1.JobSpec{
-		BackoffLimit: ptr.To[int32](0), TTLSecondsAfterFinished: ptr.To(int32(finishedJobTTL.Seconds())),
-		ActiveDeadlineSeconds: ptr.To(int64((duration + podStartTimeout + finishedJobTTL).Seconds())),
+		BackoffLimit: new(int32(0)), TTLSecondsAfterFinished: new(int32(finishedJobTTL.Seconds())),
+		ActiveDeadlineSeconds: new(int64((duration + podStartTimeout + finishedJobTTL).Seconds())),
 		Template:              corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: job.Labels}, Spec: spec},
 	}
 	return job

@@ -120,7 +120,7 @@ func newRealmFixture(t *testing.T, intercept interceptor.Funcs, listener *v1alph
 		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 		objects = append(objects, pod)
 	}
-	for _, text := range strings.Split(documents, "\n---\n") {
+	for text := range strings.SplitSeq(documents, "\n---\n") {
 		object := client.Object(&v1alpha1.WampRealm{})
 		switch {
 		case strings.Contains(text, "kind: Secret"):

@@ -22,7 +22,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -336,7 +335,7 @@ func (a *archive) addLog(ctx context.Context, pod *corev1.Pod, container string,
 		name += ".previous"
 	}
 	text, err := a.kube.logs(ctx, pod.Namespace, pod.Name, &corev1.PodLogOptions{
-		Container: container, Previous: previous, Timestamps: true, TailLines: ptr.To[int64](logLines),
+		Container: container, Previous: previous, Timestamps: true, TailLines: new(int64(logLines)),
 	})
 	if err != nil {
 		a.noteMissing(name, err)

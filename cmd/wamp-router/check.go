@@ -212,10 +212,10 @@ func loadRouter(file string, input io.Reader, paths []string) (checkedCluster, e
 	warnings := slices.Concat(unknown, exposureWarnings(cfg, docs), partitionWarnings(peersFile, docs, partitioning),
 		replicaCountWarnings(peers, docs), ordinalWarnings(cfg, peers, partitioning), exemptionWarnings(cfg, docs))
 	return checkedCluster{
-		ClusterDocuments: config.ClusterDocuments{Documents: docs},
-		trustedProxies:   cfg.TrustedProxies,
-		warnings:         append(asErrors(warnings), warningsOf(docs)...),
-		notes:            append(config.RouterNotes(file, cfg), coldStartNotes(file, peers, partitioning)...),
+		Documents:      docs,
+		trustedProxies: cfg.TrustedProxies,
+		warnings:       append(asErrors(warnings), warningsOf(docs)...),
+		notes:          append(config.RouterNotes(file, cfg), coldStartNotes(file, peers, partitioning)...),
 	}, nil
 }
 

@@ -232,7 +232,7 @@ func TestDevServesAndStops(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() { ended <- run(ctx, &out, "dev", "--listen", "127.0.0.1:0", "--replicas", "2") }()
 	testwait.Until(t, time.Minute, "the introduction", func() bool { return strings.Contains(out.String(), "Ctrl-C stops") })
-	for _, word := range strings.Fields(out.String()) {
+	for word := range strings.FieldsSeq(out.String()) {
 		if strings.HasPrefix(word, "ws://127") && strings.HasSuffix(word, "/ws") || strings.HasPrefix(word, "tcp://127") {
 			conn, err := transport.Dial(ctx, word, wamp.JSON)
 			if err != nil {

@@ -100,9 +100,7 @@ func (c *secretCache) update(references map[types.NamespacedName][]string, read 
 	if c.secrets == nil {
 		c.secrets = map[types.NamespacedName]cachedSecret{}
 	}
-	for name, secret := range read {
-		c.secrets[name] = secret
-	}
+	maps.Copy(c.secrets, read)
 	for name := range c.secrets {
 		if _, wanted := references[name]; !wanted {
 			delete(c.secrets, name)

@@ -2,6 +2,7 @@ package envtest
 
 import (
 	"bytes"
+	"maps"
 	"os"
 	"testing"
 
@@ -37,9 +38,7 @@ func (fx *fixture) restore(object client.Object) {
 	object.SetOwnerReferences(nil)
 	object.SetManagedFields(nil)
 	labels := map[string]string{"velero.io/restore-name": "test"}
-	for key, value := range object.GetLabels() {
-		labels[key] = value
-	}
+	maps.Copy(labels, object.GetLabels())
 	object.SetLabels(labels)
 	fx.Expect(admin.Create(fx.ctx, object, client.FieldOwner("velero"))).To(Succeed())
 }

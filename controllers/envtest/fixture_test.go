@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -30,7 +29,7 @@ func (fx *fixture) create(objects ...client.Object) {
 
 // cluster returns a WampCluster with the default partition policy. Two routers need a stated one, and get AllSides.
 func (fx *fixture) cluster(name string, replicas int32) *v1alpha1.WampCluster {
-	cluster := &v1alpha1.WampCluster{ObjectMeta: fx.meta(name), Spec: v1alpha1.WampClusterSpec{Replicas: ptr.To(replicas)}}
+	cluster := &v1alpha1.WampCluster{ObjectMeta: fx.meta(name), Spec: v1alpha1.WampClusterSpec{Replicas: new(replicas)}}
 	if replicas == 2 {
 		cluster.Spec.PartitionPolicy = v1alpha1.PartitionAllSides
 	}

@@ -28,7 +28,7 @@ func TestMajority(t *testing.T) {
 	published := func() string {
 		cm := &corev1.ConfigMap{}
 		fx.Expect(admin.Get(fx.ctx, fx.key(resource.SnapshotName("demo", 0)), cm)).To(Succeed())
-		for _, part := range strings.Split(cm.Data[resource.SnapshotFile], "---\n") {
+		for part := range strings.SplitSeq(cm.Data[resource.SnapshotFile], "---\n") {
 			if strings.Contains(part, "kind: WampCluster\n") {
 				_, spec, _ := strings.Cut(part, "spec:\n")
 				return spec

@@ -11,7 +11,6 @@ import (
 	autoscalingv1 "k8s.io/api/autoscaling/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
@@ -27,7 +26,7 @@ func documents(t *testing.T, path string) (out []*unstructured.Unstructured) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, part := range bytes.Split(data, []byte("\n---\n")) {
+	for part := range bytes.SplitSeq(data, []byte("\n---\n")) {
 		u := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal(part, &u.Object); err != nil {
 			t.Fatalf("decoding a document failed: %v\n%s", err, part)
@@ -97,7 +96,7 @@ func TestTheServerAcceptsTheNotes(t *testing.T) {
 		t.Fatal("the notes have no manifests")
 	}
 	namespace := newNamespace(t, nil)
-	for _, part := range strings.Split(manifests, "\n---\n") {
+	for part := range strings.SplitSeq(manifests, "\n---\n") {
 		u := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal([]byte(part), &u.Object); err != nil {
 			t.Fatalf("decoding a document failed: %v\n%s", err, part)
@@ -196,7 +195,7 @@ func TestWhatCannotBeChanged(t *testing.T) {
 	patch := client.RawPatch("application/merge-patch+json", []byte(`{"spec":{"clusterRef":{"namespace":"`+namespace+`"}}}`))
 	g.Expect(admin.Patch(t.Context(), procedure.DeepCopy(), patch)).To(MatchError(MatchRegexp("clusterRef.*field is immutable")))
 
-	procedure.Spec.Invoke, procedure.Spec.Standbys = v1alpha1.InvokeFirst, ptr.To[int32](2)
+	procedure.Spec.Invoke, procedure.Spec.Standbys = v1alpha1.InvokeFirst, new(int32(2))
 	procedure.Spec.Enforcement = v1alpha1.EnforceOverride
 	g.Expect(admin.Update(t.Context(), procedure)).To(Succeed(), "the policy can be changed")
 }
@@ -213,5 +212,5 @@ func TestScale(t *testing.T) {
 	scale.Spec.Replicas = 5
 	g.Expect(admin.SubResource("scale").Update(t.Context(), cluster, client.WithSubResourceBody(scale))).To(Succeed())
 	g.Expect(admin.Get(t.Context(), client.ObjectKeyFromObject(cluster), cluster)).To(Succeed())
-	g.Expect(cluster.Spec.Replicas).To(Equal(ptr.To[int32](5)))
+	g.Expect(cluster.Spec.Replicas).To(Equal(new(int32(5))))
 }

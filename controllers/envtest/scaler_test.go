@@ -18,7 +18,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
@@ -116,7 +115,7 @@ func TestScaler(t *testing.T) {
 	t.Parallel()
 	k := newKEDA(t)
 	add := k.procedure("add", "com.example.add", "demo", v1alpha1.InvokeRandom)
-	add.Spec.Concurrency = ptr.To[int32](4)
+	add.Spec.Concurrency = new(int32(4))
 	k.create(k.cluster("demo", 2), k.realm("realm1", "realm1", "demo"), add)
 	k.startPods("demo", 2)
 	ref := k.ref(k.namespace, "procedure", "add")

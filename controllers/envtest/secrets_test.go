@@ -28,7 +28,7 @@ func (fx *fixture) credentials(cluster, secret string) func() map[string]string 
 		if admin.Get(fx.ctx, fx.key(resource.CredentialsName(cluster)), published) != nil {
 			return nil
 		}
-		for _, part := range bytes.Split(published.Data[resource.CredentialsFile], []byte("---\n")) {
+		for part := range bytes.SplitSeq(published.Data[resource.CredentialsFile], []byte("---\n")) {
 			document := &corev1.Secret{}
 			if yaml.Unmarshal(part, document) != nil || document.Name != secret || document.Namespace != fx.namespace {
 				continue

@@ -161,10 +161,10 @@ func (n *Namespaces) refresh(ctx context.Context, namespace string, c *claim) (s
 func (n *Namespaces) acquireOrRenew(ctx context.Context, namespace string, c *claim, now time.Time) (string, error) {
 	spec := coordinationv1.LeaseSpec{
 		HolderIdentity:       &n.Name,
-		LeaseDurationSeconds: ptr.To(int32(max(1, n.duration()/time.Second))),
-		AcquireTime:          ptr.To(metav1.NewMicroTime(now)),
-		RenewTime:            ptr.To(metav1.NewMicroTime(now)),
-		LeaseTransitions:     ptr.To[int32](0),
+		LeaseDurationSeconds: new(int32(max(1, n.duration()/time.Second))),
+		AcquireTime:          new(metav1.NewMicroTime(now)),
+		RenewTime:            new(metav1.NewMicroTime(now)),
+		LeaseTransitions:     new(int32(0)),
 	}
 	if c.held != nil {
 		spec.AcquireTime, spec.LeaseTransitions = c.held.Spec.AcquireTime, c.held.Spec.LeaseTransitions
@@ -193,7 +193,7 @@ func (n *Namespaces) acquireOrRenew(ctx context.Context, namespace string, c *cl
 		c.transferredAt = time.Time{}
 		return holder, nil
 	case holder != n.Name:
-		spec.LeaseTransitions = ptr.To(ptr.Deref(lease.Spec.LeaseTransitions, 0) + 1)
+		spec.LeaseTransitions = new(ptr.Deref(lease.Spec.LeaseTransitions, 0) + 1)
 	case c.owner != "" && !c.transferComplete(now, n.duration()/renewals):
 		return c.owner, nil
 	default:

@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
@@ -78,7 +77,7 @@ func listCallees(out *v1alpha1.WampProcedureStatus, o observation) {
 			Drained:     callee.Drained,
 		}
 		if callee.EjectedUntil != 0 {
-			one.EjectedUntil = ptr.To(metav1.Unix(callee.EjectedUntil, 0))
+			one.EjectedUntil = new(metav1.Unix(callee.EjectedUntil, 0))
 		}
 		out.CalleeList = append(out.CalleeList, one)
 	}

@@ -8,7 +8,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
@@ -22,7 +21,7 @@ var now = time.Unix(5000, 0)
 // observed returns the observation of a procedure with the given policy and n callees, served by three routers.
 func observed(invoke v1alpha1.InvocationPolicy, n int, change func(*observation)) observation {
 	p := &v1alpha1.WampProcedure{Name: "p", Namespace: "apps", Generation: 3}
-	p.Spec = v1alpha1.WampProcedureSpec{Realm: "realm1", URI: "com.example.add", Invoke: invoke, Standbys: ptr.To[int32](1)}
+	p.Spec = v1alpha1.WampProcedureSpec{Realm: "realm1", URI: "com.example.add", Invoke: invoke, Standbys: new(int32(1))}
 	o := observation{procedure: p,
 		Cluster: types.NamespacedName{Namespace: "apps", Name: "demo"}, Accepted: conditions.True("Accepted", "Fine."),
 		Reachability: routerstate.Reachable, Serving: 3, Current: 3}
@@ -47,7 +46,7 @@ func TestStatus(t *testing.T) {
 		{"first with a standby", observed(first, 2, nil), "True Programmed", "True CalleeRegistered", "True SharedRouter", "True Ready", "demo-1/10", "Redundant", "connected to the router demo-1"},
 		{"last with three callees", observed(v1alpha1.InvokeLast, 3, nil), "True Programmed", "True CalleeRegistered", "True SharedRouter", "True Ready", "demo-1/12", "", ""},
 		{"single with its callee", observed(v1alpha1.InvokeSingle, 1, nil), "True Programmed", "True CalleeRegistered", "True SingleCallee", "True Ready", "demo-1/10", "Redundant", "declare invoke: first"},
-		{"single that asks for no standby", observed(v1alpha1.InvokeSingle, 1, func(o *observation) { o.procedure.Spec.Standbys = ptr.To[int32](0) }),
+		{"single that asks for no standby", observed(v1alpha1.InvokeSingle, 1, func(o *observation) { o.procedure.Spec.Standbys = new(int32(0)) }),
 			"True Programmed", "True CalleeRegistered", "True SingleCallee", "True Ready", "demo-1/10", "", ""},
 		{"roundrobin with two callees", observed(v1alpha1.InvokeRoundRobin, 2, nil), "True Programmed", "True CalleeRegistered", "True StandbysThere", "True Ready", "all", "", ""},
 		{"random with one callee", observed(v1alpha1.InvokeRandom, 1, nil), "True Programmed", "True CalleeRegistered", "False StandbyMissing", "True Ready", "all", "Redundant", "1 of 2 callees are registered: start 1 more"},

@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"testing"
 
-	"k8s.io/utils/ptr"
-
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
@@ -16,7 +14,7 @@ func demo() *v1alpha1.WampCluster {
 	return &v1alpha1.WampCluster{
 		Name: "demo", Namespace: "apps", UID: "demo-uid", Generation: 1,
 		Spec: v1alpha1.WampClusterSpec{
-			Replicas:          ptr.To[int32](3),
+			Replicas:          new(int32(3)),
 			Listener:          v1alpha1.Listener{Port: 8080},
 			AllowedNamespaces: v1alpha1.AllowedNamespaces{From: v1alpha1.NamespacesFromSame},
 			Service:           v1alpha1.ServiceShape{Type: "ClusterIP"},

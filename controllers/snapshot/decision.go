@@ -86,7 +86,7 @@ func refusal(reason string, err error) conditions.State {
 // loseTo returns the Accepted condition for an object that conflicts with an older one, and adds that one to
 // Snapshot.Winners. claim completes a sentence whose subject is the older object.
 func (c *compilation) loseTo(kind string, older metav1.Object, claim string) conditions.State {
-	winner := ObjectKey{Kind: kind, NamespacedName: types.NamespacedName{Namespace: older.GetNamespace(), Name: older.GetName()}}
+	winner := ObjectKey{Kind: kind, Namespace: older.GetNamespace(), Name: older.GetName()}
 	c.snapshot.Winners = append(c.snapshot.Winners, winner)
 	return conditions.False(ReasonConflict, fmt.Sprintf("The older %s %s %s.", kind, winner.NamespacedName, claim))
 }

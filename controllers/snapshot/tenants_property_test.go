@@ -32,8 +32,8 @@ var awkwardTexts = []string{
 func mutations(rnd *rand.Rand, v reflect.Value) (all []func()) {
 	switch v.Kind() {
 	case reflect.Struct:
-		for i := range v.NumField() {
-			all = append(all, mutations(rnd, v.Field(i))...)
+		for _, field := range v.Fields() {
+			all = append(all, mutations(rnd, field)...)
 		}
 	case reflect.Pointer:
 		if v.IsNil() {

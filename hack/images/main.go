@@ -50,13 +50,13 @@ func build(out, repo, tags, version, arch, arg string) error {
 		return fmt.Errorf("argument %q: write NAME=SOURCE, such as wamp-router=./cmd/wamp-router", arg)
 	}
 	var refs []string
-	for _, tag := range strings.Split(tags, ",") {
+	for tag := range strings.SplitSeq(tags, ",") {
 		if ref := repo + "/" + name + ":" + tag; !slices.Contains(refs, ref) {
 			refs = append(refs, ref)
 		}
 	}
 	img := archive.Image{Ref: refs[0], Aliases: refs[1:], Arch: arch, Files: map[string]string{}}
-	for _, src := range strings.Split(sources, ",") {
+	for src := range strings.SplitSeq(sources, ",") {
 		bin, err := binary(filepath.Join(out, "bin"), src, version, arch)
 		if err != nil {
 			return fmt.Errorf("image %s: %w", name, err)

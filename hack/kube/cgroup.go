@@ -43,7 +43,7 @@ func makeCgroups(list []node) error {
 // no process can join it without them.
 func makeLegacyCgroup(hierarchy, cgroup string) error {
 	dir := hierarchy
-	for _, elem := range strings.Split(strings.Trim(cgroup, "/"), "/") {
+	for elem := range strings.SplitSeq(strings.Trim(cgroup, "/"), "/") {
 		parent := dir
 		dir = filepath.Join(dir, elem)
 		if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -68,7 +68,7 @@ func makeLegacyCgroup(hierarchy, cgroup string) error {
 // makeUnifiedCgroup creates a v2 cgroup, and enables the available controllers in each of its ancestors.
 func makeUnifiedCgroup(cgroup string) error {
 	dir := cgroupRoot
-	for _, elem := range strings.Split(strings.Trim(cgroup, "/"), "/") {
+	for elem := range strings.SplitSeq(strings.Trim(cgroup, "/"), "/") {
 		available, err := os.ReadFile(filepath.Join(dir, "cgroup.controllers"))
 		if err != nil {
 			return err
@@ -77,7 +77,7 @@ func makeUnifiedCgroup(cgroup string) error {
 		if err != nil {
 			return err
 		}
-		for _, controller := range strings.Fields(string(available)) {
+		for controller := range strings.FieldsSeq(string(available)) {
 			if slices.Contains(strings.Fields(string(enabled)), controller) {
 				continue
 			}

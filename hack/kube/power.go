@@ -114,7 +114,7 @@ func processesOf(n node) ([]int, error) {
 				return nil // cgroups may disappear during the walk
 			}
 			list, _ := os.ReadFile(path)
-			for _, field := range strings.Fields(string(list)) {
+			for field := range strings.FieldsSeq(string(list)) {
 				if pid, err := strconv.Atoi(field); err == nil {
 					all[pid] = true
 				}

@@ -82,14 +82,14 @@ func parseResults(output []byte) []result {
 				continue
 			}
 			// A crash or a timeout leaves tests without a result. Its message is in the log of one of them.
-			crashLog := ""
+			var crashLog strings.Builder
 			for test := range running {
 				if test.pkg == e.Package && crash.MatchString(logs[test]) {
-					crashLog += labeled(test.test, logs[test])
+					crashLog.WriteString(labeled(test.test, logs[test]))
 				}
 			}
-			if crashLog != "" || !hasFailedTest[e.Package] {
-				r.output = logs[key{pkg: e.FailedBuild}] + crashLog + r.output
+			if crashLog.String() != "" || !hasFailedTest[e.Package] {
+				r.output = logs[key{pkg: e.FailedBuild}] + crashLog.String() + r.output
 				results = append(results, r)
 			}
 		}

@@ -40,7 +40,7 @@ func (a *Authenticator) IsAnswering(now time.Time) bool {
 // EvaluateAuthenticator returns a problem if the authenticator is not registered or does not answer. Refusing a log-in is an
 // answer.
 func EvaluateAuthenticator(a *Authenticator, now time.Time) []Problem {
-	p := Problem{Subject: Subject{Realm: a.ClientRealm}, Cause: a.Name()}
+	p := Problem{Realm: a.ClientRealm, Cause: a.Name()}
 	switch {
 	case !a.Registered:
 		p.Reason = AuthenticatorMissing

@@ -10,7 +10,7 @@ import (
 func TestFloodPushesNoOtherGroupDown(t *testing.T) {
 	start := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	group := func(cause Cause, uri string, count uint64, second int) CallGroup {
-		return CallGroup{CallKind: CallKind{Cause: cause, Realm: "shop", URI: uri}, Count: count, Last: start.Add(time.Duration(second) * time.Second)}
+		return CallGroup{Cause: cause, Realm: "shop", URI: uri, Count: count, Last: start.Add(time.Duration(second) * time.Second)}
 	}
 	answers := map[string]*EndedCalls{"r0": {Groups: []CallGroup{
 		group(CauseRuntimeError, "orders.get", 1, 0), group(CauseUnknownURI, "orders.gte", 2, 1), group(CauseDenied, "orders.purge", 1, 2),

@@ -53,7 +53,7 @@ func (g *CallGroup) isNotice() bool {
 }
 
 func (g *CallGroup) notice() Problem {
-	p := Problem{Reason: Reason(g.Cause), Subject: Subject{Realm: g.Realm}, Since: g.First, Last: g.Last}
+	p := Problem{Reason: Reason(g.Cause), Realm: g.Realm, Since: g.First, Last: g.Last}
 	caller := ""
 	if len(g.Latest) > 0 {
 		caller = g.Latest[0].Caller

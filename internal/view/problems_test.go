@@ -48,7 +48,7 @@ func TestOfProcedure(t *testing.T) {
 }
 
 func TestOfService(t *testing.T) {
-	service := &v1alpha1.WampService{ObjectMeta: metav1.ObjectMeta{Name: "billing"}}
+	service := &v1alpha1.WampService{Name: "billing"}
 	service.Default()
 	type instances = []v1alpha1.RouterInstanceState
 	for name, c := range map[string]struct {

@@ -62,7 +62,7 @@ func RetainedNotices(losses []RetainedLoss) []Problem {
 			what = "retained testament"
 		}
 		found = append(found, Problem{
-			Reason: l.reason(), Subject: Subject{Realm: l.Realm}, Summary: what + "s are dropped", Last: l.Last,
+			Reason: l.reason(), Realm: l.Realm, Summary: what + "s are dropped", Last: l.Last,
 			Text: fmt.Sprintf("Routers have dropped %s, the last one on %q because %s.", phrase.Count(l.Events, what), l.Topic, l.Cause),
 		})
 	}

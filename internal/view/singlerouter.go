@@ -57,7 +57,7 @@ func SingleRouterRisks(services []v1alpha1.RouterServiceState, states map[string
 			continue
 		}
 		found = append(found, Problem{
-			Subject: Subject{Realm: service.Realm, Service: service.Service},
+			Realm: service.Realm, Service: service.Service,
 			Summary: "all instances depend on " + router,
 			Text:    "If that router is lost, no instance serves calls until one has reconnected. Connect an instance to another router.",
 		})

@@ -30,7 +30,7 @@ func TestConcentrations(t *testing.T) {
 		}
 		service := v1alpha1.RouterServiceState{Service: "orders", Realm: "shop"}
 		for _, router := range c.instances {
-			service.Instances = append(service.Instances, v1alpha1.RouterInstanceState{RouterCalleeState: v1alpha1.RouterCalleeState{Replica: string(router)}})
+			service.Instances = append(service.Instances, v1alpha1.RouterInstanceState{Replica: string(router)})
 		}
 		var got []string
 		for _, problem := range ShownRisks(SingleRouterRisks([]v1alpha1.RouterServiceState{service}, states)) {

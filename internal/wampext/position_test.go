@@ -51,7 +51,7 @@ func TestPositionsAreVectorsOfStamps(t *testing.T) {
 		p := recent()
 		q := recent()
 		if rnd.IntN(20) == 0 {
-			q = sample{Position: Position{Floor: step / 10}}
+			q = sample{Floor: step / 10}
 			for origin := range origins {
 				q.stamps[origin+1] = q.Floor
 			}

@@ -16,7 +16,7 @@ func TestSessionIsKnownWhileItsFirstRequestsAreSent(t *testing.T) {
 	if err := c.keepBinding(&sub.binding); err != nil {
 		t.Fatal(err)
 	}
-	s := &session{Session: Session{ID: 7}, c: c, ctx: t.Context(), format: wamp.MessagePack}
+	s := &session{ID: 7, c: c, ctx: t.Context(), format: wamp.MessagePack}
 
 	sub.topic.mu.Lock() // the request cannot be prepared without its position
 	var setting sync.WaitGroup

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -11,15 +12,12 @@ import (
 // fields maps the JSON name of each field of the struct type t, including inlined fields, to the field's type.
 func fields(t reflect.Type) map[string]reflect.Type {
 	out := make(map[string]reflect.Type, t.NumField())
-	for i := range t.NumField() {
-		f := t.Field(i)
+	for f := range t.Fields() {
 		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
 		switch {
 		case name == "-" || !f.IsExported():
 		case strings.Contains(options, "inline") || (f.Anonymous && name == ""):
-			for inner, typ := range fields(f.Type) {
-				out[inner] = typ
-			}
+			maps.Copy(out, fields(f.Type))
 		case name != "":
 			out[name] = f.Type
 		}

@@ -20,7 +20,7 @@ const (
 // invalid one, and the content of a Secret must not be logged.
 type secret struct {
 	metav1.TypeMeta   `json:",inline"`
-	metav1.ObjectMeta `json:"metadata,omitempty"`
+	metav1.ObjectMeta `json:"metadata"`
 	Type              string `json:"type,omitempty"`
 	Immutable         *bool  `json:"immutable,omitempty"`
 	Data              any    `json:"data,omitempty"`

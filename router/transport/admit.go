@@ -220,16 +220,14 @@ func (s *Server) refuseWithReason(a *pendingConn, err error) {
 		return
 	}
 	s.handshaking[a.nc] = a
-	s.handlers.Add(1)
-	go func() {
-		defer s.handlers.Done()
+	s.handlers.Go(func() {
 		defer s.refusing.Add(-1)
 		defer s.endHandshake(a)
 		defer a.nc.Close()
 		if a.nc.SetDeadline(time.Now().Add(refusalTimeout)) == nil && s.readProxyAddress(a) == nil {
 			s.sendRefusal(a, err)
 		}
-	}()
+	})
 }
 
 // sendRefusal sends the reason of a refusal in the client's protocol. It then waits shortly for the

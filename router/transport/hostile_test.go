@@ -34,9 +34,7 @@ func TestHostileNeighbours(t *testing.T) {
 	}
 	var neighbours sync.WaitGroup
 	for i := range 200 {
-		neighbours.Add(1)
-		go func() {
-			defer neighbours.Done()
+		neighbours.Go(func() {
 			nc, err := net.Dial("tcp", address)
 			if err != nil {
 				t.Error(err)
@@ -47,7 +45,7 @@ func TestHostileNeighbours(t *testing.T) {
 			if i%2 == 0 {
 				_ = nc.(*net.TCPConn).SetLinger(0)
 			}
-		}()
+		})
 	}
 	done := make(chan struct{})
 	go func() { neighbours.Wait(); close(done) }()

@@ -117,7 +117,7 @@ func (cn *conn) check(now int64) bool {
 	}
 	if by := cn.closeDeadline.Load(); by != 0 {
 		if now > by {
-			cn.failure.CompareAndSwap(nil, errPtr(ErrClosed))
+			cn.failure.CompareAndSwap(nil, new(ErrClosed))
 			cn.closeDeadline.Store(math.MaxInt64)
 			cn.Abort()
 		}
@@ -153,5 +153,3 @@ func (cn *conn) check(now int64) bool {
 	}
 	return false
 }
-
-func errPtr(err error) *error { return &err }

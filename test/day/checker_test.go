@@ -19,7 +19,7 @@ type stepFixture struct {
 }
 
 func newStepFixture() *stepFixture {
-	s := &stepFixture{stepChecker: stepChecker{row: &Row{}, step: seconds(0, 100), exceptions: &exceptions{}, timed: true}}
+	s := &stepFixture{row: &Row{}, step: seconds(0, 100), exceptions: &exceptions{}, timed: true}
 	s.exceptions.beginStep()
 	s.add("front-1", seconds(0, 0), record{Kind: kindReady})
 	s.add("stock-1", seconds(0, 200), record{Kind: kindJob, Term: 1})
@@ -164,7 +164,7 @@ func TestVerdict(t *testing.T) {
 			s.fail(uriWatch, seconds(0, 10), outcome{Text: "duringHandover: End"})
 		}, "1 failed"},
 		{"a download lacks parts", func(s *stepFixture) {
-			s.add("front-1", seconds(10, 11), record{Kind: kindStream, URI: uriCatalog, outcome: outcome{Parts: 3}})
+			s.add("front-1", seconds(10, 11), record{Kind: kindStream, URI: uriCatalog, Parts: 3})
 		}, "3 of 64 parts"},
 		{"a job moves without a cause", func(s *stepFixture) { s.moveJob(seconds(10, 10.1)) }, "nothing in this step"},
 		{"a job pauses for too long", func(s *stepFixture) {

@@ -197,7 +197,7 @@ func (c *Cluster) Kill(ctx context.Context, namespace, pod string) (time.Time, e
 		return time.Time{}, err
 	}
 	at := time.Now()
-	for _, field := range strings.Fields(pids) {
+	for field := range strings.FieldsSeq(pids) {
 		pid, err := strconv.Atoi(field)
 		if err != nil {
 			return at, fmt.Errorf("%q is no process id", field)

@@ -30,7 +30,7 @@ func TestPagesShowWhatIsTaken(t *testing.T) {
 				continue
 			}
 			shown++
-			for _, document := range bytes.Split([]byte(block[1]), []byte("\n---\n")) {
+			for document := range bytes.SplitSeq([]byte(block[1]), []byte("\n---\n")) {
 				checkDocument(t, page, i+1, document)
 			}
 		}

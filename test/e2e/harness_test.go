@@ -98,7 +98,7 @@ func (h *harness) diagnose(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	for _, pod := range strings.Fields(pods) {
+	for pod := range strings.FieldsSeq(pods) {
 		namespace, name, _ := strings.Cut(pod, "/")
 		for _, previous := range []string{"true", "false"} {
 			if out, err := h.Cluster.Kubectl(ctx, "logs", "-n", namespace, name, "--tail=40", "--previous="+previous); err == nil && out != "" {

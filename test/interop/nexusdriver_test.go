@@ -91,8 +91,7 @@ func (n *nexus) done(c command, details dict, err error) {
 // text.
 func (n *nexus) failed(c command, err error) {
 	r := report{ID: c.ID, Kind: "failed", Message: err.Error()}
-	var answered client.RPCError
-	if errors.As(err, &answered) {
+	if answered, ok := errors.AsType[client.RPCError](err); ok {
 		r.URI, r.Args, r.Kwargs, r.Details = string(answered.Err.Error), answered.Err.Arguments, answered.Err.ArgumentsKw, answered.Err.Details
 	} else if at := strings.Index(r.Message, "wamp."); at >= 0 {
 		r.URI, _, _ = strings.Cut(r.Message[at:], " ")

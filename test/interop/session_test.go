@@ -2,6 +2,7 @@ package interop
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"testing"
 	"time"
@@ -269,9 +270,7 @@ func (u *subscription) expectEvent(args ...any) report {
 func (s *session) tryPublish(topic string, args list, kwargs, options dict) report {
 	s.t.Helper()
 	with := dict{"acknowledge": true}
-	for key, value := range options {
-		with[key] = value
-	}
+	maps.Copy(with, options)
 	_, reports := s.d.do(command{Op: "publish", Of: s.id, URI: topic, Args: args, Kwargs: kwargs, Options: with})
 	return await(s.t, "publishing to "+topic, reports)
 }

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
@@ -19,7 +18,7 @@ import (
 
 // operatorMetrics returns the metrics of an operator with one cluster, with their type and labels.
 func operatorMetrics(t *testing.T) (all []string) {
-	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "released"}}
+	cluster := &v1alpha1.WampCluster{Namespace: "default", Name: "released"}
 	published := snapshot.NewStore()
 	published.Publish(client.ObjectKeyFromObject(cluster), &snapshot.Snapshot{})
 	elected := make(chan struct{})

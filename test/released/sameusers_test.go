@@ -16,7 +16,6 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -93,7 +92,7 @@ func TestIssuersWithTheSameUsersLogInAcrossReleases(t *testing.T) {
 func snapshotOf(t *testing.T, manifest string) string {
 	var declared v1alpha1.WampRealm
 	must.Succeed(t, yaml.UnmarshalStrict([]byte(manifest), &declared))
-	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo"}}
+	cluster := &v1alpha1.WampCluster{Namespace: "shop", Name: "demo"}
 	return string(new(snapshot.Compiler).Compile(snapshot.ClusterInfo{Cluster: cluster}, []v1alpha1.WampRealm{declared}, nil, nil).Parts[0])
 }
 

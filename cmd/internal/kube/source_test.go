@@ -13,7 +13,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -60,7 +59,7 @@ func (r *router) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	case "/v1/problems", "/v1/ended", "/v1/history", "/v1/figures":
 		answer = struct{}{}
 	case "/v1/callees":
-		answer = v1alpha1.RouterCallees{RouterProcedureState: v1alpha1.RouterProcedureState{URI: request.URL.Query().Get("uri")}, Deals: true}
+		answer = v1alpha1.RouterCallees{URI: request.URL.Query().Get("uri"), Deals: true}
 	}
 	if answer == nil {
 		w.WriteHeader(http.StatusNotFound)
@@ -82,13 +81,13 @@ func source(t *testing.T, routers map[string]*router, intercept interceptor.Func
 			t.Fatal(err)
 		}
 	}
-	objects = append(objects, &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo"}},
-		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo-admin"}, Data: map[string][]byte{"token": []byte("secret")}})
+	objects = append(objects, &v1alpha1.WampCluster{Namespace: "shop", Name: "demo"},
+		&corev1.Secret{Namespace: "shop", Name: "demo-admin", Data: map[string][]byte{"token": []byte("secret")}})
 	addresses := map[string]string{}
 	for name, r := range routers {
 		objects = append(objects, &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, Labels: resource.Selector("demo")},
-			Status:     corev1.PodStatus{Phase: corev1.PodRunning},
+			Namespace: "shop", Name: name, Labels: resource.Selector("demo"),
+			Status: corev1.PodStatus{Phase: corev1.PodRunning},
 		})
 		server := httptest.NewServer(r)
 		t.Cleanup(server.Close)
@@ -111,11 +110,11 @@ func TestLook(t *testing.T) {
 		"demo-0": {state: state("demo-0", "a")}, "demo-1": {state: state("demo-1", "a")}, "demo-2": {refuses: true},
 		"demo-10": {state: &v1alpha1.RouterState{}},
 	}, interceptor.Funcs{},
-		&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo-3", Labels: resource.Selector("demo")}},
-		&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "other-0", Labels: resource.Selector("other")}},
-		&v1alpha1.WampRealm{ObjectMeta: metav1.ObjectMeta{Namespace: "elsewhere", Name: "r"},
+		&corev1.Pod{Namespace: "shop", Name: "demo-3", Labels: resource.Selector("demo")},
+		&corev1.Pod{Namespace: "shop", Name: "other-0", Labels: resource.Selector("other")},
+		&v1alpha1.WampRealm{Namespace: "elsewhere", Name: "r",
 			Spec: v1alpha1.WampRealmSpec{ClusterRef: v1alpha1.ClusterReference{Namespace: "shop", Name: "demo"}, Realm: "realm1"}},
-		&v1alpha1.WampProcedure{ObjectMeta: metav1.ObjectMeta{Namespace: "elsewhere", Name: "p"},
+		&v1alpha1.WampProcedure{Namespace: "elsewhere", Name: "p",
 			Spec: v1alpha1.WampProcedureSpec{ClusterRef: v1alpha1.ClusterReference{Name: "demo"}}},
 	)
 	// A router whose response lacks its own state counts as not answering.
@@ -171,7 +170,7 @@ func forbid(resource, name string) error {
 
 // A user with fewer permissions gets a partial result that names the missing parts.
 func TestFewRights(t *testing.T) {
-	all := &v1alpha1.WampProcedure{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "p"},
+	all := &v1alpha1.WampProcedure{Namespace: "shop", Name: "p",
 		Spec: v1alpha1.WampProcedureSpec{ClusterRef: v1alpha1.ClusterReference{Name: "demo"}}}
 	intercept := interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {

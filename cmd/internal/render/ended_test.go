@@ -10,7 +10,7 @@ import (
 
 func TestEndedCallsClaimOnlyWhatIsKnown(t *testing.T) {
 	now := time.Now()
-	lost := []view.CallGroup{{CallKind: view.CallKind{Cause: view.CauseLost}, Last: now, Latest: []view.EndedCall{{TookSeconds: 0.25}}}}
+	lost := []view.CallGroup{{Cause: view.CauseLost, Last: now, Latest: []view.EndedCall{{TookSeconds: 0.25}}}}
 	for _, c := range []struct {
 		ended view.EndedCalls
 		want  string

@@ -39,7 +39,7 @@ func good(kinds ...string) (out []metav1.Condition) {
 }
 
 func pod(name, node, waiting string) corev1.Pod {
-	p := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "shop"}}
+	p := corev1.Pod{Name: name, Namespace: "shop"}
 	p.Spec.NodeName = node
 	p.Spec.Containers = []corev1.Container{{Name: "router", Image: "ghcr.io/wamp-operator/wamp-router:1.5.0"}}
 	p.Status.Phase = corev1.PodRunning
@@ -52,7 +52,7 @@ func pod(name, node, waiting string) corev1.Pod {
 }
 
 func declared(name, uri string, invoke v1alpha1.InvocationPolicy, conditions ...metav1.Condition) v1alpha1.WampProcedure {
-	p := v1alpha1.WampProcedure{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "shop", Generation: 1}}
+	p := v1alpha1.WampProcedure{Name: name, Namespace: "shop", Generation: 1}
 	p.Spec = v1alpha1.WampProcedureSpec{
 		ClusterRef: v1alpha1.ClusterReference{Name: "demo"}, Realm: "realm1", URI: uri, Match: v1alpha1.MatchExact, Invoke: invoke,
 	}
@@ -76,7 +76,7 @@ func healthy() *routers.Cluster {
 		v1alpha1.ConditionAvailable, v1alpha1.ConditionProgressing, v1alpha1.ConditionProgrammed, v1alpha1.ConditionConsistent,
 		v1alpha1.ConditionStalled, v1alpha1.ConditionReady)}
 	c.Object.Status.Conditions[5].Message = "3 routers act as one dealer."
-	realm := v1alpha1.WampRealm{ObjectMeta: metav1.ObjectMeta{Name: "realm1", Namespace: "shop", Generation: 1}}
+	realm := v1alpha1.WampRealm{Name: "realm1", Namespace: "shop", Generation: 1}
 	realm.Spec = v1alpha1.WampRealmSpec{ClusterRef: v1alpha1.ClusterReference{Name: "demo"}, Realm: "realm1"}
 	realm.Status.Conditions = good(v1alpha1.ConditionAccepted, v1alpha1.ConditionReady)
 	c.Realms = []v1alpha1.WampRealm{realm}

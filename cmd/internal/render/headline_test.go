@@ -14,7 +14,7 @@ func TestFirstLineOfStatusNamesRoutersThatDidNotRespond(t *testing.T) {
 	} {
 		c := healthy()
 		c.Errors = map[string]string{}
-		for _, name := range strings.Fields(silent) {
+		for name := range strings.FieldsSeq(silent) {
 			delete(c.States, name)
 			c.Errors[name] = "timeout"
 		}

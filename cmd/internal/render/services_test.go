@@ -22,7 +22,7 @@ func TestOnlyARefusedServiceNeedsAttention(t *testing.T) {
 		"a refused service":                     {[]metav1.Condition{refused, notReady}, "WampService shop/orders is not accepted (Conflicted): Another service has the prefix."},
 	} {
 		c := healthy()
-		c.Services = []v1alpha1.WampService{{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", Generation: 1}}}
+		c.Services = []v1alpha1.WampService{{Namespace: "shop", Name: "orders", Generation: 1}}
 		c.Services[0].Status.Conditions = test.conditions
 		status := NewStatus(c, now)
 		if status.NeedsAttention != (test.finding != "") || strings.Join(status.Findings, "\n") != test.finding {
@@ -33,7 +33,7 @@ func TestOnlyARefusedServiceNeedsAttention(t *testing.T) {
 
 func TestRefusedServiceOfAnotherNamespacePassesTheCheck(t *testing.T) {
 	c := healthy()
-	c.Services = []v1alpha1.WampService{{ObjectMeta: metav1.ObjectMeta{Namespace: "tenant", Name: "orders", Generation: 1}}}
+	c.Services = []v1alpha1.WampService{{Namespace: "tenant", Name: "orders", Generation: 1}}
 	c.Services[0].Status.Conditions = []metav1.Condition{condition(v1alpha1.ConditionAccepted, metav1.ConditionFalse, "Conflicted", "")}
 	status := NewStatus(c, now)
 	if status.NeedsAttention || len(status.Notices) != 1 {

@@ -157,7 +157,7 @@ func (t *Top) add(to *TopProcedure, pod string, last, now *v1alpha1.RouterProced
 	to.Waiting += now.Waiting
 	if now.Backlog > 0 || now.RecentRefusals > 0 {
 		t.Overloads = append(t.Overloads, view.Overload{
-			Subject: view.Subject{Realm: now.Realm, Service: now.Service, URI: now.URI, Match: now.Match},
+			Realm: now.Realm, Service: now.Service, URI: now.URI, Match: now.Match,
 			Backlog: now.Backlog, BacklogMillis: now.BacklogMillis, RecentRefusals: now.RecentRefusals, Remedy: now.Remedy,
 		})
 	}
@@ -168,9 +168,8 @@ func (t *Top) add(to *TopProcedure, pod string, last, now *v1alpha1.RouterProced
 	}
 	for _, c := range now.Sessions {
 		recent, failed := view.CalleeTimesSince(c, before[c.Session])
-		one := TopCallee{Router: pod, Session: c.Session, AuthID: c.AuthID, Address: c.Peer, TopCalls: TopCalls{
-			InFlight: c.Running, Waiting: c.Waiting, times: recent,
-		}}
+		one := TopCallee{Router: pod, Session: c.Session, AuthID: c.AuthID, Address: c.Peer,
+			InFlight: c.Running, Waiting: c.Waiting, times: recent}
 		one.addRates(view.Tally{Calls: recent.Count, Errors: failed}.Rates(t.Seconds))
 		one.computePercentiles()
 		t.Callees = append(t.Callees, one)

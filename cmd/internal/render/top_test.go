@@ -37,8 +37,8 @@ func TestTopAfterCountsBeginAnew(t *testing.T) {
 func TestTopNamesOverload(t *testing.T) {
 	figures := func(realm string, millis int64) *v1alpha1.RouterFigures {
 		return &v1alpha1.RouterFigures{Procedures: []v1alpha1.RouterProcedureFigures{{
-			RouterProcedureLoad: v1alpha1.RouterProcedureLoad{Realm: realm, URI: "com.shop.resize", Match: v1alpha1.MatchExact},
-			Backlog:             3, BacklogMillis: millis, RecentRefusals: 10, Remedy: "Add callees.",
+			Realm: realm, URI: "com.shop.resize", Match: v1alpha1.MatchExact,
+			Backlog: 3, BacklogMillis: millis, RecentRefusals: 10, Remedy: "Add callees.",
 		}}}
 	}
 	top := NewTop(topSample(0, 0, 0, 0), &TopSample{At: time.Unix(1, 0), CallStats: map[string]*v1alpha1.RouterFigures{

@@ -74,7 +74,7 @@ type testCluster struct {
 // partition policies.
 func forEachTopology(t *testing.T, run func(newCluster func() *testCluster, nodes []string)) {
 	random := rand.New(rand.NewPCG(1, 2))
-	for _, routers := range strings.Fields("12 112 123 1122 1123 1234 11123 11223") {
+	for routers := range strings.FieldsSeq("12 112 123 1122 1123 1234 11123 11223") {
 		nodes := slices.Compact(strings.Split(routers, ""))
 		hosts := append(slices.Clone(nodes), "9") // a node without a router
 		placements := slices.Clone(hosts)

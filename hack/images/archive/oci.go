@@ -24,7 +24,7 @@ func WriteOCI(w io.Writer, images []Image) (string, error) {
 			return "", fmt.Errorf("image %s for %s: %w", img.Ref, img.Arch, err)
 		}
 		platform := &v1.Platform{Architecture: img.Arch, OS: "linux"}
-		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: imageWithoutArtifactType{built}, Descriptor: v1.Descriptor{Platform: platform}})
+		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: imageWithoutArtifactType{built}, Platform: platform})
 	}
 	digest, err := index.Digest()
 	if err != nil {
@@ -37,7 +37,7 @@ func WriteOCI(w io.Writer, images []Image) (string, error) {
 	defer func() { _ = os.RemoveAll(dir) }()
 	// skopeo and crane read the image's name from the first annotation, and containerd from the second.
 	names := map[string]string{"org.opencontainers.image.ref.name": images[0].Ref, "io.containerd.image.name": images[0].Ref}
-	entry := mutate.AppendManifests(empty.Index, mutate.IndexAddendum{Add: index, Descriptor: v1.Descriptor{Annotations: names}})
+	entry := mutate.AppendManifests(empty.Index, mutate.IndexAddendum{Add: index, Annotations: names})
 	if _, err := layout.Write(dir, entry); err != nil {
 		return "", err
 	}

@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
@@ -273,7 +274,7 @@ func (r *Rotation) sink(c *callee) {
 // suspect notes that a callee was passed over when another one answered call n.
 func (r *Rotation) suspect(c, by *callee, windowStart, n int64, op history.Op) {
 	s := &suspectedSkip{
-		Fault:     Fault{Callee: c.id, For: by.id, Call: n, At: op.End},
+		Callee: c.id, For: by.id, Call: n, At: op.End,
 		callee:    c,
 		repeated:  by.turn == n-1 && r.repeated != n,
 		owedSince: c.mark, windowStart: windowStart,
@@ -359,8 +360,8 @@ func (r *Rotation) judge() {
 
 func (r *Rotation) hadOutage(c *callee, from, to int64) bool {
 	spans := r.outages[c.replica]
-	for i := len(spans) - 1; i >= 0; i-- {
-		if spans[i].start <= to && from <= spans[i].end {
+	for _, span := range slices.Backward(spans) {
+		if span.start <= to && from <= span.end {
 			return true
 		}
 	}

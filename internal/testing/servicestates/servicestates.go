@@ -8,8 +8,6 @@ import (
 	"slices"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/view"
@@ -61,7 +59,7 @@ func Each(t *testing.T, check func(*Case)) {
 func generate(random *rand.Rand) *Case {
 	policies := []v1alpha1.InvocationPolicy{v1alpha1.InvokeFirst, v1alpha1.InvokeLast, v1alpha1.InvokeRoundRobin, v1alpha1.InvokeRandom}
 	service := &v1alpha1.WampService{
-		ObjectMeta: metav1.ObjectMeta{Name: "orders"},
+		Name: "orders",
 		Spec: v1alpha1.WampServiceSpec{
 			Realm: "shop", Invoke: policies[random.IntN(len(policies))], Standbys: new(random.Int32N(3)),
 			Procedures: []v1alpha1.ServiceProcedure{{URI: "orders.", Match: v1alpha1.MatchPrefix}},
@@ -95,10 +93,9 @@ func generateState(random *rand.Rand, service *v1alpha1.WampService) v1alpha1.Ro
 	sometimes := func() bool { return random.IntN(5) == 0 }
 	state := v1alpha1.RouterServiceState{Service: service.ID(), Realm: service.Spec.Realm, Invoke: service.Spec.Invoke}
 	for i := range random.Uint64N(5) {
-		instance := v1alpha1.RouterInstanceState{RouterCalleeState: v1alpha1.RouterCalleeState{
+		instance := v1alpha1.RouterInstanceState{
 			Stamp: 1 + i, Session: 1 + i, Instance: fmt.Sprint("orders-", i), Replica: routers[random.IntN(len(routers))],
-			Unreachable: sometimes(), Drained: sometimes(),
-		}}
+			Unreachable: sometimes(), Drained: sometimes()}
 		if sometimes() {
 			instance.EjectedUntil = 1
 		}

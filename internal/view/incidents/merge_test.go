@@ -191,10 +191,10 @@ func TestSummaryNamesWhatMadeTheFailure(t *testing.T) {
 
 func TestMergeAddsTheCallersOfAllRouters(t *testing.T) {
 	histories := seenBy("r1 r2", router(0, RouterLost, "r0"), move(0, orders, "o1", "o2", v1alpha1.CauseRouterLost))
-	histories[0].Impacts = []Impact{{At: at(0), Subject: orders, CallStats: CallStats{Calls: 100, Failed: 1, WaitedSeconds: 1.2}}}
+	histories[0].Impacts = []Impact{{At: at(0), Subject: orders, Calls: 100, Failed: 1, WaitedSeconds: 1.2}}
 	histories[1].Impacts = []Impact{
-		{At: at(1), CallStats: CallStats{Calls: 50, Failed: 2, WaitedSeconds: 0.3}},
-		{At: at(500), Subject: billing, CallStats: CallStats{Calls: 7, Failed: 7}}, // the history no longer has the change that caused this impact
+		{At: at(1), Calls: 50, Failed: 2, WaitedSeconds: 0.3},
+		{At: at(500), Subject: billing, Calls: 7, Failed: 7}, // the history no longer has the change that caused this impact
 	}
 	incident := Merge(histories)[0]
 	if want := "r0 lost; orders moved from o1 to o2; calls waited up to 1.2 s; 3 calls failed, not counting callers at r0"; incident.Summary != want || incident.Callers.Calls != 150 {
@@ -227,7 +227,7 @@ func TestCrashingInstanceDoesNotDisplaceALostRouter(t *testing.T) {
 func TestSummaryOfManyProblemsHasTheFirstAndTheLatest(t *testing.T) {
 	var events []*Event
 	for _, name := range []string{"a", "b", "c", "d"} {
-		events = append(events, &Event{Change: Change{Kind: ProblemFound, ID: name, Detail: name}})
+		events = append(events, &Event{Kind: ProblemFound, ID: name, Detail: name})
 	}
 	if got := strings.Join(problemClauses(events), "; "); got != "a; c; d; 1 more problem" {
 		t.Errorf("problemClauses = %q, want \"a; c; d; 1 more problem\"", got)

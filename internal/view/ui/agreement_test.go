@@ -18,7 +18,7 @@ func TestPageAgreesWithTheView(t *testing.T) {
 		h := newHub(unreachableCluster{})
 		h.config.services = map[string]*v1alpha1.WampService{c.Service.ID(): c.Service}
 		for _, name := range slices.Sorted(maps.Keys(c.States)) {
-			h.peers[name] = &peer{Router: Router{Name: name}, hub: h, hasFullStream: true}
+			h.peers[name] = &peer{Name: name, hub: h, hasFullStream: true}
 			h.peers[name].applyLine(t.Context(), &view.State{RouterState: *c.States[name]})
 		}
 		row := h.services(c.Service.ID())[0]
@@ -71,7 +71,7 @@ func TestProcedureIsScaledToZero(t *testing.T) {
 
 func TestBacklogOfAJobIsANotice(t *testing.T) {
 	h := newHub(unreachableCluster{})
-	reading := view.JobProgress{Subject: view.Subject{Realm: "shop", Service: "mail"}, Topic: "com.placed", Backlog: 30}
+	reading := view.JobProgress{Realm: "shop", Service: "mail", Topic: "com.placed", Backlog: 30}
 	h.peers["a"] = &peer{hub: h, connected: true, reportedProblems: &view.Problems{Jobs: []view.JobProgress{reading}}}
 	h.mergeProblems()
 	const want = "The job has yet to handle 30 events of com.placed."
@@ -96,7 +96,7 @@ func TestRouterThatOthersHaveLostIsNotReady(t *testing.T) {
 	h := newHub(unreachableCluster{})
 	for name, members := range map[string][]string{"a": {"a", "b"}, "b": {"a", "b"}, "c": {"a", "b", "c"}} {
 		state := &v1alpha1.RouterReplicaState{Ready: true, Members: members}
-		h.peers[name] = &peer{Router: Router{Name: name}, hub: h, connected: true, report: view.Report{Router: state}}
+		h.peers[name] = &peer{Name: name, hub: h, connected: true, report: view.Report{Router: state}}
 	}
 	for name, want := range map[string]string{"a": "ready", "b": "ready", "c": "cut off"} {
 		if got := h.peers[name].view().State; got != want {

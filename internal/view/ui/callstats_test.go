@@ -13,8 +13,8 @@ var orders = view.ProcedureKey{Realm: "shop", Match: v1alpha1.MatchExact, URI: "
 // counts returns a router's call statistics, in which all calls took between 0.8 and 1 s.
 func counts(calls, errors uint64, callees ...v1alpha1.RouterCalleeFigures) []v1alpha1.RouterProcedureFigures {
 	return []v1alpha1.RouterProcedureFigures{{
-		RouterProcedureLoad: v1alpha1.RouterProcedureLoad{Realm: orders.Realm, Match: orders.Match, URI: orders.URI},
-		Outcomes:            map[string]uint64{"ok": calls - errors, "error": errors}, Times: took(calls), Sessions: callees,
+		Realm: orders.Realm, Match: orders.Match, URI: orders.URI,
+		Outcomes: map[string]uint64{"ok": calls - errors, "error": errors}, Times: took(calls), Sessions: callees,
 	}}
 }
 

@@ -68,7 +68,7 @@ func (h *hub) notices() []problemView {
 	}
 	for _, notice := range view.Notices(view.MergeEndedCalls(answers), time.Now()) {
 		out = append(out, problemView{
-			Problem:  Problem{Title: notice.Title(), Text: notice.Text, Since: notice.Since, Last: notice.Last},
+			Title: notice.Title(), Text: notice.Text, Since: notice.Since, Last: notice.Last,
 			Severity: informational, Calls: notice.Reason != view.Reason(view.CauseLoginFailed),
 		})
 	}

@@ -31,16 +31,15 @@ func TestJournalHasOnlyRealTakeOvers(t *testing.T) {
 			for _, r := range append([]report{{"a", "abc", "abc"}, {"b", "abc", "abc"}, {"c", "abc", "abc"}}, tc.reports...) {
 				first := h.peers[r.router] == nil
 				if first {
-					h.peers[r.router] = &peer{Router: Router{Name: r.router}, hub: h, hasFullStream: true}
+					h.peers[r.router] = &peer{Name: r.router, hub: h, hasFullStream: true}
 				}
 				p := v1alpha1.RouterProcedureState{Invoke: v1alpha1.InvokeFirst, Active: uint64(r.callees[0])}
 				for _, c := range r.callees {
 					p.Callees = append(p.Callees, v1alpha1.RouterCalleeState{Stamp: uint64(c), Replica: string(c)})
 				}
-				h.peers[r.router].applyLine(t.Context(), &view.State{RouterState: v1alpha1.RouterState{
+				h.peers[r.router].applyLine(t.Context(), &view.State{
 					Complete: first, Procedures: []v1alpha1.RouterProcedureState{p},
-					Router: &v1alpha1.RouterReplicaState{Ready: r.members != "", Members: strings.Split(r.members, "")},
-				}})
+					Router: &v1alpha1.RouterReplicaState{Ready: r.members != "", Members: strings.Split(r.members, "")}})
 			}
 			var got []string
 			for _, e := range h.journal.events {

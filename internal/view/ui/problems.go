@@ -145,7 +145,7 @@ func (h *hub) problems() []problemView {
 	first := []problemView{}
 	var out []problemView
 	if h.sourceError != "" {
-		first = append(first, problemView{Problem: Problem{Title: "The cluster cannot be read", Text: h.sourceError}, Severity: failing})
+		first = append(first, problemView{Title: "The cluster cannot be read", Text: h.sourceError, Severity: failing})
 	}
 	if h.cluster != nil {
 		for _, problem := range h.cluster.Problems {
@@ -161,7 +161,7 @@ func (h *hub) problems() []problemView {
 			}
 		case p.State == "" && p.streamError != "":
 			first = append(first, problemView{
-				Problem:  Problem{Title: p.Name + " is out of reach", Text: strings.TrimRight(p.streamError, ".") + ".", Since: p.lostAt},
+				Title: p.Name + " is out of reach", Text: strings.TrimRight(p.streamError, ".") + ".", Since: p.lostAt,
 				Severity: degraded, Commands: h.command("Look at its pod", "describe", p.Name),
 			})
 		}
@@ -200,7 +200,7 @@ func (h *hub) risks() []problemView {
 }
 
 func newProblemView(p *view.Problem) problemView {
-	out := problemView{Problem: Problem{Title: p.Title(), Text: p.Text, Since: p.Since, Last: p.Last, Service: p.Service}, Severity: severityOf(p.Reason)}
+	out := problemView{Title: p.Title(), Text: p.Text, Since: p.Since, Last: p.Last, Service: p.Service, Severity: severityOf(p.Reason)}
 	out.Calls = p.Reason == view.CallsFail || p.Reason == view.CallsUnserved || p.Reason == view.CallsDenied
 	// A service's URI pattern is not a registered procedure, so link its problem only to the service.
 	if p.IsProcedure() && (p.Service == "" || p.Match == v1alpha1.MatchExact) {

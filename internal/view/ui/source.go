@@ -81,7 +81,7 @@ type Declaration struct {
 
 // NewDeclaration returns the Declaration for p, whose defaults must already be set.
 func NewDeclaration(p *v1alpha1.WampProcedure) Declaration {
-	d := Declaration{ProcedureKey: view.ProcedureKey{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI}, Invoke: p.Spec.Invoke, Name: p.Name}
+	d := Declaration{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI, Invoke: p.Spec.Invoke, Name: p.Name}
 	d.needsNoCallee = view.NeedsNoCallee(&p.Spec)
 	if p.Namespace != "" {
 		d.Name = p.Namespace + "/" + p.Name

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/config"
@@ -146,9 +145,9 @@ func (o *output) initCluster(realm string) error {
 	}
 	replicas := int32(3)
 	o.cluster = &v1alpha1.WampCluster{
-		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.KindWampCluster},
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:       v1alpha1.WampClusterSpec{Replicas: &replicas},
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.KindWampCluster,
+		Name: name,
+		Spec: v1alpha1.WampClusterSpec{Replicas: &replicas},
 	}
 	o.clusterDoc = &document{object: o.cluster}
 	o.secrets.name = name + "-people"
@@ -170,9 +169,9 @@ func (o *output) realm(source string) *realm {
 		uri = realmURI(source)
 	}
 	r := &realm{out: o, sourceName: source, roles: roleNames(), WampRealm: &v1alpha1.WampRealm{
-		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.KindWampRealm},
-		ObjectMeta: metav1.ObjectMeta{Name: o.objectNames.nameFor(source)},
-		Spec:       v1alpha1.WampRealmSpec{ClusterRef: v1alpha1.ClusterReference{Name: o.cluster.Name}, Realm: uri},
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.KindWampRealm,
+		Name: o.objectNames.nameFor(source),
+		Spec: v1alpha1.WampRealmSpec{ClusterRef: v1alpha1.ClusterReference{Name: o.cluster.Name}, Realm: uri},
 	}}
 	r.object = r.WampRealm
 	if uri != source {

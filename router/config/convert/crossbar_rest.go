@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
@@ -106,9 +104,9 @@ func (c *crossbar) convertRESTCallee(r *realm, role *v1alpha1.Role, extra *value
 	c.clusterDoc.note("spec.egress", "Callers of %s reach only URLs below its baseurl.", uri)
 	c.hint("callers of %s reach only URLs below its baseurl", uri)
 	c.procedures = append(c.procedures, &v1alpha1.WampProcedure{
-		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.KindWampProcedure},
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:       v1alpha1.WampProcedureSpec{ClusterRef: r.Spec.ClusterRef, Realm: r.Spec.Realm, URI: uri, Invoke: v1alpha1.InvokeRoundRobin, HTTP: service},
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.KindWampProcedure,
+		Name: name,
+		Spec: v1alpha1.WampProcedureSpec{ClusterRef: r.Spec.ClusterRef, Realm: r.Spec.Realm, URI: uri, Invoke: v1alpha1.InvokeRoundRobin, HTTP: service},
 	})
 }
 

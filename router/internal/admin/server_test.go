@@ -48,7 +48,7 @@ func (source) Load() v1alpha1.RouterLoad { return v1alpha1.RouterLoad{Replica: "
 func (source) Figures(of *view.ProcedureKey) v1alpha1.RouterFigures {
 	out := v1alpha1.RouterFigures{Replica: "wamp-0"}
 	if of != nil {
-		out.Procedures = []v1alpha1.RouterProcedureFigures{{RouterProcedureLoad: v1alpha1.RouterProcedureLoad{Realm: of.Realm, URI: of.URI, Match: of.Match}}}
+		out.Procedures = []v1alpha1.RouterProcedureFigures{{Realm: of.Realm, URI: of.URI, Match: of.Match}}
 	}
 	return out
 }

@@ -134,7 +134,7 @@ const maxPause = 500 * time.Millisecond
 // fullState returns the state of the router and of all procedures that scope selects.
 func (s *Server) fullState(scope stateFilter) *view.State {
 	replica := s.cfg.Source.State()
-	state := &view.State{RouterState: v1alpha1.RouterState{Complete: true, Router: &replica}}
+	state := &view.State{Complete: true, Router: &replica}
 	if scope.totals {
 		state.Totals = s.cfg.Lister.Totals()
 	}

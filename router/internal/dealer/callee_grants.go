@@ -56,7 +56,7 @@ func (cl *calleeSide) Grants() []access.Grant {
 	defer cl.mu.Unlock()
 	grants := make([]access.Grant, 0, len(cl.registrations))
 	for _, reg := range cl.registrations {
-		grants = append(grants, access.Grant{Request: access.Request{Action: auth.Register, Match: reg.match, URI: reg.uri}, Answer: &reg.authorizerAnswer})
+		grants = append(grants, access.Grant{Action: auth.Register, Match: reg.match, URI: reg.uri, Answer: &reg.authorizerAnswer})
 	}
 	return grants
 }

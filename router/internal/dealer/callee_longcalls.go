@@ -58,7 +58,7 @@ func (cl *calleeSide) policyOf(inv *invocation) callsettings.HandoverPolicy {
 func (i *invocation) longCall(id wamp.ID, age time.Duration) longcalls.Call {
 	reg := i.registration
 	return longcalls.Call{
-		ID: id, Age: age, Procedure: longcalls.Procedure{Match: reg.match, URI: reg.uri}, Stream: i.progress, Streamed: i.streamed,
+		ID: id, Age: age, Match: reg.match, URI: reg.uri, Stream: i.progress, Streamed: i.streamed,
 		Overtaken: reg.durationHistory.HasAnsweredAfter(i.since), History: reg.durationHistory.Summary(),
 	}
 }

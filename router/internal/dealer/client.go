@@ -44,7 +44,7 @@ func (cl *Client) Forget() {
 
 // Join returns the dealer's state of a new session.
 func (d *Dealer) Join(s *session.Session) *Client {
-	cl := &Client{connection: connection{dealer: d, session: s, memory: budget.New(d.limits.CallMemory, d.limits.Calls)}}
+	cl := &Client{dealer: d, session: s, memory: budget.New(d.limits.CallMemory, d.limits.Calls)}
 	cl.parent = cl
 	cl.callerSide.connection = &cl.connection
 	cl.calleeSide.connection = &cl.connection

@@ -28,7 +28,7 @@ func TestUnreachableService(t *testing.T) {
 		}
 		client.SetEgress(&v1alpha1.Egress{Allow: []v1alpha1.EgressRule{{Host: "a.test"}}})
 		c := &callee{cfg: &ServicesConfig{Client: client}, log: slog.New(slog.DiscardHandler)}
-		c.spec.Store(&serviceSpec{target: target{url: "http://a.test", timeout: time.Second}, format: jsonFormat{}, retries: 2})
+		c.spec.Store(&serviceSpec{url: "http://a.test", timeout: time.Second, format: jsonFormat{}, retries: 2})
 		a := c.call(t.Context(), &message{uri: "a"})
 		if a.error != wamp.ErrUnavailable || strings.Contains(string(a.payload.Args), "192.0") || dials != 6 {
 			t.Errorf("%s %q after %d dials, want unavailable without an address after 6 dials (3 attempts at 2 addresses)", a.error, a.payload.Args, dials)

@@ -247,16 +247,16 @@ func restoreValuelessParams(encoded, written string) string {
 // encodeWithDeclared encodes query together with the raw query of the procedure's declared URL, whose parameters override
 // any of the same name. Declared parameters that package url cannot parse, such as a=1;2, are kept verbatim.
 func encodeWithDeclared(query url.Values, declared string) string {
-	var verbatim string
+	var verbatim strings.Builder
 	for parameter := range strings.SplitSeq(declared, "&") {
 		if _, err := url.ParseQuery(parameter); err != nil {
 			name, _, _ := strings.Cut(parameter, "=")
 			name, _ = url.QueryUnescape(name)
 			query.Del(name)
-			verbatim += "&" + parameter
+			verbatim.WriteString("&" + parameter)
 		}
 	}
 	parsed, _ := url.ParseQuery(declared)
 	maps.Copy(query, parsed)
-	return strings.TrimPrefix(query.Encode()+verbatim, "&")
+	return strings.TrimPrefix(query.Encode()+verbatim.String(), "&")
 }

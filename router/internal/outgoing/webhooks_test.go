@@ -65,7 +65,7 @@ func (h *hooks) declare(concurrency int, topics ...string) {
 	p := &Plan{webhooks: map[webhookKey]*webhookSpec{}}
 	for _, topic := range topics {
 		p.webhooks[webhookKey{"realm", topic}] = &webhookSpec{
-			target: target{url: "http://a.test", timeout: 30 * time.Second}, uri: topic, maxAge: time.Hour, queueLength: 3, concurrency: concurrency,
+			url: "http://a.test", timeout: 30 * time.Second, uri: topic, maxAge: time.Hour, queueLength: 3, concurrency: concurrency,
 		}
 	}
 	h.Apply(p)

@@ -309,8 +309,8 @@ func TestSettingsOfACallFollowTheRule(t *testing.T) {
 
 func TestLookupOfSettingsDoesNotAllocate(t *testing.T) {
 	lookup := callsettings.NewRealm([]callsettings.Declaration{
-		{Name: callsettings.Name{Match: wamp.Prefix, URI: "com.pay."}, Service: "pay", Position: 1},
-		{Name: callsettings.Name{Match: wamp.Wildcard, URI: "com..charge"}, Service: "pay", Position: 2},
+		{Match: wamp.Prefix, URI: "com.pay.", Service: "pay", Position: 1},
+		{Match: wamp.Wildcard, URI: "com..charge", Service: "pay", Position: 2},
 	})
 	allocations := testing.AllocsPerRun(100, func() {
 		lookup.Lookup("com.pay.charge", &callsettings.Name{Match: wamp.Prefix, URI: "com.pay."})

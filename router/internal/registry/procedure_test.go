@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -99,8 +100,8 @@ func TestRotationUnderChange(t *testing.T) {
 			case 2:
 				e := v.Choose(cursor, &Skip{})
 				var want uint64
-				for i := len(v.Entries) - 1; i >= 0; i-- {
-					if s := v.Entries[i].Stamp; s > cursor {
+				for _, e := range slices.Backward(v.Entries) {
+					if s := e.Stamp; s > cursor {
 						want = s
 					}
 				}

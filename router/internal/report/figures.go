@@ -69,8 +69,8 @@ func (r *Reporter) FiguresOf(registrations []uint64, callees bool) v1alpha1.Rout
 			}
 			c := f.Counts()
 			one := v1alpha1.RouterProcedureFigures{
-				RouterProcedureLoad: v1alpha1.RouterProcedureLoad{Realm: in.Name, URI: f.URI, Match: v1alpha1.MatchPolicy(f.Match.String())},
-				Outcomes:            outcomes(&c), Times: times(&c.Answered),
+				Realm: in.Name, URI: f.URI, Match: v1alpha1.MatchPolicy(f.Match.String()),
+				Outcomes: outcomes(&c), Times: times(&c.Answered),
 			}
 			if callees {
 				one.Traffic = trafficStats(in.Dealer, id)
@@ -142,8 +142,8 @@ func (r *Reporter) patternMatchedStats(in *realms.Realm, id wamp.ID, callees boo
 	}
 	key := view.ProcedureKey{Realm: in.Name, Match: v1alpha1.MatchPolicy(info.Match.String()), URI: info.URI}
 	sum := v1alpha1.RouterProcedureFigures{
-		RouterProcedureLoad: v1alpha1.RouterProcedureLoad{Realm: key.Realm, URI: key.URI, Match: key.Match},
-		Outcomes:            map[string]uint64{},
+		Realm: key.Realm, URI: key.URI, Match: key.Match,
+		Outcomes: map[string]uint64{},
 	}
 	sessions := r.calleeStats(&key, id)
 	for _, callee := range sessions {

@@ -37,10 +37,10 @@ func (s *subjectSeries) addBatches(subject view.Subject, step *intervalCalls, la
 	if n := step.runtimeErrors + step.refused + step.denied; n > 0 {
 		rest.Calls -= n
 		rest.Failed -= n
-		rejected := incidents.Impact{At: cmp.Or(lastRejection, now), Subject: subject, CallStats: incidents.CallStats{Calls: n, Failed: n}}
+		rejected := incidents.Impact{At: cmp.Or(lastRejection, now), Subject: subject, Calls: n, Failed: n}
 		s.unattributed = append(s.unattributed, callBatch{Impact: rejected, rejected: true})
 	}
-	s.unattributed = append(s.unattributed, callBatch{Impact: incidents.Impact{At: now, Subject: subject, CallStats: rest}, lost: step.lost > 0})
+	s.unattributed = append(s.unattributed, callBatch{At: now, Subject: subject, CallStats: rest, lost: step.lost > 0})
 }
 
 // lastRejections maps services and procedures to the time of their last call that raised an exception, or was refused or

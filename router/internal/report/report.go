@@ -58,8 +58,8 @@ func (r *Reporter) Realm(name, text string) (v1alpha1.RouterRealm, bool) {
 	for s := range found.Cluster.Sessions {
 		if matches(s.AuthID) || matches(s.AuthRole) || matches(s.Replica) || r.hasName(&s, matches) {
 			out.Sessions = append(out.Sessions, v1alpha1.RouterRealmSession{
-				RouterSessionState: v1alpha1.RouterSessionState{AuthID: s.AuthID, AuthRole: s.AuthRole},
-				Session:            uint64(s.Session), Replica: s.Replica,
+				AuthID: s.AuthID, AuthRole: s.AuthRole,
+				Session: uint64(s.Session), Replica: s.Replica,
 			})
 		}
 	}

@@ -222,7 +222,7 @@ func (r *Recorder) Series(query url.Values) *view.Series {
 	out.Points = slices.Clone(out.Points)
 	after := out.Latest - view.RecentSteps*int64(view.SeriesStep.Seconds())
 	for subject, series := range r.series {
-		recent := view.RecentCalls{Subject: subject, Point: view.Point{At: out.Latest}}
+		recent := view.RecentCalls{Subject: subject, At: out.Latest}
 		for _, point := range slices.Backward(series.points) {
 			if point.At <= after {
 				break

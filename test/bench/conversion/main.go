@@ -64,15 +64,16 @@ func run(out io.Writer, cfg config) error {
 		if !strings.Contains(p.name, cfg.only) {
 			continue
 		}
-		row := "| " + p.name + " |"
+		var row strings.Builder
+		row.WriteString("| " + p.name + " |")
 		for _, d := range directions {
 			own, best, err := compare(p, d, cfg)
 			if err != nil {
 				return fmt.Errorf("%s, %v: %w", p.name, d, err)
 			}
-			row += fmt.Sprintf(" %.1f ms (%.2f) |", 1000*own.Seconds(), own.Seconds()/best.Seconds())
+			row.WriteString(fmt.Sprintf(" %.1f ms (%.2f) |", 1000*own.Seconds(), own.Seconds()/best.Seconds()))
 		}
-		fmt.Fprintln(out, row)
+		fmt.Fprintln(out, row.String())
 	}
 	return nil
 }

@@ -8,8 +8,6 @@ import (
 	"sync"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/test/chaos/lab"
 	"github.com/wamp-operator/wamp-operator/test/chaos/load"
@@ -86,8 +84,8 @@ func (c *cluster) close() {
 // openRealm returns a realm that is open to anonymous clients.
 func openRealm() *v1alpha1.WampRealm {
 	return &v1alpha1.WampRealm{
-		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "WampRealm"},
-		ObjectMeta: metav1.ObjectMeta{Name: realm},
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: "WampRealm",
+		Name: realm,
 		Spec: v1alpha1.WampRealmSpec{
 			ClusterRef: v1alpha1.ClusterReference{Name: "figures"}, Realm: realm,
 			Anonymous: &v1alpha1.AnonymousAccess{Role: "all"},
@@ -102,8 +100,8 @@ func openRealm() *v1alpha1.WampRealm {
 // declared returns a WampProcedure with the policy roundrobin, for settings that only declared procedures can have.
 func declared(name, uri string) *v1alpha1.WampProcedure {
 	return &v1alpha1.WampProcedure{
-		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "WampProcedure"},
-		ObjectMeta: metav1.ObjectMeta{Name: name},
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: "WampProcedure",
+		Name: name,
 		Spec: v1alpha1.WampProcedureSpec{
 			ClusterRef: v1alpha1.ClusterReference{Name: "figures"}, Realm: realm, URI: uri,
 			Match: v1alpha1.MatchExact, Invoke: v1alpha1.InvokeRoundRobin,

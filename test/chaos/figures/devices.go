@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -240,8 +241,7 @@ func (f *deviceFleet) awaitAll(ended ...*lab.Replica) error {
 // The last router is restarted first, so that it has devices again at the end.
 func (f *deviceFleet) rollOut(b *Bench, service *bystander) (time.Duration, error) {
 	begun := time.Now()
-	for i := len(f.Replicas) - 1; i >= 0; i-- {
-		r := f.Replicas[i]
+	for _, r := range slices.Backward(f.Replicas) {
 		before := member(r)
 		service.stopping.Store(r)
 		if err := r.Terminate(); err != nil {

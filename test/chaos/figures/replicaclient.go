@@ -86,8 +86,7 @@ func replied(result *client.Result, err error) reply {
 
 // errorURI returns the URI of a WAMP error, or "" for any other error.
 func errorURI(err error) string {
-	var e *client.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*client.Error](err); ok {
 		return e.URI
 	}
 	return ""

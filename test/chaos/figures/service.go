@@ -142,8 +142,8 @@ func (s *service) streamAll(every, work time.Duration) error {
 func (t *stream) call(key int, work time.Duration) {
 	ctx, cancel := context.WithTimeout(t.service.ctx, time.Minute)
 	defer cancel()
-	r := keyedReply{key: key, sent: time.Now()}
-	r.reply = replied(t.caller.Call(ctx, t.uri, key, work.Milliseconds()))
+	r := keyedReply{key: key, sent: time.Now(),
+		reply: replied(t.caller.Call(ctx, t.uri, key, work.Milliseconds()))}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.replies = append(t.replies, r)

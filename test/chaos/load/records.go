@@ -41,13 +41,13 @@ func (l *laneRecords) add(op history.Op) {
 // breaks reports whether check finds a broken rule.
 func (l *laneRecords) breaks(check func(*judge.Judge)) bool {
 	broken := false
-	j := judge.Judge{Report: func(judge.Violation) { broken = true }}
-	j.Unreachable = func(_ *judge.Call, r *judge.Registration, during judge.Span) bool {
-		until, troubled := l.faultyUntil[r.Of.(history.Op).Replica]
-		return troubled && until >= int64(during.From)
-	}
-	// Allow any idempotent call to be delivered again, because the caller itself repeats it when its connection breaks.
-	j.InvocationLost = func(*judge.Invocation) bool { return true }
+	j := judge.Judge{Report: func(judge.Violation) { broken = true },
+		Unreachable: func(_ *judge.Call, r *judge.Registration, during judge.Span) bool {
+			until, troubled := l.faultyUntil[r.Of.(history.Op).Replica]
+			return troubled && until >= int64(during.From)
+		},
+		// Allow any idempotent call to be delivered again, because the caller itself repeats it when its connection breaks.
+		InvocationLost: func(*judge.Invocation) bool { return true }}
 	check(&j)
 	return broken
 }

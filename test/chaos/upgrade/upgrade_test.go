@@ -138,7 +138,7 @@ func documents(lanes int) []any {
 		return metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: kind}
 	}
 	all := []any{&v1alpha1.WampRealm{
-		TypeMeta: meta("WampRealm"), ObjectMeta: metav1.ObjectMeta{Name: load.Realm},
+		TypeMeta: meta("WampRealm"), Name: load.Realm,
 		Spec: v1alpha1.WampRealmSpec{
 			ClusterRef: v1alpha1.ClusterReference{Name: "mixed"}, Realm: load.Realm, Anonymous: &v1alpha1.AnonymousAccess{Role: "all"},
 			Roles: []v1alpha1.Role{{Name: "all", Permissions: []v1alpha1.Permission{{
@@ -150,7 +150,7 @@ func documents(lanes int) []any {
 	for i := range lanes {
 		uri := load.LaneURI(i)
 		all = append(all, &v1alpha1.WampProcedure{
-			TypeMeta: meta("WampProcedure"), ObjectMeta: metav1.ObjectMeta{Name: uri},
+			TypeMeta: meta("WampProcedure"), Name: uri,
 			Spec: v1alpha1.WampProcedureSpec{
 				ClusterRef: v1alpha1.ClusterReference{Name: "mixed"}, Realm: load.Realm, URI: uri,
 				Match: v1alpha1.MatchExact, Invoke: v1alpha1.InvokeRoundRobin,

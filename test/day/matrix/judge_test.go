@@ -68,7 +68,7 @@ func TestMeasure(t *testing.T) {
 		return time.Unix(int64(1000+s), 0)
 	}
 	op := func(by string, k kind, id string, from, to int, failure string) operation {
-		return operation{record: record{Kind: k, ID: id, outcome: outcome{Error: failure}}, by: by, from: at(from), to: at(to)}
+		return operation{Kind: k, ID: id, Error: failure, by: by, from: at(from), to: at(to)}
 	}
 	call := func(id string, from, to int, failure string) operation {
 		return op(callerProcess, kindCall, id, from, to, failure)

@@ -220,7 +220,7 @@ func (l *launcher) launch(name string, s settings, j *journal) (*process, error)
 		for {
 			var r record
 			if records.Decode(&r) != nil {
-				j.add(name, record{Kind: kindExit, At: time.Now().UnixMicro(), outcome: outcome{Error: "exited"}})
+				j.add(name, record{Kind: kindExit, At: time.Now().UnixMicro(), Error: "exited"})
 				return nil
 			}
 			j.add(name, r)

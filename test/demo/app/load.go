@@ -52,7 +52,7 @@ func (l Load) Failed() int {
 // A caller that loses its connection reconnects to its own router or to the next available one. newcomer is called at once, and in
 // order, for each callee that answers for the first time.
 func Call(ctx context.Context, routers Routers, procedure string, callersEach int, stop <-chan struct{}, newcomer func(callee string)) (Load, error) {
-	l := loader{Load: Load{Errors: map[string]int{}, Callees: map[string]int{}}, newcomer: newcomer}
+	l := loader{Errors: map[string]int{}, Callees: map[string]int{}, newcomer: newcomer}
 	var all sync.WaitGroup
 	var callers []*caller
 	for range callersEach {

@@ -43,7 +43,7 @@ func TestManifests(t *testing.T) {
 	server := startServer(t)
 	for i, block := range blocks {
 		t.Run(fmt.Sprintf("block-%d", i+1), func(t *testing.T) {
-			namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("block-%d", i+1)}}
+			namespace := &corev1.Namespace{Name: fmt.Sprintf("block-%d", i+1)}
 			if err := server.Create(t.Context(), namespace); err != nil {
 				t.Fatal(err)
 			}
@@ -101,7 +101,7 @@ func startServer(t *testing.T) client.Client {
 // Service that the operator creates.
 func checkReferences(t *testing.T, objects []*unstructured.Unstructured) {
 	t.Helper()
-	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Name: "demo"}}
+	cluster := &v1alpha1.WampCluster{Name: "demo"}
 	listeners := map[string]gatewayv1.Listener{}
 	for _, object := range objects {
 		switch object.GetKind() {

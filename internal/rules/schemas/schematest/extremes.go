@@ -20,18 +20,18 @@ var times = []any{"0001-01-01T00:00:00Z", "9999-12-31T23:59:59.999999999-23:59",
 // It returns none for an object or a list.
 func Extremes(f Field) []any {
 	s := f.Schema()
-	var rules string
+	var rules strings.Builder
 	for _, rule := range s.Rules {
-		rules += rule.Source + "\n"
+		rules.WriteString(rule.Source + "\n")
 	}
 	var values []any
-	for _, match := range textInRule.FindAllStringSubmatch(rules, -1) {
+	for _, match := range textInRule.FindAllStringSubmatch(rules.String(), -1) {
 		values = append(values, match[1])
 	}
 	name := f.Path[len(f.Path)-1]
 	switch {
 	case s.Type == "integer":
-		for _, match := range numberInRule.FindAllStringSubmatch(rules, -1) {
+		for _, match := range numberInRule.FindAllStringSubmatch(rules.String(), -1) {
 			bound, _ := strconv.ParseInt(match[1], 10, 64)
 			values = append(values, bound)
 		}
@@ -39,10 +39,10 @@ func Extremes(f Field) []any {
 	case s.IntOrString:
 		values = append(values, int64(math.MaxInt64), "1e999", "1e1.5", strings.Repeat("9", 200))
 		// Evaluating a CEL rule on this quantity would stall the API server itself.
-		if rules == "" {
+		if rules.String() == "" {
 			values = append(values, "1e-999999999")
 		}
-	case strings.Contains(rules, "duration("):
+	case strings.Contains(rules.String(), "duration("):
 		values = append(values, "2562047h", "9999999999h", "0.0000000001ms")
 	case f.Path[0] == "status" && slices.Contains([]string{"lastTransitionTime", "time", "ejectedUntil"}, name):
 		values = times

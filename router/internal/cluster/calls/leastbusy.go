@@ -88,7 +88,7 @@ func (b *balancer) countSentCall(x *Router, p *registry.Procedure, e *registry.E
 	l := b.loads[e.Stamp]
 	if l == nil {
 		b.prune(p)
-		l = &remoteLoad{member: e.Member, Load: registry.Load{Limit: int(p.Callees().Concurrency)}}
+		l = &remoteLoad{member: e.Member, Limit: int(p.Callees().Concurrency)}
 		b.loads[e.Stamp] = l
 		// Ask the callee's router for the callee's load now. It otherwise reports only when a call ends, which can be much
 		// later if the callee has long calls.

@@ -100,7 +100,7 @@ func TestCallAmongGoneCalleesEnds(t *testing.T) {
 		r.calls.table.UpdateCallees(p, &registry.Entry{Stamp: stamp + 1, Invoke: registry.First, Member: r.member}, nil)
 	}
 	var got outcome
-	r.calls.enqueue(routing{procedure: p.ID, uri: key.URI, callRecord: callRecord{realm: key.Realm, caller: &got}, skip: registry.Skip{Random: r.calls.Random}})
+	r.calls.enqueue(routing{procedure: p.ID, uri: key.URI, realm: key.Realm, caller: &got, skip: registry.Skip{Random: r.calls.Random}})
 	r.run()
 	if got.uri != wamp.ErrNoAvailableCallee {
 		t.Errorf("after %d attempts the answer is %q, want %q", r.sent, got.uri, wamp.ErrNoAvailableCallee)
@@ -113,7 +113,7 @@ func TestUnknownProcedureIsNamed(t *testing.T) {
 	r := newRefusingLink(waiting.NoCallee)
 	key := registry.ProcedureKey{Realm: "realm1", URI: "com.example.nobody"}
 	var got outcome
-	r.calls.enqueue(routing{procedure: namehash.RegistrationID(key.Realm, key.Match, key.URI), uri: key.URI, callRecord: callRecord{realm: key.Realm, caller: &got}})
+	r.calls.enqueue(routing{procedure: namehash.RegistrationID(key.Realm, key.Match, key.URI), uri: key.URI, realm: key.Realm, caller: &got})
 	r.run()
 	if got.uri != wamp.ErrNoSuchProcedure || !strings.Contains(got.text, key.URI) {
 		t.Errorf("error = %q: %s; want no_such_procedure with a text that names the procedure", got.uri, got.text)
@@ -125,7 +125,7 @@ func TestUnknownProcedureIsNamed(t *testing.T) {
 func TestAttemptsBeyondTheLinksAreDelayed(t *testing.T) {
 	for losses := range 3 {
 		r, caller := newRefusingLink(0), &outcome{}
-		r.calls.open.set(1, openCall{callRecord: callRecord{caller: caller, lostAttempts: int32(losses)}, currentRouter: r.member})
+		r.calls.open.set(1, openCall{caller: caller, lostAttempts: int32(losses), currentRouter: r.member})
 		r.calls.onRouted(r.member, wire.Routed{Number: 1, To: 99})
 		if atOnce := caller.uri != ""; atOnce != (losses == 0) {
 			t.Errorf("after %d losses: answered at once = %t, want %t", losses, atOnce, losses == 0)
@@ -141,7 +141,7 @@ func TestLostCallSaysSo(t *testing.T) {
 	t.Parallel()
 	for lost, want := range map[int]string{0: wamp.ErrNoAvailableCallee, 1: wamp.ErrCanceled} {
 		a := &outcome{}
-		r := routing{callRecord: callRecord{caller: a, lostAttempts: int32(lost)}}
+		r := routing{caller: a, lostAttempts: int32(lost)}
 		r.fail(wamp.ErrNoAvailableCallee, "all are full")
 		if a.uri != want || !strings.HasSuffix(a.text, "all are full") || a.lost {
 			t.Errorf("lost %d times: answer = %+v, want %s with the original text and lost = false", lost, a, want)

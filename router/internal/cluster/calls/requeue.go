@@ -134,17 +134,17 @@ func (rt *Router) returnToOrigin(realm string, d *Delivery, why waiting.Reason) 
 		return
 	}
 	route := &routing{
-		callRecord: d.record.withState(stateRouted),
-		callMemory: callMemory{mayExceedBudget: true},
-		procedure:  d.Registration,
-		number:     d.number,
-		uri:        d.Procedure(),
-		pattern:    d.URI != "",
-		flags:      d.Flags &^ Queue,
-		timeout:    d.Timeout,
-		details:    d.Details,
-		payload:    d.Payload,
-		skip:       registry.Skip{Random: rt.Random, Tried: slices.Clone(d.Tried), Key: d.key},
+		callRecord:      d.record.withState(stateRouted),
+		mayExceedBudget: true,
+		procedure:       d.Registration,
+		number:          d.number,
+		uri:             d.Procedure(),
+		pattern:         d.URI != "",
+		flags:           d.Flags &^ Queue,
+		timeout:         d.Timeout,
+		details:         d.Details,
+		payload:         d.Payload,
+		skip:            registry.Skip{Random: rt.Random, Tried: slices.Clone(d.Tried), Key: d.key},
 	}
 	route.caller = d.Caller // d.record lacks the caller if the callee constructed d itself
 	route.realm = realm

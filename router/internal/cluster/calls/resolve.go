@@ -8,7 +8,7 @@ import (
 
 // ProcedureFor returns the procedure that gets a call of the URI now, or nil.
 func (rt *Router) ProcedureFor(realm, uri string) *registry.Procedure {
-	call := routing{callRecord: callRecord{realm: realm}, uri: uri}
+	call := routing{realm: realm, uri: uri}
 	call.procedure = rt.table.LikelyID(call.calledKey())
 	return rt.resolve(&call)
 }

@@ -147,7 +147,7 @@ func TestRefusedTurnIsTakenBack(t *testing.T) {
 		declared.Invoke = registry.RoundRobin
 		details := wamp.MustDict(wamp.CBOR, map[string]any{"instance": "canary-1"})
 		for _, e := range l.p.Callees().Entries {
-			l.x.table.Sessions.Set(e.Session, &registry.Session{SessionInfo: registry.SessionInfo{Details: string(details.Raw)}})
+			l.x.table.Sessions.Set(e.Session, &registry.Session{Details: string(details.Raw)})
 		}
 		l.x.table.SetDeclared(map[registry.ProcedureKey]*registry.Declaration{l.p.Key: &declared})
 		l.x.table.UpdateCallees(l.p, nil, nil)
@@ -189,8 +189,8 @@ func TestTurnOfAnotherOwnerIsRecordedBeforeItIsWritten(t *testing.T) {
 	t.Parallel()
 	l := newPool(t, false)
 	deliver := func(turn registry.Turn) {
-		frame := wire.DispatchedCall{Turn: turn}
-		frame.Procedure = wire.Procedure{ID: l.p.ID, Name: l.p.Key}
+		frame := wire.DispatchedCall{Turn: turn,
+			Procedure: wire.Procedure{ID: l.p.ID, Name: l.p.Key}}
 		l.x.deliverDispatchedCall(&frame, &routing{payload: listOfOne}, l.other, &countingCaller{})
 	}
 	first := registry.Turn{Epoch: 1, Seq: 1, Stamp: 1}

@@ -34,7 +34,7 @@ func (m *Machine) noteDisconnection(p *Peer) {
 	if confirmed := p.LastConfirmed.Load(); confirmed != 0 {
 		lastContact = m.Now.Add(time.Duration(confirmed - registry.MonotonicNanos(m.Now)))
 	}
-	outage := &disconnection{RouterReconnection: RouterReconnection{Heard: lastContact, Parted: m.Now}, replica: p.Replica, members: 1, peerHadRecords: p.ackedVersion > 0}
+	outage := &disconnection{Heard: lastContact, Parted: m.Now, replica: p.Replica, members: 1, peerHadRecords: p.ackedVersion > 0}
 	for _, q := range m.Peers {
 		if q.Live() {
 			outage.members++

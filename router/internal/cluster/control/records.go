@@ -25,10 +25,9 @@ func parseSession(who *registry.Member, e *registry.Record) (*registry.Session, 
 	if details != string(d.Details) {
 		details = string(d.Details)
 	}
-	return &registry.Session{Stamp: e.Stamp, SessionInfo: registry.SessionInfo{
+	return &registry.Session{Stamp: e.Stamp,
 		Realm: e.Key.Realm, Session: e.Key.Session, Replica: who.Replica,
-		AuthID: d.AuthID, AuthRole: d.AuthRole, Details: details, Member: who,
-	}}, nil
+		AuthID: d.AuthID, AuthRole: d.AuthRole, Details: details, Member: who}, nil
 }
 
 // addRecord adds the session, registration or subscription e to the routing table, and emits its meta events. For a

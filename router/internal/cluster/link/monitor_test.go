@@ -163,7 +163,7 @@ func TestStarvedReplicaGivesUpOnlyASilentOne(t *testing.T) {
 			var deaf atomic.Bool
 			stop := time.Now().Add(time.Second)
 			other, starved := linkPair(func(c net.Conn) net.Conn {
-				return &kernelConn{deafConn: deafConn{Conn: c, deaf: &deaf}, stopped: stop, receives: receives}
+				return &kernelConn{Conn: c, deaf: &deaf, stopped: stop, receives: receives}
 			})
 			var running sync.WaitGroup
 			running.Go(func() { _ = other.Run(noopHandler(func(time.Time) {})) })

@@ -14,9 +14,9 @@ import (
 func runSlowPair(t *testing.T, throttled, deaf *atomic.Bool, prepare func(slow *Link)) (slow, observer *Link) {
 	stopped := time.Now().Add(time.Second)
 	slow, observer = linkPair(func(c net.Conn) net.Conn {
-		return &kernelConn{deafConn: deafConn{Conn: c, deaf: deaf}, stopped: stopped, acknowledges: true}
+		return &kernelConn{Conn: c, deaf: deaf, stopped: stopped, acknowledges: true}
 	})
-	slow.control.conn = &kernelConn{deafConn: deafConn{Conn: slow.control.conn, deaf: new(atomic.Bool)}}
+	slow.control.conn = &kernelConn{Conn: slow.control.conn, deaf: new(atomic.Bool)}
 	prepare(slow)
 	handler := noopHandler(func(time.Time) {})
 	handler.Throttled = throttled.Load

@@ -33,7 +33,7 @@ func TestRoundRobinCallDoesNotOvertakeAnEarlierCallThatTheCalleeRefused(t *testi
 	t.Parallel()
 	s := newOrderFixture()
 	var got []byte
-	callee := &refuseOnceCallee{meteredCallee: meteredCallee{got: &got}}
+	callee := &refuseOnceCallee{got: &got}
 	k := registry.RecordKey{Realm: "realm1", URI: fixtureURI, Session: 1}
 	s.owner.step(func(m *control.Machine) { registerCallee(m, k, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
 	s.advance(time.Second)

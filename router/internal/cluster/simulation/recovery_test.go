@@ -59,7 +59,7 @@ func runRecovery(t *testing.T, seed uint64, options ...simOption) *simCluster {
 // setRules passes the permissions of documents to the election and the sessions of a router.
 func (w *simEdits) setRules(n *simNode, docs *config.Documents) {
 	rules := auth.Compile(docs.Realms[0])
-	set := realms.Set{Config: realms.Config{Node: n.cluster}}
+	set := realms.Set{Node: n.cluster}
 	set.SetRules(docs, map[string]*auth.Realm{"realm1": rules})
 	w.routers[n].access.Store(rules)
 }

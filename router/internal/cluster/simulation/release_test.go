@@ -43,7 +43,7 @@ func TestReleasedCallPassesACallThatOnlyTheCalleesRouterHolds(t *testing.T) {
 	for _, n := range s.nodes {
 		n.step(func(m *control.Machine) { m.SetDeclared(declared) })
 	}
-	held := &watchedCallee{meteredCallee: meteredCallee{room: 1, got: &s.got}}
+	held := &watchedCallee{room: 1, got: &s.got}
 	s.registerAs("billing.a", registry.First, 1, held)
 	s.advance(5 * time.Second)
 	held.paused = true

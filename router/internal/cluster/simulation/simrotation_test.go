@@ -41,8 +41,8 @@ func (w *simCluster) recordArrivedTurn(l *simLink, f *wire.Frame) {
 	}
 	for _, what := range simProcedures {
 		turns := w.turns[what.uri]
-		for i := len(turns) - 1; i >= 0; i-- {
-			if t := turns[i]; t.link == l && t.Turn == f.DispatchedCall().Turn {
+		for _, t := range slices.Backward(turns) {
+			if t.link == l && t.Turn == f.DispatchedCall().Turn {
 				t.arrived = w.net.now
 				t.gated = wouldOvertakeWaitingCalls(l.to, f)
 				slot := &l.to.m.Table.Slots[registry.SlotOf(simID(what.uri))]

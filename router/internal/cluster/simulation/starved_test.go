@@ -210,7 +210,7 @@ func runStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simClu
 	s.repeatRandomly(50*time.Millisecond, s.end, func() {
 		made++
 		n := routers[s.net.random.IntN(len(routers))]
-		caller := &starvedCaller{countedCaller: countedCaller{answers: &answers, failures: &failures}, net: s.net, began: s.net.now}
+		caller := &starvedCaller{answers: &answers, failures: &failures, net: s.net, began: s.net.now}
 		call := &calls.Call{URI: uri(made % procedures), Caller: caller}
 		n.input(func() { n.realm.Call(call) })
 	})

@@ -216,8 +216,7 @@ func (q *Queue) unblock(t *blockedCallee) {
 // have left or whose router is down.
 func (q *Queue) refreshBlocked() {
 	q.fullyBlockedClass = nil
-	for i := len(q.blocked) - 1; i >= 0; i-- {
-		t := q.blocked[i]
+	for _, t := range slices.Backward(q.blocked) {
 		callee := q.callees.FindAt(t.callee.Member, t.callee.Stamp)
 		if callee == nil || !callee.Member.Up.Load() || t.reason == Gone {
 			q.unblock(t)

@@ -1,5 +1,7 @@
 package waiting
 
+import "slices"
+
 // heapItem is an element of an indexedHeap.
 type heapItem[T any] interface {
 	before(other T) bool
@@ -41,7 +43,7 @@ func (h indexedHeap[T]) fix(at int) {
 
 // rebuild establishes the heap order from scratch, like heap.Init.
 func (h indexedHeap[T]) rebuild() {
-	for at := len(h) - 1; at >= 0; at-- {
+	for at := range slices.Backward(h) {
 		h.down(at)
 	}
 }

@@ -51,7 +51,7 @@ func TestOwnCallsAreRoutedOnceUntilTheirCalleeTakesThem(t *testing.T) {
 	p.updateCallees(&registry.Entry{Stamp: 1, Session: 1, Invoke: registry.Random, Member: p.member, Handle: local})
 	var names []string
 	call := func() {
-		r := &ownRequest{request: request{name: strconv.Itoa(len(names)), only: 1}, paused: p}
+		r := &ownRequest{name: strconv.Itoa(len(names)), only: 1, paused: p}
 		names = append(names, r.name)
 		p.add(&r.request)
 		r.call.Request = r

@@ -46,7 +46,7 @@ func newsOf(l *tenure.LeaseUpdate) *News {
 
 func (n *News) lease() *tenure.LeaseUpdate {
 	return &tenure.LeaseUpdate{
-		CandidateID: tenure.CandidateID{Election: n.Election, Session: n.Session}, Term: n.Term, Serial: n.Serial,
+		Election: n.Election, Session: n.Session, Term: n.Term, Serial: n.Serial,
 		Remaining: n.Remaining, Scope: n.Scope, Confirm: n.Confirm,
 	}
 }

@@ -92,11 +92,11 @@ func gateScenarios() []*scenario {
 		{finds: flawList(flaw.NewTermWithOpenCalls), invoke: registry.Last, majority: true, edit: editNamed("merge two services into one with a prefix")},
 		{
 			finds: flawList(flaw.StaleLeaseRequest), invoke: registry.First, majority: true, edit: editNamed("move a procedure to another service"),
-			bound: bound{faults: 1}, allowedFaults: []string{"switchover"},
+			faults: 1, allowedFaults: []string{"switchover"},
 		},
 		{
 			finds: flawList(flaw.IgnoredLease), invoke: registry.RoundRobin, majority: true, edit: onePrefix,
-			bound: bound{faults: 1, window: 1},
+			faults: 1, window: 1,
 		},
 		{
 			finds: flawList(flaw.EndlessTerm), invoke: registry.First, majority: true, edit: twoServices,
@@ -108,7 +108,7 @@ func gateScenarios() []*scenario {
 		},
 		{
 			finds: flawList(flaw.HalfIsMajority), invoke: registry.First, majority: true, edit: twoServices, routers: 2,
-			bound: bound{faults: 1, window: 1},
+			faults: 1, window: 1,
 		},
 		{
 			finds: flawList(flaw.EarlyVote), invoke: registry.First, majority: true, edit: twoServices, quickRestart: true,
@@ -129,7 +129,7 @@ func gateScenarios() []*scenario {
 		{
 			finds: flawList(flaw.UnconfirmedLease), invoke: registry.First, majority: true, edit: editNamed("rename a service"),
 			initialEvents: []string{"reaches r0", "reaches r1", "reaches r2"},
-			bound:         bound{faults: 1, deviations: 1, window: 2}, allowedFaults: []string{"r0 crashes"},
+			faults:        1, deviations: 1, window: 2, allowedFaults: []string{"r0 crashes"},
 		},
 		{
 			finds: flawList(flaw.OldTerm), invoke: registry.First, majority: true, edit: editNamed("put a WampProcedure into a service"),
@@ -137,13 +137,13 @@ func gateScenarios() []*scenario {
 		},
 		{
 			finds: flawList(flaw.NoSuspension), invoke: registry.First, majority: true, edit: twoServices, hasSlowRouters: true,
-			bound: bound{faults: 1}, allowedFaults: []string{"slow"},
+			faults: 1, allowedFaults: []string{"slow"},
 		},
 
 		// Any one fault happens while the holder is suspended because its router is slow.
 		{
 			invoke: registry.First, majority: true, edit: onePrefix, hasSlowRouters: true,
-			initialEvents: []string{"r0 becomes slow"}, bound: bound{faults: 1, window: 1},
+			initialEvents: []string{"r0 becomes slow"}, faults: 1, window: 1,
 		},
 
 		// The routers have different timeouts for a silent peer. The holder's router is the first to notice the isolation, or the
@@ -152,22 +152,22 @@ func gateScenarios() []*scenario {
 		{invoke: registry.First, majority: true, edit: twoServices, extraLinkTicks: [maxRouters]int{0, 1, maxExtraLinkTicks}, initialEvents: []string{"r0 is isolated"}},
 
 		// Each invocation policy meets a fault under the default partition policy.
-		{invoke: registry.First, edit: onePrefix, bound: bound{faults: 1, window: 1}},
+		{invoke: registry.First, edit: onePrefix, faults: 1, window: 1},
 		{invoke: registry.First, edit: onePrefix, prefersA: true, initialEvents: []string{"A loses"}},
-		{invoke: registry.Last, edit: onePrefix, routers: 2, bound: bound{faults: 1, window: 1}},
-		{invoke: registry.Single, edit: onePrefix, routers: 2, bound: bound{faults: 1, window: 1}},
-		{invoke: registry.RoundRobin, edit: editNamed("rename a service with a prefix"), routers: 2, bound: bound{faults: 1, window: 1}},
+		{invoke: registry.Last, edit: onePrefix, routers: 2, faults: 1, window: 1},
+		{invoke: registry.Single, edit: onePrefix, routers: 2, faults: 1, window: 1},
+		{invoke: registry.RoundRobin, edit: editNamed("rename a service with a prefix"), routers: 2, faults: 1, window: 1},
 
 		// Streams are open during a drain, during a switchover, and when the active instance loses its term.
 		{invoke: registry.First, majority: true, edit: editNamed("drain the active instance"), streams: true},
-		{invoke: registry.First, majority: true, edit: onePrefix, streams: true, bound: bound{faults: 1}, allowedFaults: []string{"switchover"}},
+		{invoke: registry.First, majority: true, edit: onePrefix, streams: true, faults: 1, allowedFaults: []string{"switchover"}},
 		{invoke: registry.First, majority: true, edit: onePrefix, streams: true, initialEvents: []string{"r0 is isolated"}},
 		{invoke: registry.First, edit: onePrefix, streams: true, initialEvents: []string{"r0 is isolated"}},
 
 		// An edit coincides with a fault or with reordered packets.
-		{invoke: registry.First, majority: true, edit: editNamed("move a procedure to another service"), bound: bound{faults: 1, window: 1}},
-		{invoke: registry.First, majority: true, edit: editNamed("merge two services"), bound: bound{deviations: 1}},
-		{invoke: registry.First, edit: editNamed("create a service"), bound: bound{faults: 1}, allowedFaults: []string{"switchover"}},
+		{invoke: registry.First, majority: true, edit: editNamed("move a procedure to another service"), faults: 1, window: 1},
+		{invoke: registry.First, majority: true, edit: editNamed("merge two services"), deviations: 1},
+		{invoke: registry.First, edit: editNamed("create a service"), faults: 1, allowedFaults: []string{"switchover"}},
 	}, withSecondProcedureAtB(bound{faults: 1, window: 1}).forEdits(majorityOnly, "merge two services"))
 }
 
@@ -176,10 +176,10 @@ func longScenarios() []*scenario {
 	oneFault := bound{faults: 1}
 	all := slices.Concat(
 		scenario{invoke: registry.First, bound: oneFault}.forEdits(bothPolicies),
-		scenario{invoke: registry.First, bound: bound{deviations: 1}}.forEdits(bothPolicies),
-		scenario{invoke: registry.First, bound: bound{faults: 2, window: 1}}.forEdits(majorityOnly, "move a procedure to another service"),
-		scenario{invoke: registry.First, bound: bound{faults: 1, deviations: 1, window: 1}}.forEdits(majorityOnly, "merge two services"),
-		scenario{invoke: registry.First, bound: bound{faults: 2, window: 2}, allowedFaults: []string{"r0 and r1", "r0 crashes"}}.
+		scenario{invoke: registry.First, deviations: 1}.forEdits(bothPolicies),
+		scenario{invoke: registry.First, faults: 2, window: 1}.forEdits(majorityOnly, "move a procedure to another service"),
+		scenario{invoke: registry.First, faults: 1, deviations: 1, window: 1}.forEdits(majorityOnly, "merge two services"),
+		scenario{invoke: registry.First, faults: 2, window: 2, allowedFaults: []string{"r0 and r1", "r0 crashes"}}.
 			forEdits(majorityOnly, "put a WampProcedure into a service"),
 		scenario{invoke: registry.First, hasSlowRouters: true, initialEvents: []string{"r0 becomes slow"}}.forEdits(majorityOnly),
 		linkTimeoutScenarios(),
@@ -208,7 +208,7 @@ func linkTimeoutScenarios() (scenarios []*scenario) {
 		scenarios = append(scenarios, &scenario{
 			invoke: registry.First, majority: true, edit: twoServices,
 			extraLinkTicks: [maxRouters]int{i % values, i / values % values, i / values / values},
-			bound:          bound{faults: 1, window: 1}, allowedFaults: []string{"isolated"},
+			faults:         1, window: 1, allowedFaults: []string{"isolated"},
 		})
 	}
 	return scenarios

@@ -46,7 +46,7 @@ func (l *Ledger) Observe(election Key, r Record) {
 	key := tenureKey{CandidateID{election, r.Session}, r.Member.ID}
 	t := l.scopes.tenures[key]
 	if t == nil {
-		t = &tenure{Record: Record{Member: r.Member, Session: r.Session, HadElectedRival: r.HadElectedRival}}
+		t = &tenure{Member: r.Member, Session: r.Session, HadElectedRival: r.HadElectedRival}
 	}
 	t.RegistrationSeq = r.RegistrationSeq
 	if t.Tenure == r.Tenure {

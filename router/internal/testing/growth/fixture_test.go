@@ -252,7 +252,7 @@ func (fx *fixture) answerOldest() bool {
 		fx.invocations = fx.invocations[1:]
 		if fx.running[inv] {
 			delete(fx.running, inv)
-			inv.callee.Yield(&wamptest.Message{Message: wamp.Message{Request: inv.request}})
+			inv.callee.Yield(&wamptest.Message{Request: inv.request})
 			return true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"sync"
 	"testing"
 	"time"
@@ -400,9 +401,7 @@ func (c *Client) StartCall(uri string, args ...any) <-chan *Message {
 func (c *Client) Publish(topic string, options map[string]any, args ...any) (wamp.ID, error) {
 	c.t.Helper()
 	all := map[string]any{"acknowledge": true}
-	for k, v := range options {
-		all[k] = v
-	}
+	maps.Copy(all, options)
 	m, err := c.Await(c.Start(&wamp.Message{Type: wamp.Publish, Dict: c.dict(all), URI: topic, Payload: c.Payload(args...)}))
 	if err != nil {
 		return 0, err

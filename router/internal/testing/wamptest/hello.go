@@ -1,6 +1,7 @@
 package wamptest
 
 import (
+	"maps"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -12,9 +13,7 @@ func Hello(realm string, f wamp.Format) *wamp.Message { return HelloWith(realm, 
 // HelloWith is like Hello but adds details, which replace default details of the same name.
 func HelloWith(realm string, f wamp.Format, details map[string]any) *wamp.Message {
 	all := map[string]any{"roles": Roles()}
-	for name, value := range details {
-		all[name] = value
-	}
+	maps.Copy(all, details)
 	return &wamp.Message{Type: wamp.Hello, URI: realm, Dict: wamp.MustDict(f, all)}
 }
 

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -106,11 +107,11 @@ func (cfg Config) behindRouters(policy, more string) func(context.Context, strin
 
 // behindHAProxy serves the workers of a pool over HTTP, with the same limits as behind the routers.
 func behindHAProxy(ctx context.Context, dir string, p *pool) error {
-	var servers string
+	var servers strings.Builder
 	for i := range p.workers {
 		server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { p.workers[i].work(ctx) }))
 		p.onStop(server.Close)
-		servers += fmt.Sprintf("  server worker%d %s maxconn 1\n", i, server.Listener.Addr())
+		servers.WriteString(fmt.Sprintf("  server worker%d %s maxconn 1\n", i, server.Listener.Addr()))
 	}
 	ports, err := process.FreePorts(1)
 	if err != nil {
@@ -128,7 +129,7 @@ listen pool
   timeout connect %[3]v
   timeout server %[3]v
   timeout client 1m
-%s`, address, poolWait, poolTimeout, servers)
+%s`, address, poolWait, poolTimeout, servers.String())
 	if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 		return err
 	}

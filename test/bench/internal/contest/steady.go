@@ -16,9 +16,9 @@ const steadyDuration = 3 * time.Second
 // steadyWorks are open-loop workloads: callers keep their rate whether or not they get answers. A server pause then counts for every
 // call that it delays. A caller that waits for each answer would count the pause only once.
 var steadyWorks = []Work{
-	{Callers: 60, Rate: 100, Callees: 4, Payload: wire.Payload{Records: 1}, Policy: "roundrobin", Only: Entry{Ours, wire.RawJSON, 1}},
-	{Callers: 60, Rate: 100, Callees: 3, Payload: wire.Payload{Records: 1}, Policy: "roundrobin", Service: true, Only: Entry{Ours, wire.RawJSON, 3}},
-	{Callers: 1, Rate: 1000, Callees: 1, Bulk: 8, Payload: wire.Payload{Records: 1}, Policy: "roundrobin", Only: Entry{Ours, wire.RawJSON, 1}},
+	{Callers: 60, Rate: 100, Callees: 4, Records: 1, Policy: "roundrobin", Only: Entry{Ours, wire.RawJSON, 1}},
+	{Callers: 60, Rate: 100, Callees: 3, Records: 1, Policy: "roundrobin", Service: true, Only: Entry{Ours, wire.RawJSON, 3}},
+	{Callers: 1, Rate: 1000, Callees: 1, Bulk: 8, Records: 1, Policy: "roundrobin", Only: Entry{Ours, wire.RawJSON, 1}},
 }
 
 // steady prints the latencies of the chosen steadyWorks, as the table of test/bench/README.md.

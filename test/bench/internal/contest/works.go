@@ -68,12 +68,12 @@ func (w Work) activeCallees(policy string) int {
 }
 
 func calls(callers, inFlight, callees, size int) Work {
-	return Work{Callers: callers, InFlight: inFlight, Callees: callees, Payload: wire.Payload{Size: size}}
+	return Work{Callers: callers, InFlight: inFlight, Callees: callees, Size: size}
 }
 
 func rotation(callers, inFlight, records int, p wire.Protocol, replicas int) Work {
 	return Work{
-		Callers: callers, InFlight: inFlight, Callees: 4, Payload: wire.Payload{Records: records},
+		Callers: callers, InFlight: inFlight, Callees: 4, Records: records,
 		Policy: "roundrobin", Only: Entry{Ours, p, replicas},
 	}
 }
@@ -81,7 +81,7 @@ func rotation(callers, inFlight, records int, p wire.Protocol, replicas int) Wor
 // service returns a workload for a WampService with an instance at each of three routers.
 func service(callers, inFlight int, policy string, p wire.Protocol) Work {
 	return Work{
-		Callers: callers, InFlight: inFlight, Callees: 3, Payload: wire.Payload{Records: 2},
+		Callers: callers, InFlight: inFlight, Callees: 3, Records: 2,
 		Policy: policy, Service: true, Only: Entry{Ours, p, 3},
 	}
 }
@@ -92,24 +92,24 @@ const oneAtATime = "concurrency: 1"
 // saturatedPool returns a workload in which every worker is busy and calls wait.
 func saturatedPool(workers int) Work {
 	return Work{
-		Callers: 8, InFlight: 256, Callees: workers, Payload: wire.Payload{Records: 1},
+		Callers: 8, InFlight: 256, Callees: workers, Records: 1,
 		Policy: "roundrobin", Setting: oneAtATime, Only: Entry{Ours, wire.RawJSON, 1},
 	}
 }
 
 // standby is the workload of the README's example.
 var standby = Work{
-	Callers: 8, InFlight: 16, Callees: 2, Payload: wire.Payload{Records: 1},
+	Callers: 8, InFlight: 16, Callees: 2, Records: 1,
 	Policy: "first", Setting: "idempotent: true", Only: Entry{Ours, wire.Web, 3},
 }
 
 func events(burst, subscribers, records int, p wire.Protocol) Work {
-	return Work{Events: true, InFlight: burst, Callees: subscribers, Payload: wire.Payload{Records: records}, Only: Entry{Ours, p, 1}}
+	return Work{Events: true, InFlight: burst, Callees: subscribers, Records: records, Only: Entry{Ours, p, 1}}
 }
 
 // chineseEvents is the workload in which checking UTF-8 weighs most.
 var chineseEvents = Work{
-	Events: true, InFlight: 64, Callees: 1, Payload: wire.Payload{Size: 4 << 10, Chinese: true}, Only: Entry{Ours, wire.RawJSON, 1},
+	Events: true, InFlight: 64, Callees: 1, Size: 4 << 10, Chinese: true, Only: Entry{Ours, wire.RawJSON, 1},
 }
 
 var (

@@ -88,7 +88,7 @@ type SharedSessions struct{ fleet fleet }
 
 // NewSharedSessions returns a fleet that is not connected yet.
 func NewSharedSessions(sessions, devicesInEach int) *SharedSessions {
-	return &SharedSessions{fleet{FleetSpec: FleetSpec{Protocol: wire.RawJSON, Devices: sessions}, perSession: devicesInEach}}
+	return &SharedSessions{fleet{Protocol: wire.RawJSON, Devices: sessions, perSession: devicesInEach}}
 }
 
 // Connect connects every step-th session from the first on, to the addresses in turn.

@@ -84,7 +84,7 @@ func TestCancelKill(t *testing.T) {
 			t.Errorf("the call ended before the callee answered: %v %s", m.Type, m.URI)
 		default:
 		}
-		callee.Fail(&wamptest.Message{Message: wamp.Message{Request: 1}}, "com.example.stopped")
+		callee.Fail(&wamptest.Message{Request: 1}, "com.example.stopped")
 		suite.Fails(t, caller, answer, "com.example.stopped")
 		callee.Kill()
 	})

@@ -1,6 +1,7 @@
 package calls_test
 
 import (
+	"maps"
 	"reflect"
 	"testing"
 
@@ -26,9 +27,7 @@ func TestCustomOptions(t *testing.T) {
 			"traceparent": "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01",
 		}
 		options := map[string]any{"unknown": 1, "ppt_scheme": "", "_a": "too short"}
-		for key, value := range want {
-			options[key] = value
-		}
+		maps.Copy(options, want)
 		_, answer := caller.StartOptions(uri, options, nil)
 		if _, err := caller.Await(answer); err != nil {
 			t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"log/slog"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"reflect"
@@ -75,9 +76,7 @@ func forgery(random *rand.Rand, base dict) dict {
 		prefix := []string{"", "", "", "_", "x_"}[random.IntN(5)]
 		forged[prefix+names[random.IntN(len(names))]] = values[random.IntN(len(values))]
 	}
-	for key, value := range base {
-		forged[key] = value
-	}
+	maps.Copy(forged, base)
 	return forged
 }
 

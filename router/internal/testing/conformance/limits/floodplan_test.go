@@ -3,6 +3,7 @@ package limits_test
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -182,9 +183,7 @@ func (p *plan) encode(f wamp.Format) bodies {
 			b.tail = append(b.tail, bytes.Repeat([]byte("x"), s.letters)...)
 		}
 		options := map[string]any{}
-		for k, v := range s.options {
-			options[k] = v
-		}
+		maps.Copy(options, s.options)
 		if s.more > 0 {
 			options["_more"] = strings.Repeat("x", s.more)
 		}

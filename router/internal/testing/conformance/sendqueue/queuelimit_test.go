@@ -83,7 +83,7 @@ func queueWithLowMemory(t *testing.T) (send func(via *backlog.Via, size int), fr
 	holdEncoders(t)
 	send = func(via *backlog.Via, size int) {
 		payload := wamp.MustPayload(wamp.MessagePack, []any{strings.Repeat("x", size)}, nil)
-		if err := s.Defer(via, session.Deferred{Message: wamp.Message{Type: wamp.Result, Request: 1, Payload: payload}}); err != nil {
+		if err := s.Defer(via, session.Deferred{Type: wamp.Result, Request: 1, Payload: payload}); err != nil {
 			t.Errorf("queueing a result: %v", err)
 		}
 	}
@@ -151,7 +151,7 @@ func TestCallWaitsForAQueueAtMostASecondAfterItWasRead(t *testing.T) {
 			holdEncoders(t)
 			payload := wamp.MustPayload(wamp.MessagePack, []any{strings.Repeat("x", size)}, nil)
 			for range 2 {
-				must.Succeed(t, s.Defer(nil, session.Deferred{Message: wamp.Message{Type: wamp.Result, Request: 1, Payload: payload}}))
+				must.Succeed(t, s.Defer(nil, session.Deferred{Type: wamp.Result, Request: 1, Payload: payload}))
 			}
 
 			var via backlog.Via

@@ -141,6 +141,7 @@ type ActiveChange struct {
 
 // RouterActiveChange is a change of the active callee, as one router saw it. An instance that reconnects within
 // failover.returnWithin causes no change.
+// +kubebuilder:object:generate=false
 type RouterActiveChange struct {
 	// At is the time by the reporting router's clock, in microseconds since 1970. It grows with each change.
 	At int64 `json:"at"`

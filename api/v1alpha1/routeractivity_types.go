@@ -2,6 +2,7 @@ package v1alpha1
 
 // RouterActivity is the response of GET /v1/activity on the admin port: the counters that change with each call. With the
 // query registrations=ID,ID,… it includes the round-robin state of up to MaxRouterActivity procedures.
+// +kubebuilder:object:generate=false
 type RouterActivity struct {
 	// Replica is the name of the responding router.
 	Replica string `json:"replica"`
@@ -19,6 +20,7 @@ type RouterActivity struct {
 const MaxRouterActivity = 200
 
 // RouterRotation is the state of a procedure's round-robin rotation.
+// +kubebuilder:object:generate=false
 type RouterRotation struct {
 	Registration uint64 `json:"registration"`
 	// Epoch grows when another router takes over the rotation. Turns counts the calls assigned to callees since then.
@@ -29,6 +31,7 @@ type RouterRotation struct {
 }
 
 // RouterRealms is the response of GET /v1/realms on the admin port.
+// +kubebuilder:object:generate=false
 type RouterRealms struct {
 	// Realms are the names of the served realms, sorted.
 	Realms []string `json:"realms"`
@@ -39,6 +42,7 @@ const MaxRouterRealmItems = 500
 
 // RouterRealm is the response of GET /v1/realm?realm=R on the admin port: a realm's sessions and topics in the whole
 // cluster. With match=TEXT it lists only those whose names contain TEXT.
+// +kubebuilder:object:generate=false
 type RouterRealm struct {
 	Realm string `json:"realm"`
 	// Sessions are sorted by authid, and Topics by URI. There may be more than are listed.
@@ -49,6 +53,7 @@ type RouterRealm struct {
 }
 
 // RouterRealmSession is a session of a realm.
+// +kubebuilder:object:generate=false
 type RouterRealmSession struct {
 	RouterSessionState `json:",inline"`
 	Session            uint64 `json:"session"`
@@ -62,6 +67,7 @@ type RouterRealmSession struct {
 }
 
 // RouterTopic is a topic, or a pattern, that has subscribers.
+// +kubebuilder:object:generate=false
 type RouterTopic struct {
 	Topic       string      `json:"topic"`
 	Match       MatchPolicy `json:"match"`

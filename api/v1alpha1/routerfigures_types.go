@@ -5,6 +5,7 @@ package v1alpha1
 //
 // GET /v1/figures?realm=R&uri=U&match=M returns only that procedure, including its callees at this router. match defaults to
 // exact.
+// +kubebuilder:object:generate=false
 type RouterFigures struct {
 	// Replica is the name of the responding router.
 	Replica string `json:"replica"`
@@ -13,6 +14,7 @@ type RouterFigures struct {
 }
 
 // RouterProcedureFigures holds one router's call statistics for one procedure.
+// +kubebuilder:object:generate=false
 type RouterProcedureFigures struct {
 	// RouterProcedureLoad holds the current load, as in GET /v1/load.
 	RouterProcedureLoad `json:",inline"`
@@ -37,6 +39,7 @@ type RouterProcedureFigures struct {
 }
 
 // RouterTrafficFigures holds the call statistics of the callees that match one entry of spec.traffic.
+// +kubebuilder:object:generate=false
 type RouterTrafficFigures struct {
 	// Instances is the name pattern in the entry of spec.traffic. It is empty for the callees that match no entry.
 	Instances string `json:"instances,omitempty"`
@@ -47,6 +50,7 @@ type RouterTrafficFigures struct {
 }
 
 // RouterCalleeFigures holds the call statistics of one callee.
+// +kubebuilder:object:generate=false
 type RouterCalleeFigures struct {
 	Session uint64 `json:"session"`
 	AuthID  string `json:"authid,omitempty"`
@@ -64,6 +68,7 @@ type RouterCalleeFigures struct {
 }
 
 // RouterTimes is a histogram of durations.
+// +kubebuilder:object:generate=false
 type RouterTimes struct {
 	// Count is the number of all durations, and Short the number of durations up to 2^-14 s (61 µs).
 	Count uint64 `json:"count"`

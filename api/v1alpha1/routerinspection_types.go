@@ -4,6 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // RouterLinks is the response of GET /v1/links on the admin port: this router's links to the other routers. A router that
 // gossip has discovered but that has no link is listed with Up false.
+// +kubebuilder:object:generate=false
 type RouterLinks struct {
 	// Replica is the name of the responding router.
 	Replica string `json:"replica"`
@@ -12,6 +13,7 @@ type RouterLinks struct {
 }
 
 // RouterLinkState describes the TCP link to one other router.
+// +kubebuilder:object:generate=false
 type RouterLinkState struct {
 	// Replica is the other router's stable name, and Member identifies the current run of its process.
 	Replica string `json:"replica"`
@@ -33,6 +35,7 @@ const MaxRouterCallees = 1000
 
 // RouterCallees is the response of GET /v1/callees?realm=R&uri=U&match=M on the admin port. match defaults to exact. For an
 // unregistered procedure, the list of callees is empty.
+// +kubebuilder:object:generate=false
 type RouterCallees struct {
 	RouterProcedureState `json:",inline"`
 	// Sessions describes the callees' sessions, in the order of Callees.
@@ -46,6 +49,7 @@ type RouterCallees struct {
 }
 
 // RouterSessionState identifies the client of a session. It is empty if the router does not know the session yet.
+// +kubebuilder:object:generate=false
 type RouterSessionState struct {
 	AuthID   string `json:"authid,omitempty"`
 	AuthRole string `json:"authrole,omitempty"`

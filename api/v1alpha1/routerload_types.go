@@ -7,6 +7,7 @@ package v1alpha1
 // GET /v1/load?watch=true answers one line of JSON with all declared procedures. Further lines have
 // the procedures that changed. They come at most once a second, and at once when a call begins to
 // wait for a procedure without callees. An empty line comes every 5 s when nothing changes.
+// +kubebuilder:object:generate=false
 type RouterLoad struct {
 	// Complete is true if this line lists all declared procedures, and not only those that changed.
 	Complete bool `json:"complete,omitempty"`
@@ -18,6 +19,7 @@ type RouterLoad struct {
 }
 
 // RouterProcedureLoad holds one router's counts of a procedure's callees and calls.
+// +kubebuilder:object:generate=false
 type RouterProcedureLoad struct {
 	Realm string      `json:"realm"`
 	URI   string      `json:"uri"`

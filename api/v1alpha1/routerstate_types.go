@@ -5,6 +5,7 @@ package v1alpha1
 // ms. An empty line follows every 5 s without a change.
 //
 // With procedures=declared, only declared procedures are listed. With procedures=none, procedures and services are omitted.
+// +kubebuilder:object:generate=false
 type RouterState struct {
 	// Complete is true if this line lists all procedures and services, and not only those that changed.
 	Complete bool `json:"complete,omitempty"`
@@ -19,6 +20,7 @@ type RouterState struct {
 }
 
 // RouterReplicaState is the state that a router reports about itself.
+// +kubebuilder:object:generate=false
 type RouterReplicaState struct {
 	// Replica is the router's stable name, which is its pod's name. Member identifies this run of its process, and consists
 	// of Replica and a random boot ID.
@@ -67,6 +69,7 @@ type RouterReplicaState struct {
 }
 
 // RouterRefusedRegistration is a REGISTER that a router has refused.
+// +kubebuilder:object:generate=false
 type RouterRefusedRegistration struct {
 	Realm string      `json:"realm"`
 	URI   string      `json:"uri"`
@@ -80,6 +83,7 @@ type RouterRefusedRegistration struct {
 }
 
 // RouterLookupState describes a router's failures to find other routers by DNS.
+// +kubebuilder:object:generate=false
 type RouterLookupState struct {
 	// Error explains why a host name could not be resolved: it has no address, or DNS does not answer.
 	Error string `json:"error,omitempty"`
@@ -88,6 +92,7 @@ type RouterLookupState struct {
 }
 
 // RouterDocumentsState describes the snapshot of realms, services and procedures that a router has loaded.
+// +kubebuilder:object:generate=false
 type RouterDocumentsState struct {
 	// Hash is the result of HashDocuments for the files that are served.
 	Hash string `json:"hash"`
@@ -101,6 +106,7 @@ type RouterDocumentsState struct {
 }
 
 // RouterRefusedField is a field for which a router refuses a whole snapshot.
+// +kubebuilder:object:generate=false
 type RouterRefusedField struct {
 	// Path is the field's path in its resource, such as spec.roles[0].name.
 	Path string `json:"path"`
@@ -110,6 +116,7 @@ type RouterRefusedField struct {
 }
 
 // RouterProcedureState is one procedure and its callees.
+// +kubebuilder:object:generate=false
 type RouterProcedureState struct {
 	Realm        string              `json:"realm"`
 	URI          string              `json:"uri"`
@@ -136,6 +143,7 @@ type RouterProcedureState struct {
 }
 
 // RouterCalleeState describes one callee of a procedure.
+// +kubebuilder:object:generate=false
 type RouterCalleeState struct {
 	// Stamp orders the callees of a procedure in the same way on every router. It is approximately the time of the
 	// registration, in microseconds since 1970.

@@ -47,10 +47,14 @@ func TestGoAPI(t *testing.T) {
 			if promised != nil {
 				changes = slices.DeleteFunc(changes, func(c change) bool { return !slices.Contains(promised, c.names[0]) })
 			}
+			changes = slices.DeleteFunc(changes, func(c change) bool { return routerTypeCopy.MatchString(c.names[0]) })
 			expectAnnounced(t, changes)
 		})
 	}
 }
+
+// routerTypeCopy matches the generated deep copies of the types that router and operator exchange. The manual shows none of them.
+var routerTypeCopy = regexp.MustCompile(`^v1alpha1\.Router\w+\.DeepCopy(Into)?$`)
 
 // loadPublicPackages returns the types of publicPackages in the module at dir.
 func loadPublicPackages(t *testing.T, dir string) map[string]*types.Package {

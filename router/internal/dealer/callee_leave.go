@@ -19,6 +19,10 @@ func (cl *calleeSide) Quiesce() {
 
 // Quiescing reports whether the session accepts no further registration. It may be called from any goroutine.
 func (cl *calleeSide) Quiescing() bool {
+	// requestRegistration repeats such a client's REGISTER from a timer, which can fire after the session has left the cluster.
+	if cl.session.ForgetsRefusedProcedures() && !cl.session.Open() {
+		return true
+	}
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	return cl.quiescing

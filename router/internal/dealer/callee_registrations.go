@@ -153,8 +153,19 @@ func (cl *calleeSide) Register(m *wamp.Message) {
 		cl.forceRegister(id, request, &reg, &options)
 		return
 	}
-	cl.dealer.realm.Register(reg, func(_ wamp.ID, err error) {
-		cl.finishRegister(cl.dealer.realm.AnswerVia(), id, request, &reg, &options, err)
+	cl.requestRegistration(id, request, &reg, &options)
+}
+
+// requestRegistration asks the cluster for a registration, and answers the REGISTER. If the routers cannot decide and the
+// client would forget a refused procedure, it asks again until they can or the session ends.
+func (cl *calleeSide) requestRegistration(id, request wamp.ID, reg *cluster.Registration, options *registerOptions) {
+	cl.dealer.realm.Register(*reg, func(_ wamp.ID, err error) {
+		if isUndecided(err) && cl.session.ForgetsRefusedProcedures() {
+			reg.Via = nil // the next request does not come from the goroutine that reads the connection
+			time.AfterFunc(undecidedRetryInterval, func() { cl.requestRegistration(id, request, reg, options) })
+			return
+		}
+		cl.finishRegister(cl.dealer.realm.AnswerVia(), id, request, reg, options, err)
 	})
 }
 
@@ -216,6 +227,9 @@ func (cl *calleeSide) applyOptions(r *registration, o *registerOptions) {
 func (cl *calleeSide) finishRegister(via *backlog.Via, id, request wamp.ID, reg *cluster.Registration, options *registerOptions, err error) {
 	defer cl.session.EndChange()
 	forbidden := cl.answerRegister(via, id, request, options, err)
+	if isUndecided(err) {
+		cl.dealer.undecided.Store(cl.session.ID, nil)
+	}
 	switch {
 	case forbidden:
 		cl.revokeForbidden(id, reg.Match, reg.URI)

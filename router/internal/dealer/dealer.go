@@ -14,9 +14,11 @@ import (
 
 // Dealer is the dealer of one realm on this router.
 type Dealer struct {
-	// refusedInMinority is the set of ids of the sessions that had a request refused while this router could not reach a
+	// refusedInMinority is the set of ids of the sessions that had a call refused while this router could not reach a
 	// majority.
 	refusedInMinority sync.Map
+	// undecided is the set of ids of the sessions that had a REGISTER refused because the routers could not decide on it.
+	undecided sync.Map
 
 	realm  Realm
 	name   string

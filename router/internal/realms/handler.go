@@ -70,7 +70,6 @@ func (h *handler) Handle(m *wamp.Message) {
 		h.broker.Publish(m)
 	case wamp.Register:
 		h.watchLiveness()
-		h.noteRegisterInMinority()
 		h.dealer.Register(m)
 	case wamp.Unregister:
 		h.dealer.Unregister(m)

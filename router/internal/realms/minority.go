@@ -11,21 +11,26 @@ const (
 	// one check after it was found, so that its last answers arrive, and so that a short split closes no session.
 	minorityCheckInterval = 500 * time.Millisecond
 
-	minorityGoodbye = "this router cannot reach more than half of the routers: connect again to reach another one"
+	minorityGoodbye  = "this router cannot reach more than half of the routers: connect again to reach another one"
+	undecidedGoodbye = "the routers could not decide on a registration of this session: connect and register again"
 )
 
 // WatchMinority runs until the router closes. While the router is in the minority of a split, it tells two kinds of clients
-// to reconnect: callees of procedures that must have one serving callee, and clients whose calls or registrations it had to
-// refuse. Both can work only on the majority's side. All other sessions stay.
+// to reconnect: callees of procedures that must have one serving callee, and clients whose calls it had to refuse. Both can
+// work only on the majority's side. It also ends each session with a REGISTER that the routers could not decide on. All other
+// sessions stay.
 func (st *Set) WatchMinority() {
 	ticker := time.NewTicker(minorityCheckInterval)
 	defer ticker.Stop()
 	var due map[wamp.ID]bool
+	var undecided []wamp.ID
 	for {
 		select {
 		case <-st.ctx.Done():
 			return
 		case <-ticker.C:
+			st.endUndecided(undecided)
+			undecided = st.takeUndecided()
 			due = st.sendToMajority(due)
 		}
 	}
@@ -33,7 +38,7 @@ func (st *Set) WatchMinority() {
 
 // sendToMajority tells the sessions in due to reconnect, if the router is still on the minority side of a network partition.
 // It returns the sessions that are due at the next check: the remaining callees that need a majority, and the clients
-// that were refused for lack of one.
+// whose calls were refused for lack of one.
 func (st *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
 	var refused []wamp.ID
 	for realm := range st.All {
@@ -49,7 +54,7 @@ func (st *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
 	sent := 0
 	for id := range due {
 		delete(next, id)
-		if s, _, _, ok := st.Session(id); ok && s.Open() {
+		if s, client, _, ok := st.Session(id); ok && s.Open() && !client.WouldForgetProcedure() {
 			s.Expire(minorityGoodbye)
 			sent++
 		}
@@ -60,10 +65,26 @@ func (st *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
 	return next
 }
 
-// noteRegisterInMinority schedules a session that sends REGISTER to be closed, if the router is on the minority side of a
-// network partition, where it refuses all registrations.
-func (h *handler) noteRegisterInMinority() {
-	if h.set.Node.Minority() {
-		h.realm.Dealer.NoteRefusedInMinority(h.session.ID)
+// takeUndecided returns the sessions that have had a REGISTER refused since the last check, because the routers could not
+// decide on it.
+func (st *Set) takeUndecided() (sessions []wamp.ID) {
+	for realm := range st.All {
+		sessions = append(sessions, realm.Dealer.TakeUndecided()...)
+	}
+	return sessions
+}
+
+// endUndecided tells the sessions to reconnect, also if the majority has returned. Most libraries register only when a
+// session begins, so they would otherwise stay connected without their procedures.
+func (st *Set) endUndecided(sessions []wamp.ID) {
+	sent := 0
+	for _, id := range sessions {
+		if s, _, _, ok := st.Session(id); ok && s.Open() {
+			s.Expire(undecidedGoodbye)
+			sent++
+		}
+	}
+	if sent > 0 {
+		st.Log.Warn("sending clients away because the routers could not decide on their registrations", "sessions", sent)
 	}
 }

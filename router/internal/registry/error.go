@@ -4,6 +4,9 @@ package registry
 type Error struct {
 	URI     string
 	Message string
+	// Undecided is true if the routers could not decide on the request, because they lack a majority or an owner. The same
+	// request can succeed later, or at another router.
+	Undecided bool
 }
 
 func (e *Error) Error() string { return e.Message + " (" + e.URI + ")" }

@@ -117,7 +117,7 @@ func (t *Table) responsive(now time.Time) bool {
 // MinorityError returns the error for an operation that needs a majority while this replica is in the minority. The message
 // begins with the given description of the operation.
 func (t *Table) MinorityError(what string) *Error {
-	return &Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
+	return &Error{URI: wamp.ErrUnavailable, Undecided: true, Message: fmt.Sprintf(
 		"%s: this router cannot reach more than half of the %d routers, and the cluster's partitionPolicy is Majority; connect to another router", what, t.Quorum.Load())}
 }
 

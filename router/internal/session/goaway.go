@@ -10,6 +10,9 @@ import (
 // routerStoppingText is the message for clients that connect while the router stops.
 const routerStoppingText = "this router is stopping: reconnect to reach another one"
 
+// wampyAgent begins the agent in the HELLO of wampy.js.
+const wampyAgent = "Wampy.js"
+
 // Stopping returns the refusal for clients that connect while this router stops and others run: see
 // [Session.GoAway].
 func Stopping() *Refusal {
@@ -56,7 +59,7 @@ func neverReconnectsAfterGoodbye(info *transport.Info, agent string) bool {
 	if info.Request.Get(transport.GoodbyeHeader) == "false" {
 		return true
 	}
-	if strings.HasPrefix(agent, "Wampy.js") || strings.HasPrefix(agent, "Loowy/") {
+	if strings.HasPrefix(agent, wampyAgent) || strings.HasPrefix(agent, "Loowy/") {
 		return true
 	}
 	if info.Protocol == transport.RawSocket || agent != "" {
@@ -73,3 +76,7 @@ func neverReconnectsAfterGoodbye(info *transport.Info, agent string) bool {
 	}
 	return false
 }
+
+// ForgetsRefusedProcedures reports whether a new session would not bring back a procedure whose REGISTER has failed. After a
+// reconnect, wampy.js registers only the procedures that got REGISTERED in its previous session (see its _renewRegistrations).
+func (s *Session) ForgetsRefusedProcedures() bool { return s.isWampy }

@@ -35,6 +35,7 @@ func (s *Session) admit(router Router, m *wamp.Message) *Refusal {
 	}
 	s.neverReconnectsAfterGoodbye = !s.repeatsCalls && neverReconnectsAfterGoodbye(s.conn.Info(), hello.Agent)
 	s.isGoClient = hello.Agent == GoClient
+	s.isWampy = strings.HasPrefix(hello.Agent, wampyAgent)
 	s.plainAutobahn.Store(hello.Features.Has(cryptobox) && !s.repeatsCalls)
 	s.welcomeMu.Unlock()
 	if s.handler, refusal = s.join(router, hello); refusal != nil {

@@ -108,6 +108,8 @@ type Session struct {
 	OwnIDs bool
 	// neverReconnectsAfterGoodbye is true if the client's library does not reconnect after GOODBYE; see GoAway. welcomeMu guards it.
 	neverReconnectsAfterGoodbye bool
+	// isWampy is true for wampy.js; see ForgetsRefusedProcedures. It does not change after the client has joined.
+	isWampy bool
 	// isGoClient is true for this project's Go client, which accepts answers after GOODBYE; see Finishes. It does not change
 	// after the client has joined.
 	isGoClient bool

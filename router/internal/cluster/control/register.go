@@ -260,7 +260,7 @@ func (m *Machine) expireRegisterRequests() {
 			m.failRegisterRequest(a, m.Table.MinorityError(fmt.Sprintf("%q cannot be registered", a.key.URI)))
 		default:
 			m.removePendingRegistration(a)
-			m.failRegisterRequest(a, &registry.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
+			m.failRegisterRequest(a, &registry.Error{URI: wamp.ErrUnavailable, Undecided: true, Message: fmt.Sprintf(
 				"no router could decide on the registration of %q within %v: the cluster is electing an owner; try again", a.key.URI, OwnerTimeout)})
 		}
 	}

@@ -41,6 +41,7 @@ func TestCallWithATransactionHashIsNotRetriedThroughAnOutage(t *testing.T) {
 			out.WriteHeader(http.StatusBadGateway)
 			return
 		}
+		out.Header().Set("Retry-After", "0")
 		out.WriteHeader(http.StatusServiceUnavailable)
 	}))
 	defer backend.Close()

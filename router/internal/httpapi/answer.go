@@ -147,11 +147,17 @@ func (req *request) fail(a *answer) {
 		if a.error == wamp.ErrTimeout && wampext.IsNotExecuted(a.payload) { // the call timed out in the queue (spec.queue), so a retry is safe
 			status = http.StatusServiceUnavailable
 		}
-		if status == http.StatusServiceUnavailable {
+		if status == http.StatusServiceUnavailable && !req.mayHaveRun(a) {
 			req.retryAfter(time.Second)
 		}
 	}
 	req.answer(status, errorParts(a.error, a.payload)...)
+}
+
+// mayHaveRun reports whether a call has failed with the URI of a refusal, but from a callee. Its 503 must have no Retry-After,
+// which HTTP clients, such as another router, take as leave to repeat the call.
+func (req *request) mayHaveRun(a *answer) bool {
+	return req.startedCaller.Load() != nil && wampext.IsRefusalURI(a.error) && !wampext.IsNotExecuted(a.payload)
 }
 
 func (req *request) retryAfter(d time.Duration) {

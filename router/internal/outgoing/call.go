@@ -28,7 +28,7 @@ type format interface {
 type answer struct {
 	error   string
 	payload wamp.Payload
-	// mayHaveRun is true if the call was retried, and the HTTP service may have executed an earlier attempt.
+	// mayHaveRun is true if the HTTP service may have executed the call, even if error says that the service is unavailable.
 	mayHaveRun bool
 }
 
@@ -52,7 +52,7 @@ func (c *callee) call(ctx context.Context, call *message) answer {
 	defer body.release()
 	last, mayHaveRun := c.sendWithRetries(ctx, spec, r, &body)
 	result := c.answerTo(ctx, spec, last, body.content)
-	result.mayHaveRun = mayHaveRun
+	result.mayHaveRun = mayHaveRun || last.status == http.StatusServiceUnavailable && !last.declined()
 	return result
 }
 
@@ -89,9 +89,13 @@ func (c *callee) sendWithRetries(ctx context.Context, spec *serviceSpec, r *requ
 	}
 }
 
-// declined reports whether the service did not get the request, or asked for it to be sent later.
+// declined reports whether the service did not get the request, or asked for it to be sent later. A 503 alone does not show
+// that: proxies and Go's http.TimeoutHandler also send it while the handler is working.
 func (a *attempt) declined() bool {
-	return !a.sent || a.status == http.StatusTooManyRequests || a.status == http.StatusServiceUnavailable
+	if a.status == http.StatusServiceUnavailable {
+		return a.header.Get("Retry-After") != ""
+	}
+	return !a.sent || a.status == http.StatusTooManyRequests
 }
 
 // shouldRetry reports whether a retry after attempt a is safe and can succeed.
@@ -101,8 +105,10 @@ func (s *serviceSpec) shouldRetry(a *attempt) bool {
 		return false
 	case a.declined():
 		return true
+	case a.status == http.StatusBadGateway, a.status == http.StatusServiceUnavailable, a.status == http.StatusGatewayTimeout:
+		return s.idempotent
 	}
-	return s.idempotent && (a.err != nil || a.status == http.StatusBadGateway || a.status == http.StatusGatewayTimeout)
+	return s.idempotent && a.err != nil
 }
 
 // failureOf returns the WAMP error for an attempt that got no complete response. The error's text names no address, since

@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An HTTP service declines a call only if it cannot have run. After a 504 it may have run, so a later 503 does not decline it.
+// An HTTP service declines a call only if it cannot have run. After a 504, or a 503 without Retry-After, it may have run, so
+// no later answer declines it.
 func TestHTTPServiceDeclinesOnlyCallsThatHaveNotRun(t *testing.T) {
 	t.Parallel()
 	backend := newHTTPBackend(t)
@@ -26,9 +27,11 @@ func TestHTTPServiceDeclinesOnlyCallsThatHaveNotRun(t *testing.T) {
 		want     wamp.MessageType
 		marked   bool
 	}{
-		{[]int{503, 503}, wamp.Error, true},
-		{[]int{504, 503, 503, 503}, wamp.Error, false},
-		{[]int{504, 503, 200}, wamp.Result, false},
+		{[]int{retryLater, retryLater}, wamp.Error, true},
+		{[]int{504, retryLater, retryLater, retryLater}, wamp.Error, false},
+		{[]int{503, retryLater, retryLater, retryLater}, wamp.Error, false},
+		{[]int{retryLater, 503, retryLater, retryLater}, wamp.Error, false},
+		{[]int{504, retryLater, 200}, wamp.Result, false},
 	} {
 		answer := caller.StartCall(suite.URI)
 		for _, status := range c.statuses {
@@ -46,7 +49,31 @@ func TestHTTPServiceDeclinesOnlyCallsThatHaveNotRun(t *testing.T) {
 	}
 }
 
-// The call of a caller that retries outlasts the restart of an HTTP service. Each router is a callee, and declines the call
+// A proxy can answer 503 while the service works. Such a call is not repeated at any router, and its error has no mark.
+func TestCallOfAnHTTPServiceRunsOnceAfterA503WithoutRetryAfter(t *testing.T) {
+	t.Parallel()
+	for spec, want := range map[string]string{"reroute: false": wamp.ErrUnavailable, "reroute: true": wamp.ErrCanceled} {
+		t.Run(spec, func(t *testing.T) {
+			t.Parallel()
+			backend := newHTTPBackend(t)
+			documents := suite.RealmYAML("realm1", suite.Everything) + serviceYAML(backend, "retries: 2", spec)
+			dev := suite.Start(t, 2, suite.Documents(t, documents))
+			awaitCallees(t, 2, dev.Routers...)
+			answer := suite.Join(t, dev, 0).StartCall(suite.URI)
+			backend.next().answer(503, "")
+			select {
+			case <-backend.requests:
+				t.Error("the service got the call again")
+			case m := <-answer:
+				if _, marked := m.Kwargs[wampext.NotExecutedKey]; m.URI != want || marked {
+					t.Errorf("the call got %v %s %v, want %s without the not-executed mark", m.Type, m.URI, m.Kwargs, want)
+				}
+			}
+		})
+	}
+}
+
+// The call of a caller that retries outlasts the restart of an HTTP service. Each router is a callee, and gives up the call
 // after two requests.
 func TestCallerThatRetriesOutlastsTheRestartOfAnHTTPService(t *testing.T) {
 	t.Parallel()
@@ -61,7 +88,7 @@ func TestCallerThatRetriesOutlastsTheRestartOfAnHTTPService(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, answer := caller.StartOptions(suite.URI, map[string]any{"transaction_hash": "a", "timeout": 60_000}, nil)
-		for _, status := range []int{502, 503, 503, 503, 503, 503, 200} {
+		for _, status := range []int{502, retryLater, retryLater, retryLater, 503, 503, 200} {
 			select {
 			case request := <-backend.requests:
 				request.answer(status, "")
@@ -93,7 +120,7 @@ func TestOnlyGoCallsWithRetryOutlastTheRestartOfAnHTTPService(t *testing.T) {
 			_, err := caller.Call(t.Context(), suite.URI, options)
 			ended <- err
 		}()
-		for _, status := range []int{502, 503, 503, 503, 200} {
+		for _, status := range []int{502, retryLater, retryLater, retryLater, 200} {
 			select {
 			case request := <-backend.requests:
 				request.answer(status, "")

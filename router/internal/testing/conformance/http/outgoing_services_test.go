@@ -63,9 +63,10 @@ func TestHTTPServiceAnswers(t *testing.T) {
 		awaitCallees(t, len(dev.Routers), dev.Routers...)
 		s.exchange("[map[sum:9007199254740993]]", "\ufeff{\"sum\": 9007199254740993}\n", 200)
 		s.exchange("[]", "", 204)
-		s.exchange("[3]", "3", 503, 200)
+		s.exchange("[3]", "3", retryLater, 200)
 		suite.Metric(t, dev.Routers[0], `wamp_router_service_requests_total{match="exact",procedure="`+suite.URI+`",realm="realm1",result="2xx"} 3`)
-		s.exchange(wamp.ErrUnavailable, "", 429, 503)
+		s.exchange(wamp.ErrUnavailable, "", 429, retryLater)
+		s.exchange(wamp.ErrUnavailable, "", 503)
 		s.exchange("com.example.sold_out [7]", `{"error": "com.example.sold_out", "args": [7]}`, 409)
 		s.exchange(wamp.ErrNotAuthorized, `{"error": "Forbidden"}`, 403)
 		s.exchange(wamp.ErrInvalidArgument, "[]", 400)
@@ -85,6 +86,7 @@ func TestHTTPServiceAnswers(t *testing.T) {
 
 		rewrite(serviceYAML(s.httpBackend, "", "idempotent: true"))
 		s.exchange("[3]", "3", 0, 502, 200)
+		s.exchange("[3]", "3", 503, 200)
 
 		rewrite(serviceYAML(s.httpBackend, "format: Request"))
 		answer := s.caller.StartCall(suite.URI, "PUT", "orders/7", "paid", map[string]any{"Authorization": "own", "X-A": []any{"b"}}, map[string]any{"q": "a&b"})

@@ -88,11 +88,18 @@ func (b *httpBackend) next() *backendRequest {
 
 func (r *backendRequest) id() string { return r.Header.Get("Webhook-Id") }
 
+// retryLater stands for the status 503 with the header Retry-After.
+const retryLater = -http.StatusServiceUnavailable
+
 // answer sends the response. Status 0 aborts the connection instead.
 func (r *backendRequest) answer(status int, body string) {
 	r.respond <- func(w http.ResponseWriter) {
 		if status == 0 {
 			panic(http.ErrAbortHandler)
+		}
+		if status == retryLater {
+			w.Header().Set("Retry-After", "0")
+			status = http.StatusServiceUnavailable
 		}
 		w.WriteHeader(status)
 		fmt.Fprint(w, body)

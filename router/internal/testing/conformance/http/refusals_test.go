@@ -235,3 +235,21 @@ func TestPublicationIsAuthorizedAfterItsClientHasClosed(t *testing.T) {
 		}
 	})
 }
+
+// A router can be the HTTP service of another, so its own 503 has Retry-After only if the call has not run.
+func TestOnlyA503OfACallThatHasNotRunHasRetryAfter(t *testing.T) {
+	t.Parallel()
+	documents := openHTTPRealm + routertest.Procedure("declines", "reroute: true")
+	routertest.Run(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		callee := c.JoinWith(0, map[string]any{"roles": wamptest.Roles("callee.call_reroute")})
+		registerFailing(t, callee, "fails", wamp.ErrUnavailable)
+		registerFailing(t, callee, "declines", wamp.ErrUnavailable)
+		web := virtualWeb(t, c, routertest.Realm)
+		for path, want := range map[string]string{"call/fails": "", "call/fails?stream=true": "", "call/declines": "1"} {
+			r := web.Post(path, "{}")
+			if got := r.Header.Get("Retry-After"); r.Status != http.StatusServiceUnavailable || got != want {
+				t.Errorf("%s got %d with Retry-After %q, want 503 with %q", path, r.Status, got, want)
+			}
+		}
+	})
+}

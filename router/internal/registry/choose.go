@@ -24,8 +24,10 @@ func (l *CalleeList) Choose(cursor uint64, s *Skip) *Entry {
 	present := func(e *Entry) bool { return e.Eligible() && !s.refusedBy(e) }
 	s.skipUnreachable = l.Find(func(e *Entry) bool { return present(e) && !e.Unreachable() }) != nil
 	s.allowReconnecting = l.Find(present) == nil
+	s.skipDrained = l.skipsDrained
 	e := l.chooseHealthy(cursor, s)
 	s.skipUnreachable, s.allowReconnecting = false, false
+	s.skipDrained = false
 	return e
 }
 
@@ -83,6 +85,7 @@ type Skip struct {
 	skipRemote        bool           // skip callees on other replicas
 	skipEjected       ejectionFilter // which of the callees ejected for failing calls to skip
 	skipUnreachable   bool           // skip callees whose host does not respond
+	skipDrained       bool           // skip callees that must not become active
 	allowReconnecting bool           // allow callees that are reconnecting
 
 	busyCallees *busyCalleeSet // the callees in Busy and Limited as a set, built on demand
@@ -94,7 +97,7 @@ func (s *Skip) allows(e *Entry) bool {
 		!s.refusedBy(e) && !s.isBusyOrAtLimit(e.Stamp) &&
 		(!s.skipDraining || !e.Member.Draining.Load() || s.allowReconnecting && e.Standing().Returns) && (!s.skipRemote || e.Handle != nil) &&
 		!s.skipEjected.include(e) &&
-		(e.state == nil || (s.allowReconnecting || !e.Left()) && (!s.skipUnreachable || !e.Unreachable()))
+		(e.state == nil || (s.allowReconnecting || !e.Left()) && (!s.skipUnreachable || !e.Unreachable()) && (!s.skipDrained || !e.state.Drained))
 }
 
 // refusedBy reports whether the callee was not found, or answered wamp.error.unavailable.
@@ -112,7 +115,9 @@ func (s *Skip) Exhausted(v *CalleeList) bool {
 		return e != nil && !v.Paused(e) && slices.Contains(s.Tried, e.Stamp)
 	}
 	for i := range v.Entries {
-		if e := &v.Entries[i]; !slices.Contains(s.Tried, e.Stamp) && !v.Drained(e) {
+		e := &v.Entries[i]
+		drained := v.Drained(e) || v.skipsDrained && e.Standing().Drained
+		if !slices.Contains(s.Tried, e.Stamp) && !drained {
 			return false
 		}
 	}

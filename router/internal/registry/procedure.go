@@ -115,6 +115,7 @@ type CalleeList struct {
 	NeedsMajority      bool
 	hasUnreachable     bool
 	allDrained         bool           // every instance is drained, and has finished its calls
+	skipsDrained       bool           // callees are drained, but their election waits for an obsolete tenure to end
 	isFirstVersion     bool           // the procedure had no callees before this version of the list
 	newestWinsConflict bool           // in a conflict under Single, the newest callee wins; see Survivor
 	avoidsEjected      ejectionFilter // which ejected callees get no calls; see Avoids

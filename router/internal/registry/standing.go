@@ -151,6 +151,9 @@ type Tenure struct {
 	// RunsOut is true if a configuration change that moves procedures between services is postponed until this active callee's
 	// long-running calls end. The active callees of the other affected services should then keep serving too.
 	RunsOut bool `cbor:"32,keyasint,omitempty"`
+	// Obsolete is true once the procedure has lost its election during this tenure. The tenure then lasts only until the calls
+	// with its term have ended, even if the election returns. It is cleared with the tenure.
+	Obsolete bool `cbor:"43,keyasint,omitempty"`
 }
 
 // Succession converts s to a succession.Instance, the input for choosing the next active callee.

@@ -17,6 +17,8 @@ type calleeSummary struct {
 	maxPosition uint64
 	// Each of the following fields is true if at least one callee has the property.
 	needsElection       bool
+	hasDrained          bool
+	hasObsoleteTenure   bool
 	exclusive           bool
 	hasElectedExclusive bool
 	paused              bool
@@ -39,7 +41,9 @@ func (s *calleeSummary) add(e *Entry) {
 	if state == nil {
 		return
 	}
-	s.needsElection = s.needsElection || state.Declared || state.Pinned || state.Switching || state.Drained
+	s.needsElection = s.needsElection || state.Declared || state.Pinned || state.Switching || state.Drained && state.Obsolete
+	s.hasDrained = s.hasDrained || state.Drained
+	s.hasObsoleteTenure = s.hasObsoleteTenure || state.Obsolete
 	s.exclusive = s.exclusive || state.Exclusive
 	s.hasElectedExclusive = s.hasElectedExclusive || state.Exclusive && state.Phase.Holds()
 	s.paused = s.paused || state.Left || state.Deferring
@@ -75,10 +79,13 @@ func (l *CalleeList) computeDerivedFields(invoke Policy, declared *Declaration) 
 	l.applySelectionSettings(declared)
 	l.DetectsOutliers = declared != nil && declared.Outliers != nil
 	l.avoidsEjected = declared.effectiveEjections(&s, len(l.Entries))
-	l.Held = s.needsElection && !l.Open()
+	// No term can begin before an obsolete tenure has ended, so all calls would wait for an election. A drained standby is not
+	// worth that: the policy goes on choosing meanwhile, among the other callees.
+	l.Held = (s.needsElection || s.hasDrained && !s.hasObsoleteTenure) && !l.Open()
+	l.skipsDrained = s.hasDrained && !l.Held && !l.Open()
 	l.Exclusive = s.hasElectedExclusive || s.exclusive && !l.Open()
 	l.NeedsMajority = l.Exclusive || !l.Open() && !declared.allowsCalleeOnEachSide()
-	l.Guarded = l.Held || s.paused
+	l.Guarded = l.Held || l.skipsDrained || s.paused
 	l.hasUnreachable = s.unreachable
 	l.allDrained = l.Held && s.drained == len(l.Entries)
 }

@@ -196,7 +196,8 @@ func (m *Machine) evaluate(c *candidate) {
 		}
 		return
 	}
-	if (c.list.Held && c.next.Service == "") || c.holdsObsoleteTerm() {
+	c.next.Obsolete = c.holdsObsoleteTerm()
+	if (c.list.Held && c.next.Service == "") || c.next.Obsolete {
 		m.advance(c)
 	} else {
 		m.resign(c)
@@ -216,11 +217,11 @@ func (m *Machine) evaluate(c *candidate) {
 	}
 }
 
-// holdsObsoleteTerm reports whether c is still the elected callee although its procedure no longer needs an election. New
-// calls then follow the invocation policy. c stays elected until the calls delivered in its term have ended, so that the
-// next election waits for them.
+// holdsObsoleteTerm reports whether c is still the elected callee although its procedure has lost its election. New calls
+// then follow the invocation policy. c stays elected until the calls delivered in its term have ended, so that the next
+// election waits for them. The term stays obsolete if the election returns, since other callees may have got calls meanwhile.
 func (c *candidate) holdsObsoleteTerm() bool {
-	return c.phase.isElected() && c.next.Term != 0 && !c.list.Held
+	return c.phase.isElected() && c.next.Term != 0 && (c.next.Obsolete || !c.list.Held)
 }
 
 // canFreeCandidateState reports whether c's local election state can be freed: c is a standby without timers or lease requests, and

@@ -81,6 +81,8 @@ func (m *Machine) checkPublishedPhase(el *election, e *registry.Entry) error {
 		return errors.New("a claim has no term")
 	case s.phase != Standby && (record.Service != "" || el.key.IsService() == (record.Scope == "")):
 		return errors.New("a tenure is in the wrong list, or has the wrong kind of scope")
+	case record.Obsolete && s.phase == Active:
+		return errors.New("an obsolete tenure is active")
 	case record.Away && !record.Left:
 		return errors.New("a record is away and has not left")
 	}

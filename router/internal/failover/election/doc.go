@@ -33,7 +33,7 @@
 // Without an election, invoke chooses the callee. When a procedure gets an election, that callee goes from Standby to Active
 // without a claim, only to finish its calls. Its tenure has no term. A router votes for it unless another callee already
 // had the procedure in a term. When a procedure loses its election, the holder's tenure lasts until the calls with its term
-// have ended, so that the next claim waits for them.
+// have ended, so that the next claim waits for them. Such an obsolete tenure never returns to Active.
 //
 // # Rules
 //

@@ -156,7 +156,7 @@ func (m *Machine) areAllInstancesDrained(c *candidate) bool {
 func (m *Machine) planHandover(c *candidate, reason succession.Reason, to *registry.Entry) handoverPlan {
 	s := &c.next
 	next := handoverPlan{reason: reason, Rule: reason.Rule(), to: to, cause: causeOf(c, reason, to), planned: to != nil && !s.Left && !s.Unreachable}
-	next.Reelects = next.Reelects && !s.Left && c.list.Held
+	next.Reelects = next.Reelects && !s.Left && c.list.Held && !s.Obsolete
 	switch {
 	case (s.Unreachable || next.cause == registry.Ejected) && !c.list.Exclusive && !next.Reelects: // its calls may never end
 		next.Waits = succession.NoCalls

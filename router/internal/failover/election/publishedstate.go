@@ -148,7 +148,7 @@ func (m *Machine) mayMissLeases() bool {
 }
 
 func needsElectionWithoutFailover(c *candidate) bool {
-	if c.list.Open() || (c.previousTenure == nil && (c.phase == Standby || c.phase == HandedOver)) {
+	if c.list.Open() || c.next.Obsolete || (c.previousTenure == nil && (c.phase == Standby || c.phase == HandedOver)) {
 		return false
 	}
 	if c.list.Find(isMarkedIneligible) != nil {

@@ -121,8 +121,8 @@ type HTTPService struct {
 	// +optional
 	// +kubebuilder:default=JSON
 	Format HTTPFormat `json:"format,omitempty"`
-	// retries is the maximum number of retries after a failure to send, or status 429 or 503. Requests of an
-	// idempotent procedure are also retried after a timeout, a broken connection, 502 and 504. From 0 to 10.
+	// retries is the maximum number of retries after a failure to send, status 429, or 503 with Retry-After. Requests
+	// of an idempotent procedure are also retried after a timeout, a broken connection, 502, any 503, and 504. From 0 to 10.
 	// +optional
 	// +kubebuilder:default=2
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10",message="must be between 0 and 10"

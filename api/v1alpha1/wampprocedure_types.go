@@ -80,9 +80,9 @@ type WampProcedureSpec struct {
 	Traffic *Traffic `json:"traffic,omitempty"`
 	// idempotent allows a call to be executed more than once. A call that is lost with its callee or router is sent to
 	// the next callee instead of failing with wamp.error.canceled. Progressive calls, and calls that have delivered a
-	// progressive result, are not sent again.
+	// progressive result, are not sent again. Defaults to false, or inside a WampService to the service's value.
 	// +optional
-	Idempotent bool `json:"idempotent,omitempty"`
+	Idempotent *bool `json:"idempotent,omitempty"`
 	// hold is how long a call waits while the procedure has no callee, for example while the only one restarts. After
 	// that, the call fails with wamp.error.no_such_procedure. A duration from 0s to 5m; with 0s, calls do not wait.
 	// Defaults to 10s, or inside a WampService to the service's value.
@@ -117,9 +117,10 @@ type WampProcedureSpec struct {
 	// +optional
 	Queue *CallQueue `json:"queue,omitempty"`
 	// reroute lets every callee decline a call with wamp.error.unavailable, as if it had announced call_reroute. The
-	// call then goes to another callee, so a handler must raise that error only before it has done any work.
+	// call then goes to another callee, so a handler must raise that error only before it has done any work. Defaults to
+	// false, or inside a WampService to the service's value.
 	// +optional
-	Reroute bool `json:"reroute,omitempty"`
+	Reroute *bool `json:"reroute,omitempty"`
 	// standbys is the number of additional callees required for the Redundant condition, from 0 to 1000. It does not
 	// affect routing. Ignored for invoke: single, where Redundant is True with the reason SingleCallee.
 	// +optional

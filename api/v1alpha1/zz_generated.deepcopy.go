@@ -2120,6 +2120,11 @@ func (in *WampProcedureSpec) DeepCopyInto(out *WampProcedureSpec) {
 			copy(*out, *in)
 		}
 	}
+	if in.Idempotent != nil {
+		in, out := &in.Idempotent, &out.Idempotent
+		*out = new(bool)
+		**out = **in
+	}
 	if in.Hold != nil {
 		in, out := &in.Hold, &out.Hold
 		*out = new(v1.Duration)
@@ -2144,6 +2149,11 @@ func (in *WampProcedureSpec) DeepCopyInto(out *WampProcedureSpec) {
 		in, out := &in.Queue, &out.Queue
 		*out = new(CallQueue)
 		(*in).DeepCopyInto(*out)
+	}
+	if in.Reroute != nil {
+		in, out := &in.Reroute, &out.Reroute
+		*out = new(bool)
+		**out = **in
 	}
 	if in.Standbys != nil {
 		in, out := &in.Standbys, &out.Standbys

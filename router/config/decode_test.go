@@ -46,7 +46,7 @@ func TestValuesThatKubectlReadsDifferently(t *testing.T) {
 	docs, err := ParseDocuments("d.yaml", []byte(labels(`"no": 'on', 12: a`)+"---\n"+goodProcedure+"  idempotent: yes\n  concurrency: 2.0\n"))
 	must.Succeed(t, err)
 	spec := docs.Procedures[0].Spec
-	if got := fmt.Sprint(docs.Realms[0].Labels, spec.Idempotent, *spec.Concurrency); got != "map[12:a no:on] true 2" {
+	if got := fmt.Sprint(docs.Realms[0].Labels, *spec.Idempotent, *spec.Concurrency); got != "map[12:a no:on] true 2" {
 		t.Errorf("labels, idempotent and concurrency are %s, want map[12:a no:on] true 2", got)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"math"
 	"time"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
@@ -57,7 +59,7 @@ func (q *Queue) MaxWait(timeout time.Duration) time.Duration {
 
 // PoolOf returns the Pool settings in spec. It leaves InstanceConcurrency and Service empty, which only a WampService sets.
 func PoolOf(spec *v1alpha1.WampProcedureSpec) Pool {
-	pool := Pool{Reroute: spec.Reroute}
+	pool := Pool{Reroute: ptr.Deref(spec.Reroute, false)}
 	if len(spec.OutlierDetection.CountedErrors()) > 0 && !spec.Invoke.HasActiveCallee() {
 		pool.Errors = spec.OutlierDetection.Errors
 	}

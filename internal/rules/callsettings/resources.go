@@ -59,18 +59,19 @@ func Declarations(all []*v1alpha1.WampService, procedures []*v1alpha1.WampProced
 }
 
 func entryOverrides(entry *v1alpha1.ServiceProcedure) Overrides {
-	o := Overrides{Hold: durationOverride(entry.Hold), Timeout: durationOverride(entry.Timeout), DuringHandover: handoverOverride(entry.DuringHandover)}
-	if entry.Idempotent != nil {
-		o.Idempotent = Override[bool]{Value: *entry.Idempotent, Set: true}
+	return Overrides{
+		Idempotent: boolOverride(entry.Idempotent),
+		Hold:       durationOverride(entry.Hold),
+		Timeout:    durationOverride(entry.Timeout),
+
+		DuringHandover: handoverOverride(entry.DuringHandover),
 	}
-	return o
 }
 
-// procedureOverrides returns the overrides that a WampProcedure sets. "idempotent: false" is treated as unset, because it cannot be
-// distinguished from an omitted field.
+// procedureOverrides returns the overrides that a WampProcedure sets.
 func procedureOverrides(spec *v1alpha1.WampProcedureSpec) Overrides {
 	o := Overrides{
-		Idempotent: Override[bool]{Value: spec.Idempotent, Set: spec.Idempotent},
+		Idempotent: boolOverride(spec.Idempotent),
 		Hold:       durationOverride(spec.Hold),
 		Timeout:    durationOverride(spec.Timeout),
 
@@ -80,6 +81,13 @@ func procedureOverrides(spec *v1alpha1.WampProcedureSpec) Overrides {
 		o.MaxAttempts = Override[int]{Value: int(*spec.Failover.MaxAttempts), Set: true}
 	}
 	return o
+}
+
+func boolOverride(b *bool) Override[bool] {
+	if b == nil {
+		return Override[bool]{}
+	}
+	return Override[bool]{Value: *b, Set: true}
 }
 
 func durationOverride(d *metav1.Duration) Override[time.Duration] {

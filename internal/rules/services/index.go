@@ -97,16 +97,14 @@ func (i *Index) InstanceConcurrency(realm string, match v1alpha1.MatchPolicy, ur
 
 // override copies the fields that an entry of spec.procedures sets into spec.
 func override(spec *v1alpha1.WampProcedureSpec, entry *v1alpha1.ServiceProcedure) {
-	if entry.Idempotent != nil {
-		spec.Idempotent = *entry.Idempotent
-	}
+	spec.Idempotent = cmp.Or(entry.Idempotent, spec.Idempotent)
 	spec.DuringHandover = cmp.Or(entry.DuringHandover, spec.DuringHandover)
 	spec.Hold = cmp.Or(entry.Hold, spec.Hold)
 	spec.Timeout = cmp.Or(entry.Timeout, spec.Timeout)
 	spec.LatencyTarget = cmp.Or(entry.LatencyTarget, spec.LatencyTarget)
 	spec.Concurrency = cmp.Or(entry.Concurrency, spec.Concurrency)
 	spec.Queue = mergeQueues(entry.Queue, spec.Queue)
-	spec.Reroute = ptr.Deref(entry.Reroute, spec.Reroute)
+	spec.Reroute = cmp.Or(entry.Reroute, spec.Reroute)
 	spec.OutlierDetection = cmp.Or(entry.OutlierDetection, spec.OutlierDetection)
 }
 
@@ -126,14 +124,14 @@ func mergeQueues(over, base *v1alpha1.CallQueue) *v1alpha1.CallQueue {
 // applyProcedureSpec overrides a service's settings in spec with those of a WampProcedure. The API server fills in defaults,
 // so a field with its default value is treated as unset.
 func applyProcedureSpec(spec, by *v1alpha1.WampProcedureSpec) {
-	spec.Idempotent = spec.Idempotent || by.Idempotent
+	spec.Idempotent = cmp.Or(by.Idempotent, spec.Idempotent)
 	spec.DuringHandover = cmp.Or(by.DuringHandover, spec.DuringHandover)
 	spec.Hold = cmp.Or(by.Hold, spec.Hold)
 	spec.Timeout = cmp.Or(by.Timeout, spec.Timeout)
 	spec.LatencyTarget = cmp.Or(by.LatencyTarget, spec.LatencyTarget)
 	spec.Concurrency = cmp.Or(by.Concurrency, spec.Concurrency)
 	spec.Queue = mergeQueues(by.Queue, spec.Queue)
-	spec.Reroute = spec.Reroute || by.Reroute
+	spec.Reroute = cmp.Or(by.Reroute, spec.Reroute)
 	spec.ScalesToZero = spec.ScalesToZero || by.ScalesToZero
 	spec.Selection = cmp.Or(by.Selection, spec.Selection)
 	spec.OutlierDetection = cmp.Or(by.OutlierDetection, spec.OutlierDetection)

@@ -30,6 +30,29 @@ func newProcedure(t *testing.T, spec string) *v1alpha1.WampProcedure {
 	return procedure
 }
 
+func TestWampProcedureOverridesIdempotentAndRerouteOnlyIfItStatesThem(t *testing.T) {
+	const on, off = ", idempotent: true, reroute: true", ", idempotent: false, reroute: false"
+	for _, test := range []struct {
+		service, entry, procedure string
+		want                      bool
+	}{
+		{service: on, want: true},
+		{service: on, procedure: off, want: false},
+		{entry: on, want: true},
+		{entry: on, procedure: off, want: false},
+		{service: on, entry: off, want: false},
+		{service: on, entry: off, procedure: on, want: true},
+	} {
+		service := newService(t, "procedures: [{uri: com.pay"+test.entry+"}]"+test.service)
+		procedure := newProcedure(t, "uri: com.pay"+test.procedure)
+		index := NewIndex([]*v1alpha1.WampService{service}, []*v1alpha1.WampProcedure{procedure})
+		_, spec := index.Lookup("realm1", "exact", "com.pay")
+		if *spec.Idempotent != test.want || *spec.Reroute != test.want {
+			t.Errorf("%+v: idempotent is %t and reroute is %t", test, *spec.Idempotent, *spec.Reroute)
+		}
+	}
+}
+
 func TestLookupAppliesTheMostSpecificSetting(t *testing.T) {
 	service := newService(t, `timeout: 1s, procedures: [
 		{uri: com.a.b.charge, idempotent: false},
@@ -64,8 +87,8 @@ func TestLookupAppliesTheMostSpecificSetting(t *testing.T) {
 		if found == nil {
 			continue
 		}
-		if spec.Timeout.Duration != test.timeout || spec.Idempotent != test.idempotent || *spec.Failover.MaxAttempts != test.attempts {
-			t.Errorf("%s %s: timeout %v, idempotent %v, maxAttempts %d; want %v, %v, %d", test.match, test.uri, spec.Timeout, spec.Idempotent, *spec.Failover.MaxAttempts, test.timeout, test.idempotent, test.attempts)
+		if spec.Timeout.Duration != test.timeout || *spec.Idempotent != test.idempotent || *spec.Failover.MaxAttempts != test.attempts {
+			t.Errorf("%s %s: timeout %v, idempotent %v, maxAttempts %d; want %v, %v, %d", test.match, test.uri, spec.Timeout, *spec.Idempotent, *spec.Failover.MaxAttempts, test.timeout, test.idempotent, test.attempts)
 		}
 		if spec.Invoke != v1alpha1.InvokeFirst || !spec.Exclusive(v1alpha1.PartitionMajority) {
 			t.Errorf("%s %s does not have the election of the service: %+v", test.match, test.uri, spec)

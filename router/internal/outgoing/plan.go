@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"time"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
@@ -78,7 +80,7 @@ func (p *Plan) addWebhook(docs *config.Documents, realm *v1alpha1.WampRealm, fro
 }
 
 func (p *Plan) addService(docs *config.Documents, namespace string, from *v1alpha1.WampProcedureSpec, dialect v1alpha1.Dialect) {
-	spec := &serviceSpec{format: jsonFormat{}, idempotent: from.Idempotent, retries: int(*from.HTTP.Retries), maxResponse: int(*from.HTTP.MaxResponseBytes)}
+	spec := &serviceSpec{format: jsonFormat{}, idempotent: ptr.Deref(from.Idempotent, false), retries: int(*from.HTTP.Retries), maxResponse: int(*from.HTTP.MaxResponseBytes)}
 	if err := spec.compile(docs, namespace, &from.HTTP.HTTPTarget); err != nil {
 		p.Problems = append(p.Problems, fmt.Errorf("procedure %s of realm %s cannot call its HTTP service: %w", from.URI, from.Realm, err))
 		return

@@ -30,7 +30,7 @@ func Declarations(procedures []*v1alpha1.WampProcedure, policy v1alpha1.Partitio
 		key := registry.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI}
 		d := registry.Declaration{
 			Invoke: invoke, Override: p.Spec.Enforcement == v1alpha1.EnforceOverride,
-			LocalRotation: p.Spec.Rotation == v1alpha1.RotationReplica, Idempotent: p.Spec.Idempotent,
+			LocalRotation: p.Spec.Rotation == v1alpha1.RotationReplica, Idempotent: ptr.Deref(p.Spec.Idempotent, false),
 		}
 		d.Selection, d.Key = selection(p.Spec.Selection)
 		d.KeyWaits = p.Spec.Selection != nil && p.Spec.Selection.WhenBusy == v1alpha1.BusyKeyWait

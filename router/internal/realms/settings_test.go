@@ -93,7 +93,7 @@ func randomDeclarations(random *rand.Rand) *declarationSet {
 	}
 	for _, n := range distinctNames(random, random.IntN(5)) {
 		p := &v1alpha1.WampProcedure{Spec: v1alpha1.WampProcedureSpec{Realm: realmName, URI: n.uri, Match: n.match, Hold: duration(), Timeout: duration()}}
-		p.Spec.Idempotent = random.IntN(2) == 0
+		p.Spec.Idempotent = maybe(random, random.IntN(2) == 0)
 		p.Spec.Failover = maybe(random, v1alpha1.Failover{MaxAttempts: attempts()})
 		if p.Spec.Failover != nil {
 			p.Spec.DuringHandover = policy()
@@ -194,7 +194,7 @@ func (w *declarationSet) procedure(named name) *v1alpha1.WampProcedure {
 
 func (w *declarationSet) applyProcedure(s *callsettings.Settings, named name) {
 	if p := w.procedure(named); p != nil {
-		s.Idempotent = s.Idempotent || p.Spec.Idempotent
+		s.Idempotent = *cmp.Or(p.Spec.Idempotent, &s.Idempotent)
 		setDuration(&s.Hold, p.Spec.Hold)
 		setDuration(&s.Timeout, p.Spec.Timeout)
 		setPolicy(&s.DuringHandover, p.Spec.DuringHandover)

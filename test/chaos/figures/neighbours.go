@@ -125,7 +125,7 @@ func neighbourDocuments() []any {
 	for i := range 3 {
 		quiet := declared(fmt.Sprintf("quiet-%d", i), fmt.Sprintf("figures.others.p%d", i))
 		quiet.Spec.Invoke = v1alpha1.InvokeSingle
-		quiet.Spec.Idempotent = true
+		quiet.Spec.Idempotent = new(true)
 		documents = append(documents, quiet)
 	}
 	return documents

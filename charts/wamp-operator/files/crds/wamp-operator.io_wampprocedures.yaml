@@ -352,8 +352,8 @@ spec:
                   retries:
                     default: 2
                     description: |-
-                      retries is the maximum number of retries after a failure to send, or status 429 or 503. Requests of an
-                      idempotent procedure are also retried after a timeout, a broken connection, 502 and 504. From 0 to 10.
+                      retries is the maximum number of retries after a failure to send, status 429, or 503 with Retry-After. Requests
+                      of an idempotent procedure are also retried after a timeout, a broken connection, 502, any 503, and 504. From 0 to 10.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
@@ -435,7 +435,7 @@ spec:
                 description: |-
                   idempotent allows a call to be executed more than once. A call that is lost with its callee or router is sent to
                   the next callee instead of failing with wamp.error.canceled. Progressive calls, and calls that have delivered a
-                  progressive result, are not sent again.
+                  progressive result, are not sent again. Defaults to false, or inside a WampService to the service's value.
                 type: boolean
               invoke:
                 default: single
@@ -601,7 +601,8 @@ spec:
               reroute:
                 description: |-
                   reroute lets every callee decline a call with wamp.error.unavailable, as if it had announced call_reroute. The
-                  call then goes to another callee, so a handler must raise that error only before it has done any work.
+                  call then goes to another callee, so a handler must raise that error only before it has done any work. Defaults to
+                  false, or inside a WampService to the service's value.
                 type: boolean
               rotation:
                 default: Cluster

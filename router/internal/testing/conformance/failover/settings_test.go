@@ -33,9 +33,12 @@ spec:
   - {uri: com.pay.quick, timeout: 500ms}
 `
 
-// The entries of a service apply to the called URI, whichever way the instances have registered it.
+// The entries of a service, and the WampProcedures inside it, apply to the called URI, whichever way the instances have
+// registered it.
 func TestPerProcedureSettingsApplyToExactAndPrefixRegistrations(t *testing.T) {
 	t.Parallel()
+	documents := routertest.OpenRealm + payService +
+		routertest.Procedure("com.pay.transfer", "idempotent: false") + routertest.Procedure("com.pay.statement", "hold: 5s")
 	type outcome struct {
 		err  string
 		runs int32
@@ -45,12 +48,14 @@ func TestPerProcedureSettingsApplyToExactAndPrefixRegistrations(t *testing.T) {
 		"com.pay.charge":       {wamp.ErrCanceled, 1},
 		"com.pay.cards.add":    {wamp.ErrCanceled, 1},
 		"com.pay.bills.refund": {wamp.ErrCanceled, 1},
+		"com.pay.transfer":     {wamp.ErrCanceled, 1},
+		"com.pay.statement":    {"", 2},
 		"com.pay.quick":        {wamp.ErrTimeout, 1},
 	} {
 		for match, registered := range map[string]string{"exact": uri, "prefix": "com.pay."} {
 			t.Run(uri+" at "+match, func(t *testing.T) {
 				t.Parallel()
-				routertest.Run(t, routertest.Config{Replicas: 3, Documents: routertest.OpenRealm + payService}, func(t *testing.T, c *routertest.Cluster) {
+				routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 					var runs atomic.Int32
 					for i := range 2 {
 						callee := c.Join(i)
@@ -76,6 +81,31 @@ func TestPerProcedureSettingsApplyToExactAndPrefixRegistrations(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestWampProcedureCanTurnOffTheRerouteOfItsService(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm + routertest.Service("svc", "invoke: roundrobin, reroute: true") +
+		routertest.Procedure("svc.charge", "invoke: roundrobin, reroute: false") + routertest.Procedure("svc.balance", "invoke: roundrobin")
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		for uri, want := range map[string]int32{"svc.charge": 1, "svc.balance": 2} {
+			var runs atomic.Int32
+			for i := range 2 {
+				callee := c.JoinWith(i, map[string]any{"roles": wamptest.Roles("callee.call_reroute")})
+				_, err := callee.Register(uri, nil, func(m *wamptest.Message) {
+					runs.Add(1)
+					callee.Fail(m, wamp.ErrUnavailable)
+				})
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			_, err := c.Join(2).Call(uri)
+			if runs.Load() != want {
+				t.Errorf("%s ended with %v after %d runs, want %d", uri, err, runs.Load(), want)
+			}
+		}
+	})
 }
 
 func TestProcedureServedByAPrefixRegistrationIsNotReportedMissing(t *testing.T) {

@@ -124,8 +124,7 @@ class Procedure {
 
   /** @param {Session} session */
   async open(session) {
-    const { match, invoke, concurrency } = this.#options;
-    const options = { match, invoke, concurrency, x_report_activity: session.abilities.x_reports_activity || undefined };
+    const options = { ...registerOptions(this.#options), x_report_activity: session.abilities.x_reports_activity || undefined };
     const key = `${this.match} ${this.uri}`;
     this.#registerRequest = session.request(REGISTER, [options, this.uri], (registered) => {
       session.activity.noteRegistered(key);
@@ -275,6 +274,14 @@ class Procedure {
 }
 
 /**
+ * Returns the options of a REGISTER. Without x_invoke_as_declared, one that names no policy would ask for single.
+ * @param {ProcedureOptions} options
+ */
+function registerOptions({ match, invoke, concurrency }) {
+  return { match, invoke, concurrency, x_invoke_as_declared: invoke === undefined || undefined };
+}
+
+/**
  * Reports whether an error is a deliberate application error, which is sent to the caller with its own URI.
  * @param {any} error
  * @returns {boolean}
@@ -343,3 +350,4 @@ function toError(uri, args, kwargs) {
 }
 
 exports.Procedure = Procedure;
+exports.registerOptions = registerOptions;

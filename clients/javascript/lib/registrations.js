@@ -6,7 +6,7 @@
 const { SessionLostError, UNAVAILABLE } = require('./errors');
 const { Counter, settled, waitAny } = require('./flag');
 const { REGISTER, UNREGISTER } = require('./messages');
-const { Procedure } = require('./procedures');
+const { Procedure, registerOptions } = require('./procedures');
 const { Throttle } = require('./warnings');
 
 /** @import { CallError } from '..' */
@@ -122,9 +122,9 @@ class Registrations {
 
   /** @param {Entry} entry */
   #register(entry) {
-    const { key, uri, options: { match, invoke, concurrency } } = entry.declaration;
+    const { key, uri, options } = entry.declaration;
     this.#entries.set(key, entry);
-    const request = this.#session.request(REGISTER, [{ match, invoke, concurrency }, uri], ([, , id]) => this.#attach(entry, id));
+    const request = this.#session.request(REGISTER, [registerOptions(options), uri], ([, , id]) => this.#attach(entry, id));
     return this.#awaitAnswer(entry, request, (error) => this.#onRefused(entry, error));
   }
 

@@ -14,7 +14,7 @@ async function connect(t, ...uris) {
   const requests = [];
   for (const uri of uris) {
     const [, request, options] = await peer.expect(REGISTER, uri);
-    assert.deepEqual(options, { x_report_activity: true });
+    assert.deepEqual(options, { x_invoke_as_declared: true, x_report_activity: true });
     requests.push(request);
   }
   return { service, peer, requests };
@@ -58,7 +58,7 @@ test('a router without notices is an error', async (t) => {
   service.procedure('com.p', () => {});
   const failed = assert.rejects(service.waitActive(), /0\.16\.0 or later/);
   const peer = await join();
-  assert.deepEqual((await peer.expect(REGISTER))[2], {});
+  assert.deepEqual((await peer.expect(REGISTER))[2], { x_invoke_as_declared: true });
   await failed;
 });
 

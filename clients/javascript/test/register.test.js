@@ -55,6 +55,14 @@ async function invoke(peer, registration, details = {}) {
   return (await peer.expect(YIELD))[3][0];
 }
 
+test('only a procedure without a policy asks for the declared one', async (t) => {
+  const { service, peer } = await connect(t);
+  register(service, 'com.unnamed', () => {});
+  register(service, 'com.named', () => {}, { invoke: 'single' });
+  assert.deepEqual((await peer.expect(REGISTER, 'com.unnamed'))[2], { x_invoke_as_declared: true });
+  assert.deepEqual((await peer.expect(REGISTER, 'com.named'))[2], { invoke: 'single' });
+});
+
 test('REGISTER has the options, and precedes the next request', async (t) => {
   const { service, peer } = await connect(t);
   const registration = register(service, 'com.device.', () => 21, { match: 'prefix', invoke: 'last', concurrency: 2 });

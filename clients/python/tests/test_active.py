@@ -14,7 +14,8 @@ class ActiveTest(RouterTest):
             self.service.procedure(uri)(self.read_active)
         await self.join(x_reports_activity=True)
         requests = [await self.peer.expect(REGISTER) for _ in uris]
-        self.assertEqual([request[2] for request in requests], [{"x_report_activity": True}] * len(uris))
+        options = {"x_invoke_as_declared": True, "x_report_activity": True}
+        self.assertEqual([request[2] for request in requests], [options] * len(uris))
         return [request[1] for request in requests]
 
     async def read_active(self) -> bool:
@@ -61,7 +62,7 @@ class ActiveTest(RouterTest):
         await self.service.start()
         waiting = asyncio.create_task(self.service.wait_active())
         await self.welcome()
-        self.assertEqual((await self.peer.expect(REGISTER))[2], {})
+        self.assertEqual((await self.peer.expect(REGISTER))[2], {"x_invoke_as_declared": True})
         with self.assertRaisesRegex(RuntimeError, "0.16.0 or later"):
             await soon(waiting)
 

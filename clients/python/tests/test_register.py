@@ -67,6 +67,13 @@ class RegisterTest(RouterTest):
         await asyncio.sleep(2 * RETRY_PAUSE)  # timers run in order, so that pause ends first
         await self.expect_no_message()
 
+    async def test_only_a_procedure_without_a_policy_asks_for_the_declared_one(self) -> None:
+        await self.connect()
+        self.service.register("com.unnamed", print)
+        self.service.register("com.named", print, invoke="single")
+        self.assertEqual((await self.peer.expect(REGISTER))[2:], [{"x_invoke_as_declared": True}, "com.unnamed"])
+        self.assertEqual((await self.peer.expect(REGISTER))[2:], [{"invoke": "single"}, "com.named"])
+
     async def test_register_with_its_options_precedes_the_next_call(self) -> None:
         async def program() -> None:
             self.service.register("com.d.", print, match="prefix", invoke="last", concurrency=2)

@@ -118,7 +118,7 @@ wamp.error.runtime_error with only that reference.`,
 	f := cmd.Flags()
 	f.StringArrayVar(&values, "value", nil, "answer with this value; may be repeated for several results")
 	f.BoolVar(&a.echo, "echo", false, "answer with the arguments of the call")
-	f.StringVar(&invoke, "invoke", "", "invocation policy: single, roundrobin, random, first or last")
+	f.StringVar(&invoke, "invoke", "", "invocation policy: single, roundrobin, random, first or last (default: the declared one, or else single)")
 	CompleteFlag(cmd, "invoke", "single", "roundrobin", "random", "first", "last")
 	f.IntVar(&parallel, "parallel", runtime.NumCPU(), "maximum number of programs that run at once; further calls wait")
 	f.IntVar(&a.maxCalls, "count", 0, "exit after this many calls")

@@ -6,4 +6,3 @@ spec:
   realm: realm1
   uri: com.example.who
   invoke: roundrobin
-  enforcement: Override

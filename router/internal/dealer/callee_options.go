@@ -12,6 +12,7 @@ import (
 // registerOptions are REGISTER.Options.
 type registerOptions struct {
 	invoke           registry.Policy
+	invokeAsDeclared bool // the callee names no policy, and asks for the declared one
 	match            wamp.Match
 	discloseCaller   bool
 	forwardTimeout   bool
@@ -26,10 +27,14 @@ type registerOptions struct {
 // parseRegister reads REGISTER.Options. Unknown options are ignored, as the WAMP specification
 // requires. Unknown values are refused.
 func parseRegister(options wamp.Dict) (o registerOptions, err error) {
+	namesPolicy := false
 	for key, value := range options.All() {
 		switch key {
 		case "invoke":
 			o.invoke, err = parseOption(key, value, registry.ParsePolicy)
+			namesPolicy = !value.IsNull()
+		case wampext.InvokeAsDeclaredKey:
+			o.invokeAsDeclared, err = boolOption(key, value)
 		case "match":
 			o.match, err = parseOption(key, value, wamp.ParseMatch)
 		case "disclose_caller":
@@ -50,6 +55,7 @@ func parseRegister(options wamp.Dict) (o registerOptions, err error) {
 			return registerOptions{}, err
 		}
 	}
+	o.invokeAsDeclared = o.invokeAsDeclared && !namesPolicy
 	return o, nil
 }
 
@@ -59,6 +65,9 @@ func (o *registerOptions) flags() (f registry.RegistrationFlags) {
 	}
 	if o.forwardTimeout {
 		f |= registry.ForwardTimeout
+	}
+	if o.invokeAsDeclared {
+		f |= registry.InvokeAsDeclared
 	}
 	return f
 }

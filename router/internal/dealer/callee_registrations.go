@@ -137,8 +137,8 @@ func (cl *calleeSide) Register(m *wamp.Message) {
 		return
 	}
 	reg := cluster.Registration{
-		URI: strings.Clone(m.URI), Match: options.match, Invoke: options.invoke, Flags: options.flags(), Session: s.ID, Callee: cl.parent,
-		Via: s.Via(),
+		URI: strings.Clone(m.URI), Match: options.match, Invoke: cl.requestedPolicy(m.URI, &options), Flags: options.flags(),
+		Session: s.ID, Callee: cl.parent, Via: s.Via(),
 	}
 	id, err := cl.beginRegister(reg.URI, &options)
 	if errors.Is(err, control.ErrQuiescing) {
@@ -167,6 +167,19 @@ func (cl *calleeSide) requestRegistration(id, request wamp.ID, reg *cluster.Regi
 		}
 		cl.finishRegister(cl.dealer.realm.AnswerVia(), id, request, reg, options, err)
 	})
+}
+
+// requestedPolicy returns the invocation policy that a REGISTER asks for. The callee's router looks up the declared one, so that
+// the procedure's owner gets the same request as from a callee that names it.
+func (cl *calleeSide) requestedPolicy(uri string, options *registerOptions) registry.Policy {
+	if !options.invokeAsDeclared {
+		return options.invoke
+	}
+	declared, ok := cl.dealer.realm.Declared(options.match, uri)
+	if !ok {
+		return registry.Single
+	}
+	return declared
 }
 
 // beginRegister adds a provisional registration before the cluster can route calls to it, and returns its id. It returns an

@@ -21,7 +21,7 @@ func (l *CalleeList) withChanges(add *Entry, drop func(*Entry) bool, declared *D
 		next = l.copyWithChanges(add, drop, 0)
 	}
 	next.isFirstVersion = len(l.Entries) == 0
-	next.computeDerivedFields(effectivePolicy(next.Entries, declared), declared)
+	next.computeDerivedFields(next.effectivePolicy(declared), declared)
 	return next
 }
 
@@ -84,7 +84,7 @@ func (l *CalleeList) withReplaced(changed *Entry, declared *Declaration) *Callee
 	next.Entries = append(next.Entries, l.Entries...)
 	*next.FindSession(changed.Member, changed.Session) = *changed
 	next.buildIndex()
-	next.computeDerivedFields(effectivePolicy(next.Entries, declared), declared)
+	next.computeDerivedFields(next.effectivePolicy(declared), declared)
 	return next
 }
 

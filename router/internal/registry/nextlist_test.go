@@ -20,6 +20,9 @@ func randomEntry(random *rand.Rand, stamp uint64, members []*Member) *Entry {
 		e.Flags = DiscloseCaller
 		e.PublicID = 8
 	}
+	if !rarely() {
+		e.Flags |= InvokeAsDeclared
+	}
 	if rarely() {
 		e.EjectedUntil = 1
 	}

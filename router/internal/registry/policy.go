@@ -49,4 +49,7 @@ const (
 	// Idempotent marks a procedure whose calls are declared idempotent; for a pattern, some of them. It comes
 	// from the declarations and never from a REGISTER.
 	Idempotent
+	// InvokeAsDeclared marks a callee that has named no policy (wampext.InvokeAsDeclaredKey). Its Invoke is the policy that was
+	// declared when it registered. The flag concerns no call, so CalleeList.Flags omits it.
+	InvokeAsDeclared
 )

@@ -6,6 +6,9 @@ import "github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 // summary, so that a callee can be added without a scan of the others.
 type calleeSummary struct {
 	flags RegistrationFlags // the union of the callees' flags
+	// namedPolicy is the policy of the oldest callee that has named one. hasNamedPolicy is false if there is no such callee.
+	namedPolicy    Policy
+	hasNamedPolicy bool
 	// local counts the callees at this router, and ejected the callees that were ejected for failing calls. drained counts
 	// the callees that are not active and must not become active.
 	local, ejected, drained int
@@ -26,7 +29,11 @@ type calleeSummary struct {
 }
 
 func (s *calleeSummary) add(e *Entry) {
-	s.flags |= e.Flags
+	s.flags |= e.Flags &^ InvokeAsDeclared
+	if !s.hasNamedPolicy && e.Flags&InvokeAsDeclared == 0 {
+		s.namedPolicy = e.Invoke
+		s.hasNamedPolicy = true
+	}
 	s.maxPosition = max(s.maxPosition, e.Stamp, e.Place())
 	if e.Handle != nil {
 		s.local++
@@ -95,14 +102,20 @@ func (d *Declaration) allowsCalleeOnEachSide() bool {
 	return d != nil && d.Failover != nil && !d.Failover.Exclusive && !d.Failover.ExclusiveUnlessPooled
 }
 
-// effectivePolicy returns the invocation policy of a callee list: the configured policy if it overrides the callees' own, or
-// else the policy that the oldest callee registered with.
-func effectivePolicy(entries []Entry, declared *Declaration) Policy {
+// effectivePolicy returns the invocation policy of l under the given settings, which may be nil. The declared policy applies if
+// it overrides the callees' own, or if no callee has named one. Otherwise the oldest callee that has named one decides, so that
+// an edit under enforcement Require sends no call to a callee that has registered as a standby.
+func (l *CalleeList) effectivePolicy(declared *Declaration) Policy {
 	switch {
 	case declared != nil && declared.Override:
 		return declared.Invoke
-	case len(entries) > 0:
-		return entries[0].Invoke
+	case len(l.Entries) == 0:
+		return Single
+	case declared == nil:
+		return l.Entries[0].Invoke
 	}
-	return Single
+	if s := l.summary(); s.hasNamedPolicy {
+		return s.namedPolicy
+	}
+	return declared.Invoke
 }

@@ -41,6 +41,8 @@ type Failover struct {
 	deferredRegistrations []*serviceRegistration
 	displacements         displacements
 	liveness              pingState
+	// policyChanged is true if a callee has changed the policy of a service's procedure by coming or leaving.
+	policyChanged bool
 }
 
 func newFailover(m *Machine) *Failover {
@@ -192,6 +194,26 @@ func (m *Machine) applyDeclarations(previous map[registry.ProcedureKey]*registry
 	}
 	m.Failover.scheduleAllActiveChecks()
 	m.Failover.election.ApplyDeclarations(procedures)
+}
+
+// notePolicyChange checks whether the callees of p, which were those in previous, have another policy now. Under enforcement
+// Require, an edit of invoke takes effect only when the last callee that has named the old policy leaves.
+func (f *Failover) notePolicyChange(p *registry.Procedure, previous *registry.CalleeList) {
+	list := p.Callees()
+	if len(previous.Entries) == 0 || len(list.Entries) == 0 || previous.Invoke == list.Invoke {
+		return
+	}
+	if d := f.m.Table.Declaration(p.Key); d != nil && d.Service != "" {
+		f.policyChanged = true
+	}
+}
+
+// applyPolicyChanges regroups the elections after notePolicyChange has found a change, as if the edit had just arrived.
+func (f *Failover) applyPolicyChanges() {
+	if f.policyChanged {
+		f.policyChanged = false
+		f.m.applyDeclarations(nil)
+	}
 }
 
 // ownCallees yields the registrations of a session here, in the order of their ids.

@@ -255,6 +255,7 @@ func (m *Machine) EndStep() {
 	m.advanceSlotClaim()
 	m.startSlotClaim()
 	m.RevokeRivals()
+	m.Failover.applyPolicyChanges()
 	m.Failover.runElection()
 	m.flushDue()
 	m.Own.delayedAdds = len(m.Own.add)

@@ -66,7 +66,9 @@ func (g *registrationGrant) publicID() wamp.ID {
 // returns true. e is the registration that causes the change.
 func (m *Machine) updateCallees(p *registry.Procedure, e *registry.Record, add *registry.Entry, drop func(*registry.Entry) bool) {
 	before := p.PublicID()
+	previous := p.Callees()
 	m.Table.UpdateCallees(p, add, drop)
+	m.Failover.notePolicyChange(p, previous)
 	m.noteListChange(p, e, before)
 }
 

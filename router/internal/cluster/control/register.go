@@ -113,12 +113,16 @@ func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy
 // checkRepeatedRegister checks a repeated REGISTER of a session that already has the registration e. It applies the same rules
 // as for another session, and returns nil if the request is allowed. The session keeps its single entry.
 func (m *Machine) checkRepeatedRegister(e *registry.Record, invoke registry.Policy) *registry.Error {
+	existing := e.Invoke
+	if p, ok := m.Table.Find(e.Key.Procedure()); ok && e.Flags&registry.InvokeAsDeclared != 0 {
+		existing = p.Callees().Invoke
+	}
 	if d := m.Table.Declaration(e.Key.Procedure()); d != nil && d.Override {
-		invoke = e.Invoke
+		invoke = existing
 	}
 	switch {
-	case invoke != e.Invoke:
-		return policyMismatch(e.Key.URI, e.Invoke, invoke)
+	case invoke != existing:
+		return policyMismatch(e.Key.URI, existing, invoke)
 	case invoke == registry.Single:
 		return alreadyExists(e.Key.URI)
 	}

@@ -43,13 +43,20 @@ func isPoolPolicy(invoke registry.Policy) bool {
 }
 
 // isPooled reports whether the callee e of a declared procedure is load-balanced, by roundrobin or random. If the resource
-// has enforcement: Require, a callee keeps the policy that it registered with, even after spec.invoke is edited.
+// has enforcement: Require, a callee keeps the policy that it has named, even after spec.invoke is edited. A callee that has
+// named none has the policy of its list, so ApplyDeclarations must follow a change of that policy.
 func (m *Machine) isPooled(procedure Key, e *registry.Entry) bool {
 	d := m.table.Declaration(procedure)
-	if d.Override {
+	switch {
+	case d.Override:
 		return isPoolPolicy(d.Invoke)
+	case e.Flags&registry.InvokeAsDeclared == 0:
+		return isPoolPolicy(e.Invoke)
 	}
-	return isPoolPolicy(e.Invoke)
+	if list := m.list(procedure); len(list.Entries) > 0 {
+		return list.Open()
+	}
+	return isPoolPolicy(d.Invoke)
 }
 
 // ApplyDeclarations updates all elections after the WampServices or WampProcedures in the registry have changed. procedures lists the

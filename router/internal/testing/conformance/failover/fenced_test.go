@@ -11,6 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -26,6 +27,8 @@ type fenced struct {
 	caller *wamptest.Client
 	began  time.Time
 	hosts  map[string]*memnet.Host // hosts is keyed by instance name.
+	// namesNoPolicy makes further registrations ask for the declared policy.
+	namesNoPolicy bool
 
 	// The fields below are guarded by standbyService.mu, like the state of the jobs.
 	fence  judge.Fence
@@ -117,7 +120,11 @@ func (i *instance) register(uris ...string) {
 // instance name and the term.
 func (i *instance) tryRegister(uri string) error {
 	f := i.f
-	_, err := i.Register(uri, map[string]any{"invoke": f.invoke}, func(m *wamptest.Message) {
+	options := map[string]any{"invoke": f.invoke}
+	if f.namesNoPolicy {
+		options = map[string]any{wampext.InvokeAsDeclaredKey: true}
+	}
+	_, err := i.Register(uri, options, func(m *wamptest.Message) {
 		takes := time.Duration(wholeNumber(m.Args[0])) * time.Millisecond
 		term := uint64(wholeNumber(wamptest.Details(m)["_term"]))
 		f.mu.Lock()

@@ -1,6 +1,7 @@
 package failover_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -85,5 +86,52 @@ func TestServiceRunsOneJobWhileItsCalleesKeepAnOutdatedInvocationPolicy(t *testi
 				jobs["a"].expectLeaseNeverLost()
 			})
 		})
+	}
+}
+
+// Callees without a policy follow an edit under enforcement: Require, once no callee with a policy is left. The service runs one
+// job all the time.
+func TestServiceRunsOneJobWhileItsCalleesFollowAnEdit(t *testing.T) {
+	t.Parallel()
+	const required = "enforcement: Require, invoke: "
+	for from, to := range map[string]string{"roundrobin": "first", "first": "roundrobin"} {
+		for _, delayed := range []bool{false, true} {
+			t.Run(fmt.Sprint(from, " delayed=", delayed), func(t *testing.T) {
+				withFenced(t, from, serviceWith("svc", svcPrefixEntry, required+from), func(t *testing.T, f *fenced) {
+					f.fence.Undeclared = func(*judge.Work) bool { return true }
+					f.namesNoPolicy = true
+					jobs := map[string]*job{"a": f.start(0, "a").runJob("svc.a", 0)}
+					time.Sleep(2 * time.Second)
+					jobs["b"] = f.start(1, "b").runJob("svc.b", 0)
+					f.namesNoPolicy = !delayed
+					third := f.start(2, "c")
+					expectJobIn := func(want string) {
+						t.Helper()
+						time.Sleep(3 * time.Second)
+						if holder, _ := runningJob(t, jobs); holder != want {
+							t.Errorf("%s runs the job, want %s", holder, want)
+						}
+					}
+
+					f.declareInTurn(serviceWith("svc", svcPrefixEntry, required+to), 1, 0, 2)
+					expectJobIn("a")
+					third.Kill()
+					expectJobIn("a")
+					answered := map[string]bool{}
+					for range 4 {
+						answer := f.startCall("svc.a", 0).await()
+						must.Succeed(t, answer.err)
+						answered[answer.instance] = true
+					}
+					if !answered["a"] || answered["b"] != (to == "roundrobin") {
+						t.Errorf("with invoke %s, the calls were answered by %v", to, answered)
+					}
+
+					f.declareInTurn(serviceWith("svc", svcPrefixEntry, required+to+", traffic: [{instances: a, percent: 0}]"), 1, 0, 2)
+					expectJobIn("b")
+					jobs["a"].expectLeaseNeverLost()
+				})
+			})
+		}
 	}
 }

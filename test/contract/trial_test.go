@@ -135,7 +135,7 @@ func (tr *trial) whileRouterIsKilled() {
 	tr.witness.client.Close()
 	if !tr.habit.exits {
 		tr.beginTurn("offline", true, logStart)
-		// At LEVEL=long, the outage outlasts the 10 s for which a request waits for a connection.
+		// At LEVEL=long, the outage outlasts the 10 s for which a publication waits for a connection.
 		time.Sleep(testrun.ByLevel(0, 0, 11*time.Second))
 	}
 	tr.startRouter(0)

@@ -18,7 +18,7 @@ const (
 	// declaredPause is how long a handover may interrupt the job of the orders service, which sets duringHandover on its long calls.
 	declaredPause = 2 * time.Second
 	// callTimeout is the client packages' default call timeout.
-	callTimeout = 10 * time.Second
+	callTimeout = 30 * time.Second
 	// leaseTakeOver is how long a standby waits for the lease of a lost instance.
 	leaseTakeOver = 5500 * time.Millisecond
 	// routerTakeOver is the extra takeover time when an exclusive service loses its instance together with its router.

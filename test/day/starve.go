@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// starvation is how long routers are short of CPU. It is longer than a lease and than the timeout of a call.
+	// starvation is how long routers are short of CPU. It is longer than a lease and than the default hold.
 	starvation = 20 * time.Second
 	// starvedTurn is how long a starved router runs at a time. It then pauses for two turns, which exceeds the 0.8 s for
 	// which its peers' votes stay valid.

@@ -158,7 +158,7 @@ func scaleToZero(d *driver) {
 			vacancy := d.exceptions.addAbsence("com.shop."+service+".", d.journal.now())
 			d.stop(d.serving(service)...)
 			d.expectProblem(service)
-			d.sleep(observation)
+			d.sleep(callTimeout + slack) // until calls have failed
 			d.expectFailure(service)
 			d.expectLogged(service, "all instances")
 			d.start(service, firstRelease)

@@ -1,7 +1,7 @@
 // Publishes events, and retries a publication if it is certain that no router has published it.
 'use strict';
 const { ATTRIBUTE_OPTIONS, isOmitted, toAttributeOptions } = require('./audiences');
-const { DEFAULT_TIMEOUT } = require('./calls');
+const { RETRY_TIME } = require('./calls');
 const { checkOptions, checkUri, encodeArguments } = require('./checks');
 const { RESERVED_IN_EVENTS, copyCustom, toSharedOptions } = require('./custom');
 const { SessionLostError, notConnected, text } = require('./errors');
@@ -117,7 +117,7 @@ class Publisher {
   }
 
   /**
-   * Sends publication until a router accepts it. Retries end DEFAULT_TIMEOUT after the first failure.
+   * Sends publication until a router accepts it. Retries end RETRY_TIME after the first failure.
    * @param {Publication} publication
    * @param {TraceOptions | undefined} trace
    */
@@ -137,9 +137,9 @@ class Publisher {
    */
   async #retry(publication) {
     try {
-      let deadline = publication.request && performance.now() + DEFAULT_TIMEOUT;
-      for (; ; deadline ??= performance.now() + DEFAULT_TIMEOUT) {
-        if (publication.unsent) await this.#send(publication, deadline ?? performance.now() + DEFAULT_TIMEOUT);
+      let deadline = publication.request && performance.now() + RETRY_TIME;
+      for (; ; deadline ??= performance.now() + RETRY_TIME) {
+        if (publication.unsent) await this.#send(publication, deadline ?? performance.now() + RETRY_TIME);
         try {
           await publication.request?.answer;
           return;

@@ -36,6 +36,16 @@ for (const [marks, uri, kwargs, idempotent, repeated] of [
   });
 }
 
+test('the default timeout outlasts the failover of a frozen callee', async (t) => {
+  const { service, join } = await setUp(t);
+  const peer = await join();
+  const call = service.call('com.p');
+  const [, request, options] = await peer.expect(CALL);
+  assert.ok(options.timeout > 20_000 && options.timeout <= 30_000, `the timeout is ${options.timeout}`);
+  peer.send(RESULT, request, {});
+  await call;
+});
+
 test('an open call is repeated only after a drain', async (t) => {
   const { service, join } = await setUp(t);
   let peer = await join();

@@ -18,6 +18,15 @@ class CallsTest(RouterTest):
             await soon(call)
         return raised.exception
 
+    async def test_default_timeout_outlasts_the_failover_of_a_frozen_callee(self) -> None:
+        peer = await self.join()
+        call = asyncio.create_task(self.service.call("com.p"))
+        request = await peer.expect(CALL)
+        self.assertGreater(request[2]["timeout"], 20_000)
+        self.assertLessEqual(request[2]["timeout"], 30_000)
+        peer.send(RESULT, request[1], {})
+        await soon(call)
+
     async def test_which_errors_are_repeated(self) -> None:
         for marks, uri, kwargs, idempotent, repeated in [
             (True, UNAVAILABLE, MARK, False, True),

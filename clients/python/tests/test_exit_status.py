@@ -11,7 +11,7 @@ SCRIPT = """
 import asyncio, contextlib, signal, sys
 from wamp_service import CallError, Service, _connection, _publications
 
-_connection._FINISHING_TIMEOUT = _publications.DEFAULT_TIMEOUT = 0.01
+_connection._FINISHING_TIMEOUT = _publications.RETRY_TIME = 0.01
 service = Service("%s")
 
 @contextlib.asynccontextmanager

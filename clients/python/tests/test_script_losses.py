@@ -18,7 +18,7 @@ SCRIPT = """
 import asyncio, signal
 from wamp_service import Service, _connection, _publications
 
-_connection._FINISHING_TIMEOUT = _publications.DEFAULT_TIMEOUT = 0.01
+_connection._FINISHING_TIMEOUT = _publications.RETRY_TIME = 0.01
 service = Service("%s")
 
 async def lose():
@@ -37,7 +37,7 @@ import atexit, contextlib, gc, os, signal, sys, time
 atexit.register(print, "cleaned up")
 from wamp_service import CallError, Service, _connection, _publications
 
-_connection._FINISHING_TIMEOUT = _publications.DEFAULT_TIMEOUT = 0.01
+_connection._FINISHING_TIMEOUT = _publications.RETRY_TIME = 0.01
 service = Service("%s", autostart=True)
 
 def fail():
@@ -77,7 +77,7 @@ class WithoutRunTest(RouterTest):
 
     @unittest.skipIf(sys.version_info < (3, 11), "needs Task.cancelling")
     async def test_end_of_the_loop_loses_a_publication_in_a_task(self) -> None:
-        lines = ["_publications.DEFAULT_TIMEOUT = 600", "await service.start()"]
+        lines = ["_publications.RETRY_TIME = 600", "await service.start()"]
         lines += ["task = asyncio.create_task(service.publish('com.t'))", "await asyncio.sleep(0)"]
         await self.check(1, *lines)
         lines += ["task.cancel()", "await asyncio.wait([task])"]
@@ -113,7 +113,7 @@ class InThreadTest(RouterTest):
     async def test_server_fails_only_for_a_loss_during_its_stop(self) -> None:
         await self.check(0, "signal.signal(signal.SIGTERM, print)", "lose()")
         # The timeout outlasts the script, and the stop shortens it.
-        slow = "_publications.DEFAULT_TIMEOUT = 600"
+        slow = "_publications.RETRY_TIME = 600"
         await self.check(1, "signal.signal(signal.SIGTERM, print)", slow, "service.publish_nowait('com.t')")
 
     async def test_failing_script_keeps_what_it_has_written_to_an_open_file(self) -> None:

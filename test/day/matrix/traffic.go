@@ -10,8 +10,8 @@ import (
 const (
 	// shortEvery is the mean time between two short calls.
 	shortEvery = 400 * time.Millisecond
-	// defaultTimeout is the client packages' default call timeout. A longer call gets twice its duration as its timeout.
-	defaultTimeout = 10 * time.Second
+	// shortTimeout is the timeout for which longcalls.MaxSafePause leaves room. A longer call gets twice its duration as its timeout.
+	shortTimeout = 10 * time.Second
 )
 
 // startTraffic begins the short calls and the long work, which go on until ctx ends.
@@ -54,7 +54,7 @@ func (t *trial) keepWatching(ctx context.Context) {
 
 // call has the caller begin a call, and returns its ID.
 func (t *trial) call(procedure string, n int, duration time.Duration) string {
-	timeout := defaultTimeout
+	timeout := shortTimeout
 	if duration >= timeout {
 		timeout = 2 * duration
 	}

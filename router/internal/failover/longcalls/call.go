@@ -11,8 +11,7 @@ const (
 	LongCallAge = 250 * time.Millisecond
 	// MaxQuickDuration is the longest duration of a call for which a handover can pause other calls without harm.
 	MaxQuickDuration = time.Second
-	// MaxSafePause is how long a handover can keep calls waiting, so that they still end within the client libraries'
-	// default timeout.
+	// MaxSafePause is how long a handover can keep calls waiting, so that they still end within a timeout of 10 s.
 	MaxSafePause = 8 * time.Second
 	// EndlessStreamFactor sets the age from which a call with progressive results is assumed never to end. That age is
 	// EndlessStreamFactor times the time allowed for finishing open calls (failover.finishWithin or drainTimeout).

@@ -14,7 +14,7 @@
 //	LongCallAge                      250 ms        most calls have ended by then; an older call may finish before all are paused
 //	MaxQuickDuration                 1 s           other calls can wait this long for a call without harm
 //	MaxFullPause                     3 s           a call that turns out to be long blocks all procedures no longer than this
-//	MaxSafePause                     8 s           a call can wait this long and still end within the clients' timeout of 10 s
+//	MaxSafePause                     8 s           a call can wait this long and still end within a timeout of 10 s
 //	EndlessStreamFactor              3 × limit     an import gets a minute by default; the limit is finishWithin or drainTimeout
 //	continuousLoadCalls              3 calls       two long calls overlap by chance, three show that a procedure is never idle
 //	outlierFactor                    3 × duration  a call this much longer than the last two is no reason to pause its procedure
